@@ -5,9 +5,9 @@ use std::path::Path;
 use std::process::{Command, Stdio};
 use std::time::{Duration, Instant};
 
-use crate::peer::{ExtraEngine, Peer, SextantCluster};
+use crate::peer::{ExtraEngine, SextantCluster, SystemUnderTest};
 use crate::rounds::{Series, paired_ratio};
-use crate::table::Table;
+use crate::table::ResultTable;
 use crate::workload::Workload;
 use crate::workload::pgbench::{Pgbench, Script};
 use crate::{BenchArgs, BenchError, sql};
@@ -16,8 +16,8 @@ use crate::{BenchArgs, BenchError, sql};
 const PATIENCE: Duration = Duration::from_secs(60);
 const LOOK: Duration = Duration::from_millis(5);
 
-pub(crate) fn run(args: &BenchArgs, sextant: &Path) -> Result<Table, BenchError> {
-    let mut table = Table::new("Clones and restores: from the command to the first row");
+pub(crate) fn run(args: &BenchArgs, sextant: &Path) -> Result<ResultTable, BenchError> {
+    let mut table = ResultTable::new("Clones and restores: from the command to the first row");
     let (rounds, seconds) = args.rounds();
     let load = Pgbench::new(Script::TpcB, args)?;
     let reads = Pgbench::new(Script::SelectOnly, args)?;
@@ -25,7 +25,7 @@ pub(crate) fn run(args: &BenchArgs, sextant: &Path) -> Result<Table, BenchError>
     table.configuration.push(format!("{}; {}", cluster.configuration(), load.title()));
     load.load(&cluster.target())?;
     load.run(&cluster.target(), seconds)?;
-    let (archive, data) = (cluster.data().join("archive"), cluster.data());
+    let (archive, data) = (cluster.data_dir().join("archive"), cluster.data_dir());
     for verb in ["clone", "restore"] {
         let [mut answered, mut rows, mut selects, mut of_source] = <[Series; 4]>::default();
         for round in 1..=rounds {

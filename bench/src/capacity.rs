@@ -5,10 +5,10 @@ use std::path::Path;
 use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 use std::time::{Duration, Instant};
 
-use crate::peer::{ExtraEngine, Peer, SextantCluster, free_ports};
+use crate::peer::{ExtraEngine, SextantCluster, SystemUnderTest, free_ports};
 use crate::process::{self, TICKS};
 use crate::rounds::{Series, paired_ratio};
-use crate::table::Table;
+use crate::table::ResultTable;
 use crate::workload::pgbench::{Pgbench, Script};
 use crate::workload::{Workload, percentile_ms};
 use crate::{BenchArgs, BenchError, sql};
@@ -30,8 +30,8 @@ const AT_ONCE: usize = 8;
 /// Period over which the CPU time of paused engines is measured.
 const IDLE: Duration = Duration::from_secs(20);
 
-pub(crate) fn run(args: &BenchArgs, sextant: &Path) -> Result<Table, BenchError> {
-    let mut table = Table::new("Engine autoscaling");
+pub(crate) fn run(args: &BenchArgs, sextant: &Path) -> Result<ResultTable, BenchError> {
+    let mut table = ResultTable::new("Engine autoscaling");
     let cluster = SextantCluster::start(sextant, args.segments)?;
     table.configuration.push(cluster.configuration());
     follow(args, (&cluster, sextant), &mut table)?;
@@ -68,7 +68,7 @@ fn watched<T>(engine: &ExtraEngine, work: impl FnOnce() -> T) -> (T, ResourceUsa
 }
 
 /// Runs one client, then many, then one again, alternating between the fixed-size and the autoscaling engine.
-fn follow(args: &BenchArgs, on: (&SextantCluster, &Path), table: &mut Table) -> Result<(), BenchError> {
+fn follow(args: &BenchArgs, on: (&SextantCluster, &Path), table: &mut ResultTable) -> Result<(), BenchError> {
     let (rounds, seconds) = args.rounds();
     let ports = free_ports(4)?;
     let start = |at: u16, volume: &str, options: &[&str]| {
@@ -117,7 +117,7 @@ fn follow(args: &BenchArgs, on: (&SextantCluster, &Path), table: &mut Table) -> 
 }
 
 /// Measures the time from connecting to a paused engine until the first row arrives.
-fn resume(args: &BenchArgs, on: (&SextantCluster, &Path), table: &mut Table) -> Result<(), BenchError> {
+fn resume(args: &BenchArgs, on: (&SextantCluster, &Path), table: &mut ResultTable) -> Result<(), BenchError> {
     let rounds = args.rounds.unwrap_or(if args.quick { 5 } else { 100 }).max(1);
     let ports = free_ports(2)?;
     let engine = on.0.start_engine_on_ports(
@@ -143,7 +143,7 @@ fn resume(args: &BenchArgs, on: (&SextantCluster, &Path), table: &mut Table) -> 
 }
 
 /// Measures the memory and CPU use of many paused engines.
-fn rest(args: &BenchArgs, on: (&SextantCluster, &Path), table: &mut Table) -> Result<(), BenchError> {
+fn rest(args: &BenchArgs, on: (&SextantCluster, &Path), table: &mut ResultTable) -> Result<(), BenchError> {
     let count = args.databases.unwrap_or(if args.quick { 10 } else { 200 }).clamp(1, 2000);
     let ports = free_ports(2 * count)?;
     let mut engines = Vec::new();

@@ -8,10 +8,10 @@ use std::time::{Duration, Instant};
 
 use tokio_postgres::Error;
 
-use crate::peer::{Peer, Postgres, Replication, SextantCluster};
+use crate::peer::{Postgres, Replication, SextantCluster, SystemUnderTest};
 use crate::rounds::{Series, paired_ratio};
-use crate::table::Table;
-use crate::workload::{Target, buckets, percentile_ms};
+use crate::table::ResultTable;
+use crate::workload::{ConnectionParams, buckets, percentile_ms};
 use crate::{BenchArgs, BenchError, sql};
 
 /// How long commits are timed before the drop, and the minimum time after it.
@@ -39,13 +39,13 @@ struct Commit {
     took: Duration,
 }
 
-pub(crate) fn run(args: &BenchArgs, sextant: &Path) -> Result<Table, BenchError> {
+pub(crate) fn run(args: &BenchArgs, sextant: &Path) -> Result<ResultTable, BenchError> {
     let rounds = args.rounds.unwrap_or(if args.quick { 1 } else { 3 }).max(1);
     let mib = args.mib.first().copied().unwrap_or(if args.quick { 128 } else { 1024 });
-    let mut table = Table::new("Commit latency while a table is dropped");
+    let mut table = ResultTable::new("Commit latency while a table is dropped");
     let cluster = SextantCluster::start(sextant, args.segments)?;
     let postgres = Postgres::start(Replication::Quorum)?;
-    let sides: [&dyn Peer; 2] = [&cluster, &postgres];
+    let sides: [&dyn SystemUnderTest; 2] = [&cluster, &postgres];
     table.configuration = sides.iter().map(|side| side.configuration()).collect();
     table.configuration.push(format!(
         "a table of {mib} MiB with a primary key; {} clients that insert a row of {WIDTH} bytes and commit; {rounds} rounds",
@@ -71,7 +71,7 @@ pub(crate) fn run(args: &BenchArgs, sextant: &Path) -> Result<Table, BenchError>
     Ok(table)
 }
 
-fn row(table: &mut Table, name: &str, times: &Times) {
+fn row(table: &mut ResultTable, name: &str, times: &Times) {
     let freed = match times.freed.median() {
         0.0 => String::new(),
         pages => format!("; {pages:.0} pages reclaimed in {:.0} ms", times.freeing.median()),
@@ -85,7 +85,12 @@ fn row(table: &mut Table, name: &str, times: &Times) {
 }
 
 /// Fills a table, drops it under a commit load, and waits until its space is reclaimed.
-fn drop_beside(side: &dyn Peer, clients: u32, mib: u32, times: &mut Times) -> Result<(), BenchError> {
+fn drop_beside(
+    side: &dyn SystemUnderTest,
+    clients: u32,
+    mib: u32,
+    times: &mut Times,
+) -> Result<(), BenchError> {
     let target = side.target();
     sql::block_on(async { fill(&target, mib).await.map_err(sql::failed("cannot load the table")) })?;
     let stop = Arc::new(AtomicBool::new(false));
@@ -111,7 +116,7 @@ fn drop_beside(side: &dyn Peer, clients: u32, mib: u32, times: &mut Times) -> Re
 }
 
 /// Drops the table. Returns the statement's duration and the time until the last page was freed.
-fn drop_and_wait(side: &dyn Peer, begun: Instant) -> Result<(Duration, Duration), BenchError> {
+fn drop_and_wait(side: &dyn SystemUnderTest, begun: Instant) -> Result<(Duration, Duration), BenchError> {
     let target = side.target();
     sql::block_on(async {
         let dropped = async { sql::connect(&target).await?.batch_execute("drop table dropped").await };
@@ -132,7 +137,7 @@ fn drop_and_wait(side: &dyn Peer, begun: Instant) -> Result<(Duration, Duration)
     Ok((statement, since.duration_since(begun)))
 }
 
-async fn fill(target: &Target, mib: u32) -> Result<(), Error> {
+async fn fill(target: &ConnectionParams, mib: u32) -> Result<(), Error> {
     let client = sql::connect(target).await?;
     for statement in [
         "drop table if exists dropped, drop_commits",
@@ -149,7 +154,7 @@ async fn fill(target: &Target, mib: u32) -> Result<(), Error> {
 
 /// Runs clients that commit in a loop until `stop` is set.
 async fn commit_until(
-    target: Target,
+    target: ConnectionParams,
     clients: u32,
     stop: Arc<AtomicBool>,
 ) -> Result<Vec<Commit>, BenchError> {
@@ -163,7 +168,7 @@ async fn commit_until(
     Ok(all)
 }
 
-async fn client(target: Target, number: i32, stop: Arc<AtomicBool>) -> Result<Vec<Commit>, Error> {
+async fn client(target: ConnectionParams, number: i32, stop: Arc<AtomicBool>) -> Result<Vec<Commit>, Error> {
     let client = sql::connect(&target).await?;
     let insert = client.prepare("insert into drop_commits values ($1, $2, $3)").await?;
     let filler = "x".repeat(WIDTH);

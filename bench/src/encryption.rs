@@ -4,7 +4,7 @@ use std::time::{Duration, Instant};
 
 use sextant_node::encryption::{BlockCipher, DataKey, FileTweak};
 
-use crate::table::Table;
+use crate::table::ResultTable;
 use crate::{BenchArgs, BenchError};
 
 /// I/O sizes: a page, a log group write with few clients, a log group write with many clients, and a chunk of a bulk copy.
@@ -12,13 +12,13 @@ const SIZES: [(usize, &str); 4] = [(8 << 10, "8k"), (64 << 10, "64k"), (256 << 1
 const ROUNDS: usize = 9;
 const WAYS: [CipherOperation; 2] = [encrypt, decrypt];
 
-pub(crate) fn run(args: &BenchArgs) -> Result<Table, BenchError> {
+pub(crate) fn run(args: &BenchArgs) -> Result<ResultTable, BenchError> {
     let time = Duration::from_millis(if args.quick { 20 } else { 200 });
-    let mut table = Table::new("Encryption at rest: processor time of one thread");
+    let mut table = ResultTable::new("Encryption at rest: processor time of one thread");
     table.configuration.push("AES-256-XTS over blocks of 4 KiB; the median of nine rounds".to_owned());
     let failed = || BenchError::io("encryption does not work".to_owned());
-    let mut cipher = DataKey::random().blocks().map_err(failed())?;
-    let file = FileTweak::of("log-000001.sxl");
+    let mut cipher = DataKey::random().block_cipher().map_err(failed())?;
+    let file = FileTweak::from_file_name("log-000001.sxl");
     for (len, name) in SIZES {
         let (plain, mut hidden) = (vec![0x5a; len], vec![0; len]);
         let mut seconds = [Vec::new(), Vec::new()];

@@ -7,11 +7,11 @@ use std::path::Path;
 use tempfile::NamedTempFile;
 
 use crate::compare::alternate;
-use crate::peer::{Peer, SextantCluster};
-use crate::report::{Figure, Report, Side};
+use crate::peer::{SextantCluster, SystemUnderTest};
+use crate::report::{Metric, Report, SystemResults};
 use crate::rounds::paired_ratio;
 use crate::workload::pgbench::{Pgbench, Script};
-use crate::workload::{Measured, Target, Workload};
+use crate::workload::{ConnectionParams, Measurements, Workload};
 use crate::{BenchArgs, BenchError, sql};
 
 /// Pages in a small protection group (8 MiB).
@@ -27,15 +27,17 @@ pub(crate) fn run(args: &BenchArgs, sextant: &Path) -> Result<Report, BenchError
     let small =
         SextantCluster::with_pages_per_group(sextant, args.segments, PAGES)?.with_name("groups of 8 MiB");
     let large = SextantCluster::start(sextant, args.segments)?.with_name("one group");
-    let mut sides = Vec::from([&small as &dyn Peer, &large].map(|peer| (peer, Side::of(peer))));
+    let mut sides = Vec::from(
+        [&small as &dyn SystemUnderTest, &large].map(|peer| (peer, SystemResults::for_system(peer))),
+    );
     sides.iter().try_for_each(|(peer, _)| load.load(&peer.target()))?;
     let before = small.groups()?;
     alternate(&load, &mut sides, rounds, seconds)?;
-    let sides: Vec<Side> = sides.into_iter().map(|(_, side)| side).collect();
+    let sides: Vec<SystemResults> = sides.into_iter().map(|(_, side)| side).collect();
     let figures = vec![
-        Figure::new("groups_added", (small.groups()? - before) as f64, "groups"),
-        Figure::new("groups_p99_ratio", sides[0].percentile_ms(0.99) / sides[1].percentile_ms(0.99), "ratio"),
-        Figure::new("groups_tps_ratio", paired_ratio(&sides[0].tps(), &sides[1].tps()), "ratio"),
+        Metric::new("groups_added", (small.groups()? - before) as f64, "groups"),
+        Metric::new("groups_p99_ratio", sides[0].percentile_ms(0.99) / sides[1].percentile_ms(0.99), "ratio"),
+        Metric::new("groups_tps_ratio", paired_ratio(&sides[0].tps(), &sides[1].tps()), "ratio"),
     ];
     let title = format!("{}, {rounds} rounds of {seconds} s", load.title());
     Ok(Report { name: "groups", title, sides, checks: Vec::new(), figures })
@@ -52,13 +54,13 @@ impl Workload for Inserts {
         format!("groups: insert a row of 1,000 bytes, {} clients, prepared", self.clients)
     }
 
-    fn load(&self, target: &Target) -> Result<(), BenchError> {
+    fn load(&self, target: &ConnectionParams) -> Result<(), BenchError> {
         let create = "create table grown (id bigserial primary key, filler text not null)";
         let made = async { sql::connect(target).await?.batch_execute(create).await };
         sql::block_on(async { made.await.map_err(sql::failed("cannot create the table")) })
     }
 
-    fn run(&self, target: &Target, seconds: u32) -> Result<Measured, BenchError> {
+    fn run(&self, target: &ConnectionParams, seconds: u32) -> Result<Measurements, BenchError> {
         self.pgbench.run_script(target, seconds, &["-f".as_ref(), self.script.path().as_os_str()])
     }
 }

@@ -9,11 +9,11 @@ use tempfile::NamedTempFile;
 use tokio_postgres::Error;
 
 use crate::compare::alternate;
-use crate::peer::{Peer, SextantCluster};
-use crate::report::{Figure, Report, Side};
+use crate::peer::{SextantCluster, SystemUnderTest};
+use crate::report::{Metric, Report, SystemResults};
 use crate::rounds::paired_ratio;
 use crate::workload::pgbench::{Pgbench, Script};
-use crate::workload::{Measured, Target, Workload};
+use crate::workload::{ConnectionParams, Measurements, Workload};
 use crate::{BenchArgs, BenchError, sql};
 
 /// Maximum number of rows in the working set.
@@ -34,36 +34,36 @@ pub(crate) fn run(args: &BenchArgs, sextant: &Path) -> Result<Report, BenchError
     let load = HotRows::new(args, i64::from(smallest))?;
     let clusters =
         sizes.iter().map(|_| SextantCluster::start(sextant, args.segments)).collect::<Result<Vec<_>, _>>()?;
-    let mut sides: Vec<(&dyn Peer, Side)> = Vec::new();
+    let mut sides: Vec<(&dyn SystemUnderTest, SystemResults)> = Vec::new();
     for (cluster, mib) in clusters.iter().zip(&sizes) {
         eprintln!("growth: loading {mib} MiB ...");
         load.fill(&cluster.target(), i64::from(*mib))?;
         let name = format!("{mib} MiB");
         let configuration = format!("{name}: {}", cluster.configuration());
-        sides.push((cluster, Side { name, configuration, rounds: Vec::new() }));
+        sides.push((cluster, SystemResults { name, configuration, rounds: Vec::new() }));
     }
     for (peer, _) in &sides {
         load.run(&peer.target(), WARM_UP_S)?;
     }
     alternate(&load, &mut sides, rounds, seconds)?;
-    let sides: Vec<Side> = sides.into_iter().map(|(_, side)| side).collect();
+    let sides: Vec<SystemResults> = sides.into_iter().map(|(_, side)| side).collect();
     let figures = figures(&sides);
     let title = format!("{}, {rounds} rounds of {seconds} s", load.title());
     Ok(Report { name: "growth", title, sides, checks: Vec::new(), figures })
 }
 
 /// Returns the cost of a transaction at each larger data size relative to the smallest size.
-fn figures(sides: &[Side]) -> Vec<Figure> {
+fn figures(sides: &[SystemResults]) -> Vec<Metric> {
     let Some((smallest, larger)) = sides.split_first() else { return Vec::new() };
     let mut figures = Vec::new();
     for side in larger {
         let name = format!("growth_{}_vs_{}", side.name, smallest.name).replace(' ', "_").to_lowercase();
-        figures.push(Figure::new(name, paired_ratio(&smallest.tps(), &side.tps()), "ratio"));
+        figures.push(Metric::new(name, paired_ratio(&smallest.tps(), &side.tps()), "ratio"));
     }
     if let Some(largest) = larger.last() {
-        figures.push(Figure::new("growth_ratio", paired_ratio(&smallest.tps(), &largest.tps()), "ratio"));
-        let cpu = |side: &Side| side.cpu_us().values().sum::<f64>();
-        figures.push(Figure::new("growth_cpu_ratio", cpu(largest) / cpu(smallest).max(0.001), "ratio"));
+        figures.push(Metric::new("growth_ratio", paired_ratio(&smallest.tps(), &largest.tps()), "ratio"));
+        let cpu = |side: &SystemResults| side.cpu_us_per_transaction().values().sum::<f64>();
+        figures.push(Metric::new("growth_cpu_ratio", cpu(largest) / cpu(smallest).max(0.001), "ratio"));
     }
     figures
 }
@@ -94,14 +94,14 @@ impl HotRows {
         Ok(HotRows { pgbench: Pgbench::new(Script::TpcB, args)?, clients: args.clients, hot, script })
     }
 
-    fn fill(&self, target: &Target, mib: i64) -> Result<(), BenchError> {
+    fn fill(&self, target: &ConnectionParams, mib: i64) -> Result<(), BenchError> {
         let filled = fill(target, mib * sql::ROWS_PER_MIB, self.hot);
         sql::block_on(async { filled.await.map_err(sql::failed(format!("cannot load {mib} MiB"))) })
     }
 }
 
 /// Creates a table with `rows` rows, and the list of its `hot` working-set rows.
-async fn fill(target: &Target, rows: i64, hot: i64) -> Result<(), Error> {
+async fn fill(target: &ConnectionParams, rows: i64, hot: i64) -> Result<(), Error> {
     let client = sql::connect(target).await?;
     for statement in [
         "create table growth (id int8 primary key, counter int not null, filler text not null)",
@@ -127,11 +127,11 @@ impl Workload for HotRows {
         )
     }
 
-    fn load(&self, _: &Target) -> Result<(), BenchError> {
+    fn load(&self, _: &ConnectionParams) -> Result<(), BenchError> {
         Ok(())
     }
 
-    fn run(&self, target: &Target, seconds: u32) -> Result<Measured, BenchError> {
+    fn run(&self, target: &ConnectionParams, seconds: u32) -> Result<Measurements, BenchError> {
         self.pgbench.run_script(target, seconds, &["-f".as_ref(), self.script.path().as_os_str()])
     }
 }

@@ -7,11 +7,11 @@ use std::time::{Duration, Instant};
 use tokio_postgres::Error;
 
 use crate::cpu::{self, Process};
-use crate::peer::{Peer, Postgres, Replication, SextantCluster};
+use crate::peer::{Postgres, Replication, SextantCluster, SystemUnderTest};
 use crate::rounds::{Series, paired_ratio};
-use crate::table::Table;
+use crate::table::ResultTable;
 use crate::workload::pgbench::{Pgbench, Script};
-use crate::workload::{Target, Workload, buckets, percentile_ms};
+use crate::workload::{ConnectionParams, Workload, buckets, percentile_ms};
 use crate::{BenchArgs, BenchError, sql};
 
 /// Pause between two probe commits.
@@ -23,8 +23,8 @@ const USUAL: f64 = 0.7;
 /// Timeout for the writer and its replicas to start.
 const START_LIMIT: Duration = Duration::from_secs(60);
 
-pub(crate) fn run(args: &BenchArgs, sextant: &Path) -> Result<Table, BenchError> {
-    let mut table = Table::new("From commit to visible on a replica, under pgbench's TPC-B");
+pub(crate) fn run(args: &BenchArgs, sextant: &Path) -> Result<ResultTable, BenchError> {
+    let mut table = ResultTable::new("From commit to visible on a replica, under pgbench's TPC-B");
     let load = Pgbench::new(Script::TpcB, args)?;
     table.configuration.push(load.title());
     for replicas in if args.quick { &[1][..] } else { &[1, 4, 15] } {
@@ -39,7 +39,7 @@ pub(crate) fn run(args: &BenchArgs, sextant: &Path) -> Result<Table, BenchError>
         table.configuration.push(format!("{}; {name}", postgres.configuration()));
         let writer = postgres.target();
         // The standbys listen on the ports that follow the primary's.
-        let standby = Target { port: writer.port + 1, ..writer.clone() };
+        let standby = ConnectionParams { port: writer.port + 1, ..writer.clone() };
         lags(args, &load, [writer, standby], name, "pg", &mut table)?;
     }
     cost(args, &load, sextant, &mut table)?;
@@ -48,7 +48,7 @@ pub(crate) fn run(args: &BenchArgs, sextant: &Path) -> Result<Table, BenchError>
 
 /// Returns the current writer and one replica. The writer need not be the first engine, which can lose its lease when many engines
 /// start on few CPUs.
-fn pair(cluster: &SextantCluster) -> Result<[Target; 2], BenchError> {
+fn pair(cluster: &SextantCluster) -> Result<[ConnectionParams; 2], BenchError> {
     let writer = cluster.wait_for_writer(START_LIMIT)?;
     let replica = cluster.engines()?.into_iter().find(|engine| engine.pid != writer.pid);
     let replica = replica.ok_or_else(|| BenchError::Peer("the cluster has no replica".into()))?;
@@ -59,10 +59,10 @@ fn pair(cluster: &SextantCluster) -> Result<[Target; 2], BenchError> {
 fn lags(
     args: &BenchArgs,
     load: &Pgbench,
-    [writer, replica]: [Target; 2],
+    [writer, replica]: [ConnectionParams; 2],
     name: &str,
     short: &str,
-    table: &mut Table,
+    table: &mut ResultTable,
 ) -> Result<(), BenchError> {
     let (_, seconds) = args.rounds();
     load.load(&writer)?;
@@ -96,14 +96,20 @@ fn lags(
 }
 
 /// Runs pgbench at `rate` transactions per second, or unthrottled if `share` is 1. Returns the rate achieved.
-fn at_rate(load: &Pgbench, target: &Target, seconds: u32, share: f64, rate: f64) -> Result<f64, BenchError> {
+fn at_rate(
+    load: &Pgbench,
+    target: &ConnectionParams,
+    seconds: u32,
+    share: f64,
+    rate: f64,
+) -> Result<f64, BenchError> {
     let rate = format!("--rate={:.0}", rate.max(1.0));
     let options = [rate.as_ref()];
     load.run_script(target, seconds, if share < 1.0 { &options } else { &[] }).map(|measured| measured.tps)
 }
 
 /// Measures the writer's CPU time per transaction with and without a replica, at the same rate and in alternating rounds.
-fn cost(args: &BenchArgs, load: &Pgbench, sextant: &Path, table: &mut Table) -> Result<(), BenchError> {
+fn cost(args: &BenchArgs, load: &Pgbench, sextant: &Path, table: &mut ResultTable) -> Result<(), BenchError> {
     let (rounds, seconds) = args.rounds();
     let alone = SextantCluster::start(sextant, args.segments)?;
     let followed = SextantCluster::with_replicas(sextant, args.segments, 1)?;
@@ -117,9 +123,9 @@ fn cost(args: &BenchArgs, load: &Pgbench, sextant: &Path, table: &mut Table) -> 
     for round in 1..=rounds {
         for (engine, us) in sides.iter().zip(&mut us) {
             let writer = [Process { role: "writer".into(), pid: engine.pid }];
-            let before = cpu::used(&writer);
+            let before = cpu::cpu_time_used(&writer);
             let tps = at_rate(load, &engine.target, seconds, USUAL, highest * USUAL)?;
-            let used = cpu::between(&before, &cpu::used(&writer))["writer"];
+            let used = cpu::cpu_time_delta(&before, &cpu::cpu_time_used(&writer))["writer"];
             us.push(used * 1e6 / (tps * f64::from(seconds)).max(1.0));
             eprintln!(
                 "round {round}/{rounds} {:>8.0} tps, writer {:>6.0} us a transaction",
@@ -142,8 +148,8 @@ fn cost(args: &BenchArgs, load: &Pgbench, sextant: &Path, table: &mut Table) -> 
 /// Commits increasing numbers and polls the replica until each is visible. The returned lags include the latency of the replica's
 /// query.
 pub(crate) async fn measure(
-    writer: &Target,
-    replica: &Target,
+    writer: &ConnectionParams,
+    replica: &ConnectionParams,
     time: Duration,
 ) -> Result<Vec<Duration>, Error> {
     let writes = sql::connect(writer).await?;
@@ -169,7 +175,7 @@ pub(crate) async fn measure(
 }
 
 /// Returns a connection to the replica once the new table is visible there.
-async fn until_there(replica: &Target) -> Result<tokio_postgres::Client, Error> {
+async fn until_there(replica: &ConnectionParams) -> Result<tokio_postgres::Client, Error> {
     let began = Instant::now();
     loop {
         let asked = async {

@@ -34,6 +34,7 @@ mod capacity;
 mod command;
 pub mod compare;
 pub mod cpu;
+mod deprecated;
 mod device;
 mod drops;
 mod encryption;
@@ -62,10 +63,10 @@ pub mod workload;
 use std::path::PathBuf;
 
 pub use command::BenchError;
-pub use failover::Change;
+pub use failover::FailoverCause;
 pub use name::BenchName;
 pub use run::run;
-use sextant_redo::Segments;
+use sextant_redo::SegmentLayout;
 
 /// Selects the benchmark, its parameters and its output files.
 #[derive(Debug, Clone, clap::Args)]
@@ -121,11 +122,11 @@ pub struct BenchArgs {
     pub databases: Option<u16>,
     /// Comma-separated scenarios for `failover`. Default: all.
     #[arg(long, value_enum, value_delimiter = ',')]
-    pub changes: Vec<Change>,
+    pub changes: Vec<FailoverCause>,
     /// Segment layout of Sextant's volumes, as for `sextant dev`. With full-tail, pages are stored on three nodes instead of six,
     /// so twice as much data fits on the disk. The report notes the layout.
     #[arg(long, value_name = "KIND", default_value_t)]
-    pub segments: Segments,
+    pub segments: SegmentLayout,
     /// Another sextant binary to compare with, instead of PostgreSQL.
     #[arg(long, value_name = "PROGRAM")]
     pub before: Option<PathBuf>,
@@ -155,3 +156,7 @@ impl BenchArgs {
         (self.rounds.unwrap_or(rounds).max(1), self.round_seconds.unwrap_or(seconds).max(1))
     }
 }
+
+// Names that release 0.2.0 exported.
+#[deprecated(since = "0.3.0", note = "renamed to `FailoverCause`")]
+pub use self::FailoverCause as Change;

@@ -9,11 +9,11 @@ use bytes::{BufMut, Bytes, BytesMut};
 use futures_util::SinkExt;
 use tokio_postgres::Client;
 
-use crate::cpu::{self, CLIENT, Seconds};
-use crate::peer::{Peer, Postgres, Replication, SextantCluster};
+use crate::cpu::{self, CLIENT_ROLE, CpuSecondsByRole};
+use crate::peer::{Postgres, Replication, SextantCluster, SystemUnderTest};
 use crate::rounds::{Series, paired_ratio};
 use crate::sql::{self, failed};
-use crate::table::Table;
+use crate::table::ResultTable;
 use crate::{BenchArgs, BenchError};
 
 /// Size of a CopyData message in bytes, the same as psql sends.
@@ -113,14 +113,14 @@ struct Times {
     cpu: Series,
 }
 
-pub(crate) fn run(args: &BenchArgs, sextant: &Path) -> Result<Table, BenchError> {
+pub(crate) fn run(args: &BenchArgs, sextant: &Path) -> Result<ResultTable, BenchError> {
     let rounds = args.rounds.unwrap_or(if args.quick { 1 } else { 3 }).max(1);
     let rows = i64::from(args.rows.unwrap_or(if args.quick { 500_000 } else { 5_000_000 }));
-    let mut table = Table::new("Filling tables: seconds, median, beside PostgreSQL");
+    let mut table = ResultTable::new("Filling tables: seconds, median, beside PostgreSQL");
     let ours = SextantCluster::start(sextant, args.segments)?;
     let quorum = Postgres::start(Replication::Quorum)?;
     let alone = Postgres::start(Replication::Alone)?;
-    let sides: [&dyn Peer; 3] = [&ours, &quorum, &alone];
+    let sides: [&dyn SystemUnderTest; 3] = [&ours, &quorum, &alone];
     table.configuration = sides.iter().map(|side| side.configuration()).collect();
     table.configuration.push(format!("{rows} rows shaped as pgbench_accounts, {rounds} rounds by turns"));
     let mut times: Vec<[Times; 3]> = STEPS.iter().map(|_| Default::default()).collect();
@@ -138,7 +138,7 @@ pub(crate) fn run(args: &BenchArgs, sextant: &Path) -> Result<Table, BenchError>
 }
 
 /// Reports each system's times for `step`, and Sextant's throughput relative to PostgreSQL's.
-fn report(step: &Step, [ours, quorum, alone]: &[Times; 3], table: &mut Table) {
+fn report(step: &Step, [ours, quorum, alone]: &[Times; 3], table: &mut ResultTable) {
     let ratio = |theirs: &Times| paired_ratio(&theirs.wall, &ours.wall);
     let seconds = |of: &Times| format!("{:>6.1} s (cpu {:>6.1})", of.wall.median(), of.cpu.median());
     table.row(format!(
@@ -155,20 +155,20 @@ fn report(step: &Step, [ours, quorum, alone]: &[Times; 3], table: &mut Table) {
     table.figure(format!("{}_cpu_vs_pg_alone", step.name), paired_ratio(&ours.cpu, &alone.cpu), "ratio");
 }
 
-fn measure(step: &Step, side: &dyn Peer, rows: i64, times: &mut Times) -> Result<(), BenchError> {
+fn measure(step: &Step, side: &dyn SystemUnderTest, rows: i64, times: &mut Times) -> Result<(), BenchError> {
     let (target, processes) = (side.target(), side.processes()?);
     sql::block_on(async {
         let what = || failed(format!("{}: {}", side.name(), step.title));
         let client = sql::connect(&target).await.map_err(what())?;
         prepare(&client, step).await.map_err(what())?;
-        let (before, began): (Seconds, Instant) = (cpu::used(&processes), Instant::now());
+        let (before, began): (CpuSecondsByRole, Instant) = (cpu::cpu_time_used(&processes), Instant::now());
         match step.way {
             LoadMethod::Copy(kind) => copy(&client, kind, rows).await.map_err(what())?,
             LoadMethod::Statement(text) => client.batch_execute(text).await.map_err(what())?,
         }
         times.wall.values.push(began.elapsed().as_secs_f64());
-        let used = cpu::between(&before, &cpu::used(&processes));
-        times.cpu.values.push(used.iter().filter(|(role, _)| *role != CLIENT).map(|(_, s)| s).sum());
+        let used = cpu::cpu_time_delta(&before, &cpu::cpu_time_used(&processes));
+        times.cpu.values.push(used.iter().filter(|(role, _)| *role != CLIENT_ROLE).map(|(_, s)| s).sum());
         let found = client.query_one("select count(*), max(aid) from loaded", &[]).await.map_err(what())?;
         match (found.get::<_, i64>(0), found.get::<_, i32>(1)) {
             (count, last) if count == rows && i64::from(last) == rows => Ok(()),

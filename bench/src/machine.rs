@@ -6,9 +6,9 @@ use std::time::Duration;
 use serde::Serialize;
 
 /// How long the background load is sampled.
-const LOOK: Duration = Duration::from_secs(1);
+const SAMPLE_DURATION: Duration = Duration::from_secs(1);
 /// Results are marked as noisy when other processes use more than this fraction of the CPUs.
-const NOISY: f64 = 0.10;
+const NOISY_CPU_FRACTION: f64 = 0.10;
 
 /// The benchmark machine and its background load.
 #[derive(Debug, Clone, Serialize)]
@@ -24,10 +24,11 @@ pub struct Machine {
 impl Machine {
     /// Samples the machine's load for one second. Call this before starting any server.
     #[must_use]
-    pub fn look() -> Machine {
-        let before = times();
-        std::thread::sleep(LOOK);
-        let busy_before = before.zip(times()).map_or(0.0, |(before, after)| busy(before, after));
+    pub fn sample() -> Machine {
+        let before = read_cpu_ticks();
+        std::thread::sleep(SAMPLE_DURATION);
+        let busy_before =
+            before.zip(read_cpu_ticks()).map_or(0.0, |(before, after)| busy_fraction(before, after));
         let kernel = fs::read_to_string("/proc/sys/kernel/osrelease").unwrap_or_default();
         let cores = std::thread::available_parallelism().map_or(1, usize::from);
         Machine { cores, kernel: kernel.trim().to_owned(), busy_before }
@@ -35,16 +36,17 @@ impl Machine {
 
     /// Returns a one-line description, with a warning if the machine is noisy.
     #[must_use]
-    pub fn line(&self) -> String {
+    pub fn summary_line(&self) -> String {
         let Machine { cores, kernel, busy_before } = self;
         let busy = busy_before * 100.0;
-        let noisy = if *busy_before > NOISY { "; NOISY: the results are unreliable" } else { "" };
+        let noisy =
+            if *busy_before > NOISY_CPU_FRACTION { "; NOISY: the results are unreliable" } else { "" };
         format!("{cores} processors, Linux {kernel}, {busy:.0} % in use by others before the start{noisy}")
     }
 }
 
 /// Returns the idle and total clock ticks of all CPUs since boot.
-fn times() -> Option<(f64, f64)> {
+fn read_cpu_ticks() -> Option<(f64, f64)> {
     parse(&fs::read_to_string("/proc/stat").ok()?)
 }
 
@@ -56,7 +58,7 @@ fn parse(stat: &str) -> Option<(f64, f64)> {
     Some((ticks.get(3)? + ticks.get(4)?, ticks.iter().sum()))
 }
 
-fn busy(before: (f64, f64), after: (f64, f64)) -> f64 {
+fn busy_fraction(before: (f64, f64), after: (f64, f64)) -> f64 {
     let (idle, all) = (after.0 - before.0, after.1 - before.1);
     if all > 0.0 { (1.0 - idle / all).clamp(0.0, 1.0) } else { 0.0 }
 }
@@ -69,13 +71,15 @@ mod tests {
     fn use_by_others_is_seen() {
         let before = parse("cpu  100 0 50 800 50 0 0 0 0 0\ncpu0 1 2\n").expect("complete");
         let after = parse("cpu  130 0 60 840 50 0 0 20 7 0\n").expect("complete");
-        assert_eq!(busy(before, after), 0.6);
-        assert_eq!((parse("intr 1 2"), busy(before, before)), (None, 0.0));
+        assert_eq!(busy_fraction(before, after), 0.6);
+        assert_eq!((parse("intr 1 2"), busy_fraction(before, before)), (None, 0.0));
     }
 
     #[test]
     fn a_noisy_machine_is_called_so() {
         let machine = |busy_before| Machine { cores: 2, kernel: "6".into(), busy_before };
-        assert!(machine(0.5).line().contains("NOISY") && !machine(0.05).line().contains("NOISY"));
+        assert!(
+            machine(0.5).summary_line().contains("NOISY") && !machine(0.05).summary_line().contains("NOISY")
+        );
     }
 }

@@ -74,13 +74,13 @@ pub enum BenchName {
 impl BenchName {
     /// Whether the benchmark measures a single storage node rather than SQL.
     #[must_use]
-    pub fn is_of_device(self) -> bool {
+    pub fn is_storage_benchmark(self) -> bool {
         matches!(self, BenchName::Append | BenchName::Pages | BenchName::NodeRestart)
     }
 
     /// Whether the benchmark is a standard workload that runs on all systems under test.
     #[must_use]
-    pub fn is_load(self) -> bool {
+    pub fn is_standard_workload(self) -> bool {
         use BenchName::{
             All, Backup, Capacity, Clone, Drop, Encryption, Failover, Groups, Growth, Lag, Load, Region,
             Restart, Scan, Tls, Tpch,
@@ -103,12 +103,12 @@ impl BenchName {
                 | Scan
                 | Tpch
         );
-        !is_other && !self.is_of_device()
+        !is_other && !self.is_storage_benchmark()
     }
 
     /// Returns the individual benchmarks that this name selects.
     #[must_use]
-    pub fn parts(self) -> Vec<BenchName> {
+    pub fn expand(self) -> Vec<BenchName> {
         use clap::ValueEnum;
         match self {
             BenchName::All => {
@@ -122,7 +122,7 @@ impl BenchName {
 
     /// Returns the name of the sysbench script, or `None` if this is not a sysbench workload.
     #[must_use]
-    pub fn script(self) -> Option<&'static str> {
+    pub fn sysbench_script(self) -> Option<&'static str> {
         Some(match self {
             BenchName::OltpInsert => "oltp_insert",
             BenchName::OltpReadWrite => "oltp_read_write",
@@ -140,8 +140,8 @@ impl BenchName {
 
     /// Returns the prefix of the benchmark's result names.
     #[must_use]
-    pub fn short(self) -> &'static str {
-        match self.script() {
+    pub fn result_prefix(self) -> &'static str {
+        match self.sysbench_script() {
             Some(script) => script.trim_start_matches("oltp_").trim_start_matches("select_random_"),
             None if self == BenchName::Tpcb => "tpcb",
             None if self == BenchName::Select => "select",
@@ -175,9 +175,9 @@ mod tests {
 
     #[test]
     fn all_stands_for_everything_once() {
-        let parts = BenchName::All.parts();
-        assert_eq!(parts.iter().filter(|name| name.is_load()).count(), 13);
-        let mut names: Vec<_> = parts.iter().map(|load| load.short()).collect();
+        let parts = BenchName::All.expand();
+        assert_eq!(parts.iter().filter(|name| name.is_standard_workload()).count(), 13);
+        let mut names: Vec<_> = parts.iter().map(|load| load.result_prefix()).collect();
         names.sort_unstable();
         names.dedup();
         assert_eq!(

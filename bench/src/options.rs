@@ -3,11 +3,11 @@
 
 use std::path::Path;
 
-use sextant_redo::Segments;
+use sextant_redo::SegmentLayout;
 
 use crate::compare::alternate;
-use crate::peer::{Peer, SextantCluster};
-use crate::report::{Figure, Report, Side};
+use crate::peer::{SextantCluster, SystemUnderTest};
+use crate::report::{Metric, Report, SystemResults};
 use crate::workload::Workload;
 use crate::workload::pgbench::{Pgbench, Script};
 use crate::{BenchArgs, BenchError};
@@ -21,7 +21,7 @@ pub(crate) struct ClusterFeature {
     title: &'static str,
     /// Labels of the clusters without and with the feature.
     words: [&'static str; 2],
-    with: fn(&Path, Segments) -> Result<SextantCluster, BenchError>,
+    with: fn(&Path, SegmentLayout) -> Result<SextantCluster, BenchError>,
 }
 
 /// TLS between the processes of a cluster, and to its clients.
@@ -48,26 +48,26 @@ pub(crate) fn run(choice: &ClusterFeature, args: &BenchArgs, sextant: &Path) -> 
         (plain, SextantCluster::start(sextant, args.segments)?),
         (with, (choice.with)(sextant, args.segments)?),
     ];
-    let mut sides: Vec<(&dyn Peer, Side)> = Vec::new();
+    let mut sides: Vec<(&dyn SystemUnderTest, SystemResults)> = Vec::new();
     for (name, cluster) in &clusters {
         eprintln!("{name}: loading ...");
         load.load(&cluster.target())?;
         load.run(&cluster.target(), WARM_UP_S)?;
         let configuration = format!("{name}: {}", cluster.configuration());
-        sides.push((cluster, Side { name: (*name).to_owned(), configuration, rounds: Vec::new() }));
+        sides.push((cluster, SystemResults { name: (*name).to_owned(), configuration, rounds: Vec::new() }));
     }
     alternate(&load, &mut sides, rounds, seconds)?;
-    let sides: Vec<Side> = sides.into_iter().map(|(_, side)| side).collect();
+    let sides: Vec<SystemResults> = sides.into_iter().map(|(_, side)| side).collect();
     let title = format!("{}: {}, {rounds} rounds of {seconds} s", choice.title, load.title());
     let figures = figures(choice.name, &sides);
     Ok(Report { name: choice.name, title, sides, checks: Vec::new(), figures })
 }
 
-fn figures(name: &str, sides: &[Side]) -> Vec<Figure> {
+fn figures(name: &str, sides: &[SystemResults]) -> Vec<Metric> {
     let [plain, with] = sides else { return Vec::new() };
     let mut figures = vec![
-        Figure::new(format!("{name}_plain_cpu_us_per_txn"), plain.cluster_cpu_us(), "us"),
-        Figure::new(format!("{name}_cpu_us_per_txn"), with.cluster_cpu_us(), "us"),
+        Metric::new(format!("{name}_plain_cpu_us_per_txn"), plain.cluster_cpu_us(), "us"),
+        Metric::new(format!("{name}_cpu_us_per_txn"), with.cluster_cpu_us(), "us"),
     ];
     figures.extend(with.ratios_to(plain, name));
     figures

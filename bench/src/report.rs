@@ -2,21 +2,21 @@
 
 use serde::Serialize;
 
-use crate::cpu::{CLIENT, Seconds};
-use crate::peer::Peer;
+use crate::cpu::{CLIENT_ROLE, CpuSecondsByRole};
+use crate::peer::SystemUnderTest;
 use crate::rounds::{Series, paired_ratio};
-use crate::workload::{Measured, percentile_ms};
+use crate::workload::{Measurements, percentile_ms};
 
 /// Results are marked as noisy when the spread between rounds exceeds this.
-const NOISY: f64 = 0.25;
+const NOISY_SPREAD: f64 = 0.25;
 
 /// The measurements of one round on one system.
 #[derive(Debug, Clone, Serialize)]
-pub struct Round {
+pub struct RoundResult {
     /// The load generator's own measurements.
-    pub measured: Measured,
+    pub measured: Measurements,
     /// CPU microseconds per transaction, by process role.
-    pub cpu_us: Seconds,
+    pub cpu_us: CpuSecondsByRole,
     /// Bytes of log per transaction.
     pub log_bytes: f64,
     /// Log write requests to each copy per transaction, if the system counts them.
@@ -25,40 +25,52 @@ pub struct Round {
 
 /// One system in a comparison, with its results.
 #[derive(Debug, Clone, Serialize)]
-pub struct Side {
+pub struct SystemResults {
     pub name: String,
     /// A description of the system's configuration.
     pub configuration: String,
     /// The rounds in the order of measurement.
-    pub rounds: Vec<Round>,
+    pub rounds: Vec<RoundResult>,
 }
 
-impl Side {
+impl SystemResults {
     /// Creates an entry for `peer` with no rounds yet.
     #[must_use]
-    pub fn of(peer: &dyn Peer) -> Side {
-        Side { name: peer.name().to_owned(), configuration: peer.configuration(), rounds: Vec::new() }
+    pub fn for_system(peer: &dyn SystemUnderTest) -> SystemResults {
+        SystemResults {
+            name: peer.name().to_owned(),
+            configuration: peer.configuration(),
+            rounds: Vec::new(),
+        }
     }
 
     /// Returns the servers' CPU time per transaction, in microseconds.
     pub(crate) fn cluster_cpu_us(&self) -> f64 {
-        self.cpu_us().into_iter().filter(|(role, _)| role != CLIENT).map(|(_, us)| us).sum()
+        self.cpu_us_per_transaction()
+            .into_iter()
+            .filter(|(role, _)| role != CLIENT_ROLE)
+            .map(|(_, us)| us)
+            .sum()
     }
 
     /// Returns the ratios to another Sextant cluster of total CPU per transaction, engine CPU per transaction, and throughput.
-    pub(crate) fn ratios_to(&self, other: &Side, name: &str) -> Vec<Figure> {
-        let engine = |side: &Side| {
-            side.cpu_us().into_iter().filter(|(role, _)| role == "engine").map(|(_, us)| us).sum()
+    pub(crate) fn ratios_to(&self, other: &SystemResults, name: &str) -> Vec<Metric> {
+        let engine = |side: &SystemResults| {
+            side.cpu_us_per_transaction()
+                .into_iter()
+                .filter(|(role, _)| role == "engine")
+                .map(|(_, us)| us)
+                .sum()
         };
-        let ratio = |of: fn(&Side) -> f64| of(self) / of(other).max(0.001);
+        let ratio = |of: fn(&SystemResults) -> f64| of(self) / of(other).max(0.001);
         vec![
-            Figure::new(format!("{name}_cpu_ratio"), ratio(Side::cluster_cpu_us), "ratio"),
-            Figure::new(format!("{name}_engine_cpu_ratio"), ratio(engine), "ratio"),
-            Figure::new(format!("{name}_tps_ratio"), paired_ratio(&self.tps(), &other.tps()), "ratio"),
+            Metric::new(format!("{name}_cpu_ratio"), ratio(SystemResults::cluster_cpu_us), "ratio"),
+            Metric::new(format!("{name}_engine_cpu_ratio"), ratio(engine), "ratio"),
+            Metric::new(format!("{name}_tps_ratio"), paired_ratio(&self.tps(), &other.tps()), "ratio"),
         ]
     }
 
-    fn series(&self, of: impl Fn(&Round) -> f64) -> Series {
+    fn series(&self, of: impl Fn(&RoundResult) -> f64) -> Series {
         Series { values: self.rounds.iter().map(of).collect() }
     }
 
@@ -68,7 +80,7 @@ impl Side {
         self.series(|round| round.measured.tps)
     }
 
-    /// Returns the rate used for comparison in each round; see [`Measured::rate`].
+    /// Returns the rate used for comparison in each round; see [`Measurements::rate`].
     #[must_use]
     pub fn rate(&self) -> Series {
         self.series(|round| round.measured.rate())
@@ -78,7 +90,7 @@ impl Side {
     fn details(&self) -> Vec<String> {
         let first = self.rounds.first().map_or(&[][..], |round| &round.measured.parts);
         let line = |(n, name): (usize, &'static str)| {
-            let of = |figure: &dyn Fn(&crate::workload::Part) -> f64| {
+            let of = |figure: &dyn Fn(&crate::workload::TransactionTypeStats) -> f64| {
                 self.series(|round| round.measured.parts.get(n).map_or(0.0, figure)).median()
             };
             let [p50, p90, p99] =
@@ -106,7 +118,7 @@ impl Side {
 
     /// Returns the median CPU microseconds per transaction, by role.
     #[must_use]
-    pub fn cpu_us(&self) -> Seconds {
+    pub fn cpu_us_per_transaction(&self) -> CpuSecondsByRole {
         let roles = self.rounds.iter().flat_map(|round| round.cpu_us.keys());
         let median =
             |role: &String| self.series(|round| round.cpu_us.get(role).copied().unwrap_or(0.0)).median();
@@ -115,13 +127,13 @@ impl Side {
 
     /// Returns the median bytes of log per transaction.
     #[must_use]
-    pub fn log_bytes(&self) -> f64 {
+    pub fn log_bytes_per_transaction(&self) -> f64 {
         self.series(|round| round.log_bytes).median()
     }
 
     /// Returns the median number of log write requests to each copy per transaction, if they are counted.
     #[must_use]
-    pub fn requests(&self) -> Option<f64> {
+    pub fn log_writes_per_transaction(&self) -> Option<f64> {
         let counted: Vec<f64> = self.rounds.iter().filter_map(|round| round.requests).collect();
         (!counted.is_empty()).then(|| Series { values: counted }.median())
     }
@@ -129,17 +141,17 @@ impl Side {
 
 /// A named result, printed as a `result NAME VALUE UNIT` line.
 #[derive(Debug, Clone, Serialize)]
-pub struct Figure {
+pub struct Metric {
     /// A stable name that scripts can rely on.
     pub name: String,
     pub value: f64,
     pub unit: &'static str,
 }
 
-impl Figure {
+impl Metric {
     #[must_use]
-    pub fn new(name: impl Into<String>, value: f64, unit: &'static str) -> Figure {
-        Figure { name: name.into(), value, unit }
+    pub fn new(name: impl Into<String>, value: f64, unit: &'static str) -> Metric {
+        Metric { name: name.into(), value, unit }
     }
 }
 
@@ -151,22 +163,21 @@ pub struct Report {
     /// A description of the workload and its parameters.
     pub title: String,
     /// The systems compared, with Sextant first.
-    pub sides: Vec<Side>,
+    pub sides: Vec<SystemResults>,
     /// The results of the consistency checks run on each system after the workload.
     pub checks: Vec<String>,
     /// The summary results.
-    pub figures: Vec<Figure>,
+    pub figures: Vec<Metric>,
 }
 
 impl Report {
     /// Returns the lines printed below the table: transaction types, aborts, consistency checks and noise warnings.
     #[must_use]
-    pub fn remarks(&self) -> Vec<String> {
-        let details = self.sides.iter().flat_map(Side::details);
-        let noisy =
-            self.sides.iter().filter(|side| side.tps().spread() > NOISY).map(|side| {
-                format!("noisy: rounds of {} differ by more than {:.0} %", side.name, NOISY * 100.0)
-            });
+    pub fn footnotes(&self) -> Vec<String> {
+        let details = self.sides.iter().flat_map(SystemResults::details);
+        let noisy = self.sides.iter().filter(|side| side.tps().spread() > NOISY_SPREAD).map(|side| {
+            format!("noisy: rounds of {} differ by more than {:.0} %", side.name, NOISY_SPREAD * 100.0)
+        });
         details.chain(self.checks.iter().cloned()).chain(noisy).collect()
     }
 
@@ -181,7 +192,7 @@ impl Report {
             "", "median tps", "p50 ms", "p99 ms", "spread", "cpu us/txn", "log B/txn"
         );
         for side in &self.sides {
-            let (tps, cpu): (Series, f64) = (side.tps(), side.cpu_us().values().sum());
+            let (tps, cpu): (Series, f64) = (side.tps(), side.cpu_us_per_transaction().values().sum());
             println!(
                 "  {:<24} {:>10.0} {:>8.2} {:>8.2} {:>7.0}% {:>10.0} {:>10.0}",
                 side.name,
@@ -190,18 +201,26 @@ impl Report {
                 side.percentile_ms(0.99),
                 tps.spread() * 100.0,
                 cpu,
-                side.log_bytes()
+                side.log_bytes_per_transaction()
             );
         }
         for side in &self.sides {
             let parts: Vec<String> =
-                side.cpu_us().iter().map(|(role, us)| format!("{role} {us:.0}")).collect();
+                side.cpu_us_per_transaction().iter().map(|(role, us)| format!("{role} {us:.0}")).collect();
             println!("  processor us a transaction, {}: {}", side.name, parts.join(", "));
         }
-        self.remarks().iter().for_each(|line| println!("  {line}"));
+        self.footnotes().iter().for_each(|line| println!("  {line}"));
         println!();
         for figure in &self.figures {
             println!("result {} {:.3} {}", figure.name, figure.value, figure.unit);
         }
     }
 }
+
+// Names that release 0.2.0 exported.
+#[deprecated(since = "0.3.0", note = "renamed to `Metric`")]
+pub use self::Metric as Figure;
+#[deprecated(since = "0.3.0", note = "renamed to `RoundResult`")]
+pub use self::RoundResult as Round;
+#[deprecated(since = "0.3.0", note = "renamed to `SystemResults`")]
+pub use self::SystemResults as Side;

@@ -6,7 +6,7 @@ use serde::Serialize;
 
 use crate::machine::Machine;
 use crate::report::Report;
-use crate::table::Table;
+use crate::table::ResultTable;
 use crate::{
     BenchArgs, BenchError, BenchName, branches, capacity, command, compare, device, drops, encryption,
     failover, groups, growth, html, lag, loads, options, region, restart, scan, tpch,
@@ -15,33 +15,33 @@ use crate::{
 /// The results of one benchmark.
 #[derive(Debug, Clone, Serialize)]
 #[serde(untagged)]
-pub enum Section {
+pub enum BenchResult {
     /// A workload compared across several systems.
     Load(Report),
     /// Any other benchmark's free-form table.
-    Table(Table),
+    Table(ResultTable),
 }
 
 /// The results of all benchmarks of one invocation.
 #[derive(Debug, Clone, Serialize)]
-pub struct Run {
+pub struct RunResults {
     /// The machine that the benchmarks ran on.
     pub machine: Machine,
     /// The results in the order in which the benchmarks ran.
-    pub sections: Vec<Section>,
+    pub sections: Vec<BenchResult>,
 }
 
 /// Runs the selected benchmarks, using the binary `sextant` for the cluster. Results measured before an error are still written.
 pub fn run(args: &BenchArgs, sextant: &Path) -> Result<(), BenchError> {
     let (loads, others): (Vec<BenchName>, Vec<BenchName>) =
-        args.name.parts().into_iter().partition(|name| name.is_load());
+        args.name.expand().into_iter().partition(|name| name.is_standard_workload());
     // Report missing programs before starting any server.
-    if others.iter().any(|name| name.is_of_device()) {
+    if others.iter().any(|name| name.is_storage_benchmark()) {
         command::find("fio", "fio")?;
     }
-    let machine = Machine::look();
-    println!("{}", machine.line());
-    let mut run = Run { machine, sections: Vec::new() };
+    let machine = Machine::sample();
+    println!("{}", machine.summary_line());
+    let mut run = RunResults { machine, sections: Vec::new() };
     let outcome = compare::run(args, &loads, sextant, &mut run.sections)
         .and_then(|()| others.iter().try_for_each(|name| other(*name, args, sextant, &mut run.sections)));
     if let Some(file) = &args.json {
@@ -57,36 +57,42 @@ fn other(
     name: BenchName,
     args: &BenchArgs,
     sextant: &Path,
-    sections: &mut Vec<Section>,
+    sections: &mut Vec<BenchResult>,
 ) -> Result<(), BenchError> {
     let section = match name {
-        BenchName::Tls => Section::Load(options::run(&options::TLS, args, sextant)?),
-        BenchName::Backup => Section::Load(options::run(&options::BACKUP, args, sextant)?),
-        BenchName::Capacity => Section::Table(capacity::run(args, sextant)?),
-        BenchName::Clone => Section::Table(branches::run(args, sextant)?),
-        BenchName::Growth => Section::Load(growth::run(args, sextant)?),
-        BenchName::Groups => Section::Load(groups::run(args, sextant)?),
-        BenchName::Drop => Section::Table(drops::run(args, sextant)?),
-        BenchName::Failover => Section::Table(failover::run(args, sextant)?),
-        BenchName::Load => Section::Table(loads::run(args, sextant)?),
-        BenchName::Lag => Section::Table(lag::run(args, sextant)?),
-        BenchName::Region => Section::Table(region::run(args, sextant)?),
-        BenchName::Encryption => Section::Table(encryption::run(args)?),
-        BenchName::Restart => Section::Table(restart::run(args, sextant)?),
-        BenchName::Scan => Section::Table(scan::run(args, sextant)?),
-        BenchName::Tpch => Section::Table(tpch::run(args, sextant)?),
-        _ => Section::Table(device::run(name, args, sextant)?),
+        BenchName::Tls => BenchResult::Load(options::run(&options::TLS, args, sextant)?),
+        BenchName::Backup => BenchResult::Load(options::run(&options::BACKUP, args, sextant)?),
+        BenchName::Capacity => BenchResult::Table(capacity::run(args, sextant)?),
+        BenchName::Clone => BenchResult::Table(branches::run(args, sextant)?),
+        BenchName::Growth => BenchResult::Load(growth::run(args, sextant)?),
+        BenchName::Groups => BenchResult::Load(groups::run(args, sextant)?),
+        BenchName::Drop => BenchResult::Table(drops::run(args, sextant)?),
+        BenchName::Failover => BenchResult::Table(failover::run(args, sextant)?),
+        BenchName::Load => BenchResult::Table(loads::run(args, sextant)?),
+        BenchName::Lag => BenchResult::Table(lag::run(args, sextant)?),
+        BenchName::Region => BenchResult::Table(region::run(args, sextant)?),
+        BenchName::Encryption => BenchResult::Table(encryption::run(args)?),
+        BenchName::Restart => BenchResult::Table(restart::run(args, sextant)?),
+        BenchName::Scan => BenchResult::Table(scan::run(args, sextant)?),
+        BenchName::Tpch => BenchResult::Table(tpch::run(args, sextant)?),
+        _ => BenchResult::Table(device::run(name, args, sextant)?),
     };
     match &section {
-        Section::Load(report) => report.print(),
-        Section::Table(table) => table.print(),
+        BenchResult::Load(report) => report.print(),
+        BenchResult::Table(table) => table.print(),
     }
     sections.push(section);
     Ok(())
 }
 
-fn write_json(run: &Run, file: &Path) -> Result<(), BenchError> {
+fn write_json(run: &RunResults, file: &Path) -> Result<(), BenchError> {
     let what = format!("cannot write {}", file.display());
     let text = serde_json::to_string_pretty(run).map_err(|e| BenchError::Peer(e.to_string()))?;
     std::fs::write(file, text + "\n").map_err(BenchError::io(what))
 }
+
+// Names that release 0.2.0 exported.
+#[deprecated(since = "0.3.0", note = "renamed to `BenchResult`")]
+pub use self::BenchResult as Section;
+#[deprecated(since = "0.3.0", note = "renamed to `RunResults`")]
+pub use self::RunResults as Run;

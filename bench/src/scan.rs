@@ -9,10 +9,10 @@ use std::time::Instant;
 
 use tokio_postgres::{Client, Error, SimpleQueryMessage};
 
-use crate::peer::{Peer, Postgres, Replication, SextantCluster};
+use crate::peer::{Postgres, Replication, SextantCluster, SystemUnderTest};
 use crate::rounds::{Series, paired_ratio};
 use crate::sql::{self, failed};
-use crate::table::Table;
+use crate::table::ResultTable;
 use crate::{BenchArgs, BenchError};
 
 const ROWS: u32 = 10_000_000;
@@ -50,11 +50,11 @@ struct Side<'a> {
     evicts: Option<&'a Postgres>,
 }
 
-pub(crate) fn run(args: &BenchArgs, sextant: &Path) -> Result<Table, BenchError> {
+pub(crate) fn run(args: &BenchArgs, sextant: &Path) -> Result<ResultTable, BenchError> {
     let rows = args.rows.unwrap_or(if args.quick { ROWS_QUICK } else { ROWS });
     let (rounds, _) = args.rounds();
     let postgres = Postgres::start(Replication::Alone)?;
-    let mut table = Table::new(
+    let mut table = ResultTable::new(
         "Scans: median milliseconds for Sextant; standalone PostgreSQL; PostgreSQL reading from disk; Sextant without filter pushdown",
     );
     table.configuration.push(format!("{rows} rows, {rounds} rounds by turns"));
@@ -90,7 +90,7 @@ pub(crate) fn run(args: &BenchArgs, sextant: &Path) -> Result<Table, BenchError>
     Ok(table)
 }
 
-fn load(side: &dyn Peer, rows: u32) -> Result<(), BenchError> {
+fn load(side: &dyn SystemUnderTest, rows: u32) -> Result<(), BenchError> {
     eprintln!("{}: {rows} rows ...", side.name());
     let loaded = async {
         let client = sql::connect(&side.target()).await?;
@@ -115,7 +115,12 @@ fn load(side: &dyn Peer, rows: u32) -> Result<(), BenchError> {
 }
 
 /// Times each query on all `sides`, the first of which is Sextant.
-async fn compare(sides: &[Side<'_>], name: &str, rounds: u32, table: &mut Table) -> Result<(), BenchError> {
+async fn compare(
+    sides: &[Side<'_>],
+    name: &str,
+    rounds: u32,
+    table: &mut ResultTable,
+) -> Result<(), BenchError> {
     let zeros = |_| Series { values: vec![0.0; rounds as usize] };
     let mut total: Vec<Series> = sides.iter().map(zeros).collect();
     for (query, text) in QUERIES {

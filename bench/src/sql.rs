@@ -7,7 +7,7 @@ use tokio::runtime::Builder;
 use tokio_postgres::{Client, Config, Error, NoTls};
 
 use crate::BenchError;
-use crate::workload::Target;
+use crate::workload::ConnectionParams;
 
 /// Runs `work` on a new single-threaded runtime, so that the clients of one workload never compete with each other for CPUs.
 pub(crate) fn block_on<T>(work: impl Future<Output = Result<T, BenchError>>) -> Result<T, BenchError> {
@@ -16,7 +16,7 @@ pub(crate) fn block_on<T>(work: impl Future<Output = Result<T, BenchError>>) -> 
 }
 
 /// Connects to `target`. The connection's I/O task ends when the client is dropped.
-pub(crate) async fn connect(target: &Target) -> Result<Client, Error> {
+pub(crate) async fn connect(target: &ConnectionParams) -> Result<Client, Error> {
     let mut config = Config::new();
     config.host("127.0.0.1").port(target.port).user(&target.user).dbname(&target.database);
     config.application_name("sextant bench");

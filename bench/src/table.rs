@@ -2,22 +2,22 @@
 
 use serde::Serialize;
 
-use crate::report::Figure;
+use crate::report::Metric;
 
 /// The results of a benchmark that is not a standard workload comparison.
 #[derive(Debug, Clone, Serialize)]
-pub struct Table {
+pub struct ResultTable {
     pub(crate) title: &'static str,
     /// Lines that describe the systems and parameters used.
     pub(crate) configuration: Vec<String>,
     /// One line of text per measurement.
     pub(crate) rows: Vec<String>,
-    pub(crate) figures: Vec<Figure>,
+    pub(crate) figures: Vec<Metric>,
 }
 
-impl Table {
-    pub(crate) fn new(title: &'static str) -> Table {
-        Table { title, configuration: Vec::new(), rows: Vec::new(), figures: Vec::new() }
+impl ResultTable {
+    pub(crate) fn new(title: &'static str) -> ResultTable {
+        ResultTable { title, configuration: Vec::new(), rows: Vec::new(), figures: Vec::new() }
     }
 
     /// Adds a row and prints it immediately as progress output.
@@ -27,7 +27,7 @@ impl Table {
     }
 
     pub(crate) fn figure(&mut self, name: impl Into<String>, value: f64, unit: &'static str) {
-        self.figures.push(Figure::new(name, value, unit));
+        self.figures.push(Metric::new(name, value, unit));
     }
 
     pub(crate) fn print(&self) {
@@ -41,3 +41,7 @@ impl Table {
         }
     }
 }
+
+// Names that release 0.2.0 exported.
+#[deprecated(since = "0.3.0", note = "renamed to `ResultTable`")]
+pub use self::ResultTable as Table;

@@ -4,7 +4,7 @@
 use clap::{Args, FromArgMatches};
 use sextant_bench::BenchArgs;
 use sextant_bench::BenchError;
-use sextant_bench::peer::{Peer, Postgres, Replication};
+use sextant_bench::peer::{Postgres, Replication, SystemUnderTest};
 use sextant_bench::workload::Workload;
 use sextant_bench::workload::pgbench::{Pgbench, Script};
 
@@ -15,10 +15,11 @@ fn a_commit_of_the_quorum_peer_waits_for_three_standbys() {
         Err(error @ BenchError::Missing { .. }) => return println!("skipped: {error}"),
         other => other.expect("PostgreSQL starts"),
     };
-    let standbys =
-        postgres.sql("select count(*) from pg_stat_replication where sync_state = 'quorum'").expect("query");
+    let standbys = postgres
+        .run_sql("select count(*) from pg_stat_replication where sync_state = 'quorum'")
+        .expect("query");
     assert_eq!(standbys.trim(), "5");
-    let setting = postgres.sql("show synchronous_standby_names").expect("query");
+    let setting = postgres.run_sql("show synchronous_standby_names").expect("query");
     assert_eq!(setting.trim(), "ANY 3 (s1,s2,s3,s4,s5)");
 
     let words = ["bench", "tpcb", "--clients", "2", "--scale", "1"];

@@ -30,7 +30,7 @@ impl Address {
 
     /// Like `look_up`, but tolerates a name that does not resolve yet because its process is down.
     pub(crate) fn look_up_or_wait(&self) -> SocketAddr {
-        names::find_or_wait(&self.0)
+        names::resolve_or_placeholder(&self.0)
     }
 
     /// Resolves several addresses, of which some may be down and unresolvable. Fails only if none resolves.

@@ -77,7 +77,7 @@ fn of_environment() -> Option<KeySource> {
 
 async fn use_key(source: Option<KeySource>) -> Result<(), ArchiveKeyError> {
     if let Some(source) = source {
-        archive::use_keys(read(&source).await?);
+        archive::set_keys(read(&source).await?);
     }
     Ok(())
 }

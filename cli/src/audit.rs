@@ -72,7 +72,7 @@ impl Audit {
 
 /// Runs `sextant audit`.
 pub(crate) async fn run(audit: Audit) -> Result<(), StatusError> {
-    let mut known = MetaClient::new(audit.ask.target.addresses()?).audit().await?;
+    let mut known = MetaClient::new(audit.ask.target.addresses()?).audit_trail().await?;
     known.retain(|record| audit.wants(record));
     let shown = known.split_off(known.len().saturating_sub(audit.last));
     let shown = shown.into_iter().map(|record| Shown { at: time(record.at_ms), record });

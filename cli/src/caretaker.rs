@@ -15,7 +15,7 @@ use sextant_meta::promotion::TIER_MAX;
 use sextant_meta::{ClusterView, MetaClient, VolumeInfo, WriterInfo};
 use sextant_node::http_get;
 use sextant_redo::{VolumeEpoch, VolumeId};
-use sextant_volume::past::settle_unwritten;
+use sextant_volume::past::send_vdl_without_writer;
 use sextant_volume::{Candidacy, OpenOptions, Volume, VolumeError};
 use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep};
@@ -43,7 +43,7 @@ pub(crate) async fn open(
     let options = OpenOptions {
         advertise: NOWHERE.to_owned(),
         http: NOWHERE.to_owned(),
-        standing: Candidacy::waiting(TIER_MAX, 0),
+        standing: Candidacy::without_writer(TIER_MAX, 0),
         must_exist: true,
         deadline,
         ..OpenOptions::new(client.clone(), name, instance)
@@ -72,7 +72,7 @@ pub(crate) async fn run(client: MetaClient, member: u64) -> Infallible {
                 let repair = || tasks.spawn(repair(client.clone(), volume.clone(), instance.clone()));
                 repairing.entry(volume.id).or_insert_with(repair);
             } else if settled.get(&volume.id) != Some(&volume.epoch)
-                && (is_unopened(volume) || settle_unwritten(&view, volume).await)
+                && (is_unopened(volume) || send_vdl_without_writer(&view, volume).await)
             {
                 settled.insert(volume.id, volume.epoch);
             }
@@ -135,7 +135,7 @@ async fn repair(client: MetaClient, info: VolumeInfo, instance: String) {
     // Opening the volume cleared the record that routers use to wake a paused engine. Restore it.
     if let Some(paused) = info.paused
         && let Err(error) =
-            client.volume_paused(info.id, WriterInfo { epoch: volume.epoch(), ..paused }).await
+            client.mark_volume_paused(info.id, WriterInfo { epoch: volume.epoch(), ..paused }).await
     {
         tracing::debug!(volume = info.name, %error, "cannot record the paused engine in the metadata again");
     }

@@ -30,7 +30,7 @@ impl Logs {
 
     /// Starts logging.
     pub(crate) fn start(&self) {
-        logging::init_as(self.log.as_deref(), self.log_format.unwrap_or_default());
+        logging::init_with_format(self.log.as_deref(), self.log_format.unwrap_or_default());
     }
 }
 

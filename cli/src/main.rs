@@ -301,7 +301,7 @@ fn main() -> ExitCode {
         Verb::Bench(arguments) => report(bench(&arguments)),
         Verb::Engine(options) => on(Builder::new_multi_thread(), |runtime| {
             roles::prepare("engine");
-            usage::collects_memory_by(allocator::collect);
+            usage::set_memory_release_hook(allocator::collect);
             roles::exit(runtime.block_on(roles::engine::run(options)))
         }),
         Verb::Router(options) => on(Builder::new_multi_thread(), |runtime| {

@@ -77,7 +77,7 @@ pub(crate) struct Change {
 impl Change {
     /// Returns a metadata client that identifies the operator for the audit log.
     pub(crate) fn client(&self) -> Result<MetaClient, TargetError> {
-        Ok(MetaClient::new(self.ask.target.addresses()?).operated_by(&operator()))
+        Ok(MetaClient::new(self.ask.target.addresses()?).with_operator(&operator()))
     }
 }
 
@@ -130,7 +130,7 @@ impl Target {
     pub(crate) fn certificate(&self) -> Result<(), TargetError> {
         let given = || std::env::var_os("SEXTANT_TLS_DIR").filter(|dir| !dir.is_empty()).map(PathBuf::from);
         match self.tls_dir.clone().or_else(given) {
-            Some(dir) => Ok(cluster_transport::start(&dir, Mode::Require)?),
+            Some(dir) => Ok(cluster_transport::enable_tls(&dir, Mode::Require)?),
             None => Ok(()),
         }
     }
@@ -144,7 +144,7 @@ impl Target {
         match ClusterFile::read(&self.data)? {
             Some(file) => {
                 if let Some(dir) = &file.tls_dir {
-                    cluster_transport::start(dir, Mode::Require)?;
+                    cluster_transport::enable_tls(dir, Mode::Require)?;
                 }
                 Ok(file.meta())
             }

@@ -30,7 +30,7 @@ impl Tls {
         let file: Tls = file.map_or_else(|| Ok(Tls::default()), config::load)?;
         let mode = self.tls_mode.or(file.tls_mode);
         match self.tls_dir.as_ref().or(file.tls_dir.as_ref()) {
-            Some(dir) => Ok(cluster_transport::start(dir, mode.unwrap_or_default())?),
+            Some(dir) => Ok(cluster_transport::enable_tls(dir, mode.unwrap_or_default())?),
             None if mode.is_some() => Err(RoleError::Wrong(
                 "tls_mode has no effect without a certificate: set tls_dir, too".to_owned(),
             )),

@@ -20,7 +20,7 @@ use sextant_redo::VolumeId;
 use tokio::time::{sleep, timeout};
 
 use crate::config::EngineConfig;
-use crate::front::Probe;
+use crate::front::EngineStatus;
 use crate::port::Port;
 use crate::server::Server;
 
@@ -88,13 +88,13 @@ pub(crate) fn record_resume(woken: Instant) {
 /// The port cannot be kept open.
 pub(crate) async fn pause_until_client(
     (config, meta): (&EngineConfig, &MetaClient),
-    probe: &Probe,
+    probe: &EngineStatus,
     port: &Port,
     wrote: Option<(VolumeId, WriterInfo)>,
 ) -> std::io::Result<()> {
     let was_writer = wrote.is_some();
     if let Some((volume, writer)) = wrote {
-        match timeout(TOLD, meta.volume_paused(volume, writer)).await {
+        match timeout(TOLD, meta.mark_volume_paused(volume, writer)).await {
             Ok(Ok(())) => {}
             Ok(Err(error)) => {
                 tracing::info!(%error, "could not record the pause; routers cannot wake this engine, so clients must connect directly")
@@ -106,7 +106,7 @@ pub(crate) async fn pause_until_client(
     let _shown = probe.mark_paused();
     RESTS.set(1);
     let _over = Over;
-    usage::give_memory_back();
+    usage::release_unused_memory();
     let seconds = config.pause_after_s.unwrap_or_default();
     tracing::info!(seconds, "engine is idle; pausing until a client connects");
     port.wait_for_client().await?;

@@ -6,11 +6,11 @@ use std::time::Duration;
 
 use serde::Deserialize;
 use sextant_meta::promotion::{TIER_DEFAULT, TIER_MAX};
-use sextant_redo::{Geometry, Segments};
+use sextant_redo::{Geometry, SegmentLayout};
 use sextant_values::password::Verifier;
 use sextant_volume::Candidacy;
 
-use crate::audit::classes::Classes;
+use crate::audit::classes::AuditClasses;
 use crate::auth;
 use crate::auth::rules::Network;
 use crate::server::Limits;
@@ -84,7 +84,7 @@ pub struct EngineConfig {
     /// The volume's segment layout: `full` (six full segments, the default for a new volume) or `full-tail` (three full and three
     /// tail segments). It is fixed when the volume is created, and a different value for an existing volume is rejected.
     #[serde(default)]
-    pub segments: Option<Segments>,
+    pub segments: Option<SegmentLayout>,
     /// Refuse to start if there is no volume of that name, instead of creating an empty one.
     #[serde(default)]
     pub must_exist: bool,
@@ -136,9 +136,9 @@ pub struct EngineConfig {
     /// proxy is trusted.
     #[serde(default)]
     pub proxy_protocol_networks: Vec<Network>,
-    /// The statement classes to audit: see [`Classes`]. Default: changes to roles, privileges and settings.
+    /// The statement classes to audit: see [`AuditClasses`]. Default: changes to roles, privileges and settings.
     #[serde(default)]
-    pub audit: Classes,
+    pub audit: AuditClasses,
     /// The maximum size of a client message, in bytes, which limits the memory that one connection can hold. Default 64 MiB, more
     /// than any reasonable statement or COPY chunk.
     #[serde(default = "default_message_bytes_max")]
@@ -225,20 +225,20 @@ impl EngineConfig {
             superuser_password: None,
             authentication_timeout_s: default_login_s(),
             proxy_protocol_networks: Vec::new(),
-            audit: Classes::default(),
+            audit: AuditClasses::default(),
             message_bytes_max: default_message_bytes_max(),
         }
     }
 
     /// Returns the `host:port` at which clients reach this engine.
     #[must_use]
-    pub fn advertised(&self) -> String {
+    pub fn advertised_address(&self) -> String {
         self.advertise.clone().unwrap_or_else(|| self.listen.to_string())
     }
 
     /// Returns the `host:port` at which other hosts reach `/metrics` and `/health`.
     #[must_use]
-    pub fn advertised_http(&self) -> String {
+    pub fn advertised_http_address(&self) -> String {
         let beside = self.advertise.as_ref().filter(|_| self.http.ip().is_unspecified());
         let host = beside.and_then(|advertised| advertised.rsplit_once(':')).map(|(host, _)| host);
         let told =
@@ -248,7 +248,7 @@ impl EngineConfig {
 
     /// Returns the path of the prewarm file, or `None` if prewarming is disabled.
     #[must_use]
-    pub fn cache_list(&self) -> Option<PathBuf> {
+    pub fn prewarm_file_path(&self) -> Option<PathBuf> {
         let in_name = |c: char| if c.is_ascii_alphanumeric() || "-_.".contains(c) { c } else { '_' };
         let name = || format!("sextant-{}.pages", self.instance.chars().map(in_name).collect::<String>());
         let file = self.cache_list.clone().unwrap_or_else(|| self.temp_dir.join(name()));
@@ -258,7 +258,7 @@ impl EngineConfig {
     /// Returns this engine's promotion priority among the engines that wait for the volume.
     #[must_use]
     pub fn candidacy(&self) -> Candidacy {
-        Candidacy::waiting(self.tier, self.cache_bytes as u64)
+        Candidacy::without_writer(self.tier, self.cache_bytes as u64)
     }
 
     /// Returns the geometry for a volume that this engine creates.
@@ -282,15 +282,15 @@ impl EngineConfig {
 
     /// Returns the paths of the authentication rules and the TLS files.
     #[must_use]
-    pub fn door_files(&self) -> auth::Files {
+    pub fn auth_file_paths(&self) -> auth::AuthFilePaths {
         let pair = self.ssl_cert_file.clone().zip(self.ssl_key_file.clone());
-        let tls = pair.map(|(certificate, key)| auth::tls::Files {
+        let tls = pair.map(|(certificate, key)| auth::tls::TlsFilePaths {
             certificate,
             key,
             authorities: self.ssl_ca_file.clone(),
             revoked: self.ssl_crl_file.clone(),
         });
-        auth::Files { rules: self.hba_file.clone(), tls }
+        auth::AuthFilePaths { rules: self.hba_file.clone(), tls }
     }
 
     /// Validates the settings beyond what their types enforce.
@@ -376,16 +376,16 @@ mod tests {
     #[test]
     fn defaults_fill_in_and_unknown_keys_are_refused() {
         let config = parse(&format!("{{{LEAST}}}")).unwrap();
-        assert_eq!(config.advertised(), "127.0.0.1:1");
-        assert_eq!(config.advertised_http(), "127.0.0.1:2");
+        assert_eq!(config.advertised_address(), "127.0.0.1:1");
+        assert_eq!(config.advertised_http_address(), "127.0.0.1:2");
         let behind = EngineConfig {
             http: ([0, 0, 0, 0], 2).into(),
             advertise: Some("db1.internal:5432".to_owned()),
             ..config.clone()
         };
-        assert_eq!(behind.advertised_http(), "db1.internal:2");
+        assert_eq!(behind.advertised_http_address(), "db1.internal:2");
         assert_eq!(config.volume, "main");
-        let list = |config: &EngineConfig| config.cache_list();
+        let list = |config: &EngineConfig| config.prewarm_file_path();
         assert_eq!(list(&config), Some(std::env::temp_dir().join("sextant-a.pages")));
         let named = |key: &str| parse(&format!("{{{LEAST},{key}}}")).unwrap();
         let elsewhere = EngineConfig { instance: "../../b c".to_owned(), ..named(r#""temp_dir":"/t""#) };

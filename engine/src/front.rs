@@ -30,27 +30,27 @@ use crate::replica::ReplicationSource;
 use crate::run::EngineError;
 use crate::server::Server;
 use crate::server::activity::SessionActivity;
-use crate::session::End;
+use crate::session::TerminationReason;
 use crate::time_travel::TimeTravel;
 use crate::{auto_pause, metrics, prewarm};
 
 /// How long open transactions may continue during a switchover.
-const HAND_OVER: Duration = Duration::from_secs(1);
+const SWITCHOVER_GRACE_PERIOD: Duration = Duration::from_secs(1);
 /// The phase reported during a switchover.
 const HANDING_OVER: &str = "handing over";
 /// The phases of an idle engine that is about to pause, and that has paused.
 const PAUSING: &str = "pausing";
 const PAUSED: &str = "paused";
 /// How long sessions get to send their final error and close.
-const GOODBYE: Duration = Duration::from_secs(2);
+const SESSION_CLOSE_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// A source of the volume details shown in `/health`.
-pub trait Describe: Send + Sync {
+pub trait DescribeVolume: Send + Sync {
     /// Returns the volume's details as JSON.
     fn describe(&self) -> Value;
 }
 
-impl<F: Fn() -> Value + Send + Sync> Describe for F {
+impl<F: Fn() -> Value + Send + Sync> DescribeVolume for F {
     fn describe(&self) -> Value {
         self()
     }
@@ -60,7 +60,7 @@ struct Open {
     server: Arc<Server>,
     tier: u8,
     store: Arc<dyn LogStore>,
-    volume: Arc<dyn Describe>,
+    volume: Arc<dyn DescribeVolume>,
     /// The log source for replicas. It is `None` on a replica.
     source: Option<Arc<ReplicationSource>>,
 }
@@ -78,7 +78,7 @@ impl State {
 
 /// The engine's shared status for `/health`, together with its authenticator and autoscaler. Cheap to clone.
 #[derive(Clone)]
-pub struct Probe {
+pub struct EngineStatus {
     state: Arc<Mutex<State>>,
     /// The cross-region replication status, set while the volume follows another region.
     region: Arc<Mutex<Region>>,
@@ -111,23 +111,23 @@ impl Drop for RegionStatusGuard {
     }
 }
 
-impl Probe {
+impl EngineStatus {
     /// Creates the status of an engine that is waiting for its volume and has no authentication rules or TLS.
     #[must_use]
-    pub fn opening() -> Probe {
-        Probe::behind(Authenticator::plain())
+    pub fn waiting_for_volume() -> EngineStatus {
+        EngineStatus::with_authenticator(Authenticator::without_rules_or_tls())
     }
 
-    /// Like [`Probe::opening`], but with the given authenticator. Autoscaling is off.
+    /// Like [`EngineStatus::waiting_for_volume`], but with the given authenticator. Autoscaling is off.
     #[must_use]
-    pub fn behind(door: Arc<Authenticator>) -> Probe {
-        Probe::with_capacity(door, Capacity::unbounded())
+    pub fn with_authenticator(door: Arc<Authenticator>) -> EngineStatus {
+        EngineStatus::with_capacity(door, Capacity::unbounded())
     }
 
     /// Creates the status with the given authenticator and autoscaler.
-    pub(crate) fn with_capacity(door: Arc<Authenticator>, capacity: Arc<Capacity>) -> Probe {
+    pub(crate) fn with_capacity(door: Arc<Authenticator>, capacity: Arc<Capacity>) -> EngineStatus {
         let state = Arc::new(Mutex::new(State::opening()));
-        Probe { state, region: Arc::default(), authenticator: door, capacity }
+        EngineStatus { state, region: Arc::default(), authenticator: door, capacity }
     }
 
     /// Returns the engine's autoscaler.
@@ -158,7 +158,7 @@ impl Probe {
     }
 
     /// Publishes the cross-region replication status until the returned guard is dropped.
-    pub(crate) fn show_region(&self, shown: &RegionStatus) -> RegionStatusGuard {
+    pub(crate) fn publish_region_status(&self, shown: &RegionStatus) -> RegionStatusGuard {
         self.region.lock().shown = Some(shown.clone());
         RegionStatusGuard(Arc::clone(&self.region), |region| region.shown = None)
     }
@@ -170,12 +170,12 @@ impl Probe {
     }
 
     /// Reports that the engine is serving as a read replica.
-    pub(crate) fn replica(
+    pub(crate) fn mark_replica(
         &self,
         server: &Arc<Server>,
         tier: u8,
         store: Arc<dyn LogStore>,
-        volume: Arc<dyn Describe>,
+        volume: Arc<dyn DescribeVolume>,
     ) {
         let server = Arc::clone(server);
         let open = Open { server, tier, store, volume, source: None };
@@ -183,7 +183,7 @@ impl Probe {
     }
 
     /// Starts a graceful shutdown, giving open transactions up to `drain` to finish.
-    pub(crate) async fn leave(&self, drain: Duration) {
+    pub(crate) async fn begin_shutdown(&self, drain: Duration) {
         let server = {
             let mut state = self.state.lock();
             state.phase = "stopping";
@@ -191,23 +191,23 @@ impl Probe {
         };
         let Some(server) = server else { return };
         tracing::info!(
-            connections = server.connections(),
+            connections = server.connection_count(),
             "shutting down: sessions end when their transactions finish"
         );
-        if !server.end(End::Leave, drain).await {
+        if !server.end_sessions(TerminationReason::Leave, drain).await {
             tracing::warn!(
-                connections = server.connections(),
+                connections = server.connection_count(),
                 "drain timeout expired; aborting open transactions"
             );
         }
     }
 
     /// Reports that the engine is no longer serving as a read replica.
-    pub(crate) fn no_replica(&self) {
+    pub(crate) fn clear_replica(&self) {
         *self.state.lock() = State::opening();
     }
 
-    fn phase(&self, phase: &'static str) {
+    fn set_phase(&self, phase: &'static str) {
         self.state.lock().phase = phase;
     }
 
@@ -248,8 +248,8 @@ impl Probe {
                 json!({
                     "role": state.phase,
                     "tier": open.tier,
-                    "connections": open.server.connections(),
-                    "load": self.capacity.load(open.server.connections()),
+                    "connections": open.server.connection_count(),
+                    "load": self.capacity.load(open.server.connection_count()),
                     "oldest_transaction": oldest_transaction(&open.server),
                     "vdl": open.store.vdl().0,
                     "lag_ms": volume.get("lag_ms"),
@@ -291,7 +291,7 @@ fn broken_definitions(server: &Server) -> Value {
 }
 
 /// The reason why an engine stopped serving.
-enum Ended {
+enum StopReason {
     Asked,
     HandsOver,
     Rests,
@@ -307,9 +307,9 @@ enum Ended {
 pub async fn serve(
     config: &EngineConfig,
     store: Arc<dyn LogStore>,
-    volume: Arc<dyn Describe>,
+    volume: Arc<dyn DescribeVolume>,
     listener: TcpListener,
-    probe: &Probe,
+    probe: &EngineStatus,
     shutdown: impl Future<Output = ()>,
 ) -> Result<(), EngineError> {
     serve_new(config, store, volume, Acceptor::new(listener), probe, shutdown).await
@@ -319,9 +319,9 @@ pub async fn serve(
 pub(crate) async fn serve_new(
     config: &EngineConfig,
     store: Arc<dyn LogStore>,
-    volume: Arc<dyn Describe>,
+    volume: Arc<dyn DescribeVolume>,
     port: Acceptor,
-    probe: &Probe,
+    probe: &EngineStatus,
     shutdown: impl Future<Output = ()>,
 ) -> Result<(), EngineError> {
     let pool =
@@ -333,16 +333,16 @@ pub(crate) async fn serve_new(
 pub(crate) async fn serve_with_pool(
     config: &EngineConfig,
     pool: Arc<BufferPool>,
-    volume: Arc<dyn Describe>,
+    volume: Arc<dyn DescribeVolume>,
     mut port: Acceptor,
-    probe: &Probe,
+    probe: &EngineStatus,
     shutdown: impl Future<Output = ()>,
 ) -> Result<(), EngineError> {
     let store = Arc::clone(pool.store());
     let (copied, sized) = (Arc::clone(&pool), Arc::clone(&pool));
     let warmth =
         store.feed().and_then(|feed| Prewarmer::new(config, feed.identity(), &pool, probe.capacity()));
-    let database = Database::open_over(pool, config.temp_dir.clone()).await?;
+    let database = Database::open_with_pool(pool, config.temp_dir.clone()).await?;
     name(&database, config.database.as_deref()).await?;
     if let Some(password) = &config.superuser_password
         && sextant_sql::set_first_password(&database, password).await?
@@ -357,8 +357,8 @@ pub(crate) async fn serve_with_pool(
     if let Some(source) = &source {
         database.set_replication(Arc::<ReplicationSource>::clone(source));
     }
-    let server =
-        Server::behind(probe.authenticator(), database, config.limits()).map_err(EngineError::Threads)?;
+    let server = Server::with_authenticator(probe.authenticator(), database, config.limits())
+        .map_err(EngineError::Threads)?;
     if let Some(feed) = store.feed() {
         server.enable_time_travel(TimeTravel::new(config, feed.identity()));
     }
@@ -372,15 +372,15 @@ pub(crate) async fn serve_with_pool(
         || copies.load(Relaxed) || source.as_ref().is_some_and(|source| !source.replicas().is_empty());
     // The port stays open until the sessions have ended, so that new clients get an error message.
     let ended = tokio::select! {
-        () = Arc::clone(&server).accept_from(&mut port) => Ended::Asked,
-        () = prewarm::run_prewarmer(warmth.as_ref()) => Ended::Asked,
-        () = server.measure() => Ended::Asked,
-        () = probe.capacity().run_autoscaler(&sized, &server, source.as_deref()) => Ended::Asked,
-        () = copy_origin(copied, &copies) => Ended::Asked,
-        () = auto_pause::wait_until_idle(config, &server, is_needed) => Ended::Rests,
-        () = shutdown => Ended::Asked,
-        () = store.asked_to_hand_over() => Ended::HandsOver,
-        error = store.lost() => Ended::Lost(error),
+        () = Arc::clone(&server).accept_from(&mut port) => StopReason::Asked,
+        () = prewarm::run_prewarmer(warmth.as_ref()) => StopReason::Asked,
+        () = server.run_metrics_loop() => StopReason::Asked,
+        () = probe.capacity().run_autoscaler(&sized, &server, source.as_deref()) => StopReason::Asked,
+        () = copy_origin(copied, &copies) => StopReason::Asked,
+        () = auto_pause::wait_until_idle(config, &server, is_needed) => StopReason::Rests,
+        () = shutdown => StopReason::Asked,
+        () = store.asked_to_hand_over() => StopReason::HandsOver,
+        error = store.lost() => StopReason::Lost(error),
     };
     metrics::WRITER.set(0);
     let note_pages = async {
@@ -393,26 +393,30 @@ pub(crate) async fn serve_with_pool(
 }
 
 /// Ends the sessions in the way that the stop reason requires.
-async fn end(ended: Ended, (server, drain): (&Server, Duration), probe: &Probe) -> Result<(), EngineError> {
+async fn end(
+    ended: StopReason,
+    (server, drain): (&Server, Duration),
+    probe: &EngineStatus,
+) -> Result<(), EngineError> {
     match ended {
-        Ended::Asked => {
-            probe.phase("stopping");
+        StopReason::Asked => {
+            probe.set_phase("stopping");
             stop(server, drain).await;
             Ok(())
         }
-        Ended::Rests => {
+        StopReason::Rests => {
             // No client is connected.
             *probe.state.lock() = State { phase: PAUSING, open: None };
             Ok(())
         }
-        Ended::HandsOver => {
-            probe.phase(HANDING_OVER);
+        StopReason::HandsOver => {
+            probe.set_phase(HANDING_OVER);
             hand_over(server).await;
             Ok(())
         }
-        Ended::Lost(error) => {
-            probe.phase("lost");
-            server.end(End::Lost, GOODBYE).await;
+        StopReason::Lost(error) => {
+            probe.set_phase("lost");
+            server.end_sessions(TerminationReason::Lost, SESSION_CLOSE_TIMEOUT).await;
             Err(error.into())
         }
     }
@@ -422,7 +426,7 @@ async fn end(ended: Ended, (server, drain): (&Server, Duration), probe: &Probe) 
 /// Warns if the only database has no name.
 async fn name(database: &Arc<Database>, wanted: Option<&str>) -> Result<(), EngineError> {
     let view = database.catalog.view(None);
-    if view.has_several_databases() {
+    if view.has_database_list() {
         if let Some(wanted) = wanted.filter(|wanted| view.database_named(wanted).is_none()) {
             sextant_sql::create_database(database, wanted).await?;
             tracing::info!(database = wanted, "created a database on the volume");
@@ -448,29 +452,29 @@ async fn name(database: &Arc<Database>, wanted: Option<&str>) -> Result<(), Engi
 /// Lets running statements finish for up to `drain`, then stops them.
 async fn stop(server: &Server, drain: Duration) {
     tracing::info!(
-        connections = server.connections(),
+        connections = server.connection_count(),
         "stopping: sessions end when their current statement finishes"
     );
-    if !server.end(End::Drain, drain).await {
+    if !server.end_sessions(TerminationReason::Drain, drain).await {
         tracing::warn!(
-            connections = server.connections(),
+            connections = server.connection_count(),
             "drain timeout expired; cancelling running statements"
         );
-        server.end(End::Stop, GOODBYE).await;
+        server.end_sessions(TerminationReason::Stop, SESSION_CLOSE_TIMEOUT).await;
     }
 }
 
 async fn hand_over(server: &Server) {
     tracing::info!(
-        connections = server.connections(),
+        connections = server.connection_count(),
         "switchover requested; waiting for open transactions to finish"
     );
-    if !server.end(End::HandOver, HAND_OVER).await {
+    if !server.end_sessions(TerminationReason::HandOver, SWITCHOVER_GRACE_PERIOD).await {
         tracing::warn!(
-            connections = server.connections(),
+            connections = server.connection_count(),
             "rolling back the transactions that are still open"
         );
-        server.end(End::Stop, GOODBYE).await;
+        server.end_sessions(TerminationReason::Stop, SESSION_CLOSE_TIMEOUT).await;
     }
 }
 
@@ -483,3 +487,9 @@ impl From<VolumeError> for EngineError {
         }
     }
 }
+
+// Names that release 0.2.0 exported.
+#[deprecated(since = "0.3.0", note = "renamed to `DescribeVolume`")]
+pub use self::DescribeVolume as Describe;
+#[deprecated(since = "0.3.0", note = "renamed to `EngineStatus`")]
+pub use self::EngineStatus as Probe;

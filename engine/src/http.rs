@@ -7,14 +7,18 @@ use axum::extract::{ConnectInfo, State};
 use axum::http::{HeaderMap, header};
 use axum::response::{IntoResponse, Response};
 use axum::routing::get;
-use sextant_node::access::Access;
+use sextant_node::access::AccessPolicy;
 use sextant_node::http::{self, Caller};
 
-use crate::front::Probe;
+use crate::front::EngineStatus;
 
 /// Serves the endpoints at `listen`. Remote clients need `token` to see statements.
-pub(crate) async fn serve(listen: SocketAddr, probe: &Probe, token: Option<String>) -> std::io::Result<()> {
-    let access = Access::new(token);
+pub(crate) async fn serve(
+    listen: SocketAddr,
+    probe: &EngineStatus,
+    token: Option<String>,
+) -> std::io::Result<()> {
+    let access = AccessPolicy::new(token);
     let routes = Router::new().route("/activity", get(activity)).with_state((probe.clone(), access.clone()));
     let routes = routes.merge(crate::replica::route(probe.clone(), access));
     let routes = routes.merge(crate::replica::newest_route(probe.clone()));
@@ -23,7 +27,7 @@ pub(crate) async fn serve(listen: SocketAddr, probe: &Probe, token: Option<Strin
 }
 
 async fn activity(
-    State((probe, access)): State<(Probe, Access)>,
+    State((probe, access)): State<(EngineStatus, AccessPolicy)>,
     ConnectInfo(caller): ConnectInfo<Caller>,
     headers: HeaderMap,
 ) -> Response {

@@ -16,6 +16,7 @@ mod auto_pause;
 mod capacity;
 pub mod config;
 mod copying;
+mod deprecated;
 pub mod front;
 mod http;
 mod metrics;

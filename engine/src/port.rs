@@ -71,7 +71,7 @@ impl Port {
         if let Some(woken) = self.woken.lock().take() {
             auto_pause::record_resume(woken);
         }
-        Ok(Acceptor::new(TcpListener::from_std(listener)?).behind(came))
+        Ok(Acceptor::new(TcpListener::from_std(listener)?).with_pending(came))
     }
 
     /// Keeps the port open after its server stops, so that clients wait.
@@ -143,7 +143,7 @@ fn poll_client(
 mod tests {
     use std::time::Duration;
 
-    use sextant_node::net::Accepted;
+    use sextant_node::net::AcceptOutcome;
     use tokio::io::{AsyncReadExt, AsyncWriteExt};
     use tokio::time::timeout;
 
@@ -175,7 +175,7 @@ mod tests {
         let mut acceptor = port.open().await.expect("opens");
         for client in &clients {
             let accepted = timeout(Duration::from_secs(5), acceptor.accept()).await.expect("it waits");
-            let Accepted::Connection(mut stream, peer) = accepted.expect("works") else {
+            let AcceptOutcome::Connection(mut stream, peer) = accepted.expect("works") else {
                 panic!("there are files enough")
             };
             assert_eq!(Some(peer), client.local_addr().ok());

@@ -10,13 +10,13 @@ use sextant_node::{BoxFuture, disk_space, shutdown};
 use sextant_pages::buffer::BufferPool;
 use sextant_redo::{Lsn, VolumeId};
 use sextant_values::SqlError;
-use sextant_volume::{Candidacy, LogStore, OpenOptions, Opened, Volume, VolumeError};
+use sextant_volume::{Candidacy, LogStore, OpenOptions, OpenReport, Volume, VolumeError};
 
 use crate::audit::Trail;
 use crate::auth::Authenticator;
 use crate::capacity::Capacity;
 use crate::config::EngineConfig;
-use crate::front::{Describe, Probe};
+use crate::front::{DescribeVolume, EngineStatus};
 use crate::port::Port;
 use crate::replica::{Replay, Replica};
 use crate::{auto_pause, front, http, metrics, region};
@@ -81,7 +81,7 @@ impl EngineError {
 /// # Errors
 /// See [`EngineError`]; the caller logs it and chooses the exit code.
 pub async fn run(config: EngineConfig, shutdown: impl Future<Output = ()>) -> Result<(), EngineError> {
-    shutdown::relay(shutdown, |stop| start(config, stop)).await
+    shutdown::run_with_shutdown(shutdown, |stop| start(config, stop)).await
 }
 
 /// Starts the engine. This function is not generic, so that the engine is compiled in this crate instead of the caller's.
@@ -92,18 +92,18 @@ fn start(config: EngineConfig, stop: BoxFuture<'static, ()>) -> BoxFuture<'stati
 async fn run_until(config: EngineConfig, mut stop: BoxFuture<'static, ()>) -> Result<(), EngineError> {
     config.check().map_err(EngineError::Config)?;
     let trail = Trail::new(&config.instance, config.audit);
-    let door = Authenticator::noting(
-        config.door_files(),
+    let door = Authenticator::with_audit_trail(
+        config.auth_file_paths(),
         (config.listen, config.proxy_protocol_networks.clone()),
         Arc::clone(&trail),
     );
     let door = door.map_err(EngineError::Config)?;
     let meta = MetaClient::new(config.meta.clone());
     let capacity = Capacity::new(&config);
-    let probe = Probe::with_capacity(Arc::clone(&door), Arc::clone(&capacity));
+    let probe = EngineStatus::with_capacity(Arc::clone(&door), Arc::clone(&capacity));
     let ended = tokio::select! {
         ended = serve(config, &meta, probe, &mut stop) => ended,
-        never = door.watch() => match never {},
+        never = door.watch_files() => match never {},
         never = trail.send(&meta) => match never {},
     };
     capacity.leave_cgroup();
@@ -114,11 +114,11 @@ async fn run_until(config: EngineConfig, mut stop: BoxFuture<'static, ()>) -> Re
 async fn serve(
     config: EngineConfig,
     meta: &MetaClient,
-    probe: Probe,
+    probe: EngineStatus,
     stop: &mut BoxFuture<'static, ()>,
 ) -> Result<(), EngineError> {
     metrics::register();
-    disk_space::watch("temporary files", &config.temp_dir);
+    disk_space::register_metrics("temporary files", &config.temp_dir);
     http::serve(config.http, &probe, config.http_token.clone()).await?;
     let port = Arc::new(Port::new(&config));
     // Detect a port conflict before taking the volume over from another engine.
@@ -151,7 +151,7 @@ enum Next {
 struct RoleCycle<'a> {
     config: &'a EngineConfig,
     meta: &'a MetaClient,
-    probe: &'a Probe,
+    probe: &'a EngineStatus,
     port: &'a Arc<Port>,
 }
 
@@ -164,7 +164,7 @@ impl RoleCycle<'_> {
             opened = open_own(config, meta, probe, &candidacy) => opened,
             () = &mut *stop => {
                 // The engine has stopped waiting for the lease, so routers send it no new sessions.
-                probe.leave(Duration::from_secs(config.drain_s)).await;
+                probe.begin_shutdown(Duration::from_secs(config.drain_s)).await;
                 replica.stop().await;
                 return Ok(Next::Ends);
             }
@@ -191,8 +191,8 @@ impl RoleCycle<'_> {
         if rests {
             let writer = WriterInfo {
                 instance: config.instance.clone(),
-                advertise: config.advertised(),
-                http: config.advertised_http(),
+                advertise: config.advertised_address(),
+                http: config.advertised_http_address(),
                 epoch: opened.epoch,
             };
             return Ok(Next::Rests(volume.feed().map(|feed| (feed.identity().1, writer))));
@@ -204,14 +204,14 @@ impl RoleCycle<'_> {
     async fn write(
         &self,
         volume: &Arc<Volume>,
-        opened: &Opened,
+        opened: &OpenReport,
         followed: Option<Replay>,
         stop: &mut BoxFuture<'static, ()>,
     ) -> Result<(), EngineError> {
         let RoleCycle { config, probe, port, .. } = self;
         let port = port.open().await?;
         let store: Arc<dyn LogStore> = Arc::clone(volume) as Arc<dyn LogStore>;
-        let described: Arc<dyn Describe> = Arc::new(VolumeFacts(Arc::clone(volume)));
+        let described: Arc<dyn DescribeVolume> = Arc::new(VolumeFacts(Arc::clone(volume)));
         match keep_cache(followed, &store, opened.vdl).await {
             Some(pool) => front::serve_with_pool(config, pool, described, port, probe, stop).await,
             None => front::serve_new(config, store, described, port, probe, stop).await,
@@ -242,7 +242,7 @@ async fn keep_cache(
 
 struct VolumeFacts(Arc<Volume>);
 
-impl Describe for VolumeFacts {
+impl DescribeVolume for VolumeFacts {
     fn describe(&self) -> serde_json::Value {
         serde_json::to_value(self.0.status()).unwrap_or_default()
     }
@@ -252,9 +252,9 @@ impl Describe for VolumeFacts {
 async fn open_own(
     config: &EngineConfig,
     meta: &MetaClient,
-    probe: &Probe,
+    probe: &EngineStatus,
     candidacy: &Candidacy,
-) -> Result<(Arc<Volume>, Opened), EngineError> {
+) -> Result<(Arc<Volume>, OpenReport), EngineError> {
     let mut reach = Lsn::ZERO;
     loop {
         let (volume, opened) = open(config, meta, candidacy, reach).await?;
@@ -274,7 +274,7 @@ async fn open(
     meta: &MetaClient,
     candidacy: &Candidacy,
     reach: Lsn,
-) -> Result<(Arc<Volume>, Opened), EngineError> {
+) -> Result<(Arc<Volume>, OpenReport), EngineError> {
     let mut said = String::new();
     loop {
         if config.must_exist {
@@ -306,8 +306,8 @@ async fn open(
             must_exist: config.must_exist,
             geometry: config.geometry(),
             segments: config.segments,
-            advertise: config.advertised(),
-            http: config.advertised_http(),
+            advertise: config.advertised_address(),
+            http: config.advertised_http_address(),
             standing: candidacy.clone(),
             reach,
             deadline: ATTEMPT,

@@ -7,11 +7,13 @@ use std::sync::{Arc, Weak};
 
 use sextant_meta::MetaClient;
 use sextant_pages::buffer::BufferPool;
-use sextant_redo::{ClusterId, Copying, Lsn, Origin, VolumeId};
+use sextant_redo::{BranchCopyMode, ClusterId, Lsn, Origin, VolumeId};
 use sextant_sql::Database;
 use sextant_tables::txn::TxnError;
-use sextant_values::{Datum, Formatting, SqlError, SqlResult, SqlType, sqlstate, text_of};
-use sextant_volume::past::{Located, Past, PointError, VolumeHistoryError, point_at, point_in_time_store};
+use sextant_values::{Datum, FormatContext, SqlError, SqlResult, SqlType, sqlstate, to_text};
+use sextant_volume::past::{
+    HistoryPoint, PointError, PointInTimeReader, VolumeHistoryError, point_at, point_in_time_store,
+};
 use tokio::sync::Mutex;
 
 use crate::config::EngineConfig;
@@ -62,7 +64,7 @@ impl TimeTravel {
             ));
         };
         let found = point_at(archive.clone(), self.meta.clone(), (self.of, self.name.clone()), micros).await;
-        let Located { archive, of, about, lsn, .. } = found.map_err(unseen)?;
+        let HistoryPoint { archive, of, about, lsn, .. } = found.map_err(unseen)?;
         let mut open = self.open.lock().await;
         open.retain(|_, database| database.strong_count() > 0);
         if let Some(known) = open.get(&(of, lsn)).and_then(Weak::upgrade) {
@@ -75,10 +77,10 @@ impl TimeTravel {
                 .hint("End some of those sessions, or use the same time as one of them."));
         }
         let (cluster, volume) = of;
-        let origin = Origin { archive, cluster, volume, lsn, copying: Copying::OnWrite };
-        let store = point_in_time_store(Past::new(origin, about.geometry));
+        let origin = Origin { archive, cluster, volume, lsn, copying: BranchCopyMode::OnWrite };
+        let store = point_in_time_store(PointInTimeReader::new(origin, about.geometry));
         let pool = BufferPool::new(store, self.cache_bytes).map_err(TxnError::from)?;
-        let database = Database::follow(pool, self.temp_dir.clone(), lsn).await?;
+        let database = Database::open_replica(pool, self.temp_dir.clone(), lsn).await?;
         open.insert((of, lsn), Arc::downgrade(&database));
         Ok(database)
     }
@@ -102,5 +104,5 @@ fn unseen(error: PointError) -> SqlError {
 /// Formats a Unix time in seconds as a UTC timestamp.
 fn time(second: u32) -> String {
     let at = Datum::TimestampTz((i64::from(second) - EPOCH) * 1_000_000);
-    text_of(&at, SqlType::TIMESTAMPTZ, &Formatting::default())
+    to_text(&at, SqlType::TIMESTAMPTZ, &FormatContext::default())
 }

@@ -1,5 +1,5 @@
-//! cargo-fuzz target over `sextant_fuzz_targets::tree::against_a_map`, which the ordinary tests run as well.
+//! cargo-fuzz target over `sextant_fuzz_targets::tree::fuzz_against_map`, which the ordinary tests run as well.
 
 #![no_main]
 
-libfuzzer_sys::fuzz_target!(|data: &[u8]| sextant_fuzz_targets::tree::against_a_map(data));
+libfuzzer_sys::fuzz_target!(|data: &[u8]| sextant_fuzz_targets::tree::fuzz_against_map(data));

@@ -1,5 +1,5 @@
-//! cargo-fuzz target over `sextant_fuzz_targets::log::damage`, which the ordinary tests run as well.
+//! cargo-fuzz target over `sextant_fuzz_targets::log::fuzz_damaged_log`, which the ordinary tests run as well.
 
 #![no_main]
 
-libfuzzer_sys::fuzz_target!(|data: &[u8]| sextant_fuzz_targets::log::damage(data));
+libfuzzer_sys::fuzz_target!(|data: &[u8]| sextant_fuzz_targets::log::fuzz_damaged_log(data));

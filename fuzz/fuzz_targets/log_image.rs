@@ -1,5 +1,5 @@
-//! cargo-fuzz target over `sextant_fuzz_targets::log::image`, which the ordinary tests run as well.
+//! cargo-fuzz target over `sextant_fuzz_targets::log::fuzz_log_image`, which the ordinary tests run as well.
 
 #![no_main]
 
-libfuzzer_sys::fuzz_target!(|data: &[u8]| sextant_fuzz_targets::log::image(data));
+libfuzzer_sys::fuzz_target!(|data: &[u8]| sextant_fuzz_targets::log::fuzz_log_image(data));

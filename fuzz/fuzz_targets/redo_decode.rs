@@ -1,5 +1,5 @@
-//! cargo-fuzz target over `sextant_fuzz_targets::redo::decode`, which the ordinary tests run as well.
+//! cargo-fuzz target over `sextant_fuzz_targets::redo::fuzz_decode`, which the ordinary tests run as well.
 
 #![no_main]
 
-libfuzzer_sys::fuzz_target!(|data: &[u8]| sextant_fuzz_targets::redo::decode(data));
+libfuzzer_sys::fuzz_target!(|data: &[u8]| sextant_fuzz_targets::redo::fuzz_decode(data));

@@ -26,6 +26,7 @@
 
 pub mod archive;
 pub mod catalog;
+mod deprecated;
 pub mod fold;
 pub mod list;
 pub mod log;

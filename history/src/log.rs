@@ -54,7 +54,7 @@ impl LowestRecords {
     fn in_order(self, after: Lsn) -> Result<Vec<ArchivedRecord>, sextant_redo::DecodeError> {
         let (mut last, mut whole, mut out) = (after, 0, Vec::new());
         for record in self.records.into_values() {
-            let links = sextant_redo::Record::decode_alone(&record.bytes, record.lsn)?.links;
+            let links = sextant_redo::Record::decode_standalone(&record.bytes, record.lsn)?.links;
             if links.prev_volume != last {
                 break;
             }
@@ -76,7 +76,7 @@ impl VolumeHistory<'_> {
     ///
     /// # Errors
     /// [`VolumeHistoryError::LogGone`] if the archive does not reach back to `after`.
-    pub async fn log_behind(
+    pub async fn log_after(
         &self,
         after: Lsn,
         bytes: usize,
@@ -106,7 +106,7 @@ impl VolumeHistory<'_> {
     ///
     /// # Errors
     /// [`VolumeHistoryError::OfOrigin`] for a branch that still depended on its origin for some pages.
-    pub async fn pages(&self, point: Lsn) -> Result<Vec<(Lsn, PageId)>, VolumeHistoryError> {
+    pub async fn written_pages(&self, point: Lsn) -> Result<Vec<(Lsn, PageId)>, VolumeHistoryError> {
         let mut pages = Vec::new();
         for group in self.groups() {
             let mut scan = group.scan(point, point.min(group.list().archived)).await?;
@@ -138,9 +138,9 @@ impl GroupHistory<'_> {
             }
             reached = info.to;
             let run = self.run(at).await?;
-            for start in (0..run.chunks()).step_by(CHUNKS) {
-                let chunks = start..(start + CHUNKS).min(run.chunks());
-                for entry in run.entries(self.archive(), chunks).await? {
+            for start in (0..run.chunk_count()).step_by(CHUNKS) {
+                let chunks = start..(start + CHUNKS).min(run.chunk_count());
+                for entry in run.read_entries(self.archive(), chunks).await? {
                     if entry.kind == EntryKind::Record && entry.lsn > after && entry.lsn <= lowest.upto {
                         // Copy the bytes, because a slice would pin the whole chunk in memory.
                         let bytes = Bytes::copy_from_slice(&entry.bytes);
@@ -159,11 +159,11 @@ pub use self::ArchivedRecord as Logged;
 
 #[cfg(test)]
 mod tests {
-    use sextant_redo::{NodeId, Segments, Truncations};
+    use sextant_redo::{NodeId, SegmentLayout, Truncations};
 
     use super::*;
     use crate::archive::{MemoryArchive, create_uniquely_named};
-    use crate::list::{ABOUT_FORMAT, List, VolumeDescription, publish};
+    use crate::list::{DESCRIPTION_FORMAT, RunList, VolumeDescription, publish};
     use crate::run::RunBuilder;
     use crate::testing::{Random, Volume, block_on, group};
 
@@ -171,27 +171,27 @@ mod tests {
     async fn archived(runs: u64, first: u64) -> (MemoryArchive, Volume) {
         let (archive, mut volume, mut random) = (MemoryArchive::new(), Volume::new(), Random(4));
         let about = VolumeDescription {
-            format: ABOUT_FORMAT,
+            format: DESCRIPTION_FORMAT,
             name: "main".to_owned(),
             geometry: sextant_redo::Geometry::DEFAULT,
-            segments: Segments::Full,
+            segments: SegmentLayout::Full,
             window_h: 24,
             origin: None,
         };
         let of = (group().cluster, group().segment.volume);
         assert_eq!(publish(&archive, &of, 1, &about).await, Ok(true));
-        let mut list = List::empty(NodeId(3), Lsn::ZERO);
+        let mut list = RunList::empty(NodeId(3), Lsn::ZERO);
         for number in 1..=runs {
             for n in 0..10 {
                 volume.write(&mut random, &[n % 7, 9]);
             }
             let (from, to) = (list.archived, volume.last(Lsn::MAX));
             if number < first {
-                list = List::empty(NodeId(3), to);
+                list = RunList::empty(NodeId(3), to);
                 continue;
             }
             let mut builder = RunBuilder::new(group(), from);
-            volume.batches.iter().for_each(|batch| builder.batch(batch, to, &Truncations::default()));
+            volume.batches.iter().for_each(|batch| builder.add_batch(batch, to, &Truncations::default()));
             let (finished, bytes) = builder.finish(to, PageId(0)..PageId(0)).expect("whole");
             let run = finished.info(number, random.next());
             create_uniquely_named(&archive, &group().object(&run.object), bytes).await.expect("stored");
@@ -205,21 +205,24 @@ mod tests {
     fn the_log_comes_in_order_whatever_fits_at_a_time() {
         block_on(async {
             let (archive, volume) = archived(4, 1).await;
-            let all: Vec<Lsn> =
-                volume.batches.iter().flat_map(|batch| batch.contents().iter().map(|at| at.lsn)).collect();
+            let all: Vec<Lsn> = volume
+                .batches
+                .iter()
+                .flat_map(|batch| batch.record_locations().iter().map(|at| at.lsn))
+                .collect();
             let history = VolumeHistory::open(&archive, (group().cluster, group().segment.volume)).await;
             let history = history.expect("it is there");
             for room in [1500, 4000, 1 << 20] {
                 let (mut after, mut found) = (Lsn::ZERO, Vec::new());
                 loop {
-                    let log = history.log_behind(after, room).await.expect("whole");
+                    let log = history.log_after(after, room).await.expect("whole");
                     let Some(last) = log.last() else { break };
                     after = last.lsn;
                     found.extend(log.iter().map(|record| record.lsn));
                 }
                 assert_eq!(found, all, "{room} bytes at a time");
             }
-            let pages = history.pages(all[all.len() - 1]).await.expect("all its own");
+            let pages = history.written_pages(all[all.len() - 1]).await.expect("all its own");
             assert_eq!(pages.len(), volume.pages().count());
             assert_eq!(pages.last().map(|(lsn, _)| *lsn), all.last().copied());
         });
@@ -230,7 +233,7 @@ mod tests {
         block_on(async {
             let (archive, _) = archived(4, 3).await;
             let history = VolumeHistory::open(&archive, (group().cluster, group().segment.volume)).await;
-            let gone = history.expect("it is there").log_behind(Lsn(100), 1 << 20).await;
+            let gone = history.expect("it is there").log_after(Lsn(100), 1 << 20).await;
             assert!(matches!(gone, Err(VolumeHistoryError::LogGone { .. })), "{gone:?}");
         });
     }

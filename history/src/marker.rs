@@ -15,7 +15,7 @@ const BYTES: u64 = FRONT.len() as u64 + 2 * 17 + 5 + 1;
 
 /// The identity of a cluster's archive.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Marker {
+pub struct ArchiveMarker {
     /// The creation time, as Unix time in seconds.
     pub created: u64,
     /// A random number that makes the marker unique.
@@ -24,7 +24,7 @@ pub struct Marker {
     pub by_operator: bool,
 }
 
-impl fmt::Display for Marker {
+impl fmt::Display for ArchiveMarker {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let maker = if self.by_operator { "init" } else { "node" };
         write!(f, "{FRONT} {:016x} {:016x} {maker}", self.created, self.random)
@@ -35,16 +35,16 @@ fn object(cluster: ClusterId) -> String {
     format!("{cluster}/marker")
 }
 
-impl Marker {
+impl ArchiveMarker {
     /// Parses the text that `Display` writes.
     #[must_use]
-    pub fn parse(text: &str) -> Option<Marker> {
+    pub fn parse(text: &str) -> Option<ArchiveMarker> {
         let [FRONT, created, random, maker @ ("init" | "node")] =
             text.split_whitespace().collect::<Vec<_>>()[..]
         else {
             return None;
         };
-        Some(Marker {
+        Some(ArchiveMarker {
             created: parse_hex_u64(created)?,
             random: parse_hex_u64(random)?,
             by_operator: maker == "init",
@@ -52,10 +52,13 @@ impl Marker {
     }
 
     /// Reads a cluster's marker. Returns `None` if the archive has none.
-    pub async fn read(archive: &dyn Archive, cluster: ClusterId) -> Result<Option<Marker>, ArchiveError> {
+    pub async fn read(
+        archive: &dyn Archive,
+        cluster: ClusterId,
+    ) -> Result<Option<ArchiveMarker>, ArchiveError> {
         let object = object(cluster);
         let found = match archive.read(&object, 0..BYTES).await {
-            Ok(bytes) => Marker::parse(&String::from_utf8_lossy(&bytes)),
+            Ok(bytes) => ArchiveMarker::parse(&String::from_utf8_lossy(&bytes)),
             Err(ArchiveError::Missing { .. }) => return Ok(None),
             Err(ArchiveError::Short { .. }) => None,
             Err(error) => return Err(error),
@@ -75,23 +78,25 @@ impl Marker {
 
     /// Whether a node that remembers this marker may write to an archive whose marker is `found`. An older marker is accepted,
     /// because a node that first started over an empty mount point will have created a newer marker of its own there.
-    fn accepts(self, found: Marker) -> bool {
+    fn accepts(self, found: ArchiveMarker) -> bool {
         found == self || found.created < self.created || found.by_operator
     }
 }
 
 /// Checks that the archive's marker is acceptable to a node that remembers `known`, and returns the marker to remember. A node
 /// that remembers none adopts the existing marker, or creates `fresh`.
-pub async fn identify(
+pub async fn verify_or_adopt_marker(
     archive: &dyn Archive,
     cluster: ClusterId,
-    known: Option<Marker>,
-    fresh: Marker,
-) -> Result<Marker, ArchiveError> {
-    let mut found = Marker::read(archive, cluster).await?;
+    known: Option<ArchiveMarker>,
+    fresh: ArchiveMarker,
+) -> Result<ArchiveMarker, ArchiveError> {
+    let mut found = ArchiveMarker::read(archive, cluster).await?;
     if found.is_none() && known.is_none() {
         match fresh.create(archive, cluster).await {
-            Ok(()) | Err(ArchiveError::Exists { .. }) => found = Marker::read(archive, cluster).await?,
+            Ok(()) | Err(ArchiveError::Exists { .. }) => {
+                found = ArchiveMarker::read(archive, cluster).await?
+            }
             Err(error) => return Err(error),
         }
     }
@@ -111,8 +116,10 @@ mod tests {
     #[test]
     fn an_empty_mount_point_is_not_taken_for_the_archive() {
         let (cluster, archive, mount_point) = (ClusterId(3), MemoryArchive::new(), MemoryArchive::new());
-        let [first, second, third] = [1, 2, 3].map(|n| Marker { created: n, random: n, by_operator: false });
-        let check = |archive, known, fresh| block_on(identify(archive, cluster, known, fresh)).ok();
+        let [first, second, third] =
+            [1, 2, 3].map(|n| ArchiveMarker { created: n, random: n, by_operator: false });
+        let check =
+            |archive, known, fresh| block_on(verify_or_adopt_marker(archive, cluster, known, fresh)).ok();
         assert_eq!((check(&archive, None, first), check(&archive, None, second)), (Some(first), Some(first)));
         assert_eq!(check(&mount_point, Some(first), second), None);
         assert!(mount_point.names().is_empty());
@@ -122,7 +129,7 @@ mod tests {
             (check(&mount_point, Some(first), third), check(&archive, Some(second), third)),
             (None, Some(first))
         );
-        let anew = Marker { by_operator: true, ..third };
+        let anew = ArchiveMarker { by_operator: true, ..third };
         block_on(anew.replace(&mount_point, cluster)).expect("written");
         assert_eq!(check(&mount_point, Some(first), second), Some(anew));
     }

@@ -3,15 +3,15 @@
 //! No single run list can show this: a rarely written group has an old archived LSN and no records above it, and a group whose
 //! first run is still missing looks like a group that was never written. The volume's record chain is therefore followed through
 //! the runs of all groups up to its first break. The keeper of group 0 does this after each run and stores the result in its list
-//! ([`List::whole`]); readers continue from there.
+//! ([`RunList::whole`]); readers continue from there.
 
 use std::cmp::Reverse;
 use std::collections::BinaryHeap;
 
-use sextant_redo::points::Unbroken;
+use sextant_redo::points::ContiguousChain;
 use sextant_redo::{Lsn, RecordLinks};
 
-use crate::list::List;
+use crate::list::RunList;
 use crate::page::GroupHistory;
 use crate::run::ReadError;
 use crate::volume::{VolumeHistory, VolumeHistoryError};
@@ -46,26 +46,26 @@ impl Records<'_, '_> {
 impl VolumeHistory<'_> {
     /// Returns the highest LSN up to which all groups are archived.
     pub async fn newest_point(&self) -> Result<Lsn, VolumeHistoryError> {
-        self.newest_within(u64::MAX).await
+        self.newest_point_within_budget(u64::MAX).await
     }
 
     /// Returns the LSN from which the archived log of every group is contiguous. The record chain cannot be followed across a gap,
     /// so it is resumed above this LSN.
     #[must_use]
-    pub fn joined_from(&self) -> Lsn {
-        self.groups().iter().map(GroupHistory::list).map(List::joined_from).max().unwrap_or(Lsn::ZERO)
+    pub fn contiguous_from(&self) -> Lsn {
+        self.groups().iter().map(GroupHistory::list).map(RunList::contiguous_from).max().unwrap_or(Lsn::ZERO)
     }
 
     /// Returns the highest LSN up to which all groups can be shown to be archived by reading about `bytes` bytes of runs.
-    pub async fn newest_within(&self, bytes: u64) -> Result<Lsn, VolumeHistoryError> {
+    pub async fn newest_point_within_budget(&self, bytes: u64) -> Result<Lsn, VolumeHistoryError> {
         let groups = self.groups();
         let whole = groups[0].list().whole.unwrap_or(groups[0].beginning());
-        let joined = self.joined_from();
+        let joined = self.contiguous_from();
         let from = if joined <= whole { Some(whole) } else { groups[0].first_known_point(joined).await? };
         let Some(above) = from else { return Ok(whole) };
         let mut all: Vec<_> =
             groups.iter().map(|group| Records { group, above, run: 0, links: Vec::new() }).collect();
-        let (mut chain, mut next, mut read) = (Unbroken::to(above), BinaryHeap::new(), 0);
+        let (mut chain, mut next, mut read) = (ContiguousChain::ending_at(above), BinaryHeap::new(), 0);
         for (at, records) in all.iter_mut().enumerate() {
             next.extend(records.peek(&mut read).await?.map(|lsn| Reverse((lsn, at))));
         }
@@ -82,11 +82,11 @@ impl VolumeHistory<'_> {
 
 #[cfg(test)]
 mod tests {
-    use sextant_redo::{Geometry, NodeId, PageId, Segments, Truncations};
+    use sextant_redo::{Geometry, NodeId, PageId, SegmentLayout, Truncations};
 
     use super::*;
     use crate::archive::{MemoryArchive, create_uniquely_named};
-    use crate::list::{ABOUT_FORMAT, VolumeDescription, publish};
+    use crate::list::{DESCRIPTION_FORMAT, VolumeDescription, publish};
     use crate::run::RunBuilder;
     use crate::testing::{Random, Volume, block_on, group};
 
@@ -97,18 +97,24 @@ mod tests {
         let (archive, mut volume, mut random) = (MemoryArchive::new(), Volume::new(), Random(4));
         let page = |n: usize| if elsewhere.contains(&n) { 99 } else { n as u64 % 7 };
         let cpls: Vec<Lsn> = (0..60).map(|n| volume.write(&mut random, &[page(n)])).collect();
-        let (name, geometry, segments) = ("main".to_owned(), Geometry::DEFAULT, Segments::Full);
-        let about =
-            VolumeDescription { format: ABOUT_FORMAT, name, geometry, segments, window_h: 24, origin: None };
+        let (name, geometry, segments) = ("main".to_owned(), Geometry::DEFAULT, SegmentLayout::Full);
+        let about = VolumeDescription {
+            format: DESCRIPTION_FORMAT,
+            name,
+            geometry,
+            segments,
+            window_h: 24,
+            origin: None,
+        };
         let of = (group().cluster, group().segment.volume);
         block_on(async {
             assert_eq!(publish(&archive, &of, 1, &about).await, Ok(true));
-            let mut list = List::empty(NodeId(3), Lsn::ZERO);
+            let mut list = RunList::empty(NodeId(3), Lsn::ZERO);
             for run in 0..6 {
                 let (mut builder, to) = (RunBuilder::new(group(), list.archived), cpls[run * 10 + 9]);
                 for n in (run * 10..run * 10 + 10).filter(|n| !elsewhere.contains(n)) {
-                    builder.batch(&volume.batches[n], to, &Truncations::default());
-                    builder.second(n as u32 + 1, cpls[n]);
+                    builder.add_batch(&volume.batches[n], to, &Truncations::default());
+                    builder.add_second(n as u32 + 1, cpls[n]);
                 }
                 let (finished, bytes) = builder.finish(to, PageId(0)..PageId(0)).expect("whole");
                 let info = finished.info(1, random.next());
@@ -119,7 +125,7 @@ mod tests {
             list.whole = whole.checked_sub(1).map(|last| cpls[last]);
             assert_eq!(publish(&archive, &group(), 1, &list).await, Ok(true));
             let history = VolumeHistory::open(&archive, of).await.expect("it is there");
-            let point = history.newest_within(bytes).await.expect("readable");
+            let point = history.newest_point_within_budget(bytes).await.expect("readable");
             cpls.partition_point(|cpl| *cpl <= point)
         })
     }

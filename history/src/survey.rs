@@ -6,7 +6,7 @@ use serde::Serialize;
 use sextant_redo::{ClusterId, Lsn, NodeId, PgId, SegmentId, VolumeId};
 
 use crate::archive::{Archive, ArchiveError, ObjectInfo};
-use crate::list::{DocumentError, List, Newest, newest};
+use crate::list::{DocumentError, NewestVersion, RunList, read_newest};
 use crate::name::{Group, ObjectName, cluster_of, parse_hex_u64, volume_folder};
 use crate::page::{GroupHistory, LogOrigin};
 use crate::run::{Run, RunId, SealTimes};
@@ -14,13 +14,13 @@ use crate::run::{Run, RunId, SealTimes};
 /// The number of chunks read per request: about 1 MiB.
 const CHUNKS: usize = 16;
 /// The interval in seconds at which a node renews its marker that it cannot archive a volume.
-pub const REFUSED_S: u64 = 3600;
+pub const MISSING_KEY_RENEWAL_SECS: u64 = 3600;
 /// The maximum number of faults reported per group.
 const FAULTS_MAX: usize = 20;
 
 /// A summary of one protection group's archive, according to its newest run list.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
-pub struct GroupSurvey {
+pub struct GroupSummary {
     pub cluster: ClusterId,
     pub volume: VolumeId,
     pub pg: PgId,
@@ -42,12 +42,12 @@ pub struct GroupSurvey {
     pub bytes: u64,
 }
 
-impl GroupSurvey {
-    fn new(group: Group, newest: &Newest<List>) -> GroupSurvey {
+impl GroupSummary {
+    fn new(group: Group, newest: &NewestVersion<RunList>) -> GroupSummary {
         let list = &newest.document;
         let gaps = list.gaps().filter(|[from, _]| *from > Lsn::ZERO);
         let seconds = || list.runs.iter().filter_map(|run| run.seconds).flatten();
-        GroupSurvey {
+        GroupSummary {
             cluster: group.cluster,
             volume: group.segment.volume,
             pg: group.segment.pg,
@@ -65,10 +65,10 @@ impl GroupSurvey {
 
 /// The result of verifying one protection group's archive.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
-pub struct Verified {
+pub struct VerifyReport {
     /// The summary of the group's archive.
     #[serde(flatten)]
-    pub survey: GroupSurvey,
+    pub survey: GroupSummary,
     /// The number of pages that were reconstructed as of the last archived LSN.
     pub pages: u64,
     /// The faults found (at most 20), each with the object's name.
@@ -76,7 +76,7 @@ pub struct Verified {
 }
 
 /// Returns the volumes that have a folder in the archive, sorted. Ignores folders with other names.
-pub async fn volumes(archive: &dyn Archive) -> Result<Vec<(ClusterId, VolumeId)>, ArchiveError> {
+pub async fn list_volumes(archive: &dyn Archive) -> Result<Vec<(ClusterId, VolumeId)>, ArchiveError> {
     let mut volumes = Vec::new();
     for cluster in archive.list("").await?.folders.iter().filter_map(|folder| cluster_of(folder)) {
         let folders = archive.list(&cluster.to_string()).await?.folders;
@@ -88,7 +88,7 @@ pub async fn volumes(archive: &dyn Archive) -> Result<Vec<(ClusterId, VolumeId)>
 }
 
 /// Returns the protection groups of a volume that have a folder, sorted.
-pub async fn groups_of(
+pub async fn list_volume_groups(
     archive: &dyn Archive,
     (cluster, volume): (ClusterId, VolumeId),
 ) -> Result<Vec<Group>, ArchiveError> {
@@ -98,27 +98,27 @@ pub async fn groups_of(
 }
 
 /// Returns the protection groups of all volumes, sorted.
-pub async fn groups(archive: &dyn Archive) -> Result<Vec<Group>, ArchiveError> {
+pub async fn list_groups(archive: &dyn Archive) -> Result<Vec<Group>, ArchiveError> {
     let mut groups = Vec::new();
-    for volume in volumes(archive).await? {
-        groups.extend(groups_of(archive, volume).await?);
+    for volume in list_volumes(archive).await? {
+        groups.extend(list_volume_groups(archive, volume).await?);
     }
     Ok(groups)
 }
 
 /// Writes a marker stating that `node` cannot archive an encrypted volume because it lacks the key. The node must renew the marker
-/// every [`REFUSED_S`] seconds.
-pub async fn refuse(
+/// every [`MISSING_KEY_RENEWAL_SECS`] seconds.
+pub async fn mark_key_missing(
     archive: &dyn Archive,
     (cluster, volume): (ClusterId, VolumeId),
     node: NodeId,
 ) -> Result<(), ArchiveError> {
-    withdraw_refusal(archive, (cluster, volume), node).await?;
+    clear_key_missing(archive, (cluster, volume), node).await?;
     archive.create(&refusal((cluster, volume), node), Bytes::new()).await
 }
 
-/// Deletes the marker that [`refuse`] wrote, once the node can archive the volume.
-pub async fn withdraw_refusal(
+/// Deletes the marker that [`mark_key_missing`] wrote, once the node can archive the volume.
+pub async fn clear_key_missing(
     archive: &dyn Archive,
     volume: (ClusterId, VolumeId),
     node: NodeId,
@@ -131,29 +131,35 @@ fn refusal((cluster, volume): (ClusterId, VolumeId), node: NodeId) -> String {
 }
 
 /// Returns the nodes that currently cannot archive a volume because they lack the key. `now` is Unix time in seconds.
-pub async fn refused_by(
+pub async fn nodes_missing_key(
     archive: &dyn Archive,
     (cluster, volume): (ClusterId, VolumeId),
     now: u64,
 ) -> Result<Vec<NodeId>, ArchiveError> {
     let objects = archive.list(&volume_folder(cluster, volume)).await?.objects;
     let refused = |object: &ObjectInfo| match ObjectName::parse(&object.name) {
-        Some(ObjectName::Refused { node }) if object.modified + 2 * REFUSED_S > now => Some(node),
+        Some(ObjectName::Refused { node }) if object.modified + 2 * MISSING_KEY_RENEWAL_SECS > now => {
+            Some(node)
+        }
         _ => None,
     };
     Ok(objects.iter().filter_map(refused).collect())
 }
 
 /// Summarizes a group's archive. Returns `None` if the group has no run list.
-pub async fn survey(archive: &dyn Archive, group: Group) -> Result<Option<GroupSurvey>, DocumentError> {
-    Ok(newest::<List>(archive, &group).await?.map(|newest| GroupSurvey::new(group, &newest)))
+pub async fn summarize_group(
+    archive: &dyn Archive,
+    group: Group,
+) -> Result<Option<GroupSummary>, DocumentError> {
+    Ok(read_newest::<RunList>(archive, &group).await?.map(|newest| GroupSummary::new(group, &newest)))
 }
 
 /// Verifies a group's archive: reads every run completely, then reconstructs all pages as of the last archived LSN, comparing each
 /// image with the result of the records before it. Returns `None` if the group has no run list.
-pub async fn verify(archive: &dyn Archive, group: Group) -> Result<Option<Verified>, DocumentError> {
-    let Some(newest) = newest::<List>(archive, &group).await? else { return Ok(None) };
-    let mut verified = Verified { survey: GroupSurvey::new(group, &newest), pages: 0, faults: Vec::new() };
+pub async fn verify(archive: &dyn Archive, group: Group) -> Result<Option<VerifyReport>, DocumentError> {
+    let Some(newest) = read_newest::<RunList>(archive, &group).await? else { return Ok(None) };
+    let mut verified =
+        VerifyReport { survey: GroupSummary::new(group, &newest), pages: 0, faults: Vec::new() };
     for run in &newest.document.runs {
         let id = RunId { group, from: run.from, to: run.to };
         if let Err(fault) = read_run(archive, &group.object(&run.object), id, run.bytes).await {
@@ -171,7 +177,7 @@ pub async fn verify(archive: &dyn Archive, group: Group) -> Result<Option<Verifi
     Ok(Some(verified))
 }
 
-impl Verified {
+impl VerifyReport {
     fn fault(&mut self, fault: impl ToString) {
         if self.faults.len() < FAULTS_MAX {
             self.faults.push(fault.to_string());
@@ -187,8 +193,8 @@ async fn read_run(
 ) -> Result<(), crate::run::ReadError> {
     let run = Run::open(archive, object, id, bytes).await?;
     SealTimes::read(archive, object, id, bytes).await?;
-    for start in (0..run.chunks()).step_by(CHUNKS) {
-        run.entries(archive, start..(start + CHUNKS).min(run.chunks())).await?;
+    for start in (0..run.chunk_count()).step_by(CHUNKS) {
+        run.read_entries(archive, start..(start + CHUNKS).min(run.chunk_count())).await?;
     }
     Ok(())
 }
@@ -205,6 +211,28 @@ async fn make_pages(
     Ok(())
 }
 
+// Names that release 0.2.0 exported.
+#[deprecated(since = "0.3.0", note = "renamed to `GroupSummary`")]
+pub use self::GroupSummary as GroupSurvey;
+#[deprecated(since = "0.3.0", note = "renamed to `MISSING_KEY_RENEWAL_SECS`")]
+pub use self::MISSING_KEY_RENEWAL_SECS as REFUSED_S;
+#[deprecated(since = "0.3.0", note = "renamed to `VerifyReport`")]
+pub use self::VerifyReport as Verified;
+#[deprecated(since = "0.3.0", note = "renamed to `clear_key_missing`")]
+pub use self::clear_key_missing as withdraw_refusal;
+#[deprecated(since = "0.3.0", note = "renamed to `list_groups`")]
+pub use self::list_groups as groups;
+#[deprecated(since = "0.3.0", note = "renamed to `list_volume_groups`")]
+pub use self::list_volume_groups as groups_of;
+#[deprecated(since = "0.3.0", note = "renamed to `list_volumes`")]
+pub use self::list_volumes as volumes;
+#[deprecated(since = "0.3.0", note = "renamed to `mark_key_missing`")]
+pub use self::mark_key_missing as refuse;
+#[deprecated(since = "0.3.0", note = "renamed to `nodes_missing_key`")]
+pub use self::nodes_missing_key as refused_by;
+#[deprecated(since = "0.3.0", note = "renamed to `summarize_group`")]
+pub use self::summarize_group as survey;
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -217,14 +245,14 @@ mod tests {
             let (archive, mut volume) = (MemoryArchive::new(), Volume::new());
             archive_runs(&archive, &mut volume, 3).await;
             archive.create("notes/mine", Bytes::new()).await.expect("created");
-            assert_eq!(groups(&archive).await, Ok(vec![group()]));
-            let found = survey(&archive, group()).await.expect("readable").expect("it has a list");
+            assert_eq!(list_groups(&archive).await, Ok(vec![group()]));
+            let found = summarize_group(&archive, group()).await.expect("readable").expect("it has a list");
             assert_eq!((found.list, found.runs, found.from), (3, 3, Some(Lsn::ZERO)));
             assert_eq!((found.archived, &found.gaps[..]), (volume.last(Lsn::MAX), &[][..]));
             let verified = verify(&archive, group()).await.expect("readable").expect("it has a list");
             assert_eq!((verified.pages, &verified.faults[..]), (7, &[][..]));
             let run = archive.names().into_iter().find(|name| name.ends_with(".sxh")).expect("a run");
-            archive.spoil(&run, |bytes| bytes[100] ^= 1);
+            archive.corrupt(&run, |bytes| bytes[100] ^= 1);
             let verified = verify(&archive, group()).await.expect("readable").expect("it has a list");
             assert!(verified.faults.len() == 1 && verified.faults[0].contains(&run), "{verified:?}");
         });
@@ -234,15 +262,19 @@ mod tests {
     fn a_node_that_refuses_is_named_until_it_does_not() {
         let (archive, of) = (MemoryArchive::new(), (ClusterId(1), VolumeId(2)));
         block_on(async {
-            for (now, node) in [(1000, 4), (2000, 5), (REFUSED_S + 1500, 4)] {
+            for (now, node) in [(1000, 4), (2000, 5), (MISSING_KEY_RENEWAL_SECS + 1500, 4)] {
                 archive.set_now(now);
-                refuse(&archive, of, NodeId(node)).await.expect("said");
+                mark_key_missing(&archive, of, NodeId(node)).await.expect("said");
             }
-            assert_eq!(volumes(&archive).await, Ok(vec![of]), "nothing of it is archived");
-            let refused = async |now| refused_by(&archive, of, now).await.expect("listed");
+            assert_eq!(list_volumes(&archive).await, Ok(vec![of]), "nothing of it is archived");
+            let refused = async |now| nodes_missing_key(&archive, of, now).await.expect("listed");
             assert_eq!(refused(5000).await, [NodeId(4), NodeId(5)]);
-            assert_eq!(refused(2 * REFUSED_S + 2001).await, [NodeId(4)], "the other one is gone, it seems");
-            withdraw_refusal(&archive, of, NodeId(4)).await.expect("deleted");
+            assert_eq!(
+                refused(2 * MISSING_KEY_RENEWAL_SECS + 2001).await,
+                [NodeId(4)],
+                "the other one is gone, it seems"
+            );
+            clear_key_missing(&archive, of, NodeId(4)).await.expect("deleted");
             assert_eq!(refused(5000).await, [NodeId(5)]);
         });
     }

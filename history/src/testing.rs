@@ -7,12 +7,12 @@ use std::future::Future;
 use sextant_redo::patch::Patch;
 use sextant_redo::record::RecordLinks;
 use sextant_redo::{
-    Batch, BatchBuilder, ClusterId, Lsn, Mtr, NodeId, PAGE_BODY, PAGE_HEADER, Page, PageId, PgId, SegmentId,
-    Truncations, VolumeEpoch, VolumeId, apply, page,
+    Batch, BatchBuilder, ClusterId, Lsn, Mtr, NodeId, PAGE_BODY_SIZE, PAGE_HEADER_SIZE, Page, PageId, PgId,
+    SegmentId, Truncations, VolumeEpoch, VolumeId, apply, page,
 };
 
 use crate::archive::{Archive, create_uniquely_named};
-use crate::list::{List, Newest, newest, publish};
+use crate::list::{NewestVersion, RunList, publish, read_newest};
 use crate::name::Group;
 use crate::run::RunBuilder;
 
@@ -55,16 +55,16 @@ pub(crate) fn group() -> Group {
 /// Writes to a volume and archives the changes as `runs` additional runs.
 pub(crate) async fn archive_runs(archive: &dyn Archive, volume: &mut Volume, runs: u64) {
     let mut random = Random(runs);
-    let newest = newest::<List>(archive, &group()).await.expect("readable");
-    let none = || Newest { number: 0, document: List::empty(NodeId(3), Lsn::ZERO) };
-    let Newest { number: before, document: mut list } = newest.unwrap_or_else(none);
+    let newest = read_newest::<RunList>(archive, &group()).await.expect("readable");
+    let none = || NewestVersion { number: 0, document: RunList::empty(NodeId(3), Lsn::ZERO) };
+    let NewestVersion { number: before, document: mut list } = newest.unwrap_or_else(none);
     for number in before + 1..=before + runs {
         for n in 0..10 {
             volume.write(&mut random, &[n % 7]);
         }
         let (from, to) = (list.archived, volume.last(Lsn::MAX));
         let mut builder = RunBuilder::new(group(), from);
-        volume.batches.iter().for_each(|batch| builder.batch(batch, to, &Truncations::default()));
+        volume.batches.iter().for_each(|batch| builder.add_batch(batch, to, &Truncations::default()));
         let (finished, bytes) = builder.finish(to, PageId(0)..PageId(0)).expect("whole");
         let run = finished.info(number, random.next());
         create_uniquely_named(archive, &group().object(&run.object), bytes).await.expect("stored");
@@ -93,12 +93,12 @@ impl Volume {
         for page in pages.iter().map(|page| PageId(*page)) {
             let at = mtr.add_page(page, self.page(page, Lsn::MAX).lsn());
             let bytes = random.below(300) as usize;
-            let (offset, bytes) = (PAGE_HEADER + random.below(7_800) as usize, random.bytes(bytes));
+            let (offset, bytes) = (PAGE_HEADER_SIZE + random.below(7_800) as usize, random.bytes(bytes));
             mtr.patch(
                 at,
                 match random.below(12) {
                     0 => Patch::Image { body: &bytes },
-                    1 => Patch::Move { offset, source: PAGE_HEADER, len: bytes.len() },
+                    1 => Patch::Move { offset, source: PAGE_HEADER_SIZE, len: bytes.len() },
                     2 => Patch::Stamp { offset },
                     _ => Patch::Set { offset, bytes: &bytes },
                 },
@@ -114,7 +114,7 @@ impl Volume {
         if let Some(body) = origin {
             mtr.patch(at, Patch::Image { body });
         }
-        mtr.patch(at, origin.map_or(Patch::NOT_IN_ORIGIN, |_| Patch::AS_ORIGIN));
+        mtr.patch(at, origin.map_or(Patch::NOT_IN_ORIGIN_MARKER, |_| Patch::ORIGIN_IMAGE_MARKER));
         self.log(&mtr);
     }
 
@@ -123,7 +123,7 @@ impl Volume {
         for page in pages.map(PageId) {
             let mut mtr = Mtr::new();
             let at = mtr.add_page(page, self.page(page, Lsn::MAX).lsn());
-            mtr.patch(at, Patch::Image { body: &random.bytes(PAGE_BODY) });
+            mtr.patch(at, Patch::Image { body: &random.bytes(PAGE_BODY_SIZE) });
             self.log(&mtr);
         }
     }
@@ -140,7 +140,7 @@ impl Volume {
         for (_, record) in batch.records().flatten() {
             let mut page = self.page(record.page, Lsn::MAX);
             apply(&record, &mut page.0).expect("it follows");
-            page::seal(&mut page.0);
+            page::set_checksum(&mut page.0);
             self.versions.entry(record.page).or_default().push(page);
         }
         self.batches.push(batch);
@@ -153,7 +153,7 @@ impl Volume {
         versions[..versions.partition_point(|version| version.lsn() <= point)].last().cloned().unwrap_or_else(
             || {
                 let mut zero = Page::zero();
-                page::seal(&mut zero.0);
+                page::set_checksum(&mut zero.0);
                 zero
             },
         )
@@ -162,7 +162,7 @@ impl Volume {
     /// Returns the LSN of the last record at or below `point`.
     pub(crate) fn last(&self, point: Lsn) -> Lsn {
         let batches = &self.batches[..self.batches.partition_point(|batch| batch.header().first <= point)];
-        let lsns = batches.last().map_or(&[][..], |batch| batch.contents());
+        let lsns = batches.last().map_or(&[][..], |batch| batch.record_locations());
         lsns.iter().map(|at| at.lsn).take_while(|lsn| *lsn <= point).last().unwrap_or(Lsn::ZERO)
     }
 

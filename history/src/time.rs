@@ -10,12 +10,12 @@ use sextant_redo::Lsn;
 
 use crate::list::RunInfo;
 use crate::page::GroupHistory;
-use crate::run::MICROS;
+use crate::run::MICROS_PER_SECOND;
 use crate::volume::{VolumeHistory, VolumeHistoryError};
 
 /// The position of a time in a volume's archived log.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Position {
+pub enum TimePosition {
     /// The time is before the volume's first record. A branch was identical to its origin then.
     BeforeFirst,
     /// The time corresponds to this LSN. The archive has later log, so the result is final.
@@ -34,7 +34,7 @@ impl<'a> VolumeHistory<'a> {
     ///
     /// # Errors
     /// [`VolumeHistoryError::NoSuchTime`] if the log of that time was deleted or never archived.
-    pub async fn position(&self, micros: u64) -> Result<Position, VolumeHistoryError> {
+    pub async fn position_at_time(&self, micros: u64) -> Result<TimePosition, VolumeHistoryError> {
         let (beginning, newest) = (self.groups()[0].beginning(), self.newest_point().await?);
         let (mut point, is_exact) = self.last_sealed_before(micros).await?;
         if !is_exact {
@@ -45,19 +45,20 @@ impl<'a> VolumeHistory<'a> {
         let hides =
             |group: &GroupHistory<'_>| group.list().gaps().any(|[from, to]| from <= point && point < to);
         if self.groups().iter().any(hides) {
-            return Err(self.no_such_time());
+            return Err(self.time_not_covered_error());
         }
         Ok(match point {
-            point if point == newest => Position::AfterLast(point),
-            point if point == beginning => Position::BeforeFirst,
-            point => Position::At(point),
+            point if point == newest => TimePosition::AfterLast(point),
+            point if point == beginning => TimePosition::BeforeFirst,
+            point => TimePosition::At(point),
         })
     }
 
     /// Returns the end of the last round sealed before `micros`, and whether the log after it has seal times.
     async fn last_sealed_before(&self, micros: u64) -> Result<(Lsn, bool), VolumeHistoryError> {
-        let begins_before =
-            |run: &RunInfo| run.seconds.is_some_and(|[first, _]| u64::from(first) * MICROS < micros);
+        let begins_before = |run: &RunInfo| {
+            run.seconds.is_some_and(|[first, _]| u64::from(first) * MICROS_PER_SECOND < micros)
+        };
         let mut runs: Vec<_> = self.runs().filter(|(_, run)| begins_before(run)).collect();
         runs.sort_by_key(|(_, run)| Reverse(run.to));
         let (mut point, mut untimed_to) = (self.groups()[0].beginning(), Lsn::ZERO);
@@ -80,19 +81,19 @@ impl<'a> VolumeHistory<'a> {
     /// Maps a time to an LSN using the per-second time table of group 0, for log that older builds archived. The result may
     /// include the first commit after the time.
     async fn by_whole_seconds(&self, micros: u64, newest: Lsn) -> Result<Lsn, VolumeHistoryError> {
-        let second = u32::try_from(micros / MICROS).unwrap_or(u32::MAX).saturating_sub(1);
-        let known = self.groups()[0].points_at(second).await?;
-        Ok(match (known.into_iter().rfind(|point| *point <= newest), self.seconds()) {
+        let second = u32::try_from(micros / MICROS_PER_SECOND).unwrap_or(u32::MAX).saturating_sub(1);
+        let known = self.groups()[0].lsns_at_second(second).await?;
+        Ok(match (known.into_iter().rfind(|point| *point <= newest), self.time_range_seconds()) {
             (Some(point), _) => point,
             (None, Some([first, _])) if second < first => Lsn::ZERO,
             (None, Some([_, last])) if last <= second => newest,
-            _ => return Err(self.no_such_time()),
+            _ => return Err(self.time_not_covered_error()),
         })
     }
 
     /// Returns a time (Unix time in microseconds) at which the volume was at LSN `point`, or `None` if the archive has no times
     /// for it.
-    pub async fn time_of(&self, point: Lsn) -> Result<Option<u64>, VolumeHistoryError> {
+    pub async fn time_at_lsn(&self, point: Lsn) -> Result<Option<u64>, VolumeHistoryError> {
         let covers = |run: &RunInfo| run.seconds.is_some() && run.from < point && point <= run.to;
         let mut runs: Vec<_> = self.runs().filter(|(_, run)| covers(run)).collect();
         runs.sort_by_key(|(_, run)| run.to);
@@ -102,7 +103,7 @@ impl<'a> VolumeHistory<'a> {
             if times.from >= point {
                 let seconds = group.seconds_of(run).await?;
                 let second = seconds.iter().rfind(|second| second.cpl <= point).or(seconds.first());
-                return Ok(second.map(|second| (u64::from(second.second) + 1) * MICROS));
+                return Ok(second.map(|second| (u64::from(second.second) + 1) * MICROS_PER_SECOND));
             }
             let batch = times.batches.iter().find(|batch| batch.last >= point);
             nearest = nearest.into_iter().chain(batch.map(|batch| (batch.last, batch.micros))).min();
@@ -114,21 +115,25 @@ impl<'a> VolumeHistory<'a> {
     }
 
     /// Returns the earliest and the latest time (Unix time in microseconds) to which the volume can be restored from its own log.
-    pub async fn restorable(&self) -> Result<Option<[u64; 2]>, VolumeHistoryError> {
+    pub async fn restorable_time_range(&self) -> Result<Option<[u64; 2]>, VolumeHistoryError> {
         let (beginning, newest) = (self.groups()[0].beginning(), self.newest_point().await?);
         let mut from = beginning;
-        for group in self.groups().iter().filter(|group| group.list().joined_from() > beginning) {
+        for group in self.groups().iter().filter(|group| group.list().contiguous_from() > beginning) {
             let Some(complete) = group.list().complete_from() else { return Ok(None) };
             from = from.max(complete);
         }
-        let first = self.time_of(from.max(beginning.advance(1))).await?;
-        Ok(self.time_of(newest).await?.filter(|_| from <= newest).map(|last| [first.unwrap_or(last), last]))
+        let first = self.time_at_lsn(from.max(beginning.advance(1))).await?;
+        Ok(self
+            .time_at_lsn(newest)
+            .await?
+            .filter(|_| from <= newest)
+            .map(|last| [first.unwrap_or(last), last]))
     }
 
     /// Returns the error for a time that the archive does not cover.
     #[must_use]
-    pub fn no_such_time(&self) -> VolumeHistoryError {
-        let [first, last] = self.seconds().unwrap_or_default();
+    pub fn time_not_covered_error(&self) -> VolumeHistoryError {
+        let [first, last] = self.time_range_seconds().unwrap_or_default();
         VolumeHistoryError::NoSuchTime { first, last }
     }
 }

@@ -5,14 +5,14 @@ use std::rc::Rc;
 
 use futures_util::future::try_join;
 use futures_util::{StreamExt, TryStreamExt, stream};
-use sextant_redo::{ClusterId, Copying, Lsn, Page, PageId, PgId, SegmentId, VolumeId};
+use sextant_redo::{BranchCopyMode, ClusterId, Lsn, Page, PageId, PgId, SegmentId, VolumeId};
 
 use crate::archive::{Archive, ArchiveError, MAX_CONCURRENT_REQUESTS, ObjectInfo};
-use crate::list::{DocumentError, List, Newest, VolumeDescription, newest, newest_in};
+use crate::list::{DocumentError, NewestVersion, RunList, VolumeDescription, read_newest, read_newest_in};
 use crate::name::{Group, ObjectName, parse_hex_u64, volume_folder};
 use crate::page::{ChunkCache, GroupHistory, LogOrigin, PageHistoryError, PastPage};
-use crate::run::{MICROS, ReadError};
-use crate::time::Position;
+use crate::run::{MICROS_PER_SECOND, ReadError};
+use crate::time::TimePosition;
 
 /// An error while reading a volume's archive.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
@@ -64,7 +64,7 @@ pub enum VolumeHistoryError {
 
 /// A reader for the archive of a whole volume, based on the run lists of all its protection groups.
 pub struct VolumeHistory<'a> {
-    about: VolumeDescription,
+    description: VolumeDescription,
     /// The groups, indexed by group number.
     groups: Vec<GroupHistory<'a>>,
     /// The groups that have runs but no run list. They were written, so their pages must not be treated as empty.
@@ -76,9 +76,9 @@ fn beginning_of(about: &VolumeDescription) -> LogOrigin {
 }
 
 /// Returns a group's newest run list, and whether the list is lost (the group has runs but no list).
-async fn read_list(archive: &dyn Archive, group: Group) -> Result<(Option<List>, bool), DocumentError> {
+async fn read_list(archive: &dyn Archive, group: Group) -> Result<(Option<RunList>, bool), DocumentError> {
     let folder = archive.list(&group.folder()).await?.objects;
-    let list = newest_in::<List>(archive, &group, &folder).await?.map(|newest| newest.document);
+    let list = read_newest_in::<RunList>(archive, &group, &folder).await?.map(|newest| newest.document);
     let is_run =
         |object: &ObjectInfo| matches!(ObjectName::parse(&object.name), Some(ObjectName::Run { .. }));
     let is_lost = list.is_none() && folder.iter().any(is_run);
@@ -103,19 +103,23 @@ impl<'a> VolumeHistory<'a> {
         let read = |pg| read_list(archive, group(pg));
         let lists =
             stream::iter(0..count).map(read).buffered(MAX_CONCURRENT_REQUESTS).try_collect::<Vec<_>>();
-        let (about, lists) =
-            try_join(newest_in::<VolumeDescription>(archive, &(cluster, volume), &listing.objects), lists)
-                .await?;
-        let Some(Newest { document: about, .. }) = about.filter(|_| count > 0) else { return Err(unknown) };
+        let (about, lists) = try_join(
+            read_newest_in::<VolumeDescription>(archive, &(cluster, volume), &listing.objects),
+            lists,
+        )
+        .await?;
+        let Some(NewestVersion { document: about, .. }) = about.filter(|_| count > 0) else {
+            return Err(unknown);
+        };
         let beginning = beginning_of(&about);
         let unlisted =
             (0..).zip(&lists).filter(|(_, (_, is_lost))| *is_lost).map(|(pg, _)| PgId(pg)).collect();
-        let history = |(pg, (list, _)): (u32, (Option<List>, bool))| {
+        let history = |(pg, (list, _)): (u32, (Option<RunList>, bool))| {
             // A group that was never written has no run list.
-            let list = list.unwrap_or_else(|| List::empty(Default::default(), Lsn::ZERO));
+            let list = list.unwrap_or_else(|| RunList::empty(Default::default(), Lsn::ZERO));
             GroupHistory::new(archive, group(pg), list, beginning)
         };
-        Ok(VolumeHistory { about, groups: (0..).zip(lists).map(history).collect(), unlisted })
+        Ok(VolumeHistory { description: about, groups: (0..).zip(lists).map(history).collect(), unlisted })
     }
 
     /// Rereads the run lists of the given groups and of group 0, whose list records how far the whole volume is archived.
@@ -124,18 +128,19 @@ impl<'a> VolumeHistory<'a> {
         groups: impl IntoIterator<Item = PgId>,
     ) -> Result<(), VolumeHistoryError> {
         let (archive, first, beginning) =
-            (self.groups[0].archive(), self.groups[0].group(), beginning_of(&self.about));
+            (self.groups[0].archive(), self.groups[0].group(), beginning_of(&self.description));
         let group = |pg| Group { segment: SegmentId { pg, ..first.segment }, ..first };
         let wanted: BTreeSet<PgId> = groups.into_iter().chain([PgId(0)]).collect();
-        let read =
-            |pg| async move { Ok::<_, DocumentError>((pg, newest::<List>(archive, &group(pg)).await?)) };
+        let read = |pg| async move {
+            Ok::<_, DocumentError>((pg, read_newest::<RunList>(archive, &group(pg)).await?))
+        };
         let lists: Vec<_> =
             stream::iter(wanted).map(read).buffered(MAX_CONCURRENT_REQUESTS).try_collect().await?;
         for (pg, newest) in lists {
-            let Some(Newest { document, .. }) = newest else { continue };
+            let Some(NewestVersion { document, .. }) = newest else { continue };
             self.unlisted.remove(&pg);
             for unwritten in self.groups.len() as u32..=pg.0 {
-                let empty = List::empty(Default::default(), Lsn::ZERO);
+                let empty = RunList::empty(Default::default(), Lsn::ZERO);
                 self.groups.push(GroupHistory::new(archive, group(PgId(unwritten)), empty, beginning));
             }
             self.groups[pg.0 as usize] = GroupHistory::new(archive, group(pg), document, beginning);
@@ -153,7 +158,7 @@ impl<'a> VolumeHistory<'a> {
 
     /// Returns the LSN of a group's last archived record.
     #[must_use]
-    pub fn archived(&self, pg: PgId) -> Lsn {
+    pub fn archived_lsn(&self, pg: PgId) -> Lsn {
         self.groups.get(pg.0 as usize).map_or(Lsn::ZERO, |group| group.list().archived)
     }
 
@@ -163,13 +168,13 @@ impl<'a> VolumeHistory<'a> {
 
     /// Returns the volume's description.
     #[must_use]
-    pub fn about(&self) -> &VolumeDescription {
-        &self.about
+    pub fn description(&self) -> &VolumeDescription {
+        &self.description
     }
 
     /// Returns the earliest and the latest second in the archived log (Unix time).
     #[must_use]
-    pub fn seconds(&self) -> Option<[u32; 2]> {
+    pub fn time_range_seconds(&self) -> Option<[u32; 2]> {
         let runs = || self.groups.iter().flat_map(|group| &group.list().runs);
         let seconds = || runs().filter_map(|run| run.seconds).flatten();
         seconds().min().zip(seconds().max()).map(|(first, last)| [first, last])
@@ -177,17 +182,17 @@ impl<'a> VolumeHistory<'a> {
 
     /// Returns the LSN at which `second` ended (Unix time, by the writer's clock), or the newest LSN if nothing was written since.
     /// If the clock jumped so that the log passed that time more than once, the last occurrence is used.
-    pub async fn point_at(&self, second: u32) -> Result<Lsn, VolumeHistoryError> {
-        match self.position((u64::from(second) + 1) * MICROS).await? {
-            Position::At(point) | Position::AfterLast(point) => Ok(point),
-            Position::BeforeFirst => Err(self.no_such_time()),
+    pub async fn lsn_at_second(&self, second: u32) -> Result<Lsn, VolumeHistoryError> {
+        match self.position_at_time((u64::from(second) + 1) * MICROS_PER_SECOND).await? {
+            TimePosition::At(point) | TimePosition::AfterLast(point) => Ok(point),
+            TimePosition::BeforeFirst => Err(self.time_not_covered_error()),
         }
     }
 
     /// Checks that every page can be reconstructed as of `point`, which must not exceed [`VolumeHistory::newest_point`].
-    pub fn check(&self, point: Lsn) -> Result<(), VolumeHistoryError> {
+    pub fn check_restorable(&self, point: Lsn) -> Result<(), VolumeHistoryError> {
         self.unlisted.iter().try_for_each(|pg| self.check_listed(*pg))?;
-        Ok(self.groups.iter().try_for_each(|group| group.check(point))?)
+        Ok(self.groups.iter().try_for_each(|group| group.check_restorable(point))?)
     }
 
     /// Fails if the group's run list is lost.
@@ -200,9 +205,9 @@ impl<'a> VolumeHistory<'a> {
 
     /// Reconstructs a page as of `point`, which must not exceed [`VolumeHistory::newest_point`].
     pub async fn page(&self, page: PageId, point: Lsn) -> Result<PastPage, PageHistoryError> {
-        let listed = self.check_listed(self.about.geometry.pg_of(page));
+        let listed = self.check_listed(self.description.geometry.pg_for_page(page));
         listed.map_err(|error| PageHistoryError::Read { page, point, source: ReadError::Archive(error) })?;
-        match self.groups.get(self.about.geometry.pg_of(page).0 as usize) {
+        match self.groups.get(self.description.geometry.pg_for_page(page).0 as usize) {
             Some(group) => group.page(page, point, point.min(group.list().archived)).await,
             // The page's protection group was never written.
             None => Ok(self.groups[0].unwritten(page, point)),
@@ -211,10 +216,15 @@ impl<'a> VolumeHistory<'a> {
 
     /// Returns the page as of the branch point, for a page that the branch has not modified up to `point`. Returns `None` if only
     /// the origin has that version, and always for copy-on-write branches, which never log most of their pages.
-    pub async fn before_branch(&self, page: PageId, point: Lsn) -> Result<Option<Page>, PageHistoryError> {
-        let copies = self.about.origin.as_ref().is_some_and(|origin| origin.copying != Copying::OnWrite);
-        match self.groups.get(self.about.geometry.pg_of(page).0 as usize) {
-            Some(group) if copies => group.before_branch(page, point).await,
+    pub async fn unmodified_origin_page(
+        &self,
+        page: PageId,
+        point: Lsn,
+    ) -> Result<Option<Page>, PageHistoryError> {
+        let copies =
+            self.description.origin.as_ref().is_some_and(|origin| origin.copying != BranchCopyMode::OnWrite);
+        match self.groups.get(self.description.geometry.pg_for_page(page).0 as usize) {
+            Some(group) if copies => group.unmodified_origin_page(page, point).await,
             _ => Ok(None),
         }
     }

@@ -17,24 +17,24 @@
 //! ```
 
 /// The offset of the page type, and its value for a B-tree node.
-pub const PAGE_TYPE: usize = 24;
-pub const TREE: u8 = 3;
+pub const PAGE_TYPE_OFFSET: usize = 24;
+pub const PAGE_TYPE_BTREE: u8 = 3;
 
-pub const LEVEL: usize = 25;
-pub const COUNT: usize = 26;
-pub const HEAP: usize = 28;
-pub const GARBAGE: usize = 30;
-pub const PREFIX: usize = 32;
-pub const LOW: usize = 34;
-pub const HIGH: usize = 38;
-pub const RIGHT: usize = 48;
-pub const ROOT: usize = 56;
-pub const SLOTS: usize = 64;
+pub const LEVEL_OFFSET: usize = 25;
+pub const ENTRY_COUNT_OFFSET: usize = 26;
+pub const HEAP_START_OFFSET: usize = 28;
+pub const GARBAGE_BYTES_OFFSET: usize = 30;
+pub const PREFIX_LEN_OFFSET: usize = 32;
+pub const LOW_FENCE_OFFSET: usize = 34;
+pub const HIGH_FENCE_OFFSET: usize = 38;
+pub const RIGHT_SIBLING_OFFSET: usize = 48;
+pub const ROOT_PAGE_OFFSET: usize = 56;
+pub const SLOTS_OFFSET: usize = 64;
 
 /// Bytes of a slot.
-pub const SLOT: usize = 2;
+pub const SLOT_SIZE: usize = 2;
 /// Bytes of a cell in front of its key.
-pub const CELL_HEAD: usize = 4;
+pub const CELL_HEADER_SIZE: usize = 4;
 /// Where a cell lies.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Cell {
@@ -49,25 +49,25 @@ pub struct Cell {
 impl Cell {
     /// Locates the cell of entry `n`. In a damaged page the cell may lie outside the page.
     #[inline]
-    pub fn of(page: &[u8], n: usize) -> Cell {
-        let at = u16_at(page, SLOTS + SLOT * n);
+    pub fn locate(page: &[u8], n: usize) -> Cell {
+        let at = u16_at(page, SLOTS_OFFSET + SLOT_SIZE * n);
         Cell { at, key: u16_at(page, at), value: u16_at(page, at + 2) }
     }
 
     #[inline]
-    pub fn key_at(&self) -> usize {
-        self.at + CELL_HEAD
+    pub fn key_offset(&self) -> usize {
+        self.at + CELL_HEADER_SIZE
     }
 
     #[inline]
-    pub fn value_at(&self) -> usize {
-        self.at + CELL_HEAD + self.key
+    pub fn value_offset(&self) -> usize {
+        self.at + CELL_HEADER_SIZE + self.key
     }
 
     /// Bytes that it takes, its slot not counted.
     #[inline]
     pub fn size(&self) -> usize {
-        CELL_HEAD + self.key + self.value
+        CELL_HEADER_SIZE + self.key + self.value
     }
 }
 
@@ -77,8 +77,8 @@ pub fn u16_at(page: &[u8], at: usize) -> usize {
     page.get(at..).and_then(<[u8]>::first_chunk).map_or(0, |raw| u16::from_le_bytes(*raw).into())
 }
 
-/// Returns the fence key at [`LOW`] or [`HIGH`], or `None` if it lies outside the page.
+/// Returns the fence key at [`LOW_FENCE_OFFSET`] or [`HIGH_FENCE_OFFSET`], or `None` if it lies outside the page.
 #[inline]
-pub fn fence(page: &[u8], at: usize) -> Option<&[u8]> {
+pub fn fence_key(page: &[u8], at: usize) -> Option<&[u8]> {
     page.get(u16_at(page, at)..)?.get(..u16_at(page, at + 2))
 }

@@ -12,12 +12,12 @@
 //! A *plain* row has all the columns of its table and neither flag. Vectorized scans and storage filters read only plain rows directly.
 
 /// Flags in the first two bytes, beside the number of columns.
-pub const WIDE: u16 = 0x8000;
-pub const LARGE: u16 = 0x4000;
-pub const FLAGS: u16 = WIDE | LARGE;
+pub const FLAG_WIDE_OFFSETS: u16 = 0x8000;
+pub const FLAG_LARGE_VALUES: u16 = 0x4000;
+pub const FLAGS_MASK: u16 = FLAG_WIDE_OFFSETS | FLAG_LARGE_VALUES;
 
 /// The offset of the NULL bitmap.
-pub const BITMAP: usize = 2;
+pub const NULL_BITMAP_OFFSET: usize = 2;
 
 /// Returns the number of columns together with the flags.
 #[inline]
@@ -28,7 +28,7 @@ pub fn header(row: &[u8]) -> Option<u16> {
 /// Returns the offset of the byte that holds a column's NULL bit, and the bit's mask.
 #[inline]
 pub fn null_bit(column: usize) -> (usize, u8) {
-    (BITMAP + column / 8, 1 << (column % 8))
+    (NULL_BITMAP_OFFSET + column / 8, 1 << (column % 8))
 }
 
 /// Whether a column is NULL; `None` if the row is too short.
@@ -40,13 +40,13 @@ pub fn is_null(row: &[u8], column: usize) -> Option<bool> {
 
 /// Returns the length of one end offset.
 #[inline]
-pub const fn end_size(wide: bool) -> usize {
+pub const fn end_offset_size(wide: bool) -> usize {
     if wide { 4 } else { 2 }
 }
 
 /// Where the value of a column is.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Slot {
+pub enum ColumnLocation {
     /// At a constant offset from the start of the row.
     Fixed { at: usize, len: usize },
     /// After `ordinal` other values of variable length.
@@ -56,7 +56,7 @@ pub enum Slot {
 /// The offsets in a row with a given list of columns.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct RowOffsets {
-    pub slots: Vec<Slot>,
+    pub slots: Vec<ColumnLocation>,
     /// The offset of the array of end offsets.
     pub ends: usize,
     /// The number of variable-length columns.
@@ -66,14 +66,14 @@ pub struct RowOffsets {
 impl RowOffsets {
     /// Computes the offsets from the length of each column, which is 0 for a variable length.
     pub fn new(lengths: impl ExactSizeIterator<Item = usize>) -> RowOffsets {
-        let (mut at, mut vars) = (BITMAP + lengths.len().div_ceil(8), 0);
+        let (mut at, mut vars) = (NULL_BITMAP_OFFSET + lengths.len().div_ceil(8), 0);
         let slot = |len| {
             if len == 0 {
                 vars += 1;
-                return Slot::Var { ordinal: vars - 1 };
+                return ColumnLocation::Var { ordinal: vars - 1 };
             }
             at += len;
-            Slot::Fixed { at: at - len, len }
+            ColumnLocation::Fixed { at: at - len, len }
         };
         let slots = lengths.map(slot).collect();
         RowOffsets { slots, ends: at, vars }
@@ -81,22 +81,22 @@ impl RowOffsets {
 
     /// Returns the offset of the variable-length values.
     #[inline]
-    pub fn data(&self, wide: bool) -> usize {
-        self.ends + end_size(wide) * self.vars
+    pub fn var_data_offset(&self, wide: bool) -> usize {
+        self.ends + end_offset_size(wide) * self.vars
     }
 
     /// Whether a row is plain.
     #[inline]
     pub fn is_plain(&self, row: &[u8]) -> bool {
-        header(row).map(usize::from) == Some(self.slots.len()) && row.len() >= self.data(false)
+        header(row).map(usize::from) == Some(self.slots.len()) && row.len() >= self.var_data_offset(false)
     }
 
     /// Returns the bytes of a column of a plain row; `None` if the row is damaged.
     #[inline]
     pub fn plain_value<'r>(&self, row: &'r [u8], column: usize) -> Option<&'r [u8]> {
         match *self.slots.get(column)? {
-            Slot::Fixed { at, len } => row.get(at..at + len),
-            Slot::Var { ordinal } => self.var_value(row, ordinal, false),
+            ColumnLocation::Fixed { at, len } => row.get(at..at + len),
+            ColumnLocation::Var { ordinal } => self.var_value(row, ordinal, false),
         }
     }
 
@@ -104,7 +104,7 @@ impl RowOffsets {
     #[inline]
     pub fn var_value<'r>(&self, row: &'r [u8], ordinal: usize, wide: bool) -> Option<&'r [u8]> {
         let end = |n: usize| {
-            let raw = row.get(self.ends + n * end_size(wide)..)?;
+            let raw = row.get(self.ends + n * end_offset_size(wide)..)?;
             Some(if wide {
                 u32::from_le_bytes(*raw.first_chunk()?) as usize
             } else {
@@ -112,7 +112,7 @@ impl RowOffsets {
             })
         };
         let start = ordinal.checked_sub(1).map_or(Some(0), end)?;
-        row.get(self.data(wide)..)?.get(start..end(ordinal)?)
+        row.get(self.var_data_offset(wide)..)?.get(start..end(ordinal)?)
     }
 }
 

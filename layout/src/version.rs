@@ -12,14 +12,14 @@
 //! Fixed in size, so that an update in place moves nothing and logs only the few bytes that differ.
 
 /// The length of the header.
-pub const HEADER: usize = 23;
+pub const HEADER_SIZE: usize = 23;
 
 /// Flags in the first byte.
-pub const DELETED: u8 = 1;
+pub const FLAG_DELETED: u8 = 1;
 pub const LARGE: u8 = 2;
 
 /// Offsets of the other fields.
-pub const UNDO_OFFSET: usize = 1;
-pub const COMMAND: usize = 3;
-pub const TRANSACTION: usize = 7;
-pub const UNDO_PAGE: usize = 15;
+pub const UNDO_RECORD_OFFSET: usize = 1;
+pub const COMMAND_ID_OFFSET: usize = 3;
+pub const TRANSACTION_ID_OFFSET: usize = 7;
+pub const UNDO_PAGE_OFFSET: usize = 15;

@@ -6,7 +6,7 @@
 //! | 16-31 | Raft, between members | kind 32 |
 //!
 //! Every frame carries its sender's feature level ([`sextant_redo::level`]). A request that older members cannot parse
-//! ([`Request::feature`]) is sent only to a member whose frames show that it supports the feature. A reply that older clients
+//! ([`Request::required_feature`]) is sent only to a member whose frames show that it supports the feature. A reply that older clients
 //! cannot parse is sent only in response to such a request.
 //!
 //! A reply carries the id of its request, and replies on one connection may arrive in any order. A reply that exceeds the frame
@@ -16,7 +16,8 @@ use std::net::SocketAddr;
 
 use serde::{Deserialize, Serialize};
 use sextant_redo::{
-    AzId, ClusterId, Feature, Geometry, Level, MembershipEpoch, NodeId, PgId, Segments, VolumeEpoch, VolumeId,
+    AzId, ClusterId, Feature, FeatureLevel, Geometry, MembershipEpoch, NodeId, PgId, SegmentLayout,
+    VolumeEpoch, VolumeId,
 };
 
 use crate::packed::PackedGroups;
@@ -24,8 +25,8 @@ use crate::region::{RegionChange, Upstream};
 use crate::room::{DiskUsage, PlacementCandidate};
 use crate::state::{AuditRecord, Event, MetaState};
 use crate::{
-    Candidate, CandidateReply, ClusterView, Engines, Grant, MemberChange, MembersPlan, Origin, PgInfo,
-    Switchover, VolumeInfo, WriterInfo,
+    Candidate, CandidateReply, ClusterView, LeaseGrant, MemberChange, MemberChangePlan, Origin, PgInfo,
+    Switchover, VolumeEngines, VolumeInfo, WriterInfo,
 };
 
 /// The frame kind of a client's request.
@@ -73,8 +74,8 @@ pub enum Request {
         /// How pages are distributed over protection groups.
         geometry: Geometry,
         /// The kinds of segments. Omitted if all are full segments, to match the original encoding.
-        #[serde(default, skip_serializing_if = "Segments::is_full")]
-        segments: Segments,
+        #[serde(default, skip_serializing_if = "SegmentLayout::is_full")]
+        segments: SegmentLayout,
     },
     /// Looks up a volume by name: [`crate::MetaClient::volume`].
     Volume { name: String },
@@ -88,7 +89,7 @@ pub enum Request {
         /// The HTTP address that serves `/metrics`.
         http: String,
     },
-    /// Renews a writer lease: [`crate::MetaClient::renew`].
+    /// Renews a writer lease: [`crate::MetaClient::renew_lease`].
     Renew {
         volume: VolumeId,
         /// The engine's instance name.
@@ -96,7 +97,7 @@ pub enum Request {
         /// The volume epoch granted to the writer.
         epoch: VolumeEpoch,
     },
-    /// Releases a writer lease: [`crate::MetaClient::release`] and [`crate::MetaClient::hand_over`].
+    /// Releases a writer lease: [`crate::MetaClient::release_lease`] and [`crate::MetaClient::hand_over_lease`].
     Release {
         volume: VolumeId,
         /// The engine's instance name.
@@ -109,14 +110,14 @@ pub enum Request {
     },
     /// Drops a volume: [`crate::MetaClient::drop_volume`].
     DropVolume { volume: VolumeId },
-    /// Checks which of some volumes were dropped: [`crate::MetaClient::dropped`].
+    /// Checks which of some volumes were dropped: [`crate::MetaClient::dropped_volumes`].
     Dropped {
         /// The cluster that the caller belongs to.
         cluster: ClusterId,
         /// The volumes to check.
         volumes: Vec<VolumeId>,
     },
-    /// Reports that a former member of a protection group has deleted its segment: [`crate::MetaClient::copy_gone`].
+    /// Reports that a former member of a protection group has deleted its segment: [`crate::MetaClient::report_segment_deleted`].
     CopyGone {
         volume: VolumeId,
         pg: PgId,
@@ -132,7 +133,7 @@ pub enum Request {
         /// The protection group to add.
         pg: PgId,
     },
-    /// Records that segments have been created: [`crate::MetaClient::mark_created`].
+    /// Records that segments have been created: [`crate::MetaClient::mark_segments_created`].
     MarkCreated {
         volume: VolumeId,
         /// The volume epoch granted to the writer.
@@ -151,7 +152,7 @@ pub enum Request {
         /// The protection group to add.
         pg: PgId,
     },
-    /// Records that one segment has been created: [`crate::MetaClient::mark_copy`].
+    /// Records that one segment has been created: [`crate::MetaClient::mark_segment_created`].
     MarkCopy {
         volume: VolumeId,
         /// The volume epoch granted to the writer.
@@ -162,7 +163,7 @@ pub enum Request {
         /// The member whose segment now exists.
         node: NodeId,
     },
-    /// Returns the node that would replace a member: [`crate::MetaClient::successor`].
+    /// Returns the node that would replace a member: [`crate::MetaClient::preview_replacement`].
     Successor {
         volume: VolumeId,
         pg: PgId,
@@ -222,7 +223,7 @@ pub enum Request {
         /// The ID of the requesting member, or 0 for a client.
         from: u64,
     },
-    /// Confirms that the writer knows a protection group's current members: [`crate::MetaClient::members_known`].
+    /// Confirms that the writer knows a protection group's current members: [`crate::MetaClient::confirm_membership`].
     MembersKnown {
         volume: VolumeId,
         /// The volume epoch granted to the writer.
@@ -231,16 +232,16 @@ pub enum Request {
         /// The group's membership epoch, which a write quorum has recorded.
         membership: MembershipEpoch,
     },
-    /// Raises the cluster's feature level: [`crate::MetaClient::adopt`].
+    /// Raises the cluster's feature level: [`crate::MetaClient::enable_feature`].
     Adopt {
         /// The feature level that introduces the feature.
-        level: Level,
+        level: FeatureLevel,
     },
     /// Fetches a copy of a member's state, for a member whose file lacks part of the Raft log. Any member answers.
     State,
     /// Reads the cluster's event history: [`crate::MetaClient::events`].
     Events,
-    /// Offers an engine as a candidate to become a volume's writer: [`crate::MetaClient::attend`].
+    /// Offers an engine as a candidate to become a volume's writer: [`crate::MetaClient::poll_as_candidate`].
     Attend(Candidate),
     /// Requests a switchover to another writer: [`crate::MetaClient::switch_over`].
     SwitchOver {
@@ -252,16 +253,16 @@ pub enum Request {
         /// Whether to only report what would be done.
         dry_run: bool,
     },
-    /// Lists a volume's engines: [`crate::MetaClient::engines`].
+    /// Lists a volume's engines: [`crate::MetaClient::poll_engines`].
     Engines {
         /// The volume's name.
         volume: String,
         /// The newest volume epoch that the caller knows.
         known: Option<VolumeEpoch>,
     },
-    /// Appends records to the audit trail: [`crate::MetaClient::note`].
+    /// Appends records to the audit trail: [`crate::MetaClient::append_audit_records`].
     Audited { records: Vec<AuditRecord> },
-    /// Reads the audit trail: [`crate::MetaClient::audit`].
+    /// Reads the audit trail: [`crate::MetaClient::audit_trail`].
     AuditTrail,
     /// Wraps a request with the name of the operator that the audit trail should record for it.
     By {
@@ -270,7 +271,7 @@ pub enum Request {
         /// The wrapped request.
         request: Box<Request>,
     },
-    /// Reports that a storage node encrypts its data: [`crate::MetaClient::node_encrypts`].
+    /// Reports that a storage node encrypts its data: [`crate::MetaClient::report_node_encrypted`].
     NodeEncrypts { node: NodeId },
     /// Creates an encrypted volume: [`crate::MetaClient::create_encrypted_volume`].
     CreateEncrypted {
@@ -279,9 +280,9 @@ pub enum Request {
         /// How pages are distributed over protection groups.
         geometry: Geometry,
         /// Whether all segments are full segments, or some store only the log.
-        segments: Segments,
+        segments: SegmentLayout,
     },
-    /// Restricts an existing volume to storage nodes that encrypt: [`crate::MetaClient::encrypt_volume`].
+    /// Restricts an existing volume to storage nodes that encrypt: [`crate::MetaClient::require_volume_encryption`].
     EncryptVolume { volume: VolumeId },
     /// Creates a branch of a volume: [`crate::MetaClient::create_branch`].
     CreateBranch {
@@ -290,14 +291,14 @@ pub enum Request {
         /// How pages are distributed over protection groups.
         geometry: Geometry,
         /// Whether all segments are full segments, or some store only the log.
-        segments: Segments,
+        segments: SegmentLayout,
         /// The volume and LSN that the branch starts from.
         origin: Origin,
         /// Whether the branch must be stored on storage nodes that encrypt.
         #[serde(default, skip_serializing_if = "std::ops::Not::not")]
         encrypted: bool,
     },
-    /// Records that a branch has copied all pages from its origin: [`crate::MetaClient::forget_origin`].
+    /// Records that a branch has copied all pages from its origin: [`crate::MetaClient::mark_branch_copied`].
     ForgetOrigin {
         volume: VolumeId,
         /// The volume epoch granted to the writer.
@@ -310,16 +311,16 @@ pub enum Request {
         /// How pages are distributed over protection groups.
         geometry: Geometry,
         /// Whether all segments are full segments, or some store only the log.
-        segments: Segments,
+        segments: SegmentLayout,
         /// The upstream volume to replicate.
         follows: Upstream,
         /// Whether the volume must be stored on storage nodes that encrypt.
         #[serde(default, skip_serializing_if = "std::ops::Not::not")]
         encrypted: bool,
     },
-    /// Changes a volume's cross-region replication state: [`crate::MetaClient::change_region`].
+    /// Changes a volume's cross-region replication state: [`crate::MetaClient::change_region_state`].
     Region { volume: VolumeId, change: RegionChange },
-    /// Swaps the names of two volumes: [`crate::MetaClient::exchange_names`].
+    /// Swaps the names of two volumes: [`crate::MetaClient::swap_volume_names`].
     ExchangeNames {
         /// The first volume and its current epoch.
         a: (VolumeId, VolumeEpoch),
@@ -340,20 +341,20 @@ pub enum Request {
         /// The node's disk usage.
         room: DiskUsage,
     },
-    /// Reads the disk usage of the storage nodes: [`crate::MetaClient::places`].
+    /// Reads the disk usage of the storage nodes: [`crate::MetaClient::placement_candidates`].
     Places,
-    /// Sets the minimum number of zones for new protection groups: [`crate::MetaClient::require_zones`].
+    /// Sets the minimum number of zones for new protection groups: [`crate::MetaClient::set_min_zones`].
     RequireZones {
         /// The minimum number of zones.
         zones: u8,
     },
-    /// Records that a volume's engine has auto-paused: [`crate::MetaClient::volume_paused`].
+    /// Records that a volume's engine has auto-paused: [`crate::MetaClient::mark_volume_paused`].
     VolumePaused {
         volume: VolumeId,
         /// The paused writer, as recorded when its lease was granted.
         writer: WriterInfo,
     },
-    /// Starts or ends a storage node's maintenance window: [`crate::MetaClient::maintain`].
+    /// Starts or ends a storage node's maintenance window: [`crate::MetaClient::set_maintenance_window`].
     Maintain {
         node: NodeId,
         /// The length of the window in seconds; `None` ends it.
@@ -365,7 +366,7 @@ pub enum Request {
         /// Whether to only report the effect of the change.
         dry_run: bool,
     },
-    /// Reports that a volume's writer is still committing: [`crate::MetaClient::writer_commits`].
+    /// Reports that a volume's writer is still committing: [`crate::MetaClient::report_writer_progress`].
     WriterCommits {
         volume: VolumeId,
         /// The writer's epoch.
@@ -387,7 +388,7 @@ pub enum Request {
 impl Request {
     /// Returns the feature that a member must support to parse this request, or `None` if every member can parse it.
     #[must_use]
-    pub fn feature(&self) -> Option<Feature> {
+    pub fn required_feature(&self) -> Option<Feature> {
         match self {
             Request::Adopt { .. } => Some(Feature::ClusterLevel),
             Request::State => Some(Feature::StateCopy),
@@ -401,7 +402,7 @@ impl Request {
             }
             Request::Engines { .. } => Some(Feature::Engines),
             Request::Audited { .. } | Request::AuditTrail => Some(Feature::Audit),
-            Request::By { request, .. } => request.feature().max(Some(Feature::Audit)),
+            Request::By { request, .. } => request.required_feature().max(Some(Feature::Audit)),
             Request::NodeEncrypts { .. }
             | Request::CreateEncrypted { .. }
             | Request::EncryptVolume { .. } => Some(Feature::EncryptedVolumes),
@@ -426,7 +427,7 @@ impl Request {
 
     /// Returns an equivalent request that members of every build can parse, if there is one.
     #[must_use]
-    pub fn without_features(&self) -> Option<Request> {
+    pub fn legacy_equivalent(&self) -> Option<Request> {
         let mut plain = match *self {
             Request::AddGroup { volume, epoch, pg } => Request::AddPg { volume, epoch, pg },
             Request::MarkCopy { volume, epoch, pg, membership, node } => {
@@ -440,7 +441,7 @@ impl Request {
             Request::Release { successor, .. } => *successor = None,
             _ => {}
         }
-        plain.feature().is_none().then_some(plain)
+        plain.required_feature().is_none().then_some(plain)
     }
 }
 
@@ -461,7 +462,7 @@ pub enum Reply {
     /// [`Request::Volume`], [`Request::AddPg`], [`Request::MarkCreated`] and the steps of a replacement.
     Volume(VolumeInfo),
     /// The reply to [`Request::Acquire`].
-    Grant(Grant),
+    Grant(LeaseGrant),
     /// The reply to [`Request::Renew`].
     Renewed {
         /// The full duration of the renewed lease.
@@ -488,11 +489,11 @@ pub enum Reply {
         rival: Option<SocketAddr>,
     },
     /// The reply to [`Request::Hello`].
-    Hello(Hello),
+    Hello(MemberStatus),
     /// The reply to [`Request::Adopt`]: the cluster's current feature level.
-    Level(Level),
+    Level(FeatureLevel),
     /// The reply to [`Request::State`].
-    State(StateCopy),
+    State(StateSnapshot),
     /// The reply to [`Request::Events`], oldest event first.
     Events(Vec<Event>),
     /// The reply to [`Request::Attend`].
@@ -500,11 +501,11 @@ pub enum Reply {
     /// The reply to [`Request::SwitchOver`].
     Switchover(Switchover),
     /// The reply to [`Request::Engines`].
-    Engines(Engines),
+    Engines(VolumeEngines),
     /// The reply to [`Request::AuditTrail`], oldest record first.
     AuditTrail(Vec<AuditRecord>),
     /// The reply to [`Request::ChangeMembers`].
-    Members(MembersPlan),
+    Members(MemberChangePlan),
     /// The reply to [`Request::Places`].
     Places(Vec<PlacementCandidate>),
     /// The reply to [`Request::AddGroup`].
@@ -525,7 +526,7 @@ pub enum Reply {
 
 /// A snapshot of one member's state machine at some position in the Raft log.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct StateCopy {
+pub struct StateSnapshot {
     /// The Raft log index of the last entry that the snapshot includes.
     pub end: u64,
     /// The Raft library's snapshot metadata: the last log entry and the membership at that entry.
@@ -536,7 +537,7 @@ pub struct StateCopy {
 
 /// A member's local view of the metadata group, read from its own disk and therefore not linearizable.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Hello {
+pub struct MemberStatus {
     /// The ID of the responding member.
     pub id: u64,
     /// The cluster's ID, once known.
@@ -567,3 +568,9 @@ pub struct Hello {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub members: Vec<SocketAddr>,
 }
+
+// Names that release 0.2.0 exported.
+#[deprecated(since = "0.3.0", note = "renamed to `MemberStatus`")]
+pub use self::MemberStatus as Hello;
+#[deprecated(since = "0.3.0", note = "renamed to `StateSnapshot`")]
+pub use self::StateSnapshot as StateCopy;

@@ -27,13 +27,14 @@ use std::time::Duration;
 use pool::{Attempt, Pool, Registered, TimedOutAttempts};
 use sextant_node::BoxFuture;
 use sextant_redo::{
-    AzId, ClusterId, Feature, Geometry, Level, MembershipEpoch, NodeId, PgId, Segments, VolumeEpoch, VolumeId,
+    AzId, ClusterId, Feature, FeatureLevel, Geometry, MembershipEpoch, NodeId, PgId, SegmentLayout,
+    VolumeEpoch, VolumeId,
 };
 use tokio::time::Instant;
 
-use crate::api::{Hello, Reply, Request, StateCopy};
+use crate::api::{MemberStatus, Reply, Request, StateSnapshot};
 use crate::process::process_id;
-use crate::{ClusterView, Event, Grant, MetaError, Renewal, Result, VolumeInfo};
+use crate::{ClusterView, Event, LeaseGrant, LeaseRenewal, MetaError, Result, VolumeInfo};
 
 /// How long a call is retried before it fails with [`MetaError::Unavailable`]. This is long enough for several leader elections.
 pub const CALL_DEADLINE: Duration = Duration::from_secs(10);
@@ -68,7 +69,7 @@ impl MetaClient {
     /// Returns a client of the same group with its own connections. A connection is driven by the runtime that opened it, so a
     /// thread that must not wait for other threads needs a detached client.
     #[must_use]
-    pub fn detached(&self) -> MetaClient {
+    pub fn with_own_connections(&self) -> MetaClient {
         MetaClient { pool: Arc::new(self.pool.detached()), ..self.clone() }
     }
 
@@ -80,7 +81,7 @@ impl MetaClient {
 
     /// Returns a clone of this client that waits `attempt` for each member before trying another one.
     #[must_use]
-    pub fn with_attempts_of(&self, attempt: Duration) -> MetaClient {
+    pub fn with_attempt_timeout(&self, attempt: Duration) -> MetaClient {
         MetaClient { attempt, ..self.clone() }
     }
 
@@ -88,7 +89,7 @@ impl MetaClient {
     pub async fn cluster(&self) -> Result<ClusterView> {
         match self.call(&Request::Cluster).await? {
             Reply::Cluster(view) => {
-                self.note_level(view.level);
+                self.record_cluster_level(view.level);
                 Ok(view)
             }
             other => Err(unexpected(&other)),
@@ -107,32 +108,32 @@ impl MetaClient {
     /// Enables `feature` for the whole cluster, irreversibly. After success, any process may use the feature in stored data and
     /// messages, and builds without it are rejected. [`MetaError::NotKnownYet`] names a process that lacks the feature or is
     /// unresponsive; the caller must then continue without the feature.
-    pub async fn adopt(&self, feature: Feature) -> Result<()> {
-        if self.knows(feature) {
+    pub async fn enable_feature(&self, feature: Feature) -> Result<()> {
+        if self.is_feature_enabled(feature) {
             return Ok(());
         }
         match self.call(&Request::Adopt { level: feature.level() }).await? {
             Reply::Level(level) => {
-                self.note_level(level);
+                self.record_cluster_level(level);
                 Ok(())
             }
             other => Err(unexpected(&other)),
         }
     }
 
-    /// Returns the cluster's feature level as last seen by [`MetaClient::adopt`] or [`MetaClient::cluster`]. It never decreases.
+    /// Returns the cluster's feature level as last seen by [`MetaClient::enable_feature`] or [`MetaClient::cluster`]. It never decreases.
     #[must_use]
-    pub fn cluster_level(&self) -> Level {
-        Level(self.pool.cluster_level.load(Ordering::Relaxed))
+    pub fn cluster_level(&self) -> FeatureLevel {
+        FeatureLevel(self.pool.cluster_level.load(Ordering::Relaxed))
     }
 
-    /// Whether `feature` is known to be enabled in the cluster: see [`MetaClient::adopt`].
+    /// Whether `feature` is known to be enabled in the cluster: see [`MetaClient::enable_feature`].
     #[must_use]
-    pub fn knows(&self, feature: Feature) -> bool {
-        self.cluster_level().knows(feature)
+    pub fn is_feature_enabled(&self, feature: Feature) -> bool {
+        self.cluster_level().supports(feature)
     }
 
-    fn note_level(&self, level: Level) {
+    fn record_cluster_level(&self, level: FeatureLevel) {
         self.pool.cluster_level.fetch_max(level.0, Ordering::Relaxed);
     }
 
@@ -194,7 +195,7 @@ impl MetaClient {
         &self,
         name: &str,
         geometry: Geometry,
-        segments: Segments,
+        segments: SegmentLayout,
     ) -> Result<VolumeInfo> {
         let request = Request::CreateVolume { name: name.to_owned(), geometry, segments };
         self.volume_reply(&request).await.map(|volume| self.named(volume))
@@ -207,7 +208,7 @@ impl MetaClient {
         &self,
         name: &str,
         geometry: Geometry,
-        segments: Segments,
+        segments: SegmentLayout,
     ) -> Result<VolumeInfo> {
         let request = Request::CreateEncrypted { name: name.to_owned(), geometry, segments };
         self.volume_reply(&request).await.map(|volume| self.named(volume))
@@ -215,14 +216,14 @@ impl MetaClient {
 
     /// Restricts a volume to storage nodes that encrypt, from now on. [`MetaError::Refused`] names the nodes that hold segments of
     /// the volume and do not encrypt.
-    pub async fn encrypt_volume(&self, volume: VolumeId) -> Result<VolumeInfo> {
+    pub async fn require_volume_encryption(&self, volume: VolumeId) -> Result<VolumeInfo> {
         self.volume_reply(&Request::EncryptVolume { volume }).await
     }
 
     /// Reports that a storage node encrypts everything that it writes. Fails with [`MetaError::NotKnownYet`] while the cluster
     /// contains an older build; the node then counts as unencrypted.
-    pub async fn node_encrypts(&self, node: NodeId) -> Result<()> {
-        self.done(&Request::NodeEncrypts { node }).await
+    pub async fn report_node_encrypted(&self, node: NodeId) -> Result<()> {
+        self.call_expecting_done(&Request::NodeEncrypts { node }).await
     }
 
     /// Returns the current state of the named volume. The read is linearizable.
@@ -239,12 +240,12 @@ impl MetaClient {
 
     /// Accepts a writer grant, unless the volume's name was swapped since it was looked up. In that case the caller wants a
     /// different volume, so the lease is released.
-    async fn accept(&self, instance: &str, grant: Grant) -> Result<Grant> {
+    async fn accept(&self, instance: &str, grant: LeaseGrant) -> Result<LeaseGrant> {
         let (id, now) = (grant.volume.id, &grant.volume.name);
         let Some(name) = self.pool.names().get(&id).filter(|name| *name != now).cloned() else {
             return Ok(grant);
         };
-        if let Err(error) = self.release(id, instance, grant.epoch).await {
+        if let Err(error) = self.release_lease(id, instance, grant.epoch).await {
             tracing::debug!(volume = %id, %error, "could not release the lease of a renamed volume; it will expire");
         }
         Err(MetaError::refused(format!("the name \"{name}\" now refers to another volume; look it up again")))
@@ -260,7 +261,7 @@ impl MetaClient {
         instance: &str,
         advertise: &str,
         http: &str,
-    ) -> Result<Grant> {
+    ) -> Result<LeaseGrant> {
         let request = Request::Acquire {
             volume,
             instance: instance.to_owned(),
@@ -275,19 +276,24 @@ impl MetaClient {
 
     /// Renews the lease for its full duration. After [`MetaError::Fenced`] the epoch has been superseded, and the writer must
     /// stop.
-    pub async fn renew(&self, volume: VolumeId, instance: &str, epoch: VolumeEpoch) -> Result<Renewal> {
+    pub async fn renew_lease(
+        &self,
+        volume: VolumeId,
+        instance: &str,
+        epoch: VolumeEpoch,
+    ) -> Result<LeaseRenewal> {
         let request = Request::Renew { volume, instance: instance.to_owned(), epoch };
         match self.call(&request).await? {
-            Reply::Renewed { lease_ms, successor } => Ok(Renewal { lease_ms, successor }),
+            Reply::Renewed { lease_ms, successor } => Ok(LeaseRenewal { lease_ms, successor }),
             other => Err(unexpected(&other)),
         }
     }
 
     /// Releases the lease, so that the next writer need not wait for it to expire. Fails with [`MetaError::Fenced`] if the epoch
     /// has been superseded.
-    pub async fn release(&self, volume: VolumeId, instance: &str, epoch: VolumeEpoch) -> Result<()> {
+    pub async fn release_lease(&self, volume: VolumeId, instance: &str, epoch: VolumeEpoch) -> Result<()> {
         let request = Request::Release { volume, instance: instance.to_owned(), epoch, successor: None };
-        self.done(&request).await
+        self.call_expecting_done(&request).await
     }
 
     /// Drops a volume permanently. No writer can open it afterwards, and each storage node frees its space when it next checks for
@@ -303,7 +309,7 @@ impl MetaClient {
     /// Returns those of `volumes` that were dropped. A volume that is not returned either exists or is unknown. Fails with
     /// [`MetaError::WrongCluster`] if the metadata group belongs to a different cluster, since it would know nothing about these
     /// volumes.
-    pub async fn dropped(&self, cluster: ClusterId, volumes: &[VolumeId]) -> Result<Vec<VolumeId>> {
+    pub async fn dropped_volumes(&self, cluster: ClusterId, volumes: &[VolumeId]) -> Result<Vec<VolumeId>> {
         match self.call(&Request::Dropped { cluster, volumes: volumes.to_vec() }).await? {
             Reply::Dropped(volumes) => Ok(volumes),
             other => Err(unexpected(&other)),
@@ -312,14 +318,14 @@ impl MetaClient {
 
     /// Reports that `node`, a former member of `pg`, has deleted its segment, so that it can be chosen again under a later writer.
     /// Fails with [`MetaError::StaleMembership`] if the group is no longer at `membership`.
-    pub async fn copy_gone(
+    pub async fn report_segment_deleted(
         &self,
         volume: VolumeId,
         pg: PgId,
         membership: MembershipEpoch,
         node: NodeId,
     ) -> Result<()> {
-        self.done(&Request::CopyGone { volume, pg, membership, node }).await
+        self.call_expecting_done(&Request::CopyGone { volume, pg, membership, node }).await
     }
 
     /// Adds protection group `pg`, which must be the next one, and raises the geometry epoch. If the group exists, returns the
@@ -332,7 +338,7 @@ impl MetaClient {
     /// Records that the segments of `pg` on `nodes`, created under `membership`, exist. Fails with [`MetaError::Fenced`] if the
     /// epoch has been superseded, and with [`MetaError::StaleMembership`] if one of the nodes has rejoined the group since, which
     /// makes its segment a different one.
-    pub async fn mark_created(
+    pub async fn mark_segments_created(
         &self,
         volume: VolumeId,
         epoch: VolumeEpoch,
@@ -347,7 +353,7 @@ impl MetaClient {
     /// writer runs. Fails with [`MetaError::StaleMembership`] if the members have changed since, and with
     /// [`MetaError::NotKnownYet`] while the cluster contains an older build; earlier members can then return only under the next
     /// writer.
-    pub async fn members_known(
+    pub async fn confirm_membership(
         &self,
         volume: VolumeId,
         epoch: VolumeEpoch,
@@ -358,7 +364,7 @@ impl MetaClient {
     }
 
     /// Returns the node that would replace member `old` of `pg` if a replacement began now. Changes nothing.
-    pub async fn successor(&self, volume: VolumeId, pg: PgId, old: NodeId) -> Result<NodeId> {
+    pub async fn preview_replacement(&self, volume: VolumeId, pg: PgId, old: NodeId) -> Result<NodeId> {
         match self.call(&Request::Successor { volume, pg, old }).await? {
             Reply::Successor { new } => Ok(new),
             other => Err(unexpected(&other)),
@@ -376,7 +382,7 @@ impl MetaClient {
         membership: MembershipEpoch,
         old: NodeId,
     ) -> Result<VolumeInfo> {
-        volume_in(self.call_as_operator(Request::BeginReplacement { volume, pg, membership, old }).await?)
+        expect_volume(self.call_as_operator(Request::BeginReplacement { volume, pg, membership, old }).await?)
     }
 
     /// Records that the replacement `new` has all of its group's durable log. Only the writer may report this: fails with
@@ -412,7 +418,7 @@ impl MetaClient {
         membership: MembershipEpoch,
         (old, new): (NodeId, NodeId),
     ) -> Result<VolumeInfo> {
-        volume_in(
+        expect_volume(
             self.call_as_operator(Request::RevertReplacement { volume, pg, membership, old, new }).await?,
         )
     }
@@ -420,16 +426,16 @@ impl MetaClient {
     /// Records the UUID of a metadata member's data folder.
     pub(crate) async fn join_member(&self, id: u64, uuid: &str) -> Result<()> {
         let request = Request::JoinMember { id, uuid: uuid.to_owned() };
-        self.done(&request).await
+        self.call_expecting_done(&request).await
     }
 
     /// Returns the local view of the member at `addr`, which need not be the leader. Does not retry.
-    pub async fn member(&self, addr: SocketAddr) -> Result<Hello> {
+    pub async fn member_status(&self, addr: SocketAddr) -> Result<MemberStatus> {
         self.hello(addr, 0).await
     }
 
     /// Returns the local view of the member at `addr`, requested on behalf of member `from`. Does not retry.
-    pub(crate) async fn hello(&self, addr: SocketAddr, from: u64) -> Result<Hello> {
+    pub(crate) async fn hello(&self, addr: SocketAddr, from: u64) -> Result<MemberStatus> {
         match self.call_member(addr, &Request::Hello { from }).await? {
             Reply::Hello(hello) => Ok(hello),
             other => Err(unexpected(&other)),
@@ -437,7 +443,7 @@ impl MetaClient {
     }
 
     /// Returns a snapshot of the state of the member at `addr`. Does not retry.
-    pub(crate) async fn state(&self, addr: SocketAddr) -> Result<StateCopy> {
+    pub(crate) async fn state(&self, addr: SocketAddr) -> Result<StateSnapshot> {
         match self.call_member(addr, &Request::State).await? {
             Reply::State(copy) => Ok(copy),
             other => Err(unexpected(&other)),
@@ -456,7 +462,7 @@ impl MetaClient {
         }
     }
 
-    async fn done(&self, request: &Request) -> Result<()> {
+    async fn call_expecting_done(&self, request: &Request) -> Result<()> {
         match self.call(request).await? {
             Reply::Done => Ok(()),
             other => Err(unexpected(&other)),
@@ -464,7 +470,7 @@ impl MetaClient {
     }
 
     async fn volume_reply(&self, request: &Request) -> Result<VolumeInfo> {
-        volume_in(self.call(request).await?)
+        expect_volume(self.call(request).await?)
     }
 
     /// Sends a request to the current leader, retrying until it answers or the deadline passes.
@@ -521,7 +527,7 @@ impl MetaClient {
     }
 }
 
-fn volume_in(reply: Reply) -> Result<VolumeInfo> {
+fn expect_volume(reply: Reply) -> Result<VolumeInfo> {
     match reply {
         Reply::Volume(volume) => Ok(volume),
         other => Err(unexpected(&other)),

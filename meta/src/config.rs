@@ -42,7 +42,7 @@ pub struct MetaConfig {
 }
 
 fn default_lease_ms() -> u64 {
-    MetaConfig::LEASE_MS
+    MetaConfig::DEFAULT_LEASE_MS
 }
 
 fn default_replace_after_s() -> u64 {
@@ -51,7 +51,7 @@ fn default_replace_after_s() -> u64 {
 
 impl MetaConfig {
     /// The default duration of a writer lease, in milliseconds.
-    pub const LEASE_MS: u64 = 500;
+    pub const DEFAULT_LEASE_MS: u64 = 500;
 
     /// Returns how long a node may be unresponsive before it is replaced, or `None` if automatic replacement is off.
     #[must_use]
@@ -61,7 +61,7 @@ impl MetaConfig {
 
     /// Returns the duration of a writer lease.
     #[must_use]
-    pub fn lease(&self) -> Duration {
+    pub fn lease_duration(&self) -> Duration {
         Duration::from_millis(self.lease_ms)
     }
 

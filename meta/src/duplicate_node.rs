@@ -13,7 +13,7 @@ use std::time::Duration;
 
 use sextant_redo::NodeId;
 
-use crate::lease::Moment;
+use crate::lease::MonotonicTime;
 use crate::{MetaError, Result};
 
 /// The silence after which a process is presumed dead: four missed heartbeats.
@@ -35,7 +35,7 @@ struct DuplicateProcess {
     /// The duplicate's process ID, if it sent one, and its address.
     process: (Option<u64>, SocketAddr),
     /// The time of the duplicate's last attempt.
-    at: Moment,
+    at: MonotonicTime,
     /// The number of heartbeats from the registered process since the duplicate's first attempt.
     beats: u32,
 }
@@ -47,8 +47,8 @@ impl DuplicateNodes {
         &mut self,
         node: NodeId,
         process: (Option<u64>, SocketAddr),
-        (recorded, heard): (SocketAddr, Moment),
-        now: Moment,
+        (recorded, heard): (SocketAddr, MonotonicTime),
+        now: MonotonicTime,
     ) -> Result<()> {
         let silence = now.saturating_sub(heard);
         if silence >= GONE {
@@ -76,7 +76,7 @@ impl DuplicateNodes {
     }
 
     /// Records a heartbeat from the registered process. Returns the address of a confirmed duplicate, if there is one.
-    pub(crate) fn record_heartbeat(&mut self, node: NodeId, now: Moment) -> Option<SocketAddr> {
+    pub(crate) fn record_heartbeat(&mut self, node: NodeId, now: MonotonicTime) -> Option<SocketAddr> {
         let rival = self.0.get_mut(&node)?;
         if now.saturating_sub(rival.at) > TOLD {
             self.0.remove(&node);
@@ -93,7 +93,7 @@ mod tests {
 
     const NODE: NodeId = NodeId(7);
 
-    fn ms(ms: u64) -> Moment {
+    fn ms(ms: u64) -> MonotonicTime {
         Duration::from_millis(ms)
     }
 

@@ -3,7 +3,7 @@
 use std::net::SocketAddr;
 
 use serde::{Deserialize, Serialize};
-use sextant_redo::{ClusterId, Level, MembershipEpoch, NodeId, VolumeEpoch, VolumeId};
+use sextant_redo::{ClusterId, FeatureLevel, MembershipEpoch, NodeId, VolumeEpoch, VolumeId};
 
 pub type Result<T, E = MetaError> = std::result::Result<T, E>;
 
@@ -80,11 +80,11 @@ pub enum MetaError {
     /// The storage node is not registered, and must register again.
     #[error("storage node {node} is not registered; register it first")]
     UnknownNode { node: NodeId },
-    /// The request needs a feature level that some process in the cluster does not support yet: see [`crate::MetaClient::adopt`].
+    /// The request needs a feature level that some process in the cluster does not support yet: see [`crate::MetaClient::enable_feature`].
     #[error("feature level {level} cannot be used yet: {who}. Nothing was changed")]
     NotKnownYet {
         /// The feature level that the request needs.
-        level: Level,
+        level: FeatureLevel,
         /// A description of one process that prevents the use of that level, and why.
         who: String,
     },

@@ -20,7 +20,7 @@ use crate::state::{Event, MetaState, PgRecord, VolumeRecord};
 pub(crate) const SILENT_AFTER: Duration = Duration::from_secs(3);
 
 /// The prefix of the subject of a fact about a protection group.
-const GROUP: &str = "protection group ";
+const GROUP_SUBJECT_PREFIX: &str = "protection group ";
 /// How many protection groups per volume are always recorded. Later groups are recorded only after their members change, because
 /// thousands of them would push all other events out.
 const GROUPS_ALWAYS_RECORDED: usize = 64;
@@ -56,10 +56,10 @@ pub(crate) struct LeaderObservations {
 /// The time window over which failovers are counted.
 pub const FAILOVER_WINDOW: Duration = Duration::from_secs(600);
 /// The number of failovers of one volume within [`FAILOVER_WINDOW`] that is reported as a problem.
-pub const FAILOVERS_REPEAT: usize = 3;
+pub const FAILOVER_ALERT_THRESHOLD: usize = 3;
 
 /// Counts, per volume name, the failovers caused by an expired lease within [`FAILOVER_WINDOW`] before `now_ms`.
-pub fn recent_failovers<'e>(
+pub fn recent_failover_counts<'e>(
     events: impl IntoIterator<Item = &'e Event>,
     now_ms: u64,
 ) -> BTreeMap<String, usize> {
@@ -111,7 +111,7 @@ pub(crate) fn current_facts(state: &MetaState, hearing: &LeaderObservations) -> 
         let drains = if state.leaving.draining.contains(id) { ", being drained" } else { "" };
         let paused = if state.maintenance.contains_key(id) { ", under maintenance" } else { "" };
         let place = format!("at {}, az {}{drains}{paused}", node.addr, node.az);
-        let life = node_life(&hearing.nodes, *id);
+        let life = node_liveness(&hearing.nodes, *id);
         living(format!("storage node {id}"), life, format!("up {place}"), format!("silent {place}"));
     }
     for (id, volume) in &state.volumes {
@@ -141,11 +141,15 @@ pub(crate) fn current_facts(state: &MetaState, hearing: &LeaderObservations) -> 
         facts.extend(replicas.map(|names| (subject, names)));
         // Carry over the recorded facts about protection groups; `volume_facts` overwrites those that have changed.
         let of_this = format!(" of volume \"{}\"", volume.name);
-        let recorded = state.history.facts.range::<str, _>((Bound::Included(GROUP), Bound::Unbounded));
-        let recorded = recorded.take_while(|(subject, _)| subject.starts_with(GROUP));
+        let recorded =
+            state.history.facts.range::<str, _>((Bound::Included(GROUP_SUBJECT_PREFIX), Bound::Unbounded));
+        let recorded = recorded.take_while(|(subject, _)| subject.starts_with(GROUP_SUBJECT_PREFIX));
         let recorded = recorded.filter(|(subject, _)| subject.ends_with(&of_this));
         let exists = |subject: &str| {
-            let pg = subject[GROUP.len()..].split(' ').next().and_then(|pg| pg.parse::<usize>().ok());
+            let pg = subject[GROUP_SUBJECT_PREFIX.len()..]
+                .split(' ')
+                .next()
+                .and_then(|pg| pg.parse::<usize>().ok());
             pg.is_some_and(|pg| pg < volume.pgs.len())
         };
         facts.extend(
@@ -158,7 +162,7 @@ pub(crate) fn current_facts(state: &MetaState, hearing: &LeaderObservations) -> 
     facts
 }
 
-fn node_life(heard: &NodeLiveness, node: NodeId) -> Liveness {
+fn node_liveness(heard: &NodeLiveness, node: NodeId) -> Liveness {
     match heard.silent.get(&node) {
         Some(silence) => liveness_from_silence(false, *silence),
         None => heard.alive.contains(&node).then_some(true),
@@ -181,7 +185,7 @@ fn volume_facts(id: VolumeId, volume: &VolumeRecord) -> impl Iterator<Item = (St
     }
     let there = (format!("volume \"{name}\""), text);
     let group = move |(pg, group): (usize, &PgRecord)| {
-        (format!("{GROUP}{pg} of volume \"{name}\""), describe_members(group))
+        (format!("{GROUP_SUBJECT_PREFIX}{pg} of volume \"{name}\""), describe_members(group))
     };
     let is_told = |(pg, group): &(usize, &PgRecord)| *pg < GROUPS_ALWAYS_RECORDED || group.membership.0 > 1;
     std::iter::once(there).chain(volume.pgs.iter().enumerate().filter(is_told).map(group))
@@ -230,7 +234,7 @@ mod tests {
         let volume = |name: &str| VolumeRecord {
             name: name.to_owned(),
             geometry: sextant_redo::Geometry { pages_per_pg: 16 },
-            segments: sextant_redo::Segments::Full,
+            segments: sextant_redo::SegmentLayout::Full,
             geometry_epoch: sextant_redo::GeometryEpoch(1),
             epoch: sextant_redo::VolumeEpoch(3),
             writer: None,
@@ -241,7 +245,7 @@ mod tests {
             region: Default::default(),
         };
         let (cluster, lsn, archive) = (ClusterId(7), sextant_redo::Lsn(500), "file:/a".to_owned());
-        let copying = sextant_redo::Copying::All;
+        let copying = sextant_redo::BranchCopyMode::All;
         let origin = Some(crate::Origin { archive, cluster, volume: VolumeId(5), lsn, copying });
         state.volumes.insert(VolumeId(5), volume("main"));
         state.volumes.insert(VolumeId(6), VolumeRecord { origin, ..volume("new") });

@@ -4,7 +4,7 @@
 //! epoch reaches storage, and an expired lease can be renewed as long as no other instance was granted the volume. Lease state may
 //! therefore be lost at any time, the clocks of two members are never compared, and a pause of any length is safe.
 //!
-//! Time is passed in as a monotonic [`Moment`] of one process. A new leader knows nothing about renewals before its term, so it
+//! Time is passed in as a monotonic [`MonotonicTime`] of one process. A new leader knows nothing about renewals before its term, so it
 //! treats every lease as renewed at the start of its term. A lease can thus last longer than its holder was told, but never
 //! shorter.
 
@@ -16,40 +16,40 @@ use std::time::Duration;
 use sextant_redo::{VolumeEpoch, VolumeId};
 
 /// A monotonic timestamp: the time elapsed since an arbitrary starting point in this process.
-pub type Moment = Duration;
+pub type MonotonicTime = Duration;
 
 /// The leader's table of writer leases for its current Raft term.
 #[derive(Debug)]
 pub struct Leases {
-    length: Duration,
+    lease_duration: Duration,
     term: Option<Term>,
 }
 
 #[derive(Debug)]
 struct Term {
     number: u64,
-    began: Moment,
-    renewed: BTreeMap<VolumeId, (VolumeEpoch, Moment)>,
+    began: MonotonicTime,
+    renewed: BTreeMap<VolumeId, (VolumeEpoch, MonotonicTime)>,
     /// For each volume, the epoch that the last proposed grant supersedes, and when the grant was proposed.
-    granting: BTreeMap<VolumeId, (VolumeEpoch, Moment)>,
+    granting: BTreeMap<VolumeId, (VolumeEpoch, MonotonicTime)>,
 }
 
 impl Leases {
     /// Creates an empty table for a member that is not the leader yet.
     #[must_use]
     pub fn new(length: Duration) -> Leases {
-        Leases { length, term: None }
+        Leases { lease_duration: length, term: None }
     }
 
     /// Returns the full duration of a lease.
     #[must_use]
-    pub fn length(&self) -> Duration {
-        self.length
+    pub fn lease_duration(&self) -> Duration {
+        self.lease_duration
     }
 
     /// Records that this process is the leader of `term`, and returns when its leadership began. A repeated call, or a late call
     /// for an older term, changes nothing.
-    pub fn lead(&mut self, term: u64, now: Moment) -> Moment {
+    pub fn become_leader(&mut self, term: u64, now: MonotonicTime) -> MonotonicTime {
         if self.term.as_ref().is_none_or(|known| known.number < term) {
             self.term =
                 Some(Term { number: term, began: now, renewed: BTreeMap::new(), granting: BTreeMap::new() });
@@ -63,15 +63,15 @@ impl Leases {
     }
 
     /// Records that the epoch after `expected` is about to be granted. Its lease then counts as running even before
-    /// [`Leases::renewed`] is called.
-    pub fn grants(&mut self, volume: VolumeId, expected: VolumeEpoch, now: Moment) {
+    /// [`Leases::record_renewal`] is called.
+    pub fn begin_grant(&mut self, volume: VolumeId, expected: VolumeEpoch, now: MonotonicTime) {
         if let Some(term) = &mut self.term {
             term.granting.insert(volume, (expected, now));
         }
     }
 
-    /// Cancels the pending grant that [`Leases::grants`] recorded at time `at`, so that epoch `expected` continues.
-    pub fn grants_nothing(&mut self, volume: VolumeId, expected: VolumeEpoch, at: Moment) {
+    /// Cancels the pending grant that [`Leases::begin_grant`] recorded at time `at`, so that epoch `expected` continues.
+    pub fn cancel_grant(&mut self, volume: VolumeId, expected: VolumeEpoch, at: MonotonicTime) {
         if let Some(term) = &mut self.term
             && term.granting.get(&volume) == Some(&(expected, at))
         {
@@ -82,13 +82,13 @@ impl Leases {
     /// Whether a grant that supersedes `epoch` is pending. The lease must not be renewed until the outcome is known, or its holder
     /// would rely on it while the next writer writes.
     #[must_use]
-    pub fn is_passing(&self, volume: VolumeId, epoch: VolumeEpoch) -> bool {
+    pub fn has_pending_grant(&self, volume: VolumeId, epoch: VolumeEpoch) -> bool {
         let granting = self.term.as_ref().and_then(|term| term.granting.get(&volume));
         granting.is_some_and(|(before, _)| *before == epoch)
     }
 
     /// Records that `epoch` was granted or renewed at `now`. An epoch older than the known one is ignored.
-    pub fn renewed(&mut self, volume: VolumeId, epoch: VolumeEpoch, now: Moment) {
+    pub fn record_renewal(&mut self, volume: VolumeId, epoch: VolumeEpoch, now: MonotonicTime) {
         let Some(term) = &mut self.term else { return };
         let entry = term.renewed.entry(volume).or_insert((epoch, now));
         if epoch > entry.0 {
@@ -100,20 +100,20 @@ impl Leases {
 
     /// Returns the time since `epoch` was last renewed. This is a lower bound if the renewal preceded the current term.
     #[must_use]
-    pub fn silence(&self, volume: VolumeId, epoch: VolumeEpoch, now: Moment) -> Duration {
+    pub fn time_since_renewal(&self, volume: VolumeId, epoch: VolumeEpoch, now: MonotonicTime) -> Duration {
         now.saturating_sub(self.renewed_at(volume, epoch).unwrap_or(now))
     }
 
     /// Whether `epoch` was granted or renewed in this term.
     #[must_use]
-    pub fn is_heard(&self, volume: VolumeId, epoch: VolumeEpoch) -> bool {
+    pub fn is_renewed_in_term(&self, volume: VolumeId, epoch: VolumeEpoch) -> bool {
         let term = self.term.as_ref();
         term.and_then(|term| term.renewed.get(&volume)).is_some_and(|(known, _)| *known == epoch)
     }
 
     /// Returns when `epoch` was last renewed, but no earlier than the start of the term. Returns `None` if this process is not the
     /// leader.
-    pub(crate) fn renewed_at(&self, volume: VolumeId, epoch: VolumeEpoch) -> Option<Moment> {
+    pub(crate) fn renewed_at(&self, volume: VolumeId, epoch: VolumeEpoch) -> Option<MonotonicTime> {
         let term = self.term.as_ref()?;
         let renewed = term.renewed.get(&volume).filter(|(known, _)| *known == epoch);
         let granted = || term.granting.get(&volume).filter(|(before, _)| *before < epoch);
@@ -121,20 +121,29 @@ impl Leases {
     }
 
     /// Returns when the lease of `epoch` expired, or its remaining time as the error.
-    pub fn ended(&self, volume: VolumeId, epoch: VolumeEpoch, now: Moment) -> Result<Moment, Duration> {
+    pub fn expired_at(
+        &self,
+        volume: VolumeId,
+        epoch: VolumeEpoch,
+        now: MonotonicTime,
+    ) -> Result<MonotonicTime, Duration> {
         let remaining = self.remaining(volume, epoch, now);
         let renewed = self.renewed_at(volume, epoch).filter(|_| remaining.is_zero());
-        renewed.map(|at| at + self.length).ok_or(remaining)
+        renewed.map(|at| at + self.lease_duration).ok_or(remaining)
     }
 
     /// Returns how much longer the lease of `epoch` blocks other grants, or zero if it has expired. Returns the full duration if
     /// this process is not the leader and so cannot know.
     #[must_use]
-    pub fn remaining(&self, volume: VolumeId, epoch: VolumeEpoch, now: Moment) -> Duration {
+    pub fn remaining(&self, volume: VolumeId, epoch: VolumeEpoch, now: MonotonicTime) -> Duration {
         let since = self.renewed_at(volume, epoch);
-        since.map_or(self.length, |since| (since + self.length).saturating_sub(now))
+        since.map_or(self.lease_duration, |since| (since + self.lease_duration).saturating_sub(now))
     }
 }
+
+// Names that release 0.2.0 exported.
+#[deprecated(since = "0.3.0", note = "renamed to `MonotonicTime`")]
+pub use self::MonotonicTime as Moment;
 
 #[cfg(test)]
 mod tests {
@@ -143,13 +152,13 @@ mod tests {
     const V: VolumeId = VolumeId(9);
     const E: VolumeEpoch = VolumeEpoch(4);
 
-    fn ms(ms: u64) -> Moment {
+    fn ms(ms: u64) -> MonotonicTime {
         Duration::from_millis(ms)
     }
 
     fn leading() -> Leases {
         let mut leases = Leases::new(ms(1000));
-        leases.lead(3, ms(500));
+        leases.become_leader(3, ms(500));
         leases
     }
 
@@ -164,7 +173,7 @@ mod tests {
     #[test]
     fn a_renewal_gives_the_full_length_again() {
         let mut leases = leading();
-        leases.renewed(V, E, ms(1400));
+        leases.record_renewal(V, E, ms(1400));
         assert_eq!(leases.remaining(V, E, ms(1500)), ms(900));
         assert_eq!(leases.remaining(V, E, ms(9000)), ms(0));
     }
@@ -172,15 +181,15 @@ mod tests {
     #[test]
     fn a_lapsed_lease_that_nobody_took_is_renewed() {
         let mut leases = leading();
-        leases.renewed(V, E, ms(9000));
+        leases.record_renewal(V, E, ms(9000));
         assert_eq!(leases.remaining(V, E, ms(9000)), ms(1000));
     }
 
     #[test]
     fn renewals_of_an_older_epoch_do_not_count() {
         let mut leases = leading();
-        leases.renewed(V, VolumeEpoch(5), ms(1000));
-        leases.renewed(V, E, ms(8000));
+        leases.record_renewal(V, VolumeEpoch(5), ms(1000));
+        leases.record_renewal(V, E, ms(8000));
         assert_eq!(leases.remaining(V, VolumeEpoch(5), ms(8000)), ms(0));
         assert_eq!(leases.remaining(V, E, ms(8000)), ms(0));
     }
@@ -188,44 +197,44 @@ mod tests {
     #[test]
     fn the_same_term_does_not_start_twice_and_a_new_one_forgets() {
         let mut leases = leading();
-        leases.renewed(V, E, ms(600));
-        leases.lead(3, ms(1200));
-        leases.lead(2, ms(1200));
+        leases.record_renewal(V, E, ms(600));
+        leases.become_leader(3, ms(1200));
+        leases.become_leader(2, ms(1200));
         assert_eq!(leases.remaining(V, E, ms(1200)), ms(400));
-        leases.lead(4, ms(1200));
+        leases.become_leader(4, ms(1200));
         assert_eq!(leases.remaining(V, E, ms(1200)), ms(1000));
     }
 
     #[test]
     fn a_lease_runs_from_the_moment_at_which_it_is_granted() {
         let mut leases = leading();
-        leases.renewed(V, E, ms(600));
-        leases.grants(V, E, ms(2000));
+        leases.record_renewal(V, E, ms(600));
+        leases.begin_grant(V, E, ms(2000));
         assert_eq!(leases.remaining(V, E, ms(2000)), ms(0), "the one before is over");
         assert_eq!(leases.remaining(V, VolumeEpoch(5), ms(2100)), ms(900));
-        leases.renewed(V, VolumeEpoch(5), ms(2200));
+        leases.record_renewal(V, VolumeEpoch(5), ms(2200));
         assert_eq!(leases.remaining(V, VolumeEpoch(5), ms(2200)), ms(1000));
     }
 
     #[test]
     fn an_epoch_that_another_one_is_about_to_follow_is_not_renewed() {
         let mut leases = leading();
-        leases.renewed(V, E, ms(600));
-        assert!(!leases.is_passing(V, E));
-        leases.grants(V, E, ms(1600));
-        assert!(leases.is_passing(V, E) && !leases.is_passing(V, VolumeEpoch(5)));
-        leases.grants(V, E, ms(1700));
-        leases.grants_nothing(V, E, ms(1600));
-        assert!(leases.is_passing(V, E), "another one asked since");
-        leases.grants_nothing(V, E, ms(1700));
-        assert!(!leases.is_passing(V, E));
+        leases.record_renewal(V, E, ms(600));
+        assert!(!leases.has_pending_grant(V, E));
+        leases.begin_grant(V, E, ms(1600));
+        assert!(leases.has_pending_grant(V, E) && !leases.has_pending_grant(V, VolumeEpoch(5)));
+        leases.begin_grant(V, E, ms(1700));
+        leases.cancel_grant(V, E, ms(1600));
+        assert!(leases.has_pending_grant(V, E), "another one asked since");
+        leases.cancel_grant(V, E, ms(1700));
+        assert!(!leases.has_pending_grant(V, E));
     }
 
     #[test]
     fn who_does_not_lead_grants_nothing() {
         let mut leases = leading();
         leases.step_down();
-        leases.renewed(V, E, ms(9000));
+        leases.record_renewal(V, E, ms(9000));
         assert_eq!(leases.remaining(V, E, ms(99_000)), ms(1000));
     }
 }

@@ -27,13 +27,14 @@
 //! Invariants:
 //! - **Safety depends only on epochs.** A lease only delays a *grant*; storage rejects every writer with an old volume epoch.
 //! - **Every reply used for fencing is linearizable** (ReadIndex): [`MetaClient::volume`], [`MetaClient::cluster`],
-//!   [`MetaClient::acquire_writer`], [`MetaClient::renew`].
+//!   [`MetaClient::acquire_writer`], [`MetaClient::renew_lease`].
 //! - **Ids are log indexes**, so they are never reused, even if a machine or a name is.
 
 pub mod api;
 pub mod client;
 mod config;
 mod console;
+mod deprecated;
 mod duplicate_node;
 mod error;
 mod facts;
@@ -56,15 +57,25 @@ mod types;
 pub use client::MetaClient;
 pub use config::MetaConfig;
 pub use error::{MetaError, Result};
-pub use facts::{FAILOVER_WINDOW, FAILOVERS_REPEAT, recent_failovers, renamed_at_ms};
+pub use facts::{FAILOVER_ALERT_THRESHOLD, FAILOVER_WINDOW, recent_failover_counts, renamed_at_ms};
 pub use server::run;
 pub use sextant_redo::Origin;
-pub use state::{AuditClass, AuditRecord, Encryption, Event};
+pub use state::{AuditClass, AuditRecord, EncryptionState, Event};
 pub use types::{
-    Candidate, CandidateReply, ClusterView, Engines, Grant, Member, MemberChange, MembersPlan, MetaMember,
-    NodeInfo, PgInfo, Renewal, Replacement, Standby, Switchover, VolumeInfo, WriterInfo,
+    Candidate, CandidateReply, ClusterView, LeaseGrant, LeaseRenewal, Member, MemberChange, MemberChangePlan,
+    MetaMember, NodeInfo, PgInfo, Replacement, Standby, Switchover, VolumeEngines, VolumeInfo, WriterInfo,
 };
 
 // Names that release 0.2.0 exported.
 #[deprecated(since = "0.3.0", note = "renamed to `CandidateReply`")]
 pub use self::CandidateReply as Attended;
+#[deprecated(since = "0.3.0", note = "renamed to `EncryptionState`")]
+pub use self::EncryptionState as Encryption;
+#[deprecated(since = "0.3.0", note = "renamed to `LeaseGrant`")]
+pub use self::LeaseGrant as Grant;
+#[deprecated(since = "0.3.0", note = "renamed to `LeaseRenewal`")]
+pub use self::LeaseRenewal as Renewal;
+#[deprecated(since = "0.3.0", note = "renamed to `MemberChangePlan`")]
+pub use self::MemberChangePlan as MembersPlan;
+#[deprecated(since = "0.3.0", note = "renamed to `VolumeEngines`")]
+pub use self::VolumeEngines as Engines;

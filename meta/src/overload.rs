@@ -18,7 +18,7 @@ use std::time::Duration;
 
 use sextant_redo::VolumeEpoch;
 
-use crate::lease::Moment;
+use crate::lease::MonotonicTime;
 
 /// Interval of the timer whose lateness is measured.
 pub(crate) const PROBE: Duration = Duration::from_millis(50);
@@ -44,14 +44,14 @@ const HALF_LIFE: Duration = Duration::from_secs(60);
 #[derive(Debug, Default)]
 pub(crate) struct SchedulingDelay {
     /// When each late timer fired, and how late it was, oldest first.
-    late: VecDeque<(Moment, Duration)>,
+    late: VecDeque<(MonotonicTime, Duration)>,
     /// How long this process has run without a message from a leader; `None` before the first message.
     leader_silence: Option<Duration>,
 }
 
 impl SchedulingDelay {
     /// Records that the [`PROBE`] timer fired `lateness` after its due time.
-    pub(crate) fn record_probe(&mut self, lateness: Duration, now: Moment) {
+    pub(crate) fn record_probe(&mut self, lateness: Duration, now: MonotonicTime) {
         while self.late.pop_front_if(|(at, _)| now >= *at + WINDOW).is_some() {}
         if lateness >= LATE {
             self.late.push_back((now, lateness));
@@ -68,7 +68,7 @@ impl SchedulingDelay {
 
     /// Returns the earliest time at which a lease that expired at `lapsed` may be attributed to its writer rather than to this
     /// process's own delays.
-    pub(crate) fn failover_grace_until(&self, lapsed: Moment) -> Moment {
+    pub(crate) fn failover_grace_until(&self, lapsed: MonotonicTime) -> MonotonicTime {
         let paused = self.late.iter().rev().find(|(_, lateness)| *lateness >= CATCH_UP);
         let caught_up = paused.map_or(lapsed, |(at, _)| (*at + CATCH_UP).min(lapsed + DELAY_MAX));
         caught_up.max(lapsed + self.allowance())
@@ -89,15 +89,15 @@ impl SchedulingDelay {
 #[derive(Debug, Default)]
 pub(crate) struct WriterRecord {
     /// The epoch and arrival time of the last renewal.
-    renewed: Option<(VolumeEpoch, Moment)>,
+    renewed: Option<(VolumeEpoch, MonotonicTime)>,
     /// The epoch that a storage node last saw committing, and until when that report protects its writer from failover.
-    protected: Option<(VolumeEpoch, Moment)>,
+    protected: Option<(VolumeEpoch, MonotonicTime)>,
     /// The extra failover delay, and when it was set.
-    back_off: (Duration, Moment),
+    back_off: (Duration, MonotonicTime),
 }
 
 impl WriterRecord {
-    fn back_off(&self, now: Moment) -> Duration {
+    fn back_off(&self, now: MonotonicTime) -> Duration {
         let (length, since) = self.back_off;
         match now.saturating_sub(since).as_secs() / HALF_LIFE.as_secs() {
             halvings @ 0..4 => length / (1 << halvings),
@@ -106,18 +106,18 @@ impl WriterRecord {
     }
 
     /// Returns the time since the last renewal of `epoch`, or `None` if there was none or the gap was long enough to be an outage.
-    fn gap(&self, epoch: VolumeEpoch, now: Moment) -> Option<Duration> {
+    fn gap(&self, epoch: VolumeEpoch, now: MonotonicTime) -> Option<Duration> {
         let (_, at) = self.renewed.filter(|(known, _)| *known == epoch)?;
         Some(now.saturating_sub(at)).filter(|gap| *gap <= DELAY_MAX * 2)
     }
 
-    fn raise(&mut self, length: Duration, now: Moment) {
+    fn raise(&mut self, length: Duration, now: MonotonicTime) {
         self.back_off = (length.max(self.back_off(now)).min(DELAY_MAX), now);
     }
 
     /// Records a renewal by the current writer. Returns true for a false alarm: the lease had expired although the writer is
     /// alive.
-    pub(crate) fn record_renewal(&mut self, epoch: VolumeEpoch, lease: Duration, now: Moment) -> bool {
+    pub(crate) fn record_renewal(&mut self, epoch: VolumeEpoch, lease: Duration, now: MonotonicTime) -> bool {
         let gap = self.gap(epoch, now).unwrap_or_default();
         self.renewed = Some((epoch, now));
         if gap >= lease * 4 / 5 {
@@ -132,7 +132,7 @@ impl WriterRecord {
         &mut self,
         epoch: VolumeEpoch,
         is_overloaded: bool,
-        now: Moment,
+        now: MonotonicTime,
     ) -> bool {
         let gap = self.gap(epoch, now).filter(|_| is_overloaded || !self.back_off(now).is_zero());
         gap.inspect(|gap| self.raise((*gap * 3).max(self.back_off(now) * 2), now)).is_some()
@@ -140,12 +140,12 @@ impl WriterRecord {
 
     /// Records that a storage node saw the durable point of the writer of `epoch` rise at time `at`. The resulting protection is
     /// shorter than the remainder of a punctually renewed lease, so it never delays the failover from a dead writer.
-    pub(crate) fn record_commit_report(&mut self, epoch: VolumeEpoch, lease: Duration, at: Moment) {
+    pub(crate) fn record_commit_report(&mut self, epoch: VolumeEpoch, lease: Duration, at: MonotonicTime) {
         self.protected = self.protected.max(Some((epoch, at + lease * 3 / 5)));
     }
 
     /// Returns when the writer of `epoch`, whose lease expired at `lapsed`, is considered dead.
-    pub(crate) fn lost_at(&self, epoch: VolumeEpoch, lapsed: Moment) -> Moment {
+    pub(crate) fn lost_at(&self, epoch: VolumeEpoch, lapsed: MonotonicTime) -> MonotonicTime {
         let protected = self.protected.filter(|(known, _)| *known == epoch);
         let silent = protected.map_or(lapsed, |(_, until)| until.max(lapsed));
         silent + self.back_off(silent)
@@ -164,7 +164,12 @@ mod tests {
     }
 
     /// Runs the probe `count` times with the given lateness, and returns the resulting time.
-    fn probe(scheduling: &mut SchedulingDelay, mut now: Moment, count: u32, lateness: Duration) -> Moment {
+    fn probe(
+        scheduling: &mut SchedulingDelay,
+        mut now: MonotonicTime,
+        count: u32,
+        lateness: Duration,
+    ) -> MonotonicTime {
         for _ in 0..count {
             now += PROBE + lateness;
             scheduling.record_probe(lateness, now);

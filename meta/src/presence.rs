@@ -12,10 +12,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;
 use std::time::Duration;
 
-use sextant_redo::{Level, NodeId, VolumeEpoch, VolumeId};
+use sextant_redo::{FeatureLevel, NodeId, VolumeEpoch, VolumeId};
 
 use crate::duplicate_node::DuplicateNodes;
-use crate::lease::Moment;
+use crate::lease::MonotonicTime;
 use crate::replacement::NodeLiveness;
 use crate::room::DiskUsage;
 use crate::state::{MetaState, NodeRecord};
@@ -39,18 +39,18 @@ pub(crate) struct Presence {
     /// The last disk usage that each storage node reported.
     disk_usage: BTreeMap<NodeId, DiskUsage>,
     /// Standby engines by volume and instance name, with the time of their last request.
-    standbys: BTreeMap<(VolumeId, String), (Standby, Moment)>,
+    standbys: BTreeMap<(VolumeId, String), (Standby, MonotonicTime)>,
     /// The epoch and feature level of the newest writer seen for each volume.
-    writers: BTreeMap<VolumeId, (VolumeEpoch, Level)>,
+    writers: BTreeMap<VolumeId, (VolumeEpoch, FeatureLevel)>,
     /// The highest feature level that this leader has approved. The group may not have committed it yet.
-    decided: Level,
+    decided: FeatureLevel,
 }
 
 /// The time, feature level and process ID of the last message from a process.
 #[derive(Clone, Copy, Debug)]
 struct LastContact {
-    at: Moment,
-    level: Level,
+    at: MonotonicTime,
+    level: FeatureLevel,
     /// The sender's process ID, if it sent one.
     process: Option<u64>,
 }
@@ -62,8 +62,8 @@ impl Presence {
         &mut self,
         (node, record): (NodeId, &NodeRecord),
         (process, addr): (Option<u64>, SocketAddr),
-        led: Moment,
-        now: Moment,
+        led: MonotonicTime,
+        now: MonotonicTime,
     ) -> Result<()> {
         let said = self.nodes.get(&node);
         // Two processes cannot listen on one address, so the same address means the same node.
@@ -75,7 +75,13 @@ impl Presence {
     }
 
     /// Records a node's registration, which also counts as a heartbeat.
-    pub(crate) fn registered(&mut self, node: NodeId, process: Option<u64>, level: Level, now: Moment) {
+    pub(crate) fn registered(
+        &mut self,
+        node: NodeId,
+        process: Option<u64>,
+        level: FeatureLevel,
+        now: MonotonicTime,
+    ) {
         self.nodes.insert(node, LastContact { at: now, level, process });
     }
 
@@ -86,8 +92,8 @@ impl Presence {
         &mut self,
         (node, record): (NodeId, &NodeRecord),
         process: Option<(u64, SocketAddr)>,
-        (level, used): (Level, Level),
-        now: Moment,
+        (level, used): (FeatureLevel, FeatureLevel),
+        now: MonotonicTime,
     ) -> Result<Option<SocketAddr>> {
         self.check_build(level, used)?;
         if let Some((_, addr)) = process.filter(|(_, addr)| *addr != record.addr) {
@@ -112,31 +118,42 @@ impl Presence {
     }
 
     /// Returns the nodes with a recent heartbeat.
-    pub(crate) fn alive(&self, now: Moment) -> BTreeSet<NodeId> {
+    pub(crate) fn alive(&self, now: MonotonicTime) -> BTreeSet<NodeId> {
         self.nodes.iter().filter(|(_, said)| said.is_fresh(now)).map(|(node, _)| *node).collect()
     }
 
     /// Returns the time since the last message from `node`, counting from no earlier than `led`, when this member became the
     /// leader.
-    pub(crate) fn silence(&self, node: NodeId, led: Moment, now: Moment) -> Duration {
+    pub(crate) fn silence(&self, node: NodeId, led: MonotonicTime, now: MonotonicTime) -> Duration {
         now.saturating_sub(self.nodes.get(&node).map_or(led, |said| said.at.max(led)))
     }
 
     /// Classifies every registered node as alive or silent. `led` is when this member became the leader.
-    pub(crate) fn node_liveness(&self, state: &MetaState, led: Moment, now: Moment) -> NodeLiveness {
+    pub(crate) fn node_liveness(
+        &self,
+        state: &MetaState,
+        led: MonotonicTime,
+        now: MonotonicTime,
+    ) -> NodeLiveness {
         let last = |node: &NodeId| (*node, self.nodes.get(node).map(|said| said.at));
-        NodeLiveness::judge(state.nodes.keys().map(last), led, now, ALIVE)
+        NodeLiveness::from_heartbeats(state.nodes.keys().map(last), led, now, ALIVE)
     }
 
     /// Admits a storage node or writer, unless its build's `level` is below the level `used` by the cluster.
-    pub(crate) fn admit(&mut self, who: &str, level: Level, used: Level, now: Moment) -> Result<()> {
+    pub(crate) fn admit(
+        &mut self,
+        who: &str,
+        level: FeatureLevel,
+        used: FeatureLevel,
+        now: MonotonicTime,
+    ) -> Result<()> {
         self.check_build(level, used)?;
         self.joining.retain(|_, said| now.saturating_sub(said.at) < JOINING);
         self.joining.insert(who.to_owned(), LastContact { at: now, level, process: None });
         Ok(())
     }
 
-    fn check_build(&self, level: Level, used: Level) -> Result<()> {
+    fn check_build(&self, level: FeatureLevel, used: FeatureLevel) -> Result<()> {
         let used = used.max(self.decided);
         if level >= used {
             return Ok(());
@@ -148,7 +165,7 @@ impl Presence {
     }
 
     /// Records a standby: an engine that was denied a volume because another engine is its writer.
-    pub(crate) fn record_standby(&mut self, standby: Standby, now: Moment) {
+    pub(crate) fn record_standby(&mut self, standby: Standby, now: MonotonicTime) {
         self.standbys.retain(|_, (_, at)| now.saturating_sub(*at) < STANDBY);
         self.standbys.insert((standby.volume, standby.instance.clone()), (standby, now));
     }
@@ -159,13 +176,13 @@ impl Presence {
     }
 
     /// Returns the standby engines that recently requested a volume.
-    pub(crate) fn standbys(&self, now: Moment) -> Vec<Standby> {
+    pub(crate) fn standbys(&self, now: MonotonicTime) -> Vec<Standby> {
         let fresh = self.standbys.values().filter(|(_, at)| now.saturating_sub(*at) < STANDBY);
         fresh.map(|(standby, _)| standby.clone()).collect()
     }
 
     /// Records the feature level of the writer that was granted or has renewed `epoch`.
-    pub(crate) fn record_writer(&mut self, volume: VolumeId, epoch: VolumeEpoch, level: Level) {
+    pub(crate) fn record_writer(&mut self, volume: VolumeId, epoch: VolumeEpoch, level: FeatureLevel) {
         let entry = self.writers.entry(volume).or_insert((epoch, level));
         if epoch >= entry.0 {
             *entry = (epoch, level);
@@ -173,16 +190,16 @@ impl Presence {
     }
 
     /// Returns the feature level of the writer of `epoch`, if this leader has heard from it.
-    pub(crate) fn writer_level(&self, volume: VolumeId, epoch: VolumeEpoch) -> Option<Level> {
+    pub(crate) fn writer_level(&self, volume: VolumeId, epoch: VolumeEpoch) -> Option<FeatureLevel> {
         self.writers.get(&volume).filter(|(known, _)| *known == epoch).map(|(_, level)| *level)
     }
 
     /// Approves `level` as the cluster's feature level, or describes a process that prevents it.
     pub(crate) fn approve_level(
         &mut self,
-        level: Level,
+        level: FeatureLevel,
         state: &MetaState,
-        now: Moment,
+        now: MonotonicTime,
     ) -> Result<(), String> {
         match self.find_level_blocker(level, state, now) {
             Some(who) => Err(who),
@@ -195,8 +212,13 @@ impl Presence {
 
     /// Describes a storage node or engine that is not known to support `level`, if there is one. Silent nodes without segments and
     /// engines that released their volume are ignored: if they return with an old build, they are rejected.
-    fn find_level_blocker(&self, level: Level, state: &MetaState, now: Moment) -> Option<String> {
-        let old = |known: Level| format!("runs a build that knows level {known}");
+    fn find_level_blocker(
+        &self,
+        level: FeatureLevel,
+        state: &MetaState,
+        now: MonotonicTime,
+    ) -> Option<String> {
+        let old = |known: FeatureLevel| format!("runs a build that knows level {known}");
         let holds_copies = state.segments_per_node();
         for (id, node) in &state.nodes {
             let said = self.nodes.get(id).filter(|said| said.is_fresh(now));
@@ -226,23 +248,23 @@ impl Presence {
 }
 
 impl LastContact {
-    fn is_fresh(&self, now: Moment) -> bool {
+    fn is_fresh(&self, now: MonotonicTime) -> bool {
         now.saturating_sub(self.at) < ALIVE
     }
 }
 
 #[cfg(test)]
 mod tests {
-    use sextant_redo::{AzId, ClusterId, Feature, Geometry, Segments};
+    use sextant_redo::{AzId, ClusterId, Feature, Geometry, SegmentLayout};
 
     use super::*;
     use crate::WriterInfo;
     use crate::state::Command;
 
-    const NEW: Level = Feature::ClusterLevel.level();
-    const OLD: Level = Level(0);
+    const NEW: FeatureLevel = Feature::ClusterLevel.level();
+    const OLD: FeatureLevel = FeatureLevel(0);
 
-    fn at(seconds: u64) -> Moment {
+    fn at(seconds: u64) -> MonotonicTime {
         Duration::from_secs(seconds)
     }
 
@@ -256,7 +278,7 @@ mod tests {
             let node = NodeRecord { uuid: format!("n{n}"), az: AzId(n % 3), addr, http: addr };
             apply(2 + u64::from(n), Command::RegisterNode { node, cluster: None });
         }
-        let (name, geometry, segments) = ("v".to_owned(), Geometry { pages_per_pg: 16 }, Segments::Full);
+        let (name, geometry, segments) = ("v".to_owned(), Geometry { pages_per_pg: 16 }, SegmentLayout::Full);
         apply(20, Command::CreateVolume { name, geometry, segments, alive: (2..9).map(NodeId).collect() });
         let (instance, advertise, http) = ("e".to_owned(), "db:1".to_owned(), "db:2".to_owned());
         let writer = WriterInfo { instance, advertise, http, epoch: VolumeEpoch(0) };

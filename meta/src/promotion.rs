@@ -2,11 +2,11 @@
 //!
 //! Engines that want to write a volume are candidates. Each keeps a long-poll request open at the metadata leader and reports its
 //! standing. Once the writer's lease has expired or was released, each request checks whether its candidate is next
-//! ([`Promotions::turn`]).
+//! ([`PromotionCoordinator::decide_promotion`]).
 //!
 //! | priority | reason |
 //! | --- | --- |
-//! | the successor named by the writer or an operator, for [`SUCCESSION`] | a switchover |
+//! | the successor named by the writer or an operator, for [`SUCCESSOR_PRIORITY_PERIOD`] | a switchover |
 //! | candidates that did not recently lose the lease | an engine that crashes after each start must not keep the volume from the others |
 //! | the lowest tier | the operator's choice |
 //! | the most log received, then the largest capacity, then the first name | the least to catch up on; a deterministic tie-break |
@@ -27,7 +27,7 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 use sextant_redo::{Lsn, VolumeEpoch, VolumeId};
 
-use crate::lease::{Leases, Moment};
+use crate::lease::{Leases, MonotonicTime};
 use crate::overload::WriterRecord;
 
 /// The highest promotion tier, which has the lowest priority.
@@ -36,28 +36,28 @@ pub const TIER_MAX: u8 = 15;
 pub const TIER_DEFAULT: u8 = 1;
 
 /// How long a candidate counts as present after its request arrives. The request is answered well within this time.
-const ATTENDS: Duration = Duration::from_secs(1);
+const POLL_PRESENCE_TIMEOUT: Duration = Duration::from_secs(1);
 /// How long a candidate has to send its next request after a reply.
-const RETURN: Duration = Duration::from_millis(100);
+const NEXT_POLL_TIMEOUT: Duration = Duration::from_millis(100);
 /// How long an engine of an older build, which polls instead of long-polling, has to send its next request.
-const ASKS_AGAIN: Duration = Duration::from_millis(300);
+const LEGACY_POLL_TIMEOUT: Duration = Duration::from_millis(300);
 /// A candidate that heard from a committing writer within this time does not take over from it.
-const SILENCE: Duration = Duration::from_millis(150);
+const WRITER_SILENCE_MIN: Duration = Duration::from_millis(150);
 /// How long other candidates yield to a named successor.
-const SUCCESSION: Duration = Duration::from_secs(1);
+const SUCCESSOR_PRIORITY_PERIOD: Duration = Duration::from_secs(1);
 /// How long a switchover request stays valid: a normal one, and a forced one, which must wait for a lease to expire.
 const SWITCHOVER_TIMEOUTS: [Duration; 2] = [Duration::from_secs(10), Duration::from_secs(60)];
 /// In a forced switchover, how long the writer has to release its lease before its renewals are rejected.
-const FORCE: Duration = Duration::from_secs(4);
+const FORCED_SWITCHOVER_GRACE: Duration = Duration::from_secs(4);
 /// A restarted lease holder regains its lease immediately, but at most once within this time if other candidates are waiting.
-const RESUMED: Duration = Duration::from_secs(10);
+const RESUME_INTERVAL_MIN: Duration = Duration::from_secs(10);
 /// How long the loss of a lease counts against a candidate.
-const REMEMBERED: Duration = Duration::from_secs(60);
+const LEASE_LOSS_PENALTY_PERIOD: Duration = Duration::from_secs(60);
 
 /// The self-reported state of a candidate writer, by which it is ranked for promotion.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub struct Standing {
+pub struct CandidateStatus {
     /// The promotion tier, 0 to [`TIER_MAX`]. The lowest tier is promoted first.
     pub tier: u8,
     /// The engine's capacity, measured as the size of its page cache in bytes.
@@ -69,11 +69,11 @@ pub struct Standing {
     pub unheard_ms: Option<u64>,
 }
 
-impl Standing {
+impl CandidateStatus {
     /// Returns the standing of an engine that does not follow a writer.
     #[must_use]
-    pub fn waiting(tier: u8, capacity: u64) -> Standing {
-        Standing { tier, capacity, received: Lsn(0), unheard_ms: None }
+    pub fn not_following(tier: u8, capacity: u64) -> CandidateStatus {
+        CandidateStatus { tier, capacity, received: Lsn(0), unheard_ms: None }
     }
 }
 
@@ -83,7 +83,7 @@ pub struct EndedLease<'a> {
     /// The volume's current epoch.
     pub epoch: VolumeEpoch,
     /// When the lease ended.
-    pub since: Moment,
+    pub since: MonotonicTime,
     /// The instance whose lease expired; `None` if the lease was released or never existed.
     pub lapsed: Option<&'a str>,
 }
@@ -94,7 +94,7 @@ pub enum PromotionDecision {
     /// The candidate is granted the volume.
     Yours,
     /// Another candidate may be better. Check again at this time, or when something changes.
-    Later(Moment),
+    Later(MonotonicTime),
     /// The candidate must report its standing again.
     TellAnew,
 }
@@ -112,7 +112,7 @@ pub enum SwitchoverRequest<'a> {
 
 /// The leader's state for choosing the next writer of each volume.
 #[derive(Debug, Default)]
-pub struct Promotions {
+pub struct PromotionCoordinator {
     volumes: BTreeMap<VolumeId, WriterElection>,
     words: u64,
 }
@@ -121,25 +121,25 @@ pub struct Promotions {
 struct WriterElection {
     candidates: BTreeMap<String, Candidate>,
     next: Option<NamedSuccessor>,
-    given_back: Option<GivenBack>,
+    given_back: Option<ReleasedLease>,
     /// The instances that recently lost a lease, and when it expired.
-    lost: BTreeMap<String, Moment>,
-    resumed: Option<Moment>,
+    lost: BTreeMap<String, MonotonicTime>,
+    resumed: Option<MonotonicTime>,
     /// A description of the last change of writer.
     takeover: Option<String>,
     writers: WriterRecord,
     /// The time until which an expired lease is attributed to the leader's own scheduling delay.
-    excused: Moment,
+    excused: MonotonicTime,
 }
 
 #[derive(Debug)]
 struct Candidate {
-    standing: Standing,
+    standing: CandidateStatus,
     /// The number of the request that reported `standing`.
     word: u64,
-    said: Moment,
+    said: MonotonicTime,
     /// The time until which the candidate counts as present.
-    until: Moment,
+    until: MonotonicTime,
 }
 
 /// The successor named for a switchover.
@@ -147,21 +147,21 @@ struct Candidate {
 struct NamedSuccessor {
     name: String,
     epoch: VolumeEpoch,
-    asked: Moment,
+    asked: MonotonicTime,
     forced: bool,
 }
 
 #[derive(Debug)]
-struct GivenBack {
+struct ReleasedLease {
     epoch: VolumeEpoch,
     by: String,
-    at: Moment,
+    at: MonotonicTime,
 }
 
 /// A candidate's sort key; the lowest is promoted first.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
 struct Rank<'a> {
-    lost: Option<Moment>,
+    lost: Option<MonotonicTime>,
     tier: u8,
     received: Reverse<Lsn>,
     capacity: Reverse<u64>,
@@ -169,25 +169,30 @@ struct Rank<'a> {
 }
 
 impl Candidate {
-    fn is_there(&self, now: Moment) -> bool {
+    fn is_present(&self, now: MonotonicTime) -> bool {
         now < self.until
     }
 
     /// Returns the time until which the candidate counts as still hearing from a writer, if it does.
-    fn hears_until(&self) -> Option<Moment> {
+    fn writer_contact_until(&self) -> Option<MonotonicTime> {
         let unheard = Duration::from_millis(self.standing.unheard_ms?);
-        (unheard < SILENCE).then(|| self.said + (SILENCE - unheard))
+        (unheard < WRITER_SILENCE_MIN).then(|| self.said + (WRITER_SILENCE_MIN - unheard))
     }
 }
 
 impl NamedSuccessor {
-    fn stands(&self, epoch: VolumeEpoch, now: Moment) -> bool {
+    fn is_valid(&self, epoch: VolumeEpoch, now: MonotonicTime) -> bool {
         self.epoch == epoch && now < self.asked + SWITCHOVER_TIMEOUTS[usize::from(self.forced)]
     }
 }
 
 impl WriterElection {
-    fn rank<'a>(&self, name: &'a str, standing: &Standing, lapsed: Option<(&str, Moment)>) -> Rank<'a> {
+    fn rank<'a>(
+        &self,
+        name: &'a str,
+        standing: &CandidateStatus,
+        lapsed: Option<(&str, MonotonicTime)>,
+    ) -> Rank<'a> {
         let just_now = lapsed.filter(|(holder, _)| *holder == name).map(|(_, since)| since);
         Rank {
             lost: just_now.or_else(|| self.lost.get(name).copied()),
@@ -199,68 +204,81 @@ impl WriterElection {
     }
 
     /// Returns when the writer whose lease expired at `lapsed` is considered dead. A forced switchover gets no grace period.
-    fn lost_at(&self, epoch: VolumeEpoch, lapsed: Moment, now: Moment) -> Moment {
-        if self.next.as_ref().is_some_and(|next| next.forced && next.stands(epoch, now)) {
+    fn lost_at(&self, epoch: VolumeEpoch, lapsed: MonotonicTime, now: MonotonicTime) -> MonotonicTime {
+        if self.next.as_ref().is_some_and(|next| next.forced && next.is_valid(epoch, now)) {
             return lapsed;
         }
         self.writers.lost_at(epoch, lapsed).max(self.excused)
     }
 
-    fn there(&self, now: Moment) -> impl Iterator<Item = (&String, &Candidate)> {
-        self.candidates.iter().filter(move |(_, candidate)| candidate.is_there(now))
+    fn present_candidates(&self, now: MonotonicTime) -> impl Iterator<Item = (&String, &Candidate)> {
+        self.candidates.iter().filter(move |(_, candidate)| candidate.is_present(now))
     }
 }
 
-impl Promotions {
+impl PromotionCoordinator {
     /// Records the arrival of a candidate's long-poll request, and returns the request's number.
-    pub fn attends(&mut self, volume: VolumeId, name: &str, standing: Standing, now: Moment) -> u64 {
-        self.hear(volume, name, standing, now, now + ATTENDS)
+    pub fn record_poll(
+        &mut self,
+        volume: VolumeId,
+        name: &str,
+        standing: CandidateStatus,
+        now: MonotonicTime,
+    ) -> u64 {
+        self.record_candidate(volume, name, standing, now, now + POLL_PRESENCE_TIMEOUT)
     }
 
     /// Handles a plain acquire request, as older builds send it: the engine reports no standing and polls. Returns the ended lease
     /// if the engine is next, `None` if it already holds the lease, and otherwise the time to wait as the error.
-    pub fn asks<'a>(
+    pub fn on_acquire_request<'a>(
         &mut self,
         leases: &Leases,
         (volume, name): (VolumeId, &str),
         held: (VolumeEpoch, Option<&'a str>),
-        now: Moment,
+        now: MonotonicTime,
     ) -> Result<Option<EndedLease<'a>>, Duration> {
         if held.1 == Some(name) {
             return Ok(None);
         }
-        let standing = Standing::waiting(TIER_DEFAULT, 0);
-        self.hear(volume, name, standing, now, now + ASKS_AGAIN);
-        let free = self.free(leases, volume, held, now)?;
-        match self.turn(volume, name, free, now) {
+        let standing = CandidateStatus::not_following(TIER_DEFAULT, 0);
+        self.record_candidate(volume, name, standing, now, now + LEGACY_POLL_TIMEOUT);
+        let free = self.ended_lease(leases, volume, held, now)?;
+        match self.decide_promotion(volume, name, free, now) {
             PromotionDecision::Yours => Ok(Some(free)),
             PromotionDecision::Later(at) => Err(at.saturating_sub(now)),
             PromotionDecision::TellAnew => Err(Duration::ZERO),
         }
     }
 
-    fn hear(&mut self, volume: VolumeId, name: &str, standing: Standing, now: Moment, until: Moment) -> u64 {
+    fn record_candidate(
+        &mut self,
+        volume: VolumeId,
+        name: &str,
+        standing: CandidateStatus,
+        now: MonotonicTime,
+        until: MonotonicTime,
+    ) -> u64 {
         self.words += 1;
         let candidate = Candidate { standing, word: self.words, said: now, until };
         let race = self.volumes.entry(volume).or_default();
-        race.candidates.retain(|_, candidate| candidate.is_there(now));
+        race.candidates.retain(|_, candidate| candidate.is_present(now));
         race.candidates.insert(name.to_owned(), candidate);
         self.words
     }
 
     /// Records that request number `word` was answered, so the candidate must send its next request soon.
-    pub fn answered(&mut self, volume: VolumeId, name: &str, word: u64, now: Moment) {
+    pub fn record_poll_reply(&mut self, volume: VolumeId, name: &str, word: u64, now: MonotonicTime) {
         if let Some(candidate) = self.candidate(volume, name).filter(|candidate| candidate.word == word) {
-            candidate.until = now + RETURN;
+            candidate.until = now + NEXT_POLL_TIMEOUT;
         }
     }
 
     /// Records that the connection of request number `word` has closed. Returns whether the candidate was removed; it stays if it
     /// has sent a newer request.
-    pub fn left(&mut self, volume: VolumeId, name: &str, word: u64) -> bool {
+    pub fn on_disconnect(&mut self, volume: VolumeId, name: &str, word: u64) -> bool {
         let is_gone = self.candidate(volume, name).is_some_and(|candidate| candidate.word == word);
         if is_gone {
-            self.race(volume).candidates.remove(name);
+            self.election_mut(volume).candidates.remove(name);
         }
         is_gone
     }
@@ -269,31 +287,31 @@ impl Promotions {
         self.volumes.get_mut(&volume)?.candidates.get_mut(name)
     }
 
-    fn race(&mut self, volume: VolumeId) -> &mut WriterElection {
+    fn election_mut(&mut self, volume: VolumeId) -> &mut WriterElection {
         self.volumes.entry(volume).or_default()
     }
 
     /// Returns the leader's observations of a volume's writers.
     pub(crate) fn writers(&mut self, volume: VolumeId) -> &mut WriterRecord {
-        &mut self.race(volume).writers
+        &mut self.election_mut(volume).writers
     }
 
     /// Records that the leader itself is running late, so the volume's writer is not considered dead before `until`.
-    pub(crate) fn delay_failover_until(&mut self, volume: VolumeId, until: Moment) {
-        self.race(volume).excused = until;
+    pub(crate) fn delay_failover_until(&mut self, volume: VolumeId, until: MonotonicTime) {
+        self.election_mut(volume).excused = until;
     }
 
     /// Returns the ended lease of `epoch`, or its remaining time as the error. `holder` is the instance that was granted the
     /// lease, unless it has released it.
-    pub fn free<'a>(
+    pub fn ended_lease<'a>(
         &self,
         leases: &Leases,
         volume: VolumeId,
         (epoch, holder): (VolumeEpoch, Option<&'a str>),
-        now: Moment,
+        now: MonotonicTime,
     ) -> Result<EndedLease<'a>, Duration> {
         if holder.is_some() {
-            let lapsed = leases.ended(volume, epoch, now)?;
+            let lapsed = leases.expired_at(volume, epoch, now)?;
             let since = self.volumes.get(&volume).map_or(lapsed, |race| race.lost_at(epoch, lapsed, now));
             return if now < since {
                 Err(since - now)
@@ -309,11 +327,17 @@ impl Promotions {
 
     /// Decides whether candidate `name` becomes the writer now.
     #[must_use]
-    pub fn turn(&self, volume: VolumeId, name: &str, free: EndedLease<'_>, now: Moment) -> PromotionDecision {
+    pub fn decide_promotion(
+        &self,
+        volume: VolumeId,
+        name: &str,
+        free: EndedLease<'_>,
+        now: MonotonicTime,
+    ) -> PromotionDecision {
         let Some(race) = self.volumes.get(&volume) else { return PromotionDecision::TellAnew };
         let Some(ours) = race.candidates.get(name) else { return PromotionDecision::TellAnew };
-        if let Some(next) = race.next.as_ref().filter(|next| next.stands(free.epoch, now)) {
-            let until = free.since + SUCCESSION;
+        if let Some(next) = race.next.as_ref().filter(|next| next.is_valid(free.epoch, now)) {
+            let until = free.since + SUCCESSOR_PRIORITY_PERIOD;
             if next.name == name {
                 return PromotionDecision::Yours;
             }
@@ -324,7 +348,7 @@ impl Promotions {
         if ours.said < free.since {
             return PromotionDecision::TellAnew;
         }
-        if let Some(until) = ours.hears_until() {
+        if let Some(until) = ours.writer_contact_until() {
             return if now < until { PromotionDecision::Later(until) } else { PromotionDecision::TellAnew };
         }
         let lapsed = free.lapsed.map(|holder| (holder, free.since));
@@ -332,7 +356,7 @@ impl Promotions {
         let may_be_better = |(other, candidate): &(&String, &Candidate)| {
             let rank = race.rank(other, &candidate.standing, lapsed);
             if candidate.said >= free.since {
-                return candidate.hears_until().is_none() && rank < our_rank;
+                return candidate.writer_contact_until().is_none() && rank < our_rank;
             }
             // This candidate's standing is stale, so its current log position is unknown.
             match candidate.standing.unheard_ms {
@@ -340,7 +364,7 @@ impl Promotions {
                 None => rank < our_rank,
             }
         };
-        let better = race.there(now).filter(|(other, _)| *other != name).filter(may_be_better);
+        let better = race.present_candidates(now).filter(|(other, _)| *other != name).filter(may_be_better);
         match better.map(|(_, candidate)| candidate.until).min() {
             None => PromotionDecision::Yours,
             Some(until) => PromotionDecision::Later(until),
@@ -349,23 +373,29 @@ impl Promotions {
 
     /// Whether a restarted lease holder may regain its running lease immediately.
     #[must_use]
-    pub fn resumes(&self, volume: VolumeId, name: &str, now: Moment) -> bool {
+    pub fn can_resume_lease(&self, volume: VolumeId, name: &str, now: MonotonicTime) -> bool {
         let Some(race) = self.volumes.get(&volume) else { return true };
-        let is_first = race.resumed.is_none_or(|at| now.saturating_sub(at) >= RESUMED);
-        is_first || race.there(now).all(|(other, _)| other == name)
+        let is_first = race.resumed.is_none_or(|at| now.saturating_sub(at) >= RESUME_INTERVAL_MIN);
+        is_first || race.present_candidates(now).all(|(other, _)| other == name)
     }
 
     /// Records that `name` was granted the volume. `free` is the ended lease, or `None` if `name` already held the lease.
-    pub fn granted(&mut self, volume: VolumeId, name: &str, free: Option<EndedLease<'_>>, now: Moment) {
-        let race = self.race(volume);
+    pub fn record_grant(
+        &mut self,
+        volume: VolumeId,
+        name: &str,
+        free: Option<EndedLease<'_>>,
+        now: MonotonicTime,
+    ) {
+        let race = self.election_mut(volume);
         race.candidates.remove(name);
         let Some(free) = free else {
             race.resumed = Some(now);
             return;
         };
-        let named = race.next.take().filter(|next| next.name == name && next.stands(free.epoch, now));
+        let named = race.next.take().filter(|next| next.name == name && next.is_valid(free.epoch, now));
         race.resumed = None;
-        race.lost.retain(|_, at| now.saturating_sub(*at) < REMEMBERED);
+        race.lost.retain(|_, at| now.saturating_sub(*at) < LEASE_LOSS_PENALTY_PERIOD);
         if let Some(holder) = free.lapsed {
             race.lost.insert(holder.to_owned(), free.since);
         }
@@ -382,22 +412,22 @@ impl Promotions {
     }
 
     /// Records that `name` could not be granted the volume, which ranks it after the other candidates.
-    pub fn failed(&mut self, volume: VolumeId, name: &str, now: Moment) {
-        let lost = &mut self.race(volume).lost;
-        lost.retain(|_, at| now.saturating_sub(*at) < REMEMBERED);
+    pub fn record_grant_failure(&mut self, volume: VolumeId, name: &str, now: MonotonicTime) {
+        let lost = &mut self.election_mut(volume).lost;
+        lost.retain(|_, at| now.saturating_sub(*at) < LEASE_LOSS_PENALTY_PERIOD);
         lost.insert(name.to_owned(), now);
     }
 
     /// Records that `by` released the lease of `epoch`, optionally naming a `successor`.
-    pub fn gives_back(
+    pub fn record_release(
         &mut self,
         volume: VolumeId,
         (epoch, by): (VolumeEpoch, &str),
         successor: Option<&str>,
-        now: Moment,
+        now: MonotonicTime,
     ) {
-        let race = self.race(volume);
-        race.given_back = Some(GivenBack { epoch, by: by.to_owned(), at: now });
+        let race = self.election_mut(volume);
+        race.given_back = Some(ReleasedLease { epoch, by: by.to_owned(), at: now });
         if let Some(name) = successor {
             race.next = Some(NamedSuccessor { name: name.to_owned(), epoch, asked: now, forced: false });
         }
@@ -405,35 +435,50 @@ impl Promotions {
 
     /// Records an operator's request to switch over from the holder of `epoch` to `name`. With `force`, it proceeds even if the
     /// holder does not respond.
-    pub fn wishes(&mut self, volume: VolumeId, (epoch, name): (VolumeEpoch, &str), force: bool, now: Moment) {
-        self.race(volume).next =
+    pub fn request_switchover(
+        &mut self,
+        volume: VolumeId,
+        (epoch, name): (VolumeEpoch, &str),
+        force: bool,
+        now: MonotonicTime,
+    ) {
+        self.election_mut(volume).next =
             Some(NamedSuccessor { name: name.to_owned(), epoch, asked: now, forced: force });
     }
 
     /// Returns the pending switchover to report to the holder of `epoch`.
     #[must_use]
-    pub fn wish(&self, volume: VolumeId, epoch: VolumeEpoch, now: Moment) -> SwitchoverRequest<'_> {
+    pub fn pending_switchover(
+        &self,
+        volume: VolumeId,
+        epoch: VolumeEpoch,
+        now: MonotonicTime,
+    ) -> SwitchoverRequest<'_> {
         let next = self.volumes.get(&volume).and_then(|race| race.next.as_ref());
-        match next.filter(|next| next.stands(epoch, now)) {
+        match next.filter(|next| next.is_valid(epoch, now)) {
             None => SwitchoverRequest::None,
-            Some(next) if next.forced && now >= next.asked + FORCE => SwitchoverRequest::Force(&next.name),
+            Some(next) if next.forced && now >= next.asked + FORCED_SWITCHOVER_GRACE => {
+                SwitchoverRequest::Force(&next.name)
+            }
             Some(next) => SwitchoverRequest::HandOver(&next.name),
         }
     }
 
     /// Returns the present candidates, best first.
     #[must_use]
-    pub fn candidates(&self, volume: VolumeId, now: Moment) -> Vec<&str> {
+    pub fn candidates(&self, volume: VolumeId, now: MonotonicTime) -> Vec<&str> {
         let Some(race) = self.volumes.get(&volume) else { return Vec::new() };
-        let mut ranks: Vec<Rank<'_>> =
-            race.there(now).map(|(name, candidate)| race.rank(name, &candidate.standing, None)).collect();
+        let mut ranks: Vec<Rank<'_>> = race
+            .present_candidates(now)
+            .map(|(name, candidate)| race.rank(name, &candidate.standing, None))
+            .collect();
         ranks.sort_unstable();
         ranks.into_iter().map(|rank| rank.name).collect()
     }
 
     /// Returns a description of the last change of writer, if this leader decided it.
     #[must_use]
-    pub fn takeover(&self, volume: VolumeId) -> Option<&str> {
+    pub fn last_takeover_description(&self, volume: VolumeId) -> Option<&str> {
         self.volumes.get(&volume)?.takeover.as_deref()
     }
 
@@ -447,8 +492,12 @@ impl Promotions {
 mod tests;
 
 // Names that release 0.2.0 exported.
+#[deprecated(since = "0.3.0", note = "renamed to `CandidateStatus`")]
+pub use self::CandidateStatus as Standing;
 #[deprecated(since = "0.3.0", note = "renamed to `EndedLease`")]
 pub use self::EndedLease as Free;
+#[deprecated(since = "0.3.0", note = "renamed to `PromotionCoordinator`")]
+pub use self::PromotionCoordinator as Promotions;
 #[deprecated(since = "0.3.0", note = "renamed to `PromotionDecision`")]
 pub use self::PromotionDecision as Turn;
 #[deprecated(since = "0.3.0", note = "renamed to `SwitchoverRequest`")]

@@ -48,13 +48,13 @@ pub(crate) use members::RaftMember;
 pub(crate) use store::Store;
 pub(crate) use wire::{KIND_RAFT_REPLY, SNAPSHOT_MAX, is_rpc, is_snapshot_part};
 
-use crate::state::{Command, Outcome};
+use crate::state::{Command, CommandResult};
 
 openraft::declare_raft_types!(
     /// The openraft type configuration of the metadata group.
     pub(crate) Types:
         D = Command,
-        R = Outcome,
+        R = CommandResult,
         NodeId = u64,
         Node = openraft::BasicNode,
 );

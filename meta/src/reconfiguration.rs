@@ -1,5 +1,5 @@
 //! Plans Raft membership changes: a pure function that returns the next step from the current members towards those that operators
-//! requested ([`crate::state::Roster`]). The leader evaluates it repeatedly, so a change that a dead leader left half-done is
+//! requested ([`crate::state::MembershipChanges`]). The leader evaluates it repeatedly, so a change that a dead leader left half-done is
 //! finished by the next leader.
 //!
 //! Invariants:
@@ -11,7 +11,7 @@
 
 use std::collections::BTreeSet;
 
-use crate::state::Roster;
+use crate::state::MembershipChanges;
 
 /// The leader's view of the Raft group's membership.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -47,8 +47,8 @@ pub(crate) enum Step {
 }
 
 /// Returns the next step, if one can be taken now.
-pub(crate) fn next_step(roster: &Roster, group: &MembershipStatus) -> Option<Step> {
-    roster.pending()?;
+pub(crate) fn next_step(roster: &MembershipChanges, group: &MembershipStatus) -> Option<Step> {
+    roster.describe_pending_change()?;
     if group.is_joint {
         return Some(Step::Finish);
     }
@@ -122,7 +122,7 @@ mod tests {
 
     /// A simulated group that applies the steps, and the roster that it should reach.
     struct Play {
-        roster: Roster,
+        roster: MembershipChanges,
         group: MembershipStatus,
     }
 
@@ -136,7 +136,7 @@ mod tests {
                 up_to_date: all,
                 ..MembershipStatus::default()
             };
-            Play { roster: Roster::default(), group }
+            Play { roster: MembershipChanges::default(), group }
         }
 
         fn run(&mut self) -> Vec<Step> {
@@ -157,7 +157,7 @@ mod tests {
                         learners.remove(&old);
                         voters.remove(&old);
                     }
-                    Step::RecordComplete => self.roster = Roster::default(),
+                    Step::RecordComplete => self.roster = MembershipChanges::default(),
                 }
                 assert!(has_quorum(&self.group.voters, &self.group.alive));
             }
@@ -207,7 +207,7 @@ mod tests {
         play.group.is_joint = true;
         play.roster.joining.insert(4, None);
         assert_eq!(play.run(), [Step::Finish, Step::RecordComplete]);
-        assert_eq!(next_step(&Roster::default(), &play.group), None, "nothing is wanted");
+        assert_eq!(next_step(&MembershipChanges::default(), &play.group), None, "nothing is wanted");
     }
 
     #[test]

@@ -8,7 +8,7 @@ use sextant_redo::{ClusterId, Lsn, VolumeEpoch, VolumeId};
 /// A volume's cross-region replication state.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub struct Region {
+pub struct RegionState {
     /// The upstream volume whose log this volume replicates. `None` if the volume is writable in this region.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub follows: Option<Upstream>,
@@ -20,11 +20,11 @@ pub struct Region {
     pub rpo_ms: Option<u64>,
 }
 
-impl Region {
+impl RegionState {
     /// Whether the state is empty, so that serialization can omit it.
     #[must_use]
-    pub fn is_none(&self) -> bool {
-        *self == Region::default()
+    pub fn is_empty(&self) -> bool {
+        *self == RegionState::default()
     }
 }
 
@@ -85,7 +85,7 @@ pub enum RegionChange {
         /// The end of this volume's log.
         lsn: Lsn,
     },
-    /// Sets the recovery point objective, [`Region::rpo_ms`].
+    /// Sets the recovery point objective, [`RegionState::rpo_ms`].
     Bound {
         /// The objective in milliseconds; `None` removes it.
         rpo_ms: Option<u64>,
@@ -95,3 +95,5 @@ pub enum RegionChange {
 // Names that release 0.2.0 exported.
 #[deprecated(since = "0.3.0", note = "renamed to `FormerUpstream`")]
 pub use self::FormerUpstream as Left;
+#[deprecated(since = "0.3.0", note = "renamed to `RegionState`")]
+pub use self::RegionState as Region;

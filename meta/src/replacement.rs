@@ -17,7 +17,7 @@ use crate::Replacement;
 use crate::state::{Command, MetaState, PgRecord};
 
 /// The maximum number of concurrent automatic replacements.
-pub const AUTOMATIC_MAX: usize = 8;
+pub const AUTOMATIC_REPLACEMENTS_MAX: usize = 8;
 
 /// The leader's view of which storage nodes are alive.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -31,7 +31,7 @@ pub struct NodeLiveness {
 impl NodeLiveness {
     /// Classifies each node by the time of its last heartbeat, if any. `led` is when this member became the leader.
     #[must_use]
-    pub fn judge(
+    pub fn from_heartbeats(
         nodes: impl Iterator<Item = (NodeId, Option<Duration>)>,
         led: Duration,
         now: Duration,
@@ -49,7 +49,7 @@ impl NodeLiveness {
         heard
     }
 
-    fn dead(&self, node: NodeId, after: Duration) -> bool {
+    fn is_dead(&self, node: NodeId, after: Duration) -> bool {
         self.silent.get(&node).is_some_and(|silence| *silence >= after)
     }
 }
@@ -57,7 +57,7 @@ impl NodeLiveness {
 /// Returns the replacement commands to propose now. Each names the membership epoch on which it is based, so a stale command is
 /// rejected.
 #[must_use]
-pub fn decide(state: &MetaState, heard: &NodeLiveness, after: Duration) -> Vec<Command> {
+pub fn plan_replacements(state: &MetaState, heard: &NodeLiveness, after: Duration) -> Vec<Command> {
     let lost = lost_nodes(state, heard, after);
     let mut all = state.volumes.values().flat_map(|volume| &volume.pgs);
     if lost.is_empty() && all.all(|group| group.replacements.is_empty()) {
@@ -78,7 +78,7 @@ pub fn decide(state: &MetaState, heard: &NodeLiveness, after: Duration) -> Vec<C
         if let Some(back) = group.replacements.iter().find(|r| should_revert(r, heard, after)) {
             steps.push(revert(at, group, back));
         } else if group.replacements.is_empty()
-            && under_way < AUTOMATIC_MAX
+            && under_way < AUTOMATIC_REPLACEMENTS_MAX
             && let Some(old) = find_lost_member((state, &load), at, group, &lost, &heard.alive)
         {
             under_way += 1;
@@ -91,7 +91,7 @@ pub fn decide(state: &MetaState, heard: &NodeLiveness, after: Duration) -> Vec<C
 /// Whether an unfinished automatic replacement should be reverted, because the old node is back or the new node is dead too.
 fn should_revert(replacement: &Replacement, heard: &NodeLiveness, after: Duration) -> bool {
     let Replacement { old, new, hydrated, automatic } = *replacement;
-    automatic && !hydrated && (heard.alive.contains(&old) || heard.dead(new, after))
+    automatic && !hydrated && (heard.alive.contains(&old) || heard.is_dead(new, after))
 }
 
 /// Returns the dead nodes, except those in a zone with no live node. These cannot be replaced, so searching on behalf of every
@@ -99,7 +99,7 @@ fn should_revert(replacement: &Replacement, heard: &NodeLiveness, after: Duratio
 fn lost_nodes(state: &MetaState, heard: &NodeLiveness, after: Duration) -> BTreeSet<NodeId> {
     let zone = |node: &NodeId| state.nodes.get(node).map(|node| node.az);
     let living: BTreeSet<AzId> = heard.alive.iter().filter_map(zone).collect();
-    let dead = heard.silent.keys().filter(|node| heard.dead(**node, after));
+    let dead = heard.silent.keys().filter(|node| heard.is_dead(**node, after));
     dead.filter(|node| zone(node).is_some_and(|az| living.contains(&az))).copied().collect()
 }
 
@@ -126,12 +126,16 @@ fn revert((volume, pg): (VolumeId, PgId), group: &PgRecord, replacement: &Replac
 }
 
 // Names that release 0.2.0 exported.
+#[deprecated(since = "0.3.0", note = "renamed to `AUTOMATIC_REPLACEMENTS_MAX`")]
+pub use self::AUTOMATIC_REPLACEMENTS_MAX as AUTOMATIC_MAX;
 #[deprecated(since = "0.3.0", note = "renamed to `NodeLiveness`")]
 pub use self::NodeLiveness as Heard;
+#[deprecated(since = "0.3.0", note = "renamed to `plan_replacements`")]
+pub use self::plan_replacements as decide;
 
 #[cfg(test)]
 mod tests {
-    use sextant_redo::{AzId, ClusterId, Geometry, Segments};
+    use sextant_redo::{AzId, ClusterId, Geometry, SegmentLayout};
 
     use super::*;
     use crate::state::NodeRecord;
@@ -159,7 +163,7 @@ mod tests {
             Command::CreateVolume {
                 name: "v".to_owned(),
                 geometry,
-                segments: Segments::Full,
+                segments: SegmentLayout::Full,
                 alive: alive.clone(),
             },
         );
@@ -179,7 +183,7 @@ mod tests {
     }
 
     fn take(state: &mut MetaState, heard: &NodeLiveness) -> usize {
-        let steps = decide(state, heard, AFTER);
+        let steps = plan_replacements(state, heard, AFTER);
         for (at, step) in steps.iter().enumerate() {
             state.apply(1000 + at as u64, step).0.expect("what was decided can be done");
         }
@@ -257,7 +261,7 @@ mod tests {
     fn few_are_under_way_in_a_cluster() {
         let mut state = state(3, 40);
         let gone = heard(&state, &[(30, 400)]);
-        assert_eq!(take(&mut state, &gone), AUTOMATIC_MAX);
+        assert_eq!(take(&mut state, &gone), AUTOMATIC_REPLACEMENTS_MAX);
         assert_eq!(take(&mut state, &gone), 0);
     }
 
@@ -265,7 +269,7 @@ mod tests {
     fn a_new_leader_counts_silence_from_its_own_beginning() {
         let s = Duration::from_secs;
         let nodes = [(NodeId(1), Some(s(5))), (NodeId(2), None), (NodeId(3), Some(s(99)))];
-        let heard = NodeLiveness::judge(nodes.into_iter(), s(90), s(100), s(3));
+        let heard = NodeLiveness::from_heartbeats(nodes.into_iter(), s(90), s(100), s(3));
         assert_eq!(heard.alive, [NodeId(3)].into());
         assert_eq!(heard.silent, [(NodeId(1), s(10)), (NodeId(2), s(10))].into());
     }

@@ -12,10 +12,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde::{Deserialize, Serialize};
 use sextant_redo::{AzId, NodeId, PgId, VolumeId};
 
-use crate::state::{AZS, COPIES_PER_AZ, MetaState};
+use crate::state::{AZ_COUNT, COPIES_PER_AZ, MetaState};
 
 /// A node counts as nearly full if its free space is less than its disk size divided by this number.
-const SCARCE_PART: u64 = 10;
+const NEARLY_FULL_DIVISOR: u64 = 10;
 
 /// The size and free space of the file system that holds a storage node's data folder.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -26,15 +26,15 @@ pub struct DiskUsage {
 }
 
 impl DiskUsage {
-    fn is_scarce(self) -> bool {
-        self.free_bytes < self.total_bytes / SCARCE_PART
+    fn is_nearly_full(self) -> bool {
+        self.free_bytes < self.total_bytes / NEARLY_FULL_DIVISOR
     }
 }
 
 /// A storage node's suitability for new segments, ordered from best to worst.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-pub enum Fitness {
+pub enum PlacementFitness {
     /// The node is healthy and has free space.
     Able,
     /// Less than a tenth of the node's disk is free.
@@ -53,7 +53,7 @@ pub struct PlacementCandidate {
     pub node: NodeId,
     pub az: AzId,
     /// The node's suitability, which is the primary sort key within its zone.
-    pub fitness: Fitness,
+    pub fitness: PlacementFitness,
     /// The number of segments on the node.
     pub copies: usize,
     /// The node's disk usage, if it has reported it.
@@ -70,11 +70,11 @@ pub(crate) fn rank_nodes(
 ) -> Vec<PlacementCandidate> {
     let load = state.segments_per_node();
     let fitness = |node: &NodeId| match rooms.get(node) {
-        _ if !alive.contains(node) => Fitness::Silent,
-        _ if state.leaving.draining.contains(node) => Fitness::Draining,
-        _ if state.maintenance.contains_key(node) => Fitness::Maintenance,
-        Some(room) if room.is_scarce() => Fitness::NearlyFull,
-        _ => Fitness::Able,
+        _ if !alive.contains(node) => PlacementFitness::Silent,
+        _ if state.leaving.draining.contains(node) => PlacementFitness::Draining,
+        _ if state.maintenance.contains_key(node) => PlacementFitness::Maintenance,
+        Some(room) if room.is_nearly_full() => PlacementFitness::NearlyFull,
+        _ => PlacementFitness::Able,
     };
     let mut places: Vec<PlacementCandidate> = state
         .nodes
@@ -115,17 +115,21 @@ pub(crate) fn best_nodes_for_group(
     may_hold: impl Fn(NodeId) -> bool,
 ) -> BTreeSet<NodeId> {
     let mut chosen: BTreeMap<AzId, Vec<NodeId>> = BTreeMap::new();
-    for place in ranked.iter().filter(|place| place.fitness != Fitness::Silent && may_hold(place.node)) {
+    for place in
+        ranked.iter().filter(|place| place.fitness != PlacementFitness::Silent && may_hold(place.node))
+    {
         let chosen = chosen.entry(place.az).or_default();
         if chosen.len() < COPIES_PER_AZ {
             chosen.push(place.node);
         }
     }
-    match chosen.len() == AZS && chosen.values().all(|nodes| nodes.len() == COPIES_PER_AZ) {
+    match chosen.len() == AZ_COUNT && chosen.values().all(|nodes| nodes.len() == COPIES_PER_AZ) {
         true => chosen.into_values().flatten().collect(),
-        false => {
-            ranked.iter().filter(|place| place.fitness != Fitness::Silent).map(|place| place.node).collect()
-        }
+        false => ranked
+            .iter()
+            .filter(|place| place.fitness != PlacementFitness::Silent)
+            .map(|place| place.node)
+            .collect(),
     }
 }
 
@@ -139,7 +143,7 @@ pub(crate) fn best_for_branch(
     for is_silent in [false, true] {
         for place in ranked
             .iter()
-            .filter(|place| (place.fitness == Fitness::Silent) == is_silent && may_hold(place.node))
+            .filter(|place| (place.fitness == PlacementFitness::Silent) == is_silent && may_hold(place.node))
         {
             let in_zone = chosen.entry(place.az).or_default();
             if in_zone.len() < COPIES_PER_AZ {
@@ -147,8 +151,9 @@ pub(crate) fn best_for_branch(
             }
         }
     }
-    let silent = chosen.values().flatten().filter(|place| place.fitness == Fitness::Silent).count();
-    if chosen.values().flatten().count() == AZS * COPIES_PER_AZ && (1..=COPIES_PER_AZ).contains(&silent) {
+    let silent = chosen.values().flatten().filter(|place| place.fitness == PlacementFitness::Silent).count();
+    if chosen.values().flatten().count() == AZ_COUNT * COPIES_PER_AZ && (1..=COPIES_PER_AZ).contains(&silent)
+    {
         return chosen.into_values().flatten().map(|place| place.node).collect();
     }
     best_nodes_for_group(ranked, may_hold)
@@ -163,7 +168,7 @@ pub(crate) fn best_successor(
     old: NodeId,
 ) -> BTreeSet<NodeId> {
     let zone = state.nodes.get(&old).map(|node| node.az);
-    let alive = || ranked.iter().filter(|place| place.fitness != Fitness::Silent);
+    let alive = || ranked.iter().filter(|place| place.fitness != PlacementFitness::Silent);
     let candidates = alive().filter(|place| Some(place.az) == zone).map(|place| BTreeSet::from([place.node]));
     // Each candidate is checked on its own, so node loads are irrelevant here.
     let mut able = candidates.filter(|one| state.successor_with_load(&BTreeMap::new(), at, old, one).is_ok());
@@ -175,10 +180,12 @@ pub(crate) fn best_successor(
 pub use self::DiskUsage as Room;
 #[deprecated(since = "0.3.0", note = "renamed to `PlacementCandidate`")]
 pub use self::PlacementCandidate as Place;
+#[deprecated(since = "0.3.0", note = "renamed to `PlacementFitness`")]
+pub use self::PlacementFitness as Fitness;
 
 #[cfg(test)]
 mod tests {
-    use sextant_redo::{ClusterId, Geometry, Segments};
+    use sextant_redo::{ClusterId, Geometry, SegmentLayout};
 
     use super::*;
     use crate::state::{Command, NodeRecord};
@@ -240,7 +247,7 @@ mod tests {
         let make = |state: &mut MetaState, index: u64| {
             let ranked = rank_nodes(state, &alive(state), &rooms);
             let (alive, geometry) = (best_nodes_for_group(&ranked, |_| true), Geometry { pages_per_pg: 16 });
-            let segments = Segments::Full;
+            let segments = SegmentLayout::Full;
             let command = Command::CreateVolume { name: format!("v{index}"), geometry, segments, alive };
             state.apply(index, &command).0.expect("created");
         };
@@ -261,7 +268,7 @@ mod tests {
         let create = Command::CreateVolume {
             name: "v".to_owned(),
             geometry,
-            segments: Segments::Full,
+            segments: SegmentLayout::Full,
             alive: alive_six,
         };
         state.apply(100, &create).0.expect("created");

@@ -39,12 +39,12 @@ use std::time::Instant;
 use sextant_node::http::Health;
 use sextant_node::identity::DataDir;
 use sextant_node::{BoxFuture, cluster_transport, disk_space, http, live, net, shutdown};
-use sextant_redo::{Level, NodeId};
+use sextant_redo::{FeatureLevel, NodeId};
 use tokio::sync::Notify;
 
-use crate::lease::{Leases, Moment};
+use crate::lease::{Leases, MonotonicTime};
 use crate::presence::Presence;
-use crate::promotion::Promotions;
+use crate::promotion::PromotionCoordinator;
 use crate::raft::{Group, Store};
 use crate::replacement::NodeLiveness;
 use crate::{MetaClient, MetaConfig, MetaError, Result, console, process};
@@ -55,7 +55,7 @@ const FILE: &str = "meta.redb";
 /// Runs one metadata member until `shutdown` resolves, or until it fails with [`MetaError::Fatal`] or [`MetaError::Refused`].
 /// After such an error, the process must exit with a non-zero code.
 pub async fn run(config: MetaConfig, shutdown: impl Future<Output = ()>) -> Result<()> {
-    shutdown::relay(shutdown, |stop| start(config, stop)).await
+    shutdown::run_with_shutdown(shutdown, |stop| start(config, stop)).await
 }
 
 /// Starts the member. This function is not generic, so that the member and Raft are compiled in this crate rather than in the
@@ -80,8 +80,8 @@ async fn serve(
     stop: BoxFuture<'static, ()>,
 ) -> Result<()> {
     let listener = net::bind(config.listen, "metadata").await.map_err(MetaError::fatal)?;
-    cluster_transport::warn_if_open(config.listen);
-    disk_space::watch("data", dir.path());
+    cluster_transport::warn_if_unauthenticated(config.listen);
+    disk_space::register_metrics("data", dir.path());
     let member = Arc::new(Member::new(config, store, dir.identity().uuid.clone()));
     // Use a weak reference, so that the HTTP task does not keep the file open after this member has stopped.
     let health = Arc::downgrade(&member);
@@ -107,7 +107,7 @@ async fn serve(
 struct Caller {
     addr: SocketAddr,
     /// The feature level of the sender's build.
-    level: Level,
+    level: FeatureLevel,
 }
 
 /// The state of a running metadata member, shared by its tasks.
@@ -122,7 +122,7 @@ struct Member {
     client: MetaClient,
     leases: Mutex<Leases>,
     /// The candidate writers of each volume. Lock order: `leases` first, then this.
-    promotions: Mutex<Promotions>,
+    promotions: Mutex<PromotionCoordinator>,
     /// Wakes all long-polling candidates when a candidate arrives or leaves, a lease is released, or the leader changes.
     attending: Notify,
     /// The processes that this member has heard from.
@@ -132,7 +132,7 @@ struct Member {
     /// True while this process probes its own advertised addresses to see which process answers there.
     looks_for_itself: AtomicBool,
     /// When this member last received a message from another member.
-    reached: Mutex<Moment>,
+    reached: Mutex<MonotonicTime>,
     /// The zero point of this process's monotonic time.
     epoch: Instant,
     /// How long a storage node may be silent before its segments are replaced, in seconds; 0 means never.
@@ -146,7 +146,7 @@ impl Member {
             folder,
             group: OnceLock::new(),
             client: MetaClient::new(config.peers.values().copied().collect()),
-            leases: Mutex::new(Leases::new(config.lease())),
+            leases: Mutex::new(Leases::new(config.lease_duration())),
             promotions: Mutex::default(),
             attending: Notify::new(),
             presence: Mutex::default(),
@@ -159,7 +159,7 @@ impl Member {
         }
     }
 
-    fn now(&self) -> Moment {
+    fn now(&self) -> MonotonicTime {
         self.epoch.elapsed()
     }
 
@@ -171,7 +171,7 @@ impl Member {
         self.leases.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    fn promotions(&self) -> MutexGuard<'_, Promotions> {
+    fn promotions(&self) -> MutexGuard<'_, PromotionCoordinator> {
         self.promotions.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
@@ -185,7 +185,7 @@ impl Member {
     }
 
     /// Returns the liveness of every registered node. `led` is when this member became the leader.
-    fn node_liveness(&self, led: Moment) -> NodeLiveness {
+    fn node_liveness(&self, led: MonotonicTime) -> NodeLiveness {
         self.store.read(|state| self.presence().node_liveness(state, led, self.now()))
     }
 }
@@ -193,7 +193,7 @@ impl Member {
 /// Registers the settings that can be changed at run time.
 fn offer_settings(member: &Arc<Member>) {
     let member = Arc::downgrade(member);
-    live::offer("replace_after_s", move |text| {
+    live::register_setting("replace_after_s", move |text| {
         let wanted =
             text.parse::<u64>().map_err(|_| format!("replace_after_s must be a number, not \"{text}\""))?;
         let member = member.upgrade().ok_or("this member has stopped")?;

@@ -36,24 +36,24 @@ mod zones;
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;
 
-pub use audit::{Audit, AuditClass, AuditRecord};
-pub use branches::Exchange;
+pub use audit::{AuditClass, AuditRecord, AuditTrail};
+pub use branches::NameSwap;
 pub(crate) use branches::VolumeAtEpoch;
-pub use command::{Command, Outcome};
+pub use command::{Command, CommandResult};
 pub use decommission::DecommissionedNodes;
-pub use encryption::Encryption;
-pub use history::{Change, Event, History};
+pub use encryption::EncryptionState;
+pub use history::{Event, EventHistory, FactChange};
 pub use membership::REPLACEMENTS_MAX;
 pub(crate) use nodes::removed_member_message;
-pub use placement::{AZS, COPIES_PER_AZ};
-pub use roster::Roster;
+pub use placement::{AZ_COUNT, COPIES_PER_AZ};
+pub use roster::MembershipChanges;
 use serde::{Deserialize, Serialize};
 use sextant_redo::{
-    AzId, ClusterId, Geometry, GeometryEpoch, Level, MembershipEpoch, NodeId, PgId, SegmentKind, Segments,
-    VolumeEpoch, VolumeId,
+    AzId, ClusterId, FeatureLevel, Geometry, GeometryEpoch, MembershipEpoch, NodeId, PgId, SegmentKind,
+    SegmentLayout, VolumeEpoch, VolumeId,
 };
 
-use crate::region::Region;
+use crate::region::RegionState;
 use crate::{MetaError, Origin, Replacement, Result, VolumeInfo, WriterInfo};
 
 /// The complete replicated state of the metadata group.
@@ -70,14 +70,14 @@ pub struct MetaState {
     #[serde(default)]
     pub dropped: BTreeSet<VolumeId>,
     /// The feature level that every process of the cluster supports: see [`Command::RaiseLevel`].
-    #[serde(default, skip_serializing_if = "Level::is_zero")]
-    pub level: Level,
+    #[serde(default, skip_serializing_if = "FeatureLevel::is_zero")]
+    pub level: FeatureLevel,
     /// The feature level that every metadata member supports. It may exceed `level`, because only members read the log.
-    #[serde(default, skip_serializing_if = "Level::is_zero")]
-    pub members_level: Level,
+    #[serde(default, skip_serializing_if = "FeatureLevel::is_zero")]
+    pub members_level: FeatureLevel,
     /// The storage nodes that encrypt, and the volumes restricted to them.
-    #[serde(default, skip_serializing_if = "Encryption::is_empty")]
-    pub encryption: Encryption,
+    #[serde(default, skip_serializing_if = "EncryptionState::is_empty")]
+    pub encryption: EncryptionState,
     /// The storage nodes that are draining or were removed.
     #[serde(default, skip_serializing_if = "DecommissionedNodes::is_empty")]
     pub leaving: DecommissionedNodes,
@@ -88,14 +88,14 @@ pub struct MetaState {
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub maintenance: BTreeMap<NodeId, u64>,
     /// Pending and past changes of the metadata group's membership.
-    #[serde(default, skip_serializing_if = "Roster::is_empty")]
-    pub roster: Roster,
+    #[serde(default, skip_serializing_if = "MembershipChanges::is_empty")]
+    pub roster: MembershipChanges,
     /// The cluster's event history.
-    #[serde(default, skip_serializing_if = "History::is_empty")]
-    pub history: History,
+    #[serde(default, skip_serializing_if = "EventHistory::is_empty")]
+    pub history: EventHistory,
     /// The audit trail.
-    #[serde(default, skip_serializing_if = "Audit::is_empty")]
-    pub audit: Audit,
+    #[serde(default, skip_serializing_if = "AuditTrail::is_empty")]
+    pub audit: AuditTrail,
 }
 
 /// A registered storage node.
@@ -120,8 +120,8 @@ pub struct VolumeRecord {
     /// How pages are distributed over protection groups.
     pub geometry: Geometry,
     /// Whether all segments of a group are full segments, or some store only the log.
-    #[serde(default, skip_serializing_if = "Segments::is_full")]
-    pub segments: Segments,
+    #[serde(default, skip_serializing_if = "SegmentLayout::is_full")]
+    pub segments: SegmentLayout,
     /// Incremented whenever a protection group is added.
     pub geometry_epoch: GeometryEpoch,
     /// The most recently granted volume epoch; 0 before the first grant.
@@ -138,10 +138,10 @@ pub struct VolumeRecord {
     pub origin: Option<Origin>,
     /// The volume's most recent name swap.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub exchange: Option<Exchange>,
+    pub exchange: Option<NameSwap>,
     /// The volume's cross-region replication state.
-    #[serde(default, skip_serializing_if = "Region::is_none")]
-    pub region: Region,
+    #[serde(default, skip_serializing_if = "RegionState::is_empty")]
+    pub region: RegionState,
 }
 
 /// The replicated metadata of a protection group.
@@ -182,9 +182,9 @@ pub struct PgMember {
 
 impl MetaState {
     /// Applies the command at log `index`, and returns the result for its proposer.
-    pub fn apply(&mut self, index: u64, command: &Command) -> Outcome {
+    pub fn apply(&mut self, index: u64, command: &Command) -> CommandResult {
         let applied = self.try_apply(index, command);
-        Outcome(match (command, applied) {
+        CommandResult(match (command, applied) {
             (Command::AddPg { volume, .. } | Command::MarkCreated { volume, .. }, Ok(_)) => {
                 self.volume_info(*volume).map(Applied::Volume)
             }
@@ -194,8 +194,8 @@ impl MetaState {
 
     /// Like [`MetaState::apply`], but returns [`Applied::Done`] for the commands that grow a volume. There are seven of them per
     /// group, and describing the volume takes time proportional to its number of groups.
-    pub(crate) fn apply_without_volume_info(&mut self, index: u64, command: &Command) -> Outcome {
-        Outcome(self.try_apply(index, command))
+    pub(crate) fn apply_without_volume_info(&mut self, index: u64, command: &Command) -> CommandResult {
+        CommandResult(self.try_apply(index, command))
     }
 
     fn try_apply(&mut self, index: u64, command: &Command) -> Result<Applied> {
@@ -267,7 +267,7 @@ impl MetaState {
 
     /// Returns the feature level that a metadata member needs to read the log and the state.
     #[must_use]
-    pub fn log_level(&self) -> Level {
+    pub fn log_level(&self) -> FeatureLevel {
         self.level.max(self.members_level)
     }
 
@@ -338,5 +338,21 @@ fn pg_index(pg: PgId) -> usize {
 }
 
 // Names that release 0.2.0 exported.
+#[deprecated(since = "0.3.0", note = "renamed to `AZ_COUNT`")]
+pub use self::AZ_COUNT as AZS;
+#[deprecated(since = "0.3.0", note = "renamed to `AuditTrail`")]
+pub use self::AuditTrail as Audit;
+#[deprecated(since = "0.3.0", note = "renamed to `CommandResult`")]
+pub use self::CommandResult as Outcome;
 #[deprecated(since = "0.3.0", note = "renamed to `DecommissionedNodes`")]
 pub use self::DecommissionedNodes as Leaving;
+#[deprecated(since = "0.3.0", note = "renamed to `EncryptionState`")]
+pub use self::EncryptionState as Encryption;
+#[deprecated(since = "0.3.0", note = "renamed to `EventHistory`")]
+pub use self::EventHistory as History;
+#[deprecated(since = "0.3.0", note = "renamed to `FactChange`")]
+pub use self::FactChange as Change;
+#[deprecated(since = "0.3.0", note = "renamed to `MembershipChanges`")]
+pub use self::MembershipChanges as Roster;
+#[deprecated(since = "0.3.0", note = "renamed to `NameSwap`")]
+pub use self::NameSwap as Exchange;

@@ -5,13 +5,13 @@ use std::net::SocketAddr;
 
 use serde::{Deserialize, Serialize};
 use sextant_redo::{
-    AzId, ClusterId, Geometry, GeometryEpoch, Level, MembershipEpoch, NodeId, Origin, PgId, SegmentKind,
-    Segments, VolumeEpoch, VolumeId,
+    AzId, ClusterId, FeatureLevel, Geometry, GeometryEpoch, MembershipEpoch, NodeId, Origin, PgId,
+    SegmentKind, SegmentLayout, VolumeEpoch, VolumeId,
 };
 
-use crate::promotion::Standing;
-use crate::region::Region;
-use crate::state::Encryption;
+use crate::promotion::CandidateStatus;
+use crate::region::RegionState;
+use crate::state::EncryptionState;
 
 /// A storage node as reported to clients.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -110,8 +110,8 @@ pub struct VolumeInfo {
     /// How pages map to protection groups.
     pub geometry: Geometry,
     /// Whether all segments of a group are full segments, or some store only the log.
-    #[serde(default, skip_serializing_if = "Segments::is_full")]
-    pub segments: Segments,
+    #[serde(default, skip_serializing_if = "SegmentLayout::is_full")]
+    pub segments: SegmentLayout,
     /// Incremented whenever a protection group is added.
     pub geometry_epoch: GeometryEpoch,
     /// The most recently granted volume epoch; 0 before the volume is first opened.
@@ -127,8 +127,8 @@ pub struct VolumeInfo {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub origin: Option<Origin>,
     /// The volume's cross-region replication state.
-    #[serde(default, skip_serializing_if = "Region::is_none")]
-    pub region: Region,
+    #[serde(default, skip_serializing_if = "RegionState::is_empty")]
+    pub region: RegionState,
 }
 
 impl VolumeInfo {
@@ -185,7 +185,7 @@ pub enum MemberChange {
 
 /// The effect of a membership change on the metadata group's voters and fault tolerance.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct MembersPlan {
+pub struct MemberChangePlan {
     /// The current voters.
     pub before: Vec<u64>,
     /// The voters after the change.
@@ -206,9 +206,9 @@ pub struct ClusterView {
     pub leader: Option<u64>,
     /// The leader's Raft term.
     pub term: u64,
-    /// The feature level that every process supports and may use: see [`crate::MetaClient::adopt`].
+    /// The feature level that every process supports and may use: see [`crate::MetaClient::enable_feature`].
     #[serde(default)]
-    pub level: Level,
+    pub level: FeatureLevel,
     /// The members of the metadata group.
     pub members: Vec<MetaMember>,
     /// The storage nodes, sorted by id.
@@ -223,8 +223,8 @@ pub struct ClusterView {
     #[serde(default)]
     pub standbys: Vec<Standby>,
     /// The storage nodes that encrypt, and the volumes restricted to them.
-    #[serde(default, skip_serializing_if = "Encryption::is_empty")]
-    pub encryption: Encryption,
+    #[serde(default, skip_serializing_if = "EncryptionState::is_empty")]
+    pub encryption: EncryptionState,
 }
 
 /// An engine that is waiting to take over a volume from its current writer.
@@ -244,7 +244,7 @@ pub struct Standby {
 
 /// The writer and the standby engines of a volume.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Engines {
+pub struct VolumeEngines {
     /// The most recently granted volume epoch; 0 before the volume is first opened.
     pub epoch: VolumeEpoch,
     /// The engine that was granted `epoch`; `None` if it has released its lease.
@@ -270,7 +270,7 @@ pub struct Candidate {
     /// The newest volume epoch that the engine knows; a newer one is reported immediately. `None` if the engine follows no writer.
     pub epoch: Option<VolumeEpoch>,
     /// The values by which this candidate is ranked against others.
-    pub standing: Standing,
+    pub standing: CandidateStatus,
 }
 
 /// The reply to a candidate writer's long poll.
@@ -278,7 +278,7 @@ pub struct Candidate {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum CandidateReply {
     /// The candidate is now the writer.
-    Granted(Grant),
+    Granted(LeaseGrant),
     /// Another engine is the writer, or is about to be. The candidate should poll again immediately.
     Writer {
         /// The volume's current epoch.
@@ -295,10 +295,10 @@ pub enum CandidateReply {
 
 /// The reply to a lease renewal.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Renewal {
+pub struct LeaseRenewal {
     /// The full duration of the renewed lease, in milliseconds.
     pub lease_ms: u64,
-    /// The instance to which the writer should hand the volume over: see [`crate::MetaClient::hand_over`].
+    /// The instance to which the writer should hand the volume over: see [`crate::MetaClient::hand_over_lease`].
     pub successor: Option<String>,
 }
 
@@ -315,7 +315,7 @@ pub struct Switchover {
 
 /// A granted writer lease, which permits an engine to open a volume for writing.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Grant {
+pub struct LeaseGrant {
     /// The new volume epoch. The engine must record it at a write quorum of every protection group before doing anything else.
     pub epoch: VolumeEpoch,
     /// The lease duration in milliseconds. Renew well within it, or another instance may be granted the next epoch.

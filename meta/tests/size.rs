@@ -6,11 +6,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::{Duration, Instant};
 
-use sextant_meta::replacement::{AUTOMATIC_MAX, NodeLiveness, decide};
+use sextant_meta::replacement::{AUTOMATIC_REPLACEMENTS_MAX, NodeLiveness, plan_replacements};
 use sextant_meta::state::{Command, MetaState, NodeRecord, PgMember, PgRecord};
 use sextant_redo::{
-    AzId, ClusterId, Copying, Geometry, Lsn, MembershipEpoch, NodeId, Origin, PgId, SegmentKind, Segments,
-    VolumeEpoch, VolumeId,
+    AzId, BranchCopyMode, ClusterId, Geometry, Lsn, MembershipEpoch, NodeId, Origin, PgId, SegmentKind,
+    SegmentLayout, VolumeEpoch, VolumeId,
 };
 
 /// The number of protection groups in a 256 TiB volume.
@@ -58,7 +58,8 @@ fn largest() -> (MetaState, BTreeSet<NodeId>) {
     }
     let alive: BTreeSet<NodeId> = state.nodes.keys().copied().collect();
     let (name, geometry) = ("main".to_owned(), Geometry::DEFAULT);
-    let create = Command::CreateVolume { name, geometry, segments: Segments::Full, alive: alive.clone() };
+    let create =
+        Command::CreateVolume { name, geometry, segments: SegmentLayout::Full, alive: alive.clone() };
     apply(&mut state, VOLUME.0, &create);
     let node = |zone: u64, place: u64| NodeId(100 + zone * NODES_PER_AZ + place % NODES_PER_AZ);
     let member = |node| PgMember { node, created: true, since: MembershipEpoch(1), kind: SegmentKind::Full };
@@ -102,22 +103,23 @@ fn the_largest_volume_fits() {
         alive.iter().take(NODES_PER_AZ as usize).map(|node| (*node, Duration::from_secs(900))).collect();
     let rest = alive.iter().filter(|node| !lost.contains_key(node)).copied().collect();
     let heard = NodeLiveness { alive: rest, silent: lost };
-    let (steps, zone_lost) = timed(|| decide(&state, &heard, Duration::from_secs(300)));
+    let (steps, zone_lost) = timed(|| plan_replacements(&state, &heard, Duration::from_secs(300)));
     assert_eq!(steps.len(), 0, "no node of the zone is left");
     let one = BTreeMap::from([(NodeId(100), Duration::from_secs(900))]);
     let rest = alive.iter().skip(1).copied().collect();
-    let (steps, node_lost) =
-        timed(|| decide(&state, &NodeLiveness { alive: rest, silent: one }, Duration::from_secs(300)));
-    assert_eq!(steps.len(), AUTOMATIC_MAX);
+    let (steps, node_lost) = timed(|| {
+        plan_replacements(&state, &NodeLiveness { alive: rest, silent: one }, Duration::from_secs(300))
+    });
+    assert_eq!(steps.len(), AUTOMATIC_REPLACEMENTS_MAX);
 
     let origin = Origin {
         archive: "s3://bucket/sextant".to_owned(),
         cluster: ClusterId(7),
         volume: VOLUME,
         lsn: Lsn(1 << 48),
-        copying: Copying::OnWrite,
+        copying: BranchCopyMode::OnWrite,
     };
-    let (name, geometry, segments_of) = ("clone".to_owned(), Geometry::DEFAULT, Segments::Full);
+    let (name, geometry, segments_of) = ("clone".to_owned(), Geometry::DEFAULT, SegmentLayout::Full);
     let clone =
         Command::CreateBranch { name, geometry, segments: segments_of, origin, alive, encrypted: false };
     let ((), cloned) = timed(|| apply(&mut state, 3000, &clone));

@@ -13,18 +13,18 @@ use crate::http::Caller;
 
 /// A process's HTTP access policy.
 #[derive(Debug, Clone, Default)]
-pub struct Access {
+pub struct AccessPolicy {
     token: Option<String>,
 }
 
 /// The HTTP status and the reason for a refused request.
 pub type Refusal = (StatusCode, &'static str);
 
-impl Access {
+impl AccessPolicy {
     /// Creates a policy that admits local clients, and remote clients that present `token`.
     #[must_use]
-    pub fn new(token: Option<String>) -> Access {
-        Access { token: token.filter(|token| !token.is_empty()) }
+    pub fn new(token: Option<String>) -> AccessPolicy {
+        AccessPolicy { token: token.filter(|token| !token.is_empty()) }
     }
 
     /// Returns the token, for use in requests to other processes.
@@ -36,9 +36,9 @@ impl Access {
     /// Authorizes a request to an endpoint meant only for cluster processes.
     ///
     /// # Errors
-    /// Those of [`Access::check`], and 403 if certificates are required and the caller has none.
-    pub fn check_process(&self, caller: Caller, headers: &HeaderMap) -> Result<(), Refusal> {
-        if cluster_transport::is_required() && !caller.is_member {
+    /// Those of [`AccessPolicy::check`], and 403 if certificates are required and the caller has none.
+    pub fn check_cluster_peer(&self, caller: Caller, headers: &HeaderMap) -> Result<(), Refusal> {
+        if cluster_transport::is_tls_required() && !caller.is_member {
             return Err((
                 StatusCode::FORBIDDEN,
                 "this endpoint requires a certificate of the cluster (tls_dir)",
@@ -94,13 +94,17 @@ fn is_same(a: &[u8], b: &[u8]) -> bool {
     a.len() == b.len() && a.iter().zip(b).fold(0, |differ, (a, b)| differ | (a ^ b)) == 0
 }
 
+// Names that release 0.2.0 exported.
+#[deprecated(since = "0.3.0", note = "renamed to `AccessPolicy`")]
+pub use self::AccessPolicy as Access;
+
 #[cfg(test)]
 mod tests {
     use std::net::SocketAddr;
 
     use super::*;
 
-    fn asked(access: &Access, peer: &str, headers: &[(&'static str, &str)]) -> u16 {
+    fn asked(access: &AccessPolicy, peer: &str, headers: &[(&'static str, &str)]) -> u16 {
         let headers =
             headers.iter().map(|(name, value)| (name.parse().expect("name"), value.parse().expect("value")));
         let addr = SocketAddr::new(peer.parse().expect("address"), 9);
@@ -111,7 +115,7 @@ mod tests {
 
     #[test]
     fn this_host_sees_it_unless_somebody_else_is_behind_the_request() {
-        let access = Access::new(None);
+        let access = AccessPolicy::new(None);
         for host in ["localhost:5461", "127.0.0.1:5461", "[::1]:5461", "LOCALHOST"] {
             assert_eq!(asked(&access, "127.0.0.1", &[("host", host)]), 200, "{host}");
             assert_eq!(asked(&access, "::ffff:127.0.0.1", &[("host", host)]), 200, "{host}");
@@ -128,21 +132,21 @@ mod tests {
     #[test]
     fn processes_of_the_cluster_see_everything() {
         let caller = |is_member| Caller { addr: "10.0.0.7:9".parse().expect("an address"), is_member };
-        let (access, headers) = (Access::new(Some("s3cret".to_owned())), HeaderMap::new());
+        let (access, headers) = (AccessPolicy::new(Some("s3cret".to_owned())), HeaderMap::new());
         assert_eq!(access.check(caller(true), &headers), Ok(()));
         assert!(access.check(caller(false), &headers).is_err());
     }
 
     #[test]
     fn others_need_the_token() {
-        let access = Access::new(Some("s3cret".to_owned()));
+        let access = AccessPolicy::new(Some("s3cret".to_owned()));
         let with = |given: &str| asked(&access, "10.0.0.7", &[("host", "db"), ("authorization", given)]);
         assert_eq!(
             (with("Bearer s3cret"), with("Bearer s3cres"), with("Bearer "), with("s3cret")),
             (200, 401, 401, 401)
         );
         assert_eq!(asked(&access, "127.0.0.1", &[("host", "localhost")]), 200, "this host needs none");
-        let none = Access::new(Some(String::new()));
+        let none = AccessPolicy::new(Some(String::new()));
         assert_eq!(asked(&none, "10.0.0.7", &[("host", "db"), ("authorization", "Bearer ")]), 403);
     }
 }

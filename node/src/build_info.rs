@@ -1,7 +1,7 @@
 //! Exports a process's role, version and feature level on `/metrics`.
 
 use prometheus::{IntGauge, Opts};
-use sextant_redo::Level;
+use sextant_redo::FeatureLevel;
 
 /// This build's version.
 pub const VERSION: &str = env!("CARGO_PKG_VERSION");
@@ -14,7 +14,7 @@ pub fn register(role: &str) {
     )
     .const_label("role", role)
     .const_label("version", VERSION)
-    .const_label("level", Level::OURS.to_string());
+    .const_label("level", FeatureLevel::CURRENT.to_string());
     if let Ok(gauge) = IntGauge::with_opts(opts) {
         gauge.set(1);
         // Registration fails if the metric already exists, which is harmless.

@@ -39,15 +39,15 @@ pub fn measure(path: &Path) -> io::Result<DiskSpace> {
 /// The watched paths, by purpose.
 static WATCHED: Mutex<BTreeMap<String, PathBuf>> = Mutex::new(BTreeMap::new());
 
-/// Measures the file system registered with [`watch`] for the purpose `holds`. Returns `None` if there is none or measuring fails.
-pub fn watched(holds: &str) -> Option<DiskSpace> {
+/// Measures the file system registered with [`register_metrics`] for the purpose `holds`. Returns `None` if there is none or measuring fails.
+pub fn measure_registered(holds: &str) -> Option<DiskSpace> {
     let path = WATCHED.lock().unwrap_or_else(PoisonError::into_inner).get(holds).cloned()?;
     measure(&path).ok()
 }
 
 /// Exports `sextant_disk_bytes` and `sextant_disk_free_bytes` for the file system of `path`. `holds` labels what the process
 /// stores there. Only the first path for each label is used.
-pub fn watch(holds: &str, path: &Path) {
+pub fn register_metrics(holds: &str, path: &Path) {
     WATCHED
         .lock()
         .unwrap_or_else(PoisonError::into_inner)
@@ -85,6 +85,12 @@ impl Collector for Watched {
     }
 }
 
+// Names that release 0.2.0 exported.
+#[deprecated(since = "0.3.0", note = "renamed to `measure_registered`")]
+pub use self::measure_registered as watched;
+#[deprecated(since = "0.3.0", note = "renamed to `register_metrics`")]
+pub use self::register_metrics as watch;
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -97,7 +103,7 @@ mod tests {
         assert!(measure(&dir.path().join("none")).is_err());
         let place = dir.path().join("data");
         std::fs::create_dir(&place).expect("made");
-        watch("test", &place);
+        register_metrics("test", &place);
         let shown = || {
             let families = prometheus::gather();
             let found = families.iter().filter(|family| family.name() == "sextant_disk_bytes");

@@ -15,16 +15,16 @@ const ANSWER_BYTES_MAX: u64 = 64 << 20;
 
 /// Fetches `/health` from `host:port`, regardless of the status code. The error explains why there is no usable response.
 pub async fn health(address: &str, patience: Duration) -> Result<serde_json::Value, String> {
-    json(address, "/health", patience).await
+    get_json(address, "/health", patience).await
 }
 
 /// Fetches the JSON at `path`, regardless of the status code.
-pub async fn json(address: &str, path: &str, patience: Duration) -> Result<serde_json::Value, String> {
+pub async fn get_json(address: &str, path: &str, patience: Duration) -> Result<serde_json::Value, String> {
     parse(&body(TcpStream::connect(address), address, path, None, patience).await?)
 }
 
 /// Fetches JSON from a protected endpoint ([`crate::access`]), using the cluster certificate and the token if there is one.
-pub async fn private(
+pub async fn get_json_authenticated(
     address: &str,
     path: &str,
     token: Option<&str>,
@@ -34,7 +34,7 @@ pub async fn private(
 }
 
 /// Posts JSON to a protected endpoint and returns the response.
-pub async fn send(
+pub async fn post_json(
     address: &str,
     path: &str,
     token: Option<&str>,
@@ -100,6 +100,14 @@ async fn exchange<S: AsyncRead + AsyncWrite + Unpin>(
     let (_, body) = answer.split_once("\r\n\r\n").ok_or("the answer is not HTTP")?;
     Ok(body.to_owned())
 }
+
+// Names that release 0.2.0 exported.
+#[deprecated(since = "0.3.0", note = "renamed to `get_json`")]
+pub use self::get_json as json;
+#[deprecated(since = "0.3.0", note = "renamed to `get_json_authenticated`")]
+pub use self::get_json_authenticated as private;
+#[deprecated(since = "0.3.0", note = "renamed to `post_json`")]
+pub use self::post_json as send;
 
 #[cfg(test)]
 mod tests {

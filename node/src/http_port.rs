@@ -49,7 +49,7 @@ async fn accept(mut listener: TcpListener, found: mpsc::Sender<(Stream, Caller)>
     while !found.is_closed() {
         // This call waits and retries if the process is out of file descriptors.
         let (stream, addr) = Listener::accept(&mut listener).await;
-        if !cluster_transport::is_on() {
+        if !cluster_transport::is_tls_enabled() {
             let _ = found.send((Stream::Plain(stream), Caller { addr, is_member: false })).await;
             continue;
         }
@@ -65,7 +65,7 @@ async fn accept(mut listener: TcpListener, found: mpsc::Sender<(Stream, Caller)>
 async fn learn(stream: TcpStream, addr: SocketAddr, found: mpsc::Sender<(Stream, Caller)>) {
     match cluster_transport::accept_public(stream).await {
         Ok(stream) => {
-            let is_member = stream.is_certified();
+            let is_member = stream.has_peer_certificate();
             // An error only means that the server has stopped.
             let _ = found.send((stream, Caller { addr, is_member })).await;
         }

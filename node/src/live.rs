@@ -1,4 +1,4 @@
-//! Settings that can change at run time. A client that [`Access`](crate::access::Access) admits posts `{"key": ..., "value": ...}`
+//! Settings that can change at run time. A client that [`AccessPolicy`](crate::access::Access) admits posts `{"key": ..., "value": ...}`
 //! to `/config`. A change lasts until the process exits, after which the configuration file applies again.
 //!
 //! Invariants: a web page cannot change settings, because a cross-origin JSON request needs a CORS preflight, which this server
@@ -33,13 +33,16 @@ pub struct SettingChange {
 }
 
 /// Makes `key` changeable at run time. `set` applies the value's text and returns the value to display.
-pub fn offer(key: &'static str, set: impl Fn(&str) -> Result<Value, String> + Send + Sync + 'static) {
+pub fn register_setting(
+    key: &'static str,
+    set: impl Fn(&str) -> Result<Value, String> + Send + Sync + 'static,
+) {
     live().insert(key, Live { set: Box::new(set), now: None });
 }
 
-/// Like [`offer`], for a number that must be at least `least`.
-pub fn offer_number(key: &'static str, least: u64, set: impl Fn(u64) + Send + Sync + 'static) {
-    offer(key, move |text| match text.parse::<u64>() {
+/// Like [`register_setting`], for a number that must be at least `least`.
+pub fn register_numeric_setting(key: &'static str, least: u64, set: impl Fn(u64) + Send + Sync + 'static) {
+    register_setting(key, move |text| match text.parse::<u64>() {
         Ok(number) if number >= least => {
             set(number);
             Ok(number.into())
@@ -77,6 +80,10 @@ fn live() -> MutexGuard<'static, BTreeMap<&'static str, Live>> {
 // Names that release 0.2.0 exported.
 #[deprecated(since = "0.3.0", note = "renamed to `SettingChange`")]
 pub use self::SettingChange as Wish;
+#[deprecated(since = "0.3.0", note = "renamed to `register_numeric_setting`")]
+pub use self::register_numeric_setting as offer_number;
+#[deprecated(since = "0.3.0", note = "renamed to `register_setting`")]
+pub use self::register_setting as offer;
 
 #[cfg(test)]
 mod tests {
@@ -89,7 +96,7 @@ mod tests {
     fn a_value_is_checked_taken_and_shown() {
         let rate = Arc::new(AtomicU64::new(0));
         let taken = rate.clone();
-        offer_number("test_rate", 10, move |value| taken.store(value, Ordering::Relaxed));
+        register_numeric_setting("test_rate", 10, move |value| taken.store(value, Ordering::Relaxed));
         let wish = |key: &str, value: &str| {
             apply_change(&SettingChange { key: key.to_owned(), value: value.to_owned() })
         };

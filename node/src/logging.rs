@@ -9,7 +9,7 @@ use tracing_subscriber::{EnvFilter, reload};
 use crate::live;
 
 /// The duration from which any process logs an operation that delays a statement.
-pub const LONG: Duration = Duration::from_millis(250);
+pub const SLOW_OPERATION_THRESHOLD: Duration = Duration::from_millis(250);
 
 /// The log filter used when none is configured.
 const DEFAULT_FILTER: &str = "info";
@@ -59,14 +59,14 @@ impl TryFrom<String> for Format {
     }
 }
 
-/// Starts logging to stderr as text. See [`init_as`].
+/// Starts logging to stderr as text. See [`init_with_format`].
 pub fn init(filter: Option<&str>) {
-    init_as(filter, Format::Text);
+    init_with_format(filter, Format::Text);
 }
 
 /// Starts logging to stderr. `RUST_LOG` overrides `filter`; without both, level `info` and above is shown. A filter that cannot be parsed is reported and replaced by the default. A second call changes
 /// nothing.
-pub fn init_as(filter: Option<&str>, format: Format) {
+pub fn init_with_format(filter: Option<&str>, format: Format) {
     let wanted = std::env::var("RUST_LOG")
         .ok()
         .filter(|text| !text.is_empty())
@@ -99,7 +99,7 @@ pub fn init_as(filter: Option<&str>, format: Format) {
 
 /// Makes the log filter changeable at run time.
 fn offer(reload: impl Fn(EnvFilter) -> Result<(), reload::Error> + Send + Sync + 'static) {
-    live::offer("log", move |text| {
+    live::register_setting("log", move |text| {
         let filter = EnvFilter::try_new(without_raft(text))
             .map_err(|error| format!("\"{text}\" is not a valid log filter: {error}"))?;
         reload(filter).map_err(|error| error.to_string())?;
@@ -111,6 +111,12 @@ fn offer(reload: impl Fn(EnvFilter) -> Result<(), reload::Error> + Send + Sync +
 fn without_raft(filter: &str) -> String {
     if filter.contains(RAFT) { filter.to_owned() } else { format!("{filter},{RAFT}=error") }
 }
+
+// Names that release 0.2.0 exported.
+#[deprecated(since = "0.3.0", note = "renamed to `SLOW_OPERATION_THRESHOLD`")]
+pub use self::SLOW_OPERATION_THRESHOLD as LONG;
+#[deprecated(since = "0.3.0", note = "renamed to `init_with_format`")]
+pub use self::init_with_format as init_as;
 
 #[cfg(test)]
 mod tests {

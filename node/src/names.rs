@@ -1,7 +1,7 @@
 //! Resolves addresses that are configured as host names, such as `db1.internal:5451`.
 //!
 //! A process identifies a peer by the address that its name first resolved to, or by a placeholder if it did not resolve. The real
-//! address can change, for example when a container moves. So callers use [`now`] before they connect.
+//! address can change, for example when a container moves. So callers use [`current_address`] before they connect.
 
 use std::collections::BTreeMap;
 use std::hash::{DefaultHasher, Hash, Hasher};
@@ -11,7 +11,7 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
 /// The minimum interval between lookups of a name.
-const FRESH: Duration = Duration::from_secs(1);
+const MIN_LOOKUP_INTERVAL: Duration = Duration::from_secs(1);
 
 static NAMES: Mutex<BTreeMap<SocketAddr, Named>> = Mutex::new(BTreeMap::new());
 
@@ -39,11 +39,11 @@ pub fn find(name: &str) -> io::Result<SocketAddr> {
     Ok(addr)
 }
 
-/// Like [`find`], but returns a placeholder address if the name does not resolve yet. [`now`] resolves the placeholder later.
+/// Like [`find`], but returns a placeholder address if the name does not resolve yet. [`current_address`] resolves the placeholder later.
 #[must_use]
-pub fn find_or_wait(name: &str) -> SocketAddr {
+pub fn resolve_or_placeholder(name: &str) -> SocketAddr {
     find(name).unwrap_or_else(|error| {
-        let addr = stand_in(name);
+        let addr = placeholder_address(name);
         tracing::warn!(name, stand_in = %addr, %error, "cannot resolve a host name; retrying at each connection");
         names().insert(addr, Named { name: name.to_owned(), at: None, looked_up: Instant::now() });
         addr
@@ -54,9 +54,9 @@ pub fn find_or_wait(name: &str) -> SocketAddr {
 ///
 /// # Errors
 /// `addr` is a placeholder for a name that still has no address.
-pub async fn now(addr: SocketAddr) -> io::Result<SocketAddr> {
+pub async fn current_address(addr: SocketAddr) -> io::Result<SocketAddr> {
     let Some(Named { name, at, looked_up }) = names().get(&addr).cloned() else { return Ok(addr) };
-    if let Some(at) = at.filter(|_| looked_up.elapsed() < FRESH) {
+    if let Some(at) = at.filter(|_| looked_up.elapsed() < MIN_LOOKUP_INTERVAL) {
         return Ok(at);
     }
     let found = match tokio::net::lookup_host(&name).await {
@@ -89,7 +89,7 @@ fn none_found(name: &str) -> io::Error {
 }
 
 /// Returns a placeholder address from the reserved range 240.0.0.0/4.
-fn stand_in(name: &str) -> SocketAddr {
+fn placeholder_address(name: &str) -> SocketAddr {
     let (_, port) = name.rsplit_once(':').unwrap_or_default();
     let mut hasher = DefaultHasher::new();
     name.hash(&mut hasher);
@@ -100,6 +100,12 @@ fn stand_in(name: &str) -> SocketAddr {
 fn names() -> MutexGuard<'static, BTreeMap<SocketAddr, Named>> {
     NAMES.lock().unwrap_or_else(PoisonError::into_inner)
 }
+
+// Names that release 0.2.0 exported.
+#[deprecated(since = "0.3.0", note = "renamed to `current_address`")]
+pub use self::current_address as now;
+#[deprecated(since = "0.3.0", note = "renamed to `resolve_or_placeholder`")]
+pub use self::resolve_or_placeholder as find_or_wait;
 
 #[cfg(test)]
 mod tests {
@@ -113,23 +119,23 @@ mod tests {
     async fn a_name_is_looked_up_anew() {
         let known = find("localhost:5451").expect("in every hosts file");
         assert_eq!(known, addr("127.0.0.1:5451"));
-        assert_eq!(now(known).await.expect("the same"), known);
+        assert_eq!(current_address(known).await.expect("the same"), known);
         // Pretend that the name had another address when the process started.
         let before = addr("192.0.2.1:5451");
-        let looked_up = Instant::now().checked_sub(FRESH).expect("the machine runs for longer");
+        let looked_up = Instant::now().checked_sub(MIN_LOOKUP_INTERVAL).expect("the machine runs for longer");
         names().insert(before, Named { name: "localhost:5451".to_owned(), at: Some(before), looked_up });
-        assert_eq!(now(before).await.expect("moved"), known);
-        assert_eq!(now(addr("192.0.2.2:1")).await.expect("a plain address"), addr("192.0.2.2:1"));
+        assert_eq!(current_address(before).await.expect("moved"), known);
+        assert_eq!(current_address(addr("192.0.2.2:1")).await.expect("a plain address"), addr("192.0.2.2:1"));
     }
 
     #[tokio::test]
     async fn a_name_without_an_address_is_waited_for() {
         let name = "no-such-host.invalid:5451";
         assert!(find(name).is_err());
-        let waits = find_or_wait(name);
+        let waits = resolve_or_placeholder(name);
         assert_eq!(waits.port(), 5451);
-        assert!(now(waits).await.expect_err("still none").to_string().contains(name));
-        assert_ne!(waits, find_or_wait("other.invalid:5451"));
+        assert!(current_address(waits).await.expect_err("still none").to_string().contains(name));
+        assert_ne!(waits, resolve_or_placeholder("other.invalid:5451"));
     }
 
     #[test]

@@ -89,7 +89,7 @@ impl From<BindError> for std::io::Error {
 
 /// A connection that was accepted.
 #[derive(Debug)]
-pub enum Accepted {
+pub enum AcceptOutcome {
     /// A connection to serve.
     Connection(TcpStream, SocketAddr),
     /// A connection accepted while the process is out of file descriptors. It must be refused and closed before the next accept.
@@ -114,20 +114,22 @@ impl Acceptor {
 
     /// Queues connections that were already accepted, to be returned first.
     #[must_use]
-    pub fn behind(self, came: impl IntoIterator<Item = (TcpStream, SocketAddr)>) -> Acceptor {
+    pub fn with_pending(self, came: impl IntoIterator<Item = (TcpStream, SocketAddr)>) -> Acceptor {
         Acceptor { came: came.into_iter().collect(), ..self }
     }
 
     /// Accepts the next connection. Cancel-safe.
-    pub async fn accept(&mut self) -> std::io::Result<Accepted> {
+    pub async fn accept(&mut self) -> std::io::Result<AcceptOutcome> {
         if let Some((stream, peer)) = self.came.pop_front() {
-            return Ok(Accepted::Connection(stream, peer));
+            return Ok(AcceptOutcome::Connection(stream, peer));
         }
         self.hold_reserve();
         loop {
             match self.listener.accept().await {
-                Ok((stream, peer)) if self.hold_reserve() => return Ok(Accepted::Connection(stream, peer)),
-                Ok((stream, peer)) => return Ok(Accepted::TooMany(stream, peer)),
+                Ok((stream, peer)) if self.hold_reserve() => {
+                    return Ok(AcceptOutcome::Connection(stream, peer));
+                }
+                Ok((stream, peer)) => return Ok(AcceptOutcome::TooMany(stream, peer)),
                 // Release the reserve and retry, because the connection is still in the backlog.
                 Err(error) if is_out_of_files(&error) && self.reserve.take().is_some() => {}
                 Err(error) => return Err(error),
@@ -183,7 +185,7 @@ impl<R: AsyncRead + Unpin> FrameReader<R> {
     /// buffer.
     pub async fn next(&mut self) -> Result<Option<Frame>, NetError> {
         loop {
-            if let Some(frame) = self.buffered()? {
+            if let Some(frame) = self.next_buffered()? {
                 return Ok(Some(frame));
             }
             if self.buffer.capacity() - self.buffer.len() < READ_CHUNK / 4 {
@@ -204,10 +206,14 @@ impl<R: AsyncRead + Unpin> FrameReader<R> {
     }
 
     /// Returns the next frame if it is already completely buffered.
-    pub fn buffered(&mut self) -> Result<Option<Frame>, NetError> {
+    pub fn next_buffered(&mut self) -> Result<Option<Frame>, NetError> {
         Ok(frame::decode(&mut self.buffer)?)
     }
 }
+
+// Names that release 0.2.0 exported.
+#[deprecated(since = "0.3.0", note = "renamed to `AcceptOutcome`")]
+pub use self::AcceptOutcome as Accepted;
 
 #[cfg(test)]
 mod tests {
@@ -229,7 +235,7 @@ mod tests {
         let mut reader = FrameReader::new(&bytes[..]);
         let first = reader.next().await.expect("ok").expect("frame");
         assert_eq!((first.kind, first.request, &first.payload[..]), (1, 10, &b"first"[..]));
-        let second = reader.buffered().expect("ok").expect("already in the buffer");
+        let second = reader.next_buffered().expect("ok").expect("already in the buffer");
         assert_eq!(second.request, 11);
         assert!(reader.next().await.expect("clean end").is_none());
         assert!(matches!(reader.expect_next().await, Err(NetError::Closed)));

@@ -30,7 +30,7 @@ pub enum TlsError {
 
 impl TlsError {
     /// Creates an error for invalid content in `path`.
-    pub fn content(path: &Path, cause: impl ToString) -> TlsError {
+    pub fn invalid_content(path: &Path, cause: impl ToString) -> TlsError {
         TlsError::Content { path: path.to_owned(), cause: cause.to_string() }
     }
 }
@@ -47,10 +47,10 @@ pub fn read(path: &Path) -> Result<Vec<u8>, TlsError> {
 ///
 /// # Errors
 /// The file cannot be read or has invalid content.
-pub fn authorities(path: &Path) -> Result<RootCertStore, TlsError> {
+pub fn load_root_store(path: &Path) -> Result<RootCertStore, TlsError> {
     let mut roots = RootCertStore::empty();
-    for certificate in certificates(path)? {
-        roots.add(certificate).map_err(|error| TlsError::content(path, error))?;
+    for certificate in load_certificates(path)? {
+        roots.add(certificate).map_err(|error| TlsError::invalid_content(path, error))?;
     }
     Ok(roots)
 }
@@ -59,11 +59,13 @@ pub fn authorities(path: &Path) -> Result<RootCertStore, TlsError> {
 ///
 /// # Errors
 /// The file cannot be read or contains no certificate.
-pub fn certificates(path: &Path) -> Result<Vec<CertificateDer<'static>>, TlsError> {
+pub fn load_certificates(path: &Path) -> Result<Vec<CertificateDer<'static>>, TlsError> {
     let found: Result<Vec<_>, _> = CertificateDer::pem_slice_iter(&read(path)?).collect();
     match found {
-        Ok(found) if found.is_empty() => Err(TlsError::content(path, "holds no certificate in PEM format")),
-        found => found.map_err(|error| TlsError::content(path, error)),
+        Ok(found) if found.is_empty() => {
+            Err(TlsError::invalid_content(path, "holds no certificate in PEM format"))
+        }
+        found => found.map_err(|error| TlsError::invalid_content(path, error)),
     }
 }
 
@@ -71,9 +73,9 @@ pub fn certificates(path: &Path) -> Result<Vec<CertificateDer<'static>>, TlsErro
 ///
 /// # Errors
 /// The file cannot be read or contains no key.
-pub fn key(path: &Path) -> Result<PrivateKeyDer<'static>, TlsError> {
+pub fn load_private_key(path: &Path) -> Result<PrivateKeyDer<'static>, TlsError> {
     PrivateKeyDer::from_pem_slice(&read(path)?).map_err(|error| {
-        TlsError::content(
+        TlsError::invalid_content(
             path,
             format!("no private key in PEM format that can be read without a passphrase: {error}"),
         )
@@ -82,14 +84,14 @@ pub fn key(path: &Path) -> Result<PrivateKeyDer<'static>, TlsError> {
 
 /// Returns a certificate's expiry time, or `None` if it cannot be parsed.
 #[must_use]
-pub fn ends(certificate: &CertificateDer<'_>) -> Option<SystemTime> {
+pub fn certificate_expiry(certificate: &CertificateDer<'_>) -> Option<SystemTime> {
     let certificate = Certificate::from_der(certificate).ok()?;
     Some(certificate.tbs_certificate().validity().not_after.to_system_time())
 }
 
 /// Returns the host names and IP addresses in a certificate's subjectAltName.
 #[must_use]
-pub fn hosts(certificate: &CertificateDer<'_>) -> Vec<String> {
+pub fn subject_alt_names(certificate: &CertificateDer<'_>) -> Vec<String> {
     let Ok(certificate) = Certificate::from_der(certificate) else { return Vec::new() };
     let names = certificate.tbs_certificate().get_extension::<SubjectAltName>().ok().flatten();
     let host = |name: GeneralName| match name {
@@ -105,13 +107,29 @@ pub fn hosts(certificate: &CertificateDer<'_>) -> Vec<String> {
 }
 
 /// A file's modification time, size and inode, for change detection.
-pub type Stamp = Option<(SystemTime, u64, u64)>;
+pub type FileStamp = Option<(SystemTime, u64, u64)>;
 
 /// Returns file metadata for change detection.
-pub fn stamps<'a>(paths: impl IntoIterator<Item = &'a Path>) -> Vec<Stamp> {
+pub fn file_stamps<'a>(paths: impl IntoIterator<Item = &'a Path>) -> Vec<FileStamp> {
     let stamp = |path: &Path| {
         let found = std::fs::metadata(path).ok()?;
         Some((found.modified().ok()?, found.len(), found.ino()))
     };
     paths.into_iter().map(stamp).collect()
 }
+
+// Names that release 0.2.0 exported.
+#[deprecated(since = "0.3.0", note = "renamed to `FileStamp`")]
+pub use self::FileStamp as Stamp;
+#[deprecated(since = "0.3.0", note = "renamed to `certificate_expiry`")]
+pub use self::certificate_expiry as ends;
+#[deprecated(since = "0.3.0", note = "renamed to `file_stamps`")]
+pub use self::file_stamps as stamps;
+#[deprecated(since = "0.3.0", note = "renamed to `load_certificates`")]
+pub use self::load_certificates as certificates;
+#[deprecated(since = "0.3.0", note = "renamed to `load_private_key`")]
+pub use self::load_private_key as key;
+#[deprecated(since = "0.3.0", note = "renamed to `load_root_store`")]
+pub use self::load_root_store as authorities;
+#[deprecated(since = "0.3.0", note = "renamed to `subject_alt_names`")]
+pub use self::subject_alt_names as hosts;

@@ -23,17 +23,17 @@ const BYTES_MAX: usize = 4096;
 
 /// A client behind a proxy.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Proxied {
+pub struct ProxiedClient {
     /// The client's address.
     pub client: SocketAddr,
     /// Whether the client's connection to the proxy is encrypted.
     pub encrypted: bool,
 }
 
-impl Proxied {
+impl ProxiedClient {
     /// Encodes the PROXY header. `server` is the address that the client connected to.
     #[must_use]
-    pub fn header(&self, server: SocketAddr) -> Vec<u8> {
+    pub fn encode_header(&self, server: SocketAddr) -> Vec<u8> {
         let mut rest = Vec::new();
         let (client, server) = (canonical(self.client), canonical(server));
         let family = match (client.ip(), server.ip()) {
@@ -62,7 +62,7 @@ impl Proxied {
     ///
     /// # Errors
     /// The connection is lost, or the header is malformed.
-    pub async fn read(stream: &mut TcpStream) -> io::Result<Option<Proxied>> {
+    pub async fn read_header(stream: &mut TcpStream) -> io::Result<Option<ProxiedClient>> {
         let mut first = [0];
         if stream.peek(&mut first).await? == 0 || first[0] != SIGNATURE[0] {
             return Ok(None);
@@ -80,7 +80,7 @@ impl Proxied {
     }
 }
 
-fn parse(family: u8, rest: &[u8]) -> io::Result<Option<Proxied>> {
+fn parse(family: u8, rest: &[u8]) -> io::Result<Option<ProxiedClient>> {
     let (client, more) = match family {
         TCP4 => {
             let (addresses, more) = rest.split_first_chunk::<12>().ok_or_else(garbage)?;
@@ -95,7 +95,7 @@ fn parse(family: u8, rest: &[u8]) -> io::Result<Option<Proxied>> {
         // Unix-domain sockets and unspecified families have no usable address.
         _ => return Ok(None),
     };
-    Ok(Some(Proxied { client: canonical(client), encrypted: is_encrypted(more) }))
+    Ok(Some(ProxiedClient { client: canonical(client), encrypted: is_encrypted(more) }))
 }
 
 /// Whether the TLVs after the addresses report a TLS connection.
@@ -126,6 +126,10 @@ fn garbage() -> io::Error {
     io::Error::new(ErrorKind::InvalidData, "invalid PROXY protocol version 2 header")
 }
 
+// Names that release 0.2.0 exported.
+#[deprecated(since = "0.3.0", note = "renamed to `ProxiedClient`")]
+pub use self::ProxiedClient as Proxied;
+
 #[cfg(test)]
 mod tests {
     use tokio::io::AsyncWriteExt;
@@ -134,13 +138,13 @@ mod tests {
     use super::*;
 
     /// Parses a connection that starts with `bytes`, and returns the result and the unread bytes.
-    async fn read(bytes: &[u8]) -> (io::Result<Option<Proxied>>, Vec<u8>) {
+    async fn read(bytes: &[u8]) -> (io::Result<Option<ProxiedClient>>, Vec<u8>) {
         let listener = TcpListener::bind("127.0.0.1:0").await.expect("a port");
         let mut sender = TcpStream::connect(listener.local_addr().expect("bound")).await.expect("connects");
         let (mut stream, _) = listener.accept().await.expect("accepted");
         sender.write_all(bytes).await.expect("sent");
         drop(sender);
-        let read = Proxied::read(&mut stream).await;
+        let read = ProxiedClient::read_header(&mut stream).await;
         let mut left = Vec::new();
         stream.read_to_end(&mut left).await.expect("the rest");
         (read, left)
@@ -151,8 +155,8 @@ mod tests {
         let server = "10.0.0.1:5432".parse().expect("an address");
         for client in ["203.0.113.9:40000", "[2001:db8::7]:1"] {
             for encrypted in [false, true] {
-                let proxied = Proxied { client: client.parse().expect("an address"), encrypted };
-                let mut bytes = proxied.header(server);
+                let proxied = ProxiedClient { client: client.parse().expect("an address"), encrypted };
+                let mut bytes = proxied.encode_header(server);
                 bytes.extend(b"startup");
                 let (read, left) = read(&bytes).await;
                 assert_eq!((read.expect("a header"), left.as_slice()), (Some(proxied), &b"startup"[..]));

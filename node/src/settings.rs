@@ -1,4 +1,4 @@
-//! The `/config` endpoint, which shows this process's settings and their sources to clients that [`Access`] admits.
+//! The `/config` endpoint, which shows this process's settings and their sources to clients that [`AccessPolicy`] admits.
 //!
 //! Invariants: it never reveals a secret, whether in use or in the configuration file.
 
@@ -12,7 +12,7 @@ use axum::response::{IntoResponse, Response};
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value, json};
 
-use crate::access::Access;
+use crate::access::AccessPolicy;
 use crate::config;
 use crate::http::Caller;
 use crate::live::{self, SettingChange};
@@ -75,7 +75,7 @@ pub struct Settings {
     /// The settings, in display order.
     pub settings: Vec<Setting>,
     /// The policy that controls access to the settings.
-    pub access: Access,
+    pub access: AccessPolicy,
 }
 
 static SETTINGS: OnceLock<Settings> = OnceLock::new();
@@ -94,7 +94,7 @@ impl Settings {
             let in_file = now.and_then(|now| now.get(&setting.key));
             if let Some(value) = set.get(setting.key.as_str()) {
                 let why = "it was set at run time; the value in the file applies at the next start";
-                let differs = now.filter(|_| in_file.map(text) != Some(text(value)));
+                let differs = now.filter(|_| in_file.map(format_value) != Some(format_value(value)));
                 let file = in_file.cloned().unwrap_or_default();
                 let differs = differs.map(|_| Difference { file, why: why.to_owned() });
                 return Setting { value: value.clone(), live: true, differs, ..setting };
@@ -108,7 +108,9 @@ impl Settings {
     fn differs(&self, setting: &Setting, now: Option<&Value>) -> Option<Difference> {
         let then = self.then.get(&setting.key);
         let why = match setting.source {
-            Source::Flag if now.is_some_and(|now| text(now) == text(&setting.said)) => return None,
+            Source::Flag if now.is_some_and(|now| format_value(now) == format_value(&setting.said)) => {
+                return None;
+            }
             Source::Flag => "a command-line flag sets it",
             _ if now == then => return None,
             _ => "the file was changed since the process started; the new value applies at the next start",
@@ -119,10 +121,10 @@ impl Settings {
 
 /// Formats a value as plain text.
 #[must_use]
-pub fn text(value: &Value) -> String {
+pub fn format_value(value: &Value) -> String {
     match value {
         Value::String(text) => text.clone(),
-        Value::Array(parts) => parts.iter().map(text).collect::<Vec<_>>().join(","),
+        Value::Array(parts) => parts.iter().map(format_value).collect::<Vec<_>>().join(","),
         other => other.to_string(),
     }
 }
@@ -208,6 +210,10 @@ pub(crate) async fn answer(ConnectInfo(caller): ConnectInfo<Caller>, headers: He
     )
 }
 
+// Names that release 0.2.0 exported.
+#[deprecated(since = "0.3.0", note = "renamed to `format_value`")]
+pub use self::format_value as text;
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -234,7 +240,7 @@ mod tests {
                 setting("connections_max", 1000.into(), Source::Default),
                 setting("temp_dir", "/tmp".into(), Source::Default),
             ],
-            access: Access::default(),
+            access: AccessPolicy::default(),
         };
         assert!(settings.shown(None).iter().all(|setting| setting.differs.is_none()), "without a file");
         let now = map(r#"{"cache_bytes": 200, "tier": 2, "volume": "main", "connections_max": 50}"#);
@@ -242,7 +248,9 @@ mod tests {
         let differ: Vec<(&str, String, bool)> = shown
             .iter()
             .filter_map(|setting| Some((setting, setting.differs.as_ref()?)))
-            .map(|(setting, now)| (setting.key.as_str(), text(&now.file), now.why.contains("next start")))
+            .map(|(setting, now)| {
+                (setting.key.as_str(), format_value(&now.file), now.why.contains("next start"))
+            })
             .collect();
         let expected = [
             ("cache_bytes", "200", true),
@@ -265,7 +273,7 @@ mod tests {
                 setting("archive", "s3://me:s3cret@host/bucket".into(), Source::Flag),
                 setting("encryption_key_file", Value::Null, Source::Default),
             ],
-            access: Access::default(),
+            access: AccessPolicy::default(),
         };
         let now = map(r#"{"http_token": "s3cret2", "archive": "s3://me:s3cret3@host"}"#);
         let shown = serde_json::to_string(&settings.shown(Some(&now))).expect("JSON");

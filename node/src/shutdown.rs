@@ -9,7 +9,7 @@ use crate::BoxFuture;
 
 /// Waits for the first SIGINT or SIGTERM after the first poll. From then on these signals no longer kill the process, so the
 /// caller must shut down.
-pub async fn signal() {
+pub async fn wait_for_signal() {
     let (interrupt, terminate) = (listen(SignalKind::interrupt()), listen(SignalKind::terminate()));
     match (interrupt, terminate) {
         (Ok(mut interrupt), Ok(mut terminate)) => {
@@ -25,8 +25,8 @@ pub async fn signal() {
     }
 }
 
-/// Like [`signal`], but also keeps SIGHUP (from a closed terminal or log rotation) from killing the server.
-pub async fn server_signal() {
+/// Like [`wait_for_signal`], but also keeps SIGHUP (from a closed terminal or log rotation) from killing the server.
+pub async fn wait_for_server_signal() {
     let ignore_hangups = async {
         if let Ok(mut hangup) = listen(SignalKind::hangup()) {
             while hangup.recv().await.is_some() {
@@ -36,12 +36,12 @@ pub async fn server_signal() {
         std::future::pending::<()>().await;
     };
     tokio::select! {
-        () = signal() => {}
+        () = wait_for_signal() => {}
         () = ignore_hangups => {}
     }
 }
 
-/// Keeps SIGHUP from ending a server before [`server_signal`] is first polled.
+/// Keeps SIGHUP from ending a server before [`wait_for_server_signal`] is first polled.
 pub fn ignore_hangups() {
     // SAFETY: sets a disposition and touches no memory of this process.
     unsafe { libc::signal(libc::SIGHUP, libc::SIG_IGN) };
@@ -50,7 +50,7 @@ pub fn ignore_hangups() {
 /// Runs a service until it ends. When `shutdown` completes, signals the service and waits for it to stop.
 ///
 /// `start` receives a future that completes when the service must stop. It returns a boxed future; see [`BoxFuture`].
-pub async fn relay<T>(
+pub async fn run_with_shutdown<T>(
     shutdown: impl Future<Output = ()>,
     start: impl FnOnce(BoxFuture<'static, ()>) -> BoxFuture<'static, T>,
 ) -> T {
@@ -79,6 +79,14 @@ pub fn die_with_parent(parent: u32) -> bool {
     set == 0 && std::os::unix::process::parent_id() == parent
 }
 
+// Names that release 0.2.0 exported.
+#[deprecated(since = "0.3.0", note = "renamed to `run_with_shutdown`")]
+pub use self::run_with_shutdown as relay;
+#[deprecated(since = "0.3.0", note = "renamed to `wait_for_server_signal`")]
+pub use self::wait_for_server_signal as server_signal;
+#[deprecated(since = "0.3.0", note = "renamed to `wait_for_signal`")]
+pub use self::wait_for_signal as signal;
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -96,7 +104,7 @@ mod tests {
             assert_eq!(unsafe { libc::raise(libc::SIGHUP) }, 0);
         };
         raise();
-        let mut waiting = std::pin::pin!(server_signal());
+        let mut waiting = std::pin::pin!(wait_for_server_signal());
         for _ in 0..2 {
             let early = tokio::time::timeout(std::time::Duration::from_millis(20), &mut waiting).await;
             assert!(early.is_err(), "the server was told to stop");
@@ -113,14 +121,15 @@ mod tests {
                 "stopped"
             })
         };
-        assert_eq!(relay(std::future::ready(()), service).await, "stopped");
-        let ended = relay(std::future::pending(), |_| Box::pin(std::future::ready("ended"))).await;
+        assert_eq!(run_with_shutdown(std::future::ready(()), service).await, "stopped");
+        let ended =
+            run_with_shutdown(std::future::pending(), |_| Box::pin(std::future::ready("ended"))).await;
         assert_eq!(ended, "ended");
     }
 
     #[tokio::test]
     async fn the_signal_is_awaited() {
-        let waiting = tokio::time::timeout(std::time::Duration::from_millis(20), signal());
+        let waiting = tokio::time::timeout(std::time::Duration::from_millis(20), wait_for_signal());
         assert!(waiting.await.is_err(), "nobody sent a signal");
     }
 }

@@ -26,7 +26,7 @@ pub async fn with_statement_ids<T>(session: impl Future<Output = T>) -> T {
 }
 
 /// Runs `work` under a statement's ID, outside that statement's session.
-pub async fn on_behalf_of<T>(statement: Option<StatementId>, work: impl Future<Output = T>) -> T {
+pub async fn with_statement_id<T>(statement: Option<StatementId>, work: impl Future<Output = T>) -> T {
     match statement {
         Some(_) => CURRENT.scope(Cell::new(statement), work).await,
         None => work.await,
@@ -45,11 +45,15 @@ pub fn current() -> Option<StatementId> {
 }
 
 /// Clears the ID at the start of the session's next statement.
-pub fn next() {
+pub fn reset_id() {
     let _ = CURRENT.try_with(|current| current.set(None));
 }
 
 // Names that release 0.2.0 exported.
+#[deprecated(since = "0.3.0", note = "renamed to `reset_id`")]
+pub use self::reset_id as next;
+#[deprecated(since = "0.3.0", note = "renamed to `with_statement_id`")]
+pub use self::with_statement_id as on_behalf_of;
 #[deprecated(since = "0.3.0", note = "renamed to `with_statement_ids`")]
 pub use self::with_statement_ids as named;
 
@@ -64,12 +68,12 @@ mod tests {
             let first = current();
             tokio::task::yield_now().await;
             let again = current();
-            next();
+            reset_id();
             (first, again, current())
         })
         .await;
         assert!(first.is_some() && first == again && first != second, "{first:?} {again:?} {second:?}");
-        assert_eq!(on_behalf_of(first, async { current() }).await, first);
-        assert_eq!(on_behalf_of(None, async { current() }).await, None);
+        assert_eq!(with_statement_id(first, async { current() }).await, first);
+        assert_eq!(with_statement_id(None, async { current() }).await, None);
     }
 }

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 /// Returns the CPU time that all threads have used so far.
 #[must_use]
-pub fn processor_time() -> Duration {
+pub fn cpu_time() -> Duration {
     let mut usage = MaybeUninit::<libc::rusage>::uninit();
     // SAFETY: fills the structure, which outlives the call; it cannot fail for the process itself.
     let usage = unsafe {
@@ -24,16 +24,24 @@ pub fn processor_time() -> Duration {
 static COLLECT: OnceLock<fn()> = OnceLock::new();
 
 /// Registers the function that makes the allocator release unused memory. Only the first call has an effect.
-pub fn collects_memory_by(collect: fn()) {
+pub fn set_memory_release_hook(collect: fn()) {
     let _ = COLLECT.set(collect);
 }
 
 /// Releases unused memory to the operating system, if a function for that is registered.
-pub fn give_memory_back() {
+pub fn release_unused_memory() {
     if let Some(collect) = COLLECT.get() {
         collect();
     }
 }
+
+// Names that release 0.2.0 exported.
+#[deprecated(since = "0.3.0", note = "renamed to `cpu_time`")]
+pub use self::cpu_time as processor_time;
+#[deprecated(since = "0.3.0", note = "renamed to `release_unused_memory`")]
+pub use self::release_unused_memory as give_memory_back;
+#[deprecated(since = "0.3.0", note = "renamed to `set_memory_release_hook`")]
+pub use self::set_memory_release_hook as collects_memory_by;
 
 #[cfg(test)]
 mod tests {
@@ -41,9 +49,9 @@ mod tests {
 
     #[test]
     fn work_takes_processor_time() {
-        let before = processor_time();
+        let before = cpu_time();
         let end = std::time::Instant::now() + Duration::from_secs(10);
-        while processor_time() < before + Duration::from_millis(20) {
+        while cpu_time() < before + Duration::from_millis(20) {
             assert!(std::time::Instant::now() < end, "no time is counted");
         }
     }

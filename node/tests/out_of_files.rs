@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use sextant_node::net::{self, Accepted, Acceptor};
+use sextant_node::net::{self, AcceptOutcome, Acceptor};
 use sextant_node::open_files;
 use tokio::io::AsyncReadExt;
 use tokio::net::TcpStream;
@@ -32,8 +32,8 @@ async fn clients_beyond_the_limit_are_refused_at_once_and_served_when_others_lef
             continue;
         };
         match timeout(Duration::from_secs(5), acceptor.accept()).await.expect("in time").expect("accepted") {
-            Accepted::Connection(server, _) => served.push((client, server)),
-            Accepted::TooMany(server, _) => {
+            AcceptOutcome::Connection(server, _) => served.push((client, server)),
+            AcceptOutcome::TooMany(server, _) => {
                 drop(server);
                 let mut client = client;
                 let read = timeout(Duration::from_secs(5), client.read(&mut [0])).await;
@@ -45,5 +45,5 @@ async fn clients_beyond_the_limit_are_refused_at_once_and_served_when_others_lef
     served.truncate(5);
     halves.clear();
     let _client = TcpStream::connect(addr).await.expect("connects");
-    assert!(matches!(acceptor.accept().await.expect("accepted"), Accepted::Connection(..)));
+    assert!(matches!(acceptor.accept().await.expect("accepted"), AcceptOutcome::Connection(..)));
 }

@@ -51,7 +51,7 @@ pub fn apply(record: &Record<'_>, target: &mut [u8; PAGE_SIZE]) -> Result<(), Ap
     for patch in first.into_iter().chain(patches.flatten()) {
         patch.apply(target, lsn);
     }
-    page::stamp(target, record.page, lsn);
+    page::set_lsn_and_id(target, record.page, lsn);
     Ok(())
 }
 

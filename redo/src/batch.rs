@@ -25,15 +25,15 @@ use bytes::{Bytes, BytesMut};
 use crate::codec::{DecodeError, Reader, put_varint, varint_len};
 use crate::mtr::PageChange;
 use crate::patch::Patch;
-use crate::record::{self, MAX_RECORD, Record, RecordLinks};
+use crate::record::{self, MAX_RECORD_SIZE, Record, RecordLinks};
 use crate::{Lsn, PageId, PgId, SegmentId, VolumeEpoch, VolumeId};
 
 /// First bytes of every batch.
 pub const BATCH_MAGIC: [u8; 4] = *b"SXB1";
 /// The size of the batch header, in bytes.
-pub const BATCH_HEADER: usize = 80;
+pub const BATCH_HEADER_SIZE: usize = 80;
 /// Largest accepted batch, header included. A writer seals well below it.
-pub const MAX_BATCH: usize = 4 * 1024 * 1024;
+pub const MAX_BATCH_SIZE: usize = 4 * 1024 * 1024;
 
 const CRC_AT: usize = 76;
 /// The size of the shortest record: its length, its flags and five numbers.
@@ -95,7 +95,7 @@ impl BatchHeader {
     /// Returns the size of the whole batch, in bytes.
     #[must_use]
     pub fn total_len(&self) -> usize {
-        BATCH_HEADER + self.body_len as usize
+        BATCH_HEADER_SIZE + self.body_len as usize
     }
 
     /// Reads a header and checks magic and size, but not the checksum: that needs the records too.
@@ -118,8 +118,8 @@ impl BatchHeader {
             pgmrpl: Lsn(reader.u64()?),
             second: reader.u32()?,
         };
-        reader.bytes(BATCH_HEADER - CRC_AT)?;
-        if header.total_len() > MAX_BATCH {
+        reader.bytes(BATCH_HEADER_SIZE - CRC_AT)?;
+        if header.total_len() > MAX_BATCH_SIZE {
             return Err(DecodeError::OutOfRange { what: "batch length" }.into());
         }
         Ok(header)
@@ -127,13 +127,13 @@ impl BatchHeader {
 
     /// Writes the header, with the checksum of header and records, into the space reserved at the start of `batch`.
     pub fn seal(&self, batch: &mut [u8]) {
-        batch[..BATCH_HEADER].copy_from_slice(&self.encode());
+        batch[..BATCH_HEADER_SIZE].copy_from_slice(&self.encode());
         let crc = checksum(batch);
-        batch[CRC_AT..BATCH_HEADER].copy_from_slice(&crc.to_le_bytes());
+        batch[CRC_AT..BATCH_HEADER_SIZE].copy_from_slice(&crc.to_le_bytes());
     }
 
-    fn encode(&self) -> [u8; BATCH_HEADER] {
-        let mut out = [0; BATCH_HEADER];
+    fn encode(&self) -> [u8; BATCH_HEADER_SIZE] {
+        let mut out = [0; BATCH_HEADER_SIZE];
         out[0..4].copy_from_slice(&BATCH_MAGIC);
         out[4..8].copy_from_slice(&self.body_len.to_le_bytes());
         out[8..16].copy_from_slice(&self.segment.volume.0.to_le_bytes());
@@ -149,12 +149,12 @@ impl BatchHeader {
 }
 
 fn checksum(bytes: &[u8]) -> u32 {
-    crc32c::crc32c_append(crc32c::crc32c(&bytes[..CRC_AT]), &bytes[BATCH_HEADER..])
+    crc32c::crc32c_append(crc32c::crc32c(&bytes[..CRC_AT]), &bytes[BATCH_HEADER_SIZE..])
 }
 
 /// A record's location in its batch, with the fields that a page index needs.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct RecordAt {
+pub struct RecordLocation {
     pub lsn: Lsn,
     /// The page that the record changes.
     pub page: PageId,
@@ -171,7 +171,7 @@ pub struct RecordAt {
 pub struct Batch {
     header: BatchHeader,
     bytes: Bytes,
-    contents: Vec<RecordAt>,
+    record_locations: Vec<RecordLocation>,
 }
 
 impl Batch {
@@ -184,13 +184,13 @@ impl Batch {
         }
         let bytes = bytes.slice(..header.total_len());
         let mut raw = [0; 4];
-        raw.copy_from_slice(&bytes[CRC_AT..BATCH_HEADER]);
+        raw.copy_from_slice(&bytes[CRC_AT..BATCH_HEADER_SIZE]);
         let (stored, computed) = (u32::from_le_bytes(raw), checksum(&bytes));
         if stored != computed {
             return Err(BatchError::Checksum { stored, computed });
         }
         let contents = checked_contents(&header, &bytes)?;
-        Ok(Batch { header, bytes, contents })
+        Ok(Batch { header, bytes, record_locations: contents })
     }
 
     #[must_use]
@@ -206,16 +206,16 @@ impl Batch {
 
     /// Returns the records' locations in order. They are collected during validation, so that applying them needs no second parse.
     #[must_use]
-    pub fn contents(&self) -> &[RecordAt] {
-        &self.contents
+    pub fn record_locations(&self) -> &[RecordLocation] {
+        &self.record_locations
     }
 
     /// Returns when the batch was sealed, as Unix time in microseconds. If only the second was recorded, returns the end of that
     /// second.
     #[must_use]
     pub fn sealed_at(&self) -> Option<u64> {
-        let last = self.contents.last().filter(|_| self.header.second > 0)?;
-        let record = Record::decode_alone(&self.bytes[last.start as usize..], last.lsn).ok()?;
+        let last = self.record_locations.last().filter(|_| self.header.second > 0)?;
+        let record = Record::decode_standalone(&self.bytes[last.start as usize..], last.lsn).ok()?;
         let microsecond = record.patches().map_while(Result::ok).last().and_then(Patch::microsecond);
         Some(u64::from(self.header.second) * MICROS + microsecond.map_or(MICROS - 1, u64::from))
     }
@@ -228,7 +228,7 @@ impl Batch {
 }
 
 /// Checks a batch's records against its header and returns their locations.
-fn checked_contents(header: &BatchHeader, bytes: &[u8]) -> Result<Vec<RecordAt>, BatchError> {
+fn checked_contents(header: &BatchHeader, bytes: &[u8]) -> Result<Vec<RecordLocation>, BatchError> {
     let inconsistent = |what| Err(BatchError::Inconsistent { what });
     // The count is untrusted, so cap the allocation at the number of records that could fit.
     let mut contents = Vec::with_capacity((header.records as usize).min(bytes.len() / RECORD_MIN));
@@ -245,7 +245,13 @@ fn checked_contents(header: &BatchHeader, bytes: &[u8]) -> Result<Vec<RecordAt>,
         (last, chain) = (lsn, lsn);
         // Both values fit in u32, because they are bounded by MAX_BATCH.
         let (start, len) = (range.start as u32, range.len() as u32);
-        contents.push(RecordAt { lsn, page: record.page, start, len, crc: crc32c::crc32c(&bytes[range]) });
+        contents.push(RecordLocation {
+            lsn,
+            page: record.page,
+            start,
+            len,
+            crc: crc32c::crc32c(&bytes[range]),
+        });
     }
     if contents.is_empty() || contents.len() != header.records as usize {
         return inconsistent("the number of records");
@@ -269,10 +275,10 @@ impl<'a> BatchRecords<'a> {
     /// Creates an iterator over the records of `bytes`, which is a complete batch.
     #[must_use]
     pub fn new(header: &BatchHeader, bytes: &'a [u8]) -> Self {
-        let records = bytes.get(BATCH_HEADER..header.total_len()).unwrap_or(&[]);
+        let records = bytes.get(BATCH_HEADER_SIZE..header.total_len()).unwrap_or(&[]);
         BatchRecords {
             reader: Reader::new(records),
-            total: BATCH_HEADER + records.len(),
+            total: BATCH_HEADER_SIZE + records.len(),
             before: header.first,
             failed: false,
         }
@@ -311,7 +317,7 @@ pub struct BatchBuilder {
     records: u32,
     prev_pg: Lsn,
     first: Lsn,
-    last: Lsn,
+    last_lsn: Lsn,
     /// Where the last record starts in `bytes`.
     last_at: usize,
 }
@@ -320,8 +326,17 @@ impl BatchBuilder {
     /// Creates an empty batch for `segment`, written under `epoch`.
     #[must_use]
     pub fn new(segment: SegmentId, epoch: VolumeEpoch) -> BatchBuilder {
-        let (bytes, zero) = (vec![0; BATCH_HEADER], Lsn::ZERO);
-        BatchBuilder { segment, epoch, bytes, records: 0, prev_pg: zero, first: zero, last: zero, last_at: 0 }
+        let (bytes, zero) = (vec![0; BATCH_HEADER_SIZE], Lsn::ZERO);
+        BatchBuilder {
+            segment,
+            epoch,
+            bytes,
+            records: 0,
+            prev_pg: zero,
+            first: zero,
+            last_lsn: zero,
+            last_at: 0,
+        }
     }
 
     /// Whether the batch has no records.
@@ -338,26 +353,26 @@ impl BatchBuilder {
 
     /// Returns the LSN of the last record added.
     #[must_use]
-    pub fn last(&self) -> Lsn {
-        self.last
+    pub fn last_lsn(&self) -> Lsn {
+        self.last_lsn
     }
 
     /// Encodes one record and returns its length in bytes of log: the next record's LSN is at least that much higher.
     pub fn push(&mut self, links: RecordLinks, change: &PageChange) -> usize {
         if self.records == 0 {
             (self.first, self.prev_pg) = (links.lsn, links.prev_pg);
-            self.last = links.lsn;
+            self.last_lsn = links.lsn;
         }
         self.last_at = self.bytes.len();
-        let len = record::encode(&mut self.bytes, links, self.last, change);
-        self.last = links.lsn;
+        let len = record::encode(&mut self.bytes, links, self.last_lsn, change);
+        self.last_lsn = links.lsn;
         self.records += 1;
         len
     }
 
     /// Seals the batch without a timestamp, and resets the builder to an empty batch with the same segment and epoch.
     pub fn seal(&mut self, vdl: Lsn, pgmrpl: Lsn) -> (BatchHeader, Bytes) {
-        self.seal_in(0, vdl, pgmrpl)
+        self.seal_at_second(0, vdl, pgmrpl)
     }
 
     /// Like [`BatchBuilder::seal`], but records a Unix time in microseconds (0 if unknown), which [`Batch::sealed_at`] returns.
@@ -366,13 +381,13 @@ impl BatchBuilder {
         if second > 0 && !self.is_empty() {
             self.extend_last(Patch::of_microsecond((micros % MICROS) as u32));
         }
-        self.seal_in(second, vdl, pgmrpl)
+        self.seal_at_second(second, vdl, pgmrpl)
     }
 
     /// Adds the time patch to the last record, if that has room for it.
     fn extend_last(&mut self, patch: Patch<'_>) {
         let length = Reader::new(&self.bytes[self.last_at..]).varint();
-        let Some(length) = length.ok().filter(|length| *length as usize + TIME_PATCH_MAX <= MAX_RECORD)
+        let Some(length) = length.ok().filter(|length| *length as usize + TIME_PATCH_MAX <= MAX_RECORD_SIZE)
         else {
             return;
         };
@@ -392,15 +407,15 @@ impl BatchBuilder {
     }
 
     /// Like [`BatchBuilder::seal`], but records the given second (see [`BatchHeader::second`]).
-    pub fn seal_in(&mut self, second: u32, vdl: Lsn, pgmrpl: Lsn) -> (BatchHeader, Bytes) {
+    pub fn seal_at_second(&mut self, second: u32, vdl: Lsn, pgmrpl: Lsn) -> (BatchHeader, Bytes) {
         let header = BatchHeader {
-            body_len: u32::try_from(self.bytes.len() - BATCH_HEADER).unwrap_or(u32::MAX),
+            body_len: u32::try_from(self.bytes.len() - BATCH_HEADER_SIZE).unwrap_or(u32::MAX),
             segment: self.segment,
             records: self.records,
             epoch: self.epoch,
             prev_pg: self.prev_pg,
             first: self.first,
-            last: self.last,
+            last: self.last_lsn,
             vdl,
             pgmrpl,
             second,
@@ -413,7 +428,7 @@ impl BatchBuilder {
 
 /// Returns a copy of `batch` that ends at `last`, which must be one of its LSNs but not the final one. It is used when a
 /// truncation range splits a batch, so that peers are not sent the void part.
-pub fn cut_after(batch: &Batch, last: Lsn) -> Option<Bytes> {
+pub fn truncate_after(batch: &Batch, last: Lsn) -> Option<Bytes> {
     let mut end = None;
     let mut records = 0;
     for (range, record) in batch.records().flatten().take_while(|(_, r)| r.links.lsn <= last) {
@@ -421,12 +436,22 @@ pub fn cut_after(batch: &Batch, last: Lsn) -> Option<Bytes> {
         end = Some((range.end, record.links.lsn));
     }
     let (end, last) = end?;
-    let body_len = u32::try_from(end - BATCH_HEADER).ok()?;
+    let body_len = u32::try_from(end - BATCH_HEADER_SIZE).ok()?;
     let header = BatchHeader { records, last, body_len, ..*batch.header() };
     let mut bytes = BytesMut::from(&batch.bytes()[..end]);
     header.seal(&mut bytes);
     Some(bytes.freeze())
 }
+
+// Names that release 0.2.0 exported.
+#[deprecated(since = "0.3.0", note = "renamed to `BATCH_HEADER_SIZE`")]
+pub use self::BATCH_HEADER_SIZE as BATCH_HEADER;
+#[deprecated(since = "0.3.0", note = "renamed to `MAX_BATCH_SIZE`")]
+pub use self::MAX_BATCH_SIZE as MAX_BATCH;
+#[deprecated(since = "0.3.0", note = "renamed to `RecordLocation`")]
+pub use self::RecordLocation as RecordAt;
+#[deprecated(since = "0.3.0", note = "renamed to `truncate_after`")]
+pub use self::truncate_after as cut_after;
 
 #[cfg(test)]
 mod tests {
@@ -445,7 +470,7 @@ mod tests {
         for (len, microsecond) in (100..135).zip([0, 1, 255, 256, 999_999].into_iter().cycle()) {
             let mut mtr = Mtr::default();
             let change = mtr.add_page(PageId(3), Lsn::ZERO);
-            mtr.patch(change, Patch::Set { offset: crate::PAGE_HEADER, bytes: &vec![7; len] });
+            mtr.patch(change, Patch::Set { offset: crate::PAGE_HEADER_SIZE, bytes: &vec![7; len] });
             let micros = u64::from(SECOND) * MICROS + microsecond;
             let [(time, page), (no_time, same_page)] = [micros, 0].map(|micros| {
                 let mut builder = BatchBuilder::new(segment, VolumeEpoch(1));
@@ -476,7 +501,7 @@ mod tests {
             let len = builder.push(links, &mtr.changes()[0]);
             (prev, lsn) = (lsn, lsn.advance(len as u64));
         }
-        builder.seal_in(SECOND, Lsn(900), Lsn(800)).1
+        builder.seal_at_second(SECOND, Lsn(900), Lsn(800)).1
     }
 
     #[test]
@@ -489,17 +514,17 @@ mod tests {
         let pages: Vec<_> = batch.records().map(|r| r.expect("valid").1.page).collect();
         assert_eq!(pages, [PageId(0), PageId(1), PageId(2)]);
         let lengths: usize = batch.records().flatten().map(|(range, _)| range.len()).sum();
-        assert_eq!(lengths, bytes.len() - BATCH_HEADER);
-        let walked = batch.records().flatten().map(|(range, record)| RecordAt {
+        assert_eq!(lengths, bytes.len() - BATCH_HEADER_SIZE);
+        let walked = batch.records().flatten().map(|(range, record)| RecordLocation {
             lsn: record.links.lsn,
             page: record.page,
             start: range.start as u32,
             len: range.len() as u32,
             crc: crc32c::crc32c(&bytes[range]),
         });
-        assert!(walked.eq(batch.contents().iter().copied()));
+        assert!(walked.eq(batch.record_locations().iter().copied()));
         for (range, record) in batch.records().flatten() {
-            assert_eq!(Record::decode_alone(&bytes[range], record.links.lsn), Ok(record));
+            assert_eq!(Record::decode_standalone(&bytes[range], record.links.lsn), Ok(record));
         }
     }
 
@@ -520,21 +545,21 @@ mod tests {
     fn a_cut_batch_is_a_valid_batch() {
         let batch = Batch::decode(&build(&[10, 20, 30])).expect("valid");
         let second = batch.records().flatten().nth(1).expect("three").1.links.lsn;
-        let cut = Batch::decode(&cut_after(&batch, second).expect("not empty")).expect("valid");
+        let cut = Batch::decode(&truncate_after(&batch, second).expect("not empty")).expect("valid");
         assert_eq!((cut.header().records, cut.header().last, cut.header().second), (2, second, SECOND));
-        assert_eq!(cut_after(&batch, Lsn(1)), None);
+        assert_eq!(truncate_after(&batch, Lsn(1)), None);
     }
 
     proptest! {
         #[test]
         fn any_bytes_decode_without_panic(bytes in proptest::collection::vec(any::<u8>(), 0..200), fix in any::<bool>()) {
             let mut bytes = bytes;
-            if fix && bytes.len() > BATCH_HEADER {
-                let body = (bytes.len() - BATCH_HEADER) as u32;
+            if fix && bytes.len() > BATCH_HEADER_SIZE {
+                let body = (bytes.len() - BATCH_HEADER_SIZE) as u32;
                 bytes[0..4].copy_from_slice(&BATCH_MAGIC);
                 bytes[4..8].copy_from_slice(&body.to_le_bytes());
                 let crc = checksum(&bytes);
-                bytes[CRC_AT..BATCH_HEADER].copy_from_slice(&crc.to_le_bytes());
+                bytes[CRC_AT..BATCH_HEADER_SIZE].copy_from_slice(&crc.to_le_bytes());
             }
             let _ = Batch::decode(&Bytes::from(bytes));
         }

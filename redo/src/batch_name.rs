@@ -20,7 +20,7 @@ pub struct BatchName {
 impl BatchName {
     /// Formats several names as one word, such as `0:8812345,1:8812401`.
     #[must_use]
-    pub fn list(names: impl IntoIterator<Item = BatchName>) -> String {
+    pub fn format_list(names: impl IntoIterator<Item = BatchName>) -> String {
         let mut names = names.into_iter();
         let listed: Vec<String> = names.by_ref().take(LISTED_MAX).map(|name| name.to_string()).collect();
         match names.count() {
@@ -48,7 +48,8 @@ mod tests {
 
     #[test]
     fn a_long_list_ends_with_how_many_more_there_are() {
-        let names = |count| BatchName::list((0..count).map(|n| BatchName { pg: PgId(n), last: Lsn(900) }));
+        let names =
+            |count| BatchName::format_list((0..count).map(|n| BatchName { pg: PgId(n), last: Lsn(900) }));
         assert_eq!(names(0), "");
         assert_eq!(names(2), "0:900,1:900");
         assert!(names(40).ends_with(",31:900,+8"), "{}", names(40));

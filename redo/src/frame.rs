@@ -16,15 +16,15 @@
 use bytes::{Buf, Bytes, BytesMut};
 
 use crate::codec::{DecodeError, Reader};
-use crate::level::Level;
+use crate::level::FeatureLevel;
 use crate::page::PAGE_SIZE;
 
 /// First bytes of every frame.
 pub const FRAME_MAGIC: [u8; 4] = *b"SXF1";
 /// The size of the frame header, in bytes.
-pub const FRAME_HEADER: usize = 28;
+pub const FRAME_HEADER_SIZE: usize = 28;
 /// The largest accepted payload: a maximum-size batch plus its request fields.
-pub const MAX_PAYLOAD: usize = crate::batch::MAX_BATCH + 4096;
+pub const MAX_PAYLOAD: usize = crate::batch::MAX_BATCH_SIZE + 4096;
 
 /// An error in decoding a frame. It is fatal for the connection, because the next frame cannot be found.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
@@ -61,7 +61,7 @@ pub struct Frame {
     /// The message type of the payload.
     pub kind: u8,
     /// The feature level of the sender's build.
-    pub level: Level,
+    pub level: FeatureLevel,
     /// Pairs a reply with its request.
     pub request: u64,
     pub payload: Bytes,
@@ -69,37 +69,43 @@ pub struct Frame {
 
 /// Appends a whole frame to `out`.
 pub fn encode(out: &mut Vec<u8>, kind: u8, request: u64, payload: &[u8]) {
-    encode_as(Level::OURS, out, kind, request, payload);
+    encode_with_level(FeatureLevel::CURRENT, out, kind, request, payload);
 }
 
 /// Appends a frame with the given feature level, for tests that simulate another build.
-pub fn encode_as(level: Level, out: &mut Vec<u8>, kind: u8, request: u64, payload: &[u8]) {
+pub fn encode_with_level(level: FeatureLevel, out: &mut Vec<u8>, kind: u8, request: u64, payload: &[u8]) {
     out.extend_from_slice(&header_as(level, kind, request, &[payload]));
     out.extend_from_slice(payload);
 }
 
 /// Returns the header of a frame whose payload is the concatenation of `parts`, for vectored writes.
 #[must_use]
-pub fn header(kind: u8, request: u64, parts: &[&[u8]]) -> [u8; FRAME_HEADER] {
-    header_as(Level::OURS, kind, request, parts)
+pub fn header(kind: u8, request: u64, parts: &[&[u8]]) -> [u8; FRAME_HEADER_SIZE] {
+    header_as(FeatureLevel::CURRENT, kind, request, parts)
 }
 
 /// Returns the header of a frame whose payload is `head` followed by `pages` pages. The pages have their own checksums and are
 /// excluded from the frame's.
 #[must_use]
-pub fn header_of_pages(kind: u8, request: u64, head: &[u8], pages: u8) -> [u8; FRAME_HEADER] {
-    header_over(Level::OURS, kind, request, &[head], pages)
+pub fn header_for_pages(kind: u8, request: u64, head: &[u8], pages: u8) -> [u8; FRAME_HEADER_SIZE] {
+    header_over(FeatureLevel::CURRENT, kind, request, &[head], pages)
 }
 
-fn header_as(level: Level, kind: u8, request: u64, parts: &[&[u8]]) -> [u8; FRAME_HEADER] {
+fn header_as(level: FeatureLevel, kind: u8, request: u64, parts: &[&[u8]]) -> [u8; FRAME_HEADER_SIZE] {
     header_over(level, kind, request, parts, 0)
 }
 
-fn header_over(level: Level, kind: u8, request: u64, parts: &[&[u8]], pages: u8) -> [u8; FRAME_HEADER] {
+fn header_over(
+    level: FeatureLevel,
+    kind: u8,
+    request: u64,
+    parts: &[&[u8]],
+    pages: u8,
+) -> [u8; FRAME_HEADER_SIZE] {
     let len = parts.iter().map(|p| p.len()).sum::<usize>() + usize::from(pages) * PAGE_SIZE;
     debug_assert!(len <= MAX_PAYLOAD);
     let crc = parts.iter().fold(0, |crc, part| crc32c::crc32c_append(crc, part));
-    let mut out = [0; FRAME_HEADER];
+    let mut out = [0; FRAME_HEADER_SIZE];
     out[0..4].copy_from_slice(&FRAME_MAGIC);
     out[4..8].copy_from_slice(&(len as u32).to_le_bytes());
     out[8] = kind;
@@ -114,17 +120,17 @@ fn header_over(level: Level, kind: u8, request: u64, parts: &[&[u8]], pages: u8)
 
 /// Splits the next complete frame off `buffer`, or returns `None` if more bytes are needed.
 pub fn decode(buffer: &mut BytesMut) -> Result<Option<Frame>, FrameError> {
-    if buffer.len() < FRAME_HEADER {
+    if buffer.len() < FRAME_HEADER_SIZE {
         let known = buffer.len().min(4);
         return if buffer[..known] == FRAME_MAGIC[..known] { Ok(None) } else { Err(bad_magic(buffer)) };
     }
-    let mut reader = Reader::new(&buffer[..FRAME_HEADER]);
+    let mut reader = Reader::new(&buffer[..FRAME_HEADER_SIZE]);
     if reader.bytes(4)? != FRAME_MAGIC {
         return Err(bad_magic(buffer));
     }
     let len = reader.u32()? as usize;
     let kind = reader.u8()?;
-    let level = Level(reader.u16()?);
+    let level = FeatureLevel(reader.u16()?);
     let pages = usize::from(reader.u8()?) * PAGE_SIZE;
     let request = reader.u64()?;
     let stored = reader.u32()?;
@@ -135,11 +141,11 @@ pub fn decode(buffer: &mut BytesMut) -> Result<Option<Frame>, FrameError> {
     let Some(checked) = len.checked_sub(pages) else {
         return Err(DecodeError::OutOfRange { what: "number of pages in a frame" }.into());
     };
-    if buffer.len() < FRAME_HEADER + len {
-        buffer.reserve(FRAME_HEADER + len - buffer.len());
+    if buffer.len() < FRAME_HEADER_SIZE + len {
+        buffer.reserve(FRAME_HEADER_SIZE + len - buffer.len());
         return Ok(None);
     }
-    buffer.advance(FRAME_HEADER);
+    buffer.advance(FRAME_HEADER_SIZE);
     let payload = buffer.split_to(len).freeze();
     check("payload", stored, crc32c::crc32c(&payload[..checked]))?;
     Ok(Some(Frame { kind, level, request, payload }))
@@ -155,6 +161,14 @@ fn bad_magic(buffer: &[u8]) -> FrameError {
 fn check(part: &'static str, stored: u32, computed: u32) -> Result<(), FrameError> {
     if stored == computed { Ok(()) } else { Err(FrameError::Checksum { part, stored, computed }) }
 }
+
+// Names that release 0.2.0 exported.
+#[deprecated(since = "0.3.0", note = "renamed to `FRAME_HEADER_SIZE`")]
+pub use self::FRAME_HEADER_SIZE as FRAME_HEADER;
+#[deprecated(since = "0.3.0", note = "renamed to `encode_with_level`")]
+pub use self::encode_with_level as encode_as;
+#[deprecated(since = "0.3.0", note = "renamed to `header_for_pages`")]
+pub use self::header_for_pages as header_of_pages;
 
 #[cfg(test)]
 mod tests {
@@ -199,7 +213,7 @@ mod tests {
 
     #[test]
     fn sealed_pages_at_the_end_are_left_to_their_own_checksums() {
-        let mut wire = header_of_pages(5, 9, b"head", 2).to_vec();
+        let mut wire = header_for_pages(5, 9, b"head", 2).to_vec();
         wire.extend_from_slice(b"head");
         wire.resize(wire.len() + 2 * PAGE_SIZE, 7);
         let whole = decode(&mut BytesMut::from(&wire[..])).expect("valid").expect("whole");
@@ -209,9 +223,9 @@ mod tests {
             bad[at] ^= 1;
             decode(&mut bad).is_err()
         };
-        assert!(damaged(FRAME_HEADER + 3), "the head has the frame's checksum");
-        assert!(!damaged(FRAME_HEADER + 4), "a page has its own");
-        let mut short = header_of_pages(5, 9, b"", 2);
+        assert!(damaged(FRAME_HEADER_SIZE + 3), "the head has the frame's checksum");
+        assert!(!damaged(FRAME_HEADER_SIZE + 4), "a page has its own");
+        let mut short = header_for_pages(5, 9, b"", 2);
         short[4..8].copy_from_slice(&(PAGE_SIZE as u32).to_le_bytes());
         let header_crc = crc32c::crc32c(&short[..24]);
         short[24..].copy_from_slice(&header_crc.to_le_bytes());
@@ -228,7 +242,7 @@ mod tests {
         let frame = decode(&mut BytesMut::from(&OF_THE_FIRST_BUILD[..])).expect("valid").expect("whole");
         assert_eq!(
             (frame.kind, frame.level, frame.request, &frame.payload[..]),
-            (1, Level(0), 7, &b"\"Cluster\""[..])
+            (1, FeatureLevel(0), 7, &b"\"Cluster\""[..])
         );
         let mut ours = Vec::new();
         encode(&mut ours, 1, 7, b"\"Cluster\"");
@@ -237,7 +251,7 @@ mod tests {
         assert!(same(0..9) && same(11..24) && same(28..37));
         assert_eq!(ours[24..28], crc32c::crc32c(&ours[..24]).to_le_bytes());
         let mut as_the_first = Vec::new();
-        encode_as(Level(0), &mut as_the_first, 1, 7, b"\"Cluster\"");
+        encode_with_level(FeatureLevel(0), &mut as_the_first, 1, 7, b"\"Cluster\"");
         assert_eq!(as_the_first, OF_THE_FIRST_BUILD);
     }
 

@@ -106,7 +106,7 @@ impl Lsn {
 
     /// Returns the bytes of log from `earlier` to this LSN, or zero if `earlier` is not lower.
     #[must_use]
-    pub fn since(self, earlier: Lsn) -> u64 {
+    pub fn bytes_since(self, earlier: Lsn) -> u64 {
         self.0.saturating_sub(earlier.0)
     }
 }
@@ -133,7 +133,7 @@ impl Geometry {
 
     /// Returns the protection group that holds `page`.
     #[must_use]
-    pub fn pg_of(&self, page: PageId) -> PgId {
+    pub fn pg_for_page(&self, page: PageId) -> PgId {
         PgId(u32::try_from(page.0 / self.pages_per_pg.max(1)).unwrap_or(u32::MAX))
     }
 
@@ -153,7 +153,7 @@ impl Default for Geometry {
 /// How a branch (a cloned or restored volume) copies pages from its origin.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-pub enum Copying {
+pub enum BranchCopyMode {
     /// Only the pages that the branch modifies are copied.
     #[default]
     OnWrite,
@@ -177,8 +177,12 @@ pub struct Origin {
     pub lsn: Lsn,
     /// How the branch copies the origin's pages.
     #[serde(default)]
-    pub copying: Copying,
+    pub copying: BranchCopyMode,
 }
+
+// Names that release 0.2.0 exported.
+#[deprecated(since = "0.3.0", note = "renamed to `BranchCopyMode`")]
+pub use self::BranchCopyMode as Copying;
 
 #[cfg(test)]
 mod tests {
@@ -187,8 +191,8 @@ mod tests {
     #[test]
     fn pages_map_to_their_groups() {
         let geometry = Geometry { pages_per_pg: 100 };
-        assert_eq!(geometry.pg_of(PageId(99)), PgId(0));
-        assert_eq!(geometry.pg_of(PageId(100)), PgId(1));
+        assert_eq!(geometry.pg_for_page(PageId(99)), PgId(0));
+        assert_eq!(geometry.pg_for_page(PageId(100)), PgId(1));
         assert_eq!(geometry.first_page(PgId(3)), PageId(300));
         assert_eq!(Geometry::DEFAULT.pages_per_pg, 1_310_720);
     }

@@ -1,13 +1,13 @@
 //! Feature levels, which let different versions run side by side.
 //!
-//! Every [`crate::frame`] carries its sender's [`Level`]. Builds that predate levels send zero, and so count as the oldest.
+//! Every [`crate::frame`] carries its sender's [`FeatureLevel`]. Builds that predate levels send zero, and so count as the oldest.
 //!
 //! Each new message, field, Raft command or stored format is a new [`Feature`], and is used only if every reader supports it:
 //!
 //! | what is new | when it may be used |
 //! | --- | --- |
 //! | a message or field between two processes | the other process's frames carry a level that includes the feature |
-//! | anything stored or forwarded: Raft commands, log records, page contents | the cluster's level has reached the feature (`sextant_meta::MetaClient::adopt`) |
+//! | anything stored or forwarded: Raft commands, log records, page contents | the cluster's level has reached the feature (`sextant_meta::MetaClient::enable_feature`) |
 
 use std::fmt;
 
@@ -102,23 +102,23 @@ impl Feature {
 
     /// Returns the lowest level that supports this feature.
     #[must_use]
-    pub const fn level(self) -> Level {
-        Level(self as u16)
+    pub const fn level(self) -> FeatureLevel {
+        FeatureLevel(self as u16)
     }
 }
 
 /// A build's feature level: it supports every [`Feature`] up to this number.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(transparent)]
-pub struct Level(pub u16);
+pub struct FeatureLevel(pub u16);
 
-impl Level {
+impl FeatureLevel {
     /// The feature level of this build.
-    pub const OURS: Level = Feature::NEWEST.level();
+    pub const CURRENT: FeatureLevel = Feature::NEWEST.level();
 
     /// Whether a build of this level supports `feature`.
     #[must_use]
-    pub const fn knows(self, feature: Feature) -> bool {
+    pub const fn supports(self, feature: Feature) -> bool {
         self.0 >= feature.level().0
     }
 
@@ -129,11 +129,15 @@ impl Level {
     }
 }
 
-impl fmt::Display for Level {
+impl fmt::Display for FeatureLevel {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         self.0.fmt(f)
     }
 }
+
+// Names that release 0.2.0 exported.
+#[deprecated(since = "0.3.0", note = "renamed to `FeatureLevel`")]
+pub use self::FeatureLevel as Level;
 
 #[cfg(test)]
 mod tests {
@@ -141,8 +145,11 @@ mod tests {
 
     #[test]
     fn a_build_knows_its_own_features_and_a_silent_one_none() {
-        assert!(Level::OURS.knows(Feature::NEWEST) && Level::OURS.knows(Feature::ClusterLevel));
-        assert!(!Level::default().knows(Feature::ClusterLevel));
-        assert!(Level(u16::MAX).knows(Feature::NEWEST), "a later build knows what this one does");
+        assert!(
+            FeatureLevel::CURRENT.supports(Feature::NEWEST)
+                && FeatureLevel::CURRENT.supports(Feature::ClusterLevel)
+        );
+        assert!(!FeatureLevel::default().supports(Feature::ClusterLevel));
+        assert!(FeatureLevel(u16::MAX).supports(Feature::NEWEST), "a later build knows what this one does");
     }
 }

@@ -28,6 +28,7 @@ pub mod apply;
 pub mod batch;
 pub mod batch_name;
 pub mod codec;
+mod deprecated;
 pub mod excerpt;
 pub mod frame;
 pub mod ids;
@@ -43,17 +44,31 @@ pub mod truncation;
 pub mod wire;
 
 pub use apply::{ApplyError, apply};
-pub use batch::{Batch, BatchBuilder, BatchError, BatchHeader, RecordAt};
+pub use batch::{Batch, BatchBuilder, BatchError, BatchHeader, RecordLocation};
 pub use batch_name::BatchName;
 pub use codec::DecodeError;
 pub use ids::{
-    AzId, ClusterId, Copying, Geometry, GeometryEpoch, Lsn, MembershipEpoch, NodeId, Origin, PageId, PgId,
-    SegmentId, VolumeEpoch, VolumeId,
+    AzId, BranchCopyMode, ClusterId, Geometry, GeometryEpoch, Lsn, MembershipEpoch, NodeId, Origin, PageId,
+    PgId, SegmentId, VolumeEpoch, VolumeId,
 };
-pub use level::{Feature, Level};
+pub use level::{Feature, FeatureLevel};
 pub use mtr::{Mtr, PageChange};
-pub use page::{PAGE_BODY, PAGE_HEADER, PAGE_SIZE, Page, PageError};
+pub use page::{PAGE_BODY_SIZE, PAGE_HEADER_SIZE, PAGE_SIZE, Page, PageError};
 pub use record::{Record, RecordLinks};
-pub use segments::{SegmentKind, Segments};
+pub use segments::{SegmentKind, SegmentLayout};
 pub use statement::StatementId;
 pub use truncation::{TruncationRange, Truncations};
+
+// Names that release 0.2.0 exported.
+#[deprecated(since = "0.3.0", note = "renamed to `BranchCopyMode`")]
+pub use self::BranchCopyMode as Copying;
+#[deprecated(since = "0.3.0", note = "renamed to `FeatureLevel`")]
+pub use self::FeatureLevel as Level;
+#[deprecated(since = "0.3.0", note = "renamed to `PAGE_BODY_SIZE`")]
+pub use self::PAGE_BODY_SIZE as PAGE_BODY;
+#[deprecated(since = "0.3.0", note = "renamed to `PAGE_HEADER_SIZE`")]
+pub use self::PAGE_HEADER_SIZE as PAGE_HEADER;
+#[deprecated(since = "0.3.0", note = "renamed to `RecordLocation`")]
+pub use self::RecordLocation as RecordAt;
+#[deprecated(since = "0.3.0", note = "renamed to `SegmentLayout`")]
+pub use self::SegmentLayout as Segments;

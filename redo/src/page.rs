@@ -14,9 +14,9 @@ use crate::{Lsn, PageId};
 /// The page size, in bytes.
 pub const PAGE_SIZE: usize = 8192;
 /// The size of the page header, which patches cannot modify.
-pub const PAGE_HEADER: usize = 24;
+pub const PAGE_HEADER_SIZE: usize = 24;
 /// The size of the page body, which patches can modify.
-pub const PAGE_BODY: usize = PAGE_SIZE - PAGE_HEADER;
+pub const PAGE_BODY_SIZE: usize = PAGE_SIZE - PAGE_HEADER_SIZE;
 
 const CRC_AT: usize = 16;
 const CRC_END: usize = 20;
@@ -58,7 +58,7 @@ impl Page {
 
     /// Creates a page from a copy of `bytes`.
     #[must_use]
-    pub fn copy_of(bytes: &[u8; PAGE_SIZE]) -> Page {
+    pub fn from_bytes(bytes: &[u8; PAGE_SIZE]) -> Page {
         Page::of(bytes.to_vec())
     }
 
@@ -94,7 +94,7 @@ pub fn id(page: &[u8; PAGE_SIZE]) -> PageId {
 }
 
 /// Sets page LSN and page id, as every applied record does.
-pub fn stamp(page: &mut [u8; PAGE_SIZE], id: PageId, lsn: Lsn) {
+pub fn set_lsn_and_id(page: &mut [u8; PAGE_SIZE], id: PageId, lsn: Lsn) {
     page[0..8].copy_from_slice(&lsn.0.to_le_bytes());
     page[8..16].copy_from_slice(&id.0.to_le_bytes());
 }
@@ -106,7 +106,7 @@ pub fn checksum(page: &[u8; PAGE_SIZE]) -> u32 {
 }
 
 /// Stores the checksum, before a page is written to disk or sent.
-pub fn seal(page: &mut [u8; PAGE_SIZE]) {
+pub fn set_checksum(page: &mut [u8; PAGE_SIZE]) {
     let crc = checksum(page);
     page[CRC_AT..CRC_END].copy_from_slice(&crc.to_le_bytes());
 }
@@ -128,6 +128,16 @@ pub fn verify(page: &[u8; PAGE_SIZE], wanted: PageId) -> Result<(), PageError> {
     Ok(())
 }
 
+// Names that release 0.2.0 exported.
+#[deprecated(since = "0.3.0", note = "renamed to `PAGE_BODY_SIZE`")]
+pub use self::PAGE_BODY_SIZE as PAGE_BODY;
+#[deprecated(since = "0.3.0", note = "renamed to `PAGE_HEADER_SIZE`")]
+pub use self::PAGE_HEADER_SIZE as PAGE_HEADER;
+#[deprecated(since = "0.3.0", note = "renamed to `set_checksum`")]
+pub use self::set_checksum as seal;
+#[deprecated(since = "0.3.0", note = "renamed to `set_lsn_and_id`")]
+pub use self::set_lsn_and_id as stamp;
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -135,9 +145,9 @@ mod tests {
     #[test]
     fn a_sealed_page_verifies_and_a_flipped_bit_does_not() {
         let mut page = Page::zero();
-        stamp(&mut page.0, PageId(7), Lsn(99));
+        set_lsn_and_id(&mut page.0, PageId(7), Lsn(99));
         page.0[5000] = 1;
-        seal(&mut page.0);
+        set_checksum(&mut page.0);
         assert_eq!(verify(&page.0, PageId(7)), Ok(()));
         assert_eq!(
             verify(&page.0, PageId(8)),
@@ -154,7 +164,7 @@ mod tests {
     fn the_zero_page_needs_its_checksum_too() {
         let mut page = Page::zero();
         assert!(verify(&page.0, PageId(3)).is_err());
-        seal(&mut page.0);
+        set_checksum(&mut page.0);
         assert_eq!(verify(&page.0, PageId(3)), Ok(()));
     }
 }

@@ -13,7 +13,7 @@
 //! Offsets count from the start of the page and lie in `PAGE_HEADER..PAGE_SIZE`.
 
 use crate::codec::{DecodeError, Reader, put_byte_string, put_varint};
-use crate::{Lsn, PAGE_BODY, PAGE_HEADER, PAGE_SIZE};
+use crate::{Lsn, PAGE_BODY_SIZE, PAGE_HEADER_SIZE, PAGE_SIZE};
 
 const SET: u64 = 1;
 const MOVE: u64 = 2;
@@ -48,23 +48,24 @@ pub enum Patch<'a> {
 
 /// Checks that a range lies inside the page body.
 fn in_body(offset: usize, len: usize) -> Result<(), DecodeError> {
-    let fits = offset >= PAGE_HEADER && len <= PAGE_SIZE && offset + len <= PAGE_SIZE;
+    let fits = offset >= PAGE_HEADER_SIZE && len <= PAGE_SIZE && offset + len <= PAGE_SIZE;
     if fits { Ok(()) } else { Err(DecodeError::OutOfRange { what: "patch range" }) }
 }
 
 /// No-op markers in a page's first record in a branch, which describe the page's state in the origin.
 impl Patch<'static> {
     /// A marker after an image patch: the image is the origin's version of the page.
-    pub const AS_ORIGIN: Patch<'static> = Patch::Fill { offset: PAGE_HEADER, len: 0, byte: 1 };
+    pub const ORIGIN_IMAGE_MARKER: Patch<'static> = Patch::Fill { offset: PAGE_HEADER_SIZE, len: 0, byte: 1 };
     /// A marker before all other patches: the page did not exist in the origin.
-    pub const NOT_IN_ORIGIN: Patch<'static> = Patch::Fill { offset: PAGE_HEADER, len: 0, byte: 0 };
+    pub const NOT_IN_ORIGIN_MARKER: Patch<'static> =
+        Patch::Fill { offset: PAGE_HEADER_SIZE, len: 0, byte: 0 };
 }
 
 /// The time patch, which ends a batch and records the microsecond in which it was sealed. It is a zero-length fill, so it changes
 /// nothing and every build can apply it.
 impl Patch<'static> {
-    /// The lowest offset of a time patch. The offset before it is used by [`Patch::AS_ORIGIN`].
-    const TIME_AT: usize = PAGE_HEADER + 1;
+    /// The lowest offset of a time patch. The offset before it is used by [`Patch::ORIGIN_IMAGE_MARKER`].
+    const TIME_AT: usize = PAGE_HEADER_SIZE + 1;
 
     pub(crate) fn of_microsecond(microsecond: u32) -> Patch<'static> {
         Patch::Fill { offset: Self::TIME_AT + (microsecond >> 8) as usize, len: 0, byte: microsecond as u8 }
@@ -112,18 +113,18 @@ impl<'a> Patch<'a> {
             .filter(|o| *o < PAGE_SIZE)
             .ok_or(DecodeError::OutOfRange { what: "patch offset" })?;
         let patch = match head & 7 {
-            SET => Patch::Set { offset, bytes: reader.byte_string(PAGE_BODY, "patch length")? },
+            SET => Patch::Set { offset, bytes: reader.byte_string(PAGE_BODY_SIZE, "patch length")? },
             MOVE => Patch::Move {
                 offset,
                 source: reader.varint_at_most(PAGE_SIZE, "move source")?,
-                len: reader.varint_at_most(PAGE_BODY, "move length")?,
+                len: reader.varint_at_most(PAGE_BODY_SIZE, "move length")?,
             },
             FILL => Patch::Fill {
                 offset,
-                len: reader.varint_at_most(PAGE_BODY, "fill length")?,
+                len: reader.varint_at_most(PAGE_BODY_SIZE, "fill length")?,
                 byte: reader.u8()?,
             },
-            IMAGE => Patch::Image { body: reader.byte_string(PAGE_BODY, "image length")? },
+            IMAGE => Patch::Image { body: reader.byte_string(PAGE_BODY_SIZE, "image length")? },
             STAMP => Patch::Stamp { offset },
             tag => return Err(DecodeError::UnknownTag { what: "patch", tag }),
         };
@@ -137,7 +138,7 @@ impl<'a> Patch<'a> {
             Patch::Set { offset, bytes } => in_body(offset, bytes.len()),
             Patch::Move { offset, source, len } => in_body(offset, len).and(in_body(source, len)),
             Patch::Fill { offset, len, .. } => in_body(offset, len),
-            Patch::Image { body } if body.len() > PAGE_BODY => {
+            Patch::Image { body } if body.len() > PAGE_BODY_SIZE => {
                 Err(DecodeError::OutOfRange { what: "image length" })
             }
             Patch::Image { .. } => Ok(()),
@@ -154,8 +155,8 @@ impl<'a> Patch<'a> {
             Patch::Move { offset, source, len } => page.copy_within(source..source + len, offset),
             Patch::Fill { offset, len, byte } => page[offset..offset + len].fill(byte),
             Patch::Image { body } => {
-                page[PAGE_HEADER..PAGE_HEADER + body.len()].copy_from_slice(body);
-                page[PAGE_HEADER + body.len()..].fill(0);
+                page[PAGE_HEADER_SIZE..PAGE_HEADER_SIZE + body.len()].copy_from_slice(body);
+                page[PAGE_HEADER_SIZE + body.len()..].fill(0);
             }
             Patch::Stamp { offset } => page[offset..offset + 8].copy_from_slice(&lsn.0.to_le_bytes()),
         }
@@ -206,8 +207,8 @@ mod tests {
 
     #[test]
     fn every_patch_round_trips() {
-        round_trip(Patch::AS_ORIGIN);
-        round_trip(Patch::NOT_IN_ORIGIN);
+        round_trip(Patch::ORIGIN_IMAGE_MARKER);
+        round_trip(Patch::NOT_IN_ORIGIN_MARKER);
         round_trip(Patch::Set { offset: 100, bytes: b"abc" });
         round_trip(Patch::Move { offset: 24, source: 8000, len: 192 });
         round_trip(Patch::Fill { offset: 8191, len: 1, byte: 7 });
@@ -249,7 +250,7 @@ mod tests {
             for patch in Patches::new(&bytes).flatten() {
                 patch.apply(&mut page.0, Lsn(5));
             }
-            prop_assert!(page.0[..PAGE_HEADER].iter().all(|b| *b == 0));
+            prop_assert!(page.0[..PAGE_HEADER_SIZE].iter().all(|b| *b == 0));
         }
     }
 }

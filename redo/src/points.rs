@@ -4,7 +4,7 @@ use crate::{Lsn, RecordLinks};
 
 /// The recovery points of a volume's log, determined when the volume is opened.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Points {
+pub struct RecoveryPoints {
     /// Volume complete LSN: end of the unbroken volume chain.
     pub vcl: Lsn,
     /// Volume durable LSN: the highest consistency point at or below the VCL.
@@ -33,18 +33,18 @@ impl GroupLog {
 
 /// The end of the unbroken prefix of a volume's record chain.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Unbroken {
+pub struct ContiguousChain {
     /// The LSN of the last record in the unbroken chain.
     last: Lsn,
     /// The highest consistency point.
     pub point: Lsn,
 }
 
-impl Unbroken {
+impl ContiguousChain {
     /// Creates a chain that is unbroken up to the consistency point `point`.
     #[must_use]
-    pub fn to(point: Lsn) -> Unbroken {
-        Unbroken { last: point, point }
+    pub fn ending_at(point: Lsn) -> ContiguousChain {
+        ContiguousChain { last: point, point }
     }
 
     /// Extends the chain by a record. Returns false and changes nothing if the record does not follow the last one.
@@ -60,15 +60,23 @@ impl Unbroken {
 
 /// Follows the volume chain over all groups from `low`, a point that is known to be durable, as far as it goes.
 #[must_use]
-pub fn points(low: Lsn, groups: &[GroupLog]) -> Points {
+pub fn compute_recovery_points(low: Lsn, groups: &[GroupLog]) -> RecoveryPoints {
     let mut all: Vec<RecordLinks> = groups.iter().flat_map(|g| g.links.iter().copied()).collect();
     all.sort_unstable_by_key(|l| l.lsn);
-    let mut chain = Unbroken::to(low);
+    let mut chain = ContiguousChain::ending_at(low);
     all.iter().all(|links| chain.extend(links));
-    let Unbroken { last: vcl, point: vdl } = chain;
+    let ContiguousChain { last: vcl, point: vdl } = chain;
     let last = groups.iter().map(|g| g.last_at(vdl)).collect();
-    Points { vcl, vdl, last }
+    RecoveryPoints { vcl, vdl, last }
 }
+
+// Names that release 0.2.0 exported.
+#[deprecated(since = "0.3.0", note = "renamed to `ContiguousChain`")]
+pub use self::ContiguousChain as Unbroken;
+#[deprecated(since = "0.3.0", note = "renamed to `RecoveryPoints`")]
+pub use self::RecoveryPoints as Points;
+#[deprecated(since = "0.3.0", note = "renamed to `compute_recovery_points`")]
+pub use self::compute_recovery_points as points;
 
 #[cfg(test)]
 mod tests {
@@ -104,7 +112,7 @@ mod tests {
                     groups[*group].links.push(*link);
                 }
             }
-            let found = points(Lsn(100), &groups);
+            let found = compute_recovery_points(Lsn(100), &groups);
             let (mut vcl, mut vdl, mut last) = (Lsn(100), Lsn(100), vec![Lsn(50); 4]);
             let mut upto = last.clone();
             for (group, link) in &log {
@@ -118,7 +126,7 @@ mod tests {
                     last.clone_from(&upto);
                 }
             }
-            prop_assert_eq!(found, Points { vcl, vdl, last });
+            prop_assert_eq!(found, RecoveryPoints { vcl, vdl, last });
         }
     }
 }

@@ -16,7 +16,7 @@ const FLAG_CPL: u8 = 1;
 /// The maximum size of a record without its patches, in bytes.
 pub const MAX_RECORD_OVERHEAD: usize = 10 * 6 + 1;
 /// Longest accepted record, header included. An MTR logs a page at most as one image and some patches.
-pub const MAX_RECORD: usize = 64 * 1024;
+pub const MAX_RECORD_SIZE: usize = 64 * 1024;
 
 /// A record's position in the volume and segment chains, which is enough to find holes and to compute VCL and VDL.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
@@ -53,14 +53,14 @@ impl<'a> Record<'a> {
 
     /// Reads the next record of a batch. `before` is the LSN of the previous record in that batch.
     pub fn decode(reader: &mut Reader<'a>, before: Lsn) -> Result<Record<'a>, DecodeError> {
-        let body = Reader::new(reader.byte_string(MAX_RECORD, "record length")?);
+        let body = Reader::new(reader.byte_string(MAX_RECORD_SIZE, "record length")?);
         Record::decode_body(body, |distance| before.0.checked_add(distance))
     }
 
     /// Decodes a record without its batch. The caller supplies `lsn`, because a record stores only the distance from its
     /// predecessor.
-    pub fn decode_alone(bytes: &'a [u8], lsn: Lsn) -> Result<Record<'a>, DecodeError> {
-        let body = Reader::new(Reader::new(bytes).byte_string(MAX_RECORD, "record length")?);
+    pub fn decode_standalone(bytes: &'a [u8], lsn: Lsn) -> Result<Record<'a>, DecodeError> {
+        let body = Reader::new(Reader::new(bytes).byte_string(MAX_RECORD_SIZE, "record length")?);
         Record::decode_body(body, |distance| (distance <= lsn.0).then_some(lsn.0))
     }
 
@@ -97,11 +97,11 @@ impl<'a> Record<'a> {
 /// Appends the record for `change` with these links. Returns its length, which is the amount by which the log grows.
 pub(crate) fn encode(out: &mut Vec<u8>, links: RecordLinks, before: Lsn, change: &PageChange) -> usize {
     let lsn = links.lsn;
-    let prev_page = if change.prev_page == Lsn::ZERO { 0 } else { lsn.since(change.prev_page) };
+    let prev_page = if change.prev_page == Lsn::ZERO { 0 } else { lsn.bytes_since(change.prev_page) };
     // A flag below 128 is a varint of one byte.
     let flags = u64::from(if links.is_cpl { FLAG_CPL } else { 0 });
-    let (in_volume, in_pg) = (lsn.since(links.prev_volume), lsn.since(links.prev_pg));
-    let mut numbers = [0, flags, lsn.since(before), in_volume, in_pg, prev_page, change.page.0];
+    let (in_volume, in_pg) = (lsn.bytes_since(links.prev_volume), lsn.bytes_since(links.prev_pg));
+    let mut numbers = [0, flags, lsn.bytes_since(before), in_volume, in_pg, prev_page, change.page.0];
     let head: usize = numbers[1..].iter().map(|n| varint_len(*n)).sum();
     numbers[0] = (head + change.patches.len()) as u64;
     let start = out.len();
@@ -109,3 +109,7 @@ pub(crate) fn encode(out: &mut Vec<u8>, links: RecordLinks, before: Lsn, change:
     out.extend_from_slice(&change.patches);
     out.len() - start
 }
+
+// Names that release 0.2.0 exported.
+#[deprecated(since = "0.3.0", note = "renamed to `MAX_RECORD_SIZE`")]
+pub use self::MAX_RECORD_SIZE as MAX_RECORD;

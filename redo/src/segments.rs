@@ -37,7 +37,7 @@ impl fmt::Display for SegmentKind {
 /// The segment layout of a volume's protection groups, chosen when the volume is created.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-pub enum Segments {
+pub enum SegmentLayout {
     /// Six full segments.
     #[default]
     Full,
@@ -45,34 +45,38 @@ pub enum Segments {
     FullTail,
 }
 
-impl Segments {
+impl SegmentLayout {
     /// Whether all six segments are full. That is the default, and is omitted when serializing.
     #[must_use]
     pub fn is_full(&self) -> bool {
-        *self == Segments::Full
+        *self == SegmentLayout::Full
     }
 }
 
-impl fmt::Display for Segments {
+impl fmt::Display for SegmentLayout {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.pad(match self {
-            Segments::Full => "full",
-            Segments::FullTail => "full-tail",
+            SegmentLayout::Full => "full",
+            SegmentLayout::FullTail => "full-tail",
         })
     }
 }
 
-impl FromStr for Segments {
+impl FromStr for SegmentLayout {
     type Err = String;
 
-    fn from_str(name: &str) -> Result<Segments, String> {
+    fn from_str(name: &str) -> Result<SegmentLayout, String> {
         match name {
-            "full" => Ok(Segments::Full),
-            "full-tail" => Ok(Segments::FullTail),
+            "full" => Ok(SegmentLayout::Full),
+            "full-tail" => Ok(SegmentLayout::FullTail),
             _ => Err(format!("{name:?} is neither \"full\" nor \"full-tail\"")),
         }
     }
 }
+
+// Names that release 0.2.0 exported.
+#[deprecated(since = "0.3.0", note = "renamed to `SegmentLayout`")]
+pub use self::SegmentLayout as Segments;
 
 #[cfg(test)]
 mod tests {
@@ -80,9 +84,9 @@ mod tests {
 
     #[test]
     fn names_are_read_as_they_are_written() {
-        for segments in [Segments::Full, Segments::FullTail] {
+        for segments in [SegmentLayout::Full, SegmentLayout::FullTail] {
             assert_eq!(segments.to_string().parse(), Ok(segments));
         }
-        assert!("tail".parse::<Segments>().is_err());
+        assert!("tail".parse::<SegmentLayout>().is_err());
     }
 }

@@ -11,7 +11,7 @@ use std::fmt::{self, Display, Formatter};
 use std::num::NonZeroU32;
 
 /// The bit that marks the request ID of a log batch.
-pub const BATCH_ID: u64 = 1 << 63;
+pub const BATCH_REQUEST_FLAG: u64 = 1 << 63;
 const BITS: u32 = 31;
 
 /// A statement's ID in all process logs. IDs are reused after two billion statements.
@@ -27,8 +27,8 @@ impl StatementId {
 
     /// Extracts the statement ID from a request ID.
     #[must_use]
-    pub fn of_request(request: u64) -> Option<StatementId> {
-        if request & BATCH_ID != 0 { None } else { StatementId::new((request >> 32) as u32) }
+    pub fn from_request_id(request: u64) -> Option<StatementId> {
+        if request & BATCH_REQUEST_FLAG != 0 { None } else { StatementId::new((request >> 32) as u32) }
     }
 }
 
@@ -45,6 +45,10 @@ pub fn request_id(statement: Option<StatementId>, count: u32) -> u64 {
     u64::from(statement.map_or(0, |statement| statement.0.get())) << 32 | u64::from(count)
 }
 
+// Names that release 0.2.0 exported.
+#[deprecated(since = "0.3.0", note = "renamed to `BATCH_REQUEST_FLAG`")]
+pub use self::BATCH_REQUEST_FLAG as BATCH_ID;
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -53,9 +57,9 @@ mod tests {
     fn a_request_tells_for_whom_it_is() {
         let statement = StatementId::new(u32::MAX).expect("not zero");
         assert_eq!(statement.to_string(), "7fffffff");
-        assert_eq!(StatementId::of_request(request_id(Some(statement), u32::MAX)), Some(statement));
-        assert_eq!(request_id(Some(statement), 7) & BATCH_ID, 0, "no batch");
-        assert_eq!(StatementId::of_request(request_id(None, u32::MAX)), None);
-        assert_eq!(StatementId::of_request(BATCH_ID | 5 << 32), None, "many statements'");
+        assert_eq!(StatementId::from_request_id(request_id(Some(statement), u32::MAX)), Some(statement));
+        assert_eq!(request_id(Some(statement), 7) & BATCH_REQUEST_FLAG, 0, "no batch");
+        assert_eq!(StatementId::from_request_id(request_id(None, u32::MAX)), None);
+        assert_eq!(StatementId::from_request_id(BATCH_REQUEST_FLAG | 5 << 32), None, "many statements'");
     }
 }

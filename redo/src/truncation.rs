@@ -20,7 +20,7 @@ pub struct TruncationRange {
 impl TruncationRange {
     /// Whether this range voids a record written under `epoch` at `lsn`.
     #[must_use]
-    pub fn voids(&self, epoch: VolumeEpoch, lsn: Lsn) -> bool {
+    pub fn is_record_void(&self, epoch: VolumeEpoch, lsn: Lsn) -> bool {
         epoch < self.epoch && self.from < lsn && lsn <= self.to
     }
 }
@@ -44,8 +44,8 @@ pub struct ConflictingRange {
 impl Truncations {
     /// Whether any range voids a record written under `epoch` at `lsn`.
     #[must_use]
-    pub fn voids(&self, epoch: VolumeEpoch, lsn: Lsn) -> bool {
-        self.ranges.iter().rev().take_while(|r| r.epoch > epoch).any(|r| r.voids(epoch, lsn))
+    pub fn is_record_void(&self, epoch: VolumeEpoch, lsn: Lsn) -> bool {
+        self.ranges.iter().rev().take_while(|r| r.epoch > epoch).any(|r| r.is_record_void(epoch, lsn))
     }
 
     /// Adds a range and returns whether it was new.
@@ -88,11 +88,11 @@ mod tests {
         assert_eq!(known.insert(range(5, 100, 200)), Ok(true));
         assert_eq!(known.insert(range(5, 100, 200)), Ok(false));
         assert!(known.insert(range(5, 90, 200)).is_err());
-        assert!(!known.voids(VolumeEpoch(4), Lsn(100)));
-        assert!(known.voids(VolumeEpoch(4), Lsn(101)));
-        assert!(known.voids(VolumeEpoch(4), Lsn(200)));
-        assert!(!known.voids(VolumeEpoch(4), Lsn(201)));
-        assert!(!known.voids(VolumeEpoch(5), Lsn(150)));
+        assert!(!known.is_record_void(VolumeEpoch(4), Lsn(100)));
+        assert!(known.is_record_void(VolumeEpoch(4), Lsn(101)));
+        assert!(known.is_record_void(VolumeEpoch(4), Lsn(200)));
+        assert!(!known.is_record_void(VolumeEpoch(4), Lsn(201)));
+        assert!(!known.is_record_void(VolumeEpoch(5), Lsn(150)));
     }
 
     #[test]
@@ -108,7 +108,7 @@ mod tests {
             }
         }
         assert_eq!(a, b);
-        assert!(a.voids(VolumeEpoch(2), Lsn(95)));
-        assert!(!a.voids(VolumeEpoch(3), Lsn(95)));
+        assert!(a.is_record_void(VolumeEpoch(2), Lsn(95)));
+        assert!(!a.is_record_void(VolumeEpoch(3), Lsn(95)));
     }
 }

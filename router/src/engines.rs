@@ -13,7 +13,7 @@ use std::time::Duration;
 
 use parking_lot::Mutex;
 use serde_json::Value;
-use sextant_meta::{Engines as Known, MetaClient, MetaError, Standby, WriterInfo};
+use sextant_meta::{MetaClient, MetaError, Standby, VolumeEngines as Known, WriterInfo};
 use sextant_node::{http_get, sql_port};
 use sextant_redo::VolumeEpoch;
 use tokio::sync::{Notify, watch};
@@ -244,7 +244,7 @@ impl Engines {
     async fn poll_metadata(&self) {
         let (mut known, mut said) = (None, String::new());
         loop {
-            let answer = match self.meta.engines(&self.volume, known).await {
+            let answer = match self.meta.poll_engines(&self.volume, known).await {
                 Err(MetaError::NotKnownYet { .. }) => {
                     sleep(PAUSE).await;
                     self.ask_for_all().await

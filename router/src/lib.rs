@@ -21,6 +21,7 @@
 mod backend;
 mod conn;
 mod cycles;
+mod deprecated;
 mod engines;
 mod keys;
 mod login;

@@ -13,9 +13,9 @@ use base64::engine::general_purpose::STANDARD as BASE64;
 use bytes::{BufMut, Bytes};
 use rustls::crypto::aws_lc_rs::hpke::DH_KEM_X25519_HKDF_SHA256_AES_256 as SUITE;
 use rustls::crypto::hpke::{EncapsulatedSecret, Hpke, HpkePrivateKey};
-use sextant_node::router_key::PURPOSE;
+use sextant_node::router_key::HPKE_INFO;
 pub(crate) use sextant_node::router_key::ROUTER_KEY_PARAMETER;
-use sextant_values::password::{Key, hash, keyed_hash};
+use sextant_values::password::{Key, hash, hmac_sha256};
 
 use crate::packet::{message, put_text, text};
 
@@ -42,7 +42,7 @@ impl Recipient {
         let sealed = BASE64.decode(sealed).ok()?;
         let (encapsulated, sealed) = sealed.split_at_checked(PUBLIC_BYTES)?;
         let encapsulated = EncapsulatedSecret(encapsulated.to_vec());
-        SUITE.open(&encapsulated, PURPOSE, &[], sealed, &self.secret).ok()?.try_into().ok()
+        SUITE.open(&encapsulated, HPKE_INFO, &[], sealed, &self.secret).ok()?.try_into().ok()
     }
 }
 
@@ -97,7 +97,7 @@ impl Login {
         }
         let last = format!("c=biws,r={nonce}");
         let transcript = format!("{},{challenge},{last}", self.first());
-        let mut proof = keyed_hash(&hash(&self.key), &[transcript.as_bytes()]);
+        let mut proof = hmac_sha256(&hash(&self.key), &[transcript.as_bytes()]);
         proof.iter_mut().zip(self.key).for_each(|(byte, key)| *byte ^= key);
         let said = format!("{last},p={}", BASE64.encode(proof));
         Some(message(b'p', |out| out.put_slice(said.as_bytes())))
@@ -127,7 +127,7 @@ mod tests {
     fn a_sealed_key_is_for_one_router() {
         let (ours, other) = (Recipient::new().expect("keys"), Recipient::new().expect("keys"));
         let public = HpkePublicKey(BASE64.decode(&ours.public).expect("base64"));
-        let (encapsulated, sealed) = SUITE.seal(PURPOSE, &[], &[7; 32], &public).expect("sealed");
+        let (encapsulated, sealed) = SUITE.seal(HPKE_INFO, &[], &[7; 32], &public).expect("sealed");
         let told = BASE64.encode([encapsulated.0, sealed].concat());
         assert_eq!(ours.open(&told), Some([7; 32]));
         assert_eq!((other.open(&told), ours.open("AAAA"), ours.open("?")), (None, None, None));
@@ -149,7 +149,7 @@ mod tests {
         let last = String::from_utf8_lossy(&last[HEADER..]).into_owned();
         let (before, proof) = last.rsplit_once(",p=").expect("a proof");
         let mut key: Key = BASE64.decode(proof).expect("base64").try_into().expect("32 bytes");
-        let signature = keyed_hash(&hash(&[9; 32]), &[format!("{bare},{challenge},{before}").as_bytes()]);
+        let signature = hmac_sha256(&hash(&[9; 32]), &[format!("{bare},{challenge},{before}").as_bytes()]);
         key.iter_mut().zip(signature).for_each(|(byte, mask)| *byte ^= mask);
         assert_eq!(key, [9; 32]);
         assert_eq!(login.answer(11, b"r=another,s=AAAA,i=4096"), AuthResponse::NeedsClient);

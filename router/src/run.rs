@@ -8,8 +8,8 @@ use std::time::Duration;
 
 use sextant_meta::MetaClient;
 use sextant_node::http::{self, Health};
-use sextant_node::net::{self, Accepted, Acceptor};
-use sextant_node::proxy::Proxied;
+use sextant_node::net::{self, AcceptOutcome, Acceptor};
+use sextant_node::proxy::ProxiedClient;
 use sextant_node::{BoxFuture, shutdown};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, watch};
@@ -55,11 +55,11 @@ pub struct RouterConfig {
 
 impl RouterConfig {
     /// The default of `hold`. It outlasts a failover even if the metadata leader is lost at the same time.
-    pub const HOLD: Duration = Duration::from_secs(10);
+    pub const DEFAULT_HOLD: Duration = Duration::from_secs(10);
     /// The default of `lag_max`.
-    pub const LAG_MAX: Duration = Duration::from_millis(100);
+    pub const DEFAULT_LAG_MAX: Duration = Duration::from_millis(100);
     /// The default of `connections_max`.
-    pub const CONNECTIONS_MAX: usize = 5000;
+    pub const DEFAULT_CONNECTIONS_MAX: usize = 5000;
 }
 
 /// The router port that a client connected to.
@@ -140,11 +140,11 @@ impl Router {
         let mut acceptor = Acceptor::new(listener);
         loop {
             match acceptor.accept().await {
-                Ok(Accepted::Connection(stream, _)) => match Arc::clone(&room).try_acquire_owned() {
+                Ok(AcceptOutcome::Connection(stream, _)) => match Arc::clone(&room).try_acquire_owned() {
                     Ok(place) => _ = tokio::spawn(Arc::clone(&self).serve(stream, side, place)),
                     Err(_) => refuse(stream, "sorry, too many clients already").await,
                 },
-                Ok(Accepted::TooMany(stream, _)) => {
+                Ok(AcceptOutcome::TooMany(stream, _)) => {
                     refuse(stream, "the router has reached its open file limit; raise the limit (ulimit -n)")
                         .await;
                 }
@@ -181,7 +181,7 @@ impl Router {
     pub(crate) fn proxy_header(&self, client: &Conn, encrypted: bool) -> Vec<u8> {
         match (client.stream.peer_addr(), client.stream.local_addr()) {
             (Ok(client), Ok(here)) if self.config.proxy_protocol => {
-                Proxied { client, encrypted }.header(here)
+                ProxiedClient { client, encrypted }.encode_header(here)
             }
             _ => Vec::new(),
         }
@@ -230,7 +230,7 @@ async fn refuse(stream: TcpStream, why: &str) {
 /// # Errors
 /// Fails if a port cannot be opened.
 pub async fn run(config: RouterConfig, shutdown: impl Future<Output = ()>) -> std::io::Result<()> {
-    shutdown::relay(shutdown, |stop| start(config, stop)).await
+    shutdown::run_with_shutdown(shutdown, |stop| start(config, stop)).await
 }
 
 /// This function is not generic, so that the router is compiled in this crate rather than in its caller's.

@@ -5,7 +5,7 @@ use std::cell::RefCell;
 use std::rc::Rc;
 use std::time::Duration;
 
-use sextant_node::logging::LONG;
+use sextant_node::logging::SLOW_OPERATION_THRESHOLD;
 use sextant_redo::wire::{Append, Reply, Request, SegmentError};
 use sextant_redo::{BatchHeader, BatchName, SegmentId};
 use tokio::sync::Notify;
@@ -14,7 +14,7 @@ use tracing::field::display;
 use crate::append_backpressure::HeldAppend;
 use crate::append_queue::AppendQueue;
 use crate::context::Context;
-use crate::core::{Action, Entry, Ticket};
+use crate::core::{Action, Entry, ReplyAddress};
 use crate::metrics::METRICS;
 use crate::node::Segments;
 use crate::server::{ReadServer, Replies};
@@ -34,7 +34,7 @@ pub(crate) struct Admission {
 impl Admission {
     /// Handles a request. Replies may be immediate or deferred and are not ordered. The caller flushes immediate replies
     /// ([`Replies::flush`]), because one socket read may deliver many requests.
-    pub(crate) fn on_request(&self, ticket: Ticket, request: Request) {
+    pub(crate) fn on_request(&self, ticket: ReplyAddress, request: Request) {
         let append = match &request {
             Request::Append(append) => Some(append.clone()),
             _ => None,
@@ -58,7 +58,7 @@ impl Admission {
         self.actions.replace(actions);
     }
 
-    fn decide(&self, ticket: Ticket, request: Request) -> Vec<Action> {
+    fn decide(&self, ticket: ReplyAddress, request: Request) -> Vec<Action> {
         let mut actions = self.actions.take();
         self.segments.borrow_mut().on_request(ticket, request, &mut actions);
         actions
@@ -92,15 +92,19 @@ impl Admission {
         let segments = self.segments.borrow();
         let Some(slot) = segments.segments().get(&header.segment) else { return true };
         !slot.segment.kind().is_full()
-            || slot.segment.is_needed_by_opening(header)
-            || self.queue.backpressure.borrow().admits(segments.pending_records(), header.records as usize)
+            || slot.segment.is_needed_for_recovery(header)
+            || self
+                .queue
+                .backpressure
+                .borrow()
+                .admits(segments.pending_record_count(), header.records as usize)
     }
 
     /// Whether an append to this segment would be admitted immediately. Checked before fetching log from a peer.
     pub(crate) fn can_admit_append(&self, segment: SegmentId) -> bool {
         let segments = self.segments.borrow();
         let tail = segments.segments().get(&segment).is_some_and(|slot| !slot.segment.kind().is_full());
-        tail || self.queue.backpressure.borrow().admits(segments.pending_records(), 1)
+        tail || self.queue.backpressure.borrow().admits(segments.pending_record_count(), 1)
     }
 
     /// Whether any append is being delayed by back-pressure.
@@ -110,9 +114,9 @@ impl Admission {
 
     /// Delays an append. The VDL and PGMRPL in its header take effect immediately, because they may allow more pages to be
     /// materialized.
-    fn hold_back(&self, ticket: Ticket, append: Append, header: BatchHeader) {
+    fn hold_back(&self, ticket: ReplyAddress, append: Append, header: BatchHeader) {
         if let Some(slot) = self.segments.borrow_mut().segment_mut(header.segment) {
-            slot.segment.learn_points(&header);
+            slot.segment.raise_points_from_header(&header);
         }
         let since = self.context.host.now();
         self.queue.backpressure.borrow_mut().hold_back(HeldAppend {
@@ -129,7 +133,7 @@ impl Admission {
     pub(crate) fn admit_held(&self) {
         let mut held = SlowAppends::default();
         loop {
-            let pending = self.segments.borrow().pending_records();
+            let pending = self.segments.borrow().pending_record_count();
             let Some(next) = self.queue.backpressure.borrow_mut().next_admissible(pending) else { break };
             self.admit_again(next, &mut held);
         }
@@ -144,7 +148,7 @@ impl Admission {
             let segments = self.segments.borrow();
             let is_required = |header: &BatchHeader| {
                 let slot = segments.segments().get(&header.segment);
-                slot.is_none_or(|slot| slot.segment.is_required(header, vdl_stands_still))
+                slot.is_none_or(|slot| slot.segment.must_bypass_backpressure(header, vdl_stands_still))
             };
             self.queue.backpressure.borrow_mut().take_required(is_required)
         };
@@ -191,7 +195,7 @@ struct SlowAppends {
 
 impl SlowAppends {
     fn note(&mut self, header: &BatchHeader, waited: Duration) {
-        if waited >= LONG {
+        if waited >= SLOW_OPERATION_THRESHOLD {
             self.batches.push(header.into());
             self.longest = self.longest.max(waited);
         }
@@ -200,7 +204,7 @@ impl SlowAppends {
     fn log_warning(self) {
         if !self.batches.is_empty() {
             let ms = self.longest.as_millis() as u64;
-            let batches = display(BatchName::list(self.batches));
+            let batches = display(BatchName::format_list(self.batches));
             tracing::warn!(batches, ms, "appends were delayed because the in-memory record index was full");
         }
     }
@@ -208,7 +212,7 @@ impl SlowAppends {
 
 /// Builds the reply action for a duplicate request of the same append. Like `action`, it replies either immediately or once the
 /// append is durable.
-fn same_answer(action: &Action, ticket: Ticket) -> Option<Action> {
+fn same_answer(action: &Action, ticket: ReplyAddress) -> Option<Action> {
     match action {
         Action::Reply(_, reply) => Some(Action::Reply(ticket, reply.clone())),
         Action::Write(_, Some((_, answer))) => Some(Action::Write(None, Some((ticket, *answer)))),

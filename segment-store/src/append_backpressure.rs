@@ -15,14 +15,14 @@ use std::time::Duration;
 use sextant_redo::wire::Append;
 use sextant_redo::{BatchHeader, SegmentId};
 
-use crate::core::Ticket;
+use crate::core::ReplyAddress;
 
 /// An append that is delayed until the record index has room.
 #[derive(Debug)]
 pub(crate) struct HeldAppend {
     /// The requests waiting for the reply: the latest from each connection that sent this batch. The writer and a peer may both
     /// send it.
-    pub(crate) tickets: Vec<Ticket>,
+    pub(crate) tickets: Vec<ReplyAddress>,
     pub(crate) append: Append,
     pub(crate) header: BatchHeader,
     /// The arrival time, by the host's clock.
@@ -208,7 +208,7 @@ mod tests {
     }
 
     fn waiting(connection: u64, header: BatchHeader) -> HeldAppend {
-        let ticket = Ticket { connection, request: header.first.0 };
+        let ticket = ReplyAddress { connection, request: header.first.0 };
         let batch = Bytes::from(vec![0; 100]);
         let append = Append { segment: header.segment, epochs: epochs(1), batch };
         HeldAppend { tickets: vec![ticket], append, header, since: Duration::ZERO }

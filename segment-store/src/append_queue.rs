@@ -8,15 +8,15 @@ use std::time::Duration;
 use tokio::sync::Notify;
 
 use crate::append_backpressure::AppendBackpressure;
-use crate::core::{Answer, Entry, Ticket};
+use crate::core::{DeferredReply, Entry, ReplyAddress};
 use crate::host::Host;
-use crate::log::{HotLog, LogFull, Prepared, Queued};
+use crate::log::{HotLog, LogFull, PreparedWrite, QueuedWrite};
 use crate::metrics::METRICS;
 
 /// Entries and replies waiting for the log writer.
 pub(crate) struct AppendQueue {
     host: Rc<dyn Host>,
-    entries: RefCell<VecDeque<Queued>>,
+    entries: RefCell<VecDeque<QueuedWrite>>,
     /// When the queue last became non-empty. No entry has waited longer.
     since: Cell<Duration>,
     /// Bytes of the queued entries.
@@ -39,7 +39,7 @@ impl AppendQueue {
     }
 
     /// Queues an entry for the log, and the reply to send once everything queued before it is durable.
-    pub(crate) fn push(&self, entry: Option<Entry>, answer: Option<(Ticket, Answer)>) {
+    pub(crate) fn push(&self, entry: Option<Entry>, answer: Option<(ReplyAddress, DeferredReply)>) {
         let bytes = entry.as_ref().map_or(0, |entry| entry.encoded_len() as u64);
         self.bytes.set(self.bytes.get() + bytes);
         if let Some(header) = entry.as_ref().and_then(Entry::batch_header) {
@@ -49,7 +49,7 @@ impl AppendQueue {
         if entries.is_empty() {
             self.since.set(self.host.now());
         }
-        entries.push_back(Queued { entry, answer });
+        entries.push_back(QueuedWrite { entry, answer });
         drop(entries);
         self.filled.notify_one();
     }
@@ -74,13 +74,13 @@ impl AppendQueue {
     }
 
     /// Builds the next group for the log; `None` when the queue is empty.
-    pub(crate) fn next_group(&self, log: &mut HotLog) -> Option<Result<Prepared, LogFull>> {
+    pub(crate) fn next_group(&self, log: &mut HotLog) -> Option<Result<PreparedWrite, LogFull>> {
         let mut entries = self.entries.borrow_mut();
         (!entries.is_empty()).then(|| log.prepare(&mut entries))
     }
 
     /// Drains the queue so that the caller can reject its contents.
-    pub(crate) fn take_all(&self) -> Vec<Queued> {
+    pub(crate) fn take_all(&self) -> Vec<QueuedWrite> {
         self.entries.borrow_mut().drain(..).collect()
     }
 

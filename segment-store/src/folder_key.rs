@@ -39,7 +39,7 @@ mod tests {
     use std::rc::Rc;
 
     use super::*;
-    use crate::disk::{self, EncryptedDisk, Flush};
+    use crate::disk::{self, EncryptedDisk, FlushMethod};
     use crate::host::TokioHost;
     use crate::node::Node;
     use crate::testing::{IDENTITY, SEGMENT, Writer, append, block_on, create, options, submit};
@@ -52,7 +52,7 @@ mod tests {
             disk = EncryptedDisk::new(disk, key).expect("a cipher");
         }
         let node =
-            Node::open(disk, Rc::new(TokioHost::new()), Flush::DsyncWrite, IDENTITY, options()).await?;
+            Node::open(disk, Rc::new(TokioHost::new()), FlushMethod::DsyncWrite, IDENTITY, options()).await?;
         let last = writer.last;
         submit(&node, vec![create(1)]).await?;
         submit(&node, vec![append(1, writer.batch(&[(1, 1)]))]).await?;

@@ -14,7 +14,7 @@ use tokio::sync::oneshot;
 use crate::disk::LocalFuture;
 use crate::worker::Worker;
 
-pub use crate::worker::{Delivery, Job};
+pub use crate::worker::{CompletionCallback, Job};
 
 /// The clock and task execution for a node, either real or simulated.
 pub trait Host {
@@ -95,6 +95,8 @@ pub async fn timeout<F: Future>(host: &dyn Host, time: Duration, future: F) -> O
 }
 
 // Names that release 0.2.0 exported.
+#[deprecated(since = "0.3.0", note = "renamed to `CompletionCallback`")]
+pub use self::CompletionCallback as Delivery;
 #[deprecated(since = "0.3.0", note = "renamed to `run_on_worker`")]
 pub use self::run_on_worker as aside;
 

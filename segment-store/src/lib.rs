@@ -35,6 +35,7 @@ mod append_queue;
 mod config;
 mod context;
 pub mod core;
+mod deprecated;
 pub mod disk;
 mod error;
 #[cfg(test)]

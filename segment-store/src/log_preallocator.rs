@@ -12,7 +12,7 @@ use tokio::sync::Notify;
 
 use crate::NodeError;
 use crate::context::Context;
-use crate::disk::{self, FileId, Pacer};
+use crate::disk::{self, FileId, ZeroFillPacer};
 use crate::log::{self, NodeLog};
 use crate::metrics::METRICS;
 use crate::outage::Outage;
@@ -28,7 +28,7 @@ pub(crate) struct LogPreallocator {
     /// Notified when an empty file is ready or cannot be created.
     settled: Notify,
     /// Controls how much of the new file should be zero-filled by now.
-    pacer: RefCell<Pacer>,
+    pacer: RefCell<ZeroFillPacer>,
     /// The device has no space for another log file.
     pub(crate) no_space: Outage,
 }
@@ -48,9 +48,9 @@ impl LogPreallocator {
     /// Advances zero-filling of the next file to match the active one. Called whenever the log has grown or needs a file.
     pub(crate) fn keep_up(&self) {
         let log = self.log.hot.borrow();
-        if log.spares() == 0 {
+        if log.spare_file_count() == 0 {
             self.requested.notify_one();
-            self.pacer.borrow().due(log.spare_due());
+            self.pacer.borrow().raise_target(log.zero_fill_target());
         }
     }
 
@@ -60,23 +60,23 @@ impl LogPreallocator {
         if !self.no_space.is_on() {
             self.settled.notified().await;
         }
-        !self.no_space.is_on() || self.log.hot.borrow().spares() > 0
+        !self.no_space.is_on() || self.log.hot.borrow().spare_file_count() > 0
     }
 
     /// Removes the pacing, for tests that write log without the node's tasks that would advance it.
     #[cfg(test)]
     pub(crate) fn all_is_due(&self) {
-        self.pacer.borrow().due(self.context.options.log_file_bytes);
+        self.pacer.borrow().raise_target(self.context.options.log_file_bytes);
     }
 
     /// Keeps one empty log file ready until the node fails.
     pub(crate) async fn run(self: Rc<LogPreallocator>) {
         while !self.context.has_failed() {
-            if self.log.hot.borrow().spares() > 0 {
+            if self.log.hot.borrow().spare_file_count() > 0 {
                 self.requested.notified().await;
                 continue;
             }
-            let number = self.log.hot.borrow().next_number();
+            let number = self.log.hot.borrow().next_file_number();
             match self.take_or_create_file(number).await {
                 Ok(file) => {
                     self.log.hot.borrow_mut().add_spare(number, file);
@@ -120,13 +120,13 @@ impl LogPreallocator {
     }
 
     async fn create_file(&self, name: &str) -> std::io::Result<FileId> {
-        let pacer = Pacer::default();
+        let pacer = ZeroFillPacer::default();
         // After the disk was full, write the whole file without pacing, since only that proves that there is space again.
-        pacer.due(match self.no_space.is_on() {
+        pacer.raise_target(match self.no_space.is_on() {
             true => self.context.options.log_file_bytes,
-            false => self.log.hot.borrow().spare_due(),
+            false => self.log.hot.borrow().zero_fill_target(),
         });
-        let pace = pacer.pace();
+        let pace = pacer.limit_handle();
         self.pacer.replace(pacer);
         self.context.disk.create_in_step(name, self.context.options.log_file_bytes, pace).await
     }

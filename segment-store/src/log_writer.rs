@@ -10,7 +10,7 @@ use std::pin::pin;
 use std::rc::Rc;
 use std::time::Duration;
 
-use sextant_node::logging::LONG;
+use sextant_node::logging::SLOW_OPERATION_THRESHOLD;
 use sextant_redo::BatchName;
 use sextant_redo::wire::{Reply, SegmentError};
 use tokio::sync::Notify;
@@ -20,8 +20,8 @@ use crate::NodeError;
 use crate::append_queue::AppendQueue;
 use crate::context::Context;
 use crate::core::{Entry, LogAddress, Store};
-use crate::disk::{AlignedBuf, Flush};
-use crate::log::{self, Group, LogFull, NodeLog, Prepared, Queued};
+use crate::disk::{AlignedBuf, FlushMethod};
+use crate::log::{self, LogFull, NodeLog, PreparedWrite, QueuedWrite, WriteGroup};
 use crate::log_preallocator::LogPreallocator;
 use crate::metrics::METRICS;
 use crate::node::Segments;
@@ -32,7 +32,7 @@ use crate::server::Replies;
 /// The state of the task that writes the hot log.
 pub(crate) struct LogWriter {
     pub(crate) context: Rc<Context>,
-    pub(crate) flush: Flush,
+    pub(crate) flush: FlushMethod,
     pub(crate) segments: Segments,
     pub(crate) log: Rc<NodeLog>,
     pub(crate) queue: Rc<AppendQueue>,
@@ -52,7 +52,7 @@ impl LogWriter {
                 self.queue.filled().await;
                 continue;
             }
-            let written = durable.as_ref().map_or(0, |group: &Group| group.buffer.len());
+            let written = durable.as_ref().map_or(0, |group: &WriteGroup| group.buffer.len());
             let pause = throttle.pause_after(written, &self.pressure);
             if !pause.is_zero() {
                 self.extend_log(durable.as_ref());
@@ -70,12 +70,15 @@ impl LogWriter {
 
     /// Writes the queued entries as one group, and meanwhile applies and acknowledges the previous group, `durable`. The returned
     /// group is durable but not applied, so the caller must immediately pass it to the next call.
-    pub(crate) async fn write_next_group(&self, durable: Option<Group>) -> Result<Option<Group>, NodeError> {
+    pub(crate) async fn write_next_group(
+        &self,
+        durable: Option<WriteGroup>,
+    ) -> Result<Option<WriteGroup>, NodeError> {
         self.extend_log(durable.as_ref());
         let since = self.queue.since();
         let next = self.queue.next_group(&mut self.log.hot.borrow_mut());
         match next {
-            Some(Ok(Prepared::Group(group))) => {
+            Some(Ok(PreparedWrite::Group(group))) => {
                 let mut written = pin!(self.write_group(group, since));
                 let mut durable = durable;
                 // The first poll hands the write to the disk.
@@ -87,7 +90,7 @@ impl LogWriter {
                 .await
                 .map(Some)
             }
-            Some(Ok(Prepared::Replies(replies))) => {
+            Some(Ok(PreparedWrite::Replies(replies))) => {
                 self.apply_and_reply(durable);
                 self.send_replies(replies.iter());
                 Ok(None)
@@ -107,7 +110,7 @@ impl LogWriter {
     }
 
     /// Durably writes a group whose first entry has been waiting since `since`.
-    async fn write_group(&self, mut group: Group, since: Duration) -> Result<Group, NodeError> {
+    async fn write_group(&self, mut group: WriteGroup, since: Duration) -> Result<WriteGroup, NodeError> {
         let Context { disk, host, .. } = &*self.context;
         let started = host.now();
         let len = group.buffer.len();
@@ -129,17 +132,17 @@ impl LogWriter {
     }
 
     /// Makes a durable group part of the log. [`LogWriter::apply_and_reply`] must follow before anything else runs.
-    fn extend_log(&self, durable: Option<&Group>) {
+    fn extend_log(&self, durable: Option<&WriteGroup>) {
         if let Some(group) = durable {
             self.log.hot.borrow_mut().advance_past(group);
         }
     }
 
     /// Applies the entries of a durable group, then replies to their senders.
-    fn apply_and_reply(&self, durable: Option<Group>) {
+    fn apply_and_reply(&self, durable: Option<WriteGroup>) {
         let Some(group) = durable else { return };
         self.apply(&group);
-        let Group { start, buffer, members, .. } = group;
+        let WriteGroup { start, buffer, members, .. } = group;
         if self.pressure.hot_pages.on_log_growth(buffer.len(), self.context.options.log_cache_bytes as usize)
         {
             self.materializer_wake.notify_one();
@@ -149,9 +152,9 @@ impl LogWriter {
         self.preallocator.keep_up();
     }
 
-    fn apply(&self, group: &Group) {
+    fn apply(&self, group: &WriteGroup) {
         let mut segments = self.segments.borrow_mut();
-        let before = segments.pending_records();
+        let before = segments.pending_record_count();
         for (queued, at) in &group.members {
             let Some(entry) = &queued.entry else {
                 continue;
@@ -164,7 +167,7 @@ impl LogWriter {
             self.apply_entry(&mut segments, entry, *at);
         }
         let low_mark = materializer::record_index_low_mark(&self.context.options);
-        if (before + 1..=segments.pending_records()).contains(&low_mark) {
+        if (before + 1..=segments.pending_record_count()).contains(&low_mark) {
             self.materializer_wake.notify_one();
         }
         self.queue.on_done(group.members.iter().filter_map(|(queued, _)| queued.entry.as_ref()));
@@ -183,12 +186,12 @@ impl LogWriter {
     }
 
     /// Replies to the senders of durable entries, with one write for each connection.
-    fn send_replies<'a>(&self, members: impl Iterator<Item = &'a Queued>) {
+    fn send_replies<'a>(&self, members: impl Iterator<Item = &'a QueuedWrite>) {
         let mut connections = Vec::new();
         let segments = self.segments.borrow();
         for queued in members {
             if let Some((ticket, answer)) = queued.answer {
-                self.replies.push(ticket, &segments.answer(answer));
+                self.replies.push(ticket, &segments.build_reply(answer));
                 if !connections.contains(&ticket.connection) {
                     connections.push(ticket.connection);
                 }
@@ -201,7 +204,7 @@ impl LogWriter {
     /// Refuses everything that is queued: the device has no space for more log.
     fn refuse_queued(&self) {
         let refused = self.queue.take_all();
-        self.segments.borrow_mut().forget_waiting();
+        self.segments.borrow_mut().discard_unwritten();
         self.queue.on_done(refused.iter().filter_map(|queued| queued.entry.as_ref()));
         for (ticket, _) in refused.into_iter().filter_map(|queued| queued.answer) {
             self.replies.push(ticket, &Reply::Error(SegmentError::DeviceFull));
@@ -211,12 +214,12 @@ impl LogWriter {
 }
 
 /// Logs a durable group, as a warning if it was slow. The batches are named as in the engine's log, for correlation.
-fn log_group_latency(group: &Group, time: Duration, write: Duration) {
+fn log_group_latency(group: &WriteGroup, time: Duration, write: Duration) {
     let headers =
         || group.members.iter().filter_map(|(queued, _)| queued.entry.as_ref().and_then(Entry::batch_header));
-    let batches = || display(BatchName::list(headers().map(BatchName::from)));
+    let batches = || display(BatchName::format_list(headers().map(BatchName::from)));
     let (ms, write_ms) = (time.as_millis() as u64, write.as_millis() as u64);
-    if time >= LONG {
+    if time >= SLOW_OPERATION_THRESHOLD {
         tracing::warn!(batches = batches(), ms, write_ms, "slow log write");
     } else {
         tracing::debug!(batches = batches(), ms, write_ms, "log is written");

@@ -69,7 +69,7 @@ impl Registration {
                     // The encryption report is rejected while the cluster has an older build, so retry with backoff.
                     beats = beats.wrapping_add(1);
                     if untold && (beats.is_power_of_two() || beats.is_multiple_of(ASK_AGAIN)) {
-                        untold = self.meta.node_encrypts(node).await.is_err();
+                        untold = self.meta.report_node_encrypted(node).await.is_err();
                     }
                 }
                 Err(error @ MetaError::Refused { .. }) => return error,

@@ -19,8 +19,8 @@ use crate::NodeError;
 use crate::admission::Admission;
 use crate::append_queue::AppendQueue;
 use crate::context::Context;
-use crate::core::{LogAddress, Store, Ticket};
-use crate::disk::{Disk, Flush};
+use crate::core::{LogAddress, ReplyAddress, Store};
+use crate::disk::{Disk, FlushMethod};
 use crate::health::RepairRequests;
 use crate::host::Host;
 use crate::log::{LogCache, LogIdentity, NodeLog};
@@ -89,7 +89,7 @@ impl Node {
     pub async fn open(
         disk: Rc<dyn Disk>,
         host: Rc<dyn Host>,
-        flush: Flush,
+        flush: FlushMethod,
         identity: LogIdentity,
         options: NodeOptions,
     ) -> Result<Rc<Node>, NodeError> {
@@ -105,7 +105,7 @@ impl Node {
         Ok(Node::assemble(Context::new(identity, options, disk, host), flush, data))
     }
 
-    fn assemble(context: Rc<Context>, flush: Flush, data: DataFolder) -> Rc<Node> {
+    fn assemble(context: Rc<Context>, flush: FlushMethod, data: DataFolder) -> Rc<Node> {
         let options = context.options;
         let segments: Segments = Rc::new(RefCell::new(data.segments));
         let cache = LogCache::new(options.log_cache_bytes as usize);
@@ -185,8 +185,8 @@ impl Node {
     }
 
     /// Handles a request. The reply goes to the ticket's connection, immediately or later, in no particular order. Immediate
-    /// replies are sent by the next [`Node::send`], because one socket read may deliver many requests.
-    pub fn on_request(&self, ticket: Ticket, request: Request) {
+    /// replies are sent by the next [`Node::flush_replies`], because one socket read may deliver many requests.
+    pub fn on_request(&self, ticket: ReplyAddress, request: Request) {
         if let Request::Archive { segment } = request {
             self.log.hold.request_archiving(segment);
         }
@@ -194,7 +194,7 @@ impl Node {
     }
 
     /// Sends the replies that are ready on a connection.
-    pub fn send(&self, connection: u64) {
+    pub fn flush_replies(&self, connection: u64) {
         self.replies.flush(connection);
     }
 
@@ -240,7 +240,7 @@ impl Node {
     }
 
     /// Resolves when the node has failed.
-    pub async fn failed(&self) -> NodeError {
+    pub async fn wait_for_failure(&self) -> NodeError {
         self.context.failure().await
     }
 

@@ -60,9 +60,9 @@ async fn serve(config: &SegmentConfig) -> Result<std::convert::Infallible, NodeE
     let connections_max = config.connections_max(open_files::limit())?;
     let mut data = DataDir::open(&config.data, "segment")?;
     let key = folder_key::open(config).await?;
-    disk_space::watch("data", &config.data);
+    disk_space::register_metrics("data", &config.data);
     let listener = net::bind(config.listen, "storage requests").await?;
-    cluster_transport::warn_if_open(config.listen);
+    cluster_transport::warn_if_unauthenticated(config.listen);
     let health = status_report::starting();
     let probe = health.clone();
     http::serve(config.http, move || probe.lock().clone()).await.map_err(NodeError::Http)?;
@@ -100,7 +100,7 @@ async fn serve(config: &SegmentConfig) -> Result<std::convert::Infallible, NodeE
     spawn_local(status_report::keep_fresh(node.clone(), health, config.listen));
     tracing::info!(node = %id, %cluster, listen = %config.listen, "storage node serves");
     tokio::select! {
-        failed = node.failed() => Err(failed),
+        failed = node.wait_for_failure() => Err(failed),
         refused = stay_registered(&registration, known, (cluster, id), &mut data) => Err(refused),
     }
 }

@@ -149,10 +149,10 @@ fn update_segments(node: &Node, shown: &mut Vec<Shown>, described: &mut Vec<Valu
             id: *id,
             epoch: segment.epochs().volume,
             scl: segment.scl(),
-            highest: chain.highest(),
+            highest: chain.highest_lsn(),
             vdl: segment.vdl(),
             log_start: chain.log_start(),
-            holes: chain.coverage().holes(),
+            holes: chain.coverage().hole_count(),
         };
         match shown.get_mut(at) {
             Some(before) if *before == now => continue,
@@ -165,9 +165,9 @@ fn update_segments(node: &Node, shown: &mut Vec<Shown>, described: &mut Vec<Valu
             "highest": now.highest, "vdl": now.vdl, "log_start": now.log_start, "holes": now.holes,
         });
     }
-    METRICS.pending_records.set(store.pending_records() as i64);
-    METRICS.log_batches.set(store.batches() as i64);
-    METRICS.map_blocks.set(store.map_blocks().0 as i64);
+    METRICS.pending_records.set(store.pending_record_count() as i64);
+    METRICS.log_batches.set(store.batch_count() as i64);
+    METRICS.map_blocks.set(store.map_block_counts().0 as i64);
 }
 
 #[cfg(test)]

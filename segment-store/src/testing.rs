@@ -16,9 +16,9 @@ use sextant_redo::{
 };
 
 use crate::NodeError;
-use crate::core::{LogAddress, PendingRecord, Ticket};
+use crate::core::{LogAddress, PendingRecord, ReplyAddress};
 use crate::disk::memory::{Image, MemoryDisk};
-use crate::disk::{Disk, EncryptedDisk, Flush, LocalFuture};
+use crate::disk::{Disk, EncryptedDisk, FlushMethod, LocalFuture};
 use crate::host::{Host, Job, TokioHost};
 use crate::log::LogIdentity;
 use crate::node::{Node, NodeOptions};
@@ -26,7 +26,7 @@ use crate::pages::read_many::PageOutcome;
 
 pub(crate) const SEGMENT: SegmentId = SegmentId { volume: VolumeId(7), pg: PgId(2) };
 pub(crate) const IDENTITY: LogIdentity = LogIdentity { cluster: ClusterId(0xc1), node: NodeId(5) };
-pub(crate) const DUMMY_TICKET: Ticket = Ticket { connection: 0, request: 0 };
+pub(crate) const DUMMY_TICKET: ReplyAddress = ReplyAddress { connection: 0, request: 0 };
 
 pub(crate) fn epochs(volume: u64) -> Epochs {
     Epochs { volume: VolumeEpoch(volume), membership: MembershipEpoch(1) }
@@ -139,8 +139,8 @@ pub(crate) async fn submit(node: &Rc<Node>, requests: Vec<Request>) -> Result<()
     }
     let mut durable = None;
     while durable.is_some() || !node.admission.queue.is_empty() {
-        if node.log.hot.borrow().spares() == 0 {
-            let number = node.log.hot.borrow().next_number();
+        if node.log.hot.borrow().spare_file_count() == 0 {
+            let number = node.log.hot.borrow().next_file_number();
             let making = node.preallocator.take_or_create_file(number);
             let (made, ()) = tokio::join!(making, async { node.preallocator.all_is_due() });
             let made = made.map_err(NodeError::disk(format!("making {}", crate::log::file_name(number))))?;
@@ -181,7 +181,7 @@ pub(crate) async fn open(image: Image) -> Result<(Rc<Node>, Rc<MemoryDisk>), Nod
 }
 
 pub(crate) async fn open_on(disk: Rc<MemoryDisk>) -> Result<Rc<Node>, NodeError> {
-    Node::open(seam(disk), Rc::new(TokioHost::new()), Flush::DsyncWrite, IDENTITY, options()).await
+    Node::open(seam(disk), Rc::new(TokioHost::new()), FlushMethod::DsyncWrite, IDENTITY, options()).await
 }
 
 /// A node in virtual time.
@@ -190,7 +190,7 @@ pub(crate) async fn open_with(
     clock: &Clock,
     options: NodeOptions,
 ) -> Result<Rc<Node>, NodeError> {
-    Node::open(seam(disk), Rc::new(clock.clone()), Flush::DsyncWrite, IDENTITY, options).await
+    Node::open(seam(disk), Rc::new(clock.clone()), FlushMethod::DsyncWrite, IDENTITY, options).await
 }
 
 /// A deterministic host with a virtual clock, which a sleep advances immediately.
@@ -233,7 +233,7 @@ pub(crate) fn block_on<T>(future: impl Future<Output = T>) -> T {
 
 /// Sets the page's checksum, which is otherwise updated only when a page is stored or sent.
 fn sealed(mut page: Page) -> Page {
-    sextant_redo::page::seal(&mut page.0);
+    sextant_redo::page::set_checksum(&mut page.0);
     page
 }
 
@@ -258,7 +258,7 @@ pub(crate) async fn read_several(node: &Rc<Node>, pages: &[u64], read_point: Lsn
         pages.iter().map(|page| slot.pages.plan(PageId(*page), at)).collect()
     };
     let page = |(built, _): PageOutcome| match built.ok()? {
-        PageResult::Image(image) => Some(Page::copy_of(image.first_chunk().expect("a page"))),
+        PageResult::Image(image) => Some(Page::from_bytes(image.first_chunk().expect("a page"))),
         PageResult::Zero => Some(sealed(Page::zero())),
         PageResult::Failed => None,
     };

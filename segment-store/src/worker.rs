@@ -10,9 +10,9 @@ use std::sync::mpsc::{SendError, Sender, channel};
 use tokio::sync::mpsc;
 
 /// A job for the worker thread. It returns a callback that delivers its result on the node's thread.
-pub type Job = Box<dyn FnOnce() -> Delivery + Send>;
+pub type Job = Box<dyn FnOnce() -> CompletionCallback + Send>;
 /// The callback that delivers the result of a [`Job`] on the node's thread.
-pub type Delivery = Box<dyn FnOnce() + Send>;
+pub type CompletionCallback = Box<dyn FnOnce() + Send>;
 
 /// The handle of the worker thread, which starts with the first job and exits when this is dropped.
 #[derive(Debug, Default)]
@@ -34,7 +34,7 @@ impl Worker {
 
 fn start() -> Option<Sender<Job>> {
     let (sender, jobs) = channel::<Job>();
-    let (done, mut deliveries) = mpsc::unbounded_channel::<Delivery>();
+    let (done, mut deliveries) = mpsc::unbounded_channel::<CompletionCallback>();
     let thread = std::thread::Builder::new().name("pages".into());
     // The send fails only if the node has stopped.
     match thread.spawn(move || jobs.into_iter().for_each(|job| drop(done.send(job())))) {

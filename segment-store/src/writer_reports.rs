@@ -74,7 +74,7 @@ pub(crate) async fn run(node: Rc<Node>, meta: MetaClient) {
         node.writers.news.notified().await;
         let mut pause = RETRY;
         for (volume, epoch, at) in node.writers.take() {
-            match meta.writer_commits(volume, epoch, host.now().saturating_sub(at)).await {
+            match meta.report_writer_progress(volume, epoch, host.now().saturating_sub(at)).await {
                 Ok(again) => pause = pause.min(again),
                 Err(error) => {
                     tracing::debug!(%volume, %error, "cannot report the writer's commit activity to the metadata leader")

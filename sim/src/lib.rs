@@ -24,6 +24,7 @@
 
 mod archive;
 mod clock;
+mod deprecated;
 pub mod disk;
 mod executor;
 mod meta;
@@ -39,4 +40,10 @@ mod writer;
 
 pub use sextant_invariants as invariants;
 pub use sextant_invariants::model;
-pub use world::{Failure, Run, play, run};
+pub use world::{Failure, RunResult, run, run_scenario};
+
+// Names that release 0.2.0 exported.
+#[deprecated(since = "0.3.0", note = "renamed to `RunResult`")]
+pub use self::RunResult as Run;
+#[deprecated(since = "0.3.0", note = "renamed to `run_scenario`")]
+pub use self::run_scenario as play;

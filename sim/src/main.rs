@@ -47,7 +47,7 @@ fn range(text: &str) -> Result<(u64, u64), String> {
 }
 
 fn named(name: &str) -> Result<&'static Scenario, String> {
-    scenario::named(name).ok_or_else(|| {
+    scenario::find_by_name(name).ok_or_else(|| {
         let all: Vec<&str> = scenario::ALL.iter().map(|scenario| scenario.name).collect();
         format!("there are {}", all.join(", "))
     })

@@ -8,12 +8,12 @@ use std::net::{Ipv4Addr, SocketAddr};
 use std::time::Duration;
 
 use sextant_meta::lease::Leases;
-use sextant_meta::promotion::Promotions;
+use sextant_meta::promotion::PromotionCoordinator;
 use sextant_meta::region::{RegionChange, Upstream};
-use sextant_meta::state::{Applied, Command, MetaState, NodeRecord, Outcome};
-use sextant_meta::{Grant, MetaError, Origin, VolumeInfo, WriterInfo};
+use sextant_meta::state::{Applied, Command, CommandResult, MetaState, NodeRecord};
+use sextant_meta::{LeaseGrant, MetaError, Origin, VolumeInfo, WriterInfo};
 use sextant_redo::{
-    AzId, ClusterId, Geometry, MembershipEpoch, NodeId, PgId, Segments, VolumeEpoch, VolumeId,
+    AzId, ClusterId, Geometry, MembershipEpoch, NodeId, PgId, SegmentLayout, VolumeEpoch, VolumeId,
 };
 
 use crate::clock::Clock;
@@ -64,7 +64,7 @@ pub(crate) enum MetaRequest {
 /// A successful response of the metadata service.
 #[derive(Debug, Clone)]
 pub(crate) enum MetaReply {
-    Granted(Grant),
+    Granted(LeaseGrant),
     /// The lease was renewed under this epoch, which is current.
     Renewed(VolumeEpoch),
     Volume(VolumeInfo),
@@ -78,7 +78,7 @@ struct Member {
     state: MetaState,
     applied: usize,
     leases: Leases,
-    promotions: Promotions,
+    promotions: PromotionCoordinator,
     clock: Clock,
 }
 
@@ -87,7 +87,7 @@ impl Member {
     fn catch_up(&mut self, log: &[Command]) -> Option<Result<Applied, MetaError>> {
         let mut last = None;
         for (at, command) in log.iter().enumerate().skip(self.applied) {
-            let Outcome(outcome) = self.state.apply(at as u64 + 1, command);
+            let CommandResult(outcome) = self.state.apply(at as u64 + 1, command);
             last = Some(outcome);
         }
         self.applied = log.len();
@@ -126,7 +126,7 @@ pub(crate) fn node_at(addr: SocketAddr) -> usize {
 impl Meta {
     pub(crate) fn new(
         nodes_per_az: usize,
-        shape: (Geometry, Segments),
+        shape: (Geometry, SegmentLayout),
         clocks: [Clock; MEMBERS],
         mutant: Option<Mutant>,
         origin: Option<Origin>,
@@ -135,7 +135,7 @@ impl Meta {
             state: MetaState::default(),
             applied: 0,
             leases: Leases::new(LEASE),
-            promotions: Promotions::default(),
+            promotions: PromotionCoordinator::default(),
             clock,
         };
         let mut meta = Meta {
@@ -156,7 +156,7 @@ impl Meta {
     fn found(
         &mut self,
         nodes_per_az: usize,
-        (geometry, segments): (Geometry, Segments),
+        (geometry, segments): (Geometry, SegmentLayout),
         origin: Option<Origin>,
     ) -> Result<(), MetaError> {
         self.apply(Command::InitCluster { cluster: CLUSTER })?;
@@ -195,7 +195,7 @@ impl Meta {
         self.deposed = None;
         let leader = &mut self.members[member];
         leader.catch_up(&self.log);
-        leader.leases.lead(self.term, leader.now(now));
+        leader.leases.become_leader(self.term, leader.now(now));
         leader.promotions.step_down();
     }
 
@@ -352,7 +352,7 @@ impl Meta {
         let (a, b) = ((a, self.state().volume(a)?.epoch), (b, self.state().volume(b)?.epoch));
         let leader = &mut self.members[self.leader];
         let clock = leader.now(now);
-        [a, b].into_iter().for_each(|(volume, epoch)| leader.leases.grants(volume, epoch, clock));
+        [a, b].into_iter().for_each(|(volume, epoch)| leader.leases.begin_grant(volume, epoch, clock));
         self.apply(Command::ExchangeNames { a, b }).map(|_| MetaReply::Done)
     }
 
@@ -370,24 +370,26 @@ impl Meta {
 
     fn renewed(&mut self, id: VolumeId, epoch: VolumeEpoch, now: Time) {
         let leader = &mut self.members[self.leader];
-        leader.leases.renewed(id, epoch, leader.now(now));
+        leader.leases.record_renewal(id, epoch, leader.now(now));
     }
 
-    fn acquire(&mut self, now: Time, id: VolumeId, instance: String) -> Result<Grant, MetaError> {
+    fn acquire(&mut self, now: Time, id: VolumeId, instance: String) -> Result<LeaseGrant, MetaError> {
         let leader = &mut self.members[self.leader];
         let clock = leader.now(now);
         let record = leader.state.volume(id)?;
-        let (expected, holder) = (record.epoch, record.holder().map(ToOwned::to_owned));
+        let (expected, holder) = (record.epoch, record.lease_holder().map(ToOwned::to_owned));
         let held = (expected, holder.as_deref());
-        let free =
-            leader.promotions.asks(&leader.leases, (id, &instance), held, clock).map_err(|remaining| {
+        let free = leader
+            .promotions
+            .on_acquire_request(&leader.leases, (id, &instance), held, clock)
+            .map_err(|remaining| {
                 let remaining_ms = remaining.as_millis().max(1) as u64;
                 MetaError::LeaseHeld { holder: holder.clone().unwrap_or_default(), remaining_ms }
             })?;
         let lease_ms = LEASE.as_millis() as u64;
         if self.mutant == Some(Mutant::LeaseInsteadOfEpoch) && expected.0 > 0 {
             let volume = leader.state.volume_info(id)?;
-            return Ok(Grant { epoch: expected, lease_ms, volume });
+            return Ok(LeaseGrant { epoch: expected, lease_ms, volume });
         }
         let writer = WriterInfo {
             instance: instance.clone(),
@@ -398,8 +400,8 @@ impl Meta {
         match self.apply(Command::Acquire { volume: id, expected, writer })? {
             Applied::Volume(volume) => {
                 self.renewed(id, volume.epoch, now);
-                self.members[self.leader].promotions.granted(id, &instance, free, clock);
-                Ok(Grant { epoch: volume.epoch, lease_ms, volume })
+                self.members[self.leader].promotions.record_grant(id, &instance, free, clock);
+                Ok(LeaseGrant { epoch: volume.epoch, lease_ms, volume })
             }
             _ => Err(MetaError::Refused { reason: "the state machine answered something else".into() }),
         }

@@ -4,10 +4,10 @@
 
 use std::time::Duration;
 
-use sextant_redo::Segments;
+use sextant_redo::SegmentLayout;
 use sextant_segment_store::health::HealthOptions;
 
-use crate::disk::Reliability;
+use crate::disk::DiskFaultRates;
 use crate::rng::Rng;
 use crate::schedule::{MS, SECOND, Time};
 
@@ -115,7 +115,7 @@ pub struct Profile {
     /// Pages per protection group.
     pub pages_per_pg: u64,
     /// The kinds of segments in each protection group.
-    pub segments: Segments,
+    pub segments: SegmentLayout,
     /// LSN allocation limit.
     pub lal: u64,
     /// The size of a log file, in bytes.
@@ -147,7 +147,7 @@ pub struct Profile {
     /// The mean latency of a log write.
     pub write_time: Time,
     /// The rates of failed and corrupted reads.
-    pub reliability: Reliability,
+    pub reliability: DiskFaultRates,
     /// The rate of lost writes on the one faulty disk, in parts per million.
     pub lost_writes_ppm: u64,
     /// The rate of misdirected writes on the one faulty disk, in parts per million.
@@ -196,7 +196,7 @@ impl Profile {
             nodes_per_az: 2,
             groups: 2,
             pages_per_pg: 4,
-            segments: Segments::Full,
+            segments: SegmentLayout::Full,
             lal: 1 << 20,
             log_file_bytes: 128 << 10,
             log_budget_files: 100_000,
@@ -216,7 +216,7 @@ impl Profile {
             duplicate_ppm: 0,
             reorder: false,
             write_time: 500,
-            reliability: Reliability::default(),
+            reliability: DiskFaultRates::default(),
             lost_writes_ppm: 0,
             misdirected_ppm: 0,
             commit_gap: 5 * MS,
@@ -243,20 +243,20 @@ impl Profile {
     /// not affect the runs of seeds that do not use them.
     #[must_use]
     pub(crate) fn of_seed(seed: u64, rng: &mut Rng) -> Profile {
-        let mut profile = Profile::draw(rng);
-        if Rng::new(seed ^ TAILS).percent(40) {
-            profile.segments = Segments::FullTail;
+        let mut profile = Profile::random(rng);
+        if Rng::new(seed ^ TAILS).chance_percent(40) {
+            profile.segments = SegmentLayout::FullTail;
         }
         let mut replicas = Rng::new(seed ^ REPLICAS);
-        if replicas.percent(50) {
+        if replicas.chance_percent(50) {
             profile.replicas = replicas.between(1, 3) as usize;
         }
         let mut archives = Rng::new(seed ^ ARCHIVES);
         // An archiver that does not return is replaced only after minutes.
-        if archives.percent(30) && profile.nodes_per_az == 2 && profile.has_good_disks() {
+        if archives.chance_percent(30) && profile.nodes_per_az == 2 && profile.has_good_disks() {
             profile.archive = true;
-            profile.restores = archives.percent(50);
-            profile.branches = archives.percent(70);
+            profile.restores = archives.chance_percent(50);
+            profile.branches = archives.chance_percent(70);
         }
         if profile.branches {
             profile.make_room_for_images();
@@ -266,19 +266,22 @@ impl Profile {
 
     /// Generates a random profile.
     #[must_use]
-    pub fn draw(rng: &mut Rng) -> Profile {
-        let exists = |rng: &mut Rng, percent| rng.percent(percent);
+    pub fn random(rng: &mut Rng) -> Profile {
+        let exists = |rng: &mut Rng, percent| rng.chance_percent(percent);
         let lossy = exists(rng, 50);
-        let faults =
-            Fault::ALL.iter().filter(|_| rng.percent(45)).map(|fault| (*fault, fault.weight())).collect();
+        let faults = Fault::ALL
+            .iter()
+            .filter(|_| rng.chance_percent(45))
+            .map(|fault| (*fault, fault.weight()))
+            .collect();
         let bad_reads = exists(rng, 30);
-        let nodes_per_az = if rng.percent(70) { 2 } else { 3 };
+        let nodes_per_az = if rng.chance_percent(70) { 2 } else { 3 };
         let peers_silent = exists(rng, 25);
         let mut profile = Profile {
             nodes_per_az,
             groups: rng.between(1, 4) as u32,
             pages_per_pg: rng.between(2, 10),
-            segments: Segments::Full,
+            segments: SegmentLayout::Full,
             lal: [4 << 10, 16 << 10, 128 << 10, 1 << 20][rng.index(4)],
             log_file_bytes: [64 << 10, 128 << 10, 512 << 10][rng.index(3)],
             log_budget_files: [2, 4, 16, 64][rng.index(4)],
@@ -296,12 +299,12 @@ impl Profile {
             delay: [200, MS, 3 * MS, 10 * MS][rng.index(4)],
             loss_ppm: if lossy { [1_000, 10_000, 20_000, 50_000, 100_000, 300_000][rng.index(6)] } else { 0 },
             duplicate_ppm: if exists(rng, 40) { [1_000, 30_000, 150_000][rng.index(3)] } else { 0 },
-            reorder: rng.percent(60),
+            reorder: rng.chance_percent(60),
             write_time: [100, 500, 3 * MS][rng.index(3)],
-            reliability: Reliability {
+            reliability: DiskFaultRates {
                 read_errors_ppm: if bad_reads { 5_000 } else { 0 },
                 read_flips_ppm: if bad_reads { 10_000 } else { 0 },
-                ..Reliability::default()
+                ..DiskFaultRates::default()
             },
             lost_writes_ppm: if exists(rng, 15) { 3_000 } else { 0 },
             misdirected_ppm: if exists(rng, 10) { 3_000 } else { 0 },
@@ -353,7 +356,7 @@ impl Profile {
 
     /// Whether nodes may discard unarchived log because they run out of memory or disk space.
     #[must_use]
-    pub fn may_have_gaps(&self) -> bool {
+    pub fn can_have_archive_gaps(&self) -> bool {
         self.pending_records_max < 100_000 || self.faults.iter().any(|(fault, _)| *fault == Fault::FullDisk)
     }
 
@@ -361,14 +364,14 @@ impl Profile {
     fn keep_all_log(&mut self) {
         self.log_budget_files = self.log_budget_files.max(100_000);
         self.pending_records_max = self.pending_records_max.max(1_000_000);
-        self.reliability = Reliability::default();
+        self.reliability = DiskFaultRates::default();
         (self.lost_writes_ppm, self.misdirected_ppm) = (0, 0);
         self.faults.retain(|(fault, _)| *fault != Fault::Rot);
     }
 
     /// Chooses the kind of the next fault, by weight.
     #[must_use]
-    pub fn fault(&self, rng: &mut Rng) -> Option<Fault> {
+    pub fn choose_fault(&self, rng: &mut Rng) -> Option<Fault> {
         let total: u64 = self.faults.iter().map(|(_, weight)| weight).sum();
         let mut at = rng.below(total);
         self.faults.iter().find_map(|(fault, weight)| {

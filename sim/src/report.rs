@@ -8,7 +8,7 @@ use std::time::{Duration, Instant};
 use sextant_sim::mutant::Mutant;
 use sextant_sim::scenario::{ALL, Scenario};
 use sextant_sim::stats::Stats;
-use sextant_sim::{Run, play, run};
+use sextant_sim::{RunResult, run, run_scenario};
 
 /// The number of seeds in each range that are run twice, to check determinism.
 const TWICE: u64 = 5;
@@ -33,10 +33,10 @@ pub(crate) enum Plan {
 }
 
 impl Plan {
-    fn run(self, mutant: Option<Mutant>, trace: bool) -> Run {
+    fn run(self, mutant: Option<Mutant>, trace: bool) -> RunResult {
         match self {
             Plan::Seed(seed) => run(seed, mutant, trace),
-            Plan::Scenario(scenario) => play(scenario, mutant, trace),
+            Plan::Scenario(scenario) => run_scenario(scenario, mutant, trace),
         }
     }
 
@@ -58,7 +58,7 @@ impl std::fmt::Display for Plan {
 }
 
 /// Prints a failure: its time, the violation, the last events, and the command that replays it.
-fn print_failure(plan: Plan, mutant: Option<Mutant>, found: &Run) {
+fn print_failure(plan: Plan, mutant: Option<Mutant>, found: &RunResult) {
     let Some(failure) = &found.failure else { return };
     println!("{plan} FAILED at {} us, sextant-sim {}", failure.at, env!("CARGO_PKG_VERSION"));
     println!("  {}", failure.violation);
@@ -121,7 +121,7 @@ impl Progress {
 }
 
 /// Runs a seed, twice if it is among the first of the range. The flag is false if the two runs differed.
-fn run_seed(seed: u64, from: u64, mutant: Option<Mutant>) -> (Run, bool) {
+fn run_seed(seed: u64, from: u64, mutant: Option<Mutant>) -> (RunResult, bool) {
     let found = run(seed, mutant, false);
     let again = (seed < from + TWICE).then(|| run(seed, mutant, false));
     let equal = again.is_none_or(|again| (again.hash, &again.stats) == (found.hash, &found.stats));

@@ -25,11 +25,11 @@ impl Rng {
 
     /// Derives a new generator that is independent of this one's further use.
     pub fn fork(&mut self) -> Rng {
-        Rng::new(self.bits())
+        Rng::new(self.next_u64())
     }
 
     /// Returns 64 random bits.
-    pub fn bits(&mut self) -> u64 {
+    pub fn next_u64(&mut self) -> u64 {
         let s = &mut self.state;
         let result = s[1].wrapping_mul(5).rotate_left(7).wrapping_mul(9);
         let t = s[1] << 17;
@@ -45,7 +45,7 @@ impl Rng {
     /// Returns a number below `n`, or 0 if `n` is 0.
     pub fn below(&mut self, n: u64) -> u64 {
         // The bias of 2^-64 * n is negligible for tests.
-        ((u128::from(self.bits()) * u128::from(n)) >> 64) as u64
+        ((u128::from(self.next_u64()) * u128::from(n)) >> 64) as u64
     }
 
     /// Returns a number in `low..=high`.
@@ -59,12 +59,12 @@ impl Rng {
     }
 
     /// Returns true with a probability of `millionths` in a million.
-    pub fn ppm(&mut self, millionths: u64) -> bool {
+    pub fn chance_ppm(&mut self, millionths: u64) -> bool {
         millionths > 0 && self.below(1_000_000) < millionths
     }
 
     /// Returns true with a probability of `hundredths` percent.
-    pub fn percent(&mut self, hundredths: u64) -> bool {
+    pub fn chance_percent(&mut self, hundredths: u64) -> bool {
         self.below(100) < hundredths
     }
 
@@ -72,7 +72,7 @@ impl Rng {
     /// floating-point logarithms differ between machines.
     pub fn exponential(&mut self, mean: u64) -> u64 {
         // Approximates -ln(u) within 6%: leading zero bits select the power of two, and the low bits interpolate linearly.
-        let bits = self.bits();
+        let bits = self.next_u64();
         let octaves = u64::from((bits >> 32).leading_zeros().saturating_sub(32)).min(20);
         let inside = bits & 0xffff;
         let ln2_per_mille = 693;
@@ -87,7 +87,7 @@ mod tests {
     #[test]
     fn the_stream_of_a_seed_never_changes() {
         let mut rng = Rng::new(42);
-        let first: Vec<u64> = (0..3).map(|_| rng.bits()).collect();
+        let first: Vec<u64> = (0..3).map(|_| rng.next_u64()).collect();
         assert_eq!(first, [0x15780b2e0c2ec716, 0x6104d9866d113a7e, 0xae17533239e499a1]);
     }
 

@@ -31,19 +31,19 @@ impl<E> Ord for Entry<E> {
 }
 
 /// The event queue and the current virtual time.
-pub struct Schedule<E> {
+pub struct EventQueue<E> {
     heap: BinaryHeap<Entry<E>>,
     now: Time,
     created: u64,
 }
 
-impl<E> Default for Schedule<E> {
+impl<E> Default for EventQueue<E> {
     fn default() -> Self {
-        Schedule { heap: BinaryHeap::new(), now: 0, created: 0 }
+        EventQueue { heap: BinaryHeap::new(), now: 0, created: 0 }
     }
 }
 
-impl<E> Schedule<E> {
+impl<E> EventQueue<E> {
     /// Returns the current virtual time, which is the time of the last event popped.
     #[must_use]
     pub fn now(&self) -> Time {
@@ -51,14 +51,14 @@ impl<E> Schedule<E> {
     }
 
     /// Schedules `event` for time `at`, or for now if that is in the past.
-    pub fn at(&mut self, at: Time, event: E) {
+    pub fn schedule_at(&mut self, at: Time, event: E) {
         self.created += 1;
         self.heap.push(Entry { key: Reverse((at.max(self.now), self.created)), event });
     }
 
     /// Schedules `event` for `after` from now.
-    pub fn after(&mut self, after: Time, event: E) {
-        self.at(self.now + after, event);
+    pub fn schedule_after(&mut self, after: Time, event: E) {
+        self.schedule_at(self.now + after, event);
     }
 
     /// Removes the next event and advances the time to it.
@@ -69,17 +69,21 @@ impl<E> Schedule<E> {
     }
 }
 
+// Names that release 0.2.0 exported.
+#[deprecated(since = "0.3.0", note = "renamed to `EventQueue`")]
+pub use self::EventQueue as Schedule;
+
 #[cfg(test)]
 mod tests {
     use super::*;
 
     #[test]
     fn events_come_by_time_and_then_in_order() {
-        let mut schedule = Schedule::default();
-        schedule.at(5, "c");
-        schedule.at(1, "a");
-        schedule.at(5, "d");
-        schedule.at(2, "b");
+        let mut schedule = EventQueue::default();
+        schedule.schedule_at(5, "c");
+        schedule.schedule_at(1, "a");
+        schedule.schedule_at(5, "d");
+        schedule.schedule_at(2, "b");
         let order: Vec<_> = std::iter::from_fn(|| schedule.pop()).collect();
         assert_eq!(order, ["a", "b", "c", "d"]);
         assert_eq!(schedule.now(), 5);

@@ -58,12 +58,12 @@ pub struct Stats {
 
 impl Stats {
     /// Counts a fault.
-    pub fn fault(&mut self, kind: &'static str) {
-        self.faults_add(kind, 1);
+    pub fn record_fault(&mut self, kind: &'static str) {
+        self.record_faults(kind, 1);
     }
 
     /// Adds `count` faults of one kind.
-    pub fn faults_add(&mut self, kind: &'static str, count: u64) {
+    pub fn record_faults(&mut self, kind: &'static str, count: u64) {
         if count > 0 {
             *self.faults.entry(kind).or_default() += count;
         }
@@ -74,7 +74,7 @@ impl Stats {
         self.seeds += other.seeds;
         self.events += other.events;
         self.time += other.time;
-        other.faults.iter().for_each(|(kind, count)| self.faults_add(kind, *count));
+        other.faults.iter().for_each(|(kind, count)| self.record_faults(kind, *count));
         self.openings += other.openings;
         self.writers += other.writers;
         self.restarts += other.restarts;

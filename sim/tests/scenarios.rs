@@ -1,13 +1,13 @@
 //! Tests that each scenario passes without a mutant and detects the mutants that it lists.
 
 use sextant_sim::mutant::Mutant;
-use sextant_sim::play;
+use sextant_sim::run_scenario;
 use sextant_sim::scenario::ALL;
 
 #[test]
 fn scenarios_are_clean() {
     for scenario in ALL {
-        let found = play(scenario, None, false);
+        let found = run_scenario(scenario, None, false);
         assert!(found.failure.is_none(), "{}: {:?}", scenario.name, found.failure);
         assert!(
             found.stats.acked > 0 && found.stats.pages > 0,
@@ -22,7 +22,7 @@ fn scenarios_are_clean() {
 fn scenarios_catch_what_they_name() {
     for scenario in ALL {
         for mutant in scenario.catches {
-            let found = play(scenario, Some(*mutant), false);
+            let found = run_scenario(scenario, Some(*mutant), false);
             assert!(found.failure.is_some(), "{} survives {}", mutant.name(), scenario.name);
         }
     }
@@ -31,7 +31,7 @@ fn scenarios_catch_what_they_name() {
 #[test]
 fn a_scenario_is_one_run() {
     for scenario in ALL {
-        let (a, b) = (play(scenario, None, false), play(scenario, None, true));
+        let (a, b) = (run_scenario(scenario, None, false), run_scenario(scenario, None, true));
         assert_eq!((a.hash, a.stats), (b.hash, b.stats), "{}", scenario.name);
     }
 }

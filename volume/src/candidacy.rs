@@ -5,29 +5,29 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use parking_lot::Mutex;
-use sextant_meta::promotion::Standing;
+use sextant_meta::promotion::CandidateStatus;
 use sextant_redo::Lsn;
 
 /// An engine's current standing as a failover candidate. Clones share the same state.
 #[derive(Debug, Clone)]
-pub struct Candidacy(Arc<Mutex<Standing>>);
+pub struct Candidacy(Arc<Mutex<CandidateStatus>>);
 
 impl Candidacy {
     /// Creates the standing of an engine that follows no writer yet. `capacity` is the size of its page cache in bytes.
     #[must_use]
-    pub fn waiting(tier: u8, capacity: u64) -> Candidacy {
-        Candidacy(Arc::new(Mutex::new(Standing::waiting(tier, capacity))))
+    pub fn without_writer(tier: u8, capacity: u64) -> Candidacy {
+        Candidacy(Arc::new(Mutex::new(CandidateStatus::not_following(tier, capacity))))
     }
 
     /// Returns the current standing, to be sent to the metadata leader.
     #[must_use]
-    pub fn standing(&self) -> Standing {
+    pub fn standing(&self) -> CandidateStatus {
         *self.0.lock()
     }
 
     /// Records that the engine has all log up to `received`. `unheard` is the time since it last heard from a writer that can
     /// commit, or `None` if it is not listening to a writer.
-    pub fn note(&self, received: Lsn, unheard: Option<Duration>) {
+    pub fn record_progress(&self, received: Lsn, unheard: Option<Duration>) {
         let mut standing = self.0.lock();
         standing.received = received;
         standing.unheard_ms = unheard.map(|time| u64::try_from(time.as_millis()).unwrap_or(u64::MAX));

@@ -3,11 +3,15 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use sextant_meta::{Candidate, CandidateReply, Grant, MetaClient, MetaError, PgInfo, Renewal, VolumeInfo};
-use sextant_redo::{ClusterId, Geometry, MembershipEpoch, NodeId, PgId, Segments, VolumeEpoch, VolumeId};
+use sextant_meta::{
+    Candidate, CandidateReply, LeaseGrant, LeaseRenewal, MetaClient, MetaError, PgInfo, VolumeInfo,
+};
+use sextant_redo::{
+    ClusterId, Geometry, MembershipEpoch, NodeId, PgId, SegmentLayout, VolumeEpoch, VolumeId,
+};
 
 use crate::host::LocalFuture;
-use crate::past::Past;
+use crate::past::PointInTimeReader;
 use crate::{Candidacy, VolumeError};
 
 /// The number of metadata members that a renewal can try in turn before the lease expires.
@@ -27,30 +31,30 @@ pub struct Instance {
 }
 
 /// A future for a metadata response. Every request is safe to retry.
-pub type Answer<'a, T> = LocalFuture<'a, Result<T, MetaError>>;
+pub type MetaFuture<'a, T> = LocalFuture<'a, Result<T, MetaError>>;
 
 /// The metadata operations that the driver needs. See the corresponding methods of [`MetaClient`] for their errors.
-pub trait Directory {
+pub trait MetadataService {
     /// Returns the cluster's ID.
-    fn cluster(&self) -> Answer<'_, ClusterId>;
+    fn cluster(&self) -> MetaFuture<'_, ClusterId>;
 
     /// Returns the volume called `name`, creating it if it does not exist.
     fn create_volume<'a>(
         &'a self,
         name: &'a str,
         geometry: Geometry,
-        segments: Segments,
-    ) -> Answer<'a, VolumeInfo>;
+        segments: SegmentLayout,
+    ) -> MetaFuture<'a, VolumeInfo>;
 
     /// Returns the current metadata of the volume called `name`.
-    fn volume<'a>(&'a self, name: &'a str) -> Answer<'a, VolumeInfo>;
+    fn volume<'a>(&'a self, name: &'a str) -> MetaFuture<'a, VolumeInfo>;
 
     /// Requests the right to write, which comes with the next volume epoch.
-    fn acquire<'a>(&'a self, volume: VolumeId, instance: &'a Instance) -> Answer<'a, Grant>;
+    fn acquire<'a>(&'a self, volume: VolumeId, instance: &'a Instance) -> MetaFuture<'a, LeaseGrant>;
 
     /// Requests the right to write as one of several candidates, among which the metadata service chooses. Waits for a while, and
     /// then fails with [`MetaError::LeaseHeld`].
-    fn attend<'a>(&'a self, volume: VolumeId, instance: &'a Instance) -> Answer<'a, Grant> {
+    fn attend<'a>(&'a self, volume: VolumeId, instance: &'a Instance) -> MetaFuture<'a, LeaseGrant> {
         self.acquire(volume, instance)
     }
 
@@ -62,10 +66,10 @@ pub trait Directory {
         instance: &'a Instance,
         epoch: VolumeEpoch,
         lease: Duration,
-    ) -> Answer<'a, Renewal>;
+    ) -> MetaFuture<'a, LeaseRenewal>;
 
     /// Returns a separate client for the lease renewal thread, or `None` in the single-threaded simulator.
-    fn for_lease_thread(&self) -> Option<Box<dyn Directory + Send>> {
+    fn for_lease_thread(&self) -> Option<Box<dyn MetadataService + Send>> {
         None
     }
 
@@ -76,10 +80,10 @@ pub trait Directory {
         instance: &'a Instance,
         epoch: VolumeEpoch,
         successor: Option<&'a str>,
-    ) -> Answer<'a, ()>;
+    ) -> MetaFuture<'a, ()>;
 
     /// Adds the volume's next protection group.
-    fn add_pg(&self, volume: VolumeId, epoch: VolumeEpoch, pg: PgId) -> Answer<'_, VolumeInfo>;
+    fn add_pg(&self, volume: VolumeId, epoch: VolumeEpoch, pg: PgId) -> MetaFuture<'_, VolumeInfo>;
 
     /// Records that the segment on `node` was created under the given membership epoch.
     fn mark_created(
@@ -88,21 +92,21 @@ pub trait Directory {
         epoch: VolumeEpoch,
         pg: (PgId, MembershipEpoch),
         node: NodeId,
-    ) -> Answer<'_, VolumeInfo>;
+    ) -> MetaFuture<'_, VolumeInfo>;
 
-    /// Like [`Directory::add_pg`], but returns only the new group.
-    fn add_group(&self, volume: VolumeId, epoch: VolumeEpoch, pg: PgId) -> Answer<'_, PgInfo> {
+    /// Like [`MetadataService::add_pg`], but returns only the new group.
+    fn add_group(&self, volume: VolumeId, epoch: VolumeEpoch, pg: PgId) -> MetaFuture<'_, PgInfo> {
         Box::pin(async move { self.add_pg(volume, epoch, pg).await?.into_group(pg) })
     }
 
-    /// Like [`Directory::mark_created`], but does not return the volume's metadata.
+    /// Like [`MetadataService::mark_created`], but does not return the volume's metadata.
     fn mark_copy(
         &self,
         volume: VolumeId,
         epoch: VolumeEpoch,
         pg: (PgId, MembershipEpoch),
         node: NodeId,
-    ) -> Answer<'_, ()> {
+    ) -> MetaFuture<'_, ()> {
         Box::pin(async move { self.mark_created(volume, epoch, pg, node).await.map(drop) })
     }
 
@@ -113,7 +117,7 @@ pub trait Directory {
         epoch: VolumeEpoch,
         pg: PgId,
         new: NodeId,
-    ) -> Answer<'_, VolumeInfo>;
+    ) -> MetaFuture<'_, VolumeInfo>;
 
     /// Completes a replacement by removing the old member of `pair`.
     fn finish_replacement(
@@ -122,15 +126,15 @@ pub trait Directory {
         pg: PgId,
         membership: MembershipEpoch,
         pair: (NodeId, NodeId),
-    ) -> Answer<'_, VolumeInfo>;
+    ) -> MetaFuture<'_, VolumeInfo>;
 
     /// Returns a reader for the pages that a branch has only in its origin, or `None` if the volume has all its pages.
-    fn past(&self, volume: &VolumeInfo) -> Option<Arc<Past>> {
-        Past::of_branch(volume)
+    fn past(&self, volume: &VolumeInfo) -> Option<Arc<PointInTimeReader>> {
+        PointInTimeReader::for_branch(volume)
     }
 
     /// Records that the volume no longer needs its origin.
-    fn forget_origin(&self, volume: VolumeId, _: VolumeEpoch) -> Answer<'_, VolumeInfo> {
+    fn forget_origin(&self, volume: VolumeId, _: VolumeEpoch) -> MetaFuture<'_, VolumeInfo> {
         Box::pin(std::future::ready(Err(MetaError::UnknownVolumeId { id: volume })))
     }
 
@@ -141,11 +145,11 @@ pub trait Directory {
         epoch: VolumeEpoch,
         pg: PgId,
         membership: MembershipEpoch,
-    ) -> Answer<'_, VolumeInfo>;
+    ) -> MetaFuture<'_, VolumeInfo>;
 }
 
-impl Directory for MetaClient {
-    fn cluster(&self) -> Answer<'_, ClusterId> {
+impl MetadataService for MetaClient {
+    fn cluster(&self) -> MetaFuture<'_, ClusterId> {
         Box::pin(async { Ok(MetaClient::cluster(self).await?.cluster) })
     }
 
@@ -153,26 +157,26 @@ impl Directory for MetaClient {
         &'a self,
         name: &'a str,
         geometry: Geometry,
-        segments: Segments,
-    ) -> Answer<'a, VolumeInfo> {
+        segments: SegmentLayout,
+    ) -> MetaFuture<'a, VolumeInfo> {
         Box::pin(self.create_volume(name, geometry, segments))
     }
 
-    fn volume<'a>(&'a self, name: &'a str) -> Answer<'a, VolumeInfo> {
+    fn volume<'a>(&'a self, name: &'a str) -> MetaFuture<'a, VolumeInfo> {
         Box::pin(self.volume(name))
     }
 
-    fn acquire<'a>(&'a self, volume: VolumeId, instance: &'a Instance) -> Answer<'a, Grant> {
+    fn acquire<'a>(&'a self, volume: VolumeId, instance: &'a Instance) -> MetaFuture<'a, LeaseGrant> {
         Box::pin(self.acquire_writer(volume, &instance.name, &instance.advertise, &instance.http))
     }
 
-    fn attend<'a>(&'a self, volume: VolumeId, instance: &'a Instance) -> Answer<'a, Grant> {
+    fn attend<'a>(&'a self, volume: VolumeId, instance: &'a Instance) -> MetaFuture<'a, LeaseGrant> {
         Box::pin(async move {
             loop {
                 let Instance { name, advertise, http, standing } = instance.clone();
                 let standing = standing.standing();
                 let candidate = Candidate { volume, instance: name, advertise, http, epoch: None, standing };
-                match MetaClient::attend(self, &candidate).await {
+                match MetaClient::poll_as_candidate(self, &candidate).await {
                     Ok(CandidateReply::Granted(grant)) => return Ok(grant),
                     Ok(CandidateReply::TellAnew) => {}
                     Ok(CandidateReply::Writer { writer, remaining_ms, .. }) => {
@@ -182,7 +186,7 @@ impl Directory for MetaClient {
                     }
                     // The metadata leader runs an older version that lacks this request.
                     Err(MetaError::NotKnownYet { .. }) => {
-                        return Directory::acquire(self, volume, instance).await;
+                        return MetadataService::acquire(self, volume, instance).await;
                     }
                     Err(error) => return Err(error),
                 }
@@ -196,15 +200,15 @@ impl Directory for MetaClient {
         instance: &'a Instance,
         epoch: VolumeEpoch,
         lease: Duration,
-    ) -> Answer<'a, Renewal> {
+    ) -> MetaFuture<'a, LeaseRenewal> {
         Box::pin(async move {
-            let client = self.with_deadline(lease).with_attempts_of(lease / TRIES);
-            client.renew(volume, &instance.name, epoch).await
+            let client = self.with_deadline(lease).with_attempt_timeout(lease / TRIES);
+            client.renew_lease(volume, &instance.name, epoch).await
         })
     }
 
-    fn for_lease_thread(&self) -> Option<Box<dyn Directory + Send>> {
-        Some(Box::new(self.detached()))
+    fn for_lease_thread(&self) -> Option<Box<dyn MetadataService + Send>> {
+        Some(Box::new(self.with_own_connections()))
     }
 
     fn release<'a>(
@@ -213,14 +217,14 @@ impl Directory for MetaClient {
         instance: &'a Instance,
         epoch: VolumeEpoch,
         successor: Option<&'a str>,
-    ) -> Answer<'a, ()> {
+    ) -> MetaFuture<'a, ()> {
         match successor {
-            Some(successor) => Box::pin(self.hand_over(volume, &instance.name, epoch, successor)),
-            None => Box::pin(self.release(volume, &instance.name, epoch)),
+            Some(successor) => Box::pin(self.hand_over_lease(volume, &instance.name, epoch, successor)),
+            None => Box::pin(self.release_lease(volume, &instance.name, epoch)),
         }
     }
 
-    fn add_pg(&self, volume: VolumeId, epoch: VolumeEpoch, pg: PgId) -> Answer<'_, VolumeInfo> {
+    fn add_pg(&self, volume: VolumeId, epoch: VolumeEpoch, pg: PgId) -> MetaFuture<'_, VolumeInfo> {
         Box::pin(self.add_pg(volume, epoch, pg))
     }
 
@@ -230,11 +234,11 @@ impl Directory for MetaClient {
         epoch: VolumeEpoch,
         pg: (PgId, MembershipEpoch),
         node: NodeId,
-    ) -> Answer<'_, VolumeInfo> {
-        Box::pin(async move { self.mark_created(volume, epoch, pg, &[node]).await })
+    ) -> MetaFuture<'_, VolumeInfo> {
+        Box::pin(async move { self.mark_segments_created(volume, epoch, pg, &[node]).await })
     }
 
-    fn add_group(&self, volume: VolumeId, epoch: VolumeEpoch, pg: PgId) -> Answer<'_, PgInfo> {
+    fn add_group(&self, volume: VolumeId, epoch: VolumeEpoch, pg: PgId) -> MetaFuture<'_, PgInfo> {
         Box::pin(self.add_group(volume, epoch, pg))
     }
 
@@ -244,8 +248,8 @@ impl Directory for MetaClient {
         epoch: VolumeEpoch,
         pg: (PgId, MembershipEpoch),
         node: NodeId,
-    ) -> Answer<'_, ()> {
-        Box::pin(self.mark_copy(volume, epoch, pg, node))
+    ) -> MetaFuture<'_, ()> {
+        Box::pin(self.mark_segment_created(volume, epoch, pg, node))
     }
 
     fn mark_hydrated(
@@ -254,7 +258,7 @@ impl Directory for MetaClient {
         epoch: VolumeEpoch,
         pg: PgId,
         new: NodeId,
-    ) -> Answer<'_, VolumeInfo> {
+    ) -> MetaFuture<'_, VolumeInfo> {
         Box::pin(self.mark_hydrated(volume, epoch, pg, new))
     }
 
@@ -264,12 +268,12 @@ impl Directory for MetaClient {
         pg: PgId,
         membership: MembershipEpoch,
         pair: (NodeId, NodeId),
-    ) -> Answer<'_, VolumeInfo> {
+    ) -> MetaFuture<'_, VolumeInfo> {
         Box::pin(self.finish_replacement(volume, pg, membership, pair))
     }
 
-    fn forget_origin(&self, volume: VolumeId, epoch: VolumeEpoch) -> Answer<'_, VolumeInfo> {
-        Box::pin(self.forget_origin(volume, epoch))
+    fn forget_origin(&self, volume: VolumeId, epoch: VolumeEpoch) -> MetaFuture<'_, VolumeInfo> {
+        Box::pin(self.mark_branch_copied(volume, epoch))
     }
 
     fn members_known(
@@ -278,8 +282,8 @@ impl Directory for MetaClient {
         epoch: VolumeEpoch,
         pg: PgId,
         membership: MembershipEpoch,
-    ) -> Answer<'_, VolumeInfo> {
-        Box::pin(self.members_known(volume, epoch, pg, membership))
+    ) -> MetaFuture<'_, VolumeInfo> {
+        Box::pin(self.confirm_membership(volume, epoch, pg, membership))
     }
 }
 
@@ -294,6 +298,12 @@ pub(crate) fn from_meta(error: &MetaError, ours: VolumeEpoch) -> VolumeError {
         other => VolumeError::Meta(other.to_string()),
     }
 }
+
+// Names that release 0.2.0 exported.
+#[deprecated(since = "0.3.0", note = "renamed to `MetaFuture`")]
+pub use self::MetaFuture as Answer;
+#[deprecated(since = "0.3.0", note = "renamed to `MetadataService`")]
+pub use self::MetadataService as Directory;
 
 #[cfg(test)]
 mod tests {
@@ -311,10 +321,10 @@ mod tests {
         let client =
             MetaClient::new(silent.iter().map(|member| member.local_addr().expect("bound")).collect());
         let text = || "x".to_owned();
-        let standing = Candidacy::waiting(1, 0);
+        let standing = Candidacy::without_writer(1, 0);
         let instance = Instance { name: text(), advertise: text(), http: text(), standing };
         let (lease, began) = (Duration::from_millis(600), Instant::now());
-        let answer = Directory::renew(&client, VolumeId(1), &instance, VolumeEpoch(1), lease).await;
+        let answer = MetadataService::renew(&client, VolumeId(1), &instance, VolumeEpoch(1), lease).await;
         assert!(matches!(answer, Err(MetaError::Unavailable { .. })), "{answer:?}");
         assert!(began.elapsed() < lease * 3 / 2, "{:?}", began.elapsed());
         for member in silent {

@@ -1,6 +1,6 @@
 //! The errors of the storage driver, and what a caller can do about each.
 
-use sextant_redo::{Lsn, PageId, PgId, Segments, VolumeEpoch, VolumeId};
+use sextant_redo::{Lsn, PageId, PgId, SegmentLayout, VolumeEpoch, VolumeId};
 
 /// An error of the storage driver.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
@@ -33,9 +33,9 @@ pub enum VolumeError {
         /// The volume's name.
         volume: String,
         /// The segment kinds that the volume was created with.
-        made: Segments,
+        made: SegmentLayout,
         /// The segment kinds that were requested.
-        wanted: Segments,
+        wanted: SegmentLayout,
     },
     /// Another writer holds the lease.
     #[error(
@@ -106,7 +106,7 @@ pub enum VolumeError {
 impl VolumeError {
     /// Whether this writer has permanently lost the volume.
     #[must_use]
-    pub fn is_final(&self) -> bool {
+    pub fn is_fatal(&self) -> bool {
         matches!(self, VolumeError::Fenced { .. } | VolumeError::Dropped { .. })
     }
 

@@ -17,7 +17,7 @@ use sextant_meta::PgInfo;
 use sextant_redo::{ClusterId, Lsn, VolumeEpoch, VolumeId};
 use tokio::sync::{Notify, watch};
 
-use crate::follow::{Durable, Members, ToReplica, Welcome};
+use crate::follow::{DurablePoint, FollowResponse, Members, ToReplica};
 use crate::host::{Clock, Moment};
 use crate::lag_bound::LagBound;
 use crate::lease::Lease;
@@ -25,7 +25,7 @@ use crate::lease::Lease;
 /// The maximum amount of log retained for followers, in bytes.
 const RETAINED_BYTES_MAX: usize = 32 * 1024 * 1024;
 /// The amount of log returned per call to a lagging follower, in bytes, so that it catches up in bounded steps.
-const AT_ONCE: usize = 1024 * 1024;
+const CATCH_UP_STEP_BYTES: usize = 1024 * 1024;
 
 /// The log stream of an open volume, which replicas and cross-region followers read.
 #[derive(Debug)]
@@ -34,7 +34,7 @@ pub struct Feed {
     inner: Mutex<Inner>,
     /// A change counter that wakes followers.
     moved: watch::Sender<u64>,
-    bound: LagBound,
+    lag_bound: LagBound,
     /// Notified when a follower needs log that is no longer retained here.
     archive: Notify,
     /// Valid while the driver finds a write quorum in every group. It expires by itself, so a hung driver does not appear
@@ -72,9 +72,9 @@ struct Inner {
 #[derive(Debug, Default)]
 struct Relayed {
     /// The latest reported point that is also durable here.
-    passed: Option<Durable>,
+    passed: Option<DurablePoint>,
     /// The reported points after `passed`.
-    next: VecDeque<Durable>,
+    next: VecDeque<DurablePoint>,
 }
 
 /// Log up to a consistency point.
@@ -114,7 +114,7 @@ impl Feed {
             identity,
             inner: Mutex::new(inner),
             moved: watch::Sender::new(0),
-            bound: LagBound::default(),
+            lag_bound: LagBound::default(),
             archive: Notify::new(),
             writable: Lease::new(clock),
         })
@@ -128,7 +128,7 @@ impl Feed {
     }
 
     /// Records that every group has a write quorum at `now`. The record is valid for `length`.
-    pub(crate) fn found_writable(&self, now: Moment, length: Duration) {
+    pub(crate) fn record_write_quorum(&self, now: Moment, length: Duration) {
         self.writable.renewed(now, length);
     }
 
@@ -146,7 +146,7 @@ impl Feed {
 
     /// Adds a round that is being sent to storage. Each batch comes with its group and last LSN, and `last` is the round's last
     /// LSN.
-    pub(crate) fn round(&self, batches: impl IntoIterator<Item = (usize, Bytes, Lsn)>, last: Lsn) {
+    pub(crate) fn publish_round(&self, batches: impl IntoIterator<Item = (usize, Bytes, Lsn)>, last: Lsn) {
         let mut inner = self.inner.lock();
         let mut round = Round { batches: Vec::new(), bytes: 0, last };
         for (group, bytes, last) in batches {
@@ -170,9 +170,9 @@ impl Feed {
     }
 
     /// Advances the VDL and wakes the followers.
-    pub(crate) fn durable(&self, vdl: Lsn) {
+    pub(crate) fn advance_vdl(&self, vdl: Lsn) {
         let mut inner = self.inner.lock();
-        self.bound.record_vdl_advance(inner.vdl);
+        self.lag_bound.record_vdl_advance(inner.vdl);
         inner.vdl = inner.vdl.max(vdl);
         let vdl = inner.vdl;
         while inner.catalog.get(1).is_some_and(|next| *next <= vdl) {
@@ -182,8 +182,8 @@ impl Feed {
         self.wake();
     }
 
-    /// Queues a durable point that the source's writer reported; see [`crate::Volume::relay`].
-    pub(crate) fn relay(&self, said: Durable) {
+    /// Queues a durable point that the source's writer reported; see [`crate::Volume::relay_durable_point`].
+    pub(crate) fn relay(&self, said: DurablePoint) {
         let mut inner = self.inner.lock();
         let relayed = inner.relayed.get_or_insert_default();
         // A newer report for the same VDL replaces the previous one.
@@ -197,27 +197,27 @@ impl Feed {
         self.inner.lock().relayed.is_some()
     }
 
-    pub(crate) fn bound(&self) -> &LagBound {
-        &self.bound
+    pub(crate) fn lag_bound(&self) -> &LagBound {
+        &self.lag_bound
     }
 
     /// Records that a follower in another region has made all log up to `lsn` durable there.
-    pub fn region_has(&self, lsn: Lsn) {
-        self.bound.reached(lsn);
+    pub fn record_remote_durable(&self, lsn: Lsn) {
+        self.lag_bound.reached(lsn);
     }
 
     /// Asks the storage nodes to archive their log now, because a follower in another region needs log that is no longer retained
     /// here.
-    pub fn archive_soon(&self) {
+    pub fn request_archive(&self) {
         self.archive.notify_one();
     }
 
-    pub(crate) async fn archive_wanted(&self) {
+    pub(crate) async fn wait_for_archive_request(&self) {
         self.archive.notified().await;
     }
 
     /// Records that the commit at `lsn` changes the catalog. Must be called before the VDL can reach it.
-    pub(crate) fn catalog_changes_at(&self, lsn: Lsn) {
+    pub(crate) fn record_catalog_change(&self, lsn: Lsn) {
         self.inner.lock().catalog.push_back(lsn);
     }
 
@@ -246,7 +246,7 @@ impl Feed {
     }
 
     /// Marks the volume as closed, so that followers look for its next writer.
-    pub(crate) fn end(&self) {
+    pub(crate) fn close(&self) {
         self.inner.lock().ended = true;
         self.wake();
     }
@@ -260,25 +260,25 @@ impl Feed {
     /// Registers a follower. A follower that has all log up to `has` continues from there if the later log is retained; otherwise
     /// it must start with an empty cache.
     #[must_use]
-    pub fn follow(self: &Arc<Self>, has: Option<Lsn>) -> (Welcome, Follower) {
+    pub fn add_follower(self: &Arc<Self>, has: Option<Lsn>) -> (FollowResponse, Follower) {
         let mut inner = self.inner.lock();
         inner.keeps = true;
         let goes_on = has.is_some_and(|has| inner.begins <= has);
         let next = if goes_on { inner.gone } else { inner.gone + inner.rounds.len() as u64 };
-        let welcome = Welcome {
+        let welcome = FollowResponse {
             epoch: inner.epoch,
             goes_on,
             begins: if goes_on { inner.begins } else { inner.last },
             last_of: inner.last_of.clone(),
             void: Lsn::ZERO,
-            members: Members::of(inner.members.clone()),
+            members: Members::new(inner.members.clone()),
         };
         let follower = Follower {
             feed: Arc::clone(self),
             next,
-            told: Durable { vdl: Lsn::ZERO, catalog: Lsn::ZERO, at: 0 },
+            told: DurablePoint { vdl: Lsn::ZERO, catalog: Lsn::ZERO, at: 0 },
             memberships: inner.memberships,
-            moved: self.moved.subscribe(),
+            wait_for_messages: self.moved.subscribe(),
         };
         (welcome, follower)
     }
@@ -300,15 +300,15 @@ impl Inner {
 
     /// Returns the durable point to report to followers. For copied log, this is the latest durable point that the source's writer
     /// reported.
-    fn durable_point(&mut self, now: i64) -> Durable {
+    fn durable_point(&mut self, now: i64) -> DurablePoint {
         let Some(relayed) = &mut self.relayed else {
-            return Durable { vdl: self.vdl, catalog: self.catalog_at(self.vdl), at: now };
+            return DurablePoint { vdl: self.vdl, catalog: self.catalog_at(self.vdl), at: now };
         };
         while let Some(next) = relayed.next.pop_front_if(|next| next.vdl <= self.vdl) {
             relayed.passed = Some(next);
         }
         // Nothing has been relayed since this opening, so report the oldest possible time.
-        relayed.passed.unwrap_or(Durable { vdl: self.begins, catalog: Lsn::ZERO, at: 0 })
+        relayed.passed.unwrap_or(DurablePoint { vdl: self.begins, catalog: Lsn::ZERO, at: 0 })
     }
 
     /// Returns the last known commit at or below `vdl` that changed the catalog.
@@ -323,39 +323,39 @@ pub struct Follower {
     feed: Arc<Feed>,
     /// The number of the next round to send.
     next: u64,
-    told: Durable,
+    told: DurablePoint,
     memberships: u64,
-    moved: watch::Receiver<u64>,
+    wait_for_messages: watch::Receiver<u64>,
 }
 
 /// The error for a follower that has fallen behind the retained log.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 #[error("the writer no longer retains the log that this follower needs")]
-pub struct Behind;
+pub struct FollowerLagError;
 
 impl Follower {
     /// Resolves when the feed may have new messages.
-    pub async fn moved(&mut self) {
+    pub async fn wait_for_messages(&mut self) {
         // This cannot fail, because this follower keeps the feed and its sender alive.
-        let _ = self.moved.changed().await;
+        let _ = self.wait_for_messages.changed().await;
     }
 
     /// Returns the new messages in sending order, and whether more are available immediately. The VDL is sent after the log that
     /// it covers. `now` is the writer's clock in microseconds, from which a replica computes its lag.
     ///
     /// # Errors
-    /// [`Behind`].
-    pub fn take(&mut self, now: i64) -> Result<(Vec<ToReplica>, bool), Behind> {
+    /// [`FollowerLagError`].
+    pub fn take_messages(&mut self, now: i64) -> Result<(Vec<ToReplica>, bool), FollowerLagError> {
         let mut inner = self.feed.inner.lock();
         let mut news = Vec::new();
         if self.memberships != inner.memberships {
             self.memberships = inner.memberships;
-            news.push(ToReplica::Members(Members::of(inner.members.clone())));
+            news.push(ToReplica::Members(Members::new(inner.members.clone())));
         }
-        let from = self.next.checked_sub(inner.gone).ok_or(Behind)? as usize;
+        let from = self.next.checked_sub(inner.gone).ok_or(FollowerLagError)? as usize;
         let mut bytes = 0;
         for round in inner.rounds.iter().skip(from) {
-            if bytes > AT_ONCE {
+            if bytes > CATCH_UP_STEP_BYTES {
                 return Ok((news, true));
             }
             bytes += round.bytes;
@@ -373,7 +373,7 @@ impl Follower {
 
     /// Whether the feed has ended and this follower has taken all its messages.
     #[must_use]
-    pub fn is_over(&self) -> bool {
+    pub fn is_finished(&self) -> bool {
         let mut inner = self.feed.inner.lock();
         let is_told = self.told.vdl == inner.durable_point(0).vdl;
         inner.ended && self.next == inner.gone + inner.rounds.len() as u64 && is_told
@@ -381,7 +381,7 @@ impl Follower {
 
     /// Returns a heartbeat message, to be sent when there is nothing new.
     #[must_use]
-    pub fn alive(&mut self, now: i64) -> ToReplica {
+    pub fn heartbeat(&mut self, now: i64) -> ToReplica {
         let said = self.feed.inner.lock().durable_point(now);
         // If the VDL has advanced meanwhile, it must not be reported before its log.
         if said.vdl == self.told.vdl {
@@ -397,7 +397,7 @@ mod tests {
     use crate::host::{Host, TokioHost};
 
     fn round(feed: &Feed, size: usize, last: u64) {
-        feed.round([(0, Bytes::from(vec![0; size]), Lsn(last))], Lsn(last));
+        feed.publish_round([(0, Bytes::from(vec![0; size]), Lsn(last))], Lsn(last));
     }
 
     fn feed() -> Arc<Feed> {
@@ -416,52 +416,60 @@ mod tests {
     #[test]
     fn the_end_comes_behind_all_log() {
         let feed = feed();
-        let (_, mut follower) = feed.follow(None);
+        let (_, mut follower) = feed.add_follower(None);
         round(&feed, 5, 110);
-        feed.durable(Lsn(110));
-        feed.end();
-        assert!(!follower.is_over());
-        assert_eq!(summary(&follower.take(0).expect("kept").0), ["batch 5", "durable 110 0"]);
-        assert!(follower.is_over());
+        feed.advance_vdl(Lsn(110));
+        feed.close();
+        assert!(!follower.is_finished());
+        assert_eq!(summary(&follower.take_messages(0).expect("kept").0), ["batch 5", "durable 110 0"]);
+        assert!(follower.is_finished());
     }
 
     #[test]
     fn log_goes_before_the_point_that_covers_it() {
         let feed = feed();
         round(&feed, 5, 110);
-        let (welcome, mut follower) = feed.follow(None);
+        let (welcome, mut follower) = feed.add_follower(None);
         assert_eq!(
             (welcome.goes_on, welcome.begins, &welcome.last_of[..]),
             (false, Lsn(110), &[Lsn(110)][..])
         );
         round(&feed, 7, 120);
-        feed.catalog_changes_at(Lsn(115));
-        feed.catalog_changes_at(Lsn(130));
-        feed.durable(Lsn(120));
-        let (news, more) = follower.take(0).expect("kept");
+        feed.record_catalog_change(Lsn(115));
+        feed.record_catalog_change(Lsn(130));
+        feed.advance_vdl(Lsn(120));
+        let (news, more) = follower.take_messages(0).expect("kept");
         assert_eq!((summary(&news), more), (vec!["batch 7".into(), "durable 120 115".into()], false));
-        assert_eq!(summary(&[follower.alive(0)]), ["durable 120 115"]);
-        assert!(follower.take(0).expect("kept").0.is_empty());
-        feed.durable(Lsn(130));
-        assert_eq!(summary(&follower.take(0).expect("kept").0), ["durable 130 130"]);
+        assert_eq!(summary(&[follower.heartbeat(0)]), ["durable 120 115"]);
+        assert!(follower.take_messages(0).expect("kept").0.is_empty());
+        feed.advance_vdl(Lsn(130));
+        assert_eq!(summary(&follower.take_messages(0).expect("kept").0), ["durable 130 130"]);
     }
 
     #[test]
     fn of_another_volumes_log_only_points_are_told_that_its_writer_spoke_of() {
         let feed = feed();
-        let said = |vdl, at| Durable { vdl: Lsn(vdl), catalog: Lsn(0), at };
+        let said = |vdl, at| DurablePoint { vdl: Lsn(vdl), catalog: Lsn(0), at };
         feed.relay(said(100, 1));
-        let (_, mut follower) = feed.follow(None);
-        assert_eq!(follower.take(9).expect("kept").0, [ToReplica::Durable(said(100, 1))]);
+        let (_, mut follower) = feed.add_follower(None);
+        assert_eq!(follower.take_messages(9).expect("kept").0, [ToReplica::Durable(said(100, 1))]);
         feed.relay(said(120, 2));
         round(&feed, 5, 110);
-        feed.durable(Lsn(110));
-        assert_eq!(summary(&follower.take(9).expect("kept").0), ["batch 5"], "110 may be no whole state");
+        feed.advance_vdl(Lsn(110));
+        assert_eq!(
+            summary(&follower.take_messages(9).expect("kept").0),
+            ["batch 5"],
+            "110 may be no whole state"
+        );
         round(&feed, 6, 120);
-        feed.durable(Lsn(120));
-        assert_eq!(summary(&follower.take(9).expect("kept").0), ["batch 6", "durable 120 0"]);
+        feed.advance_vdl(Lsn(120));
+        assert_eq!(summary(&follower.take_messages(9).expect("kept").0), ["batch 6", "durable 120 0"]);
         feed.relay(said(120, 3));
-        assert_eq!(follower.take(9).expect("kept").0, [ToReplica::Durable(said(120, 3))], "a sign of life");
+        assert_eq!(
+            follower.take_messages(9).expect("kept").0,
+            [ToReplica::Durable(said(120, 3))],
+            "a sign of life"
+        );
     }
 
     #[test]
@@ -469,24 +477,24 @@ mod tests {
         let feed = feed();
         round(&feed, 5, 110);
         // A replica of the previous writer, which had received more log than became durable.
-        let (welcome, mut follower) = feed.follow(Some(Lsn(104)));
+        let (welcome, mut follower) = feed.add_follower(Some(Lsn(104)));
         assert_eq!((welcome.goes_on, welcome.begins), (true, Lsn(100)));
-        assert_eq!(summary(&follower.take(0).expect("kept").0), ["batch 5", "durable 100 0"]);
-        assert!(!feed.follow(Some(Lsn(99))).0.goes_on, "it lacks something in between");
+        assert_eq!(summary(&follower.take_messages(0).expect("kept").0), ["batch 5", "durable 100 0"]);
+        assert!(!feed.add_follower(Some(Lsn(99))).0.goes_on, "it lacks something in between");
     }
 
     #[test]
     fn what_nobody_follows_is_given_up_when_there_is_much_of_it() {
         let feed = feed();
         (0..40).for_each(|n| round(&feed, 1 << 20, 200 + n));
-        assert!(!feed.follow(Some(Lsn(100))).0.goes_on);
+        assert!(!feed.add_follower(Some(Lsn(100))).0.goes_on);
         assert_eq!(feed.inner.lock().bytes, 0);
-        let (_, mut slow) = feed.follow(None);
+        let (_, mut slow) = feed.add_follower(None);
         (0..20).for_each(|n| round(&feed, 1 << 20, 300 + n));
-        let (news, more) = slow.take(0).expect("kept");
+        let (news, more) = slow.take_messages(0).expect("kept");
         assert!(news.len() == 2 && more, "a little at a time");
         (0..40).for_each(|n| round(&feed, 1 << 20, 400 + n));
-        assert_eq!(slow.take(0).expect_err("too far behind"), Behind);
+        assert_eq!(slow.take_messages(0).expect_err("too far behind"), FollowerLagError);
         assert!(feed.inner.lock().bytes <= RETAINED_BYTES_MAX);
     }
 }

@@ -16,7 +16,7 @@
 
 use std::time::Duration;
 
-use sextant_node::tries::Tries;
+use sextant_node::tries::AttemptBackoff;
 
 use crate::host::Moment;
 
@@ -114,7 +114,7 @@ pub(crate) struct GroupCommit {
     /// The moving average duration of a round.
     usual: Option<Duration>,
     /// The backoff that decides whether this round should wait for more commits.
-    tries: Tries,
+    tries: AttemptBackoff,
 }
 
 impl GroupCommit {
@@ -163,9 +163,9 @@ impl GroupCommit {
         self.gather_until = None;
         self.sent = Some((now, waiting));
         self.committers = None;
-        self.tries.pass();
+        self.tries.record_opportunity();
         if let Some(wait) = self.wait.take() {
-            self.tries.learn(waiting > wait.found);
+            self.tries.record_attempt(waiting > wait.found);
         }
     }
 

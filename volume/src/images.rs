@@ -61,16 +61,17 @@ impl std::fmt::Debug for PageImage {
 
 /// A read of filtered pages that proceeds whether or not it is awaited. It yields one entry per page, which is `None` if the page
 /// must be read in full.
-pub type Excerpts = Pin<Box<dyn Future<Output = Vec<Option<FilteredPage>>> + Send + Sync>>;
+pub type FilteredPagesFuture = Pin<Box<dyn Future<Output = Vec<Option<FilteredPage>>> + Send + Sync>>;
 
 /// Returns the result for a store that cannot filter pages.
-pub(crate) fn no_excerpts(pages: &[PageId]) -> Excerpts {
+pub(crate) fn no_excerpts(pages: &[PageId]) -> FilteredPagesFuture {
     Box::pin(std::future::ready(vec![None; pages.len()]))
 }
 
 /// Splits `pages`, in order, into slices that each fit one request and belong to one protection group.
 pub(crate) fn requests(geometry: Geometry, pages: &[PageId]) -> impl Iterator<Item = &[PageId]> {
-    let in_one_group = move |page: &PageId, next: &PageId| geometry.pg_of(*page) == geometry.pg_of(*next);
+    let in_one_group =
+        move |page: &PageId, next: &PageId| geometry.pg_for_page(*page) == geometry.pg_for_page(*next);
     pages.chunk_by(in_one_group).flat_map(|some| some.chunks(Request::READ_PAGES_MAX))
 }
 
@@ -96,7 +97,7 @@ pub(crate) fn request_filtered_pages(
     pages: &[PageId],
     at: Option<ReadPoint>,
     selection: &Arc<Selection>,
-) -> Excerpts {
+) -> FilteredPagesFuture {
     let (answer, count) = (send(commands, pages, at, Some(selection.clone())), pages.len());
     Box::pin(async move {
         let Ok(Some(PagesReply { from, reply: Reply::Excerpts(all) })) = answer.await else {
@@ -173,8 +174,8 @@ mod tests {
     fn one_bad_page_leaves_the_others_good() {
         let sealed = |id: u64| {
             let mut made = Page::zero();
-            page::stamp(&mut made.0, PageId(id), Lsn(9));
-            page::seal(&mut made.0);
+            page::set_lsn_and_id(&mut made.0, PageId(id), Lsn(9));
+            page::set_checksum(&mut made.0);
             made.0.to_vec()
         };
         let mut damaged = sealed(2);

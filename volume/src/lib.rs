@@ -4,6 +4,7 @@
 mod candidacy;
 mod commit;
 mod copied_log;
+mod deprecated;
 pub mod directory;
 mod driver;
 mod error;
@@ -41,10 +42,20 @@ mod volume;
 
 pub use candidacy::Candidacy;
 pub use error::VolumeError;
-pub use feed::{Behind, Feed, Follower};
-pub use images::{Excerpts, PageImage};
-pub use open::{Granted, LAL_BYTES, OpenOptions, OpenResult, Opened, Opener};
+pub use feed::{Feed, Follower, FollowerLagError};
+pub use images::{FilteredPagesFuture, PageImage};
+pub use open::{LAL_BYTES, OpenOptions, OpenReport, OpenResult, Opener, WriteGrant};
 pub use sextant_node::{BoxFuture, statement};
 pub use store::{LogStore, OpenTransaction, Reservation};
 pub use tuning::Tuning;
 pub use volume::Volume;
+
+// Names that release 0.2.0 exported.
+#[deprecated(since = "0.3.0", note = "renamed to `FilteredPagesFuture`")]
+pub use self::FilteredPagesFuture as Excerpts;
+#[deprecated(since = "0.3.0", note = "renamed to `FollowerLagError`")]
+pub use self::FollowerLagError as Behind;
+#[deprecated(since = "0.3.0", note = "renamed to `OpenReport`")]
+pub use self::OpenReport as Opened;
+#[deprecated(since = "0.3.0", note = "renamed to `WriteGrant`")]
+pub use self::WriteGrant as Granted;

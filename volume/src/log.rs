@@ -155,12 +155,12 @@ impl Log {
         let (lsn, gathered, bytes) = {
             let mut inner = self.inner.lock();
             let before = inner.next;
-            let gathered = before.since(Lsn(self.wake.taken.load(SeqCst)));
+            let gathered = before.bytes_since(Lsn(self.wake.taken.load(SeqCst)));
             inner.append(self.geometry, self.epoch, self.batch_bytes, mtr, false);
             self.next.store(inner.next.0, SeqCst);
             let lsn = inner.last;
             on_lsn(lsn);
-            (lsn, gathered, inner.next.since(before))
+            (lsn, gathered, inner.next.bytes_since(before))
         };
         self.quota.return_unused(&reservation, bytes);
         METRICS.log_bytes.inc_by(bytes);
@@ -177,10 +177,10 @@ impl Log {
         let (lsn, gathered, bytes) = {
             let mut inner = self.inner.lock();
             let before = inner.next;
-            let gathered = before.since(Lsn(self.wake.taken.load(SeqCst)));
+            let gathered = before.bytes_since(Lsn(self.wake.taken.load(SeqCst)));
             inner.append(self.geometry, self.epoch, self.batch_bytes, mtr, true);
             self.next.store(inner.next.0, SeqCst);
-            (inner.last, gathered, inner.next.since(before))
+            (inner.last, gathered, inner.next.bytes_since(before))
         };
         METRICS.log_bytes.inc_by(bytes);
         METRICS.mtrs.inc();
@@ -237,7 +237,7 @@ impl Log {
     /// Returns the amount of unsent log and the numbers of waiting commits and open transactions.
     pub(crate) fn gathered(&self) -> PendingLog {
         let taken = Lsn(self.wake.taken.load(SeqCst));
-        let bytes = self.next_lsn().since(taken);
+        let bytes = self.next_lsn().bytes_since(taken);
         PendingLog { bytes, waiting: self.wake.waiting.load(SeqCst), open: self.open.load(SeqCst) }
     }
 
@@ -271,11 +271,11 @@ impl Inner {
         let count = mtr.changes().len();
         let groups = self.groups.len();
         assert!(
-            mtr.changes().iter().all(|c| (geometry.pg_of(c.page).0 as usize) < groups),
+            mtr.changes().iter().all(|c| (geometry.pg_for_page(c.page).0 as usize) < groups),
             "every page of a mini-transaction has a protection group: ensure_pages comes first"
         );
         for (n, change) in mtr.changes_mut().iter_mut().enumerate() {
-            let index = geometry.pg_of(change.page).0 as usize;
+            let index = geometry.pg_for_page(change.page).0 as usize;
             let group = &mut self.groups[index];
             if !keeps {
                 change.lsn = self.next;

@@ -41,7 +41,7 @@ pub struct Membership {
 
 /// The members that joined and left in a newer membership.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
-pub struct Change {
+pub struct MembershipChange {
     /// The indices of new members. An index may have belonged to another member before.
     pub joined: Vec<usize>,
     /// Indices of former members.
@@ -69,12 +69,12 @@ impl Membership {
     }
 
     fn quorums_of(&self, info: &PgInfo) -> QuorumSet {
-        QuorumSet::of_group(info, |node| self.index_of(node).unwrap_or(MAX_MEMBERS - 1))
+        QuorumSet::for_group(info, |node| self.index_of(node).unwrap_or(MAX_MEMBERS - 1))
     }
 
     /// Adopts a newer membership. `busy` reports which indices a task still uses. Returns `None` if the membership is not newer,
     /// or if no index is free for a new member, in which case the caller should retry later.
-    pub fn learn(&mut self, info: &PgInfo, busy: impl Fn(usize) -> bool) -> Option<Change> {
+    pub fn update(&mut self, info: &PgInfo, busy: impl Fn(usize) -> bool) -> Option<MembershipChange> {
         if info.membership == self.epoch {
             // The epoch is unchanged, but a replacement copy may have become hydrated.
             self.replacements.clone_from(&info.replacements);
@@ -84,7 +84,7 @@ impl Membership {
         }
         let is_member = |node: NodeId| info.members.iter().any(|member| member.node == node);
         let mut slots = self.slots.clone();
-        let mut change = Change::default();
+        let mut change = MembershipChange::default();
         for (index, slot) in slots.iter_mut().enumerate().filter(|(_, slot)| slot.present) {
             if !is_member(slot.node) {
                 slot.present = false;
@@ -121,11 +121,11 @@ impl Membership {
     }
 
     /// Notes that a member's segment has durably recorded a membership epoch. Returns whether the quorums changed.
-    pub fn recorded(&mut self, member: usize, epoch: MembershipEpoch) -> bool {
+    pub fn mark_epoch_recorded(&mut self, member: usize, epoch: MembershipEpoch) -> bool {
         let slot = &mut self.slots[member];
         slot.recorded = slot.recorded.max(epoch);
         let told: MemberSet = self.members().filter(|m| self.slots[*m].recorded >= self.epoch).collect();
-        match self.next.take_if(|next| next.write.met(told)) {
+        match self.next.take_if(|next| next.write.is_met_by(told)) {
             Some(next) => {
                 self.quorums = next;
                 true
@@ -177,7 +177,7 @@ impl Membership {
 
     /// Returns one more than the highest index ever used.
     #[must_use]
-    pub fn indices(&self) -> usize {
+    pub fn index_count(&self) -> usize {
         self.slots.len()
     }
 
@@ -190,3 +190,7 @@ impl Membership {
 
 #[cfg(test)]
 mod tests;
+
+// Names that release 0.2.0 exported.
+#[deprecated(since = "0.3.0", note = "renamed to `MembershipChange`")]
+pub use self::MembershipChange as Change;

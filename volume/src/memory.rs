@@ -14,7 +14,7 @@ use sextant_redo::{
 use tokio::sync::watch;
 
 use crate::follow::PageSource;
-use crate::{BoxFuture, Excerpts, LogStore, Reservation, VolumeError};
+use crate::{BoxFuture, FilteredPagesFuture, LogStore, Reservation, VolumeError};
 
 struct Log {
     next: Lsn,
@@ -35,7 +35,7 @@ pub struct MemoryStore {
     log: Mutex<Log>,
     vdl: watch::Sender<Lsn>,
     reads: std::sync::atomic::AtomicU64,
-    excerpts: std::sync::atomic::AtomicU64,
+    filtered_page_count: std::sync::atomic::AtomicU64,
     /// The epoch of a newer writer, once there is one.
     newer: Mutex<Option<VolumeEpoch>>,
     /// The LSN above which this volume's own log lies.
@@ -44,8 +44,8 @@ pub struct MemoryStore {
 
 impl MemoryStore {
     /// Returns the number of filtered pages requested so far.
-    pub fn excerpts(&self) -> u64 {
-        self.excerpts.load(std::sync::atomic::Ordering::Relaxed)
+    pub fn filtered_page_count(&self) -> u64 {
+        self.filtered_page_count.load(std::sync::atomic::Ordering::Relaxed)
     }
 
     /// Creates an empty volume.
@@ -72,7 +72,7 @@ impl MemoryStore {
             log: Mutex::new(log),
             vdl: watch::Sender::new(begins),
             reads,
-            excerpts: 0.into(),
+            filtered_page_count: 0.into(),
             newer: Mutex::default(),
             begins,
         }
@@ -102,12 +102,12 @@ impl MemoryStore {
     }
 
     /// Retains all page versions from now on, so that replicas can read as of any LSN.
-    pub fn keep_versions(&self) {
+    pub fn retain_page_versions(&self) {
         self.log.lock().keeps = true;
     }
 
     /// Simulates another engine taking over the volume without this one being notified.
-    pub fn hand_over(&self) {
+    pub fn simulate_takeover(&self) {
         *self.newer.lock() = Some(VolumeEpoch(2));
     }
 
@@ -153,7 +153,7 @@ impl MemoryStore {
     }
 
     /// Discards a branch's origin pages, leaving only the pages that it has written itself.
-    pub fn forget_origin(&self) {
+    pub fn discard_origin(&self) {
         self.log.lock().origin.clear();
     }
 
@@ -165,7 +165,7 @@ impl MemoryStore {
 
     /// Returns the number of pages read so far.
     #[must_use]
-    pub fn page_reads(&self) -> u64 {
+    pub fn page_read_count(&self) -> u64 {
         self.reads.load(std::sync::atomic::Ordering::Relaxed)
     }
 
@@ -297,12 +297,12 @@ impl LogStore for MemoryStore {
         Box::pin(std::future::ready(Ok(image.unwrap_or_else(Page::zero))))
     }
 
-    fn read_excerpts(&self, pages: &[PageId], selection: &Arc<Selection>) -> Excerpts {
-        self.excerpts.fetch_add(pages.len() as u64, std::sync::atomic::Ordering::Relaxed);
+    fn read_excerpts(&self, pages: &[PageId], selection: &Arc<Selection>) -> FilteredPagesFuture {
+        self.filtered_page_count.fetch_add(pages.len() as u64, std::sync::atomic::Ordering::Relaxed);
         let (log, vdl, mut cutter) = (self.log.lock(), self.vdl(), PageFilter::new(selection));
         let cut = |page| {
             let image = log.pages.get(page)?.iter().rfind(|image| image.lsn() <= vdl)?;
-            FilteredPage::decode(&cutter.cut(&image.0)?.into()).ok()
+            FilteredPage::decode(&cutter.apply(&image.0)?.into()).ok()
         };
         Box::pin(std::future::ready(pages.iter().map(cut).collect::<Vec<_>>()))
     }

@@ -7,11 +7,11 @@ use std::time::Duration;
 
 use sextant_meta::promotion::TIER_DEFAULT;
 use sextant_meta::region::Upstream;
-use sextant_meta::{Grant, MetaClient, MetaError};
-use sextant_redo::{Geometry, Lsn, Segments, VolumeEpoch};
+use sextant_meta::{LeaseGrant, MetaClient, MetaError};
+use sextant_redo::{Geometry, Lsn, SegmentLayout, VolumeEpoch};
 use tokio::sync::{mpsc, oneshot};
 
-use crate::directory::{Answer, Directory, Instance, from_meta};
+use crate::directory::{Instance, MetaFuture, MetadataService, from_meta};
 use crate::driver::{Attempt, Command, Driver, Setup};
 use crate::host::{Host, Moment, TokioHost};
 use crate::{BoxFuture, Candidacy, LogStore, Tuning, Volume, VolumeError};
@@ -38,7 +38,7 @@ pub struct OpenOptions {
     /// The geometry to use if the volume must be created.
     pub geometry: Geometry,
     /// The required segment kinds, which an existing volume must match. If `None`, a new volume gets six full segments.
-    pub segments: Option<Segments>,
+    pub segments: Option<SegmentLayout>,
     /// The engine's instance name, which is stable across restarts and unique among engines.
     pub instance: String,
     /// The `host:port` of the engine's SQL listener. Must not be empty.
@@ -48,7 +48,7 @@ pub struct OpenOptions {
     /// The engine's standing among the candidates for the volume.
     pub standing: Candidacy,
     /// A grant that this engine has already obtained, if any.
-    pub granted: Option<Granted>,
+    pub granted: Option<WriteGrant>,
     /// The LSN allocation limit in bytes, at most [`LAL_BYTES`]. A lower value causes earlier back-pressure.
     pub lal_bytes: u64,
     /// For a follower volume: the LSN up to which records can be appended. The source's LSNs jump at each of its openings.
@@ -70,7 +70,7 @@ impl OpenOptions {
             instance: instance.into(),
             advertise: String::new(),
             http: String::new(),
-            standing: Candidacy::waiting(TIER_DEFAULT, 0),
+            standing: Candidacy::without_writer(TIER_DEFAULT, 0),
             granted: None,
             lal_bytes: LAL_BYTES,
             reach: Lsn::ZERO,
@@ -81,16 +81,16 @@ impl OpenOptions {
 
 /// The right to write a volume, granted to an engine before it opens the volume.
 #[derive(Debug, Clone)]
-pub struct Granted {
+pub struct WriteGrant {
     /// The metadata service's response.
-    pub grant: Grant,
+    pub grant: LeaseGrant,
     /// When the request was sent, by the clock of [`TokioHost`]. The lease counts from this time.
     pub asked: Moment,
 }
 
 /// The result and timing of a volume's opening.
 #[derive(Debug, Clone)]
-pub struct Opened {
+pub struct OpenReport {
     /// The new volume epoch.
     pub epoch: VolumeEpoch,
     /// The recovered VDL. All log at or below it is durable, and no log above it was acknowledged.
@@ -104,7 +104,7 @@ pub struct Opened {
 }
 
 /// The open volume and the result of its opening, or an error.
-pub type OpenResult = Result<(Arc<Volume>, Opened), VolumeError>;
+pub type OpenResult = Result<(Arc<Volume>, OpenReport), VolumeError>;
 
 /// The parameters for opening a volume, independent of the host and metadata service implementations.
 #[derive(Debug, Clone)]
@@ -116,11 +116,11 @@ pub struct Opener {
     /// The geometry to use if the volume must be created.
     pub geometry: Geometry,
     /// The required segment kinds, as in [`OpenOptions`].
-    pub segments: Option<Segments>,
+    pub segments: Option<SegmentLayout>,
     /// The engine that opens the volume.
     pub instance: Instance,
     /// A grant that was already obtained, as in [`OpenOptions`].
-    pub granted: Option<Granted>,
+    pub granted: Option<WriteGrant>,
     /// LSN allocation limit in bytes, at most `tuning.lal_max`.
     pub lal_bytes: u64,
     /// The LSN up to which a follower volume can append, as in [`OpenOptions`].
@@ -178,7 +178,7 @@ impl Volume {
 
     async fn finish(&self) {
         let last = self.shared.log.last();
-        match tokio::time::timeout(Duration::from_secs(5), self.settled(last)).await {
+        match tokio::time::timeout(Duration::from_secs(5), self.wait_locally_durable(last)).await {
             Ok(Ok(())) => {}
             Ok(Err(error)) => {
                 tracing::warn!(%error, "closed the volume although some log could not be made durable")
@@ -192,13 +192,13 @@ impl Volume {
             // An error means that the driver had already stopped.
             let _ = done.await;
         }
-        self.shared.feed.end();
+        self.shared.feed.close();
     }
 }
 
 impl Opener {
     /// Opens the volume with the driver on its own thread. Dropping the future cancels the opening.
-    pub(crate) async fn open_on_thread(self, directory: impl Directory + Send + 'static) -> OpenResult {
+    pub(crate) async fn open_on_thread(self, directory: impl MetadataService + Send + 'static) -> OpenResult {
         let (reply, opened) = oneshot::channel();
         let start = || {
             let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
@@ -219,7 +219,7 @@ impl Opener {
     pub async fn run(
         self,
         host: Rc<dyn Host>,
-        directory: Rc<dyn Directory>,
+        directory: Rc<dyn MetadataService>,
         mut opened: oneshot::Sender<OpenResult>,
     ) {
         let answer = tokio::select! {
@@ -248,8 +248,8 @@ impl Opener {
     async fn open(
         self,
         host: Rc<dyn Host>,
-        directory: Rc<dyn Directory>,
-    ) -> Result<(Rc<Driver>, Opened), VolumeError> {
+        directory: Rc<dyn MetadataService>,
+    ) -> Result<(Rc<Driver>, OpenReport), VolumeError> {
         let began = host.now();
         let deadline = began + self.deadline;
         let wanted = self.segments.unwrap_or_default();
@@ -277,7 +277,7 @@ impl Opener {
         let driver = Driver::new(Rc::clone(&host), Rc::clone(&directory), setup);
         let mut in_hand = self.granted;
         loop {
-            let Granted { grant, asked } = match in_hand.take() {
+            let WriteGrant { grant, asked } = match in_hand.take() {
                 Some(granted) => granted,
                 None => {
                     let asked = Cell::new(began);
@@ -293,7 +293,7 @@ impl Opener {
                         }
                     };
                     let grant = retry(&*host, deadline, ask).await?;
-                    Granted { grant, asked: asked.get() }
+                    WriteGrant { grant, asked: asked.get() }
                 }
             };
             // A rewind has moved the name to another volume. The caller retries with that volume.
@@ -310,7 +310,7 @@ impl Opener {
                 }
                 Attempt::Done { vdl } => {
                     let (granted_after, recovered_after) = (granted - began, host.now() - granted);
-                    let opened = Opened { epoch, vdl, granted_after, recovered_after, follows };
+                    let opened = OpenReport { epoch, vdl, granted_after, recovered_after, follows };
                     return Ok((driver, opened));
                 }
             }
@@ -322,7 +322,7 @@ impl Opener {
 async fn retry<'a, T>(
     host: &dyn Host,
     deadline: Moment,
-    mut ask: impl FnMut() -> Answer<'a, T>,
+    mut ask: impl FnMut() -> MetaFuture<'a, T>,
 ) -> Result<T, VolumeError> {
     loop {
         let asked = host.now();

@@ -15,12 +15,12 @@ use sextant_redo::{Lsn, NodeId, SegmentKind};
 /// The number of copies in a group (P17 2.1: V = 6).
 pub const COPIES: usize = 6;
 /// The number of copies that make a write durable (P17 2.1: Vw = 4).
-pub const WRITE: usize = 4;
+pub const WRITE_QUORUM: usize = 4;
 /// The number of copies that together have all durable log (P17 2.1: Vr = 3).
-pub const READ: usize = 3;
+pub const READ_QUORUM: usize = 3;
 
 /// The number of full copies that alone make a write durable in a group with tails (P18 4.2).
-pub const FULL: usize = 3;
+pub const FULL_COPY_QUORUM: usize = 3;
 
 /// The maximum number of members of a group during membership changes.
 pub const MAX_MEMBERS: usize = 32;
@@ -35,7 +35,7 @@ impl MemberSet {
 
     /// Returns the set of members 0 to `n` - 1.
     #[must_use]
-    pub fn first(n: usize) -> MemberSet {
+    pub fn first_n(n: usize) -> MemberSet {
         MemberSet((1u64 << n.min(MAX_MEMBERS)).wrapping_sub(1) as u32)
     }
 
@@ -64,7 +64,7 @@ impl MemberSet {
 
     /// Returns the intersection of the two sets.
     #[must_use]
-    pub fn and(self, other: MemberSet) -> MemberSet {
+    pub fn intersection(self, other: MemberSet) -> MemberSet {
         MemberSet(self.0 & other.0)
     }
 
@@ -101,17 +101,17 @@ pub enum Quorum {
 impl Quorum {
     /// Whether the members in `by` satisfy the quorum.
     #[must_use]
-    pub fn met(&self, by: MemberSet) -> bool {
+    pub fn is_met_by(&self, by: MemberSet) -> bool {
         match self {
-            Quorum::AtLeast { needed, of } => by.and(*of).len() >= *needed,
-            Quorum::All(parts) => parts.iter().all(|q| q.met(by)),
-            Quorum::Any(parts) => parts.iter().any(|q| q.met(by)),
+            Quorum::AtLeast { needed, of } => by.intersection(*of).len() >= *needed,
+            Quorum::All(parts) => parts.iter().all(|q| q.is_met_by(by)),
+            Quorum::Any(parts) => parts.iter().any(|q| q.is_met_by(by)),
         }
     }
 
     /// Returns the highest LSN that a quorum has reached, given each member's SCL.
     #[must_use]
-    pub fn point(&self, scls: &[Lsn]) -> Lsn {
+    pub fn quorum_lsn(&self, scls: &[Lsn]) -> Lsn {
         match self {
             Quorum::AtLeast { needed: 0, .. } => Lsn::MAX,
             Quorum::AtLeast { needed, of } => {
@@ -125,8 +125,8 @@ impl Quorum {
                 standing.sort_unstable_by(|a, b| b.cmp(a));
                 standing.get(needed - 1).copied().unwrap_or(Lsn::ZERO)
             }
-            Quorum::All(parts) => parts.iter().map(|q| q.point(scls)).min().unwrap_or(Lsn::MAX),
-            Quorum::Any(parts) => parts.iter().map(|q| q.point(scls)).max().unwrap_or(Lsn::ZERO),
+            Quorum::All(parts) => parts.iter().map(|q| q.quorum_lsn(scls)).min().unwrap_or(Lsn::MAX),
+            Quorum::Any(parts) => parts.iter().map(|q| q.quorum_lsn(scls)).max().unwrap_or(Lsn::ZERO),
         }
     }
 
@@ -143,11 +143,11 @@ impl Quorum {
 
     /// Returns a lower bound on the number of members that the quorum needs.
     #[must_use]
-    pub fn size(&self) -> usize {
+    pub fn min_member_count(&self) -> usize {
         match self {
             Quorum::AtLeast { needed, .. } => *needed,
-            Quorum::All(parts) => parts.iter().map(Quorum::size).max().unwrap_or(0),
-            Quorum::Any(parts) => parts.iter().map(Quorum::size).min().unwrap_or(usize::MAX),
+            Quorum::All(parts) => parts.iter().map(Quorum::min_member_count).max().unwrap_or(0),
+            Quorum::Any(parts) => parts.iter().map(Quorum::min_member_count).min().unwrap_or(usize::MAX),
         }
     }
 }
@@ -166,24 +166,24 @@ impl QuorumSet {
     /// Returns the standard quorums: write 4/6, read 3/6 (P17 section 2.1).
     #[must_use]
     pub fn four_of_six() -> QuorumSet {
-        QuorumSet::of_seats(&(0..COPIES).map(Seat::held_by).collect::<Vec<_>>())
+        QuorumSet::from_slots(&(0..COPIES).map(MemberSlot::new).collect::<Vec<_>>())
     }
 
     /// Returns the quorums for a group as the metadata service describes it. `index` maps a node to its member index.
     #[must_use]
-    pub fn of_group(info: &PgInfo, index: impl Fn(NodeId) -> usize) -> QuorumSet {
+    pub fn for_group(info: &PgInfo, index: impl Fn(NodeId) -> usize) -> QuorumSet {
         let successor = |old: NodeId| info.replacements.iter().find(|r| r.old == old).map(|r| index(r.new));
         let succeeds = |node: NodeId| info.replacements.iter().any(|r| r.new == node);
         let holders = info.members.iter().map(|member| member.node).filter(|node| !succeeds(*node));
         let kind = |node| info.members.iter().find(|m| m.node == node).map_or(SegmentKind::Full, |m| m.kind);
-        let seat = |node| Seat { holder: index(node), successor: successor(node), kind: kind(node) };
-        QuorumSet::of_seats(&holders.map(seat).collect::<Vec<_>>())
+        let seat = |node| MemberSlot { holder: index(node), successor: successor(node), kind: kind(node) };
+        QuorumSet::from_slots(&holders.map(seat).collect::<Vec<_>>())
     }
 
     /// Returns write 4/6 and read 3/6 for every choice between current members and their replacements. With tails, the three full
     /// copies also form a write quorum, and a read must include one of them.
     #[must_use]
-    pub fn of_seats(seats: &[Seat]) -> QuorumSet {
+    pub fn from_slots(seats: &[MemberSlot]) -> QuorumSet {
         let mut choices = vec![Choice::default()];
         for seat in seats {
             let with = |member: usize| choices.iter().map(move |choice| choice.with(member, seat.kind));
@@ -235,18 +235,19 @@ impl Choice {
     }
 
     fn write(&self) -> Quorum {
-        let four = Quorum::AtLeast { needed: WRITE, of: self.members };
+        let four = Quorum::AtLeast { needed: WRITE_QUORUM, of: self.members };
         match self.has_tails() {
             // Require at least three, as in P18: two full copies would not intersect a read that includes only the third.
-            true => {
-                Quorum::Any(vec![four, Quorum::AtLeast { needed: self.full.len().max(FULL), of: self.full }])
-            }
+            true => Quorum::Any(vec![
+                four,
+                Quorum::AtLeast { needed: self.full.len().max(FULL_COPY_QUORUM), of: self.full },
+            ]),
             false => four,
         }
     }
 
     fn read(&self) -> Quorum {
-        let three = Quorum::AtLeast { needed: READ, of: self.members };
+        let three = Quorum::AtLeast { needed: READ_QUORUM, of: self.members };
         match self.has_tails() {
             true => Quorum::All(vec![three, Quorum::AtLeast { needed: 1, of: self.full }]),
             false => three,
@@ -256,7 +257,7 @@ impl Choice {
 
 /// One of a group's six positions: the member that holds it and, during a replacement, its successor.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Seat {
+pub struct MemberSlot {
     /// The index of the current member.
     pub holder: usize,
     /// The index of the replacement member, if any.
@@ -265,19 +266,29 @@ pub struct Seat {
     pub kind: SegmentKind,
 }
 
-impl Seat {
+impl MemberSlot {
     /// Returns a seat with a full segment that is not being replaced.
     #[must_use]
-    pub fn held_by(holder: usize) -> Seat {
-        Seat { holder, successor: None, kind: SegmentKind::Full }
+    pub fn new(holder: usize) -> MemberSlot {
+        MemberSlot { holder, successor: None, kind: SegmentKind::Full }
     }
 
     /// Returns this seat with `holder` as its member and no replacement in progress.
     #[must_use]
-    pub fn taken_by(self, holder: usize) -> Seat {
-        Seat { holder, successor: None, ..self }
+    pub fn with_holder(self, holder: usize) -> MemberSlot {
+        MemberSlot { holder, successor: None, ..self }
     }
 }
 
 #[cfg(test)]
 pub(crate) mod tests;
+
+// Names that release 0.2.0 exported.
+#[deprecated(since = "0.3.0", note = "renamed to `FULL_COPY_QUORUM`")]
+pub use self::FULL_COPY_QUORUM as FULL;
+#[deprecated(since = "0.3.0", note = "renamed to `MemberSlot`")]
+pub use self::MemberSlot as Seat;
+#[deprecated(since = "0.3.0", note = "renamed to `READ_QUORUM`")]
+pub use self::READ_QUORUM as READ;
+#[deprecated(since = "0.3.0", note = "renamed to `WRITE_QUORUM`")]
+pub use self::WRITE_QUORUM as WRITE;

@@ -13,7 +13,7 @@ use sextant_redo::{VolumeEpoch, VolumeId};
 use tokio::sync::{oneshot, watch};
 
 use crate::VolumeError;
-use crate::directory::{Directory, Instance, from_meta};
+use crate::directory::{Instance, MetadataService, from_meta};
 use crate::hand_over::HandOver;
 use crate::host::{Host, Moment, TokioHost};
 use crate::lease::Lease;
@@ -59,7 +59,7 @@ pub(crate) struct Renewer {
 impl Renewer {
     /// Renews the lease until the writer is fenced or the volume is dropped, and returns that error. Dropping the future stops the
     /// renewals.
-    pub(crate) async fn run(self, host: &dyn Host, directory: &dyn Directory) -> VolumeError {
+    pub(crate) async fn run(self, host: &dyn Host, directory: &dyn MetadataService) -> VolumeError {
         if let Some(apart) = directory.for_lease_thread() {
             match self.clone().spawn(apart) {
                 Ok(ended) => {
@@ -75,7 +75,10 @@ impl Renewer {
         self.renew(host, directory).await
     }
 
-    fn spawn(self, directory: Box<dyn Directory + Send>) -> std::io::Result<oneshot::Receiver<VolumeError>> {
+    fn spawn(
+        self,
+        directory: Box<dyn MetadataService + Send>,
+    ) -> std::io::Result<oneshot::Receiver<VolumeError>> {
         let (mut tell, ended) = oneshot::channel();
         std::thread::Builder::new().name("lease".to_owned()).spawn(move || {
             // Without a runtime the sender is dropped, and the driver renews the lease itself.
@@ -93,7 +96,7 @@ impl Renewer {
         Ok(ended)
     }
 
-    async fn renew(&self, host: &dyn Host, directory: &dyn Directory) -> VolumeError {
+    async fn renew(&self, host: &dyn Host, directory: &dyn MetadataService) -> VolumeError {
         let (asked, mut length) = self.granted;
         let mut next = asked + length / RENEWALS;
         let mut is_failing = false;
@@ -159,7 +162,7 @@ mod tests {
                 name: text(),
                 advertise: text(),
                 http: text(),
-                standing: Candidacy::waiting(1, 0),
+                standing: Candidacy::without_writer(1, 0),
             },
             lease: Arc::new(Lease::new(host.clock())),
             hand_over: Arc::default(),

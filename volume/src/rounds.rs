@@ -44,7 +44,7 @@ impl Rounds {
         let from = kept.batches.partition_point(|(last, _)| *last < lsn);
         let (round, _) = *kept.batches.get(from)?;
         let batches = kept.batches.range(from..).take_while(|(last, _)| *last == round);
-        Some(BatchName::list(batches.map(|(_, name)| *name)))
+        Some(BatchName::format_list(batches.map(|(_, name)| *name)))
     }
 }
 

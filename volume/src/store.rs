@@ -7,7 +7,7 @@ use sextant_node::BoxFuture;
 use sextant_redo::excerpt::Selection;
 use sextant_redo::{Lsn, Mtr, Page, PageId};
 
-use crate::{Excerpts, Feed, PageImage, VolumeError, images};
+use crate::{Feed, FilteredPagesFuture, PageImage, VolumeError, images};
 
 /// The right to append a number of log bytes without exceeding the LSN allocation limit (LAL). It is taken before any page is
 /// latched, so that an append never waits. Pass it to [`LogStore::append`] or [`LogStore::release`].
@@ -146,7 +146,7 @@ pub trait LogStore: Send + Sync + 'static {
 
     /// Like `read_pages`, but storage returns only the selected rows and columns of the leaf pages. The requests are sent before
     /// the call returns.
-    fn read_excerpts(&self, pages: &[PageId], _: &Arc<Selection>) -> Excerpts {
+    fn read_excerpts(&self, pages: &[PageId], _: &Arc<Selection>) -> FilteredPagesFuture {
         images::no_excerpts(pages)
     }
 

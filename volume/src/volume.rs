@@ -8,10 +8,11 @@ use sextant_redo::{Geometry, Lsn, Mtr, Page, PageId, VolumeEpoch, VolumeId};
 use tokio::sync::{mpsc, oneshot};
 
 use crate::driver::{Command, PageRead, ReadPoint, Shared};
-use crate::past::Past;
+use crate::past::PointInTimeReader;
 use crate::status::VolumeStatus;
 use crate::{
-    BoxFuture, Excerpts, Feed, LogStore, OpenTransaction, PageImage, Reservation, VolumeError, images,
+    BoxFuture, Feed, FilteredPagesFuture, LogStore, OpenTransaction, PageImage, Reservation, VolumeError,
+    images,
 };
 
 /// A volume that this process has open for writing. Dropping it stops the driver and lets the lease expire, whereas
@@ -24,7 +25,7 @@ pub struct Volume {
     pub(crate) epoch: VolumeEpoch,
     pub(crate) geometry: Geometry,
     /// The source of the pages that a branch has not written itself. All of the branch's own log is above the origin's LSN.
-    pub(crate) origin: Option<Arc<Past>>,
+    pub(crate) origin: Option<Arc<PointInTimeReader>>,
 }
 
 impl Volume {
@@ -119,7 +120,7 @@ impl LogStore for Volume {
     }
 
     fn copies_origin(&self) -> bool {
-        self.origin.as_ref().is_some_and(|origin| origin.is_copied())
+        self.origin.as_ref().is_some_and(|origin| origin.needs_full_copy())
     }
 
     fn forget_origin(&self) -> BoxFuture<'_, Result<(), VolumeError>> {
@@ -127,7 +128,7 @@ impl LogStore for Volume {
     }
 
     fn catalog_changes_at(&self, lsn: Lsn) {
-        self.shared.feed.catalog_changes_at(lsn);
+        self.shared.feed.record_catalog_change(lsn);
     }
 
     fn feed(&self) -> Option<Arc<Feed>> {
@@ -164,14 +165,14 @@ impl LogStore for Volume {
 
     fn durable(&self, lsn: Lsn) -> BoxFuture<'_, Result<(), VolumeError>> {
         self.shared.log.count_waiting_commit(lsn);
-        if !self.shared.feed.bound().is_set() {
+        if !self.shared.feed.lag_bound().is_set() {
             return Box::pin(self.shared.commits.durable(lsn));
         }
         Box::pin(async move {
             self.shared.commits.durable(lsn).await?;
             tokio::select! {
                 biased;
-                () = self.shared.feed.bound().wait_until_within(lsn, || self.shared.commits.vdl()) => Ok(()),
+                () = self.shared.feed.lag_bound().wait_until_within(lsn, || self.shared.commits.vdl()) => Ok(()),
                 error = self.shared.lost.wait() => Err(error),
             }
         })
@@ -193,13 +194,13 @@ impl LogStore for Volume {
         Box::pin(images::all(asked))
     }
 
-    fn read_excerpts(&self, pages: &[PageId], selection: &Arc<Selection>) -> Excerpts {
+    fn read_excerpts(&self, pages: &[PageId], selection: &Arc<Selection>) -> FilteredPagesFuture {
         let ask = |some| images::request_filtered_pages(&self.commands, some, None, selection);
         Box::pin(images::all(images::requests(self.geometry, pages).map(ask).collect()))
     }
 
     fn ensure_pages(&self, last: PageId) -> BoxFuture<'_, Result<(), VolumeError>> {
-        let pg = self.geometry.pg_of(last);
+        let pg = self.geometry.pg_for_page(last);
         if (pg.0 as usize) < self.shared.log.groups() {
             return Box::pin(std::future::ready(Ok(())));
         }

@@ -14,7 +14,7 @@ use super::percentile;
 use super::relay::Relay;
 use super::writer::{Load, Run, Writer};
 use crate::rounds::{Series, paired_ratio};
-use crate::table::Table;
+use crate::table::ResultTable;
 use crate::{BenchArgs, BenchError};
 
 /// Bytes that the log prepends to a batch. A "4 KiB" batch fills one block including this overhead.
@@ -59,9 +59,9 @@ struct Case {
     amplification: Series,
 }
 
-pub(super) fn run(args: &BenchArgs, sextant: &Path) -> Result<Table, BenchError> {
+pub(super) fn run(args: &BenchArgs, sextant: &Path) -> Result<ResultTable, BenchError> {
     let (rounds, seconds) = if args.quick { (3, 2) } else { (5, 5) };
-    let mut table = Table::new("Storage node, log appends");
+    let mut table = ResultTable::new("Storage node, log appends");
     let mut cases: Vec<Case> =
         [4, 16, 64].iter().flat_map(|kib| [1, 16].map(|n| Case::new(*kib, n))).collect();
     let node = Node::start(sextant, SETTINGS)?;

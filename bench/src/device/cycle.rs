@@ -4,7 +4,7 @@
 //! Records contain only relative LSN offsets. Once the batches of one cycle equal those of the previous cycle byte for byte, they
 //! can be reused with only a new header. Until then, every cycle is encoded afresh.
 
-use sextant_redo::batch::BATCH_HEADER;
+use sextant_redo::batch::BATCH_HEADER_SIZE;
 use sextant_redo::{BatchHeader, Lsn, PageId};
 
 /// Number of batches in a cycle.
@@ -24,7 +24,7 @@ pub(super) struct EncodedBatch {
 impl EncodedBatch {
     /// Rewrites the header so that the batch follows the record `prev` and starts at LSN `first`.
     pub(super) fn move_to(&mut self, prev: Lsn, first: Lsn, vdl: Lsn) {
-        let last = first.advance(self.header.last.since(self.header.first));
+        let last = first.advance(self.header.last.bytes_since(self.header.first));
         self.header = BatchHeader { prev_pg: prev, first, last, vdl, pgmrpl: vdl, ..self.header };
         self.header.seal(&mut self.bytes);
     }
@@ -68,8 +68,8 @@ impl Cycle {
     pub(super) fn put(&mut self, made: EncodedBatch) {
         let at = self.next;
         self.next = (at + 1) % BATCHES;
-        let before = self.batches.get(at).map(|before| &before.bytes[BATCH_HEADER..]);
-        self.same = if before == Some(&made.bytes[BATCH_HEADER..]) { self.same + 1 } else { 0 };
+        let before = self.batches.get(at).map(|before| &before.bytes[BATCH_HEADER_SIZE..]);
+        self.same = if before == Some(&made.bytes[BATCH_HEADER_SIZE..]) { self.same + 1 } else { 0 };
         if at == self.batches.len() {
             self.batches.push(made);
         } else {

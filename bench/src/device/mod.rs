@@ -25,11 +25,11 @@ mod writer;
 
 use std::path::Path;
 
-use crate::table::Table;
+use crate::table::ResultTable;
 use crate::{BenchArgs, BenchError, BenchName};
 
 /// Runs the storage node benchmark `name`.
-pub(crate) fn run(name: BenchName, args: &BenchArgs, sextant: &Path) -> Result<Table, BenchError> {
+pub(crate) fn run(name: BenchName, args: &BenchArgs, sextant: &Path) -> Result<ResultTable, BenchError> {
     match name {
         BenchName::Append => append::run(args, sextant),
         BenchName::Pages => pages::run(args, sextant),

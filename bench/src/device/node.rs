@@ -11,7 +11,7 @@ use std::time::{Duration, Instant};
 
 use serde::Deserialize;
 use sextant_meta::MetaClient;
-use sextant_redo::{AzId, ClusterId, Geometry, NodeId, Segments, VolumeId};
+use sextant_redo::{AzId, ClusterId, Geometry, NodeId, SegmentLayout, VolumeId};
 use tempfile::TempDir;
 
 use super::client::Client;
@@ -95,8 +95,8 @@ impl Node {
     /// Returns the CPU seconds used so far by the node and by this process.
     pub(super) fn processor_seconds(&self) -> (f64, f64) {
         let node = Process { role: NODE.to_owned(), pid: self.node.id() };
-        let used = cpu::used(&[node]);
-        (used[NODE], used[cpu::CLIENT])
+        let used = cpu::cpu_time_used(&[node]);
+        (used[NODE], used[cpu::CLIENT_ROLE])
     }
 
     /// Starts a second node in the same cluster, in zone 2.
@@ -218,8 +218,8 @@ impl Node {
 
     /// Creates a volume in the metadata service, with a segment on each registered node.
     pub(super) fn create_volume(&self, name: &str) -> Result<VolumeId, BenchError> {
-        let volume =
-            self.ask_meta(async |meta| meta.create_volume(name, Geometry::DEFAULT, Segments::Full).await)?;
+        let volume = self
+            .ask_meta(async |meta| meta.create_volume(name, Geometry::DEFAULT, SegmentLayout::Full).await)?;
         Ok(volume.id)
     }
 

@@ -16,7 +16,7 @@ use super::relay::Relay;
 use super::writer::{Load, Writer, epochs};
 use super::{percentile, updates};
 use crate::rounds::{Series, paired_ratio};
-use crate::table::Table;
+use crate::table::ResultTable;
 use crate::{BenchArgs, BenchError};
 
 const SETTINGS: Settings = Settings {
@@ -40,9 +40,9 @@ const PENDING_AT_REST: f64 = 12_000.0;
 /// Timeout for the node to materialize all records into page images.
 const SETTLE: Duration = Duration::from_secs(120);
 
-pub(super) fn run(args: &BenchArgs, sextant: &Path) -> Result<Table, BenchError> {
+pub(super) fn run(args: &BenchArgs, sextant: &Path) -> Result<ResultTable, BenchError> {
     let (rounds, seconds) = if args.quick { (3, 2) } else { (5, 5) };
-    let mut table = Table::new("Storage node, pages");
+    let mut table = ResultTable::new("Storage node, pages");
     table.configuration = vec![
         SETTINGS.shown(),
         format!("pages: {PAGES} of 8 KiB, every one in an image; one connection, requests in flight = depth"),
@@ -90,7 +90,7 @@ fn fill(node: &Node, writer: &mut Writer) -> Result<(), BenchError> {
 }
 
 fn reads(
-    table: &mut Table,
+    table: &mut ResultTable,
     node: &Node,
     writer: &Writer,
     (rounds, seconds): (u32, u32),
@@ -176,7 +176,7 @@ fn read_pages(
 
 /// Compares the read latency of pages with sixteen pending records to that of pages with none.
 fn waiting_records(
-    table: &mut Table,
+    table: &mut ResultTable,
     node: &Node,
     writer: &mut Writer,
     rounds: u32,
@@ -206,7 +206,11 @@ const SENDERS: u64 = 4;
 
 /// Compares append latency on three nodes: one that materializes pages continuously, one that also scrubs continuously and feeds a
 /// peer by gossip, and one without background work.
-fn background(table: &mut Table, sextant: &Path, (rounds, seconds): (u32, u32)) -> Result<(), BenchError> {
+fn background(
+    table: &mut ResultTable,
+    sextant: &Path,
+    (rounds, seconds): (u32, u32),
+) -> Result<(), BenchError> {
     let settings = Settings { memory_bytes: 8 << 20, ..SETTINGS };
     let quiet = Settings { log_budget_bytes: 64 << 30, memory_bytes: 4 << 30, ..SETTINGS };
     let busy = Node::start(sextant, Settings { scrub: Scrub::Always, ..settings })?;

@@ -18,7 +18,7 @@ use sextant_node::net::FrameReader;
 use sextant_redo::frame::{self, Frame};
 use sextant_redo::wire::{Append, Reply, Request, SegmentError};
 use sextant_redo::{BatchHeader, ClusterId, NodeId, PAGE_SIZE, PageId};
-use sextant_segment_store::disk::{self, AlignedBuf, Disk, FileId, Flush, Slabs};
+use sextant_segment_store::disk::{self, AlignedBuf, Disk, FileId, FlushMethod, SlabAllocator};
 use tokio::io::AsyncWriteExt;
 use tokio::net::TcpListener;
 use tokio::net::tcp::{OwnedReadHalf, OwnedWriteHalf};
@@ -46,8 +46,11 @@ pub(super) struct Relay {
 impl Relay {
     /// Starts a relay that writes to a file of `bytes` in `folder`, using the node's flush method.
     pub(super) fn start(folder: &Path, bytes: u64, flush: &str) -> Result<Relay, BenchError> {
-        let flush =
-            if flush == Flush::DsyncWrite.name() { Flush::DsyncWrite } else { Flush::LinkedFdatasync };
+        let flush = if flush == FlushMethod::DsyncWrite.name() {
+            FlushMethod::DsyncWrite
+        } else {
+            FlushMethod::LinkedFdatasync
+        };
         let start = || -> io::Result<Relay> {
             let folder = folder.join("relay");
             std::fs::create_dir(&folder)?;
@@ -99,7 +102,7 @@ struct Core {
     disk: Rc<dyn Disk>,
     file: FileId,
     bytes: u64,
-    flush: Flush,
+    flush: FlushMethod,
     written: Arc<AtomicU64>,
     queue: RefCell<Vec<Queued>>,
     came: Notify,
@@ -138,7 +141,7 @@ impl Answers {
 impl Core {
     /// Writes groups of batches sequentially, wrapping around at the end of the file.
     async fn write(&self) -> io::Result<()> {
-        let (mut memory, mut at) = (Slabs::default(), 0);
+        let (mut memory, mut at) = (SlabAllocator::default(), 0);
         loop {
             let group = self.take_group();
             if group.is_empty() {
@@ -146,7 +149,7 @@ impl Core {
                 continue;
             }
             let bytes = group.iter().map(|queued| queued.batch.len()).sum();
-            let (mut buffer, mut filled) = (memory.buffer(bytes), 0);
+            let (mut buffer, mut filled) = (memory.allocate(bytes), 0);
             for queued in &group {
                 buffer[filled..filled + queued.batch.len()].copy_from_slice(&queued.batch);
                 filled += queued.batch.len();

@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 use super::node::{Metrics, Node, Scrub, Settings};
 use super::writer::{Load, Writer};
 use crate::rounds::Series;
-use crate::table::Table;
+use crate::table::ResultTable;
 use crate::{BenchArgs, BenchError};
 
 const SETTINGS: Settings = Settings {
@@ -36,10 +36,10 @@ fn at_rest(node: &Node) -> Result<Metrics, BenchError> {
     }
 }
 
-pub(super) fn run(args: &BenchArgs, sextant: &Path) -> Result<Table, BenchError> {
+pub(super) fn run(args: &BenchArgs, sextant: &Path) -> Result<ResultTable, BenchError> {
     let gib = args.gib.unwrap_or(if args.quick { 1 } else { 10 });
     let (rounds, pages) = (if args.quick { 3 } else { 5 }, (u64::from(gib) << 30) / 8192);
-    let mut table = Table::new("Storage node, start after a kill");
+    let mut table = ResultTable::new("Storage node, start after a kill");
     let mut node = Node::start(sextant, SETTINGS)?;
     table.configuration = vec![
         SETTINGS.shown(),

@@ -8,7 +8,7 @@ use super::node::Node;
 use super::percentile;
 use super::writer::{Load, Writer};
 use crate::BenchError;
-use crate::table::Table;
+use crate::table::ResultTable;
 
 const MIB: f64 = (1 << 20) as f64;
 /// Number of intervals that are reported separately, so that gradual growth is visible.
@@ -54,7 +54,7 @@ impl Written {
 /// Runs random updates in batches of `batch` bytes for `seconds`. Reports device bytes written per byte of log, and disk space
 /// used per byte of `pages`.
 pub(super) fn run(
-    table: &mut Table,
+    table: &mut ResultTable,
     node: &Node,
     writer: &mut Writer,
     (batch, pages, seconds): (usize, u64, u32),
@@ -97,7 +97,7 @@ pub(super) fn run(
 }
 
 /// Drops the volume and waits until disk usage stops decreasing.
-pub(super) fn after_a_drop(table: &mut Table, node: &Node, volume: VolumeId) -> Result<(), BenchError> {
+pub(super) fn after_a_drop(table: &mut ResultTable, node: &Node, volume: VolumeId) -> Result<(), BenchError> {
     let (before, log) = (node.disk_bytes()?, node.log_files_bytes()?);
     node.drop_volume(volume)?;
     let started = Instant::now();

@@ -8,7 +8,7 @@ use bytes::Bytes;
 use sextant_redo::patch::Patch;
 use sextant_redo::wire::{Append, Epochs, Reply, Request};
 use sextant_redo::{
-    Batch, BatchBuilder, Lsn, MembershipEpoch, Mtr, PageId, PgId, RecordAt, RecordLinks, SegmentId,
+    Batch, BatchBuilder, Lsn, MembershipEpoch, Mtr, PageId, PgId, RecordLinks, RecordLocation, SegmentId,
     SegmentKind, VolumeEpoch, VolumeId,
 };
 
@@ -155,7 +155,7 @@ impl Writer {
 
     /// Sends the next batch. Returns the request number and the batch size in bytes.
     fn send(&mut self, load: Load) -> Result<(u64, u64), BenchError> {
-        let prefix = Append::prefix(self.segment, epochs());
+        let prefix = Append::encode_prefix(self.segment, epochs());
         if let Load::Repeated(bytes) = load {
             self.cycle.set_bytes(bytes);
             let (vdl, prev, first) = (self.vdl(), self.last, self.next);
@@ -165,7 +165,7 @@ impl Writer {
                     self.tails[page.0 as usize] = first.advance(*distance);
                 }
                 (self.last, self.next) = (made.header.last, first.advance(made.log));
-                let number = self.client.send_parts(Request::APPEND, [&prefix, &made.bytes])?;
+                let number = self.client.send_parts(Request::KIND_APPEND, [&prefix, &made.bytes])?;
                 return Ok((number, made.bytes.len() as u64));
             }
             if self.cycle.begins() {
@@ -173,9 +173,9 @@ impl Writer {
             }
         }
         let (first, batch) = (self.next, self.batch(load));
-        let number = self.client.send_parts(Request::APPEND, [&prefix, &batch])?;
+        let number = self.client.send_parts(Request::KIND_APPEND, [&prefix, &batch])?;
         if let Load::Repeated(_) = load {
-            self.cycle.put(made(&batch, self.next.since(first))?);
+            self.cycle.put(made(&batch, self.next.bytes_since(first))?);
         }
         Ok((number, batch.len() as u64))
     }
@@ -240,7 +240,7 @@ fn made(batch: &Bytes, log: u64) -> Result<EncodedBatch, BenchError> {
     let checked = checked
         .map_err(|error| BenchError::Peer(format!("the benchmark generated an invalid batch: {error}")))?;
     let header = *checked.header();
-    let change = |record: &RecordAt| (record.page, record.lsn.since(header.first));
-    let changes = checked.contents().iter().map(change).collect();
+    let change = |record: &RecordLocation| (record.page, record.lsn.bytes_since(header.first));
+    let changes = checked.record_locations().iter().map(change).collect();
     Ok(EncodedBatch { header, bytes: batch.to_vec(), changes, log })
 }

@@ -9,7 +9,7 @@ use std::time::{Duration, Instant};
 use parking_lot::Mutex;
 use tokio_postgres::{Client, Error};
 
-use crate::workload::Target;
+use crate::workload::ConnectionParams;
 use crate::{BenchError, sql};
 
 pub(super) const TABLE: &str = "create table failovers (client int not null, n int8 not null)";
@@ -40,7 +40,7 @@ struct Attempts {
 }
 
 impl Load {
-    pub(super) fn start(router: Target, clients: u32) -> Load {
+    pub(super) fn start(router: ConnectionParams, clients: u32) -> Load {
         let seen = Arc::new(Seen::default());
         let of_clients = Arc::clone(&seen);
         let running = std::thread::spawn(move || {
@@ -74,7 +74,7 @@ impl Load {
 
     /// Stops the clients and returns the numbers of failed statements and lost sessions. Fails if an acknowledged row is missing
     /// or any row is duplicated.
-    pub(super) fn stop(self, writer: &Target) -> Result<(usize, usize), BenchError> {
+    pub(super) fn stop(self, writer: &ConnectionParams) -> Result<(usize, usize), BenchError> {
         self.seen.stop.store(true, Ordering::Relaxed);
         let attempts = self.running.join();
         let attempts = attempts.map_err(|_| BenchError::Peer("the load's thread panicked".into()))??;
@@ -107,7 +107,7 @@ async fn check(client: &Client, attempts: &[Attempts]) -> Result<Result<(), Benc
 }
 
 /// Runs one client, reconnecting only if the router loses its session.
-async fn commit(target: Target, number: i32, seen: Arc<Seen>) -> Attempts {
+async fn commit(target: ConnectionParams, number: i32, seen: Arc<Seen>) -> Attempts {
     let mut attempts = Attempts { client: number, last: 0, failed: HashSet::new(), lost: 0 };
     while !seen.stop.load(Ordering::Relaxed) {
         if session(&target, &mut attempts, &seen).await.is_err() {
@@ -119,7 +119,7 @@ async fn commit(target: Target, number: i32, seen: Arc<Seen>) -> Attempts {
 }
 
 /// Commits until the stop flag is set or the session is lost.
-async fn session(target: &Target, attempts: &mut Attempts, seen: &Seen) -> Result<(), Error> {
+async fn session(target: &ConnectionParams, attempts: &mut Attempts, seen: &Seen) -> Result<(), Error> {
     let client = sql::connect(target).await?;
     let insert = client.prepare("insert into failovers values ($1, $2)").await?;
     while !seen.stop.load(Ordering::Relaxed) {

@@ -22,7 +22,7 @@ use self::cut::{Cgroups, NetworkIsolation};
 use self::load::Load;
 use self::witness::Witnesses;
 use crate::peer::{Engine, SextantCluster, cache_hit_ratio, signal};
-use crate::table::Table;
+use crate::table::ResultTable;
 use crate::{BenchArgs, BenchError, command, sql};
 
 const REPLICAS: u16 = 2;
@@ -40,7 +40,7 @@ const LIMIT: Duration = Duration::from_secs(60);
 /// The event that causes a change of writer.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 #[value(rename_all = "snake_case")]
-pub enum Change {
+pub enum FailoverCause {
     /// The writer is killed, and its supervisor restarts it.
     Killed,
     /// The writer is paused by SIGSTOP, and resumed after another engine has taken over.
@@ -51,35 +51,35 @@ pub enum Change {
     Switchover,
 }
 
-impl Change {
+impl FailoverCause {
     fn name(self) -> &'static str {
         match self {
-            Change::Killed => "killed",
-            Change::Paused => "paused",
-            Change::Cut => "cut",
-            Change::Switchover => "switchover",
+            FailoverCause::Killed => "killed",
+            FailoverCause::Paused => "paused",
+            FailoverCause::Cut => "cut",
+            FailoverCause::Switchover => "switchover",
         }
     }
 
     fn words(self) -> &'static str {
         match self {
-            Change::Killed => "writer killed (SIGKILL), started again by its supervisor",
-            Change::Paused => "writer paused (SIGSTOP)",
-            Change::Cut => "writer cut off from the network",
-            Change::Switchover => "switchover",
+            FailoverCause::Killed => "writer killed (SIGKILL), started again by its supervisor",
+            FailoverCause::Paused => "writer paused (SIGSTOP)",
+            FailoverCause::Cut => "writer cut off from the network",
+            FailoverCause::Switchover => "switchover",
         }
     }
 }
 
-pub(crate) fn run(args: &BenchArgs, sextant: &Path) -> Result<Table, BenchError> {
+pub(crate) fn run(args: &BenchArgs, sextant: &Path) -> Result<ResultTable, BenchError> {
     let rounds = args.rounds.unwrap_or(if args.quick { 2 } else { 20 }).max(1);
-    let mut table = Table::new("Another engine takes over");
+    let mut table = ResultTable::new("Another engine takes over");
     table.configuration.push(format!(
         "{REPLICAS} replicas, 1 router; {} clients at the router, each commits one row after the other; {rounds} rounds",
         args.clients
     ));
     let all = args.changes.is_empty();
-    let changes = if all { Change::value_variants() } else { &args.changes };
+    let changes = if all { FailoverCause::value_variants() } else { &args.changes };
     for change in changes {
         match series(args, sextant, *change, rounds) {
             Ok(series) => series.put(*change, &mut table),
@@ -109,7 +109,7 @@ struct Series {
 }
 
 impl Series {
-    fn put(mut self, change: Change, table: &mut Table) {
+    fn put(mut self, change: FailoverCause, table: &mut ResultTable) {
         self.gaps.sort_by(f64::total_cmp);
         let share = |share: f64| {
             let rank = (self.gaps.len() as f64 * share).ceil() as usize;
@@ -138,8 +138,13 @@ impl Series {
 }
 
 /// Runs all rounds of one scenario in a fresh cluster.
-fn series(args: &BenchArgs, sextant: &Path, change: Change, rounds: u32) -> Result<Series, BenchError> {
-    let groups = if change == Change::Cut { Some(Cgroups::new()?) } else { None };
+fn series(
+    args: &BenchArgs,
+    sextant: &Path,
+    change: FailoverCause,
+    rounds: u32,
+) -> Result<Series, BenchError> {
+    let groups = if change == FailoverCause::Cut { Some(Cgroups::new()?) } else { None };
     let cluster = SextantCluster::with_replicas(sextant, args.segments, REPLICAS)?;
     let mut writer = cluster.wait_for_writer(LIMIT)?;
     if let Some(groups) = &groups {
@@ -193,21 +198,21 @@ fn series(args: &BenchArgs, sextant: &Path, change: Change, rounds: u32) -> Resu
 fn lose(
     cluster: &SextantCluster,
     groups: Option<&Cgroups>,
-    change: Change,
+    change: FailoverCause,
     writer: &Engine,
     sextant: &Path,
 ) -> Result<Option<Lost>, BenchError> {
     match (change, groups) {
-        (Change::Killed, _) => signal("-KILL", &[writer.pid]).map(|_| None),
-        (Change::Paused, _) => signal("-STOP", &[writer.pid]).map(|_| Some(Lost::Paused(writer.pid))),
-        (Change::Cut, Some(groups)) => {
+        (FailoverCause::Killed, _) => signal("-KILL", &[writer.pid]).map(|_| None),
+        (FailoverCause::Paused, _) => signal("-STOP", &[writer.pid]).map(|_| Some(Lost::Paused(writer.pid))),
+        (FailoverCause::Cut, Some(groups)) => {
             groups.place(cluster, &writer.name)?;
             Ok(Some(Lost::Cut { _silence: groups.cut(&writer.name)? }))
         }
-        (Change::Cut, None) => Err(BenchError::Peer("no engine is in a control group".into())),
-        (Change::Switchover, _) => {
+        (FailoverCause::Cut, None) => Err(BenchError::Peer("no engine is in a control group".into())),
+        (FailoverCause::Switchover, _) => {
             let mut switch = Command::new(sextant);
-            command::output(switch.args(["instance", "switchover", "--data"]).arg(cluster.data()))
+            command::output(switch.args(["instance", "switchover", "--data"]).arg(cluster.data_dir()))
                 .map(|_| None)
         }
     }

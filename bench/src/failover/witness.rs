@@ -11,7 +11,7 @@ use tokio::runtime::Runtime;
 use tokio_postgres::Error;
 
 use crate::peer::Engine;
-use crate::workload::Target;
+use crate::workload::ConnectionParams;
 use crate::{BenchError, sql};
 
 pub(super) const TABLE: &str = "create table witnessed (n int8 not null); insert into witnessed values (0)";
@@ -50,7 +50,7 @@ impl Witnesses {
     }
 
     /// Stops the witnesses and fails if they observed any violation.
-    pub(super) fn stop(self, writer: &Target) -> Result<(), BenchError> {
+    pub(super) fn stop(self, writer: &ConnectionParams) -> Result<(), BenchError> {
         self.runtime.shutdown_background();
         let mut seen = self.seen.lock();
         let there = sql::block_on(async {
@@ -76,7 +76,7 @@ impl Witnesses {
     }
 }
 
-async fn watch(engine: &Target, seen: &Mutex<Seen>) -> Result<(), Error> {
+async fn watch(engine: &ConnectionParams, seen: &Mutex<Seen>) -> Result<(), Error> {
     let client = sql::connect(engine).await?;
     let look = client.prepare("select n, pg_is_in_recovery() from witnessed").await?;
     loop {

@@ -7,9 +7,9 @@ use std::fmt::Write;
 use std::path::Path;
 
 use crate::BenchError;
-use crate::report::{Figure, Report, Side};
-use crate::run::{Run, Section};
-use crate::table::Table;
+use crate::report::{Metric, Report, SystemResults};
+use crate::run::{BenchResult, RunResults};
+use crate::table::ResultTable;
 use svg::{Bars, Lines};
 
 const STYLE: &str = "body{font:15px/1.5 system-ui,sans-serif;max-width:1080px;margin:2em auto;padding:0 1em;color:#222}\
@@ -18,22 +18,22 @@ td:first-child,th:first-child{text-align:left}figure{display:inline-block;margin
 figcaption{font-size:13px;color:#555}p.c{color:#555;font-size:13px;margin:.1em 0}";
 
 /// Writes the HTML report of `run` to `file`.
-pub fn write(run: &Run, file: &Path) -> Result<(), BenchError> {
+pub fn write(run: &RunResults, file: &Path) -> Result<(), BenchError> {
     let what = format!("cannot write {}", file.display());
     std::fs::write(file, page(run)).map_err(BenchError::io(what))
 }
 
-fn page(run: &Run) -> String {
+fn page(run: &RunResults) -> String {
     let mut out = format!(
         "<!doctype html><html lang=\"en\"><meta charset=\"utf-8\"><title>Sextant benchmarks</title>\
          <style>{STYLE}</style><h1>Sextant benchmarks</h1>"
     );
-    small(&mut out, &run.machine.line());
+    small(&mut out, &run.machine.summary_line());
     small(&mut out, "Alternating rounds of one run; medians.");
     for section in &run.sections {
         match section {
-            Section::Load(report) => load(&mut out, report),
-            Section::Table(table) => rows(&mut out, table),
+            BenchResult::Load(report) => load(&mut out, report),
+            BenchResult::Table(table) => rows(&mut out, table),
         }
     }
     out + "</html>\n"
@@ -43,7 +43,7 @@ fn small(out: &mut String, text: &str) {
     let _ = write!(out, "<p class=c>{}</p>", escaped(text));
 }
 
-fn results(out: &mut String, figures: &[Figure]) {
+fn results(out: &mut String, figures: &[Metric]) {
     out.push_str("<pre>");
     for figure in figures {
         let _ = writeln!(out, "result {} {:.3} {}", figure.name, figure.value, figure.unit);
@@ -51,7 +51,7 @@ fn results(out: &mut String, figures: &[Figure]) {
     out.push_str("</pre>");
 }
 
-fn rows(out: &mut String, table: &Table) {
+fn rows(out: &mut String, table: &ResultTable) {
     let _ = write!(out, "<h2>{}</h2>", escaped(table.title));
     table.configuration.iter().for_each(|line| small(out, line));
     for row in &table.rows {
@@ -68,7 +68,7 @@ fn load(out: &mut String, report: &Report) {
          <th>log B/txn</th></tr>",
     );
     for side in &report.sides {
-        let cpu: f64 = side.cpu_us().values().sum();
+        let cpu: f64 = side.cpu_us_per_transaction().values().sum();
         let _ = write!(
             out,
             "<tr><td>{}</td><td>{:.0}</td><td>{:.0} %</td><td>{:.2}</td><td>{:.2}</td><td>{cpu:.0}</td><td>{:.0}</td></tr>",
@@ -77,11 +77,11 @@ fn load(out: &mut String, report: &Report) {
             side.tps().spread() * 100.0,
             side.percentile_ms(0.5),
             side.percentile_ms(0.99),
-            side.log_bytes()
+            side.log_bytes_per_transaction()
         );
     }
     out.push_str("</table>");
-    report.remarks().iter().for_each(|remark| small(out, remark));
+    report.footnotes().iter().for_each(|remark| small(out, remark));
     figure(
         out,
         &throughput(report),
@@ -114,7 +114,7 @@ fn latencies(report: &Report) -> String {
 }
 
 /// Returns the cumulative latency distribution over all rounds, as points (log10 of the latency, percent at or below it).
-fn distribution(side: &Side) -> Vec<(f64, f64)> {
+fn distribution(side: &SystemResults) -> Vec<(f64, f64)> {
     let mut all: Vec<(f64, u64)> =
         side.rounds.iter().flat_map(|round| &round.measured.latencies).copied().collect();
     all.sort_by(|a, b| a.0.total_cmp(&b.0));
@@ -131,7 +131,7 @@ fn distribution(side: &Side) -> Vec<(f64, f64)> {
 fn processor(report: &Report) -> String {
     let mut bars = Bars::default();
     for side in &report.sides {
-        bars.add(&side.name, side.cpu_us().into_iter().collect());
+        bars.add(&side.name, side.cpu_us_per_transaction().into_iter().collect());
     }
     bars.draw()
 }
@@ -144,20 +144,20 @@ fn escaped(text: &str) -> String {
 mod tests {
     use super::*;
     use crate::machine::Machine;
-    use crate::report::Round;
-    use crate::workload::Measured;
+    use crate::report::RoundResult;
+    use crate::workload::Measurements;
 
     #[test]
     fn a_page_holds_every_side_and_balances_its_tags() {
-        let measured = Measured {
+        let measured = Measurements {
             tps: 100.0,
             by_second: vec![90.0, 110.0],
             latencies: vec![(1.0, 5), (10.0, 5)],
-            ..Measured::default()
+            ..Measurements::default()
         };
         let cpu_us = [("engine".to_owned(), 40.0), ("client".to_owned(), 20.0)].into();
-        let round = Round { measured, cpu_us, log_bytes: 1.0, requests: None };
-        let side = |name: &str| Side {
+        let round = RoundResult { measured, cpu_us, log_bytes: 1.0, requests: None };
+        let side = |name: &str| SystemResults {
             name: name.into(),
             configuration: "a < b".into(),
             rounds: vec![round.clone()],
@@ -170,10 +170,13 @@ mod tests {
             checks: vec!["all is > well".into()],
             figures: Vec::new(),
         };
-        let mut table = Table::new("a table");
+        let mut table = ResultTable::new("a table");
         table.row("a > b".into());
         let machine = Machine { cores: 2, kernel: "6".into(), busy_before: 0.5 };
-        let page = page(&Run { machine, sections: vec![Section::Load(report), Section::Table(table)] });
+        let page = page(&RunResults {
+            machine,
+            sections: vec![BenchResult::Load(report), BenchResult::Table(table)],
+        });
         assert!(
             page.contains("one")
                 && page.contains("two")

@@ -12,38 +12,38 @@ use std::time::Instant;
 
 use crate::command::{self, BenchError};
 use crate::cpu::Process;
-use crate::workload::Target;
+use crate::workload::ConnectionParams;
 
 /// Counters of the log that a server has written since it started.
 #[derive(Debug, Clone, Copy, Default, PartialEq)]
-pub struct Written {
+pub struct LogWriteCounters {
     /// Bytes of log (redo, WAL), counted once however many copies there are.
     pub log_bytes: f64,
     /// Number of log write requests sent to each copy, if the system counts them.
     pub requests: Option<f64>,
 }
 
-impl Written {
+impl LogWriteCounters {
     /// Returns the increase since `before`.
     #[must_use]
-    pub fn since(&self, before: &Written) -> Written {
+    pub fn since(&self, before: &LogWriteCounters) -> LogWriteCounters {
         let requests = self.requests.zip(before.requests).map(|(now, then)| now - then);
-        Written { log_bytes: self.log_bytes - before.log_bytes, requests }
+        LogWriteCounters { log_bytes: self.log_bytes - before.log_bytes, requests }
     }
 }
 
 /// A running database system under test.
-pub trait Peer {
+pub trait SystemUnderTest {
     /// Returns the system's name in reports.
     fn name(&self) -> &'static str;
     /// Describes the system's configuration for the report.
     fn configuration(&self) -> String;
     /// Returns the connection parameters.
-    fn target(&self) -> Target;
+    fn target(&self) -> ConnectionParams;
     /// Returns the system's processes with their roles.
     fn processes(&self) -> Result<Vec<Process>, BenchError>;
     /// Returns the log counters so far.
-    fn written(&self) -> Result<Written, BenchError>;
+    fn written(&self) -> Result<LogWriteCounters, BenchError>;
     /// Returns the number of pages of dropped tables freed so far, or `None` if the system does not free them in the background.
     fn freed_pages(&self) -> Result<Option<f64>, BenchError> {
         Ok(None)
@@ -51,7 +51,7 @@ pub trait Peer {
 }
 
 /// A database whose server can be killed under load.
-pub trait Crash: Peer {
+pub trait Crashable: SystemUnderTest {
     /// Returns the PID of the server process that clients connect to.
     fn server(&self) -> Result<u32, BenchError>;
     /// Brings the database to the baseline state from which the log written before a crash is counted.
@@ -79,3 +79,11 @@ pub(crate) fn free_ports(count: u16) -> Result<u16, BenchError> {
         .find(|base| (*base..base + count).all(free))
         .ok_or_else(|| BenchError::Peer(format!("cannot find {count} consecutive free ports on 127.0.0.1")))
 }
+
+// Names that release 0.2.0 exported.
+#[deprecated(since = "0.3.0", note = "renamed to `Crashable`")]
+pub use self::Crashable as Crash;
+#[deprecated(since = "0.3.0", note = "renamed to `LogWriteCounters`")]
+pub use self::LogWriteCounters as Written;
+#[deprecated(since = "0.3.0", note = "renamed to `SystemUnderTest`")]
+pub use self::SystemUnderTest as Peer;

@@ -9,11 +9,11 @@ use std::time::{Duration, Instant};
 
 use tempfile::TempDir;
 
-use super::{Crash, Peer, Written, free_ports};
+use super::{Crashable, LogWriteCounters, SystemUnderTest, free_ports};
 use crate::command::{self, BenchError};
 use crate::cpu::Process;
 use crate::process;
-use crate::workload::Target;
+use crate::workload::ConnectionParams;
 
 const PACKAGE: &str = "postgresql-15";
 const STANDBYS: u16 = 5;
@@ -130,8 +130,8 @@ impl Postgres {
 
     fn require_quorum(&self) -> Result<(), BenchError> {
         let names = (1..=STANDBYS).map(|n| format!("s{n}")).collect::<Vec<_>>().join(",");
-        self.sql(&format!("alter system set synchronous_standby_names = 'ANY 3 ({names})'"))?;
-        self.sql("select pg_reload_conf()")?;
+        self.run_sql(&format!("alter system set synchronous_standby_names = 'ANY 3 ({names})'"))?;
+        self.run_sql("select pg_reload_conf()")?;
         self.wait_for_quorum()
     }
 
@@ -141,7 +141,7 @@ impl Postgres {
         let counted =
             "select count(*) from pg_stat_replication where sync_state = 'quorum' and state = 'streaming'";
         while started.elapsed() < QUORUM_LIMIT {
-            if self.sql(counted)?.trim() == STANDBYS.to_string() {
+            if self.run_sql(counted)?.trim() == STANDBYS.to_string() {
                 return Ok(());
             }
             std::thread::sleep(Duration::from_millis(50));
@@ -153,7 +153,7 @@ impl Postgres {
 
     /// Restarts the primary with `shared_buffers` set to `bytes`.
     pub(crate) fn set_cache(&self, bytes: u64) -> Result<(), BenchError> {
-        self.sql(&format!("alter system set shared_buffers = '{}kB'", bytes >> 10))?;
+        self.run_sql(&format!("alter system set shared_buffers = '{}kB'", bytes >> 10))?;
         let (data, mut restart) = (self.folder.path().join(PRIMARY), self.as_user("pg_ctl")?);
         restart
             .arg("-D")
@@ -166,7 +166,7 @@ impl Postgres {
 
     /// Evicts a table's files from the kernel's page cache, so that the next reads go to the device.
     pub(crate) fn evict(&self, table: &str) -> Result<(), BenchError> {
-        let first = self.sql(&format!("select pg_relation_filepath('{table}')"))?;
+        let first = self.run_sql(&format!("select pg_relation_filepath('{table}')"))?;
         let first = self.folder.path().join(PRIMARY).join(first.trim());
         // PostgreSQL splits a table into files of 1 GB.
         let further = (1..).map(|n| first.with_extension(n.to_string())).take_while(|path| path.exists());
@@ -180,14 +180,14 @@ impl Postgres {
     }
 
     /// Runs one statement and returns its rows as text.
-    pub fn sql(&self, statement: &str) -> Result<String, BenchError> {
+    pub fn run_sql(&self, statement: &str) -> Result<String, BenchError> {
         let mut psql = Command::new(command::find("psql", "postgresql-client-15")?);
         psql.args(["-h", "127.0.0.1", "-p", &self.port.to_string(), "-U", "postgres", "-qAtc", statement]);
         command::output(&mut psql).map(|output| output.stdout)
     }
 }
 
-impl Peer for Postgres {
+impl SystemUnderTest for Postgres {
     fn name(&self) -> &'static str {
         match self.replication {
             Replication::Alone => "PostgreSQL alone",
@@ -196,18 +196,18 @@ impl Peer for Postgres {
     }
 
     fn configuration(&self) -> String {
-        let version = self.sql("show server_version").unwrap_or_default();
+        let version = self.run_sql("show server_version").unwrap_or_default();
         let copies = match self.replication {
             Replication::Alone => "one copy",
             Replication::Quorum => "primary and 5 standbys, synchronous_standby_names = ANY 3 (s1..s5)",
         };
-        let buffers = self.sql("show shared_buffers").unwrap_or_default();
+        let buffers = self.run_sql("show shared_buffers").unwrap_or_default();
         let (version, buffers) = (version.trim(), buffers.trim());
         format!("PostgreSQL {version}: {copies}, fsync on, shared_buffers {buffers}, max_wal_size 8GB")
     }
 
-    fn target(&self) -> Target {
-        Target { port: self.port, user: "postgres".into(), database: "postgres".into() }
+    fn target(&self) -> ConnectionParams {
+        ConnectionParams { port: self.port, user: "postgres".into(), database: "postgres".into() }
     }
 
     fn processes(&self) -> Result<Vec<Process>, BenchError> {
@@ -223,22 +223,22 @@ impl Peer for Postgres {
         self.clusters.iter().map(process).collect()
     }
 
-    fn written(&self) -> Result<Written, BenchError> {
-        let bytes = self.sql("select pg_wal_lsn_diff(pg_current_wal_insert_lsn(), '0/0')")?;
+    fn written(&self) -> Result<LogWriteCounters, BenchError> {
+        let bytes = self.run_sql("select pg_wal_lsn_diff(pg_current_wal_insert_lsn(), '0/0')")?;
         let log_bytes =
             bytes.trim().parse().map_err(|_| BenchError::Peer(format!("no WAL position: {bytes}")))?;
-        Ok(Written { log_bytes, requests: None })
+        Ok(LogWriteCounters { log_bytes, requests: None })
     }
 }
 
-impl Crash for Postgres {
+impl Crashable for Postgres {
     fn server(&self) -> Result<u32, BenchError> {
         let primary = self.processes()?.into_iter().find(|process| process.role == PRIMARY);
         primary.map(|process| process.pid).ok_or_else(|| BenchError::Peer("PostgreSQL has no primary".into()))
     }
 
     fn settle(&self) -> Result<(), BenchError> {
-        self.sql("checkpoint").map(|_| ())
+        self.run_sql("checkpoint").map(|_| ())
     }
 
     fn crash(&self) -> Result<Instant, BenchError> {

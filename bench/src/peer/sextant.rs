@@ -9,14 +9,14 @@ use std::time::{Duration, Instant};
 
 use serde::Deserialize;
 use sextant_meta::MetaClient;
-use sextant_redo::Segments;
+use sextant_redo::SegmentLayout;
 use tempfile::TempDir;
 
-use super::{Crash, Peer, Written, free_ports};
+use super::{Crashable, LogWriteCounters, SystemUnderTest, free_ports};
 use crate::command::BenchError;
 use crate::cpu::Process;
 use crate::sql;
-use crate::workload::Target;
+use crate::workload::ConnectionParams;
 
 const PORTS: u16 = 60;
 /// Offset of the router's read-write port from the cluster's base port. A router runs only if there are replicas.
@@ -51,7 +51,7 @@ pub(crate) struct Engine {
     pub(crate) name: String,
     pub(crate) pid: u32,
     /// The engine's SQL endpoint.
-    pub(crate) target: Target,
+    pub(crate) target: ConnectionParams,
 }
 
 /// An additional engine that serves another volume of the cluster. It is killed on drop.
@@ -69,8 +69,8 @@ impl ExtraEngine {
     }
 
     /// Returns the engine's connection parameters.
-    pub(crate) fn target(&self) -> Target {
-        Target { port: self.port, user: "postgres".into(), database: "postgres".into() }
+    pub(crate) fn target(&self) -> ConnectionParams {
+        ConnectionParams { port: self.port, user: "postgres".into(), database: "postgres".into() }
     }
 
     /// Waits until the engine's `/health` endpoint reports `role`.
@@ -108,31 +108,34 @@ pub struct SextantCluster {
     supervisor: Child,
     folder: TempDir,
     port: u16,
-    segments: Segments,
+    segments: SegmentLayout,
     name: &'static str,
 }
 
 impl SextantCluster {
     /// Starts a cluster with the binary `sextant` and the segment layout `segments`, and waits until it accepts connections.
-    pub fn start(sextant: &Path, segments: Segments) -> Result<SextantCluster, BenchError> {
+    pub fn start(sextant: &Path, segments: SegmentLayout) -> Result<SextantCluster, BenchError> {
         SextantCluster::launch(sextant, segments, &[])
     }
 
     /// Starts a cluster with continuous backup to an archive. The other constructors disable archiving, because the PostgreSQL
     /// servers in the comparison do not archive either.
-    pub(crate) fn with_archive(sextant: &Path, segments: Segments) -> Result<SextantCluster, BenchError> {
+    pub(crate) fn with_archive(
+        sextant: &Path,
+        segments: SegmentLayout,
+    ) -> Result<SextantCluster, BenchError> {
         SextantCluster::launch_with(sextant, segments, &[])
     }
 
     /// Starts a cluster that uses TLS between its processes and to clients that request it, as pgbench does.
-    pub(crate) fn with_tls(sextant: &Path, segments: Segments) -> Result<SextantCluster, BenchError> {
+    pub(crate) fn with_tls(sextant: &Path, segments: SegmentLayout) -> Result<SextantCluster, BenchError> {
         SextantCluster::launch(sextant, segments, &["--tls"])
     }
 
     /// Starts a cluster whose engine has a page cache of `bytes`.
     pub(crate) fn with_cache(
         sextant: &Path,
-        segments: Segments,
+        segments: SegmentLayout,
         bytes: u64,
     ) -> Result<SextantCluster, BenchError> {
         SextantCluster::launch(sextant, segments, &["--cache-bytes", &bytes.to_string()])
@@ -141,7 +144,7 @@ impl SextantCluster {
     /// Starts a cluster with `pages` pages per protection group.
     pub(crate) fn with_pages_per_group(
         sextant: &Path,
-        segments: Segments,
+        segments: SegmentLayout,
         pages: u64,
     ) -> Result<SextantCluster, BenchError> {
         SextantCluster::launch(sextant, segments, &["--pages-per-pg", &pages.to_string()])
@@ -150,13 +153,17 @@ impl SextantCluster {
     /// Starts a cluster with `replicas` read replicas, and with a router if there is at least one.
     pub(crate) fn with_replicas(
         sextant: &Path,
-        segments: Segments,
+        segments: SegmentLayout,
         replicas: u16,
     ) -> Result<SextantCluster, BenchError> {
         SextantCluster::launch(sextant, segments, &["--replicas", &replicas.to_string()])
     }
 
-    fn launch(sextant: &Path, segments: Segments, options: &[&str]) -> Result<SextantCluster, BenchError> {
+    fn launch(
+        sextant: &Path,
+        segments: SegmentLayout,
+        options: &[&str],
+    ) -> Result<SextantCluster, BenchError> {
         // An older build under comparison may not support `--no-archive`.
         let help = Command::new(sextant).args(["dev", "--help"]).output();
         let knows = help.is_ok_and(|help| String::from_utf8_lossy(&help.stdout).contains(NO_ARCHIVE));
@@ -166,7 +173,7 @@ impl SextantCluster {
 
     fn launch_with(
         sextant: &Path,
-        segments: Segments,
+        segments: SegmentLayout,
         options: &[&str],
     ) -> Result<SextantCluster, BenchError> {
         let folder = tempfile::tempdir().map_err(BenchError::io("cannot make a temporary folder"))?;
@@ -191,12 +198,12 @@ impl SextantCluster {
 
     /// Returns the cluster's data folder.
     #[must_use]
-    pub fn data(&self) -> PathBuf {
+    pub fn data_dir(&self) -> PathBuf {
         self.folder.path().join("cluster")
     }
 
     fn members(&self) -> Result<Vec<Member>, BenchError> {
-        let file = self.data().join("cluster.json");
+        let file = self.data_dir().join("cluster.json");
         let what = format!("cannot read {}", file.display());
         let bytes = std::fs::read(&file).map_err(BenchError::io(what))?;
         let cluster: ClusterFile = serde_json::from_slice(&bytes)
@@ -240,8 +247,8 @@ impl SextantCluster {
     }
 
     /// Returns the router's read-write endpoint.
-    pub(crate) fn router(&self) -> Target {
-        Target { port: self.port + ROUTER, ..self.target() }
+    pub(crate) fn router(&self) -> ConnectionParams {
+        ConnectionParams { port: self.port + ROUTER, ..self.target() }
     }
 
     /// Returns the total number of protection groups of all volumes.
@@ -260,7 +267,7 @@ impl SextantCluster {
     }
 
     fn running(&self, member: Member) -> Option<Engine> {
-        let target = Target { port: member.address.port(), ..self.target() };
+        let target = ConnectionParams { port: member.address.port(), ..self.target() };
         Some(Engine { name: member.name, pid: member.pid?, target })
     }
 
@@ -342,15 +349,15 @@ impl SextantCluster {
     }
 }
 
-impl Peer for SextantCluster {
+impl SystemUnderTest for SextantCluster {
     fn name(&self) -> &'static str {
         self.name
     }
 
     fn configuration(&self) -> String {
         let segments = match self.segments {
-            Segments::Full => "six full segments",
-            Segments::FullTail => "three full segments and three tails",
+            SegmentLayout::Full => "six full segments",
+            SegmentLayout::FullTail => "three full segments and three tails",
         };
         format!(
             "{}: 3 metadata processes, 6 storage nodes in 3 AZs, 1 writer, write quorum 4/6, {segments}, defaults",
@@ -358,8 +365,8 @@ impl Peer for SextantCluster {
         )
     }
 
-    fn target(&self) -> Target {
-        Target { port: self.port, user: "postgres".into(), database: "postgres".into() }
+    fn target(&self) -> ConnectionParams {
+        ConnectionParams { port: self.port, user: "postgres".into(), database: "postgres".into() }
     }
 
     fn processes(&self) -> Result<Vec<Process>, BenchError> {
@@ -367,10 +374,10 @@ impl Peer for SextantCluster {
         Ok(self.members()?.into_iter().filter_map(process).collect())
     }
 
-    fn written(&self) -> Result<Written, BenchError> {
+    fn written(&self) -> Result<LogWriteCounters, BenchError> {
         let metrics = self.engine_metrics()?;
         let requests = Some(total(&metrics, "sextant_volume_sends_total") / COPIES);
-        Ok(Written { log_bytes: total(&metrics, "sextant_volume_log_bytes_total"), requests })
+        Ok(LogWriteCounters { log_bytes: total(&metrics, "sextant_volume_log_bytes_total"), requests })
     }
 
     fn freed_pages(&self) -> Result<Option<f64>, BenchError> {
@@ -378,7 +385,7 @@ impl Peer for SextantCluster {
     }
 }
 
-impl Crash for SextantCluster {
+impl Crashable for SextantCluster {
     fn server(&self) -> Result<u32, BenchError> {
         self.engine()?.pid.ok_or_else(|| BenchError::Peer("no engine is running".into()))
     }

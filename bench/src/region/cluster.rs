@@ -9,7 +9,7 @@ use tempfile::TempDir;
 
 use crate::command::{self, BenchError};
 use crate::peer::{free_ports, signal};
-use crate::workload::Target;
+use crate::workload::ConnectionParams;
 
 const PORTS: u16 = 60;
 /// Timeout for a region to become healthy or to catch up with its source.
@@ -33,9 +33,9 @@ impl Region {
         self.folder.path().join("cluster")
     }
 
-    pub(super) fn target(&self) -> Target {
+    pub(super) fn target(&self) -> ConnectionParams {
         let port = self.port.unwrap_or_default();
-        Target { port, user: "postgres".into(), database: "postgres".into() }
+        ConnectionParams { port, user: "postgres".into(), database: "postgres".into() }
     }
 
     /// Starts the cluster and waits until it accepts SQL. If `follow` names another cluster's folder, the new cluster replicates

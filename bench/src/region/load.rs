@@ -8,7 +8,7 @@ use std::time::{Duration, Instant};
 
 use tokio_postgres::Error;
 
-use crate::workload::Target;
+use crate::workload::ConnectionParams;
 use crate::{BenchError, sql};
 
 /// Timeout for the second region to accept writes.
@@ -36,7 +36,7 @@ pub(super) struct Missing {
     pub(super) span: Duration,
 }
 
-pub(super) fn prepare(writer: &Target) -> Result<(), BenchError> {
+pub(super) fn prepare(writer: &ConnectionParams) -> Result<(), BenchError> {
     sql::block_on(async {
         let made = async {
             let client = sql::connect(writer).await?;
@@ -47,7 +47,7 @@ pub(super) fn prepare(writer: &Target) -> Result<(), BenchError> {
 }
 
 /// Retries an INSERT on `writer` until it commits, and returns the time elapsed since `began`.
-pub(super) fn until_written(writer: &Target, began: Instant) -> Result<Duration, BenchError> {
+pub(super) fn until_written(writer: &ConnectionParams, began: Instant) -> Result<Duration, BenchError> {
     sql::block_on(async {
         loop {
             let written = async {
@@ -66,7 +66,7 @@ pub(super) fn until_written(writer: &Target, began: Instant) -> Result<Duration,
 }
 
 impl Load {
-    pub(super) fn start(writer: Target, clients: u32) -> Load {
+    pub(super) fn start(writer: ConnectionParams, clients: u32) -> Load {
         let stop = Arc::<AtomicBool>::default();
         let seen = Arc::clone(&stop);
         let running = std::thread::spawn(move || {
@@ -85,7 +85,7 @@ impl Load {
     }
 
     /// Stops the clients, checks which acknowledged rows are missing on `writer`, and truncates the table.
-    pub(super) fn stop(self, writer: &Target) -> Result<Missing, BenchError> {
+    pub(super) fn stop(self, writer: &ConnectionParams) -> Result<Missing, BenchError> {
         self.stop.store(true, Ordering::Relaxed);
         let acknowledged = self.running.join();
         let acknowledged =
@@ -111,7 +111,7 @@ impl Load {
 }
 
 /// Commits until `stop` is set or the session is lost. The client does not reconnect, because its region is no longer the writer.
-async fn commit(writer: Target, client: i32, stop: Arc<AtomicBool>) -> Vec<Acknowledged> {
+async fn commit(writer: ConnectionParams, client: i32, stop: Arc<AtomicBool>) -> Vec<Acknowledged> {
     let mut rows = Vec::new();
     let session = async {
         let connection = sql::connect(&writer).await?;

@@ -16,7 +16,7 @@ use std::time::{Duration, Instant};
 use self::cluster::Region;
 use self::load::Load;
 use crate::lag;
-use crate::table::Table;
+use crate::table::ResultTable;
 use crate::workload::pgbench::{Pgbench, Script};
 use crate::workload::{Workload, buckets, percentile_ms};
 use crate::{BenchArgs, BenchError, sql};
@@ -28,8 +28,8 @@ const STEADY: Duration = Duration::from_secs(2);
 /// Tolerance added to the lag bound for clock error and reply latency.
 const GRACE: Duration = Duration::from_millis(100);
 
-pub(crate) fn run(args: &BenchArgs, sextant: &Path) -> Result<Table, BenchError> {
-    let mut table = Table::new("Another region");
+pub(crate) fn run(args: &BenchArgs, sextant: &Path) -> Result<ResultTable, BenchError> {
+    let mut table = ResultTable::new("Another region");
     let load = Pgbench::new(Script::TpcB, args)?;
     table.configuration.push(format!(
         "two clusters of 3 metadata processes, 6 storage nodes and 1 engine on one machine; {}; bound {} s",
@@ -55,7 +55,7 @@ fn measure_lag(
     args: &BenchArgs,
     load: &Pgbench,
     regions: &[Region; 2],
-    table: &mut Table,
+    table: &mut ResultTable,
 ) -> Result<(), BenchError> {
     let (_, seconds) = args.rounds();
     let (writer, reader) = (regions[0].target(), regions[1].target());
@@ -82,7 +82,7 @@ fn measure_lag(
 
 /// Alternates between a switchover and a promotion after killing the writing region. Fails if more commits are lost than the lag
 /// bound allows.
-fn changes(args: &BenchArgs, regions: &mut [Region; 2], table: &mut Table) -> Result<(), BenchError> {
+fn changes(args: &BenchArgs, regions: &mut [Region; 2], table: &mut ResultTable) -> Result<(), BenchError> {
     let rounds = args.rounds.unwrap_or(if args.quick { 2 } else { 10 }).max(1);
     let (mut switched, mut promoted) = (Vec::new(), Vec::new());
     let (mut lost, mut longest) = (0, Duration::ZERO);

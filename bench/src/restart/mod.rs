@@ -15,9 +15,9 @@ mod writers;
 use std::path::Path;
 use std::time::{Duration, Instant};
 
-use crate::peer::{Crash, Peer, Postgres, Replication, SextantCluster};
+use crate::peer::{Crashable, Postgres, Replication, SextantCluster, SystemUnderTest};
 use crate::rounds::Series;
-use crate::table::Table;
+use crate::table::ResultTable;
 use crate::{BenchArgs, BenchError, process};
 use writers::Writers;
 
@@ -38,13 +38,13 @@ struct Times {
     from_start: Series,
 }
 
-pub(crate) fn run(args: &BenchArgs, sextant: &Path) -> Result<Table, BenchError> {
+pub(crate) fn run(args: &BenchArgs, sextant: &Path) -> Result<ResultTable, BenchError> {
     let rounds = args.rounds.unwrap_or(if args.quick { 1 } else { 5 }).max(1);
     let mut sizes = args.mib.clone();
     if sizes.is_empty() {
         sizes = if args.quick { vec![8, 32] } else { vec![64, 1024] };
     }
-    let mut table = Table::new("Restart after a crash");
+    let mut table = ResultTable::new("Restart after a crash");
     let cluster = SextantCluster::start(sextant, args.segments)?;
     let postgres = Postgres::start(Replication::Alone)?;
     table.configuration = vec![
@@ -56,7 +56,7 @@ pub(crate) fn run(args: &BenchArgs, sextant: &Path) -> Result<Table, BenchError>
             writers::TRANSACTION
         ),
     ];
-    let sides: [&dyn Crash; 2] = [&cluster, &postgres];
+    let sides: [&dyn Crashable; 2] = [&cluster, &postgres];
     let mut ours = Vec::new();
     for mib in &sizes {
         let mut times = [Times::default(), Times::default()];
@@ -84,7 +84,7 @@ pub(crate) fn run(args: &BenchArgs, sextant: &Path) -> Result<Table, BenchError>
     Ok(table)
 }
 
-fn row(table: &mut Table, name: &str, mib: u32, times: &Times) {
+fn row(table: &mut ResultTable, name: &str, mib: u32, times: &Times) {
     table.row(format!(
         "{name:<18} after {mib:>5} MiB of log ({:.0} written): first commit {:>7.0} ms after the start of the process, {:>7.0} ms after the kill; nothing lost",
         times.written_mib.median(),
@@ -94,7 +94,7 @@ fn row(table: &mut Table, name: &str, mib: u32, times: &Times) {
 }
 
 /// Writes, kills the server, waits for the first commit, counts the rows.
-fn crash(side: &dyn Crash, clients: u32, mib: u32, times: &mut Times) -> Result<(), BenchError> {
+fn crash(side: &dyn Crashable, clients: u32, mib: u32, times: &mut Times) -> Result<(), BenchError> {
     eprintln!("{}: {mib} MiB of log ...", side.name());
     wait_until_steady(side.server()?)?;
     side.settle()?;
@@ -118,7 +118,7 @@ fn wait_until_steady(pid: u32) -> Result<(), BenchError> {
 }
 
 /// Starts the workload and waits until `mib` MiB of log are written. Returns the running clients and the actual amount.
-fn write(peer: &dyn Peer, clients: u32, mib: u32) -> Result<(Writers, f64), BenchError> {
+fn write(peer: &dyn SystemUnderTest, clients: u32, mib: u32) -> Result<(Writers, f64), BenchError> {
     let before = peer.written()?;
     let writers = Writers::start(&peer.target(), clients)?;
     let started = Instant::now();
@@ -137,7 +137,7 @@ fn write(peer: &dyn Peer, clients: u32, mib: u32) -> Result<(Writers, f64), Benc
 
 /// Kills one storage node of six under load.
 fn storage_node(
-    table: &mut Table,
+    table: &mut ResultTable,
     cluster: &SextantCluster,
     clients: u32,
     mib: u32,

@@ -6,7 +6,7 @@ use tokio::time::{sleep, timeout};
 use tokio_postgres::{Client, Error};
 
 use super::writers::{READ, WRITE};
-use crate::workload::Target;
+use crate::workload::ConnectionParams;
 use crate::{BenchError, sql};
 
 const AGAIN_AFTER: Duration = Duration::from_millis(2);
@@ -14,12 +14,15 @@ const AGAIN_AFTER: Duration = Duration::from_millis(2);
 const ATTEMPT: Duration = Duration::from_secs(5);
 
 /// Returns the time at which a commit on a new connection first succeeds.
-pub(super) fn commit(target: &Target, limit: Duration) -> Result<Instant, BenchError> {
+pub(super) fn commit(target: &ConnectionParams, limit: Duration) -> Result<Instant, BenchError> {
     sql::block_on(first(target, limit, async |client| client.execute(WRITE, &[]).await.map(|_| ())))
 }
 
 /// Returns the times at which a commit and a read, each on its own new connection, first succeed.
-pub(super) fn commit_and_read(target: &Target, limit: Duration) -> Result<(Instant, Instant), BenchError> {
+pub(super) fn commit_and_read(
+    target: &ConnectionParams,
+    limit: Duration,
+) -> Result<(Instant, Instant), BenchError> {
     sql::block_on(async {
         let read = first(target, limit, async |client| client.query_one(READ, &[]).await.map(|_| ()));
         let write = first(target, limit, async |client| client.execute(WRITE, &[]).await.map(|_| ()));
@@ -29,7 +32,7 @@ pub(super) fn commit_and_read(target: &Target, limit: Duration) -> Result<(Insta
 }
 
 async fn first(
-    target: &Target,
+    target: &ConnectionParams,
     limit: Duration,
     work: impl AsyncFn(Client) -> Result<(), Error>,
 ) -> Result<Instant, BenchError> {

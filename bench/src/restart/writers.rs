@@ -9,7 +9,7 @@ use std::time::{Duration, Instant};
 
 use tokio_postgres::Error;
 
-use crate::workload::Target;
+use crate::workload::ConnectionParams;
 use crate::{BenchError, sql};
 
 /// Rows that a transaction inserts.
@@ -57,7 +57,7 @@ pub(super) struct AcknowledgedCounts(Vec<u64>);
 
 impl Writers {
     /// Recreates the tables and starts the clients.
-    pub(super) fn start(target: &Target, clients: u32) -> Result<Writers, BenchError> {
+    pub(super) fn start(target: &ConnectionParams, clients: u32) -> Result<Writers, BenchError> {
         sql::block_on(async { tables(target).await.map_err(sql::failed("cannot create the tables")) })?;
         let answered = (0..clients).map(|_| AtomicU64::new(0)).collect();
         let shared = Arc::new(Shared { answered, ..Shared::default() });
@@ -101,7 +101,7 @@ impl Writers {
     }
 }
 
-async fn tables(target: &Target) -> Result<(), Error> {
+async fn tables(target: &ConnectionParams) -> Result<(), Error> {
     let client = sql::connect(target).await?;
     let statements = [
         "drop table if exists restart, restart_probe",
@@ -115,7 +115,7 @@ async fn tables(target: &Target) -> Result<(), Error> {
     Ok(())
 }
 
-async fn all(target: Target, shared: Arc<Shared>) -> Result<(), BenchError> {
+async fn all(target: ConnectionParams, shared: Arc<Shared>) -> Result<(), BenchError> {
     let one = |number| tokio::spawn(client(target.clone(), Arc::clone(&shared), number));
     let running: Vec<_> = (0..shared.answered.len()).map(one).collect();
     let mut outcome = Ok(());
@@ -126,7 +126,7 @@ async fn all(target: Target, shared: Arc<Shared>) -> Result<(), BenchError> {
     outcome
 }
 
-async fn client(target: Target, shared: Arc<Shared>, number: usize) -> Result<(), Error> {
+async fn client(target: ConnectionParams, shared: Arc<Shared>, number: usize) -> Result<(), Error> {
     let mut client = sql::connect(&target).await?;
     let insert = client
         .prepare(&format!(
@@ -157,7 +157,7 @@ async fn client(target: Target, shared: Arc<Shared>, number: usize) -> Result<()
 
 impl AcknowledgedCounts {
     /// Checks each client's row count against its acknowledged commits.
-    pub(super) fn verify(&self, target: &Target) -> Result<(), BenchError> {
+    pub(super) fn verify(&self, target: &ConnectionParams) -> Result<(), BenchError> {
         let counted = async {
             let client = sql::connect(target).await?;
             client.query("select client, count(*) from restart group by client", &[]).await

@@ -12,10 +12,10 @@ use std::time::{Duration, Instant};
 
 use tokio_postgres::{Client, SimpleQueryMessage};
 
-use crate::peer::{Peer, Postgres, Replication, SextantCluster};
+use crate::peer::{Postgres, Replication, SextantCluster, SystemUnderTest};
 use crate::rounds::{Series, paired_ratio};
 use crate::sql::{self, failed};
-use crate::table::Table;
+use crate::table::ResultTable;
 use crate::{BenchArgs, BenchError};
 
 const SCHEMA: &str = include_str!("schema.sql");
@@ -59,7 +59,7 @@ fn query(n: usize, scale: f64) -> String {
     QUERIES[n - 1].replace("{fraction}", &format!("{:.10}", 0.0001 / scale))
 }
 
-pub(crate) fn run(args: &BenchArgs, sextant: &Path) -> Result<Table, BenchError> {
+pub(crate) fn run(args: &BenchArgs, sextant: &Path) -> Result<ResultTable, BenchError> {
     if !cfg!(feature = "tpch") {
         let message = "this binary was built without TPC-H's data. Rebuild it with: cargo run --release --features tpch -- bench tpch";
         return Err(BenchError::Peer(message.to_owned()));
@@ -71,11 +71,11 @@ pub(crate) fn run(args: &BenchArgs, sextant: &Path) -> Result<Table, BenchError>
         return Err(BenchError::Peer(message));
     }
     let (rounds, _) = args.rounds();
-    let mut table = Table::new("TPC-H: milliseconds of each query, median, beside PostgreSQL alone");
+    let mut table = ResultTable::new("TPC-H: milliseconds of each query, median, beside PostgreSQL alone");
     let ours = SextantCluster::start(sextant, args.segments)?;
     let theirs = Postgres::start(Replication::Alone)?;
     table.configuration.push(format!("scale factor {scale}, {rounds} rounds by turns"));
-    let sides: [&dyn Peer; 2] = [&ours, &theirs];
+    let sides: [&dyn SystemUnderTest; 2] = [&ours, &theirs];
     for side in sides {
         table.configuration.push(format!("{}: {}", side.name(), side.configuration()));
         eprintln!("{}: loading ...", side.name());
@@ -110,7 +110,7 @@ async fn compare(
     theirs: &Client,
     scale: f64,
     rounds: u32,
-    table: &mut Table,
+    table: &mut ResultTable,
 ) -> Result<(), BenchError> {
     let (mut ratios, mut equal, mut total) = (Vec::new(), 0, (0.0, 0.0));
     for n in 1..=QUERIES.len() {

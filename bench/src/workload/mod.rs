@@ -18,7 +18,7 @@ use crate::{BenchArgs, BenchError, BenchName};
 
 /// The connection parameters of a server.
 #[derive(Debug, Clone, Serialize)]
-pub struct Target {
+pub struct ConnectionParams {
     /// TCP port on 127.0.0.1.
     pub port: u16,
     /// Role to log in as.
@@ -28,7 +28,7 @@ pub struct Target {
 
 /// The measurements of one run of a workload.
 #[derive(Debug, Clone, Default, PartialEq, Serialize)]
-pub struct Measured {
+pub struct Measurements {
     /// Transactions per second over the whole run.
     pub tps: f64,
     /// Mean latency in milliseconds.
@@ -41,22 +41,22 @@ pub struct Measured {
     /// transactions.
     pub latencies: Vec<(f64, u64)>,
     /// Measurements per transaction type, if the workload has several. Systems are compared by the first type.
-    pub parts: Vec<Part>,
+    pub parts: Vec<TransactionTypeStats>,
     /// Counts of aborted and retried transactions by SQLSTATE, if the workload counts them.
     pub aborts: BTreeMap<String, u64>,
 }
 
 /// The measurements of one transaction type in a mixed workload.
 #[derive(Debug, Clone, PartialEq, Serialize)]
-pub struct Part {
+pub struct TransactionTypeStats {
     pub name: &'static str,
     /// Transactions of this type per second.
     pub per_s: f64,
-    /// A latency histogram in the format of [`Measured::latencies`].
+    /// A latency histogram in the format of [`Measurements::latencies`].
     pub latencies: Vec<(f64, u64)>,
 }
 
-impl Measured {
+impl Measurements {
     /// Returns the latency percentile `share` (0 to 1) in milliseconds.
     #[must_use]
     pub fn percentile_ms(&self, share: f64) -> f64 {
@@ -87,17 +87,17 @@ pub trait Workload {
     /// Returns a one-line description for the report.
     fn title(&self) -> String;
     /// Creates and fills the workload's tables, which may already exist from an earlier run.
-    fn load(&self, target: &Target) -> Result<(), BenchError>;
+    fn load(&self, target: &ConnectionParams) -> Result<(), BenchError>;
     /// Runs the workload for `seconds`.
-    fn run(&self, target: &Target, seconds: u32) -> Result<Measured, BenchError>;
+    fn run(&self, target: &ConnectionParams, seconds: u32) -> Result<Measurements, BenchError>;
     /// Checks the database's consistency after the last round. Returns a summary, or `None` if the workload has no check.
-    fn check(&self, _: &Target) -> Result<Option<String>, BenchError> {
+    fn check(&self, _: &ConnectionParams) -> Result<Option<String>, BenchError> {
         Ok(None)
     }
 }
 
 /// Returns the workload that `name` selects.
-pub fn of(name: BenchName, args: &BenchArgs) -> Result<Box<dyn Workload>, BenchError> {
+pub fn from_name(name: BenchName, args: &BenchArgs) -> Result<Box<dyn Workload>, BenchError> {
     use pgbench::Script;
     Ok(match name {
         BenchName::Tpcb => Box::new(pgbench::Pgbench::new(Script::TpcB, args)?),
@@ -117,6 +117,16 @@ pub(crate) fn buckets(latencies_ms: impl IntoIterator<Item = f64>) -> Vec<(f64, 
     counts.into_iter().map(|(bucket, count)| (1.1f64.powi(bucket), count)).collect()
 }
 
+// Names that release 0.2.0 exported.
+#[deprecated(since = "0.3.0", note = "renamed to `ConnectionParams`")]
+pub use self::ConnectionParams as Target;
+#[deprecated(since = "0.3.0", note = "renamed to `Measurements`")]
+pub use self::Measurements as Measured;
+#[deprecated(since = "0.3.0", note = "renamed to `TransactionTypeStats`")]
+pub use self::TransactionTypeStats as Part;
+#[deprecated(since = "0.3.0", note = "renamed to `from_name`")]
+pub use self::from_name as of;
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -124,10 +134,10 @@ mod tests {
     #[test]
     fn percentiles_come_from_buckets() {
         let latencies = buckets((1..=100).map(f64::from));
-        let measured = Measured { latencies, ..Measured::default() };
+        let measured = Measurements { latencies, ..Measurements::default() };
         let (median, high) = (measured.percentile_ms(0.5), measured.percentile_ms(0.99));
         assert!((50.0..56.0).contains(&median), "{median}");
         assert!((99.0..110.0).contains(&high), "{high}");
-        assert_eq!(Measured::default().percentile_ms(0.5), 0.0);
+        assert_eq!(Measurements::default().percentile_ms(0.5), 0.0);
     }
 }

@@ -4,7 +4,7 @@ use std::ffi::OsStr;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-use super::{Measured, Target, Workload, buckets};
+use super::{ConnectionParams, Measurements, Workload, buckets};
 use crate::BenchArgs;
 use crate::command::{self, BenchError, Output};
 
@@ -36,7 +36,7 @@ impl Pgbench {
         Ok(Pgbench { program, script, scale: args.scale, clients: args.clients })
     }
 
-    fn command(&self, target: &Target) -> Command {
+    fn command(&self, target: &ConnectionParams) -> Command {
         let mut command = Command::new(&self.program);
         command.args(["-h", "127.0.0.1", "-p", &target.port.to_string(), "-U", &target.user]);
         command
@@ -52,13 +52,13 @@ impl Workload for Pgbench {
         format!("{script}, scale {}, {} clients, prepared", self.scale, self.clients)
     }
 
-    fn load(&self, target: &Target) -> Result<(), BenchError> {
+    fn load(&self, target: &ConnectionParams) -> Result<(), BenchError> {
         let mut command = self.command(target);
         command.args(["-i", "-q", "-s", &self.scale.to_string(), &target.database]);
         command::output(&mut command).map(|_| ())
     }
 
-    fn run(&self, target: &Target, seconds: u32) -> Result<Measured, BenchError> {
+    fn run(&self, target: &ConnectionParams, seconds: u32) -> Result<Measurements, BenchError> {
         let script: &[&OsStr] = if self.script == Script::SelectOnly { &[OsStr::new("-S")] } else { &[] };
         self.run_script(target, seconds, script)
     }
@@ -68,10 +68,10 @@ impl Pgbench {
     /// Runs pgbench with the extra options `script`, which select the script to run.
     pub(crate) fn run_script(
         &self,
-        target: &Target,
+        target: &ConnectionParams,
         seconds: u32,
         script: &[&OsStr],
-    ) -> Result<Measured, BenchError> {
+    ) -> Result<Measurements, BenchError> {
         let logs = tempfile::tempdir().map_err(BenchError::io("cannot make a temporary folder"))?;
         let mut command = self.command(target);
         let (clients, threads) = (self.clients.to_string(), self.clients.min(2).to_string());
@@ -81,23 +81,23 @@ impl Pgbench {
             .arg(logs.path().join("l"));
         let output = command::output(command.args(script).arg(&target.database))?;
         let latencies = logged_latencies(logs.path())?;
-        Ok(Measured { latencies: buckets(latencies), ..parse(&output)? })
+        Ok(Measurements { latencies: buckets(latencies), ..parse(&output)? })
     }
 }
 
-fn parse(output: &Output) -> Result<Measured, BenchError> {
+fn parse(output: &Output) -> Result<Measurements, BenchError> {
     let number = |what: &'static str, before: &str| {
         let found = output.stdout.lines().find_map(|line| line.trim().strip_prefix(before));
         let word = found.and_then(|rest| rest.split_whitespace().next());
         word.and_then(|word| word.parse::<f64>().ok()).ok_or_else(|| output.lacks(what, "pgbench"))
     };
     let by_second = output.stderr.lines().filter_map(progress).collect();
-    Ok(Measured {
+    Ok(Measurements {
         tps: number("transactions per second", "tps =")?,
         latency_ms: number("mean latency", "latency average =")?,
         failed: number("failed transactions", "number of failed transactions:")? as u64,
         by_second,
-        ..Measured::default()
+        ..Measurements::default()
     })
 }
 

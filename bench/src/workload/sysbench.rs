@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 use std::process::Command;
 
-use super::{Measured, Target, Workload};
+use super::{ConnectionParams, Measurements, Workload};
 use crate::command::{self, BenchError, Output};
 use crate::{BenchArgs, BenchName};
 
@@ -22,14 +22,14 @@ impl Sysbench {
     pub fn new(name: BenchName, args: &BenchArgs) -> Result<Sysbench, BenchError> {
         let program = command::find("sysbench", "sysbench")?;
         let script = name
-            .script()
-            .ok_or_else(|| BenchError::Peer(format!("{} is not a sysbench script", name.short())))?;
+            .sysbench_script()
+            .ok_or_else(|| BenchError::Peer(format!("{} is not a sysbench script", name.result_prefix())))?;
         // The `select_random_*` scripts use only one table.
         let tables = if script.starts_with("select_random") { 1 } else { args.tables };
         Ok(Sysbench { program, script, tables, rows: args.rows(), threads: args.clients })
     }
 
-    fn call(&self, target: &Target, verb: &str, options: &[String]) -> Result<Output, BenchError> {
+    fn call(&self, target: &ConnectionParams, verb: &str, options: &[String]) -> Result<Output, BenchError> {
         let mut command = Command::new(&self.program);
         command.args(["--db-driver=pgsql", "--pgsql-host=127.0.0.1"]);
         command.arg(format!("--pgsql-port={}", target.port));
@@ -46,20 +46,20 @@ impl Workload for Sysbench {
         format!("sysbench {script}, {tables} x {rows} rows, {threads} threads")
     }
 
-    fn load(&self, target: &Target) -> Result<(), BenchError> {
+    fn load(&self, target: &ConnectionParams) -> Result<(), BenchError> {
         // `cleanup` succeeds even if the tables do not exist.
         self.call(target, "cleanup", &[])?;
         self.call(target, "prepare", &[]).map(|_| ())
     }
 
-    fn run(&self, target: &Target, seconds: u32) -> Result<Measured, BenchError> {
+    fn run(&self, target: &ConnectionParams, seconds: u32) -> Result<Measurements, BenchError> {
         let time = format!("--time={seconds}");
         let options = [time, "--report-interval=1".into(), "--histogram=on".into()];
         parse(&self.call(target, "run", &options)?)
     }
 }
 
-fn parse(output: &Output) -> Result<Measured, BenchError> {
+fn parse(output: &Output) -> Result<Measurements, BenchError> {
     let lines = || output.stdout.lines().map(str::trim);
     let word = |what: &'static str, before: &str, nth: usize| {
         let found = lines().find_map(|line| line.strip_prefix(before));
@@ -67,14 +67,14 @@ fn parse(output: &Output) -> Result<Measured, BenchError> {
         let number = word.and_then(|word| word.trim_start_matches('(').parse::<f64>().ok());
         number.ok_or_else(|| output.lacks(what, "sysbench"))
     };
-    Ok(Measured {
+    Ok(Measurements {
         tps: word("transactions per second", "transactions:", 1)?,
         latency_ms: word("mean latency", "avg:", 0)?,
         // sysbench rolls back and retries on the errors that it ignores, and exits on any other error.
         failed: 0,
         by_second: lines().filter_map(interval).collect(),
         latencies: lines().filter_map(bucket).collect(),
-        ..Measured::default()
+        ..Measurements::default()
     })
 }
 

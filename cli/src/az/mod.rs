@@ -76,7 +76,7 @@ async fn require(zones: u8, yes: bool, change: &Change) -> Result<(), NodeError>
         return Err(NodeError::FewZones);
     }
     if !change.dry_run {
-        change.client()?.require_zones(zones).await?;
+        change.client()?.set_min_zones(zones).await?;
     }
     Ok(change.ask.output.print(&Required { zones, changed: !change.dry_run })?)
 }

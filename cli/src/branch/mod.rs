@@ -20,10 +20,12 @@ use clap::Args;
 use serde::Serialize;
 use sextant_history::archive::ArchiveError;
 use sextant_history::list::{DocumentError, VolumeDescription};
-use sextant_history::retention::{PIN_TEXT, RetentionMark, keep, pin, release};
+use sextant_history::retention::{
+    PIN_TEXT_PREFIX, RetentionMark, create_retention_mark, delete_retention_mark, pin,
+};
 use sextant_history::volume::VolumeHistoryError;
 use sextant_meta::{ClusterView, MetaClient, MetaError, VolumeInfo};
-use sextant_redo::{ClusterId, Copying, Lsn, Origin, VolumeId};
+use sextant_redo::{BranchCopyMode, ClusterId, Lsn, Origin, VolumeId};
 use sextant_volume::past::{PointError, now_micros};
 
 use crate::archive_key::{ArchiveKeyError, ArchiveKeys};
@@ -255,8 +257,14 @@ impl BranchPoint {
 
     /// Protects the point from expiry in the archive, recording `why` as the reason.
     pub(crate) async fn keep(&self, why: &str) -> Result<RetentionMark, ArchiveError> {
-        keep(&self.place.archive, self.source, self.point, RandomState::new().build_hasher().finish(), why)
-            .await
+        create_retention_mark(
+            &self.place.archive,
+            self.source,
+            self.point,
+            RandomState::new().build_hasher().finish(),
+            why,
+        )
+        .await
     }
 
     /// Creates the volume and returns it with an updated view of the cluster.
@@ -264,22 +272,22 @@ impl BranchPoint {
         &self,
         client: &MetaClient,
         name: &str,
-        copying: Copying,
+        copying: BranchCopyMode,
     ) -> Result<(VolumeInfo, ClusterView), BranchError> {
         // The pin is named after the volume's ID, which is not known yet. A temporary mark protects the point until then.
-        let kept = self.keep(&format!("{PIN_TEXT}{name}\"")).await?;
+        let kept = self.keep(&format!("{PIN_TEXT_PREFIX}{name}\"")).await?;
         let ((cluster, volume), archive) = (self.source, &self.place.archive);
         let origin =
             Origin { archive: self.place.address.clone(), cluster, volume, lsn: self.point, copying };
         let shape = (self.about.geometry, self.about.segments, self.is_encrypted);
         let made = client.create_branch(name, shape, origin.clone()).await;
         if made.as_ref().is_err_and(|error| !error.is_retryable()) {
-            release(archive, &kept).await?;
+            delete_retention_mark(archive, &kept).await?;
         }
         let (made, view) = (made?, client.cluster().await?);
         // If either step fails, the temporary mark remains and still protects the point.
         if pin(archive, &origin, (view.cluster, made.id), name).await.is_ok() {
-            let _ = release(archive, &kept).await;
+            let _ = delete_retention_mark(archive, &kept).await;
         }
         Ok((made, view))
     }
@@ -292,8 +300,9 @@ pub(crate) async fn clone(clone: CloneOf) -> Result<(), BranchError> {
     let begin = how.point_of(&place, &volume, at).await?;
     let mut id = None;
     if !how.change.dry_run {
-        let (made, view) =
-            begin.make(&how.client()?, &to, if copy { Copying::All } else { Copying::OnWrite }).await?;
+        let (made, view) = begin
+            .make(&how.client()?, &to, if copy { BranchCopyMode::All } else { BranchCopyMode::OnWrite })
+            .await?;
         place.record_name(&view, &to, now_micros()).await;
         id = Some(made.id);
     }
@@ -309,7 +318,7 @@ pub(crate) async fn restore(restore: Restore) -> Result<(), BranchError> {
     begin.is_encrypted &= !plain;
     let mut id = None;
     if !how.change.dry_run {
-        let (made, view) = begin.make(&client, &to, Copying::All).await?;
+        let (made, view) = begin.make(&client, &to, BranchCopyMode::All).await?;
         // The new volume is not archived in another cluster's archive, so record its name only in this cluster's.
         if begin.source.0 == view.cluster {
             place.record_name(&view, &to, now_micros()).await;
@@ -343,7 +352,7 @@ pub(crate) async fn rewind(rewind: Rewind) -> Result<(), BranchError> {
         true => None,
         false if !yes => return Err(BranchError::NotConfirmed { name }),
         false => {
-            let (branch, _) = begin.make(&client, &left, Copying::All).await?;
+            let (branch, _) = begin.make(&client, &left, BranchCopyMode::All).await?;
             replace(&client, Some(&place), &name, &left).await?;
             Some(branch.id)
         }
@@ -413,7 +422,7 @@ async fn replace(
 pub(crate) async fn exchange(client: &MetaClient, one: &str, other: &str) -> Result<(), BranchError> {
     loop {
         let (one, other) = (client.volume(one).await?, client.volume(other).await?);
-        match client.exchange_names((one.id, one.epoch), (other.id, other.epoch)).await {
+        match client.swap_volume_names((one.id, one.epoch), (other.id, other.epoch)).await {
             Err(MetaError::Fenced { .. }) => {}
             answer => return Ok(answer?),
         }

@@ -1,8 +1,8 @@
 //! Parses and formats the points in time given on the command line.
 
 use chrono::{DateTime, NaiveDate, NaiveDateTime};
-use sextant_history::run::MICROS;
-use sextant_volume::past::{PointError, now_micros, wait_for};
+use sextant_history::run::MICROS_PER_SECOND;
+use sextant_volume::past::{PointError, now_micros, wait_until};
 
 /// Accepted timestamp formats, with and without seconds.
 const FORMS: [&str; 4] = ["%Y-%m-%d %H:%M:%S%.f", "%Y-%m-%d %H:%M", "%Y-%m-%dT%H:%M:%S%.f", "%Y-%m-%dT%H:%M"];
@@ -21,7 +21,7 @@ impl Moment {
     fn micros(self, now: u64) -> u64 {
         match self {
             Moment::At(micros) => micros,
-            Moment::Ago(seconds) => now.saturating_sub(u64::from(seconds) * MICROS),
+            Moment::Ago(seconds) => now.saturating_sub(u64::from(seconds) * MICROS_PER_SECOND),
         }
     }
 }
@@ -29,7 +29,7 @@ impl Moment {
 /// Converts the requested time to Unix time in microseconds, and waits until that time has passed.
 pub(crate) async fn resolve(moment: Option<Moment>) -> Result<Option<u64>, PointError> {
     let Some(micros) = moment.map(|moment| moment.micros(now_micros())) else { return Ok(None) };
-    wait_for(micros).await.map(|()| Some(micros))
+    wait_until(micros).await.map(|()| Some(micros))
 }
 
 /// Formats Unix time in microseconds as UTC in a form that [`parse`] accepts, omitting a zero fraction.
@@ -87,7 +87,7 @@ mod tests {
 
     #[test]
     fn times_are_read_as_people_write_them() {
-        let at = Ok(Moment::At(1_797_804_900 * MICROS));
+        let at = Ok(Moment::At(1_797_804_900 * MICROS_PER_SECOND));
         for text in [
             "2026-12-20 22:15:00",
             "2026-12-20 22:15",
@@ -98,7 +98,7 @@ mod tests {
         ] {
             assert_eq!(parse(text), at, "{text}");
         }
-        assert_eq!(parse("2026-12-20"), Ok(Moment::At(1_797_724_800 * MICROS)));
+        assert_eq!(parse("2026-12-20"), Ok(Moment::At(1_797_724_800 * MICROS_PER_SECOND)));
         for fraction in
             ["2026-12-20T22:15:00.25Z", "2026-12-20 17:15:00.25 -05:00", &text(1_797_804_900_250_000)]
         {
@@ -106,8 +106,8 @@ mod tests {
         }
         for (text, seconds) in [("90s", 90), ("10m", 600), ("2h ago", 7200), ("3 d", 259_200)] {
             assert_eq!(
-                parse(text).map(|moment| moment.micros(1_000_000 * MICROS)),
-                Ok((1_000_000 - seconds) * MICROS),
+                parse(text).map(|moment| moment.micros(1_000_000 * MICROS_PER_SECOND)),
+                Ok((1_000_000 - seconds) * MICROS_PER_SECOND),
                 "{text}"
             );
         }

@@ -5,12 +5,14 @@ use std::path::Path;
 use std::time::Duration;
 
 use sextant_history::archive::{self, Archive, ArchiveError, EncryptedArchive};
-use sextant_history::catalog::{Catalog, Unresolved, parse_id, read_entry};
-use sextant_history::list::{ABOUT_FORMAT, DescriptionTimestamp, VolumeDescription, describe};
-use sextant_history::run::MICROS;
+use sextant_history::catalog::{Catalog, ResolveError, parse_id, read_entry};
+use sextant_history::list::{
+    DESCRIPTION_FORMAT, DescriptionTimestamp, VolumeDescription, publish_description,
+};
+use sextant_history::run::MICROS_PER_SECOND;
 use sextant_meta::{ClusterView, MetaClient, MetaError, VolumeInfo};
 use sextant_redo::ClusterId;
-use sextant_volume::past::{Live, Located, PointError, locate, locate_live, now_micros};
+use sextant_volume::past::{HistoryPoint, LiveCluster, PointError, locate, locate_live, now_micros};
 
 use super::{BranchError, BranchPoint};
 use crate::caretaker;
@@ -24,7 +26,7 @@ pub(super) const WINDOW_H: u32 = 168;
 
 /// Returns the current Unix time in seconds.
 pub(crate) fn now() -> u32 {
-    u32::try_from(now_micros() / MICROS).unwrap_or(u32::MAX)
+    u32::try_from(now_micros() / MICROS_PER_SECOND).unwrap_or(u32::MAX)
 }
 
 /// Finds a volume by name, or else by ID.
@@ -70,7 +72,8 @@ impl ArchiveLocation {
         volume: &VolumeInfo,
         at: Option<u64>,
     ) -> Result<BranchPoint, BranchError> {
-        let found = locate_live(&self.address, Live { view, progress: &reporter() }, volume, at).await?;
+        let found =
+            locate_live(&self.address, LiveCluster { view, progress: &reporter() }, volume, at).await?;
         let mut begin = ArchiveLocation::begin(found, &volume.name, at).await?;
         begin.is_encrypted |= view.encryption.volumes.contains(&volume.id);
         Ok(begin)
@@ -92,14 +95,14 @@ impl ArchiveLocation {
         let entry = match catalog.resolve(text, at) {
             Ok(entry) if entry.of.0 == view.cluster => unrecorded.unwrap_or(entry),
             Ok(entry) => entry,
-            Err(Unresolved::Ambiguous(candidates)) => {
+            Err(ResolveError::Ambiguous(candidates)) => {
                 // The cluster itself knows which of its volumes has the name now.
                 let is_here = at.is_none() && candidates.iter().all(|entry| entry.of.0 == view.cluster);
                 let live = find(view, text).ok().filter(|_| is_here);
                 live.and_then(|live| catalog.get((view.cluster, live.id)))
                     .ok_or_else(|| PointError::ambiguous(text, &candidates))?
             }
-            Err(Unresolved::Unknown) => {
+            Err(ResolveError::Unknown) => {
                 let names: Vec<_> = catalog
                     .volumes
                     .iter()
@@ -111,7 +114,9 @@ impl ArchiveLocation {
         };
         let progress = reporter();
         let found =
-            match locate(&self.address, entry.of, at, at.map(|_| Live { view, progress: &progress })).await {
+            match locate(&self.address, entry.of, at, at.map(|_| LiveCluster { view, progress: &progress }))
+                .await
+            {
                 // A restore must work when storage is down. The printed time shows how far the archive reaches.
                 Err(PointError::Behind { .. } | PointError::NoQuorum { .. }) => {
                     locate(&self.address, entry.of, at, None).await
@@ -123,10 +128,10 @@ impl ArchiveLocation {
         Ok(BranchPoint { is_present: false, ..begin })
     }
 
-    async fn begin(found: Located, name: &str, asked: Option<u64>) -> Result<BranchPoint, BranchError> {
+    async fn begin(found: HistoryPoint, name: &str, asked: Option<u64>) -> Result<BranchPoint, BranchError> {
         let place = ArchiveLocation::open(&found.archive)?;
-        let is_encrypted = place.archive.protects(found.of).await?;
-        let Located { of, about, lsn: point, time, .. } = found;
+        let is_encrypted = place.archive.is_encrypted(found.of).await?;
+        let HistoryPoint { of, about, lsn: point, time, .. } = found;
         Ok(BranchPoint {
             place,
             source: of,
@@ -155,9 +160,9 @@ impl ArchiveLocation {
                 read_entry(&self.archive, of).await?.map_or(WINDOW_H, |entry| entry.about.window_h);
             let VolumeInfo { name, geometry, segments, origin, epoch, .. } = volume.clone();
             let about =
-                VolumeDescription { format: ABOUT_FORMAT, name, geometry, segments, window_h, origin };
+                VolumeDescription { format: DESCRIPTION_FORMAT, name, geometry, segments, window_h, origin };
             Ok::<_, BranchError>(
-                describe(
+                publish_description(
                     &self.archive,
                     of,
                     &about,

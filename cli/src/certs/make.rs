@@ -43,10 +43,10 @@ pub(super) fn process(
     let signing = key(&dir.join(AUTHORITY_KEY))?;
     // Only the issuer's name and key identifier matter here, so the validity period is arbitrary.
     let issuer = Issuer::new(authority_params(1, now)?, signing);
-    let authority = pem::certificates(&dir.join(cluster_transport::AUTHORITY))?;
+    let authority = pem::load_certificates(&dir.join(cluster_transport::CA_FILE))?;
     let wanted = now + DAY * u32::from(days);
-    let ends = authority.first().and_then(pem::ends).map_or(wanted, |ends| ends.min(wanted));
-    let names = std::iter::once(cluster_transport::NAME.to_owned()).chain(hosts).collect();
+    let ends = authority.first().and_then(pem::certificate_expiry).map_or(wanted, |ends| ends.min(wanted));
+    let names = std::iter::once(cluster_transport::CERTIFICATE_DNS_NAME.to_owned()).chain(hosts).collect();
     let mut params = params(name, names, now, ends)?;
     params.key_usages = vec![KeyUsagePurpose::DigitalSignature];
     params.extended_key_usages =
@@ -81,7 +81,7 @@ fn date(time: SystemTime) -> DateTime<Utc> {
 
 /// Returns the date at whose start the certificate expires.
 pub(super) fn last_day(path: &Path) -> Result<String, TlsError> {
-    let ends = pem::certificates(path)?.first().and_then(pem::ends);
+    let ends = pem::load_certificates(path)?.first().and_then(pem::certificate_expiry);
     Ok(day(ends.unwrap_or(UNIX_EPOCH)))
 }
 

@@ -139,7 +139,7 @@ pub(crate) fn run(verb: Verb) -> Result<(), Box<dyn std::error::Error>> {
             );
             Ok(output.print(&Made {
                 dir,
-                files: vec![cluster_transport::AUTHORITY, AUTHORITY_KEY],
+                files: vec![cluster_transport::CA_FILE, AUTHORITY_KEY],
                 ends,
                 next,
             })?)
@@ -147,8 +147,11 @@ pub(crate) fn run(verb: Verb) -> Result<(), Box<dyn std::error::Error>> {
         Verb::Issue(Issue { dir, name, host, days, renew, output }) => {
             let (dir, ends) = issue(&dir, &name, host, days, renew, now)?;
             let next = "Copy the folder to the host of the process, and set tls_dir to its path".to_owned();
-            let files =
-                vec![cluster_transport::AUTHORITY, cluster_transport::CERTIFICATE, cluster_transport::KEY];
+            let files = vec![
+                cluster_transport::CA_FILE,
+                cluster_transport::CERTIFICATE_FILE,
+                cluster_transport::PRIVATE_KEY_FILE,
+            ];
             Ok(output.print(&Made { dir, files, ends, next })?)
         }
     }
@@ -159,17 +162,18 @@ pub(crate) fn ensure_local_certificate(dir: &Path) -> Result<PathBuf, CertsError
     const NAME: &str = "all";
     let now = SystemTime::now();
     let lasts = |path: PathBuf| {
-        let ends = pem::certificates(&path).ok().and_then(|found| pem::ends(found.first()?));
+        let ends =
+            pem::load_certificates(&path).ok().and_then(|found| pem::certificate_expiry(found.first()?));
         ends.is_some_and(|ends| ends > now + RENEW_BEFORE)
     };
-    let authority = dir.join(cluster_transport::AUTHORITY);
+    let authority = dir.join(cluster_transport::CA_FILE);
     let is_renewed = !lasts(authority.clone());
     if is_renewed {
         init(dir, AUTHORITY_DAYS, authority.exists(), now)?;
     }
     let made = dir.join(NAME);
-    let certificate = made.join(cluster_transport::CERTIFICATE);
-    if is_renewed || !lasts(certificate.clone()) || cluster_transport::check(&made).is_err() {
+    let certificate = made.join(cluster_transport::CERTIFICATE_FILE);
+    if is_renewed || !lasts(certificate.clone()) || cluster_transport::check_certificates(&made).is_err() {
         let hosts = vec!["localhost".to_owned(), "127.0.0.1".to_owned()];
         issue(dir, NAME, hosts, DAYS, certificate.exists(), now)?;
     }
@@ -178,7 +182,7 @@ pub(crate) fn ensure_local_certificate(dir: &Path) -> Result<PathBuf, CertsError
 
 /// Creates or renews the CA and returns its expiry date.
 fn init(dir: &Path, days: u16, renew: bool, now: SystemTime) -> Result<String, CertsError> {
-    let (certificate, key) = (dir.join(cluster_transport::AUTHORITY), dir.join(AUTHORITY_KEY));
+    let (certificate, key) = (dir.join(cluster_transport::CA_FILE), dir.join(AUTHORITY_KEY));
     may_write(&certificate, renew)?;
     may_write(&key, renew)?;
     let pair = match renew {
@@ -207,31 +211,37 @@ fn issue(
     if name.is_empty() || name.starts_with('.') || !name.chars().all(is_plain) {
         return Err(CertsError::Name { name: name.to_owned() });
     }
-    let authority = dir.join(cluster_transport::AUTHORITY);
+    let authority = dir.join(cluster_transport::CA_FILE);
     if !authority.exists() {
         return Err(CertsError::NoAuthority { dir: dir.to_owned() });
     }
-    if pem::certificates(&authority)?.first().and_then(pem::ends).is_some_and(|ends| ends <= now) {
+    if pem::load_certificates(&authority)?
+        .first()
+        .and_then(pem::certificate_expiry)
+        .is_some_and(|ends| ends <= now)
+    {
         return Err(CertsError::Ended { on: make::last_day(&authority)?, path: authority });
     }
     let made = dir.join(name);
-    let certificate = made.join(cluster_transport::CERTIFICATE);
+    let certificate = made.join(cluster_transport::CERTIFICATE_FILE);
     may_write(&certificate, renew)?;
     if renew && hosts.is_empty() {
-        let before = pem::certificates(&certificate)?;
-        hosts = before.first().map(pem::hosts).unwrap_or_default();
+        let before = pem::load_certificates(&certificate)?;
+        hosts = before.first().map(pem::subject_alt_names).unwrap_or_default();
     }
-    hosts.retain(|host| host != cluster_transport::NAME);
+    hosts.retain(|host| host != cluster_transport::CERTIFICATE_DNS_NAME);
     let (issued, key) = make::process(dir, name, hosts, days, now)?;
     // Validate the new files first, then rename them into place, so that no process reads a partial file.
     let new = dir.join(format!(".{name}.new"));
     make_dir(&new)?;
-    write(&new.join(cluster_transport::AUTHORITY), &String::from_utf8_lossy(&pem::read(&authority)?))?;
-    write(&new.join(cluster_transport::KEY), &key.serialize_pem())?;
-    write(&new.join(cluster_transport::CERTIFICATE), &issued.pem())?;
-    cluster_transport::check(&new)?;
+    write(&new.join(cluster_transport::CA_FILE), &String::from_utf8_lossy(&pem::read(&authority)?))?;
+    write(&new.join(cluster_transport::PRIVATE_KEY_FILE), &key.serialize_pem())?;
+    write(&new.join(cluster_transport::CERTIFICATE_FILE), &issued.pem())?;
+    cluster_transport::check_certificates(&new)?;
     make_dir(&made)?;
-    for file in [cluster_transport::AUTHORITY, cluster_transport::KEY, cluster_transport::CERTIFICATE] {
+    for file in
+        [cluster_transport::CA_FILE, cluster_transport::PRIVATE_KEY_FILE, cluster_transport::CERTIFICATE_FILE]
+    {
         let path = made.join(file);
         std::fs::rename(new.join(file), &path).map_err(|source| CertsError::Write { path, source })?;
     }
@@ -273,22 +283,29 @@ mod tests {
         let (made, _) =
             issue(dir, "a", vec!["db1".to_owned(), "10.0.0.1".to_owned()], 5, false, now).expect("issued");
         let read = |name: &str| std::fs::read(made.join(name)).expect("there");
-        let before = [read(cluster_transport::CERTIFICATE), read(cluster_transport::KEY)];
+        let before = [read(cluster_transport::CERTIFICATE_FILE), read(cluster_transport::PRIVATE_KEY_FILE)];
         assert!(matches!(init(dir, 10, false, now), Err(CertsError::Exists { .. })));
         assert!(matches!(issue(dir, "a", Vec::new(), 5, false, now), Err(CertsError::Exists { .. })));
         assert!(matches!(issue(dir, "b", Vec::new(), 5, true, now), Err(CertsError::Nothing { .. })));
         assert!(matches!(issue(dir, "../a", Vec::new(), 5, false, now), Err(CertsError::Name { .. })));
-        assert_eq!([read(cluster_transport::CERTIFICATE), read(cluster_transport::KEY)], before);
-        for path in [dir.join(AUTHORITY_KEY), made.join(cluster_transport::KEY)] {
+        assert_eq!(
+            [read(cluster_transport::CERTIFICATE_FILE), read(cluster_transport::PRIVATE_KEY_FILE)],
+            before
+        );
+        for path in [dir.join(AUTHORITY_KEY), made.join(cluster_transport::PRIVATE_KEY_FILE)] {
             let mode = std::fs::metadata(path).expect("there").permissions().mode();
             assert_eq!(mode & 0o777, 0o600);
         }
 
         issue(dir, "a", Vec::new(), 8, true, now).expect("renewed");
-        assert_ne!(read(cluster_transport::CERTIFICATE), before[0]);
+        assert_ne!(read(cluster_transport::CERTIFICATE_FILE), before[0]);
         let certificate =
-            pem::certificates(&made.join(cluster_transport::CERTIFICATE)).expect("one").remove(0);
-        assert_eq!(pem::hosts(&certificate), [cluster_transport::NAME, "db1", "10.0.0.1"], "its hosts stay");
+            pem::load_certificates(&made.join(cluster_transport::CERTIFICATE_FILE)).expect("one").remove(0);
+        assert_eq!(
+            pem::subject_alt_names(&certificate),
+            [cluster_transport::CERTIFICATE_DNS_NAME, "db1", "10.0.0.1"],
+            "its hosts stay"
+        );
     }
 
     #[test]
@@ -302,9 +319,9 @@ mod tests {
         init(dir, 50, true, now).expect("renewed");
         let (made, _) = issue(dir, "a", Vec::new(), 5, false, now).expect("issued");
         init(dir, 100, true, now).expect("renewed again");
-        std::fs::copy(dir.join(cluster_transport::AUTHORITY), made.join(cluster_transport::AUTHORITY))
+        std::fs::copy(dir.join(cluster_transport::CA_FILE), made.join(cluster_transport::CA_FILE))
             .expect("copied");
-        cluster_transport::check(&made).expect("what was issued before stays good");
+        cluster_transport::check_certificates(&made).expect("what was issued before stays good");
     }
 
     #[test]
@@ -320,7 +337,7 @@ mod tests {
     fn a_machine_gets_its_certificate_once() {
         let dir = tempfile::tempdir().expect("a folder");
         let made = ensure_local_certificate(dir.path()).expect("made");
-        let read = || std::fs::read(made.join(cluster_transport::CERTIFICATE)).expect("there");
+        let read = || std::fs::read(made.join(cluster_transport::CERTIFICATE_FILE)).expect("there");
         let before = read();
         assert_eq!((ensure_local_certificate(dir.path()).expect("found"), read()), (made.clone(), before));
     }

@@ -26,8 +26,8 @@ impl Tls {
     pub(super) fn trusting(authorities: &Path) -> Result<Tls, TlsError> {
         let config = ClientConfig::builder_with_provider(Arc::new(default_provider()))
             .with_safe_default_protocol_versions();
-        let config = config.map_err(|error| TlsError::content(authorities, error))?;
-        let config = config.with_root_certificates(pem::authorities(authorities)?);
+        let config = config.map_err(|error| TlsError::invalid_content(authorities, error))?;
+        let config = config.with_root_certificates(pem::load_root_store(authorities)?);
         Ok(Tls(Arc::new(config.with_no_client_auth()).into()))
     }
 }

@@ -9,7 +9,7 @@ use clap::{Args, Subcommand};
 use serde::{Deserialize, Serialize};
 use sextant_meta::{ClusterView, MetaClient, MetaError};
 use sextant_node::http_get;
-use sextant_node::settings::{Difference, Setting, Source, text};
+use sextant_node::settings::{Difference, Setting, Source, format_value};
 use tokio::task::JoinSet;
 
 use crate::table::{Table, or_dash};
@@ -117,7 +117,7 @@ impl Display for ProcessSettings {
 
 /// Formats a value, or `-` if it is unset.
 fn shown(value: &serde_json::Value) -> String {
-    or_dash((!value.is_null()).then(|| text(value)))
+    or_dash((!value.is_null()).then(|| format_value(value)))
 }
 
 /// A setting whose running value differs from the configuration file.
@@ -247,7 +247,8 @@ impl Ask {
         for (n, (process, address)) in processes.into_iter().enumerate() {
             let token = token.clone();
             asking.spawn(async move {
-                let answer = http_get::private(&address, "/config", token.as_deref(), PATIENCE).await;
+                let answer =
+                    http_get::get_json_authenticated(&address, "/config", token.as_deref(), PATIENCE).await;
                 let told = answer
                     .and_then(understand)
                     .map(|told| ProcessSettings { process: process.clone(), ..told });

@@ -80,7 +80,7 @@ pub(super) async fn run(
     for (n, (process, address)) in found.into_iter().enumerate() {
         let (token, json, key) = (token.clone(), json.clone(), wish.key.clone());
         asking.spawn(async move {
-            let answer = http_get::send(&address, "/config", token.as_deref(), &json, PATIENCE).await;
+            let answer = http_get::post_json(&address, "/config", token.as_deref(), &json, PATIENCE).await;
             let (value, error) = match answer {
                 Ok(answer) => (answer["value"].clone(), answer["error"].as_str().map(str::to_owned)),
                 Err(error) => (Value::Null, Some(error)),
@@ -116,7 +116,7 @@ async fn note(wish: &SettingChange, outcome: &Outcome, ask: &Ask) {
         times: 1,
     };
     let client = MetaClient::new(addresses).with_deadline(PATIENCE);
-    if let Err(error) = client.note(outcome.0.iter().map(record).collect()).await {
+    if let Err(error) = client.append_audit_records(outcome.0.iter().map(record).collect()).await {
         eprintln!("the change was not recorded in the audit log: {error}");
     }
 }

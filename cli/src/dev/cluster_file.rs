@@ -7,7 +7,7 @@ use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 
 use serde::{Deserialize, Serialize};
-use sextant_redo::Segments;
+use sextant_redo::SegmentLayout;
 
 use super::DevError;
 use super::layout::Role;
@@ -23,7 +23,7 @@ pub(crate) struct ClusterFile {
     pub(crate) base_port: u16,
     /// The volume's segment layout; fixed at the first start.
     #[serde(default)]
-    pub(crate) segments: Segments,
+    pub(crate) segments: SegmentLayout,
     /// Whether the storage nodes encrypt their data; fixed at the first start.
     #[serde(default)]
     pub(crate) encrypted: bool,

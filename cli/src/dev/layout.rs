@@ -23,7 +23,7 @@ use std::path::{Path, PathBuf};
 
 use serde::{Deserialize, Serialize};
 use sextant_node::cluster_transport;
-use sextant_redo::Segments;
+use sextant_redo::SegmentLayout;
 
 use super::DevError;
 
@@ -120,7 +120,7 @@ pub(crate) struct Layout {
     /// First port of the block.
     pub(crate) base_port: u16,
     /// The volume's segment layout.
-    pub(crate) segments: Segments,
+    pub(crate) segments: SegmentLayout,
     /// File with the key of an encrypted cluster.
     pub(crate) encryption_key: Option<PathBuf>,
     /// The archive folder.
@@ -163,7 +163,7 @@ impl Layout {
         let mut layout = Layout {
             dir: dir.to_owned(),
             base_port,
-            segments: Segments::default(),
+            segments: SegmentLayout::default(),
             encryption_key: None,
             archive: None,
             archive_key: None,
@@ -264,8 +264,8 @@ impl Layout {
                 option("--proxy-protocol-networks", "127.0.0.1".into());
                 // Offer TLS to SQL clients too, using the cluster's certificate.
                 if let Some(dir) = &self.tls_dir {
-                    option("--ssl-cert-file", dir.join(cluster_transport::CERTIFICATE).into());
-                    option("--ssl-key-file", dir.join(cluster_transport::KEY).into());
+                    option("--ssl-cert-file", dir.join(cluster_transport::CERTIFICATE_FILE).into());
+                    option("--ssl-key-file", dir.join(cluster_transport::PRIVATE_KEY_FILE).into());
                 }
                 self.pause_after_s
                     .iter()

@@ -25,7 +25,7 @@ use sextant_node::identity::{DataDir, IdentityError};
 use sextant_node::logging::Format;
 use sextant_node::net::BindError;
 use sextant_node::pem::TlsError;
-use sextant_redo::Segments;
+use sextant_redo::SegmentLayout;
 
 use crate::certs::CertsError;
 use crate::instance::autoscale::policy::{AutoscalePolicy, PolicyFileError};
@@ -87,7 +87,7 @@ struct Start {
     /// Segment layout of the volume: full (the default), six segments with log and pages; or full-tail, three full and three
     /// log-only segments. Fixed at the first start.
     #[arg(long, value_name = "KIND")]
-    segments: Option<Segments>,
+    segments: Option<SegmentLayout>,
     /// Encrypt everything that storage nodes write, including the archive. For testing only: the keys are stored in the same
     /// folder. Fixed at the first start
     #[arg(long)]
@@ -159,7 +159,7 @@ pub(crate) enum DevError {
         "the volume in {dir} was created with segments \"{kept}\", which cannot be changed; start it without --segments, or give \
          \"{wanted}\" another folder"
     )]
-    OtherSegments { dir: PathBuf, kept: Segments, wanted: Segments },
+    OtherSegments { dir: PathBuf, kept: SegmentLayout, wanted: SegmentLayout },
     #[error(
         "the cluster in {dir} was created without encryption, which cannot be changed; start it without --encrypt, or give an encrypted \
          one another folder"

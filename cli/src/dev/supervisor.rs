@@ -76,7 +76,7 @@ pub(crate) async fn run(
     scrape::write(dir, &layout, wishes.by_load)?;
     if let Some(tls_dir) = &layout.tls_dir {
         // The supervisor's own requests to the cluster need a certificate too.
-        cluster_transport::start(tls_dir, Mode::Require)?;
+        cluster_transport::enable_tls(tls_dir, Mode::Require)?;
     }
     let (exits, mut exited) = mpsc::channel(64);
     let (events, mut happened) = mpsc::channel(64);
@@ -94,7 +94,7 @@ pub(crate) async fn run(
         events,
     };
     supervisor.announce();
-    let mut stop = std::pin::pin!(shutdown::signal());
+    let mut stop = std::pin::pin!(shutdown::wait_for_signal());
     let outcome = match supervisor.start_all() {
         Ok(()) => loop {
             let event = tokio::select! {
@@ -110,7 +110,7 @@ pub(crate) async fn run(
     tokio::select! {
         () = supervisor.stop_all(&mut exited) => {}
         // A second signal kills at once: no acknowledged commit needs a clean stop.
-        () = shutdown::signal() => supervisor.kill_all(&mut exited).await,
+        () = shutdown::wait_for_signal() => supervisor.kill_all(&mut exited).await,
     }
     let written = supervisor.write_file(None);
     drop(lock);

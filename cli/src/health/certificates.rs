@@ -18,7 +18,7 @@ const SOON: Duration = Duration::from_secs(14 * 86_400);
 
 /// Checks every process's certificate, if this command uses TLS itself. Unreachable processes are reported elsewhere.
 pub(super) async fn find(report: &Report) -> Vec<Problem> {
-    if !cluster_transport::is_on() {
+    if !cluster_transport::is_tls_enabled() {
         return Vec::new();
     }
     let members = report
@@ -34,7 +34,7 @@ pub(super) async fn find(report: &Report) -> Vec<Problem> {
     for (who, address) in members.chain(nodes).chain(writers).chain(standbys) {
         asking.spawn(async move {
             let stream = timeout(PATIENCE, cluster_transport::connect(&address)).await.ok()?.ok()?;
-            ends_soon(format!("{who} at {address}"), stream.peer_ends()?, SystemTime::now())
+            ends_soon(format!("{who} at {address}"), stream.peer_certificate_expiry()?, SystemTime::now())
         });
     }
     let mut found: Vec<Problem> = asking.join_all().await.into_iter().flatten().collect();

@@ -1,6 +1,6 @@
 //! Finds volumes with repeated failovers.
 
-use sextant_meta::{Event, FAILOVER_WINDOW, FAILOVERS_REPEAT, recent_failovers};
+use sextant_meta::{Event, FAILOVER_ALERT_THRESHOLD, FAILOVER_WINDOW, recent_failover_counts};
 
 use super::rules::warning;
 use crate::status::problems::Problem;
@@ -18,9 +18,9 @@ pub(super) fn find(events: &[Event], now_ms: u64) -> Vec<Problem> {
             ],
         )
     };
-    recent_failovers(events, now_ms)
+    recent_failover_counts(events, now_ms)
         .into_iter()
-        .filter(|(_, count)| *count >= FAILOVERS_REPEAT)
+        .filter(|(_, count)| *count >= FAILOVER_ALERT_THRESHOLD)
         .map(problem)
         .collect()
 }

@@ -18,8 +18,9 @@ pub(crate) async fn explain(members: &[SocketAddr], error: &MetaError) -> (Strin
     let mut asking = JoinSet::new();
     for addr in members.iter().copied() {
         let client = client.clone();
-        asking
-            .spawn(async move { (addr, matches!(timeout(PATIENCE, client.member(addr)).await, Ok(Ok(_)))) });
+        asking.spawn(async move {
+            (addr, matches!(timeout(PATIENCE, client.member_status(addr)).await, Ok(Ok(_))))
+        });
     }
     let answers = asking.join_all().await;
     let mut silent: Vec<SocketAddr> =

@@ -6,7 +6,7 @@ use std::fmt::{self, Display, Formatter};
 use clap::Args;
 use serde::Serialize;
 use sextant_history::archive::{self, ArchiveError, StoredArchive};
-use sextant_history::survey::volumes;
+use sextant_history::survey::list_volumes;
 
 use super::HistoryError;
 use crate::archive_key::read;
@@ -47,8 +47,8 @@ pub(super) async fn run(change: &ChangeKey) -> Result<(), HistoryError> {
     let (old, new) = (read(&old).await?, read(&new).await?);
     let archive = StoredArchive::from_environment(&change.archive)?;
     let (mut changed, mut left) = (0, 0);
-    for volume in volumes(&archive).await? {
-        match archive::change_key(&archive, volume, &old, &new[0]).await {
+    for volume in list_volumes(&archive).await? {
+        match archive::rotate_key(&archive, volume, &old, &new[0]).await {
             Ok(is_encrypted) => changed += usize::from(is_encrypted),
             Err(ArchiveError::WrongKey { .. }) => left += 1,
             Err(error) => return Err(error.into()),

@@ -3,7 +3,7 @@
 use std::hash::{BuildHasher, Hasher, RandomState};
 
 use clap::Args;
-use sextant_history::marker::Marker;
+use sextant_history::marker::ArchiveMarker;
 
 use super::HistoryError;
 use crate::branch::source::now;
@@ -42,7 +42,9 @@ pub(super) async fn run(Init { yes, how }: &Init) -> Result<(), HistoryError> {
             return Err(HistoryError::NotLost);
         }
         let random = RandomState::new().build_hasher().finish();
-        Marker { created: now().into(), random, by_operator: true }.replace(&place.archive, cluster).await?;
+        ArchiveMarker { created: now().into(), random, by_operator: true }
+            .replace(&place.archive, cluster)
+            .await?;
     }
     Ok(how.change.ask.output.print(&Initialized { archive: place.address, is_done })?)
 }

@@ -5,9 +5,9 @@ use std::fmt::{self, Display, Formatter};
 use clap::Args;
 use serde::Serialize;
 use sextant_history::archive::EncryptedArchive;
-use sextant_history::list::{VolumeDescription, newest};
-use sextant_history::retention::{self, PIN_TEXT, RetentionMark};
-use sextant_history::survey::volumes;
+use sextant_history::list::{VolumeDescription, read_newest};
+use sextant_history::retention::{self, PIN_TEXT_PREFIX, RetentionMark};
+use sextant_history::survey::list_volumes;
 use sextant_redo::{ClusterId, Lsn, VolumeId};
 
 use super::{HistoryError, Options};
@@ -77,7 +77,7 @@ pub(super) async fn list(options: &Options) -> Result<(), HistoryError> {
 
 /// Releases a restore point.
 pub(super) async fn release(Release { name, yes, options }: &Release) -> Result<(), HistoryError> {
-    if name.starts_with(PIN_TEXT) && !yes {
+    if name.starts_with(PIN_TEXT_PREFIX) && !yes {
         return Err(HistoryError::Needed { name: name.clone() });
     }
     let archive = options.open().await?;
@@ -87,7 +87,7 @@ pub(super) async fn release(Release { name, yes, options }: &Release) -> Result<
         return Err(HistoryError::NotKept { name: name.clone() });
     }
     for mark in released.iter().filter_map(|point| point.mark.as_ref()) {
-        retention::release(&archive, mark).await?;
+        retention::delete_retention_mark(&archive, mark).await?;
     }
     Ok(options.output.print(&Points(released))?)
 }
@@ -95,8 +95,8 @@ pub(super) async fn release(Release { name, yes, options }: &Release) -> Result<
 /// Returns the restore points of all volumes in the archive.
 async fn points(archive: &EncryptedArchive) -> Result<Vec<Point>, HistoryError> {
     let mut points = Vec::new();
-    for (cluster, id) in volumes(archive).await? {
-        let about = newest::<VolumeDescription>(archive, &(cluster, id)).await?;
+    for (cluster, id) in list_volumes(archive).await? {
+        let about = read_newest::<VolumeDescription>(archive, &(cluster, id)).await?;
         let volume = about.map_or_else(|| id.to_string(), |about| about.document.name);
         for mark in retention::retention_marks(archive, (cluster, id)).await? {
             let (volume, lsn, name) = (volume.clone(), mark.point, mark.why.clone());

@@ -13,7 +13,9 @@ use clap::{Args, Subcommand};
 use serde::Serialize;
 use sextant_history::archive::{self, ArchiveError, EncryptedArchive};
 use sextant_history::list::DocumentError;
-use sextant_history::survey::{GroupSurvey, Verified, groups_of, refused_by, survey, verify, volumes};
+use sextant_history::survey::{
+    GroupSummary, VerifyReport, list_volume_groups, list_volumes, nodes_missing_key, summarize_group, verify,
+};
 use sextant_node::encryption::KeyError;
 use sextant_redo::{ClusterId, NodeId, VolumeId};
 
@@ -107,7 +109,7 @@ pub(crate) enum HistoryError {
 
 #[derive(Debug, Default)]
 struct Status {
-    groups: Vec<GroupSurvey>,
+    groups: Vec<GroupSummary>,
     volumes: Vec<Summary>,
     /// Encrypted volumes with the nodes that do not archive them.
     refused: Vec<(VolumeId, Vec<NodeId>)>,
@@ -121,7 +123,7 @@ impl Serialize for Status {
         #[derive(Serialize)]
         struct Row<'a> {
             #[serde(flatten)]
-            group: &'a GroupSurvey,
+            group: &'a GroupSummary,
             #[serde(flatten)]
             volume: Option<&'a Summary>,
         }
@@ -136,7 +138,7 @@ impl Serialize for Status {
 struct Checked {
     /// All of it was read, and nothing is damaged.
     ok: bool,
-    groups: Vec<Verified>,
+    groups: Vec<VerifyReport>,
 }
 
 /// Runs the subcommand. Returns false if the archive is damaged.
@@ -150,7 +152,7 @@ pub(crate) async fn run(verb: Verb) -> Result<bool, HistoryError> {
         Verb::ChangeKey(change) => return change_key::run(change).await.map(|()| true),
     };
     let archive = options.open().await?;
-    let volumes = volumes(&archive).await?;
+    let volumes = list_volumes(&archive).await?;
     // Print the readable volumes before reporting those whose key is missing.
     let (mut locked, is_status) = (None, matches!(verb, Verb::Status(_)));
     let (mut status, mut checked) = (Status::default(), Checked { ok: true, groups: Vec::new() });
@@ -160,7 +162,7 @@ pub(crate) async fn run(verb: Verb) -> Result<bool, HistoryError> {
             false => checked.look(&archive, volume).await,
         };
         match looked {
-            Err(DocumentError::Archive(error)) if error.is_locked() => _ = locked.get_or_insert(error),
+            Err(DocumentError::Archive(error)) if error.is_key_error() => _ = locked.get_or_insert(error),
             looked => looked?,
         }
     }
@@ -179,12 +181,12 @@ impl Status {
         archive: &EncryptedArchive,
         volume: (ClusterId, VolumeId),
     ) -> Result<(), DocumentError> {
-        let refused = refused_by(archive, volume, u64::from(now())).await?;
+        let refused = nodes_missing_key(archive, volume, u64::from(now())).await?;
         if !refused.is_empty() {
             self.refused.push((volume.1, refused));
         }
-        for group in groups_of(archive, volume).await? {
-            self.groups.extend(survey(archive, group).await?);
+        for group in list_volume_groups(archive, volume).await? {
+            self.groups.extend(summarize_group(archive, group).await?);
         }
         self.volumes.push(Summary::read(archive, volume).await?);
         Ok(())
@@ -201,7 +203,7 @@ impl Checked {
         archive: &EncryptedArchive,
         volume: (ClusterId, VolumeId),
     ) -> Result<(), DocumentError> {
-        for group in groups_of(archive, volume).await? {
+        for group in list_volume_groups(archive, volume).await? {
             self.groups.extend(verify(archive, group).await?);
         }
         Ok(())
@@ -262,8 +264,8 @@ impl Display for Status {
 
 impl Display for Checked {
     fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
-        for Verified { survey, pages, faults } in &self.groups {
-            let GroupSurvey { volume, pg, runs, archived, from, .. } = survey;
+        for VerifyReport { survey, pages, faults } in &self.groups {
+            let GroupSummary { volume, pg, runs, archived, from, .. } = survey;
             let made = match from {
                 Some(_) => format!("{pages} pages as of LSN {archived}"),
                 None => "no pages yet: the initial page images are still being written".to_owned(),
@@ -286,8 +288,8 @@ mod tests {
 
     use super::*;
 
-    fn group() -> GroupSurvey {
-        GroupSurvey {
+    fn group() -> GroupSummary {
+        GroupSummary {
             cluster: ClusterId(1),
             volume: VolumeId(7),
             pg: PgId(0),
@@ -317,7 +319,7 @@ mod tests {
     #[test]
     fn damage_is_told_with_the_object() {
         let faults = vec!["run-1 is damaged".to_owned()];
-        let checked = Checked { ok: false, groups: vec![Verified { survey: group(), pages: 0, faults }] };
+        let checked = Checked { ok: false, groups: vec![VerifyReport { survey: group(), pages: 0, faults }] };
         let text = checked.to_string();
         assert!(text.contains("damaged: run-1 is damaged") && text.ends_with("DAMAGED"), "{text}");
         let json = serde_json::to_value(&checked).expect("JSON");

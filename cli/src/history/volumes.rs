@@ -31,7 +31,9 @@ impl Summary {
         of: (ClusterId, VolumeId),
     ) -> Result<Summary, DocumentError> {
         let Some(entry) = read_entry(archive, of).await? else { return Ok(Summary::default()) };
-        let times = match async { VolumeHistory::open(archive, of).await?.restorable().await }.await {
+        let times = match async { VolumeHistory::open(archive, of).await?.restorable_time_range().await }
+            .await
+        {
             Ok(times) => times,
             Err(VolumeHistoryError::Unknown { .. }) => None,
             Err(error) => {
@@ -43,7 +45,7 @@ impl Summary {
             of: Some(of),
             name: Some(entry.name().to_owned()),
             earlier_names: entry
-                .periods()
+                .name_periods()
                 .filter_map(|(naming, until)| Some([naming.name.clone(), text(until?)]))
                 .collect(),
             origin: entry.about.origin.as_ref().map(|origin| origin.volume),

@@ -120,13 +120,13 @@ mod tests {
             cluster: sextant_redo::ClusterId(7),
             leader: Some(1),
             term: 2,
-            level: sextant_redo::Level::OURS,
+            level: sextant_redo::FeatureLevel::CURRENT,
             members: vec![member(1, 0), member(2, 10), member(3, 90_000), member(4, 0)],
             nodes: Vec::new(),
             volumes: Vec::new(),
             writers_silent_ms: std::collections::BTreeMap::new(),
             standbys: Vec::new(),
-            encryption: sextant_meta::Encryption::default(),
+            encryption: sextant_meta::EncryptionState::default(),
         };
         let group = Group::of(&view);
         assert_eq!(group.may_fail, Some(0));

@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use clap::{Args, Subcommand};
 use serde::Serialize;
-use sextant_meta::{ClusterView, MemberChange, MembersPlan, MetaClient, MetaError};
+use sextant_meta::{ClusterView, MemberChange, MemberChangePlan, MetaClient, MetaError};
 
 use crate::address::LookupError;
 use crate::roles::meta::Peer;
@@ -105,13 +105,13 @@ enum State {
 #[derive(Debug, Serialize)]
 struct Report {
     #[serde(flatten)]
-    plan: MembersPlan,
+    plan: MemberChangePlan,
     state: State,
 }
 
 impl Display for Report {
     fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
-        let MembersPlan { before, after, silent, may_fail_before, may_fail_after } = &self.plan;
+        let MemberChangePlan { before, after, silent, may_fail_before, may_fail_after } = &self.plan;
         match self.state {
             State::Planned => {
                 writeln!(f, "members now: {}; {may_fail_before} more may fail", ids(before))?;

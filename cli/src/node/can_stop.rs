@@ -146,7 +146,7 @@ fn durable(report: &Report, volume: VolumeId, pg: PgId) -> Lsn {
     let group = volume.and_then(|volume| volume.pgs.iter().find(|known| known.pg == pg));
     group.map_or(Lsn::ZERO, |group| {
         let scls: Vec<Lsn> = group.segments.iter().map(|copy| copy.scl.unwrap_or(Lsn::ZERO)).collect();
-        group.quorums.write.point(&scls)
+        group.quorums.write.quorum_lsn(&scls)
     })
 }
 
@@ -163,7 +163,7 @@ fn of_group(volume: &str, pg: &PgStatus, durable: Lsn, gone: &BTreeSet<NodeId>) 
         (true, "it has no copy there".to_owned())
     } else if let Some(problem) = &pg.problem {
         (false, format!("its engine already cannot write to it: {problem}"))
-    } else if !write.met(stay) {
+    } else if !write.is_met_by(stay) {
         let missing = pg.segments.iter().filter(|copy| !gone.contains(&copy.node) && !is_ready(copy));
         let missing: Vec<String> = missing.map(|copy| why_not(copy, durable)).collect();
         let missing = if missing.is_empty() { String::new() } else { format!(" ({})", missing.join("; ")) };
@@ -171,7 +171,7 @@ fn of_group(volume: &str, pg: &PgStatus, durable: Lsn, gone: &BTreeSet<NodeId>) 
             false,
             format!("{left} of {copies} copies would remain, too few to write: commits would wait{missing}"),
         )
-    } else if stay.iter().all(|one| write.met(without(one))) {
+    } else if stay.iter().all(|one| write.is_met_by(without(one))) {
         (true, format!("{left} of {copies} copies remain, and one more may fail"))
     } else {
         (true, format!("{left} of {copies} copies remain; if one more fails meanwhile, commits will wait"))

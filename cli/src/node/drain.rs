@@ -154,7 +154,7 @@ async fn plan(
     if group.replacements.iter().any(|replacement| replacement.new == node) {
         return Ok(());
     }
-    match client.successor(copy.id, copy.pg, node).await {
+    match client.preview_replacement(copy.id, copy.pg, node).await {
         Ok(new) => copy.to = Some(new),
         Err(error) => copy.problem = Some(stays(error)?),
     }

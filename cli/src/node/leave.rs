@@ -82,7 +82,7 @@ async fn change(which: Which, to: State) -> Result<(), NodeError> {
 async fn resume_node(client: &MetaClient, view: &ClusterView, id: NodeId) -> Result<(), NodeError> {
     let node = find(view, id)?;
     if node.maintenance_s.is_some() {
-        client.maintain(id, None).await?;
+        client.set_maintenance_window(id, None).await?;
     }
     if node.draining || node.maintenance_s.is_none() {
         client.drain_node(id, false).await?;

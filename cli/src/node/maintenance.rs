@@ -88,7 +88,7 @@ pub(crate) async fn begin(nodes: &[u64], az: Option<AzId>, pause: Pause) -> Resu
     if !change.dry_run {
         let client = change.client()?;
         for node in &outcome.nodes {
-            client.maintain(*node, Some(time.into())).await?;
+            client.set_maintenance_window(*node, Some(time.into())).await?;
         }
         outcome.state = State::Begun;
     }

@@ -4,7 +4,7 @@ use std::fmt::{self, Display, Formatter};
 
 use serde::Serialize;
 use sextant_meta::MetaClient;
-use sextant_meta::room::{DiskUsage, Fitness, PlacementCandidate};
+use sextant_meta::room::{DiskUsage, PlacementCandidate, PlacementFitness};
 
 use super::NodeError;
 use crate::table::{Table, bytes, or_dash};
@@ -17,15 +17,15 @@ struct Places(Vec<PlacementCandidate>);
 
 fn why(place: &PlacementCandidate) -> &'static str {
     match (place.fitness, place.is_next) {
-        (Fitness::Able, true) => "the fewest copies for the size of its disk",
-        (Fitness::Able, false) => "other nodes in the zone have fewer copies for their size",
-        (Fitness::NearlyFull, false) => "less than a tenth of its disk is free",
-        (Fitness::NearlyFull, true) => {
+        (PlacementFitness::Able, true) => "the fewest copies for the size of its disk",
+        (PlacementFitness::Able, false) => "other nodes in the zone have fewer copies for their size",
+        (PlacementFitness::NearlyFull, false) => "less than a tenth of its disk is free",
+        (PlacementFitness::NearlyFull, true) => {
             "less than a tenth of its disk is free, and the zone has no better node"
         }
-        (Fitness::Maintenance, _) => "under maintenance: used only if the zone has no other node",
-        (Fitness::Draining, _) => "being drained: used only if the zone has no other node",
-        (Fitness::Silent, _) => "silent",
+        (PlacementFitness::Maintenance, _) => "under maintenance: used only if the zone has no other node",
+        (PlacementFitness::Draining, _) => "being drained: used only if the zone has no other node",
+        (PlacementFitness::Silent, _) => "silent",
     }
 }
 
@@ -54,7 +54,7 @@ impl Display for Places {
 }
 
 pub(super) async fn run(ask: Ask) -> Result<(), NodeError> {
-    let places = MetaClient::new(ask.target.addresses()?).places().await?;
+    let places = MetaClient::new(ask.target.addresses()?).placement_candidates().await?;
     Ok(ask.output.print(&Places(places))?)
 }
 
@@ -74,8 +74,11 @@ mod tests {
             room: Some(DiskUsage { total_bytes: 100 << 30, free_bytes: 5 << 30 }),
             is_next,
         };
-        let text =
-            Places(vec![place(4, Fitness::Able, true), place(5, Fitness::NearlyFull, false)]).to_string();
+        let text = Places(vec![
+            place(4, PlacementFitness::Able, true),
+            place(5, PlacementFitness::NearlyFull, false),
+        ])
+        .to_string();
         assert!(text.contains("0     4     yes   3       5120 MiB of 100 GiB  the fewest copies"), "{text}");
         assert!(text.contains("5     no    3") && text.contains("less than a tenth"), "{text}");
     }

@@ -74,7 +74,7 @@ pub(super) async fn run(options: Options) -> Result<(), RegionError> {
     let client = change.client()?;
     let info = client.volume(&volume).await?;
     if !change.dry_run {
-        client.change_region(info.id, RegionChange::Bound { rpo_ms }).await?;
+        client.change_region_state(info.id, RegionChange::Bound { rpo_ms }).await?;
     }
     Ok(change.ask.output.print(&Set { volume, bound_ms: rpo_ms, is_set: !change.dry_run })?)
 }

@@ -172,7 +172,7 @@ async fn follow(
             return Err(RegionError::Exists { name: name.to_owned() });
         }
         if !dry_run {
-            client.change_region(known.id, RegionChange::Follow(upstream(None))).await?;
+            client.change_region_state(known.id, RegionChange::Follow(upstream(None))).await?;
         }
         return Ok(done);
     }

@@ -112,7 +112,7 @@ pub(super) async fn promote(options: Promote) -> Result<(), RegionError> {
     }
     let began = Instant::now();
     if !change.dry_run {
-        client.change_region(volume.id, RegionChange::Promote).await?;
+        client.change_region_state(volume.id, RegionChange::Promote).await?;
         until_written(&client, &name).await?;
     }
     Ok(change.ask.output.print(&Promoted {
@@ -140,7 +140,7 @@ pub(super) async fn switchover(options: Switchover) -> Result<(), RegionError> {
         let what = format!("volume \"{name}\" lags too far behind the other region to take its place: {why}");
         return Err(RegionError::NotReady { what });
     }
-    let other = MetaClient::new(follows.meta.clone()).operated_by(&crate::target::operator());
+    let other = MetaClient::new(follows.meta.clone()).with_operator(&crate::target::operator());
     let there = other.volume(&follows.name).await.map_err(RegionError::Other)?;
     let began = Instant::now();
     if !change.dry_run {
@@ -153,13 +153,13 @@ pub(super) async fn switchover(options: Switchover) -> Result<(), RegionError> {
             begins: None,
             ends: false,
         };
-        other.change_region(there.id, RegionChange::Follow(us)).await.map_err(RegionError::Other)?;
+        other.change_region_state(there.id, RegionChange::Follow(us)).await.map_err(RegionError::Other)?;
         if let Err(error) = until_equal(&client, &name, &other, &follows.name).await {
             // Nothing was written here, so restore the other region as the primary.
-            other.change_region(there.id, RegionChange::Promote).await.map_err(RegionError::Other)?;
+            other.change_region_state(there.id, RegionChange::Promote).await.map_err(RegionError::Other)?;
             return Err(error);
         }
-        client.change_region(volume.id, RegionChange::Promote).await?;
+        client.change_region_state(volume.id, RegionChange::Promote).await?;
         until_written(&client, &name).await?;
     }
     Ok(change.ask.output.print(&Promoted {

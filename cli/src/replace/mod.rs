@@ -90,7 +90,7 @@ async fn replace(which: Which, no_wait: bool) -> Result<(), ReplaceError> {
     let ReplaceRequest { client, volume, group, old, .. } = &asked;
     let new = match pending(group, *old) {
         Some(replacement) => replacement.new,
-        None => client.successor(volume.id, group.pg, *old).await?,
+        None => client.preview_replacement(volume.id, group.pg, *old).await?,
     };
     let mut plan = asked.plan(State::Planned, new);
     asked.show_plan(&plan)?;

@@ -6,12 +6,12 @@ use clap::Args;
 use clap::builder::{OsStringValueParser, TypedValueParser};
 use serde::Deserialize;
 use sextant_engine::EngineConfig;
-use sextant_engine::audit::classes::Classes;
+use sextant_engine::audit::classes::AuditClasses;
 use sextant_engine::auth::rules::Network;
 use sextant_node::cluster_transport::Mode;
 use sextant_node::logging::Format;
 use sextant_node::{open_files, shutdown};
-use sextant_redo::Segments;
+use sextant_redo::SegmentLayout;
 
 use super::{
     RoleError, address, from_file, list, metadata, password, required, sessions_within, settings, token,
@@ -104,7 +104,7 @@ pub(crate) struct Options {
     /// Segment layout, fixed when the volume is created: "full" (the default), six segments with log and pages; or "full-tail",
     /// three full and three log-only segments. A value that differs from an existing volume's is refused
     #[arg(long, value_name = "KIND")]
-    segments: Option<Segments>,
+    segments: Option<SegmentLayout>,
     /// Create the volume on encrypted storage nodes and keep all its copies there; refuse to open an unencrypted volume. Default:
     /// use any nodes
     #[arg(long)]
@@ -145,7 +145,7 @@ pub(crate) struct Options {
     /// Statements recorded in the audit log: "role" (roles, privileges, ownership, policies, role settings), "ddl" (all other
     /// catalog changes), "role,ddl" or "none". Default "role". Failed logins are always recorded
     #[arg(long, value_name = "CLASSES")]
-    audit: Option<Classes>,
+    audit: Option<AuditClasses>,
     /// Server certificate and intermediate certificates for client TLS, in PEM. Reloaded when the file changes and on SIGHUP.
     /// Default: none, which disables TLS
     #[arg(long, value_name = "FILE")]
@@ -257,9 +257,9 @@ pub(crate) async fn run(options: Options) -> Result<(), RoleError> {
     let file = options.config.clone();
     let config = options.resolve()?;
     let used = [
-        ("advertise", config.advertised().into()),
-        ("advertise_http", config.advertised_http().into()),
-        ("audit", (config.audit == Classes::default()).then_some("role").into()),
+        ("advertise", config.advertised_address().into()),
+        ("advertise_http", config.advertised_http_address().into()),
+        ("audit", (config.audit == AuditClasses::default()).then_some("role").into()),
         ("authentication_timeout_s", config.authentication_timeout_s.into()),
         ("cache_bytes", config.cache_bytes.into()),
         ("connections_max", config.connections_max.into()),
@@ -273,7 +273,7 @@ pub(crate) async fn run(options: Options) -> Result<(), RoleError> {
     ];
     settings::publish("engine", file.as_deref(), used, config.http_token.clone());
     // SIGHUP does not stop the engine: it reloads the authentication and TLS files.
-    Ok(sextant_engine::run(config, shutdown::signal()).await?)
+    Ok(sextant_engine::run(config, shutdown::wait_for_signal()).await?)
 }
 
 #[cfg(test)]

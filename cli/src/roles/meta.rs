@@ -113,7 +113,7 @@ impl Options {
             http_token: token(self.http_token, file.http_token)?,
             data: required(self.data.or(file.data), "data")?,
             peers: members(&required((!peers.is_empty()).then_some(peers), "peer")?, id)?,
-            lease_ms: self.lease_ms.or(file.lease_ms).unwrap_or(MetaConfig::LEASE_MS),
+            lease_ms: self.lease_ms.or(file.lease_ms).unwrap_or(MetaConfig::DEFAULT_LEASE_MS),
             replace_after_s: self.replace_after_s.or(file.replace_after_s).unwrap_or(300),
         })
     }
@@ -148,7 +148,7 @@ pub(crate) async fn run(options: Options) -> Result<(), RoleError> {
     let caretaker =
         caretaker::run(MetaClient::new(config.peers.values().copied().collect::<Vec<_>>()), config.id);
     tokio::select! {
-        ended = sextant_meta::run(config, shutdown::server_signal()) => Ok(ended?),
+        ended = sextant_meta::run(config, shutdown::wait_for_server_signal()) => Ok(ended?),
         never = caretaker => match never {},
     }
 }
@@ -176,7 +176,7 @@ mod tests {
     fn a_file_alone_is_enough() {
         let (_dir, path) = file(WHOLE);
         let config = Options { config: Some(path), ..Options::default() }.resolve().expect("complete");
-        assert_eq!((config.id, config.lease_ms, config.peers.len()), (2, MetaConfig::LEASE_MS, 3));
+        assert_eq!((config.id, config.lease_ms, config.peers.len()), (2, MetaConfig::DEFAULT_LEASE_MS, 3));
     }
 
     #[test]

@@ -51,7 +51,7 @@ mod tests {
             initial_verifier(Some(&path))
         };
         let verifier = read("s3cret word\r\n").expect("a password").expect("one");
-        assert!(verifier.admits("postgres", "s3cret word"));
+        assert!(verifier.verify_password("postgres", "s3cret word"));
         assert_eq!(read(&verifier.to_string()).expect("a verifier"), Some(verifier));
         assert!(read("\n").expect_err("empty").to_string().contains("is empty"));
         assert!(initial_verifier(Some(Path::new("/nowhere"))).is_err());

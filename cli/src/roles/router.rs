@@ -82,15 +82,15 @@ impl Options {
             flag.or(file).map_or(default, Duration::from_millis)
         };
         let connections =
-            self.connections_max.or(file.connections_max).unwrap_or(RouterConfig::CONNECTIONS_MAX);
+            self.connections_max.or(file.connections_max).unwrap_or(RouterConfig::DEFAULT_CONNECTIONS_MAX);
         Ok(RouterConfig {
             listen: address(self.listen, file.listen, "listen")?,
             listen_reader: address(self.listen_reader, file.listen_reader, "listen_reader")?,
             http: address(self.http, file.http, "http")?,
             meta: metadata(self.meta, file.meta)?,
             volume: self.volume.or(file.volume).unwrap_or_else(|| "main".to_owned()),
-            hold: ms(self.hold_ms, file.hold_ms, RouterConfig::HOLD),
-            lag_max: ms(self.lag_max_ms, file.lag_max_ms, RouterConfig::LAG_MAX),
+            hold: ms(self.hold_ms, file.hold_ms, RouterConfig::DEFAULT_HOLD),
+            lag_max: ms(self.lag_max_ms, file.lag_max_ms, RouterConfig::DEFAULT_LAG_MAX),
             connections_max: sessions_within(connections, open_files::limit(), FILES_BESIDE_CLIENTS, 2),
             proxy_protocol: self.proxy_protocol || file.proxy_protocol,
         })
@@ -110,7 +110,7 @@ pub(crate) async fn run(options: Options) -> Result<(), RoleError> {
         ("volume", config.volume.clone().into()),
     ];
     settings::publish("router", file.as_deref(), used, None);
-    Ok(sextant_router::run(config, shutdown::server_signal()).await?)
+    Ok(sextant_router::run(config, shutdown::wait_for_server_signal()).await?)
 }
 
 #[cfg(test)]
@@ -130,7 +130,7 @@ mod tests {
         assert!(error.contains("--listen-reader"), "{error}");
         let config = Options { listen_reader: at("127.0.0.1:2"), hold_ms: Some(50), ..options() }.resolve();
         let config = config.expect("complete");
-        assert_eq!((config.hold, config.lag_max), (Duration::from_millis(50), RouterConfig::LAG_MAX));
+        assert_eq!((config.hold, config.lag_max), (Duration::from_millis(50), RouterConfig::DEFAULT_LAG_MAX));
         assert_eq!((config.volume.as_str(), config.listen_reader.port()), ("main", 2));
     }
 }

@@ -178,7 +178,7 @@ pub(crate) fn run(options: Options) -> Result<(), RoleError> {
     // The fields of `SegmentConfig` have the same names as the configuration keys.
     let used = serde_json::to_value(&config).and_then(serde_json::from_value).unwrap_or_default();
     settings::publish_all("segment", file.as_deref(), &used, None);
-    live::offer_number("copy_bytes_per_s", 1, health::set_copy_rate);
-    live::offer_number("scrub_bytes_per_s", 1, health::set_scrub_rate);
-    Ok(sextant_segment_store::run(config, shutdown::server_signal())?)
+    live::register_numeric_setting("copy_bytes_per_s", 1, health::set_copy_rate);
+    live::register_numeric_setting("scrub_bytes_per_s", 1, health::set_scrub_rate);
+    Ok(sextant_segment_store::run(config, shutdown::wait_for_server_signal())?)
 }

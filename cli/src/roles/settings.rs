@@ -7,7 +7,7 @@ use std::sync::OnceLock;
 use clap::parser::ValueSource;
 use clap::{ArgMatches, Command};
 use serde_json::{Map, Value};
-use sextant_node::access::Access;
+use sextant_node::access::AccessPolicy;
 use sextant_node::config;
 use sextant_node::settings::{self, Setting, Settings, Source};
 
@@ -61,7 +61,7 @@ pub(super) fn publish_all(
         Setting { key: key.clone(), value, said, source, differs: None, live: false }
     };
     let settings = KEYS.get().into_iter().flatten().map(setting).collect();
-    let (file, access) = (file.map(Path::to_owned), Access::new(token));
+    let (file, access) = (file.map(Path::to_owned), AccessPolicy::new(token));
     settings::publish(Settings { role, file, then, settings, access });
 }
 

@@ -203,7 +203,7 @@ async fn ask_members(client: &MetaClient, view: &ClusterView) -> Vec<Member> {
     for MetaMember { id, addr, silent_ms, joining, .. } in view.members.clone() {
         let client = client.clone();
         asking.spawn(async move {
-            let answer = match timeout(PATIENCE, client.member(addr)).await {
+            let answer = match timeout(PATIENCE, client.member_status(addr)).await {
                 Ok(answer) => answer.map_err(|error| match error {
                     MetaError::Unavailable { reason } => reason.replace(&format!("{addr}: "), ""),
                     other => other.to_string(),

@@ -6,8 +6,8 @@ use std::net::SocketAddr;
 use serde::{Deserialize, Serialize};
 use sextant_meta::{PgInfo, Replacement, Standby};
 use sextant_redo::{
-    AzId, ClusterId, GeometryEpoch, Lsn, MembershipEpoch, NodeId, PgId, SegmentKind, Segments, VolumeEpoch,
-    VolumeId,
+    AzId, ClusterId, GeometryEpoch, Lsn, MembershipEpoch, NodeId, PgId, SegmentKind, SegmentLayout,
+    VolumeEpoch, VolumeId,
 };
 use sextant_volume::quorum::{MemberSet, QuorumSet};
 
@@ -149,7 +149,7 @@ pub(crate) struct Volume {
     pub(crate) epoch: VolumeEpoch,
     pub(crate) geometry_epoch: GeometryEpoch,
     /// The segment layout of the volume's protection groups.
-    pub(crate) segments: Segments,
+    pub(crate) segments: SegmentLayout,
     /// Whether all copies are on encrypted storage nodes.
     pub(crate) encrypted: bool,
     pub(crate) writer: Option<Writer>,
@@ -268,7 +268,7 @@ impl PgStatus {
     /// Derives a protection group's status from its copies.
     pub(crate) fn new(info: &PgInfo, segments: Vec<Segment>) -> PgStatus {
         let of = |node| segments.iter().position(|segment| segment.node == node).unwrap_or(segments.len());
-        let quorums = QuorumSet::of_group(info, of);
+        let quorums = QuorumSet::for_group(info, of);
         let those = |is: fn(&Segment) -> bool| -> MemberSet {
             segments.iter().enumerate().filter(|(_, segment)| is(segment)).map(|(at, _)| at).collect()
         };
@@ -277,8 +277,8 @@ impl PgStatus {
             pg: info.pg,
             membership: info.membership,
             up: up.len(),
-            writable: quorums.write.met(takes_log),
-            recoverable: quorums.read.met(up),
+            writable: quorums.write.is_met_by(takes_log),
+            recoverable: quorums.read.is_met_by(up),
             problem: None,
             replacements: info.replacements.clone(),
             segments,

@@ -2,8 +2,8 @@
 
 use sextant_meta::{PgInfo, Replacement};
 use sextant_redo::{
-    AzId, ClusterId, GeometryEpoch, Lsn, MembershipEpoch, NodeId, PgId, SegmentKind, Segments, VolumeEpoch,
-    VolumeId,
+    AzId, ClusterId, GeometryEpoch, Lsn, MembershipEpoch, NodeId, PgId, SegmentKind, SegmentLayout,
+    VolumeEpoch, VolumeId,
 };
 
 use super::report::{Leftover, Member, Node, PgStatus, Report, Segment, Space, Volume, Writer};
@@ -82,7 +82,7 @@ pub(crate) fn volume(pg: PgStatus) -> Volume {
         name: "main".into(),
         epoch: VolumeEpoch(3),
         geometry_epoch: GeometryEpoch(1),
-        segments: Segments::FullTail,
+        segments: SegmentLayout::FullTail,
         encrypted: true,
         writer: Some(Writer {
             instance: "engine-1".into(),

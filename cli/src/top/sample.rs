@@ -75,7 +75,7 @@ impl Sample {
         for writer in report.volumes.iter().filter_map(|volume| volume.writer.as_ref()) {
             let (metrics, activity) = tokio::join!(
                 http_get::metrics(&writer.http, PATIENCE),
-                http_get::private(&writer.http, "/activity", asked.token.as_deref(), PATIENCE)
+                http_get::get_json_authenticated(&writer.http, "/activity", asked.token.as_deref(), PATIENCE)
             );
             counts.add(&metrics.unwrap_or_default());
             match activity {

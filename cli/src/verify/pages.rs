@@ -143,15 +143,16 @@ fn settle(
         return false;
     }
     for (_, image) in &images {
-        match i06_no_lie::page_is_sealed(page, image) {
+        match i06_no_lie::check_page_integrity(page, image) {
             Ok(sealed) => {
                 report.checked("I6", Ok(()));
-                report.checked("I7", i07_order::page_is_not_from_the_future(page, sealed.lsn(), point.at));
+                report
+                    .checked("I7", i07_order::check_page_lsn_within_read_point(page, sealed.lsn(), point.at));
             }
             Err(violation) => report.checked("I6", Err(violation)),
         }
     }
-    report.checked("I5", i05_convergence::pages_are_equal(page, point.at, &images));
+    report.checked("I5", i05_convergence::check_pages_equal(page, point.at, &images));
     true
 }
 
@@ -194,9 +195,9 @@ mod tests {
 
     fn image(id: PageId, lsn: u64, body: u8) -> Bytes {
         let mut image = Page::zero();
-        page::stamp(&mut image.0, id, Lsn(lsn));
+        page::set_lsn_and_id(&mut image.0, id, Lsn(lsn));
         image.0[100] = body;
-        page::seal(&mut image.0);
+        page::set_checksum(&mut image.0);
         Bytes::copy_from_slice(&image.0[..])
     }
 

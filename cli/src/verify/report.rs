@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::fmt::{self, Display, Formatter};
 
 use serde::Serialize;
-use sextant_invariants::Checked;
+use sextant_invariants::CheckResult;
 use sextant_redo::ClusterId;
 
 /// Maximum number of violations, and of unchecked items, listed per invariant.
@@ -60,7 +60,7 @@ const INVARIANTS: [(&str, &str, &str); 8] = [
 
 impl Report {
     /// Notes one check of `id`.
-    pub(crate) fn checked(&mut self, id: &'static str, outcome: Checked) {
+    pub(crate) fn checked(&mut self, id: &'static str, outcome: CheckResult) {
         let check = self.check(id);
         check.checked += 1;
         if let Err(violation) = outcome

@@ -168,8 +168,8 @@ impl Group<'_> {
         for (node, state) in self.current() {
             scls[place(*node)?] = state.scl;
         }
-        let quorums = QuorumSet::of_group(self.info, |node| place(node).unwrap_or_default());
-        Some(quorums.write.point(&scls)).filter(|point| *point < Lsn::MAX)
+        let quorums = QuorumSet::for_group(self.info, |node| place(node).unwrap_or_default());
+        Some(quorums.write.quorum_lsn(&scls)).filter(|point| *point < Lsn::MAX)
     }
 
     /// The most complete copy.

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
 
 use sextant_invariants::i08_membership::Membership;
-use sextant_invariants::i10_metadata::{EpochOperation, ObservedEpoch, is_linearizable};
+use sextant_invariants::i10_metadata::{EpochOperation, ObservedEpoch, check_linearizable};
 use sextant_invariants::{i01_durability, i02_points, i03_fencing, i05_convergence, i08_membership};
 use sextant_meta::MetaError;
 use sextant_node::http_get;
@@ -64,7 +64,7 @@ fn two_looks(first: &ClusterSnapshot, second: &ClusterSnapshot, report: &mut Rep
             continue;
         };
         let Some(info) = volume.pgs.iter().find(|info| info.pg == group.info.pg) else { continue };
-        let (before, now) = (Membership::of(group.info), Membership::of(info));
+        let (before, now) = (Membership::from_pg_info(group.info), Membership::from_pg_info(info));
         let zones: BTreeSet<AzId> = info.members.iter().map(|member| member.az).collect();
         let is_sound = match zones.len() {
             0..=2 => {
@@ -76,18 +76,18 @@ fn two_looks(first: &ClusterSnapshot, second: &ClusterSnapshot, report: &mut Rep
                 report.unchecked("I8", why);
                 Ok(())
             }
-            _ => i08_membership::is_sound(&now),
+            _ => i08_membership::check_quorums(&now),
         };
-        let mut membership = is_sound.and(i08_membership::step_is_sound(&before, &now));
+        let mut membership = is_sound.and(i08_membership::check_membership_transition(&before, &now));
         for (node, state) in &group.copies {
-            membership = membership.and(i08_membership::copy_is_not_ahead(&now, *node, state));
+            membership = membership.and(i08_membership::check_copy_epoch_not_ahead(&now, *node, state));
             match second.copy(*node, group.segment) {
-                Some(later) => report.checked("I2", i02_points::copy_advances(*node, state, later)),
+                Some(later) => report.checked("I2", i02_points::check_copy_monotonic(*node, state, later)),
                 None => report.unchecked("I2", format!("node {node} did not answer both requests")),
             }
         }
         report.checked("I8", membership);
-        report.checked("I3", i03_fencing::copies_agree_on_truncations(volume.epoch, &group.copies));
+        report.checked("I3", i03_fencing::check_truncations_agree(volume.epoch, &group.copies));
         group.silent.iter().for_each(|why| report.unchecked("I3", why.clone()));
     }
     for volume in &first.view.volumes {
@@ -98,7 +98,7 @@ fn two_looks(first: &ClusterSnapshot, second: &ClusterSnapshot, report: &mut Rep
             said: ObservedEpoch::Current(epoch),
         };
         let history = [asked(first, volume.epoch), asked(second, later.epoch)];
-        report.checked("I10", is_linearizable(&history));
+        report.checked("I10", check_linearizable(&history));
     }
 }
 
@@ -121,7 +121,8 @@ async fn durability(group: &Group<'_>, vdl: Lsn, nodes: &mut Nodes, report: &mut
         Ok(links) => {
             let next = links.first().map(|links| links.lsn);
             let copies: Vec<Lsn> = group.copies.iter().map(|(_, state)| state.scl).collect();
-            report.checked("I1", i01_durability::durable_log_is_on_quorum(group.info.pg, vdl, next, &copies));
+            report
+                .checked("I1", i01_durability::check_polled_log_on_quorum(group.info.pg, vdl, next, &copies));
         }
         Err(error) => {
             report.unchecked("I1", format!("{name}: node {best} did not return its log chain: {error}"))
@@ -147,7 +148,7 @@ async fn convergence(
         let lagging = lagging(&group, &look);
         for (node, _) in &group.copies {
             let scl = lagging.iter().find(|(lags, _)| lags == node).map_or(best.scl, |(_, scl)| *scl);
-            report.checked("I5", i05_convergence::copy_has_caught_up(group.info.pg, *node, best.scl, scl));
+            report.checked("I5", i05_convergence::check_copy_caught_up(group.info.pg, *node, best.scl, scl));
         }
         group.silent.iter().for_each(|why| report.unchecked("I5", why.clone()));
     }

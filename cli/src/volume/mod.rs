@@ -143,7 +143,7 @@ async fn drop_volume(drop: Drop) -> Result<(), DropError> {
 async fn encrypt(name: &str, target: Target) -> Result<(), DropError> {
     let client = MetaClient::new(target.meta()?);
     let volume = client.volume(name).await.map_err(DropError::Meta)?;
-    client.encrypt_volume(volume.id).await.map_err(DropError::Meta)?;
+    client.require_volume_encryption(volume.id).await.map_err(DropError::Meta)?;
     Ok(writeln!(
         std::io::stdout(),
         "volume \"{name}\" is encrypted: its copies stay on storage nodes that encrypt their disks"

@@ -4,9 +4,9 @@ use std::process::Command;
 use std::sync::OnceLock;
 use std::time::Duration;
 
-use sextant_bench::peer::{Peer, Postgres, Replication, SextantCluster};
-use sextant_fire::bank::connect_within;
-use sextant_redo::Segments;
+use sextant_bench::peer::{Postgres, Replication, SextantCluster, SystemUnderTest};
+use sextant_fire::bank::connect_to_writer;
+use sextant_redo::SegmentLayout;
 
 use crate::Outcome;
 
@@ -27,7 +27,7 @@ pub(crate) struct Servers {
 impl Servers {
     /// Empties the Sextant database and returns its port.
     pub(crate) fn sextant(&self) -> Result<u16, String> {
-        let start = || SextantCluster::start(env!("CARGO_BIN_EXE_sextant").as_ref(), Segments::Full);
+        let start = || SextantCluster::start(env!("CARGO_BIN_EXE_sextant").as_ref(), SegmentLayout::Full);
         let server = self.sextant.get_or_init(|| start().map_err(|error| error.to_string()));
         emptied(server.as_ref()?.target().port)
     }
@@ -49,7 +49,7 @@ impl Servers {
 fn emptied(port: u16) -> Result<u16, String> {
     let runtime = tokio::runtime::Runtime::new().map_err(|error| error.to_string())?;
     runtime.block_on(async {
-        let client = connect_within(&[port], READY).await.ok_or(format!("no SQL at port {port}"))?;
+        let client = connect_to_writer(&[port], READY).await.ok_or(format!("no SQL at port {port}"))?;
         let failed = |error: tokio_postgres::Error| format!("cannot empty the database: {error:?}");
         let drops: String = client.query_one(EMPTY, &[]).await.map_err(failed)?.get(0);
         client.batch_execute(&drops).await.map_err(failed)?;

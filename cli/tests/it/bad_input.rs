@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use sextant_redo::frame;
 
-use crate::cluster::{Cluster, Ports, SEXTANT, output, runs, wait_until};
+use crate::cluster::{Cluster, Ports, SEXTANT, is_running, output, wait_until};
 
 /// Returns byte strings that are invalid on every port.
 pub(crate) fn garbage() -> Vec<Vec<u8>> {
@@ -184,13 +184,13 @@ async fn a_folder_of_another_cluster_is_refused_and_the_rest_goes_on() {
     cluster.connect().await.batch_execute("CREATE TABLE t (id int)").await.expect("five of six go on");
     let others: Vec<_> =
         cluster.file().children.into_iter().filter(|child| child.name != node.name).collect();
-    assert!(others.iter().all(|child| child.pid.is_some_and(runs)));
+    assert!(others.iter().all(|child| child.pid.is_some_and(is_running)));
     cluster.stop();
     // With its own folder restored, the node rejoins.
     std::fs::rename(&node.data, &foreign).expect("moved");
     std::fs::rename(kept.path().join("own"), &node.data).expect("moved");
     cluster.start(&["--no-restart"]);
-    assert!(cluster.role("segment").remove(0).pid.is_some_and(runs));
+    assert!(cluster.role("segment").remove(0).pid.is_some_and(is_running));
     cluster.stop();
 }
 

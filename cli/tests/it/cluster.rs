@@ -10,9 +10,9 @@ use std::time::{Duration, Instant};
 
 use flate2::read::GzDecoder;
 use serde::Deserialize;
-use sextant_fire::bank::connect_within;
+use sextant_fire::bank::connect_to_writer;
 pub(crate) use sextant_fire::ports::Ports;
-pub(crate) use sextant_fire::process::{runs, signal};
+pub(crate) use sextant_fire::process::{is_running, signal};
 use sextant_fire::proxy::Proxy;
 use tempfile::TempDir;
 use tokio_postgres::Client;
@@ -78,7 +78,7 @@ impl Cluster {
 
     /// Unpacks a saved data folder whose processes use the ports from `base_port`.
     pub(crate) fn from_saved_folder(archive: File, base_port: u16) -> Cluster {
-        let cluster = Cluster::of(Some(ClusterPermit::shared()), || Ports::at(base_port));
+        let cluster = Cluster::of(Some(ClusterPermit::shared()), || Ports::reserve_at(base_port));
         tar::Archive::new(GzDecoder::new(archive)).unpack(cluster.folder.path()).expect("unpacks");
         cluster
     }
@@ -264,7 +264,7 @@ impl Cluster {
 
 /// A connection to the writer at `port`, waiting for it as long as a start may take.
 pub(crate) async fn connect_to(port: u16) -> Client {
-    let client = connect_within(&[port], READY).await;
+    let client = connect_to_writer(&[port], READY).await;
     client.unwrap_or_else(|| panic!("no SQL at port {port} after {READY:?}"))
 }
 
@@ -331,7 +331,7 @@ impl Drop for StandaloneProcess {
 
 /// Waits until a process is gone.
 pub(crate) fn wait_gone(pid: u32) {
-    wait_until(Duration::from_secs(10), &format!("process {pid} is gone"), || !runs(pid));
+    wait_until(Duration::from_secs(10), &format!("process {pid} is gone"), || !is_running(pid));
 }
 
 /// Waits until `done`, or fails the test.

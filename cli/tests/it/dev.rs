@@ -3,7 +3,7 @@
 use std::process::Command;
 use std::time::{Duration, Instant};
 
-use crate::cluster::{Cluster, SEXTANT, output, runs, signal, wait_gone, wait_until};
+use crate::cluster::{Cluster, SEXTANT, is_running, output, signal, wait_gone, wait_until};
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_cluster_starts_stops_and_finds_its_data_again() {
@@ -16,7 +16,7 @@ async fn a_cluster_starts_stops_and_finds_its_data_again() {
         let nodes = cluster.role("segment").into_iter().filter(|node| node.az == Some(az)).count();
         assert_eq!(nodes, 2, "zone {az}");
     }
-    assert!(file.children.iter().all(|child| child.pid.is_some_and(runs) && child.log.exists()));
+    assert!(file.children.iter().all(|child| child.pid.is_some_and(is_running) && child.log.exists()));
     assert!(
         cluster.supervisor_output().contains(&format!("psql -h 127.0.0.1 -p {}", cluster.port())),
         "{}",
@@ -28,7 +28,7 @@ async fn a_cluster_starts_stops_and_finds_its_data_again() {
     client.batch_execute("INSERT INTO kept VALUES (1, 'before')").await.expect("row");
     drop(client);
     cluster.stop();
-    assert!(file.children.iter().all(|child| !child.pid.is_some_and(runs)), "all have stopped");
+    assert!(file.children.iter().all(|child| !child.pid.is_some_and(is_running)), "all have stopped");
 
     cluster.start(&[]);
     let row =
@@ -49,7 +49,7 @@ async fn what_dies_is_started_again_unless_told_otherwise() {
         signal(victim.pid.expect("runs"), libc::SIGKILL);
         wait_until(Duration::from_secs(20), &format!("{} runs again", victim.name), || {
             let now = cluster.file().children.into_iter().find(|child| child.name == victim.name);
-            now.is_some_and(|now| now.restarts == 1 && now.pid.is_some_and(runs))
+            now.is_some_and(|now| now.restarts == 1 && now.pid.is_some_and(is_running))
         });
     }
     cluster.wait_ready();
@@ -85,7 +85,7 @@ fn a_second_supervisor_is_refused() {
     assert!(!status.success());
     let pid = cluster.file().supervisor_pid.expect("runs").to_string();
     assert!(said.contains("in use") && said.contains(&pid), "{said}");
-    assert!(cluster.file().children.iter().all(|child| child.pid.is_some_and(runs)));
+    assert!(cluster.file().children.iter().all(|child| child.pid.is_some_and(is_running)));
 }
 
 #[test]
@@ -98,7 +98,7 @@ fn a_detached_cluster_outlives_the_command_and_stops_on_request() {
     let file = cluster.file();
     assert!(file.ready && said.contains(&file.postgres_url), "{said}");
     let supervisor = file.supervisor_pid.expect("runs");
-    assert!(runs(supervisor), "started in {:?} and gone", began.elapsed());
+    assert!(is_running(supervisor), "started in {:?} and gone", began.elapsed());
     let engine = cluster.role("engine").remove(0).pid.expect("runs");
     let arguments = std::fs::read_to_string(format!("/proc/{engine}/cmdline")).expect("it runs");
     assert!(arguments.contains(&for_engines.join("\0")), "{arguments}");
@@ -109,8 +109,8 @@ fn a_detached_cluster_outlives_the_command_and_stops_on_request() {
     };
     let (status, said) = stop(Duration::from_secs(45));
     assert!(status.success() && said.contains("stopped"), "{said}");
-    assert!(!runs(supervisor));
-    assert!(file.children.iter().all(|child| !child.pid.is_some_and(runs)));
+    assert!(!is_running(supervisor));
+    assert!(file.children.iter().all(|child| !child.pid.is_some_and(is_running)));
     let (status, said) = stop(Duration::from_secs(5));
     assert!(status.success() && said.contains("no cluster runs"), "{said}");
 }

@@ -5,8 +5,8 @@ use std::process::Command;
 use std::time::{Duration, Instant};
 
 use serde_json::Value;
-use sextant_fire::bank::{Load, LoadConfig};
-use sextant_fire::proxy::{Fault, Silence};
+use sextant_fire::bank::{BankWorkload, LoadConfig};
+use sextant_fire::proxy::{BlockedDirection, Fault};
 
 use crate::cluster::{Cluster, SEXTANT, StandaloneProcess, connect_to, output, signal, wait_until};
 use crate::faults::{create_bank, some, verify};
@@ -54,12 +54,13 @@ async fn the_lowest_tier_follows_a_dead_writer_and_hands_over_when_asked() {
     wait_until(PATIENCE, "two wait", || engines(&cluster, "replica") == ["a-reserve", "heir"]);
 
     let ports = [0, 1, 2].map(|above| cluster.port() + above);
-    let load = Load::start(&ports, LoadConfig { first: 0, tellers: 4, readers: 1, patience: PATIENCE });
+    let load =
+        BankWorkload::start(&ports, LoadConfig { first: 0, tellers: 4, readers: 1, patience: PATIENCE });
     some(&load).await;
     signal(cluster.engine().pid.expect("runs"), libc::SIGKILL);
     some(&load).await;
     assert_eq!(engines(&cluster, "writer"), ["heir"]);
-    let outcome = load.pace().longest().0;
+    let outcome = load.commit_progress().longest_gaps().0;
     println!("result failover: longest time without a commit {} ms", outcome.as_millis());
     let killed = load.stop().await;
 
@@ -72,17 +73,18 @@ async fn the_lowest_tier_follows_a_dead_writer_and_hands_over_when_asked() {
     assert!(!wrong && said.contains("no engine nobody waits") && said.contains("a-reserve"), "{said}");
     assert_eq!(engines(&cluster, "writer"), ["heir"]);
 
-    let load = Load::start(&ports, LoadConfig { first: 4, tellers: 4, readers: 1, patience: PATIENCE });
+    let load =
+        BankWorkload::start(&ports, LoadConfig { first: 4, tellers: 4, readers: 1, patience: PATIENCE });
     some(&load).await;
     let done = json(&cluster, &["instance", "switchover", "--to", "a-reserve"]);
     assert_eq!((done["state"].as_str(), done["from"].as_str()), (Some("done"), Some("heir")), "{done}");
     some(&load).await;
     println!(
         "result switchover: longest time without a commit {} ms, {} ms for the command",
-        load.pace().longest().0.as_millis(),
+        load.commit_progress().longest_gaps().0.as_millis(),
         done["took_ms"]
     );
-    let outcome = load.stop().await.and(killed);
+    let outcome = load.stop().await.merge(killed);
     verify(&outcome, cluster.port() + 1).await;
 
     // The old writer is a standby again, and is promoted while the current writer does not respond.
@@ -115,7 +117,7 @@ async fn a_writer_that_a_replica_hears_outlives_its_lease() {
     until(&replica, "select sum(n) from t", "1").await;
 
     // The leader hears the replica alone, for several leases.
-    link.set(Fault::HalfOpen(Silence::Both));
+    link.set(Fault::HalfOpen(BlockedDirection::Both));
     wait_until(PATIENCE, "the lease is not renewed", || {
         std::fs::read_to_string(&log).expect("a log").contains("the lease could not be renewed")
     });

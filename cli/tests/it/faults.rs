@@ -2,9 +2,11 @@
 
 use std::time::Duration;
 
-use sextant_fire::bank::{self, Load, LoadConfig, Outcome, try_connect_to};
+use sextant_fire::bank::{self, BankWorkload, LoadConfig, WorkloadResult, try_connect_to_writer};
 
-use crate::cluster::{Cluster, Process, StandaloneProcess, connect_to, runs, signal, wait_gone, wait_until};
+use crate::cluster::{
+    Cluster, Process, StandaloneProcess, connect_to, is_running, signal, wait_gone, wait_until,
+};
 
 const CLIENTS: i32 = 8;
 /// Commits that a phase must see; a few seconds at most on a slow machine.
@@ -18,22 +20,22 @@ async fn bank() -> Cluster {
 }
 
 pub(crate) async fn create_bank(cluster: &Cluster) {
-    bank::create(&cluster.connect().await).await.expect("tables and rows");
+    bank::create_tables(&cluster.connect().await).await.expect("tables and rows");
 }
 
 /// Clients with numbers from `first` on, and one that reads.
-pub(crate) fn start_load(port: u16, first: i32) -> Load {
-    Load::start(&[port], LoadConfig { first, tellers: CLIENTS, readers: 1, patience: PATIENCE })
+pub(crate) fn start_load(port: u16, first: i32) -> BankWorkload {
+    BankWorkload::start(&[port], LoadConfig { first, tellers: CLIENTS, readers: 1, patience: PATIENCE })
 }
 
 /// Asserts that commits continue.
-pub(crate) async fn some(load: &Load) {
-    assert!(load.wait_for(SOME, PATIENCE).await, "fewer than {SOME} commits within {PATIENCE:?}");
+pub(crate) async fn some(load: &BankWorkload) {
+    assert!(load.wait_for_acks(SOME, PATIENCE).await, "fewer than {SOME} commits within {PATIENCE:?}");
 }
 
 /// Asserts that the bank at `port` matches what its clients recorded, and that no reader saw an inconsistency.
-pub(crate) async fn verify(outcome: &Outcome, port: u16) {
-    let verdict = outcome.verdict(&connect_to(port).await).await.expect("the bank can be read");
+pub(crate) async fn verify(outcome: &WorkloadResult, port: u16) {
+    let verdict = outcome.verify(&connect_to(port).await).await.expect("the bank can be read");
     assert!(verdict.is_clean(), "{verdict}");
     let reads = &outcome.reads;
     assert_eq!((reads.wrong_sums, reads.stale), (0, 0), "{:?}", reads.examples);
@@ -121,10 +123,10 @@ async fn everything_killed_at_once_comes_back_with_every_acknowledged_commit() {
         some(&load).await;
         cluster.kill_all();
         let now = load.stop().await;
-        assert!(now.acked() >= SOME as usize);
+        assert!(now.ack_count() >= SOME as usize);
         let all = match outcome.take() {
             None => now,
-            Some(before) => now.and(before),
+            Some(before) => now.merge(before),
         };
         cluster.start(&[]);
         verify(&all, cluster.port()).await;
@@ -159,14 +161,14 @@ async fn a_paused_and_replaced_engine_is_fenced() {
     signal(old, libc::SIGCONT);
     let commit = tokio::time::timeout(Duration::from_secs(20), old_client.batch_execute("COMMIT")).await;
     assert!(commit.expect("an answer or a closed connection").is_err(), "the old engine committed");
-    wait_until(Duration::from_secs(20), "the old engine has ended", || !runs(old));
+    wait_until(Duration::from_secs(20), "the old engine has ended", || !is_running(old));
     wait_until(Duration::from_secs(5), "the supervisor says why", || {
         cluster.supervisor_output().contains("engine-1 was fenced")
     });
-    assert!(try_connect_to(cluster.port()).await.is_none(), "the old engine still serves");
+    assert!(try_connect_to_writer(cluster.port()).await.is_none(), "the old engine still serves");
 
     some(&load).await;
-    let outcome = load.stop().await.and(before);
+    let outcome = load.stop().await.merge(before);
     verify(&outcome, port).await;
     replacement.stop();
     cluster.stop();

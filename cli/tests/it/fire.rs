@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use sextant_fire::{FireConfig, Limit};
+use sextant_fire::{FireConfig, StopCondition};
 
 use crate::cluster::SEXTANT;
 use crate::turn::ClusterPermit;
@@ -13,7 +13,7 @@ const UNDER_FIRE: Duration = Duration::from_secs(25);
 #[test]
 fn a_bank_under_fire_loses_nothing() {
     let _turn = ClusterPermit::alone();
-    let wish = FireConfig { sextant: SEXTANT.into(), limit: Limit::Time(UNDER_FIRE), seed: 1 };
+    let wish = FireConfig { sextant: SEXTANT.into(), limit: StopCondition::Time(UNDER_FIRE), seed: 1 };
     let report = sextant_fire::run(&wish).expect("a verdict");
     assert!(report.is_clean(), "{report}");
     assert!(report.verdicts[0].acked > 0 && report.kills + report.whole_kills > 0, "{report}");

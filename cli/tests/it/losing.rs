@@ -149,7 +149,7 @@ async fn health_alerts_and_panels_name_what_is_lost() {
         watched.health_names(&[], &format!("at {}, az 2", nodes[5].address));
         watched.health_names(&[], "Give it space");
         watched.is_shown("SextantDiskFull", "Sextant: storage nodes: Full disks", |full| full == 1.0).await;
-        disk.relieve().expect("space");
+        disk.remove_ballast().expect("space");
         let began = Instant::now();
         while let problems = cluster.status()["problems"].clone()
             && problems.as_array().is_none_or(|all| !all.is_empty())

@@ -83,7 +83,7 @@ async fn a_healthy_cluster_has_every_metric_panel_and_list() {
 
     // The console's page, and what it shows.
     let member = cluster.role("meta").remove(0).http.to_string();
-    let state = http_get::json(&member, "/console/state", PATIENCE).await.expect("state");
+    let state = http_get::get_json(&member, "/console/state", PATIENCE).await.expect("state");
     let writer = state["writers"].as_object().and_then(|writers| writers.values().next()).expect("a writer");
     assert!(writer["sessions"].to_string().contains("generate_series(1, 2000)"), "{state:#}");
     assert_eq!(state["nodes"].as_object().map(serde_json::Map::len), Some(6), "{state:#}");

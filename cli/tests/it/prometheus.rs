@@ -54,7 +54,7 @@ impl Prometheus {
     pub(crate) async fn query(&self, query: &str) -> Vec<Value> {
         let escaped: String = query.bytes().map(|byte| format!("%{byte:02X}")).collect();
         let path = format!("/api/v1/query?query={escaped}");
-        let Ok(answer) = http_get::json(&self.address, &path, Duration::from_secs(5)).await else {
+        let Ok(answer) = http_get::get_json(&self.address, &path, Duration::from_secs(5)).await else {
             return Vec::new();
         };
         assert_ne!(answer["status"], "error", "{query}: {answer}");

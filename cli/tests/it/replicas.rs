@@ -2,7 +2,7 @@
 
 use std::time::{Duration, Instant};
 
-use sextant_fire::bank::connect_to_any;
+use sextant_fire::bank::connect_to_engine;
 use tokio_postgres::Client;
 
 use crate::cluster::{Cluster, signal};
@@ -12,7 +12,7 @@ const PATIENCE: Duration = Duration::from_secs(30);
 
 /// A connection to the engine at `port`, writer or replica.
 pub(crate) async fn any_engine(port: u16) -> Client {
-    let client = connect_to_any(port, PATIENCE).await;
+    let client = connect_to_engine(port, PATIENCE).await;
     client.unwrap_or_else(|| panic!("no SQL at port {port} after {PATIENCE:?}"))
 }
 

@@ -6,7 +6,7 @@
 use std::collections::HashMap;
 use std::sync::Arc;
 
-use sextant_pages::space::Roots;
+use sextant_pages::space::RootSlots;
 use sextant_redo::PageId;
 use sextant_tables::txn::{Isolation, Transaction, TransactionSystem, TxnError};
 use sextant_values::key::KeyOrder;
@@ -24,12 +24,13 @@ use crate::system_tables::SystemTable;
 /// Returns the root page of pg_class, creating the catalog first if the volume has none.
 pub(super) async fn ensure(system: &Arc<TransactionSystem>) -> SqlResult<PageId> {
     let pool = system.pool();
-    let root = pool.run(|| Roots::get(pool, Roots::CATALOG)).await.map_err(TxnError::from)?;
+    let root = pool.run(|| RootSlots::get(pool, RootSlots::CATALOG)).await.map_err(TxnError::from)?;
     if root != 0 {
         return Ok(PageId(root));
     }
     let root = create(system).await?;
-    let (_, lsn) = pool.write(|mtr| Roots::set(mtr, Roots::CATALOG, root.0)).await.map_err(TxnError::from)?;
+    let (_, lsn) =
+        pool.write(|mtr| RootSlots::set(mtr, RootSlots::CATALOG, root.0)).await.map_err(TxnError::from)?;
     pool.store().durable(lsn).await.map_err(|error| TxnError::Storage(error.into()))?;
     Ok(root)
 }
@@ -93,7 +94,7 @@ pub(super) async fn create_additional_database(
 }
 
 fn schemas() -> impl Iterator<Item = Row> {
-    [("pg_catalog", super::PG_CATALOG), ("public", super::PUBLIC)]
+    [("pg_catalog", super::PG_CATALOG), ("public", super::PUBLIC_NAMESPACE)]
         .into_iter()
         .map(|(name, oid)| rows::namespace_row(name, oid))
 }
@@ -111,7 +112,13 @@ pub(super) async fn tables(
             let columns: Vec<IndexColumn> = def_index
                 .columns
                 .iter()
-                .map(|name| IndexColumn::of(&table.columns, def.column(name), KeyOrder::default()))
+                .map(|name| {
+                    IndexColumn::from_table_column(
+                        &table.columns,
+                        def.column_position(name),
+                        KeyOrder::default(),
+                    )
+                })
                 .collect();
             let root = txn.create_tree().await?.root;
             table.indexes.push(Arc::new(IndexInfo {
@@ -170,7 +177,7 @@ fn types() -> Vec<Row> {
         let preferred =
             [oids::BOOL, oids::TEXT, oids::FLOAT8, oids::OID, oids::TIMESTAMPTZ].contains(&ty.oid);
         let pseudo = ty.oid == oids::VOID || ty.oid == oids::UNKNOWN;
-        let row = system_tables::PG_TYPE.row(&[
+        let row = system_tables::PG_TYPE.build_row(&[
             ("oid", Datum::Oid(ty.oid)),
             ("typname", Datum::text(name)),
             ("typnamespace", Datum::Oid(super::PG_CATALOG)),

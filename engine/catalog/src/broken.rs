@@ -13,11 +13,11 @@ use sextant_values::{SqlError, SqlResult, sqlstate};
 
 use super::model::{CatalogSnapshot, Change, ForeignKeyInfo, Relation, TableInfo};
 use super::partition::PartitionBound;
-use crate::quoted;
+use crate::quote_if_needed;
 
 /// A stored definition that can fail to load.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Definition {
+pub enum DefinitionId {
     /// A schema that was dropped although objects were left in it.
     Schema(u32),
     Type(u32),
@@ -36,7 +36,7 @@ pub enum Definition {
 }
 
 /// The load error of each broken definition.
-pub(super) type LoadFailures = BTreeMap<Definition, SqlError>;
+pub(super) type LoadFailures = BTreeMap<DefinitionId, SqlError>;
 
 /// The report to an operator about a stored definition that could not be loaded.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -64,14 +64,18 @@ impl BrokenDefinition {
 impl TableInfo {
     /// Returns the schema-qualified table name, quoted for SQL.
     pub fn qualified_name(&self) -> String {
-        format!("{}.{}", quoted(&self.schema), quoted(&self.name))
+        format!("{}.{}", quote_if_needed(&self.schema), quote_if_needed(&self.name))
     }
 }
 
 impl CatalogSnapshot {
     /// Returns the schema-qualified name of an object, quoted for SQL.
     pub fn qualified_name(&self, (namespace, name): (u32, &str)) -> String {
-        format!("{}.{}", quoted(self.namespace_name(namespace).unwrap_or_default()), quoted(name))
+        format!(
+            "{}.{}",
+            quote_if_needed(self.namespace_name(namespace).unwrap_or_default()),
+            quote_if_needed(name)
+        )
     }
 
     /// Returns every definition in this database that could not be loaded and still exists.
@@ -80,22 +84,22 @@ impl CatalogSnapshot {
         self.load_failures.keys().filter_map(|definition| self.describe_broken(*definition)).collect()
     }
 
-    pub fn is_broken(&self, definition: Definition) -> bool {
+    pub fn is_broken(&self, definition: DefinitionId) -> bool {
         self.load_failures.contains_key(&definition)
     }
 
     /// Fails with 55000 if the definition could not be loaded.
-    pub fn require(&self, definition: Definition) -> SqlResult<()> {
+    pub fn require_loaded(&self, definition: DefinitionId) -> SqlResult<()> {
         self.describe_broken(definition).map_or(Ok(()), |broken| Err(broken.error()))
     }
 
     /// Fails if a definition that is needed to read the table's rows could not be loaded.
     pub fn require_readable(&self, table: &TableInfo) -> SqlResult<()> {
         let oid = table.oid;
-        let columns = Definition::Column(oid, 0)..=Definition::Column(oid, usize::MAX);
-        let policies = Definition::Policy(oid, 0)..=Definition::Policy(oid, u32::MAX);
+        let columns = DefinitionId::Column(oid, 0)..=DefinitionId::Column(oid, usize::MAX);
+        let policies = DefinitionId::Policy(oid, 0)..=DefinitionId::Policy(oid, u32::MAX);
         let mut needed = self.load_failures.range(columns).chain(self.load_failures.range(policies));
-        needed.try_for_each(|(definition, _)| self.require(*definition))
+        needed.try_for_each(|(definition, _)| self.require_loaded(*definition))
     }
 
     /// Fails if a definition that is needed to accept a new row of the table could not be loaded.
@@ -104,13 +108,13 @@ impl CatalogSnapshot {
             return Ok(());
         }
         self.require_readable(table)?;
-        table.indexes.iter().try_for_each(|index| self.require(Definition::Index(index.oid)))?;
+        table.indexes.iter().try_for_each(|index| self.require_loaded(DefinitionId::Index(index.oid)))?;
         table.foreign_keys.iter().try_for_each(|key| self.require_referenced(key))
     }
 
     /// Fails if a definition that is needed to look up the rows that a foreign key refers to could not be loaded.
     pub fn require_referenced(&self, key: &ForeignKeyInfo) -> SqlResult<()> {
-        self.require(Definition::Index(key.index))
+        self.require_loaded(DefinitionId::Index(key.index))
     }
 
     /// Forgets the failures of definitions that a change has just dropped or replaced.
@@ -118,22 +122,22 @@ impl CatalogSnapshot {
         if self.load_failures.is_empty() {
             return;
         }
-        let is_replaced = |definition: Definition| match (definition, change) {
-            (Definition::Routine(oid), Change::PutRoutine(new)) => new.oid == oid,
+        let is_replaced = |definition: DefinitionId| match (definition, change) {
+            (DefinitionId::Routine(oid), Change::PutRoutine(new)) => new.oid == oid,
             _ => false,
         };
         let mut failures = LoadFailures::clone(&self.load_failures);
-        failures.retain(|definition, _| !is_replaced(*definition) && self.still_has(*definition));
+        failures.retain(|definition, _| !is_replaced(*definition) && self.has_placeholder(*definition));
         self.load_failures = Arc::new(failures);
     }
 
     /// Whether the catalog still has the placeholder of a definition.
-    fn still_has(&self, definition: Definition) -> bool {
+    fn has_placeholder(&self, definition: DefinitionId) -> bool {
         match definition {
-            Definition::View(oid) => {
-                self.relation(oid).and_then(Relation::definition).is_some_and(|of| of.query().is_err())
+            DefinitionId::View(oid) => {
+                self.relation(oid).and_then(Relation::view_definition).is_some_and(|of| of.query().is_err())
             }
-            Definition::PartitionBound(oid) => {
+            DefinitionId::PartitionBound(oid) => {
                 let of = self.table(oid).and_then(|table| table.partition_of.as_ref());
                 of.is_some_and(|of| matches!(of.bound, PartitionBound::Unreadable(_)))
             }
@@ -142,16 +146,16 @@ impl CatalogSnapshot {
     }
 
     /// Describes the load failure of a definition, using the current object names.
-    fn describe_broken(&self, definition: Definition) -> Option<BrokenDefinition> {
+    fn describe_broken(&self, definition: DefinitionId) -> Option<BrokenDefinition> {
         let cause = self.load_failures.get(&definition)?.message.clone();
         let table_name = |oid: u32| self.table(oid).map(|table| table.qualified_name());
         let (object, effect, repair) = match definition {
-            Definition::Schema(oid) => {
-                let name = quoted(self.namespace_name(oid)?);
+            DefinitionId::Schema(oid) => {
+                let name = quote_if_needed(self.namespace_name(oid)?);
                 let effect = "Its objects can be used under this schema name, and moved with SET SCHEMA.";
                 (format!("schema {name}"), effect, format!("DROP SCHEMA {name} CASCADE;"))
             }
-            Definition::Type(oid) => {
+            DefinitionId::Type(oid) => {
                 let info = self.type_info(oid)?;
                 let name = self.qualified_name((info.namespace, &info.name));
                 (
@@ -160,21 +164,21 @@ impl CatalogSnapshot {
                     format!("DROP TYPE {name} CASCADE;"),
                 )
             }
-            Definition::Routine(oid) => {
+            DefinitionId::Routine(oid) => {
                 let routine = self.routine(oid)?;
                 let name = self.qualified_name((routine.namespace, &routine.name));
                 (format!("routine {name}"), "Calls of it fail.", format!("DROP ROUTINE {name};"))
             }
-            Definition::Column(oid, n) => {
+            DefinitionId::Column(oid, n) => {
                 let column = self.table(oid)?.columns.get(n).filter(|column| !column.dropped)?;
-                let (column, table) = (quoted(&column.name), table_name(oid)?);
+                let (column, table) = (quote_if_needed(&column.name), table_name(oid)?);
                 (
                     format!("column {column} of table {table}"),
                     "Statements that read or write the table fail.",
                     format!("ALTER TABLE {table} DROP COLUMN {column};"),
                 )
             }
-            Definition::PartitionKey(oid) => {
+            DefinitionId::PartitionKey(oid) => {
                 let table = table_name(oid)?;
                 let detach = |part: &Arc<TableInfo>| {
                     format!("ALTER TABLE {table} DETACH PARTITION {}; ", part.qualified_name())
@@ -182,11 +186,11 @@ impl CatalogSnapshot {
                 (
                     format!("the partition key of table {table}"),
                     "Queries read every partition, and INSERT and UPDATE fail.",
-                    self.parts_of(oid).iter().map(detach).collect::<String>()
+                    self.direct_partitions(oid).iter().map(detach).collect::<String>()
                         + &format!("DROP TABLE {table};"),
                 )
             }
-            Definition::PartitionBound(oid) => {
+            DefinitionId::PartitionBound(oid) => {
                 let (part, parent) =
                     (table_name(oid)?, table_name(self.table(oid)?.partition_of.as_ref()?.parent)?);
                 (
@@ -195,14 +199,14 @@ impl CatalogSnapshot {
                     format!("ALTER TABLE {parent} ATTACH PARTITION {part} FOR VALUES <its original bound>;"),
                 )
             }
-            Definition::Index(oid) => {
+            DefinitionId::Index(oid) => {
                 let Relation::Index(index) = self.relation(oid)? else { return None };
                 let name = self.qualified_name((index.namespace, &index.name));
                 let repair = match index.constraint {
                     true => format!(
                         "ALTER TABLE {} DROP CONSTRAINT {};",
                         table_name(index.table)?,
-                        quoted(&index.name)
+                        quote_if_needed(&index.name)
                     ),
                     false => format!("DROP INDEX {name};"),
                 };
@@ -212,18 +216,18 @@ impl CatalogSnapshot {
                     repair,
                 )
             }
-            Definition::View(oid) => {
+            DefinitionId::View(oid) => {
                 let view = self.relation(oid)?;
-                let (word, name) = (view.word(), self.qualified_name(view.name()));
+                let (word, name) = (view.kind_name(), self.qualified_name(view.name()));
                 (
                     format!("{word} {name}"),
                     "Its query cannot be run.",
                     format!("DROP {} {name};", word.to_uppercase()),
                 )
             }
-            Definition::Policy(table, oid) => {
+            DefinitionId::Policy(table, oid) => {
                 let policy = self.policies_on(table).iter().find(|policy| policy.oid == oid)?;
-                let (policy, table) = (quoted(&policy.name), table_name(table)?);
+                let (policy, table) = (quote_if_needed(&policy.name), table_name(table)?);
                 (
                     format!("policy {policy} on table {table}"),
                     "Statements that read or write the table fail.",

@@ -26,7 +26,8 @@ pub(super) fn add(view: CatalogSnapshot) -> SqlResult<CatalogSnapshot> {
     }
     for one in view.query_layer()?.system_views() {
         let (oid, schema, name, _) = one;
-        let Some(namespace) = view.namespace(schema).filter(|n| view.find(*n, name).is_none()) else {
+        let Some(namespace) = view.namespace(schema).filter(|n| view.find_relation(*n, name).is_none())
+        else {
             continue;
         };
         let known = BUILTIN_VIEW_CACHE.lock().get(&(*oid, namespace)).cloned();
@@ -42,7 +43,7 @@ fn make(
     namespace: u32,
     view: &Arc<CatalogSnapshot>,
 ) -> SqlResult<Arc<ViewInfo>> {
-    let query = stored_expr::query(text)?;
+    let query = stored_expr::parse_stored_query(text)?;
     Ok(Arc::new(ViewInfo {
         oid: *oid,
         namespace,

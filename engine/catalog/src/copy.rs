@@ -9,12 +9,12 @@ use std::ops::{Bound, ControlFlow};
 use std::sync::Arc;
 
 use sextant_pages::btree::{Direction, Edit, Resume, Tree};
-use sextant_pages::buffer::Stop;
+use sextant_pages::buffer::StepInterruption;
 use sextant_redo::PageId;
 use sextant_tables::table::{RowBatch, RowBytes, RowId, TableScan};
 use sextant_tables::txn::{Transaction, TxnError};
 use sextant_tables::yielding;
-use sextant_values::row::has_large;
+use sextant_values::row::has_large_values;
 use sextant_values::{Datum, SqlResult};
 
 use super::model::{Relation, TableInfo};
@@ -35,7 +35,7 @@ pub struct CopiedDatabase {
 impl Catalog {
     /// Copies all committed contents of the database, which must not change during the copy. Each index is sorted within `memory`
     /// bytes.
-    pub async fn copy(&self, txn: &mut Transaction, memory: usize) -> SqlResult<CopiedDatabase> {
+    pub async fn copy_database(&self, txn: &mut Transaction, memory: usize) -> SqlResult<CopiedDatabase> {
         let view = self.view(None);
         let mut roots = HashMap::new();
         for relation in view.relations() {
@@ -55,11 +55,11 @@ impl Catalog {
         }
         for def in own {
             let (Some(from), to) = (view.table(def.oid), &tables[&def.oid]) else { continue };
-            for mut row in relation::scan(txn.newest(), from).await? {
+            for mut row in relation::scan(txn.unbounded_snapshot(), from).await? {
                 if def.oid == system_tables::PG_CLASS.oid {
                     let oid = SystemRow { table: def, row: &row }.oid("oid");
                     if let Some(root) = roots.get(&oid) {
-                        row[def.column("relroot")] = Datum::Int8(root.0 as i64);
+                        row[def.column_position("relroot")] = Datum::Int8(root.0 as i64);
                     }
                 }
                 relation::insert(txn, to, &row).await?;
@@ -83,7 +83,7 @@ impl Catalog {
         for index in &mut copy.indexes {
             let tree = txn.create_tree().await?;
             roots.insert(index.oid, tree.root);
-            *index = index.over(tree.root, &table.columns);
+            *index = index.with_root_and_columns(tree.root, &table.columns);
         }
         copy_rows(txn, table, &copy).await?;
         txn.begin_statement();
@@ -112,7 +112,7 @@ impl Catalog {
                     entries.push((key.to_vec(), value.to_vec()));
                     ControlFlow::Continue(())
                 })?;
-                Ok::<_, Stop>((entries, resume))
+                Ok::<_, StepInterruption>((entries, resume))
             };
             let (entries, resume) = pool.run(read).await.map_err(TxnError::from)?;
             for (key, value) in entries {
@@ -130,13 +130,13 @@ impl Catalog {
 
 /// Copies rows byte for byte. Only rows with out-of-line values are re-encoded.
 async fn copy_rows(txn: &mut Transaction, from: &TableInfo, to: &TableInfo) -> SqlResult<()> {
-    let mut scan = TableScan::new(txn.newest());
+    let mut scan = TableScan::new(txn.unbounded_snapshot());
     let mut batch = RowBatch::new();
     while scan.next_batch(&from.store, &mut batch).await? {
-        let first = to.store.row_ids(batch.len() as u64).await?;
+        let first = to.store.allocate_row_ids(batch.len() as u64).await?;
         let mut rows = Vec::with_capacity(batch.len());
         for (n, (id, bytes)) in batch.iter().enumerate() {
-            rows.push(if has_large(bytes) {
+            rows.push(if has_large_values(bytes) {
                 let row = stored::decode(from, id, bytes, |_| true).await?;
                 let new = RowId(first.0 + n as u64);
                 Cow::Owned(stored::encode_new(txn, to, new, &row).await?)

@@ -9,7 +9,7 @@ use std::sync::Arc;
 
 use sextant_redo::Lsn;
 use sextant_tables::table::RowId;
-use sextant_tables::txn::{Attached, Transaction};
+use sextant_tables::txn::{Transaction, TransactionAttachment};
 
 use crate::ConstraintTiming;
 
@@ -58,7 +58,7 @@ pub struct DeferredChecks {
     ended: usize,
 }
 
-impl Attached for DeferredChecks {
+impl TransactionAttachment for DeferredChecks {
     fn committed(&mut self, _: Lsn) {}
 
     fn mark(&self) -> usize {
@@ -74,7 +74,7 @@ impl Attached for DeferredChecks {
 
 impl DeferredChecks {
     /// Returns the transaction's queue, creating it on first use.
-    pub fn of(txn: &mut Transaction) -> &mut DeferredChecks {
+    pub fn for_transaction(txn: &mut Transaction) -> &mut DeferredChecks {
         if txn.attached::<DeferredChecks>().is_none() {
             txn.attach(Box::<DeferredChecks>::default());
         }
@@ -86,7 +86,7 @@ impl DeferredChecks {
     }
 
     /// Records a SET CONSTRAINTS for one constraint, or for all if `constraint` is `None`.
-    pub fn set(&mut self, constraint: Option<u32>, deferred: bool) {
+    pub fn set_constraint_mode(&mut self, constraint: Option<u32>, deferred: bool) {
         self.settings.push(self.entries.len());
         self.entries.push(Entry::Set(constraint, deferred));
     }
@@ -101,7 +101,7 @@ impl DeferredChecks {
     }
 
     /// Removes and returns the checks that must run at the end of the current statement.
-    pub fn end_statement(&mut self) -> Vec<Arc<dyn PendingCheck>> {
+    pub fn take_statement_checks(&mut self) -> Vec<Arc<dyn PendingCheck>> {
         let mut now = Vec::new();
         for entry in self.entries.split_off(self.ended) {
             match entry {

@@ -6,7 +6,7 @@ use sextant_values::TypeCatalog;
 
 use super::model::{CatalogSnapshot, Relation};
 use crate::lookup::NameResolver;
-use crate::{TEMP_SCHEMA_PREFIX, quoted, signature, system_tables};
+use crate::{TEMP_SCHEMA_PREFIX, quote_if_needed, signature, system_tables};
 
 /// The DDL event for which an event trigger fires.
 #[derive(Debug, Default)]
@@ -37,7 +37,7 @@ pub struct EventObject {
 
 impl EventObject {
     fn new(place: (u32, u32, i32), kind: &'static str, address: Vec<String>) -> EventObject {
-        let identity = address.iter().map(|part| quoted(part)).collect::<Vec<_>>().join(".");
+        let identity = address.iter().map(|part| quote_if_needed(part)).collect::<Vec<_>>().join(".");
         EventObject { object_key: place, kind, address, identity, args: Vec::new() }
     }
 
@@ -73,7 +73,8 @@ impl CatalogSnapshot {
         for relation in self.relations() {
             let (namespace, name) = relation.name();
             let place = (system_tables::PG_CLASS.oid, relation.oid(), 0);
-            let whole = || EventObject::new(place, relation.word(), vec![schema(namespace), name.to_owned()]);
+            let whole =
+                || EventObject::new(place, relation.kind_name(), vec![schema(namespace), name.to_owned()]);
             let known = other.relation(relation.oid());
             match known {
                 Some(known) if is_same(relation, known) => {}
@@ -103,7 +104,7 @@ impl CatalogSnapshot {
             if known.is_none_or(|known| !Arc::ptr_eq(known, routine)) {
                 let place = (system_tables::PG_PROC.oid, routine.oid, 0);
                 let address = vec![schema(routine.namespace), routine.name.clone()];
-                let object = EventObject::new(place, routine.word(), address);
+                let object = EventObject::new(place, routine.kind_name(), address);
                 let shown = |of: u32| names.object_name(sextant_values::SqlType::REGTYPE, of);
                 let args = routine.inputs().filter_map(|input| shown(input.of.oid)).collect();
                 let identity = signature(&names, routine);
@@ -119,8 +120,8 @@ impl CatalogSnapshot {
                 let (namespace, relation) = on.name();
                 let address = vec![schema(namespace), relation.to_owned(), trigger.name.clone()];
                 let object = EventObject::new(place, "trigger", address);
-                let on = format!("{}.{}", quoted(&schema(namespace)), quoted(relation));
-                let identity = format!("{} on {on}", quoted(&trigger.name));
+                let on = format!("{}.{}", quote_if_needed(&schema(namespace)), quote_if_needed(relation));
+                let identity = format!("{} on {on}", quote_if_needed(&trigger.name));
                 found.push((known.is_none(), EventObject { identity, ..object }));
             }
         }

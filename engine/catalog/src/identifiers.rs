@@ -10,17 +10,17 @@ pub type QualifiedName = (Option<String>, String);
 pub(crate) const NAME_BYTES_MAX: usize = 63;
 
 /// Returns an identifier as it must be written in SQL, quoted if necessary.
-pub fn quoted(name: &str) -> String {
+pub fn quote_if_needed(name: &str) -> String {
     sextant_parser::quote_identifier(name).into_owned()
 }
 
 /// Returns the schema, if specified, and the object name of a parsed name.
-pub fn qualified(name: &ObjectName) -> QualifiedName {
+pub fn to_qualified_name(name: &ObjectName) -> QualifiedName {
     (name.schema().map(str::to_owned), name.name().to_owned())
 }
 
 /// Splits a qualified name such as `s."T"` into its parts, as regclass input does. Returns `None` on invalid syntax.
-pub fn split(text: &str) -> Option<Vec<String>> {
+pub fn split_qualified_name(text: &str) -> Option<Vec<String>> {
     let mut names = Vec::new();
     let mut rest = text.trim();
     loop {
@@ -52,7 +52,7 @@ pub fn split(text: &str) -> Option<Vec<String>> {
 }
 
 /// Splits a setting value such as `a, "B, c"` into identifiers, folding unquoted ones to lower case.
-pub fn list(value: &str) -> Vec<String> {
+pub fn split_identifier_list(value: &str) -> Vec<String> {
     let (mut names, mut name, mut quoted) = (Vec::new(), String::new(), false);
     let mut chars = value.chars().peekable();
     while let Some(c) = chars.next() {
@@ -72,7 +72,9 @@ pub fn list(value: &str) -> Vec<String> {
 /// Returns the schemas in a `search_path` value, with `$user` expanded. pg_catalog is left out, because it is always searched.
 #[must_use]
 pub fn search_path(value: &str, user: &str) -> Vec<String> {
-    let names = list(value).into_iter().map(|name| if name == "$user" { user.to_owned() } else { name });
+    let names = split_identifier_list(value)
+        .into_iter()
+        .map(|name| if name == "$user" { user.to_owned() } else { name });
     names.filter(|name| !name.is_empty() && name != "pg_catalog").collect()
 }
 
@@ -98,7 +100,7 @@ pub fn display_name(name: &ObjectName) -> String {
 }
 
 /// Resolves a type name to a built-in type. Returns `None` if it can only name a user-defined type.
-pub fn system_type(name: &TypeName) -> SqlResult<Option<SqlType>> {
+pub fn resolve_builtin_type(name: &TypeName) -> SqlResult<Option<SqlType>> {
     let rare = [(name.set_of, "SETOF"), (name.of_column, "%TYPE")];
     if let Some((_, what)) = rare.iter().find(|(there, _)| *there) {
         return Err(SqlError::unsupported(what));
@@ -115,12 +117,12 @@ pub fn system_type(name: &TypeName) -> SqlResult<Option<SqlType>> {
         };
     };
     let ty = if ty.oid == oids::INTERVAL { interval(name)? } else { with_modifiers(ty, &name.modifiers)? };
-    array_of(ty, name).map(Some)
+    apply_array_bounds(ty, name).map(Some)
 }
 
 /// Returns the array type of `ty` if the type name has brackets, and otherwise `ty`. Bounds and dimensions are ignored, as in
 /// PostgreSQL.
-pub fn array_of(ty: SqlType, name: &TypeName) -> SqlResult<SqlType> {
+pub fn apply_array_bounds(ty: SqlType, name: &TypeName) -> SqlResult<SqlType> {
     if name.array_bounds.is_empty() || ty.is_array() {
         return Ok(ty);
     }
@@ -153,7 +155,7 @@ fn interval(name: &TypeName) -> SqlResult<SqlType> {
     let digits = digits.map(|n| u64::try_from(n).map_err(|_| invalid(n))).transpose()?;
     Ok(match (fields, digits) {
         (None, None) => SqlType::INTERVAL,
-        (fields, digits) => IntervalFields::interval(fields, digits),
+        (fields, digits) => IntervalFields::interval_type(fields, digits),
     })
 }
 
@@ -171,7 +173,7 @@ fn with_modifiers(ty: SqlType, modifiers: &[Expr]) -> SqlResult<SqlType> {
         (oids::TIMESTAMP | oids::TIMESTAMPTZ | oids::TIME | oids::TIMETZ, [digits]) => {
             let digits = u64::try_from(*digits);
             digits
-                .map(|digits| ty.with_second_digits(digits))
+                .map(|digits| ty.with_time_precision(digits))
                 .map_err(|_| refused("invalid type modifier".to_owned()))
         }
         (oids::VARCHAR | oids::BPCHAR | oids::BIT | oids::VARBIT, _)
@@ -245,7 +247,7 @@ mod tests {
             ("a b", None),
             ("\"a", None),
         ] {
-            let split = split(text);
+            let split = split_qualified_name(text);
             let split: Option<Vec<&str>> = split.as_ref().map(|all| all.iter().map(String::as_str).collect());
             assert_eq!(split.as_deref(), names, "{text}");
         }
@@ -267,7 +269,9 @@ mod tests {
     fn modifiers_are_checked_as_postgresql_does() {
         let of = |text: &str| {
             let name = sextant_parser::parse_types(text).unwrap().remove(0);
-            system_type(&name).map(|ty| ty.map(SqlType::spelled)).map_err(|error| error.message.clone())
+            resolve_builtin_type(&name)
+                .map(|ty| ty.map(SqlType::name_with_modifier))
+                .map_err(|error| error.message.clone())
         };
         for (text, wanted) in [
             ("char", Ok(Some("character(1)"))),

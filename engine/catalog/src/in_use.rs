@@ -23,9 +23,9 @@ impl Catalog {
         let view = self.view(Some(txn));
         let is_remade = |then: &&TableInfo| {
             // Other transactions may attach partitions concurrently.
-            let parts = view.children_of(then.oid);
-            let is_divided_alike =
-                parts == before.children_of(then.oid) || parts == self.view(None).children_of(then.oid);
+            let parts = view.partition_children(then.oid);
+            let is_divided_alike = parts == before.partition_children(then.oid)
+                || parts == self.view(None).partition_children(then.oid);
             !is_divided_alike || view.table(then.oid).is_none_or(|now| !is_written_alike(then, now))
         };
         let Some(table) = written.filter_map(|oid| before.table(oid)).map(|table| &**table).find(is_remade)

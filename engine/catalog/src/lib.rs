@@ -14,6 +14,7 @@ mod cache_slot;
 mod change;
 mod copy;
 pub mod deferred;
+mod deprecated;
 mod event;
 pub mod identifiers;
 mod in_use;
@@ -42,11 +43,11 @@ mod tests;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, OnceLock};
 
-pub use broken::{BrokenDefinition, Definition};
+pub use broken::{BrokenDefinition, DefinitionId};
 pub use cache_slot::CacheSlot;
 pub use change::{NewColumn, NewForeignKey, NewIndex, NewSequence, NewTable, is_template, routines, rows};
 pub use event::{CatalogEvent, EventObject};
-pub use identifiers::{quoted, search_path};
+pub use identifiers::{quote_if_needed, search_path};
 pub use limits::STACK_BYTES;
 pub use lookup::{
     EXPANDARRAY_ROW_TYPE, NameResolver, TEMP_SCHEMA_PREFIX, is_temporary, row_shape, signature,
@@ -54,12 +55,12 @@ pub use lookup::{
 use model::Change;
 pub use model::{
     CatalogSnapshot, CheckInfo, ColumnInfo, ConstraintTiming, FIRST_USER_OID, ForeignAction, ForeignKeyInfo,
-    PG_CATALOG, PUBLIC, Relation, SequenceInfo, TableInfo,
+    PG_CATALOG, PUBLIC_NAMESPACE, Relation, SequenceInfo, TableInfo,
 };
 pub use objects::access_method::{AccessMethod, IndexEntryKind};
 pub use objects::activity::TableActivity;
 pub use objects::aggregate::{AggregateFunctions, AggregateInfo};
-pub use objects::builtin_routines::{CHECK_DEFINITIONS, CHECK_ROWS, builtin_routines};
+pub use objects::builtin_routines::{CHECK_DEFINITIONS_OID, CHECK_ROWS_OID, builtin_routines};
 pub use objects::cast::{CAST_ROUTINE_NAME, CastInfo};
 pub use objects::collation::{
     CollationInfo, DatabaseLocale, icu_locale_for_libc, is_byte_order_locale, is_name_type,
@@ -72,15 +73,15 @@ pub use objects::event_trigger::EventTrigger;
 pub use objects::exclusion::{Exclusion, check_exclusion, is_excluded_by_earlier_row, validate_exclusion};
 pub use objects::extended_statistics::{ExtendedStatistics, PG_STATISTIC_EXT};
 pub use objects::extension::{EXTENSIONS, Extension, PG_EXTENSION, PLPGSQL};
-pub use objects::firing::{ENABLED, fires, is_enabled_state_entry};
+pub use objects::firing::{TRIGGER_FIRES_ON_ORIGIN, is_enabled_state_entry, should_fire};
 pub use objects::index::{IndexColumn, IndexInfo, KeySource};
 pub use objects::index_expr::IndexExpr;
 pub use objects::inverted::{OVERSIZED_VALUE_KEY, inverted_key};
-pub use objects::large_objects::large_objects;
+pub use objects::large_objects::large_object_tables;
 pub use objects::operator::OperatorInfo;
 pub use objects::policy::{
-    PolicyCommand, PolicyCondition, PolicyInfo, RowSecurity, condition as policy_condition, condition_text,
-    parse_policy_condition,
+    PolicyCommand, PolicyCondition, PolicyInfo, RowSecurity, condition_text,
+    new_policy_condition as policy_condition, parse_policy_condition,
 };
 pub use objects::routine::{DeclaredType, Language, Parameter, ParameterMode, RoutineBody, RoutineInfo};
 pub use objects::rule::RuleInfo;
@@ -91,7 +92,7 @@ pub use objects::table_statistics::{
 };
 pub use objects::trigger::{TriggerEventSet, TriggerFiringTime, TriggerInfo};
 pub use objects::types::{TypeInfo, TypeKind};
-pub use objects::view::{Materialized, ViewDefinition, ViewInfo, ViewReference};
+pub use objects::view::{MaterializedViewState, ViewDefinition, ViewInfo, ViewReference};
 use parking_lot::RwLock;
 pub use partition::bound::UnreadableBound;
 pub use partition::hash::{fold_int8_for_hash, hash_seeded};
@@ -103,14 +104,17 @@ pub use partition::{
 pub use privileges::acl::{Acl, AclChange, AclItem, INVALID_GRANT, PUBLIC_GRANTEE};
 pub use privileges::kinds::{AclObjectKind, PrivilegeSet};
 pub use privileges::ownership::DefaultAclKey;
-pub use privileges::role::{CHECKPOINT, DATABASE_OWNER, Membership, RoleInfo, RoleSettingsKey, SUPERUSER};
+pub use privileges::role::{
+    BOOTSTRAP_SUPERUSER_OID, Membership, ROLE_PG_CHECKPOINT, ROLE_PG_DATABASE_OWNER, RoleInfo,
+    RoleSettingsKey,
+};
 use query_layer::QueryLayer;
-pub use races::{DependencyTarget, concurrent_ddl, is_concurrent_ddl};
+pub use races::{DependencyTarget, concurrent_ddl_error, is_concurrent_ddl};
 pub use replica::recovery_conflict;
 pub use replication::{FollowerState, ReceiverState, Replication};
 pub use row_batch::{RetainProgress, RowBatch};
 use sextant_redo::Lsn;
-use sextant_tables::txn::{Attached, Transaction, TransactionSystem, TxnError};
+use sextant_tables::txn::{Transaction, TransactionAttachment, TransactionSystem, TxnError};
 use sextant_values::SqlResult;
 use shared::SharedCatalog;
 
@@ -153,7 +157,7 @@ fn fresh_version() -> u64 {
     NEXT_VERSION.fetch_add(1, Ordering::Relaxed)
 }
 
-impl Attached for Overlay {
+impl TransactionAttachment for Overlay {
     fn changes_catalog(&self) -> bool {
         !self.changes.is_empty()
     }
@@ -213,9 +217,9 @@ impl Catalog {
         joint: Arc<SharedCatalog>,
     ) -> SqlResult<Catalog> {
         let mut view = builtin::add(view)?;
-        let own = view.database(view.own_database()).map(|database| database.sequences);
+        let own = view.database(view.current_database_oid()).map(|database| database.sequences);
         let sequences = Sequences::open(system.shared_pool(), own).await?;
-        system.belongs_to(view.own_database());
+        system.set_database_oid(view.current_database_oid());
         view.version = fresh_version();
         let state = Arc::new(State {
             version: AtomicU64::new(view.version),
@@ -281,7 +285,7 @@ impl Catalog {
     /// Returns the definitions that could not be loaded in any open database of the volume, each with the OID of its database.
     pub fn broken_in_all_databases(&self) -> Vec<(u32, BrokenDefinition)> {
         let in_one = |view: Arc<CatalogSnapshot>| {
-            let database = view.own_database();
+            let database = view.current_database_oid();
             view.broken_definitions().into_iter().map(move |broken| (database, broken))
         };
         self.shared.views().into_iter().flat_map(in_one).collect()
@@ -289,7 +293,7 @@ impl Catalog {
 
     /// Returns the object address of this catalog's database, for looking up its owner and privileges.
     pub fn this_database(&self) -> ObjectAddress {
-        self.state.committed.read().this_database()
+        self.state.committed.read().current_database_address()
     }
 
     pub fn fresh_oid(&self) -> u32 {
@@ -330,16 +334,24 @@ impl Overlay {
 // Names that release 0.2.0 exported.
 #[deprecated(since = "0.3.0", note = "renamed to `AggregateFunctions`")]
 pub use self::AggregateFunctions as Steps;
+#[deprecated(since = "0.3.0", note = "renamed to `BOOTSTRAP_SUPERUSER_OID`")]
+pub use self::BOOTSTRAP_SUPERUSER_OID as SUPERUSER;
 #[deprecated(since = "0.3.0", note = "renamed to `CatalogSnapshot`")]
 pub use self::CatalogSnapshot as CatalogView;
 #[deprecated(since = "0.3.0", note = "renamed to `IndexEntryKind`")]
 pub use self::IndexEntryKind as Entries;
 #[deprecated(since = "0.3.0", note = "renamed to `IndexExpr`")]
 pub use self::IndexExpr as Formula;
+#[deprecated(since = "0.3.0", note = "renamed to `MaterializedViewState`")]
+pub use self::MaterializedViewState as Materialized;
 #[deprecated(since = "0.3.0", note = "renamed to `NameResolver`")]
 pub use self::NameResolver as Names;
+#[deprecated(since = "0.3.0", note = "renamed to `PUBLIC_NAMESPACE`")]
+pub use self::PUBLIC_NAMESPACE as PUBLIC;
 #[deprecated(since = "0.3.0", note = "renamed to `ParameterMode`")]
 pub use self::ParameterMode as Way;
+#[deprecated(since = "0.3.0", note = "renamed to `ROLE_PG_DATABASE_OWNER`")]
+pub use self::ROLE_PG_DATABASE_OWNER as DATABASE_OWNER;
 #[deprecated(since = "0.3.0", note = "renamed to `RangeLimit`")]
 pub use self::RangeLimit as Limit;
 #[deprecated(since = "0.3.0", note = "renamed to `RoleSettingsKey`")]

@@ -9,7 +9,7 @@ use sextant_values::{SqlError, SqlResult, sqlstate};
 pub const STACK_BYTES: usize = if cfg!(debug_assertions) { 256 << 20 } else { 64 << 20 };
 
 /// The maximum number of operators in one chain, where `a + b + c` has two. AND, OR and IN lists have no limit of their own.
-pub const CHAIN_MAX: usize = 10_000;
+pub const OPERATOR_CHAIN_MAX: usize = 10_000;
 
 /// The maximum number of UNION, INTERSECT and EXCEPT operations in one query without parentheses.
 pub const SET_OPERATIONS_MAX: usize = 2000;
@@ -30,7 +30,7 @@ pub const CALL_DEPTH_MAX: u32 = 200;
 pub const PARAMETERS_MAX: usize = 65_535;
 
 /// Fails with 54001 if `count` exceeds `max`.
-pub fn check(count: usize, max: usize, what: &str) -> SqlResult<()> {
+pub fn check_limit(count: usize, max: usize, what: &str) -> SqlResult<()> {
     if count <= max {
         return Ok(());
     }

@@ -5,21 +5,21 @@ use std::sync::Arc;
 use sextant_values::collation::known;
 use sextant_values::functions::UNACCENT_DICTIONARY;
 use sextant_values::textsearch::Configuration;
-use sextant_values::types::{ARRAY_OF, ROW_OF};
+use sextant_values::types::{ARRAY_TYPE_OID_OFFSET, ROW_TYPE_OID_OFFSET};
 use sextant_values::{
     EnumType, GrantedPrivilege, PartitionMember, RowField, RowShape, SqlError, SqlResult, SqlType,
     TypeCatalog, oids, sqlstate,
 };
 
 use super::{
-    AclItem, CatalogSnapshot, DeclaredType, PG_CATALOG, PrivilegeSet, Relation, RoutineInfo, SUPERUSER,
-    TableInfo,
+    AclItem, BOOTSTRAP_SUPERUSER_OID, CatalogSnapshot, DeclaredType, PG_CATALOG, PrivilegeSet, Relation,
+    RoutineInfo, TableInfo,
 };
-use crate::identifiers::{quoted, split, system_type};
+use crate::identifiers::{quote_if_needed, resolve_builtin_type, split_qualified_name};
 use crate::operators;
 
 /// The row type of `_pg_expandarray`, whose fields drivers select outside the query that calls it. No relation has this OID.
-pub const EXPANDARRAY_ROW_TYPE: u32 = ROW_OF + 13_999;
+pub const EXPANDARRAY_ROW_TYPE: u32 = ROW_TYPE_OID_OFFSET + 13_999;
 
 /// The name prefix of the schemas that hold temporary tables.
 pub const TEMP_SCHEMA_PREFIX: &str = "pg_temp_";
@@ -51,10 +51,10 @@ impl<'a> NameResolver<'a> {
         has: impl Fn(u32, &str) -> bool,
     ) -> String {
         if self.finds(view, (namespace, name), has) {
-            return quoted(name);
+            return quote_if_needed(name);
         }
         let schema = view.namespace_name(namespace).unwrap_or_default();
-        format!("{}.{}", quoted(schema), quoted(name))
+        format!("{}.{}", quote_if_needed(schema), quote_if_needed(name))
     }
 
     /// Whether `namespace` is the first schema in the search path that has an object of this name.
@@ -75,7 +75,7 @@ impl<'a> NameResolver<'a> {
         }
         // A composite type also counts as a relation, which holds its fields.
         let Some(relation) = view.relation(oid) else { return self.type_is_visible(oid) };
-        Some(self.finds(view, relation.name(), |n, name| view.find(n, name).is_some()))
+        Some(self.finds(view, relation.name(), |n, name| view.find_relation(n, name).is_some()))
     }
 
     /// Returns the parts of a collation's name, including the schema unless the search path finds the collation.
@@ -83,7 +83,7 @@ impl<'a> NameResolver<'a> {
         let view = self.view?;
         let (namespace, name) = view.collation_name(oid)?;
         let has = |n: u32, name: &str| match n {
-            PG_CATALOG => known::named(name).is_some(),
+            PG_CATALOG => known::by_name(name).is_some(),
             n => view.find_collation(n, name).is_some(),
         };
         if self.finds(view, (namespace, &name), has) {
@@ -95,7 +95,7 @@ impl<'a> NameResolver<'a> {
     /// Returns a collation's name quoted for SQL, schema-qualified if necessary.
     pub fn collation_display_name(&self, oid: u32) -> Option<String> {
         let parts = self.collation_parts(oid)?;
-        Some(parts.iter().map(|part| quoted(part)).collect::<Vec<_>>().join("."))
+        Some(parts.iter().map(|part| quote_if_needed(part)).collect::<Vec<_>>().join("."))
     }
 
     /// Whether a user-defined type is visible in the search path. Returns `None` if the OID does not exist.
@@ -114,12 +114,12 @@ impl<'a> NameResolver<'a> {
             return self.type_name(view, element).map(|name| name + "[]");
         }
         if ty.is_composite() {
-            if let Some(info) = view.type_of_values(ty) {
+            if let Some(info) = view.user_type_info(ty) {
                 let name = (info.namespace, info.name.as_str());
                 return Some(self.shown(view, name, |n, name| view.find_type(n, name).is_some()));
             }
-            let relation = view.relation(ty.oid - ROW_OF)?;
-            return Some(self.shown(view, relation.name(), |n, name| view.find(n, name).is_some()));
+            let relation = view.relation(ty.oid - ROW_TYPE_OID_OFFSET)?;
+            return Some(self.shown(view, relation.name(), |n, name| view.find_relation(n, name).is_some()));
         }
         let info = view.type_info(ty.oid)?;
         let name = (info.namespace, info.name.as_str());
@@ -130,14 +130,17 @@ impl<'a> NameResolver<'a> {
         let invalid = || SqlError::syntax(format!("invalid type name \"{text}\""));
         let named = sextant_parser::parse_types(text).map_err(|_| invalid())?;
         let [name] = &named[..] else { return Err(invalid()) };
-        if let Some(ty) = system_type(name)? {
+        if let Some(ty) = resolve_builtin_type(name)? {
             return Ok(ty.oid);
         }
         let bare = name.name.name();
         let in_schema = |n: u32, bare: &str| {
             // Each relation has a row type of the same name.
-            let row =
-                || view.find(n, bare).filter(|found| found.has_rows()).map(|found| found.oid() + ROW_OF);
+            let row = || {
+                view.find_relation(n, bare)
+                    .filter(|found| found.has_row_type())
+                    .map(|found| found.oid() + ROW_TYPE_OID_OFFSET)
+            };
             view.find_type(n, bare).map(|info| info.oid).or_else(row)
         };
         let find = |bare: &str| match name.name.schema() {
@@ -146,18 +149,18 @@ impl<'a> NameResolver<'a> {
         };
         // An array type is named like its element type, with a leading underscore.
         if let (None, Some(element)) = (find(bare), bare.strip_prefix('_').and_then(find)) {
-            return Ok(element + ARRAY_OF);
+            return Ok(element + ARRAY_TYPE_OID_OFFSET);
         }
         let found = find(bare).ok_or_else(|| {
             SqlError::new(sqlstate::UNDEFINED_OBJECT, format!("type \"{text}\" does not exist"))
         })?;
-        Ok(if name.array_bounds.is_empty() { found } else { found + ARRAY_OF })
+        Ok(if name.array_bounds.is_empty() { found } else { found + ARRAY_TYPE_OID_OFFSET })
     }
 
     /// Looks up a user-defined routine by name, or by name and argument types if `signed` is set.
     fn routine_named(&self, view: &'a CatalogSnapshot, text: &str, signed: bool) -> SqlResult<Option<u32>> {
         let (name, args) = text.split_once('(').map_or((text, None), |(name, args)| (name, Some(args)));
-        let parts = split(name).unwrap_or_default();
+        let parts = split_qualified_name(name).unwrap_or_default();
         let Some(bare) = parts.last() else { return Ok(None) };
         let namespaces: Vec<u32> = match &parts[..] {
             [schema, _] => view.namespace(schema).into_iter().collect(),
@@ -207,7 +210,7 @@ impl<'a> NameResolver<'a> {
         };
         let schema = match is_found {
             true => String::new(),
-            false => format!("{}.", quoted(view.namespace_name(namespace).unwrap_or_default())),
+            false => format!("{}.", quote_if_needed(view.namespace_name(namespace).unwrap_or_default())),
         };
         if !signed {
             return Some(format!("{schema}{symbol}"));
@@ -261,7 +264,7 @@ impl<'a> NameResolver<'a> {
     }
 
     fn relation_named(&self, view: &'a CatalogSnapshot, text: &str) -> SqlResult<u32> {
-        let mut parts = split(text).unwrap_or_default();
+        let mut parts = split_qualified_name(text).unwrap_or_default();
         // Ignore the database part of a three-part name.
         if parts.len() == 3 {
             parts.remove(0);
@@ -275,8 +278,8 @@ impl<'a> NameResolver<'a> {
             return Ok(oid);
         }
         let found = match &parts[..] {
-            [name] => self.namespaces(view).find_map(|n| view.find(n, name)),
-            [schema, name] => view.namespace(schema).and_then(|n| view.find(n, name)),
+            [name] => self.namespaces(view).find_map(|n| view.find_relation(n, name)),
+            [schema, name] => view.namespace(schema).and_then(|n| view.find_relation(n, name)),
             _ => return Err(SqlError::new(sqlstate::INVALID_NAME, "invalid name syntax")),
         };
         found.map(Relation::oid).ok_or_else(|| {
@@ -289,7 +292,10 @@ impl<'a> NameResolver<'a> {
 pub fn row_shape(table: &TableInfo) -> RowShape {
     let field =
         |(_, column): (usize, &super::ColumnInfo)| RowField { name: column.name.clone(), ty: column.ty };
-    RowShape { ty: SqlType::of(table.oid + ROW_OF), fields: table.live_columns().map(field).collect() }
+    RowShape {
+        ty: SqlType::from_oid_unchecked(table.oid + ROW_TYPE_OID_OFFSET),
+        fields: table.live_columns().map(field).collect(),
+    }
 }
 
 impl TypeCatalog for NameResolver<'_> {
@@ -301,18 +307,23 @@ impl TypeCatalog for NameResolver<'_> {
         if oid == EXPANDARRAY_ROW_TYPE {
             let field = |name: &str, ty| RowField { name: name.to_owned(), ty };
             let fields = vec![field("x", SqlType::INT2), field("n", SqlType::INT4)];
-            return Some(Arc::new(RowShape { ty: SqlType::of(EXPANDARRAY_ROW_TYPE), fields }));
+            return Some(Arc::new(RowShape {
+                ty: SqlType::from_oid_unchecked(EXPANDARRAY_ROW_TYPE),
+                fields,
+            }));
         }
         let view = self.view?;
-        if let Some(info) = view.type_of_values(SqlType::of(oid)).filter(|_| oid >= ROW_OF) {
+        if let Some(info) =
+            view.user_type_info(SqlType::from_oid_unchecked(oid)).filter(|_| oid >= ROW_TYPE_OID_OFFSET)
+        {
             return info.row_shape();
         }
-        match view.relation(oid.checked_sub(ROW_OF)?)? {
+        match view.relation(oid.checked_sub(ROW_TYPE_OID_OFFSET)?)? {
             Relation::Table(table) => Some(Arc::new(row_shape(table))),
             Relation::View(view) => {
                 let field = |c: &super::ColumnInfo| RowField { name: c.name.clone(), ty: c.ty };
                 let fields = view.columns.iter().filter(|c| !c.dropped).map(field).collect();
-                Some(Arc::new(RowShape { ty: SqlType::of(oid), fields }))
+                Some(Arc::new(RowShape { ty: SqlType::from_oid_unchecked(oid), fields }))
             }
             _ => None,
         }
@@ -331,9 +342,9 @@ impl TypeCatalog for NameResolver<'_> {
         // A session may know the bootstrap superuser by a name that no role has.
         let role = |name: &str| {
             let known = view.role_named(name).map(|role| role.oid).or_else(|| name.parse().ok());
-            Some(known.unwrap_or(SUPERUSER))
+            Some(known.unwrap_or(BOOTSTRAP_SUPERUSER_OID))
         };
-        let given = AclItem::read(item, role).ok_or_else(|| {
+        let given = AclItem::from_text(item, role).ok_or_else(|| {
             let message = format!("invalid input syntax for type aclitem: \"{item}\"");
             SqlError::new(sqlstate::INVALID_TEXT, message)
         })?;
@@ -341,9 +352,9 @@ impl TypeCatalog for NameResolver<'_> {
             by: given.grantor,
             to: given.grantee,
             right: right.keyword(),
-            option: given.grant_options.has(right),
+            option: given.grant_options.contains(right),
         };
-        Ok(given.privileges.each().map(one).collect())
+        Ok(given.privileges.iter().map(one).collect())
     }
 
     fn object_name(&self, ty: SqlType, oid: u32) -> Option<String> {
@@ -354,12 +365,12 @@ impl TypeCatalog for NameResolver<'_> {
                     return Some(name.to_owned());
                 }
                 let relation = view.relation(oid)?;
-                Some(self.shown(view, relation.name(), |n, name| view.find(n, name).is_some()))
+                Some(self.shown(view, relation.name(), |n, name| view.find_relation(n, name).is_some()))
             }
-            oids::REGTYPE => self.type_name(view, SqlType::of(oid)),
-            oids::REGNAMESPACE => view.namespace_name(oid).map(quoted),
-            oids::REGROLE => view.role(oid).map(|role| quoted(&role.name)),
-            oids::REGCONFIG => Configuration::of(oid).map(|of| of.name.to_owned()),
+            oids::REGTYPE => self.type_name(view, SqlType::from_oid_unchecked(oid)),
+            oids::REGNAMESPACE => view.namespace_name(oid).map(quote_if_needed),
+            oids::REGROLE => view.role(oid).map(|role| quote_if_needed(&role.name)),
+            oids::REGCONFIG => Configuration::from_oid(oid).map(|of| of.name.to_owned()),
             oids::REGDICTIONARY => dictionary_name(oid),
             oids::REGOPER | oids::REGOPERATOR => self.operator_name(view, oid, ty.oid == oids::REGOPERATOR),
             oids::REGPROC | oids::REGPROCEDURE if view.routine(oid).is_some() => {
@@ -383,14 +394,14 @@ impl TypeCatalog for NameResolver<'_> {
         match ty.oid {
             oids::REGCLASS => self.relation_named(view, name),
             oids::REGNAMESPACE => {
-                let bare = split(name).unwrap_or_default();
+                let bare = split_qualified_name(name).unwrap_or_default();
                 let found = bare.first().and_then(|schema| view.namespace(schema));
                 found.ok_or_else(|| {
                     SqlError::new(sqlstate::INVALID_SCHEMA, format!("schema \"{name}\" does not exist"))
                 })
             }
             oids::REGROLE => {
-                let bare = split(name).unwrap_or_default();
+                let bare = split_qualified_name(name).unwrap_or_default();
                 let found = bare.first().and_then(|role| view.role_named(role));
                 found.map(|role| role.oid).ok_or_else(|| {
                     SqlError::new(sqlstate::UNDEFINED_OBJECT, format!("role \"{name}\" does not exist"))
@@ -398,7 +409,7 @@ impl TypeCatalog for NameResolver<'_> {
             }
             oids::REGTYPE => self.type_named(view, name),
             oids::REGCONFIG | oids::REGDICTIONARY => {
-                let parts = split(name).unwrap_or_default();
+                let parts = split_qualified_name(name).unwrap_or_default();
                 // The unaccent dictionary is in whichever schema its extension was created in.
                 if ty.oid == oids::REGDICTIONARY && parts.last().is_some_and(|bare| bare == "unaccent") {
                     return Ok(UNACCENT_DICTIONARY);
@@ -409,11 +420,13 @@ impl TypeCatalog for NameResolver<'_> {
                     _ => None,
                 };
                 let (what, found) = match ty.oid {
-                    oids::REGCONFIG => ("configuration", bare.and_then(|name| Configuration::named(name))),
+                    oids::REGCONFIG => {
+                        ("configuration", bare.and_then(|name| Configuration::from_name(name)))
+                    }
                     _ => (
                         "dictionary",
                         bare.and_then(|name| {
-                            Configuration::named(name.strip_suffix("_stem").unwrap_or(name))
+                            Configuration::from_name(name.strip_suffix("_stem").unwrap_or(name))
                                 .filter(|of| of.has_language() == name.ends_with("_stem"))
                         }),
                     ),
@@ -474,7 +487,7 @@ pub fn signature(names: &NameResolver<'_>, routine: &RoutineInfo) -> String {
     let shown = |of: DeclaredType| names.object_name(SqlType::REGTYPE, of.oid).unwrap_or_default();
     let args: Vec<String> = routine.inputs().map(|input| shown(input.of)).collect();
     let name = names.object_name(SqlType::REGPROC, routine.oid);
-    format!("{}({})", name.unwrap_or_else(|| crate::quoted(&routine.name)), args.join(","))
+    format!("{}({})", name.unwrap_or_else(|| crate::quote_if_needed(&routine.name)), args.join(","))
 }
 
 /// Whether a relation is in a temporary schema, and so is visible to only one session.

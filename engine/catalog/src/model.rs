@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use sextant_tables::table::{Index, Table};
 use sextant_values::row::RowLayout;
-use sextant_values::types::{ARRAY_OF, ROW_OF};
+use sextant_values::types::{ARRAY_TYPE_OID_OFFSET, ROW_TYPE_OID_OFFSET};
 use sextant_values::{Collation, Datum, SqlType, UserTypes};
 
 use super::broken::LoadFailures;
@@ -22,14 +22,14 @@ use crate::objects::routine::RoutineInfo;
 use crate::objects::table_statistics::StoredStatistics;
 use crate::objects::trigger::TriggerInfo;
 use crate::objects::types::TypeInfo;
-use crate::objects::view::{Materialized, ViewDefinition, ViewInfo};
+use crate::objects::view::{MaterializedViewState, ViewDefinition, ViewInfo};
 use crate::privileges::ownership::{Ownership, OwnershipChange};
 use crate::privileges::role::{RoleChange, Roles};
 
 /// The OID of the pg_catalog schema.
 pub const PG_CATALOG: u32 = 11;
 /// The OID of the public schema.
-pub const PUBLIC: u32 = 2200;
+pub const PUBLIC_NAMESPACE: u32 = 2200;
 /// OIDs below this value are reserved for system objects.
 pub use sextant_tables::txn::FIRST_USER_OID;
 
@@ -102,7 +102,7 @@ impl ForeignAction {
 
     /// Returns the action for a letter stored in pg_constraint.
     #[must_use]
-    pub fn of_letter(letter: &str) -> Option<ForeignAction> {
+    pub fn from_letter(letter: &str) -> Option<ForeignAction> {
         use ForeignAction as A;
         [A::NoAction, A::Restrict, A::Cascade, A::SetNull, A::SetDefault]
             .into_iter()
@@ -111,7 +111,7 @@ impl ForeignAction {
 
     /// Whether the action modifies the referencing rows.
     #[must_use]
-    pub fn changes(self) -> bool {
+    pub fn modifies_referencing_rows(self) -> bool {
         !matches!(self, ForeignAction::NoAction | ForeignAction::Restrict)
     }
 }
@@ -131,7 +131,7 @@ pub enum ConstraintTiming {
 impl ConstraintTiming {
     /// Converts pg_constraint's `condeferrable` and `condeferred` flags.
     #[must_use]
-    pub fn of_flags(deferrable: bool, deferred: bool) -> ConstraintTiming {
+    pub fn from_flags(deferrable: bool, deferred: bool) -> ConstraintTiming {
         match (deferrable, deferred) {
             (false, _) => ConstraintTiming::Fixed,
             (true, false) => ConstraintTiming::Immediate,
@@ -207,12 +207,12 @@ pub struct TableInfo {
     /// The OIDs of the parent tables in the INHERITS clause.
     pub inherits: Vec<u32>,
     /// The query and population state, if the table is a materialized view.
-    pub materialized: Option<Materialized>,
+    pub materialized: Option<MaterializedViewState>,
     /// The OID of the composite type of a typed table (CREATE TABLE OF), or 0.
     pub of_type: u32,
     /// Whether row-level security is enabled and forced.
     pub security: RowSecurity,
-    /// The statistics collected by ANALYZE. See [`TableInfo::analyzed`].
+    /// The statistics collected by ANALYZE. See [`TableInfo::table_statistics`].
     pub statistics: Option<Arc<StoredStatistics>>,
     /// The counter of updated and deleted rows, which triggers automatic ANALYZE.
     pub activity: Arc<TableActivity>,
@@ -276,7 +276,7 @@ impl Relation {
 
     /// Whether the relation is a table or view, and so has a row type.
     #[must_use]
-    pub fn has_rows(&self) -> bool {
+    pub fn has_row_type(&self) -> bool {
         matches!(self, Relation::Table(_) | Relation::View(_))
     }
 
@@ -292,9 +292,9 @@ impl Relation {
 
     /// Returns the relation kind as messages name it, such as "table".
     #[must_use]
-    pub fn word(&self) -> &'static str {
+    pub fn kind_name(&self) -> &'static str {
         match self {
-            Relation::Table(table) => table.word(),
+            Relation::Table(table) => table.kind_name(),
             Relation::Index(_) => "index",
             Relation::Sequence(_) => "sequence",
             Relation::View(_) => "view",
@@ -303,7 +303,7 @@ impl Relation {
 
     /// Returns the query of a view or materialized view.
     #[must_use]
-    pub fn definition(&self) -> Option<&Arc<ViewDefinition>> {
+    pub fn view_definition(&self) -> Option<&Arc<ViewDefinition>> {
         match self {
             Relation::View(view) => Some(&view.definition),
             Relation::Table(table) => table.materialized.as_ref().map(|of| &of.definition),
@@ -315,7 +315,7 @@ impl Relation {
     fn view_depends_on(&self, oid: u32, column: Option<usize>) -> bool {
         match self {
             Relation::View(view) => view.depends_on(oid, column),
-            _ => self.definition().is_some_and(|definition| definition.looks_at(oid, column)),
+            _ => self.view_definition().is_some_and(|definition| definition.depends_on(oid, column)),
         }
     }
 }
@@ -323,7 +323,7 @@ impl Relation {
 impl ColumnInfo {
     /// Creates a column with the given name and type, and no default or constraints.
     #[must_use]
-    pub fn of_type(name: &str, ty: SqlType) -> ColumnInfo {
+    pub fn new(name: &str, ty: SqlType) -> ColumnInfo {
         ColumnInfo {
             name: name.to_owned(),
             ty,
@@ -348,8 +348,10 @@ impl ColumnInfo {
     #[must_use]
     pub fn type_name(&self) -> String {
         match &self.declared {
-            Some(info) if info.is_element_of(self.ty) => TypeInfo::spelled(&info.schema, &info.name) + "[]",
-            Some(info) => TypeInfo::spelled(&info.schema, &info.name),
+            Some(info) if info.is_element_of(self.ty) => {
+                TypeInfo::format_name(&info.schema, &info.name) + "[]"
+            }
+            Some(info) => TypeInfo::format_name(&info.schema, &info.name),
             None => self.ty.name().to_owned(),
         }
     }
@@ -358,7 +360,7 @@ impl ColumnInfo {
 impl TableInfo {
     /// Returns the row layout for these columns.
     #[must_use]
-    pub fn layout_of(columns: &[ColumnInfo]) -> RowLayout {
+    pub fn row_layout_for(columns: &[ColumnInfo]) -> RowLayout {
         let (mut enums, mut rows) = (Vec::new(), Vec::new());
         let declared = columns.iter().filter_map(|column| column.declared.as_ref());
         declared.for_each(|declared| declared.collect_decoding_types(&mut enums, &mut rows));
@@ -368,13 +370,13 @@ impl TableInfo {
 
     /// Returns the zero-based position of the named column, ignoring dropped columns.
     #[must_use]
-    pub fn column(&self, name: &str) -> Option<usize> {
+    pub fn column_position(&self, name: &str) -> Option<usize> {
         self.columns.iter().position(|c| c.name == name && !c.dropped)
     }
 
     /// Returns "table" or "materialized view", for use in messages.
     #[must_use]
-    pub fn word(&self) -> &'static str {
+    pub fn kind_name(&self) -> &'static str {
         if self.materialized.is_some() { "materialized view" } else { "table" }
     }
 
@@ -401,7 +403,7 @@ impl TableInfo {
 
     /// Returns the SQL text of the expressions in the partition key.
     pub fn partition_key_texts(&self) -> impl Iterator<Item = &str> {
-        self.partitioning.iter().flat_map(|by| &by.keys).filter_map(|key| Some(key.formula()?.text()))
+        self.partitioning.iter().flat_map(|by| &by.keys).filter_map(|key| Some(key.expression()?.text()))
     }
 
     /// Returns the index trees that vacuum removes entries from. Vacuum must skip an index whose keys cannot be computed.
@@ -479,7 +481,7 @@ impl CatalogSnapshot {
 
     /// Looks up a relation by schema OID and name.
     #[must_use]
-    pub fn find(&self, namespace: u32, name: &str) -> Option<&Relation> {
+    pub fn find_relation(&self, namespace: u32, name: &str) -> Option<&Relation> {
         self.relations.get(self.names.get(&namespace)?.get(name)?)
     }
 
@@ -491,8 +493,8 @@ impl CatalogSnapshot {
 
     /// Returns the user-defined type for values of type `ty`. Domains are never found, because their values have the base type.
     #[must_use]
-    pub fn type_of_values(&self, ty: SqlType) -> Option<&Arc<TypeInfo>> {
-        self.types.get(&if ty.is_composite() { ty.oid - ROW_OF } else { ty.oid })
+    pub fn user_type_info(&self, ty: SqlType) -> Option<&Arc<TypeInfo>> {
+        self.types.get(&if ty.is_composite() { ty.oid - ROW_TYPE_OID_OFFSET } else { ty.oid })
     }
 
     /// Returns the `pg_type` OID of a type. It differs from `ty.oid` for a composite type, whose values are numbered like a
@@ -500,9 +502,9 @@ impl CatalogSnapshot {
     #[must_use]
     pub fn type_oid(&self, ty: SqlType) -> u32 {
         let of = ty.element().unwrap_or(ty);
-        match self.type_of_values(of).filter(|_| of.is_composite()) {
+        match self.user_type_info(of).filter(|_| of.is_composite()) {
             Some(info) if of == ty => info.oid,
-            Some(info) => info.oid + ARRAY_OF,
+            Some(info) => info.oid + ARRAY_TYPE_OID_OFFSET,
             None => ty.oid,
         }
     }
@@ -561,7 +563,7 @@ impl CatalogSnapshot {
     /// Returns the foreign keys that reference a table or one of its partition ancestors, oldest first, each with its referencing
     /// table.
     #[must_use]
-    pub fn referring(&self, parent: u32) -> Vec<(Arc<TableInfo>, Arc<ForeignKeyInfo>)> {
+    pub fn referencing_foreign_keys(&self, parent: u32) -> Vec<(Arc<TableInfo>, Arc<ForeignKeyInfo>)> {
         let (mut keys, mut level) = (Vec::new(), Some(parent));
         while let Some(parent) = level {
             let tables = self.referrers.get(&parent).into_iter().flatten().filter_map(|oid| self.table(*oid));
@@ -576,13 +578,13 @@ impl CatalogSnapshot {
 
     /// Returns the direct partitions of a table, oldest first.
     #[must_use]
-    pub fn parts_of(&self, table: u32) -> Vec<Arc<TableInfo>> {
+    pub fn direct_partitions(&self, table: u32) -> Vec<Arc<TableInfo>> {
         self.parts.get(&table).into_iter().flatten().filter_map(|oid| self.table(*oid)).cloned().collect()
     }
 
     /// Returns the views that depend on the relation or type `oid`, or on the given zero-based column, oldest first.
     #[must_use]
-    pub fn views_on(&self, oid: u32, column: Option<usize>) -> Vec<Relation> {
+    pub fn dependent_views(&self, oid: u32, column: Option<usize>) -> Vec<Relation> {
         let looking = self.relations().filter(|relation| relation.view_depends_on(oid, column));
         let mut views: Vec<Relation> = looking.cloned().collect();
         views.sort_by_key(Relation::oid);
@@ -630,7 +632,9 @@ impl CatalogSnapshot {
                 }
             }
             Change::PutType(info) => match self.new_schema_name(info.namespace, &info.schema) {
-                Some(schema) => self.put_type(&Arc::new(info.moved((info.namespace, &schema), &info.name))),
+                Some(schema) => {
+                    self.put_type(&Arc::new(info.with_qualified_name((info.namespace, &schema), &info.name)))
+                }
                 None => self.put_type(info),
             },
             Change::PutRoutine(routine) => self.put_routine(routine),
@@ -661,7 +665,8 @@ impl CatalogSnapshot {
             }
         }
         let inside = self.types.values().filter(|info| info.namespace == oid);
-        let moved: Vec<TypeInfo> = inside.map(|info| info.moved((oid, to), &info.name)).collect();
+        let moved: Vec<TypeInfo> =
+            inside.map(|info| info.with_qualified_name((oid, to), &info.name)).collect();
         moved.into_iter().for_each(|info| self.put_type(&Arc::new(info)));
     }
 
@@ -702,14 +707,14 @@ impl CatalogSnapshot {
             if let Some(new) = of(column) {
                 // The enum label may have been renamed.
                 if let (Datum::Enum(label), Some(of)) = (&column.missing, new.enum_type())
-                    && let Some(label) = of.label(label.oid)
+                    && let Some(label) = of.label_by_oid(label.oid)
                 {
                     column.missing = Datum::Enum(label);
                 }
                 column.declared = Some(new);
             }
         }
-        table.layout = TableInfo::layout_of(&table.columns);
+        table.layout = TableInfo::row_layout_for(&table.columns);
         Relation::Table(Arc::new(table))
     }
 
@@ -765,7 +770,7 @@ impl Change {
     /// Returns the change as other transactions see it after the commit.
     pub(super) fn as_committed(&self) -> Change {
         match self {
-            Change::PutType(info) => Change::PutType(Arc::new(info.settled())),
+            Change::PutType(info) => Change::PutType(Arc::new(info.to_committed())),
             other => other.clone(),
         }
     }

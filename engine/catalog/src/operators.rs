@@ -87,7 +87,7 @@ pub(crate) fn by_oid(oid: u32) -> Option<&'static Operator> {
 }
 
 /// Looks up the built-in operator with exactly this symbol and these operand types.
-pub fn exact(symbol: &str, sides: &[SqlType]) -> Option<&'static Operator> {
+pub fn find_exact(symbol: &str, sides: &[SqlType]) -> Option<&'static Operator> {
     let is_it = |operator: &&Operator| {
         let same = operator.operand_types.iter().zip(sides).all(|(own, given)| own.oid == given.oid);
         operator.symbol == symbol && operator.operand_types.len() == sides.len() && same
@@ -109,7 +109,7 @@ mod tests {
         let found = resolve_by_function("int4pl", &[SqlType::INT4, SqlType::INT2]).unwrap();
         assert_eq!((found.function.symbol, found.result), ("+", SqlType::INT4));
         assert!(resolve_by_function("int4pl", &[SqlType::TEXT, SqlType::INT2]).is_none());
-        assert_eq!(exact("=", &[SqlType::INT4, SqlType::INT8]).unwrap().oid, 15);
+        assert_eq!(find_exact("=", &[SqlType::INT4, SqlType::INT8]).unwrap().oid, 15);
         assert_eq!(by_oid(96).unwrap().function, "int4eq");
         assert!(all().iter().all(|one| one.commutator == 0 || by_oid(one.commutator).is_some()));
     }

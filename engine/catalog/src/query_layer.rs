@@ -16,7 +16,7 @@ pub type SystemView = (u32, &'static str, &'static str, &'static str);
 pub const INFORMATION_SCHEMA: (&str, u32) = ("information_schema", 13_210);
 
 /// The lowest OID of the built-in relations that are views.
-pub const FIRST_VIEW: u32 = 12_000;
+pub const FIRST_SYSTEM_VIEW_OID: u32 = 12_000;
 
 /// A bound expression that depends on nothing but its input row. The planner downcasts it to its own expression tree.
 pub trait RowExpr: Any + Debug + Send + Sync {

@@ -7,7 +7,7 @@ use std::sync::atomic::Ordering;
 
 use sextant_tables::table::RowId;
 use sextant_tables::txn::{LockWait, RowLock, Transaction};
-use sextant_values::types::{ARRAY_OF, ROW_OF};
+use sextant_values::types::{ARRAY_TYPE_OID_OFFSET, ROW_TYPE_OID_OFFSET};
 use sextant_values::{Datum, SqlError, SqlResult, SqlType, sqlstate};
 
 use super::model::{CatalogSnapshot, Change, ColumnInfo, FIRST_USER_OID, Relation, TableInfo};
@@ -20,17 +20,17 @@ use crate::privileges::role::RoleChange;
 const CONCURRENT_DDL: &str = "could not serialize access due to a concurrent change of the catalog";
 
 /// Returns the 40001 error for a definition that another transaction changed after the statement read it.
-pub fn concurrent_ddl() -> SqlError {
+pub fn concurrent_ddl_error() -> SqlError {
     SqlError::new(sqlstate::SERIALIZATION_FAILURE, CONCURRENT_DDL)
         .hint("The statement might succeed if retried.")
 }
 
-/// Whether an error is [`concurrent_ddl`].
+/// Whether an error is [`concurrent_ddl_error`].
 pub fn is_concurrent_ddl(error: &SqlError) -> bool {
     error.message == CONCURRENT_DDL
 }
 
-/// Locks a catalog row that was read as `row`, and fails with [`concurrent_ddl`] if it has changed since. The transaction's
+/// Locks a catalog row that was read as `row`, and fails with [`concurrent_ddl_error`] if it has changed since. The transaction's
 /// snapshot is ignored, because DDL uses the latest catalog at every isolation level.
 pub(super) async fn lock_unchanged(
     txn: &mut Transaction,
@@ -40,10 +40,10 @@ pub(super) async fn lock_unchanged(
 ) -> SqlResult<()> {
     txn.lock_row_key(table.oid, id.0, RowLock::Update, LockWait::Block).await?;
     let mut bytes = Vec::new();
-    let is_there = table.store.get(&txn.newest(), id, &mut bytes).await?;
+    let is_there = table.store.get(&txn.unbounded_snapshot(), id, &mut bytes).await?;
     match is_there && stored::decode(table, id, &bytes, |_| true).await? == row {
         true => Ok(()),
-        false => Err(concurrent_ddl()),
+        false => Err(concurrent_ddl_error()),
     }
 }
 
@@ -72,7 +72,7 @@ impl Catalog {
     }
 
     /// Returns the number of catalog changes that a transaction has made.
-    pub fn changes_made(&self, txn: &Transaction) -> usize {
+    pub fn change_count(&self, txn: &Transaction) -> usize {
         txn.attached::<Overlay>().map_or(0, |overlay| overlay.changes.len())
     }
 
@@ -138,7 +138,7 @@ impl CatalogSnapshot {
             Some(Relation::Index(index)) => Some(DependencyTarget::Local(index.table)),
             _ => [DependencyTarget::Role(oid), DependencyTarget::Local(oid)]
                 .into_iter()
-                .find(|object| self.has(*object)),
+                .find(|object| self.contains_object(*object)),
         }
     }
 
@@ -167,7 +167,7 @@ impl CatalogSnapshot {
     }
 
     /// Whether an object exists.
-    pub fn has(&self, object: DependencyTarget) -> bool {
+    pub fn contains_object(&self, object: DependencyTarget) -> bool {
         match object {
             DependencyTarget::Role(oid) => self.role(oid).is_some(),
             DependencyTarget::Local(oid) => {
@@ -200,8 +200,8 @@ struct References(BTreeSet<u32>);
 impl References {
     /// Adds an OID. An array type stands for its element type, and a row type for its relation.
     fn add(&mut self, oid: u32) {
-        let oid = oid.checked_sub(ARRAY_OF).unwrap_or(oid);
-        self.0.insert(oid.checked_sub(ROW_OF).unwrap_or(oid));
+        let oid = oid.checked_sub(ARRAY_TYPE_OID_OFFSET).unwrap_or(oid);
+        self.0.insert(oid.checked_sub(ROW_TYPE_OID_OFFSET).unwrap_or(oid));
     }
 
     fn change(&mut self, change: &Change, view: &CatalogSnapshot) {
@@ -249,7 +249,7 @@ impl References {
 
     fn relation(&mut self, relation: &Relation) {
         relation.columns().iter().for_each(|column| self.column(column));
-        relation.definition().into_iter().for_each(|definition| self.definition(definition));
+        relation.view_definition().into_iter().for_each(|definition| self.definition(definition));
         match relation {
             // An index is covered by the lock on its table.
             Relation::Index(_) => return,
@@ -257,7 +257,7 @@ impl References {
                 self.add(table.of_type);
                 table.expression_texts().for_each(|text| self.text(text));
                 let keys = table.partitioning.iter().flat_map(|by| &by.keys);
-                keys.filter_map(|key| key.formula()).for_each(|formula| self.text(formula.text()));
+                keys.filter_map(|key| key.expression()).for_each(|formula| self.text(formula.text()));
             }
             Relation::Sequence(sequence) => self.0.extend(sequence.owner.map(|(table, _)| table)),
             Relation::View(_) => {}
@@ -299,7 +299,7 @@ impl References {
     }
 
     fn definition(&mut self, definition: &ViewDefinition) {
-        definition.meant().iter().for_each(|meant| self.add(meant.oid));
+        definition.references().iter().for_each(|meant| self.add(meant.oid));
     }
 
     /// Stored SQL names objects as `pg_proc."16400"`, `"pg_class.16400"` and `nextval('16400')`.

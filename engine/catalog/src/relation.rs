@@ -8,7 +8,7 @@ use sextant_pages::buffer::StorageError;
 use sextant_tables::table::{IndexScan, RowBatch, RowId, TableScan};
 use sextant_tables::txn::{LockWait, RowLock, Snapshot, Transaction, TxnError};
 use sextant_tables::yielding;
-use sextant_values::{Datum, Formatting, SqlError, SqlResult, key, sqlstate, text_of};
+use sextant_values::{Datum, FormatContext, SqlError, SqlResult, key, sqlstate, to_text};
 
 use super::model::TableInfo;
 use super::stored;
@@ -18,13 +18,13 @@ use crate::objects::inverted;
 
 /// Inserts a row and its index entries. A duplicate key fails with 23505, which names the constraint.
 pub async fn insert(txn: &mut Transaction, table: &TableInfo, row: &[Datum]) -> SqlResult<RowId> {
-    let id = table.store.row_ids(1).await?;
+    let id = table.store.allocate_row_ids(1).await?;
     let bytes = stored::encode_new(txn, table, id, row).await?;
-    let inserted = table.store.insert_as(txn, id, stored::row_bytes(&bytes)).await;
+    let inserted = table.store.insert_with_id(txn, id, stored::row_bytes(&bytes)).await;
     inserted.map_err(|e| too_big(e, table))?;
     for index in table.indexes.iter().filter(|index| index.ready) {
         let mut key = Vec::with_capacity(16);
-        if let Some(has_null) = index.key(row, &mut key)? {
+        if let Some(has_null) = index.encode_key(row, &mut key)? {
             insert_index_entry(txn, table, index, &key, has_null, id, row).await?;
         }
     }
@@ -45,7 +45,7 @@ pub async fn insert_or_find(
     let mut keys = Vec::with_capacity(table.indexes.len());
     for index in table.indexes.iter().filter(|index| index.ready) {
         let mut key = Vec::with_capacity(16);
-        if let Some(has_null) = index.key(row, &mut key)? {
+        if let Some(has_null) = index.encode_key(row, &mut key)? {
             let decides = index.exclusion.is_none() && arbiters.contains(&index.oid) && !has_null;
             keys.push((index, key, has_null, decides));
         }
@@ -60,14 +60,14 @@ pub async fn insert_or_find(
     }
     'again: loop {
         for (index, key, ..) in keys.iter().filter(|(.., decides)| *decides) {
-            let found = index.store.row_with(txn, &table.store, key).await;
-            if let Some(other) = found.map_err(|error| key_too_big(error, table, index))? {
+            let found = index.store.find_live_row(txn, &table.store, key).await;
+            if let Some(other) = found.map_err(|error| index_insert_error(error, table, index))? {
                 return Ok(Some(other));
             }
         }
-        let id = table.store.row_ids(1).await?;
+        let id = table.store.allocate_row_ids(1).await?;
         let bytes = stored::encode_new(txn, table, id, row).await?;
-        let inserted = table.store.insert_as(txn, id, stored::row_bytes(&bytes)).await;
+        let inserted = table.store.insert_with_id(txn, id, stored::row_bytes(&bytes)).await;
         inserted.map_err(|e| too_big(e, table))?;
         // Use the same index order whatever the arbiters are, so that two transactions inserting the same keys cannot deadlock.
         for (index, key, has_null, decides) in &keys {
@@ -75,8 +75,8 @@ pub async fn insert_or_find(
                 insert_index_entry(txn, table, index, key, *has_null, id, row).await?;
                 continue;
             }
-            let entered = index.store.insert_if_free(txn, &table.store, key, id).await;
-            if !entered.map_err(|error| key_too_big(error, table, index))? {
+            let entered = index.store.insert_speculative(txn, &table.store, key, id).await;
+            if !entered.map_err(|error| index_insert_error(error, table, index))? {
                 table.store.delete(txn, id).await?;
                 continue 'again;
             }
@@ -92,7 +92,7 @@ pub async fn insert_or_find(
 pub fn have_same_key(table: &TableInfo, indexes: &[u32], a: &[Datum], b: &[Datum]) -> SqlResult<bool> {
     for index in table.indexes.iter().filter(|index| indexes.contains(&index.oid)) {
         let (mut one, mut other) = (Vec::new(), Vec::new());
-        let both = (index.key(a, &mut one)?, index.key(b, &mut other)?);
+        let both = (index.encode_key(a, &mut one)?, index.encode_key(b, &mut other)?);
         if both == (Some(false), Some(false)) && one == other {
             return Ok(true);
         }
@@ -106,7 +106,7 @@ pub async fn insert_unindexed(
     table: &TableInfo,
     rows: &crate::RowBatch,
 ) -> SqlResult<RowId> {
-    let first = table.store.row_ids(rows.len() as u64).await?;
+    let first = table.store.allocate_row_ids(rows.len() as u64).await?;
     let (mut bytes, mut ends) = (Vec::new(), Vec::with_capacity(rows.len()));
     for (id, row) in (first.0..).map(RowId).zip(rows.rows()) {
         yielding::yield_if_due_amortized().await;
@@ -145,15 +145,15 @@ pub async fn update(
     let updated = table.store.update(txn, id, stored::row_bytes(&bytes)).await;
     updated.map_err(|e| too_big(e, table))?;
     for index in table.indexes.iter().filter(|index| index.ready) {
-        if index.same_inputs(old, new) {
+        if index.has_same_inputs(old, new) {
             continue;
         }
         let (mut before, mut key) = (Vec::new(), Vec::with_capacity(16));
-        let was_in = index.key(old, &mut before)?.is_some();
-        match index.key(new, &mut key)? {
+        let was_in = index.encode_key(old, &mut before)?.is_some();
+        match index.encode_key(new, &mut key)? {
             Some(_) if was_in && before == key => {}
             Some(has_null) => insert_index_entry(txn, table, index, &key, has_null, id, new).await?,
-            None if was_in => index.store.leave(txn, &table.store, id).await?,
+            None if was_in => index.store.mark_entry_obsolete(txn, &table.store, id).await?,
             None => {}
         }
     }
@@ -175,17 +175,17 @@ pub async fn insert_index_entry(
     row: &[Datum],
 ) -> SqlResult<()> {
     if index.unique && index.timing.is_deferrable() && !has_null {
-        let entered = index.store.insert_unasked(txn, &table.store, key, id).await;
-        if entered.map_err(|error| key_too_big(error, table, index))? {
+        let entered = index.store.insert_with_deferred_check(txn, &table.store, key, id).await;
+        if entered.map_err(|error| index_insert_error(error, table, index))? {
             let check = UniqueCheck { table: table.oid, index: index.oid, row: id };
-            DeferredChecks::of(txn).enqueue(check, index.timing);
+            DeferredChecks::for_transaction(txn).enqueue(check, index.timing);
         }
         return Ok(());
     }
     let entered = index.store.insert(txn, &table.store, key, id, !has_null).await;
     entered.map_err(|error| match error {
         TxnError::UniqueViolation { .. } => unique_violation(table, index, row),
-        other => key_too_big(other, table, index),
+        other => index_insert_error(other, table, index),
     })
 }
 
@@ -196,17 +196,17 @@ pub async fn check_deferred_unique(
     index: &IndexInfo,
     id: RowId,
 ) -> SqlResult<()> {
-    let newest = txn.newest();
+    let newest = txn.unbounded_snapshot();
     let mut bytes = Vec::new();
     if !table.store.get(&newest, id, &mut bytes).await? {
         return Ok(());
     }
     let row = stored::decode(table, id, &bytes, |n| index.store.reads.contains(&n)).await?;
     let mut key = Vec::with_capacity(16);
-    if index.key(&row, &mut key)? != Some(false) {
+    if index.encode_key(&row, &mut key)? != Some(false) {
         return Ok(());
     }
-    let asked = index.store.ask(txn, &table.store, &key, id).await;
+    let asked = index.store.check_unique(txn, &table.store, &key, id).await;
     asked.map_err(|error| match error {
         TxnError::UniqueViolation { .. } => unique_violation(table, index, &row),
         other => other.into(),
@@ -215,13 +215,13 @@ pub async fn check_deferred_unique(
 
 /// Returns the `23505` error for a row with a duplicate key.
 pub fn unique_violation(table: &TableInfo, index: &IndexInfo, row: &[Datum]) -> SqlError {
-    let plain = Formatting::default();
-    let name = |part: &IndexColumn| part.shown(&table.columns);
+    let plain = FormatContext::default();
+    let name = |part: &IndexColumn| part.display_text(&table.columns);
     let names: Vec<String> = index.columns.iter().map(name).collect();
     // The row's key was computed before, so these expressions do not fail.
     let value = |part: &IndexColumn| match part.value(row).unwrap_or_default() {
         Datum::Null => "null".to_owned(),
-        value => text_of(&value, part.ty, &plain),
+        value => to_text(&value, part.ty, &plain),
     };
     let values: Vec<String> = index.columns.iter().map(value).collect();
     SqlError::new(
@@ -244,7 +244,7 @@ fn too_big(error: TxnError, table: &TableInfo) -> SqlError {
 }
 
 /// Converts an index insertion error to a SQL error. An oversized key becomes `54000`.
-pub fn key_too_big(error: TxnError, table: &TableInfo, index: &IndexInfo) -> SqlError {
+pub fn index_insert_error(error: TxnError, table: &TableInfo, index: &IndexInfo) -> SqlError {
     let name = &index.name;
     match error {
         TxnError::Storage(
@@ -260,7 +260,7 @@ fn limit_of(message: String, table: &TableInfo) -> SqlError {
 }
 
 /// Returns the visible rows whose leading index columns equal `values`, fully decoded, including out-of-line values.
-pub async fn find(
+pub async fn find_by_key(
     snapshot: &Snapshot,
     table: &TableInfo,
     index: &IndexInfo,
@@ -270,7 +270,7 @@ pub async fn find(
 }
 
 /// Like `find`, but returns at most `limit` rows and fetches only the out-of-line values that the index reads.
-pub async fn find_keys(
+pub async fn find_by_key_limited(
     snapshot: &Snapshot,
     table: &TableInfo,
     index: &IndexInfo,
@@ -303,7 +303,7 @@ async fn find_with(
             }
             let row = stored::decode(table, id, &bytes, &wanted).await?;
             let mut key = Vec::new();
-            let is_in = index.key(&row, &mut key)?.is_some();
+            let is_in = index.encode_key(&row, &mut key)?.is_some();
             if is_in && key == entry_key {
                 found.push((id, row));
                 if found.len() >= limit {

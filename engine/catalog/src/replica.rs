@@ -9,7 +9,7 @@ use std::sync::atomic::Ordering;
 
 use parking_lot::RwLock;
 use sextant_redo::{Lsn, PageId};
-use sextant_tables::txn::{Attached, Transaction, TransactionSystem};
+use sextant_tables::txn::{Transaction, TransactionAttachment, TransactionSystem};
 use sextant_values::{SqlError, SqlResult, sqlstate};
 
 use super::query_layer::QueryLayer;
@@ -19,7 +19,7 @@ use crate::shared::SharedCatalog;
 /// The catalog snapshot of a transaction that uses one data snapshot throughout.
 pub(super) struct PinnedCatalog(pub(super) Arc<CatalogSnapshot>);
 
-impl Attached for PinnedCatalog {
+impl TransactionAttachment for PinnedCatalog {
     fn committed(&mut self, _: Lsn) {}
 
     fn mark(&self) -> usize {
@@ -31,7 +31,7 @@ impl Attached for PinnedCatalog {
 
 impl Catalog {
     /// Opens the catalog of a replica as of `at`.
-    pub async fn follow(
+    pub async fn open_replica(
         system: Arc<TransactionSystem>,
         at: Lsn,
         query_layer: &'static dyn QueryLayer,
@@ -52,7 +52,7 @@ impl Catalog {
         }
         let _both = self.shared.visibility_lock.as_ref().map(RwLock::write);
         // Leaf hints may point into dropped trees. A reader of such a tree has an older snapshot, for which the tree was retained.
-        self.system.pool().forget_hints();
+        self.system.pool().clear_leaf_hints();
         for (catalog, mut view) in read {
             view.version = super::fresh_version();
             let version = view.version;
@@ -66,9 +66,9 @@ impl Catalog {
     /// Returns this database's catalog as of `at`, given `newest`, the catalog at page `root`. A dropped database keeps its last
     /// state, apart from shared objects.
     async fn as_of(&self, at: Lsn, root: PageId, newest: &CatalogSnapshot) -> SqlResult<CatalogSnapshot> {
-        let own = self.view(None).own_database();
+        let own = self.view(None).current_database_oid();
         match newest.database(own) {
-            None if newest.has_several_databases() => {
+            None if newest.has_database_list() => {
                 let mut view = CatalogSnapshot::clone(&self.view(None));
                 view.copy_shared_from(newest);
                 Ok(view)
@@ -96,7 +96,7 @@ impl Catalog {
         if self.version(Some(txn)) != version {
             return Ok(false);
         }
-        if txn.isolation().keeps_snapshot() && txn.attached::<PinnedCatalog>().is_none() {
+        if txn.isolation().uses_transaction_snapshot() && txn.attached::<PinnedCatalog>().is_none() {
             txn.attach(Box::new(PinnedCatalog(self.state.committed.read().clone())));
         }
         txn.begin_statement();

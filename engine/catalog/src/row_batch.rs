@@ -1,6 +1,6 @@
 //! Batches of rows, which executor operators pass to each other and to the client.
 
-use sextant_tables::yielding::Pace;
+use sextant_tables::yielding::YieldCheck;
 use sextant_values::Datum;
 
 /// A batch of rows of equal width, stored contiguously.
@@ -110,9 +110,9 @@ impl RowBatch {
         sifted: &mut RetainProgress,
         mut keep: impl FnMut(&[Datum]) -> Result<bool, E>,
     ) -> Result<bool, E> {
-        let mut pace = Pace::default();
+        let mut pace = YieldCheck::default();
         while sifted.asked < self.count {
-            if pace.is_over() {
+            if pace.should_yield() {
                 return Ok(false);
             }
             if keep(self.row(sifted.asked))? {

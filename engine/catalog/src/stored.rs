@@ -3,19 +3,19 @@
 use sextant_tables::table::{MAX_ROW, RowBytes, RowId};
 use sextant_tables::txn::Transaction;
 use sextant_values::large::{LargeRef, LargeValueLocation};
-use sextant_values::row::has_large;
+use sextant_values::row::has_large_values;
 use sextant_values::{Datum, SqlError, SqlResult, large};
 
 use super::model::TableInfo;
 
 /// Wraps an encoded row for writing.
 pub(super) fn row_bytes(bytes: &[u8]) -> RowBytes<'_> {
-    RowBytes { bytes, large: has_large(bytes) }
+    RowBytes { bytes, large: has_large_values(bytes) }
 }
 
 /// Whether a row fits in a page with all its values inline.
 pub(super) fn fits(table: &TableInfo, row: &[Datum]) -> bool {
-    table.layout.too_large(row, MAX_ROW).is_empty()
+    table.layout.choose_out_of_line_columns(row, MAX_ROW).is_empty()
 }
 
 /// Encodes a new row. If it is too long, its largest values are first written out of line.
@@ -68,8 +68,8 @@ async fn encode_keeping(
     new: &[Datum],
 ) -> SqlResult<Vec<u8>> {
     let mut kept = Vec::new();
-    if let Some(bytes) = table.store.newest_bytes(id).await?
-        && has_large(&bytes)
+    if let Some(bytes) = table.store.read_newest_version(id).await?
+        && has_large_values(&bytes)
     {
         let places = large::large_columns(&bytes).ok_or_else(|| SqlError::corrupt("a row's large values"))?;
         for (column, place) in places {
@@ -94,9 +94,9 @@ async fn encode_with(
     for (column, at) in kept {
         row[*column] = Datum::Large(*at);
     }
-    for column in table.layout.too_large(&row, MAX_ROW) {
-        let value = table.layout.bytes_of(column, &row[column]);
-        let at = table.store.put_value(txn, id, &value).await?;
+    for column in table.layout.choose_out_of_line_columns(&row, MAX_ROW) {
+        let value = table.layout.stored_bytes(column, &row[column]);
+        let at = table.store.write_large_value(txn, id, &value).await?;
         drop(value);
         row[column] = Datum::Large(at);
     }
@@ -121,9 +121,9 @@ pub async fn decode(
     bytes: &[u8],
     wanted: impl Fn(usize) -> bool,
 ) -> SqlResult<Vec<Datum>> {
-    if !has_large(bytes) {
+    if !has_large_values(bytes) {
         return table.layout.decode(bytes);
     }
-    let whole = table.store.with_values(id, bytes, wanted).await?;
+    let whole = table.store.inline_large_values(id, bytes, wanted).await?;
     table.layout.decode(&whole)
 }

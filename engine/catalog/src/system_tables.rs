@@ -404,7 +404,7 @@ pub(crate) static PG_DB_ROLE_SETTING: SystemTable = SystemTable {
     indexes: &[index(2965, "pg_db_role_setting_databaseid_rol_index", &["setdatabase", "setrole"])],
 };
 
-/// Each object's owner (0 if none is stored) and its ACL, in the format of [`crate::privileges::acl::Acl::stored`]. PostgreSQL
+/// Each object's owner (0 if none is stored) and its ACL, in the format of [`crate::privileges::acl::Acl::to_stored`]. PostgreSQL
 /// stores both with the object, and uses this table only for dependencies on roles.
 pub(crate) static PG_SHDEPEND: SystemTable = SystemTable {
     oid: 1214,
@@ -453,7 +453,7 @@ pub(crate) static PG_LARGEOBJECT: SystemTable = SystemTable {
     indexes: &[index(2683, "pg_largeobject_loid_pn_index", &["loid", "pageno"])],
 };
 
-/// The owner of each large object, and its ACL in the format of [`crate::privileges::acl::Acl::stored`].
+/// The owner of each large object, and its ACL in the format of [`crate::privileges::acl::Acl::to_stored`].
 pub(crate) static PG_LARGEOBJECT_METADATA: SystemTable = SystemTable {
     oid: 2995,
     name: "pg_largeobject_metadata",
@@ -467,7 +467,7 @@ pub fn is_read_on_demand(oid: u32) -> bool {
 }
 
 /// The databases of a volume that has had more than one. Each row has the owner, the ACL in the format of
-/// [`crate::privileges::acl::Acl::stored`], and the root pages of the database's pg_class and sequence values.
+/// [`crate::privileges::acl::Acl::to_stored`], and the root pages of the database's pg_class and sequence values.
 pub(crate) static PG_DATABASE: SystemTable = SystemTable {
     oid: 1262,
     name: "pg_database",
@@ -543,7 +543,7 @@ pub(crate) fn added_after_first_format() -> &'static [&'static SystemTable] {
 
 impl SystemTable {
     /// Returns the zero-based position of a column.
-    pub fn column(&self, name: &str) -> usize {
+    pub fn column_position(&self, name: &str) -> usize {
         self.columns
             .iter()
             .position(|(n, _)| *n == name)
@@ -551,10 +551,10 @@ impl SystemTable {
     }
 
     /// Builds a row with the given column values. Other columns get their type's zero value, or NULL if nullable.
-    pub fn row(&self, set: &[(&str, Datum)]) -> Vec<Datum> {
+    pub fn build_row(&self, set: &[(&str, Datum)]) -> Vec<Datum> {
         let mut row: Vec<Datum> = self.columns.iter().map(|(_, ty)| nothing(*ty)).collect();
         for (name, datum) in set {
-            row[self.column(name)] = datum.clone();
+            row[self.column_position(name)] = datum.clone();
         }
         row
     }
@@ -580,7 +580,7 @@ pub(crate) struct SystemRow<'a> {
 
 impl SystemRow<'_> {
     pub(crate) fn get(&self, name: &str) -> &Datum {
-        self.row.get(self.table.column(name)).unwrap_or(&Datum::Null)
+        self.row.get(self.table.column_position(name)).unwrap_or(&Datum::Null)
     }
 
     pub(crate) fn text(&self, name: &str) -> String {

@@ -85,7 +85,7 @@ fn new_table(name: &str) -> NewTable {
         identity: None,
     };
     NewTable {
-        namespace: PUBLIC,
+        namespace: PUBLIC_NAMESPACE,
         name: name.into(),
         columns: vec![column("a", SqlType::INT4), column("b", SqlType::VARCHAR.with_length(9))],
         options: Vec::new(),
@@ -123,15 +123,15 @@ async fn create(catalog: &Catalog, txn: &mut Transaction, name: &str) -> Arc<Tab
 
 async fn next(catalog: &Catalog, sequence: &SequenceInfo) -> SqlResult<i64> {
     loop {
-        match catalog.sequences.take(sequence) {
+        match catalog.sequences.take_next_value(sequence) {
             Some((value, _)) => return Ok(value),
-            None => catalog.sequences.refill(sequence).await?,
+            None => catalog.sequences.reserve_values(sequence).await?,
         }
     }
 }
 
 fn has(catalog: &Catalog, txn: Option<&mut Transaction>, name: &str) -> bool {
-    catalog.view(txn).find(PUBLIC, name).is_some()
+    catalog.view(txn).find_relation(PUBLIC_NAMESPACE, name).is_some()
 }
 
 #[tokio::test]
@@ -146,8 +146,10 @@ async fn a_crash_keeps_what_was_committed_and_nothing_else() {
 
     let again = open(store.crash()).await;
     let view = again.view(None);
-    assert!(view.find(PUBLIC, "lost").is_none());
-    let Some(Relation::Table(table)) = view.find(PUBLIC, "kept") else { panic!("kept is gone") };
+    assert!(view.find_relation(PUBLIC_NAMESPACE, "lost").is_none());
+    let Some(Relation::Table(table)) = view.find_relation(PUBLIC_NAMESPACE, "kept") else {
+        panic!("kept is gone")
+    };
     assert_eq!(table.columns[1].ty, SqlType::VARCHAR.with_length(9));
     assert_eq!(table.columns[0].default.as_deref(), Some("7"));
     let key = table.primary_key().unwrap();
@@ -173,7 +175,7 @@ async fn a_transaction_sees_its_own_changes_and_others_see_them_at_commit() {
     assert_ne!(catalog.version(None), before);
 
     let mut txn = begin(&catalog);
-    let table = catalog.view(None).find(PUBLIC, "t").cloned();
+    let table = catalog.view(None).find_relation(PUBLIC_NAMESPACE, "t").cloned();
     let Some(Relation::Table(table)) = table else { panic!() };
     catalog.drop_table(&mut txn, &table).await.unwrap();
     assert!(!has(&catalog, Some(&mut txn), "t"));
@@ -211,7 +213,7 @@ async fn sequences_go_on_after_a_crash_and_do_not_roll_back() {
     let catalog = open(store.clone()).await;
     let mut txn = begin(&catalog);
     let new = NewSequence {
-        namespace: PUBLIC,
+        namespace: PUBLIC_NAMESPACE,
         name: "s".into(),
         ty: SqlType::INT4,
         start: 1,
@@ -231,7 +233,7 @@ async fn sequences_go_on_after_a_crash_and_do_not_roll_back() {
     let again = open(store.crash()).await;
     let after = next(&again, &sequence).await.unwrap();
     assert!((41..=65).contains(&after), "{after}");
-    again.sequences.set(&sequence, Some(i64::from(i32::MAX))).await.unwrap();
+    again.sequences.restart_at(&sequence, Some(i64::from(i32::MAX))).await.unwrap();
     assert_eq!(next(&again, &sequence).await.unwrap(), i64::from(i32::MAX));
     assert_eq!(next(&again, &sequence).await.unwrap_err().sqlstate, sqlstate::SEQUENCE_LIMIT);
 }
@@ -252,7 +254,7 @@ async fn unlist(catalog: &Catalog, gone: &SystemTable) {
         for oid in oids {
             let snapshot = txn.snapshot();
             let key = [Datum::Oid(*oid)];
-            let found = relation::find(&snapshot, table, index, &key).await.unwrap();
+            let found = relation::find_by_key(&snapshot, table, index, &key).await.unwrap();
             assert!(!found.is_empty(), "{} lists {oid}", def.name);
             for (id, _) in found {
                 assert!(relation::lock(&mut txn, table, id).await.unwrap());
@@ -282,7 +284,10 @@ async fn a_volume_that_is_older_than_system_tables_is_given_them() {
             let monitor = view.role_named("pg_monitor").unwrap().oid;
             let reads = |of| view.has_privs_of(monitor, view.role_named(of).unwrap().oid);
             assert!(reads("pg_read_all_stats") && !reads("pg_read_all_data") && !reads("postgres"));
-            assert!(view.is_superuser(SUPERUSER) && view.is_member(SUPERUSER, monitor));
+            assert!(
+                view.is_superuser(BOOTSTRAP_SUPERUSER_OID)
+                    && view.is_member(BOOTSTRAP_SUPERUSER_OID, monitor)
+            );
         }
     }
 }

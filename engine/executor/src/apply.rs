@@ -57,7 +57,7 @@ impl ApplyNode {
                 Some(running) => running,
                 None => {
                     let args = &self.apply.args;
-                    let args = cx.compute(&mut |eval| values_of(args, left, eval)).await?;
+                    let args = cx.eval_with_retry(&mut |eval| values_of(args, left, eval)).await?;
                     let mut node = Node::instrumented(&self.right, self.watch.as_ref());
                     if gives_left {
                         node.hint_one_row();

@@ -99,7 +99,7 @@ impl CteScanNode {
             Some(rows) => rows.clone(),
             None => {
                 let args = &self.args;
-                let values = cx.compute(&mut |eval| values_of(args, &[], eval)).await?;
+                let values = cx.eval_with_retry(&mut |eval| values_of(args, &[], eval)).await?;
                 let remembered = cx.subplan_cache()?;
                 let new = || {
                     CteRows::new(

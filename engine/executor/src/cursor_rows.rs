@@ -62,7 +62,7 @@ impl CursorRows {
 
     /// Returns the number of leading rows that have been discarded.
     #[must_use]
-    pub fn forgotten(&self) -> u64 {
+    pub fn discarded_count(&self) -> u64 {
         self.chunks.first().map_or(self.count, |chunk| chunk.first)
     }
 

@@ -4,7 +4,7 @@ use std::time::{Duration, Instant};
 
 use sextant_catalog::RowBatch;
 use sextant_query::parse::explain::ExplainOptions;
-use sextant_query::plan::{ExplainOutput, Instrumentation, Plan, Value, millis};
+use sextant_query::plan::{ExplainOutput, Instrumentation, Plan, Value, format_millis};
 use sextant_values::{Datum, SqlResult};
 
 use crate::subquery::InitPlans;
@@ -26,7 +26,7 @@ pub struct Explain {
 
 impl Explain {
     /// Returns the output rows of EXPLAIN. With ANALYZE, the statement is run first.
-    pub async fn rows(&self, before: &InitPlans, cx: &mut Cx<'_>) -> SqlResult<RowBatch> {
+    pub async fn output_rows(&self, before: &InitPlans, cx: &mut Cx<'_>) -> SqlResult<RowBatch> {
         let watch = self.options.analyze.then(|| Instrumentation::new(self.options.timing, &cx.db.spill));
         let began = Instant::now();
         if let Some(watch) = &watch {
@@ -37,7 +37,7 @@ impl Explain {
         let took = began.elapsed();
         let mut shown = ExplainOutput::new(watch.as_ref(), self.options.costs);
         match &self.explained {
-            ExplainTarget::Query(plan) => shown.plan(plan),
+            ExplainTarget::Query(plan) => shown.add_plan(plan),
             ExplainTarget::Change(change) => change.explain(&mut shown),
         }
         before.subqueries.iter().enumerate().for_each(|(n, subquery)| subquery.explain(n, &mut shown));
@@ -46,11 +46,11 @@ impl Explain {
         match self.options.format {
             Some(format) => {
                 let summary = summary.into_iter().map(|(name, ms)| (name, Value::Unquoted(ms))).collect();
-                batch.push([Datum::text(shown.structured(format, summary).as_str())]);
+                batch.push([Datum::text(shown.render_structured(format, summary).as_str())]);
             }
             None => {
                 let summary = summary.into_iter().map(|(name, ms)| format!("{name}: {ms} ms"));
-                let lines = shown.text().into_iter().chain(summary);
+                let lines = shown.render_text().into_iter().chain(summary);
                 lines.for_each(|line| batch.push([Datum::text(line.as_str())]));
             }
         }
@@ -62,11 +62,11 @@ impl Explain {
         let ExplainOptions { analyze, summary, .. } = self.options;
         let all = [(true, "Planning Time", self.planning), (analyze, "Execution Time", took)];
         let said = all.into_iter().filter(|(was, ..)| summary && *was);
-        said.map(|(_, name, time)| (name, millis(time))).collect()
+        said.map(|(_, name, time)| (name, format_millis(time))).collect()
     }
 
     async fn run(&self, before: &InitPlans, cx: &mut Cx<'_>, watch: &Instrumentation) -> SqlResult<()> {
-        let (answers, made) = before.begin(cx, Some(watch)).await?;
+        let (answers, made) = before.run_deferring_events(cx, Some(watch)).await?;
         let mut cx = Cx { subqueries: &answers, ..cx.reborrow() };
         match &self.explained {
             ExplainTarget::Query(plan) => {

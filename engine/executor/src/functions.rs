@@ -8,7 +8,7 @@ use parking_lot::Mutex;
 use sextant_catalog::RowBatch;
 use sextant_query::expr::{EvalCx, FunctionScanItem, RowsSource};
 use sextant_tables::yielding;
-use sextant_tables::yielding::Pace;
+use sextant_tables::yielding::YieldCheck;
 use sextant_values::functions::Rows;
 use sextant_values::{Datum, SqlResult};
 
@@ -38,11 +38,11 @@ impl Running {
         let mut sources = Vec::with_capacity(items.len());
         for item in items {
             let RowsSource::Routine(call, declared) = &item.source else {
-                let rows = cx.compute(&mut |eval| item.begin(row, eval)).await?;
+                let rows = cx.eval_with_retry(&mut |eval| item.begin(row, eval)).await?;
                 sources.push(Some(Source::BuiltIn(Mutex::new(rows))));
                 continue;
             };
-            let args = cx.compute(&mut |eval| call.arguments(row, eval)).await?;
+            let args = cx.eval_with_retry(&mut |eval| call.arguments(row, eval)).await?;
             if call.callee.routine.strict && args.iter().any(Datum::is_null) {
                 sources.push(None);
                 continue;
@@ -78,7 +78,7 @@ impl Running {
             match next {
                 Some(values) => {
                     has_row = true;
-                    item.put(values, out)?;
+                    item.append_output_columns(values, out)?;
                 }
                 None => {
                     *running = None;
@@ -99,25 +99,25 @@ fn has_routine(items: &[FunctionScanItem]) -> bool {
 
 /// Tracks the row, byte and time limits of an output batch.
 struct BatchLimits {
-    pace: Pace,
+    pace: YieldCheck,
     bytes: usize,
 }
 
 impl BatchLimits {
     fn new() -> BatchLimits {
-        BatchLimits { pace: Pace::default(), bytes: 0 }
+        BatchLimits { pace: YieldCheck::default(), bytes: 0 }
     }
 
     fn is_there(&mut self, out: &RowBatch) -> bool {
         if let Some(last) = out.len().checked_sub(1) {
-            self.bytes += out.row(last).iter().map(Datum::string_bytes).sum::<usize>();
+            self.bytes += out.row(last).iter().map(Datum::heap_bytes).sum::<usize>();
         }
-        out.len() < BATCH && self.bytes < BATCH_BYTES && !self.pace.is_over()
+        out.len() < BATCH && self.bytes < BATCH_BYTES && !self.pace.should_yield()
     }
 }
 
 /// The executor node for set-returning functions in FROM.
-pub struct FunctionsNode {
+pub struct FunctionScanNode {
     items: Arc<Vec<FunctionScanItem>>,
     ordinality: bool,
     width: usize,
@@ -125,10 +125,10 @@ pub struct FunctionsNode {
     count: i64,
 }
 
-impl FunctionsNode {
-    pub(super) fn new(items: Arc<Vec<FunctionScanItem>>, ordinality: bool) -> FunctionsNode {
+impl FunctionScanNode {
+    pub(super) fn new(items: Arc<Vec<FunctionScanItem>>, ordinality: bool) -> FunctionScanNode {
         let width = items.iter().map(FunctionScanItem::width).sum::<usize>() + usize::from(ordinality);
-        FunctionsNode { items, ordinality, width, running: None, count: 0 }
+        FunctionScanNode { items, ordinality, width, running: None, count: 0 }
     }
 
     pub(super) async fn next(&mut self, cx: &mut Cx<'_>) -> SqlResult<Option<RowBatch>> {
@@ -138,7 +138,7 @@ impl FunctionsNode {
             None => {
                 let running = match has_routine(items) {
                     true => Running::begin_waiting(items, &[], cx).await?,
-                    false => cx.compute(&mut |eval| Running::begin(items, &[], eval)).await?,
+                    false => cx.eval_with_retry(&mut |eval| Running::begin(items, &[], eval)).await?,
                 };
                 self.running.insert(running)
             }
@@ -185,7 +185,7 @@ impl ProjectSetNode {
             let mut out = RowBatch::new(self.batch.width() + self.sets.len());
             match has_routine(&self.sets) {
                 true => self.fill_waiting(cx, &mut out).await?,
-                false => cx.compute(&mut |eval| self.fill(eval, &mut out)).await?,
+                false => cx.eval_with_retry(&mut |eval| self.fill(eval, &mut out)).await?,
             }
             if !out.is_empty() {
                 return Ok(Some(out));
@@ -232,7 +232,7 @@ impl ProjectSetNode {
             if !has_row {
                 self.running = None;
                 self.row += 1;
-                eval.row_done();
+                eval.finish_row();
             }
         }
         Ok(())

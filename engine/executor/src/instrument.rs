@@ -44,8 +44,8 @@ pub(super) async fn measured(
     seen: &NodeStatistics,
     next: impl Future<Output = SqlResult<Option<RowBatch>>>,
 ) -> SqlResult<Option<RowBatch>> {
-    let began = seen.begin();
+    let began = seen.begin_call();
     let batch = next.await?;
-    seen.end(began, batch.as_ref().map_or(0, RowBatch::len));
+    seen.end_call(began, batch.as_ref().map_or(0, RowBatch::len));
     Ok(batch)
 }

@@ -29,6 +29,7 @@ pub mod analyze;
 mod apply;
 mod cte;
 mod cursor_rows;
+mod deprecated;
 mod distinct;
 pub mod explain;
 mod functions;
@@ -59,24 +60,24 @@ pub use cursor_rows::{CursorRetention, CursorRows};
 pub use modify::constraints::{EnforceConstraints, check_not_null, check_row};
 pub use modify::dml::ModifyTable;
 pub use modify::foreign_keys::{check_key_visible, check_not_referenced, referenced_key};
-pub use modify::instead::InsteadOf;
+pub use modify::instead::InsteadOfPlan;
 pub use modify::refresh::refresh_concurrently;
 pub use modify::returned::{ReturnedRows, ReturnedRowsBuilder};
 pub use modify::statement::PendingCteEvents;
-pub use modify::triggers::{ChangedRow, FireTriggers};
+pub use modify::triggers::{AfterRowEvent, FireTriggers};
 pub use node::Node;
 use sextant_query::bind::Cte;
 use sextant_query::expr::{
     ASSIGNED_XID_MEMO_KEY, CURRENT_SNAPSHOT_MEMO_KEY, EXPORT_SNAPSHOT_MEMO_KEY, EvalCx, PendingCall,
-    SubplanResults, SubqueryResult, VolatileMemo, bytes_of, crypt_memo_key, large_object_memo_key,
+    SubplanResults, SubqueryResult, VolatileMemo, crypt_memo_key, encode_values, large_object_memo_key,
 };
 use sextant_query::{OpenDatabase, SessionContext};
 use sextant_tables::spill::Spill;
 use sextant_tables::table::RowId;
-use sextant_tables::txn::{Running, Snapshot, Transaction};
+use sextant_tables::txn::{RunningTransactions, Snapshot, Transaction};
 use sextant_tables::yielding;
 use sextant_values::crypt::crypt;
-use sextant_values::xid::{PgSnapshot, xid8};
+use sextant_values::xid::{PgSnapshot, xid8_to_datum};
 use sextant_values::{Datum, Record, SqlError, SqlResult};
 use sextant_volume::BoxFuture;
 pub(crate) use spill::hash_budget;
@@ -173,7 +174,7 @@ impl<'a> Cx<'a> {
     }
 
     /// Returns a context for evaluating expressions. It must not be held across an await.
-    pub fn eval(&self) -> EvalCx<'_> {
+    pub fn eval_context(&self) -> EvalCx<'_> {
         EvalCx {
             subqueries: self.subqueries,
             outer: self.outer,
@@ -187,7 +188,7 @@ impl<'a> Cx<'a> {
         drawn: &mut VolatileMemo,
         f: &mut (dyn FnMut(&EvalCx<'_>) -> SqlResult<T> + Send),
     ) -> SqlResult<Attempt<T>> {
-        let cx = EvalCx { volatile_memo: RefCell::new(std::mem::take(drawn)), ..self.eval() };
+        let cx = EvalCx { volatile_memo: RefCell::new(std::mem::take(drawn)), ..self.eval_context() };
         match f(&cx) {
             Ok(value) => Ok(Attempt::Done(value)),
             Err(error) => match cx.pending_call.take() {
@@ -214,7 +215,7 @@ impl<'a> Cx<'a> {
 
     /// Runs the evaluation `f`, retrying it after each asynchronous call that it needs, such as a correlated subquery. Most
     /// evaluations need none, so the future of the slow path is boxed.
-    pub async fn compute<T>(
+    pub async fn eval_with_retry<T>(
         &mut self,
         f: &mut (dyn FnMut(&EvalCx<'_>) -> SqlResult<T> + Send),
     ) -> SqlResult<T> {
@@ -244,7 +245,9 @@ impl<'a> Cx<'a> {
                 Attempt::Wait(PendingCall::TransactionId) => {
                     drawn.record_transaction_id(self.txn.assign_id().await?.0)
                 }
-                Attempt::Wait(PendingCall::WriteId) => drawn.record_write_id(self.txn.write_id().await?.0),
+                Attempt::Wait(PendingCall::WriteId) => {
+                    drawn.record_write_id(self.txn.id_for_write().await?.0)
+                }
                 Attempt::Wait(PendingCall::ExportSnapshot) => {
                     let name = self.txn.export_snapshot();
                     drawn.record_call_result(EXPORT_SNAPSHOT_MEMO_KEY, Datum::text(name));
@@ -257,7 +260,7 @@ impl<'a> Cx<'a> {
                 }
                 Attempt::Wait(PendingCall::Routine(callee, args)) => {
                     let value = self.routines.call(&callee, &args, self).await?;
-                    drawn.record_call_result((callee.routine.oid, bytes_of(&args)), value);
+                    drawn.record_call_result((callee.routine.oid, encode_values(&args)), value);
                 }
                 Attempt::Wait(_) => {
                     return Err(SqlError::internal("unexpected pending call during expression evaluation"));
@@ -299,21 +302,23 @@ impl<'a> Cx<'a> {
                     drawn.record_call_result(call, Datum::text(hash));
                 }
                 Attempt::Wait(PendingCall::RowWriter(table, row)) => {
-                    let writer = table.store.writer(self.txn, self.snapshot, RowId(row as u64)).await?;
+                    let writer =
+                        table.store.version_writer(self.txn, self.snapshot, RowId(row as u64)).await?;
                     let writer = writer.map_or((0, 0), |(id, command)| (id.0, command));
                     drawn.record_row_writer((table.oid, row), writer);
                 }
                 Attempt::Wait(PendingCall::TransactionIdIfAssigned) => {
-                    let id = self.txn.id().map_or(Datum::Null, |id| xid8(id.0));
+                    let id = self.txn.id().map_or(Datum::Null, |id| xid8_to_datum(id.0));
                     drawn.record_call_result(ASSIGNED_XID_MEMO_KEY, id);
                 }
                 Attempt::Wait(PendingCall::CurrentSnapshot) => {
-                    let Running { xmin, xmax, others } = self.db.txns.running(self.snapshot).await?;
+                    let RunningTransactions { xmin, xmax, others } =
+                        self.db.txns.running_transactions(self.snapshot).await?;
                     let seen = PgSnapshot { xmin, xmax, running: others };
                     drawn.record_call_result(CURRENT_SNAPSHOT_MEMO_KEY, Datum::text(seen.to_string()));
                 }
                 Attempt::Wait(PendingCall::ReserveSequenceValues(sequence)) => {
-                    self.db.catalog.sequences.refill(&sequence).await?
+                    self.db.catalog.sequences.reserve_values(&sequence).await?
                 }
                 Attempt::Wait(PendingCall::SequencePosition(sequence)) => {
                     self.db.catalog.sequences.load_position(&sequence).await?
@@ -330,16 +335,16 @@ impl<'a> Cx<'a> {
                 Attempt::Wait(PendingCall::RelationSize(what, trees)) => {
                     let mut bytes = 0;
                     for tree in trees {
-                        bytes += self.db.txns.bytes_of(tree).await?;
+                        bytes += self.db.txns.tree_size_bytes(tree).await?;
                     }
                     drawn.record_relation_size(what, bytes);
                 }
                 Attempt::Wait(PendingCall::DatabaseSize(database)) => {
-                    let bytes = self.db.size_of(database).await?;
+                    let bytes = self.db.database_size(database).await?;
                     drawn.record_database_size(database, bytes);
                 }
                 Attempt::Wait(PendingCall::Lock(wish)) => {
-                    if let Some(locks) = self.ctx.locks() {
+                    if let Some(locks) = self.ctx.advisory_locks() {
                         locks.wait(wish, self.txn.lock_timeout()).await?;
                     }
                 }

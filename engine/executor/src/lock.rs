@@ -30,8 +30,9 @@ pub(super) async fn lock_row(
 ) -> SqlResult<Option<bool>> {
     let locked = match locking.lock {
         RowLock::KeyShare => {
-            let keys: Vec<_> = table.indexes.iter().filter(|i| i.is_key()).map(|i| &i.store).collect();
-            table.store.lock_keys(cx.txn, id, &keys, locking.wait, bytes).await
+            let keys: Vec<_> =
+                table.indexes.iter().filter(|i| i.can_be_referenced()).map(|i| &i.store).collect();
+            table.store.lock_row_key_share(cx.txn, id, &keys, locking.wait, bytes).await
         }
         lock => table.store.lock_row(cx.txn, id, lock, locking.wait, bytes).await,
     };
@@ -49,16 +50,16 @@ pub(super) async fn lock_row(
 }
 
 /// The executor node that locks the rows of a query result, like PostgreSQL's LockRows.
-pub struct LockNode {
+pub struct LockRowsNode {
     plan: Arc<Plan>,
     input: Node,
     marks: Arc<Vec<LockMark>>,
     found: VecDeque<Vec<Datum>>,
 }
 
-impl LockNode {
-    pub(super) fn new(input: Node, plan: Arc<Plan>, marks: Arc<Vec<LockMark>>) -> LockNode {
-        LockNode { input, plan, marks, found: VecDeque::new() }
+impl LockRowsNode {
+    pub(super) fn new(input: Node, plan: Arc<Plan>, marks: Arc<Vec<LockMark>>) -> LockRowsNode {
+        LockRowsNode { input, plan, marks, found: VecDeque::new() }
     }
 
     /// Returns one row at a time, so that a LIMIT above locks no more rows than it returns.

@@ -10,7 +10,7 @@ use sextant_query::expr::{EvalCx, Expr};
 use sextant_query::plan::{Instrumentation, Plan, Pruning};
 use sextant_query::system::SystemRelation;
 use sextant_tables::yielding;
-use sextant_tables::yielding::Pace;
+use sextant_tables::yielding::YieldCheck;
 use sextant_values::key::KeyOrder;
 use sextant_values::{Comparison, Datum, SqlError, SqlResult, SqlType, key, sqlstate};
 use sextant_volume::BoxFuture;
@@ -19,14 +19,14 @@ use super::Cx;
 use super::aggregate::AggregateNode;
 use super::apply::ApplyNode;
 use super::distinct::DistinctNode;
-use super::functions::{FunctionsNode, ProjectSetNode};
+use super::functions::{FunctionScanNode, ProjectSetNode};
 use super::join::JoinNode;
-use super::lock::LockNode;
+use super::lock::LockRowsNode;
 use super::recursive::{RecursiveNode, WorkTableScanNode};
 use super::scan::Scanner;
-use super::set::SetNode;
+use super::set::SetOpNode;
 use super::sort::SortNode;
-use super::ties::TiesNode;
+use super::ties::LimitWithTiesNode;
 use super::window::WindowNode;
 use crate::cte::CteScanNode;
 use crate::instrument::InstrumentedNode;
@@ -48,7 +48,7 @@ pub enum Node {
         width: usize,
         at: usize,
     },
-    Functions(Box<FunctionsNode>),
+    Functions(Box<FunctionScanNode>),
     ProjectSet(Box<ProjectSetNode>),
     System {
         relation: &'static SystemRelation,
@@ -72,15 +72,15 @@ pub enum Node {
     Aggregate(Box<AggregateNode>),
     Window(Box<WindowNode>),
     Sort(Box<SortNode>),
-    Lock(Box<LockNode>),
+    Lock(Box<LockRowsNode>),
     RowMarkCopy(Box<RowMarkCopyNode>),
     Limit(Box<Limit>),
-    Ties(Box<TiesNode>),
+    Ties(Box<LimitWithTiesNode>),
     Distinct(Box<DistinctNode>),
     DistinctOn(Box<Node>, Arc<Vec<(Expr, SqlType)>>, Option<Vec<u8>>),
     /// The remaining inputs in reverse order, and the run-time partition pruning to apply before the first one.
     Append(Vec<Node>, Option<Arc<Pruning>>),
-    Set(Box<SetNode>),
+    Set(Box<SetOpNode>),
     Instrumented(Box<InstrumentedNode>),
 }
 
@@ -120,12 +120,12 @@ impl Node {
             Plan::Values(rows, width) => Node::Values { rows: rows.clone(), width: *width, at: 0 },
             Plan::System(relation) => Node::System { relation, rows: None },
             Plan::Functions(items, ordinality) => {
-                Node::Functions(Box::new(FunctionsNode::new(items.clone(), *ordinality)))
+                Node::Functions(Box::new(FunctionScanNode::new(items.clone(), *ordinality)))
             }
             Plan::ProjectSet(input, sets) => {
                 Node::ProjectSet(Box::new(ProjectSetNode::new(new(input), sets.clone())))
             }
-            Plan::Filter(input, filter) if filter.sees_earlier_rows() => {
+            Plan::Filter(input, filter) if filter.can_see_earlier_row_changes() => {
                 Node::Filter(Box::new(Node::RowAtATime(boxed(input), Vec::new())), filter.clone())
             }
             Plan::Filter(input, filter) => Node::Filter(boxed(input), filter.clone()),
@@ -156,7 +156,7 @@ impl Node {
             }
             Plan::Sort(input, keys) => Node::Sort(Box::new(SortNode::new(new(input), keys.clone()))),
             Plan::Lock(input, marks) => {
-                Node::Lock(Box::new(LockNode::new(new(input), input.clone(), marks.clone())))
+                Node::Lock(Box::new(LockRowsNode::new(new(input), input.clone(), marks.clone())))
             }
             Plan::Copied(input, alias) => {
                 Node::RowMarkCopy(Box::new(RowMarkCopyNode::new(new(input), alias.clone())))
@@ -167,7 +167,7 @@ impl Node {
                 offset: offset.clone(),
                 left: None,
             })),
-            Plan::Ties(input, ties) => Node::Ties(Box::new(TiesNode::new(new(input), ties.clone()))),
+            Plan::Ties(input, ties) => Node::Ties(Box::new(LimitWithTiesNode::new(new(input), ties.clone()))),
             Plan::Distinct(input, types) => {
                 Node::Distinct(Box::new(DistinctNode::new(new(input), types.clone())))
             }
@@ -177,13 +177,14 @@ impl Node {
                 Node::Append(inputs.iter().rev().map(new).collect(), pruning.clone())
             }
             Plan::SetOp(left, right, operation, all, types) => {
-                Node::Set(Box::new(SetNode::new(new(left), new(right), (*operation, *all), types.clone())))
+                Node::Set(Box::new(SetOpNode::new(new(left), new(right), (*operation, *all), types.clone())))
             }
         };
         match watch {
-            Some(watch) => {
-                Node::Instrumented(Box::new(InstrumentedNode::new(node, watch.of(plan.node_id()))))
-            }
+            Some(watch) => Node::Instrumented(Box::new(InstrumentedNode::new(
+                node,
+                watch.node_statistics(plan.node_id()),
+            ))),
             None => node,
         }
     }
@@ -222,7 +223,7 @@ impl Node {
             Node::Project(projection) => projection.input.hint_early_stop(is_one),
             Node::Filter(input, filter) => {
                 input.hint_early_stop(is_one);
-                if filter.has_effect() && !matches!(**input, Node::RowAtATime(..)) {
+                if filter.has_side_effects() && !matches!(**input, Node::RowAtATime(..)) {
                     let rows = std::mem::replace(&mut **input, Node::One(true));
                     **input = Node::RowAtATime(Box::new(rows), Vec::new());
                 }
@@ -334,7 +335,7 @@ impl Node {
                 Node::DistinctOn(input, keys, last) => distinct_on(input, keys, last, cx).await,
                 Node::Append(inputs, pruning) => {
                     if let Some(pruning) = pruning.take() {
-                        let mut kept = pruning.prune_at_run_time(&cx.eval())?.into_iter().rev();
+                        let mut kept = pruning.prune_at_run_time(&cx.eval_context())?.into_iter().rev();
                         inputs.retain(|_| kept.next().unwrap_or(true));
                     }
                     while let Some(input) = inputs.last_mut() {
@@ -415,14 +416,14 @@ pub(super) async fn project(
     let mut bytes = 0;
     let end =
         if batch.len() > 1 && sees_rows_before(exprs) { batch.len().min(*done + 1) } else { batch.len() };
-    cx.compute(&mut |eval| {
-        let mut pace = Pace::default();
+    cx.eval_with_retry(&mut |eval| {
+        let mut pace = YieldCheck::default();
         // A row whose evaluation is suspended, for example to refill a sequence, is evaluated again from the start.
-        while *done < end && bytes < BATCH_BYTES && !pace.is_over() {
+        while *done < end && bytes < BATCH_BYTES && !pace.should_yield() {
             let row = batch.row(*done);
             out.push_with(|data| eval_into(exprs, row, eval, data, &mut bytes))?;
             *done += 1;
-            eval.row_done();
+            eval.finish_row();
         }
         Ok(())
     })
@@ -436,7 +437,7 @@ pub(super) async fn project(
 /// Whether each row must be passed on before the next is computed, because a volatile routine must see the rows that the statement
 /// has inserted so far.
 fn sees_rows_before(exprs: &[Expr]) -> bool {
-    exprs.iter().any(Expr::sees_earlier_rows)
+    exprs.iter().any(Expr::can_see_earlier_row_changes)
 }
 
 /// Retains the rows for which `keep` returns true.
@@ -450,11 +451,11 @@ async fn sift(
     let mut some = |eval: &EvalCx<'_>| {
         batch.retain_resumable(&mut sifted, |row| {
             let is_kept = keep(row, eval)?;
-            eval.row_done();
+            eval.finish_row();
             SqlResult::Ok(is_kept)
         })
     };
-    while !cx.compute(&mut some).await? {
+    while !cx.eval_with_retry(&mut some).await? {
         yielding::yield_if_due().await;
     }
     Ok(())
@@ -471,7 +472,7 @@ fn eval_into(
     for expr in exprs {
         let value = expr.eval(row, eval)?;
         if let Cow::Owned(value) = &value {
-            *bytes += value.string_bytes();
+            *bytes += value.heap_bytes();
         }
         data.push(value.into_owned());
     }
@@ -502,7 +503,7 @@ fn system_rows(
 ) -> SqlResult<Option<RowBatch>> {
     let rows = match rows {
         Some(rows) => rows,
-        None => rows.insert(relation.read(&cx.eval())?.into_iter()),
+        None => rows.insert(relation.compute_rows(&cx.eval_context())?.into_iter()),
     };
     let mut out = RowBatch::new(relation.columns.len());
     rows.by_ref().take(BATCH).for_each(|row| out.push(row));
@@ -517,15 +518,15 @@ async fn values(
 ) -> SqlResult<Option<RowBatch>> {
     let part = &rows[*at..];
     let (mut out, mut bytes) = (RowBatch::new(width), 0);
-    cx.compute(&mut |eval| {
-        let mut pace = Pace::default();
-        while out.len() < part.len().min(BATCH) && bytes < BATCH_BYTES && !pace.is_over() {
+    cx.eval_with_retry(&mut |eval| {
+        let mut pace = YieldCheck::default();
+        while out.len() < part.len().min(BATCH) && bytes < BATCH_BYTES && !pace.should_yield() {
             let exprs = &part[out.len()];
             if !out.is_empty() && sees_rows_before(exprs) {
                 break;
             }
             out.push_with(|data| eval_into(exprs, &[], eval, data, &mut bytes))?;
-            eval.row_done();
+            eval.finish_row();
         }
         Ok(())
     })
@@ -541,7 +542,7 @@ impl Limit {
             None => {
                 self.input.hint_early_stop(false);
                 let (offset, limit) = (self.offset.as_deref(), self.limit.as_deref());
-                cx.compute(&mut |eval| {
+                cx.eval_with_retry(&mut |eval| {
                     let skip = count(offset, eval, sqlstate::INVALID_ROW_COUNT_IN_OFFSET, "OFFSET")?;
                     let give = count(limit, eval, sqlstate::INVALID_ROW_COUNT_IN_LIMIT, "LIMIT")?;
                     Ok((skip.unwrap_or(0), give.unwrap_or(u64::MAX)))

@@ -7,7 +7,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 
 use sextant_catalog::RowBatch;
 use sextant_query::bind::WorkingTable;
-use sextant_query::plan::{Instrumentation, Plan, Recursion};
+use sextant_query::plan::{Instrumentation, Plan, RecursiveUnion};
 use sextant_tables::spill::Budget;
 use sextant_values::{Datum, SqlError, SqlResult};
 
@@ -73,7 +73,7 @@ impl Collected {
 
 /// The executor node for a recursive CTE.
 pub struct RecursiveNode {
-    recursion: Arc<Recursion>,
+    recursion: Arc<RecursiveUnion>,
     step: Arc<Plan>,
     watch: Option<Instrumentation>,
     /// The node that is producing rows: first the non-recursive term, then one iteration of the recursive term.
@@ -89,7 +89,7 @@ impl RecursiveNode {
     pub(super) fn new(
         base: Node,
         step: Arc<Plan>,
-        recursion: Arc<Recursion>,
+        recursion: Arc<RecursiveUnion>,
         watch: Option<&Instrumentation>,
     ) -> RecursiveNode {
         RecursiveNode {

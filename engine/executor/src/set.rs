@@ -20,7 +20,7 @@ use super::spill::{LEVELS, Partitions, Source, SpilledRun, hash_budget_at, parti
 const OVERHEAD: usize = 56;
 
 /// The executor node for INTERSECT and EXCEPT.
-pub struct SetNode {
+pub struct SetOpNode {
     operation: Operation,
     pass: Option<Pass>,
     /// The pairs of left and right inputs that remain after the current pass.
@@ -41,16 +41,16 @@ enum Rows {
     None,
 }
 
-impl SetNode {
+impl SetOpNode {
     pub(super) fn new(
         left: Node,
         right: Node,
         (operation, all): (SetOperation, bool),
         types: Arc<Vec<SqlType>>,
-    ) -> SetNode {
+    ) -> SetOpNode {
         let operation = Operation { intersect: operation == SetOperation::Intersect, all, types };
         let both = (Rows::Node(Box::new(left)), Rows::Node(Box::new(right)));
-        SetNode { operation, pass: None, later: vec![both] }
+        SetOpNode { operation, pass: None, later: vec![both] }
     }
 
     pub(super) async fn next(&mut self, cx: &mut Cx<'_>) -> SqlResult<Option<RowBatch>> {

@@ -4,10 +4,10 @@ use std::sync::Arc;
 
 use sextant_catalog::RowBatch;
 use sextant_query::bind::SortKey;
-use sextant_query::session::debug_switches::Switch;
-use sextant_tables::spill::{Sorted, Sorter};
+use sextant_query::session::debug_switches::ExecutionPathSwitch;
+use sextant_tables::spill::{SortedReader, Sorter};
 use sextant_tables::yielding;
-use sextant_tables::yielding::Pace;
+use sextant_tables::yielding::YieldCheck;
 use sextant_values::{Datum, SqlResult, key};
 
 use super::Cx;
@@ -25,7 +25,7 @@ pub struct SortNode {
 
 enum InOrder {
     Few(std::vec::IntoIter<Entry>),
-    Many(Sorted<Row>),
+    Many(SortedReader<Row>),
 }
 
 /// The active sorter: the one for small inputs, or the general external sorter.
@@ -66,9 +66,11 @@ impl SortNode {
     }
 
     async fn sort(&mut self, cx: &mut Cx<'_>, keep: usize) -> SqlResult<InOrder> {
-        let mut taking = match cx.ctx.paths().spill {
-            Switch::Force => ActiveSorter::Many(Sorter::new(budget(cx), keep)),
-            Switch::Auto | Switch::Off => ActiveSorter::Few(SmallSorter::new(keep, budget(cx).limit())),
+        let mut taking = match cx.ctx.execution_paths().spill {
+            ExecutionPathSwitch::Force => ActiveSorter::Many(Sorter::new(budget(cx), keep)),
+            ExecutionPathSwitch::Auto | ExecutionPathSwitch::Off => {
+                ActiveSorter::Few(SmallSorter::new(keep, budget(cx).limit()))
+            }
         };
         let mut untold = 0;
         while let Some(batch) = self.input.next_boxed(cx).await? {
@@ -83,13 +85,13 @@ impl SortNode {
                             let mut sorter = Sorter::new(budget(cx), keep);
                             for (key, row) in few.into_unsorted() {
                                 if sorter.push(key, Row(row)) {
-                                    sorter.make_room().await?;
+                                    sorter.prune_or_spill().await?;
                                 }
                             }
                             taking = ActiveSorter::Many(sorter);
                         } else if let ActiveSorter::Many(sorter) = &mut taking {
-                            sorter.make_room().await?;
-                            if let Some(Row(last)) = sorter.last_kept() {
+                            sorter.prune_or_spill().await?;
+                            if let Some(Row(last)) = sorter.top_n_cutoff() {
                                 self.input.discard_rows_after(last, &self.keys);
                             }
                         }
@@ -128,10 +130,10 @@ fn push_some(
     keys: &[SortKey],
     cx: &Cx<'_>,
 ) -> SqlResult<Pushed> {
-    let (eval, mut pace) = (cx.eval(), Pace::default());
+    let (eval, mut pace) = (cx.eval_context(), YieldCheck::default());
     let mut usual = 16;
     loop {
-        if pace.is_over() {
+        if pace.should_yield() {
             return Ok(Pushed::Some);
         }
         let Some(row) = rows.next() else { return Ok(Pushed::All) };

@@ -10,8 +10,8 @@ use std::sync::Arc;
 use foldhash::quality::FixedState;
 use sextant_catalog::RowBatch;
 use sextant_query::SessionContext;
-use sextant_query::expr::row_codec::{put_row, take_into, take_row};
-use sextant_query::session::debug_switches::Switch;
+use sextant_query::expr::row_codec::{decode_row, decode_row_into, encode_row};
+use sextant_query::session::debug_switches::ExecutionPathSwitch;
 use sextant_tables::spill::{Budget, Payload, Run, RunReader, RunWriter, Spill, SpillFile};
 use sextant_values::{Datum, SqlResult};
 
@@ -30,7 +30,7 @@ const HASH_MEM_MULTIPLIER: f64 = 2.0;
 const UNLIMITED: usize = usize::MAX >> 16;
 
 fn work_mem(ctx: &SessionContext) -> usize {
-    ctx.session().memory("work_mem").map_or(WORK_MEM, |kb| kb << 10)
+    ctx.session().memory_setting_kb("work_mem").map_or(WORK_MEM, |kb| kb << 10)
 }
 
 /// Returns a memory budget of `work_mem` for one operator of this statement.
@@ -50,17 +50,17 @@ pub(crate) fn hash_budget(cx: &Cx<'_>) -> Budget {
 
 /// Returns the hash budget for a pass over rows that have been partitioned `level` times.
 pub(super) fn hash_budget_at(cx: &Cx<'_>, level: u32) -> Budget {
-    let multiplier = cx.ctx.session().number("hash_mem_multiplier").unwrap_or(HASH_MEM_MULTIPLIER);
+    let multiplier = cx.ctx.session().numeric_setting("hash_mem_multiplier").unwrap_or(HASH_MEM_MULTIPLIER);
     switched(cx.spill, cx.ctx, (work_mem(cx.ctx) as f64 * multiplier) as usize, level)
 }
 
 /// Creates a budget that honors `sextant.debug_spill`. Forced spilling skips the intermediate levels, because otherwise each key
 /// would get its own file.
 fn switched(spill: &Arc<Spill>, ctx: &SessionContext, limit: usize, level: u32) -> Budget {
-    match ctx.paths().spill {
-        Switch::Force if level == 0 || level == LEVELS => Budget::new(spill, limit).eager(),
-        Switch::Auto | Switch::Force => Budget::new(spill, limit),
-        Switch::Off => Budget::new(spill, UNLIMITED),
+    match ctx.execution_paths().spill {
+        ExecutionPathSwitch::Force if level == 0 || level == LEVELS => Budget::new(spill, limit).eager(),
+        ExecutionPathSwitch::Auto | ExecutionPathSwitch::Force => Budget::new(spill, limit),
+        ExecutionPathSwitch::Off => Budget::new(spill, UNLIMITED),
     }
 }
 
@@ -69,7 +69,7 @@ pub(super) struct Row(pub(super) Vec<Datum>);
 
 /// Returns the approximate memory size of a row, in bytes.
 pub(super) fn row_size(row: &[Datum]) -> usize {
-    size_of::<Vec<Datum>>() + size_of_val(row) + row.iter().map(|datum| datum.string_bytes()).sum::<usize>()
+    size_of::<Vec<Datum>>() + size_of_val(row) + row.iter().map(|datum| datum.heap_bytes()).sum::<usize>()
 }
 
 impl Payload for Row {
@@ -78,11 +78,11 @@ impl Payload for Row {
     }
 
     fn encode(&self, out: &mut Vec<u8>) {
-        put_row(&self.0, out);
+        encode_row(&self.0, out);
     }
 
     fn decode(bytes: &[u8]) -> SqlResult<Row> {
-        take_row(bytes).map(Row)
+        decode_row(bytes).map(Row)
     }
 }
 
@@ -124,7 +124,7 @@ impl Partitions {
 
     /// Adds a row to partition `n`. Returns true if that partition must now be flushed.
     pub(super) fn put(&mut self, n: usize, row: &[Datum]) -> bool {
-        self.writers[n].push(|out| put_row(row, out))
+        self.writers[n].push(|out| encode_row(row, out))
     }
 
     /// Writes a partition's buffered block to disk.
@@ -156,7 +156,7 @@ impl Spool {
     }
 
     pub(super) async fn push(&mut self, row: &[Datum]) -> SqlResult<()> {
-        if self.writer.push(|out| put_row(row, out)) {
+        if self.writer.push(|out| encode_row(row, out)) {
             self.writer.flush().await?;
         }
         Ok(())
@@ -179,7 +179,7 @@ pub(super) struct SpilledRun {
 
 impl SpilledRun {
     pub(super) fn rows(&self) -> u64 {
-        self.run.records()
+        self.run.record_count()
     }
 
     pub(super) fn read(&self, width: usize, batch: usize) -> SpilledRowReader {
@@ -191,7 +191,7 @@ impl SpilledRun {
 pub(super) async fn store(file: &SpillFile, rows: &RowBatch) -> SqlResult<SpilledRun> {
     let mut writer = file.writer();
     for row in rows.rows() {
-        if writer.push(|out| put_row(row, out)) {
+        if writer.push(|out| encode_row(row, out)) {
             writer.flush().await?;
         }
     }
@@ -208,7 +208,7 @@ pub struct SpilledRowReader {
 impl SpilledRowReader {
     /// Returns the next row, which may have any number of columns.
     pub(super) async fn next_row(&mut self) -> SqlResult<Option<Vec<Datum>>> {
-        self.reader.next().await?.map(take_row).transpose()
+        self.reader.next().await?.map(decode_row).transpose()
     }
 
     /// Returns the next non-empty batch, or `None` at the end.
@@ -217,7 +217,7 @@ impl SpilledRowReader {
         while out.len() < BATCH && bytes < self.batch {
             let Some(record) = self.reader.next().await? else { break };
             bytes += record.len();
-            out.push_with(|row| take_into(record, row).map(|()| true))?;
+            out.push_with(|row| decode_row_into(record, row).map(|()| true))?;
         }
         Ok((!out.is_empty()).then_some(out))
     }

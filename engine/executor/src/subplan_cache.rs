@@ -10,7 +10,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 
 use parking_lot::Mutex;
 use sextant_query::bind::{Cte, WorkingTable};
-use sextant_query::expr::{SubplanResults, ValueSets, bytes_of};
+use sextant_query::expr::{SubplanResults, ValueSets, encode_values};
 use sextant_query::plan::Instrumentation;
 use sextant_query::subquery::CorrelatedSubquery;
 use sextant_tables::spill::Budget;
@@ -81,7 +81,7 @@ impl SubplanCache {
                 is_needed
             });
         }
-        let bytes = OVERHEAD + key.1.len() + value.string_bytes();
+        let bytes = OVERHEAD + key.1.len() + value.heap_bytes();
         held.take(bytes);
         if let Some(before) = known.insert(key, Answer { value, row, bytes }) {
             held.give(before.bytes);
@@ -90,7 +90,7 @@ impl SubplanCache {
 
     /// Builds a cache key from the argument values and the ids of the current working tables.
     fn key(&self, args: &[Datum], working: &[Arc<WorkingTable>]) -> Vec<u8> {
-        let mut key = bytes_of(args);
+        let mut key = encode_values(args);
         for table in working {
             let number = self.working(table).map_or(0, |rows| rows.number);
             key.extend(number.to_le_bytes());

@@ -3,9 +3,9 @@
 use std::sync::Arc;
 
 use sextant_query::bind::{BoundModifyingCte, Cte, Subquery, SubqueryKind};
-use sextant_query::expr::{ListBuilder, SubqueryResult};
+use sextant_query::expr::{SubqueryResult, ValueListBuilder};
 use sextant_query::plan::Instrumentation;
-use sextant_query::session::debug_switches::Rewrites;
+use sextant_query::session::debug_switches::RewriteMode;
 use sextant_query::subquery::PlannedSubquery;
 use sextant_values::{Array, Datum, SqlError, SqlResult, sqlstate};
 
@@ -19,14 +19,14 @@ async fn answer(
     cx: &mut Cx<'_>,
     watch: Option<&Instrumentation>,
 ) -> SqlResult<SubqueryResult> {
-    let seen = watch.map(|watch| watch.of(subquery.identity_address()));
+    let seen = watch.map(|watch| watch.node_statistics(subquery.identity_address()));
     let mut cx = Cx { spill: seen.as_ref().map_or(cx.spill, |seen| seen.spill()), ..cx.reborrow() };
     let cx = &mut cx;
     if subquery.kind != SubqueryKind::List {
         return value(subquery, cx, watch).await.map(SubqueryResult::Value);
     }
     let mut node = Node::instrumented(&subquery.plan, watch);
-    let mut list = ListBuilder::new(hash_budget(cx));
+    let mut list = ValueListBuilder::new(hash_budget(cx));
     while let Some(batch) = node.next(cx).await? {
         for row in batch.rows() {
             list.add(&row[0], subquery.ty).await?;
@@ -63,9 +63,9 @@ pub(crate) async fn value(
             }
             match subquery.ty.element() {
                 Some(element) if subquery.kind == SubqueryKind::Array => {
-                    Datum::array(Array::of_arrays(element, &items)?)
+                    Datum::array(Array::from_subarrays(element, &items)?)
                 }
-                _ => Datum::array(Array::of(subquery.ty, items)),
+                _ => Datum::array(Array::from_items(subquery.ty, items)),
             }
         }
     })
@@ -115,11 +115,11 @@ impl InitPlans {
     pub fn new(
         subqueries: Vec<Subquery>,
         changes: Vec<(Arc<Cte>, BoundModifyingCte, usize)>,
-        rewrites: Rewrites,
+        rewrites: RewriteMode,
     ) -> InitPlans {
         let change = |(reader, bound, subqueries)| ModifyingCte {
             reader,
-            change: ModifyTable::of(bound, rewrites),
+            change: ModifyTable::from_cte(bound, rewrites),
             subqueries,
         };
         InitPlans {
@@ -139,13 +139,13 @@ impl InitPlans {
         cx: &mut Cx<'_>,
         watch: Option<&Instrumentation>,
     ) -> SqlResult<Vec<SubqueryResult>> {
-        let (answers, made) = self.begin(cx, watch).await?;
+        let (answers, made) = self.run_deferring_events(cx, watch).await?;
         made.run_queued(cx).await.map(|()| answers)
     }
 
     /// Runs the subqueries and CTEs. Returns the subquery results, and the CTEs' queued checks and triggers, which the caller must
     /// run after the main statement.
-    pub async fn begin(
+    pub async fn run_deferring_events(
         &self,
         cx: &mut Cx<'_>,
         watch: Option<&Instrumentation>,

@@ -3,16 +3,16 @@
 use std::sync::Arc;
 
 use sextant_catalog::RowBatch;
-use sextant_query::plan::Ties;
+use sextant_query::plan::WithTiesParams;
 use sextant_values::{Datum, SqlResult, key, sqlstate};
 
 use super::Cx;
 use super::node::{Node, count};
 
 /// The executor node for FETCH FIRST ... WITH TIES.
-pub struct TiesNode {
+pub struct LimitWithTiesNode {
     input: Node,
-    ties: Arc<Ties>,
+    ties: Arc<WithTiesParams>,
     /// The remaining numbers of rows to skip and to return, or `None` before the first call.
     left: Option<(u64, u64)>,
     /// The encoded sort key of the last row returned.
@@ -20,9 +20,9 @@ pub struct TiesNode {
     is_done: bool,
 }
 
-impl TiesNode {
-    pub(super) fn new(input: Node, ties: Arc<Ties>) -> TiesNode {
-        TiesNode { input, ties, left: None, last: Vec::new(), is_done: false }
+impl LimitWithTiesNode {
+    pub(super) fn new(input: Node, ties: Arc<WithTiesParams>) -> LimitWithTiesNode {
+        LimitWithTiesNode { input, ties, left: None, last: Vec::new(), is_done: false }
     }
 
     pub(super) async fn next(&mut self, cx: &mut Cx<'_>) -> SqlResult<Option<RowBatch>> {
@@ -30,7 +30,7 @@ impl TiesNode {
             Some(left) => left,
             None => {
                 let ties = &self.ties;
-                cx.compute(&mut |eval| {
+                cx.eval_with_retry(&mut |eval| {
                     let offset = ties.offset.as_ref();
                     let skip = count(offset, eval, sqlstate::INVALID_ROW_COUNT_IN_OFFSET, "OFFSET")?;
                     let limit = Some(&ties.limit);
@@ -61,7 +61,7 @@ impl TiesNode {
         (skip, give): (&mut u64, &mut u64),
         cx: &Cx<'_>,
     ) -> SqlResult<()> {
-        let eval = cx.eval();
+        let eval = cx.eval_context();
         batch.retain(|row| {
             if *skip > 0 {
                 *skip -= 1;

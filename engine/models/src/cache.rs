@@ -148,12 +148,12 @@ pub fn pins_and_evictions() {
 }
 
 /// Models three pages in one frame, so that eviction always contends with readers for the same frame.
-pub fn one_frame_for_all() {
+pub fn single_frame_contention() {
     crowd(1, [&[1, 2, 1, 3], &[3, 2, 3, 1]], &[2, 3, 2, 1]);
 }
 
 /// Checks that a read through a frame hint returns the page that it reports, while pages are loaded and evicted.
-pub fn hints_against_evictions() {
+pub fn hinted_reads_during_eviction() {
     const PAGES: u64 = 3;
     let world = World::new(2, PAGES);
     let follow = |order: [u64; 3]| {
@@ -176,7 +176,7 @@ pub fn hints_against_evictions() {
 }
 
 /// Checks that concurrent fetches of one page share a single storage request.
-pub fn fetches_that_meet() {
+pub fn concurrent_fetches() {
     let world = World::new(2, 3);
     // Evict page 1.
     world.holds_its_number(2);
@@ -203,7 +203,7 @@ async fn fetch_impatiently(pool: &BufferPool, page: PageId) {
 }
 
 /// Checks that when a read fails or a fetch is dropped, each waiter gets the error or takes over the fetch, and none hangs.
-pub fn fetches_that_fail_or_are_dropped() {
+pub fn failed_or_dropped_fetches() {
     let world = World::new(2, 3);
     world.store.failing.store(true, Ordering::Relaxed);
     let stubborn = [1, 2].map(|first| {
@@ -228,7 +228,7 @@ pub fn fetches_that_fail_or_are_dropped() {
 }
 
 /// Increments counters in pages while the pages are evicted and the VDL lags. A stale page image would lose an increment.
-pub fn no_change_is_lost() {
+pub fn updates_during_eviction() {
     let world = World::new(2, 0);
     let lag = world.spawn(|world| {
         for _ in 0..2 {
@@ -244,7 +244,7 @@ pub fn no_change_is_lost() {
 }
 
 /// Like `no_change_is_lost`, but with repeated batch reads of all pages, which must be as fresh as single-page reads.
-pub fn pages_that_come_together() {
+pub fn batch_reads_during_eviction() {
     let world = World::new(2, 0);
     let read = world.spawn(|world| {
         let pages: Vec<PageId> = (1..=3).map(PageId).collect();
@@ -261,7 +261,7 @@ pub fn pages_that_come_together() {
 
 /// Resizes the cache while pages are updated and read. A page that moves to another frame must keep its changes, and no reader may
 /// see it torn.
-pub fn size_changes_under_readers() {
+pub fn resize_during_reads() {
     let world = World::new(3, 0);
     let whole = |world: &World, page| {
         let (front, back) = world.marks(page).expect("read");

@@ -43,7 +43,7 @@ fn both(world: &World) -> [u8; 2] {
 }
 
 /// Checks that a mini-transaction's changes to two pages become visible atomically.
-pub fn mini_transactions_are_seen_whole() {
+pub fn mini_transaction_atomicity() {
     let world = World::new(4, 0);
     count_both(&world, [1, 2]);
     let writers = [(); 2].map(|()| world.spawn(|world| count_both(&world, [1, 2])));
@@ -74,13 +74,13 @@ pub fn latches_in_opposite_order() {
 
 /// Allocates pages (from the free list, or by extending the volume without a storage read) while another thread fetches the same
 /// pages. The old image from storage must never overwrite a new page's contents.
-pub fn new_pages_against_fetches() {
+pub fn allocation_during_fetch() {
     let world = World::new(4, 0);
     let allocate = |mark: u8| {
         world.spawn(move |world| {
             let page = world.write(|mtr| {
                 let h = mtr.allocate()?;
-                mtr.image(h, &[mark; 4000]);
+                mtr.set_image(h, &[mark; 4000]);
                 Ok(mtr.page(h))
             });
             let seen = || Ok(world.pool.read(page)?[MARK]);

@@ -53,11 +53,11 @@ impl Add<Duration> for Instant {
 }
 
 /// A no-op replacement for the engine's wait event accounting.
-pub(crate) struct Wait;
+pub(crate) struct WaitTimer;
 
-impl Wait {
-    pub(crate) fn for_page() -> Wait {
-        Wait
+impl WaitTimer {
+    pub(crate) fn for_page() -> WaitTimer {
+        WaitTimer
     }
 }
 

@@ -5,7 +5,7 @@ use std::ops::{Bound, ControlFlow};
 
 use shuttle::future::block_on;
 
-use crate::btree::{Direction, Edit, Near, Resume, Tree};
+use crate::btree::{Direction, Edit, PositionHint, Resume, Tree};
 use crate::cache::World;
 use crate::sync::scheduling_point;
 
@@ -48,11 +48,11 @@ impl TreeModel {
     }
 
     fn get(&self, n: u8) -> Option<Vec<u8>> {
-        self.get_near(n, &mut Near::default())
+        self.get_near(n, &mut PositionHint::default())
     }
 
     /// Looks up a key, starting at the leaf of the previous lookup.
-    fn get_near(&self, n: u8, near: &mut Near) -> Option<Vec<u8>> {
+    fn get_near(&self, n: u8, near: &mut PositionHint) -> Option<Vec<u8>> {
         let pool = &self.world.pool;
         let step = || self.tree.lookup_near(pool, &key(n), near, |value| value.map(<[u8]>::to_vec));
         block_on(pool.run(step)).expect("storage does not fail here")
@@ -147,7 +147,7 @@ pub fn unlinked_leaves_under_readers() {
     let remover = grove.spawn(|grove| GOING.into_iter().for_each(|n| grove.remove(n)));
     let filler = grove.spawn(|grove| [60, 61, 62, 63].into_iter().for_each(|n| grove.put(n)));
     let reader = grove.spawn(|grove| {
-        let mut near = Near::default();
+        let mut near = PositionHint::default();
         for n in [11, 10, 50, 51] {
             assert_eq!(grove.get_near(n, &mut near), Some(value(n)), "{n} was there all the time");
         }
@@ -157,7 +157,7 @@ pub fn unlinked_leaves_under_readers() {
 }
 
 /// One thread inserts into a leaf that a second thread empties and whose page a third may reuse. The inserted keys must survive.
-pub fn puts_into_a_leaf_that_goes() {
+pub fn inserts_during_leaf_unlink() {
     let grove = with_a_leaf_to_go();
     let remover = grove.spawn(|grove| GOING.into_iter().for_each(|n| grove.remove(n)));
     let filler = grove.spawn(|grove| [60, 61, 62].into_iter().for_each(|n| grove.put(n)));

@@ -10,42 +10,42 @@ fn pins_and_evictions() {
 
 #[test]
 fn one_frame_for_all() {
-    explore(20_000, cache::one_frame_for_all);
+    explore(20_000, cache::single_frame_contention);
 }
 
 #[test]
 fn hints_against_evictions() {
-    explore(10_000, cache::hints_against_evictions);
+    explore(10_000, cache::hinted_reads_during_eviction);
 }
 
 #[test]
 fn fetches_that_meet() {
-    explore(3_000, cache::fetches_that_meet);
+    explore(3_000, cache::concurrent_fetches);
 }
 
 #[test]
 fn fetches_that_fail_or_are_dropped() {
-    explore(3_000, cache::fetches_that_fail_or_are_dropped);
+    explore(3_000, cache::failed_or_dropped_fetches);
 }
 
 #[test]
 fn no_change_is_lost() {
-    explore(3_000, cache::no_change_is_lost);
+    explore(3_000, cache::updates_during_eviction);
 }
 
 #[test]
 fn pages_that_come_together() {
-    explore(3_000, cache::pages_that_come_together);
+    explore(3_000, cache::batch_reads_during_eviction);
 }
 
 #[test]
 fn size_changes_under_readers() {
-    explore(3_000, cache::size_changes_under_readers);
+    explore(3_000, cache::resize_during_reads);
 }
 
 #[test]
 fn mini_transactions_are_seen_whole() {
-    explore(3_000, latches::mini_transactions_are_seen_whole);
+    explore(3_000, latches::mini_transaction_atomicity);
 }
 
 #[test]
@@ -55,7 +55,7 @@ fn latches_in_opposite_order() {
 
 #[test]
 fn new_pages_against_fetches() {
-    explore(3_000, latches::new_pages_against_fetches);
+    explore(3_000, latches::allocation_during_fetch);
 }
 
 #[test]
@@ -70,5 +70,5 @@ fn unlinked_leaves_under_readers() {
 
 #[test]
 fn puts_into_a_leaf_that_goes() {
-    explore(1_000, trees::puts_into_a_leaf_that_goes);
+    explore(1_000, trees::inserts_during_leaf_unlink);
 }

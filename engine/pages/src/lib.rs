@@ -13,6 +13,7 @@
 
 pub mod btree;
 pub mod buffer;
+mod deprecated;
 pub mod mtr;
 pub mod space;
 mod sync;

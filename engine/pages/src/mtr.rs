@@ -6,20 +6,20 @@
 //!
 //! The latch order, which avoids deadlocks between MTRs, is: tree pages from leaf to root and left to right, then other pages, and
 //! the control page last. It matters for speed, not for safety: an MTR that holds a latch waits only a few milliseconds for the
-//! next, and then releases all and restarts ([`Stop::Contended`]).
+//! next, and then releases all and restarts ([`StepInterruption::Contended`]).
 
 use std::cell::RefCell;
 use std::ops::Deref;
 
 use sextant_redo::patch::{Patch, Patches};
-use sextant_redo::record::{MAX_RECORD, MAX_RECORD_OVERHEAD};
-use sextant_redo::{Lsn, Mtr, PAGE_HEADER, PAGE_SIZE, PageId, page};
+use sextant_redo::record::{MAX_RECORD_OVERHEAD, MAX_RECORD_SIZE};
+use sextant_redo::{Lsn, Mtr, PAGE_HEADER_SIZE, PAGE_SIZE, PageId, page};
 
-use crate::buffer::{BufferPool, Exclusive, LogSpace, ReadGuard, Step, Stop, StorageError, Wait};
+use crate::buffer::{BufferPool, Exclusive, LogSpace, ReadGuard, Step, StepInterruption, StorageError, Wait};
 use crate::space::{self, Space};
 
 /// The maximum total size of the patches in one record, in bytes.
-const MAX_PATCHES: usize = MAX_RECORD - MAX_RECORD_OVERHEAD;
+const MAX_PATCHES: usize = MAX_RECORD_SIZE - MAX_RECORD_OVERHEAD;
 
 thread_local! {
     /// The reusable buffers of finished MTRs, so that steps do not allocate for their patches in steady state.
@@ -37,7 +37,7 @@ struct Buffers {
 pub struct PageHandle(usize);
 
 /// A page that an MTR has latched.
-struct Held<'a> {
+struct LatchedPage<'a> {
     page: PageId,
     /// The latch, or `None` after it was released.
     latch: Option<Exclusive<'a>>,
@@ -51,7 +51,7 @@ struct Held<'a> {
 pub struct MiniTxn<'a> {
     pool: &'a BufferPool,
     buffers: Buffers,
-    held: Vec<Held<'a>>,
+    held: Vec<LatchedPage<'a>>,
     pub(crate) space: Option<Space>,
 }
 
@@ -128,7 +128,7 @@ impl<'a> MiniTxn<'a> {
     }
 
     fn hold(&mut self, page: PageId, latch: Exclusive<'a>) -> PageHandle {
-        self.held.push(Held { page, latch: Some(latch), record: None, current: None });
+        self.held.push(LatchedPage { page, latch: Some(latch), record: None, current: None });
         PageHandle(self.held.len() - 1)
     }
 
@@ -195,7 +195,7 @@ impl<'a> MiniTxn<'a> {
         if self.held[h.0].current.is_some() {
             return;
         }
-        let mut copy = page::Page::copy_of(self.latched(h).bytes()).0;
+        let mut copy = page::Page::from_bytes(self.latched(h).bytes()).0;
         if let Some(record) = self.held[h.0].record {
             for patch in Patches::new(&self.buffers.redo.changes()[record].patches).flatten() {
                 patch.apply(&mut copy, Lsn::ZERO);
@@ -226,7 +226,7 @@ impl<'a> MiniTxn<'a> {
     }
 
     /// Stages replacing the page body with `body`, padded with zeros.
-    pub fn image(&mut self, h: PageHandle, body: &[u8]) {
+    pub fn set_image(&mut self, h: PageHandle, body: &[u8]) {
         self.stage(h, Patch::Image { body });
     }
 
@@ -255,13 +255,13 @@ impl<'a> MiniTxn<'a> {
         let is_of_origin = before <= self.pool.begins() && before != Lsn::ZERO;
         let record = self.buffers.redo.add_page(page, if is_of_origin { Lsn::ZERO } else { before });
         if let Some(latch) = self.held[h.0].latch.as_ref().filter(|_| is_of_origin) {
-            let body = &latch.bytes()[PAGE_HEADER..];
+            let body = &latch.bytes()[PAGE_HEADER_SIZE..];
             let used = body.iter().rposition(|byte| *byte != 0).map_or(0, |last| last + 1);
             let image = Patch::Image { body: &body[..used] };
             self.buffers.redo.patch(record, image);
-            self.buffers.redo.patch(record, Patch::AS_ORIGIN);
+            self.buffers.redo.patch(record, Patch::ORIGIN_IMAGE_MARKER);
         } else if before == Lsn::ZERO && self.pool.begins() != Lsn::ZERO {
-            self.buffers.redo.patch(record, Patch::NOT_IN_ORIGIN);
+            self.buffers.redo.patch(record, Patch::NOT_IN_ORIGIN_MARKER);
         }
         self.held[h.0].record = Some(record);
         record
@@ -269,7 +269,7 @@ impl<'a> MiniTxn<'a> {
 
     /// Stages a full image of a page that is unchanged from the volume's origin, so that this volume's storage has it. A page that
     /// was never written also gets a record, because it would otherwise look like one that has yet to be copied.
-    pub fn bring(&mut self, h: PageHandle) {
+    pub fn copy_from_origin(&mut self, h: PageHandle) {
         if self.page_lsn(h) <= self.pool.begins() && self.held[h.0].record.is_none() {
             self.begin_record(h);
         }
@@ -306,11 +306,11 @@ impl<'a> MiniTxn<'a> {
         self.check_sizes()?;
         let needed = self.buffers.redo.max_log_bytes() as u64;
         if needed > log.bytes() {
-            return Err(Stop::NeedLog(needed));
+            return Err(StepInterruption::NeedLog(needed));
         }
         let store = self.pool.store();
         let Some(reservation) = log.take() else {
-            return Err(Stop::NeedLog(needed));
+            return Err(StepInterruption::NeedLog(needed));
         };
         let lsn = store.append(reservation, &mut self.buffers.redo, on_lsn);
         self.apply();
@@ -338,7 +338,7 @@ impl<'a> MiniTxn<'a> {
             for patch in Patches::new(&change.patches).flatten() {
                 patch.apply(target, change.lsn);
             }
-            page::stamp(target, change.page, change.lsn);
+            page::set_lsn_and_id(target, change.page, change.lsn);
         }
     }
 }

@@ -16,7 +16,7 @@ use crate::buffer::{BufferPool, Step, StorageError};
 use crate::mtr::{MiniTxn, PageHandle};
 
 /// The offset of the page type byte in every engine page.
-pub const PAGE_TYPE: usize = sextant_layout::node::PAGE_TYPE;
+pub const PAGE_TYPE: usize = sextant_layout::node::PAGE_TYPE_OFFSET;
 
 /// The values of the page type byte at [`PAGE_TYPE`].
 pub mod page_type {
@@ -27,7 +27,7 @@ pub mod page_type {
     /// A trunk page of the free list.
     pub const TRUNK: u8 = 2;
     /// A node of a B+tree.
-    pub const TREE: u8 = sextant_layout::node::TREE;
+    pub const TREE: u8 = sextant_layout::node::PAGE_TYPE_BTREE;
     /// A former B+tree node that was removed from its tree.
     pub const DEAD: u8 = 4;
     /// The first of the page types that belong to the transaction layer.
@@ -37,17 +37,17 @@ pub mod page_type {
 pub(crate) const CONTROL: PageId = PageId(0);
 const MAGIC: [u8; 8] = *b"SEXTANT1";
 /// The page format version of a new volume.
-pub const FORMAT: u32 = 1;
+pub const INITIAL_FORMAT_VERSION: u32 = 1;
 /// The format version of a volume with inverted (GIN) indexes, which older builds would not maintain.
-pub const WITH_INVERTED: u32 = 2;
+pub const FORMAT_WITH_GIN: u32 = 2;
 /// The format version of a volume with full-text or trigram GIN indexes, or with table inheritance.
-pub const WITH_WORDS: u32 = 3;
+pub const FORMAT_WITH_TEXT_SEARCH: u32 = 3;
 /// The format version of a volume with several databases. Older builds would write to it as if it had only one.
-pub const WITH_DATABASES: u32 = 4;
+pub const FORMAT_WITH_DATABASES: u32 = 4;
 /// The format version of a volume with ICU collations. Builds that know only byte order would not find its index entries.
-pub const WITH_COLLATIONS: u32 = 5;
+pub const FORMAT_WITH_COLLATIONS: u32 = 5;
 /// The format version of a volume with large objects, or with other catalog objects that earlier builds would lose.
-pub const WITH_LARGE_OBJECTS: u32 = 6;
+pub const FORMAT_WITH_LARGE_OBJECTS: u32 = 6;
 
 const FORMAT_AT: usize = 28;
 const MAGIC_AT: usize = 32;
@@ -62,7 +62,7 @@ pub(crate) const TRUNK_PAGES_AT: usize = 48;
 /// The number of page numbers that one trunk page holds.
 pub const TRUNK_CAPACITY: usize = (PAGE_SIZE - TRUNK_PAGES_AT) / 8;
 /// The number of free pages that are prefetched together.
-const FREE_AHEAD: usize = 32;
+const FREE_PAGE_PREFETCH_COUNT: usize = 32;
 
 pub(crate) fn u64_at(page: &[u8; PAGE_SIZE], at: usize) -> u64 {
     let mut raw = [0; 8];
@@ -72,9 +72,9 @@ pub(crate) fn u64_at(page: &[u8; PAGE_SIZE], at: usize) -> u64 {
 
 /// The 32 named root slots in the control page. Each holds a number that belongs to one part of the engine.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Roots;
+pub struct RootSlots;
 
-impl Roots {
+impl RootSlots {
     /// The slot for the root page of the catalog.
     pub const CATALOG: usize = 0;
     /// The slot for the commit table's directory.
@@ -95,28 +95,28 @@ impl Roots {
     pub const COUNT: usize = 32;
 
     fn at(slot: usize) -> usize {
-        assert!(slot < Roots::COUNT, "there are {} root slots", Roots::COUNT);
+        assert!(slot < RootSlots::COUNT, "there are {} root slots", RootSlots::COUNT);
         ROOTS_AT + 8 * slot
     }
 
     /// Reads a slot, which is 0 if it was never set.
     ///
     /// # Panics
-    /// When `slot` is not below [`Roots::COUNT`].
+    /// When `slot` is not below [`RootSlots::COUNT`].
     pub fn get(pool: &BufferPool, slot: usize) -> Step<u64> {
         let page = pool.read(CONTROL)?;
         check(&page)?;
-        Ok(u64_at(&page, Roots::at(slot)))
+        Ok(u64_at(&page, RootSlots::at(slot)))
     }
 
     /// Sets a slot. Latches the control page until commit.
     ///
     /// # Panics
-    /// As [`Roots::get`].
+    /// As [`RootSlots::get`].
     pub fn set(mtr: &mut MiniTxn<'_>, slot: usize, value: u64) -> Step<()> {
         let control = mtr.latch(CONTROL)?;
         check(mtr.bytes(control))?;
-        mtr.set(control, Roots::at(slot), &value.to_le_bytes());
+        mtr.set(control, RootSlots::at(slot), &value.to_le_bytes());
         Ok(())
     }
 }
@@ -186,7 +186,7 @@ pub async fn copy_origin_pages(
     for page in (from.0..end).map(PageId) {
         let bring = |mtr: &mut MiniTxn<'_>| {
             let page = mtr.latch(page)?;
-            mtr.bring(page);
+            mtr.copy_from_origin(page);
             Ok(())
         };
         pool.write(bring).await?;
@@ -196,8 +196,8 @@ pub async fn copy_origin_pages(
 
 /// Prefetches the free pages that will be allocated next. A previously used page must be read before it is reused, and reading
 /// them one at a time takes longer than filling them. Call it before allocating `soon` pages.
-pub async fn read_free(pool: &BufferPool, soon: usize) -> Result<(), StorageError> {
-    let pages = pool.run(|| next_free(pool, FREE_AHEAD)).await?;
+pub async fn prefetch_free_pages(pool: &BufferPool, soon: usize) -> Result<(), StorageError> {
+    let pages = pool.run(|| next_free(pool, FREE_PAGE_PREFETCH_COUNT)).await?;
     if pages.iter().take(soon).all(|page| pool.read_resident(*page).is_some()) {
         return Ok(());
     }
@@ -245,10 +245,10 @@ fn format_step(mtr: &mut MiniTxn<'_>) -> Step<bool> {
     body[0] = page_type::CONTROL;
     let mut put =
         |at: usize, bytes: &[u8]| body[at - PAGE_TYPE..at - PAGE_TYPE + bytes.len()].copy_from_slice(bytes);
-    put(FORMAT_AT, &FORMAT.to_le_bytes());
+    put(FORMAT_AT, &INITIAL_FORMAT_VERSION.to_le_bytes());
     put(MAGIC_AT, &MAGIC);
     put(NEXT_AT, &1u64.to_le_bytes());
-    mtr.image(control, &body);
+    mtr.set_image(control, &body);
     Ok(true)
 }
 
@@ -261,8 +261,8 @@ fn check(page: &[u8; PAGE_SIZE]) -> Result<(), StorageError> {
         return corrupt("it is not a control page");
     }
     match format_of(page) {
-        FORMAT..=WITH_LARGE_OBJECTS => Ok(()),
-        found => Err(StorageError::Format { found, known: WITH_LARGE_OBJECTS }),
+        INITIAL_FORMAT_VERSION..=FORMAT_WITH_LARGE_OBJECTS => Ok(()),
+        found => Err(StorageError::Format { found, known: FORMAT_WITH_LARGE_OBJECTS }),
     }
 }
 
@@ -347,7 +347,7 @@ pub(crate) fn free(mtr: &mut MiniTxn<'_>, page: PageId) -> Step<()> {
         let mut body = [0; TRUNK_COUNT_AT - PAGE_TYPE];
         body[0] = page_type::TRUNK;
         body[TRUNK_NEXT_AT - PAGE_TYPE..].copy_from_slice(&space.trunk.to_le_bytes());
-        mtr.image(trunk, &body);
+        mtr.set_image(trunk, &body);
         space.trunk = page.0;
     }
     space.free += 1;
@@ -369,15 +369,31 @@ pub(crate) fn finish(mtr: &mut MiniTxn<'_>) {
 }
 
 // Names that release 0.2.0 exported.
+#[deprecated(since = "0.3.0", note = "renamed to `FORMAT_WITH_COLLATIONS`")]
+pub use self::FORMAT_WITH_COLLATIONS as WITH_COLLATIONS;
+#[deprecated(since = "0.3.0", note = "renamed to `FORMAT_WITH_DATABASES`")]
+pub use self::FORMAT_WITH_DATABASES as WITH_DATABASES;
+#[deprecated(since = "0.3.0", note = "renamed to `FORMAT_WITH_GIN`")]
+pub use self::FORMAT_WITH_GIN as WITH_INVERTED;
+#[deprecated(since = "0.3.0", note = "renamed to `FORMAT_WITH_LARGE_OBJECTS`")]
+pub use self::FORMAT_WITH_LARGE_OBJECTS as WITH_LARGE_OBJECTS;
+#[deprecated(since = "0.3.0", note = "renamed to `FORMAT_WITH_TEXT_SEARCH`")]
+pub use self::FORMAT_WITH_TEXT_SEARCH as WITH_WORDS;
+#[deprecated(since = "0.3.0", note = "renamed to `INITIAL_FORMAT_VERSION`")]
+pub use self::INITIAL_FORMAT_VERSION as FORMAT;
+#[deprecated(since = "0.3.0", note = "renamed to `RootSlots`")]
+pub use self::RootSlots as Roots;
 #[deprecated(since = "0.3.0", note = "renamed to `copy_origin_pages`")]
 pub use self::copy_origin_pages as bring_pages;
+#[deprecated(since = "0.3.0", note = "renamed to `prefetch_free_pages`")]
+pub use self::prefetch_free_pages as read_free;
 
 #[cfg(test)]
 mod tests {
     use sextant_volume::memory::MemoryStore;
 
     use super::*;
-    use crate::buffer::Stop;
+    use crate::buffer::StepInterruption;
     use crate::testing::free_pages;
 
     async fn pool() -> std::sync::Arc<BufferPool> {
@@ -394,7 +410,7 @@ mod tests {
         for n in 1..=many {
             let take = |mtr: &mut MiniTxn<'_>| {
                 let h = mtr.allocate()?;
-                mtr.image(h, b"x");
+                mtr.set_image(h, b"x");
                 Ok(mtr.page(h))
             };
             assert_eq!(pool.write(take).await.unwrap().0, PageId(n));
@@ -411,7 +427,7 @@ mod tests {
                 let mut pages = Vec::new();
                 for _ in 0..3 {
                     let h = mtr.allocate()?;
-                    mtr.image(h, b"y");
+                    mtr.set_image(h, b"y");
                     pages.push(mtr.page(h));
                 }
                 mtr.free(pages.remove(1))?;
@@ -429,12 +445,19 @@ mod tests {
     #[tokio::test]
     async fn a_volume_of_a_later_format_is_refused_by_name() {
         let pool = pool().await;
-        let known = [WITH_LARGE_OBJECTS, WITH_COLLATIONS, WITH_DATABASES, WITH_WORDS, WITH_INVERTED, FORMAT];
+        let known = [
+            FORMAT_WITH_LARGE_OBJECTS,
+            FORMAT_WITH_COLLATIONS,
+            FORMAT_WITH_DATABASES,
+            FORMAT_WITH_TEXT_SEARCH,
+            FORMAT_WITH_GIN,
+            INITIAL_FORMAT_VERSION,
+        ];
         for version in known {
             raise_format(&pool, version).await.unwrap();
             assert!(!format_if_new(&pool).await.unwrap());
         }
-        raise_format(&pool, WITH_LARGE_OBJECTS + 1).await.unwrap();
+        raise_format(&pool, FORMAT_WITH_LARGE_OBJECTS + 1).await.unwrap();
         let refused = format_if_new(&pool).await.unwrap_err();
         assert!(matches!(refused, StorageError::Format { found: 7, known: 6 }), "{refused}");
     }
@@ -442,20 +465,20 @@ mod tests {
     #[tokio::test]
     async fn roots_are_kept() {
         let pool = pool().await;
-        pool.write(|mtr| Roots::set(mtr, Roots::UNDO, 77)).await.unwrap();
-        assert_eq!(pool.run(|| Roots::get(&pool, Roots::UNDO)).await.unwrap(), 77);
-        assert_eq!(pool.run(|| Roots::get(&pool, Roots::COUNT - 1)).await.unwrap(), 0);
+        pool.write(|mtr| RootSlots::set(mtr, RootSlots::UNDO, 77)).await.unwrap();
+        assert_eq!(pool.run(|| RootSlots::get(&pool, RootSlots::UNDO)).await.unwrap(), 77);
+        assert_eq!(pool.run(|| RootSlots::get(&pool, RootSlots::COUNT - 1)).await.unwrap(), 0);
     }
 
     #[tokio::test]
     async fn a_volume_of_something_else_is_refused() {
         let pool = BufferPool::new(MemoryStore::new(), 1 << 20).unwrap();
-        let unformatted = pool.run(|| Roots::get(&pool, 0)).await;
+        let unformatted = pool.run(|| RootSlots::get(&pool, 0)).await;
         assert!(matches!(unformatted, Err(StorageError::Corrupt { .. })));
         let write = |mtr: &mut MiniTxn<'_>| {
             let h = mtr.latch(CONTROL)?;
-            mtr.image(h, b"\x09not ours");
-            Ok::<(), Stop>(())
+            mtr.set_image(h, b"\x09not ours");
+            Ok::<(), StepInterruption>(())
         };
         pool.write(write).await.unwrap();
         assert!(matches!(format_if_new(&pool).await, Err(StorageError::Corrupt { .. })));

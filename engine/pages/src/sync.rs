@@ -11,4 +11,4 @@ pub(crate) use parking_lot::{Mutex, MutexGuard, RawRwLock};
 pub(crate) use tokio::task::yield_now;
 pub(crate) use tokio::time::{sleep, timeout};
 
-pub(crate) use crate::waits::Wait;
+pub(crate) use crate::waits::WaitTimer;

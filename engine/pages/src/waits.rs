@@ -7,18 +7,18 @@ use std::time::{Duration, Instant};
 
 /// A session's cumulative wait times.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-pub struct Waited {
+pub struct WaitTimes {
     /// The time spent waiting for pages that were not in the cache.
     pub pages: Duration,
     /// The time spent waiting for locks and for other transactions to end.
     pub locks: Duration,
 }
 
-impl Waited {
+impl WaitTimes {
     /// Returns the wait times accumulated since `before`.
     #[must_use]
-    pub fn since(self, before: Waited) -> Waited {
-        Waited {
+    pub fn since(self, before: WaitTimes) -> WaitTimes {
+        WaitTimes {
             pages: self.pages.saturating_sub(before.pages),
             locks: self.locks.saturating_sub(before.locks),
         }
@@ -26,42 +26,42 @@ impl Waited {
 }
 
 tokio::task_local! {
-    static WAITED: Cell<Waited>;
+    static WAITED: Cell<WaitTimes>;
 }
 
 /// Runs a session's future and accumulates its wait times.
-pub async fn counted<T>(session: impl Future<Output = T>) -> T {
+pub async fn track_wait_times<T>(session: impl Future<Output = T>) -> T {
     WAITED.scope(Cell::default(), session).await
 }
 
 /// Returns the wait times of the current task's session, or zeros outside a session.
 #[must_use]
-pub fn so_far() -> Waited {
+pub fn session_wait_times() -> WaitTimes {
     WAITED.try_with(Cell::get).unwrap_or_default()
 }
 
 /// A guard that counts the time until it is dropped as a wait.
 #[derive(Debug)]
-pub struct Wait {
+pub struct WaitTimer {
     since: Instant,
-    add: fn(&mut Waited, Duration),
+    add: fn(&mut WaitTimes, Duration),
 }
 
-impl Wait {
+impl WaitTimer {
     /// Starts timing a wait for a page.
     #[must_use]
-    pub fn for_page() -> Wait {
-        Wait { since: Instant::now(), add: |waited, time| waited.pages += time }
+    pub fn for_page() -> WaitTimer {
+        WaitTimer { since: Instant::now(), add: |waited, time| waited.pages += time }
     }
 
     /// Starts timing a wait for a lock.
     #[must_use]
-    pub fn for_lock() -> Wait {
-        Wait { since: Instant::now(), add: |waited, time| waited.locks += time }
+    pub fn for_lock() -> WaitTimer {
+        WaitTimer { since: Instant::now(), add: |waited, time| waited.locks += time }
     }
 }
 
-impl Drop for Wait {
+impl Drop for WaitTimer {
     fn drop(&mut self) {
         // Background tasks have no session, so their waits are not counted.
         let _ = WAITED.try_with(|cell| {
@@ -72,25 +72,35 @@ impl Drop for Wait {
     }
 }
 
+// Names that release 0.2.0 exported.
+#[deprecated(since = "0.3.0", note = "renamed to `WaitTimer`")]
+pub use self::WaitTimer as Wait;
+#[deprecated(since = "0.3.0", note = "renamed to `WaitTimes`")]
+pub use self::WaitTimes as Waited;
+#[deprecated(since = "0.3.0", note = "renamed to `session_wait_times`")]
+pub use self::session_wait_times as so_far;
+#[deprecated(since = "0.3.0", note = "renamed to `track_wait_times`")]
+pub use self::track_wait_times as counted;
+
 #[cfg(test)]
 mod tests {
     use super::*;
 
     #[tokio::test]
     async fn waits_are_counted_for_the_session_they_are_in() {
-        let wait = async |wait: fn() -> Wait| {
+        let wait = async |wait: fn() -> WaitTimer| {
             let _waits = wait();
             tokio::time::sleep(Duration::from_millis(5)).await;
         };
-        let session = counted(async {
-            wait(Wait::for_page).await;
-            let before = so_far();
-            wait(Wait::for_lock).await;
-            (before, so_far().since(before))
+        let session = track_wait_times(async {
+            wait(WaitTimer::for_page).await;
+            let before = session_wait_times();
+            wait(WaitTimer::for_lock).await;
+            (before, session_wait_times().since(before))
         });
-        let ((first, second), ()) = tokio::join!(session, wait(Wait::for_page));
+        let ((first, second), ()) = tokio::join!(session, wait(WaitTimer::for_page));
         assert!(first.pages >= Duration::from_millis(5) && first.locks.is_zero(), "{first:?}");
         assert!(second.locks >= Duration::from_millis(5) && second.pages.is_zero(), "{second:?}");
-        assert_eq!(so_far(), Waited::default(), "no session");
+        assert_eq!(session_wait_times(), WaitTimes::default(), "no session");
     }
 }

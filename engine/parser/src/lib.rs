@@ -30,23 +30,23 @@ pub use walk::{Node, walk_expression, walk_query, walk_statement};
 
 /// A parsed statement and its byte range in the source.
 #[derive(Debug, Clone, PartialEq)]
-pub struct Parsed {
+pub struct SpannedStatement {
     pub statement: ast::Statement,
     /// The statement's byte range in the source, from its first token to its last, without the semicolon.
     pub text: Range<usize>,
 }
 
 /// Parses all statements in `text`. Empty statements, as in `;;`, are skipped.
-pub fn parse(text: &str) -> Result<Vec<Parsed>, SyntaxError> {
+pub fn parse(text: &str) -> Result<Vec<SpannedStatement>, SyntaxError> {
     statements(text, false)
 }
 
 /// Like [`parse`], but plain strings have backslash escapes (`'it\'s'`), as with `standard_conforming_strings = off`.
-pub fn parse_with_backslashes(text: &str) -> Result<Vec<Parsed>, SyntaxError> {
+pub fn parse_with_backslashes(text: &str) -> Result<Vec<SpannedStatement>, SyntaxError> {
     statements(text, true)
 }
 
-fn statements(text: &str, backslashes: bool) -> Result<Vec<Parsed>, SyntaxError> {
+fn statements(text: &str, backslashes: bool) -> Result<Vec<SpannedStatement>, SyntaxError> {
     read_with(text, backslashes, |p| {
         let mut statements = Vec::new();
         loop {
@@ -57,7 +57,10 @@ fn statements(text: &str, backslashes: bool) -> Result<Vec<Parsed>, SyntaxError>
             let start = p.next_token_position();
             let statement = p.toplevel_statement()?;
             let start_byte = start.0 as usize;
-            statements.push(Parsed { statement, text: start_byte..start_byte + p.text_from(start).len() });
+            statements.push(SpannedStatement {
+                statement,
+                text: start_byte..start_byte + p.text_from(start).len(),
+            });
             if !p.is_end() && !p.is_sign(Sign::Semicolon) {
                 return Err(p.unexpected());
             }
@@ -103,3 +106,7 @@ fn read_with<'a, T>(
     }
     parser.deferred_error.map_or(Ok(tree), |error| Err(*error))
 }
+
+// Names that release 0.2.0 exported.
+#[deprecated(since = "0.3.0", note = "renamed to `SpannedStatement`")]
+pub use self::SpannedStatement as Parsed;

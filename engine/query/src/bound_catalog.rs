@@ -4,7 +4,7 @@ use std::ops::Deref;
 use std::sync::Arc;
 
 use sextant_catalog::query_layer::{BoundRowExpr, QueryLayer, RowExpr, SystemView};
-use sextant_catalog::{Catalog, CatalogSnapshot, ColumnInfo, quoted, stored_expr};
+use sextant_catalog::{Catalog, CatalogSnapshot, ColumnInfo, quote_if_needed, stored_expr};
 use sextant_parser::ast::Query;
 use sextant_redo::Lsn;
 use sextant_tables::txn::TransactionSystem;
@@ -27,8 +27,8 @@ impl BoundCatalog {
     }
 
     /// Opens the catalog of a replica as of `at`.
-    pub async fn follow(system: Arc<TransactionSystem>, at: Lsn) -> SqlResult<BoundCatalog> {
-        Catalog::follow(system, at, &Builtins).await.map(BoundCatalog)
+    pub async fn open_replica(system: Arc<TransactionSystem>, at: Lsn) -> SqlResult<BoundCatalog> {
+        Catalog::open_replica(system, at, &Builtins).await.map(BoundCatalog)
     }
 }
 
@@ -53,11 +53,13 @@ impl QueryLayer for Builtins {
     ) -> SqlResult<BoundRowExpr> {
         let types = Arc::new(view.without_relations());
         let mut binder = Binder::detached(&DETACHED_SESSION, types.clone());
-        let (expr, ty) =
-            binder.row_expression(&stored_expr::expression(text)?, &Scope::of_columns(columns, table, 0))?;
+        let (expr, ty) = binder.row_expression(
+            &stored_expr::parse_stored_expression(text)?,
+            &Scope::of_columns(columns, table, 0),
+        )?;
         let ty = binder.with_default_collation(ty)?;
         let mut inputs = Vec::new();
-        expr.columns(&mut inputs);
+        expr.collect_columns(&mut inputs);
         inputs.sort_unstable();
         inputs.dedup();
         let cx = EvalCx::detached(&DETACHED_SESSION).with_view(&types);
@@ -71,7 +73,7 @@ impl QueryLayer for Builtins {
         ty: SqlType,
         view: &Arc<CatalogSnapshot>,
     ) -> SqlResult<Box<dyn RowExpr>> {
-        let call = stored_expr::expression(&format!("$1 {symbol} $2"))?;
+        let call = stored_expr::parse_stored_expression(&format!("$1 {symbol} $2"))?;
         let mut binder = Binder::detached(&DETACHED_SESSION, Arc::new(view.without_relations()));
         let (step, result) = binder.aggregate_support_call(&call, &[ty, ty])?;
         match result.oid {
@@ -102,8 +104,8 @@ impl QueryLayer for Builtins {
     }
 
     fn function_name(&self, oid: u32) -> Option<String> {
-        let trigger = SystemTrigger::name_of(oid).map(str::to_owned);
-        trigger.or_else(|| procedures::by_oid(oid).map(|procedure| quoted(&procedure.name)))
+        let trigger = SystemTrigger::name_by_oid(oid).map(str::to_owned);
+        trigger.or_else(|| procedures::by_oid(oid).map(|procedure| quote_if_needed(&procedure.name)))
     }
 
     fn function_signature(&self, oid: u32) -> Option<String> {

@@ -18,6 +18,7 @@ pub mod bind;
 mod bound_catalog;
 pub mod database;
 mod deparse;
+mod deprecated;
 mod encoding;
 pub mod expr;
 pub mod functions;
@@ -33,19 +34,19 @@ pub mod system;
 pub use bound_catalog::BoundCatalog;
 pub use database::OpenDatabase;
 pub use database::sessions::SessionSlot;
-pub use database::statement_stats::Statements;
+pub use database::statement_stats::StatementStatsTable;
 pub use encoding::CopyEncoding;
-pub use parse::{ExecutedWithin, parse, parse_with_backslashes};
-pub use session::audit::{AuditTrail, AuditedChange, ChangeClass, failed as audited_failure};
-pub use session::privileges::{checkpoint, may_connect};
-pub use session::roles::{Identity, Login, identity, login};
+pub use parse::{NestedExecute, parse, parse_with_backslashes};
+pub use session::audit::{AuditTrail, AuditedChange, ChangeClass, failure_outcome as audited_failure};
+pub use session::privileges::{check_connect_privilege, checkpoint};
+pub use session::roles::{Identity, LoginInfo, lookup_login, resolve_identity};
 pub use session::transaction_modes::{IsolationLevel, TransactionModes};
 pub use session::{
-    Channels, CursorInfo, Encryption, PreparedInfo, PreparedStatements, RowPlace, SessionContext,
-    SessionInfo, SessionSettings, SessionState, Sessions, SettingInfo,
+    CursorInfo, NotifyChannels, PreparedInfo, PreparedStatements, RowLocation, SessionContext, SessionInfo,
+    SessionSettings, SessionState, Sessions, SettingInfo, TlsInfo,
 };
 pub use statement::{
-    Column, ConstraintSettings, CopyFormat, CopySpec, CursorOptions, Notice, ParsedStatement, ReindexSpec,
-    Reindexed, StatementKind, VacuumSpec,
+    Column, ConstraintSettings, CopyFormat, CopySpec, CursorOptions, Notice, ParsedStatement,
+    ReindexObjectKind, ReindexSpec, StatementKind, VacuumSpec,
 };
 pub use system::{HostRule, HostRuleColumns};

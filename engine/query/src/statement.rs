@@ -8,7 +8,7 @@ use sextant_values::{SqlError, SqlType};
 
 use crate::bind::Variables;
 use crate::encoding::CopyEncoding;
-use crate::parse::ExecutedWithin;
+use crate::parse::NestedExecute;
 use crate::rewrite::RuleExpansion;
 use crate::session::transaction_modes::TransactionModes;
 
@@ -59,9 +59,9 @@ pub enum StatementKind {
     Call,
     /// A DO block.
     Do,
-    /// CREATE INDEX CONCURRENTLY: run by `sextant_sql::index_concurrently` in transactions of its own.
+    /// CREATE INDEX CONCURRENTLY: run by `sextant_sql::run_concurrent_index_ddl` in transactions of its own.
     CreateIndexConcurrently,
-    /// DROP INDEX CONCURRENTLY: run by `sextant_sql::index_concurrently` in transactions of its own.
+    /// DROP INDEX CONCURRENTLY: run by `sextant_sql::run_concurrent_index_ddl` in transactions of its own.
     DropIndexConcurrently,
     /// LOCK TABLE, which is allowed only inside a transaction block (25P01).
     Lock,
@@ -99,9 +99,9 @@ pub enum StatementKind {
     },
     /// SET TRANSACTION SNAPSHOT (session).
     SetSnapshot(String),
-    /// CREATE DATABASE: run by `sextant_sql::change_databases` in a transaction of its own.
+    /// CREATE DATABASE: run by `sextant_sql::create_or_drop_database` in a transaction of its own.
     CreateDatabase,
-    /// DROP DATABASE: run by `sextant_sql::change_databases` in a transaction of its own.
+    /// DROP DATABASE: run by `sextant_sql::create_or_drop_database` in a transaction of its own.
     DropDatabase,
     /// ALTER DATABASE name RENAME TO: run by `sextant_sql::rename_database`.
     RenameDatabase {
@@ -140,7 +140,7 @@ pub enum StatementKind {
         /// A SELECT that evaluates the arguments, if there are any.
         parameters: Option<Arc<ParsedStatement>>,
         /// The enclosing EXPLAIN or CREATE TABLE AS statement, if any.
-        within: Option<ExecutedWithin>,
+        within: Option<NestedExecute>,
     },
     /// DEALLOCATE name, or DEALLOCATE ALL for `None` (session).
     Deallocate(Option<String>),
@@ -177,21 +177,21 @@ pub enum StatementKind {
 impl StatementKind {
     /// Returns the statement's name for error messages if this kind always writes, regardless of its plan.
     #[must_use]
-    pub fn writing(&self) -> Option<&'static str> {
+    pub fn write_command_name(&self) -> Option<&'static str> {
         match self {
             StatementKind::Insert => Some("INSERT"),
             StatementKind::Update => Some("UPDATE"),
             StatementKind::Delete => Some("DELETE"),
             StatementKind::Merge => Some("MERGE"),
             StatementKind::Ddl => Some("a statement that changes the catalog"),
-            StatementKind::Explain(Some(runs)) => runs.writing(),
+            StatementKind::Explain(Some(runs)) => runs.write_command_name(),
             _ => None,
         }
     }
 
     /// Whether the statement is run by `sextant_sql::prepare` and `sextant_sql::execute`.
     #[must_use]
-    pub fn is_executed(&self) -> bool {
+    pub fn needs_executor(&self) -> bool {
         use StatementKind as K;
         matches!(
             self,
@@ -211,21 +211,21 @@ impl StatementKind {
 
     /// Returns the statement's name if it manages its own transactions, and so cannot run inside a transaction block.
     #[must_use]
-    pub fn own_transactions(&self) -> Option<&'static str> {
+    pub fn non_transactional_command_name(&self) -> Option<&'static str> {
         match self {
             StatementKind::Vacuum(spec) if spec.vacuum => Some("VACUUM"),
             StatementKind::CreateIndexConcurrently => Some("CREATE INDEX CONCURRENTLY"),
             StatementKind::DropIndexConcurrently => Some("DROP INDEX CONCURRENTLY"),
             StatementKind::CreateDatabase => Some("CREATE DATABASE"),
             StatementKind::DropDatabase => Some("DROP DATABASE"),
-            StatementKind::Reindex(spec) => spec.own_transactions(),
+            StatementKind::Reindex(spec) => spec.non_transactional_command_name(),
             _ => None,
         }
     }
 
     /// Whether the statement is allowed in a failed transaction block: COMMIT, ROLLBACK or ROLLBACK TO.
     #[must_use]
-    pub fn ends_transaction(&self) -> bool {
+    pub fn is_transaction_exit(&self) -> bool {
         use StatementKind as K;
         matches!(self, K::Commit { .. } | K::Rollback { .. } | K::RollbackTo(_))
     }
@@ -264,7 +264,7 @@ pub struct VacuumSpec {
 
 /// The kind of object that REINDEX applies to.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Reindexed {
+pub enum ReindexObjectKind {
     /// One index.
     Index,
     /// All indexes of a table.
@@ -281,7 +281,7 @@ pub enum Reindexed {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ReindexSpec {
     /// The kind of object that `name` refers to.
-    pub of: Reindexed,
+    pub of: ReindexObjectKind,
     /// CONCURRENTLY: run by `sextant_sql::reindex_concurrently` in transactions of its own.
     pub concurrently: bool,
     /// The object's optional schema and its name.
@@ -291,12 +291,14 @@ pub struct ReindexSpec {
 impl ReindexSpec {
     /// Returns the statement's name if it manages its own transactions, and so cannot run inside a transaction block.
     #[must_use]
-    pub fn own_transactions(&self) -> Option<&'static str> {
+    pub fn non_transactional_command_name(&self) -> Option<&'static str> {
         match self.of {
-            Reindexed::Schema => Some("REINDEX SCHEMA"),
-            Reindexed::Database => Some("REINDEX DATABASE"),
-            Reindexed::System => Some("REINDEX SYSTEM"),
-            Reindexed::Index | Reindexed::Table => self.concurrently.then_some("REINDEX CONCURRENTLY"),
+            ReindexObjectKind::Schema => Some("REINDEX SCHEMA"),
+            ReindexObjectKind::Database => Some("REINDEX DATABASE"),
+            ReindexObjectKind::System => Some("REINDEX SYSTEM"),
+            ReindexObjectKind::Index | ReindexObjectKind::Table => {
+                self.concurrently.then_some("REINDEX CONCURRENTLY")
+            }
         }
     }
 }
@@ -380,7 +382,7 @@ pub struct Notice {
 }
 
 impl Notice {
-    pub fn note(message: impl Into<String>) -> Notice {
+    pub fn new(message: impl Into<String>) -> Notice {
         Notice { severity: "NOTICE", fields: SqlError::new("00000", message) }
     }
 
@@ -388,7 +390,7 @@ impl Notice {
         Notice { severity: "WARNING", fields: SqlError::new("01000", message) }
     }
 
-    pub fn skipping(message: impl Into<String>) -> Notice {
+    pub fn already_exists(message: impl Into<String>) -> Notice {
         Notice { severity: "NOTICE", fields: SqlError::new("42P07", message) }
     }
 }

@@ -13,7 +13,7 @@ use super::bind::{Subquery, SubqueryKind, WorkingTable};
 use super::expr::Expr;
 use super::plan;
 use super::plan::{ExplainOutput, Plan};
-use crate::session::debug_switches::Rewrites;
+use crate::session::debug_switches::RewriteMode;
 
 /// A subquery with its plan.
 #[derive(Debug)]
@@ -41,12 +41,12 @@ pub struct CorrelatedSubquery {
     /// The working tables of enclosing recursive CTEs that the subquery reads. Its results are valid for only one of their
     /// iterations.
     pub outer_working_tables: Vec<Arc<WorkingTable>>,
-    rewrites: Rewrites,
+    rewrites: RewriteMode,
     planned: OnceLock<PlannedSubquery>,
 }
 
 impl CorrelatedSubquery {
-    pub fn new(bound: Subquery, rewrites: Rewrites) -> CorrelatedSubquery {
+    pub fn new(bound: Subquery, rewrites: RewriteMode) -> CorrelatedSubquery {
         let (is_volatile, working) = (bound.rel.is_volatile(), bound.rel.working_tables());
         CorrelatedSubquery {
             is_volatile,
@@ -63,7 +63,7 @@ impl CorrelatedSubquery {
 }
 
 impl PlannedSubquery {
-    pub fn new(bound: Subquery, rewrites: Rewrites) -> PlannedSubquery {
+    pub fn new(bound: Subquery, rewrites: RewriteMode) -> PlannedSubquery {
         let is_volatile = bound.rel.is_volatile();
         let plan = match (bound.kind, bound.rel.width()) {
             (SubqueryKind::Exists, width) => plan::plan_columns(bound.rel, vec![false; width], rewrites),
@@ -74,7 +74,7 @@ impl PlannedSubquery {
 
     /// Adds the subquery's plan to EXPLAIN output.
     pub fn explain(&self, n: usize, shown: &mut ExplainOutput<'_>) {
-        shown.subquery(n, self.identity_address(), &self.plan);
+        shown.add_init_plan(n, self.identity_address(), &self.plan);
     }
 
     /// Returns an address that identifies this subquery. It is that of a field, because the struct's own address may equal that of

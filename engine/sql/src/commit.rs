@@ -57,7 +57,7 @@ async fn set(
         constraints.push(None);
     }
     for constraint in constraints {
-        DeferredChecks::of(txn).set(constraint, settings.deferred);
+        DeferredChecks::for_transaction(txn).set_constraint_mode(constraint, settings.deferred);
     }
     if settings.deferred { Ok(()) } else { run_due_checks(db, ctx, txn, false).await }
 }

@@ -8,17 +8,17 @@ use sextant_catalog::{
 use sextant_executor::modify::bulk_insert;
 use sextant_executor::modify::constraints::check_not_null;
 use sextant_executor::modify::foreign_keys::AfterEventQueue;
-use sextant_executor::modify::leaves::{LeafTable, Leaves};
+use sextant_executor::modify::leaves::{LeafTable, TargetLeafTables};
 use sextant_executor::modify::moving::trigger_moved_row_error;
 use sextant_executor::modify::statement::end_statement;
 use sextant_executor::{EnforceConstraints, FireTriggers};
-use sextant_query::bind::{Binder, ForeignKeyGraph, RowConstraints, Scope, columns_named};
+use sextant_query::bind::{Binder, ForeignKeyGraph, RowConstraints, Scope, resolve_column_positions};
 use sextant_query::expr::{EvalCx, Expr};
 use sextant_query::statement::CopyFilter;
 use sextant_query::{Column, CopySpec, OpenDatabase, SessionContext};
 use sextant_tables::txn::{TableLock, Transaction};
 use sextant_values::{
-    Datum, Formatting, SqlError, SqlResult, SqlType, UserTypes, decode_binary, decode_text, sqlstate,
+    Datum, FormatContext, SqlError, SqlResult, SqlType, UserTypes, decode_binary, decode_text, sqlstate,
 };
 use sextant_volume::BoxFuture;
 
@@ -53,7 +53,7 @@ struct Batch {
 pub struct CopyIn {
     db: Arc<OpenDatabase>,
     ctx: SessionContext,
-    table: Arc<TableInfo>,
+    table_name: Arc<TableInfo>,
     targets: Vec<usize>,
     columns: Vec<Column>,
     /// The user-defined types of the copied columns.
@@ -63,11 +63,11 @@ pub struct CopyIn {
     /// The WHERE condition.
     filter: Option<Expr>,
     /// The string that represents NULL. The next two fields hold the FORCE_NULL and FORCE_NOT_NULL options for each column.
-    null: String,
+    null_string: String,
     force_null: Vec<bool>,
     force_not_null: Vec<bool>,
     rules: RowConstraints,
-    leaves: Leaves,
+    leaves: TargetLeafTables,
     referential: ForeignKeyGraph,
     /// The NOT NULL columns, if rows need no other check. `Some` enables the fast path.
     plain: Option<Vec<usize>>,
@@ -121,8 +121,8 @@ impl CopyIn {
             let parts = view.partitions(&table);
             let mut binder = Binder::new(db, ctx, view, &[])?;
             let rules = binder.row_constraints(&table)?;
-            let leaves = Leaves::new(binder.leaves(&table, parts.clone())?);
-            let defaults = binder.copy_defaults(&table, &targets)?;
+            let leaves = TargetLeafTables::new(binder.bind_leaf_tables(&table, parts.clone())?);
+            let defaults = binder.bind_copy_defaults(&table, &targets)?;
             let referential = binder.foreign_key_graph(&table, parts.as_deref())?;
             let filter =
                 spec.filter.as_ref().map(|filter| condition(&mut binder, &table, filter)).transpose()?;
@@ -150,7 +150,7 @@ impl CopyIn {
                     .await?;
             }
             let view = db.catalog.view(Some(txn));
-            let user_types = UserTypes::needed(
+            let user_types = UserTypes::collect_from(
                 targets.iter().map(|n| table.columns[*n].ty),
                 &NameResolver::new(Some(&view), &ctx.session().search_path),
             );
@@ -162,7 +162,7 @@ impl CopyIn {
                     filter.is_none() && defaults.is_empty(),
                 ),
                 filter,
-                null: spec.null.clone(),
+                null_string: spec.null.clone(),
                 force_null: forced(&table, &columns, &spec.force_null, "FORCE_NULL")?,
                 force_not_null: forced(&table, &columns, &spec.force_not_null, "FORCE_NOT_NULL")?,
                 number: 0,
@@ -172,7 +172,7 @@ impl CopyIn {
                 ctx: ctx.with_catalog(view.clone()),
                 batches: empty(&leaves),
                 waiting: 0,
-                table,
+                table_name: table,
                 targets,
                 columns,
                 defaults,
@@ -194,19 +194,19 @@ impl CopyIn {
 
     /// Returns the name of the target table.
     #[must_use]
-    pub fn table(&self) -> &str {
-        &self.table.name
+    pub fn table_name(&self) -> &str {
+        &self.table_name.name
     }
 
     /// Returns the string that represents NULL.
     #[must_use]
-    pub fn null(&self) -> &str {
-        &self.null
+    pub fn null_string(&self) -> &str {
+        &self.null_string
     }
 
     /// Returns the part of the input that the last error refers to.
     #[must_use]
-    pub fn place(&self) -> CopyErrorLocation {
+    pub fn error_location(&self) -> CopyErrorLocation {
         self.error_location
     }
 
@@ -217,17 +217,17 @@ impl CopyIn {
     }
 
     /// Parses a text-format row for [`CopyIn::push_row`]. Expects one field for each of [`CopyIn::columns`], with `None` for NULL.
-    pub fn read_text<'f>(
+    pub fn parse_text_row<'f>(
         &mut self,
         fields: impl ExactSizeIterator<Item = Option<&'f str>>,
     ) -> SqlResult<Vec<Datum>> {
-        let mut row = vec![Datum::Null; self.table.columns.len()];
+        let mut row = vec![Datum::Null; self.table_name.columns.len()];
         self.read_fields(fields, &mut row).map(|()| row)
     }
 
     /// Parses and buffers a text-format row synchronously. Returns false, and does nothing, if rows need more than parsing and NOT
     /// NULL checks. The caller must check [`CopyIn::is_full`] after each row.
-    pub fn add_text<'f>(
+    pub fn try_push_text_row<'f>(
         &mut self,
         fields: impl ExactSizeIterator<Item = Option<&'f str>>,
     ) -> SqlResult<bool> {
@@ -236,12 +236,12 @@ impl CopyIn {
         let mut bytes = 0;
         let added = rows.push_with(|data| {
             let start = data.len();
-            data.resize(start + self.table.columns.len(), Datum::Null);
+            data.resize(start + self.table_name.columns.len(), Datum::Null);
             self.read_fields(fields, &mut data[start..])?;
             self.error_location = CopyErrorLocation::Row;
-            bytes = data[start..].iter().map(Datum::string_bytes).sum();
+            bytes = data[start..].iter().map(Datum::heap_bytes).sum();
             match not_null.iter().any(|n| data[start + n].is_null()) {
-                true => Err(check_not_null(&self.table, &data[start..]).err().unwrap_or_else(no_null)),
+                true => Err(check_not_null(&self.table_name, &data[start..]).err().unwrap_or_else(no_null)),
                 false => Ok(true),
             }
         });
@@ -284,8 +284,8 @@ impl CopyIn {
                 return Err(SqlError::new(sqlstate::BAD_COPY_FORMAT, message));
             };
             match field {
-                None if self.force_not_null[n] => field = Some(&self.null),
-                Some(text) if self.force_null[n] && text == self.null => field = None,
+                None if self.force_not_null[n] => field = Some(&self.null_string),
+                Some(text) if self.force_null[n] && text == self.null_string => field = None,
                 _ => {}
             }
             self.error_location = CopyErrorLocation::Column(n);
@@ -301,7 +301,7 @@ impl CopyIn {
         decode_binary(bytes, column.ty, &self.formatting())
     }
 
-    fn formatting(&self) -> Formatting<'_> {
+    fn formatting(&self) -> FormatContext<'_> {
         self.ctx.formatting(&self.user_types)
     }
 
@@ -312,13 +312,13 @@ impl CopyIn {
     }
 
     /// Adds a row of already decoded values (binary format).
-    pub async fn push(&mut self, txn: &mut Transaction, values: Vec<Datum>) -> SqlResult<()> {
+    pub async fn push_decoded_values(&mut self, txn: &mut Transaction, values: Vec<Datum>) -> SqlResult<()> {
         self.error_location = CopyErrorLocation::Row;
         if values.len() != self.targets.len() {
             let message = "a COPY row does not have the right number of columns";
             return Err(SqlError::new(sqlstate::BAD_COPY_FORMAT, message));
         }
-        let mut row = vec![Datum::Null; self.table.columns.len()];
+        let mut row = vec![Datum::Null; self.table_name.columns.len()];
         for (n, value) in self.targets.iter().zip(values) {
             row[*n] = value;
         }
@@ -329,7 +329,7 @@ impl CopyIn {
     pub async fn push_row(&mut self, txn: &mut Transaction, row: Vec<Datum>) -> SqlResult<()> {
         self.error_location = CopyErrorLocation::Row;
         let Some((leaf, row)) = self.complete_row(txn, row).await? else { return Ok(()) };
-        self.bytes += row.iter().map(Datum::string_bytes).sum::<usize>();
+        self.bytes += row.iter().map(Datum::heap_bytes).sum::<usize>();
         self.batches[leaf].rows.push(row);
         self.batches[leaf].numbers.push(self.number);
         self.waiting += 1;
@@ -359,7 +359,7 @@ impl CopyIn {
             }
             self.filter.as_ref().map_or(Ok(true), |filter| filter.is_true(&row, eval))
         };
-        if !cx.compute(&mut asked).await? {
+        if !cx.eval_with_retry(&mut asked).await? {
             return Ok(None);
         }
         let mut at = self.leaves.route(&row)?;
@@ -369,7 +369,7 @@ impl CopyIn {
             let own = self.leaves.get(at).to_leaf_layout(&row).into_owned();
             let seen = triggers.before_row(TriggerEventSet::INSERT, None, Some(own), None, &mut cx).await?;
             let Some(seen) = seen else { return Ok(None) };
-            if !self.leaves.still_belongs(at, &seen)? {
+            if !self.leaves.is_row_in_partition(at, &seen)? {
                 return Err(trigger_moved_row_error(triggers, &self.leaves.get(at).table, &seen));
             }
             (at, row) = self
@@ -406,7 +406,7 @@ impl CopyIn {
             }
             self.keys.has_child_tables = self.leaves.has_child_tables();
             for row in rows.rows() {
-                let triggers = self.referential.triggers.get(&self.table.oid);
+                let triggers = self.referential.triggers.get(&self.table_name.oid);
                 self.keys.record_transition_row(triggers, &self.leaves, None, Some((n, row)));
                 self.keys.record_row_change(&self.referential, leaf.table.oid, None, Some(row))?;
             }
@@ -417,7 +417,7 @@ impl CopyIn {
 
     /// Returns the outcome of the COPY after the last row was added or failed. An error in a previously written row takes
     /// precedence over `result`.
-    pub fn close<'a>(
+    pub fn resolve_outcome<'a>(
         &'a mut self,
         txn: &'a mut Transaction,
         result: SqlResult<()>,
@@ -443,13 +443,13 @@ impl CopyIn {
         let mut cx = plain_cx(&self.db, &self.ctx, txn, &snapshot);
         let moved = self.keys.transition_tables.clone();
         end_statement(self.keys, &self.referential, &mut cx).await?;
-        if let Some(triggers) = self.referential.triggers.get(&self.table.oid) {
+        if let Some(triggers) = self.referential.triggers.get(&self.table_name.oid) {
             triggers
                 .statement(TriggerFiringTime::After, TriggerEventSet::INSERT, None, moved.as_deref(), &mut cx)
                 .await?;
         }
-        if let Some(view) = self.ctx.view() {
-            self.db.catalog.check_not_altered_in_use(txn, view, std::iter::once(self.table.oid))?;
+        if let Some(view) = self.ctx.catalog_snapshot() {
+            self.db.catalog.check_not_altered_in_use(txn, view, std::iter::once(self.table_name.oid))?;
         }
         Ok(self.count)
     }
@@ -457,7 +457,7 @@ impl CopyIn {
 
 /// Returns the NOT NULL columns if rows need no other check and no computed value.
 fn fast_path_not_null_columns(
-    leaves: &Leaves,
+    leaves: &TargetLeafTables,
     rules: &RowConstraints,
     referential: &ForeignKeyGraph,
     is_whole: bool,
@@ -482,7 +482,7 @@ fn no_null() -> SqlError {
     SqlError::internal("COPY found a null value in a NOT NULL column")
 }
 
-fn empty(leaves: &Leaves) -> Vec<Batch> {
+fn empty(leaves: &TargetLeafTables) -> Vec<Batch> {
     let batch =
         |leaf: &LeafTable| Batch { rows: RowBatch::new(leaf.table.columns.len()), numbers: Vec::new() };
     leaves.all().iter().map(batch).collect()
@@ -490,7 +490,7 @@ fn empty(leaves: &Leaves) -> Vec<Batch> {
 
 /// Returns the columns to copy: the listed ones, or by default all that are not generated.
 fn targets(table: &TableInfo, named: &[String]) -> SqlResult<Vec<usize>> {
-    let mut targets = columns_named(table, named)?;
+    let mut targets = resolve_column_positions(table, named)?;
     if let Some(n) = targets.iter().find(|n| table.columns[**n].generated && !named.is_empty()) {
         let message = format!("column \"{}\" is a generated column", table.columns[*n].name);
         return Err(SqlError::new(sqlstate::INVALID_COLUMN_REFERENCE, message)
@@ -502,7 +502,7 @@ fn targets(table: &TableInfo, named: &[String]) -> SqlResult<Vec<usize>> {
 
 /// Returns, for each copied column, whether `option` (FORCE_NULL or FORCE_NOT_NULL) lists it.
 fn forced(table: &TableInfo, columns: &[Column], named: &[String], option: &str) -> SqlResult<Vec<bool>> {
-    columns_named(table, named)?;
+    resolve_column_positions(table, named)?;
     if let Some(name) = named.iter().find(|name| !columns.iter().any(|column| column.name == **name)) {
         let message = format!("{option} column \"{name}\" not referenced by COPY");
         return Err(SqlError::new(sqlstate::INVALID_COLUMN_REFERENCE, message));
@@ -512,7 +512,7 @@ fn forced(table: &TableInfo, columns: &[Column], named: &[String], option: &str)
 
 /// Binds the WHERE condition against the table's columns.
 fn condition(binder: &mut Binder<'_>, table: &TableInfo, filter: &CopyFilter) -> SqlResult<Expr> {
-    let (condition, ty) = binder.row_expression(&filter.0, &Scope::of_table(table, &table.name))?;
+    let (condition, ty) = binder.row_expression(&filter.0, &Scope::for_table(table, &table.name))?;
     if !binder.subqueries.is_empty() {
         let message = "cannot use subquery in COPY FROM WHERE condition";
         return Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message));
@@ -536,7 +536,7 @@ fn find(
     let binder = Binder::new(db, ctx, view, &[])?;
     let undefined =
         || SqlError::new(sqlstate::UNDEFINED_TABLE, format!("relation \"{name}\" does not exist"));
-    match binder.find_parts(schema, name)? {
+    match binder.find_relation_in_schema(schema, name)? {
         Some(sextant_catalog::Relation::Table(table)) if !table.is_system() => Ok((table, version)),
         Some(_) => Err(SqlError::new(
             sqlstate::WRONG_OBJECT_TYPE,

@@ -7,12 +7,12 @@ use std::sync::Arc;
 use parking_lot::Mutex;
 use sextant_executor::{CursorRetention, CursorRows};
 use sextant_parser::ast::FetchDirection as To;
-use sextant_query::{CursorInfo, CursorOptions, OpenDatabase, RowPlace, SessionContext};
+use sextant_query::{CursorInfo, CursorOptions, OpenDatabase, RowLocation, SessionContext};
 use sextant_redo::Lsn;
-use sextant_tables::txn::{Attached, Transaction};
+use sextant_tables::txn::{Transaction, TransactionAttachment};
 use sextant_values::{Datum, SqlError, SqlResult, now_micros, sqlstate};
 
-use crate::Prepared;
+use crate::PreparedPlan;
 use crate::prepare::Execution;
 
 /// A cursor opened by a routine.
@@ -20,7 +20,7 @@ pub struct RoutineCursor {
     /// The running query, or `None` once it has returned all rows.
     pub execution: Option<Execution>,
     /// The cursor's query.
-    pub prepared: Arc<Prepared>,
+    pub prepared: Arc<PreparedPlan>,
     /// The cursor options. Only `scroll` is ever set.
     pub options: CursorOptions,
     /// The time the cursor was opened, in microseconds since 2000-01-01 UTC.
@@ -30,7 +30,7 @@ pub struct RoutineCursor {
     /// The 1-based number of the current row, or 0 before the first row.
     pub at: u64,
     /// The table rows that the current row came from, for WHERE CURRENT OF.
-    pub places: Option<Vec<RowPlace>>,
+    pub places: Option<Vec<RowLocation>>,
     /// The variable through which the cursor was opened. WHERE CURRENT OF may use this name.
     variable: Box<str>,
     /// The number of cursors that the transaction had opened before this one.
@@ -45,7 +45,7 @@ struct OpenCursors {
     opened: usize,
 }
 
-impl Attached for OpenCursors {
+impl TransactionAttachment for OpenCursors {
     fn committed(&mut self, _: Lsn) {}
 
     fn mark(&self) -> usize {
@@ -68,7 +68,7 @@ impl RoutineCursor {
     /// Creates a cursor positioned before its first row.
     pub(crate) fn new(
         (db, ctx): (&Arc<OpenDatabase>, &SessionContext),
-        (prepared, execution): (Arc<Prepared>, Execution),
+        (prepared, execution): (Arc<PreparedPlan>, Execution),
         scroll: Option<bool>,
         variable: &str,
     ) -> RoutineCursor {
@@ -123,7 +123,7 @@ impl RoutineCursor {
             return Err(forward_only_error());
         }
         let is_there = self.reach(target, txn).await? && target > 0;
-        let (first, last) = (self.rows.forgotten(), self.rows.count());
+        let (first, last) = (self.rows.discarded_count(), self.rows.count());
         self.at = target.min(last + 1);
         let passed = match to {
             To::Forward(_) | To::Backward(_) if target >= before => target.min(last).saturating_sub(before),
@@ -138,7 +138,7 @@ impl RoutineCursor {
             return Err(forward_only_error());
         }
         let Some(row) = self.rows.get(target - 1).await? else { return Ok((passed, None)) };
-        self.places = Some(self.prepared.places(row));
+        self.places = Some(self.prepared.source_row_locations(row));
         Ok((passed, Some(row[..self.prepared.columns.len()].to_vec())))
     }
 
@@ -148,7 +148,7 @@ impl RoutineCursor {
             name: name.to_owned(),
             statement: self.prepared.text().clone(),
             options: self.options,
-            tables: self.prepared.tables_told().to_vec(),
+            tables: self.prepared.cursor_source_tables().to_vec(),
             created: self.created,
             at: self.places.clone(),
             of_routine: true,
@@ -183,7 +183,7 @@ pub fn has_cursor(txn: &Transaction, name: &str) -> bool {
 
 /// Returns the query of the routine cursor with this name, if there is one.
 #[must_use]
-pub fn cursor_query(txn: &Transaction, name: &str) -> Option<Arc<Prepared>> {
+pub fn cursor_query(txn: &Transaction, name: &str) -> Option<Arc<PreparedPlan>> {
     txn.attached::<OpenCursors>()?.all.lock().get(name).map(|cursor| cursor.prepared.clone())
 }
 

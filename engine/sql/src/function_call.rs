@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use sextant_catalog::quoted;
+use sextant_catalog::quote_if_needed;
 use sextant_query::OpenDatabase;
 use sextant_query::system::procedures;
 use sextant_tables::txn::Transaction;
@@ -12,7 +12,7 @@ use sextant_values::{SqlError, SqlResult, sqlstate};
 ///
 /// # Errors
 /// 42883 if no function has this OID.
-pub fn call_of(
+pub fn function_call_query(
     db: &Arc<OpenDatabase>,
     txn: Option<&mut Transaction>,
     oid: u32,
@@ -29,5 +29,5 @@ pub fn call_of(
         return Err(SqlError::new(sqlstate::UNDEFINED_FUNCTION, message));
     };
     let args: Vec<String> = (1..=types.len()).map(|n| format!("${n}")).collect();
-    Ok((format!("SELECT {}.{}({})", quoted(schema), quoted(&name), args.join(", ")), types))
+    Ok((format!("SELECT {}.{}({})", quote_if_needed(schema), quote_if_needed(&name), args.join(", ")), types))
 }

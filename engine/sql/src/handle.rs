@@ -48,38 +48,40 @@ impl Database {
         store: Arc<dyn LogStore>,
         cache_bytes: usize,
     ) -> BoxFuture<'static, SqlResult<Arc<Database>>> {
-        Database::open_with(store, cache_bytes, std::env::temp_dir())
+        Database::open_with_temp_dir(store, cache_bytes, std::env::temp_dir())
     }
 
     /// Like [`Database::open`], but creates temporary files in `temp_dir`.
-    pub fn open_with(
+    pub fn open_with_temp_dir(
         store: Arc<dyn LogStore>,
         cache_bytes: usize,
         temp_dir: PathBuf,
     ) -> BoxFuture<'static, SqlResult<Arc<Database>>> {
         Box::pin(async move {
             let pool = BufferPool::new(store, cache_bytes).map_err(TxnError::from)?;
-            Database::open_over(pool, temp_dir).await
+            Database::open_with_pool(pool, temp_dir).await
         })
     }
 
     /// Opens the database with an existing page cache.
-    pub fn open_over(
+    pub fn open_with_pool(
         pool: Arc<BufferPool>,
         temp_dir: PathBuf,
     ) -> BoxFuture<'static, SqlResult<Arc<Database>>> {
-        Box::pin(async move { Ok(Arc::new(Database(OpenDatabase::start(pool, temp_dir, on_open).await?))) })
+        Box::pin(
+            async move { Ok(Arc::new(Database(OpenDatabase::open_writer(pool, temp_dir, on_open).await?))) },
+        )
     }
 
     /// Opens the database on a read replica. `pool` has applied the writer's log up to `at`, and continues to receive it.
-    pub fn follow(
+    pub fn open_replica(
         pool: Arc<BufferPool>,
         temp_dir: PathBuf,
         at: Lsn,
     ) -> BoxFuture<'static, SqlResult<Arc<Database>>> {
-        Box::pin(
-            async move { Ok(Arc::new(Database(OpenDatabase::follow(pool, temp_dir, at, on_open).await?))) },
-        )
+        Box::pin(async move {
+            Ok(Arc::new(Database(OpenDatabase::open_replica(pool, temp_dir, at, on_open).await?)))
+        })
     }
 
     /// Opens the database that a client requests and registers the client as one of its sessions. While a volume's only database
@@ -112,8 +114,8 @@ pub struct DatabaseConnection {
 
 impl DatabaseConnection {
     /// Resolves when the database is dropped. On a replica, the writer can drop a database that has sessions.
-    pub async fn dropped(&self) {
-        self.slot.dropped().await;
+    pub async fn wait_for_database_drop(&self) {
+        self.slot.wait_for_database_drop().await;
     }
 }
 

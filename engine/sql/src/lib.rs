@@ -20,6 +20,7 @@ mod commit;
 mod copy;
 mod cursors;
 mod ddl;
+mod deprecated;
 mod function_call;
 mod handle;
 mod password;
@@ -40,25 +41,26 @@ pub use copy::{CopyErrorLocation, CopyIn};
 pub use cursors::{
     RoutineCursor, close_cursors, cursor_query, forward_only_error, has_cursor, routine_cursors, take_cursor,
 };
-pub use ddl::{drop_temporary, has_temporary, reindex, reindex_all, reindex_concurrently};
-pub use function_call::call_of;
+pub use ddl::{drop_temporary_tables, has_temporary_relations, reindex, reindex_all, reindex_concurrently};
+pub use function_call::function_call_query;
 pub use handle::{Database, DatabaseConnection};
 pub use password::set_first_password;
 pub use prepare::{
-    Execution, Prepared, change_databases, create_database, execute, index_concurrently, prepare,
-    rename_database, type_oids,
+    Execution, PreparedPlan, create_database, create_or_drop_database, execute, prepare, rename_database,
+    run_concurrent_index_ddl, type_oids,
 };
 pub use sextant_catalog::{
     FollowerState, IndexExpr, ReceiverState, Replication, RowBatch, STACK_BYTES, search_path,
 };
 pub use sextant_executor::{CursorRetention, CursorRows, set_max_processors};
 pub use sextant_query::{
-    AuditTrail, AuditedChange, ChangeClass, Channels, Column, ConstraintSettings, CopyEncoding, CopyFormat,
-    CopySpec, CursorInfo, CursorOptions, Encryption, ExecutedWithin, HostRule, HostRuleColumns, Identity,
-    IsolationLevel, Login, Notice, OpenDatabase, ParsedStatement, PreparedInfo, PreparedStatements,
-    ReindexSpec, Reindexed, RowPlace, SessionContext, SessionInfo, SessionSettings, SessionState, Sessions,
-    SettingInfo, StatementKind, Statements, TransactionModes, VacuumSpec, audited_failure, checkpoint,
-    identity, login, may_connect, parse, parse_with_backslashes,
+    AuditTrail, AuditedChange, ChangeClass, Column, ConstraintSettings, CopyEncoding, CopyFormat, CopySpec,
+    CursorInfo, CursorOptions, HostRule, HostRuleColumns, Identity, IsolationLevel, LoginInfo, NestedExecute,
+    Notice, NotifyChannels, OpenDatabase, ParsedStatement, PreparedInfo, PreparedStatements,
+    ReindexObjectKind, ReindexSpec, RowLocation, SessionContext, SessionInfo, SessionSettings, SessionState,
+    Sessions, SettingInfo, StatementKind, StatementStatsTable, TlsInfo, TransactionModes, VacuumSpec,
+    audited_failure, check_connect_privilege, checkpoint, lookup_login, parse, parse_with_backslashes,
+    resolve_identity,
 };
 pub use vacuum::vacuum;
 
@@ -73,8 +75,40 @@ pub use self::CursorRows as KeptRows;
 pub use self::DatabaseConnection as Entered;
 #[deprecated(since = "0.3.0", note = "renamed to `IndexExpr`")]
 pub use self::IndexExpr as Formula;
+#[deprecated(since = "0.3.0", note = "renamed to `LoginInfo`")]
+pub use self::LoginInfo as Login;
+#[deprecated(since = "0.3.0", note = "renamed to `NestedExecute`")]
+pub use self::NestedExecute as ExecutedWithin;
+#[deprecated(since = "0.3.0", note = "renamed to `NotifyChannels`")]
+pub use self::NotifyChannels as Channels;
+#[deprecated(since = "0.3.0", note = "renamed to `PreparedPlan`")]
+pub use self::PreparedPlan as Prepared;
+#[deprecated(since = "0.3.0", note = "renamed to `ReindexObjectKind`")]
+pub use self::ReindexObjectKind as Reindexed;
+#[deprecated(since = "0.3.0", note = "renamed to `RowLocation`")]
+pub use self::RowLocation as RowPlace;
+#[deprecated(since = "0.3.0", note = "renamed to `StatementStatsTable`")]
+pub use self::StatementStatsTable as Statements;
+#[deprecated(since = "0.3.0", note = "renamed to `TlsInfo`")]
+pub use self::TlsInfo as Encryption;
+#[deprecated(since = "0.3.0", note = "renamed to `check_connect_privilege`")]
+pub use self::check_connect_privilege as may_connect;
+#[deprecated(since = "0.3.0", note = "renamed to `create_or_drop_database`")]
+pub use self::create_or_drop_database as change_databases;
+#[deprecated(since = "0.3.0", note = "renamed to `drop_temporary_tables`")]
+pub use self::drop_temporary_tables as drop_temporary;
 #[deprecated(since = "0.3.0", note = "renamed to `forward_only_error`")]
 pub use self::forward_only_error as only_forward;
+#[deprecated(since = "0.3.0", note = "renamed to `function_call_query`")]
+pub use self::function_call_query as call_of;
+#[deprecated(since = "0.3.0", note = "renamed to `has_temporary_relations`")]
+pub use self::has_temporary_relations as has_temporary;
+#[deprecated(since = "0.3.0", note = "renamed to `lookup_login`")]
+pub use self::lookup_login as login;
+#[deprecated(since = "0.3.0", note = "renamed to `resolve_identity`")]
+pub use self::resolve_identity as identity;
+#[deprecated(since = "0.3.0", note = "renamed to `run_concurrent_index_ddl`")]
+pub use self::run_concurrent_index_ddl as index_concurrently;
 #[deprecated(since = "0.3.0", note = "renamed to `run_pre_commit`")]
 pub use self::run_pre_commit as settle;
 #[deprecated(since = "0.3.0", note = "renamed to `set_max_processors`")]

@@ -1,6 +1,6 @@
 //! Sets the initial password of the bootstrap superuser.
 
-use sextant_catalog::{RoleInfo, SUPERUSER};
+use sextant_catalog::{BOOTSTRAP_SUPERUSER_OID, RoleInfo};
 use sextant_query::OpenDatabase;
 use sextant_tables::txn::Isolation;
 use sextant_values::SqlResult;
@@ -13,7 +13,9 @@ use sextant_values::password::Verifier;
 pub async fn set_first_password(db: &OpenDatabase, password: &Verifier) -> SqlResult<bool> {
     let view = db.catalog.view(None);
     let has_password = view.roles().any(|role| role.superuser && role.password.is_some());
-    let Some(superuser) = view.role(SUPERUSER).filter(|_| !has_password) else { return Ok(false) };
+    let Some(superuser) = view.role(BOOTSTRAP_SUPERUSER_OID).filter(|_| !has_password) else {
+        return Ok(false);
+    };
     let mut txn = db.txns.begin(Isolation::ReadCommitted);
     txn.begin_statement();
     let changed = RoleInfo { password: Some(password.to_string()), ..RoleInfo::clone(superuser) };

@@ -59,7 +59,9 @@ async fn run(
     let tag = if spec.vacuum { "VACUUM" } else { "ANALYZE" };
     for table in tables {
         let on = ObjectAddress::Relation(table.oid, 0);
-        if !view.owns(ctx.role(), on) && !view.owns(ctx.role(), view.this_database()) {
+        if !view.has_ownership(ctx.role(), on)
+            && !view.has_ownership(ctx.role(), view.current_database_address())
+        {
             // Skip system tables silently when no table was named.
             if all && table.is_system() {
                 continue;

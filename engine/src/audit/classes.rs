@@ -8,19 +8,19 @@ use sextant_sql::ChangeClass;
 /// The audited statement classes: `role`, `ddl`, both, `all` or `none`. Failed logins are always audited.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize)]
 #[serde(try_from = "String")]
-pub struct Classes {
+pub struct AuditClasses {
     role: bool,
     ddl: bool,
 }
 
-impl Default for Classes {
+impl Default for AuditClasses {
     /// Audits only role changes, which auditors require and which are rare.
-    fn default() -> Classes {
-        Classes { role: true, ddl: false }
+    fn default() -> AuditClasses {
+        AuditClasses { role: true, ddl: false }
     }
 }
 
-impl Classes {
+impl AuditClasses {
     pub(super) fn has(self, class: ChangeClass) -> bool {
         match class {
             ChangeClass::Role => self.role,
@@ -29,17 +29,17 @@ impl Classes {
     }
 }
 
-impl FromStr for Classes {
+impl FromStr for AuditClasses {
     type Err = String;
 
-    fn from_str(text: &str) -> Result<Classes, String> {
-        let mut classes = Classes { role: false, ddl: false };
+    fn from_str(text: &str) -> Result<AuditClasses, String> {
+        let mut classes = AuditClasses { role: false, ddl: false };
         for word in text.split(',').map(str::trim) {
             match word {
                 "role" => classes.role = true,
                 "ddl" => classes.ddl = true,
-                "all" => classes = Classes { role: true, ddl: true },
-                "none" => classes = Classes { role: false, ddl: false },
+                "all" => classes = AuditClasses { role: true, ddl: true },
+                "none" => classes = AuditClasses { role: false, ddl: false },
                 _ => {
                     return Err(format!(
                         "\"{word}\" is not an audit class; valid classes are role, ddl, all and none"
@@ -51,13 +51,17 @@ impl FromStr for Classes {
     }
 }
 
-impl TryFrom<String> for Classes {
+impl TryFrom<String> for AuditClasses {
     type Error = String;
 
-    fn try_from(text: String) -> Result<Classes, String> {
+    fn try_from(text: String) -> Result<AuditClasses, String> {
         text.parse()
     }
 }
+
+// Names that release 0.2.0 exported.
+#[deprecated(since = "0.3.0", note = "renamed to `AuditClasses`")]
+pub use self::AuditClasses as Classes;
 
 #[cfg(test)]
 mod tests {
@@ -67,12 +71,12 @@ mod tests {
     fn classes_are_read_as_a_list() {
         let has = |text: &str| {
             text.parse()
-                .map(|classes: Classes| (classes.has(ChangeClass::Role), classes.has(ChangeClass::Ddl)))
+                .map(|classes: AuditClasses| (classes.has(ChangeClass::Role), classes.has(ChangeClass::Ddl)))
         };
         assert_eq!(has("role, ddl"), Ok((true, true)));
         assert_eq!(has("none"), Ok((false, false)));
         assert_eq!(has("ddl"), Ok((false, true)));
         assert!(has("read").is_err_and(|error| error.contains("\"read\"")));
-        assert!(Classes::default().has(ChangeClass::Role));
+        assert!(AuditClasses::default().has(ChangeClass::Role));
     }
 }

@@ -26,7 +26,7 @@ use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 use parking_lot::Mutex;
 use sextant_meta::{AuditClass, AuditRecord, MetaClient, MetaError};
 
-use classes::Classes;
+use classes::AuditClasses;
 use logins::FailedLogins;
 pub(crate) use session::SessionAudit;
 
@@ -46,7 +46,7 @@ const REQUEST_BYTES: usize = 40 << 10;
 pub struct Trail {
     /// The name of this engine in audit records.
     by: String,
-    classes: Classes,
+    classes: AuditClasses,
     waiting: Mutex<Waiting>,
     logins: Mutex<FailedLogins>,
     began: Instant,
@@ -64,7 +64,7 @@ struct Waiting {
 impl Trail {
     /// Creates the audit trail of engine `instance`, which audits statements of the given classes.
     #[must_use]
-    pub fn new(instance: &str, classes: Classes) -> Arc<Trail> {
+    pub fn new(instance: &str, classes: AuditClasses) -> Arc<Trail> {
         let mut first = [0; 8];
         if let Err(error) = getrandom::fill(&mut first) {
             tracing::warn!("could not get random numbers from the operating system: {error}");
@@ -101,7 +101,7 @@ impl Trail {
 
     /// Logs a record and queues it for the metadata group.
     fn note(&self, record: AuditRecord) {
-        record.tell();
+        record.write_to_log();
         self.waiting.lock().put(record);
     }
 
@@ -130,7 +130,7 @@ impl Trail {
             outcome: why.to_owned(),
             ..self.record(AuditClass::Login, "login failed")
         };
-        if let Some(record) = self.logins.lock().failed(record.shortened(), self.began.elapsed()) {
+        if let Some(record) = self.logins.lock().failed(record.truncate_fields(), self.began.elapsed()) {
             self.waiting.lock().put(record);
         }
     }
@@ -173,7 +173,7 @@ impl Trail {
         loop {
             let some = self.waiting.lock().first();
             let Some(last) = some.last().map(|record| record.id) else { return Ok(()) };
-            meta.note(some).await?;
+            meta.append_audit_records(some).await?;
             self.waiting.lock().sent(last);
         }
     }
@@ -185,7 +185,7 @@ impl Waiting {
             self.records.pop_front();
             self.lost += 1;
         }
-        self.records.push_back(record.shortened());
+        self.records.push_back(record.truncate_fields());
     }
 
     /// Returns as many of the oldest records as fit in one request.
@@ -215,7 +215,7 @@ mod tests {
 
     #[test]
     fn what_waits_is_bounded_and_sent_in_parts() {
-        let trail = Trail::new("a", Classes::default());
+        let trail = Trail::new("a", AuditClasses::default());
         for n in 0..WAITING_MAX + 5 {
             trail.record_reload("rules", Ok(format!("{n} {}", "x".repeat(990))));
         }

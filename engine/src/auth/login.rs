@@ -8,14 +8,14 @@ use std::time::{Duration, Instant};
 
 use bytes::Bytes;
 use sextant_sql::catalog::CatalogSnapshot;
-use sextant_sql::{Database, Login};
-use sextant_values::password::{Key, Scram, Verifier, keyed_hash, md5_digits};
+use sextant_sql::{Database, LoginInfo};
+use sextant_values::password::{Key, Scram, Verifier, hmac_sha256, md5_hex};
 use sextant_values::{SqlError, SqlResult, now_micros};
 use subtle::ConstantTimeEq;
 
-use super::rules::{Caller, ClientCertificate, Method, Network, Surroundings};
+use super::rules::{ClientCertificate, ConnectionAttempt, MatchContext, Method, Network};
 use super::scram::Mechanism;
-use super::{Authenticator, asks_for_passwords, metrics, scram, tls};
+use super::{Authenticator, metrics, needs_passwords, scram, tls};
 use crate::session::{Failure, codes};
 use crate::wire::cursor::Cursor;
 use crate::wire::{Wire, backend};
@@ -38,7 +38,7 @@ pub(crate) struct LoginRequest<'a> {
 
 /// A successfully authenticated client.
 pub(crate) struct Authenticated {
-    pub(crate) login: Login,
+    pub(crate) login: LoginInfo,
     /// The client key, if the client authenticated with SCRAM.
     pub(crate) client_key: Option<Key>,
 }
@@ -133,10 +133,10 @@ struct HbaContext<'a> {
     role: Option<u32>,
 }
 
-impl Surroundings for HbaContext<'_> {
+impl MatchContext for HbaContext<'_> {
     fn is_member(&self, of: &str) -> bool {
         let of = self.view.role_named(of).map(|role| role.oid);
-        self.role.zip(of).is_some_and(|(role, of)| self.view.was_granted(role, of))
+        self.role.zip(of).is_some_and(|(role, of)| self.view.is_member_ignoring_superuser(role, of))
     }
 
     fn networks(&self) -> Vec<Network> {
@@ -147,8 +147,8 @@ impl Surroundings for HbaContext<'_> {
             Vec::new()
         });
         let network = |interface: if_addrs::Interface| match interface.addr {
-            if_addrs::IfAddr::V4(own) => Network::around(own.ip.into(), own.netmask.into()),
-            if_addrs::IfAddr::V6(own) => Network::around(own.ip.into(), own.netmask.into()),
+            if_addrs::IfAddr::V4(own) => Network::from_interface(own.ip.into(), own.netmask.into()),
+            if_addrs::IfAddr::V6(own) => Network::from_interface(own.ip.into(), own.netmask.into()),
         };
         found.into_iter().map(network).collect()
     }
@@ -185,11 +185,11 @@ impl Authenticator {
         claim: LoginRequest<'_>,
         database: &Database,
     ) -> Result<Authenticated, Stop> {
-        let login = sextant_sql::login(database, claim.user, claim.database)?;
+        let login = sextant_sql::lookup_login(database, claim.user, claim.database)?;
         let address = claim.peer.ip().to_canonical();
         let rules = self.rules.read().clone();
         // Without configured authentication, any client may connect under any user name.
-        let is_open = rules.is_none() && !asks_for_passwords(database);
+        let is_open = rules.is_none() && !needs_passwords(database);
         let (method, certificate) = match rules {
             None if is_open => (Method::Trust, ClientCertificate::Any),
             None => (Method::Md5, ClientCertificate::Any),
@@ -198,7 +198,7 @@ impl Authenticator {
                 let world = HbaContext { view: &view, role: login.is_role.then_some(login.role) };
                 let LoginRequest { user, database, .. } = claim;
                 let encrypted = wire.is_encrypted() || claim.encrypted;
-                let caller = Caller { user, database, address, encrypted };
+                let caller = ConnectionAttempt { user, database, address, encrypted };
                 match rules.find(&caller, &world) {
                     Some(rule) if rule.method != Method::Reject => (rule.method, rule.certificate),
                     found => {
@@ -207,7 +207,7 @@ impl Authenticator {
                 }
             }
         };
-        if certificate != ClientCertificate::Any && wire.certificate().is_none() {
+        if certificate != ClientCertificate::Any && wire.client_certificate().is_none() {
             return Err(refused(LoginFailure::Certificate, "connection requires a valid client certificate"));
         }
         let client_key = match method {
@@ -217,7 +217,8 @@ impl Authenticator {
             }
             _ => None,
         };
-        let named = || wire.certificate().and_then(tls::common_name).is_some_and(|name| name == claim.user);
+        let named =
+            || wire.client_certificate().and_then(tls::common_name).is_some_and(|name| name == claim.user);
         if certificate == ClientCertificate::Named && !named() {
             let message = format!("certificate authentication failed for user \"{}\"", claim.user);
             return Err(refused(LoginFailure::Certificate, message));
@@ -225,7 +226,7 @@ impl Authenticator {
         if !login.is_role && !is_open {
             return Err(refused(LoginFailure::NoRole, format!("role \"{}\" does not exist", claim.user)));
         }
-        login.admit().map_err(|error| Stop::Refused(LoginFailure::NoLogin, error))?;
+        login.check_can_login().map_err(|error| Stop::Refused(LoginFailure::NoLogin, error))?;
         Ok(Authenticated { login, client_key })
     }
 
@@ -245,7 +246,7 @@ impl Authenticator {
         &self,
         wire: &mut Wire,
         method: Method,
-        login: &Login,
+        login: &LoginInfo,
         address: IpAddr,
         secret: Key,
     ) -> Result<Option<Key>, Stop> {
@@ -293,7 +294,7 @@ impl Authenticator {
 }
 
 /// Returns the role's password verifier, or the reason why it has no usable one.
-fn verifier(login: &Login, method: Method) -> Result<Verifier, LoginFailure> {
+fn verifier(login: &LoginInfo, method: Method) -> Result<Verifier, LoginFailure> {
     if !login.is_role {
         return Err(LoginFailure::NoRole);
     }
@@ -312,7 +313,7 @@ fn verifier(login: &Login, method: Method) -> Result<Verifier, LoginFailure> {
 fn secret(database: &Database) -> Option<Key> {
     let view = database.catalog.view(None);
     let verifier = view.roles().filter(|role| role.superuser).find_map(|role| role.password.clone())?;
-    Some(keyed_hash(&Key::default(), &[b"salts of nobody", verifier.as_bytes()]))
+    Some(hmac_sha256(&Key::default(), &[b"salts of nobody", verifier.as_bytes()]))
 }
 
 fn refused(why: LoginFailure, message: impl Into<String>) -> Stop {
@@ -320,8 +321,8 @@ fn refused(why: LoginFailure, message: impl Into<String>) -> Stop {
 }
 
 /// Returns the pg_hba.conf rejection error, in PostgreSQL's wording so that users can search for it.
-fn rejected(caller: &Caller<'_>, by_a_rule: bool) -> SqlError {
-    let Caller { user, database, address, encrypted } = caller;
+fn rejected(caller: &ConnectionAttempt<'_>, by_a_rule: bool) -> SqlError {
+    let ConnectionAttempt { user, database, address, encrypted } = caller;
     let how = if *encrypted { "SSL encryption" } else { "no encryption" };
     let what = if by_a_rule { "pg_hba.conf rejects connection" } else { "no pg_hba.conf entry" };
     let message = format!("{what} for host \"{address}\", user \"{user}\", database \"{database}\", {how}");
@@ -347,7 +348,7 @@ fn violation(message: impl Into<String>) -> SqlError {
 /// Parses the text of a password message.
 fn password(body: &Bytes) -> SqlResult<&str> {
     let mut cursor = Cursor::new(body);
-    let text = cursor.string().and_then(|text| cursor.end().map(|()| text));
+    let text = cursor.string().and_then(|text| cursor.expect_end().map(|()| text));
     match text {
         Ok("") => Err(SqlError::new(codes::INVALID_PASSWORD, "empty password returned by client")),
         text => text.map_err(|_| violation("invalid password packet size")),
@@ -356,9 +357,9 @@ fn password(body: &Bytes) -> SqlResult<&str> {
 
 async fn md5(wire: &mut Wire, digits: &str) -> Result<bool, Stop> {
     let salt: [u8; 4] = random_bytes()?;
-    backend::ask_md5_password(&mut wire.out, salt);
+    backend::authentication_md5_password(&mut wire.out, salt);
     let body = answer(wire, "password").await?;
-    let expected = format!("md5{}", md5_digits(&[digits.as_bytes(), &salt]));
+    let expected = format!("md5{}", md5_hex(&[digits.as_bytes(), &salt]));
     Ok(password(&body)?.as_bytes().ct_eq(expected.as_bytes()).into())
 }
 
@@ -368,15 +369,15 @@ async fn in_clear(
     known: Option<Verifier>,
     stand_in: Scram,
 ) -> Result<bool, Stop> {
-    backend::ask_password(&mut wire.out);
+    backend::authentication_cleartext_password(&mut wire.out);
     let body = answer(wire, "password").await?;
     let (user, password) = (user.to_owned(), password(&body)?.to_owned());
     // Hashing takes milliseconds, so it runs off the session threads. It takes equally long for users that do not exist.
     let compare = move || match known {
-        Some(scram @ Verifier::Scram(_)) => scram.admits(&user, &password),
+        Some(scram @ Verifier::Scram(_)) => scram.verify_password(&user, &password),
         other => {
-            std::hint::black_box(Verifier::Scram(stand_in).admits(&user, &password));
-            other.is_some_and(|md5| md5.admits(&user, &password))
+            std::hint::black_box(Verifier::Scram(stand_in).verify_password(&user, &password));
+            other.is_some_and(|md5| md5.verify_password(&user, &password))
         }
     };
     let compared = tokio::task::spawn_blocking(compare).await;
@@ -385,9 +386,9 @@ async fn in_clear(
 
 /// Runs the SCRAM exchange. Returns the client key if the password is correct.
 async fn sasl(wire: &mut Wire, verifier: Scram) -> Result<Option<Key>, Stop> {
-    let binding = wire.binding().map(<[u8]>::to_vec);
+    let binding = wire.channel_binding().map(<[u8]>::to_vec);
     let offered = Mechanism::offered(binding.as_deref());
-    backend::offer_sasl(&mut wire.out, offered.iter().map(|mechanism| mechanism.name()));
+    backend::authentication_sasl(&mut wire.out, offered.iter().map(|mechanism| mechanism.name()));
     let body = answer(wire, "SASL").await?;
     let malformed = |_| violation("invalid SASL response");
     let mut cursor = Cursor::new(&body);
@@ -398,16 +399,16 @@ async fn sasl(wire: &mut Wire, verifier: Scram) -> Result<Option<Key>, Stop> {
     let first = match cursor.i32().map_err(malformed)? {
         // The client sent no initial response and waits for an empty challenge.
         -1 => {
-            backend::continue_sasl(&mut wire.out, "");
+            backend::authentication_sasl_continue(&mut wire.out, "");
             answer(wire, "SASL").await?
         }
         len => Bytes::copy_from_slice(cursor.take(len.try_into().unwrap_or(usize::MAX)).map_err(malformed)?),
     };
     let (challenge, text) = scram::begin(mechanism, binding.as_deref(), &first, verifier, random_bytes()?)?;
-    backend::continue_sasl(&mut wire.out, &text);
+    backend::authentication_sasl_continue(&mut wire.out, &text);
     let last = answer(wire, "SASL").await?;
     Ok(challenge.finish(&last)?.map(|(text, client_key)| {
-        backend::finish_sasl(&mut wire.out, &text);
+        backend::authentication_sasl_final(&mut wire.out, &text);
         client_key
     }))
 }

@@ -31,9 +31,9 @@ use std::time::{Duration, Instant};
 pub(crate) use login::{Authenticated, LoginRequest};
 pub(crate) use metrics::{HANDSHAKES, register as register_metrics};
 use parking_lot::{Mutex, RwLock};
-use rules::{ClientCertificate, Connections, Network, Rules};
+use rules::{ClientCertificate, ConnectionType, Network, Rules};
 use sextant_node::pem;
-use sextant_node::pem::Stamp;
+use sextant_node::pem::FileStamp;
 use sextant_sql::{Database, HostRule};
 use sextant_values::password::Key;
 use throttle::LoginThrottle;
@@ -41,23 +41,23 @@ use tls::Tls;
 use tokio::signal::unix::{SignalKind, signal};
 
 use crate::audit::Trail;
-use crate::audit::classes::Classes;
+use crate::audit::classes::AuditClasses;
 
 /// The interval between checks for changed certificate files.
-const LOOK: Duration = Duration::from_secs(2);
+const CERTIFICATE_POLL_INTERVAL: Duration = Duration::from_secs(2);
 
 /// The paths of the authentication rules and the TLS files.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub struct Files {
+pub struct AuthFilePaths {
     /// The pg_hba.conf file. Without it, passwords are required as soon as a superuser has one.
     pub rules: Option<PathBuf>,
     /// The TLS files. Without them, TLS is disabled.
-    pub tls: Option<tls::Files>,
+    pub tls: Option<tls::TlsFilePaths>,
 }
 
 /// The authenticator for SQL clients: it holds the current pg_hba.conf rules, the TLS configuration and the login throttle.
 pub struct Authenticator {
-    files: Files,
+    files: AuthFilePaths,
     /// The address of the SQL port.
     listen: SocketAddr,
     /// The networks of proxies that are trusted to report their clients' addresses.
@@ -78,21 +78,22 @@ impl Authenticator {
     ///
     /// # Errors
     /// A message that names the file, the line and the cause.
-    pub fn new(files: Files, listen: SocketAddr) -> Result<Arc<Authenticator>, String> {
-        Authenticator::noting(files, (listen, Vec::new()), Trail::new("", Classes::default()))
+    pub fn new(files: AuthFilePaths, listen: SocketAddr) -> Result<Arc<Authenticator>, String> {
+        Authenticator::with_audit_trail(files, (listen, Vec::new()), Trail::new("", AuditClasses::default()))
     }
 
     /// Like [`Authenticator::new`], but with an audit trail and the networks of trusted proxies.
     ///
     /// # Errors
     /// A message that names the file, the line and the cause.
-    pub fn noting(
-        files: Files,
+    pub fn with_audit_trail(
+        files: AuthFilePaths,
         (listen, proxies): (SocketAddr, Vec<Network>),
         trail: Arc<Trail>,
     ) -> Result<Arc<Authenticator>, String> {
         let rules = files.rules.as_deref().map(|path| files.read_rules(path)).transpose()?;
-        let tls = files.tls.as_ref().map(tls::Files::load).transpose().map_err(|error| error.to_string())?;
+        let tls =
+            files.tls.as_ref().map(tls::TlsFilePaths::load).transpose().map_err(|error| error.to_string())?;
         let mut secret = Key::default();
         getrandom::fill(&mut secret)
             .map_err(|error| format!("could not get random numbers from the operating system: {error}"))?;
@@ -107,15 +108,15 @@ impl Authenticator {
             secret,
             trail,
         };
-        door.take_tls(tls);
+        door.set_tls(tls);
         Ok(Arc::new(door))
     }
 
     /// Creates an authenticator for a loopback port, without rules or TLS.
     #[must_use]
-    pub fn plain() -> Arc<Authenticator> {
+    pub fn without_rules_or_tls() -> Arc<Authenticator> {
         Arc::new(Authenticator {
-            files: Files::default(),
+            files: AuthFilePaths::default(),
             listen: SocketAddr::new(IpAddr::V4(Ipv4Addr::LOCALHOST), 0),
             proxies: Vec::new(),
             rules: RwLock::default(),
@@ -123,7 +124,7 @@ impl Authenticator {
             tries: Mutex::default(),
             opened: Instant::now(),
             secret: Key::default(),
-            trail: Trail::new("", Classes::default()),
+            trail: Trail::new("", AuditClasses::default()),
         })
     }
 
@@ -142,13 +143,13 @@ impl Authenticator {
         self.tls.read().clone()
     }
 
-    fn take_tls(&self, tls: Option<Tls>) {
+    fn set_tls(&self, tls: Option<Tls>) {
         metrics::certificate_ends(tls.as_ref().and_then(|tls| tls.ends));
         *self.tls.write() = tls.map(Arc::new);
     }
 
     /// Reloads all files on SIGHUP, and the certificates whenever they change. Never returns.
-    pub async fn watch(self: Arc<Authenticator>) -> Infallible {
+    pub async fn watch_files(self: Arc<Authenticator>) -> Infallible {
         let mut hangups = signal(SignalKind::hangup()).ok();
         let mut seen = self.files.stamps();
         loop {
@@ -160,7 +161,7 @@ impl Authenticator {
             };
             let asked = tokio::select! {
                 _ = hangup => true,
-                () = tokio::time::sleep(LOOK) => false,
+                () = tokio::time::sleep(CERTIFICATE_POLL_INTERVAL) => false,
             };
             let door = Arc::clone(&self);
             let before = seen.clone();
@@ -172,7 +173,7 @@ impl Authenticator {
     }
 
     /// Reloads all files if `asked`, or the TLS files if they changed. Returns their metadata for change detection.
-    fn reload(&self, asked: bool, before: &[Stamp]) -> Vec<Stamp> {
+    fn reload(&self, asked: bool, before: &[FileStamp]) -> Vec<FileStamp> {
         let now = self.files.stamps();
         if asked && let Some(path) = &self.files.rules {
             match self.files.read_rules(path) {
@@ -195,7 +196,7 @@ impl Authenticator {
             match files.load() {
                 Ok(tls) => {
                     tracing::info!(file = %files.certificate.display(), "certificate reloaded; it applies to new connections");
-                    self.take_tls(Some(tls));
+                    self.set_tls(Some(tls));
                     let file = files.certificate.display().to_string();
                     self.trail.record_reload("certificate read again", Ok(file));
                 }
@@ -205,7 +206,7 @@ impl Authenticator {
                 }
             }
         }
-        if asked && self.files == Files::default() {
+        if asked && self.files == AuthFilePaths::default() {
             tracing::warn!(
                 "SIGHUP changes nothing: no authentication rules or certificate are configured to reload"
             );
@@ -215,16 +216,16 @@ impl Authenticator {
 
     /// Returns a warning with the reason if remote clients can connect without authentication.
     #[must_use]
-    pub fn is_open_to_all(&self, database: &Database) -> Option<String> {
+    pub fn open_access_warning(&self, database: &Database) -> Option<String> {
         if self.listen.ip().is_loopback() {
             return None;
         }
         let rules = self.rules.read().clone();
         let why = match (rules, &self.files.rules) {
             (Some(rules), Some(path)) => {
-                format!("line {} of {} requires no password", rules.open_line()?, path.display())
+                format!("line {} of {} requires no password", rules.first_open_access_line()?, path.display())
             }
-            _ if asks_for_passwords(database) => return None,
+            _ if needs_passwords(database) => return None,
             _ => "no superuser has a password, and there are no rules".to_owned(),
         };
         Some(format!("anyone who can reach {} can connect without authentication: {why}", self.listen))
@@ -237,7 +238,7 @@ impl Authenticator {
     pub(crate) fn host_rules(&self) -> Vec<HostRule> {
         let Some(path) = &self.files.rules else { return Vec::new() };
         match std::fs::read_to_string(path) {
-            Ok(text) => rules::shown::shown(&text),
+            Ok(text) => rules::shown::hba_file_rules(&text),
             Err(error) => {
                 let error = format!("could not open file \"{}\": {error}", path.display());
                 vec![HostRule { error: Some(error), ..HostRule::default() }]
@@ -248,12 +249,12 @@ impl Authenticator {
 
 /// Whether passwords are required in the absence of rules. Superusers without LOGIN count too, so that revoking LOGIN from the
 /// only one with a password does not disable authentication.
-fn asks_for_passwords(database: &Database) -> bool {
+fn needs_passwords(database: &Database) -> bool {
     let view = database.catalog.view(None);
     view.roles().any(|role| role.superuser && role.password.is_some())
 }
 
-impl Files {
+impl AuthFilePaths {
     fn read_rules(&self, path: &Path) -> Result<Rules, String> {
         let name = path.display();
         let text = std::fs::read_to_string(path).map_err(|error| format!("cannot read {name}: {error}"))?;
@@ -270,7 +271,7 @@ impl Files {
             ));
         }
         if self.tls.is_none()
-            && let Some(rule) = rules.iter().find(|rule| rule.connections == Connections::Encrypted)
+            && let Some(rule) = rules.iter().find(|rule| rule.connections == ConnectionType::Encrypted)
         {
             tracing::warn!(
                 "{name}, line {}: the rule can never match, because ssl_cert_file is not set and TLS is disabled",
@@ -281,12 +282,14 @@ impl Files {
     }
 
     /// Returns the metadata of the TLS files, for change detection.
-    fn stamps(&self) -> Vec<Stamp> {
-        pem::stamps(self.tls.iter().flat_map(tls::Files::paths))
+    fn stamps(&self) -> Vec<FileStamp> {
+        pem::file_stamps(self.tls.iter().flat_map(tls::TlsFilePaths::paths))
     }
 }
 
 // Names that release 0.2.0 exported.
+#[deprecated(since = "0.3.0", note = "renamed to `AuthFilePaths`")]
+pub use self::AuthFilePaths as Files;
 #[deprecated(since = "0.3.0", note = "renamed to `Authenticator`")]
 pub use self::Authenticator as Door;
 
@@ -303,7 +306,7 @@ mod tests {
         let dir = tempfile::tempdir().expect("a folder");
         let path = dir.path().join("pg_hba.conf");
         let write = |text: &str| std::fs::write(&path, text).expect("written");
-        let files = Files { rules: Some(path.clone()), tls: None };
+        let files = AuthFilePaths { rules: Some(path.clone()), tls: None };
         write("host all all all trust\nhost all all all magic");
         let error = Authenticator::new(files.clone(), everywhere()).err().expect("refused");
         assert!(error.contains("pg_hba.conf, line 2: invalid authentication method \"magic\""), "{error}");
@@ -329,7 +332,12 @@ mod tests {
     fn a_new_certificate_is_taken_when_it_is_whole() {
         let dir = tempfile::tempdir().expect("a folder");
         let path = |name: &str| dir.path().join(name);
-        let tls = tls::Files { certificate: path("crt"), key: path("key"), authorities: None, revoked: None };
+        let tls = tls::TlsFilePaths {
+            certificate: path("crt"),
+            key: path("key"),
+            authorities: None,
+            revoked: None,
+        };
         let make = || rcgen::generate_simple_self_signed(["localhost".to_owned()]).expect("a certificate");
         let write = |name: &str, text: String| {
             // Replace the file by renaming, as certificate renewal tools do.
@@ -339,8 +347,8 @@ mod tests {
         let (first, second) = (make(), make());
         write("crt", first.cert.pem());
         write("key", first.signing_key.serialize_pem());
-        let door =
-            Authenticator::new(Files { rules: None, tls: Some(tls) }, everywhere()).expect("good files");
+        let door = Authenticator::new(AuthFilePaths { rules: None, tls: Some(tls) }, everywhere())
+            .expect("good files");
         let binding = || door.tls().and_then(|tls| tls.binding.clone());
         let (before, seen) = (binding(), door.files.stamps());
         assert_eq!(door.reload(false, &seen), seen);

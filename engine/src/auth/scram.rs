@@ -8,7 +8,7 @@
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD as BASE64;
-use sextant_values::password::{ITERATIONS, Key, SALT_BYTES, Scram, hash, keyed_hash};
+use sextant_values::password::{ITERATIONS, Key, SALT_BYTES, Scram, hash, hmac_sha256};
 use sextant_values::{SqlError, SqlResult, sqlstate};
 use subtle::ConstantTimeEq;
 
@@ -61,7 +61,7 @@ pub struct Challenge {
 /// its keys.
 #[must_use]
 pub fn mock_verifier(secret: &Key, user: &str) -> Scram {
-    let derived = |what: &[u8]| keyed_hash(secret, &[what, user.as_bytes()]);
+    let derived = |what: &[u8]| hmac_sha256(secret, &[what, user.as_bytes()]);
     let salt = derived(b"salt")[..SALT_BYTES].to_vec();
     Scram { iterations: ITERATIONS, salt, stored_key: derived(b"stored"), server_key: derived(b"server") }
 }
@@ -168,11 +168,11 @@ impl Challenge {
             .and_then(|proof| proof.try_into().ok())
             .ok_or_else(|| malformed("Malformed proof in client-final-message.".to_owned()))?;
         let transcript = [self.transcript.as_bytes(), b",", before.as_bytes()];
-        let signature = keyed_hash(&self.verifier.stored_key, &transcript);
+        let signature = hmac_sha256(&self.verifier.stored_key, &transcript);
         let mut client_key = proof;
         client_key.iter_mut().zip(signature).for_each(|(byte, mask)| *byte ^= mask);
         let knows: bool = hash(&client_key).ct_eq(&self.verifier.stored_key).into();
-        let answer = format!("v={}", BASE64.encode(keyed_hash(&self.verifier.server_key, &transcript)));
+        let answer = format!("v={}", BASE64.encode(hmac_sha256(&self.verifier.server_key, &transcript)));
         Ok(knows.then_some((answer, client_key)))
     }
 }
@@ -245,10 +245,10 @@ mod tests {
         let (nonce, salt) = (field("r="), BASE64.decode(field("s=")).expect("base64"));
         let rounds = field("i=").parse().expect("a number");
         let salted = pbkdf2::pbkdf2_hmac_array::<sha2::Sha256, 32>(password.as_bytes(), &salt, rounds);
-        let key = keyed_hash(&salted, &[b"Client Key"]);
+        let key = hmac_sha256(&salted, &[b"Client Key"]);
         let before = format!("c={},r={nonce}", BASE64.encode([head.as_bytes(), data].concat()));
         let signature =
-            keyed_hash(&hash(&key), &[bare.as_bytes(), b",", answer.as_bytes(), b",", before.as_bytes()]);
+            hmac_sha256(&hash(&key), &[bare.as_bytes(), b",", answer.as_bytes(), b",", before.as_bytes()]);
         let proof: Vec<u8> = key.iter().zip(signature).map(|(a, b)| a ^ b).collect();
         format!("{before},p={}", BASE64.encode(proof))
     }

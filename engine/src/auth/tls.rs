@@ -11,8 +11,8 @@ use rustls::server::{NoServerSessionStorage, WebPkiClientVerifier};
 use rustls::{CipherSuite, ServerConfig, SupportedCipherSuite};
 use sextant_node::pem;
 pub use sextant_node::pem::TlsError;
-use sextant_node::pem::{certificates, read};
-use sextant_sql::Encryption;
+use sextant_node::pem::{load_certificates, read};
+use sextant_sql::TlsInfo;
 use sha2::{Digest, Sha256, Sha384, Sha512};
 use tokio_rustls::TlsAcceptor;
 use x509_cert::Certificate;
@@ -25,7 +25,7 @@ const ALPN: &[u8] = b"postgresql";
 
 /// The paths of the TLS files.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Files {
+pub struct TlsFilePaths {
     /// The server's certificate, followed by any intermediate certificates.
     pub certificate: PathBuf,
     /// The server's private key.
@@ -52,7 +52,7 @@ impl std::fmt::Debug for Tls {
     }
 }
 
-impl Files {
+impl TlsFilePaths {
     /// Returns all configured paths.
     pub fn paths(&self) -> impl Iterator<Item = &Path> {
         let further = self.authorities.iter().chain(&self.revoked);
@@ -64,25 +64,27 @@ impl Files {
     /// # Errors
     /// A file cannot be read, lacks the expected PEM content, or does not match the other files.
     pub fn load(&self) -> Result<Tls, TlsError> {
-        let chain: Vec<CertificateDer<'static>> = certificates(&self.certificate)?;
-        let key = pem::key(&self.key)?;
+        let chain: Vec<CertificateDer<'static>> = load_certificates(&self.certificate)?;
+        let key = pem::load_private_key(&self.key)?;
         let provider = Arc::new(provider());
         let builder = ServerConfig::builder_with_provider(Arc::clone(&provider))
             .with_safe_default_protocol_versions()
-            .map_err(|error| TlsError::content(&self.certificate, error))?;
+            .map_err(|error| TlsError::invalid_content(&self.certificate, error))?;
         let builder = match &self.authorities {
             None => builder.with_no_client_auth(),
             Some(path) => {
-                let roots = Arc::new(pem::authorities(path)?);
+                let roots = Arc::new(pem::load_root_store(path)?);
                 let verifier = WebPkiClientVerifier::builder_with_provider(roots, provider);
                 // The pg_hba.conf rules decide which clients need a certificate.
                 let verifier = verifier.allow_unauthenticated().with_crls(self.revoked()?).build();
-                builder.with_client_cert_verifier(verifier.map_err(|error| TlsError::content(path, error))?)
+                builder.with_client_cert_verifier(
+                    verifier.map_err(|error| TlsError::invalid_content(path, error))?,
+                )
             }
         };
         let first = chain.first().cloned();
         let mut config = builder.with_single_cert(chain, key).map_err(|error| {
-            TlsError::content(
+            TlsError::invalid_content(
                 &self.certificate,
                 format!("cannot be used with the key in {}: {error}", self.key.display()),
             )
@@ -106,8 +108,10 @@ impl Files {
         let Some(path) = &self.revoked else { return Ok(Vec::new()) };
         let lists: Result<Vec<_>, _> = CertificateRevocationListDer::pem_slice_iter(&read(path)?).collect();
         match lists {
-            Ok(lists) if lists.is_empty() => Err(TlsError::content(path, "holds no revocation list in PEM")),
-            lists => lists.map_err(|error| TlsError::content(path, error)),
+            Ok(lists) if lists.is_empty() => {
+                Err(TlsError::invalid_content(path, "holds no revocation list in PEM"))
+            }
+            lists => lists.map_err(|error| TlsError::invalid_content(path, error)),
         }
     }
 }
@@ -149,16 +153,17 @@ fn endpoint(der: &[u8], certificate: &Certificate) -> Option<Vec<u8>> {
 
 /// Returns the connection's TLS details for `pg_stat_ssl`.
 #[must_use]
-pub fn encryption(wire: &Wire) -> Option<Encryption> {
-    let (version, suite) = wire.suite()?;
+pub fn encryption_details(wire: &Wire) -> Option<TlsInfo> {
+    let (version, suite) = wire.tls_version_and_cipher()?;
     let cipher = suite.as_str()?.replacen("TLS13_", "TLS_", 1);
-    let names = wire.certificate().and_then(|der| Certificate::from_der(der).ok()).map(|certificate| {
-        let signed = certificate.tbs_certificate();
-        [signed.subject(), signed.issuer()]
-            .map(|name| name.as_ref().iter().map(|part| format!("/{part}")).collect())
-    });
+    let names =
+        wire.client_certificate().and_then(|der| Certificate::from_der(der).ok()).map(|certificate| {
+            let signed = certificate.tbs_certificate();
+            [signed.subject(), signed.issuer()]
+                .map(|name| name.as_ref().iter().map(|part| format!("/{part}")).collect())
+        });
     let bits = if cipher.contains("AES_128") { 128 } else { 256 };
-    Some(Encryption { version: version.as_str()?.replace('_', "."), cipher, bits, names })
+    Some(TlsInfo { version: version.as_str()?.replace('_', "."), cipher, bits, names })
 }
 
 /// Returns the common name of a client certificate, if it has one that can be a role name.
@@ -170,6 +175,12 @@ pub fn common_name(certificate: &CertificateDer<'_>) -> Option<String> {
     Some(name.value().into_owned()).filter(|name| !name.contains('\0'))
 }
 
+// Names that release 0.2.0 exported.
+#[deprecated(since = "0.3.0", note = "renamed to `TlsFilePaths`")]
+pub use self::TlsFilePaths as Files;
+#[deprecated(since = "0.3.0", note = "renamed to `encryption_details`")]
+pub use self::encryption_details as encryption;
+
 #[cfg(test)]
 mod tests {
     use rcgen::{
@@ -179,13 +190,13 @@ mod tests {
     use super::*;
 
     /// Creates a directory with a certificate for `localhost` and its key.
-    fn made(algorithm: &'static rcgen::SignatureAlgorithm) -> (tempfile::TempDir, Files, Vec<u8>) {
+    fn made(algorithm: &'static rcgen::SignatureAlgorithm) -> (tempfile::TempDir, TlsFilePaths, Vec<u8>) {
         let dir = tempfile::tempdir().expect("a folder");
         let key = KeyPair::generate_for(algorithm).expect("a key");
         let mut params = CertificateParams::new(["localhost".to_owned()]).expect("a name");
         params.distinguished_name.push(DnType::CommonName, "Änne");
         let certificate = params.self_signed(&key).expect("a certificate");
-        let files = Files {
+        let files = TlsFilePaths {
             certificate: dir.path().join("server.crt"),
             key: dir.path().join("server.key"),
             authorities: None,
@@ -239,14 +250,14 @@ mod tests {
     fn what_is_wrong_with_a_file_is_said_with_its_name() {
         let (_dir, files, _) = made(&PKCS_ECDSA_P256_SHA256);
         let (_other, others, _) = made(&PKCS_ECDSA_P256_SHA256);
-        let told = |files: Files| files.load().expect_err("refused").to_string();
-        let missing = told(Files { key: "/nowhere/server.key".into(), ..files.clone() });
+        let told = |files: TlsFilePaths| files.load().expect_err("refused").to_string();
+        let missing = told(TlsFilePaths { key: "/nowhere/server.key".into(), ..files.clone() });
         assert!(missing.starts_with("cannot read /nowhere/server.key"), "{missing}");
-        let mixed = told(Files { key: others.key, ..files.clone() });
+        let mixed = told(TlsFilePaths { key: others.key, ..files.clone() });
         assert!(mixed.contains("server.crt") && mixed.contains("server.key"), "{mixed}");
-        let swapped = told(Files { certificate: files.key.clone(), ..files.clone() });
+        let swapped = told(TlsFilePaths { certificate: files.key.clone(), ..files.clone() });
         assert!(swapped.contains("server.key: holds no certificate"), "{swapped}");
-        let no_list = told(Files {
+        let no_list = told(TlsFilePaths {
             authorities: Some(files.certificate.clone()),
             revoked: Some(files.certificate.clone()),
             ..files

@@ -193,7 +193,7 @@ impl Capacity {
     fn step(&self, used: ResourceUsage, pool: &BufferPool) {
         let mut plan = self.plan.lock();
         let before = plan.current_size();
-        for step in plan.look(self.began.elapsed(), used, || pool.take_references() * PAGE_SIZE) {
+        for step in plan.look(self.began.elapsed(), used, || pool.take_referenced_page_count() * PAGE_SIZE) {
             let (from, to, is_more) = match step.what {
                 ScaledResource::Cache => {
                     let mib = |bytes: usize| format!("{} MiB", bytes >> 20);
@@ -253,7 +253,7 @@ impl Measured {
     fn now(pool: &BufferPool, server: &Server) -> Measured {
         Measured {
             at: Instant::now(),
-            processors: usage::processor_time(),
+            processors: usage::cpu_time(),
             waited: server.waited(),
             came_back: pool.stats().came_back,
         }

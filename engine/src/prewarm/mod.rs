@@ -79,7 +79,7 @@ impl Prewarmer {
         capacity: &Arc<Capacity>,
     ) -> Option<Prewarmer> {
         Some(Prewarmer {
-            file: config.cache_list()?,
+            file: config.prewarm_file_path()?,
             identity,
             pool: Arc::clone(pool),
             capacity: Arc::clone(capacity),
@@ -120,7 +120,7 @@ impl Prewarmer {
         let (pool, heat) = (Arc::clone(&self.pool), Arc::clone(&self.heat));
         let write = spawn_blocking(move || {
             let mut heat = heat.lock();
-            heat.sample(pool.uses());
+            heat.sample(pool.page_hit_counts());
             // Release the pool early, because promoting a replica waits for exclusive ownership of its cache.
             drop(pool);
             list::write(&file, identity, &heat.hottest())
@@ -183,10 +183,10 @@ async fn read_some(
     loop {
         let at = next.fetch_add(TOGETHER, Relaxed).min(pages.len());
         let some = &pages[at..pages.len().min(at + TOGETHER)];
-        if some.is_empty() || !pool.has_room() {
+        if some.is_empty() || !pool.has_free_frame() {
             return Ok(read);
         }
-        let came = pool.fetch_ahead(some).await? as u64;
+        let came = pool.prewarm(some).await? as u64;
         READ.inc_by(came);
         read += came;
         if came == 0 {

@@ -4,8 +4,8 @@ use std::collections::VecDeque;
 use std::sync::Arc;
 
 use sextant_redo::patch::Patch;
-use sextant_redo::{Lsn, Mtr, PAGE_HEADER, Page, PageId};
-use sextant_volume::follow::Located;
+use sextant_redo::{Lsn, Mtr, PAGE_HEADER_SIZE, Page, PageId};
+use sextant_volume::follow::EncodedRecord;
 use sextant_volume::{LogStore, Volume, VolumeError};
 
 use super::Stop;
@@ -32,7 +32,7 @@ impl Append {
 
     /// Appends a full image as the page's first log record.
     pub(super) async fn page(&mut self, page: PageId, image: &Page) -> Result<(), Stop> {
-        let body = &image.0[PAGE_HEADER..];
+        let body = &image.0[PAGE_HEADER_SIZE..];
         let used = body.iter().rposition(|byte| *byte != 0).map_or(0, |last| last + 1);
         self.mtr.clear();
         let change = self.mtr.add_page(page, Lsn::ZERO);
@@ -42,7 +42,7 @@ impl Append {
     }
 
     /// Appends log records, which must be in order and form whole mini-transactions.
-    pub(super) async fn log(&mut self, log: &[Located]) -> Result<(), Stop> {
+    pub(super) async fn log(&mut self, log: &[EncodedRecord]) -> Result<(), Stop> {
         self.mtr.clear();
         for located in log {
             let record = located.record().map_err(|error| VolumeError::Protocol(error.to_string()))?;
@@ -65,19 +65,19 @@ impl Append {
             self.volume.ensure_pages(highest.unwrap_or_default()).await?;
             self.ensured = highest;
         }
-        if end > self.volume.reach() {
+        if end > self.volume.lsn_limit() {
             self.settle().await?;
-            if end > self.volume.reach() {
+            if end > self.volume.lsn_limit() {
                 return Err(Stop::Reach(end));
             }
         }
-        let last = self.volume.append_kept(&mut self.mtr);
+        let last = self.volume.append_preserving_lsns(&mut self.mtr);
         self.under_way.push_back((last, bytes));
         self.bytes += bytes;
         while self.bytes > UNDER_WAY
             && let Some((lsn, bytes)) = self.under_way.pop_front()
         {
-            self.volume.settled(lsn).await?;
+            self.volume.wait_locally_durable(lsn).await?;
             self.bytes -= bytes;
         }
         let vdl = self.volume.vdl();
@@ -89,7 +89,7 @@ impl Append {
 
     /// Waits until everything appended is durable.
     pub(super) async fn settle(&mut self) -> Result<(), VolumeError> {
-        self.volume.settled(self.volume.last()).await?;
+        self.volume.wait_locally_durable(self.volume.last()).await?;
         self.under_way.clear();
         self.bytes = 0;
         Ok(())

@@ -19,11 +19,11 @@ use std::sync::Arc;
 
 use sextant_meta::MetaClient;
 use sextant_redo::Lsn;
-use sextant_volume::{LogStore, Opened, Volume, VolumeError};
+use sextant_volume::{LogStore, OpenReport, Volume, VolumeError};
 pub(crate) use status::RegionStatus;
 
 use crate::config::EngineConfig;
-use crate::front::Probe;
+use crate::front::EngineStatus;
 
 /// The next action for an opened volume.
 pub(crate) enum Next {
@@ -60,9 +60,9 @@ impl From<VolumeError> for Stop {
 pub(crate) async fn follow(
     config: &EngineConfig,
     meta: &MetaClient,
-    probe: &Probe,
+    probe: &EngineStatus,
     volume: &Arc<Volume>,
-    opened: &Opened,
+    opened: &OpenReport,
 ) -> Result<Next, VolumeError> {
     tokio::select! {
         biased;

@@ -9,9 +9,11 @@ use sextant_meta::region::{RegionChange, Upstream};
 use sextant_meta::{MetaClient, MetaError, VolumeInfo};
 use sextant_node::cluster_transport::WriteHalf;
 use sextant_redo::{Lsn, VolumeEpoch, VolumeId};
-use sextant_volume::follow::{Durable, Follow, Order, Progress, ToReplica, ToWriter, Welcome};
+use sextant_volume::follow::{
+    DurablePoint, FollowRequest, FollowResponse, ReorderBuffer, ReplayProgress, ToReplica, ToWriter,
+};
 use sextant_volume::past::VolumeHistoryError;
-use sextant_volume::{LogStore, Opened, Volume, VolumeError, past};
+use sextant_volume::{LogStore, OpenReport, Volume, VolumeError, past};
 use tokio::io::AsyncWriteExt;
 use tokio::time::sleep;
 
@@ -19,7 +21,7 @@ use super::append::Append;
 use super::status::RegionStatus;
 use super::{Next, Stop};
 use crate::config::EngineConfig;
-use crate::front::Probe;
+use crate::front::EngineStatus;
 use crate::replica::{Link, ReplicationSource, now_micros};
 
 /// The delay before a retry.
@@ -52,9 +54,9 @@ struct RegionFollower<'a> {
 pub(super) async fn run(
     config: &EngineConfig,
     meta: &MetaClient,
-    probe: &Probe,
+    probe: &EngineStatus,
     volume: &Arc<Volume>,
-    opened: &Opened,
+    opened: &OpenReport,
 ) -> Result<Next, VolumeError> {
     let (Some(feed), Some(upstream)) = (volume.feed(), opened.follows.clone()) else {
         return Ok(Next::Serve);
@@ -63,11 +65,11 @@ pub(super) async fn run(
     tracing::info!(volume = config.volume, follows = upstream.name, cluster = %upstream.cluster, "this volume follows a volume in another region");
     // The last catalog change is unknown, so report it as the current end of the log.
     let end = volume.vdl();
-    volume.relay(Durable { vdl: end, catalog: end, at: now_micros() });
+    volume.relay_durable_point(DurablePoint { vdl: end, catalog: end, at: now_micros() });
     let (writer, shown) = (Arc::default(), RegionStatus::new(&upstream));
     let source = ReplicationSource::relaying(feed, &writer, &config.meta);
     let other = MetaClient::new(upstream.meta.clone());
-    let _shown = probe.show_region(&shown);
+    let _shown = probe.publish_region_status(&shown);
     let life = RegionFollower { config, meta, volume, id, epoch, upstream, other, writer, source, shown };
     let stop = tokio::select! {
         biased;
@@ -112,9 +114,10 @@ impl RegionFollower<'_> {
     /// Records in the metadata group where this volume's own log begins. No more upstream log is appended.
     async fn leave(&self) -> Result<Next, VolumeError> {
         let lsn = self.volume.last();
-        self.volume.settled(lsn).await?;
+        self.volume.wait_locally_durable(lsn).await?;
         loop {
-            let left = self.meta.change_region(self.id, RegionChange::Leave { epoch: self.epoch, lsn }).await;
+            let left =
+                self.meta.change_region_state(self.id, RegionChange::Leave { epoch: self.epoch, lsn }).await;
             match left {
                 Ok(_) => {
                     tracing::warn!(%lsn, "the volume is promoted: it no longer follows another region");
@@ -135,14 +138,14 @@ impl RegionFollower<'_> {
     async fn tend(&self) -> std::convert::Infallible {
         let mut before = self.volume.vdl();
         loop {
-            self.volume.set_read_floor(self.source.follower_horizons().read_floor(before));
+            self.volume.set_read_floor(self.source.follower_horizons().min_read_point(before));
             before = self.volume.vdl();
             self.shown.reached(before);
             sleep(FLOOR).await;
         }
     }
 
-    async fn follow(&self, probe: &Probe) -> Stop {
+    async fn follow(&self, probe: &EngineStatus) -> Stop {
         let mut append = Append::new(self.volume);
         match self.take_all(probe, &mut append).await {
             Ok(never) => match never {},
@@ -150,12 +153,16 @@ impl RegionFollower<'_> {
         }
     }
 
-    async fn take_all(&self, probe: &Probe, append: &mut Append) -> Result<std::convert::Infallible, Stop> {
+    async fn take_all(
+        &self,
+        probe: &EngineStatus,
+        append: &mut Append,
+    ) -> Result<std::convert::Infallible, Stop> {
         if let Some(begins) = self.upstream.begins {
             self.copy_pages(begins, append).await?;
         }
         let end = self.volume.vdl();
-        self.relay(Durable { vdl: end, catalog: end, at: now_micros() });
+        self.relay(DurablePoint { vdl: end, catalog: end, at: now_micros() });
         // From here on, this engine's own replica and other replicas can read the volume.
         let _passes_on = probe.relay_from(&self.source);
         if self.upstream.begins.is_none() {
@@ -195,18 +202,18 @@ impl RegionFollower<'_> {
     /// Copies every page as of `begins`, the volume's starting point. Skips pages that are already copied.
     async fn copy_pages(&self, begins: Lsn, append: &mut Append) -> Result<(), Stop> {
         while self.volume.last() < begins {
-            if begins > self.volume.reach() {
+            if begins > self.volume.lsn_limit() {
                 return Err(Stop::Reach(begins));
             }
             self.shown.state("copies pages");
-            self.volume.tell_seconds(false);
+            self.volume.set_batch_timestamps(false);
             if let Err(why) = self.copy_some(begins, append).await? {
                 self.shown.problem(Some(why));
                 sleep(PAUSE * 10).await;
             }
         }
         append.settle().await?;
-        self.volume.tell_seconds(true);
+        self.volume.set_batch_timestamps(true);
         self.shown.pages(None);
         Ok(())
     }
@@ -259,14 +266,14 @@ impl RegionFollower<'_> {
                     self.shown.problem(Some(format!(
                         "{} bytes of log were written here after the point at which the other region was promoted, LSN {}. To follow, \
                          recreate this volume with `sextant region follow {} --anew ...`, which keeps its current data under another name",
-                        end.since(left.lsn),
+                        end.bytes_since(left.lsn),
                         left.lsn,
                         self.config.volume
                     )));
                 }
                 Ok(Some(_)) => {
                     let begins = RegionChange::Begins { epoch: self.epoch, lsn: end };
-                    match self.meta.change_region(self.id, begins).await {
+                    match self.meta.change_region_state(self.id, begins).await {
                         Ok(_) => return Ok(()),
                         Err(MetaError::Fenced { current }) => return Err(self.fenced(current).into()),
                         Err(error) => self.shown.problem(Some(error.to_string())),
@@ -292,10 +299,10 @@ impl RegionFollower<'_> {
         }
     }
 
-    async fn connect(&self) -> Result<(Link, WriteHalf, Welcome), String> {
+    async fn connect(&self) -> Result<(Link, WriteHalf, FollowResponse), String> {
         let info = self.other_volume().await?;
         let Some(writer) = info.writer else { return Err("the other region's volume has no writer".into()) };
-        let follow = Follow {
+        let follow = FollowRequest {
             cluster: self.upstream.cluster,
             volume: self.upstream.volume,
             instance: self.config.instance.clone(),
@@ -310,9 +317,9 @@ impl RegionFollower<'_> {
         Ok(link)
     }
 
-    fn relay(&self, said: Durable) {
+    fn relay(&self, said: DurablePoint) {
         self.shown.record_upstream_vdl(said);
-        self.volume.relay(said);
+        self.volume.relay_durable_point(said);
     }
 
     /// Streams the log until the connection ends. Returns the reason, unless the connection closed cleanly.
@@ -323,7 +330,7 @@ impl RegionFollower<'_> {
         append: &mut Append,
     ) -> Result<Option<String>, Stop> {
         let take = async {
-            let mut order = Order::new(self.volume.last());
+            let mut order = ReorderBuffer::new(self.volume.last());
             let mut mtr = Vec::new();
             loop {
                 let message = match link.next().await {
@@ -337,17 +344,17 @@ impl RegionFollower<'_> {
                         }
                     }
                     ToReplica::Void(mark) => self.source.invalidate_snapshots_below(mark),
-                    ToReplica::Durable(said) if said.vdl >= order.last() => {
+                    ToReplica::Durable(said) if said.vdl >= order.last_returned_lsn() => {
                         self.relay(said);
                         loop {
-                            match order.next(said.vdl, &mut mtr) {
+                            match order.next_mtr(said.vdl, &mut mtr) {
                                 Ok(true) => append.log(&mtr).await?,
                                 Ok(false) => break,
                                 Err(error) => return Ok(Some(error.to_string())),
                             }
                         }
-                        if order.last() != said.vdl {
-                            let end = order.last();
+                        if order.last_returned_lsn() != said.vdl {
+                            let end = order.last_returned_lsn();
                             return Ok(Some(format!(
                                 "the log between {end} and {} was not received",
                                 said.vdl
@@ -369,13 +376,13 @@ impl RegionFollower<'_> {
 
     /// Reports this region's progress to the other region until the connection breaks.
     async fn report(&self, mut write: WriteHalf) -> String {
-        let (mut told, mut at) = (Progress::default(), Instant::now());
+        let (mut told, mut at) = (ReplayProgress::default(), Instant::now());
         loop {
             let vdl = self.volume.vdl();
             let floor = self.source.follower_horizons().horizon(vdl);
             // This region never reads pages from the other region's storage.
             let (reads, at_there) = (Lsn::MAX, self.shown.reached(vdl));
-            let progress = Progress { applied: vdl, visible: vdl, floor, reads, at: at_there };
+            let progress = ReplayProgress { applied: vdl, visible: vdl, floor, reads, at: at_there };
             if progress != told || at.elapsed() > PAUSE {
                 let mut out = Vec::new();
                 ToWriter::Progress(progress).encode(&mut out);
@@ -404,7 +411,7 @@ impl RegionFollower<'_> {
             };
             let Some(last) = log.last().map(|record| record.lsn) else { return Ok(Ok(())) };
             // The catalog may have changed anywhere in it.
-            self.relay(Durable { vdl: last, catalog: last, at: self.shown.reached(self.volume.vdl()) });
+            self.relay(DurablePoint { vdl: last, catalog: last, at: self.shown.reached(self.volume.vdl()) });
             append.log(&log).await?;
             append.settle().await?;
         }

@@ -7,7 +7,7 @@ use parking_lot::Mutex;
 use serde::Serialize;
 use sextant_meta::region::Upstream;
 use sextant_redo::Lsn;
-use sextant_volume::follow::Durable;
+use sextant_volume::follow::DurablePoint;
 
 use crate::metrics::REGION_LAG;
 use crate::replica::now_micros;
@@ -37,7 +37,7 @@ pub(crate) struct RegionReport {
 struct Inner {
     standing: RegionReport,
     /// The durable points reported by the other region's writer that are not yet durable here.
-    said: VecDeque<Durable>,
+    said: VecDeque<DurablePoint>,
     /// The timestamp of the latest reported point that is durable here.
     reached: i64,
     /// The other region's last reported VDL.
@@ -89,7 +89,7 @@ impl RegionStatus {
     }
 
     /// Records a durable point reported by the other region's writer.
-    pub(super) fn record_upstream_vdl(&self, said: Durable) {
+    pub(super) fn record_upstream_vdl(&self, said: DurablePoint) {
         let mut inner = self.0.lock();
         inner.end = inner.end.max(said.vdl);
         inner.said.pop_back_if(|last| last.vdl == said.vdl);
@@ -107,7 +107,7 @@ impl RegionStatus {
         REGION_LAG.set(lag_ms.unwrap_or(0) as f64 / 1000.0);
         inner.standing.vdl = vdl.0;
         inner.standing.lag_ms = lag_ms;
-        inner.standing.lag_bytes = inner.end.since(vdl);
+        inner.standing.lag_bytes = inner.end.bytes_since(vdl);
         inner.reached
     }
 

@@ -14,7 +14,7 @@ use sextant_pages::buffer::BufferPool;
 use sextant_redo::{ClusterId, Lsn, VolumeId};
 use sextant_sql::Database;
 use sextant_volume::follow::{
-    Follow, PageReader, PageSource, Progress, ReplicaStore, ToReplica, ToWriter, Welcome,
+    FollowRequest, FollowResponse, PageReader, PageSource, ReplayProgress, ReplicaStore, ToReplica, ToWriter,
 };
 use sextant_volume::{Candidacy, LogStore, VolumeError};
 use tokio::io::AsyncWriteExt;
@@ -27,12 +27,12 @@ use super::now_micros;
 use super::replay::Replay;
 use super::writer::Writer;
 use crate::config::EngineConfig;
-use crate::front::Probe;
+use crate::front::EngineStatus;
 use crate::metrics::REPLICA_LAG;
 use crate::port::Port;
 use crate::prewarm::{Identity, Prewarmer};
 use crate::server::Server;
-use crate::session::End;
+use crate::session::TerminationReason;
 use crate::time_travel::TimeTravel;
 use crate::{auto_pause, prewarm};
 
@@ -64,7 +64,7 @@ impl Replica {
     pub(crate) fn start(
         config: &EngineConfig,
         meta: &MetaClient,
-        probe: &Probe,
+        probe: &EngineStatus,
         port: &Arc<Port>,
         candidacy: &Candidacy,
     ) -> std::io::Result<Replica> {
@@ -116,7 +116,7 @@ impl Replica {
 struct ReplicaTask {
     config: EngineConfig,
     meta: MetaClient,
-    probe: Probe,
+    probe: EngineStatus,
     /// The runtime that accepts sessions.
     sessions: Handle,
     port: Arc<Port>,
@@ -144,7 +144,7 @@ impl ReplicaTask {
         loop {
             let Err(why) = self.follow(replay).await;
             *replay = None;
-            self.candidacy.note(Lsn::ZERO, None);
+            self.candidacy.record_progress(Lsn::ZERO, None);
             if why != said {
                 tracing::info!(why, "not a replica now");
                 said = why;
@@ -171,10 +171,11 @@ impl ReplicaTask {
         cluster: ClusterId,
         has: Option<Lsn>,
         floor: Lsn,
-    ) -> Result<(Following, Welcome, VolumeInfo), String> {
+    ) -> Result<(Following, FollowResponse, VolumeInfo), String> {
         let (info, address) = self.writer().await?;
         let instance = self.config.instance.clone();
-        let follow = Follow { cluster, volume: info.id, instance, has, floor, region: false, unpacks: true };
+        let follow =
+            FollowRequest { cluster, volume: info.id, instance, has, floor, region: false, unpacks: true };
         let opened = Link::open(&address, self.config.http_token.as_deref(), follow).await;
         let (link, write, welcome) = opened.map_err(|why| format!("the writer at {address}: {why}"))?;
         *self.follows.lock() = address;
@@ -200,7 +201,7 @@ impl ReplicaTask {
         loop {
             let why = self.take_log(&mut following, replay, &serving, &durable).await?;
             self.writer_quiet_s.store(0, Relaxed);
-            self.candidacy.note(replay.newest(), None);
+            self.candidacy.record_progress(replay.newest(), None);
             tracing::warn!(why, "lost the connection to the writer; reads may be stale until it is restored");
             following = self.find_again((cluster, volume), replay, &serving).await?;
         }
@@ -216,7 +217,7 @@ impl ReplicaTask {
     ) -> Result<String, String> {
         let mut look = interval(LOOK);
         look.set_missed_tick_behavior(MissedTickBehavior::Skip);
-        let (mut told, mut at) = (Progress::default(), Instant::now());
+        let (mut told, mut at) = (ReplayProgress::default(), Instant::now());
         // Count the writer's silence in timer ticks instead of clock time, so that a suspended replica does not blame the writer.
         let (mut can_commit, mut unheard) = (false, None::<Duration>);
         loop {
@@ -227,8 +228,8 @@ impl ReplicaTask {
                         message = &mut next => break message,
                         _ = look.tick() => {
                             unheard = unheard.map(|time| time + LOOK);
-                            self.candidacy.note(replay.newest(), unheard);
-                            let progress = Progress { reads: told.applied, ..serving.progress(replay) };
+                            self.candidacy.record_progress(replay.newest(), unheard);
+                            let progress = ReplayProgress { reads: told.applied, ..serving.progress(replay) };
                             if progress == told && at.elapsed() < REPORT {
                                 continue;
                             }
@@ -320,7 +321,7 @@ struct Serving {
 
 impl Drop for Serving {
     fn drop(&mut self) {
-        self.store.end(VolumeError::Closed);
+        self.store.stop_with_error(VolumeError::Closed);
         if let Some(end) = self.end.take() {
             // An error only means that the task has already ended.
             let _ = end.send(());
@@ -369,7 +370,7 @@ impl Serving {
     /// Invalidates snapshots below `mark`, whose row versions the writer no longer retains.
     fn make_void(&self, mark: Lsn) {
         if let Some(database) = self.database.get() {
-            database.txns.make_void(mark);
+            database.txns.invalidate_snapshots_below(mark);
             self.watch_hints(database);
         }
     }
@@ -377,16 +378,18 @@ impl Serving {
     /// Disables page hints while an invalidated snapshot is in use, because its statement may still access a dropped tree.
     fn watch_hints(&self, database: &Database) {
         let oldest = database.txns.oldest_snapshot();
-        database.txns.pool().pause_hints(oldest.is_some_and(|oldest| database.txns.is_void(oldest)));
+        database.txns.pool().set_leaf_hints_paused(
+            oldest.is_some_and(|oldest| database.txns.is_snapshot_invalidated(oldest)),
+        );
     }
 
-    fn progress(&self, replay: &Replay) -> Progress {
-        let (applied, visible) = (self.store.applied(), self.store.vdl());
+    fn progress(&self, replay: &Replay) -> ReplayProgress {
+        let (applied, visible) = (self.store.applied_lsn(), self.store.vdl());
         let floor = self.database.get().map_or(visible, |database| {
             self.watch_hints(database);
             database.txns.horizon()
         });
-        Progress { applied, visible, floor, reads: applied, at: replay.last_durable().at }
+        ReplayProgress { applied, visible, floor, reads: applied, at: replay.last_durable().at }
     }
 }
 
@@ -394,7 +397,7 @@ impl Serving {
 struct Work {
     config: EngineConfig,
     identity: Identity,
-    probe: Probe,
+    probe: EngineStatus,
     store: Arc<ReplicaStore>,
     pool: Arc<BufferPool>,
     database: Arc<OnceLock<Arc<Database>>>,
@@ -418,10 +421,11 @@ impl Work {
             durable.map_err(|_| {
                 "lost the connection to the writer before the replica could serve reads".to_owned()
             })?;
-            let at = self.store.applied();
-            let opened = Database::follow(Arc::clone(&self.pool), self.config.temp_dir.clone(), at).await;
+            let at = self.store.applied_lsn();
+            let opened =
+                Database::open_replica(Arc::clone(&self.pool), self.config.temp_dir.clone(), at).await;
             let database = opened.map_err(|error| error.to_string())?;
-            self.store.catalog_read(at);
+            self.store.mark_catalog_loaded(at);
             let port = self.port.open().await.map_err(|error| error.to_string())?;
             Ok::<_, String>((database, port))
         };
@@ -431,15 +435,19 @@ impl Work {
         };
         let _ = self.database.set(Arc::clone(&database));
         database.set_replication(Arc::new(Writer::new(Arc::clone(&self.follows), Arc::clone(&self.store))));
-        let server = Server::behind(self.probe.authenticator(), Arc::clone(&database), self.config.limits())
-            .map_err(|error| error.to_string())?;
+        let server = Server::with_authenticator(
+            self.probe.authenticator(),
+            Arc::clone(&database),
+            self.config.limits(),
+        )
+        .map_err(|error| error.to_string())?;
         server.enable_time_travel(TimeTravel::new(&self.config, self.identity));
         let store: Arc<dyn LogStore> = Arc::clone(&self.store) as Arc<dyn LogStore>;
         let followed = Arc::clone(&self.store);
-        let lag_ms = move || (now_micros() - followed.said_at()).max(0) / 1000;
+        let lag_ms = move || (now_micros() - followed.visible_lsn_time()).max(0) / 1000;
         let measured = lag_ms.clone();
         let lag = move || serde_json::json!({ "lag_ms": lag_ms() });
-        self.probe.replica(&server, self.config.tier, store, Arc::new(lag));
+        self.probe.mark_replica(&server, self.config.tier, store, Arc::new(lag));
         tracing::info!(listen = %self.config.listen, volume = self.config.volume, "serving reads as a replica");
         let capacity = self.probe.capacity();
         let warmth = Prewarmer::new(&self.config, self.identity, &self.pool, capacity);
@@ -448,7 +456,7 @@ impl Work {
             () = capacity.run_autoscaler(&self.pool, &server, None) => {}
             () = self.rest(&server) => {}
             () = prewarm::run_prewarmer(warmth.as_ref()) => {}
-            () = server.measure() => {}
+            () = server.run_metrics_loop() => {}
             () = self.follow_catalog(&database) => {}
             () = show_lag(measured) => {}
             _ = &mut *ended => {}
@@ -456,10 +464,10 @@ impl Work {
         REPLICA_LAG.set(0.0);
         drop(port);
         self.port.close();
-        self.probe.no_replica();
+        self.probe.clear_replica();
         // Release this last: the task that waits for the port then sets the engine's next status, which must not be overwritten.
         drop(self.holds_port);
-        server.end(End::Stop, GOODBYE).await;
+        server.end_sessions(TerminationReason::Stop, GOODBYE).await;
         Ok(())
     }
 
@@ -477,9 +485,9 @@ impl Work {
     /// Reloads the catalog whenever the writer changes it.
     async fn follow_catalog(&self, database: &Database) {
         loop {
-            self.store.catalog_changed().await;
-            let at = self.store.applied();
-            if let Err(error) = database.read_catalog(at, || self.store.catalog_read(at)).await {
+            self.store.wait_for_catalog_change().await;
+            let at = self.store.applied_lsn();
+            if let Err(error) = database.reload_catalog_at(at, || self.store.mark_catalog_loaded(at)).await {
                 tracing::warn!(%error, "could not reload the catalog; statements still see the previous version");
                 sleep(PAUSE).await;
             }

@@ -6,7 +6,7 @@ use bytes::BytesMut;
 use sextant_node::cluster_transport;
 use sextant_node::cluster_transport::{ReadHalf, WriteHalf};
 use sextant_redo::frame;
-use sextant_volume::follow::{Follow, ToReplica, ToWriter, Welcome};
+use sextant_volume::follow::{FollowRequest, FollowResponse, ToReplica, ToWriter};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::time::timeout;
 
@@ -28,8 +28,8 @@ impl Link {
     pub(crate) async fn open(
         address: &str,
         token: Option<&str>,
-        follow: Follow,
-    ) -> Result<(Link, WriteHalf, Welcome), String> {
+        follow: FollowRequest,
+    ) -> Result<(Link, WriteHalf, FollowResponse), String> {
         match timeout(SILENCE, Link::introduce(address, token, follow)).await {
             Ok(opened) => opened,
             Err(_) => Err("it does not answer".to_owned()),
@@ -39,8 +39,8 @@ impl Link {
     async fn introduce(
         address: &str,
         token: Option<&str>,
-        follow: Follow,
-    ) -> Result<(Link, WriteHalf, Welcome), String> {
+        follow: FollowRequest,
+    ) -> Result<(Link, WriteHalf, FollowResponse), String> {
         let stream = cluster_transport::connect(address).await.map_err(|error| error.to_string())?;
         let (read, mut write) = stream.into_split();
         let token = token.map(|token| format!("Authorization: Bearer {token}\r\n")).unwrap_or_default();

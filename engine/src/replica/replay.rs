@@ -5,7 +5,7 @@ use std::time::{Duration, Instant};
 
 use sextant_pages::buffer::{BufferPool, StorageError};
 use sextant_redo::{Lsn, VolumeId};
-use sextant_volume::follow::{Durable, Order, ReplicaStore, ToReplica, Welcome};
+use sextant_volume::follow::{DurablePoint, FollowResponse, ReorderBuffer, ReplicaStore, ToReplica};
 use sextant_volume::{LogStore, VolumeError};
 
 /// How long a promotion waits for the replica's sessions to release the cache.
@@ -14,36 +14,43 @@ const LET_GO: Duration = Duration::from_millis(250);
 /// A replica's replay state: its page cache and the log received from the writer.
 pub(crate) struct Replay {
     volume: VolumeId,
-    order: Order,
+    order: ReorderBuffer,
     pool: Arc<BufferPool>,
     store: Arc<ReplicaStore>,
-    welcome: Welcome,
-    last_durable: Durable,
+    welcome: FollowResponse,
+    last_durable: DurablePoint,
 }
 
 impl Replay {
     pub(super) fn new(
         volume: VolumeId,
-        welcome: Welcome,
+        welcome: FollowResponse,
         pool: Arc<BufferPool>,
         store: Arc<ReplicaStore>,
     ) -> Replay {
-        let heard = Durable { vdl: Lsn::ZERO, catalog: Lsn::ZERO, at: 0 };
-        Replay { volume, order: Order::new(welcome.begins), pool, store, welcome, last_durable: heard }
+        let heard = DurablePoint { vdl: Lsn::ZERO, catalog: Lsn::ZERO, at: 0 };
+        Replay {
+            volume,
+            order: ReorderBuffer::new(welcome.begins),
+            pool,
+            store,
+            welcome,
+            last_durable: heard,
+        }
     }
 
     /// Returns the LSN up to which all log has been received.
     pub(super) fn newest(&self) -> Lsn {
-        self.order.newest()
+        self.order.received_lsn()
     }
 
     /// Returns the writer's last reported durable point.
-    pub(super) fn last_durable(&self) -> Durable {
+    pub(super) fn last_durable(&self) -> DurablePoint {
         self.last_durable
     }
 
     /// Rejects a writer with an older epoch, which has been replaced but does not know it yet.
-    pub(super) fn accept(&self, welcome: &Welcome) -> Result<(), String> {
+    pub(super) fn accept(&self, welcome: &FollowResponse) -> Result<(), String> {
         match welcome.epoch < self.welcome.epoch {
             true => Err("the engine that answered is a former writer with an outdated epoch".to_owned()),
             false => Ok(()),
@@ -51,9 +58,9 @@ impl Replay {
     }
 
     /// Resumes replay on a new connection, possibly to a new writer.
-    pub(super) fn resume(&mut self, welcome: Welcome) {
+    pub(super) fn resume(&mut self, welcome: FollowResponse) {
         if welcome.epoch != self.welcome.epoch {
-            self.order.cut(welcome.begins);
+            self.order.truncate_after(welcome.begins);
         }
         self.store.source().follow(welcome.epoch, welcome.members.groups.clone());
         self.welcome = welcome;
@@ -70,7 +77,7 @@ impl Replay {
             ToReplica::Durable(durable) => {
                 self.pool.replay(&self.store, &mut self.order, durable.vdl)?;
                 self.last_durable = durable;
-                self.store.caught_up(durable);
+                self.store.mark_caught_up(durable);
             }
             // `Welcome` is only the first message, and the caller handles the others.
             ToReplica::Welcome(_) | ToReplica::Void(_) | ToReplica::Writer(_) => {}
@@ -92,15 +99,15 @@ impl Replay {
         if store.feed().is_some_and(|feed| feed.identity().1 != volume) {
             return Err("the volume's name now refers to another volume".to_owned());
         }
-        order.cut(vdl);
+        order.truncate_after(vdl);
         pool.replay(&followed, &mut order, vdl).map_err(|error| error.to_string())?;
-        if order.last() != vdl {
-            return Err(format!("the log between {} and {vdl} was not received", order.last()));
+        if order.last_returned_lsn() != vdl {
+            return Err(format!("the log between {} and {vdl} was not received", order.last_returned_lsn()));
         }
         let began = Instant::now();
         loop {
             pool = match Arc::try_unwrap(pool) {
-                Ok(alone) => return Ok(alone.moved_to(store)),
+                Ok(alone) => return Ok(alone.rebind_store(store)),
                 Err(shared) => shared,
             };
             if began.elapsed() > LET_GO {
@@ -125,9 +132,10 @@ mod tests {
         let store = ReplicaStore::new(memory.clone(), begins, vec![begins]);
         let pool = BufferPool::new(Arc::clone(&store) as Arc<dyn LogStore>, 1 << 20).unwrap();
         drop(pool.fetch(page).await.unwrap());
-        let members = Members::of(Vec::new());
+        let members = Members::new(Vec::new());
         let epoch = VolumeEpoch(1);
-        let welcome = Welcome { epoch, goes_on: false, begins, last_of: vec![begins], void: Lsn(0), members };
+        let welcome =
+            FollowResponse { epoch, goes_on: false, begins, last_of: vec![begins], void: Lsn(0), members };
         let mut replay = Replay::new(VolumeId(1), welcome, pool, store);
         for batch in memory.batches().iter().take(batches) {
             replay.take(ToReplica::Batch(batch.clone())).unwrap();
@@ -138,18 +146,18 @@ mod tests {
     #[tokio::test]
     async fn a_cache_is_taken_over_with_all_log_and_by_one_alone() {
         let memory = MemoryStore::new();
-        memory.keep_versions();
+        memory.retain_page_versions();
         let writer = BufferPool::new(memory.clone(), 1 << 20).unwrap();
         space::format_if_new(&writer).await.unwrap();
         let make = writer.write(|mtr| {
             let new = mtr.allocate()?;
-            mtr.image(new, b"first");
+            mtr.set_image(new, b"first");
             Ok(mtr.page(new))
         });
         let (page, begins) = make.await.unwrap();
         let change = writer.write(|mtr| {
             let page = mtr.latch(page)?;
-            mtr.image(page, b"later");
+            mtr.set_image(page, b"later");
             Ok(())
         });
         let vdl = change.await.unwrap().1;

@@ -18,13 +18,15 @@ use hyper_util::rt::TokioIo;
 use parking_lot::Mutex;
 use serde::Serialize;
 use sextant_meta::MetaClient;
-use sextant_node::access::Access;
+use sextant_node::access::AccessPolicy;
 use sextant_node::http::Caller;
 use sextant_redo::{Feature, Lsn, frame};
 use sextant_sql::{FollowerState, ReceiverState, Replication};
-use sextant_tables::txn::{Followers, Joined, TransactionSystem};
+use sextant_tables::txn::{ReplicaRegistration, ReplicaRegistry, TransactionSystem};
 use sextant_values::{SqlError, SqlResult};
-use sextant_volume::follow::{Follow, Progress, ToReplica, ToWriter, Welcome, WriterState};
+use sextant_volume::follow::{
+    FollowRequest, FollowResponse, ReplayProgress, ToReplica, ToWriter, WriterState,
+};
 use sextant_volume::{BoxFuture, Feed, Follower, LogStore};
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
 use tokio::sync::watch;
@@ -33,7 +35,7 @@ use tokio::time::timeout;
 use super::hold::SnapshotRetention;
 use super::writer::fetch_commit_lsn;
 use super::{PROTOCOL, now_micros};
-use crate::front::Probe;
+use crate::front::EngineStatus;
 use crate::session::codes;
 
 /// The timeout after which a silent replica is disconnected.
@@ -72,7 +74,7 @@ pub(crate) struct ReplicaStatus {
 /// The writer's replication state: the log feed and the connected replicas.
 pub(crate) struct ReplicationSource {
     feed: Arc<Feed>,
-    followers: Arc<Followers>,
+    followers: Arc<ReplicaRegistry>,
     newest: Newest,
     meta: MetaClient,
     replicas: Mutex<BTreeMap<u64, ReplicaStatus>>,
@@ -98,7 +100,7 @@ impl ReplicationSource {
         meta: &[SocketAddr],
     ) -> Option<Arc<ReplicationSource>> {
         let feed = store.feed()?;
-        let (followers, newest) = (Arc::clone(txns.followers()), Newest::Here(Arc::clone(txns)));
+        let (followers, newest) = (Arc::clone(txns.replica_registry()), Newest::Here(Arc::clone(txns)));
         Some(ReplicationSource::with(feed, followers, newest, meta))
     }
 
@@ -113,7 +115,7 @@ impl ReplicationSource {
 
     fn with(
         feed: Arc<Feed>,
-        followers: Arc<Followers>,
+        followers: Arc<ReplicaRegistry>,
         newest: Newest,
         meta: &[SocketAddr],
     ) -> Arc<ReplicationSource> {
@@ -127,7 +129,7 @@ impl ReplicationSource {
     }
 
     /// Returns the tracker of the replicas' oldest snapshots and read points.
-    pub(crate) fn follower_horizons(&self) -> &Followers {
+    pub(crate) fn follower_horizons(&self) -> &ReplicaRegistry {
         &self.followers
     }
 
@@ -155,7 +157,7 @@ impl std::fmt::Debug for ReplicationSource {
 impl ReplicationSource {
     /// Enables `feature` for the cluster before this engine writes data that needs it. Fails unless every process supports it.
     async fn adopt(&self, feature: Feature, what: &str) -> SqlResult<()> {
-        self.meta.adopt(feature).await.map_err(|error| {
+        self.meta.enable_feature(feature).await.map_err(|error| {
             let message = format!("this cluster cannot {what} yet: {error}");
             SqlError::new(codes::NOT_IN_PREREQUISITE_STATE, message)
                 .hint("Make sure that every process is running a version that supports this feature, then try again.")
@@ -189,7 +191,7 @@ impl Replication for ReplicationSource {
             match &self.newest {
                 Newest::Here(txns) => {
                     // Another engine may have become the writer and acknowledged later commits.
-                    txns.ensure_newest().await?;
+                    txns.ensure_current_writer().await?;
                     Ok(self.feed.vdl())
                 }
                 Newest::At(writer) => {
@@ -219,16 +221,16 @@ impl Replication for ReplicationSource {
 }
 
 /// Returns the `/follow` route.
-pub(crate) fn route(probe: Probe, access: Access) -> Router {
+pub(crate) fn route(probe: EngineStatus, access: AccessPolicy) -> Router {
     Router::new().route("/follow", get(upgrade)).with_state((probe, access))
 }
 
 async fn upgrade(
-    State((probe, access)): State<(Probe, Access)>,
+    State((probe, access)): State<(EngineStatus, AccessPolicy)>,
     ConnectInfo(caller): ConnectInfo<Caller>,
     mut request: Request,
 ) -> Response {
-    if let Err((status, why)) = access.check_process(caller, request.headers()) {
+    if let Err((status, why)) = access.check_cluster_peer(caller, request.headers()) {
         return (status, why).into_response();
     }
     let peer = caller.addr;
@@ -263,7 +265,7 @@ async fn feed_one(
         Ok(Err(why)) => return tracing::warn!(%peer, why, "invalid handshake from a replica"),
         _ => return tracing::warn!(%peer, "a replica did not send its handshake"),
     };
-    let (welcome, follower) = source.feed.follow(follow.has);
+    let (welcome, follower) = source.feed.add_follower(follow.has);
     let ended = match Connection::begin(&source, &follow, welcome, peer) {
         Ok((connection, welcome)) => connection.run((read, buffer), write, (welcome, follower)).await,
         Err(why) => why,
@@ -274,7 +276,7 @@ async fn feed_one(
 /// The writer's connection to one replica.
 struct Connection<'a> {
     source: &'a ReplicationSource,
-    joined: Joined,
+    joined: ReplicaRegistration,
     number: u64,
     /// Whether the replica accepts packed messages; see [`Follow::unpacks`].
     unpacks: bool,
@@ -289,18 +291,18 @@ impl Drop for Connection<'_> {
 impl<'a> Connection<'a> {
     fn begin(
         source: &'a ReplicationSource,
-        follow: &Follow,
-        welcome: Welcome,
+        follow: &FollowRequest,
+        welcome: FollowResponse,
         peer: SocketAddr,
-    ) -> Result<(Connection<'a>, Welcome), String> {
+    ) -> Result<(Connection<'a>, FollowResponse), String> {
         if (follow.cluster, follow.volume) != source.feed.identity() {
             return Err("the replica belongs to another cluster or requested another volume".to_owned());
         }
         let floor = if welcome.goes_on { follow.floor } else { welcome.begins };
-        let (joined, void) = source.followers.join(floor);
+        let (joined, void) = source.followers.register(floor);
         let void = void.max(source.void());
         if follow.region && !welcome.goes_on {
-            source.feed.archive_soon();
+            source.feed.request_archive();
         }
         let known = ReplicaStatus {
             instance: follow.instance.clone(),
@@ -318,7 +320,10 @@ impl<'a> Connection<'a> {
         replicas.insert(number, known);
         drop(replicas);
         tracing::info!(replica = follow.instance, %peer, goes_on = welcome.goes_on, "a replica follows");
-        Ok((Connection { source, joined, number, unpacks: follow.unpacks }, Welcome { void, ..welcome }))
+        Ok((
+            Connection { source, joined, number, unpacks: follow.unpacks },
+            FollowResponse { void, ..welcome },
+        ))
     }
 
     /// Serves the replica until the connection ends, and returns the reason.
@@ -326,7 +331,7 @@ impl<'a> Connection<'a> {
         &self,
         (mut read, mut buffer): (impl AsyncRead + Unpin, BytesMut),
         write: impl AsyncWrite + Unpin,
-        (welcome, follower): (Welcome, Follower),
+        (welcome, follower): (FollowResponse, Follower),
     ) -> String {
         let (void, voids) = watch::channel(Lsn::ZERO);
         let hear = async {
@@ -338,7 +343,7 @@ impl<'a> Connection<'a> {
                     Ok(Err(why)) => break why,
                     Err(_) => break format!("it was silent for {SILENCE:?}"),
                 };
-                self.joined.report(progress.floor, progress.reads);
+                self.joined.update_lsns(progress.floor, progress.reads);
                 self.source.note(self.number, &progress);
                 let old = hold.observe(Instant::now(), self.source.feed.vdl());
                 if let Some(mark) = old.filter(|mark| progress.floor < *mark) {
@@ -355,14 +360,14 @@ impl<'a> Connection<'a> {
     async fn tell(
         &self,
         mut write: impl AsyncWrite + Unpin,
-        welcome: Welcome,
+        welcome: FollowResponse,
         mut follower: Follower,
         mut voids: watch::Receiver<Lsn>,
     ) -> String {
         let mut out = Vec::new();
         let mut void = welcome.void;
         let mut told = None;
-        let fitted = |message: ToReplica| if self.unpacks { message.packed() } else { message };
+        let fitted = |message: ToReplica| if self.unpacks { message.into_compact() } else { message };
         fitted(ToReplica::Welcome(welcome)).encode(&mut out);
         loop {
             let state =
@@ -374,9 +379,9 @@ impl<'a> Connection<'a> {
                 // Send the invalidation before releasing the versions, so that it precedes the log that reclaims them.
                 let mark = *voids.borrow_and_update();
                 ToReplica::Void(mark).encode(&mut out);
-                self.joined.report(mark, Lsn::ZERO);
+                self.joined.update_lsns(mark, Lsn::ZERO);
             }
-            let (news, more) = match follower.take(now_micros()) {
+            let (news, more) = match follower.take_messages(now_micros()) {
                 Ok(news) => news,
                 Err(behind) => return behind.to_string(),
             };
@@ -390,18 +395,18 @@ impl<'a> Connection<'a> {
                 return error.to_string();
             }
             out.clear();
-            if follower.is_over() {
+            if follower.is_finished() {
                 return "this engine is no longer the volume's writer".to_owned();
             }
-            if !more && timeout(ALIVE, follower.moved()).await.is_err() {
-                follower.alive(now_micros()).encode(&mut out);
+            if !more && timeout(ALIVE, follower.wait_for_messages()).await.is_err() {
+                follower.heartbeat(now_micros()).encode(&mut out);
             }
         }
     }
 }
 
 impl ReplicationSource {
-    fn note(&self, number: u64, progress: &Progress) {
+    fn note(&self, number: u64, progress: &ReplayProgress) {
         let vdl = self.feed.vdl();
         if let Some(known) = self.replicas.lock().get_mut(&number) {
             known.lag_bytes = vdl.0.saturating_sub(progress.applied.0);
@@ -410,7 +415,7 @@ impl ReplicationSource {
             (known.visible, known.floor) = (progress.visible.0, progress.floor.0);
             known.applied = progress.applied;
             if known.region {
-                self.feed.region_has(progress.applied);
+                self.feed.record_remote_durable(progress.applied);
             }
         }
     }

@@ -17,7 +17,7 @@ use sextant_values::{SqlError, SqlResult};
 use sextant_volume::follow::ReplicaStore;
 use sextant_volume::{BoxFuture, LogStore};
 
-use crate::front::Probe;
+use crate::front::EngineStatus;
 use crate::session::codes;
 
 /// The timeout for the writer's response, and the delay before a retry.
@@ -40,7 +40,7 @@ struct Store(Arc<ReplicaStore>);
 
 impl std::fmt::Debug for Store {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        write!(f, "applied to {}", self.0.applied())
+        write!(f, "applied to {}", self.0.applied_lsn())
     }
 }
 
@@ -75,7 +75,7 @@ impl Writer {
 
 /// Asks the engine at the HTTP `address` for the LSN that covers all acknowledged commits.
 pub(super) async fn fetch_commit_lsn(address: &str) -> Result<Lsn, String> {
-    let said = http_get::json(address, "/newest", PATIENCE).await?;
+    let said = http_get::get_json(address, "/newest", PATIENCE).await?;
     said["newest"].as_u64().map(Lsn).ok_or_else(|| {
         said["error"].as_str().unwrap_or("its version does not support this request").to_owned()
     })
@@ -89,7 +89,12 @@ impl Replication for Writer {
     fn receiver(&self) -> Option<ReceiverState> {
         let Store(store) = &self.store;
         let from = self.address.lock().clone();
-        Some(ReceiverState { from, applied: store.applied(), visible: store.vdl(), said_at: store.said_at() })
+        Some(ReceiverState {
+            from,
+            applied: store.applied_lsn(),
+            visible: store.vdl(),
+            said_at: store.visible_lsn_time(),
+        })
     }
 
     fn end(&self) -> Lsn {
@@ -115,11 +120,11 @@ impl Replication for Writer {
 }
 
 /// Returns the `/newest` route, which the writer serves.
-pub(crate) fn route(probe: Probe) -> Router {
+pub(crate) fn route(probe: EngineStatus) -> Router {
     Router::new().route("/newest", get(newest)).with_state(probe)
 }
 
-async fn newest(State(probe): State<Probe>) -> Response {
+async fn newest(State(probe): State<EngineStatus>) -> Response {
     let told = match probe.source() {
         Some(source) => source.newest().await.map_err(|error| error.to_string()),
         None => Err("the engine is not the volume's writer".to_owned()),

@@ -7,8 +7,8 @@ use std::time::{Duration, Instant};
 
 use parking_lot::Mutex;
 use serde::Serialize;
-use sextant_sql::Encryption;
-use sextant_tables::txn::Owner;
+use sextant_sql::TlsInfo;
+use sextant_tables::txn::LockOwner;
 
 /// The maximum number of characters shown of a statement.
 const QUERY_CHARS_MAX: usize = 1024;
@@ -18,7 +18,7 @@ const QUERY_CHARS_MAX: usize = 1024;
 pub struct Activity {
     now: Mutex<Now>,
     /// The session's identity in the lock table.
-    owner: OnceLock<Owner>,
+    owner: OnceLock<LockOwner>,
 }
 
 #[derive(Debug)]
@@ -53,7 +53,7 @@ pub enum State {
 impl State {
     /// Returns the state's name in pg_stat_activity.
     #[must_use]
-    pub fn word(self) -> &'static str {
+    pub fn name(self) -> &'static str {
         match self {
             State::Active => "active",
             State::Idle => "idle",
@@ -96,7 +96,7 @@ pub(super) struct Client {
     pub(super) database: String,
     pub(super) application: String,
     pub(super) addr: Option<SocketAddr>,
-    pub(super) encryption: Option<Arc<Encryption>>,
+    pub(super) encryption: Option<Arc<TlsInfo>>,
 }
 
 impl Default for Activity {
@@ -109,18 +109,18 @@ impl Default for Activity {
 
 impl Activity {
     /// Sets the session's identity in the lock table.
-    pub fn belongs_to(&self, owner: Owner) {
+    pub fn set_lock_owner(&self, owner: LockOwner) {
         // The owner is set only once, because an `Activity` belongs to one session.
         let _ = self.owner.set(owner);
     }
 
     /// Returns the session's identity in the lock table.
-    pub(super) fn owner(&self) -> Option<Owner> {
+    pub(super) fn owner(&self) -> Option<LockOwner> {
         self.owner.get().copied()
     }
 
     /// Marks the session as running `query`.
-    pub fn runs(&self, query: &Arc<str>) {
+    pub fn mark_running(&self, query: &Arc<str>) {
         let mut now = self.now.lock();
         now.query = Some(Arc::clone(query));
         (now.state, now.since) = (State::Active, Instant::now());
@@ -134,7 +134,7 @@ impl Activity {
 
     /// Marks the session as idle. `locks_in_block` is the number of locks that its transaction block holds, or `None` outside a
     /// block.
-    pub fn waits(&self, locks_in_block: Option<usize>) {
+    pub fn mark_idle(&self, locks_in_block: Option<usize>) {
         let mut now = self.now.lock();
         (now.state, now.since) = match locks_in_block {
             None => (State::Idle, Instant::now()),
@@ -187,18 +187,18 @@ mod tests {
         let activity = Activity::default();
         let later = |s| Instant::now() + Duration::from_secs(s);
         assert_eq!(activity.ages(later(5)), (None, None));
-        activity.runs(&"BEGIN".into());
-        activity.waits(Some(0));
+        activity.mark_running(&"BEGIN".into());
+        activity.mark_idle(Some(0));
         let (idle, open) = activity.ages(later(5));
         assert!(idle.is_none() && open >= Some(Duration::from_secs(5)), "it holds nothing up");
-        activity.runs(&"UPDATE t SET a = 1".into());
-        activity.waits(Some(2));
+        activity.mark_running(&"UPDATE t SET a = 1".into());
+        activity.mark_idle(Some(2));
         let shown = activity.show(7, &Client::default(), later(9));
         assert_eq!((shown.state, shown.locks), (State::IdleInTransaction, 2));
         assert_eq!(shown.query.as_deref(), Some("UPDATE t SET a = 1"));
         assert!(activity.ages(later(9)).0 >= Some(Duration::from_secs(9)));
-        activity.runs(&"COMMIT".into());
-        activity.waits(None);
+        activity.mark_running(&"COMMIT".into());
+        activity.mark_idle(None);
         assert_eq!(activity.ages(later(9)), (None, None));
     }
 }

@@ -4,10 +4,10 @@ use std::net::SocketAddr;
 use std::pin::pin;
 use std::sync::Arc;
 
-use sextant_node::proxy::Proxied;
+use sextant_node::proxy::ProxiedClient;
 use sextant_node::statement;
 use sextant_pages::waits;
-use sextant_sql::{DatabaseConnection, Login};
+use sextant_sql::{DatabaseConnection, LoginInfo};
 use sextant_tables::yielding;
 use sextant_values::{SqlError, sqlstate};
 use tokio::net::TcpStream;
@@ -19,7 +19,7 @@ use super::startup::{Opening, Parameters};
 use super::{Server, metrics, startup};
 use crate::audit::SessionAudit;
 use crate::auth::{Authenticated, LoginRequest, key_handoff};
-use crate::session::{End, Failure, Flow, Session, codes, report};
+use crate::session::{Failure, Flow, Session, TerminationReason, codes, report};
 use crate::wire::{Frame, Wire, WireError, backend};
 
 /// The maximum message size before authentication, which limits the memory that an unauthenticated client can use.
@@ -30,7 +30,7 @@ const REFUSAL: std::time::Duration = std::time::Duration::from_millis(100);
 
 /// The endpoints of a connection.
 struct Arrival {
-    from: Proxied,
+    from: ProxiedClient,
     /// The engine's local address.
     here: Option<SocketAddr>,
     /// Whether the connection comes through a trusted proxy.
@@ -73,12 +73,12 @@ pub(super) async fn serve(mut stream: TcpStream, peer: SocketAddr, server: Arc<S
 
 /// Returns the client's address: the peer's own, or the one that a trusted proxy reports. Returns `None` if the PROXY header is
 /// invalid or late.
-async fn client_address(stream: &mut TcpStream, peer: SocketAddr, server: &Server) -> Option<Proxied> {
-    let itself = Proxied { client: peer, encrypted: false };
+async fn client_address(stream: &mut TcpStream, peer: SocketAddr, server: &Server) -> Option<ProxiedClient> {
+    let itself = ProxiedClient { client: peer, encrypted: false };
     if !server.door.is_trusted_proxy(peer.ip()) {
         return Some(itself);
     }
-    match tokio::time::timeout(server.limits.startup, Proxied::read(stream)).await {
+    match tokio::time::timeout(server.limits.startup, ProxiedClient::read_header(stream)).await {
         Ok(Ok(proxied)) => Some(proxied.unwrap_or(itself)),
         Ok(Err(error)) => {
             tracing::warn!(%peer, "a proxy's connection was closed: {error}");
@@ -108,7 +108,7 @@ pub(super) async fn refuse(stream: TcpStream, peer: SocketAddr) {
 /// Authenticates the client. Returns `None` if it was rejected or disconnected.
 async fn log_in(
     mut wire: Wire,
-    Proxied { client: peer, encrypted }: Proxied,
+    ProxiedClient { client: peer, encrypted }: ProxiedClient,
     server: &Server,
     parameters: &Parameters,
 ) -> Option<(Wire, Authenticated)> {
@@ -124,7 +124,7 @@ async fn log_in(
     };
     let outcome = match admitted.await.unwrap_or_else(late) {
         Ok(Some(admitted)) => {
-            wire.allow(server.limits.message_bytes_max);
+            wire.set_max_frame_bytes(server.limits.message_bytes_max);
             return Some((wire, admitted));
         }
         Ok(None) => "gone",
@@ -148,7 +148,7 @@ async fn session(wire: Wire, came: Arrival, server: &Arc<Server>, parameters: Pa
         database: parameters.database.clone(),
         application: parameters.settings.iter().rev().find_map(named).unwrap_or_default(),
         addr: Some(peer),
-        encryption: crate::auth::tls::encryption(&wire).map(Arc::new),
+        encryption: crate::auth::tls::encryption_details(&wire).map(Arc::new),
     };
     let admitted = server.registry.admit(client, &login);
     let entered = match admitted {
@@ -157,7 +157,7 @@ async fn session(wire: Wire, came: Arrival, server: &Arc<Server>, parameters: Pa
     };
     let opened = entered.and_then(|(database, ticket)| {
         let mut session = open(server, &database, &parameters, &login, &ticket)?;
-        session.came_to(here);
+        session.set_server_address(here);
         Ok((session, database, ticket))
     });
     let (mut session, database, ticket) = match opened {
@@ -169,7 +169,7 @@ async fn session(wire: Wire, came: Arrival, server: &Arc<Server>, parameters: Pa
         }
     };
     metrics::STARTUPS.with_label_values(&["session"]).inc();
-    session.note_to(Arc::new(SessionAudit {
+    session.set_audit_trail(Arc::new(SessionAudit {
         trail: Arc::clone(server.door.trail()),
         user: login.name.clone(),
         database: parameters.database.clone(),
@@ -187,12 +187,12 @@ async fn session(wire: Wire, came: Arrival, server: &Arc<Server>, parameters: Pa
         end(wire, peer, failure).await;
         return;
     }
-    session.greet(&mut wire.out);
-    session.tune(&mut wire);
-    let conversation = waits::counted(converse(&mut session, &database, &mut wire, &ticket));
+    session.write_startup_response(&mut wire.out);
+    session.configure_connection(&mut wire);
+    let conversation = waits::track_wait_times(converse(&mut session, &database, &mut wire, &ticket));
     let result = statement::with_statement_ids(conversation).await;
     session.close();
-    session.drop_temporary().await;
+    session.drop_temporary_tables().await;
     drop(database);
     count(&mut wire);
     match result {
@@ -205,12 +205,12 @@ async fn session(wire: Wire, came: Arrival, server: &Arc<Server>, parameters: Pa
 async fn enter(
     server: &Server,
     parameters: &Parameters,
-    login: &Login,
+    login: &LoginInfo,
     ticket: &Ticket,
 ) -> Result<DatabaseConnection, SqlError> {
     tokio::select! {
         entered = server.database.connect(&parameters.database, login.superuser) => entered,
-        end = ticket.interrupt.wait_ended(false) => Err(end.error()),
+        end = ticket.interrupt.wait_for_termination(false) => Err(end.error()),
     }
 }
 
@@ -218,7 +218,7 @@ fn open(
     server: &Arc<Server>,
     database: &DatabaseConnection,
     parameters: &Parameters,
-    login: &Login,
+    login: &LoginInfo,
     ticket: &Ticket,
 ) -> Result<Session, SqlError> {
     let mut session = Session::new(
@@ -229,21 +229,21 @@ fn open(
         Arc::clone(&ticket.interrupt),
         Arc::clone(&server.hub),
     );
-    session.show_in(Arc::clone(&ticket.activity));
-    session.join(Arc::<Registry>::clone(&ticket.registry));
+    session.set_activity(Arc::clone(&ticket.activity));
+    session.set_session_registry(Arc::<Registry>::clone(&ticket.registry));
     if let Some(pasts) = server.pasts.get() {
         session.enable_time_travel(Arc::clone(pasts));
     }
     if let Some(limit) = server.limits.log_min_duration {
-        session.start_with("log_min_duration_statement", &format!("{}ms", limit.as_millis()))?;
+        session.apply_startup_setting("log_min_duration_statement", &format!("{}ms", limit.as_millis()))?;
     }
     if server.door.tls().is_some() {
-        session.fix("ssl", "on");
+        session.set_server_setting("ssl", "on");
     }
     // Role settings override the server's defaults, and the client's startup parameters override both.
-    session.enter(login)?;
+    session.log_in(login)?;
     for (name, value) in &parameters.settings {
-        session.start_with(name, value)?;
+        session.apply_startup_setting(name, value)?;
     }
     Ok(session)
 }
@@ -257,12 +257,12 @@ async fn converse(
 ) -> Result<(), Failure> {
     wire.flush().await?;
     let mut heard = IdleEvents {
-        ends: [false, true].map(|is_amid| PollOnWake::new(ticket.interrupt.wait_ended(is_amid))),
-        dropped: PollOnWake::new(database.dropped()),
-        news: PollOnWake::new(session.news()),
+        ends: [false, true].map(|is_amid| PollOnWake::new(ticket.interrupt.wait_for_termination(is_amid))),
+        dropped: PollOnWake::new(database.wait_for_database_drop()),
+        news: PollOnWake::new(session.wait_for_notifications()),
     };
     loop {
-        let frame = match wire.buffered()? {
+        let frame = match wire.take_buffered_frame()? {
             Some(frame) => frame,
             None => match wait(session, wire, &mut heard).await? {
                 Some(frame) => frame,
@@ -270,7 +270,7 @@ async fn converse(
             },
         };
         // A session that must end runs nothing more, even if the message arrived earlier.
-        if let Some(end) = ticket.interrupt.ended_between(session.is_amid())
+        if let Some(end) = ticket.interrupt.termination_between_statements(session.is_in_block_or_pipeline())
             && !session.is_bare_sync(&frame)
         {
             return Err(Failure::Fatal(end.error()));
@@ -284,7 +284,7 @@ async fn converse(
 /// The events that a session waits for while its client is idle.
 struct IdleEvents<'a> {
     /// The termination signals outside and inside a transaction, in that order.
-    ends: [PollOnWake<'a, End>; 2],
+    ends: [PollOnWake<'a, TerminationReason>; 2],
     dropped: PollOnWake<'a, ()>,
     news: PollOnWake<'a, ()>,
 }
@@ -296,8 +296,9 @@ async fn wait(
     heard: &mut IdleEvents<'_>,
 ) -> Result<Option<Frame>, Failure> {
     count(wire);
-    yielding::rest();
-    let (idle, ended) = (session.idle_limit(), &mut heard.ends[usize::from(session.is_amid())]);
+    yielding::mark_idle();
+    let (idle, ended) =
+        (session.idle_timeout(), &mut heard.ends[usize::from(session.is_in_block_or_pipeline())]);
     loop {
         {
             // Pin the futures in place, because `select!` would move them twice for each message.
@@ -311,10 +312,10 @@ async fn wait(
                     codes::IDLE_IN_TRANSACTION_TIMEOUT,
                     "terminating connection due to idle-in-transaction timeout",
                 ))),
-                () = &mut heard.news, if session.takes_news() => heard.news = PollOnWake::new(session.news()),
+                () = &mut heard.news, if session.can_send_notifications() => heard.news = PollOnWake::new(session.wait_for_notifications()),
             }
         }
-        session.tell_news(&mut wire.out);
+        session.write_notifications(&mut wire.out);
         tokio::select! {
             biased;
             sent = wire.flush() => sent?,
@@ -331,7 +332,7 @@ async fn expire(limit: Option<std::time::Duration>) {
 }
 
 fn count(wire: &mut Wire) {
-    let (received, sent) = wire.take_counts();
+    let (received, sent) = wire.take_byte_counts();
     metrics::BYTES_IN.inc_by(received);
     metrics::BYTES_OUT.inc_by(sent);
 }

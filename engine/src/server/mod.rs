@@ -22,14 +22,14 @@ use activity::SessionActivity;
 pub(crate) use metrics::register as register_metrics;
 use parking_lot::Mutex;
 use registry::Registry;
-use sextant_node::net::{Accepted, Acceptor};
+use sextant_node::net::{AcceptOutcome, Acceptor};
 use sextant_sql::Database;
 use threads::Threads;
 use tokio::net::TcpListener;
 use tokio::sync::Semaphore;
 
 use crate::auth::Authenticator;
-use crate::session::{End, Hub};
+use crate::session::{NotificationHub, TerminationReason};
 use crate::time_travel::TimeTravel;
 
 /// The number of connections allowed in startup beyond the session limit, so that cancel requests reach a full server.
@@ -74,7 +74,7 @@ pub struct Server {
     database: Arc<Database>,
     registry: Arc<Registry>,
     /// The shared state for LISTEN and NOTIFY.
-    hub: Arc<Hub>,
+    hub: Arc<NotificationHub>,
     /// The authenticator.
     door: Arc<Authenticator>,
     limits: Limits,
@@ -101,14 +101,14 @@ impl Server {
     /// # Errors
     /// The session threads cannot be started.
     pub fn new(database: Arc<Database>, limits: Limits) -> std::io::Result<Arc<Server>> {
-        Server::behind(Authenticator::plain(), database, limits)
+        Server::with_authenticator(Authenticator::without_rules_or_tls(), database, limits)
     }
 
     /// Like [`Server::new`], but with the given authenticator.
     ///
     /// # Errors
     /// The session threads cannot be started.
-    pub fn behind(
+    pub fn with_authenticator(
         door: Arc<Authenticator>,
         database: Arc<Database>,
         limits: Limits,
@@ -143,10 +143,10 @@ impl Server {
 
     /// Returns a warning with the reason if remote clients can connect without authentication.
     pub(crate) fn is_open_to_all(&self) -> Option<String> {
-        self.door.is_open_to_all(&self.database)
+        self.door.open_access_warning(&self.database)
     }
 
-    /// Accepts clients until the future is dropped. Sessions continue until [`Server::end`].
+    /// Accepts clients until the future is dropped. Sessions continue until [`Server::end_sessions`].
     pub async fn accept(self: Arc<Server>, listener: TcpListener) {
         self.accept_from(&mut Acceptor::new(listener)).await;
     }
@@ -155,8 +155,8 @@ impl Server {
     pub(crate) async fn accept_from(self: Arc<Server>, acceptor: &mut Acceptor) {
         loop {
             match acceptor.accept().await {
-                Ok(Accepted::TooMany(stream, peer)) => connection::refuse(stream, peer).await,
-                Ok(Accepted::Connection(stream, peer)) => {
+                Ok(AcceptOutcome::TooMany(stream, peer)) => connection::refuse(stream, peer).await,
+                Ok(AcceptOutcome::Connection(stream, peer)) => {
                     let Ok(permit) = Arc::clone(&self.places).try_acquire_owned() else {
                         tracing::debug!(%peer, "connection dropped: too many connections");
                         continue;
@@ -181,7 +181,7 @@ impl Server {
 
     /// Returns the number of open sessions.
     #[must_use]
-    pub fn connections(&self) -> usize {
+    pub fn connection_count(&self) -> usize {
         self.registry.len()
     }
 
@@ -214,7 +214,7 @@ impl Server {
     }
 
     /// Keeps the session metrics up to date, and warns if the port accepts unauthenticated remote clients. Never returns.
-    pub async fn measure(&self) {
+    pub async fn run_metrics_loop(&self) {
         let mut said = None;
         loop {
             self.registry.measure();
@@ -231,7 +231,7 @@ impl Server {
     }
 
     /// Ends every session and waits up to `grace` for them to close. Returns true if they all did.
-    pub async fn end(&self, end: End, grace: Duration) -> bool {
+    pub async fn end_sessions(&self, end: TerminationReason, grace: Duration) -> bool {
         self.registry.end(end);
         tokio::time::timeout(grace, self.registry.emptied()).await.is_ok()
     }

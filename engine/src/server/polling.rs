@@ -11,7 +11,7 @@
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering::Relaxed};
 use std::time::{Duration, Instant};
 
-use sextant_node::tries::Tries;
+use sextant_node::tries::AttemptBackoff;
 use tokio::sync::Notify;
 
 use super::metrics;
@@ -74,17 +74,17 @@ impl Poller {
 
     /// The polling task, which runs for the lifetime of the thread's runtime.
     pub(super) async fn run(&self) {
-        let mut tries = Tries::default();
+        let mut tries = AttemptBackoff::default();
         loop {
             self.idle.notified().await;
             let mut found = false;
             if tries.is_due() {
                 let outcome = self.poll().await;
                 found = outcome == Outcome::Found;
-                tries.learn(found);
+                tries.record_attempt(found);
                 metrics::POLLS.with_label_values(&[outcome.name()]).inc();
             } else {
-                tries.pass();
+                tries.record_opportunity();
             }
             self.over.store(!found, Relaxed);
         }

@@ -7,14 +7,14 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use parking_lot::Mutex;
-use sextant_sql::{HostRule, Login, SessionState, Sessions};
+use sextant_sql::{HostRule, LoginInfo, SessionState, Sessions};
 use sextant_values::SqlError;
 use tokio::sync::Notify;
 
 use super::activity::{Activity, Client, SessionActivity};
 use super::metrics;
 use crate::auth::Authenticator;
-use crate::session::{End, Interrupt, codes};
+use crate::session::{Interrupt, TerminationReason, codes};
 
 struct Entry {
     secret: i32,
@@ -28,7 +28,7 @@ struct Inner {
     sessions: BTreeMap<i32, Entry>,
     last: i32,
     /// Set at shutdown. Sessions that connect afterwards are ended immediately.
-    end: Option<End>,
+    end: Option<TerminationReason>,
 }
 
 /// The connected sessions, by process ID.
@@ -64,7 +64,7 @@ impl Sessions for Registry {
                 encryption: entry.client.encryption.clone(),
                 connected_s: shown.connected_s,
                 transaction_s: shown.transaction_s,
-                state: shown.state.word(),
+                state: shown.state.name(),
                 state_s: shown.state_s,
                 query: shown.query,
             }
@@ -77,7 +77,7 @@ impl Sessions for Registry {
     }
 
     fn terminate(&self, pid: i32) -> bool {
-        self.stop(pid, |interrupt| interrupt.end(End::Terminate))
+        self.stop(pid, |interrupt| interrupt.terminate(TerminationReason::Terminate))
     }
 
     fn host_rules(&self) -> Vec<HostRule> {
@@ -115,7 +115,7 @@ impl Registry {
     ///
     /// # Errors
     /// 53300 if the server's or the role's connection limit is reached.
-    pub(super) fn admit(self: &Arc<Registry>, client: Client, login: &Login) -> Result<Ticket, SqlError> {
+    pub(super) fn admit(self: &Arc<Registry>, client: Client, login: &LoginInfo) -> Result<Ticket, SqlError> {
         let refused = |message: String| Err(SqlError::new(codes::TOO_MANY_CONNECTIONS, message));
         let mut inner = self.inner.lock();
         let free = self.limit.saturating_sub(inner.sessions.len());
@@ -140,7 +140,7 @@ impl Registry {
         let secret = self.secrets.hash_one(process) as i32;
         let interrupt = Arc::new(Interrupt::default());
         if let Some(end) = inner.end {
-            interrupt.end(end);
+            interrupt.terminate(end);
         }
         let activity = Arc::<Activity>::default();
         let entry =
@@ -162,11 +162,11 @@ impl Registry {
     }
 
     /// Ends all current and future sessions.
-    pub(super) fn end(&self, end: End) {
+    pub(super) fn end(&self, end: TerminationReason) {
         let mut inner = self.inner.lock();
         inner.end = Some(end);
         for entry in inner.sessions.values() {
-            entry.interrupt.end(end);
+            entry.interrupt.terminate(end);
         }
     }
 
@@ -243,8 +243,8 @@ impl Drop for Ticket {
 mod tests {
     use super::*;
 
-    fn login(name: &str, superuser: bool, connection_limit: Option<u32>) -> Login {
-        Login {
+    fn login(name: &str, superuser: bool, connection_limit: Option<u32>) -> LoginInfo {
+        LoginInfo {
             role: 1,
             name: name.to_owned(),
             is_role: true,
@@ -263,7 +263,7 @@ mod tests {
 
     #[test]
     fn the_limit_holds_and_places_come_back() {
-        let registry = Registry::new(2, 3, Authenticator::plain());
+        let registry = Registry::new(2, 3, Authenticator::without_rules_or_tls());
         let admit = || registry.admit(Client::default(), &login("", true, None));
         let one = admit().unwrap();
         let two = admit().unwrap();
@@ -275,7 +275,7 @@ mod tests {
 
     #[test]
     fn the_last_places_are_for_superusers_and_a_role_has_its_own_limit() {
-        let registry = Registry::new(5, 2, Authenticator::plain());
+        let registry = Registry::new(5, 2, Authenticator::without_rules_or_tls());
         let admit = |user: &str, limit| {
             let admitted = registry.admit(client(user), &login(user, user == "root", limit));
             admitted.map_err(|error| error.message.clone())
@@ -290,11 +290,11 @@ mod tests {
 
     #[test]
     fn only_the_right_secret_cancels() {
-        let registry = Registry::new(1, 0, Authenticator::plain());
+        let registry = Registry::new(1, 0, Authenticator::without_rules_or_tls());
         let ticket = registry.admit(Client::default(), &login("", true, None)).unwrap();
         assert!(!registry.cancel(ticket.process, ticket.secret ^ 1));
-        assert!(ticket.interrupt.stopped().is_none());
+        assert!(ticket.interrupt.pending_error().is_none());
         assert!(registry.cancel(ticket.process, ticket.secret));
-        assert!(ticket.interrupt.stopped().is_some());
+        assert!(ticket.interrupt.pending_error().is_some());
     }
 }

@@ -42,9 +42,9 @@ pub(super) async fn read(
     registry: &Registry,
     door: &Authenticator,
 ) -> Result<Opening, Failure> {
-    if door.tls().is_some() && wire.begins_encrypted().await? {
+    if door.tls().is_some() && wire.is_direct_tls().await? {
         encrypt(wire, peer, door).await?;
-        if wire.protocol().is_none() {
+        if wire.alpn_protocol().is_none() {
             return Err(fatal(
                 codes::PROTOCOL_VIOLATION,
                 "received direct SSL connection request without ALPN protocol negotiation extension",
@@ -53,7 +53,7 @@ pub(super) async fn read(
     }
     // A client sends at most a TLS request, a GSSAPI request, and then the startup packet.
     for _ in 0..3 {
-        let Some(packet) = wire.startup().await? else {
+        let Some(packet) = wire.read_startup_packet().await? else {
             return Ok(Opening::Gone);
         };
         match decode(&packet).map_err(|error| fatal(codes::PROTOCOL_VIOLATION, error.to_string()))? {
@@ -100,7 +100,7 @@ async fn answer_in_clear(wire: &mut Wire, answer: &[u8]) -> Result<(), Failure> 
 
 async fn encrypt(wire: &mut Wire, peer: SocketAddr, door: &Authenticator) -> Result<(), Failure> {
     let Some(tls) = door.tls() else { return Ok(()) };
-    let outcome = wire.encrypt(&tls.acceptor, tls.binding.clone()).await;
+    let outcome = wire.accept_tls(&tls.acceptor, tls.binding.clone()).await;
     let name = if outcome.is_ok() { "done" } else { "failed" };
     HANDSHAKES.with_label_values(&[name]).inc();
     // The handshake also fails if either side does not trust the other's certificate.
@@ -188,10 +188,10 @@ fn split(text: &str) -> Vec<String> {
 pub(super) fn welcome(out: &mut BytesMut, parameters: &Parameters, ticket: &Ticket) {
     if parameters.negotiate {
         let unknown: Vec<&str> = parameters.unknown_options.iter().map(String::as_str).collect();
-        backend::negotiate(out, 0, &unknown);
+        backend::negotiate_protocol_version(out, 0, &unknown);
     }
     backend::authentication_ok(out);
-    backend::key_data(out, ticket.process, ticket.secret);
+    backend::backend_key_data(out, ticket.process, ticket.secret);
 }
 
 #[cfg(test)]

@@ -164,7 +164,7 @@ impl MigratingSession {
                 if self.turn((&poller, &pass), context).is_ready() {
                     return Poll::Ready(false);
                 }
-                used_up = if yielding::was_used_up() { used_up + 1 } else { 0 };
+                used_up = if yielding::was_time_slice_exhausted() { used_up + 1 } else { 0 };
                 if used_up < TURNS_AT_HOME { Poll::Pending } else { Poll::Ready(true) }
             });
             if is_long.await {
@@ -183,8 +183,8 @@ impl MigratingSession {
                 if self.turn((&poller, &pass), context).is_ready() {
                     return Poll::Ready(false);
                 }
-                was_long |= yielding::was_used_up();
-                if yielding::rests() && !std::mem::take(&mut was_long) {
+                was_long |= yielding::was_time_slice_exhausted();
+                if yielding::is_idle() && !std::mem::take(&mut was_long) {
                     Poll::Ready(true)
                 } else {
                     Poll::Pending
@@ -201,7 +201,7 @@ impl MigratingSession {
     fn turn(&mut self, (poller, pass): (&Poller, &Pass), context: &mut Context<'_>) -> Poll<()> {
         poller.count_run();
         pass.take();
-        yielding::begin();
+        yielding::begin_time_slice();
         self.work.as_mut().poll(context)
     }
 }
@@ -240,7 +240,7 @@ mod tests {
                 }
                 let at = here();
                 stream.write_all(format!("{at:20}").as_bytes()).await.expect("told");
-                yielding::rest();
+                yielding::mark_idle();
             }
         };
         let mut client = connected(&threads, serve).await;

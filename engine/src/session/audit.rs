@@ -19,7 +19,7 @@ impl Session {
             K::Reindex(_) => (ChangeClass::Ddl, "REINDEX"),
             _ => return,
         };
-        let Some(trail) = self.context.audit().filter(|trail| trail.wants(class)) else { return };
+        let Some(trail) = self.context.audit_trail().filter(|trail| trail.wants(class)) else { return };
         let outcome = match done {
             Ok(_) => "done".to_owned(),
             Err(Failure::Sql(error) | Failure::Fatal(error)) => audited_failure(error),

@@ -48,13 +48,13 @@ impl Converter<'_> {
             _ if ty.is_row() => {
                 self.copy(4);
                 while let Some(oid) = self.number()
-                    && self.field(SqlType::of(oid))?
+                    && self.field(SqlType::from_oid_unchecked(oid))?
                 {}
             }
             _ if ty.is_array() => {
                 let (dimensions, _has_nulls, element) = (self.number(), self.number(), self.number());
                 self.copy((dimensions.unwrap_or(0) as usize).saturating_mul(8));
-                while self.field(SqlType::of(element.unwrap_or(0)))? {}
+                while self.field(SqlType::from_oid_unchecked(element.unwrap_or(0)))? {}
             }
             _ => {}
         }
@@ -140,13 +140,13 @@ impl Converter<'_> {
 mod tests {
     use bytes::BytesMut;
     use proptest::prelude::*;
-    use sextant_values::{Formatting, decode_text, encode_binary};
+    use sextant_values::{FormatContext, decode_text, encode_binary};
 
     use super::*;
 
     fn binary(text: &str, ty: SqlType) -> Vec<u8> {
         let mut out = BytesMut::new();
-        encode_binary(&decode_text(text, ty, &Formatting::default()).unwrap(), ty, &mut out);
+        encode_binary(&decode_text(text, ty, &FormatContext::default()).unwrap(), ty, &mut out);
         out.to_vec()
     }
 
@@ -165,7 +165,7 @@ mod tests {
             (oids::TSVECTOR, "aé:1,200 bé cé:3A"),
             (oids::TSQUERY, "é:*A <200> !bé & (cé | d)"),
         ] {
-            let ty = SqlType::of(oid);
+            let ty = SqlType::from_oid_unchecked(oid);
             let converted = convert(&binary(text, ty), ty, &recode).unwrap();
             assert_eq!(converted, binary(&text.replace('é', "e"), ty), "{text}");
         }

@@ -10,7 +10,7 @@
 use std::pin::pin;
 use std::time::Instant;
 
-use sextant_sql::{Channels, IsolationLevel, TransactionModes};
+use sextant_sql::{IsolationLevel, NotifyChannels, TransactionModes};
 use sextant_tables::txn::Transaction;
 use sextant_values::{SqlError, SqlResult, sqlstate};
 
@@ -19,7 +19,7 @@ use super::savepoint::Savepoint;
 use super::slow::Part;
 use super::{Failure, Session, metrics};
 use crate::wire::Wire;
-use crate::wire::backend::Status;
+use crate::wire::backend::TransactionStatus;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub(super) enum State {
@@ -53,11 +53,11 @@ pub(super) struct Block {
 
 impl Block {
     /// Returns the transaction status for ReadyForQuery.
-    pub(super) fn status(&self) -> Status {
+    pub(super) fn status(&self) -> TransactionStatus {
         match self.state {
-            State::Idle | State::Implicit => Status::Idle,
-            State::Open => Status::InBlock,
-            State::Failed => Status::Failed,
+            State::Idle | State::Implicit => TransactionStatus::Idle,
+            State::Open => TransactionStatus::InBlock,
+            State::Failed => TransactionStatus::Failed,
         }
     }
 
@@ -114,8 +114,8 @@ impl Session {
         let modes = self.modes();
         (self.block.isolation, self.block.read_only) = (modes.isolation, modes.read_only);
         self.block.deferrable = modes.deferrable;
-        self.block.txn = Some(modes.begin(|isolation| match self.context.shared_locks() {
-            Some(locks) => self.db.txns.begin_in(locks, isolation),
+        self.block.txn = Some(modes.begin(|isolation| match self.context.advisory_locks_arc() {
+            Some(locks) => self.db.txns.begin_in_session(locks, isolation),
             None => self.db.txns.begin(isolation),
         }));
         self.show_modes();
@@ -332,7 +332,7 @@ impl Session {
         if self.has_to_prepare() {
             return false;
         }
-        self.block.txn = self.block.txn.take().and_then(Transaction::end_unwritten);
+        self.block.txn = self.block.txn.take().and_then(Transaction::try_commit_read_only);
         if self.block.txn.is_some() {
             return false;
         }
@@ -396,7 +396,7 @@ impl Session {
         self.stopwatch.count(Part::Commit, self.stopwatch.limit.map(|_| started));
         let lsn = result?;
         self.stopwatch.committed(lsn);
-        self.context.committed(lsn);
+        self.context.record_commit(lsn);
         Ok(())
     }
 

@@ -10,7 +10,7 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 
 use parking_lot::Mutex;
 use sextant_redo::Lsn;
-use sextant_sql::Channels;
+use sextant_sql::NotifyChannels;
 use sextant_values::{SqlError, SqlResult, sqlstate};
 use sextant_volume::BoxFuture;
 use tokio::sync::{Notify, OwnedMutexGuard};
@@ -35,7 +35,7 @@ pub(super) struct Notification {
 }
 
 #[derive(Debug)]
-struct Room(Arc<Hub>, usize);
+struct Room(Arc<NotificationHub>, usize);
 
 impl Drop for Room {
     fn drop(&mut self) {
@@ -45,7 +45,7 @@ impl Drop for Room {
 
 /// The LISTEN and NOTIFY state shared by all sessions of an engine.
 #[derive(Debug, Default)]
-pub struct Hub {
+pub struct NotificationHub {
     /// The listeners, by database OID and channel.
     listeners: Mutex<BTreeMap<(u32, String), Listeners>>,
     /// The total bytes of notifications that some listener has not received yet.
@@ -75,7 +75,7 @@ enum PendingAction {
 /// A session's LISTEN and NOTIFY state.
 #[derive(Debug)]
 pub(super) struct Mailbox {
-    hub: Arc<Hub>,
+    hub: Arc<NotificationHub>,
     /// The OID of the session's database. Notifications do not cross databases.
     database: u32,
     process: i32,
@@ -95,7 +95,7 @@ fn refused(message: &str) -> SqlError {
 }
 
 impl Mailbox {
-    pub(super) fn new(hub: Arc<Hub>, database: u32, process: i32) -> Mailbox {
+    pub(super) fn new(hub: Arc<NotificationHub>, database: u32, process: i32) -> Mailbox {
         let (inbox, listens, wishes) = Default::default();
         Mailbox { hub, database, process, inbox, listens, wishes }
     }
@@ -185,7 +185,7 @@ impl Drop for Mailbox {
     }
 }
 
-impl Channels for Mailbox {
+impl NotifyChannels for Mailbox {
     fn listening(&self) -> Vec<String> {
         self.listens.lock().iter().cloned().collect()
     }
@@ -239,8 +239,8 @@ fn full() -> SqlError {
     )
 }
 
-impl Hub {
-    fn room(self: &Arc<Hub>, bytes: usize) -> SqlResult<Room> {
+impl NotificationHub {
+    fn room(self: &Arc<NotificationHub>, bytes: usize) -> SqlResult<Room> {
         let before = self.waiting.fetch_add(bytes, Ordering::Relaxed);
         let room = Room(self.clone(), bytes);
         if before + bytes > ROOM { Err(full()) } else { Ok(room) }
@@ -288,7 +288,7 @@ mod tests {
 
     #[tokio::test]
     async fn what_is_committed_is_heard_once_and_in_order() {
-        let hub = Arc::<Hub>::default();
+        let hub = Arc::<NotificationHub>::default();
         let (one, two) = (Mailbox::new(hub.clone(), 5, 1), Mailbox::new(hub.clone(), 5, 2));
         let elsewhere = Mailbox::new(hub.clone(), 6, 3);
         elsewhere.listen("a");
@@ -321,7 +321,7 @@ mod tests {
 
     #[tokio::test]
     async fn a_listener_that_never_hears_takes_no_more_than_its_room() {
-        let hub = Arc::<Hub>::default();
+        let hub = Arc::<NotificationHub>::default();
         let (deaf, loud) = (Mailbox::new(hub.clone(), 5, 1), Mailbox::new(hub, 5, 2));
         deaf.listen("a");
         commit(&deaf).await;

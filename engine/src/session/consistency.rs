@@ -38,7 +38,7 @@ impl Consistency {
 
 fn reads(kind: &StatementKind) -> bool {
     use StatementKind as K;
-    kind.is_executed() || matches!(kind, K::Declare { .. } | K::Prepare { .. } | K::Execute { .. })
+    kind.needs_executor() || matches!(kind, K::Declare { .. } | K::Prepare { .. } | K::Execute { .. })
 }
 
 impl Session {

@@ -14,8 +14,8 @@ use sextant_values::{Datum, SqlError, SqlResult, sqlstate};
 use super::copy::{Binary, Fields, Format, Lines};
 use super::encoding::decode_value;
 use super::run::Tag;
-use super::{Failure, Session, violation};
-use crate::wire::frontend::Frontend;
+use super::{Failure, Session, protocol_violation};
+use crate::wire::frontend::FrontendMessage;
 use crate::wire::{Wire, WireError, backend, frontend};
 
 /// The maximum length of a line or value in an error's context, in bytes.
@@ -82,12 +82,12 @@ impl Session {
             let next = self.guard.run_alone(next).await?;
             let frame = next?.ok_or(WireError::Closed)?;
             match frontend::decode(frame.tag, &frame.body) {
-                Ok(Frontend::CopyData(_)) => return Ok(Piece::Data(frame.body)),
-                Ok(Frontend::CopyDone) => return Ok(Piece::Done),
-                Ok(Frontend::CopyFail(reason)) => return Err(failed(reason).into()),
-                Ok(Frontend::Sync | Frontend::Flush) => {}
-                Ok(Frontend::Terminate) => return Err(WireError::Closed.into()),
-                _ => return Err(violation("unexpected message type during COPY from stdin")),
+                Ok(FrontendMessage::CopyData(_)) => return Ok(Piece::Data(frame.body)),
+                Ok(FrontendMessage::CopyDone) => return Ok(Piece::Done),
+                Ok(FrontendMessage::CopyFail(reason)) => return Err(failed(reason).into()),
+                Ok(FrontendMessage::Sync | FrontendMessage::Flush) => {}
+                Ok(FrontendMessage::Terminate) => return Err(WireError::Closed.into()),
+                _ => return Err(protocol_violation("unexpected message type during COPY from stdin")),
             }
         }
     }
@@ -140,8 +140,8 @@ impl TextRows {
                 None => {
                     self.sink.begin_row(self.lines.number());
                     self.format.split(self.lines.line(), &mut self.fields)?;
-                    if !self.sink.add_text(self.fields.iter())? {
-                        let row = self.sink.read_text(self.fields.iter())?;
+                    if !self.sink.try_push_text_row(self.fields.iter())? {
+                        let row = self.sink.parse_text_row(self.fields.iter())?;
                         self.sink.push_row(txn, row).await?;
                     } else if self.sink.is_full() {
                         self.sink.flush(txn).await?;
@@ -154,8 +154,8 @@ impl TextRows {
 
     /// Returns the error context (table, line and column) in PostgreSQL's format.
     fn context(&self) -> Option<String> {
-        let (table, line) = (self.sink.table(), self.lines.number());
-        Some(match self.sink.place() {
+        let (table, line) = (self.sink.table_name(), self.lines.number());
+        Some(match self.sink.error_location() {
             CopyErrorLocation::Column(n) => {
                 let name = &self.sink.columns()[n].name;
                 match self.fields.iter().nth(n).flatten() {
@@ -197,7 +197,8 @@ impl Rows for TextRows {
             self.lines.finish();
         }
         let result = self.put_lines(last, txn).await;
-        let result = if last || result.is_err() { self.sink.close(txn, result).await } else { result };
+        let result =
+            if last || result.is_err() { self.sink.resolve_outcome(txn, result).await } else { result };
         result.map_err(|error| with_context(error, self.context()))
     }
 
@@ -217,7 +218,7 @@ fn check_header(fields: &Fields, sink: &CopyIn) -> SqlResult<()> {
         let got = match field {
             Some(field) if field == column.name => continue,
             Some(field) => format!("got \"{field}\""),
-            None => format!("got null value (\"{}\")", sink.null()),
+            None => format!("got null value (\"{}\")", sink.null_string()),
         };
         let (n, name) = (n + 1, &column.name);
         return wrong(format!("column name mismatch in header line field {n}: {got}, expected \"{name}\""));
@@ -255,7 +256,7 @@ impl BinaryRows {
                     None => Datum::Null,
                 });
             }
-            self.sink.push(txn, values).await?;
+            self.sink.push_decoded_values(txn, values).await?;
         }
         if last {
             self.reader.finish()?;
@@ -265,8 +266,8 @@ impl BinaryRows {
     }
 
     fn context(&self) -> Option<String> {
-        let (table, row) = (self.sink.table(), self.row);
-        Some(match self.sink.place() {
+        let (table, row) = (self.sink.table_name(), self.row);
+        Some(match self.sink.error_location() {
             CopyErrorLocation::Column(n) => {
                 format!("COPY {table}, line {row}, column {}", self.sink.columns()[n].name)
             }
@@ -285,7 +286,8 @@ impl Rows for BinaryRows {
 
     async fn put(&mut self, last: bool, txn: &mut Transaction) -> SqlResult<()> {
         let result = self.put_rows(last, txn).await;
-        let result = if last || result.is_err() { self.sink.close(txn, result).await } else { result };
+        let result =
+            if last || result.is_err() { self.sink.resolve_outcome(txn, result).await } else { result };
         result.map_err(|error| with_context(error, self.context()))
     }
 

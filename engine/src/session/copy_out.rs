@@ -2,7 +2,7 @@
 
 use bytes::{BufMut, BytesMut};
 use sextant_sql::{Column, CopyEncoding, CopyFormat, CopySpec, StatementKind};
-use sextant_values::{Datum, Formatting, SqlError, SqlResult, sqlstate, text_of};
+use sextant_values::{Datum, FormatContext, SqlError, SqlResult, sqlstate, to_text};
 
 use super::copy::encoding::encode;
 use super::copy::{Format, write_header, write_trailer};
@@ -100,13 +100,13 @@ impl Writer<'_> {
         self.send(out)
     }
 
-    fn row(&mut self, out: &mut BytesMut, row: &[Datum], formatting: &Formatting<'_>) -> SqlResult<()> {
+    fn row(&mut self, out: &mut BytesMut, row: &[Datum], formatting: &FormatContext<'_>) -> SqlResult<()> {
         if self.is_binary {
             let (columns, how) = (self.columns, (formatting, self.encoding));
             return self.binary(out, |out| put_values(out, row, columns, &Formats::Binary, how));
         }
         let text = |(datum, column): (&Datum, &Column)| {
-            (!datum.is_null()).then(|| text_of(datum, column.ty, formatting))
+            (!datum.is_null()).then(|| to_text(datum, column.ty, formatting))
         };
         let texts: Vec<Option<String>> = row.iter().zip(self.columns).map(text).collect();
         let is_alone = texts.len() == 1;

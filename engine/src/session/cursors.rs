@@ -10,10 +10,10 @@ use std::sync::Arc;
 
 use sextant_parser::ast::FetchDirection as To;
 use sextant_sql::{
-    CursorInfo, CursorOptions, CursorRetention, CursorRows, ParsedStatement, RowBatch, RowPlace,
+    CursorInfo, CursorOptions, CursorRetention, CursorRows, ParsedStatement, RowBatch, RowLocation,
     StatementKind, forward_only_error,
 };
-use sextant_values::{Datum, Formatting, SqlError, SqlResult, now_micros, sqlstate};
+use sextant_values::{Datum, FormatContext, SqlError, SqlResult, now_micros, sqlstate};
 
 use super::portal::{Portal, Progress, Running, Statement};
 use super::rows::{self, Formats};
@@ -35,7 +35,7 @@ pub(super) struct Cursor {
     /// The 1-based number of the current row, or 0 before the first row.
     at: u64,
     /// The table rows that the current row comes from.
-    places: Option<Vec<RowPlace>>,
+    places: Option<Vec<RowLocation>>,
 }
 
 fn no_cursor(name: &str) -> SqlError {
@@ -49,7 +49,7 @@ impl Cursor {
             name: name.to_owned(),
             statement: self.statement.clone(),
             options: self.options,
-            tables: portal.plan.as_ref().map_or(Vec::new(), |plan| plan.tables_told().to_vec()),
+            tables: portal.plan.as_ref().map_or(Vec::new(), |plan| plan.cursor_source_tables().to_vec()),
             created: self.created,
             at: self.places.clone(),
             of_routine: false,
@@ -93,7 +93,7 @@ impl Session {
                 self.plan(query, &types).await?
             }
         };
-        if plan.changes_rows() {
+        if plan.has_modifying_cte() {
             let message = "DECLARE CURSOR must not contain data-modifying statements in WITH";
             return Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message).into());
         }
@@ -277,7 +277,7 @@ impl Session {
             at => cursor.rows.get(at - 1).await?,
         };
         let plan = reader.portal.plan.as_ref();
-        cursor.places = row.and_then(|row| Some(plan?.places(row)));
+        cursor.places = row.and_then(|row| Some(plan?.source_row_locations(row)));
         self.end_statement();
         Ok(())
     }
@@ -351,7 +351,7 @@ impl Session {
             }
             self.guard.send_if_full(wire).await?;
         }
-        if n < cursor.rows.forgotten() {
+        if n < cursor.rows.discarded_count() {
             return Err(forward_only_error().into());
         }
         let Some(row) = cursor.rows.get(n).await? else { return Ok(false) };
@@ -364,8 +364,8 @@ impl Session {
 
     fn write_row(&self, row: &[Datum], reader: &Reader<'_>, wire: &mut Wire) -> SqlResult<()> {
         let Some(plan) = &reader.portal.plan else { return Ok(()) };
-        let names = plan.names(&self.context.session().search_path);
-        let formatting = Formatting { styles: &self.derived.styles, catalog: &names, began: self.began() };
+        let names = plan.name_resolver(&self.context.session().search_path);
+        let formatting = FormatContext { styles: &self.derived.styles, catalog: &names, began: self.began() };
         let (columns, how) = (reader.portal.columns(), (&formatting, self.derived.encoding));
         rows::write(&mut wire.out, &row[..columns.len()], columns, reader.formats, how)
     }

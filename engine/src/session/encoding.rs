@@ -8,7 +8,7 @@ use std::borrow::Cow;
 
 use bytes::{BufMut, Bytes, BytesMut};
 use sextant_sql::CopyEncoding;
-use sextant_values::{Datum, Formatting, SqlResult, SqlType, encode_binary, encode_text};
+use sextant_values::{Datum, FormatContext, SqlResult, SqlType, encode_binary, encode_text};
 
 use super::binary_text::convert;
 use super::copy::encoding::{Decoder, encode, utf8};
@@ -76,7 +76,7 @@ pub(super) fn put_value(
     out: &mut BytesMut,
     (datum, ty): (&Datum, SqlType),
     is_binary: bool,
-    (formatting, encoding): (&Formatting<'_>, CopyEncoding),
+    (formatting, encoding): (&FormatContext<'_>, CopyEncoding),
 ) -> SqlResult<()> {
     out.put_i32(-1);
     if datum.is_null() {
@@ -160,7 +160,7 @@ mod tests {
     #[test]
     fn messages_leave_in_the_clients_encoding() {
         let (mut out, mut left) = (BytesMut::new(), BytesMut::new());
-        backend::report(&mut out, b'E', [(b'M', "größe €"), (b'C', "42703")]);
+        backend::error_or_notice_response(&mut out, b'E', [(b'M', "größe €"), (b'C', "42703")]);
         backend::command_complete(&mut out, "SELECT 1");
         backend::notification(&mut out, 7, "é", "ü");
         encode_messages(&out, CopyEncoding::Latin1, &mut left);

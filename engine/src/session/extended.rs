@@ -6,7 +6,7 @@ use std::time::Instant;
 
 use sextant_sql::StatementKind;
 use sextant_sql::catalog::NameResolver;
-use sextant_values::{Datum, Formatting, SqlError, SqlResult, decode_binary, decode_text, sqlstate};
+use sextant_values::{Datum, FormatContext, SqlError, SqlResult, decode_binary, decode_text, sqlstate};
 
 use super::block::State;
 use super::encoding::decode_value;
@@ -15,24 +15,30 @@ use super::rows::Formats;
 use super::run::{DerivedSettings, PortalOutcome};
 use super::simple::complete;
 use super::{Failure, Session, codes, metrics, rows};
-use crate::wire::frontend::{Bind, Frontend, Target};
+use crate::wire::frontend::{Bind, FrontendMessage, Target};
 use crate::wire::{Wire, backend};
 
 impl Session {
     /// Handles an extended-protocol message other than Sync and Flush.
-    pub(super) async fn extended(&mut self, message: Frontend<'_>, wire: &mut Wire) -> Result<(), Failure> {
+    pub(super) async fn extended(
+        &mut self,
+        message: FrontendMessage<'_>,
+        wire: &mut Wire,
+    ) -> Result<(), Failure> {
         match message {
-            Frontend::Parse { name, sql, types } => self.parse(name, sql, types.iter().collect(), wire).await,
-            Frontend::Bind(bind) => self.bind(&bind, wire).await,
-            Frontend::Describe(Target::Statement, name) => self.describe_statement(name, wire).await,
-            Frontend::Describe(Target::Portal, name) => Ok(self.describe_portal(name, wire)?),
-            Frontend::Execute { portal, max_rows } => {
+            FrontendMessage::Parse { name, sql, types } => {
+                self.parse(name, sql, types.iter().collect(), wire).await
+            }
+            FrontendMessage::Bind(bind) => self.bind(&bind, wire).await,
+            FrontendMessage::Describe(Target::Statement, name) => self.describe_statement(name, wire).await,
+            FrontendMessage::Describe(Target::Portal, name) => Ok(self.describe_portal(name, wire)?),
+            FrontendMessage::Execute { portal, max_rows } => {
                 let started = Instant::now();
                 self.execute(portal, u64::try_from(max_rows).unwrap_or(0), wire).await?;
                 metrics::EXTENDED.observe(started.elapsed().as_secs_f64());
                 Ok(())
             }
-            Frontend::Close(target, name) => {
+            FrontendMessage::Close(target, name) => {
                 match target {
                     Target::Statement => self.statements.remove(name),
                     Target::Portal => self.portals.remove(name),
@@ -47,9 +53,9 @@ impl Session {
     /// Handles Sync, which ends a pipeline.
     pub(super) async fn sync(&mut self, wire: &mut Wire) -> Result<(), Failure> {
         // The client may have paused for longer than the last statement's timeout.
-        self.start_clock();
+        self.restart_statement_timeout();
         if let Err(error) = self.finish_implicit(wire).await {
-            self.answer_error(&error, wire)?;
+            self.send_error(&error, wire)?;
         }
         self.finish(wire).await
     }
@@ -87,7 +93,7 @@ impl Session {
         let Some(one) = parsed.pop() else { return Ok(Arc::new(Statement::empty())) };
         self.refuse_in_failed(&one.kind)?;
         self.await_commits(&one.kind, wire).await?;
-        self.activity.runs(&one.text);
+        self.activity.mark_running(&one.text);
         let statement = self.statement_of(one, declared).await?;
         if statement.plan.is_some() {
             // Cache the plan for clients that parse the same text for every execution (pgbench -M extended, ORMs).
@@ -132,7 +138,7 @@ impl Session {
         // The parameters keep the types that were reported to the client.
         let types: Vec<u32> = plan.parameters.iter().map(|ty| ty.oid).collect();
         let newer = Box::pin(self.plan(parsed, &types)).await?;
-        plan.check_successor(&newer)?;
+        plan.check_same_result_columns(&newer)?;
         let (parsed, declared) = (Some(parsed.clone()), statement.declared.clone());
         let made = Arc::new(Statement { parsed, plan: Some(newer), of_cursor: None, declared });
         self.statements.put(name, Arc::clone(&made));
@@ -180,7 +186,7 @@ impl Session {
             _ if portal.cursor().is_some() => Box::pin(self.run_cursor(&mut portal, limit, wire)).await?,
             _ if portal.plan.is_some() => self.run_planned(&mut portal, limit, wire).await?,
             kind => {
-                if let Some(what) = kind.own_transactions()
+                if let Some(what) = kind.non_transactional_command_name()
                     && self.block.state == State::Implicit
                     && !self.block.only_planned
                 {
@@ -211,8 +217,8 @@ pub(super) fn parameters(
 ) -> SqlResult<Vec<Datum>> {
     let types = statement.parameters();
     let none = NameResolver::new(None, &[]);
-    let names = statement.with_parameters().map_or(none, |plan| plan.names(path));
-    let formatting = Formatting { styles: &derived.styles, catalog: &names, began };
+    let names = statement.with_parameters().map_or(none, |plan| plan.name_resolver(path));
+    let formatting = FormatContext { styles: &derived.styles, catalog: &names, began };
     if bind.parameters.len() != types.len() {
         let (got, name, needed) = (bind.parameters.len(), bind.statement, types.len());
         return Err(SqlError::new(

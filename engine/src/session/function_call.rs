@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use sextant_sql::StatementKind;
-use sextant_values::{Datum, Formatting, SqlError, SqlType};
+use sextant_values::{Datum, FormatContext, SqlError, SqlType};
 
 use super::encoding::{put_value, try_message};
 use super::extended::parameters;
@@ -17,9 +17,9 @@ impl Session {
         call: &FunctionCall<'_>,
         wire: &mut Wire,
     ) -> Result<(), Failure> {
-        self.prologue();
+        self.begin_request();
         match self.call_function(call, wire).await {
-            Err(Failure::Sql(error)) => self.answer_error(&error, wire)?,
+            Err(Failure::Sql(error)) => self.send_error(&error, wire)?,
             other => other?,
         }
         self.finish(wire).await
@@ -27,7 +27,8 @@ impl Session {
 
     async fn call_function(&mut self, call: &FunctionCall<'_>, wire: &mut Wire) -> Result<(), Failure> {
         self.refuse_in_failed(&StatementKind::Query)?;
-        let (text, types) = sextant_sql::call_of(&self.db, self.block.txn.as_mut(), call.function)?;
+        let (text, types) =
+            sextant_sql::function_call_query(&self.db, self.block.txn.as_mut(), call.function)?;
         if call.arguments.len() != types.len() {
             let (given, needed) = (call.arguments.len(), types.len());
             let message =
@@ -68,8 +69,8 @@ impl Session {
         self.end_statement();
         self.finish_implicit(wire).await?;
         let ty = plan.columns.first().map_or(SqlType::VOID, |column| column.ty);
-        let names = plan.names(&self.context.session().search_path);
-        let formatting = Formatting { styles: &self.derived.styles, catalog: &names, began: self.began() };
+        let names = plan.name_resolver(&self.context.session().search_path);
+        let formatting = FormatContext { styles: &self.derived.styles, catalog: &names, began: self.began() };
         let how = (&formatting, self.derived.encoding);
         Ok(try_message(&mut wire.out, b'V', |out| {
             put_value(out, (&result, ty), call.result_format != 0, how)

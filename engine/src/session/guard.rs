@@ -14,13 +14,13 @@ use std::task::Poll;
 use std::time::Duration;
 
 use sextant_redo::Lsn;
-use sextant_tables::txn::{Transaction, poll_noting_commit};
+use sextant_tables::txn::{Transaction, poll_with_commit_lsn};
 use sextant_values::{SqlError, SqlResult, sqlstate};
 use sextant_volume::LogStore;
 use tokio::task::unconstrained;
 use tokio::time::Instant;
 
-use super::{End, Interrupt, codes};
+use super::{Interrupt, TerminationReason, codes};
 use crate::wire::Wire;
 
 /// How long a statement that is stopped still waits for a logged commit to become durable.
@@ -68,13 +68,13 @@ impl Guard {
     }
 
     /// Returns the reason why the session must end, if any.
-    pub(super) fn ended(&self) -> Option<End> {
-        self.interrupt.ended()
+    pub(super) fn ended(&self) -> Option<TerminationReason> {
+        self.interrupt.termination_reason()
     }
 
     /// Returns an error if the statement was interrupted or has timed out.
     pub(super) fn check(&self) -> SqlResult<()> {
-        match self.interrupt.stopped() {
+        match self.interrupt.pending_error() {
             Some(error) => Err(error),
             None if self.deadline.is_some_and(|deadline| deadline <= Instant::now()) => Err(timed_out()),
             None => Ok(()),
@@ -117,7 +117,7 @@ impl Guard {
         // Most work completes on the first poll, so the interrupt future is created lazily.
         let mut stopped = None;
         let ran = poll_fn(|cx| {
-            let (poll, commit) = poll_noting_commit(work.as_mut(), cx);
+            let (poll, commit) = poll_with_commit_lsn(work.as_mut(), cx);
             if let Poll::Ready(result) = poll {
                 return Poll::Ready(Ok(result));
             }
@@ -139,7 +139,10 @@ impl Guard {
         error: SqlError,
         after: AfterCommit,
     ) -> SqlResult<T> {
-        let is_urgent = matches!(self.ended(), Some(End::Lost | End::Stop | End::Gone));
+        let is_urgent = matches!(
+            self.ended(),
+            Some(TerminationReason::Lost | TerminationReason::Stop | TerminationReason::Gone)
+        );
         let limit = Instant::now() + if is_urgent { Duration::ZERO } else { COMMIT_GRACE };
         loop {
             let durable = tokio::time::timeout_at(limit, self.store.durable(commit)).await;
@@ -151,7 +154,7 @@ impl Guard {
             }
             // The task that wakes commits may not have reached this one yet.
             tokio::task::yield_now().await;
-            match poll_fn(|cx| Poll::Ready(poll_noting_commit(work.as_mut(), cx))).await {
+            match poll_fn(|cx| Poll::Ready(poll_with_commit_lsn(work.as_mut(), cx))).await {
                 (Poll::Ready(result), _) => return result,
                 (Poll::Pending, None) => return Err(error),
                 (Poll::Pending, Some(_)) if Instant::now() > limit => return Err(unknown_outcome(&error)),
@@ -162,7 +165,7 @@ impl Guard {
 
     /// Commits and waits for durability. Returns the commit LSN, or zero if nothing was written.
     pub(super) async fn commit(&self, client: &Wire, txn: Transaction) -> SqlResult<Lsn> {
-        if let Some(end) = self.ended().filter(|end| !end.lets_finish()) {
+        if let Some(end) = self.ended().filter(|end| !end.can_finish_statement()) {
             return Err(end.error());
         }
         let work = pin!(async { txn.commit().await.map_err(SqlError::from) });
@@ -172,13 +175,13 @@ impl Guard {
     /// Flushes the write buffer if it is full. As in PostgreSQL, a client that does not read blocks its statement, and only a
     /// forced termination interrupts that wait.
     pub(super) async fn send_if_full(&self, wire: &mut Wire) -> Result<(), super::Failure> {
-        if !wire.is_full() {
+        if !wire.needs_flush() {
             return Ok(());
         }
         tokio::select! {
             biased;
             sent = wire.flush() => Ok(sent?),
-            end = self.interrupt.wait_forced() => Err(super::Failure::Fatal(end.error())),
+            end = self.interrupt.wait_for_forced_termination() => Err(super::Failure::Fatal(end.error())),
         }
     }
 
@@ -189,14 +192,14 @@ impl Guard {
             let look = client.and(self.client_check).map(|every| Instant::now() + every);
             tokio::select! {
                 biased;
-                error = self.interrupt.wait_stopped() => return error,
+                error = self.interrupt.wait_for_statement_interrupt() => return error,
                 () = until(self.deadline) => return timed_out(),
                 () = until(look) => {}
             }
             if let Some(client) = client
                 && client.is_closed().await
             {
-                self.interrupt.end(End::Gone);
+                self.interrupt.terminate(TerminationReason::Gone);
             }
         }
     }

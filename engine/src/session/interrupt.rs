@@ -21,11 +21,11 @@ const LEAVE: u8 = 128;
 
 /// The routine field of errors that end a session because its engine stops. It tells a router that the session can continue
 /// elsewhere and that unanswered requests had no effect.
-const ENGINE_ENDS: &str = "EngineEnds";
+const ENGINE_SHUTDOWN_ROUTINE: &str = "EngineEnds";
 
 /// Why a session must end.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum End {
+pub enum TerminationReason {
     /// A switchover is in progress. An open transaction may commit, but no new one starts.
     HandOver,
     /// This replica is shutting down. An open transaction may continue, but no new one starts.
@@ -42,34 +42,36 @@ pub enum End {
     Terminate,
 }
 
-impl End {
+impl TerminationReason {
     /// Whether the running statement may finish.
     #[must_use]
-    pub fn lets_finish(self) -> bool {
-        matches!(self, End::Drain | End::Leave | End::HandOver)
+    pub fn can_finish_statement(self) -> bool {
+        matches!(self, TerminationReason::Drain | TerminationReason::Leave | TerminationReason::HandOver)
     }
 
     /// Returns the error to send to the client.
     #[must_use]
     pub fn error(self) -> SqlError {
         match self {
-            End::HandOver => SqlError::new(
+            TerminationReason::HandOver => SqlError::new(
                 codes::ADMIN_SHUTDOWN,
                 "terminating connection because another engine is taking over the volume",
             )
             .hint("Reconnect to the new writer.")
-            .routine(ENGINE_ENDS),
-            End::Leave | End::Drain | End::Stop => End::Terminate.error().routine(ENGINE_ENDS),
-            End::Terminate => {
+            .routine(ENGINE_SHUTDOWN_ROUTINE),
+            TerminationReason::Leave | TerminationReason::Drain | TerminationReason::Stop => {
+                TerminationReason::Terminate.error().routine(ENGINE_SHUTDOWN_ROUTINE)
+            }
+            TerminationReason::Terminate => {
                 SqlError::new(codes::ADMIN_SHUTDOWN, "terminating connection due to administrator command")
             }
-            End::Lost => SqlError::new(
+            TerminationReason::Lost => SqlError::new(
                 codes::ADMIN_SHUTDOWN,
                 "terminating connection because this engine no longer owns its volume",
             )
             .hint("Commits that were acknowledged are safe. Reconnect to the current writer.")
-            .routine(ENGINE_ENDS),
-            End::Gone => SqlError::new(codes::CONNECTION_FAILURE, "connection to client lost"),
+            .routine(ENGINE_SHUTDOWN_ROUTINE),
+            TerminationReason::Gone => SqlError::new(codes::CONNECTION_FAILURE, "connection to client lost"),
         }
     }
 }
@@ -93,15 +95,15 @@ impl Interrupt {
     }
 
     /// Ends the session.
-    pub fn end(&self, end: End) {
+    pub fn terminate(&self, end: TerminationReason) {
         self.raise(match end {
-            End::HandOver => HAND_OVER,
-            End::Leave => LEAVE,
-            End::Drain => DRAIN,
-            End::Stop => STOP,
-            End::Lost => LOST,
-            End::Gone => GONE,
-            End::Terminate => TERMINATE,
+            TerminationReason::HandOver => HAND_OVER,
+            TerminationReason::Leave => LEAVE,
+            TerminationReason::Drain => DRAIN,
+            TerminationReason::Stop => STOP,
+            TerminationReason::Lost => LOST,
+            TerminationReason::Gone => GONE,
+            TerminationReason::Terminate => TERMINATE,
         });
     }
 
@@ -115,35 +117,37 @@ impl Interrupt {
 
     /// Returns the reason why an idle session must end, if any.
     #[must_use]
-    pub fn ended(&self) -> Option<End> {
+    pub fn termination_reason(&self) -> Option<TerminationReason> {
         let state = self.state.load(Ordering::Acquire);
         let ends = [
-            (TERMINATE, End::Terminate),
-            (LOST, End::Lost),
-            (STOP, End::Stop),
-            (GONE, End::Gone),
-            (DRAIN, End::Drain),
-            (LEAVE, End::Leave),
-            (HAND_OVER, End::HandOver),
+            (TERMINATE, TerminationReason::Terminate),
+            (LOST, TerminationReason::Lost),
+            (STOP, TerminationReason::Stop),
+            (GONE, TerminationReason::Gone),
+            (DRAIN, TerminationReason::Drain),
+            (LEAVE, TerminationReason::Leave),
+            (HAND_OVER, TerminationReason::HandOver),
         ];
         ends.into_iter().find(|(flag, _)| state & flag != 0).map(|(_, end)| end)
     }
 
-    /// Like [`Interrupt::ended`], but lets a transaction block continue during a switchover or a replica's shutdown.
+    /// Like [`Interrupt::termination_reason`], but lets a transaction block continue during a switchover or a replica's shutdown.
     #[must_use]
-    pub fn ended_between(&self, in_block: bool) -> Option<End> {
-        self.ended().filter(|end| !(in_block && matches!(end, End::HandOver | End::Leave)))
+    pub fn termination_between_statements(&self, in_block: bool) -> Option<TerminationReason> {
+        self.termination_reason().filter(|end| {
+            !(in_block && matches!(end, TerminationReason::HandOver | TerminationReason::Leave))
+        })
     }
 
     /// Returns the error with which a running statement must stop, if any.
     #[must_use]
-    pub fn stopped(&self) -> Option<SqlError> {
+    pub fn pending_error(&self) -> Option<SqlError> {
         match self.state.load(Ordering::Acquire) & !(DRAIN | HAND_OVER | LEAVE) {
             0 => None,
-            state if state & TERMINATE != 0 => Some(End::Terminate.error()),
-            state if state & LOST != 0 => Some(End::Lost.error()),
-            state if state & STOP != 0 => Some(End::Stop.error()),
-            state if state & GONE != 0 => Some(End::Gone.error()),
+            state if state & TERMINATE != 0 => Some(TerminationReason::Terminate.error()),
+            state if state & LOST != 0 => Some(TerminationReason::Lost.error()),
+            state if state & STOP != 0 => Some(TerminationReason::Stop.error()),
+            state if state & GONE != 0 => Some(TerminationReason::Gone.error()),
             _ => Some(SqlError::new(sqlstate::QUERY_CANCELED, "canceling statement due to user request")),
         }
     }
@@ -161,18 +165,18 @@ impl Interrupt {
     }
 
     /// Waits until a running statement must stop.
-    pub async fn wait_stopped(&self) -> SqlError {
-        self.until(|| self.stopped()).await
+    pub async fn wait_for_statement_interrupt(&self) -> SqlError {
+        self.until(|| self.pending_error()).await
     }
 
-    /// Waits until an idle session must end, according to [`Interrupt::ended_between`].
-    pub async fn wait_ended(&self, in_block: bool) -> End {
-        self.until(|| self.ended_between(in_block)).await
+    /// Waits until an idle session must end, according to [`Interrupt::termination_between_statements`].
+    pub async fn wait_for_termination(&self, in_block: bool) -> TerminationReason {
+        self.until(|| self.termination_between_statements(in_block)).await
     }
 
     /// Waits until the session must end even in the middle of a statement.
-    pub async fn wait_forced(&self) -> End {
-        self.until(|| self.ended().filter(|end| !end.lets_finish())).await
+    pub async fn wait_for_forced_termination(&self) -> TerminationReason {
+        self.until(|| self.termination_reason().filter(|end| !end.can_finish_statement())).await
     }
 }
 
@@ -184,23 +188,23 @@ mod tests {
     fn a_cancellation_is_forgotten_and_an_end_is_not() {
         let interrupt = Interrupt::default();
         interrupt.cancel();
-        assert_eq!(interrupt.stopped().unwrap().sqlstate, "57014");
+        assert_eq!(interrupt.pending_error().unwrap().sqlstate, "57014");
         interrupt.clear_cancel();
-        assert!(interrupt.stopped().is_none());
-        interrupt.end(End::HandOver);
-        assert!(interrupt.stopped().is_none(), "what runs may finish");
+        assert!(interrupt.pending_error().is_none());
+        interrupt.terminate(TerminationReason::HandOver);
+        assert!(interrupt.pending_error().is_none(), "what runs may finish");
         assert_eq!(
-            (interrupt.ended_between(true), interrupt.ended_between(false)),
-            (None, Some(End::HandOver))
+            (interrupt.termination_between_statements(true), interrupt.termination_between_statements(false)),
+            (None, Some(TerminationReason::HandOver))
         );
-        interrupt.end(End::Leave);
-        assert!(interrupt.stopped().is_none(), "what runs on a replica that leaves may finish");
-        interrupt.end(End::Drain);
-        assert_eq!(interrupt.ended_between(true), Some(End::Drain));
-        assert!(interrupt.stopped().is_none(), "what runs may finish");
-        assert_eq!(interrupt.ended(), Some(End::Drain));
-        interrupt.end(End::Lost);
+        interrupt.terminate(TerminationReason::Leave);
+        assert!(interrupt.pending_error().is_none(), "what runs on a replica that leaves may finish");
+        interrupt.terminate(TerminationReason::Drain);
+        assert_eq!(interrupt.termination_between_statements(true), Some(TerminationReason::Drain));
+        assert!(interrupt.pending_error().is_none(), "what runs may finish");
+        assert_eq!(interrupt.termination_reason(), Some(TerminationReason::Drain));
+        interrupt.terminate(TerminationReason::Lost);
         interrupt.clear_cancel();
-        assert_eq!(interrupt.stopped().unwrap().sqlstate, "57P01");
+        assert_eq!(interrupt.pending_error().unwrap().sqlstate, "57P01");
     }
 }

@@ -58,10 +58,10 @@ use std::time::Duration;
 
 use block::Block;
 use bytes::BytesMut;
-pub use channels::Hub;
 use channels::Mailbox;
+pub use channels::NotificationHub;
 use guard::Guard;
-pub use interrupt::{End, Interrupt};
+pub use interrupt::{Interrupt, TerminationReason};
 pub(crate) use metrics::register as register_metrics;
 use plans::Plans;
 use portal::{Portals, Statements};
@@ -70,19 +70,19 @@ use routed::Routed;
 use run::DerivedSettings;
 use settings::SharedSettings;
 pub use settings::{SERVER_VERSION, Settings};
-use sextant_sql::{AuditTrail, CopyEncoding, Database, Login, SessionContext, Sessions};
+use sextant_sql::{AuditTrail, CopyEncoding, Database, LoginInfo, SessionContext, Sessions};
 use sextant_tables::txn::Transaction;
 use sextant_values::{SqlError, SqlResult, sqlstate};
 use slow::{Part, Stopwatch};
 use travel::Travel;
 
 use crate::server::activity::Activity;
-use crate::wire::backend::Status;
-use crate::wire::frontend::{Frontend, MessageError};
-use crate::wire::{Frame, Recode, Wire, backend, frontend};
+use crate::wire::backend::TransactionStatus;
+use crate::wire::frontend::{FrontendMessage, MessageError};
+use crate::wire::{EncodingConverter, Frame, Wire, backend, frontend};
 
 /// How long a closing session waits for its temporary tables to be dropped.
-const TEMPORARY: Duration = Duration::from_secs(5);
+const TEMP_TABLE_DROP_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// Whether the connection continues after a message.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -129,14 +129,14 @@ impl Session {
         database: &str,
         process: i32,
         interrupt: Arc<Interrupt>,
-        hub: Arc<Hub>,
+        hub: Arc<NotificationHub>,
     ) -> Session {
         let mut context = SessionContext::new(user, database);
-        context.change(|session| {
+        context.update_session_info(|session| {
             session.backend_pid = process;
             session.in_recovery = db.is_replica();
         });
-        context.set_locks(db.txns.session());
+        context.set_advisory_locks(db.txns.new_session_locks());
         let settings = Arc::<SharedSettings>::default();
         settings.lock().fix("session_authorization", user);
         if db.is_replica() {
@@ -145,11 +145,11 @@ impl Session {
         }
         context.set_settings(settings.clone());
         let derived = DerivedSettings::of(&settings.lock());
-        let mailbox = Arc::new(Mailbox::new(hub, db.catalog.view(None).own_database(), process));
+        let mailbox = Arc::new(Mailbox::new(hub, db.catalog.view(None).current_database_oid(), process));
         context.set_channels(mailbox.clone());
         Session {
             mailbox,
-            statements: Statements::listed_in(context.prepared()),
+            statements: Statements::listed_in(context.prepared_statements()),
             guard: Guard::new(interrupt, Arc::clone(db.txns.pool().store())),
             context,
             db,
@@ -169,12 +169,12 @@ impl Session {
     }
 
     /// Records the server address that the client connected to.
-    pub fn came_to(&mut self, server: Option<SocketAddr>) {
-        self.context.change(|session| session.server = server);
+    pub fn set_server_address(&mut self, server: Option<SocketAddr>) {
+        self.context.update_session_info(|session| session.server = server);
     }
 
     /// Sets a server-defined setting, such as `ssl`.
-    pub fn fix(&mut self, name: &str, value: &str) {
+    pub fn set_server_setting(&mut self, name: &str, value: &str) {
         self.settings.lock().fix(name, value);
     }
 
@@ -182,10 +182,10 @@ impl Session {
     ///
     /// # Errors
     /// 28000 if the role may not log in.
-    pub fn enter(&mut self, login: &Login) -> SqlResult<()> {
-        login.admit()?;
-        sextant_sql::may_connect(&self.db, login.role)?;
-        self.context.belong_to(login);
+    pub fn log_in(&mut self, login: &LoginInfo) -> SqlResult<()> {
+        login.check_can_login()?;
+        sextant_sql::check_connect_privilege(&self.db, login.role)?;
+        self.context.apply_login(login);
         let mut settings = self.settings.lock();
         settings.know_role(&login.name, login.identity());
         settings.fix("session_authorization", &login.name);
@@ -193,7 +193,7 @@ impl Session {
         drop(settings);
         for (name, value) in &login.settings {
             // A stored setting may have become invalid. The session then starts without it.
-            if let Err(error) = self.start_with(name, value) {
+            if let Err(error) = self.apply_startup_setting(name, value) {
                 tracing::warn!(role = login.name, setting = name, %error, "ignoring an invalid role setting");
             }
         }
@@ -201,33 +201,33 @@ impl Session {
     }
 
     /// Sets the record in which the session publishes its activity.
-    pub fn show_in(&mut self, activity: Arc<Activity>) {
-        if let Some(locks) = self.context.shared_locks() {
-            activity.belongs_to(locks.owner());
+    pub fn set_activity(&mut self, activity: Arc<Activity>) {
+        if let Some(locks) = self.context.advisory_locks_arc() {
+            activity.set_lock_owner(locks.owner());
         }
         self.activity = activity;
     }
 
     /// Sets the audit trail for the session's catalog changes.
-    pub fn note_to(&mut self, trail: Arc<dyn AuditTrail>) {
-        self.context.set_audit(trail);
+    pub fn set_audit_trail(&mut self, trail: Arc<dyn AuditTrail>) {
+        self.context.set_audit_trail(trail);
     }
 
     /// Gives the session access to the engine's other sessions.
-    pub fn join(&mut self, sessions: Arc<dyn Sessions>) {
+    pub fn set_session_registry(&mut self, sessions: Arc<dyn Sessions>) {
         self.context.set_sessions(sessions);
     }
 
     /// Returns the number of locks that the transaction block holds, or `None` outside a block.
     #[must_use]
-    pub fn locks_in_block(&self) -> Option<usize> {
-        let locks = || self.block.txn.as_ref().map_or(0, Transaction::locks_taken);
+    pub fn block_lock_count(&self) -> Option<usize> {
+        let locks = || self.block.txn.as_ref().map_or(0, Transaction::lock_mark);
         self.block.is_explicit().then(locks)
     }
 
     /// Whether the session is in a transaction block or in an extended-protocol sequence that awaits Sync.
     #[must_use]
-    pub fn is_amid(&self) -> bool {
+    pub fn is_in_block_or_pipeline(&self) -> bool {
         self.block.is_explicit() || self.in_cycle
     }
 
@@ -241,22 +241,22 @@ impl Session {
     ///
     /// # Errors
     /// 42704, 22023 or 55P02, in which case the session is refused.
-    pub fn start_with(&mut self, name: &str, value: &str) -> SqlResult<()> {
-        self.ask_for_role(name, value)?;
+    pub fn apply_startup_setting(&mut self, name: &str, value: &str) -> SqlResult<()> {
+        self.check_role_setting(name, value)?;
         self.settings.lock().start_with(name, value)
     }
 
     /// If `setting` selects a role, checks that the session may assume that role.
-    fn ask_for_role(&mut self, setting: &str, value: &str) -> SqlResult<()> {
+    fn check_role_setting(&mut self, setting: &str, value: &str) -> SqlResult<()> {
         let txn = self.block.txn.as_mut();
-        if let Some(identity) = sextant_sql::identity(&self.db, &self.context, txn, setting, value)? {
+        if let Some(identity) = sextant_sql::resolve_identity(&self.db, &self.context, txn, setting, value)? {
             self.settings.lock().know_role(value, identity);
         }
         Ok(())
     }
 
     /// Writes the messages that follow authentication: the reported settings and the first ReadyForQuery.
-    pub fn greet(&mut self, out: &mut BytesMut) {
+    pub fn write_startup_response(&mut self, out: &mut BytesMut) {
         self.refresh();
         self.start_router_reports();
         self.ready(out);
@@ -264,34 +264,34 @@ impl Session {
 
     /// Returns the current idle timeout. There is one only inside a transaction block.
     #[must_use]
-    pub fn idle_limit(&self) -> Option<Duration> {
+    pub fn idle_timeout(&self) -> Option<Duration> {
         match self.block.status() {
-            Status::Idle => None,
+            TransactionStatus::Idle => None,
             _ => self.derived.idle_timeout,
         }
     }
 
     /// Returns a future that completes when there are notifications for the client.
-    pub fn news(&self) -> impl Future<Output = ()> + Send + use<> {
+    pub fn wait_for_notifications(&self) -> impl Future<Output = ()> + Send + use<> {
         let mailbox = Arc::clone(&self.mailbox);
         async move { mailbox.wait_for_notification().await }
     }
 
     /// Whether notifications may be sent now, which is only outside a transaction block.
     #[must_use]
-    pub fn takes_news(&self) -> bool {
-        self.block.status() == Status::Idle
+    pub fn can_send_notifications(&self) -> bool {
+        self.block.status() == TransactionStatus::Idle
     }
 
     /// Writes the pending notifications to `out`.
-    pub fn tell_news(&self, out: &mut BytesMut) {
+    pub fn write_notifications(&self, out: &mut BytesMut) {
         for one in self.mailbox.take() {
             backend::notification(out, one.process, &one.channel, &one.payload);
         }
     }
 
     /// Applies the session's keepalive and encoding settings to a new connection.
-    pub fn tune(&self, wire: &mut Wire) {
+    pub fn configure_connection(&self, wire: &mut Wire) {
         wire.set_keepalive(&self.derived.keepalive);
         self.recode(wire);
     }
@@ -301,7 +301,9 @@ impl Session {
         let recode = move |messages: &[u8], out: &mut BytesMut| {
             encoding::encode_messages(messages, encoding, out);
         };
-        wire.set_recode((encoding != CopyEncoding::Utf8).then(|| Box::new(recode) as Recode));
+        wire.set_encoding_converter(
+            (encoding != CopyEncoding::Utf8).then(|| Box::new(recode) as EncodingConverter),
+        );
     }
 
     /// Closes the session and rolls back any open transaction.
@@ -311,9 +313,9 @@ impl Session {
     }
 
     /// Drops a closed session's temporary tables. Tables that cannot be dropped now are dropped at the next engine start.
-    pub async fn drop_temporary(&mut self) {
-        let dropped = sextant_sql::drop_temporary(&self.db, &self.context);
-        if let Ok(Err(error)) = tokio::time::timeout(TEMPORARY, dropped).await {
+    pub async fn drop_temporary_tables(&mut self) {
+        let dropped = sextant_sql::drop_temporary_tables(&self.db, &self.context);
+        if let Ok(Err(error)) = tokio::time::timeout(TEMP_TABLE_DROP_TIMEOUT, dropped).await {
             tracing::warn!(%error, "could not drop temporary tables; they will be dropped at the next engine start");
         }
     }
@@ -344,36 +346,36 @@ impl Session {
         };
         let message = match frontend::decode(frame.tag, &frame.body) {
             Ok(message) => message,
-            Err(error) => return Box::pin(self.misunderstood(frame.tag, error, wire)).await,
+            Err(error) => return Box::pin(self.handle_decode_error(frame.tag, error, wire)).await,
         };
         match message {
-            Frontend::Query(_) | Frontend::FunctionCall(_) if self.skipping => {}
-            Frontend::Query(sql) => {
+            FrontendMessage::Query(_) | FrontendMessage::FunctionCall(_) if self.skipping => {}
+            FrontendMessage::Query(sql) => {
                 Box::pin(self.simple_query(sql, wire)).await?;
             }
-            Frontend::Sync => {
+            FrontendMessage::Sync => {
                 self.skipping = false;
                 self.sync(wire).await?;
             }
-            Frontend::Terminate => return Ok(Flow::End),
-            Frontend::FunctionCall(call) => Box::pin(self.function_call(&call, wire)).await?,
-            Frontend::Password => return Err(violation("unexpected authentication message")),
+            FrontendMessage::Terminate => return Ok(Flow::End),
+            FrontendMessage::FunctionCall(call) => Box::pin(self.function_call(&call, wire)).await?,
+            FrontendMessage::Password => return Err(protocol_violation("unexpected authentication message")),
             // Ignore the rest of a failed COPY, which the client sent before it saw the error.
-            Frontend::CopyData(_) | Frontend::CopyDone | Frontend::CopyFail(_) => {}
+            FrontendMessage::CopyData(_) | FrontendMessage::CopyDone | FrontendMessage::CopyFail(_) => {}
             _ if self.skipping => {}
-            Frontend::Flush => wire.flush().await?,
+            FrontendMessage::Flush => wire.flush().await?,
             message => self.extended_step(message, wire).await?,
         }
         Ok(Flow::Continue)
     }
 
-    async fn extended_step(&mut self, message: Frontend<'_>, wire: &mut Wire) -> Result<(), Failure> {
+    async fn extended_step(&mut self, message: FrontendMessage<'_>, wire: &mut Wire) -> Result<(), Failure> {
         self.in_cycle = true;
-        self.prologue();
+        self.begin_request();
         match self.extended(message, wire).await {
             Err(Failure::Sql(error)) => {
                 self.skipping = true;
-                self.answer_error(&error, wire)?;
+                self.send_error(&error, wire)?;
                 // A client that uses Flush instead of Sync is waiting for this error.
                 wire.flush().await?;
                 Ok(())
@@ -383,26 +385,26 @@ impl Session {
     }
 
     /// Prepares for a new request: clears a stale cancel request, applies changed settings and starts the timeout.
-    fn prologue(&mut self) {
+    fn begin_request(&mut self) {
         self.guard.forget_cancel();
         self.refresh();
-        self.start_clock();
+        self.restart_statement_timeout();
     }
 
     /// Restarts `statement_timeout`, which applies separately to each statement of a query string.
-    fn start_clock(&mut self) {
+    fn restart_statement_timeout(&mut self) {
         self.guard.start(self.derived.statement_timeout, self.derived.client_check);
     }
 
     /// Handles a message that cannot be decoded. The session continues unless the message type is unknown.
-    async fn misunderstood(
+    async fn handle_decode_error(
         &mut self,
         tag: u8,
         error: MessageError,
         wire: &mut Wire,
     ) -> Result<Flow, Failure> {
         let code = match error {
-            MessageError::UnknownType(_) => return Err(violation(&error.to_string())),
+            MessageError::UnknownType(_) => return Err(protocol_violation(&error.to_string())),
             MessageError::Malformed(_) => codes::PROTOCOL_VIOLATION,
             MessageError::Encoding(_) => sqlstate::CHARACTER_NOT_IN_REPERTOIRE,
         };
@@ -411,7 +413,7 @@ impl Session {
 
     async fn refuse_frame(&mut self, tag: u8, error: &SqlError, wire: &mut Wire) -> Result<Flow, Failure> {
         if !self.skipping {
-            self.answer_error(error, wire)?;
+            self.send_error(error, wire)?;
             self.skipping = !matches!(tag, b'Q' | b'F');
         }
         if tag == b'S' || !self.skipping {
@@ -421,25 +423,25 @@ impl Session {
     }
 
     /// Sends the error to the client and fails the transaction.
-    fn answer_error(&mut self, error: &SqlError, wire: &mut Wire) -> Result<(), Failure> {
+    fn send_error(&mut self, error: &SqlError, wire: &mut Wire) -> Result<(), Failure> {
         self.fail();
         // Drivers report the last error before ReadyForQuery. So after a commit with an unknown outcome, termination is postponed
         // until ReadyForQuery is sent.
         let is_unknown = error.sqlstate == codes::TRANSACTION_RESOLUTION_UNKNOWN;
-        let end = self.guard.ended().filter(|end| !end.lets_finish() && !is_unknown);
-        if end != Some(End::Terminate) {
+        let end = self.guard.ended().filter(|end| !end.can_finish_statement() && !is_unknown);
+        if end != Some(TerminationReason::Terminate) {
             report::error(&mut wire.out, "ERROR", error);
         }
         end.map_or(Ok(()), |end| Err(Failure::Fatal(end.error())))
     }
 
     fn ready(&mut self, out: &mut BytesMut) {
-        if self.takes_news() {
-            self.tell_news(out);
+        if self.can_send_notifications() {
+            self.write_notifications(out);
         }
         self.settings.lock().report(|name, value| backend::parameter_status(out, name, value));
         self.report_to_router(out);
-        backend::ready(out, self.block.status());
+        backend::ready_for_query(out, self.block.status());
     }
 
     /// Writes ReadyForQuery and flushes the response.
@@ -455,7 +457,7 @@ impl Session {
         }
         self.ready(&mut wire.out);
         // Update the activity before the flush, because the client may immediately query it from another session.
-        self.activity.waits(self.locks_in_block());
+        self.activity.mark_idle(self.block_lock_count());
         let start = self.stopwatch.start();
         wire.flush().await?;
         self.stopwatch.count(Part::Client, start);
@@ -463,6 +465,12 @@ impl Session {
     }
 }
 
-fn violation(message: &str) -> Failure {
+fn protocol_violation(message: &str) -> Failure {
     Failure::Fatal(SqlError::new(codes::PROTOCOL_VIOLATION, message))
 }
+
+// Names that release 0.2.0 exported.
+#[deprecated(since = "0.3.0", note = "renamed to `NotificationHub`")]
+pub use self::NotificationHub as Hub;
+#[deprecated(since = "0.3.0", note = "renamed to `TerminationReason`")]
+pub use self::TerminationReason as End;

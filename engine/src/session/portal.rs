@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use foldhash::HashMap;
 use sextant_sql::{
-    Column, CursorInfo, Execution, ParsedStatement, Prepared, PreparedInfo, PreparedStatements, RowBatch,
+    Column, CursorInfo, Execution, ParsedStatement, PreparedInfo, PreparedPlan, PreparedStatements, RowBatch,
     StatementKind,
 };
 use sextant_values::{Datum, SqlError, SqlResult, now_micros};
@@ -18,9 +18,9 @@ pub(super) struct Statement {
     /// The parsed statement, or `None` for an empty query string.
     pub(super) parsed: Option<ParsedStatement>,
     /// The plan, or `None` for a utility statement that the session handles itself.
-    pub(super) plan: Option<Arc<Prepared>>,
+    pub(super) plan: Option<Arc<PreparedPlan>>,
     /// For DECLARE, the plan of the cursor's query.
-    pub(super) of_cursor: Option<Arc<Prepared>>,
+    pub(super) of_cursor: Option<Arc<PreparedPlan>>,
     /// The declared parameter types, which are needed for replanning.
     pub(super) declared: Box<[u32]>,
 }
@@ -41,7 +41,7 @@ impl Statement {
     }
 
     /// Returns the plan that takes the statement's parameters.
-    pub(super) fn with_parameters(&self) -> Option<&Arc<Prepared>> {
+    pub(super) fn with_parameters(&self) -> Option<&Arc<PreparedPlan>> {
         self.plan.as_ref().or(self.of_cursor.as_ref())
     }
 }
@@ -70,7 +70,7 @@ pub(super) enum Progress {
 pub(super) struct Portal {
     pub(super) statement: Arc<Statement>,
     /// The statement's plan at the time the portal was created.
-    pub(super) plan: Option<Arc<Prepared>>,
+    pub(super) plan: Option<Arc<PreparedPlan>>,
     pub(super) formats: Formats,
     pub(super) progress: Progress,
     /// The number of rows sent by the last execution.

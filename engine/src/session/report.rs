@@ -53,5 +53,5 @@ fn write(out: &mut BytesMut, tag: u8, severity: &str, error: &SqlError) {
         (b'R', error.routine.as_deref()),
     ];
     let present = fields.into_iter().filter_map(|(code, text)| Some((code, text?)));
-    backend::report(out, tag, present);
+    backend::error_or_notice_response(out, tag, present);
 }

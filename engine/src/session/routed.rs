@@ -59,7 +59,7 @@ impl Session {
             parameter_status(out, "sextant.kept", &kept);
             routed.kept = Some(kept);
         }
-        let commit = self.context.last_commit();
+        let commit = self.context.last_commit_lsn();
         if commit != routed.commit {
             parameter_status(out, "sextant.commit", &commit.0.to_string());
             routed.commit = commit;
@@ -71,11 +71,14 @@ impl Session {
     fn unmovable_state(&self, (version, has_temporary): &mut (Option<u64>, bool)) -> String {
         let now = self.db.catalog.version(None);
         if version.replace(now) != Some(now) {
-            *has_temporary = sextant_sql::has_temporary(&self.db, &self.context);
+            *has_temporary = sextant_sql::has_temporary_relations(&self.db, &self.context);
         }
         let has = [
             (*has_temporary, "temporary tables"),
-            (self.context.shared_locks().is_some_and(|locks| locks.holds_some()), "advisory locks"),
+            (
+                self.context.advisory_locks_arc().is_some_and(|locks| locks.has_session_locks()),
+                "advisory locks",
+            ),
             (self.mailbox.listens(), "channels that it listens to"),
             (self.portals.holds_some(), "open cursors"),
         ];

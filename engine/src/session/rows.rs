@@ -2,10 +2,10 @@
 
 use bytes::{BufMut, BytesMut};
 use sextant_sql::{Column, CopyEncoding};
-use sextant_values::{Datum, Formatting, SqlError, SqlResult, oids};
+use sextant_values::{Datum, FormatContext, SqlError, SqlResult, oids};
 
 use crate::wire::backend::{self, Field};
-use crate::wire::frontend::Shorts;
+use crate::wire::frontend::Int16List;
 
 use super::codes;
 use super::encoding::{put_value, try_message};
@@ -26,7 +26,7 @@ impl Formats {
     ///
     /// # Errors
     /// 08P01 if the number of codes does not match, 22023 for a code that is neither text nor binary.
-    pub(super) fn read(codes: Shorts<'_>, count: usize, what: &str) -> SqlResult<Formats> {
+    pub(super) fn read(codes: Int16List<'_>, count: usize, what: &str) -> SqlResult<Formats> {
         match codes.len() {
             0 => Ok(Formats::Text),
             1 => {
@@ -87,7 +87,7 @@ pub(super) fn write(
     row: &[Datum],
     columns: &[Column],
     formats: &Formats,
-    how: (&Formatting<'_>, CopyEncoding),
+    how: (&FormatContext<'_>, CopyEncoding),
 ) -> SqlResult<()> {
     try_message(out, b'D', |out| put_values(out, row, columns, formats, how))
 }
@@ -98,7 +98,7 @@ pub(super) fn put_values(
     row: &[Datum],
     columns: &[Column],
     formats: &Formats,
-    how: (&Formatting<'_>, CopyEncoding),
+    how: (&FormatContext<'_>, CopyEncoding),
 ) -> SqlResult<()> {
     out.put_u16(row.len() as u16);
     for (n, (datum, column)) in row.iter().zip(columns).enumerate() {

@@ -5,9 +5,9 @@ use std::pin::pin;
 use std::sync::Arc;
 use std::time::Duration;
 
-use sextant_sql::{CopyEncoding, IsolationLevel, ParsedStatement, Prepared, RowBatch, StatementKind};
+use sextant_sql::{CopyEncoding, IsolationLevel, ParsedStatement, PreparedPlan, RowBatch, StatementKind};
 use sextant_tables::yielding;
-use sextant_values::{Datum, SqlError, SqlResult, Styles, sqlstate};
+use sextant_values::{Datum, FormatSettings, SqlError, SqlResult, sqlstate};
 
 use super::block::State;
 use super::consistency::Consistency;
@@ -41,7 +41,7 @@ pub(super) struct DerivedSettings {
     notices: bool,
     /// Whether WARNING messages are sent.
     warnings: bool,
-    pub(super) styles: Styles,
+    pub(super) styles: FormatSettings,
     /// Whether backslashes are escapes in ordinary string literals (`standard_conforming_strings` is off).
     backslashes: bool,
     /// The client encoding.
@@ -52,7 +52,7 @@ pub(super) struct DerivedSettings {
 impl DerivedSettings {
     pub(super) fn of(settings: &super::Settings) -> DerivedSettings {
         DerivedSettings {
-            isolation: IsolationLevel::named(settings.get("default_transaction_isolation"))
+            isolation: IsolationLevel::from_name(settings.get("default_transaction_isolation"))
                 .unwrap_or(IsolationLevel::ReadCommitted),
             read_only: settings.get("default_transaction_read_only") == "on",
             deferrable: settings.get("default_transaction_deferrable") == "on",
@@ -104,7 +104,7 @@ impl Session {
         self.begin_planned(kind, None)
     }
 
-    fn begin_planned(&mut self, kind: &StatementKind, plan: Option<&Prepared>) -> SqlResult<()> {
+    fn begin_planned(&mut self, kind: &StatementKind, plan: Option<&PreparedPlan>) -> SqlResult<()> {
         if matches!(kind, StatementKind::Lock) && !self.is_in_block() {
             let message = "LOCK TABLE can only be used in transaction blocks";
             return Err(SqlError::new(sqlstate::NO_ACTIVE_TRANSACTION, message));
@@ -114,12 +114,16 @@ impl Session {
             self.context.start_statement();
         }
         self.ensure_transaction()?;
-        if self.read_only() && (self.db.is_replica() || !plan.is_some_and(Prepared::changes_own_tables)) {
-            let what = plan.and_then(Prepared::writing).or_else(|| kind.writing().map(str::to_owned));
+        if self.read_only()
+            && (self.db.is_replica() || !plan.is_some_and(PreparedPlan::modifies_only_temporary_tables))
+        {
+            let what = plan
+                .and_then(PreparedPlan::write_command_name)
+                .or_else(|| kind.write_command_name().map(str::to_owned));
             what.map_or(Ok(()), |what| Err(read_only(&what)))?;
         }
         let is_routine = matches!(kind, StatementKind::Call | StatementKind::Do);
-        self.context.let_end(is_routine && !self.is_in_block() && !self.block.used);
+        self.context.set_may_end_transaction(is_routine && !self.is_in_block() && !self.block.used);
         self.block.used = true;
         let mut cursors = self.portals.cursors();
         cursors.extend(self.block.txn.iter().flat_map(sextant_sql::routine_cursors));
@@ -127,7 +131,7 @@ impl Session {
         let read_only = self.read_only();
         if self.context.session().read_only != read_only {
             // Statements inside functions check this flag themselves.
-            self.context.change(|session| session.read_only = read_only);
+            self.context.update_session_info(|session| session.read_only = read_only);
         }
         if let Some(txn) = self.block.txn.as_mut() {
             txn.set_lock_timeout(self.derived.lock_timeout);
@@ -162,7 +166,7 @@ impl Session {
         &mut self,
         parsed: &sextant_sql::ParsedStatement,
         declared: &[u32],
-    ) -> SqlResult<Arc<Prepared>> {
+    ) -> SqlResult<Arc<PreparedPlan>> {
         self.begin_planning()?;
         metrics::PLANS_MADE.inc();
         let start = self.stopwatch.start();
@@ -177,7 +181,7 @@ impl Session {
     /// Starts executing a plan without pulling any rows.
     pub(super) fn start(
         &mut self,
-        plan: &Arc<Prepared>,
+        plan: &Arc<PreparedPlan>,
         kind: &StatementKind,
         parameters: Vec<Datum>,
     ) -> SqlResult<Running> {
@@ -278,7 +282,7 @@ impl Session {
             let start = self.stopwatch.start();
             self.guard.send_if_full(wire).await?;
             self.stopwatch.count(Part::Client, start);
-            if running.execution.is_over() || !self.pull(running, wire).await? {
+            if running.execution.is_exhausted() || !self.pull(running, wire).await? {
                 return Ok(Sent::All);
             }
         }

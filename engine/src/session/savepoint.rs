@@ -3,7 +3,7 @@
 //! Invariants: the n-th name here is savepoint n of the transaction. Rolling back to a savepoint undoes every change made after
 //! it: rows, locks, catalog, settings and cursors.
 
-use sextant_sql::Channels;
+use sextant_sql::NotifyChannels;
 use sextant_values::{SqlError, SqlResult, sqlstate};
 
 use super::block::State;

@@ -4,7 +4,7 @@
 use std::sync::Arc;
 use std::time::Instant;
 
-use sextant_sql::{ParsedStatement, Prepared, StatementKind};
+use sextant_sql::{ParsedStatement, PreparedPlan, StatementKind};
 use sextant_values::{SqlError, sqlstate};
 
 use super::block::{State, in_failed_block};
@@ -20,9 +20,9 @@ impl Session {
         let started = Instant::now();
         self.statements.remove("");
         self.portals.remove("");
-        self.prologue();
+        self.begin_request();
         match self.run_string(sql, wire).await {
-            Err(Failure::Sql(error)) => self.answer_error(&error, wire)?,
+            Err(Failure::Sql(error)) => self.send_error(&error, wire)?,
             other => other?,
         }
         metrics::SIMPLE.observe(started.elapsed().as_secs_f64());
@@ -48,11 +48,11 @@ impl Session {
             if n > 0 {
                 // Apply any settings that the previous statement changed.
                 self.refresh();
-                self.start_clock();
+                self.restart_statement_timeout();
             }
             self.refuse_in_failed(&one.kind)?;
             self.await_commits(&one.kind, wire).await?;
-            self.activity.runs(&one.text);
+            self.activity.mark_running(&one.text);
             let statement = self.statement_of(one, Box::new([])).await?;
             if let (1, Some(_)) = (count, &statement.plan) {
                 self.plans.put(sql, &statement);
@@ -84,8 +84,8 @@ impl Session {
     }
 
     /// Whether the catalog, or a setting that the plan depends on, has changed since planning.
-    pub(super) fn is_stale(&self, plan: &Arc<Prepared>) -> bool {
-        plan.is_stale(&self.db, self.block.txn.as_ref()) || plan.is_of_other_settings(&self.context)
+    pub(super) fn is_stale(&self, plan: &Arc<PreparedPlan>) -> bool {
+        plan.is_stale(&self.db, self.block.txn.as_ref()) || plan.has_stale_settings(&self.context)
     }
 
     /// Builds a prepared statement, planning it if its kind needs a plan.
@@ -94,7 +94,8 @@ impl Session {
         parsed: ParsedStatement,
         declared: Box<[u32]>,
     ) -> Result<Arc<Statement>, Failure> {
-        let plan = if parsed.kind.is_executed() { Some(self.plan(&parsed, &declared).await?) } else { None };
+        let plan =
+            if parsed.kind.needs_executor() { Some(self.plan(&parsed, &declared).await?) } else { None };
         let of_cursor = match &parsed.kind {
             StatementKind::Declare { query, .. } => Some(Box::pin(self.plan(query, &declared)).await?),
             _ => None,
@@ -103,7 +104,7 @@ impl Session {
     }
 
     pub(super) fn refuse_in_failed(&self, kind: &StatementKind) -> Result<(), SqlError> {
-        if self.block.state == State::Failed && !kind.ends_transaction() {
+        if self.block.state == State::Failed && !kind.is_transaction_exit() {
             return Err(in_failed_block());
         }
         Ok(())
@@ -144,7 +145,7 @@ impl Session {
     /// Publishes the statement as the session's current query.
     pub(super) fn announce(&self, statement: &Statement) {
         if let Some(parsed) = &statement.parsed {
-            self.activity.runs(&parsed.text);
+            self.activity.mark_running(&parsed.text);
         }
     }
 
@@ -170,7 +171,7 @@ pub(super) fn complete(kind: &StatementKind, tag: Option<Tag>, wire: &mut Wire) 
 
 /// Rejects a statement that runs its own transactions, which is not allowed in a multi-statement query string.
 fn refuse_in_string(kind: &StatementKind) -> Result<(), SqlError> {
-    match kind.own_transactions() {
+    match kind.non_transactional_command_name() {
         Some(what) => Err(super::utility::not_in_block(what)),
         None => Ok(()),
     }

@@ -6,7 +6,7 @@
 use std::time::{Duration, Instant};
 
 use sextant_node::statement;
-use sextant_pages::waits::{self, Waited};
+use sextant_pages::waits::{self, WaitTimes};
 use sextant_redo::Lsn;
 use sextant_volume::LogStore;
 
@@ -33,7 +33,7 @@ pub(super) struct Stopwatch {
     committed: Lsn,
     busy: Duration,
     parts: [Duration; 3],
-    waited: Waited,
+    waited: WaitTimes,
 }
 
 impl Stopwatch {
@@ -65,21 +65,22 @@ impl Stopwatch {
 
     /// Called after ReadyForQuery: logs the statement if it was slow, and resets the timings.
     pub(super) fn ready(&mut self, pid: i32, query: Option<&str>, store: &dyn LogStore) {
-        let Some(limit) = self.limit else { return statement::next() };
+        let Some(limit) = self.limit else { return statement::reset_id() };
         if self.busy >= limit
             && let Some(query) = query
         {
             self.log(pid, query, store);
         }
-        statement::next();
-        (self.busy, self.parts, self.waited) = (Duration::ZERO, Default::default(), waits::so_far());
+        statement::reset_id();
+        (self.busy, self.parts, self.waited) =
+            (Duration::ZERO, Default::default(), waits::session_wait_times());
         self.committed = Lsn::ZERO;
     }
 
     fn log(&self, pid: i32, query: &str, store: &dyn LogStore) {
         let ms = |time: Duration| (time.as_secs_f64() * 10_000.0).round() / 10.0;
         let [plan, commit, client] = self.parts;
-        let waited = waits::so_far().since(self.waited);
+        let waited = waits::session_wait_times().since(self.waited);
         let rest = self.busy.saturating_sub(plan + commit + client + waited.pages + waited.locks);
         let query: String = query.chars().take(QUERY_CHARS_MAX).collect();
         tracing::info!(

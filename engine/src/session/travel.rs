@@ -4,7 +4,7 @@
 use std::sync::Arc;
 
 use sextant_sql::{Database, DatabaseConnection};
-use sextant_values::{Datum, Formatting, SqlError, SqlResult, SqlType, sqlstate};
+use sextant_values::{Datum, FormatContext, SqlError, SqlResult, SqlType, sqlstate};
 
 use super::{Failure, Session};
 use crate::time_travel::{EPOCH, TimeTravel};
@@ -78,9 +78,9 @@ impl Session {
     fn move_to(&mut self, database: Arc<Database>) {
         // The implicit transaction of this SET belongs to the previous database.
         self.rollback();
-        self.context.set_locks(database.txns.session());
+        self.context.set_advisory_locks(database.txns.new_session_locks());
         let follows = database.is_replica();
-        self.context.change(|session| session.in_recovery = follows);
+        self.context.update_session_info(|session| session.in_recovery = follows);
         self.settings.lock().fix("in_hot_standby", if follows { "on" } else { "off" });
         self.plans.clear();
         self.db = database;
@@ -89,7 +89,7 @@ impl Session {
     /// Parses a timestamp with the session's settings and returns Unix time in microseconds.
     fn micros_of(&self, time: &str) -> SqlResult<u64> {
         let styles = self.settings.lock().styles();
-        let formatting = Formatting { styles: &styles, ..Formatting::default() };
+        let formatting = FormatContext { styles: &styles, ..FormatContext::default() };
         let Datum::TimestampTz(micros) =
             sextant_values::decode_text(time, SqlType::TIMESTAMPTZ, &formatting)?
         else {

@@ -7,10 +7,10 @@ use std::sync::Arc;
 use sextant_parser::ast::TypeName;
 use sextant_sql::catalog::NameResolver;
 use sextant_sql::{
-    Channels, Column, ExecutedWithin, IsolationLevel, ParsedStatement, Reindexed, StatementKind,
+    Column, IsolationLevel, NestedExecute, NotifyChannels, ParsedStatement, ReindexObjectKind, StatementKind,
     TransactionModes,
 };
-use sextant_values::{Datum, Formatting, SqlError, SqlResult, SqlType, decode_text, sqlstate, text_of};
+use sextant_values::{Datum, FormatContext, SqlError, SqlResult, SqlType, decode_text, sqlstate, to_text};
 
 use super::block::State;
 use super::portal::{Portal, Statement};
@@ -193,7 +193,7 @@ impl Session {
         }
         match (name, value) {
             ("transaction_isolation", Some(value)) => {
-                let isolation = IsolationLevel::named(value);
+                let isolation = IsolationLevel::from_name(value);
                 if isolation.is_none() {
                     self.settings.lock().set(name, Some(value), true)?;
                 }
@@ -215,7 +215,7 @@ impl Session {
             (name, value) => {
                 if let Some(value) = value {
                     self.refresh();
-                    self.ask_for_role(name, value)?;
+                    self.check_role_setting(name, value)?;
                 }
                 self.settings.lock().set(name, value, local)?;
             }
@@ -236,7 +236,7 @@ impl Session {
         if describe {
             rows::describe(&mut wire.out, &columns, &Formats::Text);
         }
-        let (plain, encoding) = (&Formatting::default(), self.derived.encoding);
+        let (plain, encoding) = (&FormatContext::default(), self.derived.encoding);
         self.show_modes();
         let settings = self.settings.lock();
         if name == "all" {
@@ -261,16 +261,16 @@ impl Session {
                 self.plans.clear();
                 self.settings.lock().set("session_authorization", None, false)?;
                 self.settings.lock().reset_all();
-                if let Some(locks) = self.context.shared_locks() {
+                if let Some(locks) = self.context.advisory_locks_arc() {
                     locks.unlock_all();
                 }
                 self.mailbox.unlisten(None);
-                self.context.forget_values();
-                sextant_sql::drop_temporary(&self.db, &self.context).await?;
+                self.context.discard_sequence_values();
+                sextant_sql::drop_temporary_tables(&self.db, &self.context).await?;
                 return Ok(Cow::Borrowed("DISCARD ALL"));
             }
             "PLANS" => self.plans.clear(),
-            "SEQUENCES" => self.context.forget_values(),
+            "SEQUENCES" => self.context.discard_sequence_values(),
             _ => {}
         }
         Ok(format!("DISCARD {what}").into())
@@ -295,7 +295,7 @@ impl Session {
     async fn execute_named(
         &mut self,
         name: &str,
-        (parameters, within): (Option<&ParsedStatement>, Option<&ExecutedWithin>),
+        (parameters, within): (Option<&ParsedStatement>, Option<&NestedExecute>),
         outer: &Portal,
         describe: bool,
         wire: &mut Wire,
@@ -307,7 +307,7 @@ impl Session {
         let statement = match within {
             Some(within) => {
                 let types = plan.parameters.iter().map(|ty| ty.oid).collect();
-                self.statement_of(within.with(prepared)?, types).await?
+                self.statement_of(within.substitute_prepared(prepared)?, types).await?
             }
             None => self.replan_if_stale(name, statement).await?,
         };
@@ -354,12 +354,12 @@ impl Session {
         let given = plan.columns.iter().map(|column| column.ty);
         let session = self.context.session();
         let none = NameResolver::new(None, &[]);
-        let names = statement.plan.as_ref().map_or(none, |plan| plan.names(&session.search_path));
+        let names = statement.plan.as_ref().map_or(none, |plan| plan.name_resolver(&session.search_path));
         for ((value, from), to) in values.iter_mut().zip(given).zip(types) {
             if from.oid != to.oid && !value.is_null() {
                 let formatting =
-                    Formatting { styles: &self.derived.styles, catalog: &names, began: self.began() };
-                *value = decode_text(&text_of(value, from, &formatting), *to, &formatting)?;
+                    FormatContext { styles: &self.derived.styles, catalog: &names, began: self.began() };
+                *value = decode_text(&to_text(value, from, &formatting), *to, &formatting)?;
             }
         }
         Ok(values)
@@ -399,7 +399,7 @@ impl Session {
         }
         let Some(statement) = &portal.statement.parsed else { return Ok(tag.into()) };
         let limit = self.derived.lock_timeout;
-        let work = pin!(sextant_sql::index_concurrently(&self.db, &self.context, statement, limit));
+        let work = pin!(sextant_sql::run_concurrent_index_ddl(&self.db, &self.context, statement, limit));
         for notice in self.guard.run_to_commit(wire, work).await? {
             self.notify(notice.severity, &notice.fields, wire);
         }
@@ -425,7 +425,7 @@ impl Session {
         self.may_change_databases(tag, tag)?;
         let Some(statement) = &portal.statement.parsed else { return Ok(tag.into()) };
         let limit = self.derived.lock_timeout;
-        let work = pin!(sextant_sql::change_databases(&self.db, &self.context, statement, limit));
+        let work = pin!(sextant_sql::create_or_drop_database(&self.db, &self.context, statement, limit));
         for notice in self.guard.run_to_commit(wire, work).await? {
             self.notify(notice.severity, &notice.fields, wire);
         }
@@ -444,13 +444,13 @@ impl Session {
     }
 
     async fn reindex(&mut self, spec: &sextant_sql::ReindexSpec, wire: &mut Wire) -> Result<Tag, Failure> {
-        if let Some(what) = spec.own_transactions() {
+        if let Some(what) = spec.non_transactional_command_name() {
             if self.block.is_explicit() {
                 return Err(not_in_block(what).into());
             }
             let limit = self.derived.lock_timeout;
             let work = pin!(match spec.of {
-                Reindexed::Index | Reindexed::Table => {
+                ReindexObjectKind::Index | ReindexObjectKind::Table => {
                     sextant_sql::reindex_concurrently(&self.db, &self.context, spec, limit)
                 }
                 _ => sextant_sql::reindex_all(&self.db, &self.context, spec, limit),
@@ -483,7 +483,7 @@ impl Session {
 
     /// Returns the result columns of `statement`, or `None` if it returns no rows.
     pub(super) fn columns_of(&self, statement: &Statement) -> Option<Cow<'_, [Column]>> {
-        let of_plan = |plan: &Option<Arc<sextant_sql::Prepared>>| match plan {
+        let of_plan = |plan: &Option<Arc<sextant_sql::PreparedPlan>>| match plan {
             // A SELECT without columns still returns rows.
             Some(plan) if !plan.columns.is_empty() || matches!(plan.kind, StatementKind::Query) => {
                 Some(Cow::Owned(plan.columns.clone()))
@@ -508,7 +508,7 @@ impl Session {
     pub(super) fn share_settings(&mut self) {
         let settings = self.settings.lock();
         let styles = &self.derived.styles;
-        self.context.change(|session| {
+        self.context.update_session_info(|session| {
             session.search_path = settings.search_path();
             if let Some((owner, role)) = settings.identities() {
                 session.session_role = owner.role;

@@ -5,7 +5,7 @@ use bytes::{BufMut, BytesMut};
 /// The transaction status reported by ReadyForQuery.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[repr(u8)]
-pub enum Status {
+pub enum TransactionStatus {
     /// Not in a transaction block.
     Idle = b'I',
     /// In a transaction block.
@@ -41,12 +41,12 @@ pub fn authentication_ok(out: &mut BytesMut) {
 }
 
 /// Writes AuthenticationCleartextPassword.
-pub fn ask_password(out: &mut BytesMut) {
+pub fn authentication_cleartext_password(out: &mut BytesMut) {
     message(out, b'R', |out| out.put_u32(3));
 }
 
 /// Writes AuthenticationMD5Password.
-pub fn ask_md5_password(out: &mut BytesMut, salt: [u8; 4]) {
+pub fn authentication_md5_password(out: &mut BytesMut, salt: [u8; 4]) {
     message(out, b'R', |out| {
         out.put_u32(5);
         out.put_slice(&salt);
@@ -54,7 +54,7 @@ pub fn ask_md5_password(out: &mut BytesMut, salt: [u8; 4]) {
 }
 
 /// Writes AuthenticationSASL with the mechanisms in order of preference.
-pub fn offer_sasl<'a>(out: &mut BytesMut, mechanisms: impl IntoIterator<Item = &'a str>) {
+pub fn authentication_sasl<'a>(out: &mut BytesMut, mechanisms: impl IntoIterator<Item = &'a str>) {
     message(out, b'R', |out| {
         out.put_u32(10);
         mechanisms.into_iter().for_each(|name| string(out, name));
@@ -63,7 +63,7 @@ pub fn offer_sasl<'a>(out: &mut BytesMut, mechanisms: impl IntoIterator<Item = &
 }
 
 /// Writes AuthenticationSASLContinue.
-pub fn continue_sasl(out: &mut BytesMut, data: &str) {
+pub fn authentication_sasl_continue(out: &mut BytesMut, data: &str) {
     message(out, b'R', |out| {
         out.put_u32(11);
         out.put_slice(data.as_bytes());
@@ -71,7 +71,7 @@ pub fn continue_sasl(out: &mut BytesMut, data: &str) {
 }
 
 /// Writes AuthenticationSASLFinal.
-pub fn finish_sasl(out: &mut BytesMut, data: &str) {
+pub fn authentication_sasl_final(out: &mut BytesMut, data: &str) {
     message(out, b'R', |out| {
         out.put_u32(12);
         out.put_slice(data.as_bytes());
@@ -79,7 +79,7 @@ pub fn finish_sasl(out: &mut BytesMut, data: &str) {
 }
 
 /// Writes NegotiateProtocolVersion with the newest supported minor version and the unrecognized protocol options.
-pub fn negotiate(out: &mut BytesMut, minor: u16, unknown: &[&str]) {
+pub fn negotiate_protocol_version(out: &mut BytesMut, minor: u16, unknown: &[&str]) {
     message(out, b'v', |out| {
         out.put_u32(0x0003_0000 | u32::from(minor));
         out.put_u32(unknown.len() as u32);
@@ -90,7 +90,7 @@ pub fn negotiate(out: &mut BytesMut, minor: u16, unknown: &[&str]) {
 }
 
 /// Writes BackendKeyData with the process ID and secret that a CancelRequest must present.
-pub fn key_data(out: &mut BytesMut, process: i32, secret: i32) {
+pub fn backend_key_data(out: &mut BytesMut, process: i32, secret: i32) {
     message(out, b'K', |out| {
         out.put_i32(process);
         out.put_i32(secret);
@@ -106,7 +106,7 @@ pub fn parameter_status(out: &mut BytesMut, name: &str, value: &str) {
 }
 
 /// Writes ReadyForQuery.
-pub fn ready(out: &mut BytesMut, status: Status) {
+pub fn ready_for_query(out: &mut BytesMut, status: TransactionStatus) {
     message(out, b'Z', |out| out.put_u8(status as u8));
 }
 
@@ -227,7 +227,11 @@ pub fn copy_done(out: &mut BytesMut) {
 }
 
 /// Writes ErrorResponse (`E`) or NoticeResponse (`N`) with the given (code, text) fields.
-pub fn report<'a>(out: &mut BytesMut, tag: u8, fields: impl IntoIterator<Item = (u8, &'a str)>) {
+pub fn error_or_notice_response<'a>(
+    out: &mut BytesMut,
+    tag: u8,
+    fields: impl IntoIterator<Item = (u8, &'a str)>,
+) {
     message(out, tag, |out| {
         for (code, text) in fields {
             out.put_u8(code);
@@ -236,3 +240,25 @@ pub fn report<'a>(out: &mut BytesMut, tag: u8, fields: impl IntoIterator<Item = 
         out.put_u8(0);
     });
 }
+
+// Names that release 0.2.0 exported.
+#[deprecated(since = "0.3.0", note = "renamed to `TransactionStatus`")]
+pub use self::TransactionStatus as Status;
+#[deprecated(since = "0.3.0", note = "renamed to `authentication_cleartext_password`")]
+pub use self::authentication_cleartext_password as ask_password;
+#[deprecated(since = "0.3.0", note = "renamed to `authentication_md5_password`")]
+pub use self::authentication_md5_password as ask_md5_password;
+#[deprecated(since = "0.3.0", note = "renamed to `authentication_sasl`")]
+pub use self::authentication_sasl as offer_sasl;
+#[deprecated(since = "0.3.0", note = "renamed to `authentication_sasl_continue`")]
+pub use self::authentication_sasl_continue as continue_sasl;
+#[deprecated(since = "0.3.0", note = "renamed to `authentication_sasl_final`")]
+pub use self::authentication_sasl_final as finish_sasl;
+#[deprecated(since = "0.3.0", note = "renamed to `backend_key_data`")]
+pub use self::backend_key_data as key_data;
+#[deprecated(since = "0.3.0", note = "renamed to `error_or_notice_response`")]
+pub use self::error_or_notice_response as report;
+#[deprecated(since = "0.3.0", note = "renamed to `negotiate_protocol_version`")]
+pub use self::negotiate_protocol_version as negotiate;
+#[deprecated(since = "0.3.0", note = "renamed to `ready_for_query`")]
+pub use self::ready_for_query as ready;

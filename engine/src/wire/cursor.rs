@@ -63,7 +63,7 @@ impl<'a> Cursor<'a> {
         let bytes = self.take(end)?;
         self.take(1)?;
         std::str::from_utf8(bytes)
-            .map_err(|error| MessageError::Encoding(bad_byte(bytes, error.valid_up_to())))
+            .map_err(|error| MessageError::Encoding(invalid_utf8_byte(bytes, error.valid_up_to())))
     }
 
     /// Consumes and returns all remaining bytes.
@@ -75,7 +75,7 @@ impl<'a> Cursor<'a> {
     ///
     /// # Errors
     /// [`MessageError::Malformed`] if bytes remain.
-    pub fn end(self) -> Result<(), MessageError> {
+    pub fn expect_end(self) -> Result<(), MessageError> {
         if self.rest.is_empty() { Ok(()) } else { Err(MessageError::Malformed("invalid message format")) }
     }
 }
@@ -86,6 +86,10 @@ fn memchr(bytes: &[u8]) -> Option<usize> {
 
 /// Returns the first invalid UTF-8 byte, at index `at`, for the error message.
 #[must_use]
-pub fn bad_byte(bytes: &[u8], at: usize) -> u8 {
+pub fn invalid_utf8_byte(bytes: &[u8], at: usize) -> u8 {
     bytes.get(at).copied().unwrap_or(0)
 }
+
+// Names that release 0.2.0 exported.
+#[deprecated(since = "0.3.0", note = "renamed to `invalid_utf8_byte`")]
+pub use self::invalid_utf8_byte as bad_byte;

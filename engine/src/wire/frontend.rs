@@ -27,7 +27,7 @@ pub enum Target {
 
 /// A frontend message.
 #[derive(Debug, Clone, Copy)]
-pub enum Frontend<'a> {
+pub enum FrontendMessage<'a> {
     /// A simple query: one string, any number of statements.
     Query(&'a str),
     /// Prepare `sql` as `name` (empty: the unnamed statement).
@@ -37,7 +37,7 @@ pub enum Frontend<'a> {
         /// The statement's SQL text.
         sql: &'a str,
         /// Declared parameter types, big-endian type OIDs, 0 = infer.
-        types: Words<'a>,
+        types: Int32List<'a>,
     },
     /// Create a portal from a prepared statement.
     Bind(Bind<'a>),
@@ -78,11 +78,11 @@ pub struct Bind<'a> {
     /// The name of the prepared statement.
     pub statement: &'a str,
     /// The parameter format codes: none (all text), one for all, or one per parameter.
-    pub parameter_formats: Shorts<'a>,
+    pub parameter_formats: Int16List<'a>,
     /// The parameter values.
     pub parameters: Parameters<'a>,
     /// The result format codes: none (all text), one for all, or one per column.
-    pub result_formats: Shorts<'a>,
+    pub result_formats: Int16List<'a>,
 }
 
 /// The body of a FunctionCall message.
@@ -91,7 +91,7 @@ pub struct FunctionCall<'a> {
     /// The function's OID.
     pub function: u32,
     /// The argument format codes: none (all text), one for all, or one per argument.
-    pub formats: Shorts<'a>,
+    pub formats: Int16List<'a>,
     pub arguments: Parameters<'a>,
     /// The format code of the result.
     pub result_format: u16,
@@ -99,9 +99,9 @@ pub struct FunctionCall<'a> {
 
 /// A list of 32-bit numbers.
 #[derive(Debug, Clone, Copy)]
-pub struct Words<'a>(&'a [u8]);
+pub struct Int32List<'a>(&'a [u8]);
 
-impl<'a> Words<'a> {
+impl<'a> Int32List<'a> {
     /// Iterates over the numbers.
     pub fn iter(self) -> impl Iterator<Item = u32> + 'a {
         self.0.chunks_exact(4).map(|c| u32::from_be_bytes([c[0], c[1], c[2], c[3]]))
@@ -110,9 +110,9 @@ impl<'a> Words<'a> {
 
 /// A list of 16-bit numbers.
 #[derive(Debug, Clone, Copy)]
-pub struct Shorts<'a>(&'a [u8]);
+pub struct Int16List<'a>(&'a [u8]);
 
-impl<'a> Shorts<'a> {
+impl<'a> Int16List<'a> {
     #[must_use]
     pub fn len(self) -> usize {
         self.0.len() / 2
@@ -164,9 +164,9 @@ fn value<'a>(cursor: &mut Cursor<'a>) -> Result<Option<&'a [u8]>, MessageError> 
     }
 }
 
-fn shorts<'a>(cursor: &mut Cursor<'a>) -> Result<Shorts<'a>, MessageError> {
+fn shorts<'a>(cursor: &mut Cursor<'a>) -> Result<Int16List<'a>, MessageError> {
     let count = usize::from(cursor.u16()?);
-    cursor.take(count * 2).map(Shorts)
+    cursor.take(count * 2).map(Int16List)
 }
 
 fn parameters<'a>(cursor: &mut Cursor<'a>) -> Result<Parameters<'a>, MessageError> {
@@ -204,43 +204,51 @@ fn bind<'a>(cursor: &mut Cursor<'a>) -> Result<Bind<'a>, MessageError> {
 ///
 /// # Errors
 /// See [`MessageError`].
-pub fn decode(tag: u8, body: &[u8]) -> Result<Frontend<'_>, MessageError> {
+pub fn decode(tag: u8, body: &[u8]) -> Result<FrontendMessage<'_>, MessageError> {
     let cursor = &mut Cursor::new(body);
     let message = match tag {
-        b'Q' => Frontend::Query(cursor.string()?),
-        b'P' => Frontend::Parse {
+        b'Q' => FrontendMessage::Query(cursor.string()?),
+        b'P' => FrontendMessage::Parse {
             name: cursor.string()?,
             sql: cursor.string()?,
             types: {
                 let count = usize::from(cursor.u16()?);
-                Words(cursor.take(count * 4)?)
+                Int32List(cursor.take(count * 4)?)
             },
         },
-        b'B' => Frontend::Bind(bind(cursor)?),
-        b'D' => Frontend::Describe(target(cursor)?, cursor.string()?),
-        b'E' => Frontend::Execute { portal: cursor.string()?, max_rows: cursor.i32()? },
-        b'C' => Frontend::Close(target(cursor)?, cursor.string()?),
-        b'H' => Frontend::Flush,
-        b'S' => Frontend::Sync,
-        b'd' => Frontend::CopyData(cursor.remainder()),
-        b'c' => Frontend::CopyDone,
-        b'f' => Frontend::CopyFail(cursor.string()?),
+        b'B' => FrontendMessage::Bind(bind(cursor)?),
+        b'D' => FrontendMessage::Describe(target(cursor)?, cursor.string()?),
+        b'E' => FrontendMessage::Execute { portal: cursor.string()?, max_rows: cursor.i32()? },
+        b'C' => FrontendMessage::Close(target(cursor)?, cursor.string()?),
+        b'H' => FrontendMessage::Flush,
+        b'S' => FrontendMessage::Sync,
+        b'd' => FrontendMessage::CopyData(cursor.remainder()),
+        b'c' => FrontendMessage::CopyDone,
+        b'f' => FrontendMessage::CopyFail(cursor.string()?),
         b'p' => {
             cursor.remainder();
-            Frontend::Password
+            FrontendMessage::Password
         }
-        b'F' => Frontend::FunctionCall(FunctionCall {
+        b'F' => FrontendMessage::FunctionCall(FunctionCall {
             function: cursor.i32()? as u32,
             formats: shorts(cursor)?,
             arguments: parameters(cursor)?,
             result_format: cursor.u16()?,
         }),
-        b'X' => Frontend::Terminate,
+        b'X' => FrontendMessage::Terminate,
         other => return Err(MessageError::UnknownType(other)),
     };
-    cursor.end()?;
+    cursor.expect_end()?;
     Ok(message)
 }
+
+// Names that release 0.2.0 exported.
+#[deprecated(since = "0.3.0", note = "renamed to `FrontendMessage`")]
+pub use self::FrontendMessage as Frontend;
+#[deprecated(since = "0.3.0", note = "renamed to `Int16List`")]
+pub use self::Int16List as Shorts;
+#[deprecated(since = "0.3.0", note = "renamed to `Int32List`")]
+pub use self::Int32List as Words;
 
 #[cfg(test)]
 mod tests {
@@ -261,7 +269,7 @@ mod tests {
     #[test]
     fn bind_gives_names_values_and_formats() {
         let body = bind_body();
-        let Ok(Frontend::Bind(bind)) = decode(b'B', &body) else {
+        let Ok(FrontendMessage::Bind(bind)) = decode(b'B', &body) else {
             panic!("a Bind");
         };
         assert_eq!((bind.portal, bind.statement), ("p", "s"));
@@ -274,7 +282,7 @@ mod tests {
     fn a_function_call_gives_its_arguments() {
         let mut body = 715_i32.to_be_bytes().to_vec();
         body.extend([0, 1, 0, 1, 0, 1, 0, 0, 0, 4, 0, 0, 0, 7, 0, 1]);
-        let Ok(Frontend::FunctionCall(call)) = decode(b'F', &body) else { panic!("a FunctionCall") };
+        let Ok(FrontendMessage::FunctionCall(call)) = decode(b'F', &body) else { panic!("a FunctionCall") };
         assert_eq!((call.function, call.result_format), (715, 1));
         assert_eq!(call.arguments.iter().collect::<Vec<_>>(), [Some(&[0, 0, 0, 7][..])]);
         assert!((0..body.len()).all(|len| decode(b'F', &body[..len]).is_err()));
@@ -307,7 +315,7 @@ mod tests {
     proptest! {
         #[test]
         fn no_body_panics(tag in any::<u8>(), body in proptest::collection::vec(any::<u8>(), 0..64)) {
-            if let Ok(Frontend::Bind(bind)) = decode(tag, &body) {
+            if let Ok(FrontendMessage::Bind(bind)) = decode(tag, &body) {
                 prop_assert_eq!(bind.parameters.iter().count(), bind.parameters.len());
             }
         }

@@ -15,5 +15,11 @@ mod socket;
 pub mod startup;
 pub mod stream;
 
-pub use frontend::{Bind, Frontend, MessageError, Target};
-pub use stream::{Frame, Keepalive, Recode, Wire, WireError};
+pub use frontend::{Bind, FrontendMessage, MessageError, Target};
+pub use stream::{EncodingConverter, Frame, Keepalive, Wire, WireError};
+
+// Names that release 0.2.0 exported.
+#[deprecated(since = "0.3.0", note = "renamed to `EncodingConverter`")]
+pub use self::EncodingConverter as Recode;
+#[deprecated(since = "0.3.0", note = "renamed to `FrontendMessage`")]
+pub use self::FrontendMessage as Frontend;

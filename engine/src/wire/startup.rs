@@ -69,7 +69,7 @@ fn session(code: i32, mut cursor: Cursor<'_>) -> Result<Startup, MessageError> {
         }
         parameters.push((name.to_owned(), cursor.string()?.to_owned()));
     }
-    cursor.end().map_err(|_| {
+    cursor.expect_end().map_err(|_| {
         MessageError::Malformed("invalid startup packet layout: expected terminator as last byte")
     })?;
     Ok(Startup::Session { minor, parameters })

@@ -2,7 +2,7 @@
 //!
 //! Invariants: a frame is parsed only when it is complete. The read buffer grows with the bytes received, never with the length
 //! that a client claims. Nothing is sent until [`Wire::flush`], which callers also invoke once the write buffer reaches
-//! [`FULL_BYTES`] ([`Wire::is_full`]).
+//! [`FLUSH_THRESHOLD_BYTES`] ([`Wire::needs_flush`]).
 
 use std::time::Duration;
 
@@ -18,7 +18,7 @@ use super::socket::Socket;
 use super::startup;
 
 /// The write buffer size that triggers a flush, so that large results are streamed at the client's pace.
-pub const FULL_BYTES: usize = 64 * 1024;
+pub const FLUSH_THRESHOLD_BYTES: usize = 64 * 1024;
 const READ_BYTES: usize = 8 * 1024;
 /// The first byte of a TLS handshake. A startup packet cannot start with it, because its length would exceed the limit.
 const HANDSHAKE: u8 = 0x16;
@@ -69,7 +69,7 @@ pub struct Frame {
 }
 
 /// A function that converts outgoing messages to the client encoding.
-pub type Recode = Box<dyn Fn(&[u8], &mut BytesMut) + Send + Sync>;
+pub type EncodingConverter = Box<dyn Fn(&[u8], &mut BytesMut) + Send + Sync>;
 
 /// A buffered client connection that speaks the PostgreSQL protocol.
 pub struct Wire {
@@ -79,9 +79,9 @@ pub struct Wire {
     pub out: BytesMut,
     /// Output that is already in its final encoding and is sent before `out`.
     ready: BytesMut,
-    recode: Option<Recode>,
+    recode: Option<EncodingConverter>,
     frame_bytes_max: usize,
-    binding: Option<Vec<u8>>,
+    channel_binding: Option<Vec<u8>>,
     bytes_in: u64,
     bytes_out: u64,
 }
@@ -97,14 +97,14 @@ impl Wire {
             ready: BytesMut::new(),
             recode: None,
             frame_bytes_max,
-            binding: None,
+            channel_binding: None,
             bytes_in: 0,
             bytes_out: 0,
         }
     }
 
     /// Changes the maximum frame size.
-    pub fn allow(&mut self, frame_bytes_max: usize) {
+    pub fn set_max_frame_bytes(&mut self, frame_bytes_max: usize) {
         self.frame_bytes_max = frame_bytes_max;
     }
 
@@ -112,31 +112,31 @@ impl Wire {
     ///
     /// # Errors
     /// [`WireError::Io`].
-    pub async fn begins_encrypted(&self) -> Result<bool, WireError> {
+    pub async fn is_direct_tls(&self) -> Result<bool, WireError> {
         let Some(stream) = self.stream.tcp() else { return Ok(false) };
         let mut first = [0];
         Ok(stream.peek(&mut first).await? == 1 && first[0] == HANDSHAKE)
     }
 
     /// Performs the TLS handshake. Both buffers must be empty, and a failure closes the connection. `binding` is the certificate's
-    /// channel binding data; see [`Wire::binding`].
+    /// channel binding data; see [`Wire::channel_binding`].
     ///
     /// # Errors
     /// [`WireError::Io`] for any handshake failure.
-    pub async fn encrypt(
+    pub async fn accept_tls(
         &mut self,
         acceptor: &TlsAcceptor,
         binding: Option<Vec<u8>>,
     ) -> Result<(), WireError> {
         self.stream.encrypt(acceptor).await?;
-        self.binding = binding;
+        self.channel_binding = binding;
         Ok(())
     }
 
     /// Returns the connection's SCRAM channel binding data.
     #[must_use]
-    pub fn binding(&self) -> Option<&[u8]> {
-        self.binding.as_deref()
+    pub fn channel_binding(&self) -> Option<&[u8]> {
+        self.channel_binding.as_deref()
     }
 
     /// Whether the connection uses TLS.
@@ -147,19 +147,19 @@ impl Wire {
 
     /// Returns the protocol negotiated with ALPN.
     #[must_use]
-    pub fn protocol(&self) -> Option<&[u8]> {
+    pub fn alpn_protocol(&self) -> Option<&[u8]> {
         self.stream.protocol()
     }
 
     /// Returns the TLS version and cipher suite, if the connection uses TLS.
     #[must_use]
-    pub fn suite(&self) -> Option<(ProtocolVersion, CipherSuite)> {
+    pub fn tls_version_and_cipher(&self) -> Option<(ProtocolVersion, CipherSuite)> {
         self.stream.suite()
     }
 
     /// Returns the client's certificate, which a trusted authority has signed.
     #[must_use]
-    pub fn certificate(&self) -> Option<&CertificateDer<'static>> {
+    pub fn client_certificate(&self) -> Option<&CertificateDer<'static>> {
         self.stream.certificate()
     }
 
@@ -184,7 +184,7 @@ impl Wire {
     }
 
     /// Sets the encoding conversion for messages written from now on.
-    pub fn set_recode(&mut self, recode: Option<Recode>) {
+    pub fn set_encoding_converter(&mut self, recode: Option<EncodingConverter>) {
         self.make_ready();
         let rest = self.out.split();
         self.ready.extend_from_slice(&rest);
@@ -199,7 +199,7 @@ impl Wire {
     }
 
     /// Returns the bytes received and sent since the last call.
-    pub fn take_counts(&mut self) -> (u64, u64) {
+    pub fn take_byte_counts(&mut self) -> (u64, u64) {
         (std::mem::take(&mut self.bytes_in), std::mem::take(&mut self.bytes_out))
     }
 
@@ -207,8 +207,8 @@ impl Wire {
     ///
     /// # Errors
     /// [`WireError::Length`] or [`WireError::TooLong`], after which the stream cannot be resynchronized.
-    pub fn buffered(&mut self) -> Result<Option<Frame>, WireError> {
-        cut_frame(&mut self.input, self.frame_bytes_max)
+    pub fn take_buffered_frame(&mut self) -> Result<Option<Frame>, WireError> {
+        split_frame(&mut self.input, self.frame_bytes_max)
     }
 
     /// Reads the next frame, or returns `None` if the client closed the connection between frames. Cancel-safe.
@@ -217,7 +217,7 @@ impl Wire {
     /// See [`WireError`].
     pub async fn next(&mut self) -> Result<Option<Frame>, WireError> {
         loop {
-            if let Some(frame) = self.buffered()? {
+            if let Some(frame) = self.take_buffered_frame()? {
                 return Ok(Some(frame));
             }
             if !self.fill().await? {
@@ -230,9 +230,9 @@ impl Wire {
     ///
     /// # Errors
     /// See [`WireError`].
-    pub async fn startup(&mut self) -> Result<Option<Bytes>, WireError> {
+    pub async fn read_startup_packet(&mut self) -> Result<Option<Bytes>, WireError> {
         loop {
-            if let Some(packet) = cut_startup(&mut self.input)? {
+            if let Some(packet) = split_startup_packet(&mut self.input)? {
                 return Ok(Some(packet));
             }
             if !self.fill().await? {
@@ -290,7 +290,7 @@ impl Wire {
         self.stream.write_all_buf(&mut self.out).await?;
         self.stream.flush().await?;
         self.bytes_out += len;
-        if self.out.capacity() > 4 * FULL_BYTES || self.out.capacity() == 0 {
+        if self.out.capacity() > 4 * FLUSH_THRESHOLD_BYTES || self.out.capacity() == 0 {
             // One huge row must not keep its memory for the rest of the session.
             self.out = BytesMut::with_capacity(READ_BYTES);
         }
@@ -300,8 +300,8 @@ impl Wire {
     /// Whether the write buffer should be flushed before the response is complete. This is where a slow client applies
     /// backpressure.
     #[must_use]
-    pub fn is_full(&self) -> bool {
-        self.out.len() >= FULL_BYTES
+    pub fn needs_flush(&self) -> bool {
+        self.out.len() >= FLUSH_THRESHOLD_BYTES
     }
 
     /// Flushes and closes the connection. Errors are ignored, because the client may be gone.
@@ -316,7 +316,7 @@ impl Wire {
 ///
 /// # Errors
 /// [`WireError::Length`] or [`WireError::TooLong`], after which the stream cannot be resynchronized.
-pub fn cut_frame(input: &mut BytesMut, frame_bytes_max: usize) -> Result<Option<Frame>, WireError> {
+pub fn split_frame(input: &mut BytesMut, frame_bytes_max: usize) -> Result<Option<Frame>, WireError> {
     let Some((head, _)) = input.split_first_chunk::<5>() else {
         return Ok(None);
     };
@@ -334,8 +334,8 @@ pub fn cut_frame(input: &mut BytesMut, frame_bytes_max: usize) -> Result<Option<
 /// Splits a complete startup packet off `input` and returns its body without the length.
 ///
 /// # Errors
-/// As [`cut_frame`].
-pub fn cut_startup(input: &mut BytesMut) -> Result<Option<Bytes>, WireError> {
+/// As [`split_frame`].
+pub fn split_startup_packet(input: &mut BytesMut) -> Result<Option<Bytes>, WireError> {
     let Some((head, _)) = input.split_first_chunk::<4>() else {
         return Ok(None);
     };
@@ -354,6 +354,16 @@ fn length(claimed: i32, limit: usize) -> Result<usize, WireError> {
     }
     Ok(len)
 }
+
+// Names that release 0.2.0 exported.
+#[deprecated(since = "0.3.0", note = "renamed to `EncodingConverter`")]
+pub use self::EncodingConverter as Recode;
+#[deprecated(since = "0.3.0", note = "renamed to `FLUSH_THRESHOLD_BYTES`")]
+pub use self::FLUSH_THRESHOLD_BYTES as FULL_BYTES;
+#[deprecated(since = "0.3.0", note = "renamed to `split_frame`")]
+pub use self::split_frame as cut_frame;
+#[deprecated(since = "0.3.0", note = "renamed to `split_startup_packet`")]
+pub use self::split_startup_packet as cut_startup;
 
 #[cfg(test)]
 mod tests {

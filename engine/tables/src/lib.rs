@@ -10,6 +10,7 @@
 //! Invariant: in this crate a row is opaque bytes, and an index key is whatever a caller-supplied function computes from them.
 //! Columns, statements and the catalog belong to the layers above.
 
+mod deprecated;
 pub mod spill;
 pub mod table;
 #[cfg(any(test, feature = "testing"))]

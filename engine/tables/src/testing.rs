@@ -4,9 +4,9 @@ use std::collections::BTreeSet;
 use std::ops::{Bound, ControlFlow};
 
 use sextant_pages::btree::{Direction, Resume, Tree};
-use sextant_pages::buffer::{BufferPool, Stop};
-use sextant_pages::space::Roots;
-use sextant_pages::testing::{Sound, check, check_space};
+use sextant_pages::buffer::{BufferPool, StepInterruption};
+use sextant_pages::space::RootSlots;
+use sextant_pages::testing::{CheckedTree, check, check_space};
 use sextant_redo::PageId;
 
 async fn entries(pool: &BufferPool, tree: Tree) -> Vec<(Vec<u8>, Vec<u8>)> {
@@ -20,7 +20,7 @@ async fn entries(pool: &BufferPool, tree: Tree) -> Vec<(Vec<u8>, Vec<u8>)> {
                 some.push((key.to_vec(), value.to_vec()));
                 ControlFlow::Continue(())
             })?;
-            Ok::<_, Stop>((some, resume))
+            Ok::<_, StepInterruption>((some, resume))
         };
         let (some, resume) = pool.run(step).await.unwrap();
         all.extend(some);
@@ -33,11 +33,17 @@ async fn entries(pool: &BufferPool, tree: Tree) -> Vec<(Vec<u8>, Vec<u8>)> {
 
 /// Panics unless every page has exactly one use: free, internal to the transaction layer, or part of one of `trees`. Returns the
 /// number of pending drops. There must be no concurrent writes.
-pub async fn account(pool: &BufferPool, trees: &[Tree]) -> usize {
+pub async fn check_page_accounting(pool: &BufferPool, trees: &[Tree]) -> usize {
     let mut roots = Vec::new();
-    let slots = [Roots::COMMIT_TABLE, Roots::UNDO, Roots::PENDING_DROPS, Roots::SEQUENCES, Roots::PROPERTIES];
+    let slots = [
+        RootSlots::COMMIT_TABLE,
+        RootSlots::UNDO,
+        RootSlots::PENDING_DROPS,
+        RootSlots::SEQUENCES,
+        RootSlots::PROPERTIES,
+    ];
     for slot in slots {
-        let root = pool.run(|| Roots::get(pool, slot)).await.unwrap();
+        let root = pool.run(|| RootSlots::get(pool, slot)).await.unwrap();
         roots.push(Tree { root: PageId(root) });
     }
     let number = |raw: &[u8]| u64::from_le_bytes(raw.try_into().unwrap());
@@ -45,7 +51,7 @@ pub async fn account(pool: &BufferPool, trees: &[Tree]) -> usize {
     let undo = entries(pool, roots[1]).await;
     let mut own: BTreeSet<PageId> = commits.iter().map(|(_, page)| PageId(number(page))).collect();
     own.extend(undo.iter().map(|(page, _)| PageId(number(page).swap_bytes())));
-    let mut parts = vec![Sound { pages: own, ..Sound::default() }];
+    let mut parts = vec![CheckedTree { pages: own, ..CheckedTree::default() }];
     for tree in roots.iter().chain(trees).filter(|tree| tree.root.0 != 0) {
         parts.push(check(pool, *tree).await);
     }

@@ -1,19 +1,19 @@
 //! Cooperative yielding for CPU-bound work.
 //!
 //! A task holds its thread until it awaits something. Work on cached pages never waits, so it checks the clock between steps and
-//! yields after a time slice of [`TURN`]. Timeouts and cancellations take effect at these yields.
+//! yields after a time slice of [`TIME_SLICE`]. Timeouts and cancellations take effect at these yields.
 //!
 //! | function | call it between |
 //! | --- | --- |
 //! | [`yield_if_due`] | steps that may be slow, such as a leaf or a batch of rows |
 //! | [`yield_if_due_amortized`] | steps of a few microseconds, such as one row |
-//! | [`Pace::is_over`] | rows of a synchronous loop, which then returns so that its caller can yield |
+//! | [`YieldCheck::should_yield`] | rows of a synchronous loop, which then returns so that its caller can yield |
 
 use std::cell::Cell;
 use std::time::{Duration, Instant};
 
 /// The time slice for which a task may run before it yields.
-pub const TURN: Duration = Duration::from_millis(1);
+pub const TIME_SLICE: Duration = Duration::from_millis(1);
 
 /// The number of short steps per clock check, since reading the clock costs as much as some steps.
 const STEPS: u32 = 16;
@@ -21,15 +21,15 @@ const STEPS: u32 = 16;
 thread_local! {
     /// The start of the current task's time slice, or `None` until the first check.
     static BEGAN: Cell<Option<Instant>> = const { Cell::new(None) };
-    /// Whether the current task has yielded since [`begin`].
+    /// Whether the current task has yielded since [`begin_time_slice`].
     static USED: Cell<bool> = const { Cell::new(false) };
-    /// Whether the current task has become idle since [`begin`].
+    /// Whether the current task has become idle since [`begin_time_slice`].
     static RESTS: Cell<bool> = const { Cell::new(false) };
     static STEPS_LEFT: Cell<u32> = const { Cell::new(STEPS) };
 }
 
 /// Starts a new time slice. The scheduler calls this before it polls a task.
-pub fn begin() {
+pub fn begin_time_slice() {
     BEGAN.set(None);
     USED.set(false);
     RESTS.set(false);
@@ -37,27 +37,27 @@ pub fn begin() {
 
 /// Whether the task that just ran used up its time slice. The scheduler calls this.
 #[must_use]
-pub fn was_used_up() -> bool {
+pub fn was_time_slice_exhausted() -> bool {
     USED.get()
 }
 
 /// Marks the current task as idle: it has finished its work and is waiting for more.
-pub fn rest() {
+pub fn mark_idle() {
     RESTS.set(true);
 }
 
 /// Whether the task that just ran became idle. The scheduler calls this.
 #[must_use]
-pub fn rests() -> bool {
+pub fn is_idle() -> bool {
     RESTS.get()
 }
 
 /// Whether the current time slice has ended, so that the task should yield.
 #[must_use]
-pub fn is_over() -> bool {
+pub fn should_yield() -> bool {
     let now = Instant::now();
     match BEGAN.get() {
-        Some(began) => now.saturating_duration_since(began) >= TURN,
+        Some(began) => now.saturating_duration_since(began) >= TIME_SLICE,
         None => {
             BEGAN.set(Some(now));
             false
@@ -67,7 +67,7 @@ pub fn is_over() -> bool {
 
 /// Yields to other tasks if the time slice has ended.
 pub async fn yield_if_due() {
-    if is_over() {
+    if should_yield() {
         USED.set(true);
         BEGAN.set(None);
         tokio::task::yield_now().await;
@@ -88,22 +88,36 @@ pub async fn yield_if_due_amortized() {
 /// Checks the time slice in a synchronous loop, after steps 1, 2, 4 and so on, and after every 64th. Short steps pay little for
 /// the checks, and a loop of slow steps still stops in time.
 #[derive(Debug, Default)]
-pub struct Pace {
+pub struct YieldCheck {
     steps: u32,
 }
 
-impl Pace {
+impl YieldCheck {
     /// Whether the loop should stop so that its caller can yield. Call this before each step. The first call returns false, so the
     /// loop always makes progress.
     #[must_use]
-    pub fn is_over(&mut self) -> bool {
+    pub fn should_yield(&mut self) -> bool {
         let done = self.steps;
         self.steps = done.wrapping_add(1);
-        done > 0 && (done.is_power_of_two() || done.is_multiple_of(64)) && is_over()
+        done > 0 && (done.is_power_of_two() || done.is_multiple_of(64)) && should_yield()
     }
 }
 
 // Names that release 0.2.0 exported.
+#[deprecated(since = "0.3.0", note = "renamed to `TIME_SLICE`")]
+pub use self::TIME_SLICE as TURN;
+#[deprecated(since = "0.3.0", note = "renamed to `YieldCheck`")]
+pub use self::YieldCheck as Pace;
+#[deprecated(since = "0.3.0", note = "renamed to `begin_time_slice`")]
+pub use self::begin_time_slice as begin;
+#[deprecated(since = "0.3.0", note = "renamed to `is_idle`")]
+pub use self::is_idle as rests;
+#[deprecated(since = "0.3.0", note = "renamed to `mark_idle`")]
+pub use self::mark_idle as rest;
+#[deprecated(since = "0.3.0", note = "renamed to `should_yield`")]
+pub use self::should_yield as is_over;
+#[deprecated(since = "0.3.0", note = "renamed to `was_time_slice_exhausted`")]
+pub use self::was_time_slice_exhausted as was_used_up;
 #[deprecated(since = "0.3.0", note = "renamed to `yield_if_due`")]
 pub use self::yield_if_due as give_way;
 #[deprecated(since = "0.3.0", note = "renamed to `yield_if_due_amortized`")]
@@ -124,28 +138,28 @@ mod tests {
 
     #[test]
     fn a_task_gives_way_by_time_and_not_by_steps() {
-        begin();
+        begin_time_slice();
         // Any number of steps may run without a yield until the time slice ends.
-        while !is_over() {
-            assert!(!was_used_up());
+        while !should_yield() {
+            assert!(!was_time_slice_exhausted());
         }
-        assert!(gives_way(yield_if_due()) && was_used_up());
-        begin();
-        assert!(!was_used_up() && !gives_way(yield_if_due()));
-        sleep(TURN);
+        assert!(gives_way(yield_if_due()) && was_time_slice_exhausted());
+        begin_time_slice();
+        assert!(!was_time_slice_exhausted() && !gives_way(yield_if_due()));
+        sleep(TIME_SLICE);
         let steps = (0..=STEPS).find(|_| gives_way(yield_if_due_amortized()));
         assert!(steps.is_some(), "short steps look now and then");
     }
 
     #[test]
     fn a_loop_of_long_steps_stops_after_few_and_gets_somewhere() {
-        begin();
-        sleep(TURN);
-        assert!(!is_over(), "the turn begins with the first look");
-        let mut pace = Pace::default();
-        assert!(!pace.is_over());
-        sleep(TURN);
-        assert!(pace.is_over());
-        assert!(!Pace::default().is_over());
+        begin_time_slice();
+        sleep(TIME_SLICE);
+        assert!(!should_yield(), "the turn begins with the first look");
+        let mut pace = YieldCheck::default();
+        assert!(!pace.should_yield());
+        sleep(TIME_SLICE);
+        assert!(pace.should_yield());
+        assert!(!YieldCheck::default().should_yield());
     }
 }

@@ -9,7 +9,7 @@ use std::time::{Duration, Instant};
 use rcgen::{
     BasicConstraints, CertificateParams, CertifiedIssuer, DnType, ExtendedKeyUsagePurpose, IsCa, KeyPair,
 };
-use sextant_engine::auth::{Authenticator, Files, tls};
+use sextant_engine::auth::{AuthFilePaths, Authenticator, tls};
 use sextant_engine::catalog::RoleInfo;
 use sextant_engine::server::{Limits, Server};
 use sextant_engine::txn::Isolation;
@@ -83,7 +83,7 @@ impl Guarded {
             std::fs::write(path("pg_hba.conf"), text).expect("written");
             path("pg_hba.conf")
         });
-        let tls = tls::Files {
+        let tls = tls::TlsFilePaths {
             certificate: path("localhost.crt"),
             key: path("localhost.key"),
             authorities: Some(path("ca.crt")),
@@ -101,8 +101,8 @@ impl Guarded {
             .await;
         let listener = TcpListener::bind("127.0.0.1:0").await.expect("a port");
         let addr = listener.local_addr().expect("an address");
-        let door = Authenticator::new(Files { rules, tls: Some(tls) }, addr).expect("good files");
-        let server = Server::behind(door, database, limits).expect("threads");
+        let door = Authenticator::new(AuthFilePaths { rules, tls: Some(tls) }, addr).expect("good files");
+        let server = Server::with_authenticator(door, database, limits).expect("threads");
         tokio::spawn(server.clone().accept(listener));
         Guarded { addr, server, dir }
     }
@@ -156,7 +156,7 @@ impl Guarded {
     /// Waits until no client is connected.
     async fn emptied(&self) {
         in_time(async {
-            while self.server.connections() > 0 {
+            while self.server.connection_count() > 0 {
                 tokio::time::sleep(Duration::from_millis(5)).await;
             }
         })
@@ -213,19 +213,19 @@ async fn a_port_that_lets_everybody_in_is_known_as_such() {
             std::fs::write(&path, text).expect("written");
             path.clone()
         });
-        let files = Files { rules, tls: None };
+        let files = AuthFilePaths { rules, tls: None };
         // Nothing listens on this address; only its value matters.
         Authenticator::new(files, listen.parse().expect("an address")).expect("good files")
     };
     let everywhere = |rules| at("0.0.0.0:5432", rules);
-    assert_eq!(at("127.0.0.1:5432", None).is_open_to_all(&database), None);
-    let open = everywhere(None).is_open_to_all(&database).expect("open");
+    assert_eq!(at("127.0.0.1:5432", None).open_access_warning(&database), None);
+    let open = everywhere(None).open_access_warning(&database).expect("open");
     assert!(open.contains("0.0.0.0:5432") && open.contains("no superuser has a password"), "{open}");
     let shut = everywhere(Some("host all all 127.0.0.1/32 trust\nhost all all all scram-sha-256"));
-    assert_eq!(shut.is_open_to_all(&database), None);
+    assert_eq!(shut.open_access_warning(&database), None);
     sextant_sql::set_first_password(&database, &Verifier::new(PASSWORD, [7; 16])).await.expect("set");
-    assert_eq!(everywhere(None).is_open_to_all(&database), None);
-    let open = everywhere(Some("\nhost all all all trust")).is_open_to_all(&database).expect("open");
+    assert_eq!(everywhere(None).open_access_warning(&database), None);
+    let open = everywhere(Some("\nhost all all all trust")).open_access_warning(&database).expect("open");
     assert!(open.contains("line 2 of ") && open.contains("pg_hba.conf"), "{open}");
 }
 

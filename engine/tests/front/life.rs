@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use sextant_engine::front::{self, Probe};
+use sextant_engine::front::{self, EngineStatus};
 use sextant_engine::{EngineConfig, EngineError};
 use sextant_redo::{Lsn, Mtr, Page, PageId, VolumeEpoch};
 use sextant_volume::memory::MemoryStore;
@@ -92,7 +92,7 @@ impl LogStore for Losable {
 struct Engine {
     addr: std::net::SocketAddr,
     store: Arc<Losable>,
-    probe: Probe,
+    probe: EngineStatus,
     stop: oneshot::Sender<()>,
     ended: JoinHandle<Result<(), EngineError>>,
 }
@@ -105,7 +105,7 @@ async fn start() -> Engine {
         hand_over: Notify::new(),
         lost: watch::Sender::new(false),
     });
-    let probe = Probe::opening();
+    let probe = EngineStatus::waiting_for_volume();
     assert!(!probe.health().ok);
     let (stop, stopped) = oneshot::channel();
     let config = EngineConfig::new(addr, addr, vec![addr], "tests".into());

@@ -5,7 +5,7 @@ use std::time::Duration;
 use crate::harness::{Front, in_time};
 use crate::raw::{Message, Raw, bind, describe, execute, message, parse, query, sync};
 use sextant_engine::server::Limits;
-use sextant_engine::session::End;
+use sextant_engine::session::TerminationReason;
 
 fn state(messages: &[Message]) -> String {
     messages.last().expect("messages").text()
@@ -61,7 +61,7 @@ async fn what_is_not_the_protocol_is_refused_and_closed() {
         assert_eq!(said.len(), 1, "{bytes:?}: {said:?}");
         assert_eq!(said[0].field('S').as_deref(), Some("FATAL"), "{bytes:?}");
     }
-    assert_eq!(front.server.connections(), 0);
+    assert_eq!(front.server.connection_count(), 0);
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -83,7 +83,7 @@ async fn one_client_too_many_is_told_so() {
     assert_eq!(said[0].field('C').as_deref(), Some("53300"));
     drop(first);
     in_time(async {
-        while front.server.connections() > 0 {
+        while front.server.connection_count() > 0 {
             tokio::time::sleep(Duration::from_millis(5)).await;
         }
     })
@@ -242,7 +242,7 @@ async fn after_an_error_a_pipeline_is_skipped_to_sync() {
 async fn a_stop_tells_idle_sessions() {
     let front = Front::start().await;
     let (mut raw, _) = Raw::session(front.addr, &[]).await;
-    assert!(front.server.end(End::Drain, Duration::from_secs(5)).await);
+    assert!(front.server.end_sessions(TerminationReason::Drain, Duration::from_secs(5)).await);
     let said = raw.until_closed().await;
     assert_eq!(said[0].field('C').as_deref(), Some("57P01"));
     let mut late = Raw::connect(front.addr).await;

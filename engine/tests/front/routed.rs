@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use sextant_engine::session::End;
+use sextant_engine::session::TerminationReason;
 
 use crate::harness::Front;
 use crate::raw::{Message, Raw, parse, query, sync};
@@ -66,7 +66,7 @@ async fn the_end_of_an_engine_is_told_from_that_of_a_session() {
     one.ask(&query("select pg_terminate_backend(2)")).await;
     let ended = other.next().await.expect("a last word");
     assert_eq!((ended.field('C').as_deref(), ended.field('R')), (Some("57P01"), None));
-    front.server.end(End::HandOver, Duration::from_secs(5)).await;
+    front.server.end_sessions(TerminationReason::HandOver, Duration::from_secs(5)).await;
     let ended = one.next().await.expect("a last word");
     assert_eq!(ended.field('R').as_deref(), Some("EngineEnds"));
 }

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use sextant_engine::server::Limits;
-use sextant_pages::space::Roots;
+use sextant_pages::space::RootSlots;
 use sextant_sql::Database;
 use sextant_volume::memory::MemoryStore;
 
@@ -47,7 +47,7 @@ async fn a_volume_that_is_older_than_names_takes_any_until_it_has_one() {
     let store: Arc<MemoryStore> = MemoryStore::new();
     let database = Database::open(store.clone(), 8 << 20).await.expect("opens");
     // Remove the name, as in volumes created by early builds.
-    database.txns.pool().write(|mtr| Roots::set(mtr, Roots::PROPERTIES, 0)).await.expect("written");
+    database.txns.pool().write(|mtr| RootSlots::set(mtr, RootSlots::PROPERTIES, 0)).await.expect("written");
     drop(database);
     let front = Front::over(store.crash(), Limits::default()).await;
     assert!(connect(&front, "anything").await.is_ok());

@@ -60,7 +60,7 @@ impl ScriptTarget for TestServer {
     }
 
     async fn waiting(&self) -> usize {
-        self.database.txns.waiting()
+        self.database.txns.waiter_count()
     }
 }
 

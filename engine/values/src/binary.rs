@@ -4,9 +4,9 @@ use bytes::{BufMut, BytesMut};
 
 use super::text::{char_byte, char_of_byte};
 use super::{
-    Bits, Datum, Formatting, Inet, Interval, Multirange, Numeric, Shape, SqlError, SqlResult, SqlType,
-    TimeTz, TsQuery, TsVector, TypeClass, USECS_PER_DAY, array, coerce_length, decode_text, hstore, lsn,
-    oids, range, record, sqlstate, text_of, tid,
+    Bits, Datum, FormatContext, Inet, Interval, Multirange, Numeric, Shape, SqlError, SqlResult, SqlType,
+    TimeTz, TsQuery, TsVector, TypeCategory, USECS_PER_DAY, array, coerce_length, decode_text, hstore, lsn,
+    oids, range, record, sqlstate, tid, to_text,
 };
 use crate::xid::PgSnapshot;
 
@@ -40,7 +40,7 @@ pub fn encode_binary(datum: &Datum, ty: SqlType, out: &mut BytesMut) {
         Datum::Float8(f) => out.put_f64(*f),
         Datum::Text(s) if ty.oid == oids::CHAR => out.put_u8(char_byte(s)),
         Datum::Text(s) if ty.oid == oids::HSTORE => hstore::encode(s, out),
-        Datum::Text(_) if ty.is_snapshot() => out.put_slice(&PgSnapshot::of(datum).encode()),
+        Datum::Text(_) if ty.is_snapshot() => out.put_slice(&PgSnapshot::from_datum(datum).encode()),
         Datum::Text(s) => out.put_slice(s.as_bytes()),
         Datum::Enum(label) => out.put_slice(label.name.as_bytes()),
         Datum::Bytea(b) => out.put_slice(b),
@@ -72,7 +72,7 @@ pub fn encode_binary(datum: &Datum, ty: SqlType, out: &mut BytesMut) {
         Datum::Range(of) => range::encode(of, out),
         Datum::Multirange(of) => of.encode(out),
         Datum::Jsonb(_) | Datum::JsonPath(_) => {
-            let text = text_of(datum, ty, &Formatting::default());
+            let text = to_text(datum, ty, &FormatContext::default());
             out.put_u8(JSON_VERSION);
             out.put_slice(text.as_bytes());
         }
@@ -168,7 +168,7 @@ pub(crate) fn utf8(bytes: &[u8]) -> SqlResult<&str> {
 }
 
 /// Reads a value from its binary form.
-pub fn decode_binary(bytes: &[u8], ty: SqlType, f: &Formatting<'_>) -> SqlResult<Datum> {
+pub fn decode_binary(bytes: &[u8], ty: SqlType, f: &FormatContext<'_>) -> SqlResult<Datum> {
     Ok(match ty.oid {
         oids::BOOL => Datum::Bool(fixed::<1>(bytes, ty)?[0] != 0),
         oids::INT2 => Datum::Int2(i16::from_be_bytes(fixed(bytes, ty)?)),
@@ -190,7 +190,7 @@ pub fn decode_binary(bytes: &[u8], ty: SqlType, f: &Formatting<'_>) -> SqlResult
             }
             None => return Err(bad(ty)),
         },
-        _ if ty.class() == TypeClass::Geometric => {
+        _ if ty.category() == TypeCategory::Geometric => {
             Shape::decode(bytes, ty).map(|shape| Datum::Shape(shape.into())).ok_or_else(|| bad(ty))?
         }
         oids::TSVECTOR => {
@@ -205,7 +205,7 @@ pub fn decode_binary(bytes: &[u8], ty: SqlType, f: &Formatting<'_>) -> SqlResult
                 u16::from_be_bytes([e, f]),
             ))
         }
-        oids::PG_LSN | oids::XID8 => lsn::lsn(u64::from_be_bytes(fixed(bytes, ty)?)),
+        oids::PG_LSN | oids::XID8 => lsn::lsn_to_datum(u64::from_be_bytes(fixed(bytes, ty)?)),
         _ if ty.is_snapshot() => Datum::text(PgSnapshot::decode(bytes, ty.name())?.to_string()),
         oids::UUID => Datum::Uuid(fixed(bytes, ty)?),
         oids::MACADDR => Datum::MacAddr(fixed(bytes, ty)?),
@@ -251,13 +251,13 @@ pub fn decode_binary(bytes: &[u8], ty: SqlType, f: &Formatting<'_>) -> SqlResult
         oids::NUMERIC => {
             let n = decode_numeric(bytes, ty)?;
             Datum::numeric(match ty.precision() {
-                Some((p, s)) => n.fit(p, s)?,
+                Some((p, s)) => n.apply_typmod(p, s)?,
                 None => n,
             })
         }
         oids::VOID => Datum::Null,
         _ if ty.is_oid() => Datum::Oid(u32::from_be_bytes(fixed(bytes, ty)?)),
-        _ if ty.is_enum() => f.enum_type(ty)?.read(utf8(bytes)?)?,
+        _ if ty.is_enum() => f.enum_type(ty)?.parse_value(utf8(bytes)?)?,
         _ if ty.is_row() => record::decode(bytes, ty, f)?,
         _ if ty.range_element().is_some() => {
             let element = ty.range_element().unwrap_or(ty);
@@ -312,12 +312,12 @@ mod tests {
     fn back(datum: &Datum, ty: SqlType) -> Datum {
         let mut out = BytesMut::new();
         encode_binary(datum, ty, &mut out);
-        decode_binary(&out, ty, &Formatting::default()).unwrap()
+        decode_binary(&out, ty, &FormatContext::default()).unwrap()
     }
 
     fn back_from_text(datum: &Datum, ty: SqlType) -> Datum {
-        let f = Formatting::default();
-        decode_text(&text_of(datum, ty, &f), ty, &f).unwrap()
+        let f = FormatContext::default();
+        decode_text(&to_text(datum, ty, &f), ty, &f).unwrap()
     }
 
     #[test]
@@ -330,7 +330,8 @@ mod tests {
 
     #[test]
     fn wrong_lengths_are_refused() {
-        let code = |bytes: &[u8], ty| decode_binary(bytes, ty, &Formatting::default()).unwrap_err().sqlstate;
+        let code =
+            |bytes: &[u8], ty| decode_binary(bytes, ty, &FormatContext::default()).unwrap_err().sqlstate;
         assert_eq!(code(&[0; 3], SqlType::INT4), sqlstate::INVALID_BINARY);
         assert_eq!(code(&[0xff], SqlType::TEXT), sqlstate::CHARACTER_NOT_IN_REPERTOIRE);
     }
@@ -362,8 +363,8 @@ mod tests {
         #[test]
         fn no_bytes_panic(raw in any::<Vec<u8>>(), s in ".*") {
             for (ty, _) in SqlType::all() {
-                let _ = decode_binary(&raw, ty, &Formatting::default());
-                let _ = decode_text(&s, ty, &Formatting::default());
+                let _ = decode_binary(&raw, ty, &FormatContext::default());
+                let _ = decode_text(&s, ty, &FormatContext::default());
             }
         }
     }

@@ -101,7 +101,7 @@ impl Bits {
     /// Coerces the value to the declared length of `ty`, and returns `None` if no change is needed. `bit(n)` requires exactly n
     /// bits and `varbit(n)` at most n. An explicit cast truncates or pads with zeros instead of failing.
     pub(crate) fn coerce_to_length(&self, ty: SqlType, explicit: bool) -> SqlResult<Option<Bits>> {
-        let Some(wanted) = ty.bits() else { return Ok(None) };
+        let Some(wanted) = ty.bit_length() else { return Ok(None) };
         let exact = ty.oid == oids::BIT;
         if self.len == wanted || (!exact && self.len < wanted) {
             return Ok(None);

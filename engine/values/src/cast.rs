@@ -5,8 +5,8 @@ use crate::json::Json;
 use crate::operators::checked_float4;
 use crate::text::{char_byte, char_of_byte};
 use crate::{
-    Array, Bits, Datum, Formatting, Multirange, Numeric, SqlError, SqlResult, SqlType, TypeClass,
-    coerce_length, decode_text, hstore, network, oids, sqlstate, text_of, trim_blanks, xid,
+    Array, Bits, Datum, FormatContext, Multirange, Numeric, SqlError, SqlResult, SqlType, TypeCategory,
+    coerce_length, decode_text, hstore, network, oids, sqlstate, to_text, trim_blanks, xid,
 };
 
 /// The context in which a cast may be applied, like `pg_cast.castcontext`.
@@ -108,17 +108,17 @@ pub fn context(from: SqlType, to: SqlType) -> Option<Context> {
     if let (Some(from), Some(to)) = (from.element(), to.element()) {
         return context(from, to);
     }
-    match (from.class(), to.class()) {
-        (_, TypeClass::Pseudo) => None,
-        (TypeClass::Composite, TypeClass::Composite) => None,
-        (TypeClass::String, TypeClass::String) => {
+    match (from.category(), to.category()) {
+        (_, TypeCategory::Pseudo) => None,
+        (TypeCategory::Composite, TypeCategory::Composite) => None,
+        (TypeCategory::String, TypeCategory::String) => {
             // Casts to name and "char" can truncate, so they are assignment casts. So is the cast to citext.
             let narrow = matches!(t, oids::CHAR | oids::CITEXT) || (t == oids::NAME && f != oids::CHAR);
             Some(if narrow { C::Assignment } else { C::Implicit })
         }
         // Every type can be cast to and from a string through its text form.
-        (_, TypeClass::String) => Some(C::Assignment),
-        (TypeClass::String, _) => Some(C::Explicit),
+        (_, TypeCategory::String) => Some(C::Assignment),
+        (TypeCategory::String, _) => Some(C::Explicit),
         _ => None,
     }
 }
@@ -129,7 +129,7 @@ pub fn cast(
     from: SqlType,
     to: SqlType,
     explicit: bool,
-    f: &Formatting<'_>,
+    f: &FormatContext<'_>,
 ) -> SqlResult<Datum> {
     let converted = match (value, to.oid) {
         (Datum::Int4(n), oids::CHAR) if explicit => {
@@ -140,7 +140,7 @@ pub fn cast(
             return Ok(Datum::Int4(i32::from(char_byte(s) as i8)));
         }
         // An xid is the lower 32 bits of an xid8.
-        (Datum::Int8(n), oids::XID) if from.oid == oids::XID8 => Datum::Oid(xid::number(*n) as u32),
+        (Datum::Int8(n), oids::XID) if from.oid == oids::XID8 => Datum::Oid(xid::xid8_from_stored(*n) as u32),
         (Datum::Array(array), oids::HSTORE) => return hstore::from_text_array(array),
         (Datum::Text(s), oids::JSON | oids::JSONB) if from.oid == oids::HSTORE => {
             return decode_text(&hstore::json(&hstore::parse(s)?, false), to, f);
@@ -161,19 +161,19 @@ pub fn cast(
         (Datum::Money(cents), oids::NUMERIC) => numeric(Numeric::from_parts((*cents).into(), 2), to)?,
         (Datum::Inet(inet), oids::CIDR) => Datum::Inet(inet.network()),
         // Like text(inet), the cast always includes the netmask length.
-        (Datum::Inet(_), _) if to.is_string() => Datum::text(text_of(value, SqlType::CIDR, f)),
+        (Datum::Inet(_), _) if to.is_string() => Datum::text(to_text(value, SqlType::CIDR, f)),
         (Datum::MacAddr(address), oids::MACADDR8) => Datum::MacAddr8(network::macaddr_to_macaddr8(*address)),
         (Datum::MacAddr8(address), oids::MACADDR) => Datum::MacAddr(network::macaddr8_to_macaddr(*address)?),
         (Datum::Range(range), _) if to.multirange_element().is_some() => {
             Datum::Multirange(Multirange::new(range.element, vec![(**range).clone()]).into())
         }
-        (Datum::Jsonb(_), oids::JSON) => Datum::text(text_of(value, from, f)),
+        (Datum::Jsonb(_), oids::JSON) => Datum::text(to_text(value, from, f)),
         (Datum::Jsonb(json), _) if !to.is_string() => from_json(json.root(), to)?,
         (Datum::Text(s), _) if to.is_string() => string_to_string(s, from, to),
         (Datum::Text(s), _) => return decode_text(s, to, f),
         (Datum::Bool(b), _) if to.is_string() => Datum::text(if *b { "true" } else { "false" }),
-        (_, _) if to.is_string() => Datum::text(text_of(value, from, f)),
-        (_, _) if matches!(to.class(), TypeClass::DateTime | TypeClass::Timespan) => {
+        (_, _) if to.is_string() => Datum::text(to_text(value, from, f)),
+        (_, _) if matches!(to.category(), TypeCategory::DateTime | TypeCategory::Timespan) => {
             cast_datetime(value, to, f.timezone())?
         }
         (same, _) => same.clone(),
@@ -200,7 +200,7 @@ fn elements(
     from: SqlType,
     to: SqlType,
     explicit: bool,
-    f: &Formatting<'_>,
+    f: &FormatContext<'_>,
 ) -> SqlResult<Datum> {
     let (Some(from), Some(to)) = (from.element(), to.element()) else { return Err(cannot(to)) };
     let convert = |item: &Datum| match item {
@@ -208,7 +208,7 @@ fn elements(
         item => cast(item, from, to, explicit, f),
     };
     let items = array.items.iter().map(convert).collect::<SqlResult<_>>()?;
-    Ok(Datum::array(Array { element: to.plain(), dims: array.dims.clone(), items }))
+    Ok(Datum::array(Array { element: to.without_modifier(), dims: array.dims.clone(), items }))
 }
 
 fn string_to_string(s: &std::sync::Arc<str>, from: SqlType, to: SqlType) -> Datum {
@@ -233,7 +233,7 @@ fn from_integer(n: i64, to: SqlType) -> SqlResult<Datum> {
         oids::NUMERIC => numeric(Numeric::from(n), to)?,
         oids::BOOL => Datum::Bool(n != 0),
         oids::MONEY => Datum::Money(n.checked_mul(100).ok_or_else(|| SqlError::out_of_range("bigint"))?),
-        oids::BIT => Datum::bits(Bits::from_integer(n, to.bits().unwrap_or(1))),
+        oids::BIT => Datum::bits(Bits::from_integer(n, to.bit_length().unwrap_or(1))),
         _ if to.is_oid() => match (u32::try_from(n), i32::try_from(n)) {
             (Ok(oid), _) => Datum::Oid(oid),
             // A negative int4 is reinterpreted as unsigned, as in PostgreSQL.
@@ -246,7 +246,7 @@ fn from_integer(n: i64, to: SqlType) -> SqlResult<Datum> {
 
 fn numeric(n: Numeric, to: SqlType) -> SqlResult<Datum> {
     Ok(Datum::numeric(match to.precision() {
-        Some((p, s)) => n.fit(p, s)?,
+        Some((p, s)) => n.apply_typmod(p, s)?,
         None => n,
     }))
 }
@@ -277,7 +277,7 @@ fn from_float(value: &Datum, to: SqlType) -> SqlResult<Datum> {
         oids::NUMERIC => match value {
             Datum::Float4(f) if !f.is_finite() => numeric(Numeric::from_f64(f64::from(*f))?, to)?,
             // A real has six significant decimal digits.
-            Datum::Float4(f) => numeric(Numeric::parse(&format!("{:.5e}", f)).map(Numeric::trimmed)?, to)?,
+            Datum::Float4(f) => numeric(Numeric::parse(&format!("{:.5e}", f)).map(Numeric::trim_scale)?, to)?,
             _ => numeric(Numeric::from_f64(f)?, to)?,
         },
         _ => return Err(cannot(to)),
@@ -296,7 +296,7 @@ fn from_numeric(n: &Numeric, to: SqlType) -> SqlResult<Datum> {
     Ok(match to.oid {
         oids::INT2 | oids::INT4 | oids::INT8 => from_integer(whole()?, to)?,
         // Convert through text, because the float input function reports out-of-range values.
-        oids::FLOAT4 | oids::FLOAT8 => decode_text(&n.to_string(), to, &Formatting::default())?,
+        oids::FLOAT4 | oids::FLOAT8 => decode_text(&n.to_string(), to, &FormatContext::default())?,
         oids::NUMERIC => numeric(n.clone(), to)?,
         oids::MONEY => {
             let cents = n.mul(&Numeric::from(100i64))?.to_i64();
@@ -337,7 +337,7 @@ pub fn common_type(types: &[SqlType]) -> Option<SqlType> {
         let same = types.iter().all(|ty| ty.typmod == first.typmod);
         return Some(SqlType { typmod: if same { first.typmod } else { -1 }, ..*first });
     }
-    if known.iter().any(|ty| ty.class() != first.class() || ty.class() == TypeClass::Other) {
+    if known.iter().any(|ty| ty.category() != first.category() || ty.category() == TypeCategory::Other) {
         return None;
     }
     let mut best = SqlType { typmod: -1, ..*first };
@@ -358,7 +358,7 @@ mod tests {
     use super::*;
 
     fn to(value: Datum, from: SqlType, to: SqlType) -> SqlResult<Datum> {
-        cast(&value, from, to, true, &Formatting::default())
+        cast(&value, from, to, true, &FormatContext::default())
     }
 
     #[test]

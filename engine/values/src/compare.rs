@@ -88,7 +88,7 @@ impl Comparison {
     /// Whether the operator is true for two values that compare as `order`.
     #[inline]
     #[must_use]
-    pub fn holds(self, order: Ordering) -> bool {
+    pub fn is_satisfied_by(self, order: Ordering) -> bool {
         match self {
             Comparison::Eq => order.is_eq(),
             Comparison::Ne => order.is_ne(),
@@ -101,7 +101,7 @@ impl Comparison {
 
     /// Returns the commutator: the operator that yields the same result when the operands are swapped.
     #[must_use]
-    pub fn mirrored(self) -> Comparison {
+    pub fn commutator(self) -> Comparison {
         match self {
             Comparison::Lt => Comparison::Gt,
             Comparison::Le => Comparison::Ge,
@@ -113,7 +113,7 @@ impl Comparison {
 
     /// Looks up a comparison by its SQL operator symbol.
     #[must_use]
-    pub fn of_symbol(symbol: &str) -> Option<Comparison> {
+    pub fn from_symbol(symbol: &str) -> Option<Comparison> {
         use Comparison::{Eq, Ge, Gt, Le, Lt, Ne};
         [Eq, Ne, Lt, Le, Gt, Ge].into_iter().find(|comparison| comparison.symbol() == symbol)
     }

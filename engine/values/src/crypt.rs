@@ -60,7 +60,7 @@ fn check_cost(cost: u32) -> SqlResult<()> {
 ///
 /// # Errors
 /// 22023 for an unknown algorithm or an invalid number of rounds.
-pub fn salt(kind: &str, rounds: Option<i64>, random: &[u8; 16]) -> SqlResult<String> {
+pub fn gen_salt(kind: &str, rounds: Option<i64>, random: &[u8; 16]) -> SqlResult<String> {
     match kind {
         "bf" => {
             let cost = rounds.filter(|rounds| *rounds != 0).unwrap_or(6);
@@ -115,6 +115,10 @@ fn md5_crypt(password: &[u8], salt: &[u8]) -> String {
     out
 }
 
+// Names that release 0.2.0 exported.
+#[deprecated(since = "0.3.0", note = "renamed to `gen_salt`")]
+pub use self::gen_salt as salt;
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -127,8 +131,11 @@ mod tests {
         assert_eq!(crypt("x", &hash[..29]).unwrap(), hash);
         assert_eq!(crypt("x", hash).unwrap(), hash);
         assert_ne!(crypt("y", hash).unwrap(), hash);
-        assert_eq!(salt("bf", None, &[0; 16]).unwrap(), "$2a$06$......................");
-        assert_eq!(salt("bf", Some(99), &[0; 16]).unwrap_err().sqlstate, sqlstate::INVALID_PARAMETER_VALUE);
+        assert_eq!(gen_salt("bf", None, &[0; 16]).unwrap(), "$2a$06$......................");
+        assert_eq!(
+            gen_salt("bf", Some(99), &[0; 16]).unwrap_err().sqlstate,
+            sqlstate::INVALID_PARAMETER_VALUE
+        );
         assert!(crypt("x", "ab").is_err() && crypt("x", "$2a$06$ab").is_err());
     }
 }

@@ -96,15 +96,15 @@ impl Datum {
 
     /// Estimates the heap memory of a variable-length value, in bytes, excluding the `Datum` itself.
     #[must_use]
-    pub fn string_bytes(&self) -> usize {
+    pub fn heap_bytes(&self) -> usize {
         match self {
             Datum::Text(s) => s.len(),
             Datum::Bytea(b) => b.len(),
             Datum::Bits(bits) => bits.bytes().len(),
             Datum::Numeric(n) => n.memory(),
             Datum::Jsonb(json) => json.bytes().len(),
-            Datum::Shape(shape) => shape.memory(),
-            Datum::TsVector(vector) => vector.memory(),
+            Datum::Shape(shape) => shape.memory_bytes(),
+            Datum::TsVector(vector) => vector.memory_bytes(),
             Datum::Range(range) => in_range(range),
             Datum::Multirange(of) => {
                 of.ranges().iter().map(|range| size_of::<Range>() + in_range(range)).sum()
@@ -142,10 +142,10 @@ impl Datum {
 /// Returns the heap bytes used by the bounds of a range.
 fn in_range(range: &Range) -> usize {
     let bounds = range.bounds.iter().flat_map(|(lower, upper)| [&lower.value, &upper.value]).flatten();
-    bounds.map(Datum::string_bytes).sum()
+    bounds.map(Datum::heap_bytes).sum()
 }
 
 /// Returns the bytes used by the elements of an array or the fields of a record.
 fn inside(values: &[Datum]) -> usize {
-    values.iter().map(|value| size_of::<Datum>() + value.string_bytes()).sum()
+    values.iter().map(|value| size_of::<Datum>() + value.heap_bytes()).sum()
 }

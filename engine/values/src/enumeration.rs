@@ -57,12 +57,12 @@ impl EnumType {
     #[must_use]
     pub fn new(oid: u32, name: &str, labels: Vec<EnumLabel>) -> EnumType {
         let empty = EnumType { oid, name: name.into(), labels: Vec::new(), known: Arc::default() };
-        empty.with(name, labels)
+        empty.with_name_and_labels(name, labels)
     }
 
     /// Returns a new version of this type with the given name and labels.
     #[must_use]
-    pub fn with(&self, name: &str, mut labels: Vec<EnumLabel>) -> EnumType {
+    pub fn with_name_and_labels(&self, name: &str, mut labels: Vec<EnumLabel>) -> EnumType {
         let name: Arc<str> = name.into();
         labels.sort_by(|a, b| a.key.cmp(&b.key));
         let named = |label: EnumLabel| Arc::new(EnumLabel { of: name.clone(), ..label });
@@ -77,9 +77,9 @@ impl EnumType {
 
     /// Returns a new version of this type with all labels marked as committed.
     #[must_use]
-    pub fn settled(&self) -> EnumType {
+    pub fn with_committed_labels(&self) -> EnumType {
         let settled = |label: &Arc<EnumLabel>| EnumLabel { fresh: false, ..(**label).clone() };
-        self.with(&self.name, self.labels.iter().map(settled).collect())
+        self.with_name_and_labels(&self.name, self.labels.iter().map(settled).collect())
     }
 
     #[must_use]
@@ -101,28 +101,28 @@ impl EnumType {
 
     /// Looks up a label by name.
     #[must_use]
-    pub fn find(&self, name: &str) -> Option<&Arc<EnumLabel>> {
+    pub fn label_by_name(&self, name: &str) -> Option<&Arc<EnumLabel>> {
         self.labels.iter().find(|label| &*label.name == name)
     }
 
     /// Looks up a label by the OID stored in a row, including labels from other versions of the type.
     #[must_use]
-    pub fn label(&self, oid: u32) -> Option<Arc<EnumLabel>> {
+    pub fn label_by_oid(&self, oid: u32) -> Option<Arc<EnumLabel>> {
         let own = self.labels.iter().find(|label| label.oid == oid).cloned();
         own.or_else(|| self.known.read().get(&oid).cloned())
     }
 
     /// Parses a label name into a value, like `enum_in`.
-    pub fn read(&self, text: &str) -> SqlResult<Datum> {
-        let label = self.find(text).ok_or_else(|| {
+    pub fn parse_value(&self, text: &str) -> SqlResult<Datum> {
+        let label = self.label_by_name(text).ok_or_else(|| {
             let message = format!("invalid input value for enum {}: \"{text}\"", self.name);
             SqlError::new(sqlstate::INVALID_TEXT, message)
         })?;
-        self.usable(label)
+        self.checked_value(label)
     }
 
     /// Converts a label to a value. Fails with 55P04 if the transaction that added the label has not committed.
-    pub fn usable(&self, label: &Arc<EnumLabel>) -> SqlResult<Datum> {
+    pub fn checked_value(&self, label: &Arc<EnumLabel>) -> SqlResult<Datum> {
         if label.fresh {
             let message = format!("unsafe use of new value \"{}\" of enum type {}", label.name, self.name);
             return Err(SqlError::new(sqlstate::UNSAFE_NEW_ENUM_VALUE, message)
@@ -148,7 +148,7 @@ mod tests {
     fn encoded(label: &Arc<EnumLabel>, descending: bool) -> Vec<u8> {
         let mut bytes = Vec::new();
         let order = KeyOrder { descending, nulls_first: false };
-        key::encode(&Datum::Enum(label.clone()), SqlType::of(20_000), order, &mut bytes);
+        key::encode(&Datum::Enum(label.clone()), SqlType::from_oid_unchecked(20_000), order, &mut bytes);
         // Simulate a following key column, which must not affect the order of this one.
         bytes.push(0x7f);
         bytes
@@ -166,21 +166,21 @@ mod tests {
                 let mut labels: Vec<EnumLabel> = state.labels().iter().map(|l| (**l).clone()).collect();
                 labels.push(label(n as u32, new));
                 let older = state.clone();
-                state = state.with("mood", labels);
+                state = state.with_name_and_labels("mood", labels);
                 prop_assert_eq!(state.labels()[at].oid, n as u32, "it is where it was put");
-                prop_assert_eq!(older.label(n as u32).map(|l| l.oid), Some(n as u32), "an older state knows it");
+                prop_assert_eq!(older.label_by_oid(n as u32).map(|l| l.oid), Some(n as u32), "an older state knows it");
                 let new = &state.labels()[at];
                 written.push((new.oid, encoded(new, false), encoded(new, true)));
             }
             let place = |oid: u32| state.labels().iter().position(|label| label.oid == oid);
             for (a, up_a, down_a) in &written {
-                let a_label = state.label(*a).unwrap();
+                let a_label = state.label_by_oid(*a).unwrap();
                 prop_assert_eq!(&encoded(&a_label, false), up_a, "a label's key never changes");
                 for (b, up_b, down_b) in &written {
                     let wanted = place(*a).cmp(&place(*b));
                     prop_assert_eq!(up_a.cmp(up_b), wanted);
                     prop_assert_eq!(down_b.cmp(down_a), wanted);
-                    let values = (Datum::Enum(a_label.clone()), Datum::Enum(state.label(*b).unwrap()));
+                    let values = (Datum::Enum(a_label.clone()), Datum::Enum(state.label_by_oid(*b).unwrap()));
                     prop_assert_eq!(compare(&values.0, &values.1, SqlType::TEXT), Some(wanted));
                 }
             }

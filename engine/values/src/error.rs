@@ -84,7 +84,7 @@ impl SqlError {
 
     /// Appends an outer CONTEXT line after the existing ones.
     #[must_use]
-    pub fn within(mut self, line: impl AsRef<str>) -> SqlError {
+    pub fn with_context_line(mut self, line: impl AsRef<str>) -> SqlError {
         self.0.context = Some(match self.0.context.take() {
             Some(inner) => format!("{inner}\n{}", line.as_ref()),
             None => line.as_ref().to_owned(),
@@ -94,7 +94,7 @@ impl SqlError {
 
     /// Clears the error position, for errors in SQL text that the client did not send.
     #[must_use]
-    pub fn unplaced(mut self) -> SqlError {
+    pub fn without_position(mut self) -> SqlError {
         self.0.position = None;
         self
     }

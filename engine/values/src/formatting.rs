@@ -47,7 +47,7 @@ pub enum IntervalStyle {
 
 /// The session settings that affect value input and output.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Styles {
+pub struct FormatSettings {
     /// The `TimeZone` setting.
     pub timezone: TimeZone,
     /// The output format part of `DateStyle`.
@@ -64,9 +64,9 @@ pub struct Styles {
     pub search_configuration: u32,
 }
 
-impl Default for Styles {
-    fn default() -> Styles {
-        Styles {
+impl Default for FormatSettings {
+    fn default() -> FormatSettings {
+        FormatSettings {
             timezone: TimeZone::default(),
             date_style: DateStyle::default(),
             date_order: DateOrder::default(),
@@ -78,8 +78,8 @@ impl Default for Styles {
     }
 }
 
-impl Styles {
-    /// The lowercase names of the settings that `Styles` tracks.
+impl FormatSettings {
+    /// The lowercase names of the settings that `FormatSettings` tracks.
     pub const SETTINGS: [&str; 6] = [
         "timezone",
         "datestyle",
@@ -117,7 +117,7 @@ impl Styles {
             "extra_float_digits" => self.float_digits = value.parse().unwrap_or(1),
             "bytea_output" => self.bytea_escape = value == "escape",
             "default_text_search_config" => {
-                let named = Configuration::named(value.strip_prefix("pg_catalog.").unwrap_or(value));
+                let named = Configuration::from_name(value.strip_prefix("pg_catalog.").unwrap_or(value));
                 self.search_configuration = named.map_or(0, |configuration| configuration.oid);
             }
             _ => {}
@@ -215,7 +215,7 @@ impl UserTypes {
     }
 
     /// Collects the user-defined types among `types`, recursing into array elements and composite fields.
-    pub fn needed(types: impl IntoIterator<Item = SqlType>, catalog: &dyn TypeCatalog) -> UserTypes {
+    pub fn collect_from(types: impl IntoIterator<Item = SqlType>, catalog: &dyn TypeCatalog) -> UserTypes {
         let (mut found, mut next): (UserTypes, Vec<SqlType>) =
             (UserTypes::default(), types.into_iter().collect());
         while let Some(ty) = next.pop() {
@@ -247,9 +247,9 @@ impl TypeCatalog for UserTypes {
 
 /// The session settings and the catalog that value input and output functions use.
 #[derive(Clone, Copy)]
-pub struct Formatting<'a> {
+pub struct FormatContext<'a> {
     /// The session's settings.
-    pub styles: &'a Styles,
+    pub styles: &'a FormatSettings,
     /// The catalog that resolves user-defined types and object names.
     pub catalog: &'a dyn TypeCatalog,
     /// The transaction start time in microseconds since 2000-01-01 UTC, which defines 'now' and 'today'. `None` outside a
@@ -257,20 +257,20 @@ pub struct Formatting<'a> {
     pub began: Option<i64>,
 }
 
-static DEFAULT_STYLES: LazyLock<Styles> = LazyLock::new(Styles::default);
+static DEFAULT_STYLES: LazyLock<FormatSettings> = LazyLock::new(FormatSettings::default);
 
-impl Default for Formatting<'static> {
+impl Default for FormatContext<'static> {
     /// Uses PostgreSQL's default settings and only built-in types.
-    fn default() -> Formatting<'static> {
-        Formatting::of(&DEFAULT_STYLES)
+    fn default() -> FormatContext<'static> {
+        FormatContext::from_settings(&DEFAULT_STYLES)
     }
 }
 
-impl<'a> Formatting<'a> {
+impl<'a> FormatContext<'a> {
     /// Creates a context with the given settings and only built-in types.
     #[must_use]
-    pub fn of(styles: &'a Styles) -> Formatting<'a> {
-        Formatting { styles, catalog: &NoCatalog, began: None }
+    pub fn from_settings(styles: &'a FormatSettings) -> FormatContext<'a> {
+        FormatContext { styles, catalog: &NoCatalog, began: None }
     }
 
     /// Returns the timestamp that the literal 'now' denotes.

@@ -42,10 +42,10 @@ pub fn encode(datum: &Datum, ty: SqlType, order: KeyOrder, out: &mut Vec<u8>) {
 /// Appends an encoding for equality tests: equal values have equal bytes, even integers of different widths. It does not preserve
 /// order.
 #[inline]
-pub fn encode_equal(datum: &Datum, ty: SqlType, out: &mut Vec<u8>) {
+pub fn encode_for_equality(datum: &Datum, ty: SqlType, out: &mut Vec<u8>) {
     match datum.as_i64() {
         Some(n) => encode(&Datum::Int8(n), SqlType::INT8, KeyOrder::default(), out),
-        None => encode(datum, ty.told_apart(), KeyOrder::default(), out),
+        None => encode(datum, ty.for_equality(), KeyOrder::default(), out),
     }
 }
 
@@ -99,8 +99,8 @@ fn encode_value(datum: &Datum, ty: SqlType, out: &mut Vec<u8>) {
             shape.encode(&mut bytes);
             encode_bytes(&bytes, out);
         }
-        Datum::TsVector(vector) => encode_bytes(&vector.order(), out),
-        Datum::TsQuery(query) => encode_bytes(&query.order(), out),
+        Datum::TsVector(vector) => encode_bytes(&vector.sort_key(), out),
+        Datum::TsQuery(query) => encode_bytes(&query.sort_key(), out),
         Datum::Jsonb(value) => json::encode_key(value.root(), ty.text_order(), out),
         Datum::Array(array) => {
             let element = SqlType { collation: ty.collation, ..array.element };
@@ -190,12 +190,18 @@ pub(crate) fn encode_numeric(n: &Numeric, out: &mut Vec<u8>) {
 
 /// Returns the smallest byte string that is greater than every string starting with `prefix`, or `None` if there is none.
 #[must_use]
-pub fn after_prefix(prefix: &[u8]) -> Option<Vec<u8>> {
+pub fn prefix_successor(prefix: &[u8]) -> Option<Vec<u8>> {
     let last = prefix.iter().rposition(|b| *b != 0xff)?;
     let mut next = prefix[..=last].to_vec();
     next[last] += 1;
     Some(next)
 }
+
+// Names that release 0.2.0 exported.
+#[deprecated(since = "0.3.0", note = "renamed to `encode_for_equality`")]
+pub use self::encode_for_equality as encode_equal;
+#[deprecated(since = "0.3.0", note = "renamed to `prefix_successor`")]
+pub use self::prefix_successor as after_prefix;
 
 #[cfg(test)]
 mod tests {
@@ -215,7 +221,7 @@ mod tests {
     fn arrays() -> impl Strategy<Value = Datum> {
         let item = prop::option::of(0i32..3).prop_map(|n| n.map_or(Datum::Null, Datum::Int4));
         let array = |(lower, items): (i32, Vec<Datum>)| {
-            let mut array = Array::of(SqlType::INT4, items);
+            let mut array = Array::from_items(SqlType::INT4, items);
             array.dims.iter_mut().for_each(|dim| dim.lower = lower);
             Datum::array(array)
         };
@@ -300,7 +306,7 @@ mod tests {
 
         #[test]
         fn after_prefix_is_the_least_above(prefix: Vec<u8>, tail: Vec<u8>) {
-            if let Some(next) = after_prefix(&prefix) {
+            if let Some(next) = prefix_successor(&prefix) {
                 let inside = [prefix.clone(), tail].concat();
                 prop_assert!(inside < next);
                 prop_assert!(prefix < next);

@@ -15,7 +15,7 @@ use std::ops::Range;
 pub const POINTER_BYTES: usize = 18;
 
 /// The maximum size of a column value in bytes, as in PostgreSQL.
-pub const MAX_VALUE: usize = (1 << 30) - 1;
+pub const MAX_VALUE_BYTES: usize = (1 << 30) - 1;
 
 /// A pointer to an out-of-line value. It identifies the value among all versions of its row, and records its length.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -69,7 +69,7 @@ pub fn large_columns(row: &[u8]) -> Option<Vec<(usize, LargeValueLocation)>> {
 
 /// Returns a row's pointers to unfetched out-of-line values, or `None` if the row is corrupt.
 #[must_use]
-pub fn refs(row: &[u8]) -> Option<Vec<LargeRef>> {
+pub fn unfetched_refs(row: &[u8]) -> Option<Vec<LargeRef>> {
     let elsewhere = |(_, place)| match place {
         LargeValueLocation::Elsewhere(at) => Some(at),
         LargeValueLocation::Here(_) => None,
@@ -94,7 +94,7 @@ fn put_place(column: usize, writer: u64, number: u32, len: u32, out: &mut Vec<u8
 
 /// A builder that appends fetched out-of-line values to a row.
 pub struct LargeValueInliner {
-    bytes: Vec<u8>,
+    buffer_mut: Vec<u8>,
     places: Vec<(usize, LargeValueLocation)>,
 }
 
@@ -104,12 +104,12 @@ impl LargeValueInliner {
     pub fn new(row: &[u8]) -> Option<LargeValueInliner> {
         let places = large_columns(row)?;
         let bytes = row[..places_at(row)?].to_vec();
-        Some(LargeValueInliner { bytes, places })
+        Some(LargeValueInliner { buffer_mut: bytes, places })
     }
 
     /// Returns the columns whose values have not been fetched yet.
     #[must_use]
-    pub fn missing(&self) -> Vec<(usize, LargeRef)> {
+    pub fn unfetched_columns(&self) -> Vec<(usize, LargeRef)> {
         let elsewhere = |(column, place): &(usize, LargeValueLocation)| match place {
             LargeValueLocation::Elsewhere(at) => Some((*column, *at)),
             LargeValueLocation::Here(_) => None,
@@ -117,15 +117,15 @@ impl LargeValueInliner {
         self.places.iter().filter_map(elsewhere).collect()
     }
 
-    /// Returns the buffer to append a fetched value to. Call [`LargeValueInliner::filled`] afterward to record its column.
-    pub fn bytes(&mut self) -> &mut Vec<u8> {
-        &mut self.bytes
+    /// Returns the buffer to append a fetched value to. Call [`LargeValueInliner::record_fetched`] afterward to record its column.
+    pub fn buffer_mut(&mut self) -> &mut Vec<u8> {
+        &mut self.buffer_mut
     }
 
     /// Records that the bytes from `start` to the end of the buffer are the value of `column`.
-    pub fn filled(&mut self, column: usize, start: usize) {
+    pub fn record_fetched(&mut self, column: usize, start: usize) {
         if let Some((_, place)) = self.places.iter_mut().find(|(c, _)| *c == column) {
-            *place = LargeValueLocation::Here(start..self.bytes.len());
+            *place = LargeValueLocation::Here(start..self.buffer_mut.len());
         }
     }
 
@@ -135,15 +135,15 @@ impl LargeValueInliner {
         for (column, place) in &self.places {
             match place {
                 LargeValueLocation::Elsewhere(at) => {
-                    put_place(*column, at.writer, at.number, at.len, &mut self.bytes)
+                    put_place(*column, at.writer, at.number, at.len, &mut self.buffer_mut)
                 }
                 LargeValueLocation::Here(range) => {
-                    put_place(*column, 0, range.start as u32, range.len() as u32, &mut self.bytes)
+                    put_place(*column, 0, range.start as u32, range.len() as u32, &mut self.buffer_mut)
                 }
             }
         }
-        self.bytes.extend_from_slice(&(self.places.len() as u16).to_le_bytes());
-        self.bytes
+        self.buffer_mut.extend_from_slice(&(self.places.len() as u16).to_le_bytes());
+        self.buffer_mut
     }
 }
 
@@ -152,10 +152,14 @@ impl LargeValueInliner {
 pub use self::LargeValueInliner as Filling;
 #[deprecated(since = "0.3.0", note = "renamed to `LargeValueLocation`")]
 pub use self::LargeValueLocation as Place;
+#[deprecated(since = "0.3.0", note = "renamed to `MAX_VALUE_BYTES`")]
+pub use self::MAX_VALUE_BYTES as MAX_VALUE;
 #[deprecated(since = "0.3.0", note = "renamed to `POINTER_BYTES`")]
 pub use self::POINTER_BYTES as PLACE;
 #[deprecated(since = "0.3.0", note = "renamed to `large_columns`")]
 pub use self::large_columns as places;
+#[deprecated(since = "0.3.0", note = "renamed to `unfetched_refs`")]
+pub use self::unfetched_refs as refs;
 
 #[cfg(test)]
 mod tests {
@@ -171,12 +175,12 @@ mod tests {
         let other = LargeRef { number: 4, ..AT };
         put_pointers(&[(2, AT), (7, other)], &mut row);
         assert_eq!(row.len(), 3 + 2 * POINTER_BYTES + 2);
-        assert_eq!(refs(&row).unwrap(), [AT, other]);
+        assert_eq!(unfetched_refs(&row).unwrap(), [AT, other]);
         let mut filling = LargeValueInliner::new(&row).unwrap();
-        assert_eq!(filling.missing(), [(2, AT), (7, other)]);
-        let start = filling.bytes().len();
-        filling.bytes().extend_from_slice(b"text");
-        filling.filled(7, start);
+        assert_eq!(filling.unfetched_columns(), [(2, AT), (7, other)]);
+        let start = filling.buffer_mut().len();
+        filling.buffer_mut().extend_from_slice(b"text");
+        filling.record_fetched(7, start);
         let row = filling.finish();
         assert_eq!(
             large_columns(&row).unwrap(),
@@ -184,7 +188,7 @@ mod tests {
         );
         assert_eq!(&row[3..7], b"text");
         let again = LargeValueInliner::new(&row).unwrap();
-        assert_eq!(again.missing(), [(2, AT)]);
+        assert_eq!(again.unfetched_columns(), [(2, AT)]);
         assert_eq!(again.finish(), row);
     }
 
@@ -199,7 +203,7 @@ mod tests {
                 }
             }
             if let Some(filling) = LargeValueInliner::new(&bytes) {
-                prop_assert!(refs(&filling.finish()).is_some());
+                prop_assert!(unfetched_refs(&filling.finish()).is_some());
             }
         }
     }

@@ -33,6 +33,7 @@ mod compare;
 pub mod crypt;
 mod datetime;
 mod datum;
+mod deprecated;
 mod enumeration;
 mod error;
 mod formatting;
@@ -68,7 +69,7 @@ pub mod types;
 mod uuid;
 pub mod xid;
 
-pub use array::{Array, Dimension, compare_or_null};
+pub use array::{Array, Dimension, compare_nulls_last};
 pub use binary::{decode_binary, encode_binary};
 pub use bits::Bits;
 pub use collation::{Collation, TextOrder};
@@ -81,8 +82,8 @@ pub use datum::Datum;
 pub use enumeration::{EnumLabel, EnumType};
 pub use error::{SqlError, SqlResult};
 pub use formatting::{
-    DateOrder, DateStyle, Formatting, GrantedPrivilege, IntervalStyle, NoCatalog, PartitionMember, Styles,
-    TypeCatalog, UserTypes,
+    DateOrder, DateStyle, FormatContext, FormatSettings, GrantedPrivilege, IntervalStyle, NoCatalog,
+    PartitionMember, TypeCatalog, UserTypes,
 };
 pub use geometry::Shape;
 pub use json::Jsonb;
@@ -93,10 +94,20 @@ pub use numeric::Numeric;
 pub use range::{Bound, Multirange, Range};
 pub use record::{Record, RowField, RowShape};
 pub use regular::matches;
-pub use text::{coerce_length, decode_text, encode_text, text_of};
+pub use text::{coerce_length, decode_text, encode_text, to_text};
 pub use textsearch::{TsQuery, TsVector};
-pub use types::{SqlType, TypeClass, oids};
+pub use types::{SqlType, TypeCategory, oids};
 
 // Names that release 0.2.0 exported.
+#[deprecated(since = "0.3.0", note = "renamed to `FormatContext`")]
+pub use self::FormatContext as Formatting;
+#[deprecated(since = "0.3.0", note = "renamed to `FormatSettings`")]
+pub use self::FormatSettings as Styles;
 #[deprecated(since = "0.3.0", note = "renamed to `GrantedPrivilege`")]
 pub use self::GrantedPrivilege as RightGiven;
+#[deprecated(since = "0.3.0", note = "renamed to `TypeCategory`")]
+pub use self::TypeCategory as TypeClass;
+#[deprecated(since = "0.3.0", note = "renamed to `compare_nulls_last`")]
+pub use self::compare_nulls_last as compare_or_null;
+#[deprecated(since = "0.3.0", note = "renamed to `to_text`")]
+pub use self::to_text as text_of;

@@ -7,7 +7,7 @@ const SIGN: u64 = 1 << 63;
 
 /// Converts an LSN to a datum.
 #[must_use]
-pub fn lsn(place: u64) -> Datum {
+pub fn lsn_to_datum(place: u64) -> Datum {
     Datum::Int8((place ^ SIGN).cast_signed())
 }
 
@@ -29,12 +29,16 @@ pub(crate) fn parse(text: &str) -> SqlResult<Datum> {
         is_hex.then(|| u64::from_str_radix(half, 16).ok()).flatten()
     };
     let halves = text.split_once('/').and_then(|(high, low)| Some((half(high)?, half(low)?)));
-    halves.map(|(high, low)| lsn(high << 32 | low)).ok_or_else(|| SqlError::invalid_text("pg_lsn", text))
+    halves
+        .map(|(high, low)| lsn_to_datum(high << 32 | low))
+        .ok_or_else(|| SqlError::invalid_text("pg_lsn", text))
 }
 
 // Names that release 0.2.0 exported.
 #[deprecated(since = "0.3.0", note = "renamed to `lsn_from_stored`")]
 pub use self::lsn_from_stored as place;
+#[deprecated(since = "0.3.0", note = "renamed to `lsn_to_datum`")]
+pub use self::lsn_to_datum as lsn;
 
 #[cfg(test)]
 mod tests {
@@ -53,7 +57,7 @@ mod tests {
 
     #[test]
     fn their_order_is_that_of_their_integers() {
-        let value = |place| lsn(place).as_i64();
+        let value = |place| lsn_to_datum(place).as_i64();
         assert!(
             value(0) < value(1) && value(u64::MAX >> 1) < value(1 << 63) && value(1 << 63) < value(u64::MAX)
         );

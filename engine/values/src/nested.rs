@@ -26,7 +26,7 @@ pub(crate) fn estimated_stored_size(datum: &Datum) -> usize {
         Datum::Record(record) => 2 + all(&record.values),
         Datum::Range(range) => range_size(range),
         Datum::Multirange(of) => of.ranges().iter().map(|range| 4 + range_size(range)).sum(),
-        other => other.string_bytes(),
+        other => other.heap_bytes(),
     }
 }
 
@@ -100,7 +100,7 @@ fn put_value(datum: &Datum, ty: SqlType, out: &mut Vec<u8>) {
     }
     let start = out.len() + 4;
     out.extend_from_slice(&[0; 4]);
-    if ty.is_fixed() {
+    if ty.is_fixed_length() {
         out.resize(start + ty.len() as usize, 0);
         put_fixed(datum, &mut out[start..]);
     } else {
@@ -148,7 +148,7 @@ impl Rest<'_> {
         }
         let (bytes, rest) = self.bytes.split_at_checked(len as usize).ok_or_else(corrupt_row_error)?;
         self.bytes = rest;
-        if ty.is_fixed() {
+        if ty.is_fixed_length() {
             get_fixed(bytes, ty, self.user_types)
         } else {
             get_var(bytes, ty, self.user_types)
@@ -181,8 +181,8 @@ impl Rest<'_> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::types::ROW_OF;
-    use crate::{EnumLabel, EnumType, Formatting, RowField, RowShape, decode_text, text_of};
+    use crate::types::ROW_TYPE_OID_OFFSET;
+    use crate::{EnumLabel, EnumType, FormatContext, RowField, RowShape, decode_text, to_text};
 
     #[test]
     fn values_within_values_come_back_with_todays_names() {
@@ -196,21 +196,24 @@ mod tests {
         };
         let mood = EnumType::new(20_000, "mood", vec![label("ok")]);
         let field = |name: &str, ty| RowField { name: name.to_owned(), ty };
-        let row = SqlType::of(20_002 + ROW_OF);
-        let moods = SqlType::of(20_000).array().unwrap();
+        let row = SqlType::from_oid_unchecked(20_002 + ROW_TYPE_OID_OFFSET);
+        let moods = SqlType::from_oid_unchecked(20_000).array().unwrap();
         let fields = vec![field("a", SqlType::NUMERIC), field("b", moods), field("c", SqlType::INT2)];
         let shape = Arc::new(RowShape { ty: row, fields });
         let types = UserTypes::new(vec![Arc::new(mood.clone())], vec![shape.clone()]);
-        let f = Formatting { catalog: &types, ..Formatting::default() };
+        let f = FormatContext { catalog: &types, ..FormatContext::default() };
         let rows = row.array().unwrap();
         let text = r#"{"(1.50,\"{ok,NULL}\",7)",NULL,"(,{},)"}"#;
         let value = decode_text(text, rows, &f).unwrap();
         let mut bytes = Vec::new();
         encode_nested(&value, &mut bytes);
         assert_eq!(decode_nested(&bytes, rows, &types).unwrap(), value);
-        let renamed = UserTypes::new(vec![Arc::new(mood.with("mood", vec![label("fine")]))], vec![shape]);
-        let f = Formatting { catalog: &renamed, ..Formatting::default() };
-        let now = text_of(&decode_nested(&bytes, rows, &renamed).unwrap(), rows, &f);
+        let renamed = UserTypes::new(
+            vec![Arc::new(mood.with_name_and_labels("mood", vec![label("fine")]))],
+            vec![shape],
+        );
+        let f = FormatContext { catalog: &renamed, ..FormatContext::default() };
+        let now = to_text(&decode_nested(&bytes, rows, &renamed).unwrap(), rows, &f);
         assert_eq!(now, text.replace("ok", "fine"));
     }
 }

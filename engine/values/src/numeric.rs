@@ -84,7 +84,7 @@ impl Numeric {
 
     /// Returns the unscaled integer and the scale, if the number is finite and the integer fits in an `i64`.
     #[must_use]
-    pub fn small_parts(&self) -> Option<(i64, u32)> {
+    pub fn to_i64_parts(&self) -> Option<(i64, u32)> {
         match &self.0 {
             Repr::Finite { unscaled, scale } => Some((unscaled.try_into().ok()?, *scale)),
             _ => None,
@@ -173,12 +173,12 @@ impl Numeric {
             return Ok(Numeric::infinite(f < 0.0));
         }
         let n = Numeric::parse(&format!("{f:.14e}"))?;
-        Ok(n.trimmed())
+        Ok(n.trim_scale())
     }
 
     /// Removes trailing fractional zeros, like `trim_scale`.
     #[must_use]
-    pub fn trimmed(self) -> Numeric {
+    pub fn trim_scale(self) -> Numeric {
         let Repr::Finite { mut unscaled, mut scale } = self.0 else {
             return self;
         };
@@ -252,7 +252,7 @@ impl Numeric {
     }
 
     /// Coerces the number to `numeric(precision, scale)`: rounds it, and raises 22003 if too many digits remain.
-    pub fn fit(&self, precision: u16, scale: i16) -> SqlResult<Numeric> {
+    pub fn apply_typmod(&self, precision: u16, scale: i16) -> SqlResult<Numeric> {
         if self.is_infinite() {
             let detail =
                 format!("A field with precision {precision}, scale {scale} cannot hold an infinite value.");

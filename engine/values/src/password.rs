@@ -76,7 +76,7 @@ impl Verifier {
 
     /// Whether `password` is the correct cleartext password for `user`. By design, the check takes milliseconds of CPU time.
     #[must_use]
-    pub fn admits(&self, user: &str, password: &str) -> bool {
+    pub fn verify_password(&self, user: &str, password: &str) -> bool {
         match self {
             Verifier::Scram(scram) if scram.iterations > ITERATIONS_MAX => false,
             Verifier::Scram(scram) => {
@@ -84,7 +84,7 @@ impl Verifier {
                 given.stored_key.ct_eq(&scram.stored_key).into()
             }
             Verifier::Md5(digits) => {
-                md5_digits(&[password.as_bytes(), user.as_bytes()]).as_bytes().ct_eq(digits.as_bytes()).into()
+                md5_hex(&[password.as_bytes(), user.as_bytes()]).as_bytes().ct_eq(digits.as_bytes()).into()
             }
         }
     }
@@ -126,8 +126,8 @@ impl Scram {
         let prepared = stringprep::saslprep(password);
         let password = prepared.as_deref().unwrap_or(password);
         let salted: Key = pbkdf2::pbkdf2_hmac_array::<Sha256, 32>(password.as_bytes(), &salt, iterations);
-        let stored_key = hash(&keyed_hash(&salted, &[b"Client Key"]));
-        Scram { iterations, salt, stored_key, server_key: keyed_hash(&salted, &[b"Server Key"]) }
+        let stored_key = hash(&hmac_sha256(&salted, &[b"Client Key"]));
+        Scram { iterations, salt, stored_key, server_key: hmac_sha256(&salted, &[b"Server Key"]) }
     }
 }
 
@@ -139,7 +139,7 @@ pub fn hash(key: &Key) -> Key {
 
 /// Computes HMAC-SHA-256 over the concatenation of `parts`.
 #[must_use]
-pub fn keyed_hash(key: &Key, parts: &[&[u8]]) -> Key {
+pub fn hmac_sha256(key: &Key, parts: &[&[u8]]) -> Key {
     // HMAC pads the key with zeros to the hash's block size.
     let mut block = [0; 64];
     block[..key.len()].copy_from_slice(key);
@@ -150,11 +150,17 @@ pub fn keyed_hash(key: &Key, parts: &[&[u8]]) -> Key {
 
 /// Computes the hexadecimal MD5 of the concatenation of `parts`, as `md5` authentication requires.
 #[must_use]
-pub fn md5_digits(parts: &[&[u8]]) -> String {
+pub fn md5_hex(parts: &[&[u8]]) -> String {
     let mut md5 = Md5::new();
     parts.iter().for_each(|part| md5.update(part));
     md5.finalize().iter().map(|byte| format!("{byte:02x}")).collect()
 }
+
+// Names that release 0.2.0 exported.
+#[deprecated(since = "0.3.0", note = "renamed to `hmac_sha256`")]
+pub use self::hmac_sha256 as keyed_hash;
+#[deprecated(since = "0.3.0", note = "renamed to `md5_hex`")]
+pub use self::md5_hex as md5_digits;
 
 #[cfg(test)]
 mod tests {
@@ -168,11 +174,11 @@ mod tests {
     #[test]
     fn verifiers_of_postgres_admit_their_password() {
         let scram = Verifier::parse(BY_POSTGRES).unwrap();
-        assert!(scram.admits("ann", "pencil") && !scram.admits("ann", "Pencil"));
+        assert!(scram.verify_password("ann", "pencil") && !scram.verify_password("ann", "Pencil"));
         assert_eq!(scram.to_string(), BY_POSTGRES);
         // select 'md5' || md5('pencil' || 'ann')
         let md5 = Verifier::parse("md528754acffc5400623f44a44d30b50393").unwrap();
-        assert!(md5.admits("ann", "pencil") && !md5.admits("bob", "pencil"));
+        assert!(md5.verify_password("ann", "pencil") && !md5.verify_password("bob", "pencil"));
     }
 
     #[test]
@@ -188,9 +194,12 @@ mod tests {
     #[test]
     fn a_password_is_prepared_as_clients_do() {
         let verifier = Verifier::new("I\u{ad}X \u{2168}", [7; SALT_BYTES]);
-        assert!(verifier.admits("u", "IX IX"), "a soft hyphen is nothing, a Roman numeral is its letters");
+        assert!(
+            verifier.verify_password("u", "IX IX"),
+            "a soft hyphen is nothing, a Roman numeral is its letters"
+        );
         let forbidden = Verifier::new("a\u{7}b", [7; SALT_BYTES]);
-        assert!(forbidden.admits("u", "a\u{7}b") && !forbidden.admits("u", "ab"));
+        assert!(forbidden.verify_password("u", "a\u{7}b") && !forbidden.verify_password("u", "ab"));
     }
 
     #[test]

@@ -5,9 +5,11 @@ use std::sync::Arc;
 
 use bytes::{BufMut, BytesMut};
 
-use crate::array::{compare_or_null, put_length_prefixed};
+use crate::array::{compare_nulls_last, put_length_prefixed};
 use crate::binary::Reader;
-use crate::{Datum, Formatting, SqlError, SqlResult, SqlType, decode_binary, decode_text, sqlstate, text_of};
+use crate::{
+    Datum, FormatContext, SqlError, SqlResult, SqlType, decode_binary, decode_text, sqlstate, to_text,
+};
 
 /// A field of a composite type.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -34,7 +36,7 @@ impl RowShape {
     }
 
     /// Checks that the fields match the query's column definition list for a function, and raises 42804 otherwise.
-    pub fn must_be(&self, declared: &RowShape) -> SqlResult<()> {
+    pub fn check_matches(&self, declared: &RowShape) -> SqlResult<()> {
         let (got, wanted) = (self.fields.len(), declared.fields.len());
         let mut pairs = self.fields.iter().zip(&declared.fields).enumerate();
         let detail = if got != wanted {
@@ -66,7 +68,7 @@ impl Record {
     pub fn compare(&self, other: &Record) -> Ordering {
         let fields = self.values.iter().zip(&other.values).zip(&self.shape.fields);
         let by_fields =
-            fields.map(|((a, b), field)| compare_or_null(a, b, field.ty)).find(|order| order.is_ne());
+            fields.map(|((a, b), field)| compare_nulls_last(a, b, field.ty)).find(|order| order.is_ne());
         by_fields.unwrap_or_else(|| self.values.len().cmp(&other.values.len()))
     }
 }
@@ -89,14 +91,14 @@ impl Datum {
 }
 
 /// Appends the text form of a record, such as `(1,"a b",)`. A NULL field is left empty.
-pub(crate) fn write(record: &Record, f: &Formatting<'_>, out: &mut String) {
+pub(crate) fn write(record: &Record, f: &FormatContext<'_>, out: &mut String) {
     out.push('(');
     for (n, (value, field)) in record.values.iter().zip(&record.shape.fields).enumerate() {
         if n > 0 {
             out.push(',');
         }
         if !value.is_null() {
-            quote(&text_of(value, field.ty, f), out);
+            quote(&to_text(value, field.ty, f), out);
         }
     }
     out.push(')');
@@ -118,7 +120,7 @@ fn quote(text: &str, out: &mut String) {
 }
 
 /// Parses a literal of a named composite type.
-pub(crate) fn parse(text: &str, ty: SqlType, f: &Formatting<'_>) -> SqlResult<Datum> {
+pub(crate) fn parse(text: &str, ty: SqlType, f: &FormatContext<'_>) -> SqlResult<Datum> {
     if ty.oid == SqlType::RECORD.oid {
         return Err(anonymous("input"));
     }
@@ -186,7 +188,7 @@ pub(crate) fn encode(record: &Record, out: &mut BytesMut) {
 }
 
 /// Reads a row in PostgreSQL's binary format.
-pub(crate) fn decode(bytes: &[u8], ty: SqlType, f: &Formatting<'_>) -> SqlResult<Datum> {
+pub(crate) fn decode(bytes: &[u8], ty: SqlType, f: &FormatContext<'_>) -> SqlResult<Datum> {
     if ty.oid == SqlType::RECORD.oid {
         return Err(anonymous("input"));
     }
@@ -216,7 +218,7 @@ pub(crate) fn decode(bytes: &[u8], ty: SqlType, f: &Formatting<'_>) -> SqlResult
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::{EnumType, TypeCatalog, types::ROW_OF};
+    use crate::{EnumType, TypeCatalog, types::ROW_TYPE_OID_OFFSET};
 
     /// A test catalog with a single composite type, (a int4, b text).
     struct One;
@@ -229,14 +231,14 @@ mod tests {
         fn row_shape(&self, oid: u32) -> Option<Arc<RowShape>> {
             let field = |name: &str, ty| RowField { name: name.to_owned(), ty };
             let fields = vec![field("a", SqlType::INT4), field("b", SqlType::TEXT)];
-            Some(Arc::new(RowShape { ty: SqlType::of(oid), fields }))
+            Some(Arc::new(RowShape { ty: SqlType::from_oid_unchecked(oid), fields }))
         }
     }
 
     #[test]
     fn rows_are_written_and_read_as_in_postgresql() {
-        let ty = SqlType::of(ROW_OF + 20_000);
-        let f = Formatting { catalog: &One, ..Formatting::default() };
+        let ty = SqlType::from_oid_unchecked(ROW_TYPE_OID_OFFSET + 20_000);
+        let f = FormatContext { catalog: &One, ..FormatContext::default() };
         for (text, wanted) in [
             ("(1,a)", "(1,a)"),
             ("( 1 ,\" a\")", "(1,\" a\")"),
@@ -251,7 +253,7 @@ mod tests {
         ] {
             match parse(text, ty, &f) {
                 Ok(row) => {
-                    assert_eq!(text_of(&row, ty, &f), wanted, "{text}");
+                    assert_eq!(to_text(&row, ty, &f), wanted, "{text}");
                     let mut bytes = BytesMut::new();
                     encode(row.as_record().unwrap(), &mut bytes);
                     assert_eq!(decode(&bytes, ty, &f).unwrap(), row);

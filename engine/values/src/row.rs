@@ -6,29 +6,32 @@ use std::cmp::Reverse;
 use std::sync::Arc;
 
 use bytes::BytesMut;
-use sextant_layout::row::{FLAGS, LARGE, RowOffsets, Slot, WIDE, end_size, header, is_null, null_bit};
+use sextant_layout::row::{
+    ColumnLocation, FLAG_LARGE_VALUES, FLAG_WIDE_OFFSETS, FLAGS_MASK, RowOffsets, end_offset_size, header,
+    is_null, null_bit,
+};
 
 use super::large::{self, LargeValueLocation, POINTER_BYTES};
 use super::{
-    Datum, Formatting, Inet, Interval, JsonPath, Jsonb, SqlError, SqlResult, SqlType, TimeTz, TypeClass,
-    UserTypes, decode_binary, encode_binary, nested, oids, text::pad_stored, trim_blanks,
+    Datum, FormatContext, Inet, Interval, JsonPath, Jsonb, SqlError, SqlResult, SqlType, TimeTz,
+    TypeCategory, UserTypes, decode_binary, encode_binary, nested, oids, text::pad_stored, trim_blanks,
 };
 use crate::TypeCatalog;
 
 /// The largest column count that the row header can hold. Table creation enforces PostgreSQL's lower limit of 1600.
-const MAX_COLUMNS: usize = !FLAGS as usize;
+const MAX_COLUMNS: usize = !FLAGS_MASK as usize;
 
 /// Whether the row has any out-of-line values.
 #[inline]
 #[must_use]
-pub fn has_large(row: &[u8]) -> bool {
-    header(row).is_some_and(|header| header & LARGE != 0)
+pub fn has_large_values(row: &[u8]) -> bool {
+    header(row).is_some_and(|header| header & FLAG_LARGE_VALUES != 0)
 }
 
 /// Returns the length of a type's values in a row, or 0 if it varies.
 #[must_use]
 pub fn fixed_len(ty: SqlType) -> usize {
-    if ty.is_fixed() { ty.len() as usize } else { 0 }
+    if ty.is_fixed_length() { ty.len() as usize } else { 0 }
 }
 
 fn offsets_of(types: &[SqlType]) -> RowOffsets {
@@ -37,9 +40,9 @@ fn offsets_of(types: &[SqlType]) -> RowOffsets {
 
 /// Encodes a single value as it would be stored in a row, for storage outside a row.
 #[must_use]
-pub fn stored(datum: &Datum, ty: SqlType) -> Vec<u8> {
+pub fn encode_value(datum: &Datum, ty: SqlType) -> Vec<u8> {
     let mut bytes = Vec::new();
-    if ty.is_fixed() {
+    if ty.is_fixed_length() {
         bytes.resize(ty.len() as usize, 0);
         put_fixed(datum, &mut bytes);
     } else {
@@ -48,9 +51,9 @@ pub fn stored(datum: &Datum, ty: SqlType) -> Vec<u8> {
     bytes
 }
 
-/// Decodes a value that [`stored`] encoded.
-pub fn from_stored(bytes: &[u8], ty: SqlType, user_types: &UserTypes) -> SqlResult<Datum> {
-    if ty.is_fixed() { get_fixed(bytes, ty, user_types) } else { get_var(bytes, ty, user_types) }
+/// Decodes a value that [`encode_value`] encoded.
+pub fn decode_value(bytes: &[u8], ty: SqlType, user_types: &UserTypes) -> SqlResult<Datum> {
+    if ty.is_fixed_length() { get_fixed(bytes, ty, user_types) } else { get_var(bytes, ty, user_types) }
 }
 
 /// The physical layout of a table's rows. Columns are only ever appended to it, never removed.
@@ -95,14 +98,14 @@ impl RowLayout {
     /// Returns the number of columns.
     #[inline]
     #[must_use]
-    pub fn width(&self) -> usize {
+    pub fn column_count(&self) -> usize {
         self.types.len()
     }
 
     /// Chooses the columns to move out of line so that the row fits in `limit` bytes. It takes the longest values first, and only
     /// as many as needed.
     #[must_use]
-    pub fn too_large(&self, row: &[Datum], limit: usize) -> Vec<usize> {
+    pub fn choose_out_of_line_columns(&self, row: &[Datum], limit: usize) -> Vec<usize> {
         let sizes = || row.iter().zip(&self.types).map(|(datum, ty)| var_size(datum, *ty));
         let mut total = 2 + self.places.ends + 4 * self.places.vars + sizes().sum::<usize>();
         total += POINTER_BYTES * row.iter().filter(|datum| matches!(datum, Datum::Large(_))).count();
@@ -128,7 +131,7 @@ impl RowLayout {
 
     /// Returns the stored bytes of a variable-length column.
     #[must_use]
-    pub fn bytes_of<'d>(&self, column: usize, datum: &'d Datum) -> Cow<'d, [u8]> {
+    pub fn stored_bytes<'d>(&self, column: usize, datum: &'d Datum) -> Cow<'d, [u8]> {
         match datum {
             Datum::Text(s) if self.types[column].is_padded() => trim_blanks(s).as_bytes().into(),
             Datum::Text(s) => s.as_bytes().into(),
@@ -144,11 +147,13 @@ impl RowLayout {
 
     /// Whether the stored form of a variable-length column exceeds `limit` bytes.
     #[must_use]
-    pub fn is_longer(&self, column: usize, datum: &Datum, limit: usize) -> bool {
+    pub fn is_longer_than(&self, column: usize, datum: &Datum, limit: usize) -> bool {
         match datum {
             Datum::Large(at) => at.len as usize > limit,
             // The estimate is an upper bound, so the value is encoded only if the estimate exceeds the limit.
-            _ => var_size(datum, self.types[column]) > limit && self.bytes_of(column, datum).len() > limit,
+            _ => {
+                var_size(datum, self.types[column]) > limit && self.stored_bytes(column, datum).len() > limit
+            }
         }
     }
 
@@ -160,9 +165,9 @@ impl RowLayout {
         let start = out.len();
         let var_bytes: usize = row.iter().zip(&self.types).map(|(d, ty)| var_size(d, *ty)).sum();
         let wide = var_bytes > usize::from(u16::MAX);
-        let (end_size, data) = (end_size(wide), self.places.data(wide));
+        let (end_size, data) = (end_offset_size(wide), self.places.var_data_offset(wide));
         out.resize(start + data, 0);
-        let mut flags = row.len() as u16 | if wide { WIDE } else { 0 };
+        let mut flags = row.len() as u16 | if wide { FLAG_WIDE_OFFSETS } else { 0 };
         let mut large = Vec::new();
         for (n, (datum, ty)) in row.iter().zip(&self.types).enumerate() {
             match datum {
@@ -174,8 +179,8 @@ impl RowLayout {
                 _ => {}
             }
             match self.places.slots[n] {
-                Slot::Fixed { at, .. } => put_fixed(datum, &mut out[start + at..]),
-                Slot::Var { ordinal } => {
+                ColumnLocation::Fixed { at, .. } => put_fixed(datum, &mut out[start + at..]),
+                ColumnLocation::Var { ordinal } => {
                     put_var(datum, *ty, out);
                     let end = (out.len() - start - data) as u32;
                     let at = start + self.places.ends + ordinal * end_size;
@@ -184,7 +189,7 @@ impl RowLayout {
             }
         }
         if !large.is_empty() {
-            flags |= LARGE;
+            flags |= FLAG_LARGE_VALUES;
             large::put_pointers(&large, out);
         }
         out[start..start + 2].copy_from_slice(&flags.to_le_bytes());
@@ -194,17 +199,17 @@ impl RowLayout {
     /// Opens a row for reading its columns.
     pub fn read<'a>(&'a self, bytes: &'a [u8]) -> SqlResult<RowReader<'a>> {
         let flags = header(bytes).ok_or_else(|| SqlError::corrupt("row is shorter than its header"))?;
-        let count = usize::from(flags & !FLAGS);
+        let count = usize::from(flags & !FLAGS_MASK);
         if count > self.types.len() {
             return Err(SqlError::corrupt("row has more columns than its table"));
         }
         // Offsets depend on the column count, so a row that predates added columns needs its own.
         let older = (count < self.types.len()).then(|| offsets_of(&self.types[..count]));
-        let large = match flags & LARGE {
+        let large = match flags & FLAG_LARGE_VALUES {
             0 => Vec::new(),
             _ => large::large_columns(bytes).ok_or_else(corrupt_row_error)?,
         };
-        Ok(RowReader { layout: self, bytes, older, wide: flags & WIDE != 0, large })
+        Ok(RowReader { layout: self, bytes, older, wide: flags & FLAG_WIDE_OFFSETS != 0, large })
     }
 
     /// Decodes the columns in `wanted` into `out`, NULL for the others.
@@ -248,10 +253,10 @@ impl RowReader<'_> {
         }
         let (ty, user_types) = (self.layout.types[n], &*self.layout.user_types);
         match *slot {
-            Slot::Fixed { at, .. } => {
+            ColumnLocation::Fixed { at, .. } => {
                 get_fixed(self.bytes.get(at..).ok_or_else(corrupt_row_error)?, ty, user_types)
             }
-            Slot::Var { ordinal } => match self.large.iter().find(|(column, _)| *column == n) {
+            ColumnLocation::Var { ordinal } => match self.large.iter().find(|(column, _)| *column == n) {
                 None => get_var(
                     places.var_value(self.bytes, ordinal, self.wide).ok_or_else(corrupt_row_error)?,
                     ty,
@@ -268,16 +273,16 @@ impl RowReader<'_> {
 
 fn var_size(datum: &Datum, ty: SqlType) -> usize {
     match datum {
-        _ if ty.is_fixed() => 0,
+        _ if ty.is_fixed_length() => 0,
         Datum::Int8(_) => 8,
         Datum::Text(s) => s.len(),
         Datum::Bytea(b) => b.len(),
         Datum::Jsonb(json) => json.bytes().len(),
         Datum::JsonPath(path) => path.to_string().len(),
-        Datum::TsQuery(query) => query.order().len(),
+        Datum::TsQuery(query) => query.sort_key().len(),
         // These sizes are overestimates, which at worst cause wide offsets to be used.
-        Datum::Shape(shape) => shape.memory(),
-        Datum::TsVector(vector) => vector.memory(),
+        Datum::Shape(shape) => shape.memory_bytes(),
+        Datum::TsVector(vector) => vector.memory_bytes(),
         Datum::Numeric(n) => 8 + 2 * n.digits().groups.len(),
         Datum::Range(_) | Datum::Multirange(_) | Datum::Array(_) | Datum::Record(_) => {
             nested::estimated_stored_size(datum)
@@ -352,8 +357,9 @@ pub(crate) fn get_fixed(bytes: &[u8], ty: SqlType, user_types: &UserTypes) -> Sq
         }
         _ if ty.is_oid() => Datum::Oid(u32::from_le_bytes(head(bytes)?)),
         _ if ty.is_enum() => {
-            let label =
-                user_types.enum_type(ty.oid).and_then(|of| of.label(u32::from_le_bytes(head(bytes).ok()?)));
+            let label = user_types
+                .enum_type(ty.oid)
+                .and_then(|of| of.label_by_oid(u32::from_le_bytes(head(bytes).ok()?)));
             let unknown = || SqlError::corrupt("row refers to an unknown enum label");
             Datum::Enum(label.ok_or_else(unknown)?)
         }
@@ -402,9 +408,8 @@ pub(crate) fn get_var(bytes: &[u8], ty: SqlType, user_types: &UserTypes) -> SqlR
         | oids::BOX
         | oids::PATH
         | oids::POLYGON
-        | oids::CIRCLE => {
-            decode_binary(bytes, ty.plain(), &Formatting::default()).map_err(|_| corrupt_row_error())
-        }
+        | oids::CIRCLE => decode_binary(bytes, ty.without_modifier(), &FormatContext::default())
+            .map_err(|_| corrupt_row_error()),
         oids::INET | oids::CIDR => {
             let (bits, address) = bytes.split_first().ok_or_else(corrupt_row_error)?;
             Inet::from_bytes(address, *bits).map(Datum::Inet).ok_or_else(corrupt_row_error)
@@ -414,13 +419,21 @@ pub(crate) fn get_var(bytes: &[u8], ty: SqlType, user_types: &UserTypes) -> SqlR
             Ok(Datum::JsonPath(JsonPath::parse(text).map_err(|_| corrupt_row_error())?.into()))
         }
         _ if ty.is_array() || ty.is_row() => nested::decode_nested(bytes, ty, user_types),
-        _ if ty.class() == TypeClass::Range => nested::decode_stored_range(bytes, ty),
+        _ if ty.category() == TypeCategory::Range => nested::decode_stored_range(bytes, ty),
         _ => {
             let text = std::str::from_utf8(bytes).map_err(|_| corrupt_row_error())?;
             Ok(if ty.oid == oids::BPCHAR { pad_stored(text, ty) } else { Datum::text(text) })
         }
     }
 }
+
+// Names that release 0.2.0 exported.
+#[deprecated(since = "0.3.0", note = "renamed to `decode_value`")]
+pub use self::decode_value as from_stored;
+#[deprecated(since = "0.3.0", note = "renamed to `encode_value`")]
+pub use self::encode_value as stored;
+#[deprecated(since = "0.3.0", note = "renamed to `has_large_values`")]
+pub use self::has_large_values as has_large;
 
 #[cfg(test)]
 mod tests {
@@ -468,20 +481,20 @@ mod tests {
         let l = layout(&[SqlType::TEXT, SqlType::INT4, SqlType::TEXT, SqlType::TEXT, SqlType::TEXT]);
         let text = |n: usize| Datum::text("x".repeat(n));
         let mut row = [text(900), Datum::Int4(1), text(5000), text(1500), Datum::Null];
-        assert_eq!(l.too_large(&row, 8000), [0usize; 0]);
-        assert_eq!(l.too_large(&row, 4000), [2]);
-        assert_eq!(l.too_large(&row, 2000), [2, 3]);
-        assert_eq!(l.too_large(&row, 10), [2, 3, 0], "no more can be done about it");
+        assert_eq!(l.choose_out_of_line_columns(&row, 8000), [0usize; 0]);
+        assert_eq!(l.choose_out_of_line_columns(&row, 4000), [2]);
+        assert_eq!(l.choose_out_of_line_columns(&row, 2000), [2, 3]);
+        assert_eq!(l.choose_out_of_line_columns(&row, 10), [2, 3, 0], "no more can be done about it");
         let at = large::LargeRef { writer: 7, number: 1, len: 5000 };
         row[2] = Datum::Large(at);
-        assert_eq!(l.too_large(&row, 4000), [0usize; 0]);
+        assert_eq!(l.choose_out_of_line_columns(&row, 4000), [0usize; 0]);
         let bytes = bytes(&l, &row);
-        assert!(has_large(&bytes));
+        assert!(has_large_values(&bytes));
         assert_eq!(l.decode(&bytes).unwrap(), row);
         let mut filling = large::LargeValueInliner::new(&bytes).unwrap();
-        let start = filling.bytes().len();
-        filling.bytes().extend_from_slice("x".repeat(5000).as_bytes());
-        filling.filled(2, start);
+        let start = filling.buffer_mut().len();
+        filling.buffer_mut().extend_from_slice("x".repeat(5000).as_bytes());
+        filling.record_fetched(2, start);
         row[2] = text(5000);
         assert_eq!(l.decode(&filling.finish()).unwrap(), row);
     }

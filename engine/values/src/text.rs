@@ -5,19 +5,19 @@ use std::fmt::Write;
 use bytes::{BufMut, BytesMut};
 
 use super::{
-    Bits, Datum, Formatting, IntervalFields, JsonPath, Multirange, Numeric, Shape, SqlError, SqlResult,
-    SqlType, TimeTz, TsQuery, TsVector, TypeClass, array, datetime, hstore, json, lsn, money, network, oids,
-    range, record, sqlstate, tid, uuid, xid,
+    Bits, Datum, FormatContext, IntervalFields, JsonPath, Multirange, Numeric, Shape, SqlError, SqlResult,
+    SqlType, TimeTz, TsQuery, TsVector, TypeCategory, array, datetime, hstore, json, lsn, money, network,
+    oids, range, record, sqlstate, tid, uuid, xid,
 };
 
 /// Appends the text form of a value. Appends nothing for NULL, which the protocol encodes in the length field.
-pub fn encode_text(datum: &Datum, ty: SqlType, f: &Formatting<'_>, out: &mut BytesMut) {
+pub fn encode_text(datum: &Datum, ty: SqlType, f: &FormatContext<'_>, out: &mut BytesMut) {
     match datum {
         // Strings and integers dominate query results, so write them without an intermediate `String`.
         Datum::Text(s) => out.put_slice(s.as_bytes()),
         Datum::Int4(n) => put_integer(i64::from(*n), out),
         Datum::Int8(n) if !matches!(ty.oid, oids::TID | oids::PG_LSN | oids::XID8) => put_integer(*n, out),
-        _ => out.put_slice(text_of(datum, ty, f).as_bytes()),
+        _ => out.put_slice(to_text(datum, ty, f).as_bytes()),
     }
 }
 
@@ -41,7 +41,7 @@ fn put_integer(n: i64, out: &mut BytesMut) {
 
 /// Returns the text form of a value, or an empty string for NULL.
 #[must_use]
-pub fn text_of(datum: &Datum, ty: SqlType, f: &Formatting<'_>) -> String {
+pub fn to_text(datum: &Datum, ty: SqlType, f: &FormatContext<'_>) -> String {
     let mut s = String::new();
     match datum {
         Datum::Null => {}
@@ -53,7 +53,7 @@ pub fn text_of(datum: &Datum, ty: SqlType, f: &Formatting<'_>) -> String {
             s = format!("({block},{offset})");
         }
         Datum::Int8(n) if ty.oid == oids::PG_LSN => s = lsn::text(*n),
-        Datum::Int8(n) if ty.oid == oids::XID8 => s = xid::number(*n).to_string(),
+        Datum::Int8(n) if ty.oid == oids::XID8 => s = xid::xid8_from_stored(*n).to_string(),
         Datum::Int8(n) => s = n.to_string(),
         Datum::Oid(n) => s = oid_text(*n, ty, f),
         Datum::Float4(n) if f.styles.float_digits > 0 => {
@@ -101,9 +101,9 @@ pub fn text_of(datum: &Datum, ty: SqlType, f: &Formatting<'_>) -> String {
 }
 
 /// Formats an OID: as the object's name for reg* types, and as a number otherwise.
-fn oid_text(oid: u32, ty: SqlType, f: &Formatting<'_>) -> String {
-    match ty.is_named_oid() {
-        true if oid == 0 && !ty.is_operator() => "-".to_owned(),
+fn oid_text(oid: u32, ty: SqlType, f: &FormatContext<'_>) -> String {
+    match ty.is_oid_alias() {
+        true if oid == 0 && !ty.is_operator_oid_alias() => "-".to_owned(),
         true => f.catalog.object_name(ty, oid).unwrap_or_else(|| oid.to_string()),
         false => oid.to_string(),
     }
@@ -192,7 +192,7 @@ fn float_text(f: f64, scientific: impl Fn() -> String, plain_digits: i32) -> Str
 }
 
 /// Reads a value from its text form, as the type's input function does.
-pub fn decode_text(text: &str, ty: SqlType, f: &Formatting<'_>) -> SqlResult<Datum> {
+pub fn decode_text(text: &str, ty: SqlType, f: &FormatContext<'_>) -> SqlResult<Datum> {
     Ok(match ty.oid {
         oids::BOOL => Datum::Bool(parse_bool(text)?),
         oids::INT2 => Datum::Int2(parse_integer(text, "smallint")?),
@@ -214,7 +214,7 @@ pub fn decode_text(text: &str, ty: SqlType, f: &Formatting<'_>) -> SqlResult<Dat
         oids::MACADDR => Datum::MacAddr(network::parse_macaddr(text)?),
         oids::MACADDR8 => Datum::MacAddr8(network::parse_macaddr8(text)?),
         oids::JSONPATH => Datum::JsonPath(JsonPath::parse(text)?.into()),
-        _ if ty.class() == TypeClass::Geometric => Datum::Shape(Shape::parse(text, ty)?.into()),
+        _ if ty.category() == TypeCategory::Geometric => Datum::Shape(Shape::parse(text, ty)?.into()),
         oids::TSVECTOR => Datum::TsVector(TsVector::parse(text)?.into()),
         oids::TSQUERY => Datum::TsQuery(TsQuery::parse(text)?.into()),
         oids::FLOAT4 => Datum::Float4(parse_float4(text)?),
@@ -222,7 +222,7 @@ pub fn decode_text(text: &str, ty: SqlType, f: &Formatting<'_>) -> SqlResult<Dat
         oids::NUMERIC => {
             let n = Numeric::parse(text)?;
             Datum::numeric(match ty.precision() {
-                Some((p, s)) => n.fit(p, s)?,
+                Some((p, s)) => n.apply_typmod(p, s)?,
                 None => n,
             })
         }
@@ -248,7 +248,7 @@ pub fn decode_text(text: &str, ty: SqlType, f: &Formatting<'_>) -> SqlResult<Dat
 }
 
 /// Parses the types that `decode_text` does not handle directly: arrays, ranges, records, enums and reg* types.
-fn parse_container_or_catalog_type(text: &str, ty: SqlType, f: &Formatting<'_>) -> SqlResult<Datum> {
+fn parse_container_or_catalog_type(text: &str, ty: SqlType, f: &FormatContext<'_>) -> SqlResult<Datum> {
     if let Some(element) = ty.element() {
         if ty.is_vector() {
             return array::parse_vector(text, element, f).map(Datum::array);
@@ -263,9 +263,9 @@ fn parse_container_or_catalog_type(text: &str, ty: SqlType, f: &Formatting<'_>) 
     }
     match ty {
         _ if ty.is_row() => record::parse(text, ty, f),
-        _ if ty.is_enum() => f.enum_type(ty)?.read(text),
-        _ if ty.is_named_oid() => match text {
-            "-" if !ty.is_operator() => Ok(Datum::Oid(0)),
+        _ if ty.is_enum() => f.enum_type(ty)?.parse_value(text),
+        _ if ty.is_oid_alias() => match text {
+            "-" if !ty.is_operator_oid_alias() => Ok(Datum::Oid(0)),
             digits if digits.bytes().all(|b| b.is_ascii_digit()) => parse_oid(digits).map(Datum::Oid),
             name => f.catalog.object_named(ty, name).map(Datum::Oid),
         },
@@ -289,7 +289,7 @@ fn truncated(text: &str, bytes: usize) -> &str {
 /// `char(n)` loses trailing spaces and otherwise raises 22001, unless the cast is explicit, which truncates (SQL:2016 6.13).
 /// Times, intervals, numerics and bit strings are coerced to their declared precision or length. Other types are unchanged.
 pub fn coerce_length(datum: Datum, ty: SqlType, explicit: bool) -> SqlResult<Datum> {
-    if let Some(digits) = ty.second_digits() {
+    if let Some(digits) = ty.time_precision() {
         return Ok(match datum {
             Datum::Timestamp(us) => Datum::Timestamp(datetime::round_to_precision(us, digits)),
             Datum::TimestampTz(us) => Datum::TimestampTz(datetime::round_to_precision(us, digits)),
@@ -301,7 +301,7 @@ pub fn coerce_length(datum: Datum, ty: SqlType, explicit: bool) -> SqlResult<Dat
         });
     }
     if let (Datum::Numeric(n), oids::NUMERIC, Some((precision, scale))) = (&datum, ty.oid, ty.precision()) {
-        return Numeric::clone(n).fit(precision, scale).map(Datum::numeric);
+        return Numeric::clone(n).apply_typmod(precision, scale).map(Datum::numeric);
     }
     match &datum {
         Datum::Interval(interval) if ty.oid == oids::INTERVAL => {
@@ -325,7 +325,7 @@ pub fn coerce_length(datum: Datum, ty: SqlType, explicit: bool) -> SqlResult<Dat
         if !explicit && s[end..].bytes().any(|b| b != b' ') {
             return Err(SqlError::new(
                 sqlstate::STRING_TOO_LONG,
-                format!("value too long for type {}", ty.spelled()),
+                format!("value too long for type {}", ty.name_with_modifier()),
             ));
         }
         return Ok(Datum::text(&s[..end]));
@@ -499,7 +499,7 @@ mod tests {
     use super::*;
 
     fn read(text: &str, ty: SqlType) -> SqlResult<Datum> {
-        decode_text(text, ty, &Formatting::default())
+        decode_text(text, ty, &FormatContext::default())
     }
 
     fn code(text: &str, ty: SqlType) -> &'static str {
@@ -508,7 +508,7 @@ mod tests {
 
     #[test]
     fn floats_look_as_in_postgresql() {
-        let shown = |n: f64| text_of(&Datum::Float8(n), SqlType::FLOAT8, &Formatting::default());
+        let shown = |n: f64| to_text(&Datum::Float8(n), SqlType::FLOAT8, &FormatContext::default());
         for (f, s) in [
             (0.1, "0.1"),
             (1.0, "1"),
@@ -521,7 +521,7 @@ mod tests {
         ] {
             assert_eq!(shown(f), s);
         }
-        let single = text_of(&Datum::Float4(0.1), SqlType::FLOAT4, &Formatting::default());
+        let single = to_text(&Datum::Float4(0.1), SqlType::FLOAT4, &FormatContext::default());
         assert_eq!(single, "0.1");
     }
 

@@ -42,7 +42,7 @@ fn ratio(common: usize, a: usize, b: usize) -> f32 {
 /// Returns the greatest similarity between `a` and any extent of `b` (`word_similarity`). With `whole_words`, extents must align
 /// with word boundaries (`strict_word_similarity`).
 #[must_use]
-pub fn similarity_to_part(a: &str, b: &str, whole_words: bool) -> f32 {
+pub fn word_similarity(a: &str, b: &str, whole_words: bool) -> f32 {
     let wanted = distinct_trigrams(a);
     let all = trigrams_in_order(b);
     // The first trigram of a word starts with two spaces.
@@ -108,6 +108,10 @@ pub(crate) fn like_pattern_trigrams(pattern: &str) -> Vec<String> {
     all
 }
 
+// Names that release 0.2.0 exported.
+#[deprecated(since = "0.3.0", note = "renamed to `word_similarity`")]
+pub use self::word_similarity as similarity_to_part;
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -117,8 +121,8 @@ mod tests {
     fn likeness_is_that_of_pg_trgm() {
         assert_eq!(distinct_trigrams("Cat"), ["  c", " ca", "at ", "cat"]);
         assert!((similarity("word", "two words") - 0.363_636_37).abs() < 1e-6);
-        assert!((similarity_to_part("word", "two words", false) - 0.8).abs() < 1e-6);
-        assert!((similarity_to_part("word", "two words", true) - 0.571_428_6).abs() < 1e-6);
+        assert!((word_similarity("word", "two words", false) - 0.8).abs() < 1e-6);
+        assert!((word_similarity("word", "two words", true) - 0.571_428_6).abs() < 1e-6);
         assert_eq!((similarity("", "a"), similarity("", "")), (0.0, 0.0));
     }
 

@@ -5,8 +5,8 @@
 //! | OID | type |
 //! | --- | --- |
 //! | [`FIRST_USER_OID`] and above | an enum type |
-//! | the OID of a relation + [`ROW_OF`] | the relation's row type, or a composite type |
-//! | any of these + [`ARRAY_OF`] | the corresponding array type |
+//! | the OID of a relation + [`ROW_TYPE_OID_OFFSET`] | the relation's row type, or a composite type |
+//! | any of these + [`ARRAY_TYPE_OID_OFFSET`] | the corresponding array type |
 //!
 //! A value of a domain has the domain's base type.
 
@@ -15,9 +15,9 @@ use crate::{Collation, IntervalFields, TextOrder};
 /// The first OID of user-defined objects, like PostgreSQL's `FirstNormalObjectId`.
 pub const FIRST_USER_OID: u32 = 16_384;
 /// The offset added to a relation's OID to form the OID of its row type.
-pub const ROW_OF: u32 = 1 << 29;
+pub const ROW_TYPE_OID_OFFSET: u32 = 1 << 29;
 /// The offset added to a user-defined type's OID to form the OID of its array type.
-pub const ARRAY_OF: u32 = 1 << 30;
+pub const ARRAY_TYPE_OID_OFFSET: u32 = 1 << 30;
 
 /// A SQL type with its modifier and collation. The modifier holds the length limit of `varchar(n)` and `char(n)` (as n + 4, like
 /// PostgreSQL) or the precision and scale of `numeric(p, s)`, and is -1 if there is none. An array type has the modifier and
@@ -34,7 +34,7 @@ pub struct SqlType {
 
 /// The type category (`pg_type.typcategory`), which guides implicit conversion.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum TypeClass {
+pub enum TypeCategory {
     Boolean,
     /// The integer types, floats, numeric and oid.
     Number,
@@ -64,26 +64,26 @@ pub enum TypeClass {
     Other,
 }
 
-impl TypeClass {
+impl TypeCategory {
     /// Returns the category letter shown in `pg_type.typcategory`.
     #[must_use]
     pub fn letter(self) -> &'static str {
         match self {
-            TypeClass::Boolean => "B",
-            TypeClass::Number => "N",
-            TypeClass::String => "S",
-            TypeClass::DateTime => "D",
-            TypeClass::Timespan => "T",
-            TypeClass::BitString => "V",
-            TypeClass::Network => "I",
-            TypeClass::Range => "R",
-            TypeClass::Enum => "E",
-            TypeClass::Array => "A",
-            TypeClass::Composite => "C",
-            TypeClass::Pseudo => "P",
-            TypeClass::Unknown => "X",
-            TypeClass::Geometric => "G",
-            TypeClass::Other => "U",
+            TypeCategory::Boolean => "B",
+            TypeCategory::Number => "N",
+            TypeCategory::String => "S",
+            TypeCategory::DateTime => "D",
+            TypeCategory::Timespan => "T",
+            TypeCategory::BitString => "V",
+            TypeCategory::Network => "I",
+            TypeCategory::Range => "R",
+            TypeCategory::Enum => "E",
+            TypeCategory::Array => "A",
+            TypeCategory::Composite => "C",
+            TypeCategory::Pseudo => "P",
+            TypeCategory::Unknown => "X",
+            TypeCategory::Geometric => "G",
+            TypeCategory::Other => "U",
         }
     }
 }
@@ -99,7 +99,7 @@ struct BuiltinType {
     array_spelled: &'static str,
     /// The value of `pg_type.typlen`.
     len: i16,
-    class: TypeClass,
+    class: TypeCategory,
     /// The value of `pg_type.typispreferred`: whether this is the preferred conversion target in its category.
     preferred: bool,
     /// The OID of the array type, or 0 if there is none.
@@ -127,7 +127,7 @@ macro_rules! types {
 
         impl SqlType {
             $(#[doc = concat!("The type `", $called, "`, without a modifier.")]
-            pub const $name: SqlType = SqlType::of($oid);)*
+            pub const $name: SqlType = SqlType::from_oid_unchecked($oid);)*
         }
     };
 }
@@ -250,25 +250,27 @@ fn known(oid: u32) -> Option<(&'static BuiltinType, bool)> {
 
 impl SqlType {
     /// The type `text[]`.
-    pub const TEXT_ARRAY: SqlType = SqlType::of(1009);
+    pub const TEXT_ARRAY: SqlType = SqlType::from_oid_unchecked(1009);
 
     /// Returns the type with the given OID and no modifier.
     #[inline]
     #[must_use]
-    pub const fn of(oid: u32) -> SqlType {
+    pub const fn from_oid_unchecked(oid: u32) -> SqlType {
         SqlType { oid, typmod: -1, collation: Collation::NONE }
     }
 
     /// Returns the built-in type with the given OID, if Sextant supports it.
     #[must_use]
     pub fn from_oid(oid: u32) -> Option<SqlType> {
-        known(oid).map(|_| SqlType::of(oid))
+        known(oid).map(|_| SqlType::from_oid_unchecked(oid))
     }
 
     /// Like [`SqlType::from_oid`], but also accepts the OIDs of user-defined composite and array types.
     #[must_use]
     pub fn from_stored_oid(oid: u32) -> Option<SqlType> {
-        SqlType::from_oid(oid).or((ROW_OF..2 * ARRAY_OF).contains(&oid).then_some(SqlType::of(oid)))
+        SqlType::from_oid(oid).or((ROW_TYPE_OID_OFFSET..2 * ARRAY_TYPE_OID_OFFSET)
+            .contains(&oid)
+            .then_some(SqlType::from_oid_unchecked(oid)))
     }
 
     /// Looks up a built-in type by its `pg_type` name, such as `int4`, `bpchar` or `_int4`.
@@ -276,26 +278,29 @@ impl SqlType {
     pub fn from_name(name: &str) -> Option<SqlType> {
         let by_name = |k: &&BuiltinType| k.name == name || (k.array != 0 && k.array_name == name);
         let found = KNOWN.iter().find(by_name)?;
-        Some(SqlType::of(if found.name == name { found.oid } else { found.array }))
+        Some(SqlType::from_oid_unchecked(if found.name == name { found.oid } else { found.array }))
     }
 
     /// Iterates over all built-in types with their `pg_type` names.
     pub fn all() -> impl Iterator<Item = (SqlType, &'static str)> {
-        let arrays = KNOWN.iter().filter(|k| k.array != 0).map(|k| (SqlType::of(k.array), k.array_name));
-        KNOWN.iter().map(|k| (SqlType::of(k.oid), k.name)).chain(arrays)
+        let arrays = KNOWN
+            .iter()
+            .filter(|k| k.array != 0)
+            .map(|k| (SqlType::from_oid_unchecked(k.array), k.array_name));
+        KNOWN.iter().map(|k| (SqlType::from_oid_unchecked(k.oid), k.name)).chain(arrays)
     }
 
     /// Returns the type without its modifier.
     #[inline]
     #[must_use]
-    pub const fn plain(self) -> SqlType {
+    pub const fn without_modifier(self) -> SqlType {
         SqlType { typmod: -1, ..self }
     }
 
     /// Whether the type supports collations, as string types and their arrays do.
     #[must_use]
     pub fn is_collatable(self) -> bool {
-        self.oid != oids::CHAR && self.class() == TypeClass::String
+        self.oid != oids::CHAR && self.category() == TypeCategory::String
             || self.element().is_some_and(SqlType::is_collatable)
     }
 
@@ -313,7 +318,7 @@ impl SqlType {
     /// result.
     #[inline]
     #[must_use]
-    pub fn told_apart(self) -> SqlType {
+    pub fn for_equality(self) -> SqlType {
         match self.collation.order.is_deterministic() {
             true => SqlType { collation: Collation::NONE, ..self },
             false => self,
@@ -322,7 +327,7 @@ impl SqlType {
 
     /// Whether the collations of both types have the same notion of equality.
     #[must_use]
-    pub fn tells_apart_as(self, other: SqlType) -> bool {
+    pub fn has_same_equality(self, other: SqlType) -> bool {
         let (own, other) = (self.collation.order, other.collation.order);
         own == other || (own.is_deterministic() && other.is_deterministic())
     }
@@ -339,7 +344,7 @@ impl SqlType {
     pub fn array(self) -> Option<SqlType> {
         let oid = match known(self.oid) {
             Some((of, false)) if of.array != 0 => of.array,
-            None if self.is_enum() || self.is_composite() => self.oid + ARRAY_OF,
+            None if self.is_enum() || self.is_composite() => self.oid + ARRAY_TYPE_OID_OFFSET,
             _ => return None,
         };
         Some(SqlType { oid, ..self })
@@ -352,7 +357,7 @@ impl SqlType {
             Some((of, true)) => of.oid,
             Some((of, false)) if of.oid == oids::INT2VECTOR => oids::INT2,
             Some((of, false)) if of.oid == oids::OIDVECTOR => oids::OID,
-            None if self.oid >= ARRAY_OF => self.oid - ARRAY_OF,
+            None if self.oid >= ARRAY_TYPE_OID_OFFSET => self.oid - ARRAY_TYPE_OID_OFFSET,
             _ => return None,
         };
         Some(SqlType { oid, ..self })
@@ -412,13 +417,13 @@ impl SqlType {
 
     /// Returns the type with a fractional-second precision, as in `timestamp(digits)`. The precision is capped at 6.
     #[must_use]
-    pub fn with_second_digits(self, digits: u64) -> SqlType {
+    pub fn with_time_precision(self, digits: u64) -> SqlType {
         SqlType { typmod: digits.min(6) as i32, ..self }
     }
 
     /// Returns the fractional-second precision of a time or timestamp type, if it has one.
     #[must_use]
-    pub fn second_digits(self) -> Option<u32> {
+    pub fn time_precision(self) -> Option<u32> {
         match self.oid {
             oids::TIMESTAMP | oids::TIMESTAMPTZ | oids::TIME | oids::TIMETZ => {
                 u32::try_from(self.typmod).ok()
@@ -429,7 +434,7 @@ impl SqlType {
 
     /// Returns the length of `bit(n)`, or the maximum length of `varbit(n)`.
     #[must_use]
-    pub fn bits(self) -> Option<u32> {
+    pub fn bit_length(self) -> Option<u32> {
         match self.oid {
             oids::BIT | oids::VARBIT => u32::try_from(self.typmod).ok(),
             _ => None,
@@ -440,14 +445,14 @@ impl SqlType {
     #[inline]
     #[must_use]
     pub fn is_enum(self) -> bool {
-        (FIRST_USER_OID..ROW_OF).contains(&self.oid)
+        (FIRST_USER_OID..ROW_TYPE_OID_OFFSET).contains(&self.oid)
     }
 
     /// Whether this is a named composite type, including the row type of a relation.
     #[inline]
     #[must_use]
     pub fn is_composite(self) -> bool {
-        (ROW_OF..ARRAY_OF).contains(&self.oid)
+        (ROW_TYPE_OID_OFFSET..ARRAY_TYPE_OID_OFFSET).contains(&self.oid)
     }
 
     /// Whether this is a composite type or `record`.
@@ -460,7 +465,7 @@ impl SqlType {
     /// Whether values are held as an OID, which is true of oid, xid, cid and the reg* types.
     #[must_use]
     pub fn is_oid(self) -> bool {
-        matches!(self.oid, oids::OID | oids::XID | oids::CID) || self.is_named_oid()
+        matches!(self.oid, oids::OID | oids::XID | oids::CID) || self.is_oid_alias()
     }
 
     /// Whether this is `pg_snapshot` or `txid_snapshot`.
@@ -471,7 +476,7 @@ impl SqlType {
 
     /// Whether this is regclass or another reg* type, which displays an OID as a name.
     #[must_use]
-    pub fn is_named_oid(self) -> bool {
+    pub fn is_oid_alias(self) -> bool {
         matches!(
             self.oid,
             oids::REGCLASS
@@ -489,7 +494,7 @@ impl SqlType {
 
     /// Whether this is regoper or regoperator, for which `-` is an operator name rather than OID 0.
     #[must_use]
-    pub fn is_operator(self) -> bool {
+    pub fn is_operator_oid_alias(self) -> bool {
         matches!(self.oid, oids::REGOPER | oids::REGOPERATOR)
     }
 
@@ -508,21 +513,21 @@ impl SqlType {
     /// Whether the type is stored as a fixed-size column.
     #[inline]
     #[must_use]
-    pub fn is_fixed(self) -> bool {
+    pub fn is_fixed_length(self) -> bool {
         !matches!(self.oid, oids::NAME | oids::CHAR | oids::TID)
-            && self.class() != TypeClass::Geometric
+            && self.category() != TypeCategory::Geometric
             && self.len() > 0
     }
 
     /// Returns the type category.
     #[must_use]
-    pub fn class(self) -> TypeClass {
+    pub fn category(self) -> TypeCategory {
         match known(self.oid) {
             Some((of, false)) => of.class,
-            Some((_, true)) => TypeClass::Array,
-            None if self.is_enum() => TypeClass::Enum,
-            None if self.is_composite() => TypeClass::Composite,
-            None => TypeClass::Array,
+            Some((_, true)) => TypeCategory::Array,
+            None if self.is_enum() => TypeCategory::Enum,
+            None if self.is_composite() => TypeCategory::Composite,
+            None => TypeCategory::Array,
         }
     }
 
@@ -554,20 +559,20 @@ impl SqlType {
 
     /// Returns the name with its modifier, as format_type() does, such as `character(84)`.
     #[must_use]
-    pub fn spelled(self) -> String {
+    pub fn name_with_modifier(self) -> String {
         if let Some(element) = self.element() {
-            return element.spelled() + "[]";
+            return element.name_with_modifier() + "[]";
         }
         if let Some(n) = self.max_characters() {
             return format!("{}({n})", self.name());
         }
-        if let Some(n) = self.bits() {
+        if let Some(n) = self.bit_length() {
             return format!("{}({n})", self.name());
         }
         if self.oid == oids::INTERVAL {
             return format!("interval{}", IntervalFields::of(self).type_name_suffix());
         }
-        if let Some(digits) = self.second_digits() {
+        if let Some(digits) = self.time_precision() {
             let (word, rest) = self.name().split_once(' ').unwrap_or((self.name(), ""));
             return format!("{word}({digits}) {rest}");
         }
@@ -580,12 +585,12 @@ impl SqlType {
     /// Whether this is a string type, such as text, varchar, char(n), name or "char".
     #[must_use]
     pub fn is_string(self) -> bool {
-        self.class() == TypeClass::String
+        self.category() == TypeCategory::String
     }
 
     /// Whether this is char(n) or citext, whose comparison ignores trailing spaces or letter case.
     #[must_use]
-    pub fn is_loose_string(self) -> bool {
+    pub fn is_bpchar_or_citext(self) -> bool {
         matches!(self.oid, oids::BPCHAR | oids::CITEXT)
     }
 
@@ -597,11 +602,19 @@ impl SqlType {
             None => {
                 let has_none =
                     matches!(self.oid, oids::JSON | oids::JSONPATH | oids::REFCURSOR) || self.is_snapshot();
-                !has_none && self.class() != TypeClass::Geometric
+                !has_none && self.category() != TypeCategory::Geometric
             }
         }
     }
 }
+
+// Names that release 0.2.0 exported.
+#[deprecated(since = "0.3.0", note = "renamed to `ARRAY_TYPE_OID_OFFSET`")]
+pub use self::ARRAY_TYPE_OID_OFFSET as ARRAY_OF;
+#[deprecated(since = "0.3.0", note = "renamed to `ROW_TYPE_OID_OFFSET`")]
+pub use self::ROW_TYPE_OID_OFFSET as ROW_OF;
+#[deprecated(since = "0.3.0", note = "renamed to `TypeCategory`")]
+pub use self::TypeCategory as TypeClass;
 
 #[cfg(test)]
 mod tests {
@@ -610,29 +623,33 @@ mod tests {
     #[test]
     fn modifiers_are_packed_as_postgresql_packs_them() {
         assert_eq!(SqlType::VARCHAR.with_length(10).typmod, 14);
-        assert_eq!(SqlType::BPCHAR.with_length(84).spelled(), "character(84)");
+        assert_eq!(SqlType::BPCHAR.with_length(84).name_with_modifier(), "character(84)");
         let n = SqlType::NUMERIC.with_precision(10, 2);
         assert_eq!(n.typmod, 655_366);
         assert_eq!(n.precision(), Some((10, 2)));
-        assert_eq!(n.spelled(), "numeric(10,2)");
+        assert_eq!(n.name_with_modifier(), "numeric(10,2)");
         assert_eq!(SqlType::NUMERIC.with_precision(3, -6).precision(), Some((3, -6)));
-        assert_eq!(SqlType::TIMESTAMP.with_second_digits(3).typmod, 3);
-        assert_eq!(SqlType::TIMESTAMPTZ.with_second_digits(9).spelled(), "timestamp(6) with time zone");
+        assert_eq!(SqlType::TIMESTAMP.with_time_precision(3).typmod, 3);
+        assert_eq!(
+            SqlType::TIMESTAMPTZ.with_time_precision(9).name_with_modifier(),
+            "timestamp(6) with time zone"
+        );
         assert_eq!(SqlType::INT4.max_characters(), None);
-        assert_eq!(SqlType::TEXT.spelled(), "text");
+        assert_eq!(SqlType::TEXT.name_with_modifier(), "text");
     }
 
     #[test]
     fn arrays_know_their_elements() {
         let texts = SqlType::VARCHAR.with_length(3).array().unwrap();
-        assert_eq!((texts.oid, texts.spelled().as_str()), (1015, "character varying(3)[]"));
+        assert_eq!((texts.oid, texts.name_with_modifier().as_str()), (1015, "character varying(3)[]"));
         assert_eq!(texts.element(), Some(SqlType::VARCHAR.with_length(3)));
         assert_eq!(texts.array(), None, "arrays of arrays are arrays of several dimensions");
         assert_eq!(SqlType::from_name("_int4"), SqlType::INT4.array());
-        for oid in [20_000, 20_000 + ROW_OF] {
-            let (of, array) = (SqlType::of(oid), SqlType::of(oid + ARRAY_OF));
+        for oid in [20_000, 20_000 + ROW_TYPE_OID_OFFSET] {
+            let (of, array) =
+                (SqlType::from_oid_unchecked(oid), SqlType::from_oid_unchecked(oid + ARRAY_TYPE_OID_OFFSET));
             assert_eq!((of.array(), array.element()), (Some(array), Some(of)));
-            assert_eq!(array.class(), TypeClass::Array);
+            assert_eq!(array.category(), TypeCategory::Array);
         }
         for (ty, name) in SqlType::all() {
             assert_eq!(SqlType::from_name(name), Some(ty));

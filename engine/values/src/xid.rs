@@ -1,26 +1,26 @@
 //! The `xid8` type, a transaction ID that never wraps around, and the `pg_snapshot` type, which records the transactions visible
 //! to a statement.
 //!
-//! An xid8 is unsigned, and is held in an order-preserving signed integer like an LSN in [`crate::lsn`]. A snapshot is held in its
+//! An xid8 is unsigned, and is held in an order-preserving signed integer like an LSN in [`crate::lsn_to_datum`]. A snapshot is held in its
 //! text form.
 
-use crate::lsn::{lsn, lsn_from_stored};
+use crate::lsn::{lsn_from_stored, lsn_to_datum};
 use crate::{Datum, SqlError, SqlResult};
 
 /// Converts a transaction ID to an xid8 datum.
 #[must_use]
-pub fn xid8(number: u64) -> Datum {
-    lsn(number)
+pub fn xid8_to_datum(number: u64) -> Datum {
+    lsn_to_datum(number)
 }
 
 /// Recovers the transaction ID from the integer held in an xid8 datum.
 #[must_use]
-pub fn number(value: i64) -> u64 {
+pub fn xid8_from_stored(value: i64) -> u64 {
     lsn_from_stored(value)
 }
 
 pub(crate) fn parse(text: &str) -> SqlResult<Datum> {
-    text.trim().parse().map(xid8).map_err(|_| SqlError::invalid_text("xid8", text))
+    text.trim().parse().map(xid8_to_datum).map_err(|_| SqlError::invalid_text("xid8", text))
 }
 
 /// A parsed `pg_snapshot`. Transactions below `xmin` are visible, those from `xmax` on are not, and those in between are visible
@@ -54,14 +54,14 @@ impl PgSnapshot {
 
     /// Parses a snapshot datum, whose text was validated on input.
     #[must_use]
-    pub fn of(value: &Datum) -> PgSnapshot {
+    pub fn from_datum(value: &Datum) -> PgSnapshot {
         let read = PgSnapshot::parse(value.as_str().unwrap_or_default(), "pg_snapshot");
         read.unwrap_or(PgSnapshot { xmin: 1, xmax: 1, running: Vec::new() })
     }
 
     /// Whether the transaction's changes are visible in this snapshot.
     #[must_use]
-    pub fn sees(&self, id: u64) -> bool {
+    pub fn is_visible(&self, id: u64) -> bool {
         id < self.xmin || id < self.xmax && self.running.binary_search(&id).is_err()
     }
 
@@ -96,6 +96,10 @@ impl std::fmt::Display for PgSnapshot {
 // Names that release 0.2.0 exported.
 #[deprecated(since = "0.3.0", note = "renamed to `PgSnapshot`")]
 pub use self::PgSnapshot as SeenIds;
+#[deprecated(since = "0.3.0", note = "renamed to `xid8_from_stored`")]
+pub use self::xid8_from_stored as number;
+#[deprecated(since = "0.3.0", note = "renamed to `xid8_to_datum`")]
+pub use self::xid8_to_datum as xid8;
 
 #[cfg(test)]
 mod tests {
@@ -119,7 +123,7 @@ mod tests {
     fn what_runs_is_not_seen() {
         let seen = PgSnapshot::parse("12:18:14,16", "pg_snapshot").unwrap();
         assert_eq!(
-            [11, 12, 14, 15, 16, 17, 18].map(|id| seen.sees(id)),
+            [11, 12, 14, 15, 16, 17, 18].map(|id| seen.is_visible(id)),
             [true, true, false, true, false, true, false]
         );
     }

@@ -3,7 +3,7 @@
 //! | module | covers |
 //! | --- | --- |
 //! | [`redo`] | patches, records, batches, and applying a record to a page |
-//! | [`messages`] | frames, requests and replies between engine, storage and peers |
+//! | [`fuzz_messages`] | frames, requests and replies between engine, storage and peers |
 //! | [`log`] | recovery of an arbitrary log image and of a damaged valid one; checkpoints |
 //! | [`metadata`] | commands to the metadata state machine |
 //! | [`pgwire`] | messages from a PostgreSQL client |
@@ -34,15 +34,15 @@ pub struct Target {
 
 /// All fuzz targets.
 pub const TARGETS: &[Target] = &[
-    Target { name: "redo_decode", run: redo::decode, seeds: redo::decode_seeds },
-    Target { name: "redo_apply", run: redo::apply_record, seeds: redo::apply_seeds },
-    Target { name: "frames", run: messages::frames, seeds: messages::frame_seeds },
-    Target { name: "messages", run: messages::messages, seeds: messages::message_seeds },
-    Target { name: "log_image", run: log::image, seeds: log::image_seeds },
-    Target { name: "log_damage", run: log::damage, seeds: log::damage_seeds },
-    Target { name: "checkpoint", run: log::checkpoint, seeds: log::checkpoint_seeds },
-    Target { name: "metadata_commands", run: metadata::commands, seeds: metadata::command_seeds },
-    Target { name: "metadata_json", run: metadata::json, seeds: metadata::json_seeds },
-    Target { name: "pgwire", run: pgwire::stream, seeds: pgwire::seeds },
-    Target { name: "btree", run: tree::against_a_map, seeds: tree::seeds },
+    Target { name: "redo_decode", run: redo::fuzz_decode, seeds: redo::decode_seeds },
+    Target { name: "redo_apply", run: redo::fuzz_apply_record, seeds: redo::apply_seeds },
+    Target { name: "frames", run: messages::fuzz_frames, seeds: messages::frame_seeds },
+    Target { name: "messages", run: messages::fuzz_messages, seeds: messages::message_seeds },
+    Target { name: "log_image", run: log::fuzz_log_image, seeds: log::image_seeds },
+    Target { name: "log_damage", run: log::fuzz_damaged_log, seeds: log::damage_seeds },
+    Target { name: "checkpoint", run: log::fuzz_checkpoint, seeds: log::checkpoint_seeds },
+    Target { name: "metadata_commands", run: metadata::fuzz_commands, seeds: metadata::command_seeds },
+    Target { name: "metadata_json", run: metadata::fuzz_json, seeds: metadata::json_seeds },
+    Target { name: "pgwire", run: pgwire::fuzz_client_stream, seeds: pgwire::seeds },
+    Target { name: "btree", run: tree::fuzz_against_map, seeds: tree::seeds },
 ];

@@ -15,13 +15,13 @@ use sextant_redo::{
 use sextant_segment_store::core::{Entry, Store};
 use sextant_segment_store::disk::{ALIGN, FileId};
 use sextant_segment_store::log::{
-    FileHeader, GroupHeader, HotLog, LogIdentity, LogPosition, Prepared, Queued,
+    FileHeader, GroupHeader, HotLog, LogIdentity, LogPosition, PreparedWrite, QueuedWrite,
 };
 use sextant_segment_store::recovery::{
     LogScan, LogStart, RecoveryError, ScanEnd, apply_entry, read_checkpoint, write_checkpoint,
 };
 
-use crate::input::{Input, noise};
+use crate::input::{Input, pseudo_random_bytes};
 
 const IDENTITY: LogIdentity = LogIdentity { cluster: ClusterId(0xc1), node: NodeId(5) };
 const SEGMENT: SegmentId = SegmentId { volume: VolumeId(7), pg: PgId(0) };
@@ -42,7 +42,7 @@ fn recover(image: &Image) -> Found {
     let mut scan = LogScan::new(IDENTITY, LogStart::BEGINNING);
     for (number, bytes) in image {
         let mut apply = |entry: &Entry, at| apply_entry(&mut store, entry, at, LogStart::BEGINNING.applied);
-        scan.file(*number, &Bytes::copy_from_slice(bytes), &mut apply)?;
+        scan.scan_file(*number, &Bytes::copy_from_slice(bytes), &mut apply)?;
     }
     let end = scan.finish()?;
     store.check_invariants();
@@ -95,10 +95,10 @@ impl Writer {
         let mut builder = BatchBuilder::new(SEGMENT, VolumeEpoch(self.epoch));
         let mut mtr = Mtr::new();
         let vdl = self.last;
-        for _ in 0..1 + input.below(4) {
+        for _ in 0..1 + input.read_below(4) {
             mtr.clear();
             let at = mtr.add_page(PageId(u64::from(input.u8() % 8)), Lsn::ZERO);
-            let len = input.below(1500);
+            let len = input.read_below(1500);
             mtr.patch(at, Patch::Set { offset: 24, bytes: &vec![input.u8(); len] });
             let (lsn, prev) = (self.next, self.last);
             let len = builder
@@ -115,9 +115,9 @@ impl Writer {
     /// Writes the entries as a write group. Returns false if the log is full.
     fn group(&mut self, entries: Vec<Entry>) -> bool {
         let mut queue: VecDeque<_> =
-            entries.into_iter().map(|entry| Queued { entry: Some(entry), answer: None }).collect();
+            entries.into_iter().map(|entry| QueuedWrite { entry: Some(entry), answer: None }).collect();
         while !queue.is_empty() {
-            let Ok(Prepared::Group(group)) = self.log.prepare(&mut queue) else { return false };
+            let Ok(PreparedWrite::Group(group)) = self.log.prepare(&mut queue) else { return false };
             let file = self.written.image.get_mut(&group.start.file()).expect("one of the files");
             file[group.offset as usize..][..group.buffer.len()].copy_from_slice(&group.buffer);
             for (queued, at) in &group.members {
@@ -136,7 +136,7 @@ fn write(input: &mut Input<'_>) -> Writer {
     let mut writer = Writer::new();
     let created = Entry::Created(SEGMENT, writer.epochs(), SegmentKind::Full);
     writer.group(vec![created]);
-    for _ in 0..input.below(12) {
+    for _ in 0..input.read_below(12) {
         let entries = match input.u8() % 8 {
             0 => {
                 writer.epoch += 1;
@@ -156,13 +156,13 @@ fn write(input: &mut Input<'_>) -> Writer {
 }
 
 /// Recovers arbitrary bytes as log files. The first input byte selects whether file headers and groups get valid checksums.
-pub fn image(data: &[u8]) {
+pub fn fuzz_log_image(data: &[u8]) {
     let mut input = Input::new(data);
     let fix = input.u8();
     let mut image = Image::new();
     for number in 1..=2 {
         let half = if number == 1 { data.len() / 2 } else { data.len() };
-        let mut bytes = input.bytes(half).to_vec();
+        let mut bytes = input.read_bytes(half).to_vec();
         if fix & 1 != 0 {
             let header = FileHeader { identity: IDENTITY, number, first_sequence: u64::from(number) };
             bytes.splice(0..0, std::iter::repeat_n(0, ALIGN));
@@ -186,12 +186,12 @@ pub fn image(data: &[u8]) {
 
 const GROUP_HEADER: usize = 40;
 
-/// Returns seeds for [`image`]: write groups with entries of every kind, to which the target adds valid headers.
+/// Returns seeds for [`fuzz_log_image`]: write groups with entries of every kind, to which the target adds valid headers.
 #[must_use]
 pub fn image_seeds() -> Vec<Vec<u8>> {
     let mut writer = Writer::new();
     let mut groups = vec![vec![Entry::Created(SEGMENT, writer.epochs(), SegmentKind::Full)]];
-    let noise = noise(1, 200);
+    let noise = pseudo_random_bytes(1, 200);
     let batch = writer.batch(&mut Input::new(&noise));
     let range = TruncationRange { epoch: VolumeEpoch(2), from: Lsn(5), to: Lsn(50) };
     groups.push(vec![groups[0][0].clone(), batch.clone()]);
@@ -211,14 +211,14 @@ pub fn image_seeds() -> Vec<Vec<u8>> {
 }
 
 /// Writes a valid log, damages it as directed by the input, and checks what recovery finds.
-pub fn damage(data: &[u8]) {
+pub fn fuzz_damaged_log(data: &[u8]) {
     let mut input = Input::new(data);
     let mut written = write(&mut input).written;
     let groups = written.after.len() as u64 - 1;
     let whole = recover_twice(&written.image).expect("an undamaged log");
     assert_eq!((whole.0.groups, &whole.1), (groups, &written.after[groups as usize]));
     let mut resealed = false;
-    for _ in 0..input.below(4) {
+    for _ in 0..input.read_below(4) {
         resealed |= damage_once(&mut written.image, &mut input);
     }
     let found = recover_twice(&written.image);
@@ -231,22 +231,22 @@ pub fn damage(data: &[u8]) {
 
 /// Applies one piece of damage to the image. Returns true if it also recomputed the checksum over the damage.
 fn damage_once(image: &mut Image, input: &mut Input<'_>) -> bool {
-    let number = 1 + input.below(FILES as usize) as u32;
+    let number = 1 + input.read_below(FILES as usize) as u32;
     let choice = input.u8() % 8;
     let Some(file) = image.get_mut(&number) else { return false };
-    let at = input.below(file.len().max(1));
+    let at = input.read_below(file.len().max(1));
     match choice {
         0 => file.truncate(at),
         1 => drop(image.remove(&number)),
         2 => file[at..].fill(0),
         3 => {
-            let (from, to) = (at / ALIGN * ALIGN, input.below(file.len() / ALIGN + 1) * ALIGN);
+            let (from, to) = (at / ALIGN * ALIGN, input.read_below(file.len() / ALIGN + 1) * ALIGN);
             if from + ALIGN <= file.len() && to + ALIGN <= file.len() {
                 file.copy_within(from..from + ALIGN, to);
             }
         }
         _ => {
-            for (place, byte) in file.iter_mut().skip(at).zip(input.bytes(16)) {
+            for (place, byte) in file.iter_mut().skip(at).zip(input.read_bytes(16)) {
                 *place ^= byte;
             }
             return choice >= 6 && reseal(file, at / ALIGN * ALIGN);
@@ -264,14 +264,14 @@ fn reseal(file: &mut [u8], at: usize) -> bool {
     true
 }
 
-/// Returns pseudo-random seeds for [`damage`].
+/// Returns pseudo-random seeds for [`fuzz_damaged_log`].
 #[must_use]
 pub fn damage_seeds() -> Vec<Vec<u8>> {
-    (0..8).map(|n| noise(n + 10, 60 << (n / 2))).collect()
+    (0..8).map(|n| pseudo_random_bytes(n + 10, 60 << (n / 2))).collect()
 }
 
 /// Decodes the input as a checkpoint, both unchanged and with a valid checksum appended.
-pub fn checkpoint(data: &[u8]) {
+pub fn fuzz_checkpoint(data: &[u8]) {
     let _ = read_checkpoint(data, IDENTITY, &mut Store::default());
     let mut sealed = data.to_vec();
     sealed.extend_from_slice(&crc32c::crc32c(data).to_le_bytes());
@@ -284,11 +284,11 @@ pub fn checkpoint(data: &[u8]) {
     assert_eq!(states(&second), states(&store));
 }
 
-/// Returns valid checkpoints as seeds, without the checksum, which [`checkpoint`] appends.
+/// Returns valid checkpoints as seeds, without the checksum, which [`fuzz_checkpoint`] appends.
 #[must_use]
 pub fn checkpoint_seeds() -> Vec<Vec<u8>> {
     let of = |n: u64| {
-        let program = noise(n + 20, 300);
+        let program = pseudo_random_bytes(n + 20, 300);
         let store = write(&mut Input::new(&program)).store;
         let mut bytes = write_checkpoint(IDENTITY, LogStart::BEGINNING, &store);
         bytes.truncate(bytes.len() - 4);

@@ -12,20 +12,20 @@ use sextant_redo::{
     TruncationRange, VolumeEpoch, VolumeId,
 };
 
-use crate::input::{Input, noise};
+use crate::input::{Input, pseudo_random_bytes};
 
 /// Checks that a byte stream, either raw or made of generated frames, decodes the same whole as in chunks.
-pub fn frames(data: &[u8]) {
+pub fn fuzz_frames(data: &[u8]) {
     let mut input = Input::new(data);
     let piece = usize::from(input.u8()) + 1;
     let mut stream = Vec::new();
     let mut sent = 0;
     if input.u8() & 1 == 0 {
-        stream.extend_from_slice(input.remainder());
+        stream.extend_from_slice(input.read_remaining());
     } else {
         while !input.is_empty() {
-            let (kind, request, len) = (input.u8(), input.number(), input.below(200));
-            frame::encode(&mut stream, kind, request, input.bytes(len));
+            let (kind, request, len) = (input.u8(), input.read_varint(), input.read_below(200));
+            frame::encode(&mut stream, kind, request, input.read_bytes(len));
             sent += 1;
         }
     }
@@ -62,19 +62,19 @@ fn kind_of(error: &FrameError) -> &'static str {
     }
 }
 
-/// Returns seeds for [`frames`]: a valid stream, and inputs that generate valid streams.
+/// Returns seeds for [`fuzz_frames`]: a valid stream, and inputs that generate valid streams.
 #[must_use]
 pub fn frame_seeds() -> Vec<Vec<u8>> {
     let mut stream = vec![3, 0];
     frame::encode(&mut stream, 3, 77, b"hello");
     frame::encode(&mut stream, 4, u64::MAX, b"");
     let mut seeds = vec![stream];
-    seeds.extend((0..4).map(|n| [&[5, 1][..], &noise(n, 50 << n)].concat()));
+    seeds.extend((0..4).map(|n| [&[5, 1][..], &pseudo_random_bytes(n, 50 << n)].concat()));
     seeds
 }
 
 /// Decodes the input (a kind byte, then a payload) both as a request and as a reply, and checks the round trip.
-pub fn messages(data: &[u8]) {
+pub fn fuzz_messages(data: &[u8]) {
     let Some((kind, payload)) = data.split_first() else { return };
     let payload = Bytes::copy_from_slice(payload);
     if let Ok(request) = Request::decode(*kind, &payload) {
@@ -115,7 +115,7 @@ pub fn message_seeds() -> Vec<Vec<u8>> {
             required_scl: Lsn(3),
             pages: vec![PageId(1)],
             selection: Selection::new(vec![Column { size: 4, is_wanted: true }]).map(|mut selection| {
-                selection.require(0, Predicate::Within(vec![1..=2]));
+                selection.add_predicate(0, Predicate::Within(vec![1..=2]));
                 selection.into()
             }),
         },

@@ -11,13 +11,13 @@ use sextant_meta::WriterInfo;
 use sextant_meta::api::Request;
 use sextant_meta::state::{Command, MetaState, NodeRecord};
 use sextant_redo::{
-    AzId, ClusterId, Geometry, MembershipEpoch, NodeId, PgId, Segments, VolumeEpoch, VolumeId,
+    AzId, ClusterId, Geometry, MembershipEpoch, NodeId, PgId, SegmentLayout, VolumeEpoch, VolumeId,
 };
 
-use crate::input::{Input, noise};
+use crate::input::{Input, pseudo_random_bytes};
 
 /// Applies a sequence of commands generated from the input.
-pub fn commands(data: &[u8]) {
+pub fn fuzz_commands(data: &[u8]) {
     let mut input = Input::new(data);
     let mut replicas = [MetaState::default(), MetaState::default()];
     let mut index = 0;
@@ -36,7 +36,7 @@ pub fn commands(data: &[u8]) {
 }
 
 /// Parses the input as a JSON client request and as a JSON list of commands, and applies the commands.
-pub fn json(data: &[u8]) {
+pub fn fuzz_json(data: &[u8]) {
     let _ = serde_json::from_slice::<Request>(data);
     let Ok(commands) = serde_json::from_slice::<Vec<Command>>(data) else { return };
     let mut replicas = [MetaState::default(), MetaState::default()];
@@ -116,18 +116,19 @@ fn command(input: &mut Input<'_>, state: &MetaState) -> Command {
             state.nodes.keys().enumerate().filter(|(at, _)| mask >> (at % 16) & 1 == 0).map(|(_, id)| *id);
         known.chain((mask & 0x8000 != 0).then_some(NodeId(999))).collect::<BTreeSet<_>>()
     };
-    let name = |input: &mut Input<'_>| ["", "a", "b", "c", "a name with blanks"][input.below(5)].to_owned();
+    let name =
+        |input: &mut Input<'_>| ["", "a", "b", "c", "a name with blanks"][input.read_below(5)].to_owned();
     let volume = |input: &mut Input<'_>| {
         let known: Vec<_> = state.volumes.keys().collect();
-        match input.below(known.len() + 1) {
-            0 => VolumeId(input.number()),
+        match input.read_below(known.len() + 1) {
+            0 => VolumeId(input.read_varint()),
             n => *known[n - 1],
         }
     };
     // Picks the volume's current epoch most of the time, and otherwise an arbitrary one.
     let epoch = |input: &mut Input<'_>, id: VolumeId| match (input.u8() & 3, state.volumes.get(&id)) {
         (1.., Some(volume)) => volume.epoch,
-        _ => VolumeEpoch(input.number()),
+        _ => VolumeEpoch(input.read_varint()),
     };
     let cluster = |input: &mut Input<'_>| match input.u8() & 3 {
         0 => Some(ClusterId(u128::from(input.u8()))),
@@ -136,18 +137,18 @@ fn command(input: &mut Input<'_>, state: &MetaState) -> Command {
     };
     match input.u8() % 11 {
         0 => Command::InitCluster { cluster: ClusterId(u128::from(input.u8())) },
-        1 => Command::JoinMember { id: input.number() & 3, uuid: name(input) },
+        1 => Command::JoinMember { id: input.read_varint() & 3, uuid: name(input) },
         2 => register(u64::from(input.u8() % 16), u16::from(input.u8() % 4), cluster(input)),
         3 => {
-            let geometry = Geometry { pages_per_pg: input.number() };
-            let segments = if input.u8() & 1 == 0 { Segments::Full } else { Segments::FullTail };
+            let geometry = Geometry { pages_per_pg: input.read_varint() };
+            let segments = if input.u8() & 1 == 0 { SegmentLayout::Full } else { SegmentLayout::FullTail };
             Command::CreateVolume { name: name(input), geometry, segments, alive: alive(input) }
         }
         4 => {
             let volume = volume(input);
             let text = name(input);
             let (instance, advertise, http) = (text.clone(), text.clone(), text);
-            let writer = WriterInfo { instance, advertise, http, epoch: VolumeEpoch(input.number()) };
+            let writer = WriterInfo { instance, advertise, http, epoch: VolumeEpoch(input.read_varint()) };
             Command::Acquire { volume, expected: epoch(input, volume), writer }
         }
         5 => {
@@ -157,12 +158,12 @@ fn command(input: &mut Input<'_>, state: &MetaState) -> Command {
         6 => {
             let volume = volume(input);
             let next = state.volumes.get(&volume).map_or(0, |v| v.pgs.len() as u32);
-            let pg = if input.u8() & 3 == 0 { PgId(input.number() as u32) } else { PgId(next) };
+            let pg = if input.u8() & 3 == 0 { PgId(input.read_varint() as u32) } else { PgId(next) };
             Command::AddPg { volume, epoch: epoch(input, volume), pg, alive: alive(input) }
         }
         7 => {
             let volume = volume(input);
-            let pg = PgId(input.number() as u32);
+            let pg = PgId(input.read_varint() as u32);
             Command::MarkCreated {
                 volume,
                 epoch: epoch(input, volume),
@@ -191,11 +192,11 @@ fn replacing(
     let group = state.group((volume, pg)).ok();
     let membership = match (input.u8() & 7, group) {
         (1.., Some(group)) => group.membership,
-        _ => MembershipEpoch(input.number()),
+        _ => MembershipEpoch(input.read_varint()),
     };
     let members: Vec<NodeId> = group.map_or(vec![], |g| g.members.iter().map(|m| m.node).collect());
-    let old = match input.below(members.len() + 1) {
-        0 => NodeId(input.number()),
+    let old = match input.read_below(members.len() + 1) {
+        0 => NodeId(input.read_varint()),
         n => members[n - 1],
     };
     let under_way = group.and_then(|group| group.replacements.first());
@@ -211,15 +212,16 @@ fn replacing(
     }
 }
 
-/// Returns seeds for [`commands`], most of which start by registering enough nodes to create volumes.
+/// Returns seeds for [`fuzz_commands`], most of which start by registering enough nodes to create volumes.
 #[must_use]
 pub fn command_seeds() -> Vec<Vec<u8>> {
-    let mut seeds: Vec<_> = (0..6).map(|n| [&[1], &noise(n + 40, 40 << n)[..]].concat()).collect();
-    seeds.push(noise(50, 300));
+    let mut seeds: Vec<_> =
+        (0..6).map(|n| [&[1], &pseudo_random_bytes(n + 40, 40 << n)[..]].concat()).collect();
+    seeds.push(pseudo_random_bytes(50, 300));
     seeds
 }
 
-/// Returns seeds for [`json`]: command lists and requests in JSON.
+/// Returns seeds for [`fuzz_json`]: command lists and requests in JSON.
 #[must_use]
 pub fn json_seeds() -> Vec<Vec<u8>> {
     let histories = command_seeds().into_iter().map(|program| {

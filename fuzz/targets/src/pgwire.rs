@@ -4,17 +4,17 @@
 //! never decoded.
 
 use bytes::{BufMut, BytesMut};
-use sextant_engine::wire::frontend::{self, Frontend};
+use sextant_engine::wire::frontend::{self, FrontendMessage};
 use sextant_engine::wire::{startup, stream};
 
 const FRAME_BYTES_MAX: usize = 1 << 16;
 
 /// Decodes the input as the bytes of a client connection, starting with the startup packet.
-pub fn stream(data: &[u8]) {
+pub fn fuzz_client_stream(data: &[u8]) {
     let _ = startup::decode(data);
     messages(data);
     let mut buffer = BytesMut::from(data);
-    if let Ok(Some(packet)) = stream::cut_startup(&mut buffer) {
+    if let Ok(Some(packet)) = stream::split_startup_packet(&mut buffer) {
         assert_eq!(packet.len() + 4 + buffer.len(), data.len());
         let _ = startup::decode(&packet);
     }
@@ -24,7 +24,7 @@ pub fn stream(data: &[u8]) {
 fn messages(data: &[u8]) {
     let mut buffer = BytesMut::from(data);
     let mut taken = 0;
-    while let Ok(Some(frame)) = stream::cut_frame(&mut buffer, FRAME_BYTES_MAX) {
+    while let Ok(Some(frame)) = stream::split_frame(&mut buffer, FRAME_BYTES_MAX) {
         taken += 5 + frame.body.len();
         message(frame.tag, &frame.body);
     }
@@ -37,16 +37,16 @@ fn messages(data: &[u8]) {
 
 fn message(tag: u8, body: &[u8]) {
     match frontend::decode(tag, body) {
-        Ok(Frontend::Parse { name, sql, types }) => {
+        Ok(FrontendMessage::Parse { name, sql, types }) => {
             assert_eq!(name.len() + sql.len() + 4 + 4 * types.iter().count(), body.len());
         }
-        Ok(Frontend::Bind(bind)) => {
+        Ok(FrontendMessage::Bind(bind)) => {
             assert_eq!(bind.parameters.iter().count(), bind.parameters.len());
             assert_eq!(bind.parameter_formats.iter().count(), bind.parameter_formats.len());
             assert_eq!(bind.result_formats.iter().count(), bind.result_formats.len());
         }
-        Ok(Frontend::Query(sql)) => assert_eq!(sql.len() + 1, body.len()),
-        Ok(Frontend::CopyData(bytes)) => assert_eq!(bytes, body),
+        Ok(FrontendMessage::Query(sql)) => assert_eq!(sql.len() + 1, body.len()),
+        Ok(FrontendMessage::CopyData(bytes)) => assert_eq!(bytes, body),
         Ok(_) | Err(_) => {}
     }
 }

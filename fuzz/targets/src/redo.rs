@@ -4,20 +4,20 @@
 //! batch; a failed apply leaves the page unchanged; a successful apply has exactly the effect of the record's patches.
 
 use bytes::Bytes;
-use sextant_redo::batch::{BATCH_HEADER, BATCH_MAGIC, BatchRecords, MAX_BATCH, cut_after};
+use sextant_redo::batch::{BATCH_HEADER_SIZE, BATCH_MAGIC, BatchRecords, MAX_BATCH_SIZE, truncate_after};
 use sextant_redo::codec::Reader;
 use sextant_redo::patch::{Patch, Patches};
 use sextant_redo::{
-    ApplyError, Batch, BatchBuilder, BatchHeader, Lsn, Mtr, PAGE_BODY, PAGE_HEADER, PAGE_SIZE, Page, PageId,
-    PgId, Record, RecordLinks, SegmentId, VolumeEpoch, VolumeId, apply, page,
+    ApplyError, Batch, BatchBuilder, BatchHeader, Lsn, Mtr, PAGE_BODY_SIZE, PAGE_HEADER_SIZE, PAGE_SIZE,
+    Page, PageId, PgId, Record, RecordLinks, SegmentId, VolumeEpoch, VolumeId, apply, page,
 };
 
-use crate::input::{Input, noise};
+use crate::input::{Input, pseudo_random_bytes};
 
-const CRC_AT: usize = BATCH_HEADER - 4;
+const CRC_AT: usize = BATCH_HEADER_SIZE - 4;
 
 /// Decodes the input as patches, records and batches, both unchanged and with the batch header and checksum repaired.
-pub fn decode(data: &[u8]) {
+pub fn fuzz_decode(data: &[u8]) {
     for patch in Patches::new(data).flatten() {
         assert_eq!(patch.check(), Ok(()), "a decoded patch stays inside the body");
     }
@@ -49,7 +49,7 @@ fn batch(bytes: &Bytes) {
         batch.records().map(|record| record.expect("checked when the batch was decoded")).collect();
     assert_eq!(records.len(), header.records as usize);
     let mut before = header.prev_pg;
-    let mut end = BATCH_HEADER;
+    let mut end = BATCH_HEADER_SIZE;
     for (range, record) in &records {
         check_record(record);
         assert_eq!(
@@ -62,25 +62,25 @@ fn batch(bytes: &Bytes) {
     assert_eq!((before, end), (header.last, header.total_len()));
     // Try only the first eight truncation points: trying all would take time quadratic in the input size.
     for (n, (_, record)) in records.iter().enumerate().take(8) {
-        let cut = cut_after(&batch, record.links.lsn).expect("a record of the batch");
+        let cut = truncate_after(&batch, record.links.lsn).expect("a record of the batch");
         let cut = Batch::decode(&cut).expect("a cut batch is a batch");
         assert_eq!((cut.header().last, cut.records().count()), (record.links.lsn, n + 1));
     }
 }
 
 fn seal(bytes: &mut [u8]) {
-    let crc = crc32c::crc32c_append(crc32c::crc32c(&bytes[..CRC_AT]), &bytes[BATCH_HEADER..]);
-    bytes[CRC_AT..BATCH_HEADER].copy_from_slice(&crc.to_le_bytes());
+    let crc = crc32c::crc32c_append(crc32c::crc32c(&bytes[..CRC_AT]), &bytes[BATCH_HEADER_SIZE..]);
+    bytes[CRC_AT..BATCH_HEADER_SIZE].copy_from_slice(&crc.to_le_bytes());
 }
 
 /// Returns `data` with a valid batch magic, length and checksum written into it.
 fn sealed(data: &[u8]) -> Option<Bytes> {
-    if data.len() < BATCH_HEADER || data.len() > MAX_BATCH {
+    if data.len() < BATCH_HEADER_SIZE || data.len() > MAX_BATCH_SIZE {
         return None;
     }
     let mut bytes = data.to_vec();
     bytes[0..4].copy_from_slice(&BATCH_MAGIC);
-    bytes[4..8].copy_from_slice(&((data.len() - BATCH_HEADER) as u32).to_le_bytes());
+    bytes[4..8].copy_from_slice(&((data.len() - BATCH_HEADER_SIZE) as u32).to_le_bytes());
     seal(&mut bytes);
     Some(Bytes::from(bytes))
 }
@@ -102,22 +102,22 @@ fn consistent(data: &[u8]) -> Option<Bytes> {
 
 /// Generates a patch from the input. The patch always lies within the page body.
 fn patch<'a>(input: &mut Input<'a>) -> Patch<'a> {
-    let offset = PAGE_HEADER + input.below(PAGE_BODY);
+    let offset = PAGE_HEADER_SIZE + input.read_below(PAGE_BODY_SIZE);
     let room = PAGE_SIZE - offset;
     match input.u8() % 5 {
         0 => {
-            let len = input.below(40).min(room);
-            Patch::Set { offset, bytes: input.bytes(len) }
+            let len = input.read_below(40).min(room);
+            Patch::Set { offset, bytes: input.read_bytes(len) }
         }
         1 => {
-            let source = PAGE_HEADER + input.below(PAGE_BODY);
-            let len = input.below(PAGE_BODY).min(room).min(PAGE_SIZE - source);
+            let source = PAGE_HEADER_SIZE + input.read_below(PAGE_BODY_SIZE);
+            let len = input.read_below(PAGE_BODY_SIZE).min(room).min(PAGE_SIZE - source);
             Patch::Move { offset, source, len }
         }
-        2 => Patch::Fill { offset, len: input.below(PAGE_BODY).min(room), byte: input.u8() },
+        2 => Patch::Fill { offset, len: input.read_below(PAGE_BODY_SIZE).min(room), byte: input.u8() },
         3 => {
-            let len = input.below(PAGE_BODY + 1);
-            Patch::Image { body: input.bytes(len) }
+            let len = input.read_below(PAGE_BODY_SIZE + 1);
+            Patch::Image { body: input.read_bytes(len) }
         }
         _ => Patch::Stamp { offset: offset.min(PAGE_SIZE - 8) },
     }
@@ -125,15 +125,15 @@ fn patch<'a>(input: &mut Input<'a>) -> Patch<'a> {
 
 /// Generates a valid batch from the input, using the writer's batch builder.
 fn write(input: &mut Input<'_>) -> Bytes {
-    let segment = SegmentId { volume: VolumeId(input.number()), pg: PgId(u32::from(input.u16())) };
-    let mut builder = BatchBuilder::new(segment, VolumeEpoch(input.number()));
+    let segment = SegmentId { volume: VolumeId(input.read_varint()), pg: PgId(u32::from(input.u16())) };
+    let mut builder = BatchBuilder::new(segment, VolumeEpoch(input.read_varint()));
     let mut mtr = Mtr::new();
-    let mut last = Lsn(input.number() >> 1);
+    let mut last = Lsn(input.read_varint() >> 1);
     let mut lsn = last.advance(1 + u64::from(input.u16()));
-    for _ in 0..1 + input.below(6) {
+    for _ in 0..1 + input.read_below(6) {
         mtr.clear();
-        let at = mtr.add_page(PageId(input.number()), Lsn(input.number().min(lsn.0 - 1)));
-        for _ in 0..input.below(4) {
+        let at = mtr.add_page(PageId(input.read_varint()), Lsn(input.read_varint().min(lsn.0 - 1)));
+        for _ in 0..input.read_below(4) {
             mtr.patch(at, patch(input));
         }
         let links = RecordLinks { lsn, prev_volume: last, prev_pg: last, is_cpl: input.u8() & 1 == 1 };
@@ -143,29 +143,29 @@ fn write(input: &mut Input<'_>) -> Bytes {
     builder.seal(last, Lsn::ZERO).1
 }
 
-/// Returns seeds for [`decode`]: valid batches, and the inputs that generate them.
+/// Returns seeds for [`fuzz_decode`]: valid batches, and the inputs that generate them.
 #[must_use]
 pub fn decode_seeds() -> Vec<Vec<u8>> {
-    let programs = (0..6).map(|n| noise(n, 24 << n)).collect::<Vec<_>>();
+    let programs = (0..6).map(|n| pseudo_random_bytes(n, 24 << n)).collect::<Vec<_>>();
     let batches = programs.iter().map(|program| write(&mut Input::new(program)).to_vec());
     batches.chain(programs.clone()).collect()
 }
 
 /// Builds a record from the input, applies it to a page, and checks the result.
-pub fn apply_record(data: &[u8]) {
+pub fn fuzz_apply_record(data: &[u8]) {
     let mut input = Input::new(data);
     let mut target = Page::zero();
-    for (at, byte) in target.0[PAGE_HEADER..].iter_mut().enumerate() {
+    for (at, byte) in target.0[PAGE_HEADER_SIZE..].iter_mut().enumerate() {
         *byte = (at * 31) as u8;
     }
-    let (page_lsn, lsn) = (Lsn(input.number()), Lsn(input.number()));
+    let (page_lsn, lsn) = (Lsn(input.read_varint()), Lsn(input.read_varint()));
     let follows = input.u8() & 3 != 0;
-    let prev_page = if follows { page_lsn } else { Lsn(input.number()) };
-    page::stamp(&mut target.0, PageId(5), page_lsn);
+    let prev_page = if follows { page_lsn } else { Lsn(input.read_varint()) };
+    page::set_lsn_and_id(&mut target.0, PageId(5), page_lsn);
     let mut made = Vec::new();
     let is_raw = input.u8() & 1 == 0;
     let patches = if is_raw {
-        input.remainder()
+        input.read_remaining()
     } else {
         while !input.is_empty() {
             patch(&mut input).encode(&mut made);
@@ -197,18 +197,20 @@ fn naive(record: &Record<'_>, before: &Page) -> Page {
             Patch::Set { offset, bytes } => (offset, bytes.to_vec()),
             Patch::Move { offset, source, len } => (offset, bytes[source..source + len].to_vec()),
             Patch::Fill { offset, len, byte } => (offset, vec![byte; len]),
-            Patch::Image { body } => (PAGE_HEADER, [body, &vec![0; PAGE_BODY - body.len()]].concat()),
+            Patch::Image { body } => {
+                (PAGE_HEADER_SIZE, [body, &vec![0; PAGE_BODY_SIZE - body.len()]].concat())
+            }
             Patch::Stamp { offset } => (offset, record.links.lsn.0.to_le_bytes().to_vec()),
         };
         bytes[at..at + new.len()].copy_from_slice(&new);
     }
     let mut after = before.clone();
     after.0.copy_from_slice(&bytes);
-    page::stamp(&mut after.0, record.page, record.links.lsn);
+    page::set_lsn_and_id(&mut after.0, record.page, record.links.lsn);
     after
 }
 
-/// Returns seeds for [`apply_record`]: one encoded patch of each kind, and inputs that generate patches.
+/// Returns seeds for [`fuzz_apply_record`]: one encoded patch of each kind, and inputs that generate patches.
 #[must_use]
 pub fn apply_seeds() -> Vec<Vec<u8>> {
     let head = [10, 20, 1];
@@ -225,6 +227,6 @@ pub fn apply_seeds() -> Vec<Vec<u8>> {
         patch.encode(&mut seed);
         seeds.push(seed);
     }
-    seeds.extend((0..4).map(|n| [&head[..], &[1], &noise(n, 40 << n)].concat()));
+    seeds.extend((0..4).map(|n| [&head[..], &[1], &pseudo_random_bytes(n, 40 << n)].concat()));
     seeds
 }

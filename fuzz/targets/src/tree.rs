@@ -12,12 +12,12 @@ use sextant_pages::space;
 use sextant_redo::PAGE_SIZE;
 use sextant_volume::memory::MemoryStore;
 
-use crate::input::{Input, noise};
+use crate::input::{Input, pseudo_random_bytes};
 
 type Model = BTreeMap<Vec<u8>, Vec<u8>>;
 
 /// Runs puts, removes and lookups generated from the input against both the tree and a map.
-pub fn against_a_map(data: &[u8]) {
+pub fn fuzz_against_map(data: &[u8]) {
     let runtime = tokio::runtime::Builder::new_current_thread().enable_time().build().expect("a runtime");
     runtime.block_on(run(data));
 }
@@ -56,16 +56,16 @@ fn key(input: &mut Input<'_>) -> Vec<u8> {
     match input.u8() % 4 {
         0 => u32::from(input.u16() % 600).to_be_bytes().to_vec(),
         1 => [&[b'a'; 40][..], &[input.u8()]].concat(),
-        2 => vec![input.u8() % 4; input.below(1500)],
+        2 => vec![input.u8() % 4; input.read_below(1500)],
         _ => {
-            let len = input.below(40);
-            input.bytes(len).to_vec()
+            let len = input.read_below(40);
+            input.read_bytes(len).to_vec()
         }
     }
 }
 
 fn value(input: &mut Input<'_>, max: usize) -> Vec<u8> {
-    let (len, byte) = (input.below(1000).min(max), input.u8());
+    let (len, byte) = (input.read_below(1000).min(max), input.u8());
     (0..len).map(|at| byte ^ (at as u8 & 3)).collect()
 }
 
@@ -113,8 +113,8 @@ async fn scan(pool: &Arc<BufferPool>, tree: Tree, direction: Direction) -> Vec<(
     }
 }
 
-/// Returns pseudo-random seeds for [`against_a_map`].
+/// Returns pseudo-random seeds for [`fuzz_against_map`].
 #[must_use]
 pub fn seeds() -> Vec<Vec<u8>> {
-    (0..6).map(|n| noise(n + 60, 100 << n)).collect()
+    (0..6).map(|n| pseudo_random_bytes(n + 60, 100 << n)).collect()
 }

@@ -100,7 +100,7 @@ impl ArchiveError {
 
     /// Whether the error is caused by a missing or wrong archive key.
     #[must_use]
-    pub fn is_locked(&self) -> bool {
+    pub fn is_key_error(&self) -> bool {
         matches!(self, ArchiveError::NoKey { .. } | ArchiveError::WrongKey { .. })
     }
 }

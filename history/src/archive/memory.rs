@@ -85,7 +85,7 @@ impl MemoryArchive {
     }
 
     /// Modifies a stored object in place, to simulate corruption, truncation or replacement.
-    pub fn spoil(&self, object: &str, how: impl FnOnce(&mut Vec<u8>)) {
+    pub fn corrupt(&self, object: &str, how: impl FnOnce(&mut Vec<u8>)) {
         if let Some(object) = self.objects.borrow_mut().get_mut(object) {
             let mut bytes = object.bytes.to_vec();
             how(&mut bytes);

@@ -29,7 +29,7 @@ use sextant_redo::{ClusterId, VolumeId};
 
 use crate::name::volume_folder;
 
-pub use encrypted::{ArchiveKey, EncryptedArchive, change_key};
+pub use encrypted::{ArchiveKey, EncryptedArchive, rotate_key};
 pub use error::ArchiveError;
 pub use memory::{Fault, MemoryArchive, Operation};
 pub use probe::probe;
@@ -112,7 +112,7 @@ static KEYS: OnceLock<Arc<[ArchiveKey]>> = OnceLock::new();
 
 /// Sets the archive keys for this process. The first key wraps the keys of new volumes; every key is tried for unwrapping. A
 /// process belongs to one cluster, so the keys are global, and only the first call has an effect.
-pub fn use_keys(keys: Vec<ArchiveKey>) {
+pub fn set_keys(keys: Vec<ArchiveKey>) {
     let _ = KEYS.set(keys.into());
 }
 
@@ -146,3 +146,7 @@ pub const PART: usize = 8 * 1024 * 1024;
 pub use self::create_uniquely_named as create_own;
 #[deprecated(since = "0.3.0", note = "renamed to `probe`")]
 pub use self::probe as ask;
+#[deprecated(since = "0.3.0", note = "renamed to `rotate_key`")]
+pub use self::rotate_key as change_key;
+#[deprecated(since = "0.3.0", note = "renamed to `set_keys`")]
+pub use self::set_keys as use_keys;

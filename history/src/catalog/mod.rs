@@ -8,9 +8,9 @@ use futures_util::{StreamExt, stream};
 use sextant_redo::{ClusterId, VolumeId};
 
 use crate::archive::{Archive, ArchiveError, MAX_CONCURRENT_REQUESTS};
-use crate::list::{DocumentError, Names, VolumeDescription, VolumeNameRecord, newest_in};
+use crate::list::{DocumentError, VolumeDescription, VolumeNameHistory, VolumeNameRecord, read_newest_in};
 use crate::name::{parse_hex_u64, volume_folder};
-use crate::survey::volumes;
+use crate::survey::list_volumes;
 
 /// Substrings of the names that a volume is renamed to when another volume replaces it.
 const SET_ASIDE: [&str; 2] = [".before-rewind-", ".before-follow-"];
@@ -34,14 +34,14 @@ impl Entry {
     }
 
     /// Returns each of the volume's names with the time at which it was replaced, or `None` for the most recent name.
-    pub fn periods(&self) -> impl Iterator<Item = (&VolumeNameRecord, Option<u64>)> {
+    pub fn name_periods(&self) -> impl Iterator<Item = (&VolumeNameRecord, Option<u64>)> {
         self.names.iter().zip(self.names.iter().skip(1).map(|next| Some(next.since)).chain([None]))
     }
 }
 
 /// The reason why a name does not resolve to exactly one volume.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub enum Unresolved<'c> {
+pub enum ResolveError<'c> {
     /// No volume ever had the name.
     Unknown,
     /// The name could refer to any of these volumes.
@@ -60,14 +60,14 @@ pub struct Catalog {
 impl Catalog {
     /// Reads the volumes of one cluster, or of all clusters if `cluster` is `None`.
     pub async fn read(archive: &dyn Archive, cluster: Option<ClusterId>) -> Result<Catalog, DocumentError> {
-        let mut all = volumes(archive).await?;
+        let mut all = list_volumes(archive).await?;
         all.retain(|of| cluster.is_none_or(|cluster| cluster == of.0));
         let mut entries =
             stream::iter(all).map(|of| read_entry(archive, of)).buffered(MAX_CONCURRENT_REQUESTS);
         let mut catalog = Catalog::default();
         while let Some(entry) = entries.next().await {
             match entry {
-                Err(DocumentError::Archive(error)) if error.is_locked() => catalog.locked = Some(error),
+                Err(DocumentError::Archive(error)) if error.is_key_error() => catalog.locked = Some(error),
                 entry => catalog.volumes.extend(entry?),
             }
         }
@@ -82,7 +82,7 @@ impl Catalog {
 
     /// Returns the volume that had the name `text` at time `at` (Unix time in microseconds; `None` means now). If no volume ever
     /// had that name, `text` is parsed as a volume ID.
-    pub fn resolve(&self, text: &str, at: Option<u64>) -> Result<&Entry, Unresolved<'_>> {
+    pub fn resolve(&self, text: &str, at: Option<u64>) -> Result<&Entry, ResolveError<'_>> {
         let had_name = |entry: &&Entry| entry.names.iter().any(|naming| naming.name == text);
         let holders: Vec<&Entry> = self.volumes.iter().filter(had_name).collect();
         if holders.is_empty() {
@@ -90,13 +90,14 @@ impl Catalog {
             return single(found.collect());
         }
         if holders.iter().map(|entry| entry.of.0).collect::<BTreeSet<_>>().len() > 1 {
-            return Err(Unresolved::Ambiguous(holders));
+            return Err(ResolveError::Ambiguous(holders));
         }
         // The name of a replaced volume always refers to that volume, even at times when it still had its original name, so ignore
         // the time.
         let at = at.filter(|_| !SET_ASIDE.iter().any(|part| text.contains(part))).unwrap_or(u64::MAX);
         let periods = || {
-            let all = holders.iter().flat_map(|entry| entry.periods().map(move |period| (*entry, period)));
+            let all =
+                holders.iter().flat_map(|entry| entry.name_periods().map(move |period| (*entry, period)));
             all.filter(|(_, (naming, _))| naming.name == text)
         };
         let covering = || {
@@ -112,7 +113,7 @@ impl Catalog {
         }
         match periods().min_by_key(|(_, (naming, _))| naming.since) {
             Some((first, (naming, _))) if at < naming.since => Ok(first),
-            _ if covering().next().is_none() => Err(Unresolved::Ambiguous(holders.clone())),
+            _ if covering().next().is_none() => Err(ResolveError::Ambiguous(holders.clone())),
             _ => single(covering().map(|(entry, _)| entry).collect()),
         }
     }
@@ -124,13 +125,13 @@ impl Catalog {
         live: (ClusterId, VolumeId),
         name: &str,
         at: u64,
-    ) -> Result<Option<&Entry>, Unresolved<'_>> {
+    ) -> Result<Option<&Entry>, ResolveError<'_>> {
         let Some(own) = self.get(live).filter(|own| own.name() == name) else { return Ok(self.get(live)) };
         match self.resolve(name, Some(at)) {
             Ok(then) if self.root(then) == self.root(own) => Ok(Some(then)),
-            Err(Unresolved::Ambiguous(mut candidates)) => {
+            Err(ResolveError::Ambiguous(mut candidates)) => {
                 candidates.retain(|candidate| self.root(candidate) == self.root(own));
-                if candidates.len() > 1 { Err(Unresolved::Ambiguous(candidates)) } else { Ok(Some(own)) }
+                if candidates.len() > 1 { Err(ResolveError::Ambiguous(candidates)) } else { Ok(Some(own)) }
             }
             _ => Ok(Some(own)),
         }
@@ -145,11 +146,11 @@ impl Catalog {
     }
 }
 
-fn single(found: Vec<&Entry>) -> Result<&Entry, Unresolved<'_>> {
+fn single(found: Vec<&Entry>) -> Result<&Entry, ResolveError<'_>> {
     match found[..] {
-        [] => Err(Unresolved::Unknown),
+        [] => Err(ResolveError::Unknown),
         [entry] => Ok(entry),
-        _ => Err(Unresolved::Ambiguous(found)),
+        _ => Err(ResolveError::Ambiguous(found)),
     }
 }
 
@@ -165,8 +166,10 @@ pub async fn read_entry(
     of: (ClusterId, VolumeId),
 ) -> Result<Option<Entry>, DocumentError> {
     let folder = archive.list(&volume_folder(of.0, of.1)).await?.objects;
-    let Some(about) = newest_in::<VolumeDescription>(archive, &of, &folder).await? else { return Ok(None) };
-    let names = newest_in::<Names>(archive, &of, &folder).await?;
+    let Some(about) = read_newest_in::<VolumeDescription>(archive, &of, &folder).await? else {
+        return Ok(None);
+    };
+    let names = read_newest_in::<VolumeNameHistory>(archive, &of, &folder).await?;
     let names =
         names.map_or_else(|| vec![VolumeNameRecord::undated(&about.document)], |names| names.document.names);
     Ok(Some(Entry { of, about: about.document, names }))

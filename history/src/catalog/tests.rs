@@ -1,10 +1,10 @@
 //! Tests name resolution across rewinds, dropped volumes, and archives written by older builds.
 
-use sextant_redo::{Copying, Geometry, Lsn, Origin, Segments, VolumeEpoch};
+use sextant_redo::{BranchCopyMode, Geometry, Lsn, Origin, SegmentLayout, VolumeEpoch};
 
 use super::*;
 use crate::archive::MemoryArchive;
-use crate::list::{ABOUT_FORMAT, DescriptionTimestamp, describe, publish};
+use crate::list::{DESCRIPTION_FORMAT, DescriptionTimestamp, publish, publish_description};
 use crate::testing::block_on;
 
 const CLUSTER: ClusterId = ClusterId(9);
@@ -16,24 +16,31 @@ fn about(name: &str, origin: Option<u64>) -> VolumeDescription {
         cluster: CLUSTER,
         volume: VolumeId(volume),
         lsn: Lsn(5),
-        copying: Copying::All,
+        copying: BranchCopyMode::All,
     });
-    let (geometry, segments) = (Geometry::DEFAULT, Segments::Full);
-    VolumeDescription { format: ABOUT_FORMAT, name: name.into(), geometry, segments, window_h: 24, origin }
+    let (geometry, segments) = (Geometry::DEFAULT, SegmentLayout::Full);
+    VolumeDescription {
+        format: DESCRIPTION_FORMAT,
+        name: name.into(),
+        geometry,
+        segments,
+        window_h: 24,
+        origin,
+    }
 }
 
 /// Records the volume's description at time `micros`, which also serves as its epoch.
 fn see(archive: &MemoryArchive, volume: u64, about: &VolumeDescription, micros: u64, is_new_name: bool) {
     let sighting = DescriptionTimestamp { micros, epoch: VolumeEpoch(micros), is_new_name };
-    block_on(describe(archive, (CLUSTER, VolumeId(volume)), about, sighting)).expect("recorded");
+    block_on(publish_description(archive, (CLUSTER, VolumeId(volume)), about, sighting)).expect("recorded");
 }
 
 /// Resolves a name to a volume ID, or returns the candidate IDs as the error.
 fn resolve(archive: &MemoryArchive, text: &str, at: Option<u64>) -> Result<u64, Vec<u64>> {
     match block_on(Catalog::read(archive, None)).expect("readable").resolve(text, at) {
         Ok(entry) => Ok(entry.of.1.0),
-        Err(Unresolved::Unknown) => Err(Vec::new()),
-        Err(Unresolved::Ambiguous(all)) => Err(all.iter().map(|entry| entry.of.1.0).collect()),
+        Err(ResolveError::Unknown) => Err(Vec::new()),
+        Err(ResolveError::Ambiguous(all)) => Err(all.iter().map(|entry| entry.of.1.0).collect()),
     }
 }
 

@@ -44,7 +44,7 @@ impl From<RunError> for FoldError {
 /// The next action that the caller of [`Fold::step`] must perform.
 #[derive(Debug)]
 pub enum Step {
-    /// Read this byte range and pass it to [`Fold::give`].
+    /// Read this byte range and pass it to [`Fold::supply_input`].
     Read(ReadRequest),
     /// Store the next bytes of the new run: [`PART`] bytes, or fewer at the end.
     Write(Bytes),
@@ -85,7 +85,7 @@ impl Fold {
             merge: Merge::new(runs),
             writer: None,
             finished: None,
-            times: SealTimes::above(id.to),
+            times: SealTimes::starting_after(id.to),
         })
     }
 
@@ -105,9 +105,9 @@ impl Fold {
     pub fn step(&mut self) -> Result<Step, FoldError> {
         loop {
             if let Some(writer) = &mut self.writer
-                && (writer.ready() >= PART || (self.finished.is_some() && writer.ready() > 0))
+                && (writer.ready_bytes() >= PART || (self.finished.is_some() && writer.ready_bytes() > 0))
             {
-                return Ok(Step::Write(writer.take(PART)));
+                return Ok(Step::Write(writer.take_output(PART)));
             }
             if let Some(finished) = self.finished {
                 return Ok(Step::Done(finished));
@@ -116,8 +116,8 @@ impl Fold {
                 MergeStep::Read(wanted) => return Ok(Step::Read(wanted)),
                 MergeStep::Entry(entry) => self.writer()?.push(&entry)?,
                 MergeStep::End => {
-                    let seconds = self.merge.seconds();
-                    let times = std::mem::replace(&mut self.times, SealTimes::above(self.id.to));
+                    let seconds = self.merge.time_table();
+                    let times = std::mem::replace(&mut self.times, SealTimes::starting_after(self.id.to));
                     let writer = self.writer()?;
                     let finished = writer.finish(seconds)?;
                     self.finished = Some(writer.add_times(finished, &times));
@@ -127,9 +127,9 @@ impl Fold {
     }
 
     /// Supplies the bytes that a [`Step::Read`] requested.
-    pub fn give(&mut self, run: usize, bytes: &Bytes) -> Result<(), FoldError> {
+    pub fn supply_input(&mut self, run: usize, bytes: &Bytes) -> Result<(), FoldError> {
         // Headers arrive newest run first, and the newest non-empty sweep range shows how far the sweep has progressed.
-        if let Some(header) = self.merge.give(run, bytes)?
+        if let Some(header) = self.merge.supply_input(run, bytes)?
             && self.sweep.is_empty()
         {
             self.sweep = header.sweep;

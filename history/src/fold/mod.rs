@@ -27,7 +27,7 @@ pub async fn fold(
     random: u64,
 ) -> Result<RunInfo, FoldError> {
     let mut parts = Vec::with_capacity(runs.len());
-    let mut times = SealTimes::above(runs.first().map_or(Lsn::ZERO, |first| first.from));
+    let mut times = SealTimes::starting_after(runs.first().map_or(Lsn::ZERO, |first| first.from));
     for run @ RunInfo { object, from, to, bytes, .. } in runs {
         let id = RunId { group, from: *from, to: *to };
         parts.push(Run::open(archive, &group.object(object), id, *bytes).await?);
@@ -64,7 +64,7 @@ async fn drive_fold(
         match fold.step()? {
             Step::Read(ReadRequest { run, object, range }) => {
                 let bytes = archive.read(&object, range).await.map_err(ReadError::from)?;
-                fold.give(run, &bytes)?;
+                fold.supply_input(run, &bytes)?;
             }
             Step::Write(bytes) => {
                 debug_assert!(bytes.len() <= PART);

@@ -10,11 +10,11 @@ use crate::testing::{Random, Volume, block_on, group};
 fn archive_run(archive: &MemoryArchive, volume: &Volume, runs: &mut Vec<RunInfo>) {
     let (from, to) = (runs.last().map_or(Lsn::ZERO, |run| run.to), volume.last(Lsn::MAX));
     let mut builder = RunBuilder::new(group(), from);
-    volume.batches.iter().for_each(|batch| builder.batch(batch, to, &Truncations::default()));
+    volume.batches.iter().for_each(|batch| builder.add_batch(batch, to, &Truncations::default()));
     for page in volume.pages().step_by(3) {
-        builder.image(&volume.page(page, to), to).expect("new enough");
+        builder.add_image(&volume.page(page, to), to).expect("new enough");
     }
-    builder.second(to.0 as u32 / 5_000 + 1, to);
+    builder.add_second(to.0 as u32 / 5_000 + 1, to);
     let sweep = PageId(runs.len() as u64)..PageId(runs.len() as u64 + 1);
     let (finished, bytes) = builder.finish(to, sweep).expect("whole");
     let info = finished.info(1, runs.len() as u64);
@@ -29,7 +29,7 @@ fn open(archive: &MemoryArchive, info: &RunInfo) -> Run {
 
 fn entries(archive: &MemoryArchive, info: &RunInfo) -> Vec<Entry> {
     let run = open(archive, info);
-    block_on(run.entries(archive, 0..run.chunks())).expect("whole")
+    block_on(run.read_entries(archive, 0..run.chunk_count())).expect("whole")
 }
 
 #[test]
@@ -51,7 +51,7 @@ fn a_folded_run_has_all_that_its_parts_had() {
     assert_eq!((folded.from, folded.to, folded.folds), (Lsn::ZERO, runs[6].to, 1));
     assert_eq!(folded.seconds, runs[0].seconds.zip(runs[6].seconds).map(|(a, b)| [a[0], b[1]]));
     let object = group().object(&folded.object);
-    let header = block_on(archive.read(&object, 0..crate::run::RUN_HEADER as u64)).expect("there");
+    let header = block_on(archive.read(&object, 0..crate::run::RUN_HEADER_SIZE as u64)).expect("there");
     let sweep = crate::run::RunHeader::decode(&header).expect("whole").sweep;
     assert_eq!(sweep, PageId(6)..PageId(7));
 }
@@ -90,7 +90,7 @@ fn what_does_not_fit_together_is_not_folded() {
     );
     archive.set_faults(|_| None);
 
-    archive.spoil(&group().object(&runs[1].object), |bytes| bytes[80] ^= 1);
+    archive.corrupt(&group().object(&runs[1].object), |bytes| bytes[80] ^= 1);
     let damaged = block_on(fold(&archive, group(), &runs, 9, 9)).expect_err("damaged").to_string();
     assert!(damaged.contains(&runs[1].object), "{damaged}");
     assert_eq!(archive.names().len(), 3, "nothing half-made stays");
@@ -109,6 +109,6 @@ fn a_fold_may_run_on_another_thread() {
         panic!("it has nothing yet")
     };
     assert!(range.start == 0 && object.ends_with(&runs[0].object));
-    let cut = fold.give(0, &Bytes::new()).expect_err("too few bytes");
+    let cut = fold.supply_input(0, &Bytes::new()).expect_err("too few bytes");
     assert!(cut.to_string().contains(&object), "{cut}");
 }

@@ -1,25 +1,25 @@
 //! The volume description stored in the archive, which allows a restore after the volume's cluster is gone.
 
 use serde::{Deserialize, Serialize};
-use sextant_redo::{Geometry, Origin, Segments};
+use sextant_redo::{Geometry, Origin, SegmentLayout};
 
 use super::document::{self, DocumentFault};
 
 /// The format version of [`VolumeDescription`] that this build writes, and the only one that it reads.
-pub const ABOUT_FORMAT: u32 = 1;
+pub const DESCRIPTION_FORMAT: u32 = 1;
 
 /// The archived description of a volume: its name, layout, retention window and origin.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct VolumeDescription {
-    /// The format version, [`ABOUT_FORMAT`].
+    /// The format version, [`DESCRIPTION_FORMAT`].
     pub format: u32,
     pub name: String,
     /// How the volume's pages are distributed over protection groups.
     pub geometry: Geometry,
     /// Whether all segments of a group are full segments, or some store only the log.
-    #[serde(default, skip_serializing_if = "Segments::is_full")]
-    pub segments: Segments,
+    #[serde(default, skip_serializing_if = "SegmentLayout::is_full")]
+    pub segments: SegmentLayout,
     /// The point-in-time recovery window in hours, within which every second can be restored.
     pub window_h: u32,
     /// The volume and LSN that this volume was branched from, if it is a branch.
@@ -35,13 +35,13 @@ impl VolumeDescription {
 
     /// Parses a stored description.
     pub fn decode(bytes: &[u8]) -> Result<VolumeDescription, DocumentFault> {
-        document::decode(bytes, ABOUT_FORMAT)
+        document::decode(bytes, DESCRIPTION_FORMAT)
     }
 }
 
 #[cfg(test)]
 mod tests {
-    use sextant_redo::{ClusterId, Copying, Lsn, VolumeId};
+    use sextant_redo::{BranchCopyMode, ClusterId, Lsn, VolumeId};
 
     use super::*;
 
@@ -52,12 +52,18 @@ mod tests {
             cluster: ClusterId(0xfeed),
             volume: VolumeId(3),
             lsn: Lsn(u64::MAX - 1),
-            copying: Copying::All,
+            copying: BranchCopyMode::All,
         };
         for origin in [None, Some(origin)] {
-            let (name, geometry, segments) = ("main".to_owned(), Geometry::DEFAULT, Segments::FullTail);
-            let about =
-                VolumeDescription { format: ABOUT_FORMAT, name, geometry, segments, window_h: 840, origin };
+            let (name, geometry, segments) = ("main".to_owned(), Geometry::DEFAULT, SegmentLayout::FullTail);
+            let about = VolumeDescription {
+                format: DESCRIPTION_FORMAT,
+                name,
+                geometry,
+                segments,
+                window_h: 840,
+                origin,
+            };
             let bytes = about.encode().expect("it has fields");
             assert_eq!(VolumeDescription::decode(&bytes), Ok(about));
             for at in 0..bytes.len() {

@@ -18,16 +18,16 @@ mod wrapped_key;
 use serde::{Deserialize, Serialize};
 use sextant_redo::{Lsn, NodeId, PageId};
 
-pub use about::{ABOUT_FORMAT, VolumeDescription};
+pub use about::{DESCRIPTION_FORMAT, VolumeDescription};
 pub use document::DocumentFault;
-pub use names::{DescriptionTimestamp, Names, VolumeNameRecord, describe};
+pub use names::{DescriptionTimestamp, VolumeNameHistory, VolumeNameRecord, publish_description};
 pub(crate) use publish::read;
-pub use publish::{DocumentError, Newest, Numbered, newest, newest_in, publish};
+pub use publish::{DocumentError, NewestVersion, VersionedDocument, publish, read_newest, read_newest_in};
 pub use wrapped_key::WrappedKey;
 
 use crate::name::ObjectName;
 
-/// The format version of [`List`] that this build writes, and the only one that it reads.
+/// The format version of [`RunList`] that this build writes, and the only one that it reads.
 pub const LIST_FORMAT: u32 = 1;
 
 /// The entry for one run in a run list.
@@ -63,7 +63,7 @@ impl RunInfo {
 
     /// Whether the run may contain records up to `point`, or images of a sweep that was complete by then.
     #[must_use]
-    pub fn serves(&self, point: Lsn) -> bool {
+    pub fn is_needed_at(&self, point: Lsn) -> bool {
         // A run that starts at `point` is irrelevant to it, unless an image-only run was merged into it.
         self.from < point || self.to <= point || (self.from == point && self.folds > 0)
     }
@@ -85,13 +85,13 @@ pub struct Sweep {
 impl Sweep {
     /// Whether every page as of `point` can be reconstructed from this sweep's images and later records.
     #[must_use]
-    pub fn complete_at(&self, point: Lsn) -> bool {
+    pub fn is_complete_at(&self, point: Lsn) -> bool {
         self.to.max(self.highest) <= point
     }
 
     /// Whether the run may contain images of this sweep, or records logged since the sweep started.
     #[must_use]
-    pub fn reaches(&self, run: &RunInfo) -> bool {
+    pub fn overlaps_run(&self, run: &RunInfo) -> bool {
         // A run that ends where the sweep starts is not part of it, unless it is an image-only run or has one merged into it.
         run.to > self.from || (run.to == self.from && (run.from == run.to || run.folds > 0))
     }
@@ -112,7 +112,7 @@ pub struct SweepProgress {
 /// The manifest of one protection group's archive: its runs, its sweeps, and the LSN up to which it is archived.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub struct List {
+pub struct RunList {
     /// The format version, [`LIST_FORMAT`].
     pub format: u32,
     /// The archiving node (keeper) that wrote this list.
@@ -135,13 +135,13 @@ pub struct List {
     pub sweeping: Option<SweepProgress>,
 }
 
-impl List {
+impl RunList {
     /// Returns the list of a group that has no runs yet, and whose first run will start at `from`.
     #[must_use]
-    pub fn empty(keeper: NodeId, from: Lsn) -> List {
+    pub fn empty(keeper: NodeId, from: Lsn) -> RunList {
         let (runs, sweeps) = (Vec::new(), Vec::new());
         let (whole, floor, sweeping) = (None, None, None);
-        List { format: LIST_FORMAT, keeper, archived: from, whole, floor, runs, sweeps, sweeping }
+        RunList { format: LIST_FORMAT, keeper, archived: from, whole, floor, runs, sweeps, sweeping }
     }
 
     /// Validates and serializes the list, so that a list that `decode` would reject is never written.
@@ -151,8 +151,8 @@ impl List {
     }
 
     /// Parses and validates a stored list.
-    pub fn decode(bytes: &[u8]) -> Result<List, DocumentFault> {
-        let list: List = document::decode(bytes, LIST_FORMAT)?;
+    pub fn decode(bytes: &[u8]) -> Result<RunList, DocumentFault> {
+        let list: RunList = document::decode(bytes, LIST_FORMAT)?;
         list.check().map(|()| list)
     }
 
@@ -188,12 +188,12 @@ impl List {
     /// Returns the newest sweep that is complete at `point`.
     #[must_use]
     pub fn sweep_at(&self, point: Lsn) -> Option<&Sweep> {
-        self.sweeps.iter().rev().find(|sweep| sweep.complete_at(point))
+        self.sweeps.iter().rev().find(|sweep| sweep.is_complete_at(point))
     }
 
     /// Returns the LSN from which the archived log is contiguous up to the last archived record.
     #[must_use]
-    pub fn joined_from(&self) -> Lsn {
+    pub fn contiguous_from(&self) -> Lsn {
         let mut begin = self.archived;
         for run in self.runs.iter().rev() {
             if run.to < begin {
@@ -207,7 +207,7 @@ impl List {
     /// Returns the lowest LSN after the last gap at which all pages can be reconstructed, or `None` if there is no such LSN yet.
     #[must_use]
     pub fn complete_from(&self) -> Option<Lsn> {
-        let begin = self.joined_from();
+        let begin = self.contiguous_from();
         if begin == Lsn::ZERO {
             return Some(begin);
         }
@@ -228,7 +228,7 @@ impl List {
     pub fn replace_lost(&mut self, lost: &RunInfo, rebuilt: Vec<RunInfo>) {
         let Some(at) = self.runs.iter().position(|run| run == lost) else { return };
         self.runs.splice(at..=at, rebuilt);
-        self.sweeps.retain(|sweep| !(sweep.reaches(lost) && lost.serves(sweep.to)));
+        self.sweeps.retain(|sweep| !(sweep.overlaps_run(lost) && lost.is_needed_at(sweep.to)));
         self.sweeping = self.sweeping.filter(|sweeping| sweeping.from > lost.to);
     }
 
@@ -251,10 +251,20 @@ impl List {
 }
 
 // Names that release 0.2.0 exported.
+#[deprecated(since = "0.3.0", note = "renamed to `DESCRIPTION_FORMAT`")]
+pub use self::DESCRIPTION_FORMAT as ABOUT_FORMAT;
+#[deprecated(since = "0.3.0", note = "renamed to `NewestVersion`")]
+pub use self::NewestVersion as Newest;
+#[deprecated(since = "0.3.0", note = "renamed to `RunList`")]
+pub use self::RunList as List;
 #[deprecated(since = "0.3.0", note = "renamed to `SweepProgress`")]
 pub use self::SweepProgress as Sweeping;
+#[deprecated(since = "0.3.0", note = "renamed to `VersionedDocument`")]
+pub use self::VersionedDocument as Numbered;
 #[deprecated(since = "0.3.0", note = "renamed to `VolumeDescription`")]
 pub use self::VolumeDescription as About;
+#[deprecated(since = "0.3.0", note = "renamed to `read_newest`")]
+pub use self::read_newest as newest;
 
 #[cfg(test)]
 mod tests {
@@ -266,8 +276,8 @@ mod tests {
         RunInfo { object, from, to, seconds: None, bytes: 100, folds: 0 }
     }
 
-    fn list(runs: &[(u64, u64)]) -> List {
-        let mut list = List::empty(NodeId(3), Lsn::ZERO);
+    fn list(runs: &[(u64, u64)]) -> RunList {
+        let mut list = RunList::empty(NodeId(3), Lsn::ZERO);
         runs.iter().for_each(|(from, to)| list.push(run(*from, *to)));
         list
     }
@@ -278,11 +288,11 @@ mod tests {
         list.sweeps.push(Sweep { from: Lsn(10), to: Lsn(30), highest: Lsn(29) });
         list.sweeping = Some(SweepProgress { from: Lsn(40), next: PageId(7), highest: Lsn(45) });
         let bytes = list.encode().expect("it is in order");
-        assert_eq!(List::decode(&bytes).as_ref(), Ok(&list));
+        assert_eq!(RunList::decode(&bytes).as_ref(), Ok(&list));
         for at in 0..bytes.len() {
             let mut bad = bytes.clone();
             bad[at] ^= 1;
-            assert!(List::decode(&bad).is_err(), "byte {at}");
+            assert!(RunList::decode(&bad).is_err(), "byte {at}");
         }
     }
 
@@ -296,22 +306,22 @@ mod tests {
         for list in [twice, behind, misnamed] {
             assert!(matches!(list.encode(), Err(DocumentFault::Wrong { .. })));
             let bytes = document::encode(&list).expect("it has fields");
-            assert!(matches!(List::decode(&bytes), Err(DocumentFault::Wrong { .. })));
+            assert!(matches!(RunList::decode(&bytes), Err(DocumentFault::Wrong { .. })));
         }
     }
 
     #[test]
     fn behind_a_gap_nothing_can_be_had_before_a_sweep_has_come_round() {
         let whole = list(&[(0, 10), (10, 10), (10, 30)]);
-        assert_eq!((whole.joined_from(), whole.complete_from()), (Lsn(0), Some(Lsn(0))));
+        assert_eq!((whole.contiguous_from(), whole.complete_from()), (Lsn(0), Some(Lsn(0))));
         let mut gap = list(&[(0, 10), (20, 20), (20, 30), (30, 50)]);
         gap.sweeps.push(Sweep { from: Lsn(0), to: Lsn(10), highest: Lsn(25) });
-        assert_eq!((gap.joined_from(), gap.complete_from()), (Lsn(20), None));
+        assert_eq!((gap.contiguous_from(), gap.complete_from()), (Lsn(20), None));
         gap.sweeps.push(Sweep { from: Lsn(20), to: Lsn(30), highest: Lsn(34) });
         assert_eq!(gap.complete_from(), Some(Lsn(34)));
         // The log after the last run was lost, and no later run has been archived yet.
         gap.archived = Lsn(60);
-        assert_eq!((gap.joined_from(), gap.complete_from()), (Lsn(60), None));
+        assert_eq!((gap.contiguous_from(), gap.complete_from()), (Lsn(60), None));
     }
 
     #[test]

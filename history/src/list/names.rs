@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 use sextant_redo::{ClusterId, VolumeEpoch, VolumeId};
 
 use super::document::{self, DocumentFault};
-use super::{DocumentError, Numbered, VolumeDescription, newest, publish};
+use super::{DocumentError, VersionedDocument, VolumeDescription, publish, read_newest};
 use crate::archive::Archive;
 use crate::name::{ObjectName, volume_folder};
 
@@ -36,13 +36,13 @@ impl VolumeNameRecord {
 /// The archive document that lists a volume's past and present names.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub struct Names {
+pub struct VolumeNameHistory {
     format: u32,
     /// The names, oldest first.
     pub names: Vec<VolumeNameRecord>,
 }
 
-impl Numbered for Names {
+impl VersionedDocument for VolumeNameHistory {
     type Of = (ClusterId, VolumeId);
 
     fn folder((cluster, volume): &Self::Of) -> String {
@@ -57,7 +57,7 @@ impl Numbered for Names {
         document::encode(self)
     }
 
-    fn decode(bytes: &[u8]) -> Result<Names, DocumentFault> {
+    fn decode(bytes: &[u8]) -> Result<VolumeNameHistory, DocumentFault> {
         document::decode(bytes, NAMES_FORMAT)
     }
 }
@@ -74,18 +74,18 @@ pub struct DescriptionTimestamp {
 
 /// Stores a volume's description and name, unless the archive already has them or has a newer name. Replaces a damaged
 /// description.
-pub async fn describe(
+pub async fn publish_description(
     archive: &dyn Archive,
     of: (ClusterId, VolumeId),
     about: &VolumeDescription,
     DescriptionTimestamp { micros, epoch, is_new_name }: DescriptionTimestamp,
 ) -> Result<(), DocumentError> {
-    let (number, described) = match newest::<VolumeDescription>(archive, &of).await {
+    let (number, described) = match read_newest::<VolumeDescription>(archive, &of).await {
         Ok(found) => found.map_or((0, None), |found| (found.number, Some(found.document))),
-        Err(error) => (error.damaged_number().ok_or(error)?, None),
+        Err(error) => (error.corrupt_version().ok_or(error)?, None),
     };
     loop {
-        let (number, mut names) = match newest::<Names>(archive, &of).await? {
+        let (number, mut names) = match read_newest::<VolumeNameHistory>(archive, &of).await? {
             Some(found) => (found.number, found.document.names),
             None => (
                 0,
@@ -104,7 +104,7 @@ pub async fn describe(
                 names.push(VolumeNameRecord { name: about.name.clone(), since, seen: Some(micros), epoch });
             }
         }
-        if publish(archive, &of, number + 1, &Names { format: NAMES_FORMAT, names }).await? {
+        if publish(archive, &of, number + 1, &VolumeNameHistory { format: NAMES_FORMAT, names }).await? {
             break;
         }
     }

@@ -10,7 +10,7 @@ use bytes::Bytes;
 use sextant_redo::{ClusterId, VolumeId};
 
 use super::document::DOCUMENT_MAX;
-use super::{DocumentFault, List, VolumeDescription, WrappedKey};
+use super::{DocumentFault, RunList, VolumeDescription, WrappedKey};
 use crate::archive::{Archive, ArchiveError, ObjectInfo};
 use crate::name::{Group, ObjectName, volume_folder};
 
@@ -28,7 +28,7 @@ pub enum DocumentError {
 impl DocumentError {
     /// Returns the number of the corrupt run list or description, if this error reports one.
     #[must_use]
-    pub fn damaged_number(&self) -> Option<u64> {
+    pub fn corrupt_version(&self) -> Option<u64> {
         let object = match self {
             DocumentError::Document {
                 object,
@@ -45,7 +45,7 @@ impl DocumentError {
 }
 
 /// A versioned archive document, where the version with the highest number is the current one.
-pub trait Numbered: Sized {
+pub trait VersionedDocument: Sized {
     /// The owner of the document: a protection group or a volume.
     type Of;
 
@@ -62,7 +62,7 @@ pub trait Numbered: Sized {
     fn decode(bytes: &[u8]) -> Result<Self, DocumentFault>;
 }
 
-impl Numbered for List {
+impl VersionedDocument for RunList {
     type Of = Group;
 
     fn folder(of: &Group) -> String {
@@ -74,15 +74,15 @@ impl Numbered for List {
     }
 
     fn encode(&self) -> Result<Vec<u8>, DocumentFault> {
-        List::encode(self)
+        RunList::encode(self)
     }
 
-    fn decode(bytes: &[u8]) -> Result<List, DocumentFault> {
-        List::decode(bytes)
+    fn decode(bytes: &[u8]) -> Result<RunList, DocumentFault> {
+        RunList::decode(bytes)
     }
 }
 
-impl Numbered for VolumeDescription {
+impl VersionedDocument for VolumeDescription {
     type Of = (ClusterId, VolumeId);
 
     fn folder((cluster, volume): &Self::Of) -> String {
@@ -102,7 +102,7 @@ impl Numbered for VolumeDescription {
     }
 }
 
-impl Numbered for WrappedKey {
+impl VersionedDocument for WrappedKey {
     type Of = (ClusterId, VolumeId);
 
     fn folder((cluster, volume): &Self::Of) -> String {
@@ -124,14 +124,14 @@ impl Numbered for WrappedKey {
 
 /// The current version of a numbered document.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Newest<D> {
+pub struct NewestVersion<D> {
     /// The version number.
     pub number: u64,
     pub document: D,
 }
 
 /// Returns the highest version number of a document of type `D` in a folder listing.
-fn highest<D: Numbered>(folder: &[ObjectInfo]) -> Option<u64> {
+fn highest<D: VersionedDocument>(folder: &[ObjectInfo]) -> Option<u64> {
     let number = |object: &ObjectInfo| match ObjectName::parse(&object.name)? {
         name @ (ObjectName::List { number }
         | ObjectName::About { number }
@@ -143,26 +143,26 @@ fn highest<D: Numbered>(folder: &[ObjectInfo]) -> Option<u64> {
 }
 
 /// Reads the newest run list of a group, or the newest description or key of a volume. Returns `None` if there is none.
-pub async fn newest<D: Numbered>(
+pub async fn read_newest<D: VersionedDocument>(
     archive: &dyn Archive,
     of: &D::Of,
-) -> Result<Option<Newest<D>>, DocumentError> {
+) -> Result<Option<NewestVersion<D>>, DocumentError> {
     let folder = archive.list(&D::folder(of)).await?.objects;
-    newest_in(archive, of, &folder).await
+    read_newest_in(archive, of, &folder).await
 }
 
-/// Like [`newest`], but uses an existing folder listing.
-pub async fn newest_in<D: Numbered>(
+/// Like [`read_newest`], but uses an existing folder listing.
+pub async fn read_newest_in<D: VersionedDocument>(
     archive: &dyn Archive,
     of: &D::Of,
     folder: &[ObjectInfo],
-) -> Result<Option<Newest<D>>, DocumentError> {
+) -> Result<Option<NewestVersion<D>>, DocumentError> {
     let Some(number) = highest::<D>(folder) else { return Ok(None) };
-    Ok(Some(Newest { number, document: read(archive, of, number, folder).await? }))
+    Ok(Some(NewestVersion { number, document: read(archive, of, number, folder).await? }))
 }
 
 /// Reads version `number` of a document, which must appear in the listing `folder`.
-pub(crate) async fn read<D: Numbered>(
+pub(crate) async fn read<D: VersionedDocument>(
     archive: &dyn Archive,
     of: &D::Of,
     number: u64,
@@ -184,8 +184,8 @@ pub(crate) async fn read<D: Numbered>(
 }
 
 /// Creates version `number` of a document, which must be one above the newest version that the caller knows. Returns true if it
-/// became the current version. After false or an error, the caller must continue from the result of [`newest`].
-pub async fn publish<D: Numbered>(
+/// became the current version. After false or an error, the caller must continue from the result of [`read_newest`].
+pub async fn publish<D: VersionedDocument>(
     archive: &dyn Archive,
     of: &D::Of,
     number: u64,
@@ -207,29 +207,32 @@ pub async fn publish<D: Numbered>(
 
 #[cfg(test)]
 mod tests {
-    use sextant_redo::{Geometry, Lsn, NodeId, PgId, SegmentId, Segments};
+    use sextant_redo::{Geometry, Lsn, NodeId, PgId, SegmentId, SegmentLayout};
 
     use super::*;
     use crate::archive::{Fault, MemoryArchive, Operation};
-    use crate::list::ABOUT_FORMAT;
+    use crate::list::DESCRIPTION_FORMAT;
     use crate::testing::block_on;
 
     fn group() -> Group {
         Group { cluster: ClusterId(1), segment: SegmentId { volume: VolumeId(2), pg: PgId(3) } }
     }
 
-    fn list(keeper: u64) -> List {
-        List::empty(NodeId(keeper), Lsn(0))
+    fn list(keeper: u64) -> RunList {
+        RunList::empty(NodeId(keeper), Lsn(0))
     }
 
     #[test]
     fn of_two_lists_with_one_number_one_counts() {
         let archive = MemoryArchive::new();
         block_on(async {
-            assert_eq!(newest::<List>(&archive, &group()).await, Ok(None));
+            assert_eq!(read_newest::<RunList>(&archive, &group()).await, Ok(None));
             assert_eq!(publish(&archive, &group(), 1, &list(5)).await, Ok(true));
             assert_eq!(publish(&archive, &group(), 1, &list(6)).await, Ok(false));
-            assert_eq!(newest(&archive, &group()).await, Ok(Some(Newest { number: 1, document: list(5) })));
+            assert_eq!(
+                read_newest(&archive, &group()).await,
+                Ok(Some(NewestVersion { number: 1, document: list(5) }))
+            );
         });
     }
 
@@ -243,7 +246,7 @@ mod tests {
             archive.delete(&group().object(ObjectName::List { number: 2 })).await.expect("deleted");
             // This writer has been paused since it read list 1.
             assert_eq!(publish(&archive, &group(), 2, &list(6)).await, Ok(false));
-            let newest = newest::<List>(&archive, &group()).await;
+            let newest = read_newest::<RunList>(&archive, &group()).await;
             assert_eq!(newest.map(|newest| newest.map(|newest| newest.number)), Ok(Some(4)));
         });
     }
@@ -256,7 +259,10 @@ mod tests {
         block_on(async {
             let lost = publish(&archive, &group(), 1, &list(5)).await;
             assert!(matches!(lost, Err(DocumentError::Archive(ArchiveError::Unclear { .. }))), "{lost:?}");
-            assert_eq!(newest(&archive, &group()).await, Ok(Some(Newest { number: 1, document: list(5) })));
+            assert_eq!(
+                read_newest(&archive, &group()).await,
+                Ok(Some(NewestVersion { number: 1, document: list(5) }))
+            );
         });
     }
 
@@ -264,10 +270,10 @@ mod tests {
     fn descriptions_follow_the_same_rule() {
         let (archive, volume) = (MemoryArchive::new(), (ClusterId(1), VolumeId(2)));
         let about = |name: &str| VolumeDescription {
-            format: ABOUT_FORMAT,
+            format: DESCRIPTION_FORMAT,
             name: name.to_owned(),
             geometry: Geometry::DEFAULT,
-            segments: Segments::Full,
+            segments: SegmentLayout::Full,
             window_h: 24,
             origin: None,
         };
@@ -277,7 +283,7 @@ mod tests {
             assert_eq!(publish(&archive, &volume, 2, &about("renamed")).await, Ok(true));
             assert_eq!(publish(&archive, &group(), 7, &list(5)).await, Ok(true));
             let document = about("renamed");
-            assert_eq!(newest(&archive, &volume).await, Ok(Some(Newest { number: 2, document })));
+            assert_eq!(read_newest(&archive, &volume).await, Ok(Some(NewestVersion { number: 2, document })));
         });
     }
 
@@ -287,8 +293,8 @@ mod tests {
         block_on(async {
             assert_eq!(publish(&archive, &group(), 1, &list(5)).await, Ok(true));
             let object = group().object(ObjectName::List { number: 1 });
-            archive.spoil(&object, |bytes| bytes[40] ^= 1);
-            let error = newest::<List>(&archive, &group()).await.expect_err("damaged").to_string();
+            archive.corrupt(&object, |bytes| bytes[40] ^= 1);
+            let error = read_newest::<RunList>(&archive, &group()).await.expect_err("damaged").to_string();
             assert!(error.contains(&object) && error.contains("damaged"), "{error}");
         });
     }

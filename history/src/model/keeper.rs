@@ -9,15 +9,15 @@ use sextant_redo::{Lsn, NodeId, PageId, Truncations};
 use super::world::{PAGES, World};
 use crate::archive::create_uniquely_named;
 use crate::fold::{fold, plan};
-use crate::list::{List, Newest, RunInfo, Sweep, SweepProgress, newest, publish};
-use crate::retention::{RetentionPolicy, clean, retain};
+use crate::list::{NewestVersion, RunInfo, RunList, Sweep, SweepProgress, publish, read_newest};
+use crate::retention::{RetentionPolicy, delete_garbage, retain};
 use crate::run::RunBuilder;
 use crate::testing::group;
 
 pub(super) struct Keeper {
     pub(super) id: NodeId,
     /// The list that this keeper works from; `None` if it must read the newest list first.
-    known: Option<Newest<List>>,
+    known: Option<NewestVersion<RunList>>,
 }
 
 impl Keeper {
@@ -27,13 +27,15 @@ impl Keeper {
 
     /// Returns the newest list that this keeper knows, with itself set as the keeper. Returns `None` if the archive cannot be
     /// read.
-    async fn base(&mut self, world: &World) -> Option<Newest<List>> {
+    async fn base(&mut self, world: &World) -> Option<NewestVersion<RunList>> {
         let mut base = match self.known.take() {
             Some(known) => known,
             None => {
-                let found = newest(&*world.archive, &group()).await.ok()?;
-                let found =
-                    found.unwrap_or_else(|| Newest { number: 0, document: List::empty(self.id, Lsn::ZERO) });
+                let found = read_newest(&*world.archive, &group()).await.ok()?;
+                let found = found.unwrap_or_else(|| NewestVersion {
+                    number: 0,
+                    document: RunList::empty(self.id, Lsn::ZERO),
+                });
                 // Storage nodes have freed the log up to the highest LSN that any keeper considered archived.
                 assert!(found.document.archived >= world.freed, "freed log that is in no run");
                 found
@@ -45,13 +47,13 @@ impl Keeper {
     }
 
     /// Publishes the next list. Unless that clearly succeeds, the keeper rereads the newest list next time.
-    async fn publish(&mut self, world: &mut World, base: &Newest<List>, list: List) {
+    async fn publish(&mut self, world: &mut World, base: &NewestVersion<RunList>, list: RunList) {
         let number = base.number + 1;
         self.known = None;
         world.makes_list();
         if let Ok(true) = publish(&*world.archive, &group(), number, &list).await {
             world.counts(&list);
-            self.known = Some(Newest { number, document: list });
+            self.known = Some(NewestVersion { number, document: list });
         }
     }
 
@@ -63,15 +65,15 @@ impl Keeper {
         let last = world.volume.last(Lsn::MAX);
         if world.random.one_in(25) {
             // Simulate log that no segment retains any more.
-            from = world.volume.last(Lsn(from.0 + world.random.below(last.since(from) + 1))).max(from);
+            from = world.volume.last(Lsn(from.0 + world.random.below(last.bytes_since(from) + 1))).max(from);
             if from > list.archived {
                 world.gaps.push((list.archived, from));
                 list.sweeping = None;
             }
         }
-        let to = world.volume.last(Lsn(from.0 + world.random.below(last.since(from) + 1))).max(from);
+        let to = world.volume.last(Lsn(from.0 + world.random.below(last.bytes_since(from) + 1))).max(from);
         let mut builder = RunBuilder::new(group(), from);
-        world.volume.batches.iter().for_each(|batch| builder.batch(batch, to, &Truncations::default()));
+        world.volume.batches.iter().for_each(|batch| builder.add_batch(batch, to, &Truncations::default()));
         for _ in 0..world.random.below(4) {
             let page = PageId(world.random.below(PAGES));
             image(world, &mut builder, page, (from, last));
@@ -89,7 +91,7 @@ impl Keeper {
     fn sweep(
         &self,
         world: &mut World,
-        list: &mut List,
+        list: &mut RunList,
         builder: &mut RunBuilder,
         (from, to, last): (Lsn, Lsn, Lsn),
     ) -> Range<PageId> {
@@ -129,7 +131,7 @@ impl Keeper {
     /// Raises the retention floor, and removes runs that are no longer needed from the list.
     pub(super) async fn retain(&mut self, world: &mut World) {
         let Some(base) = self.base(world).await else { return };
-        let rise = world.random.below(base.document.archived.since(world.floor) / 2 + 1);
+        let rise = world.random.below(base.document.archived.bytes_since(world.floor) / 2 + 1);
         world.floor = world.floor.advance(rise);
         if world.random.one_in(3) {
             world.kept.push(world.floor);
@@ -144,7 +146,7 @@ impl Keeper {
 
     /// Deletes the objects that no retained list names.
     pub(super) async fn clean(&mut self, world: &World) {
-        let _ = clean(&*world.archive, &group(), self.id, &BTreeSet::new(), world.now).await;
+        let _ = delete_garbage(&*world.archive, &group(), self.id, &BTreeSet::new(), world.now).await;
     }
 }
 
@@ -154,9 +156,9 @@ fn image(world: &mut World, builder: &mut RunBuilder, page: PageId, (from, last)
     let lowest = from.0.saturating_sub(2_000);
     let complete = Lsn(lowest + world.random.below(last.0 - lowest + 1));
     let mut image = world.volume.page(page, complete);
-    if builder.image(&image, complete).is_err() {
+    if builder.add_image(&image, complete).is_err() {
         image = world.volume.page(page, from);
-        builder.image(&image, from).expect("as new as the run");
+        builder.add_image(&image, from).expect("as new as the run");
     }
     image.lsn()
 }

@@ -8,9 +8,9 @@ use sextant_redo::{Lsn, PageId};
 
 use super::keeper::Keeper;
 use crate::archive::{Fault, MemoryArchive};
-use crate::list::{List, newest};
+use crate::list::{RunList, read_newest};
 use crate::page::{GroupHistory, LogOrigin, PastPage};
-use crate::retention::LIST_STAYS_S;
+use crate::retention::LIST_RETENTION_SECS;
 use crate::testing::{Random, Volume, block_on, group};
 
 /// The number of pages in the protection group.
@@ -38,7 +38,7 @@ pub(super) struct World {
 /// A successfully published list, and the retention guarantees at that time.
 #[derive(Clone)]
 struct Counted {
-    list: List,
+    list: RunList,
     floor: Lsn,
     kept: Vec<Lsn>,
     /// The number of publish attempts up to and including this list.
@@ -84,7 +84,7 @@ impl World {
     async fn step(&mut self, keepers: &mut [Keeper; 2]) {
         self.now += self.random.below(200);
         if self.random.one_in(30) {
-            self.now += 2 * LIST_STAYS_S;
+            self.now += 2 * LIST_RETENTION_SECS;
         }
         self.archive.set_now(self.now);
         // The second keeper runs rarely, so it works from stale state.
@@ -112,7 +112,7 @@ impl World {
     }
 
     /// Records that a keeper published `list` successfully.
-    pub(super) fn counts(&mut self, list: &List) {
+    pub(super) fn counts(&mut self, list: &RunList) {
         self.freed = self.freed.max(list.archived);
         let (floor, kept, made) = (self.floor, self.kept.clone(), self.made.len());
         self.lists.push(Counted { list: list.clone(), floor, kept, made });
@@ -121,14 +121,14 @@ impl World {
     /// Checks reads through the newest list, and through an older list that a reader may have loaded within the last hour.
     async fn check(&mut self) {
         self.failing.set(false);
-        if let Some(found) = newest::<List>(&*self.archive, &group()).await.expect("readable") {
+        if let Some(found) = read_newest::<RunList>(&*self.archive, &group()).await.expect("readable") {
             assert!(found.document.archived >= self.freed, "freed log that is in no run");
             self.read(&found.document, self.floor, &self.kept.clone()).await;
         }
         let some = self.random.below(self.lists.len() as u64 + 1) as usize;
         if let Some(Counted { list, floor, kept, made }) = self.lists.get(some).cloned() {
             let followed_at = self.made.get(made).copied().unwrap_or(u64::MAX);
-            if followed_at.saturating_add(LIST_STAYS_S) > self.now {
+            if followed_at.saturating_add(LIST_RETENTION_SECS) > self.now {
                 self.read(&list, floor, &kept).await;
             }
         }
@@ -154,12 +154,12 @@ impl World {
     }
 
     /// Checks random pages at random retained LSNs.
-    async fn read(&mut self, list: &List, floor: Lsn, kept: &[Lsn]) {
+    async fn read(&mut self, list: &RunList, floor: Lsn, kept: &[Lsn]) {
         let history = GroupHistory::new(&*self.archive, group(), list.clone(), LogOrigin::Empty);
         for _ in 0..20 {
             let point = match self.random.below(kept.len() as u64 + 4) as usize {
                 at if at < kept.len() => kept[at],
-                _ => Lsn(floor.0 + self.random.below(list.archived.since(floor) + 1)),
+                _ => Lsn(floor.0 + self.random.below(list.archived.bytes_since(floor) + 1)),
             };
             if self.random.one_in(20) {
                 self.scan(&history, point).await;
@@ -178,7 +178,7 @@ impl World {
 
     /// Whether log needed to reconstruct pages at `point` is missing, and all of the missing log is explained by simulated log
     /// loss.
-    fn is_behind_gap(&self, list: &List, point: Lsn) -> bool {
+    fn is_behind_gap(&self, list: &RunList, point: Lsn) -> bool {
         let last = self.volume.last(point);
         if self.gaps.iter().any(|(from, to)| *from < last && last <= *to) {
             return true;

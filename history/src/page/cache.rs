@@ -89,8 +89,9 @@ impl ChunkCache {
         let key = |chunks: &Range<usize>| (run.object().to_owned(), chunks.start, chunks.end);
         let one = chunk..chunk + 1;
         let unpack = async {
-            let chunks = run.span_of(chunk, self.span.min(PACKED_BYTES / 4 / runs.max(1) as u64).max(1));
-            let (place, own) = (run.place_of(chunks.clone()), run.place_of(one.clone()));
+            let chunks =
+                run.aligned_chunk_range(chunk, self.span.min(PACKED_BYTES / 4 / runs.max(1) as u64).max(1));
+            let (place, own) = (run.byte_range(chunks.clone()), run.byte_range(one.clone()));
             let slot = self.packed.borrow_mut().slot(key(&chunks), place.end - place.start, PACKED_BYTES);
             let packed =
                 get_or_load(&slot, async { archive.read(run.object(), place.clone()).await }).await?;

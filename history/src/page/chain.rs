@@ -55,7 +55,7 @@ impl PageChain {
 
     /// Whether no older entries are needed, because the chain has an image or the page's first record.
     #[must_use]
-    pub fn is_grounded(&self) -> bool {
+    pub fn has_base(&self) -> bool {
         self.image.is_some() || self.begins_at == Some(Lsn::ZERO)
     }
 
@@ -66,9 +66,9 @@ impl PageChain {
     }
 
     /// Adds the page's entries from a sorted slice of a run. They must be older than all entries added before.
-    pub fn take(&mut self, entries: &[Entry]) -> Result<(), ChainError> {
+    pub fn add_older_entries(&mut self, entries: &[Entry]) -> Result<(), ChainError> {
         for entry in entries.iter().rev().filter(|e| e.page == self.page && e.lsn <= self.point) {
-            if self.is_grounded() {
+            if self.has_base() {
                 break;
             }
             let bad = ChainError::Entry { lsn: entry.lsn };
@@ -101,7 +101,7 @@ impl PageChain {
             let record = entry.record().map_err(|_| ChainError::Entry { lsn: entry.lsn })?;
             apply(&record, &mut target.0)?;
         }
-        page::seal(&mut target.0);
+        page::set_checksum(&mut target.0);
         Ok(target)
     }
 }

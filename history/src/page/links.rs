@@ -16,7 +16,7 @@ impl GroupHistory<'_> {
         let runs = &self.list.runs;
         for at in (0..runs.len()).filter(|at| runs[*at].seconds.is_some() && runs[*at].to >= from) {
             let run = self.run(at).await?;
-            let known = run.seconds().iter().map(|second| second.cpl).find(|cpl| *cpl >= from);
+            let known = run.time_table().iter().map(|second| second.cpl).find(|cpl| *cpl >= from);
             if known.is_some() {
                 return Ok(known);
             }
@@ -27,13 +27,13 @@ impl GroupHistory<'_> {
     /// Returns the links of the records above `low` in run `at`, in LSN order.
     pub(crate) async fn links(&self, at: usize, low: Lsn) -> Result<Vec<RecordLinks>, ReadError> {
         let (run, mut links) = (self.run(at).await?, Vec::new());
-        for start in (0..run.chunks()).step_by(CHUNKS) {
-            let chunks = start..(start + CHUNKS).min(run.chunks());
+        for start in (0..run.chunk_count()).step_by(CHUNKS) {
+            let chunks = start..(start + CHUNKS).min(run.chunk_count());
             let damaged = |_| {
-                RunFault::damaged(run.place_of(chunks.clone()).start, "a record is malformed")
+                RunFault::damaged(run.byte_range(chunks.clone()).start, "a record is malformed")
                     .of(run.object())
             };
-            for entry in run.entries(self.archive, chunks.clone()).await? {
+            for entry in run.read_entries(self.archive, chunks.clone()).await? {
                 if entry.kind == EntryKind::Record && entry.lsn > low {
                     links.push(entry.record().map_err(damaged)?.links);
                 }

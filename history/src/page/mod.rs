@@ -30,7 +30,7 @@ pub use error::PageHistoryError;
 pub use scan::Scan;
 
 use crate::archive::Archive;
-use crate::list::{List, RunInfo};
+use crate::list::{RunInfo, RunList};
 use crate::name::Group;
 use crate::run::{ReadError, Run, RunId};
 
@@ -82,7 +82,7 @@ type OpeningRun = Rc<Mutex<Option<Rc<Run>>>>;
 pub struct GroupHistory<'a> {
     archive: &'a dyn Archive,
     group: Group,
-    list: List,
+    list: RunList,
     beginning: LogOrigin,
     open: RefCell<BTreeMap<String, Rc<Run>>>,
     /// The runs that are being opened, so that concurrent readers share one request.
@@ -100,7 +100,7 @@ impl<'a> GroupHistory<'a> {
     /// Creates a reader based on `list`. The runs that it names may be deleted an hour after the next list is published: see
     /// [`PageHistoryError::is_stale`].
     #[must_use]
-    pub fn new(archive: &'a dyn Archive, group: Group, list: List, beginning: LogOrigin) -> Self {
+    pub fn new(archive: &'a dyn Archive, group: Group, list: RunList, beginning: LogOrigin) -> Self {
         GroupHistory {
             archive,
             group,
@@ -119,7 +119,7 @@ impl<'a> GroupHistory<'a> {
 
     /// Returns the run list that this reader is based on.
     #[must_use]
-    pub fn list(&self) -> &List {
+    pub fn list(&self) -> &RunList {
         &self.list
     }
 
@@ -144,7 +144,7 @@ impl<'a> GroupHistory<'a> {
         for at in runs.clone().rev() {
             self.open_from(at, runs.clone()).await;
             self.follow(&mut chain, at, page, point).await?;
-            if chain.is_grounded() {
+            if chain.has_base() {
                 return self.build(chain, page, point, at).map(PastPage::Whole);
             }
             self.joined(at, &runs, page, point)?;
@@ -159,7 +159,7 @@ impl<'a> GroupHistory<'a> {
     }
 
     /// Checks that every page can be reconstructed as of `point`. The whole volume must be archived up to `point`.
-    pub fn check(&self, point: Lsn) -> Result<(), PageHistoryError> {
+    pub fn check_restorable(&self, point: Lsn) -> Result<(), PageHistoryError> {
         // A gap affects every page, so errors name page 0.
         let (page, last) = (PageId(0), point.min(self.list.archived));
         let runs = self.runs_at(page, point, last)?;
@@ -221,11 +221,11 @@ impl<'a> GroupHistory<'a> {
         }
         let sweep = self.list.sweep_at(point);
         let upto = sweep.map_or(last, |sweep| sweep.to.max(last));
-        let end = runs.partition_point(|run| run.serves(upto));
+        let end = runs.partition_point(|run| run.is_needed_at(upto));
         if end > 0 && runs[end - 1].to < upto {
             return Err(self.gap(page, point, Some(runs[end - 1].to), end));
         }
-        let start = sweep.map_or(0, |sweep| runs.partition_point(|run| !sweep.reaches(run)).min(end));
+        let start = sweep.map_or(0, |sweep| runs.partition_point(|run| !sweep.overlaps_run(run)).min(end));
         Ok(start..end)
     }
 
@@ -247,18 +247,18 @@ impl<'a> GroupHistory<'a> {
         point: Lsn,
     ) -> Result<(), PageHistoryError> {
         let run = self.run(at).await.map_err(|source| PageHistoryError::Read { page, point, source })?;
-        let (chunks, mut span) = (run.chunks_of(page, point), 1);
+        let (chunks, mut span) = (run.chunks_for_page(page, point), 1);
         let mut end = chunks.end;
-        while end > chunks.start && !chain.is_grounded() {
+        while end > chunks.start && !chain.has_base() {
             let start =
                 if self.cache.is_some() { end - 1 } else { end.saturating_sub(span).max(chunks.start) };
             let entries = match &self.cache {
                 Some(cache) => cache.entries(self.archive, &run, start, self.list.runs.len()).await,
-                None => run.entries(self.archive, start..end).await.map(Into::into),
+                None => run.read_entries(self.archive, start..end).await.map(Into::into),
             };
             let entries = entries.map_err(|source| PageHistoryError::Read { page, point, source })?;
             let broken = |source| self.broken(page, point, at, source);
-            chain.take(&entries).map_err(broken)?;
+            chain.add_older_entries(&entries).map_err(broken)?;
             (end, span) = (start, (span * 2).min(CHUNKS));
         }
         Ok(())
@@ -286,7 +286,7 @@ impl<'a> GroupHistory<'a> {
         let run = cache::get_or_load(&slot, load).await?;
         self.opening.borrow_mut().remove(&at);
         let mut open = self.open.borrow_mut();
-        if open.values().map(|run| run.memory()).sum::<u64>() + run.memory() > OPEN_BYTES {
+        if open.values().map(|run| run.memory_bytes()).sum::<u64>() + run.memory_bytes() > OPEN_BYTES {
             open.clear();
         }
         open.insert(object.clone(), run.clone());

@@ -63,14 +63,14 @@ impl Scan<'_, '_> {
             }
             match past {
                 PageReplay { page: Some(mut found), .. } => {
-                    page::seal(&mut found.0);
+                    page::set_checksum(&mut found.0);
                     return Ok(Some((page, PastPage::Whole(found))));
                 }
                 // All entries of this page are newer than `point`, so skip it.
                 PageReplay { waiting, .. } if waiting.is_empty() => {}
                 PageReplay { waiting, .. } if self.has_origin => {
                     let mut chain = PageChain::new(page, point);
-                    chain.take(&waiting).map_err(broken)?;
+                    chain.add_older_entries(&waiting).map_err(broken)?;
                     return Ok(Some((page, PastPage::OnOrigin(chain))));
                 }
                 PageReplay { .. } => return Err(PageHistoryError::NoImage { page, point }),
@@ -87,7 +87,7 @@ impl Scan<'_, '_> {
                 MergeStep::Read(ReadRequest { run, object, range }) => {
                     let bytes = self.history.archive.read(&object, range).await;
                     let bytes = bytes.map_err(|error| failed(error.into()))?;
-                    self.merge.give(run, &bytes).map_err(|error| failed(error.into()))?;
+                    self.merge.supply_input(run, &bytes).map_err(|error| failed(error.into()))?;
                 }
             }
         }
@@ -111,7 +111,7 @@ impl PageReplay {
             EntryKind::Image => {
                 let image = entry.image().map_err(|_| bad)?;
                 if let Some(made) = &mut self.page {
-                    page::seal(&mut made.0);
+                    page::set_checksum(&mut made.0);
                     if *made != image {
                         return Err(ChainError::Differs { lsn: entry.lsn });
                     }

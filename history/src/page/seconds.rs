@@ -6,7 +6,7 @@ use sextant_redo::Lsn;
 
 use super::GroupHistory;
 use crate::list::RunInfo;
-use crate::run::{ReadError, Run, RunId, SealTimes, SecondAt};
+use crate::run::{ReadError, Run, RunId, SealTimes, TimeTableEntry};
 
 impl GroupHistory<'_> {
     /// Reads the batch seal times of one of the group's runs.
@@ -16,15 +16,18 @@ impl GroupHistory<'_> {
     }
 
     /// Reads the per-second time table of one of the group's runs.
-    pub(crate) async fn seconds_of(&self, run: &RunInfo) -> Result<Vec<SecondAt>, ReadError> {
+    pub(crate) async fn seconds_of(&self, run: &RunInfo) -> Result<Vec<TimeTableEntry>, ReadError> {
         let id = RunId { group: self.group, from: run.from, to: run.to };
-        Ok(Run::open(self.archive, &self.group.object(&run.object), id, run.bytes).await?.seconds().to_vec())
+        Ok(Run::open(self.archive, &self.group.object(&run.object), id, run.bytes)
+            .await?
+            .time_table()
+            .to_vec())
     }
 
     /// Returns the LSNs at which `second` (Unix time, by the writer's clock) ended, that is, the first following CPL of a later
     /// second. Only group 0 has this information. There is normally one LSN; several if the clock jumped so that the log passed
     /// that time more than once; and none if the archive has nothing before or nothing after that time.
-    pub async fn points_at(&self, second: u32) -> Result<Vec<Lsn>, ReadError> {
+    pub async fn lsns_at_second(&self, second: u32) -> Result<Vec<Lsn>, ReadError> {
         let timed = |run: usize| self.list.runs[run].seconds.map(|seconds| (run, seconds));
         let (mut points, mut before) = (Vec::new(), None::<(usize, [u32; 2])>);
         for (run, [first, last]) in (0..self.list.runs.len()).filter_map(timed) {
@@ -34,8 +37,8 @@ impl GroupHistory<'_> {
                     Some((run, _)) => Some(self.run(run).await?),
                     None => None,
                 };
-                let before = before.as_ref().and_then(|run| run.seconds().last().copied());
-                points.extend(ends(before, self.run(run).await?.seconds(), second));
+                let before = before.as_ref().and_then(|run| run.time_table().last().copied());
+                points.extend(ends(before, self.run(run).await?.time_table(), second));
             }
             before = Some((run, [first, last]));
         }
@@ -44,7 +47,11 @@ impl GroupHistory<'_> {
 }
 
 /// Returns each CPL in `seconds` at which the time moves past `second`. `before` is the entry that precedes `seconds`.
-fn ends(before: Option<SecondAt>, seconds: &[SecondAt], second: u32) -> impl Iterator<Item = Lsn> {
+fn ends(
+    before: Option<TimeTableEntry>,
+    seconds: &[TimeTableEntry],
+    second: u32,
+) -> impl Iterator<Item = Lsn> {
     let befores = std::iter::once(before).chain(seconds.iter().copied().map(Some));
     befores
         .zip(seconds)
@@ -56,8 +63,8 @@ fn ends(before: Option<SecondAt>, seconds: &[SecondAt], second: u32) -> impl Ite
 mod tests {
     use super::*;
 
-    fn at(second: u32, cpl: u64) -> SecondAt {
-        SecondAt { second, cpl: Lsn(cpl) }
+    fn at(second: u32, cpl: u64) -> TimeTableEntry {
+        TimeTableEntry { second, cpl: Lsn(cpl) }
     }
 
     #[test]

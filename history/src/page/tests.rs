@@ -10,20 +10,20 @@ use crate::testing::{Random, Volume, block_on, group};
 /// Archives the log in (`from`, `to`] with images of the given pages as of `to`. Time advances one second per mini-transaction.
 async fn archive_run(
     archive: &MemoryArchive,
-    list: &mut List,
+    list: &mut RunList,
     volume: &Volume,
     (from, to): (Lsn, Lsn),
     images: &[u64],
 ) {
     let mut builder = RunBuilder::new(group(), from);
     for (at, batch) in volume.batches.iter().enumerate() {
-        builder.batch(batch, to, &Truncations::default());
+        builder.add_batch(batch, to, &Truncations::default());
         if batch.header().last > from && batch.header().last <= to {
-            builder.second(1_000 + at as u32, batch.header().last);
+            builder.add_second(1_000 + at as u32, batch.header().last);
         }
     }
     for image in images.iter().map(|page| volume.page(PageId(*page), to)) {
-        builder.image(&image, to).expect("new enough");
+        builder.add_image(&image, to).expect("new enough");
     }
     let (finished, bytes) = builder.finish(to, PageId(0)..PageId(0)).expect("whole");
     let info = finished.info(1, from.0);
@@ -34,7 +34,7 @@ async fn archive_run(
 struct Past {
     volume: Volume,
     archive: MemoryArchive,
-    list: List,
+    list: RunList,
     /// The LSN boundaries between runs.
     cuts: Vec<Lsn>,
 }
@@ -42,7 +42,7 @@ struct Past {
 /// Builds six runs of 20 mini-transactions each over pages 0 to 7. Run 2 has images of all pages.
 fn past(seed: u64) -> Past {
     let (mut volume, mut random, archive) = (Volume::new(), Random(seed), MemoryArchive::new());
-    let (mut list, mut cuts) = (List::empty(NodeId(1), Lsn::ZERO), vec![Lsn::ZERO]);
+    let (mut list, mut cuts) = (RunList::empty(NodeId(1), Lsn::ZERO), vec![Lsn::ZERO]);
     block_on(async {
         for run in 0..6 {
             for _ in 0..20 {
@@ -112,7 +112,7 @@ fn nothing_is_made_across_a_gap_or_beyond_the_archive() {
 #[test]
 fn images_alone_are_found_in_whatever_run_they_were_folded_into() {
     let (mut volume, mut random, archive) = (Volume::new(), Random(8), MemoryArchive::new());
-    let mut list = List::empty(NodeId(1), Lsn::ZERO);
+    let mut list = RunList::empty(NodeId(1), Lsn::ZERO);
     let begin = volume.write(&mut random, &[5]);
     block_on(archive_run(&archive, &mut list, &volume, (Lsn::ZERO, begin), &[]));
     let swept = volume.write(&mut random, &[6]);
@@ -146,20 +146,20 @@ fn a_branch_tells_what_its_origin_had_of_pages_that_it_has_logged_since() {
     volume.log_copy_from_origin(2, None);
     let middle = volume.write(&mut random, &[1, 2]);
     let end = volume.write(&mut random, &[4]);
-    let mut list = List::empty(NodeId(1), begin);
+    let mut list = RunList::empty(NodeId(1), begin);
     for range in [(begin, middle), (middle, end)] {
         block_on(archive_run(&archive, &mut list, &volume, range, &[]));
     }
     let history = GroupHistory::new(&archive, group(), list, LogOrigin::Branch(begin));
     let read = |page| block_on(history.page(PageId(page), point, point)).expect("readable");
-    let before = |page| block_on(history.before_branch(PageId(page), point)).expect("readable");
+    let before = |page| block_on(history.unmodified_origin_page(PageId(page), point)).expect("readable");
     assert!(matches!(read(3), PastPage::Whole(_)));
     for page in [1, 2, 4, 5] {
         assert!(matches!(read(page), PastPage::OnOrigin(chain) if chain.is_empty()), "page {page}");
     }
     let found = before(1).expect("it was brought");
     assert_eq!((found.lsn(), page::id(&found.0)), (begin, PageId(1)));
-    assert!(found.0[page::PAGE_HEADER..].starts_with(b"as it was\0"));
+    assert!(found.0[page::PAGE_HEADER_SIZE..].starts_with(b"as it was\0"));
     assert!(before(2) == Some(Page::zero()));
     assert!(before(4).is_none(), "an earlier build does not say it");
     assert!(before(5).is_none(), "there is no record of it");
@@ -194,7 +194,7 @@ fn a_branch_takes_from_its_origin_what_it_has_not_written() {
     assert!(scanned > 3, "{scanned} pages changed in the branch");
     // Pages with an image in the branch no longer need the origin; pages that the branch never wrote still do.
     let images = (begin, begin);
-    let mut list = List::empty(NodeId(1), begin);
+    let mut list = RunList::empty(NodeId(1), begin);
     block_on(archive_run(&past.archive, &mut list, &past.volume, images, &[0, 1, 2, 3, 4, 5, 6, 7]));
     past.list.runs.insert(0, list.runs.remove(0));
     past.list.sweeps.push(Sweep { from: begin, to: begin, highest: begin });
@@ -213,7 +213,7 @@ fn a_branch_takes_from_its_origin_what_it_has_not_written() {
 fn a_missing_or_damaged_run_is_named_with_the_page() {
     let past = past(4);
     let object = group().object(&past.list.runs[1].object);
-    past.archive.spoil(&object, |bytes| {
+    past.archive.corrupt(&object, |bytes| {
         let end = bytes.len();
         bytes[end - 60] ^= 1;
     });
@@ -230,7 +230,7 @@ fn a_missing_or_damaged_run_is_named_with_the_page() {
 #[test]
 fn a_long_search_down_reads_many_runs_at_once() {
     let (mut volume, mut random, archive) = (Volume::new(), Random(5), MemoryArchive::new());
-    let (mut list, mut from) = (List::empty(NodeId(1), Lsn::ZERO), Lsn::ZERO);
+    let (mut list, mut from) = (RunList::empty(NodeId(1), Lsn::ZERO), Lsn::ZERO);
     volume.write(&mut random, &[77]);
     block_on(async {
         for _ in 0..60 {
@@ -250,11 +250,11 @@ fn a_time_leads_to_the_point_at_which_it_was_over() {
     let past = past(6);
     let history = GroupHistory::new(&past.archive, group(), past.list.clone(), LogOrigin::Empty);
     for (at, batches) in past.volume.batches.windows(2).enumerate() {
-        let points = block_on(history.points_at(1_000 + at as u32));
+        let points = block_on(history.lsns_at_second(1_000 + at as u32));
         assert_eq!(points, Ok(vec![batches[1].header().last]), "second {at}");
     }
-    assert_eq!(block_on(history.points_at(999)), Ok(vec![]));
-    assert_eq!(block_on(history.points_at(1_119)), Ok(vec![]), "it is not over yet");
+    assert_eq!(block_on(history.lsns_at_second(999)), Ok(vec![]));
+    assert_eq!(block_on(history.lsns_at_second(1_119)), Ok(vec![]), "it is not over yet");
 }
 
 #[test]
@@ -267,12 +267,12 @@ fn a_reader_of_all_pages_gets_many_with_one_request() {
     // Write 8 MiB of incompressible data.
     volume.fill(&mut Random(1), 0..1024);
     let (mut builder, point) = (RunBuilder::new(group(), Lsn::ZERO), volume.last(Lsn::MAX));
-    volume.batches.iter().for_each(|batch| builder.batch(batch, point, &Default::default()));
-    assert_eq!(builder.busy_pages(4096), [], "a page that was written once needs no image");
+    volume.batches.iter().for_each(|batch| builder.add_batch(batch, point, &Default::default()));
+    assert_eq!(builder.pages_needing_image(4096), [], "a page that was written once needs no image");
     let (run, bytes) = builder.finish(point, PageId(0)..PageId(0)).expect("a run");
     block_on(create_uniquely_named(&archive, &group().object(&run.info(1, 1).object), bytes))
         .expect("stored");
-    let mut list = List::empty(Default::default(), Lsn::ZERO);
+    let mut list = RunList::empty(Default::default(), Lsn::ZERO);
     list.push(run.info(1, 1));
     let reads = Rc::new(std::cell::Cell::new(0));
     let counted = reads.clone();

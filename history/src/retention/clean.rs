@@ -5,11 +5,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use sextant_redo::NodeId;
 
 use crate::archive::{Archive, ObjectInfo};
-use crate::list::{self, DocumentError, List};
+use crate::list::{self, DocumentError, RunList};
 use crate::name::{Group, ObjectName};
 
 /// How long a run list is retained after a newer one is published, in seconds, so that its readers can keep using it.
-pub const LIST_STAYS_S: u64 = 3600;
+pub const LIST_RETENTION_SECS: u64 = 3600;
 
 /// The age in seconds after which an unfinished upload is considered abandoned.
 const UPLOAD_STAYS_S: u64 = 3600;
@@ -24,7 +24,7 @@ pub fn retained_lists(folder: &[ObjectInfo], now: u64) -> Vec<u64> {
     let mut lists: Vec<_> = folder.iter().filter_map(list).collect();
     lists.sort_unstable();
     let followed_at = lists.iter().skip(1).map(|(_, modified)| *modified).chain([u64::MAX]);
-    let stays = |followed_at: u64| followed_at.saturating_add(LIST_STAYS_S) > now;
+    let stays = |followed_at: u64| followed_at.saturating_add(LIST_RETENTION_SECS) > now;
     let numbers = lists.iter().zip(followed_at).filter(|(_, followed_at)| stays(*followed_at));
     numbers.map(|((number, _), _)| *number).collect()
 }
@@ -35,9 +35,9 @@ pub fn retained_lists(folder: &[ObjectInfo], now: u64) -> Vec<u64> {
 /// `keeper` is still writing. Unlisted runs of other keepers can no longer be listed, because the newest list belongs to `keeper`.
 /// If it does not, nothing may be deleted.
 #[must_use]
-pub fn garbage(
+pub fn find_garbage(
     folder: &[ObjectInfo],
-    lists: &BTreeMap<u64, List>,
+    lists: &BTreeMap<u64, RunList>,
     keeper: NodeId,
     unfinished: &BTreeSet<String>,
 ) -> Vec<String> {
@@ -58,7 +58,7 @@ pub fn garbage(
 
 /// Deletes the garbage in a group's folder, and returns the number of deleted objects. `now` is Unix time in seconds. `unfinished`
 /// names the runs that this keeper is writing or has not added to a list yet.
-pub async fn clean(
+pub async fn delete_garbage(
     archive: &dyn Archive,
     group: &Group,
     keeper: NodeId,
@@ -71,7 +71,7 @@ pub async fn clean(
     for number in retained_lists(&folder, now) {
         lists.insert(number, list::read(archive, group, number, &folder).await?);
     }
-    let garbage = garbage(&folder, &lists, keeper, unfinished);
+    let garbage = find_garbage(&folder, &lists, keeper, unfinished);
     for object in &garbage {
         archive.delete(&group.object(object)).await?;
     }
@@ -93,8 +93,8 @@ mod tests {
         ObjectName::Run { number, from: Lsn(number), to: Lsn(number + 1), random: 0 }.to_string()
     }
 
-    fn list(keeper: u64, runs: &[u64]) -> List {
-        let mut list = List::empty(NodeId(keeper), Lsn::ZERO);
+    fn list(keeper: u64, runs: &[u64]) -> RunList {
+        let mut list = RunList::empty(NodeId(keeper), Lsn::ZERO);
         for number in runs {
             let (from, to) = (Lsn(*number), Lsn(*number + 1));
             list.push(RunInfo { object: run(*number), from, to, seconds: None, bytes: 1, folds: 0 });
@@ -121,9 +121,9 @@ mod tests {
         let lists = BTreeMap::from([(4, list(9, &[1, 2])), (5, list(7, &[2]))]);
         let unfinished = BTreeSet::from([run(5)]);
         let list_3 = ObjectName::List { number: 3 }.to_string();
-        assert_eq!(garbage(&folder, &lists, NodeId(7), &unfinished), [run(3), run(4), list_3]);
+        assert_eq!(find_garbage(&folder, &lists, NodeId(7), &unfinished), [run(3), run(4), list_3]);
         // A node that is not the keeper deletes nothing, because the keeper may still list its runs.
-        assert!(garbage(&folder, &lists, NodeId(9), &unfinished).is_empty());
-        assert!(garbage(&folder, &BTreeMap::new(), NodeId(7), &unfinished).is_empty());
+        assert!(find_garbage(&folder, &lists, NodeId(9), &unfinished).is_empty());
+        assert!(find_garbage(&folder, &BTreeMap::new(), NodeId(7), &unfinished).is_empty());
     }
 }

@@ -22,7 +22,7 @@ pub struct RetentionMark {
 }
 
 /// Creates a retention mark for `point`. `random` distinguishes it from other marks for the same LSN.
-pub async fn keep(
+pub async fn create_retention_mark(
     archive: &dyn Archive,
     (cluster, volume): (ClusterId, VolumeId),
     point: Lsn,
@@ -54,7 +54,7 @@ pub async fn retention_marks(
 }
 
 /// Deletes a retention mark. The LSN then remains restorable only while it is within the volume's retention window.
-pub async fn release(archive: &dyn Archive, kept: &RetentionMark) -> Result<(), ArchiveError> {
+pub async fn delete_retention_mark(archive: &dyn Archive, kept: &RetentionMark) -> Result<(), ArchiveError> {
     archive.delete(&kept.object).await
 }
 
@@ -62,7 +62,7 @@ pub async fn release(archive: &dyn Archive, kept: &RetentionMark) -> Result<(), 
 mod tests {
     use super::*;
     use crate::archive::MemoryArchive;
-    use crate::retention::marks;
+    use crate::retention::marked_lsns;
     use crate::testing::block_on;
 
     #[test]
@@ -70,12 +70,13 @@ mod tests {
         let (archive, of) = (MemoryArchive::new(), (ClusterId(1), VolumeId(2)));
         block_on(async {
             assert_eq!(retention_marks(&archive, of).await, Ok(Vec::new()));
-            let later = keep(&archive, of, Lsn(90), 1, "release 2").await.expect("kept");
-            let earlier = keep(&archive, of, Lsn(40), 1, "volume \"tést\"").await.expect("kept");
+            let later = create_retention_mark(&archive, of, Lsn(90), 1, "release 2").await.expect("kept");
+            let earlier =
+                create_retention_mark(&archive, of, Lsn(40), 1, "volume \"tést\"").await.expect("kept");
             assert_eq!(retention_marks(&archive, of).await, Ok(vec![earlier.clone(), later.clone()]));
             let objects = archive.list(&volume_folder(of.0, of.1)).await.expect("listed").objects;
-            assert_eq!(marks(&objects), [Lsn(40), Lsn(90)]);
-            release(&archive, &earlier).await.expect("released");
+            assert_eq!(marked_lsns(&objects), [Lsn(40), Lsn(90)]);
+            delete_retention_mark(&archive, &earlier).await.expect("released");
             assert_eq!(retention_marks(&archive, of).await, Ok(vec![later]));
         });
     }

@@ -1,4 +1,4 @@
-//! Retention: decides which parts of a group's archive are needed and which may be deleted. The decision is pure; [`clean`]
+//! Retention: decides which parts of a group's archive are needed and which may be deleted. The decision is pure; [`delete_garbage`]
 //! accesses the archive.
 //!
 //! Restoring an LSN needs the runs from the start of the newest sweep that was complete at that LSN, up to the LSN. Retention
@@ -12,12 +12,12 @@ mod pins;
 
 use sextant_redo::Lsn;
 
-pub use clean::{LIST_STAYS_S, clean, garbage, retained_lists};
-pub use keep::{RetentionMark, keep, release, retention_marks};
-pub use pins::{PIN_TEXT, expire_holds, pin, unpin};
+pub use clean::{LIST_RETENTION_SECS, delete_garbage, find_garbage, retained_lists};
+pub use keep::{RetentionMark, create_retention_mark, delete_retention_mark, retention_marks};
+pub use pins::{PIN_TEXT_PREFIX, expire_holds, pin, unpin};
 
 use crate::archive::ObjectInfo;
-use crate::list::{List, RunInfo, Sweep};
+use crate::list::{RunInfo, RunList, Sweep};
 use crate::name::ObjectName;
 
 /// The LSNs of a volume that must remain restorable. `floor` and `points` must come from a single reply of the metadata service,
@@ -32,7 +32,7 @@ pub struct RetentionPolicy {
 
 /// Returns the LSNs that the retention marks in a volume's folder protect.
 #[must_use]
-pub fn marks(volume_folder: &[ObjectInfo]) -> Vec<Lsn> {
+pub fn marked_lsns(volume_folder: &[ObjectInfo]) -> Vec<Lsn> {
     let point = |object: &ObjectInfo| match ObjectName::parse(&object.name) {
         Some(ObjectName::Keep { point, .. } | ObjectName::Hold { point, .. }) => Some(point),
         _ => None,
@@ -42,12 +42,12 @@ pub fn marks(volume_folder: &[ObjectInfo]) -> Vec<Lsn> {
 
 /// Returns a copy of `list` without the runs and sweeps that `needs` does not require.
 #[must_use]
-pub fn retain(list: &List, needs: &RetentionPolicy) -> List {
+pub fn retain(list: &RunList, needs: &RetentionPolicy) -> RunList {
     let floor = list.sweep_at(needs.floor);
     let points: Vec<_> = needs.points.iter().map(|point| (*point, list.sweep_at(*point))).collect();
     let needed = |run: &RunInfo| {
-        let since = |sweep: Option<&Sweep>| sweep.is_none_or(|sweep| sweep.reaches(run));
-        let by = |(point, sweep): &(Lsn, _)| since(*sweep) && run.serves(*point);
+        let since = |sweep: Option<&Sweep>| sweep.is_none_or(|sweep| sweep.overlaps_run(run));
+        let by = |(point, sweep): &(Lsn, _)| since(*sweep) && run.is_needed_at(*point);
         since(floor) || points.iter().any(by)
     };
     let used = |sweep: &Sweep| {
@@ -60,10 +60,22 @@ pub fn retain(list: &List, needs: &RetentionPolicy) -> List {
 }
 
 // Names that release 0.2.0 exported.
+#[deprecated(since = "0.3.0", note = "renamed to `LIST_RETENTION_SECS`")]
+pub use self::LIST_RETENTION_SECS as LIST_STAYS_S;
 #[deprecated(since = "0.3.0", note = "renamed to `RetentionMark`")]
 pub use self::RetentionMark as Kept;
 #[deprecated(since = "0.3.0", note = "renamed to `RetentionPolicy`")]
 pub use self::RetentionPolicy as Needs;
+#[deprecated(since = "0.3.0", note = "renamed to `create_retention_mark`")]
+pub use self::create_retention_mark as keep;
+#[deprecated(since = "0.3.0", note = "renamed to `delete_garbage`")]
+pub use self::delete_garbage as clean;
+#[deprecated(since = "0.3.0", note = "renamed to `delete_retention_mark`")]
+pub use self::delete_retention_mark as release;
+#[deprecated(since = "0.3.0", note = "renamed to `find_garbage`")]
+pub use self::find_garbage as garbage;
+#[deprecated(since = "0.3.0", note = "renamed to `marked_lsns`")]
+pub use self::marked_lsns as marks;
 #[deprecated(since = "0.3.0", note = "renamed to `retained_lists`")]
 pub use self::retained_lists as lists_that_stay;
 #[deprecated(since = "0.3.0", note = "renamed to `retention_marks`")]
@@ -82,8 +94,8 @@ mod tests {
     }
 
     /// Returns a list with runs of ten LSNs each, and sweeps over 0..=20, 40..=60 and 80..=90.
-    fn list() -> List {
-        let mut list = List::empty(NodeId(1), Lsn::ZERO);
+    fn list() -> RunList {
+        let mut list = RunList::empty(NodeId(1), Lsn::ZERO);
         (0..12).for_each(|at| list.push(run(at * 10, at * 10 + 10)));
         let sweep = |from, to, highest| Sweep { from: Lsn(from), to: Lsn(to), highest: Lsn(highest) };
         list.sweeps = vec![sweep(0, 20, 18), sweep(40, 60, 64), sweep(80, 90, 90)];
@@ -139,6 +151,6 @@ mod tests {
     fn marks_are_points() {
         let object = |name: String| ObjectInfo { name, bytes: 0, modified: 0 };
         let mark = ObjectName::Keep { point: Lsn(77), random: 1 }.to_string();
-        assert_eq!(marks(&[object("about-x".to_owned()), object(mark)]), [Lsn(77)]);
+        assert_eq!(marked_lsns(&[object("about-x".to_owned()), object(mark)]), [Lsn(77)]);
     }
 }

@@ -6,12 +6,12 @@
 use bytes::Bytes;
 use sextant_redo::{ClusterId, Origin, VolumeId};
 
-use super::{RetentionMark, keep, retention_marks};
+use super::{RetentionMark, create_retention_mark, retention_marks};
 use crate::archive::{Archive, ArchiveError, ObjectInfo};
 use crate::name::{ObjectName, volume_folder};
 
 /// The prefix of a pin's text. The branch's name and a closing quote follow.
-pub const PIN_TEXT: &str = "beginning of volume \"";
+pub const PIN_TEXT_PREFIX: &str = "beginning of volume \"";
 
 fn tag((cluster, volume): (ClusterId, VolumeId)) -> u64 {
     cluster.0 as u64 ^ volume.0
@@ -24,12 +24,12 @@ pub async fn pin(
     branch: (ClusterId, VolumeId),
     name: &str,
 ) -> Result<(), ArchiveError> {
-    match keep(
+    match create_retention_mark(
         archive,
         (origin.cluster, origin.volume),
         origin.lsn,
         tag(branch),
-        &format!("{PIN_TEXT}{name}\""),
+        &format!("{PIN_TEXT_PREFIX}{name}\""),
     )
     .await
     {
@@ -50,7 +50,7 @@ pub async fn unpin(
     let marks = retention_marks(archive, (origin.cluster, origin.volume)).await?;
     let own = format!("{folder}/{}", ObjectName::Keep { point, random: tag(branch) });
     let is_named = |mark: &&RetentionMark| {
-        mark.point == point && name.is_some_and(|name| mark.why == format!("{PIN_TEXT}{name}\""))
+        mark.point == point && name.is_some_and(|name| mark.why == format!("{PIN_TEXT_PREFIX}{name}\""))
     };
     let Some(mark) = marks.iter().find(|mark| mark.object == own).or_else(|| marks.iter().find(is_named))
     else {
@@ -79,18 +79,23 @@ pub async fn expire_holds(
 
 #[cfg(test)]
 mod tests {
-    use sextant_redo::{Copying, Lsn};
+    use sextant_redo::{BranchCopyMode, Lsn};
 
     use super::*;
     use crate::archive::MemoryArchive;
-    use crate::retention::marks;
+    use crate::retention::marked_lsns;
     use crate::testing::block_on;
 
     #[test]
     fn a_released_pin_holds_its_point_for_a_while_and_leaves_other_pins() {
         let (archive, cluster, volume) = (MemoryArchive::new(), ClusterId(5), VolumeId(1));
-        let origin =
-            Origin { archive: "here".into(), cluster, volume, lsn: Lsn(70), copying: Copying::OnWrite };
+        let origin = Origin {
+            archive: "here".into(),
+            cluster,
+            volume,
+            lsn: Lsn(70),
+            copying: BranchCopyMode::OnWrite,
+        };
         let [one, other] = [2, 3].map(|id| (cluster, VolumeId(id)));
         block_on(async {
             let folder =
@@ -103,7 +108,7 @@ mod tests {
             assert_eq!(retention_marks(&archive, (cluster, volume)).await.expect("listed").len(), 1);
             for (now, left) in [(100, 2), (101, 1)] {
                 expire_holds(&archive, (cluster, volume), &folder().await, now).await.expect("done");
-                assert_eq!(marks(&folder().await), vec![Lsn(70); left]);
+                assert_eq!(marked_lsns(&folder().await), vec![Lsn(70); left]);
             }
         });
     }

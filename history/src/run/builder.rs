@@ -4,10 +4,11 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 
 use bytes::Bytes;
-use sextant_redo::{Batch, Lsn, Page, PageId, Record, RecordAt, Truncations, page};
+use sextant_redo::{Batch, Lsn, Page, PageId, Record, RecordLocation, Truncations, page};
 
 use super::{
-    Entry, EntryKind, FinishedRun, RunHeader, RunId, RunWriter, SealTime, SealTimes, SecondAt, WriteError,
+    Entry, EntryKind, FinishedRun, RunHeader, RunId, RunWriter, SealTime, SealTimes, TimeTableEntry,
+    WriteError,
 };
 use crate::name::Group;
 
@@ -18,9 +19,9 @@ const NEW_PAGE_BYTES: usize = 64 * 1024;
 #[derive(Debug)]
 pub struct RunBuilder {
     group: Group,
-    from: Lsn,
+    start_lsn: Lsn,
     entries: Vec<Entry>,
-    seconds: Vec<SecondAt>,
+    seconds: Vec<TimeTableEntry>,
     times: SealTimes,
     record_bytes: usize,
     image_bytes: usize,
@@ -33,28 +34,28 @@ impl RunBuilder {
         let (entries, seconds) = (Vec::new(), Vec::new());
         RunBuilder {
             group,
-            from,
+            start_lsn: from,
             entries,
             seconds,
-            times: SealTimes::above(from),
+            times: SealTimes::starting_after(from),
             record_bytes: 0,
             image_bytes: 0,
         }
     }
 
     /// Adds a record, encoded as in its batch. Records may be added in any order.
-    pub fn record(&mut self, page: PageId, lsn: Lsn, bytes: Bytes) {
+    pub fn add_record(&mut self, page: PageId, lsn: Lsn, bytes: Bytes) {
         self.record_bytes += bytes.len();
         self.entries.push(Entry { page, lsn, kind: EntryKind::Record, bytes });
     }
 
     /// Adds the batch's records that are above the run's start, at or below `to`, and not in a truncation range.
-    pub fn batch(&mut self, batch: &Batch, to: Lsn, void: &Truncations) {
+    pub fn add_batch(&mut self, batch: &Batch, to: Lsn, void: &Truncations) {
         let epoch = batch.header().epoch;
-        for at in batch.contents() {
-            if self.from < at.lsn && at.lsn <= to && !void.voids(epoch, at.lsn) {
+        for at in batch.record_locations() {
+            if self.start_lsn < at.lsn && at.lsn <= to && !void.is_record_void(epoch, at.lsn) {
                 let (start, len) = (at.start as usize, at.len as usize);
-                self.record(at.page, at.lsn, batch.bytes().slice(start..start + len));
+                self.add_record(at.page, at.lsn, batch.bytes().slice(start..start + len));
             }
         }
     }
@@ -62,15 +63,15 @@ impl RunBuilder {
     /// Adds a page image, whose checksum need not be up to date. The image must include all of the page's records up to
     /// `complete`. `complete` must not be below the run's start, because older runs get deleted and the missing records would go
     /// unnoticed.
-    pub fn image(&mut self, image: &Page, complete: Lsn) -> Result<(), WriteError> {
+    pub fn add_image(&mut self, image: &Page, complete: Lsn) -> Result<(), WriteError> {
         let (page, lsn) = (page::id(&image.0), image.lsn());
-        if complete < self.from {
-            return Err(WriteError::OldImage { page, complete, from: self.from });
+        if complete < self.start_lsn {
+            return Err(WriteError::OldImage { page, complete, from: self.start_lsn });
         }
         // A page that was never written needs no image: readers treat a page with no entries as the zero page.
         if lsn > Lsn::ZERO {
             let mut image = image.clone();
-            page::seal(&mut image.0);
+            page::set_checksum(&mut image.0);
             let bytes = Bytes::copy_from_slice(&image.0[..]);
             self.image_bytes += bytes.len();
             self.entries.push(Entry { page, lsn, kind: EntryKind::Image, bytes });
@@ -79,20 +80,20 @@ impl RunBuilder {
     }
 
     /// Records that this CPL of group 0 was written in `second` (0 if unknown). Must be called in log order.
-    pub fn second(&mut self, second: u32, cpl: Lsn) {
+    pub fn add_second(&mut self, second: u32, cpl: Lsn) {
         if second > 0 && self.seconds.last().is_none_or(|last| last.second != second) {
-            self.seconds.push(SecondAt { second, cpl });
+            self.seconds.push(TimeTableEntry { second, cpl });
         }
     }
 
     /// Records the seal time of a batch whose last record in this run is `last`. Must be called in log order.
-    pub fn sealed(&mut self, batch: &Batch, last: Lsn) {
+    pub fn add_seal_time(&mut self, batch: &Batch, last: Lsn) {
         let Some(micros) = batch.sealed_at() else { return };
-        let is_cpl = |at: &&RecordAt| {
-            Record::decode_alone(&batch.bytes()[at.start as usize..], at.lsn)
+        let is_cpl = |at: &&RecordLocation| {
+            Record::decode_standalone(&batch.bytes()[at.start as usize..], at.lsn)
                 .is_ok_and(|record| record.links.is_cpl)
         };
-        let cpl = batch.contents().iter().rev().filter(|at| at.lsn <= last).find(is_cpl);
+        let cpl = batch.record_locations().iter().rev().filter(|at| at.lsn <= last).find(is_cpl);
         let before = self.times.batches.last().map_or(Lsn::ZERO, |before| before.last);
         let last = cpl.map_or(batch.header().vdl, |at| at.lsn).max(before);
         self.times.batches.push(SealTime { last, micros });
@@ -102,7 +103,7 @@ impl RunBuilder {
     /// created in this run needs no other run, so it must also reach [`NEW_PAGE_BYTES`]; otherwise a bulk load would be archived
     /// twice.
     #[must_use]
-    pub fn busy_pages(&self, bytes: usize) -> Vec<PageId> {
+    pub fn pages_needing_image(&self, bytes: usize) -> Vec<PageId> {
         let mut pages = BTreeMap::<PageId, (usize, bool)>::new();
         for record in self.entries.iter().filter(|entry| entry.kind == EntryKind::Record) {
             let is_new = || record.record().is_ok_and(|record| record.prev_page == Lsn::ZERO);
@@ -117,7 +118,7 @@ impl RunBuilder {
     /// Returns the run's start LSN (exclusive).
     #[must_use]
     pub fn from(&self) -> Lsn {
-        self.from
+        self.start_lsn
     }
 
     /// Returns the total size of the records added so far.
@@ -138,13 +139,13 @@ impl RunBuilder {
         self.entries.sort_by_key(Entry::key);
         // The same image may have been added twice: for a heavily modified page and for the sweep.
         self.entries.dedup_by(|next, entry| next.kind == EntryKind::Image && next.key() == entry.key());
-        let id = RunId { group: self.group, from: self.from, to };
-        let mut writer = RunWriter::fast(&RunHeader { id, sweep })?;
+        let id = RunId { group: self.group, from: self.start_lsn, to };
+        let mut writer = RunWriter::with_fast_compression(&RunHeader { id, sweep })?;
         for entry in &self.entries {
             writer.push(entry)?;
         }
         let finished = writer.finish(self.seconds)?;
         let finished = writer.add_times(finished, &self.times);
-        Ok((finished, writer.take(usize::MAX)))
+        Ok((finished, writer.take_output(usize::MAX)))
     }
 }

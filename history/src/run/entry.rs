@@ -6,7 +6,7 @@
 
 use bytes::Bytes;
 use sextant_redo::codec::{Reader, put_byte_string, put_varint};
-use sextant_redo::record::MAX_RECORD;
+use sextant_redo::record::MAX_RECORD_SIZE;
 use sextant_redo::{DecodeError, Lsn, PAGE_SIZE, Page, PageError, PageId, Record, page};
 
 /// The maximum uncompressed size of a chunk, unless a single entry is larger.
@@ -14,7 +14,7 @@ pub(super) const CHUNK: usize = 64 * 1024;
 /// The maximum size of an entry's header: two varints, the kind and the length.
 const ENTRY_OVERHEAD: usize = 10 + 10 + 1 + 3;
 /// The maximum size of a record, including its length prefix.
-const RECORD_MAX: usize = MAX_RECORD + 3;
+const RECORD_MAX: usize = MAX_RECORD_SIZE + 3;
 /// The maximum uncompressed size of any chunk: one entry with the longest possible record.
 pub(super) const CHUNK_MAX: usize = RECORD_MAX + ENTRY_OVERHEAD;
 
@@ -47,7 +47,7 @@ impl Entry {
 
     /// Decodes the record, and checks that it belongs to this entry's page.
     pub fn record(&self) -> Result<Record<'_>, DecodeError> {
-        let record = Record::decode_alone(&self.bytes, self.lsn)?;
+        let record = Record::decode_standalone(&self.bytes, self.lsn)?;
         if record.page != self.page {
             return Err(DecodeError::OutOfRange { what: "page of a record" });
         }
@@ -63,7 +63,7 @@ impl Entry {
         if page::id(bytes) != self.page || page::lsn(bytes) != self.lsn {
             return Err(PageError::WrongPage { wanted: self.page, found: page::id(bytes) });
         }
-        Ok(Page::copy_of(bytes))
+        Ok(Page::from_bytes(bytes))
     }
 
     /// Returns an upper bound on the entry's encoded size in a chunk.

@@ -10,7 +10,7 @@ use super::{RUN_MAGIC, RUN_VERSION, RunFault};
 use crate::name::Group;
 
 /// The size of a run's header in bytes.
-pub const RUN_HEADER: usize = 72;
+pub const RUN_HEADER_SIZE: usize = 72;
 const CRC_AT: usize = 36;
 const CRC_END: usize = 40;
 
@@ -42,9 +42,9 @@ pub struct RunHeader {
 
 impl RunHeader {
     #[must_use]
-    pub fn encode(&self) -> [u8; RUN_HEADER] {
+    pub fn encode(&self) -> [u8; RUN_HEADER_SIZE] {
         let RunId { group, from, to } = self.id;
-        let mut out = [0; RUN_HEADER];
+        let mut out = [0; RUN_HEADER_SIZE];
         out[0..4].copy_from_slice(&RUN_MAGIC);
         out[4..8].copy_from_slice(&RUN_VERSION.to_le_bytes());
         out[8..24].copy_from_slice(&group.cluster.0.to_le_bytes());
@@ -62,7 +62,7 @@ impl RunHeader {
 
     /// Decodes the header at the start of `bytes`.
     pub fn decode(bytes: &[u8]) -> Result<RunHeader, RunFault> {
-        let bytes: &[u8; RUN_HEADER] =
+        let bytes: &[u8; RUN_HEADER_SIZE] =
             bytes.first_chunk().ok_or(RunFault::damaged(bytes.len() as u64, "it ends inside its header"))?;
         let mut reader = Reader::new(bytes);
         let header = |reader: &mut Reader<'_>| -> Result<(RunHeader, u32), DecodeError> {
@@ -89,7 +89,7 @@ impl RunHeader {
     }
 }
 
-fn checksum(header: &[u8; RUN_HEADER]) -> u32 {
+fn checksum(header: &[u8; RUN_HEADER_SIZE]) -> u32 {
     crc32c::crc32c_append(crc32c::crc32c(&header[..CRC_AT]), &header[CRC_END..])
 }
 
@@ -116,7 +116,7 @@ mod tests {
         let bytes = header().encode();
         assert_eq!(RunHeader::decode(&bytes), Ok(header()));
         assert_eq!((bytes[4], bytes[40], bytes[48], bytes[64]), (1, 10, 99, 8));
-        for at in 0..RUN_HEADER {
+        for at in 0..RUN_HEADER_SIZE {
             let mut bad = bytes;
             bad[at] ^= 0x20;
             assert!(RunHeader::decode(&bad).is_err(), "byte {at}");

@@ -8,7 +8,7 @@ use std::ops::Range;
 use bytes::Bytes;
 use sextant_redo::{Lsn, PageId};
 
-use super::{Entry, EntryKind, RUN_HEADER, Run, RunError, RunHeader, SecondAt};
+use super::{Entry, EntryKind, RUN_HEADER_SIZE, Run, RunError, RunHeader, TimeTableEntry};
 
 /// The number of compressed bytes read from a run per request, unless a single chunk is larger.
 const SPAN: u64 = 256 * 1024;
@@ -18,7 +18,7 @@ const SPAN: u64 = 256 * 1024;
 pub enum MergeStep {
     /// The next entry in order of page, LSN and kind. An image that several runs contain is returned once.
     Entry(Entry),
-    /// Read this byte range and pass it to [`Merge::give`].
+    /// Read this byte range and pass it to [`Merge::supply_input`].
     Read(ReadRequest),
     /// All entries have been returned.
     End,
@@ -86,7 +86,7 @@ impl Merge {
     }
 
     /// Supplies the bytes requested for a run. Returns the run's header on the first call for that run.
-    pub fn give(&mut self, run: usize, bytes: &Bytes) -> Result<Option<RunHeader>, RunError> {
+    pub fn supply_input(&mut self, run: usize, bytes: &Bytes) -> Result<Option<RunHeader>, RunError> {
         let header = self.parts[run].take(bytes)?;
         self.advance(run)?;
         Ok(header)
@@ -94,8 +94,8 @@ impl Merge {
 
     /// Returns the concatenated time tables of all runs, retaining only the first entry where a second repeats.
     #[must_use]
-    pub fn seconds(&self) -> Vec<SecondAt> {
-        let mut seconds: Vec<_> = self.parts.iter().flat_map(|part| part.run.seconds()).copied().collect();
+    pub fn time_table(&self) -> Vec<TimeTableEntry> {
+        let mut seconds: Vec<_> = self.parts.iter().flat_map(|part| part.run.time_table()).copied().collect();
         seconds.dedup_by_key(|at| at.second);
         seconds
     }
@@ -134,20 +134,20 @@ impl Part {
 
     /// Returns the next range to read, or `None` at the end of the run. The first range includes the header.
     fn ask(&mut self) -> Option<(String, Range<u64>)> {
-        let (start, chunks) = (self.asked.end, self.run.chunks());
+        let (start, chunks) = (self.asked.end, self.run.chunk_count());
         if start == chunks && self.begun {
             return None;
         }
         let mut end = (start + 1).min(chunks);
         while end < chunks
-            && self.run.place_of(start..end + 1).end - self.run.place_of(start..end).start <= SPAN
+            && self.run.byte_range(start..end + 1).end - self.run.byte_range(start..end).start <= SPAN
         {
             end += 1;
         }
         self.asked = start..end;
-        let mut place = self.run.place_of(start..end);
+        let mut place = self.run.byte_range(start..end);
         if !std::mem::replace(&mut self.begun, true) {
-            place = 0..place.end.max(RUN_HEADER as u64);
+            place = 0..place.end.max(RUN_HEADER_SIZE as u64);
         }
         Some((self.run.object().to_owned(), place))
     }
@@ -158,7 +158,7 @@ impl Part {
         if self.asked.start == 0 {
             let fault = |fault| RunError { object: self.run.object().to_owned(), fault };
             header = Some(RunHeader::decode(bytes).map_err(fault)?);
-            skip = RUN_HEADER;
+            skip = RUN_HEADER_SIZE;
         }
         self.packed = (self.asked.clone(), bytes.slice(skip.min(bytes.len())..));
         Ok(header)
@@ -175,7 +175,7 @@ impl Part {
                 return Ok(None);
             }
             let one = chunks.start..chunks.start + 1;
-            let place = self.run.place_of(one.clone());
+            let place = self.run.byte_range(one.clone());
             let len = ((place.end - place.start) as usize).min(bytes.len());
             self.entries = self.run.decode(one, &bytes.split_to(len))?.into_iter();
             chunks.start += 1;

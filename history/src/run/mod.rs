@@ -36,11 +36,11 @@ mod writer;
 pub use builder::RunBuilder;
 pub use entry::{Entry, EntryKind};
 pub use error::{RunError, RunFault, WriteError};
-pub use header::{RUN_HEADER, RunHeader, RunId};
+pub use header::{RUN_HEADER_SIZE, RunHeader, RunId};
 pub use merge::{Merge, MergeStep, ReadRequest};
 pub use reader::{ReadError, Run};
-pub use tables::SecondAt;
-pub use times::{MICROS, SealTime, SealTimes};
+pub use tables::TimeTableEntry;
+pub use times::{MICROS_PER_SECOND, SealTime, SealTimes};
 pub use writer::{FinishedRun, RunWriter};
 
 /// The magic at the start and the end of every run.
@@ -49,7 +49,7 @@ pub const RUN_MAGIC: [u8; 4] = *b"SXH1";
 pub const RUN_VERSION: u32 = 1;
 
 /// The size in bytes of a run that has neither records nor images.
-pub(crate) const EMPTY_RUN: u64 = (RUN_HEADER + tables::TRAILER) as u64;
+pub(crate) const EMPTY_RUN: u64 = (RUN_HEADER_SIZE + tables::TRAILER) as u64;
 
 #[cfg(test)]
 mod tests;
@@ -57,5 +57,9 @@ mod tests;
 // Names that release 0.2.0 exported.
 #[deprecated(since = "0.3.0", note = "renamed to `MergeStep`")]
 pub use self::MergeStep as Next;
+#[deprecated(since = "0.3.0", note = "renamed to `RUN_HEADER_SIZE`")]
+pub use self::RUN_HEADER_SIZE as RUN_HEADER;
 #[deprecated(since = "0.3.0", note = "renamed to `ReadRequest`")]
 pub use self::ReadRequest as Wanted;
+#[deprecated(since = "0.3.0", note = "renamed to `TimeTableEntry`")]
+pub use self::TimeTableEntry as SecondAt;

@@ -7,7 +7,7 @@ use sextant_redo::{Lsn, PageId};
 
 use super::entry::{self, CHUNK_MAX};
 use super::tables::{self, ChunkIndexEntry, TRAILER, Tables};
-use super::{Entry, RUN_HEADER, RunError, RunFault, RunHeader, RunId, SecondAt};
+use super::{Entry, RUN_HEADER_SIZE, RunError, RunFault, RunHeader, RunId, TimeTableEntry};
 use crate::archive::{Archive, ArchiveError};
 
 /// The number of bytes that the first read fetches from the end of a run. This covers the tables of any run that was not merged.
@@ -28,7 +28,7 @@ impl ReadError {
     /// Whether the object is missing or corrupt. False if the archive was unreachable, or if the run has an unknown format
     /// version.
     #[must_use]
-    pub fn is_damage(&self) -> bool {
+    pub fn is_missing_or_corrupt(&self) -> bool {
         use ArchiveError::{Damaged, Missing, Short};
         match self {
             ReadError::Archive(error) => matches!(error, Missing { .. } | Short { .. } | Damaged { .. }),
@@ -40,7 +40,7 @@ impl ReadError {
 /// An open run, with its index tables in memory.
 #[derive(Debug, Clone)]
 pub struct Run {
-    object: String,
+    object_name: String,
     id: RunId,
     tables: Tables,
 }
@@ -49,7 +49,7 @@ impl Run {
     /// Opens a run. `id` and `size` come from the run list.
     pub async fn open(archive: &dyn Archive, object: &str, id: RunId, size: u64) -> Result<Run, ReadError> {
         let fault = |fault: RunFault| fault.of(object);
-        if size < (RUN_HEADER + TRAILER) as u64 {
+        if size < (RUN_HEADER_SIZE + TRAILER) as u64 {
             return Err(fault(RunFault::damaged(size, "it is shorter than the minimum size of a run")).into());
         }
         let start = size.saturating_sub(END);
@@ -66,7 +66,7 @@ impl Run {
             end = end.slice((tables_at - start) as usize..);
         }
         match Tables::decode(&id, &end, size) {
-            Ok(tables) => Ok(Run { object: object.to_owned(), id, tables }),
+            Ok(tables) => Ok(Run { object_name: object.to_owned(), id, tables }),
             Err(why) => Err(fault(Run::another(archive, object, &id).await.unwrap_or(why)).into()),
         }
     }
@@ -74,7 +74,7 @@ impl Run {
     /// Reads the header of a run whose trailer failed validation, to report a more precise fault, such as the object being a
     /// different run.
     async fn another(archive: &dyn Archive, object: &str, wanted: &RunId) -> Option<RunFault> {
-        let header = archive.read(object, 0..RUN_HEADER as u64).await.ok()?;
+        let header = archive.read(object, 0..RUN_HEADER_SIZE as u64).await.ok()?;
         match RunHeader::decode(&header) {
             Ok(RunHeader { id, .. }) if id == *wanted => None,
             Ok(RunHeader { id, .. }) => {
@@ -92,32 +92,32 @@ impl Run {
 
     /// Returns the run's per-second time table, in log order.
     #[must_use]
-    pub fn seconds(&self) -> &[SecondAt] {
+    pub fn time_table(&self) -> &[TimeTableEntry] {
         &self.tables.times
     }
 
     /// Whether the run has records or images of this page.
     #[must_use]
-    pub fn has(&self, page: PageId) -> bool {
+    pub fn contains_page(&self, page: PageId) -> bool {
         self.tables.has(page)
     }
 
     /// Returns the approximate memory use in bytes.
     #[must_use]
-    pub fn memory(&self) -> u64 {
-        self.tables.len() + self.object.len() as u64
+    pub fn memory_bytes(&self) -> u64 {
+        self.tables.len() + self.object_name.len() as u64
     }
 
     /// Returns the number of chunks.
     #[must_use]
-    pub fn chunks(&self) -> usize {
+    pub fn chunk_count(&self) -> usize {
         self.tables.chunks.len()
     }
 
     /// Returns the range of chunks that hold the entries of `page` up to `point`.
     #[must_use]
-    pub fn chunks_of(&self, page: PageId, point: Lsn) -> Range<usize> {
-        if !self.has(page) {
+    pub fn chunks_for_page(&self, page: PageId, point: Lsn) -> Range<usize> {
+        if !self.contains_page(page) {
             return 0..0;
         }
         let chunks = &self.tables.chunks;
@@ -128,7 +128,7 @@ impl Run {
 
     /// Returns the chunks that start in the same aligned `bytes`-sized section of the object as `chunk`.
     #[must_use]
-    pub fn span_of(&self, chunk: usize, bytes: u64) -> Range<usize> {
+    pub fn aligned_chunk_range(&self, chunk: usize, bytes: u64) -> Range<usize> {
         let chunks = &self.tables.chunks;
         let span = chunks.get(chunk).map_or(u64::MAX, |chunk| chunk.offset / bytes);
         chunks.partition_point(|chunk| chunk.offset / bytes < span)
@@ -137,7 +137,7 @@ impl Run {
 
     /// Returns the byte range of these chunks in the object.
     #[must_use]
-    pub fn place_of(&self, chunks: Range<usize>) -> Range<u64> {
+    pub fn byte_range(&self, chunks: Range<usize>) -> Range<u64> {
         let chunks = self.tables.chunks.get(chunks).unwrap_or(&[]);
         let end = chunks.last().map_or(0, |last| last.offset + u64::from(last.bytes));
         chunks.first().map_or(0, |first| first.offset)..end
@@ -145,11 +145,11 @@ impl Run {
 
     /// Decodes the entries of these chunks, in order. `bytes` is the object's byte range that holds the chunks.
     pub fn decode(&self, chunks: Range<usize>, bytes: &Bytes) -> Result<Vec<Entry>, RunError> {
-        let place = self.place_of(chunks.clone());
+        let place = self.byte_range(chunks.clone());
         let (mut entries, mut offset) = (Vec::new(), 0);
         for chunk in self.tables.chunks.get(chunks).unwrap_or(&[]) {
             let end = offset + chunk.bytes as usize;
-            let fault = |what| RunFault::damaged(place.start + offset as u64, what).of(&self.object);
+            let fault = |what| RunFault::damaged(place.start + offset as u64, what).of(&self.object_name);
             let packed = bytes.get(offset..end).ok_or_else(|| fault("a chunk is truncated"))?;
             entries.extend(unpack(chunk, packed).map_err(fault)?);
             offset = end;
@@ -158,31 +158,31 @@ impl Run {
     }
 
     /// Reads and decodes the entries of these chunks.
-    pub async fn entries(
+    pub async fn read_entries(
         &self,
         archive: &dyn Archive,
         chunks: Range<usize>,
     ) -> Result<Vec<Entry>, ReadError> {
-        let place = self.place_of(chunks.clone());
+        let place = self.byte_range(chunks.clone());
         if place.is_empty() {
             return Ok(Vec::new());
         }
-        Ok(self.decode(chunks, &archive.read(&self.object, place).await?)?)
+        Ok(self.decode(chunks, &archive.read(&self.object_name, place).await?)?)
     }
 
     /// Reads these chunks and verifies their checksums, without decompressing them.
-    pub async fn check(&self, archive: &dyn Archive, chunks: Range<usize>) -> Result<(), ReadError> {
-        let place = self.place_of(chunks.clone());
+    pub async fn verify_chunks(&self, archive: &dyn Archive, chunks: Range<usize>) -> Result<(), ReadError> {
+        let place = self.byte_range(chunks.clone());
         let start = if chunks.start == 0 { 0 } else { place.start };
-        let bytes = archive.read(&self.object, start..place.end.max(RUN_HEADER as u64)).await?;
+        let bytes = archive.read(&self.object_name, start..place.end.max(RUN_HEADER_SIZE as u64)).await?;
         if start == 0 {
-            RunHeader::decode(&bytes).map_err(|fault| fault.of(&self.object))?;
+            RunHeader::decode(&bytes).map_err(|fault| fault.of(&self.object_name))?;
         }
         for chunk in self.tables.chunks.get(chunks).unwrap_or(&[]) {
             let at = (chunk.offset - start) as usize;
             if bytes.get(at..at + chunk.bytes as usize).map(crc32c::crc32c) != Some(chunk.crc) {
                 let fault = RunFault::damaged(chunk.offset, "a chunk's checksum does not match its bytes");
-                return Err(fault.of(&self.object).into());
+                return Err(fault.of(&self.object_name).into());
             }
         }
         Ok(())
@@ -191,7 +191,7 @@ impl Run {
     /// Returns the run's object name.
     #[must_use]
     pub fn object(&self) -> &str {
-        &self.object
+        &self.object_name
     }
 }
 

@@ -13,7 +13,7 @@ use sextant_redo::codec::Reader;
 use sextant_redo::{DecodeError, Lsn, PageId};
 
 use super::entry::{CHUNK_MAX, EntryKind};
-use super::{RUN_HEADER, RUN_MAGIC, RunFault, RunId};
+use super::{RUN_HEADER_SIZE, RUN_MAGIC, RunFault, RunId};
 
 /// The size in bytes of the trailer that follows the tables.
 pub(super) const TRAILER: usize = 44;
@@ -45,7 +45,7 @@ struct PageBlock {
 
 /// A time table entry: a second (Unix time, by the writer's clock) and the first consistency point written in it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct SecondAt {
+pub struct TimeTableEntry {
     pub second: u32,
     /// The first CPL written in that second.
     pub cpl: Lsn,
@@ -56,7 +56,7 @@ pub struct SecondAt {
 pub(super) struct Tables {
     pub(super) chunks: Vec<ChunkIndexEntry>,
     pages: Vec<PageBlock>,
-    pub(super) times: Vec<SecondAt>,
+    pub(super) times: Vec<TimeTableEntry>,
 }
 
 impl Tables {
@@ -146,7 +146,7 @@ impl Tables {
                 Ok(block)
             })
             .map_err(malformed)?,
-            times: read(&mut reader, times, |r| Ok(SecondAt { second: r.u32()?, cpl: Lsn(r.u64()?) }))
+            times: read(&mut reader, times, |r| Ok(TimeTableEntry { second: r.u32()?, cpl: Lsn(r.u64()?) }))
                 .map_err(malformed)?,
         };
         tables.check(offset)?;
@@ -155,7 +155,7 @@ impl Tables {
 
     /// Checks that the chunks are sorted and contiguous from the header up to the tables.
     fn check(&self, tables_at: u64) -> Result<(), RunFault> {
-        let (mut offset, mut before) = (RUN_HEADER as u64, (PageId(0), Lsn::ZERO));
+        let (mut offset, mut before) = (RUN_HEADER_SIZE as u64, (PageId(0), Lsn::ZERO));
         for chunk in &self.chunks {
             let first = (chunk.page, chunk.lsn);
             let stored_max = zstd::zstd_safe::compress_bound(CHUNK_MAX);
@@ -196,7 +196,8 @@ fn counts(trailer: &[u8]) -> Result<[usize; 3], DecodeError> {
 pub(super) fn tables_at(end: &[u8], size: u64) -> Result<u64, RunFault> {
     let short = || RunFault::damaged(size, "it is shorter than the minimum size of a run");
     let trailer = &end[end.len().checked_sub(TRAILER).ok_or_else(short)?..];
-    let limit = size.checked_sub((TRAILER + RUN_HEADER) as u64).ok_or_else(short)? + RUN_HEADER as u64;
+    let limit =
+        size.checked_sub((TRAILER + RUN_HEADER_SIZE) as u64).ok_or_else(short)? + RUN_HEADER_SIZE as u64;
     let magic = [trailer[40], trailer[41], trailer[42], trailer[43]];
     if magic != RUN_MAGIC {
         return Err(RunFault::Magic { at: size - 4, found: magic });
@@ -213,7 +214,7 @@ pub(super) fn tables_at(end: &[u8], size: u64) -> Result<u64, RunFault> {
         next = offset.checked_add(u64::from(count) * entry as u64);
     }
     match start {
-        Some(at) if at >= RUN_HEADER as u64 && next == Some(limit) && limit - at <= TABLES_MAX => Ok(at),
+        Some(at) if at >= RUN_HEADER_SIZE as u64 && next == Some(limit) && limit - at <= TABLES_MAX => Ok(at),
         _ => Err(RunFault::damaged(limit, "its trailer has table offsets that are out of range")),
     }
 }

@@ -13,11 +13,11 @@ fn write(volume: &Volume, from: Lsn) -> (FinishedRun, Bytes) {
     let mut builder = RunBuilder::new(group(), from);
     let last = volume.last(Lsn::MAX);
     for (at, batch) in volume.batches.iter().enumerate() {
-        builder.batch(batch, last, &Truncations::default());
-        builder.second(at as u32 / 3 + 1, batch.header().last);
+        builder.add_batch(batch, last, &Truncations::default());
+        builder.add_second(at as u32 / 3 + 1, batch.header().last);
     }
     for page in volume.pages().step_by(2) {
-        builder.image(&volume.page(page, last), last).expect("it is as new as the run");
+        builder.add_image(&volume.page(page, last), last).expect("it is as new as the run");
     }
     builder.finish(last, PageId(1)..PageId(4)).expect("whole")
 }
@@ -34,7 +34,7 @@ fn written(seed: u64, steps: u64) -> Volume {
 /// Opens a run and reads all of its entries.
 async fn read(archive: &dyn Archive, run: &FinishedRun) -> Result<Vec<Entry>, ReadError> {
     let run = Run::open(archive, OBJECT, run.id, run.bytes).await?;
-    run.entries(archive, 0..run.chunks()).await
+    run.read_entries(archive, 0..run.chunk_count()).await
 }
 
 #[test]
@@ -47,12 +47,12 @@ fn a_run_has_what_was_put_into_it() {
     block_on(async {
         archive.create(OBJECT, bytes).await.expect("created");
         let run = Run::open(&archive, OBJECT, finished.id, finished.bytes).await.expect("whole");
-        assert!(run.chunks() > 5, "{} chunks", run.chunks());
+        assert!(run.chunk_count() > 5, "{} chunks", run.chunk_count());
         let (mut entries, mut images) = (0, 0);
         for page in (0..3_100).map(PageId) {
-            let found = run.entries(&archive, run.chunks_of(page, Lsn::MAX)).await.expect("whole");
+            let found = run.read_entries(&archive, run.chunks_for_page(page, Lsn::MAX)).await.expect("whole");
             let found: Vec<_> = found.into_iter().filter(|entry| entry.page == page).collect();
-            assert_eq!(run.has(page), !found.is_empty());
+            assert_eq!(run.contains_page(page), !found.is_empty());
             entries += found.len();
             for entry in found {
                 match entry.kind {
@@ -76,20 +76,20 @@ fn damage_is_found_wherever_it_is() {
         archive.create(OBJECT, bytes.clone()).await.expect("created");
         let whole = read(&archive, &finished).await.expect("whole");
         for at in (0..bytes.len()).filter(|at| at % 37 == 0 || at + 100 > bytes.len()) {
-            archive.spoil(OBJECT, |bytes| bytes[at] ^= 1);
+            archive.corrupt(OBJECT, |bytes| bytes[at] ^= 1);
             match read(&archive, &finished).await {
                 // Damage in the header may go unnoticed, because a run is identified by its trailer.
-                Ok(entries) => assert!(at < RUN_HEADER && entries == whole, "byte {at}"),
+                Ok(entries) => assert!(at < RUN_HEADER_SIZE && entries == whole, "byte {at}"),
                 Err(error) => assert!(error.to_string().contains(OBJECT), "{error}"),
             }
-            archive.spoil(OBJECT, |bytes| bytes[at] ^= 1);
+            archive.corrupt(OBJECT, |bytes| bytes[at] ^= 1);
         }
         for len in [0, 1, 43, 44, 115, 116, 117, bytes.len() - 1] {
-            archive.spoil(OBJECT, |bytes| bytes.truncate(len));
+            archive.corrupt(OBJECT, |bytes| bytes.truncate(len));
             assert!(read(&archive, &finished).await.is_err(), "{len} bytes of a longer run");
             let short = FinishedRun { bytes: len as u64, ..finished };
             assert!(read(&archive, &short).await.is_err(), "{len} bytes");
-            archive.spoil(OBJECT, |cut| *cut = bytes.to_vec());
+            archive.corrupt(OBJECT, |cut| *cut = bytes.to_vec());
         }
     });
 }
@@ -107,7 +107,7 @@ fn another_run_is_told_by_what_it_is() {
             matches!(&error, ReadError::Run(RunError { fault: RunFault::Another { .. }, .. })),
             "{error}"
         );
-        archive.spoil(OBJECT, |bytes| bytes.reverse());
+        archive.corrupt(OBJECT, |bytes| bytes.reverse());
         let error = read(&archive, &finished).await.expect_err("no run");
         assert!(matches!(&error, ReadError::Run(RunError { fault: RunFault::Magic { .. }, .. })), "{error}");
     });
@@ -123,7 +123,7 @@ fn what_cannot_be_a_whole_run_is_not_written() {
         let mut builder = RunBuilder::new(group(), Lsn::ZERO);
         for (at, batch) in volume.batches.iter().enumerate().filter(|(at, _)| *at != missing) {
             assert!(at < 4);
-            builder.batch(batch, lsns[3], &Truncations::default());
+            builder.add_batch(batch, lsns[3], &Truncations::default());
         }
         builder
     };
@@ -135,14 +135,14 @@ fn what_cannot_be_a_whole_run_is_not_written() {
     }
     // Reject an image that includes record 1 while record 1 is missing, and an image that is not known to be recent enough.
     let mut builder = RunBuilder::new(group(), lsns[0]);
-    builder.image(&volume.page(page, lsns[1]), lsns[1]).expect("new enough");
+    builder.add_image(&volume.page(page, lsns[1]), lsns[1]).expect("new enough");
     assert!(matches!(finish(builder, lsns[3]), Err(WriteError::Hole { .. })));
     let mut builder = RunBuilder::new(group(), lsns[1]);
-    let old = builder.image(&volume.page(page, lsns[0]), lsns[0]);
+    let old = builder.add_image(&volume.page(page, lsns[0]), lsns[0]);
     assert!(matches!(old, Err(WriteError::OldImage { .. })), "{old:?}");
     // Reject a duplicate record.
     let mut builder = without(9);
-    builder.batch(&volume.batches[0], lsns[3], &Truncations::default());
+    builder.add_batch(&volume.batches[0], lsns[3], &Truncations::default());
     assert!(matches!(finish(builder, lsns[3]), Err(WriteError::Order { .. })));
 }
 
@@ -153,10 +153,10 @@ fn pages_with_many_records_are_known() {
     let mut builder = RunBuilder::new(group(), volume.last(Lsn::MAX));
     // Pages 5 and 9 are created in this run, so only the page with more than a chunk of records qualifies.
     volume.fill(&mut random, [3, 8, 3, 5, 5, 5].into_iter().chain([9; 9]));
-    volume.batches.iter().for_each(|batch| builder.batch(batch, Lsn::MAX, &Truncations::default()));
-    assert_eq!(builder.busy_pages(8_000), [PageId(3), PageId(8), PageId(9)]);
-    assert_eq!(builder.busy_pages(9_000), [PageId(3), PageId(9)]);
-    assert_eq!(builder.busy_pages(80_000), []);
+    volume.batches.iter().for_each(|batch| builder.add_batch(batch, Lsn::MAX, &Truncations::default()));
+    assert_eq!(builder.pages_needing_image(8_000), [PageId(3), PageId(8), PageId(9)]);
+    assert_eq!(builder.pages_needing_image(9_000), [PageId(3), PageId(9)]);
+    assert_eq!(builder.pages_needing_image(80_000), []);
 }
 
 #[test]
@@ -168,7 +168,7 @@ fn void_records_are_left_out() {
     void.insert(TruncationRange { epoch: VolumeEpoch(2), from: lsns[1], to: Lsn(1 << 40) })
         .expect("the first");
     let mut builder = RunBuilder::new(group(), Lsn::ZERO);
-    volume.batches.iter().for_each(|batch| builder.batch(batch, Lsn::MAX, &void));
+    volume.batches.iter().for_each(|batch| builder.add_batch(batch, Lsn::MAX, &void));
     let (finished, bytes) = builder.finish(lsns[1], PageId(0)..PageId(0)).expect("whole");
     let archive = MemoryArchive::new();
     let entries = block_on(async {

@@ -19,7 +19,7 @@ use super::{ReadError, RunFault, RunId};
 use crate::archive::{Archive, ArchiveError};
 
 /// Microseconds in a second.
-pub const MICROS: u64 = 1_000_000;
+pub const MICROS_PER_SECOND: u64 = 1_000_000;
 const MAGIC: [u8; 4] = *b"SXT1";
 const HEADER: u64 = 12;
 /// The first byte of the padding that follows the plaintext of an encrypted object.
@@ -50,14 +50,17 @@ pub struct SealTimes {
 impl SealTimes {
     /// Creates an empty set of seal times that covers the log above `from`.
     #[must_use]
-    pub fn above(from: Lsn) -> SealTimes {
+    pub fn starting_after(from: Lsn) -> SealTimes {
         SealTimes { from, batches: Vec::new() }
     }
 
     /// Returns the earliest and the latest seal time, in whole seconds.
     pub(super) fn seconds(&self) -> impl Iterator<Item = u32> {
-        let all =
-            || self.batches.iter().map(|batch| u32::try_from(batch.micros / MICROS).unwrap_or(u32::MAX));
+        let all = || {
+            self.batches
+                .iter()
+                .map(|batch| u32::try_from(batch.micros / MICROS_PER_SECOND).unwrap_or(u32::MAX))
+        };
         all().min().into_iter().chain(all().max())
     }
 
@@ -77,7 +80,7 @@ impl SealTimes {
 
     fn decode(body: &[u8]) -> Result<SealTimes, DecodeError> {
         let mut reader = Reader::new(body);
-        let mut times = SealTimes::above(Lsn(reader.varint()?));
+        let mut times = SealTimes::starting_after(Lsn(reader.varint()?));
         let mut batch = SealTime { last: times.from, micros: 0 };
         while !reader.is_empty() {
             batch.last = Lsn(batch.last.0.wrapping_add(reader.varint()?));
@@ -92,7 +95,7 @@ impl SealTimes {
     pub async fn read(archive: &dyn Archive, object: &str, id: RunId, size: u64) -> Result<Self, ReadError> {
         let header = match archive.read(object, size..size + HEADER).await {
             Ok(header) if header.first() != Some(&PADDING) => header,
-            Ok(_) | Err(ArchiveError::Short { .. }) => return Ok(SealTimes::above(id.to)),
+            Ok(_) | Err(ArchiveError::Short { .. }) => return Ok(SealTimes::starting_after(id.to)),
             Err(error) => return Err(error.into()),
         };
         let damaged = || ReadError::from(RunFault::damaged(size, "its seal times are damaged").of(object));

@@ -5,7 +5,7 @@ use sextant_redo::{Lsn, PageId};
 
 use super::entry::CHUNK;
 use super::tables::{ChunkIndexEntry, TABLES_MAX, Tables};
-use super::{Entry, EntryKind, RUN_HEADER, RunHeader, RunId, SealTimes, SecondAt, WriteError};
+use super::{Entry, EntryKind, RUN_HEADER_SIZE, RunHeader, RunId, SealTimes, TimeTableEntry, WriteError};
 use crate::list::RunInfo;
 use crate::name::ObjectName;
 
@@ -62,7 +62,7 @@ impl RunWriter {
     }
 
     /// Like [`RunWriter::new`], but with faster and weaker compression.
-    pub fn fast(header: &RunHeader) -> Result<RunWriter, WriteError> {
+    pub fn with_fast_compression(header: &RunHeader) -> Result<RunWriter, WriteError> {
         RunWriter::at_level(header, FAST_LEVEL)
     }
 
@@ -137,29 +137,29 @@ impl RunWriter {
         Ok(())
     }
 
-    /// Returns the number of bytes that [`RunWriter::take`] can return now.
+    /// Returns the number of bytes that [`RunWriter::take_output`] can return now.
     #[must_use]
-    pub fn ready(&self) -> usize {
+    pub fn ready_bytes(&self) -> usize {
         self.out.len()
     }
 
     /// Removes and returns up to `bytes` of the encoded object.
-    pub fn take(&mut self, bytes: usize) -> Bytes {
+    pub fn take_output(&mut self, bytes: usize) -> Bytes {
         let rest = self.out.split_off(bytes.min(self.out.len()));
         let taken = std::mem::replace(&mut self.out, rest);
         self.taken += taken.len() as u64;
         Bytes::from(taken)
     }
 
-    /// Finishes the run with its per-second time table, which must be in log order. [`RunWriter::take`] then returns the remaining
+    /// Finishes the run with its per-second time table, which must be in log order. [`RunWriter::take_output`] then returns the remaining
     /// bytes.
-    pub fn finish(&mut self, seconds: Vec<SecondAt>) -> Result<FinishedRun, WriteError> {
+    pub fn finish(&mut self, seconds: Vec<TimeTableEntry>) -> Result<FinishedRun, WriteError> {
         if !self.chunk.is_empty() {
             self.end_chunk()?;
         }
         self.tables.times = seconds;
         let offset = self.taken + self.out.len() as u64;
-        debug_assert!(offset >= RUN_HEADER as u64);
+        debug_assert!(offset >= RUN_HEADER_SIZE as u64);
         if self.tables.len() > TABLES_MAX {
             return Err(WriteError::TooLarge { bytes: self.tables.len(), limit: TABLES_MAX });
         }

@@ -2,14 +2,14 @@
 
 use sextant_redo::patch::Patch;
 use sextant_redo::{
-    Batch, BatchBuilder, Geometry, Mtr, NodeId, PAGE_HEADER, PageId, PgId, RecordLinks, SegmentId, Segments,
-    Truncations, VolumeEpoch,
+    Batch, BatchBuilder, Geometry, Mtr, NodeId, PAGE_HEADER_SIZE, PageId, PgId, RecordLinks, SegmentId,
+    SegmentLayout, Truncations, VolumeEpoch,
 };
 
 use super::*;
 use crate::archive::{MemoryArchive, create_uniquely_named};
 use crate::fold::fold;
-use crate::list::{ABOUT_FORMAT, List, VolumeDescription, publish};
+use crate::list::{DESCRIPTION_FORMAT, RunList, VolumeDescription, publish};
 use crate::name::Group;
 use crate::run::RunBuilder;
 use crate::testing::{block_on, group};
@@ -23,24 +23,24 @@ fn group_of(pg: u32) -> Group {
 }
 
 /// Archives each commit in a separate run. The first `untimed` runs have no seal times, as in older builds.
-async fn archived(archive: &MemoryArchive, untimed: usize) -> [List; 2] {
-    let mut lists = [0, 1].map(|_| List::empty(NodeId(1), Lsn::ZERO));
+async fn archived(archive: &MemoryArchive, untimed: usize) -> [RunList; 2] {
+    let mut lists = [0, 1].map(|_| RunList::empty(NodeId(1), Lsn::ZERO));
     for (n, (pg, micros)) in COMMITS.into_iter().enumerate() {
         let (group, list, lsn) = (group_of(pg), &mut lists[pg as usize], Lsn(100 * (n as u64 + 1)));
         let mut mtr = Mtr::default();
         let change = mtr.add_page(PageId(u64::from(pg) * 64 + n as u64), Lsn::ZERO);
-        mtr.patch(change, Patch::Set { offset: PAGE_HEADER, bytes: b"row" });
+        mtr.patch(change, Patch::Set { offset: PAGE_HEADER_SIZE, bytes: b"row" });
         let mut batch = BatchBuilder::new(group.segment, VolumeEpoch(1));
         let links = RecordLinks { lsn, prev_volume: Lsn(lsn.0 - 100), prev_pg: list.archived, is_cpl: true };
         batch.push(links, &mtr.changes()[0]);
         let batch = Batch::decode(&batch.seal_at(micros, Lsn::ZERO, Lsn::ZERO).1).expect("a batch");
         let mut builder = RunBuilder::new(group, list.archived);
-        builder.batch(&batch, lsn, &Truncations::default());
+        builder.add_batch(&batch, lsn, &Truncations::default());
         if pg == 0 {
-            builder.second(batch.header().second, lsn);
+            builder.add_second(batch.header().second, lsn);
         }
         if n >= untimed {
-            builder.sealed(&batch, lsn);
+            builder.add_seal_time(&batch, lsn);
         }
         let (run, bytes) = builder.finish(lsn, PageId(0)..PageId(0)).expect("a run");
         list.push(run.info(1, n as u64));
@@ -51,10 +51,10 @@ async fn archived(archive: &MemoryArchive, untimed: usize) -> [List; 2] {
     lists
 }
 
-async fn history(archive: &MemoryArchive, lists: [List; 2]) -> VolumeHistory<'_> {
-    let (geometry, segments) = (Geometry { pages_per_pg: 64 }, Segments::Full);
+async fn history(archive: &MemoryArchive, lists: [RunList; 2]) -> VolumeHistory<'_> {
+    let (geometry, segments) = (Geometry { pages_per_pg: 64 }, SegmentLayout::Full);
     let about = VolumeDescription {
-        format: ABOUT_FORMAT,
+        format: DESCRIPTION_FORMAT,
         name: "main".into(),
         geometry,
         segments,
@@ -69,7 +69,7 @@ async fn history(archive: &MemoryArchive, lists: [List; 2]) -> VolumeHistory<'_>
     VolumeHistory::open(archive, of).await.expect("it is there")
 }
 
-async fn fold_all(archive: &MemoryArchive, lists: &mut [List; 2]) {
+async fn fold_all(archive: &MemoryArchive, lists: &mut [RunList; 2]) {
     for (pg, list) in (0..).zip(lists) {
         list.runs = vec![fold(archive, group_of(pg), &list.runs, 1, 77).await.expect("folded")];
     }
@@ -85,15 +85,19 @@ fn a_time_has_every_earlier_commit_and_no_later_one() {
                 fold_all(&archive, &mut lists).await;
             }
             let history = history(&archive, lists).await;
-            assert_eq!(history.position(10_000_100).await, Ok(Position::BeforeFirst));
+            assert_eq!(history.position_at_time(10_000_100).await, Ok(TimePosition::BeforeFirst));
             for (n, pair) in (1..).zip(COMMITS.windows(2)) {
                 for time in [pair[0].1 + 1, pair[0].1.midpoint(pair[1].1), pair[1].1] {
-                    assert_eq!(history.position(time).await, Ok(Position::At(Lsn(100 * n))), "{time}");
+                    assert_eq!(
+                        history.position_at_time(time).await,
+                        Ok(TimePosition::At(Lsn(100 * n))),
+                        "{time}"
+                    );
                 }
-                assert_eq!(history.time_of(Lsn(100 * n)).await, Ok(Some(pair[0].1 + 1)));
+                assert_eq!(history.time_at_lsn(Lsn(100 * n)).await, Ok(Some(pair[0].1 + 1)));
             }
-            assert_eq!(history.position(99_000_000).await, Ok(Position::AfterLast(Lsn(600))));
-            assert_eq!(history.restorable().await, Ok(Some([10_000_101, 20_250_001])));
+            assert_eq!(history.position_at_time(99_000_000).await, Ok(TimePosition::AfterLast(Lsn(600))));
+            assert_eq!(history.restorable_time_range().await, Ok(Some([10_000_101, 20_250_001])));
         });
     }
 }
@@ -106,8 +110,11 @@ fn a_time_in_a_gap_is_refused() {
         lists[1].runs.remove(1);
         lists[0].whole = Some(Lsn(600));
         let history = history(&archive, lists).await;
-        assert_eq!(history.position(10_000_500).await, Ok(Position::At(Lsn(100))));
-        assert!(matches!(history.position(14_600_000).await, Err(VolumeHistoryError::NoSuchTime { .. })));
+        assert_eq!(history.position_at_time(10_000_500).await, Ok(TimePosition::At(Lsn(100))));
+        assert!(matches!(
+            history.position_at_time(14_600_000).await,
+            Err(VolumeHistoryError::NoSuchTime { .. })
+        ));
     });
 }
 
@@ -121,9 +128,9 @@ fn log_of_older_builds_is_found_by_whole_seconds_and_newer_log_exactly() {
                 fold_all(&archive, &mut lists).await;
             }
             let history = history(&archive, lists).await;
-            assert_eq!(history.position(9_000_000).await, Ok(Position::BeforeFirst));
-            assert_eq!(history.position(12_000_000).await, Ok(Position::At(Lsn(400))));
-            assert_eq!(history.position(20_100_000).await, Ok(Position::At(Lsn(500))));
+            assert_eq!(history.position_at_time(9_000_000).await, Ok(TimePosition::BeforeFirst));
+            assert_eq!(history.position_at_time(12_000_000).await, Ok(TimePosition::At(Lsn(400))));
+            assert_eq!(history.position_at_time(20_100_000).await, Ok(TimePosition::At(Lsn(500))));
         });
     }
 }
@@ -133,16 +140,16 @@ fn a_group_whose_list_is_lost_is_not_taken_for_empty() {
     block_on(async {
         let archive = MemoryArchive::new();
         let whole = history(&archive, archived(&archive, 0).await).await;
-        assert_eq!(whole.check(Lsn(600)), Ok(()));
+        assert_eq!(whole.check_restorable(Lsn(600)), Ok(()));
         let list = group_of(1).object(crate::name::ObjectName::List { number: 1 }.to_string());
         crate::archive::Archive::delete(&archive, &list).await.expect("deleted");
         let mut lost =
             VolumeHistory::open(&archive, (group().cluster, group().segment.volume)).await.expect("opens");
-        assert!(lost.check(Lsn(600)).is_err_and(|error| error.to_string().contains("list-")));
+        assert!(lost.check_restorable(Lsn(600)).is_err_and(|error| error.to_string().contains("list-")));
         assert!(lost.page(PageId(65), Lsn(600)).await.is_err());
         // The archiving node publishes the lost list again.
         assert_eq!(publish(&archive, &group_of(1), 2, whole.groups()[1].list()).await, Ok(true));
         lost.refresh([PgId(1)]).await.expect("read");
-        assert_eq!((lost.check(Lsn(600)), lost.archived(PgId(1))), (Ok(()), Lsn(500)));
+        assert_eq!((lost.check_restorable(Lsn(600)), lost.archived_lsn(PgId(1))), (Ok(()), Lsn(500)));
     });
 }

@@ -9,18 +9,18 @@ use crate::{AuditRecord, MetaError, Result};
 impl MetaClient {
     /// Sets the operator name that the audit trail records for this client's changes.
     #[must_use]
-    pub fn operated_by(self, operator: &str) -> MetaClient {
+    pub fn with_operator(self, operator: &str) -> MetaClient {
         MetaClient { operator: Some(operator.into()), ..self }
     }
 
     /// Appends records to the audit trail. Fails with [`MetaError::NotKnownYet`] until the group has started an audit trail.
-    pub async fn note(&self, records: Vec<AuditRecord>) -> Result<()> {
-        self.done(&Request::Audited { records }).await
+    pub async fn append_audit_records(&self, records: Vec<AuditRecord>) -> Result<()> {
+        self.call_expecting_done(&Request::Audited { records }).await
     }
 
     /// Returns the retained audit trail, oldest record first. Fails with [`MetaError::NotKnownYet`] if the leader's build has no
     /// audit trail.
-    pub async fn audit(&self) -> Result<Vec<AuditRecord>> {
+    pub async fn audit_trail(&self) -> Result<Vec<AuditRecord>> {
         match self.call(&Request::AuditTrail).await? {
             Reply::AuditTrail(records) => Ok(records),
             other => Err(unexpected(&other)),

@@ -1,8 +1,8 @@
 //! Client calls for branches (volumes that start as a copy of another volume) and for swapping volume names.
 
-use sextant_redo::{Geometry, Segments, VolumeEpoch, VolumeId};
+use sextant_redo::{Geometry, SegmentLayout, VolumeEpoch, VolumeId};
 
-use super::{MetaClient, unexpected, volume_in};
+use super::{MetaClient, expect_volume, unexpected};
 use crate::api::{Reply, Request};
 use crate::{Origin, Result, VolumeInfo};
 
@@ -14,16 +14,16 @@ impl MetaClient {
     pub async fn create_branch(
         &self,
         name: &str,
-        (geometry, segments, encrypted): (Geometry, Segments, bool),
+        (geometry, segments, encrypted): (Geometry, SegmentLayout, bool),
         origin: Origin,
     ) -> Result<VolumeInfo> {
         let request = Request::CreateBranch { name: name.to_owned(), geometry, segments, origin, encrypted };
-        volume_in(self.call_as_operator(request).await?).map(|volume| self.named(volume))
+        expect_volume(self.call_as_operator(request).await?).map(|volume| self.named(volume))
     }
 
     /// Records that the branch's writer has copied every page, so that the origin is needed only for the branch's archive
     /// ([`sextant_redo::Copying::Done`]). Fails with [`crate::MetaError::Fenced`] if `epoch` has been superseded.
-    pub async fn forget_origin(&self, volume: VolumeId, epoch: VolumeEpoch) -> Result<VolumeInfo> {
+    pub async fn mark_branch_copied(&self, volume: VolumeId, epoch: VolumeEpoch) -> Result<VolumeInfo> {
         self.volume_reply(&Request::ForgetOrigin { volume, epoch }).await
     }
 
@@ -33,7 +33,11 @@ impl MetaClient {
     /// The next writer of each volume waits for the previous lease to expire, unless it was released. An engine that looked a
     /// volume up by name is not granted it after the swap ([`MetaClient::acquire_writer`]). A process that follows a volume's log
     /// by name must check the volume's ID.
-    pub async fn exchange_names(&self, a: (VolumeId, VolumeEpoch), b: (VolumeId, VolumeEpoch)) -> Result<()> {
+    pub async fn swap_volume_names(
+        &self,
+        a: (VolumeId, VolumeEpoch),
+        b: (VolumeId, VolumeEpoch),
+    ) -> Result<()> {
         match self.call_as_operator(Request::ExchangeNames { a, b }).await? {
             Reply::Done => Ok(()),
             other => Err(unexpected(&other)),

@@ -25,7 +25,7 @@ impl MetaClient {
             *told = Some(Instant::now());
         }
         // Measure on a blocking thread, so that a hung file system cannot delay heartbeats.
-        let measured = tokio::task::spawn_blocking(|| disk_space::watched("data"));
+        let measured = tokio::task::spawn_blocking(|| disk_space::measure_registered("data"));
         let Ok(Ok(Some(space))) = tokio::time::timeout(MEASURE_EVERY / 10, measured).await else { return };
         let room = DiskUsage { total_bytes: space.total_bytes, free_bytes: space.free_bytes };
         match self.call(&Request::Room { node, room }).await {
@@ -38,7 +38,7 @@ impl MetaClient {
 
     /// Returns all storage nodes ranked for the placement of new segments, by zone and best first. Fails with
     /// [`MetaError::NotKnownYet`] if the leader's build does not rank nodes.
-    pub async fn places(&self) -> Result<Vec<PlacementCandidate>> {
+    pub async fn placement_candidates(&self) -> Result<Vec<PlacementCandidate>> {
         match self.call(&Request::Places).await? {
             Reply::Places(places) => Ok(places),
             other => Err(unexpected(&other)),

@@ -17,8 +17,8 @@ impl MetaClient {
         }
     }
 
-    /// Like [`MetaClient::mark_created`] for one node, but returns nothing.
-    pub async fn mark_copy(
+    /// Like [`MetaClient::mark_segments_created`] for one node, but returns nothing.
+    pub async fn mark_segment_created(
         &self,
         volume: VolumeId,
         epoch: VolumeEpoch,

@@ -16,13 +16,13 @@ impl MetaClient {
     /// Starts a maintenance window of `for_s` seconds (at most a week), during which the node's segments are not replaced even if
     /// it is unresponsive. `None` ends the window. Fails with [`crate::MetaError::NotKnownYet`] while a metadata member runs an
     /// older build.
-    pub async fn maintain(&self, node: NodeId, for_s: Option<u64>) -> Result<()> {
+    pub async fn set_maintenance_window(&self, node: NodeId, for_s: Option<u64>) -> Result<()> {
         self.leaving(Request::Maintain { node, for_s }).await
     }
 
     /// Allows new protection groups to span as few as `zones` zones (1 to 3). Three zones are still used if each has two nodes.
     /// Fails with [`crate::MetaError::NotKnownYet`] while a metadata member runs an older build.
-    pub async fn require_zones(&self, zones: u8) -> Result<()> {
+    pub async fn set_min_zones(&self, zones: u8) -> Result<()> {
         self.leaving(Request::RequireZones { zones }).await
     }
 

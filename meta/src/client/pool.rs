@@ -13,7 +13,7 @@ use sextant_node::cluster_transport::{ReadHalf, WriteHalf};
 use sextant_node::net::FrameReader;
 use sextant_node::{BoxFuture, cluster_transport, statement};
 use sextant_redo::statement::request_id;
-use sextant_redo::{Feature, Level, NodeId, VolumeId, frame};
+use sextant_redo::{Feature, FeatureLevel, NodeId, VolumeId, frame};
 use tokio::io::AsyncWriteExt;
 use tokio::time::Instant;
 
@@ -100,7 +100,7 @@ struct Connection {
     /// When the connection was last used.
     used: Instant,
     /// The member's feature level, known after its first reply.
-    level: Option<Level>,
+    level: Option<FeatureLevel>,
 }
 
 impl State {
@@ -232,7 +232,8 @@ impl Pool {
         message: &Message,
     ) -> Result<Result<Reply>, String> {
         let answer = match message.needs {
-            Some(feature) if !self.level_of(&mut connection).await?.knows(feature) => match &message.plain {
+            Some(feature) if !self.level_of(&mut connection).await?.supports(feature) => match &message.plain
+            {
                 Some(plain) => connection.exchange(plain).await?,
                 None => Err(MetaError::NotKnownYet {
                     level: feature.level(),
@@ -246,7 +247,7 @@ impl Pool {
     }
 
     /// Returns the member's feature level, sending a `Hello` if it is unknown. The reply also updates the member addresses.
-    async fn level_of(&self, connection: &mut Connection) -> Result<Level, String> {
+    async fn level_of(&self, connection: &mut Connection) -> Result<FeatureLevel, String> {
         if connection.level.is_none() {
             let hello = encode(&Request::Hello { from: 0 }).map_err(|error| error.to_string())?;
             // Any reply reveals the feature level, because every frame carries it.
@@ -280,8 +281,8 @@ fn encode(request: &Request) -> Result<Message> {
     if payload.len() > frame::MAX_PAYLOAD {
         return Err(MetaError::refused("the request is too long"));
     }
-    let needs = request.feature();
-    let plain = needs.and_then(|_| request.without_features());
+    let needs = request.required_feature();
+    let plain = needs.and_then(|_| request.legacy_equivalent());
     let plain = plain.map(|plain| serde_json::to_vec(&plain)).transpose().map_err(MetaError::refused)?;
     Ok(Message { payload, needs, plain })
 }
@@ -305,7 +306,7 @@ impl Connection {
     async fn exchange(&mut self, payload: &[u8]) -> Result<Result<Reply>, String> {
         self.requests = self.requests.wrapping_add(1);
         let request = request_id(statement::current(), self.requests);
-        let mut out = Vec::with_capacity(frame::FRAME_HEADER + payload.len());
+        let mut out = Vec::with_capacity(frame::FRAME_HEADER_SIZE + payload.len());
         frame::encode(&mut out, KIND_REQUEST, request, payload);
         self.writer.write_all(&out).await.map_err(|error| error.to_string())?;
         let mut answer = Vec::new();
@@ -355,9 +356,9 @@ mod tests {
                 write.write_all(&out).await.expect("sent");
             }
         });
-        let client = client.with_attempts_of(Duration::from_millis(20));
+        let client = client.with_attempt_timeout(Duration::from_millis(20));
         let renew =
-            async |client: &crate::MetaClient| client.renew(VolumeId(1), "w", Default::default()).await;
+            async |client: &crate::MetaClient| client.renew_lease(VolumeId(1), "w", Default::default()).await;
         assert_eq!(renew(&client).await.expect("late, but answered").lease_ms, 1);
         assert!(renew(&client.with_deadline(Duration::from_millis(30))).await.is_err());
         while client.pool.state().idle.is_empty() {

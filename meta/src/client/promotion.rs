@@ -6,7 +6,7 @@ use sextant_redo::{VolumeEpoch, VolumeId};
 
 use super::{MetaClient, unexpected};
 use crate::api::{Reply, Request};
-use crate::{Candidate, CandidateReply, Engines, Result, Switchover, WriterInfo};
+use crate::{Candidate, CandidateReply, Result, Switchover, VolumeEngines, WriterInfo};
 
 /// The attempt timeout for long polls. The leader answers them within half of this time.
 const ATTENDED: Duration = Duration::from_secs(1);
@@ -15,8 +15,8 @@ impl MetaClient {
     /// Long-polls as a candidate to become a volume's writer. Returns when there is news, or after at most half a second, so call
     /// it in a loop. Fails with [`crate::MetaError::NotKnownYet`] if the leader runs an older build; use
     /// [`MetaClient::acquire_writer`] then. The other errors are the same as for that method.
-    pub async fn attend(&self, candidate: &Candidate) -> Result<CandidateReply> {
-        let client = self.with_attempts_of(ATTENDED);
+    pub async fn poll_as_candidate(&self, candidate: &Candidate) -> Result<CandidateReply> {
+        let client = self.with_attempt_timeout(ATTENDED);
         match client.call(&Request::Attend(candidate.clone())).await? {
             Reply::Attended(CandidateReply::Granted(grant)) => {
                 self.accept(&candidate.instance, grant).await.map(CandidateReply::Granted)
@@ -29,8 +29,8 @@ impl MetaClient {
     /// Long-polls for a volume's engines. Returns as soon as the volume epoch is above `known`, or after at most half a second, so
     /// call it in a loop. Fails with [`crate::MetaError::NotKnownYet`] if the leader runs an older build; [`MetaClient::cluster`]
     /// has the same information.
-    pub async fn engines(&self, volume: &str, known: Option<VolumeEpoch>) -> Result<Engines> {
-        let client = self.with_attempts_of(ATTENDED);
+    pub async fn poll_engines(&self, volume: &str, known: Option<VolumeEpoch>) -> Result<VolumeEngines> {
+        let client = self.with_attempt_timeout(ATTENDED);
         match client.call(&Request::Engines { volume: volume.to_owned(), known }).await? {
             Reply::Engines(engines) => Ok(engines),
             other => Err(unexpected(&other)),
@@ -39,7 +39,7 @@ impl MetaClient {
 
     /// A storage node reports that it saw the durable point of the writer of `epoch` rise `age` ago, so that the writer is not
     /// replaced while it commits. Returns how long the next report can wait.
-    pub async fn writer_commits(
+    pub async fn report_writer_progress(
         &self,
         volume: VolumeId,
         epoch: VolumeEpoch,
@@ -55,7 +55,7 @@ impl MetaClient {
     /// Releases the lease in favor of `successor`, which is granted the volume immediately if it is a waiting candidate. Other
     /// engines get the volume only if `successor` does not take it. Fails with [`crate::MetaError::Fenced`] if the epoch has been
     /// superseded.
-    pub async fn hand_over(
+    pub async fn hand_over_lease(
         &self,
         volume: VolumeId,
         instance: &str,
@@ -63,14 +63,20 @@ impl MetaClient {
         successor: &str,
     ) -> Result<()> {
         let successor = Some(successor.to_owned());
-        self.done(&Request::Release { volume, instance: instance.to_owned(), epoch, successor }).await
+        self.call_expecting_done(&Request::Release {
+            volume,
+            instance: instance.to_owned(),
+            epoch,
+            successor,
+        })
+        .await
     }
 
     /// Records that an engine has released its volume and paused until a client connects, so that lookups of the writer still lead
     /// to that engine. Fails with [`crate::MetaError::Fenced`] if another engine has acquired the volume, and with
     /// [`crate::MetaError::NotKnownYet`] while a metadata member runs an older build.
-    pub async fn volume_paused(&self, volume: VolumeId, writer: WriterInfo) -> Result<()> {
-        self.done(&Request::VolumePaused { volume, writer }).await
+    pub async fn mark_volume_paused(&self, volume: VolumeId, writer: WriterInfo) -> Result<()> {
+        self.call_expecting_done(&Request::VolumePaused { volume, writer }).await
     }
 
     /// Requests a switchover to `to`, or to the best waiting candidate. With `force`, it proceeds even if the writer does not

@@ -1,8 +1,8 @@
 //! Client calls for cross-region replication.
 
-use sextant_redo::{Geometry, Segments, VolumeId};
+use sextant_redo::{Geometry, SegmentLayout, VolumeId};
 
-use super::{MetaClient, volume_in};
+use super::{MetaClient, expect_volume};
 use crate::api::Request;
 use crate::region::{RegionChange, Upstream};
 use crate::{Result, VolumeInfo};
@@ -14,17 +14,17 @@ impl MetaClient {
     pub async fn create_follower(
         &self,
         name: &str,
-        (geometry, segments, encrypted): (Geometry, Segments, bool),
+        (geometry, segments, encrypted): (Geometry, SegmentLayout, bool),
         follows: Upstream,
     ) -> Result<VolumeInfo> {
         let request =
             Request::CreateFollower { name: name.to_owned(), geometry, segments, follows, encrypted };
-        volume_in(self.call_as_operator(request).await?).map(|volume| self.named(volume))
+        expect_volume(self.call_as_operator(request).await?).map(|volume| self.named(volume))
     }
 
     /// Changes a volume's cross-region replication state. Fails with [`crate::MetaError::Fenced`] if the change comes from an
     /// engine whose epoch has been superseded.
-    pub async fn change_region(&self, volume: VolumeId, change: RegionChange) -> Result<VolumeInfo> {
-        volume_in(self.call_as_operator(Request::Region { volume, change }).await?)
+    pub async fn change_region_state(&self, volume: VolumeId, change: RegionChange) -> Result<VolumeInfo> {
+        expect_volume(self.call_as_operator(Request::Region { volume, change }).await?)
     }
 }

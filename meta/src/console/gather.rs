@@ -8,7 +8,7 @@ use sextant_node::http_get;
 use sextant_redo::{NodeId, VolumeId};
 use tokio::task::JoinSet;
 
-use crate::{ClusterView, FAILOVERS_REPEAT, MetaClient, Result, WriterInfo, recent_failovers};
+use crate::{ClusterView, FAILOVER_ALERT_THRESHOLD, MetaClient, Result, WriterInfo, recent_failover_counts};
 
 /// The timeout for a request to a storage node or an engine.
 const PATIENCE: Duration = Duration::from_secs(1);
@@ -23,8 +23,8 @@ pub(super) async fn gather(client: &MetaClient, token: Option<&str>) -> Result<V
     let events = client.events().await.unwrap_or_default();
     let (nodes, writers) = tokio::join!(ask_nodes(&view), ask_writers(&view, token));
     let now_ms = SystemTime::now().duration_since(UNIX_EPOCH).map_or(0, |time| time.as_millis() as u64);
-    let mut failovers = recent_failovers(&events, now_ms);
-    failovers.retain(|_, count| *count >= FAILOVERS_REPEAT);
+    let mut failovers = recent_failover_counts(&events, now_ms);
+    failovers.retain(|_, count| *count >= FAILOVER_ALERT_THRESHOLD);
     Ok(
         json!({ "view": view, "events": events, "nodes": nodes, "writers": writers, "repeated_failovers": failovers }),
     )
@@ -54,7 +54,7 @@ async fn ask_writer(http: &str, token: Option<&str>) -> Value {
     let (health, metrics, activity) = tokio::join!(
         http_get::health(http, PATIENCE),
         http_get::metrics(http, PATIENCE),
-        http_get::private(http, "/activity", token, PATIENCE),
+        http_get::get_json_authenticated(http, "/activity", token, PATIENCE),
     );
     let metrics = metrics.unwrap_or_default();
     let metric = |name: &str| {

@@ -19,7 +19,7 @@ use axum::extract::{ConnectInfo, State};
 use axum::http::{HeaderMap, StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use axum::routing::get;
-use sextant_node::access::Access;
+use sextant_node::access::AccessPolicy;
 use sextant_node::http::Caller;
 use tokio::sync::Mutex;
 
@@ -33,13 +33,13 @@ const POLICY: &str = "default-src 'none'; script-src 'self'; style-src 'self'; c
 
 struct Console {
     client: MetaClient,
-    access: Access,
+    access: AccessPolicy,
     last: Mutex<Option<(Instant, Arc<str>)>>,
 }
 
 /// Returns the console's HTTP routes. `client` connects to the metadata group.
 pub(crate) fn routes(client: MetaClient, token: Option<String>) -> Router {
-    let console = Console { client, access: Access::new(token), last: Mutex::default() };
+    let console = Console { client, access: AccessPolicy::new(token), last: Mutex::default() };
     let file = |kind: &'static str, text: &'static str| {
         get(move || async move {
             let headers = [

@@ -10,21 +10,21 @@ const V: VolumeId = VolumeId(9);
 const LEASE: Duration = Duration::from_millis(300);
 const NAMES: [&str; 4] = ["a", "b", "c", "d"];
 
-fn ms(ms: u64) -> Moment {
+fn ms(ms: u64) -> MonotonicTime {
     Duration::from_millis(ms)
 }
 
-fn tier(tier: u8) -> Standing {
-    Standing::waiting(tier, 0)
+fn tier(tier: u8) -> CandidateStatus {
+    CandidateStatus::not_following(tier, 0)
 }
 
 /// A model of the metadata leader that uses the real lease and promotion cores.
 struct Leader {
     leases: Leases,
-    promotions: Promotions,
+    promotions: PromotionCoordinator,
     epoch: VolumeEpoch,
     holder: Option<&'static str>,
-    now: Moment,
+    now: MonotonicTime,
     granted: BTreeSet<VolumeEpoch>,
 }
 
@@ -33,12 +33,12 @@ impl Leader {
     fn new(holder: &'static str) -> Leader {
         let mut leases = Leases::new(LEASE);
         let now = ms(10_000);
-        leases.lead(1, now);
-        leases.renewed(V, VolumeEpoch(1), now);
+        leases.become_leader(1, now);
+        leases.record_renewal(V, VolumeEpoch(1), now);
         let granted = BTreeSet::from([VolumeEpoch(1)]);
         Leader {
             leases,
-            promotions: Promotions::default(),
+            promotions: PromotionCoordinator::default(),
             epoch: VolumeEpoch(1),
             holder: Some(holder),
             now,
@@ -47,43 +47,45 @@ impl Leader {
     }
 
     fn free(&self) -> Result<EndedLease<'static>, Duration> {
-        self.promotions.free(&self.leases, V, (self.epoch, self.holder), self.now)
+        self.promotions.ended_lease(&self.leases, V, (self.epoch, self.holder), self.now)
     }
 
     fn turn(&self, name: &str) -> Option<PromotionDecision> {
-        self.free().ok().map(|free| self.promotions.turn(V, name, free, self.now))
+        self.free().ok().map(|free| self.promotions.decide_promotion(V, name, free, self.now))
     }
 
     /// Whether an engine of an older build may take the volume.
     fn asks(&mut self, name: &str) -> bool {
-        self.promotions.asks(&self.leases, (V, name), (self.epoch, self.holder), self.now).is_ok()
+        self.promotions
+            .on_acquire_request(&self.leases, (V, name), (self.epoch, self.holder), self.now)
+            .is_ok()
     }
 
-    fn attends(&mut self, name: &str, standing: Standing) -> u64 {
-        self.promotions.attends(V, name, standing, self.now)
+    fn attends(&mut self, name: &str, standing: CandidateStatus) -> u64 {
+        self.promotions.record_poll(V, name, standing, self.now)
     }
 
     /// Grants the next epoch to `name` if it is next in line.
     fn look(&mut self, name: &'static str) -> bool {
         let free = self.free();
         let is_resumed =
-            free.is_err() && self.holder == Some(name) && self.promotions.resumes(V, name, self.now);
+            free.is_err() && self.holder == Some(name) && self.promotions.can_resume_lease(V, name, self.now);
         if !is_resumed && self.turn(name) != Some(PromotionDecision::Yours) {
             return false;
         }
         if !is_resumed {
             assert!(free.is_ok(), "a grant under a running lease");
         }
-        self.promotions.granted(V, name, free.ok(), self.now);
+        self.promotions.record_grant(V, name, free.ok(), self.now);
         self.epoch.0 += 1;
         assert!(self.granted.insert(self.epoch), "one grant an epoch");
         self.holder = Some(name);
-        self.leases.renewed(V, self.epoch, self.now);
+        self.leases.record_renewal(V, self.epoch, self.now);
         true
     }
 
     /// Has all candidates long-poll repeatedly until one is granted the volume. Returns the winner and the elapsed time.
-    fn contest(&mut self, crew: &[(&'static str, Standing)]) -> (&'static str, Duration) {
+    fn contest(&mut self, crew: &[(&'static str, CandidateStatus)]) -> (&'static str, Duration) {
         let began = self.now;
         for (name, standing) in crew {
             self.attends(name, *standing);
@@ -96,7 +98,7 @@ impl Leader {
                 if self.turn(name) == Some(PromotionDecision::TellAnew) {
                     // The time since a candidate last heard from the writer grows as the test clock advances.
                     let unheard_ms = standing.unheard_ms.map(|_| (self.now - began).as_millis() as u64);
-                    self.attends(name, Standing { unheard_ms, ..*standing });
+                    self.attends(name, CandidateStatus { unheard_ms, ..*standing });
                 }
             }
             self.now += ms(1);
@@ -125,9 +127,12 @@ fn a_running_lease_keeps_everybody_out_and_the_lowest_tier_follows() {
     );
     leader.attends("a", tier(0));
     assert!(matches!(leader.turn("b"), Some(PromotionDecision::Later(_))));
-    leader.promotions.left(V, "b", word);
+    leader.promotions.on_disconnect(V, "b", word);
     assert!(leader.look("a"));
-    assert_eq!(leader.promotions.takeover(V), Some("a follows w after epoch 1: lease lapsed"));
+    assert_eq!(
+        leader.promotions.last_takeover_description(V),
+        Some("a follows w after epoch 1: lease lapsed")
+    );
 }
 
 #[test]
@@ -135,17 +140,20 @@ fn a_better_one_that_is_gone_is_not_waited_for() {
     let mut leader = Leader::new("w");
     let word = leader.attends("a", tier(0));
     leader.now += LEASE;
-    leader.promotions.answered(V, "a", word, leader.now);
+    leader.promotions.record_poll_reply(V, "a", word, leader.now);
     leader.attends("b", tier(1));
-    assert_eq!(leader.turn("b"), Some(PromotionDecision::Later(leader.now + RETURN)));
-    leader.now += RETURN;
+    assert_eq!(leader.turn("b"), Some(PromotionDecision::Later(leader.now + NEXT_POLL_TIMEOUT)));
+    leader.now += NEXT_POLL_TIMEOUT;
     assert!(leader.look("b"));
 }
 
 #[test]
 fn the_most_log_wins_in_a_tier_and_who_hears_a_writer_waits() {
-    let follows =
-        |received, unheard_ms| Standing { received: Lsn(received), unheard_ms: Some(unheard_ms), ..tier(1) };
+    let follows = |received, unheard_ms| CandidateStatus {
+        received: Lsn(received),
+        unheard_ms: Some(unheard_ms),
+        ..tier(1)
+    };
     let mut leader = Leader::new("w");
     leader.now += LEASE;
     leader.attends("a", follows(10, 400));
@@ -165,19 +173,28 @@ fn the_one_that_was_named_comes_first_and_not_for_ever() {
     for (named_comes, next) in [(true, "d"), (false, "a")] {
         let mut leader = Leader::new("w");
         leader.attends("a", tier(0));
-        leader.promotions.wishes(V, (leader.epoch, "d"), false, leader.now);
-        assert_eq!(leader.promotions.wish(V, leader.epoch, leader.now), SwitchoverRequest::HandOver("d"));
-        assert_eq!(leader.promotions.wish(V, VolumeEpoch(2), leader.now), SwitchoverRequest::None);
-        leader.promotions.gives_back(V, (leader.epoch, "w"), Some("d"), leader.now);
+        leader.promotions.request_switchover(V, (leader.epoch, "d"), false, leader.now);
+        assert_eq!(
+            leader.promotions.pending_switchover(V, leader.epoch, leader.now),
+            SwitchoverRequest::HandOver("d")
+        );
+        assert_eq!(
+            leader.promotions.pending_switchover(V, VolumeEpoch(2), leader.now),
+            SwitchoverRequest::None
+        );
+        leader.promotions.record_release(V, (leader.epoch, "w"), Some("d"), leader.now);
         leader.holder = None;
         leader.now += ms(5);
         assert!(!leader.look("a"));
         if named_comes {
             leader.attends("d", tier(15));
             assert!(leader.look("d"));
-            assert_eq!(leader.promotions.takeover(V), Some("d follows w after epoch 1: switchover"));
+            assert_eq!(
+                leader.promotions.last_takeover_description(V),
+                Some("d follows w after epoch 1: switchover")
+            );
         }
-        leader.now += SUCCESSION;
+        leader.now += SUCCESSOR_PRIORITY_PERIOD;
         leader.attends("a", tier(0));
         assert!(named_comes || leader.look("a"));
         assert_eq!(leader.holder, Some(next));
@@ -187,17 +204,26 @@ fn the_one_that_was_named_comes_first_and_not_for_ever() {
 #[test]
 fn a_writer_that_does_not_answer_is_forced() {
     let mut leader = Leader::new("w");
-    leader.promotions.wishes(V, (leader.epoch, "b"), true, leader.now);
-    assert_eq!(leader.promotions.wish(V, leader.epoch, leader.now), SwitchoverRequest::HandOver("b"));
-    leader.now += FORCE;
-    leader.leases.renewed(V, leader.epoch, leader.now);
-    assert_eq!(leader.promotions.wish(V, leader.epoch, leader.now), SwitchoverRequest::Force("b"));
+    leader.promotions.request_switchover(V, (leader.epoch, "b"), true, leader.now);
+    assert_eq!(
+        leader.promotions.pending_switchover(V, leader.epoch, leader.now),
+        SwitchoverRequest::HandOver("b")
+    );
+    leader.now += FORCED_SWITCHOVER_GRACE;
+    leader.leases.record_renewal(V, leader.epoch, leader.now);
+    assert_eq!(
+        leader.promotions.pending_switchover(V, leader.epoch, leader.now),
+        SwitchoverRequest::Force("b")
+    );
     leader.now += LEASE;
     leader.attends("a", tier(0));
     leader.attends("b", tier(1));
     assert!(!leader.look("a"));
     assert!(leader.look("b"));
-    assert_eq!(leader.promotions.takeover(V), Some("b follows w after epoch 1: promoted by force"));
+    assert_eq!(
+        leader.promotions.last_takeover_description(V),
+        Some("b follows w after epoch 1: promoted by force")
+    );
 }
 
 #[test]
@@ -209,7 +235,7 @@ fn a_writer_that_storage_hears_is_replaced_only_by_force() {
         leader.attends("b", tier(0));
         assert!(!leader.look("b") && !leader.asks("old"));
     }
-    leader.promotions.wishes(V, (leader.epoch, "b"), true, leader.now);
+    leader.promotions.request_switchover(V, (leader.epoch, "b"), true, leader.now);
     assert!(leader.look("b"));
 }
 
@@ -250,9 +276,9 @@ fn engines_of_older_builds_have_their_turn_and_overtake_nobody() {
     assert!(leader.asks("old") && leader.look("old"));
 }
 
-fn standings() -> impl Strategy<Value = Vec<Standing>> {
+fn standings() -> impl Strategy<Value = Vec<CandidateStatus>> {
     let standing = (0..=TIER_MAX, 0..3_u64, 0..3_u64, proptest::option::of(0..400_u64)).prop_map(
-        |(tier, capacity, received, unheard_ms)| Standing {
+        |(tier, capacity, received, unheard_ms)| CandidateStatus {
             tier,
             capacity,
             received: Lsn(received),
@@ -264,7 +290,7 @@ fn standings() -> impl Strategy<Value = Vec<Standing>> {
 
 #[derive(Clone, Debug)]
 enum Event {
-    Attends(usize, Standing),
+    Attends(usize, CandidateStatus),
     Asks(usize),
     Leaves(usize),
     Looks(usize),
@@ -306,14 +332,14 @@ proptest! {
         // A candidate that still hears the writer waits, so one that does not may overtake it.
         let all_hear_none = crew.iter().all(|(_, standing)| standing.unheard_ms.is_none());
         prop_assert!(tier_of(winner) == lowest || !all_hear_none);
-        prop_assert!(took <= SILENCE + RETURN, "{took:?}");
+        prop_assert!(took <= WRITER_SILENCE_MIN + NEXT_POLL_TIMEOUT, "{took:?}");
     }
 
     /// If every new writer dies immediately, each candidate is promoted once before any is promoted twice.
     #[test]
     fn nobody_starves(standings in standings()) {
         let mut leader = Leader::new("w");
-        let crew: Vec<_> = NAMES.into_iter().zip(standings).map(|(name, s)| (name, Standing { unheard_ms: None, ..s })).collect();
+        let crew: Vec<_> = NAMES.into_iter().zip(standings).map(|(name, s)| (name, CandidateStatus { unheard_ms: None, ..s })).collect();
         let mut had = BTreeSet::new();
         for _ in 0..crew.len() {
             leader.now += LEASE;
@@ -333,19 +359,19 @@ proptest! {
                 Event::Asks(who) => drop(leader.asks(NAMES[who])),
                 Event::Leaves(who) => {
                     let word = leader.promotions.words;
-                    leader.promotions.left(V, NAMES[who], word);
+                    leader.promotions.on_disconnect(V, NAMES[who], word);
                 }
                 Event::Looks(who) => drop(leader.look(NAMES[who])),
-                Event::Renews => if leader.holder.is_some() { leader.leases.renewed(V, leader.epoch, leader.now) },
+                Event::Renews => if leader.holder.is_some() { leader.leases.record_renewal(V, leader.epoch, leader.now) },
                 Event::GivesBack(successor) => if let Some(holder) = leader.holder.take() {
                     let successor = successor.map(|who| NAMES[who]);
-                    leader.promotions.gives_back(V, (leader.epoch, holder), successor, leader.now);
+                    leader.promotions.record_release(V, (leader.epoch, holder), successor, leader.now);
                 },
-                Event::Wishes(who, force) => leader.promotions.wishes(V, (leader.epoch, NAMES[who]), force, leader.now),
+                Event::Wishes(who, force) => leader.promotions.request_switchover(V, (leader.epoch, NAMES[who]), force, leader.now),
                 Event::Passes(time) => leader.now += ms(time),
                 Event::NewLeader => {
                     term += 1;
-                    leader.leases.lead(term, leader.now);
+                    leader.leases.become_leader(term, leader.now);
                     leader.promotions.step_down();
                 }
             }

@@ -24,7 +24,7 @@ use std::sync::{Arc, Mutex, PoisonError, mpsc};
 use redb::{Database, ReadableDatabase, ReadableTable, TableDefinition, WriteTransaction};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
-use sextant_redo::Level;
+use sextant_redo::FeatureLevel;
 use tokio::sync::{oneshot, watch};
 
 const LOG: TableDefinition<u64, &[u8]> = TableDefinition::new("log");
@@ -71,7 +71,7 @@ pub(super) struct Disk {
     db: Arc<Database>,
     jobs: mpsc::Sender<(Write, Done)>,
     /// The feature level that the file requires.
-    level: Arc<Mutex<Level>>,
+    level: Arc<Mutex<FeatureLevel>>,
     failed: watch::Receiver<Option<String>>,
 }
 
@@ -113,12 +113,12 @@ impl Disk {
     }
 
     /// Returns the feature level that a build needs to open this file.
-    pub(super) fn level(&self) -> Level {
+    pub(super) fn level(&self) -> FeatureLevel {
         *self.level.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// Marks the file as requiring feature `level`, before any write that is queued later.
-    pub(super) fn require_level(&self, level: Level) -> io::Result<()> {
+    pub(super) fn require_level(&self, level: FeatureLevel) -> io::Result<()> {
         let mut known = self.level.lock().unwrap_or_else(PoisonError::into_inner);
         if level > *known {
             *known = level;

@@ -13,14 +13,14 @@ use openraft::raft::{AppendEntriesRequest, AppendEntriesResponse};
 use openraft::{BasicNode, Config, Instant as _, RaftMetrics, ReadPolicy, ServerState, SnapshotPolicy};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
-use sextant_redo::Level;
+use sextant_redo::FeatureLevel;
 
 use super::directory::Directory;
 use super::levels::PeerLevels;
 use super::network::Network;
 use super::wire::{APPEND, Envelope, PRE_VOTE, Refusal, SNAPSHOT, SnapshotEnd, TRANSFER, VOTE};
 use super::{Raft, Store, Types};
-use crate::lease::Moment;
+use crate::lease::MonotonicTime;
 use crate::metrics::METRICS;
 use crate::overload::{PROBE, SchedulingDelay};
 use crate::state::{Applied, Command, MetaState};
@@ -98,7 +98,7 @@ impl Group {
 
     /// Runs forever: measures this process's scheduling delay, postpones elections accordingly, and sends heartbeats while this
     /// member leads.
-    pub(crate) async fn run_timers(&self, now: impl Fn() -> Moment) {
+    pub(crate) async fn run_timers(&self, now: impl Fn() -> MonotonicTime) {
         let mut probes = 0_u32;
         loop {
             let due = now() + PROBE;
@@ -154,14 +154,14 @@ impl Group {
 
     /// Rejects a command that some member's build could not parse, so that it never enters the log.
     fn check_known(&self, command: &Command) -> Result<()> {
-        let level = command.level();
+        let level = command.required_level();
         let (used, by_members) = self.store.read(|state| (state.level, state.log_level()));
         let known = match command {
             _ if level <= used => Ok(()),
             // Only metadata members read this command, so only their feature levels matter.
-            _ if command.is_for_members() && level <= by_members => Ok(()),
-            _ if command.is_for_members() || matches!(command, Command::RaiseLevel { .. }) => {
-                self.others_know(level, command.excused_member())
+            _ if command.is_metadata_internal() && level <= by_members => Ok(()),
+            _ if command.is_metadata_internal() || matches!(command, Command::RaiseLevel { .. }) => {
+                self.others_know(level, command.level_exempt_member())
             }
             _ => Err(format!("the cluster uses level {used}")),
         };
@@ -169,14 +169,18 @@ impl Group {
     }
 
     /// Checks that every member has recently reported support for `level`. The error names a member that has not, and why.
-    pub(crate) fn check_members_support(&self, level: Level) -> Result<(), String> {
+    pub(crate) fn check_members_support(&self, level: FeatureLevel) -> Result<(), String> {
         self.others_know(level, None)
     }
 
     /// Like `check_members_support`, but ignores the member `excused`. If that member returns with an older build, nothing is sent to it.
-    fn others_know(&self, level: Level, excused: Option<u64>) -> Result<(), String> {
-        if Level::OURS < level {
-            return Err(format!("metadata member {} runs a build that knows level {}", self.id, Level::OURS));
+    fn others_know(&self, level: FeatureLevel, excused: Option<u64>) -> Result<(), String> {
+        if FeatureLevel::CURRENT < level {
+            return Err(format!(
+                "metadata member {} runs a build that knows level {}",
+                self.id,
+                FeatureLevel::CURRENT
+            ));
         }
         let metrics = self.metrics();
         let others = metrics
@@ -262,7 +266,13 @@ impl Group {
 
     /// Handles a Raft RPC from a peer at feature `level`, and returns the reply's payload. `bulk` holds the snapshot parts that
     /// preceded the RPC.
-    pub(crate) async fn handle_rpc(&self, kind: u8, level: Level, payload: &[u8], bulk: Vec<u8>) -> Vec<u8> {
+    pub(crate) async fn handle_rpc(
+        &self,
+        kind: u8,
+        level: FeatureLevel,
+        payload: &[u8],
+        bulk: Vec<u8>,
+    ) -> Vec<u8> {
         let used = self.store.read(MetaState::log_level);
         if level < used {
             // `Malformed` is the only refusal with free text that every build can log.
@@ -362,7 +372,7 @@ impl Group {
 }
 
 /// Returns the error text for a member whose feature `level` is below the level `used` by the group.
-pub(super) fn too_old(level: Level, used: Level) -> String {
+pub(super) fn too_old(level: FeatureLevel, used: FeatureLevel) -> String {
     format!(
         "the group uses level {used}, and that member's build knows level {level}: start it with a newer build"
     )

@@ -9,23 +9,23 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
-use sextant_redo::Level;
+use sextant_redo::FeatureLevel;
 
 /// How long a member's reported feature level is trusted. After that, it may have restarted with another build.
 const FRESH: Duration = Duration::from_secs(2);
 
 /// The feature level and time of each member's last reply. Clones share state.
 #[derive(Clone, Default)]
-pub(super) struct PeerLevels(Arc<Mutex<BTreeMap<u64, (Level, Instant)>>>);
+pub(super) struct PeerLevels(Arc<Mutex<BTreeMap<u64, (FeatureLevel, Instant)>>>);
 
 impl PeerLevels {
     /// Records a reply from `member` at feature `level`.
-    pub(super) fn record_reply(&self, member: u64, level: Level) {
+    pub(super) fn record_reply(&self, member: u64, level: FeatureLevel) {
         self.lock().insert(member, (level, Instant::now()));
     }
 
     /// Returns the reason why `member` is not known to support `level`, or `None` if it is.
-    pub(super) fn unsupported_reason(&self, member: u64, level: Level) -> Option<String> {
+    pub(super) fn unsupported_reason(&self, member: u64, level: FeatureLevel) -> Option<String> {
         match self.lock().get(&member) {
             Some((known, at)) if at.elapsed() < FRESH => {
                 (*known < level).then(|| format!("runs a build that knows level {known}"))
@@ -39,7 +39,7 @@ impl PeerLevels {
         self.lock().get(&member).map(|(_, at)| at.elapsed())
     }
 
-    fn lock(&self) -> MutexGuard<'_, BTreeMap<u64, (Level, Instant)>> {
+    fn lock(&self) -> MutexGuard<'_, BTreeMap<u64, (FeatureLevel, Instant)>> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }

@@ -54,7 +54,7 @@ impl Link {
         self.waits_since.get_or_insert_with(Instant::now);
         self.send().await?;
         self.requests += 1;
-        let mut out = Vec::with_capacity(bulk.len() + frame::FRAME_HEADER + payload.len());
+        let mut out = Vec::with_capacity(bulk.len() + frame::FRAME_HEADER_SIZE + payload.len());
         for part in bulk.chunks(SNAPSHOT_PART_BYTES) {
             frame::encode(&mut out, SNAPSHOT_PART, self.requests, part);
         }

@@ -151,7 +151,7 @@ impl RaftLogStorage<Types> for LogStore {
         for entry in entries {
             let index = entry.log_id.index;
             if let EntryPayload::Normal(command) = &entry.payload {
-                self.disk.require_level(command.level())?;
+                self.disk.require_level(command.required_level())?;
             }
             sealed.push((index, encode_with_checksum(&index.to_be_bytes(), &entry)?));
             fresh.push((index, entry));

@@ -18,8 +18,8 @@ use tokio::sync::watch;
 
 use super::disk::{Disk, Write, encode_with_checksum, fact};
 use super::{LogId, Membership, SnapshotMeta, Types};
-use crate::api::StateCopy;
-use crate::state::{Applied, MetaState, Outcome};
+use crate::api::StateSnapshot;
+use crate::state::{Applied, CommandResult, MetaState};
 
 /// A snapshot as sent between members: the state in JSON.
 pub(super) type SnapshotBytes = Vec<u8>;
@@ -71,14 +71,14 @@ impl Machine {
     }
 
     /// Returns a copy of the current state.
-    pub(super) fn copy(&self) -> io::Result<StateCopy> {
+    pub(super) fn copy(&self) -> io::Result<StateSnapshot> {
         let current = self.current().clone();
         let end = current.applied.map_or(0, |id| id.index);
-        Ok(StateCopy { end, meta: serde_json::to_value(current.meta())?, state: current.state })
+        Ok(StateSnapshot { end, meta: serde_json::to_value(current.meta())?, state: current.state })
     }
 
     /// Replaces this member's older state with a copy of another member's.
-    pub(super) async fn install_state_copy(&mut self, copy: StateCopy) -> io::Result<()> {
+    pub(super) async fn install_state_copy(&mut self, copy: StateSnapshot) -> io::Result<()> {
         let meta = serde_json::from_value(copy.meta)?;
         self.install_snapshot(&meta, serde_json::to_vec(&copy.state)?).await
     }
@@ -126,15 +126,15 @@ impl Current {
         &mut self,
         id: LogId,
         payload: &EntryPayload<crate::state::Command, u64, openraft::BasicNode>,
-    ) -> Outcome {
+    ) -> CommandResult {
         self.applied = Some(id);
         match payload {
             EntryPayload::Normal(command) => self.state.apply_without_volume_info(id.index, command),
             EntryPayload::Membership(membership) => {
                 self.membership = Membership::new(Some(id), membership.clone());
-                Outcome(Ok(Applied::Done))
+                CommandResult(Ok(Applied::Done))
             }
-            EntryPayload::Blank => Outcome(Ok(Applied::Done)),
+            EntryPayload::Blank => CommandResult(Ok(Applied::Done)),
         }
     }
 }

@@ -21,7 +21,7 @@ use openraft::{BasicNode, OptionalSend, RaftNetworkFactory, RaftNetworkV2};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use sextant_node::cluster_transport;
-use sextant_redo::{Level, frame};
+use sextant_redo::{FeatureLevel, frame};
 use tokio::task::JoinHandle;
 
 use super::directory::Directory;
@@ -57,7 +57,7 @@ pub(super) enum Connection {
     /// The connection is being established in the background, because a handshake may outlast the call that started it.
     Opening(JoinHandle<Result<Link, String>>),
     /// An open connection, with the member's feature level once it has replied.
-    Open(Box<Link>, Option<Level>),
+    Open(Box<Link>, Option<FeatureLevel>),
 }
 
 impl RaftNetworkFactory<Types> for Network {
@@ -246,7 +246,7 @@ impl Peer {
 }
 
 /// Requests a member's feature level.
-async fn ask_level(link: &mut Link, from: u64) -> Result<Level, String> {
+async fn ask_level(link: &mut Link, from: u64) -> Result<FeatureLevel, String> {
     let hello = serde_json::to_vec(&Request::Hello { from }).map_err(|error| error.to_string())?;
     let reply = link.exchange(KIND_REQUEST, &hello, &[]).await?;
     if reply.kind != KIND_REPLY {

@@ -4,13 +4,13 @@
 use std::io;
 use std::path::Path;
 
-use sextant_redo::Level;
+use sextant_redo::FeatureLevel;
 use tokio::sync::watch;
 
 use super::disk::{Disk, FORMAT, FORMAT_WITH_LEVEL, Write, encode_with_checksum, fact};
 use super::log_store::LogStore;
 use super::machine::Machine;
-use crate::api::StateCopy;
+use crate::api::StateSnapshot;
 use crate::state::MetaState;
 use crate::{MetaError, Result};
 
@@ -34,12 +34,12 @@ impl Store {
                 put(&disk, fact::MEMBER, &id).await.map_err(MetaError::fatal)?;
                 put(&disk, fact::FORMAT, &FORMAT).await.map_err(MetaError::fatal)?;
             }
-            Some(FORMAT | FORMAT_WITH_LEVEL) if disk.level() <= Level::OURS => {}
+            Some(FORMAT | FORMAT_WITH_LEVEL) if disk.level() <= FeatureLevel::CURRENT => {}
             Some(FORMAT | FORMAT_WITH_LEVEL) => {
                 return Err(MetaError::fatal(format!(
                     "the metadata file was written by a build of level {}, but this build knows level {}; use a newer one",
                     disk.level(),
-                    Level::OURS
+                    FeatureLevel::CURRENT
                 )));
             }
             Some(other) => {
@@ -75,18 +75,18 @@ impl Store {
     }
 
     /// Returns a copy of this member's state, for another member that has lost its own.
-    pub(crate) fn copy_state(&self) -> Result<StateCopy> {
+    pub(crate) fn copy_state(&self) -> Result<StateSnapshot> {
         self.machine.copy().map_err(MetaError::unavailable)
     }
 
     /// Whether `copy` belongs to the same cluster as this member's state.
-    pub(crate) fn is_of_this_cluster(&self, copy: &StateCopy) -> bool {
+    pub(crate) fn is_of_this_cluster(&self, copy: &StateSnapshot) -> bool {
         self.read(|state| state.cluster.is_none() || state.cluster == copy.state.cluster)
     }
 
     /// Repairs a gap by installing another member's state, which must reach at least the end of the gap. This member's vote and
     /// acknowledged entries are preserved.
-    pub(crate) async fn take_state(&self, copy: StateCopy) -> Result<()> {
+    pub(crate) async fn take_state(&self, copy: StateSnapshot) -> Result<()> {
         self.machine.clone().install_state_copy(copy).await.map_err(MetaError::fatal)
     }
 

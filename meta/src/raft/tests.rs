@@ -14,7 +14,7 @@ use openraft::testing::log::{StoreBuilder, Suite};
 use openraft::vote::RaftLeaderId;
 use openraft::{EntryPayload, RaftLogReader, StorageError, StorageHelper};
 use redb::{ReadableTable, StorageBackend, TableDefinition};
-use sextant_redo::{ClusterId, Level};
+use sextant_redo::{ClusterId, FeatureLevel};
 use tempfile::TempDir;
 
 use super::disk::{Disk, Write, encode_with_checksum};
@@ -193,12 +193,12 @@ async fn a_file_says_which_build_it_needs() {
         let Store { mut log, disk, .. } = store(&dir).await;
         log.blocking_append([entry(1, 1)]).await.unwrap();
         assert_eq!(disk.fact::<u32>("format").unwrap(), Some(1));
-        log.blocking_append([raise(2, Level::OURS)]).await.unwrap();
+        log.blocking_append([raise(2, FeatureLevel::CURRENT)]).await.unwrap();
         assert_eq!(disk.fact::<u32>("format").unwrap(), Some(2), "the first build refuses this");
     }
     let Store { mut log, disk, .. } = store(&dir).await;
-    assert_eq!(disk.level(), Level::OURS);
-    log.blocking_append([raise(3, Level(Level::OURS.0 + 1))]).await.unwrap();
+    assert_eq!(disk.level(), FeatureLevel::CURRENT);
+    log.blocking_append([raise(3, FeatureLevel(FeatureLevel::CURRENT.0 + 1))]).await.unwrap();
     drop((log, disk));
     let mut newer = Store::open(&dir.path().join("meta.redb"), 1).await;
     while matches!(&newer, Err(MetaError::Fatal { reason }) if reason.contains("already open")) {

@@ -14,8 +14,8 @@ use tokio::task::JoinSet;
 use tokio::time::timeout;
 
 use super::Member;
-use crate::api::Hello;
-use crate::lease::Moment;
+use crate::api::MemberStatus;
+use crate::lease::MonotonicTime;
 use crate::{MetaError, Result};
 
 /// The timeout for each address probe at startup.
@@ -71,8 +71,8 @@ impl Member {
         }
     }
 
-    /// Sends a `Hello` to each address concurrently, and returns the replies.
-    pub(super) async fn hello_all(&self, addresses: BTreeSet<SocketAddr>) -> Vec<(SocketAddr, Hello)> {
+    /// Sends a `MemberStatus` to each address concurrently, and returns the replies.
+    pub(super) async fn hello_all(&self, addresses: BTreeSet<SocketAddr>) -> Vec<(SocketAddr, MemberStatus)> {
         let mut asking = JoinSet::new();
         for addr in addresses {
             let (client, id) = (self.client.clone(), self.config.id);
@@ -93,7 +93,7 @@ impl Member {
 
     /// Returns the reason why this member is running but not participating in the group, if that is so.
     pub(super) fn isolation_reason(&self, leads: bool) -> Option<String> {
-        let last: Moment = *self.reached.lock().unwrap_or_else(PoisonError::into_inner);
+        let last: MonotonicTime = *self.reached.lock().unwrap_or_else(PoisonError::into_inner);
         let silence = self.now().saturating_sub(last);
         let (id, peers) = (self.config.id, self.peers());
         if leads || peers.keys().eq([&id]) || silence < CUT_OFF {

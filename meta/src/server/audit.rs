@@ -47,7 +47,7 @@ impl Member {
                 "the metadata group, which begins its audit trail an hour after its last member was replaced";
             return Err(MetaError::NotKnownYet { level: Feature::Audit.level(), who: who.to_owned() });
         }
-        let records = records.into_iter().map(AuditRecord::shortened).collect();
+        let records = records.into_iter().map(AuditRecord::truncate_fields).collect();
         group.propose(Command::Audit { records }).await.map(|_| Reply::Done)
     }
 
@@ -136,8 +136,9 @@ impl Member {
             Err(error) => error.to_string(),
         };
         let address = Some(caller.addr.ip().to_canonical());
-        let record = AuditRecord { user: who, address, ..self.new_audit_record(verb, outcome) }.shortened();
-        record.tell();
+        let record =
+            AuditRecord { user: who, address, ..self.new_audit_record(verb, outcome) }.truncate_fields();
+        record.write_to_log();
         let Ok(group) = self.group() else { return };
         if self.store.read(|state| state.audit.is_empty()) {
             return;

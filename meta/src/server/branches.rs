@@ -1,6 +1,6 @@
 //! The leader's handlers for creating branches and swapping volume names.
 
-use sextant_redo::{Feature, Geometry, Segments};
+use sextant_redo::{Feature, Geometry, SegmentLayout};
 
 use super::Member;
 use super::requests::volume;
@@ -14,7 +14,7 @@ impl Member {
         &self,
         group: &Group,
         name: String,
-        (geometry, segments, encrypted): (Geometry, Segments, bool),
+        (geometry, segments, encrypted): (Geometry, SegmentLayout, bool),
         origin: Origin,
     ) -> Result<Reply> {
         group.read_barrier().await?;
@@ -23,7 +23,7 @@ impl Member {
         }
         let alive = self.best_nodes_for_branch(encrypted);
         let command = Command::CreateBranch { name, geometry, segments, origin, alive, encrypted };
-        self.adopt(group, command.level()).await?;
+        self.adopt(group, command.required_level()).await?;
         volume(group.propose(command).await?)
     }
 
@@ -50,9 +50,9 @@ impl Member {
         {
             // Restart both writers' leases from now, so that the next writer of each volume waits for them to expire.
             let mut leases = self.leases();
-            leases.lead(term, now);
+            leases.become_leader(term, now);
             for (volume, epoch) in [a, b] {
-                leases.grants(volume, epoch, now);
+                leases.begin_grant(volume, epoch, now);
             }
         }
         let exchanged = group.propose(Command::ExchangeNames { a, b }).await;

@@ -3,17 +3,17 @@
 
 use std::time::Duration;
 
-use sextant_redo::{Feature, Level, VolumeEpoch, VolumeId};
+use sextant_redo::{Feature, FeatureLevel, VolumeEpoch, VolumeId};
 use tokio::time::sleep;
 
 use super::Member;
 use super::requests::unexpected;
 use crate::api::Reply;
-use crate::lease::Moment;
+use crate::lease::MonotonicTime;
 use crate::promotion::{EndedLease, PromotionDecision, SwitchoverRequest, TIER_MAX};
 use crate::raft::Group;
 use crate::state::{Applied, Command, VolumeAtEpoch};
-use crate::{Candidate, CandidateReply, Grant, MetaError, Result, Standby, Switchover, WriterInfo};
+use crate::{Candidate, CandidateReply, LeaseGrant, MetaError, Result, Standby, Switchover, WriterInfo};
 
 /// The maximum time that a long poll is held open, so that the candidate notices an unresponsive leader.
 const HANG: Duration = Duration::from_millis(500);
@@ -47,8 +47,8 @@ impl Drop for LongPollGuard<'_> {
     fn drop(&mut self) {
         let now = self.member.now();
         if self.is_answered {
-            self.member.promotions().answered(self.volume, self.instance, self.word, now);
-        } else if self.member.promotions().left(self.volume, self.instance, self.word) {
+            self.member.promotions().record_poll_reply(self.volume, self.instance, self.word, now);
+        } else if self.member.promotions().on_disconnect(self.volume, self.instance, self.word) {
             // Remove the standby immediately, so that clients are routed elsewhere even while the engine is still shutting down.
             self.member.presence().remove_standby(self.volume, self.instance);
         }
@@ -62,7 +62,7 @@ impl Member {
         &self,
         group: &Group,
         candidate: Candidate,
-        level: Level,
+        level: FeatureLevel,
     ) -> Result<Reply> {
         let Candidate { volume: id, instance, advertise, http, epoch: known, standing } = candidate;
         if standing.tier > TIER_MAX {
@@ -77,7 +77,7 @@ impl Member {
         self.volume_state(id, |_| ())?;
         let writer = WriterInfo { instance, advertise, http, epoch: VolumeEpoch(0) };
         self.note_standby(id, &writer, Some(standing.tier));
-        let word = self.promotions().attends(id, &writer.instance, standing, self.now());
+        let word = self.promotions().record_poll(id, &writer.instance, standing, self.now());
         self.attending.notify_waiters();
         let here =
             LongPollGuard { member: self, volume: id, instance: &writer.instance, word, is_answered: false };
@@ -92,7 +92,7 @@ impl Member {
                 term = group.read_barrier().await?;
             }
             let (epoch, writes, holds) = self.volume_state(id, |volume| {
-                (volume.epoch, volume.writer.clone(), volume.holder().map(ToOwned::to_owned))
+                (volume.epoch, volume.writer.clone(), volume.lease_holder().map(ToOwned::to_owned))
             })?;
             let now = self.now();
             let told = |remaining: Duration| CandidateReply::Writer {
@@ -131,16 +131,16 @@ impl Member {
         (term, id): (u64, VolumeId),
         name: &str,
         held: (VolumeEpoch, Option<&'a str>),
-        now: Moment,
+        now: MonotonicTime,
     ) -> Step<'a> {
         let mut leases = self.leases();
-        leases.lead(term, now);
+        leases.become_leader(term, now);
         let mut promotions = self.promotions();
         self.delay_failover_if_overloaded((&leases, &mut promotions), (id, held.0), now);
-        match promotions.free(&leases, id, held, now) {
-            Err(_) if held.1 == Some(name) && promotions.resumes(id, name, now) => Step::Take(None),
+        match promotions.ended_lease(&leases, id, held, now) {
+            Err(_) if held.1 == Some(name) && promotions.can_resume_lease(id, name, now) => Step::Take(None),
             Err(remaining) => Step::Wait(remaining),
-            Ok(free) => match promotions.turn(id, name, free, now) {
+            Ok(free) => match promotions.decide_promotion(id, name, free, now) {
                 PromotionDecision::Yours => Step::Take(Some(free)),
                 PromotionDecision::Later(at) => {
                     Step::Wait(at.saturating_sub(now).max(Duration::from_millis(1)))
@@ -157,16 +157,16 @@ impl Member {
         (id, expected): (VolumeId, VolumeEpoch),
         writer: &WriterInfo,
         free: Option<EndedLease<'_>>,
-        level: Level,
-    ) -> Result<Option<Grant>> {
+        level: FeatureLevel,
+    ) -> Result<Option<LeaseGrant>> {
         let now = self.now();
-        self.leases().grants(id, expected, now);
+        self.leases().begin_grant(id, expected, now);
         match group.propose(Command::Acquire { volume: id, expected, writer: writer.clone() }).await {
             Ok(Applied::Volume(volume)) => {
                 self.presence().record_writer(id, volume.epoch, level);
                 self.presence().remove_standby(id, &writer.instance);
                 let grant = self.start_lease(volume);
-                self.promotions().granted(id, &writer.instance, free, self.now());
+                self.promotions().record_grant(id, &writer.instance, free, self.now());
                 self.attending.notify_waiters();
                 Ok(Some(grant))
             }
@@ -175,7 +175,7 @@ impl Member {
             Err(error) => {
                 self.cancel_pending_grant((id, expected), now, &error);
                 if !error.is_retryable() {
-                    self.promotions().failed(id, &writer.instance, self.now());
+                    self.promotions().record_grant_failure(id, &writer.instance, self.now());
                 }
                 Err(error)
             }
@@ -184,11 +184,16 @@ impl Member {
 
     /// Cancels the pending grant recorded at `at` after its proposal failed. If the proposal may still commit, the grant stays
     /// pending and the old lease is not renewed.
-    pub(super) fn cancel_pending_grant(&self, (id, expected): VolumeAtEpoch, at: Moment, error: &MetaError) {
+    pub(super) fn cancel_pending_grant(
+        &self,
+        (id, expected): VolumeAtEpoch,
+        at: MonotonicTime,
+        error: &MetaError,
+    ) {
         let may_come = matches!(error, MetaError::Unavailable { .. } | MetaError::NotLeader { .. });
         let goes_on = self.volume_state(id, |volume| volume.epoch == expected).unwrap_or(false);
         if goes_on && !may_come {
-            self.leases().grants_nothing(id, expected, at);
+            self.leases().cancel_grant(id, expected, at);
         }
     }
 
@@ -230,14 +235,15 @@ impl Member {
                 ))
             })?,
         };
-        let knows = self.presence().writer_level(id, epoch).is_none_or(|level| level.knows(Feature::Attend));
+        let knows =
+            self.presence().writer_level(id, epoch).is_none_or(|level| level.supports(Feature::Attend));
         if let Some(from) = from.as_ref().filter(|_| !knows && !force) {
             return Err(MetaError::refused(format!(
                 "engine {from} runs a build that cannot hand over; {nothing}. Stop it, and a standby takes over at once"
             )));
         }
         if !dry_run {
-            self.promotions().wishes(id, (epoch, &to), force, now);
+            self.promotions().request_switchover(id, (epoch, &to), force, now);
             tracing::info!(volume = %id, from, to, force, "switchover requested");
         }
         Ok(Reply::Switchover(Switchover { from, to, epoch }))
@@ -249,13 +255,13 @@ impl Member {
         &self,
         id: VolumeId,
         epoch: VolumeEpoch,
-        level: Level,
+        level: FeatureLevel,
     ) -> Result<Option<String>> {
-        match self.promotions().wish(id, epoch, self.now()) {
+        match self.promotions().pending_switchover(id, epoch, self.now()) {
             SwitchoverRequest::Force(name) => Err(MetaError::refused(format!(
                 "an operator forced a switchover to {name}; this writer's lease will not be renewed"
             ))),
-            SwitchoverRequest::HandOver(name) if level.knows(Feature::Attend) => Ok(Some(name.to_owned())),
+            SwitchoverRequest::HandOver(name) if level.supports(Feature::Attend) => Ok(Some(name.to_owned())),
             _ => Ok(None),
         }
     }

@@ -8,8 +8,8 @@ use std::time::{Duration, Instant};
 
 use sextant_node::cluster_transport;
 use sextant_node::cluster_transport::{ReadHalf, WriteHalf};
-use sextant_node::logging::LONG;
-use sextant_node::net::{Accepted, Acceptor, FrameReader, NetError};
+use sextant_node::logging::SLOW_OPERATION_THRESHOLD;
+use sextant_node::net::{AcceptOutcome, Acceptor, FrameReader, NetError};
 use sextant_redo::frame::Frame;
 use sextant_redo::{Feature, StatementId, frame};
 use tokio::io::AsyncWriteExt;
@@ -40,13 +40,13 @@ pub(super) async fn accept(listener: TcpListener, member: Arc<Member>) {
     loop {
         while connections.try_join_next().is_some() {}
         match acceptor.accept().await {
-            Ok(Accepted::TooMany(_, peer)) => {
+            Ok(AcceptOutcome::TooMany(_, peer)) => {
                 tracing::warn!(%peer, "connection closed: this process has run out of file descriptors; raise its limit (ulimit -n)");
             }
-            Ok(Accepted::Connection(_, peer)) if connections.len() >= CONNECTIONS_MAX => {
+            Ok(AcceptOutcome::Connection(_, peer)) if connections.len() >= CONNECTIONS_MAX => {
                 tracing::warn!(%peer, "connection closed: the limit of {CONNECTIONS_MAX} connections is reached");
             }
-            Ok(Accepted::Connection(stream, peer)) => {
+            Ok(AcceptOutcome::Connection(stream, peer)) => {
                 connections.spawn(Connection::serve(stream, peer, Arc::clone(&member)));
             }
             Err(error) => {
@@ -140,7 +140,7 @@ impl Connection {
         let member = Arc::clone(&self.member);
         if kind == KIND_REQUEST {
             let caller = Caller { addr: self.peer, level };
-            let statement = StatementId::of_request(request);
+            let statement = StatementId::from_request_id(request);
             self.in_work.spawn(async move {
                 let began = Instant::now();
                 let answer = client(&member, caller, &payload).await;
@@ -171,7 +171,7 @@ impl Connection {
     }
 
     async fn reply(&mut self, kind: u8, request: u64, payload: &[u8]) -> Result<(), End> {
-        let mut out = Vec::with_capacity(payload.len() + frame::FRAME_HEADER);
+        let mut out = Vec::with_capacity(payload.len() + frame::FRAME_HEADER_SIZE);
         let mut rest = payload;
         if kind == KIND_REPLY {
             while let Some((part, more)) = rest.split_at_checked(REPLY_PART_BYTES) {
@@ -193,7 +193,7 @@ fn log_statement_wait(statement: StatementId, payload: &[u8], time: Duration) {
     // The first JSON string in a request is its name.
     let name = payload.split(|byte| *byte == b'"').nth(1).unwrap_or_default();
     let (request, ms) = (String::from_utf8_lossy(name), time.as_millis() as u64);
-    if time >= LONG {
+    if time >= SLOW_OPERATION_THRESHOLD {
         tracing::warn!(%statement, %request, ms, "slow response from the metadata group");
     } else {
         tracing::debug!(%statement, %request, ms, "the metadata group answered");
@@ -214,7 +214,7 @@ async fn client(member: &Member, caller: Caller, payload: &[u8]) -> Vec<u8> {
             Err(error) => Err(MetaError::refused(format!("not a request: {error}"))),
         }
     };
-    let answer = if caller.level.knows(Feature::HeavyLoad) { answer.map(Reply::packed) } else { answer };
+    let answer = if caller.level.supports(Feature::HeavyLoad) { answer.map(Reply::packed) } else { answer };
     // Serialization cannot fail for these plain types with string keys. At worst the payload is empty, which no client accepts.
     serde_json::to_vec(&answer).unwrap_or_default()
 }

@@ -11,7 +11,7 @@ use sextant_redo::ClusterId;
 use super::Member;
 use super::history::{DowngradeWindow, EventRecorder};
 use super::observe;
-use crate::lease::Moment;
+use crate::lease::MonotonicTime;
 use crate::metrics::METRICS;
 use crate::raft::Group;
 use crate::replacement;
@@ -32,7 +32,7 @@ pub(super) async fn follow_leadership(member: &Member, group: &Group) {
     loop {
         let now = group.leadership();
         if now.leads {
-            member.leases().lead(now.term, member.now());
+            member.leases().become_leader(now.term, member.now());
         } else {
             member.leases().step_down();
             member.promotions().step_down();
@@ -95,13 +95,13 @@ async fn name_cluster(group: &Group) {
 }
 
 /// Begins and reverts automatic replacements of storage nodes, based on how long they have been silent since `since`.
-async fn replace_lost(member: &Member, group: &Group, since: Moment) {
+async fn replace_lost(member: &Member, group: &Group, since: MonotonicTime) {
     let after = match member.replace_after_s.load(Ordering::Relaxed) {
         0 => return,
         after => Duration::from_secs(after),
     };
     let heard = member.without_maintenance(member.node_liveness(since));
-    for step in member.store.read(|state| replacement::decide(state, &heard, after)) {
+    for step in member.store.read(|state| replacement::plan_replacements(state, &heard, after)) {
         let step = member.with_best_successor(step);
         let what = step.to_string();
         match group.propose(step.clone()).await {

@@ -8,7 +8,7 @@ use tokio::time::sleep;
 use super::Member;
 use crate::api::Reply;
 use crate::raft::Group;
-use crate::{Engines, MetaError, Result};
+use crate::{MetaError, Result, VolumeEngines};
 
 /// The maximum time that a long poll is held open, so that the caller notices an unresponsive leader and learns of new replicas.
 const HANG: Duration = Duration::from_millis(500);
@@ -38,7 +38,7 @@ impl Member {
             if known.is_none_or(|known| known < epoch) || now >= ends {
                 let mut standbys = self.presence().standbys(now);
                 standbys.retain(|standby| standby.volume == id);
-                return Ok(Reply::Engines(Engines { epoch, writer, paused, standbys }));
+                return Ok(Reply::Engines(VolumeEngines { epoch, writer, paused, standbys }));
             }
             tokio::select! {
                 () = granted => {}

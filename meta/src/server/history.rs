@@ -10,9 +10,9 @@ use sextant_redo::Feature;
 
 use super::{Member, observe};
 use crate::facts;
-use crate::lease::Moment;
+use crate::lease::MonotonicTime;
 use crate::raft::Group;
-use crate::state::{Change, Command};
+use crate::state::{Command, FactChange};
 
 /// How long all members must have supported a feature before it is used automatically, which rules out a downgrade.
 const SETTLED: Duration = Duration::from_secs(3600);
@@ -23,7 +23,7 @@ pub(super) struct DowngradeWindow {
     /// Whether this member created the cluster, in which case it never contained an older build.
     is_new_cluster: bool,
     /// The time since which every member is known to support the feature.
-    known_since: Option<Moment>,
+    known_since: Option<MonotonicTime>,
 }
 
 impl DowngradeWindow {
@@ -33,7 +33,7 @@ impl DowngradeWindow {
     }
 
     /// Whether `feature` may be used, because a downgrade to an older build is no longer expected.
-    pub(super) fn may_use(&mut self, feature: Feature, group: &Group, now: Moment) -> bool {
+    pub(super) fn may_use(&mut self, feature: Feature, group: &Group, now: MonotonicTime) -> bool {
         if group.check_members_support(feature.level()).is_err() {
             self.known_since = None;
             return false;
@@ -51,7 +51,7 @@ pub(super) struct EventRecorder {
 
 impl EventRecorder {
     /// Records every fact that differs from its last recorded value. `since` is when this leader started observing in `term`.
-    pub(super) async fn record(&mut self, member: &Member, group: &Group, term: u64, since: Moment) {
+    pub(super) async fn record(&mut self, member: &Member, group: &Group, term: u64, since: MonotonicTime) {
         if member.store.read(|state| state.history.is_empty())
             && !self.settled.may_use(Feature::History, group, member.now())
         {
@@ -59,7 +59,7 @@ impl EventRecorder {
         }
         let hearing = observe::collect_observations(member, group, term, since);
         let (after, changes) = member.store.read(|state| {
-            (state.history.count, state.history.changes(&facts::current_facts(state, &hearing)))
+            (state.history.count, state.history.diff_facts(&facts::current_facts(state, &hearing)))
         });
         if changes.is_empty() {
             return;
@@ -76,7 +76,7 @@ impl EventRecorder {
 }
 
 /// Logs an event on the leader.
-fn log_event(Change { subject, now }: &Change) {
+fn log_event(FactChange { subject, now }: &FactChange) {
     match now.as_deref().unwrap_or("gone") {
         now if now.contains("silent") => tracing::warn!("{subject}: {now}"),
         now => tracing::info!("{subject}: {now}"),

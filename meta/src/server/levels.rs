@@ -1,7 +1,7 @@
 //! The leader's handling of the cluster's feature level (`sextant_redo::level`): it raises the level on request once every process
 //! supports it, and rejects older builds afterwards.
 
-use sextant_redo::Level;
+use sextant_redo::FeatureLevel;
 
 use super::Member;
 use crate::api::Reply;
@@ -11,7 +11,7 @@ use crate::{MetaError, Result};
 
 impl Member {
     /// Raises the cluster's feature level to `level`, unless some process does not support it.
-    pub(super) async fn adopt(&self, group: &Group, level: Level) -> Result<Reply> {
+    pub(super) async fn adopt(&self, group: &Group, level: FeatureLevel) -> Result<Reply> {
         group.read_barrier().await?;
         let used = self.store.read(|state| state.level);
         if level <= used {
@@ -32,7 +32,7 @@ impl Member {
 
     /// Rejects a storage node or writer whose build is below the cluster's feature level. Read-only clients, such as an older
     /// `sextant status`, are not checked. Call this after a read barrier, because only then is the local level current.
-    pub(super) fn admit(&self, who: &str, level: Level) -> Result<()> {
+    pub(super) fn admit(&self, who: &str, level: FeatureLevel) -> Result<()> {
         let used = self.store.read(|state| state.level);
         self.presence().admit(who, level, used, self.now())
     }

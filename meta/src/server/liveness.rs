@@ -6,9 +6,9 @@ use sextant_redo::{VolumeEpoch, VolumeId};
 
 use super::Member;
 use crate::api::Reply;
-use crate::lease::{Leases, Moment};
+use crate::lease::{Leases, MonotonicTime};
 use crate::metrics::METRICS;
-use crate::promotion::{Promotions, SwitchoverRequest};
+use crate::promotion::{PromotionCoordinator, SwitchoverRequest};
 use crate::raft::Group;
 use crate::{MetaError, Result};
 
@@ -22,18 +22,18 @@ impl Member {
         });
         let Some((current, is_writer)) = known.ok().filter(|_| leadership.leads) else { return };
         let mut leases = self.leases();
-        leases.lead(leadership.term, now);
+        leases.become_leader(leadership.term, now);
         let mut promotions = self.promotions();
-        let is_false_alarm = if epoch < current || leases.is_passing(id, epoch) {
+        let is_false_alarm = if epoch < current || leases.has_pending_grant(id, epoch) {
             let is_overloaded = !group.scheduling().allowance().is_zero();
             promotions.writers(id).record_fenced_renewal(epoch, is_overloaded, now)
         } else if epoch == current
             && is_writer
-            && !matches!(promotions.wish(id, epoch, now), SwitchoverRequest::Force(_))
+            && !matches!(promotions.pending_switchover(id, epoch, now), SwitchoverRequest::Force(_))
         {
-            METRICS.renewal_gap_seconds.observe(leases.silence(id, epoch, now).as_secs_f64());
-            leases.renewed(id, epoch, now);
-            promotions.writers(id).record_renewal(epoch, leases.length(), now)
+            METRICS.renewal_gap_seconds.observe(leases.time_since_renewal(id, epoch, now).as_secs_f64());
+            leases.record_renewal(id, epoch, now);
+            promotions.writers(id).record_renewal(epoch, leases.lease_duration(), now)
         } else {
             false
         };
@@ -60,9 +60,9 @@ impl Member {
         let leases = self.leases();
         if is_current {
             let at = now.saturating_sub(Duration::from_millis(age_ms));
-            self.promotions().writers(id).record_commit_report(epoch, leases.length(), at);
+            self.promotions().writers(id).record_commit_report(epoch, leases.lease_duration(), at);
         }
-        let margin = leases.length() / 5;
+        let margin = leases.lease_duration() / 5;
         let again = leases.remaining(id, epoch, now).saturating_sub(margin).max(margin);
         Ok(Reply::ReportAgain { after_ms: u64::try_from(again.as_millis()).unwrap_or(u64::MAX) })
     }
@@ -71,11 +71,11 @@ impl Member {
     /// failover.
     pub(super) fn delay_failover_if_overloaded(
         &self,
-        (leases, promotions): (&Leases, &mut Promotions),
+        (leases, promotions): (&Leases, &mut PromotionCoordinator),
         (id, epoch): (VolumeId, VolumeEpoch),
-        now: Moment,
+        now: MonotonicTime,
     ) {
-        if let (Ok(group), Ok(lapsed)) = (self.group(), leases.ended(id, epoch, now)) {
+        if let (Ok(group), Ok(lapsed)) = (self.group(), leases.expired_at(id, epoch, now)) {
             promotions.delay_failover_until(id, group.scheduling().failover_grace_until(lapsed));
         }
     }

@@ -8,11 +8,11 @@ use std::time::Duration;
 use tokio::time::timeout;
 
 use super::Member;
-use crate::api::{Hello, Reply};
+use crate::api::{MemberStatus, Reply};
 use crate::raft::{Group, RaftMember};
 use crate::reconfiguration::{Step, tolerated_failures, voters_after};
 use crate::state::{Command, removed_member_message};
-use crate::{MemberChange, MembersPlan, MetaError, Result, reconfiguration};
+use crate::{MemberChange, MemberChangePlan, MetaError, Result, reconfiguration};
 
 /// The timeout for a joining member to identify itself.
 const ANSWER: Duration = Duration::from_secs(2);
@@ -59,7 +59,7 @@ impl Member {
     /// Checks that the process at `addr` can join as member `id`, and returns the UUID of its data folder.
     async fn identify_joining_member(&self, id: u64, addr: SocketAddr) -> Result<String> {
         let refused = |why: String| Err(MetaError::refused(format!("{why}; nothing was changed")));
-        let Hello { id: theirs, cluster, uuid, .. } =
+        let MemberStatus { id: theirs, cluster, uuid, .. } =
             match timeout(ANSWER, self.client.hello(addr, self.config.id)).await {
                 Ok(Ok(hello)) => hello,
                 Ok(Err(error)) => {
@@ -122,7 +122,7 @@ impl Member {
         if !told.iter().any(|(_, hello)| hello.your_addr.is_some_and(is_news)) {
             return;
         }
-        match self.client.member_moved(self.config.id, &self.folder, own).await {
+        match self.client.report_member_moved(self.config.id, &self.folder, own).await {
             Ok(()) => tracing::info!(%own, "the metadata group knows this member's new address"),
             Err(error) => {
                 tracing::warn!(%own, %error, "the other members have a different address for this member: correct `peer` in their \
@@ -148,7 +148,7 @@ impl Member {
     }
 
     /// Fails if any peer reports that this member was removed.
-    pub(super) fn check_not_removed(&self, told: &[(SocketAddr, Hello)]) -> Result<()> {
+    pub(super) fn check_not_removed(&self, told: &[(SocketAddr, MemberStatus)]) -> Result<()> {
         match told.iter().any(|(_, hello)| hello.you_left) {
             true => Err(MetaError::fatal(removed_member_message(self.config.id))),
             false => Ok(()),
@@ -161,7 +161,7 @@ fn plan(
     members: &BTreeMap<u64, RaftMember>,
     grouped: &reconfiguration::MembershipStatus,
     change: &MemberChange,
-) -> Result<MembersPlan> {
+) -> Result<MemberChangePlan> {
     let (new, old) = match change {
         MemberChange::Add { id, replaces, .. } => (Some(*id), *replaces),
         MemberChange::Remove { id } => (None, Some(*id)),
@@ -189,7 +189,7 @@ fn plan(
     };
     let may_fail_before = tolerated_failures(before, &grouped.alive).unwrap_or_default();
     let [before, after] = [before, &after].map(|ids| ids.iter().copied().collect());
-    Ok(MembersPlan { before, after, silent, may_fail_before, may_fail_after })
+    Ok(MemberChangePlan { before, after, silent, may_fail_before, may_fail_after })
 }
 
 #[cfg(test)]
@@ -206,7 +206,7 @@ mod tests {
         ([1, 2, 3].map(|id| (id, member)).into(), grouped)
     }
 
-    fn planned(alive: &[u64], change: MemberChange) -> Result<MembersPlan> {
+    fn planned(alive: &[u64], change: MemberChange) -> Result<MemberChangePlan> {
         let (members, grouped) = group(alive);
         plan(&members, &grouped, &change)
     }

@@ -2,7 +2,7 @@
 
 use std::net::SocketAddr;
 
-use sextant_redo::{ClusterId, Level, NodeId};
+use sextant_redo::{ClusterId, FeatureLevel, NodeId};
 
 use super::Member;
 use super::requests::unexpected;
@@ -18,12 +18,12 @@ impl Member {
         group: &Group,
         node: NodeRecord,
         cluster: Option<ClusterId>,
-        (process, level): (Option<u64>, Level),
+        (process, level): (Option<u64>, FeatureLevel),
     ) -> Result<Reply> {
         let term = group.read_barrier().await?;
         self.admit(&format!("storage node {} at {}", node.uuid, node.addr), level)?;
         let now = self.now();
-        let led = self.leases().lead(term, now);
+        let led = self.leases().become_leader(term, now);
         let claim = |state: &MetaState| match state.nodes.iter().find(|(_, known)| known.uuid == node.uuid) {
             Some((id, known)) => {
                 self.presence().check_registration((*id, known), (process, node.addr), led, now)
@@ -50,7 +50,7 @@ impl Member {
         &self,
         group: &Group,
         node: NodeId,
-        (process, level): (Option<(u64, SocketAddr)>, Level),
+        (process, level): (Option<(u64, SocketAddr)>, FeatureLevel),
     ) -> Result<Reply> {
         let now = group.leadership();
         if !now.leads {

@@ -7,7 +7,7 @@ use sextant_redo::{NodeId, VolumeId};
 
 use super::Member;
 use crate::facts::{LeaderObservations, Liveness, SILENT_AFTER, liveness_from_silence};
-use crate::lease::Moment;
+use crate::lease::MonotonicTime;
 use crate::metrics::METRICS;
 use crate::raft::Group;
 use crate::state::{MetaState, NodeRecord, VolumeRecord};
@@ -17,7 +17,7 @@ pub(super) fn collect_observations(
     member: &Member,
     group: &Group,
     term: u64,
-    since: Moment,
+    since: MonotonicTime,
 ) -> LeaderObservations {
     let now = member.now();
     let listened = now.saturating_sub(since);
@@ -27,10 +27,11 @@ pub(super) fn collect_observations(
     };
     let of_writer = |(id, volume): (&VolumeId, &VolumeRecord)| {
         let leases = member.leases();
-        let silence = leases.silence(*id, volume.epoch, now).min(listened);
-        (*id, liveness_from_silence(leases.is_heard(*id, volume.epoch), silence))
+        let silence = leases.time_since_renewal(*id, volume.epoch, now).min(listened);
+        (*id, liveness_from_silence(leases.is_renewed_in_term(*id, volume.epoch), silence))
     };
-    let takeover = |id: &VolumeId| Some((*id, member.promotions().takeover(*id)?.to_owned()));
+    let takeover =
+        |id: &VolumeId| Some((*id, member.promotions().last_takeover_description(*id)?.to_owned()));
     let waiting = (listened >= SILENT_AFTER).then(|| {
         let mut waiting = BTreeMap::<VolumeId, Vec<String>>::new();
         for standby in member.presence().standbys(now) {
@@ -49,7 +50,7 @@ pub(super) fn collect_observations(
 }
 
 /// Updates the liveness gauges on /metrics. `since` is when this leader started observing; `None` (not the leader) clears them.
-pub(super) fn update_gauges(member: &Member, group: &Group, since: Option<Moment>) {
+pub(super) fn update_gauges(member: &Member, group: &Group, since: Option<MonotonicTime>) {
     let Some(since) = since else { return show_nothing() };
     let hearing = collect_observations(member, group, 0, since);
     let members = hearing.members.iter().map(|(id, (_, life))| (vec![id.to_string()], up(*life)));
@@ -60,7 +61,7 @@ pub(super) fn update_gauges(member: &Member, group: &Group, since: Option<Moment
         let now = member.now();
         let opened = state.volumes.iter().filter(|(_, volume)| volume.writer.is_some());
         METRICS.lease_age.set_all(opened.map(|(id, volume)| {
-            let age = member.leases().silence(*id, volume.epoch, now);
+            let age = member.leases().time_since_renewal(*id, volume.epoch, now);
             (vec![volume.name.clone()], number(age.as_secs()))
         }));
     });
@@ -95,7 +96,7 @@ fn show_volumes(state: &MetaState, hearing: &LeaderObservations) {
     METRICS.copies_up_min.set_all(state.volumes.values().map(|volume| (name(volume), copies_up_min(volume))));
     METRICS.volume_epoch.set_all(state.volumes.values().map(|volume| (name(volume), number(volume.epoch.0))));
     let now_ms = SystemTime::now().duration_since(UNIX_EPOCH).map_or(0, |time| time.as_millis() as u64);
-    let failovers = crate::recent_failovers(&state.history.events, now_ms);
+    let failovers = crate::recent_failover_counts(&state.history.events, now_ms);
     let failovers =
         |volume: &VolumeRecord| number(failovers.get(&volume.name).map_or(0, |count| *count as u64));
     METRICS.recent_failovers.set_all(state.volumes.values().map(|volume| (name(volume), failovers(volume))));

@@ -1,6 +1,6 @@
 //! The leader's handlers for cross-region replication.
 
-use sextant_redo::{Feature, Geometry, Segments, VolumeId};
+use sextant_redo::{Feature, Geometry, SegmentLayout, VolumeId};
 
 use super::Member;
 use super::requests::volume;
@@ -15,7 +15,7 @@ impl Member {
         &self,
         group: &Group,
         name: String,
-        (geometry, segments, encrypted): (Geometry, Segments, bool),
+        (geometry, segments, encrypted): (Geometry, SegmentLayout, bool),
         follows: Upstream,
     ) -> Result<Reply> {
         group.read_barrier().await?;
@@ -24,7 +24,7 @@ impl Member {
         }
         let alive = self.best_nodes_for_new(encrypted);
         let command = Command::CreateFollower { name, geometry, segments, follows, alive, encrypted };
-        self.adopt(group, command.level()).await?;
+        self.adopt(group, command.required_level()).await?;
         volume(group.propose(command).await?)
     }
 

@@ -1,6 +1,6 @@
 //! Handles client requests at the leader. Reads used for fencing wait for ReadIndex, and changes go through the Raft log.
 
-use sextant_redo::{Feature, Level, VolumeEpoch, VolumeId};
+use sextant_redo::{Feature, FeatureLevel, VolumeEpoch, VolumeId};
 
 use super::{Caller, Member};
 use crate::api::{Reply, Request};
@@ -8,7 +8,7 @@ use crate::metrics::METRICS;
 use crate::promotion::EndedLease;
 use crate::raft::Group;
 use crate::state::{Applied, Command, MetaState, NodeRecord, VolumeRecord};
-use crate::{Grant, MetaError, Result, VolumeInfo, WriterInfo};
+use crate::{LeaseGrant, MetaError, Result, VolumeInfo, WriterInfo};
 
 /// How many times a request retries after losing a race against a concurrent grant.
 const GRANT_RACES_MAX: usize = 4;
@@ -116,7 +116,8 @@ impl Member {
             Request::Successor { volume, pg, old } => {
                 group.read_barrier().await?;
                 let alive = self.best_successor((volume, pg), old);
-                let new = self.store.read(|state| state.successor((volume, pg), old, &alive))?;
+                let new =
+                    self.store.read(|state| state.choose_replacement_node((volume, pg), old, &alive))?;
                 Ok(Reply::Successor { new })
             }
             Request::BeginReplacement { volume: id, pg, membership, old } => {
@@ -227,12 +228,18 @@ impl Member {
     /// Grants the next epoch to an engine that does not long-poll, unless another engine holds the lease or a better candidate is
     /// waiting. The command compares the epoch on which the decision was based, so a concurrent grant is detected and the decision
     /// is repeated.
-    async fn acquire(&self, group: &Group, id: VolumeId, writer: WriterInfo, level: Level) -> Result<Grant> {
+    async fn acquire(
+        &self,
+        group: &Group,
+        id: VolumeId,
+        writer: WriterInfo,
+        level: FeatureLevel,
+    ) -> Result<LeaseGrant> {
         for _ in 0..GRANT_RACES_MAX {
             let term = group.read_barrier().await?;
             self.admit(&format!("engine {}", writer.instance), level)?;
             let (expected, holder) =
-                self.volume_state(id, |volume| (volume.epoch, volume.holder().map(ToOwned::to_owned)))?;
+                self.volume_state(id, |volume| (volume.epoch, volume.lease_holder().map(ToOwned::to_owned)))?;
             let free = match self.ask_for_turn(term, id, &writer.instance, (expected, holder.as_deref())) {
                 Ok(free) => free,
                 Err(held) => {
@@ -259,10 +266,10 @@ impl Member {
     ) -> Result<Option<EndedLease<'a>>> {
         let now = self.now();
         let mut leases = self.leases();
-        leases.lead(term, now);
+        leases.become_leader(term, now);
         let mut promotions = self.promotions();
         self.delay_failover_if_overloaded((&leases, &mut promotions), (id, held.0), now);
-        promotions.asks(&leases, (id, name), held, now).map_err(|remaining| {
+        promotions.on_acquire_request(&leases, (id, name), held, now).map_err(|remaining| {
             let better = || promotions.candidates(id, now).first().copied();
             let holder = held.1.or_else(better).unwrap_or("another engine").to_owned();
             let remaining_ms = u64::try_from(remaining.as_millis()).unwrap_or(u64::MAX).max(1);
@@ -280,7 +287,7 @@ impl Member {
         let holds = |writer: &WriterInfo| writer.epoch == epoch && writer.instance == instance;
         if self.volume_state(volume, |volume| volume.writer.as_ref().is_some_and(holds)).unwrap_or(false) {
             // Record the successor before the release commits, so that no candidate sees a free volume without it.
-            self.promotions().gives_back(volume, (epoch, &instance), successor.as_deref(), self.now());
+            self.promotions().record_release(volume, (epoch, &instance), successor.as_deref(), self.now());
         }
         let released = group.propose(Command::Release { volume, instance, epoch }).await;
         self.attending.notify_waiters();
@@ -313,7 +320,7 @@ impl Member {
     fn check_lease(&self, term: u64, id: VolumeId, epoch: VolumeEpoch, holder: Option<String>) -> Result<()> {
         let now = self.now();
         let mut leases = self.leases();
-        leases.lead(term, now);
+        leases.become_leader(term, now);
         let remaining = leases.remaining(id, epoch, now);
         match holder {
             Some(holder) if !remaining.is_zero() => {
@@ -324,13 +331,13 @@ impl Member {
         }
     }
 
-    pub(super) fn start_lease(&self, volume: VolumeInfo) -> Grant {
+    pub(super) fn start_lease(&self, volume: VolumeInfo) -> LeaseGrant {
         let now = self.now();
-        self.leases().renewed(volume.id, volume.epoch, now);
+        self.leases().record_renewal(volume.id, volume.epoch, now);
         METRICS.grants.inc();
         tracing::info!(volume = %volume.name, epoch = %volume.epoch,
             instance = volume.writer.as_ref().map_or("", |w| w.instance.as_str()), "volume epoch granted");
-        Grant { epoch: volume.epoch, lease_ms: self.config.lease_ms, volume }
+        LeaseGrant { epoch: volume.epoch, lease_ms: self.config.lease_ms, volume }
     }
 
     /// Renews a lease in memory only, after a read barrier. An expired lease is renewed too, unless another instance was granted
@@ -340,7 +347,7 @@ impl Member {
         group: &Group,
         id: VolumeId,
         instance: &str,
-        (epoch, level): (VolumeEpoch, Level),
+        (epoch, level): (VolumeEpoch, FeatureLevel),
     ) -> Result<Reply> {
         self.renewal_arrives(group, id, instance, epoch);
         let term = group.read_barrier().await?;
@@ -356,11 +363,11 @@ impl Member {
         let successor = self.pending_successor(id, epoch, level)?;
         let now = self.now();
         let mut leases = self.leases();
-        leases.lead(term, now);
-        if leases.is_passing(id, epoch) {
+        leases.become_leader(term, now);
+        if leases.has_pending_grant(id, epoch) {
             return Err(MetaError::unavailable("the volume's lease is about to be granted again"));
         }
-        leases.renewed(id, epoch, now);
+        leases.record_renewal(id, epoch, now);
         METRICS.renewals.inc();
         Ok(Reply::Renewed { lease_ms: self.config.lease_ms, successor })
     }

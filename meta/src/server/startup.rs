@@ -7,7 +7,7 @@ use sextant_node::identity::DataDir;
 use sextant_redo::NodeId;
 
 use super::{Member, duties};
-use crate::api::Hello;
+use crate::api::MemberStatus;
 use crate::raft::{Group, Store};
 use crate::{MetaError, Result};
 
@@ -101,7 +101,7 @@ async fn close_gap(member: &Member, purged: u64) -> Result<()> {
 /// does if no member has Raft state and its id is the lowest.
 async fn first_start(member: &Member, dir: &DataDir) -> Result<bool> {
     let config = &member.config;
-    let mut heard: BTreeMap<u64, Hello> = BTreeMap::new();
+    let mut heard: BTreeMap<u64, MemberStatus> = BTreeMap::new();
     let mut rounds = 0;
     loop {
         for (id, addr) in config.peers.iter().filter(|(id, _)| **id != config.id) {
@@ -154,7 +154,7 @@ async fn has_no_vote(member: &Member) -> bool {
 }
 
 /// Checks that the process at a peer's address is that peer.
-fn check_peer(id: u64, hello: &Hello) -> Result<()> {
+fn check_peer(id: u64, hello: &MemberStatus) -> Result<()> {
     if hello.id != id {
         return Err(MetaError::fatal(format!(
             "`peers` says that member {id} is at an address where member {} answers; correct `peers`",
@@ -202,11 +202,11 @@ async fn check_cluster(member: &Member, dir: &DataDir) -> Result<()> {
         let mut still = Vec::new();
         for id in waiting {
             match member.client.hello(peers[&id], config.id).await {
-                Ok(Hello { cluster: Some(theirs), .. }) if Some(theirs) != dir.identity().cluster => {
+                Ok(MemberStatus { cluster: Some(theirs), .. }) if Some(theirs) != dir.identity().cluster => {
                     tracing::error!(peer = id, addr = %peers[&id], %theirs, "a peer belongs to another cluster");
                     foreign.insert(id, theirs);
                 }
-                Ok(Hello { cluster: Some(_), .. }) => agreeing += 1,
+                Ok(MemberStatus { cluster: Some(_), .. }) => agreeing += 1,
                 _ => still.push(id),
             }
         }

@@ -6,18 +6,18 @@ use std::time::Duration;
 use sextant_redo::{NodeId, VolumeId};
 
 use super::Member;
-use crate::api::Hello;
+use crate::api::MemberStatus;
 use crate::raft::Group;
 use crate::state::{NodeRecord, VolumeRecord};
 use crate::{ClusterView, MetaMember, NodeInfo, Result};
 
 impl Member {
     /// Returns this member's local view, which is not linearizable.
-    pub(super) fn hello(&self, from: u64) -> Hello {
+    pub(super) fn hello(&self, from: u64) -> MemberStatus {
         let now = self.group.get().map(Group::leadership);
         // Compute these before locking the state, because both read the state too.
         let (peers, problem) = (self.peers(), now.as_ref().and_then(|now| self.isolation_reason(now.leads)));
-        self.store.read(|state| Hello {
+        self.store.read(|state| MemberStatus {
             id: self.config.id,
             cluster: state.cluster,
             has_history: self.store.has_history(),
@@ -35,7 +35,7 @@ impl Member {
     pub(super) async fn cluster_view(&self, group: &Group) -> Result<ClusterView> {
         let term = group.read_barrier().await?;
         let (now, alive) = (self.now(), self.alive());
-        let led = self.leases().lead(term, now);
+        let led = self.leases().become_leader(term, now);
         let (mut peers, members) = (self.peers(), group.members());
         let ms = |silence: Duration| u64::try_from(silence.as_millis()).unwrap_or(u64::MAX);
         self.store.read(|state| {
@@ -71,7 +71,7 @@ impl Member {
             };
             let opened = state.volumes.iter().filter(|(_, volume)| volume.writer.is_some());
             let writer = |(id, volume): (&VolumeId, &VolumeRecord)| {
-                (*id, ms(self.leases().silence(*id, volume.epoch, now)))
+                (*id, ms(self.leases().time_since_renewal(*id, volume.epoch, now)))
             };
             Ok(ClusterView {
                 cluster: state.cluster()?,

@@ -84,7 +84,7 @@ pub struct AuditRecord {
 
 impl AuditRecord {
     /// Writes the record to this process's log, under the `audit` target.
-    pub fn tell(&self) {
+    pub fn write_to_log(&self) {
         let shown = |text: &Option<String>| text.clone().map(tracing::field::display);
         tracing::info!(
             target: "audit",
@@ -103,7 +103,7 @@ impl AuditRecord {
 
     /// Truncates the record's text fields to the length that the metadata group stores.
     #[must_use]
-    pub fn shortened(mut self) -> AuditRecord {
+    pub fn truncate_fields(mut self) -> AuditRecord {
         let texts = [&mut self.by, &mut self.what, &mut self.text, &mut self.outcome];
         let optional = [&mut self.user, &mut self.role, &mut self.database].into_iter().flatten();
         for text in texts.into_iter().chain(optional) {
@@ -118,14 +118,14 @@ impl AuditRecord {
 
 /// The audit trail as stored in the metadata state.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Audit {
+pub struct AuditTrail {
     /// The total number of records, including discarded ones.
     pub count: u64,
     /// The most recent records of each class, oldest first.
     pub kept: BTreeMap<AuditClass, VecDeque<AuditRecord>>,
 }
 
-impl Audit {
+impl AuditTrail {
     /// Whether no record has ever been stored.
     #[must_use]
     pub fn is_empty(&self) -> bool {
@@ -144,7 +144,7 @@ impl Audit {
 impl MetaState {
     /// Stores the records, skipping duplicates.
     pub(super) fn append_audit_records(&mut self, records: &[AuditRecord]) -> Result<Applied> {
-        let Audit { count, kept } = &mut self.audit;
+        let AuditTrail { count, kept } = &mut self.audit;
         for record in records {
             let kept = kept.entry(record.class).or_default();
             if kept.iter().any(|old| old.id == record.id) {
@@ -203,7 +203,7 @@ mod tests {
     #[test]
     fn the_state_is_read_back_and_long_texts_are_cut() {
         let mut state = MetaState::default();
-        let long = AuditRecord { text: "é".repeat(3000), ..record(7, AuditClass::Ddl) }.shortened();
+        let long = AuditRecord { text: "é".repeat(3000), ..record(7, AuditClass::Ddl) }.truncate_fields();
         assert_eq!(long.text.chars().count(), TEXT_CHARS_MAX + 4);
         state.apply(1, &Command::Audit { records: vec![long] }).0.expect("kept");
         let text = serde_json::to_string(&state).expect("JSON");

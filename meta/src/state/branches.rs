@@ -6,12 +6,12 @@
 //! - A swap names the epochs on which it is based, so a concurrent grant wins. Both volumes get the same new epoch, above both old
 //!   ones. This fences their writers, and ensures that the epoch seen under a *name* never decreases.
 //! - The fenced writers have not released their leases, so no other engine is granted the volumes until the leases expire
-//!   ([`VolumeRecord::holder`]).
+//!   ([`VolumeRecord::lease_holder`]).
 
 use std::collections::BTreeSet;
 
 use serde::{Deserialize, Serialize};
-use sextant_redo::{Copying, Geometry, NodeId, Segments, VolumeEpoch, VolumeId};
+use sextant_redo::{BranchCopyMode, Geometry, NodeId, SegmentLayout, VolumeEpoch, VolumeId};
 
 use super::{Applied, MetaState, VolumeRecord, check_epoch};
 use crate::{MetaError, Origin, Result, VolumeInfo};
@@ -24,7 +24,7 @@ pub(crate) type VolumeAtEpoch = (VolumeId, VolumeEpoch);
 
 /// The record of a volume's most recent name swap.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Exchange {
+pub struct NameSwap {
     /// The volume with which the name was swapped.
     pub with: VolumeId,
     /// This volume's epoch before the swap.
@@ -38,7 +38,7 @@ pub struct Exchange {
 impl VolumeRecord {
     /// Returns the instance whose lease blocks other grants: the writer, or the former writer that a name swap has fenced.
     #[must_use]
-    pub fn holder(&self) -> Option<&str> {
+    pub fn lease_holder(&self) -> Option<&str> {
         let exchange = self.exchange.as_ref().filter(|exchange| exchange.epoch == self.epoch);
         let writer = self.writer.as_ref().map(|writer| &writer.instance);
         writer.or(exchange.and_then(|exchange| exchange.fenced.as_ref())).map(String::as_str)
@@ -53,7 +53,7 @@ impl MetaState {
         let known = self.volume_info(id)?;
         // The existing branch may have finished copying its pages since it was created.
         let is_asked = |theirs: &Origin| match theirs.copying {
-            Copying::Done => *theirs == Origin { copying: Copying::Done, ..origin.clone() },
+            BranchCopyMode::Done => *theirs == Origin { copying: BranchCopyMode::Done, ..origin.clone() },
             _ => theirs == origin,
         };
         let is = match &known.origin {
@@ -71,7 +71,7 @@ impl MetaState {
         &mut self,
         id: VolumeId,
         name: &str,
-        shape: (Geometry, Segments, bool),
+        shape: (Geometry, SegmentLayout, bool),
         origin: &Origin,
         alive: &BTreeSet<NodeId>,
     ) -> Result<Applied> {
@@ -93,7 +93,7 @@ impl MetaState {
     pub(crate) fn without_origin(&self, (id, epoch): VolumeAtEpoch) -> Result<Option<VolumeInfo>> {
         let volume = self.volume(id)?;
         check_epoch(volume, epoch)?;
-        let needs = volume.origin.as_ref().is_some_and(|origin| origin.copying != Copying::Done);
+        let needs = volume.origin.as_ref().is_some_and(|origin| origin.copying != BranchCopyMode::Done);
         if needs { Ok(None) } else { self.volume_info(id).map(Some) }
     }
 
@@ -101,7 +101,7 @@ impl MetaState {
         let volume = self.volume_mut(id)?;
         check_epoch(volume, epoch)?;
         if let Some(origin) = &mut volume.origin {
-            origin.copying = Copying::Done;
+            origin.copying = BranchCopyMode::Done;
         }
         self.volume_info(id).map(Applied::Volume)
     }
@@ -136,8 +136,8 @@ impl MetaState {
         self.volume_mut(a.0)?.paused = paused;
         for ((id, before), with) in [(a, b.0), (b, a.0)] {
             let volume = self.volume_mut(id)?;
-            let fenced = volume.holder().map(ToOwned::to_owned);
-            volume.exchange = Some(Exchange { with, before, epoch, fenced });
+            let fenced = volume.lease_holder().map(ToOwned::to_owned);
+            volume.exchange = Some(NameSwap { with, before, epoch, fenced });
             volume.epoch = epoch;
             volume.writer = None;
         }

@@ -1,7 +1,7 @@
 //! The commands of the metadata state machine. They are the entries of the Raft log, so every variant and field that was ever
 //! written must stay readable.
 //!
-//! Each new variant or field needs a [`Feature`]. [`Command::level`] reports it, and the leader proposes the command only once the
+//! Each new variant or field needs a [`Feature`]. [`Command::required_level`] reports it, and the leader proposes the command only once the
 //! cluster's level includes it. A member that finds an unknown field rejects the entry instead of applying part of it.
 use std::collections::BTreeSet;
 use std::fmt;
@@ -9,10 +9,11 @@ use std::net::SocketAddr;
 
 use serde::{Deserialize, Serialize};
 use sextant_redo::{
-    ClusterId, Feature, Geometry, Level, MembershipEpoch, NodeId, PgId, Segments, VolumeEpoch, VolumeId,
+    ClusterId, Feature, FeatureLevel, Geometry, MembershipEpoch, NodeId, PgId, SegmentLayout, VolumeEpoch,
+    VolumeId,
 };
 
-use super::{Applied, AuditRecord, Change, NodeRecord};
+use super::{Applied, AuditRecord, FactChange, NodeRecord};
 use crate::region::{RegionChange, Upstream};
 use crate::{Origin, Result, WriterInfo};
 
@@ -46,8 +47,8 @@ pub enum Command {
         /// How pages are distributed over protection groups.
         geometry: Geometry,
         /// The kinds of segments. Older log entries omit this, which means full segments.
-        #[serde(default, skip_serializing_if = "Segments::is_full")]
-        segments: Segments,
+        #[serde(default, skip_serializing_if = "SegmentLayout::is_full")]
+        segments: SegmentLayout,
         /// The live nodes that the leader offers for placement.
         alive: BTreeSet<NodeId>,
     },
@@ -161,7 +162,7 @@ pub enum Command {
     /// with a lower level are rejected. The level is never lowered.
     RaiseLevel {
         /// The new level, which every process has reported that it supports.
-        to: Level,
+        to: FeatureLevel,
     },
     /// Appends events to the cluster's history. Only the metadata members need to support this command.
     Record {
@@ -170,7 +171,7 @@ pub enum Command {
         /// The time by the leader's clock, as Unix time in milliseconds.
         at_ms: u64,
         /// The facts that differ from their last recorded values.
-        changes: Vec<Change>,
+        changes: Vec<FactChange>,
     },
     /// Appends records to the audit trail. Only the metadata members need to support this command.
     Audit { records: Vec<AuditRecord> },
@@ -183,7 +184,7 @@ pub enum Command {
         /// How pages are distributed over protection groups.
         geometry: Geometry,
         /// Whether all segments are full segments, or some store only the log.
-        segments: Segments,
+        segments: SegmentLayout,
         /// The live nodes that the leader offers for placement.
         alive: BTreeSet<NodeId>,
     },
@@ -196,7 +197,7 @@ pub enum Command {
         /// How pages are distributed over protection groups.
         geometry: Geometry,
         /// Whether all segments are full segments, or some store only the log.
-        segments: Segments,
+        segments: SegmentLayout,
         /// The volume and LSN that the branch starts from.
         origin: Origin,
         /// The live nodes that the leader offers for placement.
@@ -218,7 +219,7 @@ pub enum Command {
         /// How pages are distributed over protection groups.
         geometry: Geometry,
         /// Whether all segments are full segments, or some store only the log.
-        segments: Segments,
+        segments: SegmentLayout,
         /// The upstream volume to replicate.
         follows: Upstream,
         /// The live nodes that the leader offers for placement.
@@ -299,7 +300,7 @@ pub enum Command {
 impl Command {
     /// Returns the feature level that a build needs to apply this command; 0 if every build can.
     #[must_use]
-    pub fn level(&self) -> Level {
+    pub fn required_level(&self) -> FeatureLevel {
         match self {
             Command::MembersKnown { .. } => Feature::MembersKnown.level(),
             Command::RaiseLevel { to } => (*to).max(Feature::ClusterLevel.level()),
@@ -322,14 +323,14 @@ impl Command {
             Command::PauseNode { .. } => Feature::Maintenance.level(),
             Command::RequireZones { .. } => Feature::FewZones.level(),
             Command::VolumePaused { .. } => Feature::PausedVolumes.level(),
-            _ => Level::default(),
+            _ => FeatureLevel::default(),
         }
     }
 
     /// Returns the member that is exempt from the feature level check for this command: a member that is leaving, or one that has
     /// moved and cannot be reached yet.
     #[must_use]
-    pub fn excused_member(&self) -> Option<u64> {
+    pub fn level_exempt_member(&self) -> Option<u64> {
         match self {
             Command::AddMember { replaces, .. } => *replaces,
             Command::RemoveMember { id } | Command::MemberMoved { id, .. } => Some(*id),
@@ -339,7 +340,7 @@ impl Command {
 
     /// Whether only the metadata members need to support this command, because no other process sees its effect.
     #[must_use]
-    pub fn is_for_members(&self) -> bool {
+    pub fn is_metadata_internal(&self) -> bool {
         matches!(
             self,
             Command::Record { .. }
@@ -402,4 +403,4 @@ impl fmt::Display for Command {
 
 /// The result of applying a command: its effect, or the reason why it was rejected.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Outcome(pub Result<Applied>);
+pub struct CommandResult(pub Result<Applied>);

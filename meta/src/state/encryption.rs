@@ -6,7 +6,7 @@
 use std::collections::BTreeSet;
 
 use serde::{Deserialize, Serialize};
-use sextant_redo::{Geometry, NodeId, Segments, VolumeId};
+use sextant_redo::{Geometry, NodeId, SegmentLayout, VolumeId};
 
 use super::{Applied, MetaState};
 use crate::{MetaError, Result, VolumeInfo};
@@ -14,14 +14,14 @@ use crate::{MetaError, Result, VolumeInfo};
 /// The storage nodes that encrypt their disks, and the volumes restricted to them.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub struct Encryption {
+pub struct EncryptionState {
     /// The storage nodes that encrypt their disks.
     pub nodes: BTreeSet<NodeId>,
     /// The volumes whose segments may be placed only on `nodes`.
     pub volumes: BTreeSet<VolumeId>,
 }
 
-impl Encryption {
+impl EncryptionState {
     /// Whether both sets are empty, so that serialization can omit them.
     #[must_use]
     pub fn is_empty(&self) -> bool {
@@ -56,7 +56,7 @@ impl MetaState {
         &mut self,
         id: VolumeId,
         name: &str,
-        shape: (Geometry, Segments),
+        shape: (Geometry, SegmentLayout),
         alive: &BTreeSet<NodeId>,
     ) -> Result<Applied> {
         if let Some(known) = self.encrypted_volume(name)? {
@@ -70,7 +70,7 @@ impl MetaState {
         &mut self,
         id: VolumeId,
         name: &str,
-        (geometry, segments, encrypted): (Geometry, Segments, bool),
+        (geometry, segments, encrypted): (Geometry, SegmentLayout, bool),
         alive: &BTreeSet<NodeId>,
     ) -> Result<Applied> {
         if encrypted {

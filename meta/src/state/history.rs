@@ -18,7 +18,7 @@ pub(crate) const CHANGES_MAX: usize = 64;
 
 /// The cluster's recent events, and the last recorded state of each subject.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct History {
+pub struct EventHistory {
     /// The total number of events, including discarded ones.
     pub count: u64,
     /// The most recent events, oldest first.
@@ -45,14 +45,14 @@ pub struct Event {
 /// A subject whose state differs from the last recorded one.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub struct Change {
+pub struct FactChange {
     /// What changed, as in [`Event::subject`].
     pub subject: String,
     /// The subject's new state; `None` if it no longer exists.
     pub now: Option<String>,
 }
 
-impl History {
+impl EventHistory {
     /// Whether no event has ever been recorded.
     #[must_use]
     pub fn is_empty(&self) -> bool {
@@ -62,23 +62,23 @@ impl History {
     /// Returns the differences between `facts` and the recorded state, at most [`CHANGES_MAX`] of them. A later call returns the
     /// rest.
     #[must_use]
-    pub fn changes(&self, facts: &BTreeMap<String, String>) -> Vec<Change> {
+    pub fn diff_facts(&self, facts: &BTreeMap<String, String>) -> Vec<FactChange> {
         let gone = self.facts.keys().filter(|subject| !facts.contains_key(*subject));
-        let gone = gone.map(|subject| Change { subject: subject.clone(), now: None });
+        let gone = gone.map(|subject| FactChange { subject: subject.clone(), now: None });
         let new = facts.iter().filter(|(subject, now)| self.facts.get(*subject) != Some(now));
-        let new = new.map(|(subject, now)| Change { subject: subject.clone(), now: Some(now.clone()) });
+        let new = new.map(|(subject, now)| FactChange { subject: subject.clone(), now: Some(now.clone()) });
         gone.chain(new).take(CHANGES_MAX).collect()
     }
 }
 
 impl MetaState {
     /// Records changes as events. Fails unless the event count still equals `after`.
-    pub(super) fn record(&mut self, after: u64, at_ms: u64, changes: &[Change]) -> Result<Applied> {
+    pub(super) fn record(&mut self, after: u64, at_ms: u64, changes: &[FactChange]) -> Result<Applied> {
         let history = &mut self.history;
         if history.count != after {
             return Err(MetaError::refused("other events were recorded meanwhile"));
         }
-        for Change { subject, now } in changes {
+        for FactChange { subject, now } in changes {
             let was = match now {
                 Some(now) => history.facts.insert(subject.clone(), now.clone()),
                 None => history.facts.remove(subject),
@@ -107,7 +107,7 @@ mod tests {
 
     /// Records the facts as the leader would, and returns the number of changes.
     fn record(state: &mut MetaState, at_ms: u64, now: &[(&str, &str)]) -> usize {
-        let changes = state.history.changes(&facts(now));
+        let changes = state.history.diff_facts(&facts(now));
         let found = changes.len();
         let command = Command::Record { after: state.history.count, at_ms, changes };
         state.apply(at_ms, &command).0.expect("recorded");
@@ -141,7 +141,7 @@ mod tests {
     #[test]
     fn a_leader_that_was_overtaken_records_nothing() {
         let mut state = MetaState::default();
-        let changes = state.history.changes(&facts(&[("node 5", "up")]));
+        let changes = state.history.diff_facts(&facts(&[("node 5", "up")]));
         let command = Command::Record { after: 0, at_ms: 1, changes };
         state.apply(1, &command).0.expect("the first");
         let before = state.clone();

@@ -82,7 +82,7 @@ impl MetaState {
         let group = self.group(at)?;
         if group.replacement_of(old).is_none() {
             group.check_membership(membership)?;
-            let new = self.successor(at, old, alive)?;
+            let new = self.choose_replacement_node(at, old, alive)?;
             let group = self.group_mut(at)?;
             group.raise_membership();
             let kind = group.members.iter().find(|member| member.node == old).map(|member| member.kind);
@@ -95,11 +95,16 @@ impl MetaState {
 
     /// Chooses the node that would replace `old`: a live node in the same zone that holds no current or stale segment of the
     /// group, and that the writer cannot mistake for a member. The least loaded node wins, then the lowest id.
-    pub fn successor(&self, at: (VolumeId, PgId), old: NodeId, alive: &BTreeSet<NodeId>) -> Result<NodeId> {
+    pub fn choose_replacement_node(
+        &self,
+        at: (VolumeId, PgId),
+        old: NodeId,
+        alive: &BTreeSet<NodeId>,
+    ) -> Result<NodeId> {
         self.successor_with_load(&self.segments_per_node(), at, old, alive)
     }
 
-    /// Like [`MetaState::successor`], with the number of segments per node precomputed in `load`, for callers that check many
+    /// Like [`MetaState::choose_replacement_node`], with the number of segments per node precomputed in `load`, for callers that check many
     /// groups.
     pub(crate) fn successor_with_load(
         &self,

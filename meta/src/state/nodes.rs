@@ -2,7 +2,7 @@
 
 use sextant_redo::{ClusterId, NodeId};
 
-use super::{AZS, Applied, MetaState, NodeRecord};
+use super::{AZ_COUNT, Applied, MetaState, NodeRecord};
 use crate::{MetaError, Result};
 
 /// The maximum length in bytes of a name or uuid. It is limited because all state is held in memory and in every snapshot.
@@ -42,11 +42,11 @@ impl MetaState {
         }
         check_name("uuid", &node.uuid)?;
         self.check_not_removed(&node.uuid)?;
-        if usize::from(node.az.0) >= AZS {
+        if usize::from(node.az.0) >= AZ_COUNT {
             return Err(MetaError::refused(format!(
                 "availability zone {} does not exist; zones are 0 to {}",
                 node.az,
-                AZS - 1
+                AZ_COUNT - 1
             )));
         }
         let known =

@@ -5,13 +5,13 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use sextant_redo::{AzId, MembershipEpoch, NodeId, SegmentKind, Segments, VolumeId};
+use sextant_redo::{AzId, MembershipEpoch, NodeId, SegmentKind, SegmentLayout, VolumeId};
 
 use super::{MetaState, PgMember, VolumeRecord};
 use crate::{MetaError, Result};
 
 /// The number of availability zones that a protection group spans.
-pub const AZS: usize = 3;
+pub const AZ_COUNT: usize = 3;
 /// The number of segments of a protection group in each availability zone.
 pub const COPIES_PER_AZ: usize = 2;
 /// The number of segments in a write quorum (P17 2.1: Vw = 4 of V = 6).
@@ -31,13 +31,13 @@ impl MetaState {
     /// Chooses six members, in zone order. Ties go to the lower id, so that every replica of the state makes the same choice.
     pub(super) fn place(
         &self,
-        (volume, segments): (VolumeId, Segments),
+        (volume, segments): (VolumeId, SegmentLayout),
         alive: &BTreeSet<NodeId>,
         need: LivenessRequirement,
     ) -> Result<Vec<PgMember>> {
         let load = self.segments_per_node();
-        let mut members = Vec::with_capacity(AZS * COPIES_PER_AZ);
-        for az in 0..AZS {
+        let mut members = Vec::with_capacity(AZ_COUNT * COPIES_PER_AZ);
+        for az in 0..AZ_COUNT {
             let mut candidates: Vec<(bool, bool, usize, NodeId)> = self
                 .nodes
                 .iter()
@@ -51,8 +51,8 @@ impl MetaState {
             candidates.sort_unstable();
             let chosen: Vec<NodeId> = candidates.iter().take(COPIES_PER_AZ).map(|(.., node)| *node).collect();
             let tail = match segments {
-                Segments::Full => None,
-                Segments::FullTail => self.choose_tail(&chosen, alive),
+                SegmentLayout::Full => None,
+                SegmentLayout::FullTail => self.choose_tail(&chosen, alive),
             };
             members.extend(chosen.iter().map(|node| PgMember {
                 node: *node,
@@ -62,8 +62,8 @@ impl MetaState {
             }));
         }
         let living = members.iter().filter(|member| alive.contains(&member.node)).count();
-        if members.len() < AZS * COPIES_PER_AZ || living < WRITE_QUORUM {
-            if segments == Segments::Full
+        if members.len() < AZ_COUNT * COPIES_PER_AZ || living < WRITE_QUORUM {
+            if segments == SegmentLayout::Full
                 && let Some(members) = self.place_in_few_zones(volume, alive, need)
                 && members.iter().filter(|member| alive.contains(&member.node)).count() >= WRITE_QUORUM
             {
@@ -100,7 +100,7 @@ impl MetaState {
             let living = in_az().filter(|(id, _)| alive.contains(id)).count();
             format!("{living} of {} alive in zone {az}", in_az().count())
         };
-        let have: Vec<String> = (0..AZS as u16).map(|az| count(AzId(az))).collect();
+        let have: Vec<String> = (0..AZ_COUNT as u16).map(|az| count(AzId(az))).collect();
         let needed = match need {
             LivenessRequirement::AllAlive => "two live storage nodes in each of three zones".to_owned(),
             LivenessRequirement::WriteQuorumAlive => {

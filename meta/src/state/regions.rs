@@ -6,10 +6,10 @@
 
 use std::collections::BTreeSet;
 
-use sextant_redo::{Copying, Geometry, NodeId, Segments, VolumeId};
+use sextant_redo::{BranchCopyMode, Geometry, NodeId, SegmentLayout, VolumeId};
 
 use super::{Applied, MetaState, check_epoch};
-use crate::region::{FormerUpstream, Region, RegionChange, Upstream};
+use crate::region::{FormerUpstream, RegionChange, RegionState, Upstream};
 use crate::{MetaError, Result, VolumeInfo};
 
 /// The maximum length in bytes of an archive's address, and (below) the maximum number of upstream metadata addresses.
@@ -47,7 +47,7 @@ impl MetaState {
         &mut self,
         id: VolumeId,
         name: &str,
-        shape: (Geometry, Segments, bool),
+        shape: (Geometry, SegmentLayout, bool),
         follows: &Upstream,
         alive: &BTreeSet<NodeId>,
     ) -> Result<Applied> {
@@ -82,13 +82,13 @@ impl MetaState {
                     }
                     None => None,
                 };
-                if volume.origin.as_ref().is_some_and(|origin| origin.copying != Copying::Done) {
+                if volume.origin.as_ref().is_some_and(|origin| origin.copying != BranchCopyMode::Done) {
                     return Err(MetaError::refused(format!(
                         "volume \"{name}\" has not yet copied all pages from its origin volume, so it cannot follow another region"
                     )));
                 }
                 let follows = Some(Upstream { begins, ends: false, ..follows.clone() });
-                volume.region = Region { follows, left: None, ..volume.region };
+                volume.region = RegionState { follows, left: None, ..volume.region };
             }
             RegionChange::Begins { epoch, lsn } => {
                 check_epoch(volume, *epoch)?;

@@ -19,7 +19,7 @@ use crate::{MetaError, Result};
 /// The pending and past membership changes of the metadata group.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub struct Roster {
+pub struct MembershipChanges {
     /// The members that are to become voters, each with the member that it replaces, if any.
     pub joining: BTreeMap<u64, Option<u64>>,
     /// The members that are to be removed.
@@ -30,16 +30,16 @@ pub struct Roster {
     pub removed: BTreeMap<u64, Option<String>>,
 }
 
-impl Roster {
+impl MembershipChanges {
     /// Whether the membership has never changed, so that serialization can omit this value.
     #[must_use]
     pub fn is_empty(&self) -> bool {
-        *self == Roster::default()
+        *self == MembershipChanges::default()
     }
 
     /// Describes the change in progress, if there is one.
     #[must_use]
-    pub fn pending(&self) -> Option<String> {
+    pub fn describe_pending_change(&self) -> Option<String> {
         let joining = self.joining.iter().next().map(|(id, replaces)| match replaces {
             Some(old) => format!("member {id} is taking the place of member {old}"),
             None => format!("member {id} is joining"),
@@ -123,7 +123,7 @@ impl MetaState {
     }
 
     fn check_settled(&self) -> Result<()> {
-        match self.roster.pending() {
+        match self.roster.describe_pending_change() {
             Some(pending) => Err(MetaError::refused(format!(
                 "{pending}, and members change one at a time; nothing was changed. `sextant meta list` shows the progress"
             ))),

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use proptest::prelude::*;
-use sextant_redo::{AzId, ClusterId, Geometry, Level, NodeId, PgId, VolumeEpoch, VolumeId};
+use sextant_redo::{AzId, ClusterId, FeatureLevel, Geometry, NodeId, PgId, VolumeEpoch, VolumeId};
 
 use super::*;
 
@@ -53,10 +53,10 @@ fn all(state: &MetaState) -> BTreeSet<NodeId> {
 }
 
 fn create(state: &mut MetaState, index: u64, name: &str) -> Result<VolumeInfo> {
-    create_of(state, index, name, Segments::Full)
+    create_of(state, index, name, SegmentLayout::Full)
 }
 
-fn create_of(state: &mut MetaState, index: u64, name: &str, segments: Segments) -> Result<VolumeInfo> {
+fn create_of(state: &mut MetaState, index: u64, name: &str, segments: SegmentLayout) -> Result<VolumeInfo> {
     let (name, alive) = (name.to_owned(), all(state));
     let command = Command::CreateVolume { name, geometry: GEOMETRY, segments, alive };
     match state.apply(index, &command).0? {
@@ -119,8 +119,12 @@ fn a_volume_needs_six_living_nodes() {
     let (mut state, index) = cluster(2);
     let mut alive = all(&state);
     alive.pop_first();
-    let command =
-        Command::CreateVolume { name: "v".to_owned(), geometry: GEOMETRY, segments: Segments::Full, alive };
+    let command = Command::CreateVolume {
+        name: "v".to_owned(),
+        geometry: GEOMETRY,
+        segments: SegmentLayout::Full,
+        alive,
+    };
     assert!(matches!(state.apply(index, &command).0, Err(MetaError::NotEnoughNodes { .. })));
     let volume = create(&mut state, index + 1, "v").unwrap();
     assert_eq!(volume.id, VolumeId(index + 1));
@@ -240,7 +244,7 @@ fn commands() -> impl Strategy<Value = Vec<Command>> {
             cluster: None,
         }),
         4 => ("[abc]", alive()).prop_map(|(name, alive)| {
-            let segments = if name == "a" { Segments::FullTail } else { Segments::Full };
+            let segments = if name == "a" { SegmentLayout::FullTail } else { SegmentLayout::Full };
             Command::CreateVolume { name, geometry: GEOMETRY, segments, alive }
         }),
         4 => (volume(), epoch(), "[xy]")
@@ -262,7 +266,7 @@ fn commands() -> impl Strategy<Value = Vec<Command>> {
         1 => (any::<u8>(), any::<bool>())
             .prop_map(|(pick, drains)| Command::DrainNode { node: NodeId(u64::from(pick)), drains }),
         1 => any::<u8>().prop_map(|pick| Command::RemoveNode { node: NodeId(u64::from(pick)) }),
-        1 => (0u16..4).prop_map(|to| Command::RaiseLevel { to: Level(to) }),
+        1 => (0u16..4).prop_map(|to| Command::RaiseLevel { to: FeatureLevel(to) }),
         4 => (volume(), epoch(), 0u32..4, alive())
             .prop_map(|(volume, epoch, pg, alive)| Command::AddPg { volume, epoch, pg: PgId(pg), alive }),
         2 => (volume(), epoch(), 0u32..3, proptest::collection::vec((1u64..30).prop_map(NodeId), 0..4))

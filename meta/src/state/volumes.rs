@@ -3,13 +3,14 @@
 use std::collections::BTreeSet;
 
 use sextant_redo::{
-    AzId, Feature, Geometry, GeometryEpoch, MembershipEpoch, NodeId, PgId, Segments, VolumeEpoch, VolumeId,
+    AzId, Feature, Geometry, GeometryEpoch, MembershipEpoch, NodeId, PgId, SegmentLayout, VolumeEpoch,
+    VolumeId,
 };
 
 use super::nodes::check_name;
 use super::placement::LivenessRequirement;
 use super::{Applied, MetaState, PgMember, PgRecord, VolumeRecord, check_epoch, pg_index};
-use crate::region::Region;
+use crate::region::RegionState;
 use crate::{Member, MetaError, PgInfo, Result, VolumeInfo, WriterInfo};
 
 impl VolumeRecord {
@@ -30,7 +31,7 @@ impl MetaState {
         &mut self,
         id: VolumeId,
         name: &str,
-        (geometry, segments): (Geometry, Segments),
+        (geometry, segments): (Geometry, SegmentLayout),
         alive: &BTreeSet<NodeId>,
     ) -> Result<Applied> {
         self.cluster()?;
@@ -53,7 +54,7 @@ impl MetaState {
             pgs: vec![PgRecord::new(members)],
             origin: None,
             exchange: None,
-            region: Region::default(),
+            region: RegionState::default(),
         };
         self.volumes.insert(id, volume);
         self.volume_info(id).map(Applied::Volume)

@@ -7,19 +7,19 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use sextant_redo::{AzId, Feature, MembershipEpoch, NodeId, SegmentKind, VolumeId};
 
-use super::placement::{AZS, COPIES_PER_AZ, LivenessRequirement};
+use super::placement::{AZ_COUNT, COPIES_PER_AZ, LivenessRequirement};
 use super::{Applied, MetaState, PgMember};
 use crate::{MetaError, Result};
 
 impl MetaState {
     /// Allows new protection groups to span as few as `zones` zones.
     pub(super) fn require_zones(&mut self, zones: u8) -> Result<Applied> {
-        if !(1..=AZS).contains(&usize::from(zones)) {
+        if !(1..=AZ_COUNT).contains(&usize::from(zones)) {
             return Err(MetaError::refused(format!(
-                "a cluster has 1 to {AZS} zones, not {zones}; nothing was changed"
+                "a cluster has 1 to {AZ_COUNT} zones, not {zones}; nothing was changed"
             )));
         }
-        self.zones = (usize::from(zones) < AZS).then_some(zones);
+        self.zones = (usize::from(zones) < AZ_COUNT).then_some(zones);
         self.members_level = self.members_level.max(Feature::FewZones.level());
         Ok(Applied::Done)
     }
@@ -42,7 +42,7 @@ impl MetaState {
             self.nodes.iter().filter(|(id, _)| usable(id)).map(|(id, node)| (node.az, *id)).collect();
         let mut in_zone: BTreeMap<AzId, usize> = BTreeMap::new();
         let mut members = Vec::new();
-        while members.len() < AZS * COPIES_PER_AZ {
+        while members.len() < AZ_COUNT * COPIES_PER_AZ {
             let order = |(az, id): &(AzId, NodeId)| {
                 let (is_dead, drains) = (!alive.contains(id), self.leaving.draining.contains(id));
                 (
@@ -71,7 +71,7 @@ impl MetaState {
 
 #[cfg(test)]
 mod tests {
-    use sextant_redo::{ClusterId, Geometry, Segments};
+    use sextant_redo::{ClusterId, Geometry, SegmentLayout};
 
     use super::*;
     use crate::state::{Command, NodeRecord};
@@ -93,7 +93,7 @@ mod tests {
     }
 
     /// Creates a volume and returns its number of segments in each zone.
-    fn place(state: &mut MetaState, segments: Segments) -> Result<Vec<usize>> {
+    fn place(state: &mut MetaState, segments: SegmentLayout) -> Result<Vec<usize>> {
         let alive = state.nodes.keys().copied().collect();
         let geometry = Geometry { pages_per_pg: 16 };
         state.apply(100, &Command::CreateVolume { name: "v".to_owned(), geometry, segments, alive }).0?;
@@ -107,24 +107,27 @@ mod tests {
     #[test]
     fn fewer_zones_are_used_only_where_that_is_allowed() {
         let mut one = state(&[7]);
-        assert!(matches!(place(&mut one, Segments::Full), Err(MetaError::NotEnoughNodes { .. })));
+        assert!(matches!(place(&mut one, SegmentLayout::Full), Err(MetaError::NotEnoughNodes { .. })));
         one.apply(50, &Command::RequireZones { zones: 1 }).0.expect("allowed");
-        assert!(place(&mut one, Segments::FullTail).is_err(), "a tail has its full copy in the same zone");
-        assert_eq!(place(&mut one, Segments::Full).expect("six nodes"), [6]);
+        assert!(
+            place(&mut one, SegmentLayout::FullTail).is_err(),
+            "a tail has its full copy in the same zone"
+        );
+        assert_eq!(place(&mut one, SegmentLayout::Full).expect("six nodes"), [6]);
 
         let mut two = state(&[2, 6]);
         two.apply(50, &Command::RequireZones { zones: 2 }).0.expect("allowed");
-        assert_eq!(place(&mut two, Segments::Full).expect("eight nodes"), [2, 4]);
+        assert_eq!(place(&mut two, SegmentLayout::Full).expect("eight nodes"), [2, 4]);
         let mut alone = state(&[8]);
         alone.apply(50, &Command::RequireZones { zones: 2 }).0.expect("allowed");
-        assert!(place(&mut alone, Segments::Full).is_err());
+        assert!(place(&mut alone, SegmentLayout::Full).is_err());
     }
 
     #[test]
     fn three_zones_are_used_whatever_is_allowed() {
         let mut state = state(&[5, 2, 2]);
         state.apply(50, &Command::RequireZones { zones: 1 }).0.expect("allowed");
-        assert_eq!(place(&mut state, Segments::Full).expect("placed"), [2, 2, 2]);
+        assert_eq!(place(&mut state, SegmentLayout::Full).expect("placed"), [2, 2, 2]);
         assert!(state.apply(51, &Command::RequireZones { zones: 0 }).0.is_err());
         state.apply(52, &Command::RequireZones { zones: 3 }).0.expect("as before");
         assert_eq!(state.zones, None);

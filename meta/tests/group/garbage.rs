@@ -62,7 +62,7 @@ async fn frames_without_sense_get_an_answer_that_says_so() {
     ] {
         let mut stream = TcpStream::connect(cluster.peers[&1]).await.unwrap();
         stream.write_all(&framed(kind, payload)).await.unwrap();
-        let mut head = [0; frame::FRAME_HEADER];
+        let mut head = [0; frame::FRAME_HEADER_SIZE];
         timeout(LIMIT, stream.read_exact(&mut head)).await.unwrap().unwrap();
         let len = u32::from_le_bytes(head[4..8].try_into().unwrap()) as usize;
         let mut answer = vec![0; len];

@@ -3,7 +3,7 @@
 use std::time::{Duration, Instant};
 
 use sextant_meta::{MetaClient, MetaError};
-use sextant_redo::{ClusterId, Geometry, MembershipEpoch, PgId, Segments, VolumeEpoch, VolumeId};
+use sextant_redo::{ClusterId, Geometry, MembershipEpoch, PgId, SegmentLayout, VolumeEpoch, VolumeId};
 use tokio::time::sleep;
 
 use crate::harness::{Cluster, LIMIT};
@@ -32,13 +32,14 @@ async fn a_lease_is_held_lapses_and_the_old_writer_is_fenced() {
     let cluster = Cluster::started(3).await;
     let client = cluster.client();
     let (_, nodes, _beats) = cluster.with_nodes().await;
-    let volume = client.create_volume("v", Geometry { pages_per_pg: 64 }, Segments::Full).await.unwrap().id;
+    let volume =
+        client.create_volume("v", Geometry { pages_per_pg: 64 }, SegmentLayout::Full).await.unwrap().id;
     let first = acquire(&client, volume, "a").await.unwrap();
 
     // A lease that is renewed beyond its original duration keeps blocking the other instance.
     let began = Instant::now();
     while began.elapsed() < Duration::from_millis(2500) {
-        client.renew(volume, "a", first).await.unwrap();
+        client.renew_lease(volume, "a", first).await.unwrap();
         match acquire(&client, volume, "b").await {
             Err(MetaError::LeaseHeld { holder, remaining_ms }) => {
                 assert_eq!(holder, "a");
@@ -53,12 +54,15 @@ async fn a_lease_is_held_lapses_and_the_old_writer_is_fenced() {
     assert!(second > first);
     assert!(waited > Duration::from_millis(300), "the lease was renewed a moment ago: {waited:?}");
     let fenced = MetaError::Fenced { current: second };
-    assert_eq!(client.renew(volume, "a", first).await, Err(fenced.clone()));
-    assert_eq!(client.release(volume, "a", first).await, Err(fenced.clone()));
+    assert_eq!(client.renew_lease(volume, "a", first).await, Err(fenced.clone()));
+    assert_eq!(client.release_lease(volume, "a", first).await, Err(fenced.clone()));
     assert_eq!(client.add_pg(volume, first, PgId(1)).await, Err(fenced.clone()));
-    assert_eq!(client.mark_created(volume, first, (PgId(0), MembershipEpoch(2)), &nodes).await, Err(fenced));
-    client.renew(volume, "b", second).await.unwrap();
-    let stranger = client.renew(volume, "a", second).await;
+    assert_eq!(
+        client.mark_segments_created(volume, first, (PgId(0), MembershipEpoch(2)), &nodes).await,
+        Err(fenced)
+    );
+    client.renew_lease(volume, "b", second).await.unwrap();
+    let stranger = client.renew_lease(volume, "a", second).await;
     assert_eq!(stranger, Err(MetaError::Fenced { current: second }), "an epoch belongs to one instance");
 }
 
@@ -67,12 +71,13 @@ async fn who_holds_the_lease_gets_a_new_epoch_at_once_and_a_released_one_is_free
     let cluster = Cluster::started(3).await;
     let client = cluster.client();
     let (_, _, _beats) = cluster.with_nodes().await;
-    let volume = client.create_volume("v", Geometry { pages_per_pg: 64 }, Segments::Full).await.unwrap().id;
+    let volume =
+        client.create_volume("v", Geometry { pages_per_pg: 64 }, SegmentLayout::Full).await.unwrap().id;
     let first = acquire(&client, volume, "a").await.unwrap();
     let second = acquire(&client, volume, "a").await.unwrap();
     assert!(second > first);
-    assert_eq!(client.renew(volume, "a", first).await, Err(MetaError::Fenced { current: second }));
-    client.release(volume, "a", second).await.unwrap();
+    assert_eq!(client.renew_lease(volume, "a", first).await, Err(MetaError::Fenced { current: second }));
+    client.release_lease(volume, "a", second).await.unwrap();
     assert_eq!(client.volume("v").await.unwrap().writer, None);
     let third = acquire(&client, volume, "b").await.unwrap();
     assert!(third > second);
@@ -85,10 +90,11 @@ async fn a_lapsed_lease_that_nobody_took_is_renewed() {
     let cluster = Cluster::started(3).await;
     let client = cluster.client();
     let (_, _, _beats) = cluster.with_nodes().await;
-    let volume = client.create_volume("v", Geometry { pages_per_pg: 64 }, Segments::Full).await.unwrap().id;
+    let volume =
+        client.create_volume("v", Geometry { pages_per_pg: 64 }, SegmentLayout::Full).await.unwrap().id;
     let epoch = acquire(&client, volume, "a").await.unwrap();
     sleep(Duration::from_millis(1500)).await;
-    client.renew(volume, "a", epoch).await.unwrap();
+    client.renew_lease(volume, "a", epoch).await.unwrap();
     assert!(matches!(acquire(&client, volume, "b").await, Err(MetaError::LeaseHeld { .. })));
 }
 
@@ -101,7 +107,8 @@ async fn a_new_leader_starts_leases_afresh_and_the_epoch_outlives_it() {
     }
     let client = cluster.client();
     let (_, _, _beats) = cluster.with_nodes().await;
-    let volume = client.create_volume("v", Geometry { pages_per_pg: 64 }, Segments::Full).await.unwrap().id;
+    let volume =
+        client.create_volume("v", Geometry { pages_per_pg: 64 }, SegmentLayout::Full).await.unwrap().id;
     let first = acquire(&client, volume, "a").await.unwrap();
     sleep(Duration::from_millis(1500)).await;
     let leader = client.cluster().await.unwrap().leader.unwrap();
@@ -113,7 +120,7 @@ async fn a_new_leader_starts_leases_afresh_and_the_epoch_outlives_it() {
         }
         other => panic!("{other:?}"),
     }
-    client.renew(volume, "a", first).await.unwrap();
+    client.renew_lease(volume, "a", first).await.unwrap();
     let (second, waited) = wait_for(&client, volume, "b").await;
     assert!(second > first && waited > Duration::from_secs(2), "{waited:?}");
 }
@@ -123,7 +130,8 @@ async fn of_many_that_ask_at_once_one_is_granted() {
     let cluster = Cluster::started(3).await;
     let client = cluster.client();
     let (_, _, _beats) = cluster.with_nodes().await;
-    let volume = client.create_volume("v", Geometry { pages_per_pg: 64 }, Segments::Full).await.unwrap().id;
+    let volume =
+        client.create_volume("v", Geometry { pages_per_pg: 64 }, SegmentLayout::Full).await.unwrap().id;
     let asking = (0..8).map(|at| {
         let client = client.clone();
         tokio::spawn(async move { acquire(&client, volume, &format!("i{at}")).await })
@@ -146,7 +154,8 @@ async fn a_leader_that_slept_through_its_successor_renews_nothing() {
     let cluster = Cluster::started(3).await;
     let client = cluster.client();
     let (_, _, _beats) = cluster.with_nodes().await;
-    let volume = client.create_volume("v", Geometry { pages_per_pg: 64 }, Segments::Full).await.unwrap().id;
+    let volume =
+        client.create_volume("v", Geometry { pages_per_pg: 64 }, SegmentLayout::Full).await.unwrap().id;
     let first = acquire(&client, volume, "a").await.unwrap();
     let leader = client.cluster().await.unwrap().leader.unwrap();
     cluster.running[&leader].pause(Duration::from_secs(6));
@@ -154,13 +163,13 @@ async fn a_leader_that_slept_through_its_successor_renews_nothing() {
 
     // This renewal waits in the paused leader's socket, so it is the first request that the leader reads.
     let sleeper = MetaClient::new(vec![cluster.peers[&leader]]).with_deadline(LIMIT);
-    let renewal = tokio::spawn(async move { sleeper.renew(volume, "a", first).await });
+    let renewal = tokio::spawn(async move { sleeper.renew_lease(volume, "a", first).await });
     let (second, _) = wait_for(&client, volume, "b").await;
     assert!(second > first);
     assert!(!renewal.is_finished(), "the sleeper wakes after the grant, or this shows nothing");
     let renewed = tokio::time::timeout(LIMIT, renewal).await.unwrap().unwrap();
     assert_eq!(renewed, Err(MetaError::Fenced { current: second }));
-    client.renew(volume, "b", second).await.unwrap();
+    client.renew_lease(volume, "b", second).await.unwrap();
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -169,28 +178,31 @@ async fn a_volume_is_dropped_once_nobodys_lease_runs() {
     let client = cluster.client();
     let (ours, _, _beats) = cluster.with_nodes().await;
     let geometry = Geometry { pages_per_pg: 64 };
-    let volume = client.create_volume("v", geometry, Segments::Full).await.unwrap().id;
+    let volume = client.create_volume("v", geometry, SegmentLayout::Full).await.unwrap().id;
     let epoch = acquire(&client, volume, "a").await.unwrap();
     let held = client.drop_volume(volume).await.unwrap_err();
     assert!(matches!(&held, MetaError::LeaseHeld { holder, .. } if holder == "a"), "{held}");
     assert!(held.is_retryable());
-    assert_eq!(client.dropped(ours, &[volume]).await.unwrap(), []);
+    assert_eq!(client.dropped_volumes(ours, &[volume]).await.unwrap(), []);
 
     sleep(Duration::from_millis(1200)).await;
     client.drop_volume(volume).await.unwrap();
     client.drop_volume(volume).await.unwrap();
     let gone = MetaError::VolumeDropped { id: volume };
-    assert_eq!(client.renew(volume, "a", epoch).await, Err(gone.clone()), "the writer must stop");
+    assert_eq!(client.renew_lease(volume, "a", epoch).await, Err(gone.clone()), "the writer must stop");
     assert_eq!(acquire(&client, volume, "b").await, Err(gone));
     assert_eq!(client.volume("v").await, Err(MetaError::UnknownVolume { name: "v".to_owned() }));
-    assert_eq!(client.dropped(ours, &[VolumeId(1), volume]).await.unwrap(), [volume]);
+    assert_eq!(client.dropped_volumes(ours, &[VolumeId(1), volume]).await.unwrap(), [volume]);
     let theirs = ClusterId(7);
-    assert_eq!(client.dropped(theirs, &[volume]).await, Err(MetaError::WrongCluster { ours, theirs }));
+    assert_eq!(
+        client.dropped_volumes(theirs, &[volume]).await,
+        Err(MetaError::WrongCluster { ours, theirs })
+    );
 
     // The name is free again, and a volume whose lease was released can be dropped immediately.
-    let again = client.create_volume("v", geometry, Segments::Full).await.unwrap().id;
+    let again = client.create_volume("v", geometry, SegmentLayout::Full).await.unwrap().id;
     assert!(again != volume);
     let epoch = acquire(&client, again, "a").await.unwrap();
-    client.release(again, "a", epoch).await.unwrap();
+    client.release_lease(again, "a", epoch).await.unwrap();
     client.drop_volume(again).await.unwrap();
 }

@@ -1,7 +1,7 @@
 //! Tests the removal and maintenance of storage nodes.
 
 use sextant_meta::{MetaClient, MetaError};
-use sextant_redo::{AzId, Geometry, Segments};
+use sextant_redo::{AzId, Geometry, SegmentLayout};
 
 use crate::harness::{Cluster, HeartbeatTask, eventually};
 
@@ -10,7 +10,7 @@ async fn a_removed_node_is_told_to_stop_and_its_folder_is_refused() {
     let cluster = Cluster::started(3).await;
     let client = cluster.client();
     let (id, nodes, _beats) = cluster.with_nodes().await;
-    client.create_volume("v", Geometry { pages_per_pg: 64 }, Segments::Full).await.unwrap();
+    client.create_volume("v", Geometry { pages_per_pg: 64 }, SegmentLayout::Full).await.unwrap();
     let refused = client.remove_node(nodes[0]).await.unwrap_err();
     assert!(matches!(refused, MetaError::Refused { .. }), "{refused}");
 
@@ -41,7 +41,10 @@ async fn whichever_member_is_asked_for_maintenance_it_begins() {
         let cluster = Cluster::started(3).await;
         let (_, nodes, _beats) = cluster.with_nodes().await;
         let client = MetaClient::new(vec![cluster.peers[&asked]]);
-        eventually("maintenance begins", || async { client.maintain(nodes[0], Some(60)).await.ok() }).await;
+        eventually("maintenance begins", || async {
+            client.set_maintenance_window(nodes[0], Some(60)).await.ok()
+        })
+        .await;
         let view = client.cluster().await.unwrap();
         let under: Vec<_> =
             view.nodes.iter().filter(|node| node.maintenance_s.is_some()).map(|node| node.id).collect();

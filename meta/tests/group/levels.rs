@@ -7,7 +7,7 @@ use std::time::Duration;
 use serde_json::{Value, json};
 use sextant_meta::{MetaClient, MetaError};
 use sextant_node::net::{self, FrameReader};
-use sextant_redo::{AzId, Feature, Geometry, Level, Segments, frame};
+use sextant_redo::{AzId, Feature, FeatureLevel, Geometry, SegmentLayout, frame};
 use tokio::io::AsyncWriteExt;
 use tokio::time::{sleep, timeout};
 
@@ -15,16 +15,16 @@ use crate::harness::{Cluster, LIMIT, eventually};
 
 const REQUESTS: &str = include_str!("../first-build/requests.jsonl");
 const REPLIES: &str = include_str!("../first-build/replies.jsonl");
-const OLD: Level = Level(0);
+const OLD: FeatureLevel = FeatureLevel(0);
 
 /// Sends a request as a build at feature `level` would, and returns the reply.
-async fn ask(addr: SocketAddr, level: Level, request: &str) -> Value {
+async fn ask(addr: SocketAddr, level: FeatureLevel, request: &str) -> Value {
     let (read, mut write) = net::connect(addr, LIMIT).await.unwrap().into_split();
     let mut out = Vec::new();
-    frame::encode_as(level, &mut out, 1, 7, request.as_bytes());
+    frame::encode_with_level(level, &mut out, 1, 7, request.as_bytes());
     write.write_all(&out).await.unwrap();
     let reply = timeout(LIMIT, FrameReader::new(read).expect_next()).await.unwrap().unwrap();
-    assert_eq!((reply.kind, reply.request, reply.level), (2, 7, Level::OURS));
+    assert_eq!((reply.kind, reply.request, reply.level), (2, 7, FeatureLevel::CURRENT));
     serde_json::from_slice(&reply.payload).unwrap()
 }
 
@@ -88,24 +88,25 @@ async fn a_feature_is_adopted_once_every_process_knows_it_and_then_older_builds_
     };
     let old = ask(leader(&cluster, &client).await, OLD, &register("old")).await;
     assert_eq!(variant(&old), "Node");
-    let refused = client.adopt(feature).await.unwrap_err();
+    let refused = client.enable_feature(feature).await.unwrap_err();
     assert!(
         matches!(&refused, MetaError::NotKnownYet { who, .. } if who.contains("127.0.0.1:1")),
         "{refused}"
     );
-    assert!(!client.knows(feature) && client.cluster().await.unwrap().level == OLD);
+    assert!(!client.is_feature_enabled(feature) && client.cluster().await.unwrap().level == OLD);
 
     // The old node restarts with this build.
     client
         .register_node("old", AzId(0), ([127, 0, 0, 1], 1).into(), ([127, 0, 0, 1], 2).into(), None)
         .await
         .unwrap();
-    let volume = client.create_volume("v", Geometry { pages_per_pg: 64 }, Segments::Full).await.unwrap().id;
+    let volume =
+        client.create_volume("v", Geometry { pages_per_pg: 64 }, SegmentLayout::Full).await.unwrap().id;
     let acquire =
         json!({ "Acquire": { "volume": volume, "instance": "a", "advertise": "db:1", "http": "db:2" } });
     let granted = ask(leader(&cluster, &client).await, OLD, &acquire.to_string()).await;
     assert_eq!(variant(&granted), "Grant");
-    let refused = client.adopt(feature).await.unwrap_err().to_string();
+    let refused = client.enable_feature(feature).await.unwrap_err().to_string();
     assert!(refused.contains("engine a at db:1"), "{refused}");
     client.acquire_writer(volume, "a", "db:1", "db:2").await.unwrap();
 
@@ -114,11 +115,11 @@ async fn a_feature_is_adopted_once_every_process_knows_it_and_then_older_builds_
     cluster.kill(away).await;
     // Wait until the member's last reported level is no longer trusted.
     sleep(Duration::from_millis(2500)).await;
-    let refused = client.adopt(feature).await.unwrap_err().to_string();
+    let refused = client.enable_feature(feature).await.unwrap_err().to_string();
     assert!(refused.contains(&format!("metadata member {away} is silent")), "{refused}");
     cluster.start(away).await;
-    eventually("all know it", || async { client.adopt(feature).await.ok() }).await;
-    assert!(client.knows(feature));
+    eventually("all know it", || async { client.enable_feature(feature).await.ok() }).await;
+    assert!(client.is_feature_enabled(feature));
     let leader = leader(&cluster, &client).await;
     for request in [register("older"), acquire.to_string()] {
         let error = ask(leader, OLD, &request).await["Err"].to_string();
@@ -133,5 +134,5 @@ async fn a_feature_is_adopted_once_every_process_knows_it_and_then_older_builds_
         cluster.start(id).await;
     }
     let client = cluster.client();
-    assert!(client.cluster().await.unwrap().level.knows(feature) && client.knows(feature));
+    assert!(client.cluster().await.unwrap().level.supports(feature) && client.is_feature_enabled(feature));
 }

@@ -5,7 +5,7 @@ use std::net::SocketAddr;
 use std::time::Duration;
 
 use sextant_meta::{ClusterView, MemberChange, MetaClient, MetaConfig, MetaError};
-use sextant_redo::{Geometry, Segments};
+use sextant_redo::{Geometry, SegmentLayout};
 use tokio::time::sleep;
 
 use crate::harness::{Cluster, Running, eventually, free_addresses, start_released};
@@ -44,7 +44,7 @@ async fn a_lost_member_is_replaced_and_its_folder_comes_back_in_vain() {
     let mut cluster = Cluster::started(3).await;
     let client = cluster.client();
     let (_, _, _beats) = cluster.with_nodes().await;
-    client.create_volume("before", GEOMETRY, Segments::Full).await.unwrap();
+    client.create_volume("before", GEOMETRY, SegmentLayout::Full).await.unwrap();
     let leader = client.cluster().await.unwrap().leader.unwrap();
     let lost = cluster.ids().into_iter().find(|id| *id != leader).unwrap();
     cluster.kill(lost).await;
@@ -67,7 +67,7 @@ async fn a_lost_member_is_replaced_and_its_folder_comes_back_in_vain() {
     // The new member is a voter: it forms a quorum with one other member.
     let other = cluster.ids().into_iter().find(|id| *id != leader && *id != lost).unwrap();
     cluster.kill(other).await;
-    client.create_volume("after", GEOMETRY, Segments::Full).await.unwrap();
+    client.create_volume("after", GEOMETRY, SegmentLayout::Full).await.unwrap();
     cluster.start(other).await;
 
     let mut back = Running::start(cluster.config(lost));
@@ -100,7 +100,7 @@ async fn members_come_and_go_and_the_leader_may_be_one_of_them() {
         let told = left.outcome().await.unwrap_err();
         assert!(reason(&told).contains("was removed"), "{told}");
     }
-    client.create_volume("v", GEOMETRY, Segments::Full).await.unwrap();
+    client.create_volume("v", GEOMETRY, SegmentLayout::Full).await.unwrap();
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -150,5 +150,5 @@ async fn a_member_that_moved_is_found_by_the_others() {
     })
     .await;
     cluster.kill(stays).await;
-    client.create_volume("v", GEOMETRY, Segments::Full).await.unwrap();
+    client.create_volume("v", GEOMETRY, SegmentLayout::Full).await.unwrap();
 }

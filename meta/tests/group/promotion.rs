@@ -2,9 +2,9 @@
 
 use std::time::{Duration, Instant};
 
-use sextant_meta::promotion::Standing;
-use sextant_meta::{Candidate, CandidateReply, Grant, MetaClient, MetaError};
-use sextant_redo::{Geometry, Segments, VolumeEpoch, VolumeId};
+use sextant_meta::promotion::CandidateStatus;
+use sextant_meta::{Candidate, CandidateReply, LeaseGrant, MetaClient, MetaError};
+use sextant_redo::{Geometry, SegmentLayout, VolumeEpoch, VolumeId};
 use tokio::task::JoinHandle;
 use tokio::time::{sleep, timeout};
 
@@ -17,16 +17,16 @@ fn candidate(volume: VolumeId, instance: &str, tier: u8) -> Candidate {
         advertise: "db:5432".to_owned(),
         http: "db:9000".to_owned(),
         epoch: None,
-        standing: Standing::waiting(tier, 0),
+        standing: CandidateStatus::not_following(tier, 0),
     }
 }
 
 /// Spawns a task that long-polls until the candidate is granted the volume.
-fn wait(client: &MetaClient, candidate: Candidate) -> JoinHandle<Grant> {
+fn wait(client: &MetaClient, candidate: Candidate) -> JoinHandle<LeaseGrant> {
     let client = client.clone();
     tokio::spawn(async move {
         loop {
-            match client.attend(&candidate).await {
+            match client.poll_as_candidate(&candidate).await {
                 Ok(CandidateReply::Granted(grant)) => return grant,
                 Ok(_) => {}
                 Err(error) => assert!(error.is_retryable(), "{error}"),
@@ -35,12 +35,12 @@ fn wait(client: &MetaClient, candidate: Candidate) -> JoinHandle<Grant> {
     })
 }
 
-async fn granted(waiting: JoinHandle<Grant>) -> Grant {
+async fn granted(waiting: JoinHandle<LeaseGrant>) -> LeaseGrant {
     timeout(LIMIT, waiting).await.expect("granted in time").expect("no panic")
 }
 
 async fn volume(client: &MetaClient) -> VolumeId {
-    client.create_volume("v", Geometry { pages_per_pg: 64 }, Segments::Full).await.unwrap().id
+    client.create_volume("v", Geometry { pages_per_pg: 64 }, SegmentLayout::Full).await.unwrap().id
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -53,7 +53,7 @@ async fn the_lowest_tier_follows_a_writer_that_fell_silent_and_the_next_one_foll
     let (reserve, heir) =
         (wait(&client, candidate(volume, "a", 1)), wait(&client, candidate(volume, "b", 0)));
     for _ in 0..10 {
-        client.renew(volume, "w", first).await.unwrap();
+        client.renew_lease(volume, "w", first).await.unwrap();
         sleep(Duration::from_millis(100)).await;
     }
     let silent = Instant::now();
@@ -93,20 +93,20 @@ async fn a_switchover_reaches_the_writer_and_grants_the_one_that_was_named() {
     let (better, named) =
         (wait(&client, candidate(volume, "a", 0)), wait(&client, candidate(volume, "b", 9)));
     let planned = eventually("both wait", || async {
-        client.renew(volume, "w", epoch).await.unwrap();
+        client.renew_lease(volume, "w", epoch).await.unwrap();
         client.switch_over(volume, Some("b"), false, true).await.ok()
     })
     .await;
     assert_eq!((planned.from.as_deref(), planned.to.as_str(), planned.epoch), (Some("w"), "b", epoch));
-    assert_eq!(client.renew(volume, "w", epoch).await.unwrap().successor, None, "it was only planned");
+    assert_eq!(client.renew_lease(volume, "w", epoch).await.unwrap().successor, None, "it was only planned");
     client.switch_over(volume, Some("b"), false, false).await.unwrap();
-    assert_eq!(client.renew(volume, "w", epoch).await.unwrap().successor.as_deref(), Some("b"));
+    assert_eq!(client.renew_lease(volume, "w", epoch).await.unwrap().successor.as_deref(), Some("b"));
     let began = Instant::now();
-    client.hand_over(volume, "w", epoch, "b").await.unwrap();
+    client.hand_over_lease(volume, "w", epoch, "b").await.unwrap();
     let grant = granted(named).await;
     println!("granted {} ms after the lease was given back", began.elapsed().as_millis());
     assert!(grant.epoch == VolumeEpoch(epoch.0 + 1) && !better.is_finished());
-    assert_eq!(client.renew(volume, "w", epoch).await, Err(MetaError::Fenced { current: grant.epoch }));
+    assert_eq!(client.renew_lease(volume, "w", epoch).await, Err(MetaError::Fenced { current: grant.epoch }));
     better.abort();
 }
 
@@ -119,11 +119,11 @@ async fn followers_and_routers_are_told_of_a_new_writer_at_once() {
     let first = client.acquire_writer(volume, "w", "db:1", "db:2").await.unwrap().epoch;
     let follower = Candidate { epoch: Some(first), ..candidate(volume, "r", 1) };
     let attending = client.clone();
-    let told = tokio::spawn(async move { attending.attend(&follower).await });
-    let now = client.engines("v", None).await.unwrap();
+    let told = tokio::spawn(async move { attending.poll_as_candidate(&follower).await });
+    let now = client.poll_engines("v", None).await.unwrap();
     assert_eq!((now.epoch, now.writer.unwrap().advertise.as_str()), (first, "db:1"));
     let asking = client.clone();
-    let routed = tokio::spawn(async move { asking.engines("v", Some(first)).await });
+    let routed = tokio::spawn(async move { asking.poll_engines("v", Some(first)).await });
     sleep(Duration::from_millis(100)).await;
     assert!(!told.is_finished() && !routed.is_finished());
     let second = client.acquire_writer(volume, "w", "db:1", "db:2").await.unwrap().epoch;
@@ -148,8 +148,8 @@ async fn an_engine_that_attends_no_more_is_no_standby() {
     let waiting = wait(&client, candidate(volume, "r", 1));
     let standbys = async |count: usize| {
         let listed = async {
-            while client.engines("v", None).await.unwrap().standbys.len() != count {
-                client.renew(volume, "w", first).await.unwrap();
+            while client.poll_engines("v", None).await.unwrap().standbys.len() != count {
+                client.renew_lease(volume, "w", first).await.unwrap();
                 sleep(Duration::from_millis(20)).await;
             }
         };

@@ -106,11 +106,11 @@ async fn a_member_on_another_port_than_its_entry_says_that_it_is_cut_off() {
     let config = MetaConfig { listen: addresses[0], http: addresses[1], ..cluster.config(id) };
     let _running = start_released(config).await;
     let problem =
-        eventually("it notices", || async { client.member(addresses[0]).await.ok()?.problem }).await;
+        eventually("it notices", || async { client.member_status(addresses[0]).await.ok()?.problem }).await;
     assert!(problem.contains(&entry.to_string()) && problem.contains(&addresses[0].to_string()), "{problem}");
     let health = http_get::health(&addresses[1].to_string(), LIMIT).await.unwrap();
     assert_eq!((&health["ok"], health["detail"]["problem"].is_string()), (&false.into(), true), "{health}");
-    assert_eq!(client.member(cluster.peers[&leader]).await.unwrap().problem, None);
+    assert_eq!(client.member_status(cluster.peers[&leader]).await.unwrap().problem, None);
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use sextant_meta::{MetaClient, MetaError, PgInfo, Replacement};
-use sextant_redo::{AzId, Geometry, MembershipEpoch, NodeId, PgId, Segments};
+use sextant_redo::{AzId, Geometry, MembershipEpoch, NodeId, PgId, SegmentLayout};
 use tokio::time::sleep;
 
 use crate::harness::{Cluster, HeartbeatTask, eventually};
@@ -26,7 +26,7 @@ async fn a_silent_node_is_replaced_unless_it_returns_first() {
     cluster.start(1).await;
     let client = cluster.client();
     let (_, nodes, beats) = cluster.with_nodes().await;
-    client.create_volume("v", GEOMETRY, Segments::Full).await.unwrap();
+    client.create_volume("v", GEOMETRY, SegmentLayout::Full).await.unwrap();
     let (old, new) = (nodes[0], spare(&client).await);
     drop(beats);
     let others: Vec<NodeId> = nodes[1..].iter().copied().chain([new]).collect();
@@ -60,14 +60,14 @@ async fn an_operator_replaces_a_living_node_step_by_step() {
     }
     let client = cluster.client();
     let (_, nodes, _beats) = cluster.with_nodes().await;
-    let volume = client.create_volume("v", GEOMETRY, Segments::Full).await.unwrap().id;
+    let volume = client.create_volume("v", GEOMETRY, SegmentLayout::Full).await.unwrap().id;
     let grant = client.acquire_writer(volume, "a", "db:1", "db:2").await.unwrap();
     let (old, pg, first) = (nodes[0], PgId(0), MembershipEpoch(1));
-    let nobody = client.successor(volume, pg, old).await.unwrap_err();
+    let nobody = client.preview_replacement(volume, pg, old).await.unwrap_err();
     assert!(matches!(nobody, MetaError::NotEnoughNodes { .. }), "{nobody}");
     let new = spare(&client).await;
     let _spare = HeartbeatTask::start(client.clone(), vec![new]);
-    assert_eq!(client.successor(volume, pg, old).await.unwrap(), new);
+    assert_eq!(client.preview_replacement(volume, pg, old).await.unwrap(), new);
     assert!(group(&client).await.replacements.is_empty(), "asking changes nothing");
     let begun = client.begin_replacement(volume, pg, first, old).await.unwrap();
     assert_eq!(client.begin_replacement(volume, pg, first, old).await.unwrap(), begun);
@@ -76,7 +76,7 @@ async fn an_operator_replaces_a_living_node_step_by_step() {
     // The old node is alive, but the leader must not revert a replacement that an operator started.
     sleep(Duration::from_millis(1200)).await;
     assert_eq!(group(&client).await.replacements.len(), 1);
-    client.mark_created(volume, grant.epoch, (pg, MembershipEpoch(2)), &[new]).await.unwrap();
+    client.mark_segments_created(volume, grant.epoch, (pg, MembershipEpoch(2)), &[new]).await.unwrap();
     let early = client.finish_replacement(volume, pg, MembershipEpoch(2), (old, new)).await.unwrap_err();
     assert!(matches!(early, MetaError::Refused { .. }), "{early}");
     client.mark_hydrated(volume, grant.epoch, pg, new).await.unwrap();

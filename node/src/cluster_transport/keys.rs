@@ -18,15 +18,15 @@ use crate::pem;
 use crate::pem::TlsError;
 
 /// The DNS name in every process certificate.
-pub const NAME: &str = "node.sextant.internal";
+pub const CERTIFICATE_DNS_NAME: &str = "node.sextant.internal";
 /// The file with the cluster's CA certificates. It holds more than one during a CA rotation.
-pub const AUTHORITY: &str = "ca.crt";
+pub const CA_FILE: &str = "ca.crt";
 /// The file with the process's certificate and any intermediate certificates.
-pub const CERTIFICATE: &str = "node.crt";
+pub const CERTIFICATE_FILE: &str = "node.crt";
 /// The file with the process's private key.
-pub const KEY: &str = "node.key";
+pub const PRIVATE_KEY_FILE: &str = "node.key";
 /// The names of all certificate and key files.
-pub(super) const FILES: [&str; 3] = [AUTHORITY, CERTIFICATE, KEY];
+pub(super) const FILES: [&str; 3] = [CA_FILE, CERTIFICATE_FILE, PRIVATE_KEY_FILE];
 
 /// The client and server TLS configurations built from the cluster certificates.
 pub(super) struct Keys {
@@ -43,20 +43,20 @@ impl Keys {
     /// Loads the files in `dir` and validates them together, so that a certificate that peers would reject is detected here.
     pub(super) fn load(dir: &Path) -> Result<Keys, TlsError> {
         let [authority, certificate, key] = FILES.map(|name| dir.join(name));
-        let wrong = |error: &dyn ToString| TlsError::content(&certificate, error.to_string());
-        let (roots, provider) = (Arc::new(pem::authorities(&authority)?), Arc::new(provider()));
-        let chain = pem::certificates(&certificate)?;
-        let name = ServerName::try_from(NAME).map_err(|error| wrong(&error))?;
+        let wrong = |error: &dyn ToString| TlsError::invalid_content(&certificate, error.to_string());
+        let (roots, provider) = (Arc::new(pem::load_root_store(&authority)?), Arc::new(provider()));
+        let chain = pem::load_certificates(&certificate)?;
+        let name = ServerName::try_from(CERTIFICATE_DNS_NAME).map_err(|error| wrong(&error))?;
         let servers = WebPkiServerVerifier::builder_with_provider(Arc::clone(&roots), Arc::clone(&provider));
-        let servers = servers.build().map_err(|error| TlsError::content(&authority, error))?;
+        let servers = servers.build().map_err(|error| TlsError::invalid_content(&authority, error))?;
         check(&*servers, &chain, &name).map_err(|why| wrong(&why))?;
         let mismatch = |error: rustls::Error| {
-            TlsError::content(
+            TlsError::invalid_content(
                 &certificate,
                 format!("cannot be used with the key in {}: {error}", key.display()),
             )
         };
-        let private = pem::key(&key)?;
+        let private = pem::load_private_key(&key)?;
         let mut client = ClientConfig::builder_with_provider(Arc::clone(&provider))
             .with_protocol_versions(&[&TLS13])
             .map_err(|error| wrong(&error))?
@@ -70,7 +70,7 @@ impl Keys {
             let verifier =
                 WebPkiClientVerifier::builder_with_provider(Arc::clone(&roots), Arc::clone(&provider));
             let verifier = if asks_all { verifier } else { verifier.allow_unauthenticated() };
-            let verifier = verifier.build().map_err(|error| TlsError::content(&authority, error))?;
+            let verifier = verifier.build().map_err(|error| TlsError::invalid_content(&authority, error))?;
             let mut config = ServerConfig::builder_with_provider(Arc::clone(&provider))
                 .with_protocol_versions(&[&TLS13])
                 .map_err(|error| wrong(&error))?
@@ -86,7 +86,7 @@ impl Keys {
             members: server(true)?,
             anybody: server(false)?,
             name,
-            ends: chain.first().and_then(pem::ends),
+            ends: chain.first().and_then(pem::certificate_expiry),
         })
     }
 
@@ -142,10 +142,12 @@ fn check(
             }
             // The CAs of different clusters have the same name but different keys, which shows up as a bad signature.
             CertificateError::UnknownIssuer | CertificateError::BadSignature => {
-                format!("was not issued by the authority in {AUTHORITY} in the same folder")
+                format!("was not issued by the authority in {CA_FILE} in the same folder")
             }
             CertificateError::NotValidForName | CertificateError::NotValidForNameContext { .. } => {
-                format!("is not valid for the name {NAME}, which every cluster certificate must have")
+                format!(
+                    "is not valid for the name {CERTIFICATE_DNS_NAME}, which every cluster certificate must have"
+                )
             }
             other => other.to_string(),
         }),

@@ -2,16 +2,16 @@
 //!
 //! | module | purpose |
 //! | --- | --- |
-//! | this one | [`start`] enables TLS; [`connect`] and [`accept`] open connections |
+//! | this one | [`enable_tls`] enables TLS; [`connect`] and [`accept`] open connections |
 //! | `keys` | loads the certificate, key and CAs from a folder |
 //! | `stream` | one type for both kinds of connection |
 //! | `secured` | non-blocking TLS reads and writes |
 //!
-//! A process belongs to one cluster, so the configuration is process-wide. Invariants: without [`start`], a connection is a plain
+//! A process belongs to one cluster, so the configuration is process-wide. Invariants: without [`enable_tls`], a connection is a plain
 //! socket. With [`Mode::Require`], no application data is exchanged until the peer has presented a cluster certificate. A
-//! handshake times out after [`HANDSHAKE`].
+//! handshake times out after [`HANDSHAKE_TIMEOUT`].
 //!
-//! A certificate proves only cluster membership. It is issued for the name [`NAME`] instead of a host, because processes change
+//! A certificate proves only cluster membership. It is issued for the name [`CERTIFICATE_DNS_NAME`] instead of a host, because processes change
 //! addresses, and a process's permissions do not depend on its role.
 
 mod keys;
@@ -27,7 +27,7 @@ use std::sync::{Arc, Mutex, OnceLock, PoisonError, RwLock};
 use std::time::{Duration, Instant, SystemTime};
 
 use keys::Keys;
-pub use keys::{AUTHORITY, CERTIFICATE, KEY, NAME};
+pub use keys::{CA_FILE, CERTIFICATE_DNS_NAME, CERTIFICATE_FILE, PRIVATE_KEY_FILE};
 use serde::Deserialize;
 pub use stream::{ReadHalf, Stream, WriteHalf};
 use tokio::net::{TcpStream, ToSocketAddrs};
@@ -39,7 +39,7 @@ use crate::pem::TlsError;
 use crate::{names, pem};
 
 /// The timeout for a complete TLS handshake.
-pub const HANDSHAKE: Duration = Duration::from_secs(10);
+pub const HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(10);
 /// The interval between checks for changed certificate files.
 const LOOK: Duration = Duration::from_secs(2);
 /// How long to use plain connections to a peer that did not support TLS, before trying TLS again.
@@ -92,7 +92,7 @@ impl TryFrom<String> for Mode {
 ///
 /// # Errors
 /// A file is missing or invalid. The message names it.
-pub fn start(dir: &Path, mode: Mode) -> Result<(), TlsError> {
+pub fn enable_tls(dir: &Path, mode: Mode) -> Result<(), TlsError> {
     if INSIDE.get().is_some() {
         return Ok(());
     }
@@ -121,26 +121,26 @@ pub(crate) fn register_metric() {
 /// Validates the certificate files in `dir` and returns the certificate's expiry time.
 ///
 /// # Errors
-/// Those of [`start`].
-pub fn check(dir: &Path) -> Result<Option<SystemTime>, TlsError> {
+/// Those of [`enable_tls`].
+pub fn check_certificates(dir: &Path) -> Result<Option<SystemTime>, TlsError> {
     Keys::load(dir).map(|keys| keys.ends())
 }
 
 /// Whether connections without a certificate of the cluster are refused.
 #[must_use]
-pub fn is_required() -> bool {
+pub fn is_tls_required() -> bool {
     INSIDE.get().is_some_and(|inside| inside.mode == Mode::Require)
 }
 
 /// Whether this process has a cluster certificate.
 #[must_use]
-pub fn is_on() -> bool {
+pub fn is_tls_enabled() -> bool {
     INSIDE.get().is_some()
 }
 
 /// Logs a warning if a cluster port accepts unauthenticated remote connections.
-pub fn warn_if_open(listen: SocketAddr) {
-    if !is_required() && !listen.ip().is_loopback() {
+pub fn warn_if_unauthenticated(listen: SocketAddr) {
+    if !is_tls_required() && !listen.ip().is_loopback() {
         tracing::warn!(
             "cluster connections are not authenticated: anyone who can reach {listen} can read, change and delete everything. Keep it on a private network, or give all processes a \
              certificate (tls_dir)"
@@ -166,7 +166,7 @@ pub async fn connect(addr: impl ToSocketAddrs) -> io::Result<Stream> {
 /// # Errors
 /// Those of [`connect`], or a timeout.
 pub async fn connect_within(addr: SocketAddr, time: Duration) -> Result<Stream, NetError> {
-    let connected = timeout(time, async { connect(names::now(addr).await?).await }).await;
+    let connected = timeout(time, async { connect(names::current_address(addr).await?).await }).await;
     Ok(connected.map_err(|_| NetError::TimedOut { after: time })??)
 }
 
@@ -181,7 +181,7 @@ pub async fn accept(stream: TcpStream) -> Result<Stream, NetError> {
     }
 }
 
-/// Like [`accept`], but also admits clients without a certificate. [`Stream::is_certified`] distinguishes them.
+/// Like [`accept`], but also admits clients without a certificate. [`Stream::has_peer_certificate`] distinguishes them.
 pub(crate) async fn accept_public(stream: TcpStream) -> Result<Stream, NetError> {
     match INSIDE.get() {
         None => Ok(Stream::Plain(stream)),
@@ -220,13 +220,13 @@ impl ClusterTls {
         Arc::clone(&self.keys.read().unwrap_or_else(PoisonError::into_inner))
     }
 
-    fn stamps(&self) -> Vec<pem::Stamp> {
+    fn stamps(&self) -> Vec<pem::FileStamp> {
         let files = keys::FILES.map(|name| self.dir.join(name));
-        pem::stamps(files.iter().map(PathBuf::as_path))
+        pem::file_stamps(files.iter().map(PathBuf::as_path))
     }
 
     /// Reloads the files if their metadata differs from `seen`, and returns the current metadata. Invalid files are not applied.
-    fn look(&self, seen: Vec<pem::Stamp>) -> Vec<pem::Stamp> {
+    fn look(&self, seen: Vec<pem::FileStamp>) -> Vec<pem::FileStamp> {
         let now = self.stamps();
         if now == seen {
             return seen;
@@ -297,12 +297,34 @@ impl ClusterTls {
             let (socket, session) = stream.into_inner();
             Ok(Stream::secured(socket, session.into()))
         };
-        match timeout(HANDSHAKE, learn).await {
+        match timeout(HANDSHAKE_TIMEOUT, learn).await {
             Ok(learned) => learned,
-            Err(_) => Err(stranger(format!("it did not finish its handshake within {HANDSHAKE:?}"))),
+            Err(_) => Err(stranger(format!("it did not finish its handshake within {HANDSHAKE_TIMEOUT:?}"))),
         }
     }
 }
 
 #[cfg(test)]
 mod tests;
+
+// Names that release 0.2.0 exported.
+#[deprecated(since = "0.3.0", note = "renamed to `CA_FILE`")]
+pub use self::CA_FILE as AUTHORITY;
+#[deprecated(since = "0.3.0", note = "renamed to `CERTIFICATE_DNS_NAME`")]
+pub use self::CERTIFICATE_DNS_NAME as NAME;
+#[deprecated(since = "0.3.0", note = "renamed to `CERTIFICATE_FILE`")]
+pub use self::CERTIFICATE_FILE as CERTIFICATE;
+#[deprecated(since = "0.3.0", note = "renamed to `HANDSHAKE_TIMEOUT`")]
+pub use self::HANDSHAKE_TIMEOUT as HANDSHAKE;
+#[deprecated(since = "0.3.0", note = "renamed to `PRIVATE_KEY_FILE`")]
+pub use self::PRIVATE_KEY_FILE as KEY;
+#[deprecated(since = "0.3.0", note = "renamed to `check_certificates`")]
+pub use self::check_certificates as check;
+#[deprecated(since = "0.3.0", note = "renamed to `enable_tls`")]
+pub use self::enable_tls as start;
+#[deprecated(since = "0.3.0", note = "renamed to `is_tls_enabled`")]
+pub use self::is_tls_enabled as is_on;
+#[deprecated(since = "0.3.0", note = "renamed to `is_tls_required`")]
+pub use self::is_tls_required as is_required;
+#[deprecated(since = "0.3.0", note = "renamed to `warn_if_unauthenticated`")]
+pub use self::warn_if_unauthenticated as warn_if_open;

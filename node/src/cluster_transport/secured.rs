@@ -25,7 +25,7 @@ thread_local! {
 
 /// A TLS connection. One task may read while another writes.
 #[derive(Debug)]
-pub struct Secured {
+pub struct TlsConnection {
     socket: TcpStream,
     session: Mutex<Session>,
 }
@@ -41,11 +41,11 @@ struct Session {
     owed: usize,
 }
 
-impl Secured {
+impl TlsConnection {
     /// Wraps a socket whose handshake is complete.
-    pub(super) fn new(socket: TcpStream, tls: Connection) -> Secured {
+    pub(super) fn new(socket: TcpStream, tls: Connection) -> TlsConnection {
         let session = Session { tls, rest: Vec::new(), more: true, owed: 0 };
-        Secured { socket, session: Mutex::new(session) }
+        TlsConnection { socket, session: Mutex::new(session) }
     }
 
     pub(super) fn socket(&self) -> &TcpStream {
@@ -60,7 +60,7 @@ impl Secured {
         self.session().tls.peer_certificates()?.first().cloned()
     }
 
-    /// Polls until [`Secured::read`] may have data.
+    /// Polls until [`TlsConnection::read`] may have data.
     pub(super) fn poll_readable(&self, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
         if self.session().more { Poll::Ready(Ok(())) } else { self.socket.poll_read_ready(cx) }
     }
@@ -212,7 +212,7 @@ impl Write for Out<'_> {
 
 /// Reads into `buf` when data is available.
 pub(super) fn poll_read(
-    secured: &Secured,
+    secured: &TlsConnection,
     cx: &mut Context<'_>,
     buf: &mut tokio::io::ReadBuf<'_>,
 ) -> Poll<io::Result<()>> {
@@ -228,7 +228,7 @@ pub(super) fn poll_read(
 
 /// Writes `parts` when the socket has room.
 pub(super) fn poll_write(
-    secured: &Secured,
+    secured: &TlsConnection,
     cx: &mut Context<'_>,
     parts: &[IoSlice<'_>],
 ) -> Poll<io::Result<usize>> {

@@ -15,7 +15,7 @@ use tokio::net::TcpStream;
 use tokio::net::tcp::{OwnedReadHalf, OwnedWriteHalf};
 
 use super::secured;
-use super::secured::Secured;
+use super::secured::TlsConnection;
 use crate::pem;
 
 /// A connection between two cluster processes.
@@ -24,7 +24,7 @@ pub enum Stream {
     /// An unencrypted socket.
     Plain(TcpStream),
     /// A TLS connection.
-    Secured(Arc<Secured>),
+    Secured(Arc<TlsConnection>),
 }
 
 /// The read half of a [`Stream`].
@@ -32,7 +32,7 @@ pub enum Stream {
 pub enum ReadHalf {
     Plain(OwnedReadHalf),
     /// The read half of a TLS connection.
-    Secured(Arc<Secured>),
+    Secured(Arc<TlsConnection>),
 }
 
 /// The write half of a [`Stream`].
@@ -40,13 +40,13 @@ pub enum ReadHalf {
 pub enum WriteHalf {
     Plain(OwnedWriteHalf),
     /// The write half of a TLS connection.
-    Secured(Arc<Secured>),
+    Secured(Arc<TlsConnection>),
 }
 
 impl Stream {
     /// Wraps a socket whose TLS handshake is complete.
     pub(super) fn secured(socket: TcpStream, session: rustls::Connection) -> Stream {
-        Stream::Secured(Arc::new(Secured::new(socket, session)))
+        Stream::Secured(Arc::new(TlsConnection::new(socket, session)))
     }
 
     /// Splits the stream, so that two tasks can read and write independently.
@@ -63,7 +63,7 @@ impl Stream {
 
     /// Whether the peer presented a cluster certificate.
     #[must_use]
-    pub fn is_certified(&self) -> bool {
+    pub fn has_peer_certificate(&self) -> bool {
         self.peer_certificate().is_some()
     }
 
@@ -78,8 +78,8 @@ impl Stream {
 
     /// Returns the expiry time of the peer's certificate.
     #[must_use]
-    pub fn peer_ends(&self) -> Option<SystemTime> {
-        self.peer_certificate().as_ref().and_then(pem::ends)
+    pub fn peer_certificate_expiry(&self) -> Option<SystemTime> {
+        self.peer_certificate().as_ref().and_then(pem::certificate_expiry)
     }
 
     /// Polls until [`Stream::try_read`] may have data.

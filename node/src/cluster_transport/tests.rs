@@ -31,14 +31,17 @@ impl Authority {
         let key = KeyPair::generate().expect("a key");
         let params = CertificateParams::new(vec![name.to_owned()]).expect("a name");
         let certificate = params.signed_by(&key, &self.issuer).expect("signed");
-        let files =
-            [(AUTHORITY, self.pem.clone()), (KEY, key.serialize_pem()), (CERTIFICATE, certificate.pem())];
+        let files = [
+            (CA_FILE, self.pem.clone()),
+            (PRIVATE_KEY_FILE, key.serialize_pem()),
+            (CERTIFICATE_FILE, certificate.pem()),
+        ];
         files.into_iter().for_each(|(name, text)| std::fs::write(dir.join(name), text).expect("written"));
     }
 
     fn process(&self, mode: Mode) -> (ClusterTls, TempDir) {
         let dir = tempfile::tempdir().expect("a folder");
-        self.sign(dir.path(), NAME);
+        self.sign(dir.path(), CERTIFICATE_DNS_NAME);
         (ClusterTls::load(dir.path(), mode).expect("good files"), dir)
     }
 }
@@ -72,7 +75,7 @@ async fn much_goes_both_ways_at_once() {
     let ((client, _a), (server, _b)) = (authority.process(Mode::Require), authority.process(Mode::Require));
     let (near, far) = between(&client, &server).await;
     let (near, far) = (near.expect("secured"), far.expect("known"));
-    assert!(far.is_certified() && near.peer_ends().expect("shown") > SystemTime::now());
+    assert!(far.has_peer_certificate() && near.peer_certificate_expiry().expect("shown") > SystemTime::now());
     let sent = numbers(3 << 20);
     let side = |stream: Stream| {
         let sent = &sent;
@@ -182,13 +185,13 @@ async fn a_port_for_everybody_knows_members_all_the_same() {
     let (near, far) = sockets().await;
     let keys = server.keys();
     let (_near, far) = tokio::join!(client.secure(near), server.accept(far, &keys.anybody, true));
-    assert!(far.expect("known").is_certified());
+    assert!(far.expect("known").has_peer_certificate());
     let (mut near, far) = sockets().await;
     near.write_all(b"GET / HTTP/1.0\r\n\r\n").await.expect("sent");
     let mut far = server.accept(far, &keys.anybody, true).await.expect("anybody");
     let mut first = [0; 3];
     far.read_exact(&mut first).await.expect("nothing was lost");
-    assert!(first == *b"GET" && !far.is_certified());
+    assert!(first == *b"GET" && !far.has_peer_certificate());
 }
 
 #[tokio::test]
@@ -196,7 +199,10 @@ async fn a_cluster_can_be_changed_over() {
     let authority = Authority::new();
     let ((changing, _a), (changed, _b)) = (authority.process(Mode::Accept), authority.process(Mode::Require));
     let (near, far) = between(&changing, &changed).await;
-    assert!(near.expect("secured").peer_ends().is_some() && far.expect("known").is_certified());
+    assert!(
+        near.expect("secured").peer_certificate_expiry().is_some()
+            && far.expect("known").has_peer_certificate()
+    );
     let (mut near, far) = sockets().await;
     near.write_all(b"SXF1").await.expect("sent");
     assert!(matches!(changing.serve(far).await, Ok(Stream::Plain(_))), "who was not changed yet is served");
@@ -224,10 +230,10 @@ async fn new_files_are_for_new_connections() {
     };
     let (before, mut open) = shown().await;
     let seen = server.stamps();
-    std::fs::write(dir.path().join(CERTIFICATE), "half a file").expect("written");
+    std::fs::write(dir.path().join(CERTIFICATE_FILE), "half a file").expect("written");
     let seen = server.look(seen);
     assert_eq!(shown().await.0, before, "what is broken replaces nothing");
-    authority.sign(dir.path(), NAME);
+    authority.sign(dir.path(), CERTIFICATE_DNS_NAME);
     server.look(seen);
     assert_ne!(shown().await.0, before);
     open.write_all(b"still").await.expect("open connections stay");
@@ -237,13 +243,13 @@ async fn new_files_are_for_new_connections() {
 fn what_others_would_refuse_is_found_at_the_start() {
     let (ours, theirs) = (Authority::new(), Authority::new());
     let dir = tempfile::tempdir().expect("a folder");
-    let told = || check(dir.path()).expect_err("refused").to_string();
+    let told = || check_certificates(dir.path()).expect_err("refused").to_string();
     assert!(told().contains("ca.crt"));
     ours.sign(dir.path(), "db1.example");
-    assert!(told().contains(NAME), "{}", told());
-    ours.sign(dir.path(), NAME);
-    std::fs::write(dir.path().join(AUTHORITY), &theirs.pem).expect("written");
+    assert!(told().contains(CERTIFICATE_DNS_NAME), "{}", told());
+    ours.sign(dir.path(), CERTIFICATE_DNS_NAME);
+    std::fs::write(dir.path().join(CA_FILE), &theirs.pem).expect("written");
     assert!(told().contains("was not issued by the authority"), "{}", told());
-    std::fs::write(dir.path().join(AUTHORITY), &ours.pem).expect("written");
-    check(dir.path()).expect("good files");
+    std::fs::write(dir.path().join(CA_FILE), &ours.pem).expect("written");
+    check_certificates(dir.path()).expect("good files");
 }

@@ -19,10 +19,10 @@ use aws_lc_sys::{
 };
 
 /// The size of an XTS data unit, in bytes.
-pub const BLOCK: usize = 4096;
+pub const BLOCK_SIZE: usize = 4096;
 /// The number of bytes that a device writes atomically.
 const SECTOR: usize = 512;
-const ZEROS: [u8; BLOCK] = [0; BLOCK];
+const ZEROS: [u8; BLOCK_SIZE] = [0; BLOCK_SIZE];
 
 /// The per-file part of the XTS tweak, which makes identical blocks encrypt differently in different files.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -31,7 +31,7 @@ pub struct FileTweak([u8; 8]);
 impl FileTweak {
     /// Derives the tweak from a file's name.
     #[must_use]
-    pub fn of(name: &str) -> FileTweak {
+    pub fn from_file_name(name: &str) -> FileTweak {
         let hash = digest(&SHA256, name.as_bytes());
         let mut tweak = [0; 8];
         tweak.copy_from_slice(&hash.as_ref()[..8]);
@@ -62,12 +62,12 @@ impl BlockCipher {
     /// Encrypts whole blocks destined for `offset` of the file into `into`, which must have the same length.
     pub fn encrypt(&mut self, file: FileTweak, offset: u64, plain: &[u8], into: &mut [u8]) -> io::Result<()> {
         assert_eq!(
-            (plain.len(), plain.len() % BLOCK, offset % BLOCK as u64),
+            (plain.len(), plain.len() % BLOCK_SIZE, offset % BLOCK_SIZE as u64),
             (into.len(), 0, 0),
             "whole blocks"
         );
         for (number, (from, to)) in
-            (offset / BLOCK as u64..).zip(plain.chunks(BLOCK).zip(into.chunks_mut(BLOCK)))
+            (offset / BLOCK_SIZE as u64..).zip(plain.chunks(BLOCK_SIZE).zip(into.chunks_mut(BLOCK_SIZE)))
         {
             self.encrypt.run(&file.at(number), Some(from), to)?;
         }
@@ -76,8 +76,8 @@ impl BlockCipher {
 
     /// Decrypts whole blocks that were read at `offset` of the file.
     pub fn decrypt(&mut self, file: FileTweak, offset: u64, bytes: &mut [u8]) -> io::Result<()> {
-        assert_eq!((bytes.len() % BLOCK, offset % BLOCK as u64), (0, 0), "whole blocks");
-        for (number, block) in (offset / BLOCK as u64..).zip(bytes.chunks_mut(BLOCK)) {
+        assert_eq!((bytes.len() % BLOCK_SIZE, offset % BLOCK_SIZE as u64), (0, 0), "whole blocks");
+        for (number, block) in (offset / BLOCK_SIZE as u64..).zip(bytes.chunks_mut(BLOCK_SIZE)) {
             let unwritten = unwritten(block);
             if unwritten == u8::MAX {
                 continue;
@@ -96,7 +96,7 @@ impl BlockCipher {
 fn unwritten(block: &[u8]) -> u8 {
     // Check the first 16 bytes first, which quickly rules out written sectors.
     let begins = |at: &usize| block[*at..at + 16] == ZEROS[..16];
-    let sectors = (0..BLOCK).step_by(SECTOR).enumerate().filter(|(_, at)| begins(at));
+    let sectors = (0..BLOCK_SIZE).step_by(SECTOR).enumerate().filter(|(_, at)| begins(at));
     sectors.filter(|(_, at)| block[*at..at + SECTOR] == ZEROS[..SECTOR]).fold(0, |bits, (n, _)| bits | 1 << n)
 }
 
@@ -156,6 +156,10 @@ fn failed() -> io::Error {
     io::Error::other("AES-256-XTS operation failed")
 }
 
+// Names that release 0.2.0 exported.
+#[deprecated(since = "0.3.0", note = "renamed to `BLOCK_SIZE`")]
+pub use self::BLOCK_SIZE as BLOCK;
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -170,8 +174,8 @@ mod tests {
 
     /// Returns blocks that start with `mark` and end in zeros, like most real blocks.
     fn plain(mark: u8, blocks: usize) -> Vec<u8> {
-        let mut bytes = vec![0; blocks * BLOCK];
-        bytes.chunks_mut(BLOCK).for_each(|block| block[..2000].fill(mark));
+        let mut bytes = vec![0; blocks * BLOCK_SIZE];
+        bytes.chunks_mut(BLOCK_SIZE).for_each(|block| block[..2000].fill(mark));
         bytes
     }
 
@@ -198,7 +202,7 @@ mod tests {
     #[test]
     fn a_block_is_another_one_in_each_place_and_comes_back() {
         let (mut cipher, plain) = (cipher(), plain(0xab, 3));
-        let [one, two] = ["log-000001.sxl", "log-000002.sxl"].map(FileTweak::of);
+        let [one, two] = ["log-000001.sxl", "log-000002.sxl"].map(FileTweak::from_file_name);
         let mut hidden = vec![0; plain.len()];
         cipher.encrypt(one, 8192, &plain, &mut hidden).expect("encrypted");
         let mut elsewhere = vec![0; plain.len()];
@@ -212,25 +216,25 @@ mod tests {
         cipher.decrypt(one, 8192, &mut back).expect("decrypted");
         assert!(back == plain);
         // The same blocks, read one by one.
-        let mut last = hidden[2 * BLOCK..].to_vec();
-        cipher.decrypt(one, 4 * BLOCK as u64, &mut last).expect("decrypted");
-        assert!(last == plain[2 * BLOCK..]);
+        let mut last = hidden[2 * BLOCK_SIZE..].to_vec();
+        cipher.decrypt(one, 4 * BLOCK_SIZE as u64, &mut last).expect("decrypted");
+        assert!(last == plain[2 * BLOCK_SIZE..]);
         cipher.decrypt(two, 8192, &mut hidden).expect("decrypted");
         assert!(hidden != plain);
     }
 
     #[test]
     fn what_was_never_written_is_zeros_and_a_torn_block_is_old_and_new_sectors() {
-        let (mut cipher, file) = (cipher(), FileTweak::of("pages.sxp"));
-        let mut device = vec![0; 2 * BLOCK];
+        let (mut cipher, file) = (cipher(), FileTweak::from_file_name("pages.sxp"));
+        let mut device = vec![0; 2 * BLOCK_SIZE];
         cipher.decrypt(file, 0, &mut device).expect("decrypted");
         assert!(device.iter().all(|byte| *byte == 0));
         let [old, new] = [3, 7].map(|mark| {
-            let mut hidden = vec![0; BLOCK];
+            let mut hidden = vec![0; BLOCK_SIZE];
             cipher.encrypt(file, 0, &plain(mark, 1), &mut hidden).expect("encrypted");
             hidden
         });
-        for before in [vec![0; BLOCK], old] {
+        for before in [vec![0; BLOCK_SIZE], old] {
             let mut was = before.clone();
             cipher.decrypt(file, 0, &mut was).expect("decrypted");
             for sectors in 0..=u8::MAX {

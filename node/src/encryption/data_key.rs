@@ -52,7 +52,7 @@ impl DataKey {
 
     /// Whether the folder has a key file, and so is encrypted.
     #[must_use]
-    pub fn is_in(dir: &Path) -> bool {
+    pub fn exists_in(dir: &Path) -> bool {
         dir.join(KEY_FILE).exists()
     }
 
@@ -94,7 +94,7 @@ impl DataKey {
     }
 
     /// Returns the cipher for blocks that are written in place.
-    pub fn blocks(&self) -> io::Result<BlockCipher> {
+    pub fn block_cipher(&self) -> io::Result<BlockCipher> {
         let keys = self.0.first_chunk::<BLOCKS>();
         BlockCipher::new(keys.ok_or(io::ErrorKind::InvalidInput)?)
     }

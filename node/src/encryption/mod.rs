@@ -89,16 +89,16 @@ pub async fn open_folder(
     is_new: bool,
 ) -> Result<Option<DataKey>, KeyError> {
     let Some(source) = source else {
-        return match DataKey::is_in(dir) {
+        return match DataKey::exists_in(dir) {
             true => Err(KeyError::Missing { dir: dir.to_owned() }),
             false => Ok(None),
         };
     };
-    if !is_new && !DataKey::is_in(dir) {
+    if !is_new && !DataKey::exists_in(dir) {
         return Err(KeyError::Plain { dir: dir.to_owned() });
     }
     let master = source.read().await?;
-    match DataKey::is_in(dir) {
+    match DataKey::exists_in(dir) {
         true => DataKey::load(dir, &master).map(Some),
         false => {
             let key = DataKey::random();

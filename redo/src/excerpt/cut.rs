@@ -3,10 +3,11 @@
 
 use memchr::memmem::Finder;
 use sextant_layout::node::{
-    COUNT, Cell, HIGH, LEVEL, LOW, PAGE_TYPE, PREFIX, ROOT, SLOTS, TREE, fence, u16_at,
+    Cell, ENTRY_COUNT_OFFSET, HIGH_FENCE_OFFSET, LEVEL_OFFSET, LOW_FENCE_OFFSET, PAGE_TYPE_BTREE,
+    PAGE_TYPE_OFFSET, PREFIX_LEN_OFFSET, ROOT_PAGE_OFFSET, SLOTS_OFFSET, fence_key, u16_at,
 };
 use sextant_layout::row::is_null;
-use sextant_layout::version::{DELETED, HEADER, TRANSACTION};
+use sextant_layout::version::{FLAG_DELETED, HEADER_SIZE, TRANSACTION_ID_OFFSET};
 
 use super::{Predicate, ROWS_END, Selection, row_from};
 use crate::codec::{put_byte_string, put_varint};
@@ -33,21 +34,22 @@ impl<'s> PageFilter<'s> {
 
     /// Returns the encoded filtered page. Returns `None` if the page is not a valid leaf or the result would be larger than a
     /// page.
-    pub fn cut(&mut self, page: &[u8; PAGE_SIZE]) -> Option<Vec<u8>> {
-        if page[PAGE_TYPE] != TREE || page[LEVEL] != 0 {
+    pub fn apply(&mut self, page: &[u8; PAGE_SIZE]) -> Option<Vec<u8>> {
+        if page[PAGE_TYPE_OFFSET] != PAGE_TYPE_BTREE || page[LEVEL_OFFSET] != 0 {
             return None;
         }
-        let (low, is_last) = (fence(page, LOW)?, u16_at(page, HIGH) == 0);
-        let (first, end) = (row_from(low), if is_last { ROWS_END } else { row_from(fence(page, HIGH)?) });
+        let (low, is_last) = (fence_key(page, LOW_FENCE_OFFSET)?, u16_at(page, HIGH_FENCE_OFFSET) == 0);
+        let (first, end) =
+            (row_from(low), if is_last { ROWS_END } else { row_from(fence_key(page, HIGH_FENCE_OFFSET)?) });
         let mut out = Vec::with_capacity(PAGE_SIZE / 4);
         out.extend(page::lsn(page).0.to_le_bytes());
-        out.extend_from_slice(&page[ROOT..SLOTS]);
+        out.extend_from_slice(&page[ROOT_PAGE_OFFSET..SLOTS_OFFSET]);
         out.extend(first.to_le_bytes());
         out.extend(end.to_le_bytes());
         out.extend([0; 2]);
         let rows = out.len();
         self.writers.clear();
-        self.cut_rows(page, (low.get(..u16_at(page, PREFIX))?, first), &mut out)?;
+        self.cut_rows(page, (low.get(..u16_at(page, PREFIX_LEN_OFFSET))?, first), &mut out)?;
         let len = (out.len() - rows) as u16;
         out[rows - 2..rows].copy_from_slice(&len.to_le_bytes());
         out.extend_from_slice(self.writers.as_flattened());
@@ -60,23 +62,23 @@ impl<'s> PageFilter<'s> {
         let (base, shape) = (more_digits(0, prefix), &self.selection.shape);
         // Bound the work, because the cells of a damaged page may overlap and add up to many times its size.
         let mut room = PAGE_SIZE;
-        for slot in 0..u16_at(page, COUNT) {
-            let cell = Cell::of(page, slot);
-            let (suffix, rest) = page.get(cell.key_at()..)?.split_at_checked(cell.key)?;
+        for slot in 0..u16_at(page, ENTRY_COUNT_OFFSET) {
+            let cell = Cell::locate(page, slot);
+            let (suffix, rest) = page.get(cell.key_offset()..)?.split_at_checked(cell.key)?;
             if *prefix.first().or(suffix.first())? >= ROWS_END.to_be_bytes()[0] {
                 break;
             }
-            let (version, row) = rest.get(..cell.value)?.split_first_chunk::<HEADER>()?;
-            room = room.checked_sub(HEADER + row.len())?;
+            let (version, row) = rest.get(..cell.value)?.split_first_chunk::<HEADER_SIZE>()?;
+            room = room.checked_sub(HEADER_SIZE + row.len())?;
             if prefix.len() + suffix.len() != size_of::<u64>() {
                 return None;
             }
-            let writer = version[TRANSACTION..].first_chunk()?;
+            let writer = version[TRANSACTION_ID_OFFSET..].first_chunk()?;
             if self.writers.last() != Some(writer) {
                 self.writers.push(*writer);
             }
             let is_plain = shape.offsets.is_plain(row);
-            if version[0] & DELETED != 0 || is_plain && !self.passes(row)? {
+            if version[0] & FLAG_DELETED != 0 || is_plain && !self.passes(row)? {
                 continue;
             }
             let id = more_digits(base, suffix);

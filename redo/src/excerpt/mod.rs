@@ -62,7 +62,7 @@ pub struct FilteredPage {
 }
 
 impl FilteredPage {
-    /// Decodes the output of [`PageFilter::cut`].
+    /// Decodes the output of [`PageFilter::apply`].
     pub fn decode(bytes: &Bytes) -> Result<FilteredPage, DecodeError> {
         let mut r = Reader::new(bytes);
         let (lsn, root, ids) = (Lsn(r.u64()?), PageId(r.u64()?), r.u64()?..r.u64()?);

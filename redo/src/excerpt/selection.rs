@@ -74,7 +74,7 @@ impl Selection {
     }
 
     /// Adds a predicate. Returns false and changes nothing if it does not suit the column's type or exceeds the limits.
-    pub fn require(&mut self, column: usize, test: Predicate) -> bool {
+    pub fn add_predicate(&mut self, column: usize, test: Predicate) -> bool {
         let Some(Column { size, .. }) = self.columns.get(column) else { return false };
         let is_text = |text: &Vec<u8>| *size == 0 && text.len() <= TEXT_MAX;
         let suits = match &test {
@@ -92,7 +92,7 @@ impl Selection {
 
     /// Whether the selection includes all rows and columns.
     #[must_use]
-    pub fn is_all(&self) -> bool {
+    pub fn is_unfiltered(&self) -> bool {
         self.tests.is_empty() && self.columns.iter().all(|column| column.is_wanted)
     }
 
@@ -113,7 +113,7 @@ impl Selection {
         let mut selection = Selection::new(columns).ok_or(DecodeError::OutOfRange { what })?;
         while !r.is_empty() {
             let what = "test of a selection";
-            if !selection.require(r.varint_at_most(COLUMNS_MAX, what)?, Predicate::decode(r)?) {
+            if !selection.add_predicate(r.varint_at_most(COLUMNS_MAX, what)?, Predicate::decode(r)?) {
                 return Err(DecodeError::OutOfRange { what });
             }
         }

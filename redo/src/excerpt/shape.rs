@@ -6,14 +6,14 @@
 
 use std::ops::Range;
 
-use sextant_layout::row::{BITMAP, RowOffsets, Slot, end_size, null_bit};
+use sextant_layout::row::{ColumnLocation, NULL_BITMAP_OFFSET, RowOffsets, end_offset_size, null_bit};
 
 use super::Column;
 use crate::PAGE_SIZE;
 use crate::codec::{DecodeError, Reader, put_byte_string};
 
 /// The length of an end offset in a plain row.
-const END: usize = end_size(false);
+const END: usize = end_offset_size(false);
 
 /// The positions of the requested columns within a plain row.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -32,10 +32,10 @@ impl Shape {
     pub(super) fn new(columns: &[Column]) -> Shape {
         let offsets = RowOffsets::new(columns.iter().map(|column| column.size.into()));
         let mut blank = (columns.len() as u16).to_le_bytes().to_vec();
-        blank.resize(offsets.data(false), 0);
+        blank.resize(offsets.var_data_offset(false), 0);
         let is_wanted = |column: &Column| column.is_wanted;
         let nulls = match (columns.iter().position(is_wanted), columns.iter().rposition(is_wanted)) {
-            (Some(first), Some(last)) => BITMAP + first / 8..BITMAP + last / 8 + 1,
+            (Some(first), Some(last)) => NULL_BITMAP_OFFSET + first / 8..NULL_BITMAP_OFFSET + last / 8 + 1,
             _ => 0..0,
         };
         let (mut fixed, mut varying) =
@@ -46,9 +46,9 @@ impl Shape {
                     let (at, mask) = null_bit(n);
                     blank[at] |= mask;
                 }
-                (Slot::Var { ordinal }, _) => varying.push(ordinal),
-                (Slot::Fixed { at, len }, Some(before)) if before.end == at => before.end += len,
-                (Slot::Fixed { at, len }, _) => fixed.push(at..at + len),
+                (ColumnLocation::Var { ordinal }, _) => varying.push(ordinal),
+                (ColumnLocation::Fixed { at, len }, Some(before)) if before.end == at => before.end += len,
+                (ColumnLocation::Fixed { at, len }, _) => fixed.push(at..at + len),
             }
         }
         Shape { offsets, nulls, fixed, varying, blank }

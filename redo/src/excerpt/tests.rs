@@ -50,7 +50,7 @@ fn some_leaf() -> [u8; PAGE_SIZE] {
 }
 
 fn cut(selection: &Selection, page: &[u8; PAGE_SIZE]) -> Option<FilteredPage> {
-    PageFilter::new(selection).cut(page).map(|bytes| FilteredPage::decode(&bytes.into()).unwrap())
+    PageFilter::new(selection).apply(page).map(|bytes| FilteredPage::decode(&bytes.into()).unwrap())
 }
 
 fn rows(selection: &Selection, excerpt: &FilteredPage) -> Vec<(u64, Vec<u8>)> {
@@ -87,7 +87,11 @@ fn rows_that_fail_a_test_are_left_out_and_their_writers_are_not() {
         (1, Predicate::Contains(text("pl")), &[1, 900]),
     ] {
         let mut selection = selection([true; 4]);
-        assert!(selection.is_all() && selection.require(column, test.clone()) && !selection.is_all());
+        assert!(
+            selection.is_unfiltered()
+                && selection.add_predicate(column, test.clone())
+                && !selection.is_unfiltered()
+        );
         let excerpt = cut(&selection, &some_leaf()).unwrap();
         let found: Vec<u64> = rows(&selection, &excerpt).into_iter().map(|(id, _)| id).collect();
         assert_eq!(found, [ids, &[901]].concat(), "{test:?}");
@@ -102,11 +106,11 @@ fn rows_that_fail_a_test_are_left_out_and_their_writers_are_not() {
 #[test]
 fn tests_that_do_not_suit_their_column_or_are_too_many_are_not_taken() {
     let mut selection = selection([true; 4]);
-    assert!(!selection.require(1, Predicate::Within(vec![1..=2])));
-    assert!(!selection.require(0, Predicate::Contains(vec![1])));
-    assert!(!selection.require(1, Predicate::Contains(vec![1; 257])));
-    assert!(!selection.require(4, Predicate::Null));
-    assert_eq!((0..20).filter(|_| selection.require(0, Predicate::NotNull)).count(), 16);
+    assert!(!selection.add_predicate(1, Predicate::Within(vec![1..=2])));
+    assert!(!selection.add_predicate(0, Predicate::Contains(vec![1])));
+    assert!(!selection.add_predicate(1, Predicate::Contains(vec![1; 257])));
+    assert!(!selection.add_predicate(4, Predicate::Null));
+    assert_eq!((0..20).filter(|_| selection.add_predicate(0, Predicate::NotNull)).count(), 16);
 }
 
 #[test]
@@ -129,7 +133,7 @@ proptest! {
         damage in prop::collection::vec((prop_oneof![24usize..80, PAGE_SIZE - 340..PAGE_SIZE], any::<u8>()), 1..6),
     ) {
         let (mut page, mut selection) = (some_leaf(), selection(wanted));
-        selection.require(3, Predicate::Contains(b"t".to_vec()));
+        selection.add_predicate(3, Predicate::Contains(b"t".to_vec()));
         damage.into_iter().for_each(|(at, byte)| page[at] = byte);
         if let Some(excerpt) = cut(&selection, &page) {
             prop_assert!(rows(&selection, &excerpt).is_sorted_by_key(|(id, _)| *id));

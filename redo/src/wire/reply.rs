@@ -157,7 +157,7 @@ impl Reply {
             }
             Reply::Page { image } => out.extend_from_slice(image),
             Reply::PageResults(results) => {
-                out = PageResult::head(results);
+                out = PageResult::encode_header(results);
                 PageResult::images(results).for_each(|image| out.extend_from_slice(image));
             }
             Reply::Excerpts(all) => {
@@ -226,7 +226,7 @@ impl Reply {
 impl PageResult {
     /// Encodes the part of the payload before the images: the number of results and a tag byte for each.
     #[must_use]
-    pub fn head(results: &[PageResult]) -> Vec<u8> {
+    pub fn encode_header(results: &[PageResult]) -> Vec<u8> {
         debug_assert!(results.len() <= super::Request::READ_PAGES_MAX);
         let kinds = results.iter().map(|result| match result {
             PageResult::Image(_) => IMAGE,
@@ -318,8 +318,8 @@ fn put_chain(out: &mut Vec<u8>, links: &[RecordLinks], complete: bool) {
     let mut bytes = Vec::with_capacity(links.len() * 5);
     for link in links {
         put_varint(&mut bytes, link.lsn.0);
-        put_varint(&mut bytes, link.lsn.since(link.prev_volume));
-        put_varint(&mut bytes, link.lsn.since(link.prev_pg) << 1 | u64::from(link.is_cpl));
+        put_varint(&mut bytes, link.lsn.bytes_since(link.prev_volume));
+        put_varint(&mut bytes, link.lsn.bytes_since(link.prev_pg) << 1 | u64::from(link.is_cpl));
     }
     put_byte_string(out, &bytes);
 }

@@ -45,12 +45,12 @@ pub struct Append {
 
 impl Append {
     /// The size of the payload before the batch, in bytes.
-    pub const PREFIX: usize = 28;
+    pub const PREFIX_SIZE: usize = 28;
 
     /// Encodes the part of the payload before the batch, for vectored writes: the payload is `[prefix, batch]`.
     #[must_use]
-    pub fn prefix(segment: SegmentId, epochs: Epochs) -> [u8; Self::PREFIX] {
-        let mut out = [0; Self::PREFIX];
+    pub fn encode_prefix(segment: SegmentId, epochs: Epochs) -> [u8; Self::PREFIX_SIZE] {
+        let mut out = [0; Self::PREFIX_SIZE];
         out[0..8].copy_from_slice(&segment.volume.0.to_le_bytes());
         out[8..12].copy_from_slice(&segment.pg.0.to_le_bytes());
         out[12..20].copy_from_slice(&epochs.volume.0.to_le_bytes());
@@ -217,7 +217,7 @@ const TAIL: u8 = 1;
 
 impl Request {
     /// Frame kind of [`Request::Append`], for senders that write the payload in parts.
-    pub const APPEND: u8 = APPEND;
+    pub const KIND_APPEND: u8 = APPEND;
     /// The maximum number of pages per read request. Their images take half a megabyte, an eighth of the largest frame, so
     /// acknowledgements on the same connection are not delayed for long.
     pub const READ_PAGES_MAX: usize = 64;
@@ -260,7 +260,7 @@ impl Request {
                 });
             }
             Request::Append(append) => {
-                out.extend_from_slice(&Append::prefix(append.segment, append.epochs));
+                out.extend_from_slice(&Append::encode_prefix(append.segment, append.epochs));
                 out.extend_from_slice(&append.batch);
             }
             Request::ReadPage { segment, epochs, page, read_point, required_scl } => {
@@ -333,7 +333,7 @@ impl Request {
                 return Ok(Request::Append(Append {
                     segment,
                     epochs,
-                    batch: payload.slice(Append::PREFIX..),
+                    batch: payload.slice(Append::PREFIX_SIZE..),
                 }));
             }
             READ_PAGE => Request::ReadPage {

@@ -8,7 +8,7 @@
 
 use std::collections::BTreeMap;
 
-use sextant_redo::{Lsn, RecordAt, TruncationRange, Truncations, VolumeEpoch};
+use sextant_redo::{Lsn, RecordLocation, TruncationRange, Truncations, VolumeEpoch};
 
 use super::{Coverage, LogAddress};
 
@@ -69,13 +69,13 @@ impl Chain {
     /// Segment complete LSN.
     #[must_use]
     pub fn scl(&self) -> Lsn {
-        self.coverage.complete_to()
+        self.coverage.complete_lsn()
     }
 
     /// Highest LSN received.
     #[must_use]
-    pub fn highest(&self) -> Lsn {
-        self.coverage.highest()
+    pub fn highest_lsn(&self) -> Lsn {
+        self.coverage.highest_lsn()
     }
 
     /// Returns the LSN ranges that this segment has received.
@@ -92,7 +92,7 @@ impl Chain {
 
     /// Adds a batch whose live records are `live` (a non-empty prefix). Returns false, and keeps the existing copy, if that copy
     /// has more live records. Between equal copies the newest wins, which allows log to be relocated.
-    pub fn insert(&mut self, batch: StoredBatch, live: &[RecordAt], vdl: Lsn) -> bool {
+    pub fn insert(&mut self, batch: StoredBatch, live: &[RecordLocation], vdl: Lsn) -> bool {
         self.coverage.insert(batch.prev, batch.last);
         if batch.last <= self.log_start {
             return true;
@@ -113,7 +113,7 @@ impl Chain {
     }
 
     /// Discards the per-record LSNs of batches that end at or below the new VDL.
-    pub fn vdl_moved(&mut self, vdl: Lsn) {
+    pub fn on_vdl_advanced(&mut self, vdl: Lsn) {
         while let Some(entry) = self.fresh.first_entry()
             && entry.get().last().is_none_or(|last| *last <= vdl)
         {
@@ -125,7 +125,7 @@ impl Chain {
     /// is known, since such a batch is live or void as a whole.
     fn live_under<'a>(&'a self, batch: &'a StoredBatch, ranges: &Truncations) -> (usize, &'a [Lsn]) {
         let lsns = self.fresh.get(&batch.first).map_or(std::slice::from_ref(&batch.last), |l| &l[..]);
-        let live = lsns.iter().take_while(|lsn| !ranges.voids(batch.epoch, **lsn)).count();
+        let live = lsns.iter().take_while(|lsn| !ranges.is_record_void(batch.epoch, **lsn)).count();
         (live, lsns)
     }
 
@@ -161,13 +161,13 @@ impl Chain {
                 self.fresh.insert(batch.first, kept);
             }
         }
-        added.iter().for_each(|range| self.uncover(*range));
+        added.iter().for_each(|range| self.remove_coverage(*range));
         cuts
     }
 
     /// Removes the range from the coverage, then adds back what the remaining batches cover. Log that was already
     /// garbage-collected was durable and stays covered.
-    fn uncover(&mut self, range: TruncationRange) {
+    fn remove_coverage(&mut self, range: TruncationRange) {
         let start = range.from.max(self.log_start);
         let mut coverage = Coverage::default();
         for (from, to) in self.coverage.spans() {
@@ -184,7 +184,7 @@ impl Chain {
     }
 
     /// Records that page images now contain every record at or below `point`, so that the log up to there is not needed.
-    pub fn copied(&mut self, point: Lsn) {
+    pub fn mark_copied_up_to(&mut self, point: Lsn) {
         self.coverage.insert(Lsn::ZERO, point);
         self.start_above(self.log_start.max(point));
     }
@@ -209,7 +209,7 @@ impl Chain {
     }
 
     /// Returns the batches of the gap-free chain from `after` up to the SCL, in LSN order.
-    pub fn above(&self, after: Lsn) -> impl Iterator<Item = &StoredBatch> + '_ {
+    pub fn batches_after(&self, after: Lsn) -> impl Iterator<Item = &StoredBatch> + '_ {
         let scl = self.scl();
         let start = self.batches.range(..=after).next_back().map_or(Lsn::ZERO, |(first, _)| *first);
         let mut reached = after;
@@ -234,14 +234,14 @@ impl Chain {
     }
 
     /// Forgets the batches below `floor`, where the log is about to be freed. Returns the new log start LSN.
-    pub fn forget_below(&mut self, floor: LogAddress) -> Lsn {
-        self.start_above(self.log_start.max(self.highest_below(floor)));
+    pub fn discard_below(&mut self, floor: LogAddress) -> Lsn {
+        self.start_above(self.log_start.max(self.highest_lsn_below(floor)));
         self.floor = self.floor.max(floor);
         self.log_start
     }
 
     /// Forgets the batches at or below `point`, wherever they are in the hot log.
-    pub fn give_up(&mut self, point: Lsn) {
+    pub fn discard_up_to_lsn(&mut self, point: Lsn) {
         if point > self.log_start {
             self.start_above(point);
         }
@@ -263,7 +263,7 @@ impl Chain {
 
     /// The highest LSN among batches whose bytes start below `floor`.
     #[must_use]
-    pub fn highest_below(&self, floor: LogAddress) -> Lsn {
+    pub fn highest_lsn_below(&self, floor: LogAddress) -> Lsn {
         if floor <= self.floor {
             return Lsn::ZERO;
         }
@@ -272,13 +272,13 @@ impl Chain {
     }
 
     /// All batches that the log holds, in order, with the LSNs of the live records of those that end above the known VDL.
-    pub fn stored(&self) -> impl Iterator<Item = (&StoredBatch, &[Lsn])> + '_ {
+    pub fn checkpoint_batches(&self) -> impl Iterator<Item = (&StoredBatch, &[Lsn])> + '_ {
         let fresh = |batch: &StoredBatch| self.fresh.get(&batch.first).map_or(&[][..], |lsns| &lsns[..]);
         self.batches.values().map(move |batch| (batch, fresh(batch)))
     }
 
-    /// Restores a batch that [`Chain::stored`] returned. The coverage must already include it.
-    pub fn put_back(&mut self, batch: StoredBatch, fresh: Vec<Lsn>) {
+    /// Restores a batch that [`Chain::checkpoint_batches`] returned. The coverage must already include it.
+    pub fn restore_batch(&mut self, batch: StoredBatch, fresh: Vec<Lsn>) {
         if batch.last <= self.log_start {
             return;
         }

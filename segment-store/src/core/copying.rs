@@ -19,7 +19,7 @@ use super::{MapBlock, PagePlan, SegmentSlot};
 
 /// The state of a page copy from peers that is in progress.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Copying {
+pub struct PageCopyState {
     /// The copy point: the incoming images contain all records at or below this LSN.
     pub point: Lsn,
     /// The next page to copy. All earlier pages have been copied.

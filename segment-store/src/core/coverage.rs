@@ -52,19 +52,19 @@ impl Coverage {
 
     /// The end of the range that starts at the beginning of the log: the segment complete LSN.
     #[must_use]
-    pub fn complete_to(&self) -> Lsn {
+    pub fn complete_lsn(&self) -> Lsn {
         self.spans.get(&Lsn::ZERO).copied().unwrap_or(Lsn::ZERO)
     }
 
     /// Returns the LSN up to which the log after `from` has no hole, or `from` itself if no range contains it.
     #[must_use]
-    pub fn reaches(&self, from: Lsn) -> Lsn {
+    pub fn contiguous_end(&self, from: Lsn) -> Lsn {
         self.spans.range(..=from).next_back().map_or(from, |(_, end)| from.max(*end))
     }
 
     /// The end of the last range.
     #[must_use]
-    pub fn highest(&self) -> Lsn {
+    pub fn highest_lsn(&self) -> Lsn {
         self.spans.last_key_value().map_or(Lsn::ZERO, |(_, to)| *to)
     }
 
@@ -75,7 +75,7 @@ impl Coverage {
 
     /// How many holes lie below the highest LSN.
     #[must_use]
-    pub fn holes(&self) -> usize {
+    pub fn hole_count(&self) -> usize {
         let first_is_missing = self.spans.first_key_value().is_some_and(|(from, _)| *from > Lsn::ZERO);
         self.spans.len().saturating_sub(1) + usize::from(first_is_missing)
     }
@@ -102,9 +102,9 @@ mod tests {
         let mut known = Coverage::default();
         known.insert(Lsn(0), Lsn(10));
         known.insert(Lsn(20), Lsn(30));
-        assert_eq!((known.complete_to(), known.highest(), known.holes()), (Lsn(10), Lsn(30), 1));
+        assert_eq!((known.complete_lsn(), known.highest_lsn(), known.hole_count()), (Lsn(10), Lsn(30), 1));
         known.insert(Lsn(10), Lsn(20));
-        assert_eq!((known.complete_to(), known.holes()), (Lsn(30), 0));
+        assert_eq!((known.complete_lsn(), known.hole_count()), (Lsn(30), 0));
         assert!(known.contains(Lsn(5), Lsn(25)) && !known.contains(Lsn(5), Lsn(31)));
     }
 
@@ -121,7 +121,7 @@ mod tests {
                 prop_assert_eq!(known.contains(Lsn(n - 1), Lsn(n)), model[n as usize]);
             }
             let complete = (1..64).take_while(|n| model[*n]).count() as u64;
-            prop_assert_eq!(known.complete_to(), Lsn(complete));
+            prop_assert_eq!(known.complete_lsn(), Lsn(complete));
         }
     }
 }

@@ -92,7 +92,7 @@ const TAIL_CREATED: u32 = 7;
 
 impl Entry {
     /// The size of an entry's header in bytes.
-    pub const HEADER: usize = 8;
+    pub const HEADER_SIZE: usize = 8;
 
     /// Returns the batch header, if this entry is a batch.
     #[must_use]
@@ -119,7 +119,7 @@ impl Entry {
     /// Bytes in the log, header included.
     #[must_use]
     pub fn encoded_len(&self) -> usize {
-        Entry::HEADER
+        Entry::HEADER_SIZE
             + match self {
                 Entry::Batch(batch) => batch.bytes().len(),
                 Entry::Created(..) | Entry::Epochs(..) => 12 + 16,
@@ -141,7 +141,7 @@ impl Entry {
             Entry::Dropped(_) => DROPPED,
         };
         put(&kind.to_le_bytes());
-        put(&((self.encoded_len() - Entry::HEADER) as u32).to_le_bytes());
+        put(&((self.encoded_len() - Entry::HEADER_SIZE) as u32).to_le_bytes());
         match self {
             Entry::Batch(batch) => put(batch.bytes()),
             Entry::Created(segment, epochs, _) | Entry::Epochs(segment, epochs) => {
@@ -176,9 +176,9 @@ impl Entry {
         let kind = r.u32()?;
         let len = r.u32()? as usize;
         let body = r.bytes(len)?;
-        let end = at + Entry::HEADER + len;
+        let end = at + Entry::HEADER_SIZE + len;
         if kind == BATCH {
-            let batch = Batch::decode(&group.slice(at + Entry::HEADER..end))?;
+            let batch = Batch::decode(&group.slice(at + Entry::HEADER_SIZE..end))?;
             return match batch.bytes().len() == len {
                 true => Ok((Entry::Batch(batch), end)),
                 false => Err(DecodeError::OutOfRange { what: "batch entry length" }.into()),

@@ -4,7 +4,7 @@
 //! Invariants:
 //! - The address is before the end of the log when the list is started, so the part that it describes does not grow meanwhile.
 //! - The checkpoint that refers to the list is written after the list's last step, with no truncation in between
-//!   ([`Store::cuts`]). Every live record in the list is then either pending or in a page image of that same checkpoint.
+//!   ([`Store::truncation_generation`]). Every live record in the list is then either pending or in a page image of that same checkpoint.
 //! - Entries that point into freed log are skipped when the list is read.
 //!
 //! ```text
@@ -31,11 +31,11 @@ const PAGE: u8 = 2;
 /// The error for a malformed list of pending records.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 #[error("malformed list of pending records: {0}")]
-pub struct ImageError(#[from] DecodeError);
+pub struct PendingListError(#[from] DecodeError);
 
 /// Incrementally serializes a checkpoint's list of batches and pending records.
 #[derive(Debug)]
-pub struct ImageWriter {
+pub struct PendingListWriter {
     /// Log at or after this address is not listed.
     end: LogAddress,
     out: Vec<u8>,
@@ -46,11 +46,18 @@ pub struct ImageWriter {
     complete: bool,
 }
 
-impl ImageWriter {
+impl PendingListWriter {
     /// Starts a list of the batches and pending records of `store` that are before `end` in the log.
     #[must_use]
-    pub fn new(store: &Store, end: LogAddress) -> ImageWriter {
-        ImageWriter { end, out: Vec::new(), cuts: store.cuts(), at: None, page_before: 0, complete: false }
+    pub fn new(store: &Store, end: LogAddress) -> PendingListWriter {
+        PendingListWriter {
+            end,
+            out: Vec::new(),
+            cuts: store.truncation_generation(),
+            at: None,
+            page_before: 0,
+            complete: false,
+        }
     }
 
     /// Processes about `records` more records. Returns true when the list is complete.
@@ -98,7 +105,7 @@ impl ImageWriter {
     /// Returns the complete list, or `None` if log was truncated since it was started, in which case it must be rebuilt.
     #[must_use]
     pub fn finish(self, store: &Store) -> Option<Vec<u8>> {
-        (self.complete && self.cuts == store.cuts()).then_some(self.out)
+        (self.complete && self.cuts == store.truncation_generation()).then_some(self.out)
     }
 }
 
@@ -107,7 +114,7 @@ fn put_segment(out: &mut Vec<u8>, id: SegmentId, segment: &Segment, end: LogAddr
     out.push(SEGMENT);
     put_varints(out, [id.volume.0, u64::from(id.pg.0), count as u64]);
     let mut before = Lsn::ZERO;
-    for (batch, fresh) in segment.chain().stored().filter(|(batch, _)| batch.at < end) {
+    for (batch, fresh) in segment.chain().checkpoint_batches().filter(|(batch, _)| batch.at < end) {
         let numbers = [
             batch.first.0 - before.0,
             batch.first.0 - batch.prev.0,
@@ -148,7 +155,7 @@ fn put_page<'a>(
 /// Loads a checkpoint's list of batches and pending records into a store that already has the checkpoint's segments. It never
 /// panics on malformed input.
 #[derive(Debug)]
-pub struct ImageReader<'a> {
+pub struct PendingListReader<'a> {
     reader: Reader<'a>,
     /// The log below this address has been freed.
     floor: LogAddress,
@@ -159,18 +166,18 @@ fn add(before: u64, distance: u64) -> Result<u64, DecodeError> {
     before.checked_add(distance).ok_or(DecodeError::OutOfRange { what: "distance in a list" })
 }
 
-impl<'a> ImageReader<'a> {
+impl<'a> PendingListReader<'a> {
     /// Creates a reader for a serialized list. The log below `floor` has been freed since the list was written.
     #[must_use]
-    pub fn new(bytes: &'a [u8], floor: LogAddress) -> ImageReader<'a> {
-        ImageReader { reader: Reader::new(bytes), floor }
+    pub fn new(bytes: &'a [u8], floor: LogAddress) -> PendingListReader<'a> {
+        PendingListReader { reader: Reader::new(bytes), floor }
     }
 
     /// Loads the listed batches and pending records into `store`.
-    pub fn read(mut self, store: &mut Store) -> Result<(), ImageError> {
+    pub fn read(mut self, store: &mut Store) -> Result<(), PendingListError> {
         let (mut segment, mut page_before) = (None, 0);
         loop {
-            match self.reader.u8().map_err(ImageError)? {
+            match self.reader.u8().map_err(PendingListError)? {
                 END => return Ok(()),
                 SEGMENT => {
                     segment = Some(self.segment(store)?);
@@ -180,7 +187,7 @@ impl<'a> ImageReader<'a> {
                     page_before = add(page_before, self.reader.varint()?)?;
                     let chain = self.chain()?;
                     if let Some(slot) = segment.and_then(|id| store.segment_mut(id)) {
-                        slot.pages.put_back(PageId(page_before), chain);
+                        slot.pages.restore_pending(PageId(page_before), chain);
                     }
                 }
                 tag => return Err(DecodeError::UnknownTag { what: "list section", tag: tag.into() }.into()),
@@ -214,7 +221,7 @@ impl<'a> ImageReader<'a> {
             before = first;
             let batch = StoredBatch { prev: Lsn(prev), first: Lsn(first), last: Lsn(last), epoch, at, len };
             if let Some(slot) = store.segment_mut(id).filter(|_| at >= self.floor) {
-                slot.segment.put_back(batch, fresh);
+                slot.segment.restore_batch(batch, fresh);
             }
         }
         Ok(id)

@@ -10,7 +10,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use sextant_redo::{Lsn, PageId};
 
 use super::chains::Chains;
-use super::map::{BLOCK_PAGES, BlockBytes, MapBlock, MapLookup, PageMap};
+use super::map::{BlockBytes, MapBlock, MapLookup, PAGES_PER_BLOCK, PageMap};
 use super::{BatchTruncation, LogAddress};
 
 /// A position in the page store file, in units of one page.
@@ -45,7 +45,7 @@ pub struct PendingRecord {
 impl PendingRecord {
     /// Returns the log address of the record.
     #[must_use]
-    pub fn at(&self) -> LogAddress {
+    pub fn address(&self) -> LogAddress {
         self.batch.advance(self.offset)
     }
 }
@@ -81,7 +81,7 @@ pub fn records_up_to(chain: &[PendingRecord], lsn: Lsn) -> &[PendingRecord] {
 }
 
 /// Decrements the count of pending records in `file`.
-fn forget(per_file: &mut BTreeMap<u32, usize>, file: u32) {
+fn decrement_file_count(per_file: &mut BTreeMap<u32, usize>, file: u32) {
     if let Some(count) = per_file.get_mut(&file) {
         *count -= 1;
         if *count == 0 {
@@ -95,7 +95,7 @@ fn forget(per_file: &mut BTreeMap<u32, usize>, file: u32) {
 pub struct PageIndex {
     pending: Chains,
     map: PageMap,
-    pending_records: usize,
+    pending_record_count: usize,
     /// How many pending records lie in each log file.
     per_file: BTreeMap<u32, usize>,
 }
@@ -130,7 +130,7 @@ impl PageIndex {
             grew(page, pending);
         }
         if all > 0 {
-            self.pending_records += all;
+            self.pending_record_count += all;
             *self.per_file.entry(file).or_default() += all;
         }
     }
@@ -150,25 +150,25 @@ impl PageIndex {
         let before = chain.put(record, counts);
         let pending = chain.len();
         if let Some(before) = before.filter(|_| counts) {
-            forget(&mut self.per_file, before.batch.file());
+            decrement_file_count(&mut self.per_file, before.batch.file());
             *self.per_file.entry(record.batch.file()).or_default() += 1;
         }
         (before.is_none(), pending)
     }
 
     /// Restores a page's pending records from a checkpoint's list.
-    pub fn put_back(&mut self, page: PageId, chain: Vec<PendingRecord>) {
+    pub fn restore_pending(&mut self, page: PageId, chain: Vec<PendingRecord>) {
         if chain.is_empty() {
             return;
         }
-        self.pending_records += chain.len();
+        self.pending_record_count += chain.len();
         for record in &chain {
             *self.per_file.entry(record.batch.file()).or_default() += 1;
         }
         if let Some(before) = self.pending.insert(page, chain.into()) {
             // A list should name each page once. If it does not, avoid counting the replaced records.
-            self.pending_records -= before.len();
-            before.iter().for_each(|record| forget(&mut self.per_file, record.batch.file()));
+            self.pending_record_count -= before.len();
+            before.iter().for_each(|record| decrement_file_count(&mut self.per_file, record.batch.file()));
         }
     }
 
@@ -176,34 +176,34 @@ impl PageIndex {
     /// `keep` is set.
     pub fn restore_block(&mut self, block: MapBlock, bytes: BlockBytes, keep: bool) {
         if self.map.load(block, bytes) {
-            self.drop_done(block.number);
+            self.drop_materialized(block.number);
             if !keep {
-                self.map.unload(block.number);
+                self.map.evict(block.number);
             }
         }
     }
 
     /// Rebuilds the unreadable map block `lost` from a peer's images of its pages. Each image must contain every record that the
     /// lost image had. Returns false if the block has been loaded or replaced meanwhile.
-    pub fn rebuild(&mut self, lost: MapBlock, images: &[(PageId, PageBase)]) -> bool {
+    pub fn rebuild_block(&mut self, lost: MapBlock, images: &[(PageId, PageBase)]) -> bool {
         let rebuilt = self.map.rebuild(lost, images);
         if rebuilt {
-            self.drop_done(lost.number);
+            self.drop_materialized(lost.number);
         }
         rebuilt
     }
 
-    fn count_anew(&mut self) {
+    fn recount(&mut self) {
         self.per_file.clear();
-        self.pending_records = 0;
+        self.pending_record_count = 0;
         for record in self.pending.iter().flat_map(|(_, chain)| &**chain) {
-            self.pending_records += 1;
+            self.pending_record_count += 1;
             *self.per_file.entry(record.batch.file()).or_default() += 1;
         }
     }
 
     /// Drops the records that truncation cut off.
-    pub fn cut(&mut self, cuts: &[BatchTruncation]) {
+    pub fn truncate(&mut self, cuts: &[BatchTruncation]) {
         if cuts.is_empty() {
             return;
         }
@@ -211,19 +211,19 @@ impl PageIndex {
         self.pending.edit(|chain| {
             chain.retain(|record| keep.get(&record.batch).is_none_or(|keep| record.lsn <= *keep));
         });
-        self.count_anew();
+        self.recount();
     }
 
     /// The pending records of `page` at or below `lsn`.
     #[must_use]
-    pub fn ready(&self, page: PageId, lsn: Lsn) -> &[PendingRecord] {
+    pub fn pending_up_to(&self, page: PageId, lsn: Lsn) -> &[PendingRecord] {
         self.pending.get(page).map_or(&[], |chain| records_up_to(chain, lsn))
     }
 
     /// Returns the plan for building `page` as of `read_point`.
     #[must_use]
     pub fn plan(&self, page: PageId, read_point: Lsn) -> PagePlan {
-        let wanted = self.ready(page, read_point);
+        let wanted = self.pending_up_to(page, read_point);
         let (base, block) = match self.map.get(page) {
             MapLookup::Known(base) => (base, None),
             MapLookup::InBlock(block) => (None, Some(block)),
@@ -232,18 +232,18 @@ impl PageIndex {
     }
 
     /// Caches a page map block that was read from disk. Returns false if it was already cached or is outdated.
-    pub fn load(&mut self, block: MapBlock, bytes: BlockBytes) -> bool {
+    pub fn load_block(&mut self, block: MapBlock, bytes: BlockBytes) -> bool {
         let loaded = self.map.load(block, bytes);
         if loaded {
-            self.drop_done(block.number);
+            self.drop_materialized(block.number);
         }
         loaded
     }
 
     /// Drops the pending records that are already contained in the images of map block `number`.
-    fn drop_done(&mut self, number: u64) {
-        let first = PageId(number.saturating_mul(BLOCK_PAGES));
-        let last = PageId(first.0.saturating_add(BLOCK_PAGES - 1));
+    fn drop_materialized(&mut self, number: u64) {
+        let first = PageId(number.saturating_mul(PAGES_PER_BLOCK));
+        let last = PageId(first.0.saturating_add(PAGES_PER_BLOCK - 1));
         if self.pending.from(first).next().is_none_or(|(page, _)| page > last) {
             return;
         }
@@ -260,9 +260,9 @@ impl PageIndex {
         };
         let done = chain.partition_point(|record| record.lsn <= lsn);
         for record in chain.take_first(done) {
-            forget(&mut self.per_file, record.batch.file());
+            decrement_file_count(&mut self.per_file, record.batch.file());
         }
-        self.pending_records -= done;
+        self.pending_record_count -= done;
         if chain.is_empty() {
             self.pending.remove(page);
         }
@@ -271,40 +271,41 @@ impl PageIndex {
     /// Returns up to `limit` existing pages starting at `from`, in order and all from one map block, and the page to continue at,
     /// if any. Returns that block as the error if it must be loaded first.
     pub fn pages_from(&self, from: PageId, limit: usize) -> Result<(Vec<PageId>, Option<PageId>), MapBlock> {
-        let mapped = self.map.numbers_from(from.0 / BLOCK_PAGES).next();
-        let pending = self.pending.from(from).next().map(|(page, _)| page.0 / BLOCK_PAGES);
+        let mapped = self.map.block_numbers_from(from.0 / PAGES_PER_BLOCK).next();
+        let pending = self.pending.from(from).next().map(|(page, _)| page.0 / PAGES_PER_BLOCK);
         let Some(number) = mapped.into_iter().chain(pending).min() else {
             return Ok((Vec::new(), None));
         };
-        if let MapLookup::InBlock(block) = self.map.get(PageId(number * BLOCK_PAGES)) {
+        if let MapLookup::InBlock(block) = self.map.get(PageId(number * PAGES_PER_BLOCK)) {
             return Err(block);
         }
         let images = self.map.images(number).map(|(page, _)| page).filter(|page| *page >= from);
         let pending = self.pending.from(from).map(|(page, _)| page);
-        let pending = pending.take_while(|page| page.0 / BLOCK_PAGES == number);
+        let pending = pending.take_while(|page| page.0 / PAGES_PER_BLOCK == number);
         let both: BTreeSet<PageId> = images.chain(pending).collect();
         let mut pages: Vec<PageId> = both.into_iter().take(limit.saturating_add(1)).collect();
         if pages.len() > limit {
             let next = pages.pop();
             return Ok((pages, next));
         }
-        let behind = (number + 1).checked_mul(BLOCK_PAGES).map(PageId);
+        let behind = (number + 1).checked_mul(PAGES_PER_BLOCK).map(PageId);
         let more = |behind: &PageId| {
-            self.map.numbers_from(number + 1).next().is_some() || self.pending.from(*behind).next().is_some()
+            self.map.block_numbers_from(number + 1).next().is_some()
+                || self.pending.from(*behind).next().is_some()
         };
         Ok((pages, behind.filter(more)))
     }
 
     /// Returns the batch address of the first pending record of `page`, and the number of its pending records.
     #[must_use]
-    pub fn chain(&self, page: PageId) -> Option<(LogAddress, usize)> {
+    pub fn pending_summary(&self, page: PageId) -> Option<(LogAddress, usize)> {
         let chain = self.pending.get(page)?;
         chain.first().map(|record| (record.batch, chain.len()))
     }
 
     /// Records that the page store now has an image of `page` with all records up to `base.lsn`, and returns the replaced image.
     /// If a page map block must be loaded first, changes nothing and returns that block as the error.
-    pub fn materialized(&mut self, page: PageId, base: PageBase) -> Result<Option<PageBase>, MapBlock> {
+    pub fn mark_materialized(&mut self, page: PageId, base: PageBase) -> Result<Option<PageBase>, MapBlock> {
         let before = self.map.set(page, base)?;
         self.drop_up_to(page, base.lsn);
         Ok(before)
@@ -325,15 +326,15 @@ impl PageIndex {
 
     /// Returns the pages that have pending records in the batch at `at`, each with the LSN of its last such record.
     #[must_use]
-    pub fn waiting_for(&self, at: LogAddress) -> Vec<(PageId, Lsn)> {
+    pub fn pages_pending_in_batch(&self, at: LogAddress) -> Vec<(PageId, Lsn)> {
         let last = |chain: &[PendingRecord]| chain.iter().rev().find(|r| r.batch == at).map(|r| r.lsn);
         self.pending.iter().filter_map(|(page, chain)| Some((page, last(chain)?))).collect()
     }
 
     /// How many records are pending.
     #[must_use]
-    pub fn pending_records(&self) -> usize {
-        self.pending_records
+    pub fn pending_record_count(&self) -> usize {
+        self.pending_record_count
     }
 
     /// Returns the pages at or after `from` that have pending records, in page order.
@@ -363,7 +364,10 @@ impl PageIndex {
         }
         self.map.check_invariants();
         let mut counted = PageIndex { pending: self.pending.clone(), ..PageIndex::default() };
-        counted.count_anew();
-        assert_eq!((self.pending_records, &self.per_file), (counted.pending_records, &counted.per_file));
+        counted.recount();
+        assert_eq!(
+            (self.pending_record_count, &self.per_file),
+            (counted.pending_record_count, &counted.per_file)
+        );
     }
 }

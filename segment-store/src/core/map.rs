@@ -29,14 +29,14 @@ const CHECKED_FROM: usize = 8;
 const HEADER: usize = 32;
 const ENTRY: usize = 12;
 /// The number of pages that one map block covers.
-pub const BLOCK_PAGES: u64 = 680;
+pub const PAGES_PER_BLOCK: u64 = 680;
 
-const _: () = assert!(HEADER + ENTRY * BLOCK_PAGES as usize == PAGE_SIZE);
+const _: () = assert!(HEADER + ENTRY * PAGES_PER_BLOCK as usize == PAGE_SIZE);
 
 /// The location and checksum of a page map block on disk.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct MapBlock {
-    /// The block number: a page number divided by [`BLOCK_PAGES`].
+    /// The block number: a page number divided by [`PAGES_PER_BLOCK`].
     pub number: u64,
     /// The page store slot that holds the block.
     pub slot: Slot,
@@ -51,7 +51,7 @@ pub struct MapBlock {
     wanted.number,
     wanted.crc
 )]
-pub struct WrongBlock {
+pub struct BlockMismatchError {
     wanted: MapBlock,
     computed: u32,
 }
@@ -69,8 +69,8 @@ impl BlockBytes {
     }
 
     /// Verifies that `bytes` are the block `wanted`.
-    pub fn check(bytes: &[u8], wanted: MapBlock) -> Result<BlockBytes, WrongBlock> {
-        let wrong = |computed| WrongBlock { wanted, computed };
+    pub fn from_bytes_checked(bytes: &[u8], wanted: MapBlock) -> Result<BlockBytes, BlockMismatchError> {
+        let wrong = |computed| BlockMismatchError { wanted, computed };
         let bytes: &[u8; PAGE_SIZE] = bytes.try_into().map_err(|_| wrong(0))?;
         let computed = crc32c::crc32c(&bytes[CHECKED_FROM..]);
         let is_it = bytes[..4] == MAGIC && bytes[8..16] == wanted.number.to_le_bytes();
@@ -89,7 +89,7 @@ impl BlockBytes {
     /// Returns the newest image of `page`, which must belong to this block.
     #[must_use]
     pub fn get(&self, page: PageId) -> Option<PageBase> {
-        self.entry((page.0 % BLOCK_PAGES) as usize)
+        self.entry((page.0 % PAGES_PER_BLOCK) as usize)
     }
 
     fn entry(&self, at: usize) -> Option<PageBase> {
@@ -101,15 +101,15 @@ impl BlockBytes {
     }
 
     fn set(&mut self, page: PageId, base: PageBase) {
-        let entry = &mut self.0[HEADER + (page.0 % BLOCK_PAGES) as usize * ENTRY..][..ENTRY];
+        let entry = &mut self.0[HEADER + (page.0 % PAGES_PER_BLOCK) as usize * ENTRY..][..ENTRY];
         entry[..8].copy_from_slice(&base.lsn.0.to_le_bytes());
         entry[8..].copy_from_slice(&base.slot.0.to_le_bytes());
     }
 
     /// All images of the block numbered `number`, in page order.
     pub fn images(&self, number: u64) -> impl Iterator<Item = (PageId, PageBase)> + '_ {
-        let page = move |at: usize| PageId(number.saturating_mul(BLOCK_PAGES).saturating_add(at as u64));
-        (0..BLOCK_PAGES as usize).filter_map(move |at| Some((page(at), self.entry(at)?)))
+        let page = move |at: usize| PageId(number.saturating_mul(PAGES_PER_BLOCK).saturating_add(at as u64));
+        (0..PAGES_PER_BLOCK as usize).filter_map(move |at| Some((page(at), self.entry(at)?)))
     }
 
     /// Returns the block's on-disk representation.
@@ -129,7 +129,7 @@ pub enum MapLookup {
 }
 
 #[derive(Debug, Clone)]
-struct Cached {
+struct CachedBlock {
     bytes: BlockBytes,
     /// A modification counter, to detect changes made while the block was being written.
     changes: u64,
@@ -139,7 +139,7 @@ struct Cached {
 
 /// A copy of a dirty map block that is being written to disk.
 #[derive(Debug)]
-pub struct BlockOut {
+pub struct BlockWrite {
     /// The block number.
     pub number: u64,
     /// The block's contents, with the checksum set.
@@ -152,14 +152,14 @@ pub struct BlockOut {
 #[derive(Debug, Clone, Default)]
 pub struct PageMap {
     places: BTreeMap<u64, MapBlock>,
-    cached: BTreeMap<u64, Cached>,
+    cached: BTreeMap<u64, CachedBlock>,
     dirty: BTreeSet<u64>,
     /// The clock hand: the block number at which the next eviction search starts.
     hand: u64,
 }
 
 fn block_of(page: PageId) -> u64 {
-    page.0 / BLOCK_PAGES
+    page.0 / PAGES_PER_BLOCK
 }
 
 impl PageMap {
@@ -193,7 +193,7 @@ impl PageMap {
                 return Err(*place);
             }
             let bytes = BlockBytes::new(number);
-            self.cached.insert(number, Cached { bytes, changes: 0, used: Cell::new(true) });
+            self.cached.insert(number, CachedBlock { bytes, changes: 0, used: Cell::new(true) });
         }
         let Some(cached) = self.cached.get_mut(&number) else {
             return Ok(None);
@@ -211,12 +211,12 @@ impl PageMap {
         if self.places.get(&block.number) != Some(&block) || self.cached.contains_key(&block.number) {
             return false;
         }
-        self.cached.insert(block.number, Cached { bytes, changes: 0, used: Cell::new(true) });
+        self.cached.insert(block.number, CachedBlock { bytes, changes: 0, used: Cell::new(true) });
         true
     }
 
     /// Evicts a block, unless it is dirty.
-    pub fn unload(&mut self, number: u64) {
+    pub fn evict(&mut self, number: u64) {
         if !self.dirty.contains(&number) {
             self.cached.remove(&number);
         }
@@ -229,13 +229,13 @@ impl PageMap {
     }
 
     /// Returns copies of up to `limit` dirty blocks, ready to be written.
-    pub fn changed(&mut self, limit: usize) -> Vec<BlockOut> {
+    pub fn copy_dirty_blocks(&mut self, limit: usize) -> Vec<BlockWrite> {
         let mut out = Vec::new();
         for number in self.dirty.iter().take(limit) {
             if let Some(cached) = self.cached.get_mut(number) {
                 let crc = cached.bytes.seal();
                 let bytes = cached.bytes.clone();
-                out.push(BlockOut { number: *number, bytes, crc, changes: cached.changes });
+                out.push(BlockWrite { number: *number, bytes, crc, changes: cached.changes });
             }
         }
         out
@@ -243,7 +243,7 @@ impl PageMap {
 
     /// Records that a dirty block was written to `slot`. Returns the slot to free: that of the previous version, or `slot` itself
     /// if the block was modified again during the write.
-    pub fn written(&mut self, out: &BlockOut, slot: Slot) -> Option<Slot> {
+    pub fn mark_written(&mut self, out: &BlockWrite, slot: Slot) -> Option<Slot> {
         let unchanged = self.cached.get(&out.number).is_some_and(|cached| cached.changes == out.changes);
         if !unchanged {
             return Some(slot);
@@ -254,7 +254,7 @@ impl PageMap {
     }
 
     /// Evicts one clean block that was not used recently. Returns false if all cached blocks are dirty.
-    pub fn give_up_one(&mut self) -> bool {
+    pub fn evict_one(&mut self) -> bool {
         // The first pass clears the reference bits, so the second finds any clean block.
         for _ in 0..2 {
             let ahead = self.cached.range(self.hand..).chain(self.cached.range(..self.hand));
@@ -280,7 +280,7 @@ impl PageMap {
     }
 
     /// The numbers of all blocks from `number` on, on the device or only in memory.
-    pub fn numbers_from(&self, number: u64) -> impl Iterator<Item = u64> + '_ {
+    pub fn block_numbers_from(&self, number: u64) -> impl Iterator<Item = u64> + '_ {
         let mut on_device = self.places.range(number..).map(|(number, _)| *number).peekable();
         let mut in_memory = self.cached.range(number..).map(|(number, _)| *number).peekable();
         std::iter::from_fn(move || {
@@ -296,7 +296,7 @@ impl PageMap {
 
     /// Returns the on-disk location of a block, if it was ever written.
     #[must_use]
-    pub fn place(&self, number: u64) -> Option<MapBlock> {
+    pub fn block_location(&self, number: u64) -> Option<MapBlock> {
         self.places.get(&number).copied()
     }
 
@@ -314,19 +314,19 @@ impl PageMap {
         }
         let mut bytes = BlockBytes::new(lost.number);
         images.iter().for_each(|(page, base)| bytes.set(*page, *base));
-        self.cached.insert(lost.number, Cached { bytes, changes: 1, used: Cell::new(true) });
+        self.cached.insert(lost.number, CachedBlock { bytes, changes: 1, used: Cell::new(true) });
         self.dirty.insert(lost.number);
         true
     }
 
     /// Invalidates the expected checksum of an unreadable block, so that later reads of it keep failing. The slots that it refers
     /// to may be reused, so its contents must never be trusted again.
-    pub fn disbelieve(&mut self, lost: MapBlock, error: &WrongBlock) {
+    pub fn invalidate_checksum(&mut self, lost: MapBlock, error: &BlockMismatchError) {
         self.places.insert(lost.number, MapBlock { crc: !error.computed, ..lost });
     }
 
     /// Marks a block dirty because its on-disk copy is corrupt. Returns false if the block is not cached, and is therefore lost.
-    pub fn write_again(&mut self, number: u64) -> bool {
+    pub fn mark_for_rewrite(&mut self, number: u64) -> bool {
         let loaded = self.is_loaded(number);
         if loaded {
             self.dirty.insert(number);
@@ -336,13 +336,13 @@ impl PageMap {
 
     /// Returns the number of cached blocks.
     #[must_use]
-    pub fn cached_blocks(&self) -> usize {
+    pub fn cached_block_count(&self) -> usize {
         self.cached.len()
     }
 
     /// Returns the number of dirty blocks.
     #[must_use]
-    pub fn dirty_blocks(&self) -> usize {
+    pub fn dirty_block_count(&self) -> usize {
         self.dirty.len()
     }
 
@@ -376,33 +376,36 @@ mod tests {
     fn a_block_is_only_taken_for_the_one_that_is_meant() {
         let mut map = PageMap::default();
         assert_eq!(map.set(PageId(681), base(5, 9)), Ok(None));
-        let out = map.changed(9).remove(0);
-        assert_eq!(map.written(&out, Slot(3)), None);
+        let out = map.copy_dirty_blocks(9).remove(0);
+        assert_eq!(map.mark_written(&out, Slot(3)), None);
         let place = map.blocks().next().expect("written");
         let good = out.bytes.bytes().to_vec();
-        assert_eq!(BlockBytes::check(&good, place).expect("it is").get(PageId(681)), Some(base(5, 9)));
+        assert_eq!(
+            BlockBytes::from_bytes_checked(&good, place).expect("it is").get(PageId(681)),
+            Some(base(5, 9))
+        );
         for at in 0..PAGE_SIZE {
             let mut bad = good.clone();
             bad[at] ^= 0x10;
-            let checked = BlockBytes::check(&bad, place);
+            let checked = BlockBytes::from_bytes_checked(&bad, place);
             assert!(checked.is_err() || (4..8).contains(&at), "byte {at}");
         }
-        assert!(BlockBytes::check(&good, MapBlock { number: 2, ..place }).is_err());
-        assert!(BlockBytes::check(&good[..4096], place).is_err());
+        assert!(BlockBytes::from_bytes_checked(&good, MapBlock { number: 2, ..place }).is_err());
+        assert!(BlockBytes::from_bytes_checked(&good[..4096], place).is_err());
     }
 
     #[test]
     fn a_change_during_a_write_keeps_the_block_dirty() {
         let mut map = PageMap::default();
         map.set(PageId(1), base(1, 1)).expect("new");
-        let out = map.changed(1).remove(0);
+        let out = map.copy_dirty_blocks(1).remove(0);
         map.set(PageId(2), base(2, 2)).expect("in memory");
-        assert_eq!(map.written(&out, Slot(7)), Some(Slot(7)), "the new slot is of no use");
-        assert_eq!(map.dirty_blocks(), 1);
-        assert!(!map.give_up_one(), "dirty blocks stay");
-        let out = map.changed(1).remove(0);
-        assert_eq!(map.written(&out, Slot(8)), None);
-        assert!(map.give_up_one() && !map.give_up_one());
+        assert_eq!(map.mark_written(&out, Slot(7)), Some(Slot(7)), "the new slot is of no use");
+        assert_eq!(map.dirty_block_count(), 1);
+        assert!(!map.evict_one(), "dirty blocks stay");
+        let out = map.copy_dirty_blocks(1).remove(0);
+        assert_eq!(map.mark_written(&out, Slot(8)), None);
+        assert!(map.evict_one() && !map.evict_one());
         let MapLookup::InBlock(place) = map.get(PageId(1)) else { panic!("given up") };
         assert_eq!(map.set(PageId(1), base(3, 3)), Err(place));
         assert!(map.load(place, out.bytes.clone()) && !map.load(place, out.bytes));
@@ -421,26 +424,26 @@ mod tests {
             for (page, lsn, what) in steps {
                 let page = PageId(page);
                 if let MapLookup::InBlock(block) = map.get(page) {
-                    map.load(block, BlockBytes::check(device[&block.slot].bytes(), block).expect("whole"));
+                    map.load(block, BlockBytes::from_bytes_checked(device[&block.slot].bytes(), block).expect("whole"));
                 }
                 prop_assert_eq!(map.get(page), MapLookup::Known(model.get(&page).copied()));
                 match what {
-                    0 => for out in map.changed(2) {
+                    0 => for out in map.copy_dirty_blocks(2) {
                         next += 1;
                         device.insert(Slot(next), out.bytes.clone());
-                        if let Some(free) = map.written(&out, Slot(next)) {
+                        if let Some(free) = map.mark_written(&out, Slot(next)) {
                             device.remove(&free);
                         }
                     },
-                    1 => while map.give_up_one() {},
-                    2 => { map.give_up_one(); }
+                    1 => while map.evict_one() {},
+                    2 => { map.evict_one(); }
                     _ => prop_assert_eq!(map.set(page, base(lsn, 1)), Ok(model.insert(page, base(lsn, 1)))),
                 }
                 map.check_invariants();
             }
             let mut all = BTreeMap::new();
-            for number in map.numbers_from(0).collect::<Vec<_>>() {
-                if let MapLookup::InBlock(block) = map.get(PageId(number * BLOCK_PAGES)) {
+            for number in map.block_numbers_from(0).collect::<Vec<_>>() {
+                if let MapLookup::InBlock(block) = map.get(PageId(number * PAGES_PER_BLOCK)) {
                     map.load(block, device[&block.slot].clone());
                 }
                 all.extend(map.images(number));

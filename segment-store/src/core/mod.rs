@@ -26,15 +26,18 @@ mod totals;
 mod written;
 
 pub use chain::{BatchTruncation, Chain, ChainError, StoredBatch};
-pub use copying::{CopyPlan, CopyProgress, CopyRequest, Copying};
+pub use copying::{CopyPlan, CopyProgress, CopyRequest, PageCopyState};
 pub use coverage::Coverage;
 pub use entry::{Entry, EntryError, LogAddress};
-pub use image::{ImageError, ImageReader, ImageWriter};
+pub use image::{PendingListError, PendingListReader, PendingListWriter};
 pub use index::{PageBase, PageIndex, PagePlan, PendingRecord, Slot, records_up_to};
-pub use map::{BLOCK_PAGES, BlockBytes, BlockOut, MapBlock, MapLookup, PageMap, WrongBlock};
-pub use segment::{Admission, Segment, SegmentParts};
-pub use store::{Action, Answer, LogPlan, LogReadLimit, PageWanted, PagesWanted, SegmentSlot, Store, Ticket};
-pub use written::WrittenLog;
+pub use map::{BlockBytes, BlockMismatchError, BlockWrite, MapBlock, MapLookup, PAGES_PER_BLOCK, PageMap};
+pub use segment::{Admission, Segment, SegmentCheckpoint};
+pub use store::{
+    Action, DeferredReply, LogPlan, LogReadLimit, MultiPageReadRequest, PageReadRequest, ReplyAddress,
+    SegmentSlot, Store,
+};
+pub use written::EpochLogIndex;
 
 #[cfg(test)]
 mod tests;
@@ -42,13 +45,39 @@ mod tests;
 // Names that release 0.2.0 exported.
 #[deprecated(since = "0.3.0", note = "renamed to `BatchTruncation`")]
 pub use self::BatchTruncation as Cut;
+#[deprecated(since = "0.3.0", note = "renamed to `BlockMismatchError`")]
+pub use self::BlockMismatchError as WrongBlock;
+#[deprecated(since = "0.3.0", note = "renamed to `BlockWrite`")]
+pub use self::BlockWrite as BlockOut;
 #[deprecated(since = "0.3.0", note = "renamed to `CopyProgress`")]
 pub use self::CopyProgress as Copied;
 #[deprecated(since = "0.3.0", note = "renamed to `CopyRequest`")]
 pub use self::CopyRequest as CopyWanted;
+#[deprecated(since = "0.3.0", note = "renamed to `DeferredReply`")]
+pub use self::DeferredReply as Answer;
+#[deprecated(since = "0.3.0", note = "renamed to `EpochLogIndex`")]
+pub use self::EpochLogIndex as WrittenLog;
 #[deprecated(since = "0.3.0", note = "renamed to `LogReadLimit`")]
 pub use self::LogReadLimit as Wanted;
 #[deprecated(since = "0.3.0", note = "renamed to `MapLookup`")]
 pub use self::MapLookup as Looked;
+#[deprecated(since = "0.3.0", note = "renamed to `MultiPageReadRequest`")]
+pub use self::MultiPageReadRequest as PagesWanted;
+#[deprecated(since = "0.3.0", note = "renamed to `PAGES_PER_BLOCK`")]
+pub use self::PAGES_PER_BLOCK as BLOCK_PAGES;
+#[deprecated(since = "0.3.0", note = "renamed to `PageCopyState`")]
+pub use self::PageCopyState as Copying;
+#[deprecated(since = "0.3.0", note = "renamed to `PageReadRequest`")]
+pub use self::PageReadRequest as PageWanted;
+#[deprecated(since = "0.3.0", note = "renamed to `PendingListError`")]
+pub use self::PendingListError as ImageError;
+#[deprecated(since = "0.3.0", note = "renamed to `PendingListReader`")]
+pub use self::PendingListReader as ImageReader;
+#[deprecated(since = "0.3.0", note = "renamed to `PendingListWriter`")]
+pub use self::PendingListWriter as ImageWriter;
+#[deprecated(since = "0.3.0", note = "renamed to `ReplyAddress`")]
+pub use self::ReplyAddress as Ticket;
+#[deprecated(since = "0.3.0", note = "renamed to `SegmentCheckpoint`")]
+pub use self::SegmentCheckpoint as SegmentParts;
 #[deprecated(since = "0.3.0", note = "renamed to `records_up_to`")]
 pub use self::records_up_to as up_to;

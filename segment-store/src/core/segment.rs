@@ -14,16 +14,18 @@
 
 use sextant_redo::wire::{Epochs, SegmentError, SegmentState};
 use sextant_redo::{
-    Batch, BatchHeader, Lsn, MembershipEpoch, RecordAt, SegmentId, SegmentKind, TruncationRange, Truncations,
-    VolumeEpoch,
+    Batch, BatchHeader, Lsn, MembershipEpoch, RecordLocation, SegmentId, SegmentKind, TruncationRange,
+    Truncations, VolumeEpoch,
 };
 
-use super::{BatchTruncation, Chain, CopyProgress, Copying, Coverage, LogAddress, StoredBatch, WrittenLog};
+use super::{
+    BatchTruncation, Chain, CopyProgress, Coverage, EpochLogIndex, LogAddress, PageCopyState, StoredBatch,
+};
 
 /// The maximum number of ranges in a truncation list, which must fit in one write group of the log.
 const RANGES_MAX: usize = 64 * 1024;
 /// Above this many truncation ranges, the log that keeps them alive is freed even if there is no shortage of space.
-const RANGES_MANY: usize = 1_000;
+const RANGES_SOFT_LIMIT: usize = 1_000;
 
 /// What to do with an admitted append.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -36,7 +38,7 @@ pub enum Admission {
 
 /// The segment state that a checkpoint stores, apart from the pages.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub struct SegmentParts {
+pub struct SegmentCheckpoint {
     /// Whether this is a full or a tail segment.
     pub kind: SegmentKind,
     /// Volume epoch at creation.
@@ -54,7 +56,7 @@ pub struct SegmentParts {
     /// The LSN ranges that the segment has received.
     pub coverage: Coverage,
     /// The page copy in progress, if any.
-    pub copying: Option<Copying>,
+    pub copying: Option<PageCopyState>,
 }
 
 /// One copy of a protection group: its epochs, log chain and truncation ranges.
@@ -68,10 +70,10 @@ pub struct Segment {
     vdl: Lsn,
     pgmrpl: Lsn,
     chain: Chain,
-    written: WrittenLog,
-    copying: Option<Copying>,
+    written: EpochLogIndex,
+    copy_in_progress: Option<PageCopyState>,
     /// The epochs that requests are checked against. They include increases that are not durable yet.
-    door: Epochs,
+    admission_epochs: Epochs,
     /// A truncation list that was admitted but is not durable yet.
     waiting: Option<Truncations>,
 }
@@ -80,13 +82,14 @@ impl Segment {
     /// A new, empty segment.
     #[must_use]
     pub fn create(id: SegmentId, epochs: Epochs, kind: SegmentKind) -> Segment {
-        let parts = SegmentParts { kind, created: epochs.volume, epochs, ..SegmentParts::default() };
+        let parts =
+            SegmentCheckpoint { kind, created: epochs.volume, epochs, ..SegmentCheckpoint::default() };
         Segment::restore(id, parts)
     }
 
     /// Restores a segment from a checkpoint.
     #[must_use]
-    pub fn restore(id: SegmentId, parts: SegmentParts) -> Segment {
+    pub fn restore(id: SegmentId, parts: SegmentCheckpoint) -> Segment {
         Segment {
             id,
             kind: parts.kind,
@@ -96,45 +99,45 @@ impl Segment {
             vdl: parts.vdl,
             pgmrpl: parts.pgmrpl,
             chain: Chain::restore(parts.coverage, parts.log_start),
-            written: WrittenLog::default(),
-            copying: parts.copying,
-            door: parts.epochs,
+            written: EpochLogIndex::default(),
+            copy_in_progress: parts.copying,
+            admission_epochs: parts.epochs,
             waiting: None,
         }
     }
 
     /// Records that startup replay begins at `from`, and that some earlier log is retained without being read.
-    pub fn read_log_from(&mut self, from: LogAddress) {
-        self.written.begin_at(from);
+    pub fn set_replay_start(&mut self, from: LogAddress) {
+        self.written.set_replay_start(from);
     }
 
     /// Returns the epochs of the truncation ranges that void nothing in the local log. They stay obsolete, because void records
     /// are never sent.
     #[must_use]
     pub fn obsolete_ranges(&self) -> Vec<VolumeEpoch> {
-        self.written.obsolete(self.truncations.ranges())
+        self.written.obsolete_epochs(self.truncations.ranges())
     }
 
     /// Returns the log file up to which log should be freed so that an overlong truncation list can shrink.
     #[must_use]
-    pub fn last_file_of_many_ranges(&self) -> Option<u32> {
+    pub fn last_file_pinning_truncations(&self) -> Option<u32> {
         let ranges = self.truncations.ranges();
-        if ranges.len() > RANGES_MANY { self.written.last_void_file(ranges) } else { None }
+        if ranges.len() > RANGES_SOFT_LIMIT { self.written.last_void_file(ranges) } else { None }
     }
 
     /// Returns the state to store in a checkpoint, with `log_start` as it will be once the log below `floor` is freed.
     #[must_use]
-    pub fn parts(&self, floor: LogAddress) -> SegmentParts {
-        SegmentParts {
+    pub fn to_checkpoint(&self, floor: LogAddress) -> SegmentCheckpoint {
+        SegmentCheckpoint {
             kind: self.kind,
             created: self.created,
             epochs: self.epochs,
             truncations: self.truncations.clone(),
             vdl: self.vdl,
             pgmrpl: self.pgmrpl,
-            log_start: self.chain.log_start().max(self.chain.highest_below(floor)),
+            log_start: self.chain.log_start().max(self.chain.highest_lsn_below(floor)),
             coverage: self.chain.coverage().clone(),
-            copying: self.copying,
+            copying: self.copy_in_progress,
         }
     }
 
@@ -155,10 +158,10 @@ impl Segment {
 
     /// Lets a tail segment discard its log up to `safe`, an LSN that every full segment of the group has reached and that no
     /// truncation can void. Log above the tail's own VDL is retained, because opening the volume reads the chain from there.
-    pub fn give_up(&mut self, safe: Lsn) {
+    pub fn discard_tail_log(&mut self, safe: Lsn) {
         if self.kind == SegmentKind::Tail {
             let point = self.chain.last_record(safe.min(self.vdl).min(self.scl()));
-            self.chain.give_up(point);
+            self.chain.discard_up_to_lsn(point);
         }
     }
 
@@ -168,10 +171,10 @@ impl Segment {
     }
 
     /// Restores a batch from a checkpoint's list. A batch outside the coverage has been truncated since, and is ignored.
-    pub fn put_back(&mut self, batch: StoredBatch, fresh: Vec<Lsn>) {
+    pub fn restore_batch(&mut self, batch: StoredBatch, fresh: Vec<Lsn>) {
         if self.chain.coverage().contains(batch.prev, batch.last) {
-            self.chain.put_back(batch, fresh);
-            self.chain.vdl_moved(self.vdl);
+            self.chain.restore_batch(batch, fresh);
+            self.chain.on_vdl_advanced(self.vdl);
         }
     }
 
@@ -189,8 +192,8 @@ impl Segment {
 
     /// Returns the epochs that requests are checked against: the durable epochs, or higher ones that are not durable yet.
     #[must_use]
-    pub fn door(&self) -> Epochs {
-        self.door
+    pub fn admission_epochs(&self) -> Epochs {
+        self.admission_epochs
     }
 
     /// Highest VDL seen.
@@ -208,16 +211,16 @@ impl Segment {
     /// Returns the LSN up to which records may be materialized into page images. Such records are durable for the volume and
     /// complete on this segment, and no reader needs an older page version.
     #[must_use]
-    pub fn materialize_cap(&self) -> Lsn {
+    pub fn materialize_limit(&self) -> Lsn {
         self.vdl.min(self.pgmrpl).min(self.scl())
     }
 
     /// Returns an upper bound on the LSNs of records whose log was discarded in favor of a page image, whether built locally or
     /// copied from a peer.
     #[must_use]
-    pub fn last_collected(&self) -> Lsn {
+    pub fn gc_horizon(&self) -> Lsn {
         let known = self.chain.last_record(self.vdl.min(self.pgmrpl));
-        self.copying.map_or(known, |copying| known.max(copying.point))
+        self.copy_in_progress.map_or(known, |copying| known.max(copying.point))
     }
 
     /// Returns the segment's durable state.
@@ -227,7 +230,7 @@ impl Segment {
             segment: self.id,
             epochs: self.epochs,
             scl: self.scl(),
-            highest: self.chain.highest(),
+            highest: self.chain.highest_lsn(),
             vdl: self.vdl,
             log_start: self.chain.log_start(),
             truncations: self.truncations.ranges().to_vec(),
@@ -235,33 +238,35 @@ impl Segment {
     }
 
     fn check_membership(&self, membership: MembershipEpoch) -> Result<(), SegmentError> {
-        let current = self.door.membership;
+        let current = self.admission_epochs.membership;
         if membership >= current { Ok(()) } else { Err(SegmentError::StaleMembership { current }) }
     }
 
     fn check_not_fenced(&self, epoch: VolumeEpoch) -> Result<(), SegmentError> {
-        let current = self.door.volume;
+        let current = self.admission_epochs.volume;
         if epoch < current { Err(SegmentError::Fenced { current }) } else { Ok(()) }
     }
 
     /// Adopts a newer membership epoch from a sender with the current volume epoch, and returns the epochs to log. The older
     /// membership is rejected from now on.
-    pub fn take_over(&mut self, epochs: Epochs) -> Option<Epochs> {
-        if epochs.volume != self.door.volume || epochs.membership <= self.door.membership {
+    pub fn adopt_membership_epoch(&mut self, epochs: Epochs) -> Option<Epochs> {
+        if epochs.volume != self.admission_epochs.volume
+            || epochs.membership <= self.admission_epochs.membership
+        {
             return None;
         }
-        self.door.membership = epochs.membership;
-        Some(self.door)
+        self.admission_epochs.membership = epochs.membership;
+        Some(self.admission_epochs)
     }
 
     /// Checks that a request comes from the engine that last opened the volume: its volume epoch must equal the segment's, and its
     /// membership epoch must not be older.
-    pub fn check_current(&self, epochs: Epochs) -> Result<(), SegmentError> {
+    pub fn check_current_writer(&self, epochs: Epochs) -> Result<(), SegmentError> {
         self.check_not_fenced(epochs.volume)?;
-        if epochs.volume > self.door.volume {
+        if epochs.volume > self.admission_epochs.volume {
             let what = format!(
                 "volume epoch {} was never recorded here (the segment is at {}): send OpenSegment first",
-                epochs.volume, self.door.volume
+                epochs.volume, self.admission_epochs.volume
             );
             return Err(SegmentError::BadRequest { what });
         }
@@ -269,8 +274,8 @@ impl Segment {
     }
 
     /// Whether the current volume epoch's truncation range is durable here or queued for the log.
-    fn knows_range(&self) -> bool {
-        let epoch = self.door.volume;
+    fn has_current_range(&self) -> bool {
+        let epoch = self.admission_epochs.volume;
         let list = self.waiting.as_ref().unwrap_or(&self.truncations);
         list.ranges().iter().any(|range| range.epoch == epoch)
     }
@@ -278,21 +283,21 @@ impl Segment {
     /// Whether the segment can distinguish live records from void ones. Two such segments with equal epochs and truncation lists
     /// agree on which records are live.
     #[must_use]
-    pub fn is_cleared(&self) -> bool {
-        self.is_cleared_for(self.door.volume)
+    pub fn has_current_truncations(&self) -> bool {
+        self.has_truncations_for(self.admission_epochs.volume)
     }
 
     /// Whether the segment can determine if a batch of `epoch` is void. A segment created in the current epoch holds nothing
     /// older, so batches of that epoch need no truncation range.
-    fn is_cleared_for(&self, epoch: VolumeEpoch) -> bool {
-        self.knows_range() || (epoch == self.door.volume && epoch == self.created)
+    fn has_truncations_for(&self, epoch: VolumeEpoch) -> bool {
+        self.has_current_range() || (epoch == self.admission_epochs.volume && epoch == self.created)
     }
 
     /// Validates an append. `epochs` are the sender's. The batch itself may have an older epoch, if a later writer is catching
     /// this segment up from another one.
     pub fn admit_append(&self, epochs: Epochs, header: &BatchHeader) -> Result<Admission, SegmentError> {
-        self.check_current(epochs)?;
-        let volume = self.door.volume;
+        self.check_current_writer(epochs)?;
+        let volume = self.admission_epochs.volume;
         if header.epoch > volume {
             let what = format!(
                 "the batch has volume epoch {}, which is newer than the sender's epoch {volume}",
@@ -300,25 +305,25 @@ impl Segment {
             );
             return Err(SegmentError::BadRequest { what });
         }
-        if !self.is_cleared_for(header.epoch) {
+        if !self.has_truncations_for(header.epoch) {
             let what = format!(
                 "the truncation range of volume epoch {volume} is not recorded here: send Truncate first"
             );
             return Err(SegmentError::BadRequest { what });
         }
         let known = self.chain.coverage().contains(header.prev_pg, header.last)
-            || self.truncations.voids(header.epoch, header.first);
+            || self.truncations.is_record_void(header.epoch, header.first);
         Ok(if known { Admission::Known } else { Admission::Write })
     }
 
     /// Validates an open with `epochs`, and returns true if they must be logged. Older epochs are rejected from now on.
     pub fn admit_open(&mut self, epochs: Epochs) -> Result<bool, SegmentError> {
         self.check_not_fenced(epochs.volume)?;
-        if epochs.membership < self.door.membership {
-            let current = self.door.membership;
+        if epochs.membership < self.admission_epochs.membership {
+            let current = self.admission_epochs.membership;
             return Err(SegmentError::StaleMembership { current });
         }
-        self.door = epochs;
+        self.admission_epochs = epochs;
         Ok(self.epochs != epochs)
     }
 
@@ -328,7 +333,7 @@ impl Segment {
         epochs: Epochs,
         ranges: &[TruncationRange],
     ) -> Result<bool, SegmentError> {
-        self.check_current(epochs)?;
+        self.check_current_writer(epochs)?;
         let bad = |what: String| SegmentError::BadRequest { what };
         if ranges.len() > RANGES_MAX {
             return Err(bad(format!("{} truncation ranges exceed the limit of {RANGES_MAX}", ranges.len())));
@@ -358,9 +363,9 @@ impl Segment {
         self.check_has_pages()?;
         let scl = self.scl();
         // This segment has not seen the newer open, so it does not know what was truncated. Another segment must answer.
-        let unknown = epochs.volume > self.epochs.volume || !self.is_cleared();
+        let unknown = epochs.volume > self.epochs.volume || !self.has_current_truncations();
         // During a page copy, some pages are newer than the SCL.
-        if unknown || self.copying.is_some() || scl < required {
+        if unknown || self.copy_in_progress.is_some() || scl < required {
             return Err(SegmentError::NotComplete { scl });
         }
         if read_point < self.pgmrpl {
@@ -372,7 +377,7 @@ impl Segment {
 
     /// Checks that this segment can serve log or chain links above `after`.
     pub fn admit_log_read(&self, epochs: Epochs, after: Lsn) -> Result<(), SegmentError> {
-        self.check_current(epochs)?;
+        self.check_current_writer(epochs)?;
         let start = self.chain.log_start();
         if after < start {
             return Err(SegmentError::ReadPointTooOld { pgmrpl: start });
@@ -382,18 +387,22 @@ impl Segment {
 
     /// Returns the page copy in progress, if any.
     #[must_use]
-    pub fn copying(&self) -> Option<Copying> {
-        self.copying
+    pub fn copy_in_progress(&self) -> Option<PageCopyState> {
+        self.copy_in_progress
     }
 
     /// Checks that this segment can serve page images with every record up to `at`. Returns the copy point, which it chooses if
     /// `at` is zero.
     pub fn admit_copy(&self, epochs: Epochs, at: Lsn) -> Result<Lsn, SegmentError> {
-        self.check_current(epochs)?;
+        self.check_current_writer(epochs)?;
         self.check_has_pages()?;
-        let cap = self.materialize_cap();
+        let cap = self.materialize_limit();
         let point = if at == Lsn::ZERO { self.chain.last_record(cap) } else { at };
-        if !self.is_cleared() || self.copying.is_some() || point == Lsn::ZERO || point > cap {
+        if !self.has_current_truncations()
+            || self.copy_in_progress.is_some()
+            || point == Lsn::ZERO
+            || point > cap
+        {
             return Err(SegmentError::NotComplete { scl: cap });
         }
         Ok(point)
@@ -401,36 +410,36 @@ impl Segment {
 
     /// Raises the VDL and PGMRPL to values that originate from a writer, possibly through a peer. Call this before installing that
     /// peer's page images, none of which is newer than its PGMRPL.
-    pub fn learn(&mut self, vdl: Lsn, pgmrpl: Lsn) {
+    pub fn raise_vdl_and_pgmrpl(&mut self, vdl: Lsn, pgmrpl: Lsn) {
         self.pgmrpl = self.pgmrpl.max(pgmrpl);
         if vdl > self.vdl {
             self.vdl = vdl;
-            self.chain.vdl_moved(vdl);
+            self.chain.on_vdl_advanced(vdl);
         }
     }
 
     /// Whether the VDL and PGMRPL reported by the writer of `epoch` may be accepted before any of its batches is durable here. The
     /// segment must know what that epoch voids, so that nothing declared durable can still be truncated.
     fn may_advance(&self, epoch: VolumeEpoch) -> bool {
-        let current = epoch == self.door.volume && epoch == self.epochs.volume;
-        current && self.waiting.is_none() && self.is_cleared()
+        let current = epoch == self.admission_epochs.volume && epoch == self.epochs.volume;
+        current && self.waiting.is_none() && self.has_current_truncations()
     }
 
     /// Accepts the VDL and PGMRPL that the writer reports. Returns true if more records can now be materialized.
-    pub fn advance(&mut self, epochs: Epochs, vdl: Lsn, pgmrpl: Lsn) -> Result<bool, SegmentError> {
-        self.check_current(epochs)?;
+    pub fn advance_points(&mut self, epochs: Epochs, vdl: Lsn, pgmrpl: Lsn) -> Result<bool, SegmentError> {
+        self.check_current_writer(epochs)?;
         if !self.may_advance(epochs.volume) {
             return Err(SegmentError::NotComplete { scl: self.scl() });
         }
-        let before = self.materialize_cap();
-        self.learn(vdl, pgmrpl.min(vdl));
-        Ok(self.materialize_cap() > before)
+        let before = self.materialize_limit();
+        self.raise_vdl_and_pgmrpl(vdl, pgmrpl.min(vdl));
+        Ok(self.materialize_limit() > before)
     }
 
     /// Accepts the VDL and PGMRPL from the header of a batch that is delayed by back-pressure.
-    pub fn learn_points(&mut self, header: &BatchHeader) {
+    pub fn raise_points_from_header(&mut self, header: &BatchHeader) {
         if self.may_advance(header.epoch) {
-            self.learn(header.vdl, header.pgmrpl);
+            self.raise_vdl_and_pgmrpl(header.vdl, header.pgmrpl);
         }
     }
 
@@ -439,28 +448,29 @@ impl Segment {
     /// only the VDL holds the limit back: a mini-transaction may span many batches, and the VDL waits for the last one. Also true
     /// if a peer has delivered the same log meanwhile, since the writer may be waiting for this reply and the batch needs no room.
     #[must_use]
-    pub fn is_required(&self, header: &BatchHeader, vdl_stands_still: bool) -> bool {
+    pub fn must_bypass_backpressure(&self, header: &BatchHeader, vdl_stands_still: bool) -> bool {
         if self.chain.coverage().contains(header.prev_pg, header.last) {
             return true;
         }
         let goes_on = header.prev_pg <= self.scl() && self.scl() < header.last;
-        goes_on && (header.prev_pg <= self.materialize_cap() || (vdl_stands_still && self.pgmrpl >= self.vdl))
+        goes_on
+            && (header.prev_pg <= self.materialize_limit() || (vdl_stands_still && self.pgmrpl >= self.vdl))
     }
 
     /// Whether the batch is log of an earlier writer that cannot be materialized yet. An open of the volume that is in progress,
     /// or has just finished, needs this log on a quorum before any writer can report it durable.
     #[must_use]
-    pub fn is_needed_by_opening(&self, header: &BatchHeader) -> bool {
-        let earlier = header.epoch < self.door.volume;
-        earlier && header.prev_pg <= self.scl() && self.materialize_cap() < header.last
+    pub fn is_needed_for_recovery(&self, header: &BatchHeader) -> bool {
+        let earlier = header.epoch < self.admission_epochs.volume;
+        earlier && header.prev_pg <= self.scl() && self.materialize_limit() < header.last
     }
 
     /// Applies the durable progress of a page copy.
-    pub fn apply_copied(&mut self, copied: &CopyProgress) {
-        self.learn(copied.vdl, copied.pgmrpl);
+    pub fn apply_copy_progress(&mut self, copied: &CopyProgress) {
+        self.raise_vdl_and_pgmrpl(copied.vdl, copied.pgmrpl);
         match copied.next {
-            Some(next) => self.copying = Some(Copying { point: copied.point, next }),
-            None => self.chain.copied(copied.point),
+            Some(next) => self.copy_in_progress = Some(PageCopyState { point: copied.point, next }),
+            None => self.chain.mark_copied_up_to(copied.point),
         }
         self.end_copy_when_complete();
     }
@@ -468,22 +478,23 @@ impl Segment {
     /// Ends the page copy early if the log is gap-free up to the copy point.
     fn end_copy_when_complete(&mut self) {
         let scl = self.scl();
-        self.copying = self.copying.filter(|copying| copying.point > scl);
+        self.copy_in_progress = self.copy_in_progress.filter(|copying| copying.point > scl);
     }
 
     /// Discards an admitted truncation list that could not be written. Raised epochs are kept, which is harmless because they were
     /// never acknowledged.
-    pub fn forget_waiting(&mut self) {
+    pub fn discard_unwritten(&mut self) {
         self.waiting = None;
     }
 
     /// Applies a durable batch. Returns its live records, which form a prefix, and whether the chain now refers to this copy of
     /// the batch.
-    pub fn apply_batch<'a>(&mut self, batch: &'a Batch, at: LogAddress) -> (&'a [RecordAt], bool) {
+    pub fn apply_batch<'a>(&mut self, batch: &'a Batch, at: LogAddress) -> (&'a [RecordLocation], bool) {
         let header = batch.header();
         self.written.add(at, header);
-        let is_live = |record: &RecordAt| !self.truncations.voids(header.epoch, record.lsn);
-        let live = &batch.contents()[..batch.contents().iter().take_while(|record| is_live(record)).count()];
+        let is_live = |record: &RecordLocation| !self.truncations.is_record_void(header.epoch, record.lsn);
+        let live = &batch.record_locations()
+            [..batch.record_locations().iter().take_while(|record| is_live(record)).count()];
         let counts = match (live.first(), live.last()) {
             (Some(first), Some(last)) => {
                 let stored = StoredBatch {
@@ -498,7 +509,7 @@ impl Segment {
             }
             _ => false,
         };
-        self.learn(header.vdl, header.pgmrpl);
+        self.raise_vdl_and_pgmrpl(header.vdl, header.pgmrpl);
         self.end_copy_when_complete();
         (live, counts)
     }
@@ -507,8 +518,8 @@ impl Segment {
     pub fn apply_epochs(&mut self, epochs: Epochs) {
         self.epochs.volume = self.epochs.volume.max(epochs.volume);
         self.epochs.membership = self.epochs.membership.max(epochs.membership);
-        self.door.volume = self.door.volume.max(epochs.volume);
-        self.door.membership = self.door.membership.max(epochs.membership);
+        self.admission_epochs.volume = self.admission_epochs.volume.max(epochs.volume);
+        self.admission_epochs.membership = self.admission_epochs.membership.max(epochs.membership);
     }
 
     /// Applies a durable truncation list and returns the batches that it truncated. A list that contradicts the segment's state
@@ -531,15 +542,15 @@ impl Segment {
     }
 
     /// Forgets the log below `floor`, which is being freed.
-    pub fn forget_below(&mut self, floor: LogAddress) {
-        self.chain.forget_below(floor);
-        self.written.forget_below(floor);
+    pub fn discard_below(&mut self, floor: LogAddress) {
+        self.chain.discard_below(floor);
+        self.written.discard_below(floor);
     }
 
     /// Panics if an invariant of this module is violated.
     pub fn check_invariants(&self) {
         self.chain.check_invariants();
-        assert!(self.door.volume >= self.epochs.volume);
-        assert!(self.door.membership >= self.epochs.membership);
+        assert!(self.admission_epochs.volume >= self.epochs.volume);
+        assert!(self.admission_epochs.membership >= self.epochs.membership);
     }
 }

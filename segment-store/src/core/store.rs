@@ -6,33 +6,33 @@ use std::sync::Arc;
 
 use sextant_redo::excerpt::Selection;
 use sextant_redo::wire::{Append, Epochs, Reply, Request, SegmentError};
-use sextant_redo::{Batch, Lsn, PageId, RecordAt, SegmentId, SegmentKind, StatementId};
+use sextant_redo::{Batch, Lsn, PageId, RecordLocation, SegmentId, SegmentKind, StatementId};
 
 use super::totals::Totals;
 use super::{
     Admission, CopyPlan, CopyRequest, Entry, LogAddress, MapBlock, PageIndex, PagePlan, PendingRecord,
-    Segment, SegmentParts, StoredBatch,
+    Segment, SegmentCheckpoint, StoredBatch,
 };
 
 /// The address for a reply: a connection and the request's ID on that connection.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub struct Ticket {
+pub struct ReplyAddress {
     /// The server's number for the connection.
     pub connection: u64,
     pub request: u64,
 }
 
-impl Ticket {
+impl ReplyAddress {
     /// Returns the ID of the SQL statement that caused the request, if the engine supplied one.
     #[must_use]
     pub fn statement(self) -> Option<StatementId> {
-        StatementId::of_request(self.request)
+        StatementId::from_request_id(self.request)
     }
 }
 
 /// The reply to send once everything admitted so far is durable.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Answer {
+pub enum DeferredReply {
     /// Reply with `Appended` and the SCL at the time of the reply.
     Appended(SegmentId),
     /// Reply with the segment's `State` at the time of the reply.
@@ -70,24 +70,24 @@ pub struct LogPlan {
 pub enum Action {
     /// Append the entry to the log after all earlier ones. Once they are all durable, apply it and reply. Without an entry, the
     /// reply only waits for the earlier entries.
-    Write(Option<Entry>, Option<(Ticket, Answer)>),
+    Write(Option<Entry>, Option<(ReplyAddress, DeferredReply)>),
     /// Reply immediately.
-    Reply(Ticket, Reply),
+    Reply(ReplyAddress, Reply),
     /// Build a page and reply with it.
-    ReadPage(Ticket, PageWanted, PagePlan),
+    ReadPage(ReplyAddress, PageReadRequest, PagePlan),
     /// Build several pages and reply with all of them.
-    ReadPages(Ticket, PagesWanted),
+    ReadPages(ReplyAddress, MultiPageReadRequest),
     /// Read the log and answer from it.
-    ReadLog(Ticket, LogPlan),
+    ReadLog(ReplyAddress, LogPlan),
     /// More records can now be materialized into pages.
     Ready,
     /// Plan page images with [`Store::plan_copy`], build them and reply with them.
-    CopyPages(Ticket, CopyRequest),
+    CopyPages(ReplyAddress, CopyRequest),
 }
 
 /// The parameters of a single page read.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct PageWanted {
+pub struct PageReadRequest {
     pub segment: SegmentId,
     pub page: PageId,
     /// The LSN as of which the page is read.
@@ -96,7 +96,7 @@ pub struct PageWanted {
 
 /// An admitted read of several pages.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct PagesWanted {
+pub struct MultiPageReadRequest {
     pub segment: SegmentId,
     /// The plan for building each page.
     pub plans: Vec<PagePlan>,
@@ -120,7 +120,7 @@ pub struct Store {
     segments: BTreeMap<SegmentId, SegmentSlot>,
     totals: Totals,
     /// The number of truncation lists and segment drops applied so far.
-    cuts: u64,
+    truncation_generation: u64,
     /// Segments whose drop is not durable yet. They admit no more requests.
     leaving: BTreeSet<SegmentId>,
     /// The page indexes of dropped segments, kept until their slots are freed.
@@ -138,7 +138,7 @@ const LOG_BYTES_MAX: u32 = 2 * 1024 * 1024;
 
 impl Store {
     /// Restores a segment from a checkpoint.
-    pub fn restore(&mut self, id: SegmentId, parts: SegmentParts, pages: PageIndex, born: LogAddress) {
+    pub fn restore(&mut self, id: SegmentId, parts: SegmentCheckpoint, pages: PageIndex, born: LogAddress) {
         let segment = Segment::restore(id, parts);
         self.totals.will_change(id, &self.segments);
         self.segments.insert(id, SegmentSlot { segment, pages, born });
@@ -157,14 +157,14 @@ impl Store {
 
     /// Whether the log at `at` belongs to the segment's current incarnation rather than to an earlier, dropped one.
     #[must_use]
-    pub fn is_of_now(&self, id: SegmentId, at: LogAddress) -> bool {
-        self.birth(id).is_some_and(|born| born < at)
+    pub fn is_current_incarnation(&self, id: SegmentId, at: LogAddress) -> bool {
+        self.creation_address(id).is_some_and(|born| born < at)
     }
 
     /// Returns the log address of the segment's creation, which uniquely identifies its current incarnation. Returns `None` if the
     /// segment does not exist or is being dropped.
     #[must_use]
-    pub fn birth(&self, id: SegmentId) -> Option<LogAddress> {
+    pub fn creation_address(&self, id: SegmentId) -> Option<LogAddress> {
         self.segments.get(&id).filter(|_| !self.leaving.contains(&id)).map(|slot| slot.born)
     }
 
@@ -179,9 +179,9 @@ impl Store {
     /// Plans an already admitted page read again from the current state. Returns `None` if the stored images may now be newer than
     /// the read point.
     #[must_use]
-    pub fn plan_again(&self, wanted: PageWanted) -> Option<PagePlan> {
+    pub fn replan_read(&self, wanted: PageReadRequest) -> Option<PagePlan> {
         let slot = self.segments.get(&wanted.segment)?;
-        let may = wanted.read_point >= slot.segment.pgmrpl() && slot.segment.copying().is_none();
+        let may = wanted.read_point >= slot.segment.pgmrpl() && slot.segment.copy_in_progress().is_none();
         may.then(|| slot.pages.plan(wanted.page, wanted.read_point))
     }
 
@@ -202,14 +202,14 @@ impl Store {
     }
 
     /// Admits a request.
-    pub fn on_request(&mut self, ticket: Ticket, request: Request, out: &mut Vec<Action>) {
+    pub fn on_request(&mut self, ticket: ReplyAddress, request: Request, out: &mut Vec<Action>) {
         if let Err(error) = self.admit(ticket, request, out) {
             out.push(Action::Reply(ticket, Reply::Error(error)));
         }
     }
 
     /// Logs a newer membership epoch ahead of the request that carried it.
-    fn take_over(&mut self, request: &Request, out: &mut Vec<Action>) {
+    fn adopt_membership_epoch(&mut self, request: &Request, out: &mut Vec<Action>) {
         let (id, epochs) = match request {
             Request::Append(append) => (append.segment, append.epochs),
             Request::ReadPage { segment, epochs, .. }
@@ -222,13 +222,18 @@ impl Store {
             _ => return,
         };
         let slot = self.slot(id).ok();
-        if let Some(epochs) = slot.and_then(|slot| slot.segment.take_over(epochs)) {
+        if let Some(epochs) = slot.and_then(|slot| slot.segment.adopt_membership_epoch(epochs)) {
             out.push(Action::Write(Some(Entry::Epochs(id, epochs)), None));
         }
     }
 
-    fn admit(&mut self, ticket: Ticket, request: Request, out: &mut Vec<Action>) -> Result<(), SegmentError> {
-        self.take_over(&request, out);
+    fn admit(
+        &mut self,
+        ticket: ReplyAddress,
+        request: Request,
+        out: &mut Vec<Action>,
+    ) -> Result<(), SegmentError> {
+        self.adopt_membership_epoch(&request, out);
         match request {
             Request::Hello { .. } => Err(SegmentError::BadRequest {
                 what: "Hello is allowed only as the first request on a connection".into(),
@@ -239,7 +244,7 @@ impl Store {
                 slot.segment.admit_read(epochs, read_point, required_scl)?;
                 let read_point = read_point.min(slot.segment.scl());
                 let plan = slot.pages.plan(page, read_point);
-                out.push(Action::ReadPage(ticket, PageWanted { segment, page, read_point }, plan));
+                out.push(Action::ReadPage(ticket, PageReadRequest { segment, page, read_point }, plan));
                 Ok(())
             }
             Request::ReadPages { segment, epochs, read_point, required_scl, pages, selection } => {
@@ -247,7 +252,7 @@ impl Store {
                 slot.segment.admit_read(epochs, read_point, required_scl)?;
                 let read_point = read_point.min(slot.segment.scl());
                 let plans = pages.iter().map(|page| slot.pages.plan(*page, read_point)).collect();
-                out.push(Action::ReadPages(ticket, PagesWanted { segment, plans, selection }));
+                out.push(Action::ReadPages(ticket, MultiPageReadRequest { segment, plans, selection }));
                 Ok(())
             }
             Request::CreateSegment { segment, epochs, kind } => {
@@ -256,7 +261,7 @@ impl Store {
             Request::OpenSegment { segment, epochs } | Request::Gossip { segment, epochs } => {
                 let write = self.slot(segment)?.segment.admit_open(epochs)?;
                 let entry = write.then_some(Entry::Epochs(segment, epochs));
-                out.push(Action::Write(entry, Some((ticket, Answer::State(segment)))));
+                out.push(Action::Write(entry, Some((ticket, DeferredReply::State(segment)))));
                 Ok(())
             }
             Request::ReadChain { segment, epochs, after, max_records } => {
@@ -270,7 +275,7 @@ impl Store {
             Request::Truncate { segment, epochs, ranges } => {
                 let write = self.slot(segment)?.segment.admit_truncate(epochs, &ranges)?;
                 let entry = write.then_some(Entry::Truncations(segment, ranges));
-                out.push(Action::Write(entry, Some((ticket, Answer::State(segment)))));
+                out.push(Action::Write(entry, Some((ticket, DeferredReply::State(segment)))));
                 Ok(())
             }
             Request::CopyPages { segment, epochs, at, from, max_bytes } => {
@@ -281,15 +286,15 @@ impl Store {
             }
             Request::Advance { segment, epochs, vdl, pgmrpl } => {
                 let slot = self.slot(segment)?;
-                if slot.segment.advance(epochs, vdl, pgmrpl)? {
+                if slot.segment.advance_points(epochs, vdl, pgmrpl)? {
                     out.push(Action::Ready);
                 }
                 out.push(Action::Reply(ticket, Reply::State(slot.segment.state())));
                 Ok(())
             }
             Request::ObsoleteRanges { segment, epochs } => {
-                self.slot(segment)?.segment.check_current(epochs)?;
-                out.push(Action::Write(None, Some((ticket, Answer::ObsoleteRanges(segment)))));
+                self.slot(segment)?.segment.check_current_writer(epochs)?;
+                out.push(Action::Write(None, Some((ticket, DeferredReply::ObsoleteRanges(segment)))));
                 Ok(())
             }
             // The archiver has already been notified: see `Node::on_request`.
@@ -308,7 +313,7 @@ impl Store {
 
     fn admit_append(
         &mut self,
-        ticket: Ticket,
+        ticket: ReplyAddress,
         append: &Append,
         out: &mut Vec<Action>,
     ) -> Result<(), SegmentError> {
@@ -323,16 +328,17 @@ impl Store {
         let admission = slot.segment.admit_append(append.epochs, batch.header())?;
         out.push(match admission {
             Admission::Known => Action::Reply(ticket, slot.appended()),
-            Admission::Write => {
-                Action::Write(Some(Entry::Batch(batch)), Some((ticket, Answer::Appended(append.segment))))
-            }
+            Admission::Write => Action::Write(
+                Some(Entry::Batch(batch)),
+                Some((ticket, DeferredReply::Appended(append.segment))),
+            ),
         });
         Ok(())
     }
 
     fn admit_create(
         &mut self,
-        ticket: Ticket,
+        ticket: ReplyAddress,
         id: SegmentId,
         (epochs, kind): (Epochs, SegmentKind),
         out: &mut Vec<Action>,
@@ -346,13 +352,13 @@ impl Store {
             Some(slot) => slot.segment.admit_open(epochs)?.then_some(Entry::Epochs(id, epochs)),
             None => Some(Entry::Created(id, epochs, kind)),
         };
-        out.push(Action::Write(entry, Some((ticket, Answer::State(id)))));
+        out.push(Action::Write(entry, Some((ticket, DeferredReply::State(id)))));
         Ok(())
     }
 
     fn plan_log(
         &mut self,
-        ticket: Ticket,
+        ticket: ReplyAddress,
         id: SegmentId,
         epochs: Epochs,
         (after, up_to): (Lsn, Lsn),
@@ -365,7 +371,7 @@ impl Store {
         let up_to = up_to.min(scl);
         let mut batches = Vec::new();
         let mut bytes = 0u32;
-        for batch in segment.chain().above(after).take_while(|batch| batch.first <= up_to) {
+        for batch in segment.chain().batches_after(after).take_while(|batch| batch.first <= up_to) {
             batches.push(*batch);
             bytes = bytes.saturating_add(batch.len);
             let enough = match wanted {
@@ -400,7 +406,7 @@ impl Store {
         if let Entry::Dropped(_) = entry {
             self.leaving.remove(&id);
             self.dropped.extend(self.segments.remove(&id).map(|slot| slot.pages));
-            self.cuts += 1;
+            self.truncation_generation += 1;
             return Ok(());
         }
         let slot = self.segments.get_mut(&id).ok_or(SegmentError::UnknownSegment { segment: id })?;
@@ -413,8 +419,8 @@ impl Store {
                     return Ok(());
                 }
                 let batch_len = batch.bytes().len() as u32;
-                let pending = |record: &RecordAt| {
-                    let RecordAt { lsn, page, start, len, crc } = *record;
+                let pending = |record: &RecordLocation| {
+                    let RecordLocation { lsn, page, start, len, crc } = *record;
                     (page, PendingRecord { lsn, batch: at, batch_len, offset: start, len, crc })
                 };
                 let grew = |page, pending| on_chain(id, page, pending);
@@ -423,10 +429,10 @@ impl Store {
             Entry::Epochs(_, epochs) => slot.segment.apply_epochs(*epochs),
             Entry::Truncations(_, ranges) => {
                 let cuts = slot.segment.apply_truncations(ranges)?;
-                slot.pages.cut(&cuts);
-                self.cuts += 1;
+                slot.pages.truncate(&cuts);
+                self.truncation_generation += 1;
             }
-            Entry::Copied(_, copied) => slot.segment.apply_copied(copied),
+            Entry::Copied(_, copied) => slot.segment.apply_copy_progress(copied),
             Entry::Created(..) | Entry::Dropped(_) => {}
         }
         Ok(())
@@ -434,41 +440,43 @@ impl Store {
 
     /// Builds a deferred reply, once all earlier entries are durable.
     #[must_use]
-    pub fn answer(&self, answer: Answer) -> Reply {
-        let (Answer::Appended(segment) | Answer::State(segment) | Answer::ObsoleteRanges(segment)) = answer;
+    pub fn build_reply(&self, answer: DeferredReply) -> Reply {
+        let (DeferredReply::Appended(segment)
+        | DeferredReply::State(segment)
+        | DeferredReply::ObsoleteRanges(segment)) = answer;
         let Some(slot) = self.segments.get(&segment) else {
             return Reply::Error(SegmentError::UnknownSegment { segment });
         };
         match answer {
-            Answer::Appended(_) => slot.appended(),
-            Answer::State(_) => Reply::State(slot.segment.state()),
-            Answer::ObsoleteRanges(_) => Reply::ObsoleteRanges(slot.segment.obsolete_ranges()),
+            DeferredReply::Appended(_) => slot.appended(),
+            DeferredReply::State(_) => Reply::State(slot.segment.state()),
+            DeferredReply::ObsoleteRanges(_) => Reply::ObsoleteRanges(slot.segment.obsolete_ranges()),
         }
     }
 
     /// Discards admitted changes that could not be written because the disk is full.
-    pub fn forget_waiting(&mut self) {
+    pub fn discard_unwritten(&mut self) {
         self.leaving.clear();
-        self.segments.values_mut().for_each(|slot| slot.segment.forget_waiting());
+        self.segments.values_mut().for_each(|slot| slot.segment.discard_unwritten());
     }
 
     /// Returns a counter that changes with every truncation list and segment drop. A checkpoint's list of batches and records is
     /// invalid once it has changed.
     #[must_use]
-    pub fn cuts(&self) -> u64 {
-        self.cuts
+    pub fn truncation_generation(&self) -> u64 {
+        self.truncation_generation
     }
 
     /// Returns the number of cached page map blocks, and how many of them are dirty.
     #[must_use]
-    pub fn map_blocks(&self) -> (usize, usize) {
+    pub fn map_block_counts(&self) -> (usize, usize) {
         let counts = self.totals.get(&self.segments);
         (counts.cached_blocks, counts.dirty_blocks)
     }
 
     /// Evicts page map blocks, round-robin across segments, until at most `max` are cached or only dirty ones remain.
-    pub fn give_up_blocks(&mut self, max: usize) {
-        let (mut cached, _) = self.map_blocks();
+    pub fn evict_map_blocks(&mut self, max: usize) {
+        let (mut cached, _) = self.map_block_counts();
         let mut fruitless = 0;
         while cached > max && fruitless <= self.segments.len() {
             let from = self.evict_from.map_or(Bound::Unbounded, Bound::Excluded);
@@ -478,7 +486,7 @@ impl Store {
                 continue;
             };
             self.evict_from = Some(id);
-            if self.segment_mut(id).is_some_and(|slot| slot.pages.map_mut().give_up_one()) {
+            if self.segment_mut(id).is_some_and(|slot| slot.pages.map_mut().evict_one()) {
                 cached -= 1;
                 fruitless = 0;
             } else {
@@ -489,20 +497,20 @@ impl Store {
 
     /// Returns the number of batches that all segments together track in memory.
     #[must_use]
-    pub fn batches(&self) -> usize {
+    pub fn batch_count(&self) -> usize {
         self.totals.get(&self.segments).batches
     }
 
     /// Returns the number of tracked batches in log files below `file`.
     #[must_use]
-    pub fn batches_below(&self, file: u32) -> usize {
+    pub fn batch_count_below(&self, file: u32) -> usize {
         let batches = self.segments.values().flat_map(|slot| slot.segment.chain().batches());
         batches.filter(|batch| batch.at.file() < file).count()
     }
 
     /// How many records are in no page image yet.
     #[must_use]
-    pub fn pending_records(&self) -> usize {
+    pub fn pending_record_count(&self) -> usize {
         self.totals.get(&self.segments).pending_records
     }
 
@@ -535,13 +543,13 @@ impl Store {
 
     /// Returns the log file up to which log should be freed so that an overlong truncation list can shrink.
     #[must_use]
-    pub fn last_file_of_many_ranges(&self) -> Option<u32> {
-        self.segments.values().filter_map(|slot| slot.segment.last_file_of_many_ranges()).max()
+    pub fn last_file_pinning_truncations(&self) -> Option<u32> {
+        self.segments.values().filter_map(|slot| slot.segment.last_file_pinning_truncations()).max()
     }
 
     /// Forgets the log below `floor`, which is being freed.
-    pub fn forget_below(&mut self, floor: LogAddress) {
-        self.segments.values_mut().for_each(|slot| slot.segment.forget_below(floor));
+    pub fn discard_below(&mut self, floor: LogAddress) {
+        self.segments.values_mut().for_each(|slot| slot.segment.discard_below(floor));
         self.totals = Totals::of(&self.segments);
     }
 

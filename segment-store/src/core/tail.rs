@@ -56,7 +56,7 @@ impl PeerReports {
 
     /// Returns the LSN up to which all `full` members of `membership` are known to be complete.
     #[must_use]
-    pub fn safe(&self, membership: MembershipEpoch, full: &[NodeId]) -> Lsn {
+    pub fn safe_discard_lsn(&self, membership: MembershipEpoch, full: &[NodeId]) -> Lsn {
         if membership != self.membership {
             return Lsn::ZERO;
         }
@@ -67,8 +67,8 @@ impl PeerReports {
     /// Returns the LSN at which a tail may restart when it is complete up to `reach` and no peer has the log that follows: the
     /// highest safe LSN at which a full member's log starts.
     #[must_use]
-    pub fn beginning(&self, membership: MembershipEpoch, full: &[NodeId], reach: Lsn) -> Option<Lsn> {
-        let safe = self.safe(membership, full);
+    pub fn restart_lsn(&self, membership: MembershipEpoch, full: &[NodeId], reach: Lsn) -> Option<Lsn> {
+        let safe = self.safe_discard_lsn(membership, full);
         let starts = full.iter().filter_map(|node| self.peers.get(node)).map(|has| has.log_start);
         starts.filter(|start| *start > reach && *start <= safe).max()
     }
@@ -113,9 +113,9 @@ mod tests {
     #[test]
     fn the_full_segment_that_is_furthest_behind_decides() {
         let all = [(1, state(80, 70, 0)), (3, state(60, 60, 0)), (5, state(90, 90, 0)), (2, state(10, 0, 0))];
-        assert_eq!(heard(&all).safe(M, &FULL), Lsn(60), "another tail does not matter");
-        assert_eq!(heard(&all[..2]).safe(M, &FULL), Lsn::ZERO, "one was not heard");
-        assert_eq!(heard(&all).safe(M, &[]), Lsn::ZERO, "nobody knows who is full");
+        assert_eq!(heard(&all).safe_discard_lsn(M, &FULL), Lsn(60), "another tail does not matter");
+        assert_eq!(heard(&all[..2]).safe_discard_lsn(M, &FULL), Lsn::ZERO, "one was not heard");
+        assert_eq!(heard(&all).safe_discard_lsn(M, &[]), Lsn::ZERO, "nobody knows who is full");
     }
 
     #[test]
@@ -124,7 +124,7 @@ mod tests {
         for node in FULL {
             heard.record(&mine(state(90, 50, 0)), node, &state(90, 40, 0));
         }
-        assert_eq!(heard.safe(M, &FULL), Lsn(50));
+        assert_eq!(heard.safe_discard_lsn(M, &FULL), Lsn(50));
     }
 
     #[test]
@@ -135,39 +135,42 @@ mod tests {
         list.truncations.push(TruncationRange { epoch: VolumeEpoch(1), from: Lsn(1), to: Lsn(2) });
         for theirs in [other, list] {
             let all = [(1, theirs), (3, state(90, 90, 0)), (5, state(90, 90, 0))];
-            assert_eq!(heard(&all).safe(M, &FULL), Lsn::ZERO);
+            assert_eq!(heard(&all).safe_discard_lsn(M, &FULL), Lsn::ZERO);
         }
         let uncleared = LocalState { cleared: false, ..mine(state(90, 90, 0)) };
         let mut heard = PeerReports::default();
         FULL.into_iter().for_each(|node| heard.record(&uncleared, node, &state(90, 90, 0)));
-        assert_eq!(heard.safe(M, &FULL), Lsn::ZERO);
+        assert_eq!(heard.safe_discard_lsn(M, &FULL), Lsn::ZERO);
     }
 
     /// A node that left and rejoined holds a new copy, so its earlier reports no longer apply.
     #[test]
     fn another_membership_begins_with_nothing_heard() {
         let mut heard = heard(&FULL.map(|node| (node.0, state(90, 90, 0))));
-        assert_eq!(heard.safe(M, &FULL), Lsn(90));
+        assert_eq!(heard.safe_discard_lsn(M, &FULL), Lsn(90));
         let next = MembershipEpoch(2);
-        assert_eq!(heard.safe(next, &FULL), Lsn::ZERO);
+        assert_eq!(heard.safe_discard_lsn(next, &FULL), Lsn::ZERO);
         let under = |state: SegmentState| SegmentState {
             epochs: Epochs { membership: next, ..state.epochs },
             ..state
         };
         heard.record(&mine(under(state(90, 90, 0))), FULL[0], &under(state(20, 20, 0)));
-        assert_eq!((heard.safe(next, &FULL), heard.safe(M, &FULL)), (Lsn::ZERO, Lsn::ZERO));
+        assert_eq!(
+            (heard.safe_discard_lsn(next, &FULL), heard.safe_discard_lsn(M, &FULL)),
+            (Lsn::ZERO, Lsn::ZERO)
+        );
         FULL[1..]
             .iter()
             .for_each(|node| heard.record(&mine(under(state(90, 90, 0))), *node, &under(state(90, 90, 0))));
-        assert_eq!(heard.safe(next, &FULL), Lsn(20));
+        assert_eq!(heard.safe_discard_lsn(next, &FULL), Lsn(20));
     }
 
     #[test]
     fn a_tail_begins_where_a_full_segment_has_log_and_all_have_the_rest() {
         let told = [(1, state(80, 70, 60)), (3, state(75, 70, 55)), (5, state(90, 90, 85))];
         let heard = heard(&told);
-        assert_eq!(heard.beginning(M, &FULL, Lsn(10)), Some(Lsn(60)), "85 is more than two of them have");
-        assert_eq!(heard.beginning(M, &FULL, Lsn(60)), None, "the log reaches back to there");
-        assert_eq!(heard.beginning(M, &FULL[..2], Lsn(10)), Some(Lsn(60)));
+        assert_eq!(heard.restart_lsn(M, &FULL, Lsn(10)), Some(Lsn(60)), "85 is more than two of them have");
+        assert_eq!(heard.restart_lsn(M, &FULL, Lsn(60)), None, "the log reaches back to there");
+        assert_eq!(heard.restart_lsn(M, &FULL[..2], Lsn(10)), Some(Lsn(60)));
     }
 }

@@ -28,7 +28,7 @@ impl Bench {
                         self.offset += entry.encoded_len() as u32;
                         self.store.on_durable(&entry, at, &mut |_, _, _| {}).expect("admitted entries apply");
                     }
-                    reply = reply.or(answer.map(|(_, answer)| self.store.answer(answer)));
+                    reply = reply.or(answer.map(|(_, answer)| self.store.build_reply(answer)));
                 }
                 Action::Reply(_, now) => reply = Some(now),
                 other => panic!("no read was asked for: {other:?}"),
@@ -289,7 +289,7 @@ fn a_range_is_obsolete_once_the_log_holds_nothing_that_it_voids() {
     assert_eq!(obsolete(&mut bench, 3), [3]);
     let older = Request::ObsoleteRanges { segment: SEGMENT, epochs: epochs(2) };
     assert!(matches!(error(bench.send(older)), SegmentError::Fenced { .. }));
-    bench.store.forget_below(LogAddress::new(2, 0));
+    bench.store.discard_below(LogAddress::new(2, 0));
     assert_eq!(obsolete(&mut bench, 3), [2, 3]);
 }
 

@@ -21,10 +21,10 @@ pub(super) struct Counts {
 impl Counts {
     fn of(slot: &SegmentSlot) -> Counts {
         Counts {
-            pending_records: slot.pages.pending_records(),
+            pending_records: slot.pages.pending_record_count(),
             batches: slot.segment.chain().batch_count(),
-            cached_blocks: slot.pages.map().cached_blocks(),
-            dirty_blocks: slot.pages.map().dirty_blocks(),
+            cached_blocks: slot.pages.map().cached_block_count(),
+            dirty_blocks: slot.pages.map().dirty_block_count(),
         }
     }
 

@@ -14,16 +14,16 @@ use super::LogAddress;
 
 /// The highest LSN that each epoch has written to each retained log file.
 #[derive(Debug, Clone, Default)]
-pub struct WrittenLog {
+pub struct EpochLogIndex {
     /// Highest LSN by log file and epoch.
     highest: BTreeMap<(u32, VolumeEpoch), Lsn>,
     /// The log before this address was not replayed at startup. Zero once all of that log has been freed.
     unread: LogAddress,
 }
 
-impl WrittenLog {
+impl EpochLogIndex {
     /// Records that some log before `from` is retained but was not replayed.
-    pub fn begin_at(&mut self, from: LogAddress) {
+    pub fn set_replay_start(&mut self, from: LogAddress) {
         self.unread = from;
     }
 
@@ -34,7 +34,7 @@ impl WrittenLog {
     }
 
     /// Forgets the freed log below `floor`, which is the start of a file.
-    pub fn forget_below(&mut self, floor: LogAddress) {
+    pub fn discard_below(&mut self, floor: LogAddress) {
         if self.unread <= floor {
             self.unread = LogAddress::default();
         }
@@ -47,7 +47,7 @@ impl WrittenLog {
 
     /// Returns the epochs of the `ranges` that void nothing in this log. `ranges` must be in epoch order.
     #[must_use]
-    pub fn obsolete(&self, ranges: &[TruncationRange]) -> Vec<VolumeEpoch> {
+    pub fn obsolete_epochs(&self, ranges: &[TruncationRange]) -> Vec<VolumeEpoch> {
         if self.unread > LogAddress::default() {
             return Vec::new();
         }
@@ -113,33 +113,33 @@ mod tests {
 
     #[test]
     fn a_range_is_needed_until_the_last_file_with_something_void_is_freed() {
-        let mut log = WrittenLog::default();
+        let mut log = EpochLogIndex::default();
         log.add(LogAddress::new(1, 4096), &header(1, 100));
         log.add(LogAddress::new(2, 4096), &header(2, 1200));
         let ranges = [range(2, 90), range(3, 1200)];
         assert_eq!(
-            log.obsolete(&ranges),
+            log.obsolete_epochs(&ranges),
             epochs(&[3]),
             "the second writer left nothing that was not durable"
         );
         assert_eq!(log.last_void_file(&ranges), Some(1));
         // The first writer's batch was partly truncated, and was relocated because of its live records.
         log.add(LogAddress::new(3, 4096), &header(1, 100));
-        log.forget_below(LogAddress::new(2, 0));
-        assert_eq!(log.obsolete(&ranges), epochs(&[3]));
-        log.forget_below(LogAddress::new(4, 0));
-        assert_eq!(log.obsolete(&ranges), epochs(&[2, 3]));
+        log.discard_below(LogAddress::new(2, 0));
+        assert_eq!(log.obsolete_epochs(&ranges), epochs(&[3]));
+        log.discard_below(LogAddress::new(4, 0));
+        assert_eq!(log.obsolete_epochs(&ranges), epochs(&[2, 3]));
     }
 
     #[test]
     fn all_are_needed_while_log_is_kept_that_no_start_has_read() {
-        let mut log = WrittenLog::default();
-        log.begin_at(LogAddress::new(5, 0));
-        assert_eq!((log.obsolete(&[range(2, 90)]), log.last_void_file(&[])), (Vec::new(), Some(5)));
-        log.forget_below(LogAddress::new(4, 0));
-        assert_eq!(log.obsolete(&[range(2, 90)]), Vec::new());
-        log.forget_below(LogAddress::new(5, 0));
-        assert_eq!(log.obsolete(&[range(2, 90)]), epochs(&[2]));
+        let mut log = EpochLogIndex::default();
+        log.set_replay_start(LogAddress::new(5, 0));
+        assert_eq!((log.obsolete_epochs(&[range(2, 90)]), log.last_void_file(&[])), (Vec::new(), Some(5)));
+        log.discard_below(LogAddress::new(4, 0));
+        assert_eq!(log.obsolete_epochs(&[range(2, 90)]), Vec::new());
+        log.discard_below(LogAddress::new(5, 0));
+        assert_eq!(log.obsolete_epochs(&[range(2, 90)]), epochs(&[2]));
     }
 
     proptest! {
@@ -149,18 +149,18 @@ mod tests {
             froms in proptest::collection::vec(0u64..50, 7),
             floor in 1u32..7,
         ) {
-            let mut log = WrittenLog::default();
+            let mut log = EpochLogIndex::default();
             for (file, epoch, last) in &written {
                 log.add(LogAddress::new(*file, 4096), &header(*epoch, *last));
             }
-            log.forget_below(LogAddress::new(floor, 0));
+            log.discard_below(LogAddress::new(floor, 0));
             let ranges: Vec<_> = froms.iter().zip(2u64..).map(|(from, epoch)| range(epoch, *from)).collect();
             let kept = || written.iter().filter(|(file, ..)| *file >= floor);
             let is_obsolete = |range: &&TruncationRange| {
-                kept().all(|(_, epoch, last)| !range.voids(VolumeEpoch(*epoch), Lsn(*last)))
+                kept().all(|(_, epoch, last)| !range.is_record_void(VolumeEpoch(*epoch), Lsn(*last)))
             };
             let expected: Vec<_> = ranges.iter().filter(is_obsolete).map(|range| range.epoch).collect();
-            prop_assert_eq!(log.obsolete(&ranges), expected);
+            prop_assert_eq!(log.obsolete_epochs(&ranges), expected);
         }
     }
 }

@@ -18,7 +18,9 @@ use std::sync::Arc;
 
 use sextant_node::encryption::{BlockCipher, DataKey, FileTweak, Sealer};
 
-use super::{AlignedBuf, Disk, FileId, Flush, LocalFuture, Pace, Slabs, Transfer};
+use super::{
+    AlignedBuf, Disk, FileId, FlushMethod, LocalFuture, SlabAllocator, TransferResult, ZeroFillLimit,
+};
 
 /// A disk that encrypts all data written to an underlying disk.
 pub struct EncryptedDisk {
@@ -28,7 +30,7 @@ pub struct EncryptedDisk {
     /// The current name and cipher tweak of each open file.
     tweaks: RefCell<BTreeMap<FileId, Named>>,
     /// Buffers registered with io_uring, for ciphertext that is being written.
-    buffers: RefCell<Slabs>,
+    buffers: RefCell<SlabAllocator>,
 }
 
 struct Named {
@@ -41,7 +43,7 @@ impl EncryptedDisk {
     pub fn new(disk: Rc<dyn Disk>, key: &DataKey) -> io::Result<Rc<EncryptedDisk>> {
         Ok(Rc::new(EncryptedDisk {
             disk,
-            cipher: RefCell::new(key.blocks()?),
+            cipher: RefCell::new(key.block_cipher()?),
             sealer: key.sealer()?,
             tweaks: RefCell::default(),
             buffers: RefCell::default(),
@@ -49,7 +51,7 @@ impl EncryptedDisk {
     }
 
     fn opened(&self, file: FileId, name: &str) -> FileId {
-        let named = Named { name: name.to_owned(), tweak: FileTweak::of(name) };
+        let named = Named { name: name.to_owned(), tweak: FileTweak::from_file_name(name) };
         self.tweaks.borrow_mut().insert(file, named);
         file
     }
@@ -63,7 +65,7 @@ impl EncryptedDisk {
 
     fn encrypted(&self, file: FileId, offset: u64, plain: &[u8]) -> io::Result<AlignedBuf> {
         let tweak = self.tweak(file)?;
-        let mut hidden = self.buffers.borrow_mut().buffer(plain.len());
+        let mut hidden = self.buffers.borrow_mut().allocate(plain.len());
         self.cipher.borrow_mut().encrypt(tweak, offset, plain, &mut hidden)?;
         Ok(hidden)
     }
@@ -72,8 +74,8 @@ impl EncryptedDisk {
     fn write_by<'a>(
         &'a self,
         (file, offset, bytes): (FileId, u64, AlignedBuf),
-        write: impl FnOnce(AlignedBuf) -> LocalFuture<'a, Transfer> + 'a,
-    ) -> LocalFuture<'a, Transfer> {
+        write: impl FnOnce(AlignedBuf) -> LocalFuture<'a, TransferResult> + 'a,
+    ) -> LocalFuture<'a, TransferResult> {
         Box::pin(async move {
             match self.encrypted(file, offset, &bytes) {
                 Ok(hidden) => (write(hidden).await.0, bytes),
@@ -86,8 +88,8 @@ impl EncryptedDisk {
     fn read_by<'a>(
         &'a self,
         (file, offset): (FileId, u64),
-        read: LocalFuture<'a, Transfer>,
-    ) -> LocalFuture<'a, Transfer> {
+        read: LocalFuture<'a, TransferResult>,
+    ) -> LocalFuture<'a, TransferResult> {
         // Look up the tweak now: the file may be closed or renamed before the read completes.
         let tweak = self.tweak(file);
         Box::pin(async move {
@@ -132,7 +134,7 @@ impl Disk for EncryptedDisk {
         &'a self,
         name: &'a str,
         len: u64,
-        pace: Arc<Pace>,
+        pace: Arc<ZeroFillLimit>,
     ) -> LocalFuture<'a, io::Result<FileId>> {
         Box::pin(async move {
             self.disk.create_in_step(name, len, pace).await.map(|file| self.opened(file, name))
@@ -156,7 +158,7 @@ impl Disk for EncryptedDisk {
             self.disk.rename(from, to).await?;
             let mut tweaks = self.tweaks.borrow_mut();
             tweaks.values_mut().filter(|named| named.name == from).for_each(|named| {
-                *named = Named { name: to.to_owned(), tweak: FileTweak::of(to) };
+                *named = Named { name: to.to_owned(), tweak: FileTweak::from_file_name(to) };
             });
             Ok(())
         })
@@ -180,20 +182,25 @@ impl Disk for EncryptedDisk {
         file: FileId,
         offset: u64,
         bytes: AlignedBuf,
-        flush: Flush,
-    ) -> LocalFuture<'_, Transfer> {
+        flush: FlushMethod,
+    ) -> LocalFuture<'_, TransferResult> {
         self.write_by((file, offset, bytes), move |hidden| self.disk.append(file, offset, hidden, flush))
     }
 
-    fn write(&self, file: FileId, offset: u64, bytes: AlignedBuf) -> LocalFuture<'_, Transfer> {
+    fn write(&self, file: FileId, offset: u64, bytes: AlignedBuf) -> LocalFuture<'_, TransferResult> {
         self.write_by((file, offset, bytes), move |hidden| self.disk.write(file, offset, hidden))
     }
 
-    fn read(&self, file: FileId, offset: u64, into: AlignedBuf) -> LocalFuture<'_, Transfer> {
+    fn read(&self, file: FileId, offset: u64, into: AlignedBuf) -> LocalFuture<'_, TransferResult> {
         self.read_by((file, offset), self.disk.read(file, offset, into))
     }
 
-    fn read_background(&self, file: FileId, offset: u64, into: AlignedBuf) -> LocalFuture<'_, Transfer> {
+    fn read_background(
+        &self,
+        file: FileId,
+        offset: u64,
+        into: AlignedBuf,
+    ) -> LocalFuture<'_, TransferResult> {
         self.read_by((file, offset), self.disk.read_background(file, offset, into))
     }
 
@@ -230,9 +237,11 @@ mod tests {
     async fn play(disk: Rc<dyn Disk>, key: &DataKey) {
         let hidden = EncryptedDisk::new(disk.clone(), key).expect("a cipher");
         let file = hidden.create("log-000001.sxl", 16 * ALIGN as u64).await.expect("made");
-        for (offset, flush) in
-            [(ALIGN, Some(Flush::DsyncWrite)), (4 * ALIGN, Some(Flush::LinkedFdatasync)), (8 * ALIGN, None)]
-        {
+        for (offset, flush) in [
+            (ALIGN, Some(FlushMethod::DsyncWrite)),
+            (4 * ALIGN, Some(FlushMethod::LinkedFdatasync)),
+            (8 * ALIGN, None),
+        ] {
             let (written, back) = match flush {
                 Some(flush) => hidden.append(file, offset as u64, text(2), flush).await,
                 None => hidden.write(file, offset as u64, text(2)).await,
@@ -262,7 +271,7 @@ mod tests {
         }
         // After a rename the old contents are unreadable, so write before reading.
         again.rename("log-000001.sxl", "log-000002.sxl").await.expect("renamed");
-        let (written, _) = again.append(file, 0, text(1), Flush::DsyncWrite).await;
+        let (written, _) = again.append(file, 0, text(1), FlushMethod::DsyncWrite).await;
         written.expect("written");
         let file = again.open("log-000002.sxl").expect("there");
         let (read, bytes) = again.read(file, 0, AlignedBuf::zeroed(ALIGN)).await;

@@ -9,7 +9,7 @@ use std::os::unix::fs::{FileExt, OpenOptionsExt};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use super::{AlignedBuf, FileId, Pace};
+use super::{AlignedBuf, FileId, ZeroFillLimit};
 
 /// Bytes per write when zero-filling a new file. A concurrent log write waits for at most one such write.
 const ZERO_CHUNK: usize = 256 << 10;
@@ -89,7 +89,7 @@ pub(super) fn open_direct(path: &Path) -> io::Result<File> {
 
 /// Creates a zero-filled file for [`super::Disk::create`] and [`super::Disk::create_in_step`]. Blocks. The file gets its final
 /// name last, so that startup does not mistake a partly created file for a corrupt one.
-pub(super) fn create_zeroed(path: &Path, len: u64, pace: Option<&Pace>) -> io::Result<File> {
+pub(super) fn create_zeroed(path: &Path, len: u64, pace: Option<&ZeroFillLimit>) -> io::Result<File> {
     let making = path.with_extension(MAKING);
     let made = (|| {
         if path.try_exists()? {

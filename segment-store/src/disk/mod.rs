@@ -37,10 +37,10 @@ use std::task::Poll;
 
 pub use aligned::{ALIGN, AlignedBuf, align_down, align_up};
 pub use encrypted::EncryptedDisk;
-pub use pace::{Pace, Pacer};
+pub use pace::{ZeroFillLimit, ZeroFillPacer};
 pub use probe::choose_flush;
 pub(crate) use slab::SLAB_BYTES;
-pub use slab::Slabs;
+pub use slab::SlabAllocator;
 pub use threads::ThreadDisk;
 pub use uring::UringDisk;
 
@@ -80,20 +80,20 @@ pub struct FileId(pub u32);
 
 /// How a write is made durable.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Flush {
+pub enum FlushMethod {
     /// The write itself is durable (RWF_DSYNC).
     DsyncWrite,
     /// The write is followed by a linked fdatasync.
     LinkedFdatasync,
 }
 
-impl Flush {
+impl FlushMethod {
     /// Returns the name used in logs and metrics.
     #[must_use]
     pub fn name(self) -> &'static str {
         match self {
-            Flush::DsyncWrite => "dsync",
-            Flush::LinkedFdatasync => "write_fdatasync",
+            FlushMethod::DsyncWrite => "dsync",
+            FlushMethod::LinkedFdatasync => "write_fdatasync",
         }
     }
 }
@@ -104,7 +104,7 @@ pub(crate) fn is_out_of_space(error: &io::Error) -> bool {
 }
 
 /// The result of a read or write, together with its buffer.
-pub type Transfer = (io::Result<()>, AlignedBuf);
+pub type TransferResult = (io::Result<()>, AlignedBuf);
 
 /// File I/O for one data folder. Offsets and lengths of transfers are multiples of [`ALIGN`]. A transfer either completes fully or
 /// fails.
@@ -134,13 +134,13 @@ pub trait Disk {
     /// [`io::ErrorKind::StorageFull`] or [`io::ErrorKind::QuotaExceeded`] and leaves nothing behind.
     fn create<'a>(&'a self, name: &'a str, len: u64) -> LocalFuture<'a, io::Result<FileId>>;
 
-    /// Like [`Disk::create`], for a file that is not needed yet: zero-fills it no faster than the [`Pace`] allows. Backends may
+    /// Like [`Disk::create`], for a file that is not needed yet: zero-fills it no faster than the [`ZeroFillLimit`] allows. Backends may
     /// ignore the pace.
     fn create_in_step<'a>(
         &'a self,
         name: &'a str,
         len: u64,
-        _pace: Arc<Pace>,
+        _pace: Arc<ZeroFillLimit>,
     ) -> LocalFuture<'a, io::Result<FileId>> {
         self.create(name, len)
     }
@@ -168,17 +168,27 @@ pub trait Disk {
     fn load(&self, name: &str) -> io::Result<Option<Vec<u8>>>;
 
     /// Writes the buffer and makes it durable.
-    fn append(&self, file: FileId, offset: u64, bytes: AlignedBuf, flush: Flush)
-    -> LocalFuture<'_, Transfer>;
+    fn append(
+        &self,
+        file: FileId,
+        offset: u64,
+        bytes: AlignedBuf,
+        flush: FlushMethod,
+    ) -> LocalFuture<'_, TransferResult>;
 
     /// Writes the buffer. It is durable only after a later [`Disk::sync`].
-    fn write(&self, file: FileId, offset: u64, bytes: AlignedBuf) -> LocalFuture<'_, Transfer>;
+    fn write(&self, file: FileId, offset: u64, bytes: AlignedBuf) -> LocalFuture<'_, TransferResult>;
 
     /// Fills the buffer from the file.
-    fn read(&self, file: FileId, offset: u64, into: AlignedBuf) -> LocalFuture<'_, Transfer>;
+    fn read(&self, file: FileId, offset: u64, into: AlignedBuf) -> LocalFuture<'_, TransferResult>;
 
     /// Like [`Disk::read`], for long low-priority scans. It does not delay reads and writes for clients.
-    fn read_background(&self, file: FileId, offset: u64, into: AlignedBuf) -> LocalFuture<'_, Transfer> {
+    fn read_background(
+        &self,
+        file: FileId,
+        offset: u64,
+        into: AlignedBuf,
+    ) -> LocalFuture<'_, TransferResult> {
         self.read(file, offset, into)
     }
 
@@ -205,6 +215,18 @@ pub fn open(dir: &Path) -> io::Result<Rc<dyn Disk>> {
         }
     }
 }
+
+// Names that release 0.2.0 exported.
+#[deprecated(since = "0.3.0", note = "renamed to `FlushMethod`")]
+pub use self::FlushMethod as Flush;
+#[deprecated(since = "0.3.0", note = "renamed to `SlabAllocator`")]
+pub use self::SlabAllocator as Slabs;
+#[deprecated(since = "0.3.0", note = "renamed to `TransferResult`")]
+pub use self::TransferResult as Transfer;
+#[deprecated(since = "0.3.0", note = "renamed to `ZeroFillLimit`")]
+pub use self::ZeroFillLimit as Pace;
+#[deprecated(since = "0.3.0", note = "renamed to `ZeroFillPacer`")]
+pub use self::ZeroFillPacer as Pacer;
 
 #[cfg(test)]
 mod tests {

@@ -5,10 +5,10 @@ use std::sync::Arc;
 
 use parking_lot::{Condvar, Mutex};
 
-/// The progress limit shared by the thread that zero-fills a file and the task that will need the file. Dropping the [`Pacer`]
+/// The progress limit shared by the thread that zero-fills a file and the task that will need the file. Dropping the [`ZeroFillPacer`]
 /// cancels the file.
 #[derive(Debug, Default)]
-pub struct Pace {
+pub struct ZeroFillLimit {
     state: Mutex<State>,
     moved: Condvar,
 }
@@ -22,20 +22,20 @@ struct State {
     given_up: bool,
 }
 
-/// The controlling side of a [`Pace`]: it sets how many bytes should have been written.
+/// The controlling side of a [`ZeroFillLimit`]: it sets how many bytes should have been written.
 #[derive(Debug, Default)]
-pub struct Pacer(Arc<Pace>);
+pub struct ZeroFillPacer(Arc<ZeroFillLimit>);
 
-impl Pacer {
+impl ZeroFillPacer {
     /// Returns the handle for the writing thread.
     #[must_use]
-    pub fn pace(&self) -> Arc<Pace> {
+    pub fn limit_handle(&self) -> Arc<ZeroFillLimit> {
         Arc::clone(&self.0)
     }
 
     /// Raises the number of bytes that should have been written by now. It is called for every log write group, so it wakes the
     /// writing thread only if there is work to do.
-    pub fn due(&self, bytes: u64) {
+    pub fn raise_target(&self, bytes: u64) {
         let mut state = self.0.state.lock();
         state.due = state.due.max(bytes);
         if state.waits_at.is_some_and(|made| made < state.due) {
@@ -44,14 +44,14 @@ impl Pacer {
     }
 }
 
-impl Drop for Pacer {
+impl Drop for ZeroFillPacer {
     fn drop(&mut self) {
         self.0.state.lock().given_up = true;
         self.0.moved.notify_one();
     }
 }
 
-impl Pace {
+impl ZeroFillLimit {
     /// Blocks until more than `made` bytes are due. Fails if the file was cancelled.
     pub(super) fn wait(&self, made: u64) -> io::Result<()> {
         let mut state = self.state.lock();
@@ -73,9 +73,9 @@ mod tests {
 
     #[test]
     fn whoever_makes_a_file_stays_behind_what_is_due_and_ends_with_who_wants_it() {
-        let pacer = Pacer::default();
-        let pace = pacer.pace();
-        pacer.due(20);
+        let pacer = ZeroFillPacer::default();
+        let pace = pacer.limit_handle();
+        pacer.raise_target(20);
         let maker = std::thread::spawn(move || {
             let mut made = 0;
             while pace.wait(made).is_ok() {
@@ -84,8 +84,8 @@ mod tests {
             made
         });
         // A lower target must have no effect.
-        (20..=30).for_each(|bytes| pacer.due(bytes));
-        pacer.due(25);
+        (20..=30).for_each(|bytes| pacer.raise_target(bytes));
+        pacer.raise_target(25);
         drop(pacer);
         assert_eq!(maker.join().expect("no panic"), 30);
     }

@@ -3,7 +3,7 @@
 use std::io;
 use std::time::{Duration, Instant};
 
-use super::{ALIGN, AlignedBuf, Disk, Flush};
+use super::{ALIGN, AlignedBuf, Disk, FlushMethod};
 
 /// The scratch file for the measurement, which is removed afterwards.
 const PROBE_FILE: &str = "probe.tmp";
@@ -11,12 +11,12 @@ const PROBE_FILE: &str = "probe.tmp";
 const ROUNDS: usize = 16;
 
 /// Times both flush methods. Returns the better one, and the median latencies of `DsyncWrite` and `LinkedFdatasync`.
-pub async fn choose_flush(disk: &dyn Disk) -> io::Result<(Flush, Duration, Duration)> {
+pub async fn choose_flush(disk: &dyn Disk) -> io::Result<(FlushMethod, Duration, Duration)> {
     if disk.list()?.iter().any(|name| name == PROBE_FILE) {
         disk.delete(PROBE_FILE).await?;
     }
     let file = disk.create(PROBE_FILE, (2 * ROUNDS * ALIGN) as u64).await?;
-    let ways = [Flush::DsyncWrite, Flush::LinkedFdatasync];
+    let ways = [FlushMethod::DsyncWrite, FlushMethod::LinkedFdatasync];
     let mut times = [Vec::new(), Vec::new()];
     let mut buffer = AlignedBuf::zeroed(ALIGN);
     for round in 0..ROUNDS {
@@ -40,8 +40,8 @@ pub async fn choose_flush(disk: &dyn Disk) -> io::Result<(Flush, Duration, Durat
 
 /// Chooses the linked fdatasync only if it is clearly faster, because two linked operations cost more CPU than one. On most
 /// devices the two are about equal, and without the margin six nodes starting on a busy machine would choose at random.
-fn better(dsync: Duration, linked: Duration) -> Flush {
-    if linked * 5 < dsync * 4 { Flush::LinkedFdatasync } else { Flush::DsyncWrite }
+fn better(dsync: Duration, linked: Duration) -> FlushMethod {
+    if linked * 5 < dsync * 4 { FlushMethod::LinkedFdatasync } else { FlushMethod::DsyncWrite }
 }
 
 #[cfg(test)]
@@ -51,9 +51,9 @@ mod tests {
     #[test]
     fn one_write_is_taken_unless_two_operations_are_clearly_faster() {
         let us = Duration::from_micros;
-        assert_eq!(better(us(711), us(736)), Flush::DsyncWrite);
-        assert_eq!(better(us(180), us(177)), Flush::DsyncWrite);
-        assert_eq!(better(us(1000), us(800)), Flush::DsyncWrite);
-        assert_eq!(better(us(1000), us(790)), Flush::LinkedFdatasync);
+        assert_eq!(better(us(711), us(736)), FlushMethod::DsyncWrite);
+        assert_eq!(better(us(180), us(177)), FlushMethod::DsyncWrite);
+        assert_eq!(better(us(1000), us(800)), FlushMethod::DsyncWrite);
+        assert_eq!(better(us(1000), us(790)), FlushMethod::LinkedFdatasync);
     }
 }

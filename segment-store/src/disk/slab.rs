@@ -52,23 +52,23 @@ impl Slab {
 
 /// A bump allocator for I/O buffers over a pool of slabs.
 #[derive(Default)]
-pub struct Slabs {
+pub struct SlabAllocator {
     /// All slabs. New buffers are allocated from the last one.
     slabs: VecDeque<Arc<Slab>>,
     /// The number of bytes allocated from the last slab.
     cut: usize,
 }
 
-impl std::fmt::Debug for Slabs {
+impl std::fmt::Debug for SlabAllocator {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         f.debug_struct("Slabs").field("count", &self.slabs.len()).field("cut", &self.cut).finish()
     }
 }
 
-impl Slabs {
+impl SlabAllocator {
     /// Returns a buffer with arbitrary contents of `len` bytes, rounded up to whole blocks. A buffer larger than a slab is
     /// allocated separately.
-    pub fn buffer(&mut self, len: usize) -> AlignedBuf {
+    pub fn allocate(&mut self, len: usize) -> AlignedBuf {
         let len = align_up(len.max(1));
         let last_has_room = !self.slabs.is_empty() && self.cut + len <= SLAB_BYTES;
         if len > SLAB_BYTES || !last_has_room && !self.switch_slab() {
@@ -106,9 +106,9 @@ mod tests {
 
     #[test]
     fn slabs_are_used_again_when_everything_in_them_is_given_up() {
-        let mut slabs = Slabs::default();
+        let mut slabs = SlabAllocator::default();
         let third = SLAB_BYTES / 3 / ALIGN * ALIGN;
-        let mut all: VecDeque<AlignedBuf> = (0..9).map(|_| slabs.buffer(third - 1)).collect();
+        let mut all: VecDeque<AlignedBuf> = (0..9).map(|_| slabs.allocate(third - 1)).collect();
         assert_eq!(slabs.slabs.len(), 3);
         for (n, buffer) in all.iter_mut().enumerate() {
             assert_eq!((buffer.as_ptr() as usize % ALIGN, buffer.len()), (0, third));
@@ -117,21 +117,21 @@ mod tests {
         assert!(all.iter().enumerate().all(|(n, buffer)| buffer.iter().all(|byte| *byte == n as u8)));
         let first = all[0].as_ptr();
         all.drain(..2);
-        let fourth = slabs.buffer(third);
+        let fourth = slabs.allocate(third);
         assert_eq!(slabs.slabs.len(), 4, "the third buffer is still in use");
         all.pop_front();
-        let rest = (slabs.buffer(third), slabs.buffer(third));
-        assert_eq!(slabs.buffer(third).as_ptr(), first);
+        let rest = (slabs.allocate(third), slabs.allocate(third));
+        assert_eq!(slabs.allocate(third).as_ptr(), first);
         drop((all, fourth, rest));
-        slabs.buffer(SLAB_BYTES);
+        slabs.allocate(SLAB_BYTES);
         assert!(slabs.slabs.len() <= SPARE + 1, "few are kept for nothing");
     }
 
     #[test]
     fn what_is_larger_than_a_slab_has_memory_of_its_own() {
-        let mut slabs = Slabs::default();
-        assert_eq!(slabs.buffer(SLAB_BYTES + 1).len(), SLAB_BYTES + ALIGN);
+        let mut slabs = SlabAllocator::default();
+        assert_eq!(slabs.allocate(SLAB_BYTES + 1).len(), SLAB_BYTES + ALIGN);
         assert!(slabs.slabs.is_empty());
-        assert_eq!(slabs.buffer(0).len(), ALIGN);
+        assert_eq!(slabs.allocate(0).len(), ALIGN);
     }
 }

@@ -10,7 +10,7 @@ use std::sync::Arc;
 use tokio::sync::{mpsc, oneshot};
 use tokio_uring::buf::{IoBuf, IoBufMut};
 
-use super::{AlignedBuf, Transfer};
+use super::{AlignedBuf, TransferResult};
 
 /// The maximum number of background reads in flight.
 const AT_ONCE: usize = 2;
@@ -22,7 +22,7 @@ struct Read {
     file: Arc<File>,
     offset: u64,
     into: AlignedBuf,
-    done: oneshot::Sender<Transfer>,
+    done: oneshot::Sender<TransferResult>,
 }
 
 /// The handle for sending reads to the background thread.
@@ -80,7 +80,7 @@ impl Stream {
     }
 
     /// Fills the buffer on the background thread. Fails if that thread has exited.
-    pub(super) async fn read(&self, file: Arc<File>, offset: u64, into: AlignedBuf) -> Transfer {
+    pub(super) async fn read(&self, file: Arc<File>, offset: u64, into: AlignedBuf) -> TransferResult {
         let gone = || io::Error::other("the thread for background reads has exited");
         let (done, waiting) = oneshot::channel();
         match self.line.send(Read { file, offset, into, done }).await {
@@ -105,7 +105,7 @@ async fn serve(mut reads: mpsc::Receiver<Read>) {
     }
 }
 
-async fn transfer(file: &File, offset: u64, into: AlignedBuf) -> Transfer {
+async fn transfer(file: &File, offset: u64, into: AlignedBuf) -> TransferResult {
     // tokio-uring closes the descriptor that it is given, so pass it a duplicate.
     match file.try_clone() {
         Ok(own) => {

@@ -8,7 +8,7 @@ use std::path::Path;
 use std::sync::Arc;
 
 use super::files::{Files, create_zeroed, release, reserve, sync_parent};
-use super::{AlignedBuf, Disk, FileId, Flush, LocalFuture, Pace, Transfer};
+use super::{AlignedBuf, Disk, FileId, FlushMethod, LocalFuture, TransferResult, ZeroFillLimit};
 
 /// A disk that runs each operation on one of tokio's blocking threads.
 #[derive(Debug)]
@@ -27,7 +27,7 @@ impl ThreadDisk {
         &self.files
     }
 
-    async fn make(&self, name: &str, len: u64, pace: Option<Arc<Pace>>) -> io::Result<FileId> {
+    async fn make(&self, name: &str, len: u64, pace: Option<Arc<ZeroFillLimit>>) -> io::Result<FileId> {
         let path = self.files.path(name);
         let made = blocking(move || create_zeroed(&path, len, pace.as_deref())).await?;
         Ok(self.files.add(made))
@@ -38,7 +38,7 @@ impl ThreadDisk {
         file: FileId,
         buffer: AlignedBuf,
         work: impl FnOnce(&std::fs::File, &mut AlignedBuf) -> io::Result<()> + Send + 'static,
-    ) -> LocalFuture<'_, Transfer> {
+    ) -> LocalFuture<'_, TransferResult> {
         let file = self.files.get(file);
         Box::pin(async move {
             let file = match file {
@@ -116,7 +116,7 @@ impl Disk for ThreadDisk {
         &'a self,
         name: &'a str,
         len: u64,
-        pace: Arc<Pace>,
+        pace: Arc<ZeroFillLimit>,
     ) -> LocalFuture<'a, io::Result<FileId>> {
         Box::pin(self.make(name, len, Some(pace)))
     }
@@ -183,22 +183,22 @@ impl Disk for ThreadDisk {
         file: FileId,
         offset: u64,
         bytes: AlignedBuf,
-        flush: Flush,
-    ) -> LocalFuture<'_, Transfer> {
+        flush: FlushMethod,
+    ) -> LocalFuture<'_, TransferResult> {
         self.transfer(file, bytes, move |file, bytes| match flush {
-            Flush::DsyncWrite => write_dsync(file, bytes, offset),
-            Flush::LinkedFdatasync => {
+            FlushMethod::DsyncWrite => write_dsync(file, bytes, offset),
+            FlushMethod::LinkedFdatasync => {
                 file.write_all_at(bytes, offset)?;
                 file.sync_data()
             }
         })
     }
 
-    fn write(&self, file: FileId, offset: u64, bytes: AlignedBuf) -> LocalFuture<'_, Transfer> {
+    fn write(&self, file: FileId, offset: u64, bytes: AlignedBuf) -> LocalFuture<'_, TransferResult> {
         self.transfer(file, bytes, move |file, bytes| file.write_all_at(bytes, offset))
     }
 
-    fn read(&self, file: FileId, offset: u64, into: AlignedBuf) -> LocalFuture<'_, Transfer> {
+    fn read(&self, file: FileId, offset: u64, into: AlignedBuf) -> LocalFuture<'_, TransferResult> {
         self.transfer(file, into, move |file, into| file.read_exact_at(into, offset))
     }
 

@@ -18,7 +18,7 @@ use tokio::io::unix::AsyncFd;
 use super::ring::{Entries, IoTarget, RETRY, Ring, SubmitTiming};
 use super::stream::Stream;
 use super::threads::ThreadDisk;
-use super::{AlignedBuf, Disk, FileId, Flush, LocalFuture, Pace, Transfer, align_down};
+use super::{AlignedBuf, Disk, FileId, FlushMethod, LocalFuture, TransferResult, ZeroFillLimit, align_down};
 use crate::metrics::METRICS;
 
 /// The ring's descriptor for epoll, with the ring itself so that it stays open.
@@ -63,7 +63,7 @@ impl UringDisk {
         mut buffer: AlignedBuf,
         when: SubmitTiming,
         entries: impl Fn(&IoTarget, u64) -> Entries + 'a,
-    ) -> LocalFuture<'a, Transfer> {
+    ) -> LocalFuture<'a, TransferResult> {
         Box::pin(async move {
             let (len, mut done) = (buffer.len(), 0);
             loop {
@@ -182,7 +182,7 @@ impl Disk for UringDisk {
         &'a self,
         name: &'a str,
         len: u64,
-        pace: Arc<Pace>,
+        pace: Arc<ZeroFillLimit>,
     ) -> LocalFuture<'a, io::Result<FileId>> {
         self.files.create_in_step(name, len, pace)
     }
@@ -220,30 +220,35 @@ impl Disk for UringDisk {
         file: FileId,
         offset: u64,
         bytes: AlignedBuf,
-        flush: Flush,
-    ) -> LocalFuture<'_, Transfer> {
+        flush: FlushMethod,
+    ) -> LocalFuture<'_, TransferResult> {
         self.transfer(file, offset, bytes, SubmitTiming::Now, move |to, offset| match flush {
-            Flush::DsyncWrite => (write(to, offset, libc::RWF_DSYNC), None),
-            Flush::LinkedFdatasync => {
+            FlushMethod::DsyncWrite => (write(to, offset, libc::RWF_DSYNC), None),
+            FlushMethod::LinkedFdatasync => {
                 let sync = opcode::Fsync::new(to.fd).flags(types::FsyncFlags::DATASYNC).build();
                 (write(to, offset, 0).flags(squeue::Flags::IO_LINK), Some(sync))
             }
         })
     }
 
-    fn write(&self, file: FileId, offset: u64, bytes: AlignedBuf) -> LocalFuture<'_, Transfer> {
+    fn write(&self, file: FileId, offset: u64, bytes: AlignedBuf) -> LocalFuture<'_, TransferResult> {
         self.transfer(file, offset, bytes, SubmitTiming::EndOfTurn, move |to, offset| {
             (write(to, offset, 0), None)
         })
     }
 
-    fn read(&self, file: FileId, offset: u64, into: AlignedBuf) -> LocalFuture<'_, Transfer> {
+    fn read(&self, file: FileId, offset: u64, into: AlignedBuf) -> LocalFuture<'_, TransferResult> {
         self.transfer(file, offset, into, SubmitTiming::EndOfTurn, move |from, offset| {
             (opcode::Read::new(from.fd, from.memory, from.len).offset(offset).build(), None)
         })
     }
 
-    fn read_background(&self, file: FileId, offset: u64, into: AlignedBuf) -> LocalFuture<'_, Transfer> {
+    fn read_background(
+        &self,
+        file: FileId,
+        offset: u64,
+        into: AlignedBuf,
+    ) -> LocalFuture<'_, TransferResult> {
         let stream = self.stream.get_or_init(|| {
             let started = Stream::start().inspect_err(|error| {
                 METRICS.error("background_ring");
@@ -303,7 +308,7 @@ mod tests {
             let mut bytes = AlignedBuf::zeroed(len);
             bytes.chunks_mut(8).enumerate().for_each(|(n, part)| part.copy_from_slice(&n.to_le_bytes()));
             let expected = bytes.to_vec();
-            for flush in [Flush::DsyncWrite, Flush::LinkedFdatasync] {
+            for flush in [FlushMethod::DsyncWrite, FlushMethod::LinkedFdatasync] {
                 let (written, back) = disk.append(file, 4096, bytes, flush).await;
                 written.expect("written");
                 bytes = back;
@@ -323,7 +328,7 @@ mod tests {
             let Some((disk, file)) = disk(dir.path(), 1 << 20).await else { return };
             for error in [libc::EAGAIN, libc::EBUSY, libc::EINTR] {
                 disk.ring.refusals.set((3, error));
-                let append = disk.append(file, 0, AlignedBuf::zeroed(4096), Flush::DsyncWrite);
+                let append = disk.append(file, 0, AlignedBuf::zeroed(4096), FlushMethod::DsyncWrite);
                 let (written, _) =
                     tokio::time::timeout(Duration::from_secs(10), append).await.expect("nothing else rings");
                 written.expect("written");

@@ -99,7 +99,7 @@ pub(super) async fn read(node: &Rc<Node>, number: u64, point: Lsn, model: &Write
     };
     match node.materializer.reader.build_page(model.segment, plan).await.0 {
         Ok(mut made) => {
-            page::seal(&mut made);
+            page::set_checksum(&mut made);
             assert!(made.to_page() == model.page(number, point), "page {number} at {point} is another");
             true
         }

@@ -2,9 +2,9 @@
 //! peer sends images of all those pages, and a new block refers to them. The old images' slots are freed at the next startup.
 //!
 //! Invariant: each received image contains every record that is not pending locally. Such records are at or below
-//! [`Segment::last_collected`], so that LSN is requested as the copy point.
+//! [`Segment::gc_horizon`], so that LSN is requested as the copy point.
 //!
-//! [`Segment::last_collected`]: crate::core::Segment::last_collected
+//! [`Segment::gc_horizon`]: crate::core::Segment::last_collected
 
 use std::rc::Rc;
 
@@ -12,7 +12,7 @@ use sextant_redo::wire::{Epochs, SegmentError};
 use sextant_redo::{Lsn, NodeId, PageId, SegmentId};
 
 use super::{Health, PeerSyncError, copy, wrong};
-use crate::core::{BLOCK_PAGES, MapBlock, PageBase};
+use crate::core::{MapBlock, PAGES_PER_BLOCK, PageBase};
 use crate::metrics::METRICS;
 
 /// Bytes of page images per request.
@@ -24,7 +24,7 @@ pub(super) async fn rebuild_block(
     segment: SegmentId,
     lost: MapBlock,
 ) -> Result<(), PeerSyncError> {
-    let first = PageId(lost.number.saturating_mul(BLOCK_PAGES));
+    let first = PageId(lost.number.saturating_mul(PAGES_PER_BLOCK));
     if health.pages.load_block_of(segment, first).await.is_ok() {
         // The block was readable on the second attempt.
         return Ok(());
@@ -77,8 +77,8 @@ async fn fetch_images(
     images: &mut Vec<(PageId, PageBase)>,
 ) -> Result<(), PeerSyncError> {
     let (epochs, at) = copy_point(health, segment)?;
-    let first = lost.number.saturating_mul(BLOCK_PAGES);
-    let end = first.saturating_add(BLOCK_PAGES);
+    let first = lost.number.saturating_mul(PAGES_PER_BLOCK);
+    let end = first.saturating_add(PAGES_PER_BLOCK);
     let mut next = Some(PageId(first));
     while let Some(from) = next.filter(|from| from.0 < end) {
         let (came, pages) =
@@ -108,12 +108,12 @@ async fn fetch_images(
 fn copy_point(health: &Health, segment: SegmentId) -> Result<(Epochs, Lsn), PeerSyncError> {
     let store = health.segments.borrow();
     let slot = store.segments().get(&segment).ok_or(SegmentError::UnknownSegment { segment })?;
-    Ok((slot.segment.state().epochs, slot.segment.last_collected()))
+    Ok((slot.segment.state().epochs, slot.segment.gc_horizon()))
 }
 
 fn install(health: &Health, segment: SegmentId, lost: MapBlock, images: &[(PageId, PageBase)]) -> bool {
     let mut store = health.segments.borrow_mut();
-    let rebuilt = store.segment_mut(segment).is_some_and(|slot| slot.pages.rebuild(lost, images));
+    let rebuilt = store.segment_mut(segment).is_some_and(|slot| slot.pages.rebuild_block(lost, images));
     if rebuilt {
         health.materializer.failed_pages.block_repaired(segment, lost.number);
     }

@@ -7,7 +7,7 @@ use sextant_redo::{Lsn, NodeId, PAGE_SIZE, Page, PageId, SegmentId, page};
 
 use super::{Health, PeerSyncError, other_answer, wrong};
 use crate::core::gossip::LocalState;
-use crate::core::{CopyProgress, Copying, LogAddress};
+use crate::core::{CopyProgress, LogAddress, PageCopyState};
 use crate::disk::{LocalFuture, join_all};
 use crate::metrics::METRICS;
 
@@ -21,7 +21,7 @@ const RECORD_BYTES: usize = 64 << 20;
 /// The progress of a page copy since it was last made durable.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Progress {
-    copying: Copying,
+    copying: PageCopyState,
     bytes: usize,
 }
 
@@ -57,10 +57,11 @@ pub(super) async fn copy_part(
     METRICS.copied_bytes.inc_by(bytes as u64);
     let done = {
         let mut copies = health.copies.borrow_mut();
-        let start = Progress { copying: Copying { point: came.point, next: from }, bytes: 0 };
+        let start = Progress { copying: PageCopyState { point: came.point, next: from }, bytes: 0 };
         let progress = copies.entry(segment).or_insert(start);
         progress.bytes += bytes;
-        progress.copying = Copying { point: came.point, next: came.next.unwrap_or(progress.copying.next) };
+        progress.copying =
+            PageCopyState { point: came.point, next: came.next.unwrap_or(progress.copying.next) };
         progress.bytes
     };
     if came.next.is_none() || done >= RECORD_BYTES {
@@ -129,7 +130,7 @@ fn verify_images(came: &PagesReply, from: PageId) -> Result<Vec<(PageId, Page)>,
 /// Adopts the sender's VDL and PGMRPL. Must be called before any of its images is installed.
 pub(super) fn learn_points(health: &Health, segment: SegmentId, came: &PagesReply) {
     if let Some(slot) = health.segments.borrow_mut().segment_mut(segment) {
-        slot.segment.learn(came.vdl, came.pgmrpl);
+        slot.segment.raise_vdl_and_pgmrpl(came.vdl, came.pgmrpl);
     }
 }
 

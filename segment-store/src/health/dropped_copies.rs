@@ -49,7 +49,7 @@ fn why_obsolete(health: &Health, segment: SegmentId) -> Option<&'static str> {
     let store = health.segments.borrow();
     let (copy, told) = (&store.segments().get(&segment)?.segment, health.peers.members(segment)?);
     let me = health.context.identity.node;
-    if told.epoch < copy.door().membership {
+    if told.epoch < copy.admission_epochs().membership {
         None
     } else if !told.members.contains(&me) {
         Some("this node is no longer a member of the protection group")

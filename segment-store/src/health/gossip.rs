@@ -55,10 +55,10 @@ fn due_segments(health: &Health, after: &mut Option<SegmentId>) -> Vec<SegmentId
     let is_due = |id: &SegmentId| {
         let seed = health.context.identity.node.0 as usize + id.pg.0 as usize;
         let known = gossip.entry(*id).or_insert_with(|| Gossip::new(seed));
-        let mine = LocalState::of(&store.segments()[id].segment);
+        let mine = LocalState::from_segment(&store.segments()[id].segment);
         !talking.contains(id)
             && known.is_due(now, &mine)
-            && !known.can_wait(now, &mine, store.segments().len())
+            && !known.can_postpone(now, &mine, store.segments().len())
     };
     let (slots, from) = (store.segments(), after.map_or(Bound::Unbounded, Bound::Excluded));
     let in_turn = slots.range((from, Bound::Unbounded)).chain(slots).take(slots.len().min(LOOKS_MAX));
@@ -68,9 +68,9 @@ fn due_segments(health: &Health, after: &mut Option<SegmentId>) -> Vec<SegmentId
 /// Runs one gossip exchange with one peer.
 async fn gossip_with_peer(health: &Rc<Health>, segment: SegmentId) {
     let others = health.others(segment);
-    let turn = health.gossip.borrow().get(&segment).map_or(0, |gossip| gossip.peer(others.len()));
+    let turn = health.gossip.borrow().get(&segment).map_or(0, |gossip| gossip.next_peer(others.len()));
     let Some(peer) = others.get(turn).copied() else {
-        return update(health, segment, |gossip, now| gossip.on_rest(now));
+        return update(health, segment, |gossip, now| gossip.on_no_progress(now));
     };
     for _ in 0..STEPS_MAX {
         match sync_step(health, segment, peer, others.len()).await {
@@ -78,11 +78,11 @@ async fn gossip_with_peer(health: &Rc<Health>, segment: SegmentId) {
                 update(health, segment, |gossip, now| gossip.on_progress(now, pause));
                 health.context.host.sleep(pause).await;
             }
-            Ok(None) => return update(health, segment, |gossip, now| gossip.on_rest(now)),
+            Ok(None) => return update(health, segment, |gossip, now| gossip.on_no_progress(now)),
             Err(error) => {
                 METRICS.error("gossip");
                 tracing::debug!(?segment, %error, "gossip with a peer failed");
-                return update(health, segment, |gossip, now| gossip.on_rest(now));
+                return update(health, segment, |gossip, now| gossip.on_no_progress(now));
             }
         }
         if health.context.has_failed() {
@@ -121,7 +121,7 @@ async fn sync_step(
     super::tail::trim_log(health, segment, &mine, peer, &theirs);
     let decided = {
         let mut gossip = health.gossip.borrow_mut();
-        gossip.entry(segment).or_default().on_state(&mine, &theirs, health.kind(segment, peer), peers)
+        gossip.entry(segment).or_default().on_peer_state(&mine, &theirs, health.kind(segment, peer), peers)
     };
     let began = health.context.host.now();
     let bytes = match decided {

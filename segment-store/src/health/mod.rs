@@ -174,12 +174,12 @@ impl Health {
     }
 
     fn standing(&self, segment: SegmentId) -> Option<LocalState> {
-        self.segments.borrow().segments().get(&segment).map(|slot| LocalState::of(&slot.segment))
+        self.segments.borrow().segments().get(&segment).map(|slot| LocalState::from_segment(&slot.segment))
     }
 
     /// Returns the creation address that identifies the segment's current incarnation.
     fn birth(&self, segment: SegmentId) -> Result<LogAddress, PeerSyncError> {
-        let birth = self.segments.borrow().birth(segment);
+        let birth = self.segments.borrow().creation_address(segment);
         birth.ok_or(PeerSyncError::Own(SegmentError::UnknownSegment { segment }))
     }
 

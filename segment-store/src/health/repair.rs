@@ -243,7 +243,7 @@ pub(super) async fn replace_pages(
 ) -> Result<(), PeerSyncError> {
     let waiting = {
         let store = health.segments.borrow();
-        store.segments().get(&segment).map_or_else(Vec::new, |slot| slot.pages.waiting_for(at))
+        store.segments().get(&segment).map_or_else(Vec::new, |slot| slot.pages.pages_pending_in_batch(at))
     };
     for (page, lsn) in waiting {
         replace_image(health, segment, page, lsn).await?;

@@ -10,7 +10,7 @@ use sextant_redo::wire::SegmentError;
 use sextant_redo::{PAGE_SIZE, PageId, SegmentId};
 
 use super::{Health, repair};
-use crate::core::{BLOCK_PAGES, LogAddress, MapBlock, PageBase};
+use crate::core::{LogAddress, MapBlock, PAGES_PER_BLOCK, PageBase};
 use crate::disk::{ALIGN, align_up};
 use crate::log::layout::{FILE_HEADER, GROUP_HEADER};
 use crate::log::{GroupHeader, file_name};
@@ -62,8 +62,8 @@ async fn scrub_pages(health: &Rc<Health>) {
         {
             let (group, pin) = (health.log.hot.borrow().position().sequence, health.pages.pins.pin());
             let next = health.segments.borrow().segments().get(&segment).and_then(|slot| {
-                let block = start.0 / BLOCK_PAGES;
-                slot.pages.map().numbers_from(block).next()
+                let block = start.0 / PAGES_PER_BLOCK;
+                slot.pages.map().block_numbers_from(block).next()
             });
             let Some(number) = next else { break };
             let mut images = images_of_block(health, segment, number, start).await;
@@ -74,7 +74,7 @@ async fn scrub_pages(health: &Rc<Health>) {
             drop(pin);
             from = match images.last() {
                 Some((page, _)) if images.len() == PAGES_AT_ONCE => page.0.checked_add(1).map(PageId),
-                _ => (number + 1).checked_mul(BLOCK_PAGES).map(PageId),
+                _ => (number + 1).checked_mul(PAGES_PER_BLOCK).map(PageId),
             };
             pause_after(health, images.len().max(1) * PAGE_SIZE, group).await;
         }
@@ -93,9 +93,9 @@ async fn images_of_block(
         let Some(map) = store.segments().get(&segment).map(|slot| slot.pages.map()) else {
             return Vec::new();
         };
-        (map.place(number), map.is_loaded(number).then(|| map.images(number).collect::<Vec<_>>()))
+        (map.block_location(number), map.is_loaded(number).then(|| map.images(number).collect::<Vec<_>>()))
     };
-    let begins = from.0 <= number * BLOCK_PAGES;
+    let begins = from.0 <= number * PAGES_PER_BLOCK;
     let mut images = in_memory.clone().unwrap_or_default();
     if let Some(block) = place.filter(|_| begins || in_memory.is_none()) {
         match health.pages.read_block(block).await {
@@ -114,7 +114,7 @@ async fn repair_block(health: &Rc<Health>, segment: SegmentId, block: MapBlock, 
     METRICS.scrub_bad.with_label_values(&["map"]).inc();
     let again = {
         let mut store = health.segments.borrow_mut();
-        store.segment_mut(segment).is_some_and(|slot| slot.pages.map_mut().write_again(number))
+        store.segment_mut(segment).is_some_and(|slot| slot.pages.map_mut().mark_for_rewrite(number))
     };
     if again {
         METRICS.scrub_repaired.with_label_values(&["map"]).inc();
@@ -225,7 +225,7 @@ async fn scan_log_file(health: &Rc<Health>, number: u32) -> Option<Vec<Range>> {
                     damage.push(from as u32..at as u32);
                 }
                 sequence = group.sequence + 1;
-                at += group.space();
+                at += group.size_on_disk();
             }
             _ => {
                 bad_from.get_or_insert(at);
@@ -264,7 +264,7 @@ async fn rewrite_batches(health: &Rc<Health>, number: u32, range: Range) -> bool
     let mut saved = true;
     for (segment, at, len) in batches {
         let here = health.log.read_batch(at, len).await.ok();
-        if !health.segments.borrow().is_of_now(segment, at) {
+        if !health.segments.borrow().is_current_incarnation(segment, at) {
             continue;
         }
         let whole = here.and_then(|bytes| sextant_redo::Batch::decode(&bytes).ok());

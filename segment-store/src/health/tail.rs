@@ -33,7 +33,7 @@ pub(super) fn trim_log(
     if let Some(members) = agreed_members(health, segment, mine)
         && let Some(slot) = health.segments.borrow_mut().segment_mut(segment)
     {
-        slot.segment.give_up(heard.safe(members.epoch, &members.full));
+        slot.segment.discard_tail_log(heard.safe_discard_lsn(members.epoch, &members.full));
     }
 }
 
@@ -47,7 +47,7 @@ pub(super) async fn skip_ahead(
     let beginning = {
         let (heard, members) = (health.heard.borrow(), agreed_members(health, segment, mine));
         heard.get(&segment).zip(members).and_then(|(heard, members)| {
-            let point = heard.beginning(members.epoch, &members.full, mine.reach)?;
+            let point = heard.restart_lsn(members.epoch, &members.full, mine.reach)?;
             Some((point, heard.vdl()))
         })
     };

@@ -12,9 +12,9 @@ use sextant_redo::{Lsn, MembershipEpoch, NodeId, PAGE_SIZE, PageId, SegmentId, S
 use tokio::sync::oneshot;
 
 use super::{HealthOptions, start};
-use crate::core::{MapBlock, MapLookup, Store, Ticket};
+use crate::core::{MapBlock, MapLookup, ReplyAddress, Store};
 use crate::disk::memory::{Image, MemoryDisk};
-use crate::disk::{Disk, Flush, LocalFuture};
+use crate::disk::{Disk, FlushMethod, LocalFuture};
 use crate::host::TokioHost;
 use crate::log::{LogIdentity, file_name};
 use crate::node::Node;
@@ -64,7 +64,7 @@ impl Group {
         self.connections.set(connection);
         let (sender, receiver) = oneshot::channel();
         node.connect(connection, Rc::new(Answer(RefCell::new(Some(sender)))));
-        node.on_request(Ticket { connection, request: 0 }, request);
+        node.on_request(ReplyAddress { connection, request: 0 }, request);
         let reply = tokio::time::timeout(PATIENCE, receiver).await.expect("in time").expect("answered");
         node.disconnect(connection);
         reply
@@ -154,7 +154,7 @@ async fn add(group: &Rc<Group>, id: u64, image: Image) -> Rc<MemoryDisk> {
     let seam: Rc<dyn Disk> = disk.clone();
     let identity = LogIdentity { node: NodeId(id), ..IDENTITY };
     let host = Rc::new(TokioHost::new());
-    let node = Node::open(seam, host, Flush::DsyncWrite, identity, options()).await.expect("opens");
+    let node = Node::open(seam, host, FlushMethod::DsyncWrite, identity, options()).await.expect("opens");
     node.start();
     group.nodes.borrow_mut().insert(NodeId(id), node);
     disk
@@ -341,7 +341,7 @@ fn block_in_checkpoint(id: u64, image: &Image) -> Option<MapBlock> {
     let mut store = Store::default();
     let identity = LogIdentity { node: NodeId(id), ..IDENTITY };
     checkpoint::decode(image.get(CHECKPOINT_FILE)?, identity, &mut store).expect("whole");
-    store.segments()[&SEGMENT].pages.map().place(0)
+    store.segments()[&SEGMENT].pages.map().block_location(0)
 }
 
 #[test]
@@ -372,7 +372,7 @@ fn a_block_of_the_page_map_that_is_lost_is_rebuilt_from_a_peer() {
         // Wait until the scrubber has passed. It will not return for a minute.
         tokio::time::sleep(Duration::from_millis(100)).await;
         let node = group.node(2);
-        node.segments.borrow_mut().segment_mut(SEGMENT).expect("there").pages.map_mut().unload(0);
+        node.segments.borrow_mut().segment_mut(SEGMENT).expect("there").pages.map_mut().evict(0);
         assert!(!known(2), "what was lost is not in memory");
         rot(&disk, PAGE_FILE, block.slot.0 as usize * PAGE_SIZE + 100);
         let (page, read_point, required_scl) = (PageId(3), writer.last, writer.last);

@@ -13,15 +13,17 @@ use bytes::Bytes;
 use sextant_history::archive::{Archive, ArchiveError, create_uniquely_named, probe};
 use sextant_history::fold::{FoldError, fold, plan};
 use sextant_history::list;
-use sextant_history::list::{DescriptionTimestamp, DocumentError, List, Newest, Sweep, SweepProgress};
-use sextant_history::marker::Marker;
+use sextant_history::list::{
+    DescriptionTimestamp, DocumentError, NewestVersion, RunList, Sweep, SweepProgress,
+};
+use sextant_history::marker::ArchiveMarker;
 use sextant_history::name::Group;
-use sextant_history::retention::{clean, retain};
-use sextant_history::run::{MICROS, ReadError, RunBuilder, WriteError};
-use sextant_history::survey::{REFUSED_S, refuse, withdraw_refusal};
+use sextant_history::retention::{delete_garbage, retain};
+use sextant_history::run::{MICROS_PER_SECOND, ReadError, RunBuilder, WriteError};
+use sextant_history::survey::{MISSING_KEY_RENEWAL_SECS, clear_key_missing, mark_key_missing};
 use sextant_history::volume::{VolumeHistory, VolumeHistoryError};
 use sextant_meta::MetaError;
-use sextant_redo::points::Unbroken;
+use sextant_redo::points::ContiguousChain;
 use sextant_redo::wire::SegmentError;
 use sextant_redo::{
     Batch, BatchError, ClusterId, Lsn, NodeId, Page, PageId, PgId, RecordLinks, SegmentId, Truncations,
@@ -108,12 +110,12 @@ impl RunLog {
         for (bytes, last) in &self.batches {
             let batch = Batch::decode(bytes)?;
             // A batch's void records all come after its last live record.
-            builder.batch(&batch, *last, &Truncations::default());
-            builder.sealed(&batch, *last);
+            builder.add_batch(&batch, *last, &Truncations::default());
+            builder.add_seal_time(&batch, *last);
             if segment.pg == PgId(0) {
                 let links = || links_of(&batch, (from, *last));
                 if let Some(cpl) = links().find(|links| links.is_cpl) {
-                    builder.second(batch.header().second, cpl.lsn);
+                    builder.add_second(batch.header().second, cpl.lsn);
                 }
                 links().for_each(|links| of_first_group(&links));
             }
@@ -138,7 +140,7 @@ struct Draft {
     builder: RunBuilder,
     /// The highest page LSN of the sweep's images.
     highest: Lsn,
-    /// The value of [`List::whole`] once this run is added.
+    /// The value of [`RunList::whole`] once this run is added.
     whole: Option<Lsn>,
 }
 
@@ -155,7 +157,7 @@ pub(crate) struct ArchiveWriter {
     random: Cell<u64>,
     archive: RefCell<Option<Rc<dyn Archive>>>,
     /// The newest lists of the groups whose keeper this node is.
-    lists: RefCell<BTreeMap<SegmentId, Newest<List>>>,
+    lists: RefCell<BTreeMap<SegmentId, NewestVersion<RunList>>>,
     draft: RefCell<Option<Draft>>,
     /// When each group's last sweep finished, and (`cleaned`) when its folder was last cleaned.
     swept: RefCell<BTreeMap<SegmentId, u64>>,
@@ -212,7 +214,7 @@ impl ArchiveWriter {
     }
 
     /// Returns a group's newest list, if this node published it.
-    pub(super) fn own_list(&self, segment: SegmentId) -> Option<Newest<List>> {
+    pub(super) fn own_list(&self, segment: SegmentId) -> Option<NewestVersion<RunList>> {
         self.lists.borrow().get(&segment).cloned()
     }
 
@@ -242,7 +244,7 @@ impl ArchiveWriter {
 
     async fn identify(&self, archive: &dyn Archive) -> Result<(), HistoryError> {
         let Some(identity) = &self.identity else { return Ok(()) };
-        let fresh = Marker { created: self.now(), random: self.random(), by_operator: false };
+        let fresh = ArchiveMarker { created: self.now(), random: self.random(), by_operator: false };
         identity.check(archive, self.cluster, fresh).await
     }
 
@@ -257,18 +259,18 @@ impl ArchiveWriter {
         let (archive, of) = (self.archive().await?, (self.cluster, volume));
         match archive.protect(of).await {
             Ok(()) => {
-                withdraw_refusal(&*archive, of, self.node).await?;
+                clear_key_missing(&*archive, of, self.node).await?;
                 self.protected.borrow_mut().insert(volume);
                 Ok(())
             }
-            Err(error) if error.is_locked() => {
+            Err(error) if error.is_key_error() => {
                 let said = self.refused.borrow().get(&volume).copied();
                 let now = (self.clock)();
-                if said.is_none_or(|at| now >= at + REFUSED_S) {
+                if said.is_none_or(|at| now >= at + MISSING_KEY_RENEWAL_SECS) {
                     tracing::error!(
                         %volume, "cannot archive this encrypted volume on this node: {error}"
                     );
-                    refuse(&*archive, of, self.node).await?;
+                    mark_key_missing(&*archive, of, self.node).await?;
                     self.refused.borrow_mut().insert(volume, now);
                 }
                 Err(HistoryError::Locked)
@@ -288,7 +290,7 @@ impl ArchiveWriter {
     }
 
     /// Summarizes a group's newest list, and caches it if this node is the keeper.
-    pub(super) fn remember_list(&self, segment: SegmentId, newest: Newest<List>) -> ListSummary {
+    pub(super) fn remember_list(&self, segment: SegmentId, newest: NewestVersion<RunList>) -> ListSummary {
         let list = &newest.document;
         let needs_sweep = list.complete_from().is_none();
         let swept = self.swept.borrow().get(&segment).copied();
@@ -317,7 +319,7 @@ impl ArchiveWriter {
     pub(super) async fn publish(
         &self,
         segment: SegmentId,
-        next: Newest<List>,
+        next: NewestVersion<RunList>,
     ) -> Result<Option<ListSummary>, HistoryError> {
         self.lists.borrow_mut().remove(&segment);
         let archive = self.archive().await?;
@@ -337,9 +339,9 @@ impl ArchiveWriter {
     ) -> Result<Option<ListSummary>, HistoryError> {
         self.ensure_encryption(segment.volume).await?;
         let archive = self.archive().await?;
-        let newest = list::newest::<List>(&*archive, &self.group(segment)).await?;
-        let none = || Newest { number: 0, document: List::empty(self.node, Lsn::ZERO) };
-        let Newest { number, document: mut list } = newest.unwrap_or_else(none);
+        let newest = list::read_newest::<RunList>(&*archive, &self.group(segment)).await?;
+        let none = || NewestVersion { number: 0, document: RunList::empty(self.node, Lsn::ZERO) };
+        let NewestVersion { number, document: mut list } = newest.unwrap_or_else(none);
         if number != seen {
             return Ok(None);
         }
@@ -364,19 +366,19 @@ impl ArchiveWriter {
             (list.archived, list.sweeping) = (from, None);
         }
         list.keeper = self.node;
-        self.publish(segment, Newest { number: number + 1, document: list }).await
+        self.publish(segment, NewestVersion { number: number + 1, document: list }).await
     }
 
     /// Starts a run from a group's log. Returns the pages that have enough records to justify an image.
     pub(crate) fn begin(&self, segment: SegmentId, log: &RunLog) -> Result<Vec<PageId>, HistoryError> {
-        let ends = |newest: &Newest<List>| (newest.document.archived, newest.document.whole);
+        let ends = |newest: &NewestVersion<RunList>| (newest.document.archived, newest.document.whole);
         let (from, whole) = self.lists.borrow().get(&segment).map(ends).ok_or(HistoryError::Superseded)?;
-        let mut chain = Unbroken::to(whole.unwrap_or(Lsn::ZERO));
+        let mut chain = ContiguousChain::ending_at(whole.unwrap_or(Lsn::ZERO));
         let mut builder = RunBuilder::new(self.group(segment), from);
         // While only group 0 is written, its own links show how far the whole volume is archived, without reading other groups.
         log.add_to(&mut builder, segment, |links| _ = chain.extend(links))?;
         let to = log.batches.last().map_or(from, |(_, last)| *last);
-        let busy = builder.busy_pages(BUSY_BYTES);
+        let busy = builder.pages_needing_image(BUSY_BYTES);
         let whole = Some(chain.point).filter(|point| *point > Lsn::ZERO);
         self.draft.replace(Some(Draft { segment, to, builder, highest: Lsn::ZERO, whole }));
         Ok(busy)
@@ -387,7 +389,7 @@ impl ArchiveWriter {
         let mut draft = self.draft.borrow_mut();
         let draft = draft.as_mut().ok_or(HistoryError::Superseded)?;
         for (page, complete) in images {
-            draft.builder.image(page, *complete)?;
+            draft.builder.add_image(page, *complete)?;
             if of_sweep {
                 draft.highest = draft.highest.max(page.lsn());
             }
@@ -404,7 +406,7 @@ impl ArchiveWriter {
     ) -> Result<(Option<ListSummary>, u64), HistoryError> {
         let (draft, newest) = (self.draft.take(), self.lists.borrow_mut().remove(&segment));
         let draft = draft.filter(|draft| draft.segment == segment).ok_or(HistoryError::Superseded)?;
-        let Newest { number, document: mut list } = newest.ok_or(HistoryError::Superseded)?;
+        let NewestVersion { number, document: mut list } = newest.ok_or(HistoryError::Superseded)?;
         let Draft { to, builder, highest, whole, .. } = draft;
         let from = builder.from();
         let pages = swept.as_ref().map_or(PageId(0)..PageId(0), |swept| swept.pages.clone());
@@ -420,7 +422,7 @@ impl ArchiveWriter {
             }
             note_sweep(&mut list, (from, to), highest, &swept);
         }
-        let known = self.publish(segment, Newest { number: number + 1, document: list }).await?;
+        let known = self.publish(segment, NewestVersion { number: number + 1, document: list }).await?;
         Ok((known, finished.bytes))
     }
 
@@ -430,30 +432,32 @@ impl ArchiveWriter {
         let Some(Described { about, epoch, renamed_at }) = describe(volume).await else { return Ok(()) };
         self.ensure_encryption(volume).await?;
         let sighting = DescriptionTimestamp {
-            micros: renamed_at.unwrap_or(self.now() * MICROS),
+            micros: renamed_at.unwrap_or(self.now() * MICROS_PER_SECOND),
             epoch,
             is_new_name: false,
         };
-        Ok(list::describe(&*self.archive().await?, (self.cluster, volume), &about, sighting).await?)
+        Ok(list::publish_description(&*self.archive().await?, (self.cluster, volume), &about, sighting)
+            .await?)
     }
 
     /// Updates the volume's description, follows the volume's log chain through the runs of all groups, and records in group 0's
     /// list how far that chain is complete.
     pub(crate) async fn follow_volume_chain(&self, segment: SegmentId) -> Result<(), HistoryError> {
         let newest = self.lists.borrow().get(&segment).cloned();
-        let Some(Newest { number, document: mut list }) = newest else { return Ok(()) };
+        let Some(NewestVersion { number, document: mut list }) = newest else { return Ok(()) };
         let archive = self.archive().await?;
         self.describe(segment.volume).await?;
         if list.whole.is_some_and(|whole| whole >= list.archived) {
             return Ok(());
         }
         let of = (self.cluster, segment.volume);
-        let followed =
-            async { VolumeHistory::open(&*archive, of).await?.newest_within(FOLLOWED_BYTES).await };
+        let followed = async {
+            VolumeHistory::open(&*archive, of).await?.newest_point_within_budget(FOLLOWED_BYTES).await
+        };
         match followed.await {
             Ok(point) if point > list.whole.unwrap_or(Lsn::ZERO) => {
                 list.whole = Some(point);
-                self.publish(segment, Newest { number: number + 1, document: list }).await?;
+                self.publish(segment, NewestVersion { number: number + 1, document: list }).await?;
             }
             Ok(_) | Err(VolumeHistoryError::Unknown { .. }) => {}
             // A problem with another group must not stop this group from being archived.
@@ -473,7 +477,7 @@ impl ArchiveWriter {
         is_hurried: bool,
     ) -> Result<Option<ListSummary>, HistoryError> {
         let newest = self.lists.borrow().get(&segment).cloned();
-        let Some(Newest { number, document: mut list }) = newest else { return Ok(None) };
+        let Some(NewestVersion { number, document: mut list }) = newest else { return Ok(None) };
         let (archive, group, now) = (self.archive().await?, self.group(segment), (self.clock)());
         let can_wait = |range: &Range<usize>| {
             let bytes: u64 = list.runs[range.clone()].iter().map(|run| run.bytes).sum();
@@ -483,7 +487,7 @@ impl ArchiveWriter {
             let old = list.runs[range].to_vec();
             let folded = fold(&*archive, group, &old, number + 1, self.random()).await?;
             if list.replace(&old, folded) {
-                return self.publish(segment, Newest { number: number + 1, document: list }).await;
+                return self.publish(segment, NewestVersion { number: number + 1, document: list }).await;
             }
         }
         let cleaned = self.cleaned.borrow().get(&segment).copied();
@@ -491,14 +495,14 @@ impl ArchiveWriter {
             if let Some(needs) = retention_policy::retention_needs(&*archive, group, &list, now).await? {
                 let kept = retain(&list, &needs);
                 if kept != list {
-                    return self.publish(segment, Newest { number: number + 1, document: kept }).await;
+                    return self.publish(segment, NewestVersion { number: number + 1, document: kept }).await;
                 }
             }
             // This node has no upload in progress, because it does one job at a time.
-            clean(&*archive, &group, self.node, &BTreeSet::new(), now).await?;
+            delete_garbage(&*archive, &group, self.node, &BTreeSet::new(), now).await?;
             self.cleaned.borrow_mut().insert(segment, now);
         }
-        Ok(Some(self.remember_list(segment, Newest { number, document: list })))
+        Ok(Some(self.remember_list(segment, NewestVersion { number, document: list })))
     }
 }
 
@@ -509,7 +513,7 @@ fn links_of(batch: &Batch, (from, to): (Lsn, Lsn)) -> impl Iterator<Item = Recor
 }
 
 /// Records in `list` the sweep progress of the run `(from, to]`, whose sweep images are no newer than `highest`.
-fn note_sweep(list: &mut List, (from, to): (Lsn, Lsn), highest: Lsn, swept: &Swept) {
+fn note_sweep(list: &mut RunList, (from, to): (Lsn, Lsn), highest: Lsn, swept: &Swept) {
     let begins = SweepProgress { from, next: PageId(0), highest: Lsn::ZERO };
     let SweepProgress { from, highest: before, .. } = list.sweeping.take().unwrap_or(begins);
     let highest = highest.max(before);

@@ -11,7 +11,7 @@ use std::collections::BTreeMap;
 
 use sextant_history::archive::{Archive, create_uniquely_named};
 use sextant_history::list;
-use sextant_history::list::{List, Newest, RunInfo};
+use sextant_history::list::{NewestVersion, RunInfo, RunList};
 use sextant_history::name::{Group, ObjectName};
 use sextant_history::run::{ReadError, Run, RunBuilder, RunId, SealTimes};
 use sextant_redo::{Lsn, PageId, PgId, SegmentId};
@@ -63,7 +63,7 @@ impl ArchiveWriter {
         if folder.iter().any(|object| is_newer(&object.name)) {
             return Ok(None);
         }
-        let is_stored = match list::newest_in::<List>(&*archive, &group, &folder).await {
+        let is_stored = match list::read_newest_in::<RunList>(&*archive, &group, &folder).await {
             // Another node may have published a list with this number after ours was lost.
             Ok(Some(found))
                 if found.number == ours.number && found.document.keeper != ours.document.keeper =>
@@ -71,7 +71,7 @@ impl ArchiveWriter {
                 return Ok(None);
             }
             Ok(found) => found.is_some_and(|found| found.number == ours.number),
-            Err(error) if error.damaged_number().is_some() => false,
+            Err(error) if error.corrupt_version().is_some() => false,
             Err(error) => return Err(error.into()),
         };
         let objects: BTreeMap<_, _> = folder.iter().map(|object| (&object.name[..], object)).collect();
@@ -94,7 +94,9 @@ impl ArchiveWriter {
             if state.next.is_some() && read < budget && now.abs_diff(object.modified) >= SETTLED_S {
                 match scrub(&*archive, group, run, state, budget - read).await {
                     Ok(bytes) => read += bytes,
-                    Err(error) if error.is_damage() => lost.push((run.clone(), error.to_string())),
+                    Err(error) if error.is_missing_or_corrupt() => {
+                        lost.push((run.clone(), error.to_string()))
+                    }
                     Err(error) => return Err(error.into()),
                 }
             }
@@ -108,7 +110,7 @@ impl ArchiveWriter {
             Some(self.remember_list(segment, ours))
         } else {
             tracing::warn!(?segment, "the newest list is missing from the archive or damaged; rewriting it");
-            self.publish(segment, Newest { number: ours.number + 1, ..ours }).await?
+            self.publish(segment, NewestVersion { number: ours.number + 1, ..ours }).await?
         };
         Ok(known.map(|known| Findings { known, lost, read }))
     }
@@ -119,16 +121,16 @@ impl ArchiveWriter {
         &self,
         archive: &dyn Archive,
         segment: SegmentId,
-    ) -> Result<Option<Newest<List>>, HistoryError> {
+    ) -> Result<Option<NewestVersion<RunList>>, HistoryError> {
         let group = self.group(segment);
         let mut folder = archive.list(&group.folder()).await?.objects;
         let mut replaced = None;
         let readable = loop {
-            let error = match list::newest_in::<List>(archive, &group, &folder).await {
+            let error = match list::read_newest_in::<RunList>(archive, &group, &folder).await {
                 Ok(found) => break found,
                 Err(error) => error,
             };
-            let Some(number) = error.damaged_number() else { return Err(error.into()) };
+            let Some(number) = error.corrupt_version() else { return Err(error.into()) };
             let name = ObjectName::List { number }.to_string();
             let is_fresh = folder
                 .iter()
@@ -141,9 +143,9 @@ impl ArchiveWriter {
             folder.retain(|object| object.name != name);
         };
         let Some(number) = replaced else { return Ok(readable) };
-        let document = readable.map_or_else(|| List::empty(self.node, Lsn::ZERO), |found| found.document);
+        let document = readable.map_or_else(|| RunList::empty(self.node, Lsn::ZERO), |found| found.document);
         list::publish(archive, &group, number + 1, &document).await?;
-        Ok(list::newest(archive, &group).await?)
+        Ok(list::read_newest(archive, &group).await?)
     }
 
     /// Stores a run with the log in `(from, to]`, without adding it to a list.
@@ -169,9 +171,10 @@ impl ArchiveWriter {
         segment: SegmentId,
         repairs: Vec<(RunInfo, Vec<RunInfo>)>,
     ) -> Result<Option<ListSummary>, HistoryError> {
-        let Newest { number, document: mut list } = self.own_list(segment).ok_or(HistoryError::Superseded)?;
+        let NewestVersion { number, document: mut list } =
+            self.own_list(segment).ok_or(HistoryError::Superseded)?;
         repairs.into_iter().for_each(|(lost, rebuilt)| list.replace_lost(&lost, rebuilt));
-        self.publish(segment, Newest { number: number + 1, document: list }).await
+        self.publish(segment, NewestVersion { number: number + 1, document: list }).await
     }
 }
 
@@ -188,14 +191,14 @@ async fn scrub(
     // Each request counts as at least 64 KiB, so that many small runs cost no more than a few large ones.
     let mut read = 64 << 10;
     while let Some(start) = state.next {
-        let chunks = start..(start + CHUNKS).min(run.chunks());
-        run.check(archive, chunks.clone()).await?;
-        let place = run.place_of(chunks.clone());
+        let chunks = start..(start + CHUNKS).min(run.chunk_count());
+        run.verify_chunks(archive, chunks.clone()).await?;
+        let place = run.byte_range(chunks.clone());
         read += place.end - place.start;
-        if chunks.end == run.chunks() {
+        if chunks.end == run.chunk_count() {
             SealTimes::read(archive, &object, id, info.bytes).await?;
         }
-        state.next = Some(chunks.end).filter(|next| *next < run.chunks());
+        state.next = Some(chunks.end).filter(|next| *next < run.chunk_count());
         if read >= budget {
             break;
         }

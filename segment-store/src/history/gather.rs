@@ -11,7 +11,7 @@ use sextant_redo::{Lsn, PAGE_SIZE, Page, PageId, SegmentId};
 use super::archive_schedule::{ListSummary, RUN_BYTES};
 use super::archive_writer::{HistoryError, RunLog, Swept};
 use super::{Archiver, archivable, archivable_lsn};
-use crate::core::{BLOCK_PAGES, StoredBatch};
+use crate::core::{PAGES_PER_BLOCK, StoredBatch};
 use crate::log::NodeLog;
 
 /// Bytes of log read under one pin, which blocks the reuse of freed space meanwhile.
@@ -136,8 +136,9 @@ impl Archiver {
     /// are full, the log has priority.
     fn pages_to_sweep(&self, id: SegmentId, known: &ListSummary, log_bytes: u64) -> usize {
         let store = self.node.store();
-        let blocks = store.segments().get(&id).map_or(0, |slot| slot.pages.map().numbers_from(0).count());
-        let share = blocks as u64 * BLOCK_PAGES / RUNS_A_SWEEP;
+        let blocks =
+            store.segments().get(&id).map_or(0, |slot| slot.pages.map().block_numbers_from(0).count());
+        let share = blocks as u64 * PAGES_PER_BLOCK / RUNS_A_SWEEP;
         let with_log = if log_bytes < RUN_BYTES { log_bytes / PAGE_SIZE as u64 } else { 0 };
         let wanted = if known.needs_sweep { u64::MAX } else { share.max(with_log) };
         wanted.clamp(SWEEP_PAGES.0, SWEEP_PAGES.1) as usize
@@ -159,7 +160,7 @@ impl Archiver {
             match listed {
                 Ok(listed) => return Ok(listed),
                 Err(block) => {
-                    let first = PageId(block.number * BLOCK_PAGES);
+                    let first = PageId(block.number * PAGES_PER_BLOCK);
                     self.node.pages.load_block_of(segment, first).await?;
                 }
             }

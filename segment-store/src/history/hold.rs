@@ -70,7 +70,7 @@ impl ArchiveHold {
 
     /// Recounts the batches in released files.
     pub(crate) fn recount_batches(&self, store: &Store) {
-        self.batches.set(store.batches_below(self.released.get()));
+        self.batches.set(store.batch_count_below(self.released.get()));
     }
 
     /// Requests that a group's current log be archived now, because a client is waiting.

@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 use std::{fs, io};
 
 use sextant_history::archive::Archive;
-use sextant_history::marker::{Marker, identify};
+use sextant_history::marker::{ArchiveMarker, verify_or_adopt_marker};
 use sextant_redo::ClusterId;
 
 use super::archive_writer::HistoryError;
@@ -20,7 +20,7 @@ const FILE: &str = "archive-marker";
 /// The archive marker that this node expects.
 #[derive(Debug, Default)]
 pub(crate) struct Identity {
-    known: Cell<Option<Marker>>,
+    known: Cell<Option<ArchiveMarker>>,
     /// The path of the marker file, and the archive's address.
     stored: Option<(PathBuf, String)>,
 }
@@ -34,7 +34,7 @@ impl Identity {
             bytes => String::from_utf8_lossy(&bytes?).into_owned(),
         };
         let marker = text.split_once('\n').filter(|(_, of)| of.trim_end() == address.trim_end());
-        let known = Cell::new(marker.and_then(|(marker, _)| Marker::parse(marker)));
+        let known = Cell::new(marker.and_then(|(marker, _)| ArchiveMarker::parse(marker)));
         Ok(Identity { known, stored: Some((path, address.to_owned())) })
     }
 
@@ -43,9 +43,9 @@ impl Identity {
         &self,
         archive: &dyn Archive,
         cluster: ClusterId,
-        fresh: Marker,
+        fresh: ArchiveMarker,
     ) -> Result<(), HistoryError> {
-        let found = identify(archive, cluster, self.known.get(), fresh).await?;
+        let found = verify_or_adopt_marker(archive, cluster, self.known.get(), fresh).await?;
         if self.known.get() != Some(found) {
             self.store(found).map_err(HistoryError::Marker)?;
             self.known.set(Some(found));
@@ -53,7 +53,7 @@ impl Identity {
         Ok(())
     }
 
-    fn store(&self, marker: Marker) -> io::Result<()> {
+    fn store(&self, marker: ArchiveMarker) -> io::Result<()> {
         let Some((path, address)) = &self.stored else { return Ok(()) };
         let new = path.with_extension("new");
         let mut file = File::create(&new)?;

@@ -379,8 +379,9 @@ impl Archiver {
         let segment = &store.segments().get(&id)?.segment;
         let log_start = segment.chain().log_start();
         let after = duty.known().map_or(log_start, |known| known.archived);
-        let is_whole =
-            segment.is_cleared() && segment.copying().is_none() && archivable_lsn(segment) >= after;
+        let is_whole = segment.has_current_truncations()
+            && segment.copy_in_progress().is_none()
+            && archivable_lsn(segment) >= after;
         if !segment.kind().is_full() || !is_whole {
             return None;
         }
@@ -458,7 +459,7 @@ fn archivable_lsn(segment: &Segment) -> Lsn {
 /// The batches above `after` that may be archived, in order and without a hole.
 fn archivable(segment: &Segment, after: Lsn) -> impl Iterator<Item = &StoredBatch> {
     let safe = archivable_lsn(segment);
-    segment.chain().above(after).take_while(move |batch| batch.last <= safe)
+    segment.chain().batches_after(after).take_while(move |batch| batch.last <= safe)
 }
 
 /// Disables log retention for the archive while the disk is short of space.

@@ -10,9 +10,9 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use sextant_history::archive::{Archive, LocalFuture};
-use sextant_history::list::{ABOUT_FORMAT, DocumentError, List, VolumeDescription, newest};
+use sextant_history::list::{DESCRIPTION_FORMAT, DocumentError, RunList, VolumeDescription, read_newest};
 use sextant_history::name::{Group, volume_folder};
-use sextant_history::retention::{RetentionPolicy, expire_holds, marks};
+use sextant_history::retention::{RetentionPolicy, expire_holds, marked_lsns};
 use sextant_history::volume::VolumeHistory;
 use sextant_meta::{MetaClient, MetaError, VolumeInfo, renamed_at_ms};
 use sextant_redo::{Feature, Lsn, PgId, SegmentId, VolumeEpoch, VolumeId};
@@ -70,7 +70,7 @@ pub(crate) fn describer(meta: MetaClient, window_h: u32) -> Describer {
             };
             renamed.borrow_mut().insert(volume, (epoch, renamed_at));
             let about =
-                VolumeDescription { format: ABOUT_FORMAT, name, geometry, segments, window_h, origin };
+                VolumeDescription { format: DESCRIPTION_FORMAT, name, geometry, segments, window_h, origin };
             Some(Described { about, epoch, renamed_at })
         })
     })
@@ -81,7 +81,7 @@ pub(crate) fn describer(meta: MetaClient, window_h: u32) -> Describer {
 pub(crate) async fn adopt_branches(meta: MetaClient, encrypts: bool) {
     let feature = if encrypts { Feature::EncryptedBranches } else { Feature::Branches };
     let mut pause = Duration::from_millis(100);
-    while meta.adopt(feature).await.is_err() {
+    while meta.enable_feature(feature).await.is_err() {
         tokio::time::sleep(pause).await;
         pause = (pause * 3 / 2).min(Duration::from_secs(60));
     }
@@ -92,11 +92,11 @@ pub(crate) async fn adopt_branches(meta: MetaClient, encrypts: bool) {
 pub(crate) async fn retention_needs(
     archive: &dyn Archive,
     group: Group,
-    list: &List,
+    list: &RunList,
     now: u64,
 ) -> Result<Option<RetentionPolicy>, DocumentError> {
     let Group { cluster, segment: SegmentId { volume, pg } } = group;
-    let Some(about) = newest::<VolumeDescription>(archive, &(cluster, volume)).await? else {
+    let Some(about) = read_newest::<VolumeDescription>(archive, &(cluster, volume)).await? else {
         return Ok(None);
     };
     let oldest = now.saturating_sub(u64::from(about.document.window_h) * 3600 + GRACE_S);
@@ -104,14 +104,14 @@ pub(crate) async fn retention_needs(
         floor(list, oldest)
     } else {
         let first = Group { cluster, segment: SegmentId { volume, pg: PgId(0) } };
-        let Some(first) = newest::<List>(archive, &first).await? else { return Ok(None) };
+        let Some(first) = read_newest::<RunList>(archive, &first).await? else { return Ok(None) };
         floor(&first.document, oldest)
     };
     let folder = archive.list(&volume_folder(cluster, volume)).await?.objects;
     if pg == PgId(0) {
         expire_holds(archive, (cluster, volume), &folder, now).await?;
     }
-    Ok(Some(RetentionPolicy { floor, points: marks(&folder) }))
+    Ok(Some(RetentionPolicy { floor, points: marked_lsns(&folder) }))
 }
 
 /// For a group that has lost its log up to `lost`, returns the highest LSN up to which it is known to have no records beyond those
@@ -122,7 +122,7 @@ pub(crate) async fn retention_needs(
 pub(crate) async fn idle_until(
     archive: &dyn Archive,
     group: Group,
-    (list, lost): (&List, Lsn),
+    (list, lost): (&RunList, Lsn),
     now: u64,
 ) -> Result<Option<Lsn>, DocumentError> {
     let Some(RetentionPolicy { floor, mut points }) = retention_needs(archive, group, list, now).await?
@@ -133,7 +133,7 @@ pub(crate) async fn idle_until(
     // resumed after a gap.
     let followed = async {
         let history = VolumeHistory::open(archive, (group.cluster, group.segment.volume)).await?;
-        let is_unbroken = history.joined_from() <= floor.max(list.archived);
+        let is_unbroken = history.contiguous_from() <= floor.max(list.archived);
         if is_unbroken { history.newest_point().await.map(Some) } else { Ok(None) }
     };
     match followed.await {
@@ -148,7 +148,7 @@ pub(crate) async fn idle_until(
 
 /// Returns the lowest LSN that a restore to Unix time `oldest` or later can need. If nothing was written since, this is the
 /// archived LSN.
-fn floor(first_group: &List, oldest: u64) -> Lsn {
+fn floor(first_group: &RunList, oldest: u64) -> Lsn {
     let is_of_window = |seconds: [u32; 2]| u64::from(seconds[1]) >= oldest;
     let run = first_group.runs.iter().find(|run| run.seconds.is_some_and(is_of_window));
     run.map_or(first_group.archived, |run| run.from)
@@ -163,7 +163,7 @@ mod tests {
 
     #[test]
     fn the_floor_is_where_the_window_begins() {
-        let mut list = List::empty(NodeId(1), Lsn::ZERO);
+        let mut list = RunList::empty(NodeId(1), Lsn::ZERO);
         for (from, seconds) in [(0, [100, 160]), (10, [160, 220]), (20, [230, 290])] {
             let (from, to) = (Lsn(from), Lsn(from + 10));
             list.push(RunInfo {

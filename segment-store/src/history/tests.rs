@@ -5,20 +5,22 @@ use std::rc::Rc;
 use std::time::{Duration, Instant};
 
 use sextant_history::archive::{Archive, ArchiveKey, EncryptedArchive, Fault, MemoryArchive, StoredArchive};
-use sextant_history::list::{ABOUT_FORMAT, List, Newest, VolumeDescription, newest, publish};
+use sextant_history::list::{
+    DESCRIPTION_FORMAT, NewestVersion, RunList, VolumeDescription, publish, read_newest,
+};
 use sextant_history::name::Group;
 use sextant_history::page::{GroupHistory, LogOrigin, PastPage};
 use sextant_history::retention;
-use sextant_history::survey::{refused_by, verify};
+use sextant_history::survey::{nodes_missing_key, verify};
 use sextant_history::volume::VolumeHistory;
-use sextant_redo::{Geometry, Lsn, NodeId, PageId, PgId, SegmentId, Segments};
+use sextant_redo::{Geometry, Lsn, NodeId, PageId, PgId, SegmentId, SegmentLayout};
 
 use super::archive_worker::ArchiveWorker;
 use super::archive_writer::{ArchiveWriter, RunLog};
 use super::identity::Identity;
 use super::{Archiver, ArchiverSetup, Options, start_archiver};
 use crate::NodeError;
-use crate::disk::Flush;
+use crate::disk::FlushMethod;
 use crate::disk::memory::MemoryDisk;
 use crate::log::LogIdentity;
 use crate::node::Node;
@@ -44,7 +46,8 @@ impl Copies {
         for node in (1..=count).map(NodeId) {
             let (disk, host) = (Rc::new(MemoryDisk::default()), Rc::new(clock.clone()));
             let identity = LogIdentity { node, ..IDENTITY };
-            let node = Node::open(disk, host, Flush::DsyncWrite, identity, options()).await.expect("opens");
+            let node =
+                Node::open(disk, host, FlushMethod::DsyncWrite, identity, options()).await.expect("opens");
             submit(&node, vec![create(1)]).await.expect("created");
             nodes.push(node);
         }
@@ -95,7 +98,7 @@ impl Copies {
     }
 
     /// Waits until every page can again be restored as of the durable LSN, and returns the list.
-    async fn repaired(&self) -> List {
+    async fn repaired(&self) -> RunList {
         for _ in 0..20_000 {
             tokio::task::yield_now().await;
             if let Ok(Some(found)) = verify(&*self.archive, GROUP).await
@@ -121,13 +124,13 @@ impl Copies {
         self.written += count;
     }
 
-    async fn newest(&self) -> Option<List> {
-        let newest = newest::<List>(&*self.archive, &GROUP).await;
+    async fn newest(&self) -> Option<RunList> {
+        let newest = read_newest::<RunList>(&*self.archive, &GROUP).await;
         newest.expect("the archive answers").map(|newest| newest.document)
     }
 
     /// Waits for a list that covers all log known to be durable.
-    async fn archived(&self) -> List {
+    async fn archived(&self) -> RunList {
         for _ in 0..100_000 {
             if let Some(list) = self.newest().await
                 && list.archived >= self.writer.vdl
@@ -140,7 +143,7 @@ impl Copies {
     }
 
     /// Rebuilds all pages as of `point` from the archive alone, and compares them with the writer's model.
-    async fn check(&self, list: List, point: Lsn) {
+    async fn check(&self, list: RunList, point: Lsn) {
         let history = GroupHistory::new(&*self.archive, GROUP, list, LogOrigin::Empty);
         for page in 0..PAGES + 2 {
             let found = history.page(PageId(page), point, point).await.expect("it can be had");
@@ -152,9 +155,15 @@ impl Copies {
 
 /// Returns an archive writer that can describe the volume.
 fn desk_of(archive: &Rc<MemoryArchive>) -> ArchiveWriter {
-    let (name, geometry, segments) = ("main".to_owned(), Geometry::DEFAULT, Segments::Full);
-    let about =
-        VolumeDescription { format: ABOUT_FORMAT, name, geometry, segments, window_h: 24, origin: None };
+    let (name, geometry, segments) = ("main".to_owned(), Geometry::DEFAULT, SegmentLayout::Full);
+    let about = VolumeDescription {
+        format: DESCRIPTION_FORMAT,
+        name,
+        geometry,
+        segments,
+        window_h: 24,
+        origin: None,
+    };
     let opened: Rc<dyn Archive> = archive.clone();
     let desk = ArchiveWriter::new(
         (GROUP.cluster, NodeId(1)),
@@ -178,12 +187,12 @@ fn an_encrypted_volume_is_archived_encrypted_or_not_at_all() {
         copies.keep_encrypted(&copies.nodes[0], &[]);
         copies.write(20).await;
         let mut turns = 0..100_000;
-        while refused_by(&*copies.archive, of, 0).await.expect("listed").is_empty() {
+        while nodes_missing_key(&*copies.archive, of, 0).await.expect("listed").is_empty() {
             turns.next().expect("it is said before long");
             tokio::task::yield_now().await;
         }
         copies.write(20).await;
-        assert_eq!(refused_by(&*copies.archive, of, 0).await, Ok(vec![copies.nodes[0].identity.node]));
+        assert_eq!(nodes_missing_key(&*copies.archive, of, 0).await, Ok(vec![copies.nodes[0].identity.node]));
         assert_eq!(copies.archive.names().len(), 1, "nothing else is there");
 
         copies.keep_encrypted(&copies.nodes[1], &[7]);
@@ -197,7 +206,7 @@ fn an_encrypted_volume_is_archived_encrypted_or_not_at_all() {
             }
         };
         assert!(verified.faults.is_empty() && verified.pages == PAGES, "{verified:?}");
-        assert!(newest::<List>(&*copies.archive, &GROUP).await.is_err(), "it is encrypted");
+        assert!(read_newest::<RunList>(&*copies.archive, &GROUP).await.is_err(), "it is encrypted");
     });
 }
 
@@ -227,7 +236,8 @@ fn the_list_of_group_0_says_how_far_the_volume_is_whole() {
         let (archive, segment) = (Rc::new(MemoryArchive::new()), SegmentId { pg: PgId(0), ..SEGMENT });
         let (group, mut writer) = (Group { segment, ..GROUP }, Writer::of(segment, 1));
         let desk = desk_of(&archive);
-        let listed = async || newest::<List>(&*archive, &group).await.expect("readable").expect("a list");
+        let listed =
+            async || read_newest::<RunList>(&*archive, &group).await.expect("readable").expect("a list");
         desk.claim(segment, 0, Lsn::ZERO).await.expect("claimed");
         for _ in 0..3 {
             let batch = writer.batch(&[(1, 1), (2, 2)]);
@@ -236,8 +246,8 @@ fn the_list_of_group_0_says_how_far_the_volume_is_whole() {
             assert_eq!(listed().await.document.whole, Some(writer.last), "no other group was written");
         }
         // Simulate a keeper that did not record `whole`.
-        let Newest { number, document } = listed().await;
-        let silent = List { whole: None, ..document };
+        let NewestVersion { number, document } = listed().await;
+        let silent = RunList { whole: None, ..document };
         assert_eq!(publish(&*archive, &group, number + 1, &silent).await, Ok(true));
         desk.newest(segment).await.expect("read");
         desk.follow_volume_chain(segment).await.expect("followed");
@@ -262,13 +272,13 @@ fn a_gap_in_a_group_that_is_seldom_written_takes_no_point_from_before() {
         desk.follow_volume_chain(first).await.expect("described");
         let can_be_had = async || {
             let history = VolumeHistory::open(&*archive, of).await.expect("it is there");
-            points.iter().map(|point| history.check(*point).is_ok()).collect::<Vec<_>>()
+            points.iter().map(|point| history.check_restorable(*point).is_ok()).collect::<Vec<_>>()
         };
         let lost = Lsn(writer.last.0 + 1000);
         desk.claim(second, 0, lost).await.expect("claimed");
         assert_eq!(can_be_had().await, [true; 3], "the chain shows that the group had no record");
         // After that gap, the chain proves nothing about the next group.
-        retention::keep(&*archive, of, points[1], 1, "a branch").await.expect("marked");
+        retention::create_retention_mark(&*archive, of, points[1], 1, "a branch").await.expect("marked");
         desk.claim(third, 0, lost).await.expect("claimed");
         assert_eq!(can_be_had().await, [true, true, false]);
     });
@@ -344,7 +354,7 @@ fn a_folder_is_written_by_a_thread_of_its_own() {
         let archive = StoredArchive::folder(folder.path()).expect("a folder");
         let deadline = Instant::now() + Duration::from_secs(30);
         let list = loop {
-            let found = newest::<List>(&archive, &GROUP).await.expect("readable");
+            let found = read_newest::<RunList>(&archive, &GROUP).await.expect("readable");
             match found.filter(|found| found.document.archived >= copies.writer.vdl) {
                 Some(found) => break found.document,
                 None => assert!(Instant::now() < deadline, "it is not archived"),

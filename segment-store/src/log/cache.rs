@@ -49,14 +49,14 @@ impl LogCache {
 
     /// Returns the address from which all log is cached.
     #[must_use]
-    pub fn oldest(&self) -> Option<LogAddress> {
+    pub fn oldest_address(&self) -> Option<LogAddress> {
         self.groups.first_key_value().map(|(at, _)| *at)
     }
 
     /// Returns the address below which log is in the oldest quarter of the cache, and so will be evicted within the next quarter
     /// budget of writes.
     #[must_use]
-    pub fn leaves_soon(&self) -> LogAddress {
+    pub fn eviction_horizon(&self) -> LogAddress {
         let mut left = self.bytes.saturating_sub(self.budget / 4 * 3);
         for (at, group) in &self.groups {
             if left == 0 {
@@ -94,14 +94,18 @@ mod tests {
     fn only_the_oldest_quarter_leaves_soon() {
         let at = |n: u32| LogAddress::new(1, n * 10);
         let mut cache = LogCache::new(40);
-        assert_eq!(cache.leaves_soon(), LogAddress(u64::MAX), "an empty one holds nothing that could stay");
+        assert_eq!(
+            cache.eviction_horizon(),
+            LogAddress(u64::MAX),
+            "an empty one holds nothing that could stay"
+        );
         for n in 0..3 {
             cache.insert(at(n), Bytes::from_static(b"0123456789"));
-            assert_eq!(cache.leaves_soon(), at(0), "there is room");
+            assert_eq!(cache.eviction_horizon(), at(0), "there is room");
         }
         cache.insert(at(3), Bytes::from_static(b"0123456789"));
-        assert_eq!(cache.leaves_soon(), at(1));
+        assert_eq!(cache.eviction_horizon(), at(1));
         cache.insert(at(4), Bytes::from_static(b"0123456789"));
-        assert_eq!((cache.oldest(), cache.leaves_soon()), (Some(at(1)), at(2)));
+        assert_eq!((cache.oldest_address(), cache.eviction_horizon()), (Some(at(1)), at(2)));
     }
 }

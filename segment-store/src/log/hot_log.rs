@@ -3,8 +3,8 @@
 
 use std::collections::{BTreeMap, VecDeque};
 
-use crate::core::{Answer, Entry, LogAddress, Ticket};
-use crate::disk::{ALIGN, AlignedBuf, FileId, SLAB_BYTES, Slabs};
+use crate::core::{DeferredReply, Entry, LogAddress, ReplyAddress};
+use crate::disk::{ALIGN, AlignedBuf, FileId, SLAB_BYTES, SlabAllocator};
 
 use super::layout::{FILE_HEADER, GROUP_HEADER};
 use super::{FileHeader, GroupHeader, LogIdentity};
@@ -15,11 +15,11 @@ const GROUP_BYTES_MAX: usize = SLAB_BYTES / 2 - FILE_HEADER - GROUP_HEADER;
 
 /// An entry that is queued for the log, or a reply that is sent only after everything queued before it is durable.
 #[derive(Debug)]
-pub struct Queued {
+pub struct QueuedWrite {
     /// The entry to write.
     pub entry: Option<Entry>,
     /// The reply to send once it is durable.
-    pub answer: Option<(Ticket, Answer)>,
+    pub answer: Option<(ReplyAddress, DeferredReply)>,
 }
 
 /// Where the next group goes.
@@ -43,7 +43,7 @@ impl LogPosition {
 
 /// A write group: queued entries encoded for one durable write to the log.
 #[derive(Debug)]
-pub struct Group {
+pub struct WriteGroup {
     /// The log file to write to.
     pub file: FileId,
     /// The byte offset in the file.
@@ -53,18 +53,18 @@ pub struct Group {
     /// Where the buffer starts in the log.
     pub start: LogAddress,
     /// The group's items in order, each with the log address of its entry.
-    pub members: Vec<(Queued, LogAddress)>,
+    pub members: Vec<(QueuedWrite, LogAddress)>,
     /// The log position after this group.
     next: LogPosition,
 }
 
 /// The log writer's next unit of work, taken from the queue.
 #[derive(Debug)]
-pub enum Prepared {
+pub enum PreparedWrite {
     /// A group to write.
-    Group(Group),
+    Group(WriteGroup),
     /// No entries, only replies, which can be sent now.
-    Replies(Vec<Queued>),
+    Replies(Vec<QueuedWrite>),
 }
 
 /// The error for an entry that does not fit in the remaining space of the available log files.
@@ -86,7 +86,7 @@ pub struct HotLog {
     active_bytes: u64,
     /// An entry did not fit, and no file was added since.
     needs_file: bool,
-    memory: Slabs,
+    memory: SlabAllocator,
 }
 
 impl HotLog {
@@ -102,7 +102,7 @@ impl HotLog {
     ) -> HotLog {
         let first_file = files.first_key_value().map_or(next.file, |(number, _)| *number);
         let active_bytes = active_bytes.min(file_bytes);
-        let memory = Slabs::default();
+        let memory = SlabAllocator::default();
         HotLog {
             identity,
             file_bytes,
@@ -136,17 +136,17 @@ impl HotLog {
 
     /// Returns the number of preallocated empty files after the active one.
     #[must_use]
-    pub fn spares(&self) -> usize {
+    pub fn spare_file_count(&self) -> usize {
         self.files.range(self.next.file + 1..).count()
     }
 
     /// The number that the next new file gets.
     #[must_use]
-    pub fn next_number(&self) -> u32 {
+    pub fn next_file_number(&self) -> u32 {
         self.files.last_key_value().map_or(1, |(number, _)| number + 1)
     }
 
-    /// Adds an empty file, whose number is [`HotLog::next_number`].
+    /// Adds an empty file, whose number is [`HotLog::next_file_number`].
     pub fn add_spare(&mut self, number: u32, file: FileId) {
         self.files.insert(number, file);
         self.needs_file = false;
@@ -161,7 +161,7 @@ impl HotLog {
     /// Returns how many bytes of the next file should be zero-filled by now. The whole file is due when the active file is half
     /// full.
     #[must_use]
-    pub fn spare_due(&self) -> u64 {
+    pub fn zero_fill_target(&self) -> u64 {
         if self.needs_file {
             return self.file_bytes;
         }
@@ -203,7 +203,7 @@ impl HotLog {
     }
 
     /// Removes a freed file from the log.
-    pub fn forget_file(&mut self, number: u32) {
+    pub fn remove_file(&mut self, number: u32) {
         self.files.remove(&number);
         self.first_sequences.remove(&number);
     }
@@ -215,10 +215,10 @@ impl HotLog {
     }
 
     /// Builds the next group from the front of the queue, with as many entries as fit.
-    pub fn prepare(&mut self, queue: &mut VecDeque<Queued>) -> Result<Prepared, LogFull> {
+    pub fn prepare(&mut self, queue: &mut VecDeque<QueuedWrite>) -> Result<PreparedWrite, LogFull> {
         let first = queue.iter().find_map(|queued| queued.entry.as_ref());
         let Some(first) = first else {
-            return Ok(Prepared::Replies(queue.drain(..).collect()));
+            return Ok(PreparedWrite::Replies(queue.drain(..).collect()));
         };
         if first.encoded_len() > self.room() {
             if !self.files.contains_key(&(self.next.file + 1)) {
@@ -232,10 +232,10 @@ impl HotLog {
                 return Err(LogFull);
             }
         }
-        Ok(Prepared::Group(self.gather(queue)))
+        Ok(PreparedWrite::Group(self.gather(queue)))
     }
 
-    fn gather(&mut self, queue: &mut VecDeque<Queued>) -> Group {
+    fn gather(&mut self, queue: &mut VecDeque<QueuedWrite>) -> WriteGroup {
         let room = self.room();
         let (mut payload, mut taken, mut entries) = (0, 0, 0);
         for queued in queue.iter() {
@@ -250,7 +250,7 @@ impl HotLog {
         }
         let LogPosition { file, offset, sequence } = self.next;
         let head = if offset == 0 { FILE_HEADER } else { 0 };
-        let mut buffer = self.memory.buffer(head + GROUP_HEADER + payload);
+        let mut buffer = self.memory.allocate(head + GROUP_HEADER + payload);
         if head > 0 {
             let header = FileHeader { identity: self.identity, number: file, first_sequence: sequence };
             header.encode(&mut buffer);
@@ -259,7 +259,7 @@ impl HotLog {
         let mut at = head + GROUP_HEADER;
         let mut members = Vec::with_capacity(taken);
         for queued in queue.drain(..taken) {
-            let address = start.advance((at + Entry::HEADER) as u32);
+            let address = start.advance((at + Entry::HEADER_SIZE) as u32);
             if let Some(entry) = &queued.entry {
                 entry.encode(&mut |bytes| {
                     buffer[at..at + bytes.len()].copy_from_slice(bytes);
@@ -273,11 +273,11 @@ impl HotLog {
         let header = GroupHeader { payload: payload as u32, sequence, node, file, entries };
         header.encode(&mut buffer[head..]);
         let next = LogPosition { file, offset: offset + buffer.len() as u64, sequence: sequence + 1 };
-        Group { file: self.files[&file], offset, buffer, start, members, next }
+        WriteGroup { file: self.files[&file], offset, buffer, start, members, next }
     }
 
     /// Advances the end of the log past a durable group.
-    pub fn advance_past(&mut self, group: &Group) {
+    pub fn advance_past(&mut self, group: &WriteGroup) {
         self.first_sequences.entry(group.start.file()).or_insert(self.next.sequence);
         self.next = group.next;
     }
@@ -313,12 +313,12 @@ mod tests {
         let next = LogPosition { file: 1, offset: 0, sequence: 1 };
         let files = BTreeMap::from([(1, FileId(0))]);
         let mut log = HotLog::new(identity, 64 << 20, files, BTreeMap::new(), next, 64 << 20);
-        let entry = |bytes: usize| Queued { entry: Some(Entry::Batch(batch(bytes))), answer: None };
+        let entry = |bytes: usize| QueuedWrite { entry: Some(Entry::Batch(batch(bytes))), answer: None };
         let sizes = [3 << 20, 64 << 10, 600 << 10, 600 << 10, 64 << 10];
-        let mut queue: VecDeque<Queued> = sizes.into_iter().map(entry).collect();
+        let mut queue: VecDeque<QueuedWrite> = sizes.into_iter().map(entry).collect();
         let mut groups = Vec::new();
         while !queue.is_empty() {
-            let Ok(Prepared::Group(group)) = log.prepare(&mut queue) else { panic!("a group") };
+            let Ok(PreparedWrite::Group(group)) = log.prepare(&mut queue) else { panic!("a group") };
             groups.push(group.members.len());
             log.advance_past(&group);
         }
@@ -333,17 +333,17 @@ mod tests {
             let files = BTreeMap::from([(1, FileId(0))]);
             HotLog::new(identity, 64 << 20, files, BTreeMap::new(), next, active_bytes)
         };
-        assert_eq!(log(0, 64 << 20).spare_due(), 0);
-        assert_eq!(log(16 << 20, 64 << 20).spare_due(), 32 << 20);
-        assert_eq!(log(32 << 20, 64 << 20).spare_due(), 64 << 20);
+        assert_eq!(log(0, 64 << 20).zero_fill_target(), 0);
+        assert_eq!(log(16 << 20, 64 << 20).zero_fill_target(), 32 << 20);
+        assert_eq!(log(32 << 20, 64 << 20).zero_fill_target(), 64 << 20);
         // A shorter file is full earlier.
-        assert_eq!(log(1 << 20, 4 << 20).spare_due(), 32 << 20);
+        assert_eq!(log(1 << 20, 4 << 20).zero_fill_target(), 32 << 20);
         let mut full = log(0, ALIGN as u64);
         let entry = Entry::Dropped(SEGMENT);
-        let mut queue = VecDeque::from([Queued { entry: Some(entry), answer: None }]);
+        let mut queue = VecDeque::from([QueuedWrite { entry: Some(entry), answer: None }]);
         assert!(full.prepare(&mut queue).is_err());
-        assert_eq!(full.spare_due(), 64 << 20);
+        assert_eq!(full.zero_fill_target(), 64 << 20);
         full.add_spare(2, FileId(1));
-        assert_eq!(full.spare_due(), 0);
+        assert_eq!(full.zero_fill_target(), 0);
     }
 }

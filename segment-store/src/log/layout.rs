@@ -136,7 +136,7 @@ pub struct GroupHeader {
 impl GroupHeader {
     /// Bytes that the group takes in its file.
     #[must_use]
-    pub fn space(&self) -> usize {
+    pub fn size_on_disk(&self) -> usize {
         align_up(GROUP_HEADER + self.payload as usize)
     }
 
@@ -176,7 +176,7 @@ impl GroupHeader {
 
     /// Whether `bytes` start with the group magic and this sequence number, as a torn group would.
     #[must_use]
-    pub fn looks_begun(bytes: &[u8], sequence: u64) -> bool {
+    pub fn has_group_prefix(bytes: &[u8], sequence: u64) -> bool {
         bytes.starts_with(&GROUP_MAGIC) && bytes.get(8..16) == Some(&sequence.to_le_bytes()[..])
     }
 }
@@ -211,6 +211,6 @@ mod tests {
             bad[at] ^= 0x20;
             assert!(GroupHeader::decode(&bad).is_err(), "byte {at}");
         }
-        assert_eq!(group.space(), ALIGN);
+        assert_eq!(group.size_on_disk(), ALIGN);
     }
 }

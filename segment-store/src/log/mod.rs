@@ -22,7 +22,7 @@ mod node_log;
 pub(crate) mod runs;
 
 pub use cache::LogCache;
-pub use hot_log::{Group, HotLog, LogFull, LogPosition, Prepared, Queued};
+pub use hot_log::{HotLog, LogFull, LogPosition, PreparedWrite, QueuedWrite, WriteGroup};
 pub use layout::{FileHeader, GroupHeader, LayoutError, LogIdentity};
 pub(crate) use node_log::NodeLog;
 
@@ -39,3 +39,11 @@ pub fn file_number(name: &str) -> Option<u32> {
     let number = digits.parse().ok()?;
     (digits.len() >= 6 && digits.bytes().all(|b| b.is_ascii_digit())).then_some(number)
 }
+
+// Names that release 0.2.0 exported.
+#[deprecated(since = "0.3.0", note = "renamed to `PreparedWrite`")]
+pub use self::PreparedWrite as Prepared;
+#[deprecated(since = "0.3.0", note = "renamed to `QueuedWrite`")]
+pub use self::QueuedWrite as Queued;
+#[deprecated(since = "0.3.0", note = "renamed to `WriteGroup`")]
+pub use self::WriteGroup as Group;

@@ -46,7 +46,7 @@ fn verify_record(record: &PendingRecord, bytes: Bytes) -> Result<Bytes, SegmentE
         return Ok(bytes);
     }
     let what = format!("record {} has checksum {crc:#010x}, not {:#010x}", record.lsn, record.crc);
-    Err(damaged(record.at(), what))
+    Err(damaged(record.address(), what))
 }
 
 impl NodeLog {
@@ -129,7 +129,7 @@ impl NodeLog {
     }
 
     fn cached_record(&self, record: &PendingRecord) -> Option<Bytes> {
-        let found = self.cache.borrow().get(record.at(), record.len);
+        let found = self.cache.borrow().get(record.address(), record.len);
         found.and_then(|bytes| verify_record(record, bytes).ok())
     }
 
@@ -139,7 +139,8 @@ impl NodeLog {
         if let Some(found) = self.cached_record(record) {
             return Ok(found);
         }
-        let read = async || verify_record(record, self.read_disk(record.at(), record.len as usize).await?);
+        let read =
+            async || verify_record(record, self.read_disk(record.address(), record.len as usize).await?);
         match read().await {
             Ok(bytes) => Ok(bytes),
             Err(error) => {
@@ -154,8 +155,8 @@ impl NodeLog {
     /// the read fails.
     pub(crate) async fn read_run(&self, records: &[PendingRecord]) -> Option<Bytes> {
         let (first, last) = (records.first()?, records.last()?);
-        let end = last.at().0 + u64::from(last.len);
-        self.read_disk(first.at(), (end - first.at().0) as usize).await.ok()
+        let end = last.address().0 + u64::from(last.len);
+        self.read_disk(first.address(), (end - first.address().0) as usize).await.ok()
     }
 
     /// Reads from the start of `first` to the end of `last`, which lie in one file in this order, as a background read,
@@ -165,9 +166,9 @@ impl NodeLog {
         first: &PendingRecord,
         last: &PendingRecord,
     ) -> Option<Bytes> {
-        let first = first.at();
+        let first = first.address();
         let start = align_down(u64::from(first.offset())) as u32;
-        let (head, end) = ((first.offset() - start) as usize, last.at().offset() + last.len);
+        let (head, end) = ((first.offset() - start) as usize, last.address().offset() + last.len);
         let len = align_up((end - start) as usize);
         let bytes = self.read_part(LogAddress::new(first.file(), start), len).await?;
         Some(bytes.slice(head..(end - start) as usize))

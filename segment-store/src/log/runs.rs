@@ -39,9 +39,9 @@ pub(crate) fn runs_within<R: Borrow<PendingRecord>>(records: &[R], limits: Limit
 fn goes_on<R: Borrow<PendingRecord>>(run: &[R], record: &PendingRecord, limits: Limits) -> bool {
     let (Some(first), Some(last)) = (run.first(), run.last()) else { return false };
     let (first, last): (&PendingRecord, &PendingRecord) = (first.borrow(), last.borrow());
-    let (start, end) = (first.at().0, last.at().0 + u64::from(last.len));
-    let at = record.at().0;
-    record.at().file() == first.at().file()
+    let (start, end) = (first.address().0, last.address().0 + u64::from(last.len));
+    let at = record.address().0;
+    record.address().file() == first.address().file()
         && at >= end
         && at - end <= limits.gap_bytes
         && at + u64::from(record.len) - start <= limits.bytes

@@ -7,7 +7,9 @@ use sextant_redo::wire::SegmentError;
 use sextant_redo::{PAGE_SIZE, PageId, SegmentId};
 
 use crate::NodeError;
-use crate::core::{BlockBytes, BlockOut, MapBlock, MapLookup, PageBase, PagePlan, Slot, Store, WrongBlock};
+use crate::core::{
+    BlockBytes, BlockMismatchError, BlockWrite, MapBlock, MapLookup, PageBase, PagePlan, Slot, Store,
+};
 use crate::disk::{AlignedBuf, Disk, FileId, LocalFuture, join_all};
 use crate::metrics::METRICS;
 use crate::recovery::RecoveryError;
@@ -33,7 +35,7 @@ impl NodePages {
         };
         let read = store::read_slot(&*self.context.disk, self.file(), block.slot).await;
         let bytes = read.map_err(|error| damaged(error.to_string()))?;
-        BlockBytes::check(&bytes, block).map_err(|error| damaged(error.to_string()))
+        BlockBytes::from_bytes_checked(&bytes, block).map_err(|error| damaged(error.to_string()))
     }
 
     /// Completes a plan whose block of the page map is not in memory. The caller holds a pin taken before the plan was made.
@@ -66,9 +68,9 @@ impl NodePages {
     fn cache_block(&self, segment: SegmentId, block: MapBlock, bytes: BlockBytes) {
         let mut segments = self.segments.borrow_mut();
         // Evict first, so that the new block is not the one evicted.
-        segments.give_up_blocks(self.context.options.map_blocks_max.saturating_sub(1));
+        segments.evict_map_blocks(self.context.options.map_blocks_max.saturating_sub(1));
         if let Some(slot) = segments.segment_mut(segment) {
-            slot.pages.load(block, bytes);
+            slot.pages.load_block(block, bytes);
         }
     }
 
@@ -107,7 +109,7 @@ impl NodePages {
                     self.release([base.slot]);
                     return Ok(());
                 }
-                slot.pages.materialized(page, base)
+                slot.pages.mark_materialized(page, base)
             };
             match switched {
                 Ok(before) => {
@@ -120,14 +122,14 @@ impl NodePages {
     }
 
     /// Returns up to [`AT_ONCE`] dirty page map blocks.
-    fn changed_blocks(&self) -> Vec<(SegmentId, BlockOut)> {
+    fn changed_blocks(&self) -> Vec<(SegmentId, BlockWrite)> {
         let mut segments = self.segments.borrow_mut();
-        let dirty = segments.segments().iter().filter(|(_, slot)| slot.pages.map().dirty_blocks() > 0);
+        let dirty = segments.segments().iter().filter(|(_, slot)| slot.pages.map().dirty_block_count() > 0);
         let ids: Vec<SegmentId> = dirty.map(|(id, _)| *id).take(AT_ONCE).collect();
         let mut changed = Vec::new();
         for id in ids {
             let map = segments.segment_mut(id).map(|slot| slot.pages.map_mut());
-            let blocks = map.map_or_else(Vec::new, |map| map.changed(AT_ONCE - changed.len()));
+            let blocks = map.map_or_else(Vec::new, |map| map.copy_dirty_blocks(AT_ONCE - changed.len()));
             changed.extend(blocks.into_iter().map(|block| (id, block)));
         }
         changed
@@ -138,7 +140,7 @@ impl NodePages {
         loop {
             let changed = self.changed_blocks();
             if changed.is_empty() {
-                self.segments.borrow_mut().give_up_blocks(self.context.options.map_blocks_max);
+                self.segments.borrow_mut().evict_map_blocks(self.context.options.map_blocks_max);
                 return Ok(true);
             }
             let bytes: Vec<&[u8]> = changed.iter().map(|(_, block)| &block.bytes.bytes()[..]).collect();
@@ -148,7 +150,10 @@ impl NodePages {
             let mut segments = self.segments.borrow_mut();
             let mut store = self.store.borrow_mut();
             for ((segment, block), slot) in changed.iter().zip(slots) {
-                match segments.segment_mut(*segment).map(|found| found.pages.map_mut().written(block, slot)) {
+                match segments
+                    .segment_mut(*segment)
+                    .map(|found| found.pages.map_mut().mark_written(block, slot))
+                {
                     // The segment was dropped, so nothing refers to the new slot.
                     None => store.release([slot]),
                     Some(Some(unused)) if unused == slot => store.release([slot]),
@@ -164,8 +169,8 @@ impl NodePages {
         let dropped = self.segments.borrow_mut().take_dropped();
         for pages in dropped {
             let map = pages.map();
-            for number in map.numbers_from(0) {
-                let place = map.place(number);
+            for number in map.block_numbers_from(0) {
+                let place = map.block_location(number);
                 let mut slots: Vec<Slot> = map.images(number).map(|(_, base)| base.slot).collect();
                 if let Some(block) = place.filter(|_| !map.is_loaded(number)) {
                     match self.read_block(block).await {
@@ -243,14 +248,14 @@ pub(crate) async fn read_list(
     Ok(list)
 }
 
-fn report_lost_block(store: &mut Store, segment: SegmentId, block: MapBlock, error: &WrongBlock) {
+fn report_lost_block(store: &mut Store, segment: SegmentId, block: MapBlock, error: &BlockMismatchError) {
     METRICS.scrub_bad.with_label_values(&["map"]).inc();
     tracing::error!(
         ?segment, %error,
         "a block of the page map is damaged; its pages are not served here until it is rebuilt from a peer's pages"
     );
     if let Some(slot) = store.segment_mut(segment) {
-        slot.pages.map_mut().disbelieve(block, error);
+        slot.pages.map_mut().invalidate_checksum(block, error);
     }
 }
 
@@ -273,7 +278,7 @@ pub(crate) async fn load_page_maps(
             for (block, bytes) in join_all(reads.collect()).await {
                 let bytes = bytes.map_err(|source| store::unreadable_slot(block.slot, source))?;
                 pages.mark_used(block.slot)?;
-                let bytes = match BlockBytes::check(&bytes, block) {
+                let bytes = match BlockBytes::from_bytes_checked(&bytes, block) {
                     Ok(bytes) => bytes,
                     Err(error) => {
                         report_lost_block(store, id, block, &error);
@@ -283,7 +288,7 @@ pub(crate) async fn load_page_maps(
                 for (_, base) in bytes.images(block.number) {
                     pages.mark_used(base.slot)?;
                 }
-                let keep = store.map_blocks().0 < blocks_max;
+                let keep = store.map_block_counts().0 < blocks_max;
                 if let Some(slot) = store.segment_mut(id) {
                     slot.pages.restore_block(block, bytes, keep);
                 }

@@ -35,7 +35,7 @@ use sextant_redo::{
     Truncations, VolumeEpoch, VolumeId,
 };
 
-use crate::core::{Copying, Coverage, LogAddress, MapBlock, PageIndex, SegmentParts, Slot, Store};
+use crate::core::{Coverage, LogAddress, MapBlock, PageCopyState, PageIndex, SegmentCheckpoint, Slot, Store};
 use crate::log::{LogIdentity, LogPosition};
 use crate::recovery::{LogStart, RecoveryError};
 
@@ -110,7 +110,7 @@ pub(crate) fn encode(head: &CheckpointHead, store: &Store) -> Vec<u8> {
     }
     let floor = LogAddress::new(head.start.file, 0);
     for (id, slot) in store.segments() {
-        put_segment(&mut out, (*id, slot.born), &slot.segment.parts(floor), tails);
+        put_segment(&mut out, (*id, slot.born), &slot.segment.to_checkpoint(floor), tails);
         put_count(&mut out, slot.pages.map().blocks().count());
         for block in slot.pages.map().blocks() {
             put_u64s(&mut out, &[block.number]);
@@ -123,7 +123,12 @@ pub(crate) fn encode(head: &CheckpointHead, store: &Store) -> Vec<u8> {
     out
 }
 
-fn put_segment(out: &mut Vec<u8>, (id, born): (SegmentId, LogAddress), parts: &SegmentParts, tails: bool) {
+fn put_segment(
+    out: &mut Vec<u8>,
+    (id, born): (SegmentId, LogAddress),
+    parts: &SegmentCheckpoint,
+    tails: bool,
+) {
     put_u64s(out, &[id.volume.0]);
     out.extend_from_slice(&id.pg.0.to_le_bytes());
     if tails {
@@ -195,13 +200,13 @@ fn decode_body(body: &[u8], store: &mut Store) -> Result<CheckpointHead, DecodeE
         let id = SegmentId { volume: VolumeId(r.u64()?), pg: PgId(r.u32()?) };
         let kind = if version == VERSION_TAILS { kind(&mut r)? } else { SegmentKind::Full };
         let born = LogAddress(r.u64()?);
-        let parts = SegmentParts { kind, ..segment(&mut r)? };
+        let parts = SegmentCheckpoint { kind, ..segment(&mut r)? };
         let pages = PageIndex::restore(blocks(&mut r)?);
         store.restore(id, parts, pages, born);
         if scan.address() > LogAddress::new(file, 0)
             && let Some(slot) = store.segment_mut(id)
         {
-            slot.segment.read_log_from(scan.address());
+            slot.segment.set_replay_start(scan.address());
         }
     }
     r.finish()?;
@@ -220,12 +225,12 @@ fn kind(r: &mut Reader<'_>) -> Result<SegmentKind, DecodeError> {
     }
 }
 
-fn segment(r: &mut Reader<'_>) -> Result<SegmentParts, DecodeError> {
+fn segment(r: &mut Reader<'_>) -> Result<SegmentCheckpoint, DecodeError> {
     let created = VolumeEpoch(r.u64()?);
     let epochs = Epochs { volume: VolumeEpoch(r.u64()?), membership: MembershipEpoch(r.u64()?) };
     let (vdl, pgmrpl, log_start) = (Lsn(r.u64()?), Lsn(r.u64()?), Lsn(r.u64()?));
     let (under_way, point, next) = (r.u32()? != 0, Lsn(r.u64()?), PageId(r.u64()?));
-    let copying = under_way.then_some(Copying { point, next });
+    let copying = under_way.then_some(PageCopyState { point, next });
     let mut truncations = Truncations::default();
     for _ in 0..r.u32()? {
         let range = TruncationRange { epoch: VolumeEpoch(r.u64()?), from: Lsn(r.u64()?), to: Lsn(r.u64()?) };
@@ -236,7 +241,7 @@ fn segment(r: &mut Reader<'_>) -> Result<SegmentParts, DecodeError> {
         coverage.insert(Lsn(r.u64()?), Lsn(r.u64()?));
     }
     let kind = SegmentKind::Full;
-    Ok(SegmentParts { kind, created, epochs, truncations, vdl, pgmrpl, log_start, coverage, copying })
+    Ok(SegmentCheckpoint { kind, created, epochs, truncations, vdl, pgmrpl, log_start, coverage, copying })
 }
 
 fn blocks(r: &mut Reader<'_>) -> Result<Vec<MapBlock>, DecodeError> {

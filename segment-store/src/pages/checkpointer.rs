@@ -12,7 +12,7 @@ use tokio::sync::Notify;
 
 use crate::NodeError;
 use crate::context::Context;
-use crate::core::{ImageWriter, LogAddress};
+use crate::core::{LogAddress, PendingListWriter};
 use crate::host;
 use crate::log::{LogPosition, NodeLog};
 use crate::metrics::METRICS;
@@ -38,7 +38,7 @@ const LOOK: Duration = Duration::from_millis(250);
 #[derive(Debug, Clone)]
 pub(crate) struct SavedList {
     pub(crate) list: PendingList,
-    /// The value of [`crate::core::Store::cuts`] when the list was built.
+    /// The value of [`crate::core::Store::truncation_generation`] when the list was built.
     pub(crate) cuts: u64,
 }
 
@@ -111,7 +111,7 @@ impl Checkpointer {
 
     /// Whether a checkpoint would free much page store space or page map memory.
     pub(super) fn is_wanted(&self) -> bool {
-        let (_, dirty) = self.segments.borrow().map_blocks();
+        let (_, dirty) = self.segments.borrow().map_block_counts();
         self.pages.store.borrow().wants_checkpoint() || dirty > self.context.options.map_blocks_max / 2
     }
 
@@ -156,7 +156,9 @@ impl Checkpointer {
     fn is_list_stale(&self, first: u32) -> bool {
         match &*self.list.borrow() {
             None => true,
-            Some(saved) => saved.list.from.file < first || saved.cuts != self.segments.borrow().cuts(),
+            Some(saved) => {
+                saved.list.from.file < first || saved.cuts != self.segments.borrow().truncation_generation()
+            }
         }
     }
 
@@ -164,11 +166,11 @@ impl Checkpointer {
     async fn write_list(&self, first: u32) -> Result<bool, NodeError> {
         loop {
             let from = self.newest_scan_start(first);
-            let mut writer = ImageWriter::new(&self.segments.borrow(), from.address());
+            let mut writer = PendingListWriter::new(&self.segments.borrow(), from.address());
             while !writer.step(&self.segments.borrow(), RECORDS_A_STEP) {
                 tokio::task::yield_now().await;
             }
-            let cuts = self.segments.borrow().cuts();
+            let cuts = self.segments.borrow().truncation_generation();
             let Some(bytes) = writer.finish(&self.segments.borrow()) else {
                 continue;
             };
@@ -234,7 +236,7 @@ impl Checkpointer {
         METRICS.checkpoints.inc();
         self.pages.no_space_for_checkpoint.end();
         let floor = LogAddress::new(first, 0);
-        self.segments.borrow_mut().forget_below(floor);
+        self.segments.borrow_mut().discard_below(floor);
         let log_files = self.log.hot.borrow_mut().free_below(first);
         self.pages.pins.retire(RetiredSpace { slots: superseded, log_files });
         Ok(true)

@@ -8,7 +8,7 @@ use std::time::Duration;
 use sextant_redo::SegmentId;
 use sextant_redo::wire::SegmentError;
 
-use crate::core::BLOCK_PAGES;
+use crate::core::PAGES_PER_BLOCK;
 use crate::metrics::METRICS;
 
 use super::materialize_batch::PageKey;
@@ -46,7 +46,7 @@ impl FailedPages {
 
     /// Removes all pages covered by a map block that was rebuilt.
     pub(crate) fn block_repaired(&self, segment: SegmentId, number: u64) {
-        self.pages.borrow_mut().retain(|(of, page)| *of != segment || page.0 / BLOCK_PAGES != number);
+        self.pages.borrow_mut().retain(|(of, page)| *of != segment || page.0 / PAGES_PER_BLOCK != number);
     }
 
     /// Removes the pages of a dropped segment.

@@ -116,7 +116,7 @@ impl Materializer {
         let (mut chains, segments) = (Vec::new(), self.segments.borrow());
         self.hot_pages.pages.borrow_mut().retain(|page| {
             let slot = segments.segments().get(&page.0);
-            let chain = slot.and_then(|slot| slot.pages.chain(page.1));
+            let chain = slot.and_then(|slot| slot.pages.pending_summary(page.1));
             chains.extend(chain.map(|(first, pending)| Chain { first, pending, page: *page }));
             chain.is_some()
         });
@@ -128,7 +128,7 @@ impl Materializer {
     fn scan_hot_pages(&self, scans: usize) -> Vec<PageKey> {
         let (oldest, leaving) = {
             let cache = self.log.cache.borrow();
-            (cache.oldest().unwrap_or_default(), cache.leaves_soon())
+            (cache.oldest_address().unwrap_or_default(), cache.eviction_horizon())
         };
         let mut chains = self.hot_chains();
         let hot = chains.split_off(chains.partition_point(|chain| chain.first < oldest));
@@ -154,8 +154,8 @@ impl Materializer {
     /// True when every pending record of the page is in memory.
     fn is_in_memory(&self, (segment, page): PageKey) -> bool {
         let (segments, cache) = (self.segments.borrow(), self.log.cache.borrow());
-        let chain = segments.segments().get(&segment).and_then(|slot| slot.pages.chain(page));
-        chain.zip(cache.oldest()).is_some_and(|((first, _), oldest)| first >= oldest)
+        let chain = segments.segments().get(&segment).and_then(|slot| slot.pages.pending_summary(page));
+        chain.zip(cache.oldest_address()).is_some_and(|((first, _), oldest)| first >= oldest)
     }
 
     /// Makes images of hot pages if a scan is due. Called in the middle of longer work.

@@ -77,7 +77,7 @@ impl Materializer {
                 let Some(slot) = segments.segments().get(&segment) else {
                     continue;
                 };
-                slot.pages.plan(page, slot.segment.materialize_cap())
+                slot.pages.plan(page, slot.segment.materialize_limit())
             };
             let Some(last) = plan.records.last().map(|record| record.lsn) else {
                 continue;

@@ -27,7 +27,7 @@ impl Materializer {
     /// Schedules old log to be freed when a truncation list has grown too long. A range can be forgotten only after the log that
     /// it affects is freed, which would never happen for a volume that is often reopened but rarely written.
     pub(super) fn discard_log_of_many_ranges(&self) {
-        if let Some(file) = self.segments.borrow().last_file_of_many_ranges() {
+        if let Some(file) = self.segments.borrow().last_file_pinning_truncations() {
             self.discard_below.set(self.discard_below.get().max(file + 1));
         }
     }
@@ -174,7 +174,7 @@ impl Materializer {
                 Batch::decode(&bytes).map_err(damaged)
             });
             match read {
-                Ok(_) if !self.segments.borrow().is_of_now(segment, at) => {}
+                Ok(_) if !self.segments.borrow().is_current_incarnation(segment, at) => {}
                 Ok(batch) => self.admission.queue.push(Some(Entry::Batch(batch)), None),
                 Err(error) => {
                     METRICS.error("relocate");

@@ -94,7 +94,7 @@ fn scan_pages<'a>(
 ) -> Option<PageKey> {
     let (segment, slot) = segments.range(from.0..).next()?;
     let start = if *segment == from.0 { from.1 } else { PageId(0) };
-    let cap = slot.segment.materialize_cap();
+    let cap = slot.segment.materialize_limit();
     for (looked_at, (page, chain)) in slot.pages.pending_from(start).enumerate() {
         let at = (*segment, page);
         let ready = records_up_to(chain, cap);
@@ -164,7 +164,7 @@ impl Materializer {
             }
             taken += 1;
             let Some(slot) = segments.segments().get(segment) else { continue };
-            let records = slot.pages.ready(*page, slot.segment.materialize_cap());
+            let records = slot.pages.pending_up_to(*page, slot.segment.materialize_limit());
             if !records.is_empty() {
                 batch.add((*segment, *page), records);
             }
@@ -200,7 +200,7 @@ impl Materializer {
         let (records, pages) = (std::mem::take(&mut batch.records), batch.pages.len());
         let sort = move || sort_by_address(records, pages);
         let (records, mut builders) = host::run_on_worker(&*self.context.host, sort).await;
-        let oldest = self.log.cache.borrow().oldest().unwrap_or_default();
+        let oldest = self.log.cache.borrow().oldest_address().unwrap_or_default();
         let (on_disk, in_memory) = records.split_at(records.partition_point(|of| of.record.batch < oldest));
         for some in in_memory.chunks(RECORDS_A_STEP) {
             copy_cached_records(&mut builders, some, &self.log.cache.borrow());
@@ -269,24 +269,24 @@ fn sort_by_address(mut records: Vec<PageRecord>, pages: usize) -> (Vec<PageRecor
         *count += 1;
         *bytes += record.len as usize;
     }
-    records.sort_unstable_by_key(|of| of.record.at());
+    records.sort_unstable_by_key(|of| of.record.address());
     let builder = |(records, bytes)| PageRecordsBuilder::with_capacity(records, bytes);
     (records, sizes.into_iter().map(builder).collect())
 }
 
 /// Copies the records out of `bytes`, which start with the first of them.
 fn copy_records(builders: &mut [PageRecordsBuilder], records: &[PageRecord], bytes: &Bytes) {
-    let Some(start) = records.first().map(|first| first.record.at().0) else { return };
+    let Some(start) = records.first().map(|first| first.record.address().0) else { return };
     for PageRecord { record, page } in records {
-        let (from, len) = ((record.at().0 - start) as usize, record.len as usize);
-        builders[*page as usize].push(record.at(), &bytes[from..from + len]);
+        let (from, len) = ((record.address().0 - start) as usize, record.len as usize);
+        builders[*page as usize].push(record.address(), &bytes[from..from + len]);
     }
 }
 
 fn copy_cached_records(builders: &mut [PageRecordsBuilder], records: &[PageRecord], cache: &LogCache) {
     for PageRecord { record, page } in records {
-        if let Some(bytes) = cache.get(record.at(), record.len) {
-            builders[*page as usize].push(record.at(), &bytes);
+        if let Some(bytes) = cache.get(record.address(), record.len) {
+            builders[*page as usize].push(record.address(), &bytes);
         }
     }
 }

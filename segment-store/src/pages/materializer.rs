@@ -4,7 +4,7 @@
 //! pending records ([`super::materialize_batch`]), because a full index delays appends ([`crate::append_backpressure`]).
 //!
 //! Invariants:
-//! - An image contains only records at or below [`crate::core::Segment::materialize_cap`]. They are durable for the volume, so no
+//! - An image contains only records at or below [`crate::core::Segment::materialize_limit`]. They are durable for the volume, so no
 //!   truncation can undo them, and they are not above any reader's read point.
 //! - Log is freed, and a slot is reused, only after a durable checkpoint that no longer needs it and after all earlier reads have
 //!   finished.
@@ -220,8 +220,9 @@ impl Materializer {
         let segments = self.segments.borrow();
         ExceededBounds {
             log: self.log.bytes_needed() > options.log_budget_bytes
-                || segments.batches().saturating_sub(self.log.hold.batches()) > options.pending_records_max,
-            record_index: segments.pending_records() >= record_index_low_mark(options)
+                || segments.batch_count().saturating_sub(self.log.hold.batches())
+                    > options.pending_records_max,
+            record_index: segments.pending_record_count() >= record_index_low_mark(options)
                 || self.admission.is_holding(),
         }
     }
@@ -231,7 +232,7 @@ impl Materializer {
     async fn shrink_record_index(self: &Rc<Self>) -> Result<(), NodeError> {
         let max = self.context.options.pending_records_max;
         loop {
-            let pending = self.segments.borrow().pending_records();
+            let pending = self.segments.borrow().pending_record_count();
             // A delayed append may need more room than is free, so free extra.
             let for_held = if self.admission.is_holding() { max / 4 } else { 0 };
             let records = pending.saturating_sub(max / 2).max(for_held);

@@ -161,7 +161,7 @@ impl NodePages {
         for freed in self.pins.collect() {
             self.release(freed.slots);
             for (number, file) in freed.log_files {
-                self.log.hot.borrow_mut().forget_file(number);
+                self.log.hot.borrow_mut().remove_file(number);
                 self.log.empty_files.borrow_mut().push((number, file));
             }
         }

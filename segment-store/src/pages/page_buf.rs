@@ -25,7 +25,7 @@ impl PageBuf {
 
     /// Copies the page out of its I/O buffer.
     pub(crate) fn to_page(&self) -> Page {
-        Page::copy_of(self)
+        Page::from_bytes(self)
     }
 
     pub(super) fn into_buffer(self) -> AlignedBuf {

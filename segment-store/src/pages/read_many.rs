@@ -62,7 +62,7 @@ impl PageReader {
             records.missing().into_iter().map(move |n| (page, n))
         };
         let mut missing: Vec<(usize, usize)> = all.iter().enumerate().flat_map(of_page).collect();
-        missing.sort_unstable_by_key(|(page, n)| plans[*page].records[*n].at());
+        missing.sort_unstable_by_key(|(page, n)| plans[*page].records[*n].address());
         let wanted: Vec<PendingRecord> = missing.iter().map(|(page, n)| plans[*page].records[*n]).collect();
         for runs in log::runs::runs(&wanted).chunks(READS_AT_ONCE) {
             let reads = runs
@@ -74,7 +74,7 @@ impl PageReader {
                     let (records, source) = &mut all[*page];
                     records.put(
                         [(*n, record)],
-                        bytes.slice((record.at().0 - wanted[run.start].at().0) as usize..),
+                        bytes.slice((record.address().0 - wanted[run.start].address().0) as usize..),
                     );
                     *source = "log";
                 }

@@ -21,7 +21,7 @@ impl PageRecords {
 
     /// Returns the record's offset in the buffer, if present. `next` is a search hint, and is set to the index after the match.
     pub(super) fn find(&self, record: &PendingRecord, next: &mut usize) -> Option<u32> {
-        let at = record.at();
+        let at = record.address();
         let found = match self.places.get(*next) {
             Some(place) if place.0 == at => *next,
             _ => self.places.binary_search_by_key(&at, |place| place.0).ok()?,
@@ -67,7 +67,7 @@ mod tests {
         let records = [record(1, 100, 3), record(1, 700, 0), record(2, 50, 2), record(3, 60, 4)];
         let mut gathering = PageRecordsBuilder::with_capacity(4, 9);
         for n in [2, 3, 0, 1] {
-            gathering.push(records[n].at(), ["abc", "", "de", "fghi"][n].as_bytes());
+            gathering.push(records[n].address(), ["abc", "", "de", "fghi"][n].as_bytes());
         }
         let page = gathering.finish();
         for order in [[0, 1, 2, 3], [3, 2, 1, 0], [1, 1, 3, 0]] {

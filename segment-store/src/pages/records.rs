@@ -52,7 +52,7 @@ struct Group {
 
 impl Group {
     fn place(&self, record: &PendingRecord) -> Option<Place> {
-        let start = record.at().0.checked_sub(self.start.0)?;
+        let start = record.address().0.checked_sub(self.start.0)?;
         (start + u64::from(record.len) <= self.len).then_some(Place {
             held: self.held,
             start: start as u32,
@@ -79,7 +79,7 @@ impl Records {
             });
             let found = found.or_else(|| group.as_ref().and_then(|group| group.place(record)));
             let found = found.or_else(|| {
-                let (start, bytes) = cache.group(record.at())?;
+                let (start, bytes) = cache.group(record.address())?;
                 let next = Group { held: records.hold(bytes.clone()), start, len: bytes.len() as u64 };
                 group.insert(next).place(record)
             });
@@ -107,7 +107,7 @@ impl Records {
         let held = self.hold(bytes);
         let mut first = None;
         for (n, record) in some {
-            let start = (record.at().0 - first.get_or_insert(record.at()).0) as u32;
+            let start = (record.address().0 - first.get_or_insert(record.address()).0) as u32;
             self.places[n] = Some(Place { held, start, checked: false });
         }
     }
@@ -158,7 +158,7 @@ mod tests {
             record(4, 90, "damaged"),
         ];
         let mut gathering = PageRecordsBuilder::with_capacity(1, 7);
-        gathering.push(wanted[0].at(), b"brought");
+        gathering.push(wanted[0].address(), b"brought");
         let read_back = gathering.finish();
         let mut cache = LogCache::new(100);
         cache.insert(LogAddress::new(2, 100), Bytes::from_static(b"-cachedtooover"));

@@ -50,7 +50,8 @@ pub(super) fn replay_page(plan: &PagePlan, base: Base, records: &Records) -> Res
 fn apply_records(mut target: PageBuf, plan: &PagePlan, records: &[&[u8]]) -> Result<PageBuf, SegmentError> {
     for (pending, bytes) in plan.records.iter().zip(records) {
         let damaged = |what: String| damaged(plan, pending, &what);
-        let record = Record::decode_alone(bytes, pending.lsn).map_err(|error| damaged(error.to_string()))?;
+        let record =
+            Record::decode_standalone(bytes, pending.lsn).map_err(|error| damaged(error.to_string()))?;
         if record.page != plan.page {
             return Err(damaged("the log record at this position belongs to a different page".into()));
         }
@@ -58,7 +59,7 @@ fn apply_records(mut target: PageBuf, plan: &PagePlan, records: &[&[u8]]) -> Res
     }
     // An unmodified image already has a valid checksum.
     if plan.base.is_none() || !records.is_empty() {
-        page::seal(&mut target);
+        page::set_checksum(&mut target);
     }
     Ok(target)
 }

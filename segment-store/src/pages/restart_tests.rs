@@ -12,7 +12,9 @@ use super::checkpoint::{self, CHECKPOINT_FILE, CheckpointHead};
 use super::store::PAGE_FILE;
 use super::tests::{fill, filled, images, round};
 use crate::NodeError;
-use crate::core::{BLOCK_PAGES, ImageReader, ImageWriter, LogAddress, PendingRecord, Slot, Store};
+use crate::core::{
+    LogAddress, PAGES_PER_BLOCK, PendingListReader, PendingListWriter, PendingRecord, Slot, Store,
+};
 use crate::disk::memory::Image;
 use crate::node::Node;
 use crate::recovery::RecoveryError;
@@ -35,7 +37,7 @@ async fn fill_wide(node: &Rc<Node>, writer: &mut Writer, count: u64) {
     for n in 0..count {
         writer.vdl = writer.last;
         writer.pgmrpl = writer.last;
-        let page = |c: u64| (n * 31 + c) % 60 * BLOCK_PAGES / 2;
+        let page = |c: u64| (n * 31 + c) % 60 * PAGES_PER_BLOCK / 2;
         let changes: Vec<(u64, u8)> = (0..30).map(|c| (page(c), ((n + c) % 200) as u8)).collect();
         submit(node, vec![append(1, writer.batch(&changes))]).await.expect("written");
     }
@@ -50,18 +52,18 @@ fn the_page_map_needs_little_memory_and_survives() {
         for n in 0..8 {
             fill_wide(&node, &mut writer, 60).await;
             round(&node).await.expect("works");
-            let (cached, dirty) = node.segments.borrow().map_blocks();
+            let (cached, dirty) = node.segments.borrow().map_block_counts();
             let max = node.context.options.map_blocks_max;
             assert!(cached <= max + dirty, "{cached} blocks in memory, {dirty} of them changed");
             for page in 0..61 {
-                let page = page * BLOCK_PAGES / 2;
+                let page = page * PAGES_PER_BLOCK / 2;
                 assert_eq!(read(&node, page, writer.last).await, writer.page(page, writer.last));
             }
             node.segments.borrow().check_invariants();
             if n % 2 == 1 {
                 let known = images(&node).await;
                 (node, disk) = open(disk.image()).await.expect("restarts");
-                let (cached, _) = node.segments.borrow().map_blocks();
+                let (cached, _) = node.segments.borrow().map_block_counts();
                 assert!(cached <= max, "{cached} blocks in memory");
                 let found = images(&node).await;
                 let older = |(page, base): (&PageId, &crate::core::PageBase)| known[page].lsn >= base.lsn;
@@ -93,7 +95,7 @@ fn a_start_reads_only_the_log_behind_the_list() {
         let chains = [&node, &again].map(|node| {
             let store = node.segments.borrow();
             let chain = store.segments()[&SEGMENT].segment.chain();
-            chain.stored().map(|(batch, fresh)| (*batch, fresh.to_vec())).collect::<Vec<_>>()
+            chain.checkpoint_batches().map(|(batch, fresh)| (*batch, fresh.to_vec())).collect::<Vec<_>>()
         });
         assert!(chains[0] == chains[1], "the same batches are in the log");
         assert_eq!(again.log.hot.borrow().first_sequence(first), node.log.hot.borrow().first_sequence(first));
@@ -128,7 +130,7 @@ fn damaged_blocks_and_lists_are_found_at_the_start() {
 
         // A page is not served without its map block. Restoring the block must not help, because its slots may have been reused.
         let (node, disk) = open(damage(block.slot)).await.expect("opens");
-        let page = PageId(block.number * BLOCK_PAGES);
+        let page = PageId(block.number * PAGES_PER_BLOCK);
         let served = node.page_at(SEGMENT, page, writer.last).await;
         assert!(matches!(served, Err(SegmentError::Damaged { .. })), "{served:?}");
         disk.put_file(PAGE_FILE, good[PAGE_FILE].clone());
@@ -158,7 +160,7 @@ fn a_checkpoint_of_another_version_is_refused_by_name() {
 fn a_truncation_makes_the_list_void() {
     block_on(async {
         let (node, _, mut writer) = filled(3).await;
-        let mut list = ImageWriter::new(&node.segments.borrow(), LogAddress(u64::MAX));
+        let mut list = PendingListWriter::new(&node.segments.borrow(), LogAddress(u64::MAX));
         assert!(!list.step(&node.segments.borrow(), 1), "there is more than one page");
         let range = writer.reopen(2, writer.vdl, 1 << 20);
         let epochs = crate::testing::epochs(2);
@@ -182,6 +184,6 @@ proptest! {
             let (node, _, _) = filled(1).await;
             (Lsn::ZERO, node.segments.borrow().clone())
         });
-        let _ = ImageReader::new(&list, LogAddress(0)).read(&mut store);
+        let _ = PendingListReader::new(&list, LogAddress(0)).read(&mut store);
     }
 }

@@ -9,7 +9,7 @@ use sextant_redo::wire::{Reply, Request, SegmentError};
 use sextant_redo::{Lsn, PageId};
 
 use super::log_reclaim;
-use crate::core::Ticket;
+use crate::core::ReplyAddress;
 use crate::disk::memory::{Image, MemoryDisk};
 use crate::node::{Node, NodeOptions};
 use crate::server::ReplySink;
@@ -81,7 +81,7 @@ impl Talk {
     /// Sends a request, lets the log be written, and returns the request's ID.
     async fn ask(&mut self, request: Request) -> u64 {
         self.asked += 1;
-        self.node.on_request(Ticket { connection: CONNECTION, request: self.asked }, request);
+        self.node.on_request(ReplyAddress { connection: CONNECTION, request: self.asked }, request);
         self.write().await;
         self.asked
     }
@@ -98,7 +98,7 @@ impl Talk {
 
     async fn write(&mut self) {
         submit(&self.node, Vec::new()).await.expect("written");
-        self.most = self.most.max(self.node.segments.borrow().pending_records());
+        self.most = self.most.max(self.node.segments.borrow().pending_record_count());
     }
 
     /// Runs one round of the materializer while writing the log.
@@ -251,7 +251,7 @@ fn log_that_comes_from_two_sides_is_answered_to_both() {
         for batch in &batches {
             asked.push(talk.ask(batch.clone()).await);
         }
-        talk.node.on_request(Ticket { connection: 2, request: 7 }, batches[3].clone());
+        talk.node.on_request(ReplyAddress { connection: 2, request: 7 }, batches[3].clone());
         talk.rounds(5).await;
         assert_eq!(talk.taken(&asked), asked[..4], "the writer waits for just this answer");
         assert!(matches!(peer.0.borrow()[..], [(7, Reply::Appended { .. })]));
@@ -273,13 +273,13 @@ fn a_node_opens_with_more_log_than_it_would_take_and_takes_more_once_there_is_ro
             submit(&talk.node, vec![batch]).await.expect("written");
         }
         let mut again = Talk::on(talk.disk.image(), talk.writer.clone()).await;
-        assert_eq!(again.node.segments.borrow().pending_records(), 10 * BATCH);
+        assert_eq!(again.node.segments.borrow().pending_record_count(), 10 * BATCH);
         let batch = again.batch(10, true);
         let asked = again.ask(batch).await;
         assert!(again.answer(asked).is_none() && again.waits());
         again.rounds(20).await;
         assert_eq!(again.taken(&[asked]), [asked]);
-        assert!(again.node.segments.borrow().pending_records() <= ROOM);
+        assert!(again.node.segments.borrow().pending_record_count() <= ROOM);
         again.check_pages().await;
     });
 }

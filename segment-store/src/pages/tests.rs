@@ -14,7 +14,7 @@ use super::checkpoint::{self, CHECKPOINT_FILE};
 use super::store::PAGE_FILE;
 use super::write_throttle::WriteThrottle;
 use crate::NodeError;
-use crate::core::{BLOCK_PAGES, PageBase, Store};
+use crate::core::{PAGES_PER_BLOCK, PageBase, Store};
 use crate::disk::memory::trace::Operation;
 use crate::disk::memory::{Image, MemoryDisk};
 use crate::host::Host;
@@ -75,8 +75,8 @@ async fn check_all(node: &Rc<Node>, writer: &Writer, points: &[Lsn]) {
 pub(super) async fn images(node: &Rc<Node>) -> BTreeMap<PageId, PageBase> {
     let map = |node: &Rc<Node>| node.segments.borrow().segments()[&SEGMENT].pages.map().clone();
     let mut images = BTreeMap::new();
-    for number in map(node).numbers_from(0) {
-        node.pages.load_block_of(SEGMENT, PageId(number * BLOCK_PAGES)).await.expect("a good block");
+    for number in map(node).block_numbers_from(0) {
+        node.pages.load_block_of(SEGMENT, PageId(number * PAGES_PER_BLOCK)).await.expect("a good block");
         images.extend(map(node).images(number));
     }
     images
@@ -94,7 +94,8 @@ fn makes_log(operation: &Operation) -> bool {
 fn long_chains_become_images_and_pages_stay_the_same() {
     block_on(async {
         let (node, disk, writer) = filled(120).await;
-        let pending = |node: &Rc<Node>| node.segments.borrow().segments()[&SEGMENT].pages.pending_records();
+        let pending =
+            |node: &Rc<Node>| node.segments.borrow().segments()[&SEGMENT].pages.pending_record_count();
         let before = pending(&node);
         round(&node).await.expect("works");
         node.segments.borrow().check_invariants();
@@ -220,10 +221,10 @@ fn memory_for_pending_records_is_bounded() {
             submit(&node, vec![append(1, writer.batch(&changes))]).await.expect("written");
         }
         let max = node.context.options.pending_records_max;
-        assert!(node.segments.borrow().pending_records() > max);
+        assert!(node.segments.borrow().pending_record_count() > max);
         round(&node).await.expect("works");
         node.segments.borrow().check_invariants();
-        assert!(node.segments.borrow().pending_records() <= max / 2);
+        assert!(node.segments.borrow().pending_record_count() <= max / 2);
         check_all(&node, &writer, &[writer.last, writer.pgmrpl]).await;
     });
 }
@@ -247,16 +248,16 @@ fn an_image_holds_all_that_waits_on_its_page_wherever_in_the_log_it_lies() {
         let (node, _, mut writer) = filled(1).await;
         update(&node, &mut writer, 0..600, 20).await;
         assert!(node.log.hot.borrow().position().file > node.log.hot.borrow().first_file());
-        let before = node.segments.borrow().pending_records();
+        let before = node.segments.borrow().pending_record_count();
         round(&node).await.expect("works");
         let made: Vec<PageId> = images(&node).await.into_keys().collect();
         let store = node.segments.borrow();
         let slot = &store.segments()[&SEGMENT];
         for page in &made {
-            let left = slot.pages.plan(*page, slot.segment.materialize_cap()).records.len();
+            let left = slot.pages.plan(*page, slot.segment.materialize_limit()).records.len();
             assert_eq!(left, 0, "page {page} has an image and {left} records that could be in it");
         }
-        let held = before - store.pending_records();
+        let held = before - store.pending_record_count();
         assert!(!made.is_empty() && held >= 19 * made.len(), "{held} records in {} images", made.len());
     });
 }
@@ -268,13 +269,13 @@ fn where_memory_is_short_the_pages_with_the_most_records_get_an_image() {
         update(&node, &mut writer, 1000..4000, 1).await;
         update(&node, &mut writer, 0..400, 15).await;
         let max = node.context.options.pending_records_max;
-        assert!(node.segments.borrow().pending_records() > max);
+        assert!(node.segments.borrow().pending_record_count() > max);
         assert!(
             node.log.hot.borrow().bytes_used() < node.context.options.log_budget_bytes,
             "there is room for log"
         );
         round(&node).await.expect("works");
-        assert!(node.segments.borrow().pending_records() <= max / 2);
+        assert!(node.segments.borrow().pending_record_count() <= max / 2);
         let few = images(&node).await.into_keys().filter(|page| page.0 >= 1000).count();
         assert_eq!(few, 0, "images hold one record");
         check_all(&node, &writer, &[writer.last, writer.pgmrpl]).await;
@@ -329,7 +330,7 @@ fn the_foreground_slows_down_before_memory_has_no_room() {
     block_on(async {
         let (node, _, mut writer) = filled(1).await;
         let max = node.context.options.pending_records_max;
-        let pending = |node: &Rc<Node>| node.segments.borrow().pending_records();
+        let pending = |node: &Rc<Node>| node.segments.borrow().pending_record_count();
         let of_a_mebibyte =
             |node: &Rc<Node>| WriteThrottle::default().pause_after(1 << 20, &node.log_writer.pressure);
         let mut waits = Vec::new();

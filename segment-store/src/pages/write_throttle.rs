@@ -51,7 +51,7 @@ impl WritePressure {
     }
 
     fn of_record_index(&self) -> f64 {
-        let pending = self.segments.borrow().pending_records() as f64;
+        let pending = self.segments.borrow().pending_record_count() as f64;
         pressure(pending / (self.options.pending_records_max as f64).max(1.0), RECORD_INDEX)
     }
 

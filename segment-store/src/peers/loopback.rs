@@ -9,7 +9,7 @@ use sextant_redo::wire::{Reply, Request, SegmentError};
 use tokio::sync::oneshot;
 
 use crate::admission::Admission;
-use crate::core::{Answer, Entry, Ticket};
+use crate::core::{DeferredReply, Entry, ReplyAddress};
 use crate::server::ReplySink;
 
 /// The loopback's connection ID, which the listener never assigns.
@@ -53,8 +53,8 @@ impl Waiting {
         Waiting { request, reply, of: Rc::downgrade(of) }
     }
 
-    fn ticket(&self) -> Ticket {
-        Ticket { connection: CONNECTION, request: self.request }
+    fn ticket(&self) -> ReplyAddress {
+        ReplyAddress { connection: CONNECTION, request: self.request }
     }
 
     async fn answered(mut self) -> Result<Reply, SegmentError> {
@@ -85,7 +85,7 @@ impl Loopback {
 
     /// Writes a log entry that has no corresponding request, and resolves when it is durable.
     pub(crate) fn write(&self, entry: Entry) -> impl Future<Output = Result<Reply, SegmentError>> + use<> {
-        let (waiting, answer) = (Waiting::begin(&self.replies), Answer::State(entry.segment()));
+        let (waiting, answer) = (Waiting::begin(&self.replies), DeferredReply::State(entry.segment()));
         self.admission.queue.push(Some(entry), Some((waiting.ticket(), answer)));
         waiting.answered()
     }

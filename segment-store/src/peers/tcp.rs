@@ -199,7 +199,7 @@ impl Peers for TcpPeers {
     }
 
     fn dropped(&self, volumes: Vec<VolumeId>) -> LocalFuture<'_, Vec<VolumeId>> {
-        Box::pin(async move { self.meta.dropped(self.cluster, &volumes).await.unwrap_or_default() })
+        Box::pin(async move { self.meta.dropped_volumes(self.cluster, &volumes).await.unwrap_or_default() })
     }
 
     fn left(&self, node: NodeId) -> Vec<(SegmentId, MembershipEpoch)> {
@@ -211,7 +211,7 @@ impl Peers for TcpPeers {
     fn copy_is_gone(&self, node: NodeId, segment: SegmentId, epoch: MembershipEpoch) -> LocalFuture<'_, ()> {
         Box::pin(async move {
             let SegmentId { volume, pg } = segment;
-            match self.meta.copy_gone(volume, pg, epoch, node).await {
+            match self.meta.report_segment_deleted(volume, pg, epoch, node).await {
                 Ok(()) => tracing::info!(?segment, "this node is eligible for the protection group again"),
                 Err(error) => {
                     tracing::debug!(?segment, %error, "cannot report the removed copy to the metadata service yet")

@@ -3,9 +3,9 @@
 
 use std::collections::btree_map::Entry;
 
-use super::{LogStart, Recovered, RecoveryError, drop_unfinished, recover};
+use super::{LogStart, RecoveryError, RecoveryOutcome, drop_unfinished, recover};
 use crate::NodeError;
-use crate::core::{ImageReader, LogAddress, Store};
+use crate::core::{LogAddress, PendingListReader, Store};
 use crate::disk::{Disk, FileId};
 use crate::log::{self, HotLog, LogIdentity};
 use crate::metrics::METRICS;
@@ -86,7 +86,7 @@ async fn load_checkpoint(
     if let Some(first) = head.list.pieces.first() {
         let list = blocks::read_list(disk, page_file, &head.list.pieces, head.list.bytes).await?;
         let floor = LogAddress::new(head.start.file, 0);
-        let read = ImageReader::new(&list, floor).read(segments);
+        let read = PendingListReader::new(&list, floor).read(segments);
         read.map_err(|error| damaged_slot(first.slot, error.to_string()))?;
     }
     Ok(Some(head))
@@ -119,9 +119,9 @@ async fn continue_log(
     disk: &dyn Disk,
     identity: LogIdentity,
     options: &NodeOptions,
-    recovered: Recovered,
+    recovered: RecoveryOutcome,
 ) -> Result<HotLog, NodeError> {
-    let Recovered { next, mut files, first_sequences, .. } = recovered;
+    let RecoveryOutcome { next, mut files, first_sequences, .. } = recovered;
     let active = log::file_name(next.file);
     if let Entry::Vacant(first) = files.entry(next.file) {
         let made = disk.create(&active, options.log_file_bytes).await;

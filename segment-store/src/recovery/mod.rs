@@ -97,7 +97,7 @@ impl LogStart {
 
 /// The result of log recovery.
 #[derive(Debug)]
-pub struct Recovered {
+pub struct RecoveryOutcome {
     /// The position of the next write.
     pub next: LogPosition,
     /// The open log files, from the oldest retained one on, including empty preallocated files.
@@ -152,7 +152,7 @@ async fn drop_lengthless(disk: &dyn Disk, numbers: &mut Vec<u32>) -> Result<(), 
 /// Writes must never extend a log file. The next new file reuses its number.
 pub(crate) async fn drop_unfinished(
     disk: &dyn Disk,
-    recovered: &mut Recovered,
+    recovered: &mut RecoveryOutcome,
     file_bytes: u64,
 ) -> Result<(), RecoveryError> {
     let Some((number, file)) = recovered.files.last_key_value().map(|(number, file)| (*number, *file)) else {
@@ -196,7 +196,7 @@ pub async fn recover(
     identity: LogIdentity,
     start: LogStart,
     store: &mut Store,
-) -> Result<Recovered, RecoveryError> {
+) -> Result<RecoveryOutcome, RecoveryError> {
     let names = disk.list().map_err(|source| RecoveryError::Io { file: "the data folder".into(), source })?;
     let mut numbers: Vec<u32> = names.iter().filter_map(|name| log::file_number(name)).collect();
     numbers.sort_unstable();
@@ -207,7 +207,7 @@ pub async fn recover(
     for number in numbers.into_iter().filter(|number| *number >= start.scan.file) {
         let (file, bytes) = read_file(disk, &log::file_name(number)).await?;
         let mut apply = |entry: &Entry, at: LogAddress| apply_entry(store, entry, at, start.applied);
-        scan.file(number, &bytes, &mut apply)?;
+        scan.scan_file(number, &bytes, &mut apply)?;
         files.insert(number, file);
     }
     let end = scan.finish()?;
@@ -217,7 +217,7 @@ pub async fn recover(
         let io = |source| RecoveryError::Io { file: log::file_name(*number), source };
         disk.sync(*file).await.map_err(io)?;
     }
-    Ok(Recovered {
+    Ok(RecoveryOutcome {
         next: end.next,
         files,
         first_sequences: end.first_sequences,
@@ -267,3 +267,7 @@ pub fn write_checkpoint(identity: LogIdentity, start: LogStart, store: &Store) -
 
 #[cfg(test)]
 mod tests;
+
+// Names that release 0.2.0 exported.
+#[deprecated(since = "0.3.0", note = "renamed to `RecoveryOutcome`")]
+pub use self::RecoveryOutcome as Recovered;

@@ -58,7 +58,12 @@ impl LogScan {
     }
 
     /// Scans one log file and calls `apply` for each entry.
-    pub fn file(&mut self, number: u32, bytes: &Bytes, apply: &mut Apply<'_>) -> Result<(), RecoveryError> {
+    pub fn scan_file(
+        &mut self,
+        number: u32,
+        bytes: &Bytes,
+        apply: &mut Apply<'_>,
+    ) -> Result<(), RecoveryError> {
         if number != self.expected_file {
             let what =
                 format!("{} is missing, but {} is there", file_name(self.expected_file), file_name(number));
@@ -136,7 +141,7 @@ impl LogScan {
                 Err(Stop::Fatal(error)) => return Err(error),
                 Err(Stop::NotAGroup(why)) => {
                     self.stopped = Some(why);
-                    if GroupHeader::looks_begun(&rest, self.end.next.sequence) {
+                    if GroupHeader::has_group_prefix(&rest, self.end.next.sequence) {
                         self.end.torn = Some(LogAddress::new(number, offset as u32));
                     }
                     return self.refuse_later_groups(number, bytes, offset + ALIGN);
@@ -168,7 +173,7 @@ impl LogScan {
             // The group's checksum is valid, so a decoding error means that it was written this way, by a bug or deliberately.
             let (entry, end) =
                 Entry::decode(&group, at).map_err(|e| Stop::Fatal(self.damaged(e.to_string())))?;
-            entries.push((entry, LogAddress::new(number, (offset + at + Entry::HEADER) as u32)));
+            entries.push((entry, LogAddress::new(number, (offset + at + Entry::HEADER_SIZE) as u32)));
             at = end;
         }
         if entries.len() != header.entries as usize {
@@ -182,7 +187,7 @@ impl LogScan {
         self.end.groups += 1;
         self.end.entries += entries.len() as u64;
         self.end.next.sequence += 1;
-        Ok(header.space().min(rest.len()))
+        Ok(header.size_on_disk().min(rest.len()))
     }
 
     /// Fails if a group with a later sequence number follows the end of the log. Leftovers from the file's earlier use are

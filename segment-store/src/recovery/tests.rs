@@ -208,7 +208,7 @@ fn remains_of_an_earlier_use_of_a_file_are_not_log() {
             let mut writer = trace.writer.clone();
             assert_eq!(scl(&node), writer.last);
             assert_eq!(
-                node.log.hot.borrow().spares(),
+                node.log.hot.borrow().spare_file_count(),
                 spare as usize - node.log.hot.borrow().position().file as usize
             );
             let mut left_there = 5;

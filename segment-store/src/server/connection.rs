@@ -14,7 +14,7 @@ use tokio::net::TcpStream;
 use tokio::time::Instant;
 
 use super::{Outbox, ReplySink};
-use crate::core::Ticket;
+use crate::core::ReplyAddress;
 use crate::metrics::METRICS;
 use crate::node::Node;
 
@@ -92,7 +92,7 @@ async fn hello(
         Ok(frame) => frame?.ok_or(CloseReason::Gone)?,
         Err(_) => return Err(CloseReason::Refused("it sent no Hello in time".into())),
     };
-    let ticket = Ticket { connection: id, request: frame.request };
+    let ticket = ReplyAddress { connection: id, request: frame.request };
     let (ours, cluster) = (node.identity.node, node.identity.cluster);
     let (reply, ended) = match Request::decode(frame.kind, &frame.payload) {
         Ok(Request::Hello { cluster: wanted, .. }) if wanted != cluster => {
@@ -111,7 +111,7 @@ async fn hello(
         Err(error) => return Err(CloseReason::Refused(error.to_string())),
     };
     node.replies.push(ticket, &reply);
-    node.send(id);
+    node.flush_replies(id);
     ended
 }
 
@@ -126,7 +126,7 @@ async fn requests(
         taken += frame.payload.len();
         handle(node, id, frame)?;
         // Handle all frames from the same socket read before flushing, so that they share one log group and one write.
-        while let Some(frame) = reader.buffered()? {
+        while let Some(frame) = reader.next_buffered()? {
             taken += frame.payload.len();
             handle(node, id, frame)?;
         }
@@ -144,7 +144,7 @@ async fn requests(
 }
 
 fn handle(node: &Rc<Node>, id: u64, frame: Frame) -> Result<(), CloseReason> {
-    let ticket = Ticket { connection: id, request: frame.request };
+    let ticket = ReplyAddress { connection: id, request: frame.request };
     let request = match Request::decode(frame.kind, &frame.payload) {
         Ok(request) => request,
         Err(error) => {

@@ -3,18 +3,18 @@
 use std::rc::Rc;
 
 use bytes::Bytes;
-use sextant_redo::batch::cut_after;
+use sextant_redo::batch::truncate_after;
 use sextant_redo::wire::{Reply, SegmentError};
 use sextant_redo::{Batch, Lsn, RecordLinks};
 
-use crate::core::{LogPlan, LogReadLimit, StoredBatch, Ticket};
+use crate::core::{LogPlan, LogReadLimit, ReplyAddress, StoredBatch};
 use crate::log::NodeLog;
 
 use super::ReadServer;
 
 impl ReadServer {
     /// Serves a log read in a separate task, because it may need disk I/O.
-    pub(crate) fn serve_log(self: &Rc<Self>, ticket: Ticket, plan: LogPlan) {
+    pub(crate) fn serve_log(self: &Rc<Self>, ticket: ReplyAddress, plan: LogPlan) {
         let pin = self.pages.pins.pin();
         let task = self.clone();
         self.host.spawn(Box::pin(async move {
@@ -61,7 +61,7 @@ async fn live_batch(
     if last >= batch.header().last {
         return Ok(Some(batch));
     }
-    match cut_after(&batch, last) {
+    match truncate_after(&batch, last) {
         Some(cut) => Batch::decode(&cut).map(Some).map_err(|error| damaged(error.to_string())),
         None => Ok(None),
     }

@@ -12,7 +12,7 @@ mod tests;
 
 use std::rc::Rc;
 
-use sextant_node::net::{Accepted, Acceptor};
+use sextant_node::net::{AcceptOutcome, Acceptor};
 use sextant_redo::wire::Reply;
 use tokio::net::TcpListener;
 
@@ -44,7 +44,7 @@ pub async fn serve(node: Rc<Node>, listener: TcpListener, connections_max: usize
     let (mut next, open) = (0, Rc::new(()));
     loop {
         match acceptor.accept().await {
-            Ok(Accepted::Connection(stream, peer)) if Rc::strong_count(&open) <= connections_max => {
+            Ok(AcceptOutcome::Connection(stream, peer)) if Rc::strong_count(&open) <= connections_max => {
                 next += 1;
                 let (node, counted) = (node.clone(), open.clone());
                 tokio::task::spawn_local(async move {
@@ -52,7 +52,7 @@ pub async fn serve(node: Rc<Node>, listener: TcpListener, connections_max: usize
                     drop(counted);
                 });
             }
-            Ok(Accepted::Connection(_, peer) | Accepted::TooMany(_, peer)) => {
+            Ok(AcceptOutcome::Connection(_, peer) | AcceptOutcome::TooMany(_, peer)) => {
                 METRICS.error("too_many_connections");
                 tracing::warn!(
                     %peer, connections_max,

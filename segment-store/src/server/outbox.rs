@@ -153,9 +153,9 @@ impl ReplySink for Outbox {
         match reply {
             Reply::Page { image } => frame::encode(gathered, reply.kind(), request, image),
             Reply::PageResults(results) => {
-                let (head, images) = (PageResult::head(results), PageResult::images(results));
+                let (head, images) = (PageResult::encode_header(results), PageResult::images(results));
                 let count = images.clone().count() as u8;
-                gathered.extend_from_slice(&frame::header_of_pages(reply.kind(), request, &head, count));
+                gathered.extend_from_slice(&frame::header_for_pages(reply.kind(), request, &head, count));
                 gathered.extend_from_slice(&head);
                 if count > 0 {
                     waiting.push_images(images);

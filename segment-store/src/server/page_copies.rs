@@ -6,7 +6,7 @@ use bytes::Bytes;
 use sextant_redo::wire::{PageResult, PagesReply, Reply, SegmentError};
 use sextant_redo::{PAGE_SIZE, PageId};
 
-use crate::core::{BLOCK_PAGES, CopyPlan, CopyRequest, Ticket};
+use crate::core::{CopyPlan, CopyRequest, PAGES_PER_BLOCK, ReplyAddress};
 
 use super::ReadServer;
 
@@ -15,7 +15,7 @@ const PAGES_AT_ONCE: usize = 32;
 
 impl ReadServer {
     /// Serves one part of a page copy in a separate task, because the images are read from disk.
-    pub(crate) fn serve_copy(self: &Rc<Self>, ticket: Ticket, wanted: CopyRequest) {
+    pub(crate) fn serve_copy(self: &Rc<Self>, ticket: ReplyAddress, wanted: CopyRequest) {
         let task = self.clone();
         self.host.spawn(Box::pin(async move {
             let reply = task.copy_of(wanted).await.unwrap_or_else(|error| {
@@ -61,7 +61,7 @@ impl ReadServer {
             match planned {
                 Ok(plan) => return Ok(plan),
                 Err(block) => {
-                    let first = PageId(block.number * BLOCK_PAGES);
+                    let first = PageId(block.number * PAGES_PER_BLOCK);
                     self.pages.load_block_of(wanted.segment, first).await?;
                 }
             }

@@ -5,12 +5,12 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use bytes::Bytes;
-use sextant_node::logging::LONG;
+use sextant_node::logging::SLOW_OPERATION_THRESHOLD;
 use sextant_redo::excerpt::{PageFilter, Selection};
 use sextant_redo::wire::{PageResult, Reply, SegmentError};
 use sextant_redo::{PageId, SegmentId};
 
-use crate::core::{PagePlan, PageWanted, PagesWanted, Ticket};
+use crate::core::{MultiPageReadRequest, PagePlan, PageReadRequest, ReplyAddress};
 use crate::host;
 use crate::metrics::METRICS;
 use crate::pages::page_buf::PageBuf;
@@ -28,7 +28,7 @@ async fn excerpts(pages: &[PageResult], selection: &Selection) -> Vec<Option<Byt
     let (mut cutter, mut all) = (PageFilter::new(selection), Vec::with_capacity(pages.len()));
     for some in pages.chunks(CUT_AT_ONCE) {
         all.extend(some.iter().map(|page| match page {
-            PageResult::Image(image) => cutter.cut(image.first_chunk()?).map(Bytes::from),
+            PageResult::Image(image) => cutter.apply(image.first_chunk()?).map(Bytes::from),
             PageResult::Zero | PageResult::Failed => None,
         }));
         tokio::task::yield_now().await;
@@ -38,7 +38,7 @@ async fn excerpts(pages: &[PageResult], selection: &Selection) -> Vec<Option<Byt
 
 impl ReadServer {
     /// Serves a page.
-    pub(crate) fn serve_page(self: &Rc<Self>, ticket: Ticket, wanted: PageWanted, plan: PagePlan) {
+    pub(crate) fn serve_page(self: &Rc<Self>, ticket: ReplyAddress, wanted: PageReadRequest, plan: PagePlan) {
         let started = self.host.now();
         if let Some(page) = self.reader.try_in_memory(wanted.segment, &plan) {
             let source = if plan.records.is_empty() { "zero" } else { "memory" };
@@ -68,13 +68,13 @@ impl ReadServer {
 
     /// Serves a multi-page read. A page that cannot be built locally is marked as failed for the reader to request separately, so
     /// that the others are not delayed.
-    pub(crate) fn serve_pages(self: &Rc<Self>, ticket: Ticket, wanted: PagesWanted) {
+    pub(crate) fn serve_pages(self: &Rc<Self>, ticket: ReplyAddress, wanted: MultiPageReadRequest) {
         let started = self.host.now();
         let pin = self.pages.pins.pin();
         let task = self.clone();
         self.host.spawn(Box::pin(async move {
             let turn = task.batches.acquire().await;
-            let PagesWanted { segment, plans, selection } = wanted;
+            let MultiPageReadRequest { segment, plans, selection } = wanted;
             let pages: Vec<PageId> = plans.iter().map(|plan| plan.page).collect();
             let built = task.reader.build_pages(segment, plans).await;
             drop(pin);
@@ -89,7 +89,7 @@ impl ReadServer {
             METRICS.page_read_seconds.observe(time.as_secs_f64());
             let (ms, count) = (time.as_millis() as u64, pages.len());
             let statement = ticket.statement().map(tracing::field::display);
-            if time >= LONG {
+            if time >= SLOW_OPERATION_THRESHOLD {
                 tracing::warn!(statement, pages = count, ms, "slow read of multiple pages");
             } else {
                 tracing::debug!(statement, pages = count, ms, "pages are served");
@@ -102,7 +102,7 @@ impl ReadServer {
 
     fn result_of(
         &self,
-        ticket: Ticket,
+        ticket: ReplyAddress,
         (segment, page): (SegmentId, PageId),
         (result, source): PageOutcome,
     ) -> PageResult {
@@ -120,13 +120,13 @@ impl ReadServer {
 
     /// Requests a repair of a damaged page and builds the page again if it completes in time. Otherwise returns `None`, and the
     /// repair continues.
-    async fn build_after_repair(&self, wanted: PageWanted) -> Option<Result<PageBuf, SegmentError>> {
+    async fn build_after_repair(&self, wanted: PageReadRequest) -> Option<Result<PageBuf, SegmentError>> {
         let repaired = self.reader.repairs.request(wanted.segment, wanted.page)?;
         if !host::timeout(&*self.host, REPAIR_PATIENCE, repaired).await?.ok()? {
             return None;
         }
         let pin = self.pages.pins.pin();
-        let plan = self.segments.borrow().plan_again(wanted)?;
+        let plan = self.segments.borrow().replan_read(wanted)?;
         let page = self.reader.build_page(wanted.segment, plan).await.0;
         drop(pin);
         Some(page)
@@ -134,8 +134,8 @@ impl ReadServer {
 
     fn reply_page(
         &self,
-        ticket: Ticket,
-        wanted: PageWanted,
+        ticket: ReplyAddress,
+        wanted: PageReadRequest,
         page: Result<PageBuf, SegmentError>,
         source: &str,
         started: Duration,
@@ -147,7 +147,7 @@ impl ReadServer {
                 let time = self.host.now() - started;
                 METRICS.page_read_seconds.observe(time.as_secs_f64());
                 let ms = time.as_millis() as u64;
-                if time >= LONG {
+                if time >= SLOW_OPERATION_THRESHOLD {
                     tracing::warn!(statement, page = %number, source, ms, "slow page read");
                 } else {
                     tracing::debug!(statement, page = %number, source, ms, "a page is served");

@@ -7,7 +7,7 @@ use std::rc::Rc;
 use sextant_redo::wire::{Reply, SegmentError};
 
 use super::ReplySink;
-use crate::core::Ticket;
+use crate::core::ReplyAddress;
 use crate::metrics::METRICS;
 
 /// The reply sink of each open connection.
@@ -28,7 +28,7 @@ impl Replies {
     }
 
     /// Adds a reply to those that the next flush of its connection sends.
-    pub(crate) fn push(&self, ticket: Ticket, reply: &Reply) {
+    pub(crate) fn push(&self, ticket: ReplyAddress, reply: &Reply) {
         if let Reply::Error(error) = reply {
             METRICS.error(error_kind(error));
         }

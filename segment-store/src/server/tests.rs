@@ -16,7 +16,7 @@ use tokio::task::spawn_local;
 
 use crate::NodeError;
 use crate::disk::memory::MemoryDisk;
-use crate::disk::{self, Disk, Flush, ThreadDisk};
+use crate::disk::{self, Disk, FlushMethod, ThreadDisk};
 use crate::host::TokioHost;
 use crate::node::Node;
 use crate::server;
@@ -32,7 +32,7 @@ struct Served {
 }
 
 impl Served {
-    async fn on(disk: Rc<dyn Disk>, flush: Flush) -> Served {
+    async fn on(disk: Rc<dyn Disk>, flush: FlushMethod) -> Served {
         let node =
             Node::open(disk, Rc::new(TokioHost::new()), flush, IDENTITY, options()).await.expect("opens");
         let listener = net::bind("127.0.0.1:0".parse().expect("address"), "a test").await.expect("free");
@@ -46,7 +46,7 @@ impl Served {
     }
 
     async fn start(dir: &Path) -> Served {
-        Served::on(disk::open(dir).expect("disk"), Flush::LinkedFdatasync).await
+        Served::on(disk::open(dir).expect("disk"), FlushMethod::LinkedFdatasync).await
     }
 
     /// Stops the node as SIGKILL would, losing whatever was not durable.
@@ -217,7 +217,7 @@ fn acknowledged_means_durable_on_io_uring() {
 fn acknowledged_means_durable_on_threads() {
     let dir = tempfile::tempdir().expect("folder");
     block_on(async {
-        for flush in [Flush::DsyncWrite, Flush::LinkedFdatasync] {
+        for flush in [FlushMethod::DsyncWrite, FlushMethod::LinkedFdatasync] {
             let sub = dir.path().join(flush.name());
             std::fs::create_dir(&sub).expect("folder");
             the_life_of_a_node(async || {
@@ -326,7 +326,7 @@ fn chain_and_log_are_told_to_who_opens_and_who_lacks() {
 fn log_of_many_small_batches_is_read_in_few_transfers() {
     block_on(async {
         let disk = Rc::new(MemoryDisk::default());
-        let served = Served::on(disk.clone(), Flush::DsyncWrite).await;
+        let served = Served::on(disk.clone(), FlushMethod::DsyncWrite).await;
         let mut peer = served.connect().await;
         peer.ask(&create(1)).await;
         let mut writer = Writer::new(1);
@@ -419,12 +419,12 @@ fn damaged_batches_and_too_much_at_once_are_refused() {
 fn a_full_device_refuses_log_serves_reads_and_recovers() {
     block_on(async {
         let disk = Rc::new(MemoryDisk::default());
-        let served = Served::on(disk.clone(), Flush::DsyncWrite).await;
+        let served = Served::on(disk.clone(), FlushMethod::DsyncWrite).await;
         let mut peer = served.connect().await;
         peer.ask(&create(1)).await;
         let mut writer = Writer::new(1);
         // Wait for the spare file to be created in the background, then leave no space for another.
-        while served.node.log.hot.borrow().spares() == 0 {
+        while served.node.log.hot.borrow().spare_file_count() == 0 {
             tokio::task::yield_now().await;
         }
         disk.set_full(true);
@@ -463,17 +463,18 @@ fn a_full_device_refuses_log_serves_reads_and_recovers() {
 fn a_failed_write_stops_the_node_without_an_answer() {
     block_on(async {
         let disk = Rc::new(MemoryDisk::default());
-        let served = Served::on(disk.clone(), Flush::DsyncWrite).await;
+        let served = Served::on(disk.clone(), FlushMethod::DsyncWrite).await;
         let mut peer = served.connect().await;
         peer.ask(&create(1)).await;
-        while served.node.log.hot.borrow().spares() == 0 {
+        while served.node.log.hot.borrow().spare_file_count() == 0 {
             tokio::task::yield_now().await;
         }
         disk.fail_nth(1);
         let mut writer = Writer::new(1);
         peer.send(&append(1, writer.batch(&[(1, 1)]))).await;
-        let failed =
-            tokio::time::timeout(Duration::from_secs(5), served.node.failed()).await.expect("in time");
+        let failed = tokio::time::timeout(Duration::from_secs(5), served.node.wait_for_failure())
+            .await
+            .expect("in time");
         assert!(matches!(&failed, NodeError::Disk { .. }));
         assert!(failed.to_string().contains("log-000001.sxl"), "{failed}");
         peer.send(&append(1, writer.batch(&[(1, 2)]))).await;

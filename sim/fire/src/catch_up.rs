@@ -7,7 +7,7 @@ use serde_json::Value;
 use sextant_node::http_get;
 use tokio::task::JoinSet;
 
-use crate::cluster::{Cluster, NODES};
+use crate::cluster::{Cluster, STORAGE_NODE_COUNT};
 
 /// The timeout for a health request.
 pub(crate) const PATIENCE: Duration = Duration::from_millis(500);
@@ -38,7 +38,7 @@ pub(crate) async fn done(cluster: &Cluster, victims: &[usize], target: &mut Opti
     let Ok(view) = view.transpose() else { return false };
     let is_due = |victim: usize, (volume, pg): &Segment| {
         let Some(view) = &view else { return true };
-        let http = cluster.node_http(victim);
+        let http = cluster.node_http_address(victim);
         let node = view.nodes.iter().find(|node| node.http.to_string() == http).map(|node| node.id);
         let group = view
             .volumes
@@ -61,8 +61,8 @@ pub(crate) async fn done(cluster: &Cluster, victims: &[usize], target: &mut Opti
 /// Returns the positions of the copies on every node that responds and is healthy.
 async fn fetch_positions(cluster: &Cluster) -> BTreeMap<usize, Target> {
     let mut asking = JoinSet::new();
-    for node in 0..NODES {
-        let address = cluster.node_http(node);
+    for node in 0..STORAGE_NODE_COUNT {
+        let address = cluster.node_http_address(node);
         asking.spawn(async move { (node, http_get::health(&address, PATIENCE).await) });
     }
     let answers = asking.join_all().await.into_iter();

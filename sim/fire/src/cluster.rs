@@ -24,15 +24,15 @@ use sextant_sim::rng::Rng;
 
 use crate::backups::Tools;
 use crate::ports::Ports;
-use crate::process::Role;
+use crate::process::RoleProcess;
 use crate::proxy::{Fault, Proxy};
 
 /// The number of metadata members.
-pub const META: usize = 3;
+pub const META_MEMBER_COUNT: usize = 3;
 /// The number of storage nodes. Each zone has two: nodes 0 and 1 are in the first, and so on.
-pub const NODES: usize = 6;
+pub const STORAGE_NODE_COUNT: usize = 6;
 /// The storage node whose data directory may be on a small file system.
-pub const SMALL_NODE: usize = NODES - 1;
+pub const SMALL_DISK_NODE: usize = STORAGE_NODE_COUNT - 1;
 /// The size of the small file system: several times what the node stores in a one-hour run.
 pub const SMALL_DISK_BYTES: u64 = 512 << 20;
 
@@ -52,11 +52,11 @@ const PAGES_PER_PG: u64 = 1024;
 #[derive(Debug)]
 pub struct Cluster {
     /// Metadata members.
-    pub meta: Vec<Role>,
+    pub meta: Vec<RoleProcess>,
     /// Storage nodes.
-    pub nodes: Vec<Role>,
+    pub nodes: Vec<RoleProcess>,
     /// Two engine slots, of which one should be running.
-    pub engines: [Role; 2],
+    pub engines: [RoleProcess; 2],
     /// The index in `engines` of the writer.
     pub writer: usize,
     /// The proxies for the metadata members.
@@ -71,7 +71,7 @@ pub struct Cluster {
 }
 
 impl Cluster {
-    /// Starts the proxies but no process yet. Data goes in `dir` and logs in `dir/logs`; [`SMALL_NODE`] stores its data in
+    /// Starts the proxies but no process yet. Data goes in `dir` and logs in `dir/logs`; [`SMALL_DISK_NODE`] stores its data in
     /// `small_disk`, if given. Must be called on a Tokio runtime.
     pub async fn new(
         sextant: &Path,
@@ -84,26 +84,27 @@ impl Cluster {
         let at = Addresses { base: ports.base };
         let role = |name: String, arguments: Vec<String>| {
             let log = dir.join("logs").join(format!("{name}.log"));
-            Role::new(name, sextant, arguments, log)
+            RoleProcess::new(name, sextant, arguments, log)
         };
         let with_data = |name: String, mut arguments: Vec<String>, place: &Path| {
             arguments.extend(["--data".to_owned(), place.join(&name).display().to_string()]);
             role(name, arguments)
         };
-        let meta =
-            (0..META).map(|n| with_data(format!("meta-{}", n + 1), at.meta_arguments(n), dir)).collect();
+        let meta = (0..META_MEMBER_COUNT)
+            .map(|n| with_data(format!("meta-{}", n + 1), at.meta_arguments(n), dir))
+            .collect();
         let node = |n| {
-            let place = small_disk.filter(|_| n == SMALL_NODE).unwrap_or(dir);
+            let place = small_disk.filter(|_| n == SMALL_DISK_NODE).unwrap_or(dir);
             with_data(format!("segment-{}", n + 1), at.node_arguments(n), place)
         };
-        let nodes = (0..NODES).map(node).collect();
+        let nodes = (0..STORAGE_NODE_COUNT).map(node).collect();
         let engines = [0, 1].map(|n| role(format!("engine-{}", n + 1), at.engine_arguments(n)));
         let (mut meta_links, mut node_links) = (Vec::new(), Vec::new());
-        for n in 0..META {
-            meta_links.push(Proxy::start(at.meta_proxy(n), at.meta(n), rng.bits()).await?);
+        for n in 0..META_MEMBER_COUNT {
+            meta_links.push(Proxy::start(at.meta_proxy(n), at.meta(n), rng.next_u64()).await?);
         }
-        for n in 0..NODES {
-            node_links.push(Proxy::start(at.node_proxy(n), at.node(n), rng.bits()).await?);
+        for n in 0..STORAGE_NODE_COUNT {
+            node_links.push(Proxy::start(at.node_proxy(n), at.node(n), rng.next_u64()).await?);
         }
         Ok(Cluster {
             meta,
@@ -129,11 +130,11 @@ impl Cluster {
     pub(crate) fn use_archive(&mut self, sextant: &Path, dir: &Path) -> io::Result<()> {
         let (at, archive, logs) = (self.addresses(), dir.join("archive"), dir.join("logs"));
         std::fs::create_dir(&archive)?;
-        let mut spare = line("segment", at.node(NODES), at.node_http(NODES));
+        let mut spare = line("segment", at.node(STORAGE_NODE_COUNT), at.node_http(STORAGE_NODE_COUNT));
         let (data, log_file) = (dir.join("spare").display().to_string(), LOG_FILE_BYTES.to_string());
         spare.extend(["--az", "0", "--data", &data, "--log-file-bytes", &log_file].map(str::to_owned));
         spare.extend(self.flags());
-        self.nodes.push(Role::new(
+        self.nodes.push(RoleProcess::new(
             "segment-spare".to_owned(),
             sextant,
             spare,
@@ -156,13 +157,13 @@ impl Cluster {
     /// Starts the metadata members, storage nodes and writer that are not running.
     pub fn start_all(&mut self) -> io::Result<()> {
         let writer = self.writer;
-        self.meta.iter_mut().chain(&mut self.nodes).try_for_each(Role::start)?;
+        self.meta.iter_mut().chain(&mut self.nodes).try_for_each(RoleProcess::start)?;
         self.engines[writer].start()
     }
 
     /// Kills all processes at once and returns how many were running.
     pub fn kill_all(&mut self) -> u64 {
-        self.roles().for_each(|role| role.shoot());
+        self.roles().for_each(|role| role.send_sigkill());
         self.roles().map(|role| u64::from(role.reap())).sum()
     }
 
@@ -186,7 +187,7 @@ impl Cluster {
     }
 
     /// Returns all metadata, storage and engine roles.
-    pub fn roles(&mut self) -> impl Iterator<Item = &mut Role> {
+    pub fn roles(&mut self) -> impl Iterator<Item = &mut RoleProcess> {
         self.meta.iter_mut().chain(&mut self.nodes).chain(&mut self.engines)
     }
 
@@ -199,13 +200,13 @@ impl Cluster {
 
     /// `host:port` of a storage node's `/health` and `/metrics`.
     #[must_use]
-    pub fn node_http(&self, node: usize) -> String {
+    pub fn node_http_address(&self, node: usize) -> String {
         self.addresses().node_http(node).to_string()
     }
 
     /// Returns the `host:port` of a metadata member's HTTP server.
     #[must_use]
-    pub fn meta_http(&self, member: usize) -> String {
+    pub fn meta_http_address(&self, member: usize) -> String {
         self.addresses().meta_http(member).to_string()
     }
 
@@ -218,7 +219,7 @@ impl Cluster {
     /// Returns the addresses of the metadata members' proxies.
     #[must_use]
     pub fn meta_addresses(&self) -> Vec<SocketAddr> {
-        (0..META).map(|n| self.addresses().meta_proxy(n)).collect()
+        (0..META_MEMBER_COUNT).map(|n| self.addresses().meta_proxy(n)).collect()
     }
 
     fn addresses(&self) -> Addresses {
@@ -267,7 +268,7 @@ impl Addresses {
     fn meta_arguments(&self, n: usize) -> Vec<String> {
         let mut out = line("meta", self.meta(n), self.meta_http(n));
         out.extend(["--id".to_owned(), (n + 1).to_string()]);
-        for peer in 0..META {
+        for peer in 0..META_MEMBER_COUNT {
             out.extend(["--peer".to_owned(), format!("{}={}", peer + 1, self.meta_proxy(peer))]);
         }
         out
@@ -299,13 +300,21 @@ impl Addresses {
     }
 
     fn meta_flags(&self) -> impl Iterator<Item = String> {
-        (0..META).flat_map(|n| ["--meta".to_owned(), self.meta_proxy(n).to_string()])
+        (0..META_MEMBER_COUNT).flat_map(|n| ["--meta".to_owned(), self.meta_proxy(n).to_string()])
     }
 }
 
 fn line(verb: &str, listen: SocketAddr, http: SocketAddr) -> Vec<String> {
     vec![verb.to_owned(), "--listen".to_owned(), listen.to_string(), "--http".to_owned(), http.to_string()]
 }
+
+// Names that release 0.2.0 exported.
+#[deprecated(since = "0.3.0", note = "renamed to `META_MEMBER_COUNT`")]
+pub use self::META_MEMBER_COUNT as META;
+#[deprecated(since = "0.3.0", note = "renamed to `SMALL_DISK_NODE`")]
+pub use self::SMALL_DISK_NODE as SMALL_NODE;
+#[deprecated(since = "0.3.0", note = "renamed to `STORAGE_NODE_COUNT`")]
+pub use self::STORAGE_NODE_COUNT as NODES;
 
 #[cfg(test)]
 mod tests {
@@ -317,9 +326,15 @@ mod tests {
     fn every_port_is_in_the_block_and_given_once() {
         let at = Addresses { base: 0 };
         let mut all: Vec<u16> = (0..2).flat_map(|n| [at.sql(n).port(), at.port(50, n).port()]).collect();
-        all.extend((0..META).flat_map(|n| [at.meta(n), at.meta_proxy(n), at.meta_http(n)]).map(|a| a.port()));
         all.extend(
-            (0..NODES).flat_map(|n| [at.node(n), at.node_proxy(n), at.node_http(n)]).map(|a| a.port()),
+            (0..META_MEMBER_COUNT)
+                .flat_map(|n| [at.meta(n), at.meta_proxy(n), at.meta_http(n)])
+                .map(|a| a.port()),
+        );
+        all.extend(
+            (0..STORAGE_NODE_COUNT)
+                .flat_map(|n| [at.node(n), at.node_proxy(n), at.node_http(n)])
+                .map(|a| a.port()),
         );
         assert_eq!(all.iter().collect::<BTreeSet<_>>().len(), all.len(), "{all:?}");
         assert!(all.iter().all(|port| *port < 60), "{all:?}");
@@ -328,7 +343,7 @@ mod tests {
     #[test]
     fn everybody_is_told_the_proxies_addresses_alone() {
         let at = Addresses { base: 1000 };
-        let real: Vec<String> = (0..META).map(|n| at.meta(n).to_string()).collect();
+        let real: Vec<String> = (0..META_MEMBER_COUNT).map(|n| at.meta(n).to_string()).collect();
         let node = at.node_arguments(2);
         let engine = at.engine_arguments(1);
         let knows = |line: &[String], address: &str| line.iter().any(|part| part.contains(address));

@@ -12,7 +12,7 @@ use std::process::{Command, Stdio};
 /// The reason why the small file system cannot be created. The disk-full fault is then skipped.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("{0}")]
-pub struct NoDisk(String);
+pub struct MountError(String);
 
 /// A mounted file system.
 #[derive(Debug)]
@@ -23,12 +23,12 @@ pub struct SmallDisk {
 impl SmallDisk {
     /// Creates a file system of `bytes` in a file next to `mount`, and mounts it there. Moves the calling thread into a private
     /// mount namespace, so only threads and processes that it starts afterwards see the disk.
-    pub fn mount(mount: &Path, bytes: u64) -> Result<SmallDisk, NoDisk> {
+    pub fn mount(mount: &Path, bytes: u64) -> Result<SmallDisk, MountError> {
         // SAFETY: geteuid touches no memory.
         if unsafe { libc::geteuid() } != 0 {
-            return Err(NoDisk("mounting a loop device needs root".to_owned()));
+            return Err(MountError("mounting a loop device needs root".to_owned()));
         }
-        let failed = |what: &str, error: io::Error| NoDisk(format!("{what}: {error}"));
+        let failed = |what: &str, error: io::Error| MountError(format!("{what}: {error}"));
         own_namespace().map_err(|error| failed("no mount namespace of our own", error))?;
         let image = mount.with_extension("ext4");
         std::fs::create_dir_all(mount).map_err(|error| failed("cannot make the mount point", error))?;
@@ -57,7 +57,7 @@ impl SmallDisk {
     }
 
     /// Frees the space that `fill` allocated.
-    pub fn relieve(&self) -> io::Result<()> {
+    pub fn remove_ballast(&self) -> io::Result<()> {
         std::fs::remove_file(self.ballast())
     }
 
@@ -86,15 +86,19 @@ fn own_namespace() -> io::Result<()> {
     if private == 0 { Ok(()) } else { Err(io::Error::last_os_error()) }
 }
 
-fn run(command: &mut Command) -> Result<(), NoDisk> {
+fn run(command: &mut Command) -> Result<(), MountError> {
     let program = command.get_program().to_string_lossy().into_owned();
     let output =
-        command.stdin(Stdio::null()).output().map_err(|error| NoDisk(format!("{program}: {error}")))?;
+        command.stdin(Stdio::null()).output().map_err(|error| MountError(format!("{program}: {error}")))?;
     if output.status.success() {
         return Ok(());
     }
-    Err(NoDisk(format!("{program}: {}", String::from_utf8_lossy(&output.stderr).trim())))
+    Err(MountError(format!("{program}: {}", String::from_utf8_lossy(&output.stderr).trim())))
 }
+
+// Names that release 0.2.0 exported.
+#[deprecated(since = "0.3.0", note = "renamed to `MountError`")]
+pub use self::MountError as NoDisk;
 
 #[cfg(test)]
 mod tests {
@@ -114,7 +118,7 @@ mod tests {
         disk.fill().expect("full");
         let refused = std::fs::write(&file, [0; 8192]).expect_err("no space");
         assert_eq!(refused.kind(), io::ErrorKind::StorageFull);
-        disk.relieve().expect("space");
+        disk.remove_ballast().expect("space");
         std::fs::write(&file, [0; 8192]).expect("written");
         drop(disk);
         assert!(!file.exists(), "unmounted");

@@ -13,7 +13,7 @@ use tokio::time::sleep;
 
 use crate::bank;
 use crate::catch_up::PATIENCE;
-use crate::cluster::SMALL_NODE;
+use crate::cluster::SMALL_DISK_NODE;
 use crate::storm::FaultInjector;
 
 /// How long to wait for the node to need a log file that it cannot allocate. If that never happens, the report notes it.
@@ -45,15 +45,15 @@ pub(crate) async fn strike(storm: &mut FaultInjector<'_>, lasts: Duration) -> io
     } else {
         storm.report.event("full disk: not noticed in time");
     }
-    disk.relieve()?;
+    disk.remove_ballast()?;
     let deadline = Instant::now() + ACCEPTED_LIMIT;
     while !is_well(storm).await {
         if Instant::now() > deadline {
-            let node = &storm.cluster.nodes[SMALL_NODE];
+            let node = &storm.cluster.nodes[SMALL_DISK_NODE];
             let what = format!(
                 "{} rejects log writes {ACCEPTED_LIMIT:?} after its disk has space again; its log ends with\n{}",
                 node.name,
-                node.last_lines(5)
+                node.log_tail(5)
             );
             storm.report.finding(what);
             break;
@@ -64,12 +64,12 @@ pub(crate) async fn strike(storm: &mut FaultInjector<'_>, lasts: Duration) -> io
 }
 
 async fn refusals(storm: &FaultInjector<'_>) -> f64 {
-    let http = storm.cluster.node_http(SMALL_NODE);
+    let http = storm.cluster.node_http_address(SMALL_DISK_NODE);
     http_get::metric(&http, REFUSALS, PATIENCE).await.ok().flatten().unwrap_or(0.0)
 }
 
 async fn is_well(storm: &FaultInjector<'_>) -> bool {
-    let health = http_get::health(&storm.cluster.node_http(SMALL_NODE), PATIENCE).await;
+    let health = http_get::health(&storm.cluster.node_http_address(SMALL_DISK_NODE), PATIENCE).await;
     health.is_ok_and(|health| health["ok"] == true && health["detail"]["device_full"] == false)
 }
 
@@ -90,7 +90,7 @@ async fn refuses(storm: &FaultInjector<'_>) -> bool {
 
 /// Updates the same rows repeatedly, which generates megabytes of log without adding pages.
 async fn fill_log(ports: [u16; 2]) {
-    let Some(client) = bank::connect_within(&ports, REFUSED_LIMIT).await else { return };
+    let Some(client) = bank::connect_to_writer(&ports, REFUSED_LIMIT).await else { return };
     let create = "CREATE TABLE fire_bulk (id int PRIMARY KEY, filler text)";
     // The table already exists after the first disk-full fault.
     let _ = client.batch_execute(create).await;
@@ -111,8 +111,8 @@ async fn read_pages(storm: &FaultInjector<'_>) -> Result<u64, String> {
     let text = |error: AdminError| error.to_string();
     let meta = MetaClient::new(storm.cluster.meta_addresses());
     let view = meta.cluster().await.map_err(|error| error.to_string())?;
-    let address = storm.cluster.node_address(SMALL_NODE);
-    let http = storm.cluster.node_http(SMALL_NODE);
+    let address = storm.cluster.node_address(SMALL_DISK_NODE);
+    let http = storm.cluster.node_http_address(SMALL_DISK_NODE);
     let known = view.nodes.iter().find(|node| node.http.to_string() == http);
     let node = known.ok_or("it is not registered")?.id;
     let mut client = AdminClient::connect(address, view.cluster, node, PATIENCE * 4).await.map_err(text)?;

@@ -21,6 +21,7 @@ mod backups;
 pub mod bank;
 mod catch_up;
 pub mod cluster;
+mod deprecated;
 pub mod disk;
 mod full_disk;
 pub mod plan;
@@ -33,8 +34,10 @@ pub mod run;
 pub mod storm;
 
 pub use report::Report;
-pub use run::{Extras, FireConfig, FireError, Limit, run, run_with};
+pub use run::{ExtraOptions, FireConfig, FireError, StopCondition, run, run_with};
 
 // Names that release 0.2.0 exported.
 #[deprecated(since = "0.3.0", note = "renamed to `FireConfig`")]
 pub use self::FireConfig as Wish;
+#[deprecated(since = "0.3.0", note = "renamed to `StopCondition`")]
+pub use self::StopCondition as Limit;

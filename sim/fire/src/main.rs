@@ -6,7 +6,7 @@ use std::process::ExitCode;
 use std::time::Duration;
 
 use clap::Parser;
-use sextant_fire::{Extras, FireConfig, Limit};
+use sextant_fire::{ExtraOptions, FireConfig, StopCondition};
 
 /// Injects faults into a cluster of real processes under a bank workload, and reports any lost data
 #[derive(Debug, Parser)]
@@ -35,11 +35,11 @@ struct Arguments {
 fn main() -> ExitCode {
     let arguments = Arguments::parse();
     let limit = match arguments.kills {
-        Some(kills) => Limit::Kills(kills),
-        None => Limit::Time(Duration::from_secs(arguments.seconds)),
+        Some(kills) => StopCondition::Kills(kills),
+        None => StopCondition::Time(Duration::from_secs(arguments.seconds)),
     };
     let wish = FireConfig { sextant: arguments.sextant.unwrap_or_else(beside), limit, seed: arguments.seed };
-    match sextant_fire::run_with(&wish, Extras { backups: arguments.backups, tls: arguments.tls }) {
+    match sextant_fire::run_with(&wish, ExtraOptions { backups: arguments.backups, tls: arguments.tls }) {
         Ok(report) => {
             println!("\n{report}");
             if report.is_clean() { ExitCode::SUCCESS } else { ExitCode::FAILURE }

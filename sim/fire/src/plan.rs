@@ -1,6 +1,6 @@
 //! Chooses the next fault from a seed, within the limits that the cluster must tolerate.
 //!
-//! Invariants ([`Impaired::allows`]): at most two of six storage nodes are impaired while commits must continue, or three when
+//! Invariants ([`ImpairedProcesses::can_inject`]): at most two of six storage nodes are impaired while commits must continue, or three when
 //! only durability is checked. At most one of three metadata members is impaired, and the engine has one fault at a time. A node
 //! counts as impaired from the start of the fault until it has caught up with its peers. All processes may be killed at once only
 //! when nothing is impaired.
@@ -13,11 +13,11 @@ use std::time::Duration;
 
 use sextant_sim::rng::Rng;
 
-use crate::cluster::{META, NODES, SMALL_NODE};
-use crate::proxy::{Fault, Silence};
+use crate::cluster::{META_MEMBER_COUNT, SMALL_DISK_NODE, STORAGE_NODE_COUNT};
+use crate::proxy::{BlockedDirection, Fault};
 
 /// The maximum number of storage nodes that may be impaired while commits must continue.
-pub const IMPAIRED_MAX: usize = 2;
+pub const IMPAIRED_NODES_MAX: usize = 2;
 
 /// A fault to inject, with its targets.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -28,7 +28,7 @@ pub enum InjectedFault {
     PauseNode(usize),
     /// A fault of the link to a storage node.
     NodeLink(usize, Fault),
-    /// Fills the disk of [`SMALL_NODE`] until the node rejects log writes, then frees the space.
+    /// Fills the disk of [`SMALL_DISK_NODE`] until the node rejects log writes, then frees the space.
     FullDisk,
     /// SIGKILL of a metadata member.
     KillMeta(usize),
@@ -55,32 +55,32 @@ pub struct PlannedFault {
 
 /// The processes that are currently affected by a fault or still recovering from one.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-pub struct Impaired {
+pub struct ImpairedProcesses {
     /// Whether each storage node is impaired.
-    pub nodes: [bool; NODES],
+    pub nodes: [bool; STORAGE_NODE_COUNT],
     /// Whether each metadata member is impaired.
-    pub meta: [bool; META],
+    pub meta: [bool; META_MEMBER_COUNT],
     /// Whether the engine is impaired.
     pub engine: bool,
 }
 
-impl Impaired {
+impl ImpairedProcesses {
     /// Returns the number of impaired storage nodes.
     #[must_use]
-    pub fn nodes_down(&self) -> usize {
+    pub fn impaired_node_count(&self) -> usize {
         self.nodes.iter().filter(|impaired| **impaired).count()
     }
 
     /// Whether no process is impaired.
     #[must_use]
     pub fn is_healthy(&self) -> bool {
-        *self == Impaired::default()
+        *self == ImpairedProcesses::default()
     }
 
     /// Whether `strike` can be injected now without exceeding the tolerated faults.
     #[must_use]
-    pub fn allows(&self, strike: &InjectedFault) -> bool {
-        let nodes = |more: usize| self.nodes_down() + more <= IMPAIRED_MAX;
+    pub fn can_inject(&self, strike: &InjectedFault) -> bool {
+        let nodes = |more: usize| self.impaired_node_count() + more <= IMPAIRED_NODES_MAX;
         let member = |member: usize| {
             let others = self.meta.iter().enumerate().any(|(other, down)| *down && other != member);
             !others && !self.meta[member]
@@ -94,7 +94,7 @@ impl Impaired {
             InjectedFault::PauseNode(victim) | InjectedFault::NodeLink(victim, _) => {
                 nodes(1) && !self.nodes[*victim]
             }
-            InjectedFault::FullDisk => self.nodes_down() == 0 && !self.engine,
+            InjectedFault::FullDisk => self.impaired_node_count() == 0 && !self.engine,
             InjectedFault::KillMeta(victim)
             | InjectedFault::PauseMeta(victim)
             | InjectedFault::MetaLink(victim, _) => member(*victim),
@@ -106,33 +106,33 @@ impl Impaired {
 
 /// A seeded generator of faults.
 #[derive(Debug)]
-pub struct Plan {
+pub struct FaultGenerator {
     rng: Rng,
     full_disk: bool,
 }
 
-impl Plan {
+impl FaultGenerator {
     /// Creates the plan for `seed`. `full_disk` specifies whether the small disk is available.
     #[must_use]
-    pub fn new(seed: u64, full_disk: bool) -> Plan {
-        Plan { rng: Rng::new(seed), full_disk }
+    pub fn new(seed: u64, full_disk: bool) -> FaultGenerator {
+        FaultGenerator { rng: Rng::new(seed), full_disk }
     }
 
     /// Returns a random delay before the next fault.
-    pub fn pause(&mut self) -> Duration {
+    pub fn next_delay(&mut self) -> Duration {
         Duration::from_millis(self.rng.between(200, 1500))
     }
 
     /// Chooses a random fault. Returns `None` if that fault is not allowed now.
-    pub fn draw(&mut self, now: &Impaired) -> Option<PlannedFault> {
-        let drawn = self.any();
+    pub fn next_fault(&mut self, now: &ImpairedProcesses) -> Option<PlannedFault> {
+        let drawn = self.random_fault();
         let there = self.full_disk || !drawn.strike.needs_small_disk();
-        (there && now.allows(&drawn.strike)).then_some(drawn)
+        (there && now.can_inject(&drawn.strike)).then_some(drawn)
     }
 
-    fn any(&mut self) -> PlannedFault {
-        let node = self.rng.index(NODES);
-        let member = self.rng.index(META);
+    fn random_fault(&mut self) -> PlannedFault {
+        let node = self.rng.index(STORAGE_NODE_COUNT);
+        let member = self.rng.index(META_MEMBER_COUNT);
         let (strike, (shortest, longest)) = match self.rng.below(100) {
             0..22 => (InjectedFault::KillNodes(vec![node]), (0, 2_000)),
             22..29 => (InjectedFault::KillNodes(zone(node).to_vec()), (500, 4_000)),
@@ -158,8 +158,11 @@ impl Plan {
                 percent: self.rng.between(1, 30) as u8,
                 stall: millis(self.rng.between(200, 2_000)),
             },
-            2 => Fault::HalfOpen(*pick(&mut self.rng, &[Silence::ToTarget, Silence::FromTarget])),
-            3 => Fault::HalfOpen(Silence::Both),
+            2 => Fault::HalfOpen(*pick(
+                &mut self.rng,
+                &[BlockedDirection::ToTarget, BlockedDirection::FromTarget],
+            )),
+            3 => Fault::HalfOpen(BlockedDirection::Both),
             4 => Fault::Slow { bytes_per_second: self.rng.between(5_000, 200_000) },
             5 => Fault::Reset,
             _ => Fault::Corrupt { every_bytes: self.rng.between(10_000, 200_000) },
@@ -187,7 +190,7 @@ fn zone(node: usize) -> [usize; 2] {
 
 fn zone_and_one_more(node: usize, rng: &mut Rng) -> Vec<usize> {
     let zone = zone(node);
-    let others: Vec<usize> = (0..NODES).filter(|other| !zone.contains(other)).collect();
+    let others: Vec<usize> = (0..STORAGE_NODE_COUNT).filter(|other| !zone.contains(other)).collect();
     vec![zone[0], zone[1], *pick(rng, &others)]
 }
 
@@ -222,7 +225,7 @@ impl InjectedFault {
     }
 
     /// Sets the fault's targets to `impaired` in `now`.
-    pub fn impair(&self, now: &mut Impaired, impaired: bool) {
+    pub fn set_targets_impaired(&self, now: &mut ImpairedProcesses, impaired: bool) {
         match self {
             InjectedFault::KillNodes(victims) => {
                 victims.iter().for_each(|victim| now.nodes[*victim] = impaired)
@@ -230,7 +233,7 @@ impl InjectedFault {
             InjectedFault::PauseNode(victim) | InjectedFault::NodeLink(victim, _) => {
                 now.nodes[*victim] = impaired
             }
-            InjectedFault::FullDisk => now.nodes[SMALL_NODE] = impaired,
+            InjectedFault::FullDisk => now.nodes[SMALL_DISK_NODE] = impaired,
             InjectedFault::KillMeta(victim)
             | InjectedFault::PauseMeta(victim)
             | InjectedFault::MetaLink(victim, _) => {
@@ -267,6 +270,12 @@ impl fmt::Display for InjectedFault {
 }
 
 // Names that release 0.2.0 exported.
+#[deprecated(since = "0.3.0", note = "renamed to `FaultGenerator`")]
+pub use self::FaultGenerator as Plan;
+#[deprecated(since = "0.3.0", note = "renamed to `IMPAIRED_NODES_MAX`")]
+pub use self::IMPAIRED_NODES_MAX as IMPAIRED_MAX;
+#[deprecated(since = "0.3.0", note = "renamed to `ImpairedProcesses`")]
+pub use self::ImpairedProcesses as Impaired;
 #[deprecated(since = "0.3.0", note = "renamed to `InjectedFault`")]
 pub use self::InjectedFault as Strike;
 #[deprecated(since = "0.3.0", note = "renamed to `PlannedFault`")]
@@ -284,19 +293,23 @@ mod tests {
     fn no_seed_leaves_the_atlas() {
         let mut kinds = BTreeSet::new();
         for seed in 0..50 {
-            let (mut plan, mut now, mut active) = (Plan::new(seed, true), Impaired::default(), Vec::new());
+            let (mut plan, mut now, mut active) =
+                (FaultGenerator::new(seed, true), ImpairedProcesses::default(), Vec::new());
             for _ in 0..400 {
-                if let Some(drawn) = plan.draw(&now) {
+                if let Some(drawn) = plan.next_fault(&now) {
                     kinds.insert(drawn.strike.kind());
-                    drawn.strike.impair(&mut now, true);
+                    drawn.strike.set_targets_impaired(&mut now, true);
                     active.push(drawn.strike);
                 }
                 let three = active.iter().any(|s| matches!(s, InjectedFault::KillNodes(v) if v.len() == 3));
-                assert!(now.nodes_down() <= if three { 3 } else { IMPAIRED_MAX }, "{active:?}");
+                assert!(
+                    now.impaired_node_count() <= if three { 3 } else { IMPAIRED_NODES_MAX },
+                    "{active:?}"
+                );
                 assert!(now.meta.iter().filter(|down| **down).count() <= 1, "{active:?}");
-                if plan.rng.percent(40) && !active.is_empty() {
+                if plan.rng.chance_percent(40) && !active.is_empty() {
                     let over = plan.rng.index(active.len());
-                    active.swap_remove(over).impair(&mut now, false);
+                    active.swap_remove(over).set_targets_impaired(&mut now, false);
                 }
             }
         }
@@ -306,8 +319,8 @@ mod tests {
     #[test]
     fn a_seed_draws_the_same_plan() {
         let draw = |seed| {
-            let mut plan = Plan::new(seed, false);
-            (0..50).map(|_| plan.draw(&Impaired::default())).collect::<Vec<_>>()
+            let mut plan = FaultGenerator::new(seed, false);
+            (0..50).map(|_| plan.next_fault(&ImpairedProcesses::default())).collect::<Vec<_>>()
         };
         assert_eq!(draw(7), draw(7));
         assert_ne!(draw(7), draw(8));
@@ -316,6 +329,6 @@ mod tests {
 
     #[test]
     fn the_opening_is_within_the_atlas() {
-        assert!(initial_faults().iter().all(|drawn| Impaired::default().allows(&drawn.strike)));
+        assert!(initial_faults().iter().all(|drawn| ImpairedProcesses::default().can_inject(&drawn.strike)));
     }
 }

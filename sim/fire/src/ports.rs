@@ -41,7 +41,7 @@ impl Ports {
     /// # Panics
     /// If the lock file cannot be created.
     #[must_use]
-    pub fn at(base: u16) -> Ports {
+    pub fn reserve_at(base: u16) -> Ports {
         let file = lock_file(base).expect("lock file");
         file.lock().expect("lock");
         Ports { base, _reserved: file }

@@ -21,7 +21,7 @@ pub fn signal(pid: u32, signal: i32) {
 /// Whether a process is running. A zombie is not, but a process with a thread that is still exiting is, because it still holds its
 /// files and their locks.
 #[must_use]
-pub fn runs(pid: u32) -> bool {
+pub fn is_running(pid: u32) -> bool {
     let threads = std::fs::read_dir(Path::new("/proc").join(pid.to_string()).join("task"));
     threads.into_iter().flatten().flatten().any(|thread| {
         let stat = std::fs::read_to_string(thread.path().join("stat"));
@@ -34,7 +34,7 @@ pub fn runs(pid: u32) -> bool {
 /// One role of a cluster: a command line, and its process if it is running. The kernel kills the process when the thread that
 /// started it exits, so start it from a thread that lives as long as the cluster.
 #[derive(Debug)]
-pub struct Role {
+pub struct RoleProcess {
     /// The name used in reports and for the role's log file and data directory.
     pub name: String,
     program: PathBuf,
@@ -44,11 +44,11 @@ pub struct Role {
     paused: bool,
 }
 
-impl Role {
+impl RoleProcess {
     /// Creates a role without starting it. Its output is appended to `log`.
     #[must_use]
-    pub fn new(name: String, program: &Path, arguments: Vec<String>, log: PathBuf) -> Role {
-        Role { name, program: program.to_owned(), arguments, log, child: None, paused: false }
+    pub fn new(name: String, program: &Path, arguments: Vec<String>, log: PathBuf) -> RoleProcess {
+        RoleProcess { name, program: program.to_owned(), arguments, log, child: None, paused: false }
     }
 
     /// Appends command-line arguments, which take effect at the next start.
@@ -70,14 +70,14 @@ impl Role {
         Ok(())
     }
 
-    /// Whether the process was started and has not been seen to exit. It may be paused. [`Role::ended`] detects an exit.
+    /// Whether the process was started and has not been seen to exit. It may be paused. [`RoleProcess::take_exit_status`] detects an exit.
     #[must_use]
     pub fn is_started(&self) -> bool {
         self.child.is_some()
     }
 
     /// Returns the exit status if the process has exited by itself. Each exit is reported once.
-    pub fn ended(&mut self) -> Option<ExitStatus> {
+    pub fn take_exit_status(&mut self) -> Option<ExitStatus> {
         let status = self.child.as_mut()?.try_wait().ok()??;
         self.child = None;
         Some(status)
@@ -85,12 +85,12 @@ impl Role {
 
     /// Kills the process with SIGKILL and waits for it. Returns whether it was running.
     pub fn kill(&mut self) -> bool {
-        self.shoot();
+        self.send_sigkill();
         self.reap()
     }
 
-    /// Sends SIGKILL without waiting, so that many processes can die at once. The caller must then call [`Role::reap`].
-    pub fn shoot(&self) {
+    /// Sends SIGKILL without waiting, so that many processes can die at once. The caller must then call [`RoleProcess::reap`].
+    pub fn send_sigkill(&self) {
         if let Some(child) = &self.child {
             signal(child.id(), libc::SIGKILL);
         }
@@ -108,7 +108,7 @@ impl Role {
         signal(child.id(), libc::SIGTERM);
         let deadline = Instant::now() + patience;
         while Instant::now() < deadline {
-            if self.ended().is_some() {
+            if self.take_exit_status().is_some() {
                 return;
             }
             std::thread::sleep(Duration::from_millis(10));
@@ -134,7 +134,7 @@ impl Role {
 
     /// Returns the last lines of the role's log.
     #[must_use]
-    pub fn last_lines(&self, lines: usize) -> String {
+    pub fn log_tail(&self, lines: usize) -> String {
         let log = std::fs::read(&self.log).unwrap_or_default();
         let log = String::from_utf8_lossy(&log);
         let all: Vec<&str> = log.lines().collect();
@@ -142,11 +142,17 @@ impl Role {
     }
 }
 
-impl Drop for Role {
+impl Drop for RoleProcess {
     fn drop(&mut self) {
         self.kill();
     }
 }
+
+// Names that release 0.2.0 exported.
+#[deprecated(since = "0.3.0", note = "renamed to `RoleProcess`")]
+pub use self::RoleProcess as Role;
+#[deprecated(since = "0.3.0", note = "renamed to `is_running`")]
+pub use self::is_running as runs;
 
 #[cfg(test)]
 mod tests {
@@ -155,11 +161,11 @@ mod tests {
     use super::*;
 
     /// Returns a role that runs a shell script and ignores its arguments.
-    fn shell(dir: &Path, script: &str) -> Role {
+    fn shell(dir: &Path, script: &str) -> RoleProcess {
         let path = dir.join("role.sh");
         std::fs::write(&path, format!("#!/bin/sh\n{script}\n")).expect("script");
         std::fs::set_permissions(&path, std::fs::Permissions::from_mode(0o755)).expect("mode");
-        Role::new("role".into(), &path, Vec::new(), dir.join("log"))
+        RoleProcess::new("role".into(), &path, Vec::new(), dir.join("log"))
     }
 
     #[test]
@@ -169,10 +175,10 @@ mod tests {
         role.start().expect("starts");
         let pid = role.child.as_ref().expect("runs").id();
         role.pause();
-        assert!(runs(pid) && role.ended().is_none());
+        assert!(is_running(pid) && role.take_exit_status().is_none());
         role.resume();
         assert!(role.kill());
-        assert!(!runs(pid) && !role.is_started() && !role.kill());
+        assert!(!is_running(pid) && !role.is_started() && !role.kill());
     }
 
     #[test]
@@ -182,14 +188,14 @@ mod tests {
         role.start().expect("starts");
         let deadline = Instant::now() + Duration::from_secs(10);
         let status = loop {
-            if let Some(status) = role.ended() {
+            if let Some(status) = role.take_exit_status() {
                 break status;
             }
             assert!(Instant::now() < deadline, "it does not end");
             std::thread::sleep(Duration::from_millis(10));
         };
         assert_eq!(status.code(), Some(7));
-        assert_eq!(role.last_lines(1), "the reason");
-        assert!(role.ended().is_none(), "told once");
+        assert_eq!(role.log_tail(1), "the reason");
+        assert!(role.take_exit_status().is_none(), "told once");
     }
 }

@@ -24,11 +24,11 @@ pub(crate) async fn strike(storm: &mut FaultInjector<'_>, lasts: Duration) -> io
     zombie.resume();
     let deadline = Instant::now() + FENCED_LIMIT;
     while zombie.is_started() && Instant::now() < deadline {
-        if let Some(status) = zombie.ended() {
+        if let Some(status) = zombie.take_exit_status() {
             if status.code() == Some(i32::from(exit::FENCED)) {
                 storm.report.event("zombie engine ended as fenced");
             } else {
-                let log = zombie.last_lines(5);
+                let log = zombie.log_tail(5);
                 storm
                     .report
                     .finding(format!("a replaced engine ended with {status}; its log ends with\n{log}"));

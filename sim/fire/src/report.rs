@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::fmt;
 use std::time::Duration;
 
-use crate::bank::{Reads, Verdict};
+use crate::bank::{SnapshotCheckResults, Verdict};
 
 /// The maximum number of notes, so that a repeated event does not flood the report.
 const NOTES_MAX: usize = 10;
@@ -37,7 +37,7 @@ pub struct Report {
     /// The number of errors that engines returned, by SQLSTATE.
     pub refused: BTreeMap<String, u64>,
     /// The results of the readers' snapshot checks.
-    pub reads: Reads,
+    pub reads: SnapshotCheckResults,
     /// The results of checking the bank after the faults, and again after the final kill of all processes.
     pub verdicts: Vec<Verdict>,
     /// The output of each `sextant verify` run.
@@ -111,7 +111,7 @@ impl fmt::Display for Report {
         )?;
         writeln!(f, "recovery     {:.1} s at longest", self.longest_recovery.as_secs_f64())?;
         writeln!(f, "errors       {}", list(&self.refused))?;
-        let Reads { snapshots, wrong_sums, stale, examples } = &self.reads;
+        let SnapshotCheckResults { snapshots, wrong_sums, stale, examples } = &self.reads;
         writeln!(f, "reads        {snapshots} snapshots, wrong sums {wrong_sums}, stale {stale}")?;
         examples.iter().try_for_each(|example| writeln!(f, "             {example}"))?;
         for verdict in &self.verdicts {

@@ -12,10 +12,10 @@ use tempfile::TempDir;
 
 use crate::backups::Operator;
 use crate::bank;
-use crate::bank::{Load, LoadConfig, Outcome};
+use crate::bank::{BankWorkload, LoadConfig, WorkloadResult};
 use crate::cluster::{Cluster, SMALL_DISK_BYTES};
 use crate::disk::SmallDisk;
-use crate::plan::{Plan, initial_faults};
+use crate::plan::{FaultGenerator, initial_faults};
 use crate::ports::Ports;
 use crate::report::Report;
 use crate::storm::{FaultInjector, START_LIMIT};
@@ -31,7 +31,7 @@ const VERIFY_LIMIT: Duration = Duration::from_secs(120);
 
 /// When to stop injecting faults.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Limit {
+pub enum StopCondition {
     /// After this much time.
     Time(Duration),
     /// After this many processes were killed, allowing at most 20 s per kill. Killing all at once counts as one.
@@ -44,14 +44,14 @@ pub struct FireConfig {
     /// The program under test.
     pub sextant: PathBuf,
     /// When to stop injecting faults.
-    pub limit: Limit,
+    pub limit: StopCondition,
     /// The random seed for the fault plan.
     pub seed: u64,
 }
 
 /// Optional features of a run.
 #[derive(Debug, Clone, Copy, Default)]
-pub struct Extras {
+pub struct ExtraOptions {
     /// Adds an archive, a spare storage node, and a simulated operator that uses both.
     pub backups: bool,
     /// Enables TLS between the processes. The calling process keeps using that certificate, so it can do only one such run.
@@ -92,11 +92,11 @@ impl From<tokio_postgres::Error> for FireError {
 /// Runs the test on the calling thread, which must live until this returns: the kernel kills the cluster's processes when that
 /// thread exits.
 pub fn run(wish: &FireConfig) -> Result<Report, FireError> {
-    run_with(wish, Extras::default())
+    run_with(wish, ExtraOptions::default())
 }
 
 /// Like `run`, with the optional features in `extras`.
-pub fn run_with(wish: &FireConfig, extras: Extras) -> Result<Report, FireError> {
+pub fn run_with(wish: &FireConfig, extras: ExtraOptions) -> Result<Report, FireError> {
     if !wish.sextant.is_file() {
         return Err(FireError::NoSextant { path: wish.sextant.clone() });
     }
@@ -127,7 +127,7 @@ pub fn run_with(wish: &FireConfig, extras: Extras) -> Result<Report, FireError> 
         }
         tokio::select! {
             outcome = under_fire(wish, &mut cluster, disk.as_ref(), &mut report) => outcome,
-            () = shutdown::signal() => Err(FireError::Interrupted),
+            () = shutdown::wait_for_signal() => Err(FireError::Interrupted),
         }
         // Dropping the cluster kills its remaining processes.
     });
@@ -148,7 +148,7 @@ fn certificate(sextant: &Path, folder: &Path) -> std::io::Result<PathBuf> {
             return Err(std::io::Error::other(String::from_utf8_lossy(&made.stderr).into_owned()));
         }
     }
-    cluster_transport::start(&authority.join("all"), cluster_transport::Mode::Require)
+    cluster_transport::enable_tls(&authority.join("all"), cluster_transport::Mode::Require)
         .map_err(std::io::Error::other)?;
     Ok(authority.join("all"))
 }
@@ -171,23 +171,23 @@ async fn under_fire(
     println!("starting three metadata processes, six storage nodes and an engine");
     cluster.start_all()?;
     let ports = cluster.sql_ports();
-    let client = bank::connect_within(&ports, START_LIMIT).await;
+    let client = bank::connect_to_writer(&ports, START_LIMIT).await;
     let client = client.ok_or_else(|| FireError::Bank(format!("no SQL within {START_LIMIT:?}")))?;
-    bank::create(&client).await?;
+    bank::create_tables(&client).await?;
     drop(client);
     let mut operator = match cluster.tools.clone() {
         Some(tools) => Some(Operator::start(tools, Rng::new(!wish.seed)).await.map_err(FireError::Bank)?),
         None => None,
     };
-    let load = Load::start(&ports, CREW);
-    let mut storm = FaultInjector::new(cluster, disk, report, load.pace().clone());
+    let load = BankWorkload::start(&ports, CREW);
+    let mut storm = FaultInjector::new(cluster, disk, report, load.commit_progress().clone());
     let is_over = Cell::new(false);
     let faults = async {
         strike(wish, disk.is_some(), &mut storm).await?;
         is_over.set(true);
         let lasted = storm.elapsed();
         storm.print_progress("fault injection finished; waiting for the cluster to recover");
-        storm.calm().await?;
+        storm.heal_all().await?;
         Ok::<_, FireError>(lasted)
     };
     let operate = async {
@@ -197,25 +197,25 @@ async fn under_fire(
         Ok(())
     };
     let (lasted, ()) = tokio::try_join!(faults, operate)?;
-    if !load.wait_for(COMMITS_AFTER.0, COMMITS_AFTER.1).await {
+    if !load.wait_for_acks(COMMITS_AFTER.0, COMMITS_AFTER.1).await {
         let what = format!(
             "fewer than {} commits in {:?} after everything was healed",
             COMMITS_AFTER.0, COMMITS_AFTER.1
         );
         storm.report.finding(what);
     }
-    (storm.report.longest_stall, storm.report.longest_due_stall) = load.pace().longest();
+    (storm.report.longest_stall, storm.report.longest_due_stall) = load.commit_progress().longest_gaps();
     let mut outcome = load.stop().await;
     storm.report.lasted = lasted;
-    storm.report.refused = outcome.refused();
+    storm.report.refused = outcome.error_counts_by_sqlstate();
     storm.report.reads = std::mem::take(&mut outcome.reads);
     if let Some(operator) = operator {
         operator.finish(storm.report).await;
     }
     verify(wish, &mut storm, &outcome).await?;
     storm.print_progress("killing everything once more");
-    storm.kill_everything(Duration::ZERO).await?;
-    storm.calm().await?;
+    storm.kill_and_restart_all(Duration::ZERO).await?;
+    storm.heal_all().await?;
     verify(wish, &mut storm, &outcome).await?;
     report.flips = cluster.links().map(|link| link.flips()).sum();
     for link in cluster.links() {
@@ -228,16 +228,16 @@ async fn under_fire(
 
 /// Injects faults until the run's limit is reached.
 async fn strike(wish: &FireConfig, full_disk: bool, storm: &mut FaultInjector<'_>) -> Result<(), FireError> {
-    let mut plan = Plan::new(wish.seed, full_disk);
+    let mut plan = FaultGenerator::new(wish.seed, full_disk);
     let mut first =
         initial_faults().into_iter().filter(|drawn| full_disk || !drawn.strike.needs_small_disk()).peekable();
     let limit = match wish.limit {
-        Limit::Time(limit) => limit,
-        Limit::Kills(kills) => TIME_A_KILL * u32::try_from(kills).unwrap_or(u32::MAX),
+        StopCondition::Time(limit) => limit,
+        StopCondition::Kills(kills) => TIME_A_KILL * u32::try_from(kills).unwrap_or(u32::MAX),
     };
-    let enough = |kills: u64| matches!(wish.limit, Limit::Kills(wanted) if kills >= wanted);
+    let enough = |kills: u64| matches!(wish.limit, StopCondition::Kills(wanted) if kills >= wanted);
     let mut next = Instant::now();
-    while storm.elapsed() < limit && !enough(storm.kills()) && !storm.is_stuck() {
+    while storm.elapsed() < limit && !enough(storm.kill_count()) && !storm.is_stuck() {
         storm.tick().await?;
         if Instant::now() < next {
             continue;
@@ -251,12 +251,12 @@ async fn strike(wish: &FireConfig, full_disk: bool, storm: &mut FaultInjector<'_
                     None
                 }
             }
-            None => plan.draw(storm.impaired()),
+            None => plan.next_fault(storm.impaired()),
         };
         if let Some(drawn) = drawn {
-            storm.strike(drawn).await?;
+            storm.inject(drawn).await?;
         }
-        next = Instant::now() + plan.pause();
+        next = Instant::now() + plan.next_delay();
     }
     Ok(())
 }
@@ -265,12 +265,12 @@ async fn strike(wish: &FireConfig, full_disk: bool, storm: &mut FaultInjector<'_
 async fn verify(
     wish: &FireConfig,
     storm: &mut FaultInjector<'_>,
-    outcome: &Outcome,
+    outcome: &WorkloadResult,
 ) -> Result<(), FireError> {
     let ports = storm.cluster.sql_ports();
-    let client = bank::connect_within(&ports, START_LIMIT).await;
+    let client = bank::connect_to_writer(&ports, START_LIMIT).await;
     let client = client.ok_or_else(|| FireError::Bank(format!("no SQL within {START_LIMIT:?}")))?;
-    let verdict = outcome.verdict(&client).await?;
+    let verdict = outcome.verify(&client).await?;
     storm.print_progress(&format!("the bank: {verdict}"));
     storm.report.verdicts.push(verdict);
     let (clean, said) = sextant_verify(&wish.sextant, storm.cluster)?;
@@ -331,3 +331,5 @@ pub(crate) fn read_from_start(mut file: std::fs::File) -> std::io::Result<String
 // Names that release 0.2.0 exported.
 #[deprecated(since = "0.3.0", note = "renamed to `FireConfig`")]
 pub use self::FireConfig as Wish;
+#[deprecated(since = "0.3.0", note = "renamed to `StopCondition`")]
+pub use self::StopCondition as Limit;

@@ -11,9 +11,9 @@ use sextant_node::{exit, http_get};
 use tokio::time::sleep;
 
 use crate::bank::{self, CommitProgress};
-use crate::cluster::{Cluster, NODES};
+use crate::cluster::{Cluster, STORAGE_NODE_COUNT};
 use crate::disk::SmallDisk;
-use crate::plan::{IMPAIRED_MAX, Impaired, InjectedFault, PlannedFault};
+use crate::plan::{IMPAIRED_NODES_MAX, ImpairedProcesses, InjectedFault, PlannedFault};
 use crate::proxy::Fault;
 use crate::report::Report;
 use crate::{catch_up, full_disk, replace};
@@ -27,16 +27,16 @@ pub(crate) const START_LIMIT: Duration = Duration::from_secs(60);
 /// How long a process may take to catch up with its peers.
 const RECOVER_LIMIT: Duration = Duration::from_secs(90);
 /// The interval between progress lines.
-const SAY_EVERY: Duration = Duration::from_secs(10);
+const PROGRESS_INTERVAL: Duration = Duration::from_secs(10);
 
 /// A fault that is in effect.
-struct Active {
+struct ActiveFault {
     strike: InjectedFault,
     until: Instant,
 }
 
 /// A fault that has ended but whose targets have not caught up with their peers.
-struct Recovering {
+struct RecoveringFault {
     strike: InjectedFault,
     since: Instant,
     /// The log positions that the targets must reach, set at the first poll of their peers.
@@ -49,9 +49,9 @@ pub struct FaultInjector<'a> {
     pub(crate) disk: Option<&'a SmallDisk>,
     pub(crate) report: &'a mut Report,
     pace: Arc<CommitProgress>,
-    impaired: Impaired,
-    active: Vec<Active>,
-    recovering: Vec<Recovering>,
+    impaired: ImpairedProcesses,
+    active: Vec<ActiveFault>,
+    recovering: Vec<RecoveringFault>,
     started: Instant,
     said: Instant,
     stuck: bool,
@@ -71,7 +71,7 @@ impl<'a> FaultInjector<'a> {
             disk,
             report,
             pace,
-            impaired: Impaired::default(),
+            impaired: ImpairedProcesses::default(),
             active: Vec::new(),
             recovering: Vec::new(),
             started: now,
@@ -88,13 +88,13 @@ impl<'a> FaultInjector<'a> {
 
     /// Returns the number of processes killed so far. Killing all at once counts as one.
     #[must_use]
-    pub fn kills(&self) -> u64 {
+    pub fn kill_count(&self) -> u64 {
         self.report.kills + self.report.whole_kills
     }
 
     /// Returns the processes that are currently impaired.
     #[must_use]
-    pub fn impaired(&self) -> &Impaired {
+    pub fn impaired(&self) -> &ImpairedProcesses {
         &self.impaired
     }
 
@@ -105,15 +105,15 @@ impl<'a> FaultInjector<'a> {
     }
 
     /// Injects a fault. A multi-step fault has ended when this returns.
-    pub async fn strike(&mut self, drawn: PlannedFault) -> io::Result<()> {
+    pub async fn inject(&mut self, drawn: PlannedFault) -> io::Result<()> {
         let PlannedFault { strike, lasts } = drawn;
         self.report.fault(strike.kind());
         self.print_progress(&format!("{strike} for {lasts:?}"));
-        strike.impair(&mut self.impaired, true);
+        strike.set_targets_impaired(&mut self.impaired, true);
         self.watch_commits();
         match &strike {
             InjectedFault::KillNodes(victims) => {
-                victims.iter().for_each(|victim| self.cluster.nodes[*victim].shoot());
+                victims.iter().for_each(|victim| self.cluster.nodes[*victim].send_sigkill());
                 let killed = victims.iter().filter(|victim| self.cluster.nodes[**victim].reap()).count();
                 self.report.kills += killed as u64;
             }
@@ -131,7 +131,7 @@ impl<'a> FaultInjector<'a> {
             InjectedFault::FullDisk => full_disk::strike(self, lasts).await?,
             InjectedFault::ReplaceEngine => replace::strike(self, lasts).await?,
             InjectedFault::KillEverything => {
-                self.kill_everything(lasts).await?;
+                self.kill_and_restart_all(lasts).await?;
                 return Ok(());
             }
         }
@@ -139,12 +139,12 @@ impl<'a> FaultInjector<'a> {
             InjectedFault::FullDisk | InjectedFault::ReplaceEngine => Instant::now(),
             _ => Instant::now() + lasts,
         };
-        self.active.push(Active { strike, until });
+        self.active.push(ActiveFault { strike, until });
         Ok(())
     }
 
     /// Kills all processes and restarts them after `pause`.
-    pub async fn kill_everything(&mut self, pause: Duration) -> io::Result<()> {
+    pub async fn kill_and_restart_all(&mut self, pause: Duration) -> io::Result<()> {
         self.pace.expect_commits(false);
         self.cluster.kill_all();
         self.report.whole_kills += 1;
@@ -152,9 +152,9 @@ impl<'a> FaultInjector<'a> {
         self.cluster.start_all()?;
         self.wait_for_sql().await?;
         // A node that lagged before the kill still lags, so all nodes must catch up.
-        let strike = InjectedFault::KillNodes((0..NODES).collect());
-        strike.impair(&mut self.impaired, true);
-        self.recovering.push(Recovering { strike, since: Instant::now(), target: None });
+        let strike = InjectedFault::KillNodes((0..STORAGE_NODE_COUNT).collect());
+        strike.set_targets_impaired(&mut self.impaired, true);
+        self.recovering.push(RecoveringFault { strike, since: Instant::now(), target: None });
         Ok(())
     }
 
@@ -162,28 +162,28 @@ impl<'a> FaultInjector<'a> {
     pub async fn tick(&mut self) -> io::Result<()> {
         let now = Instant::now();
         let (over, active) =
-            std::mem::take(&mut self.active).into_iter().partition(|a: &Active| a.until <= now);
+            std::mem::take(&mut self.active).into_iter().partition(|a: &ActiveFault| a.until <= now);
         self.active = active;
-        for Active { strike, .. } in over {
-            self.end(strike)?;
+        for ActiveFault { strike, .. } in over {
+            self.end_fault(strike)?;
         }
-        self.look_after_processes()?;
+        self.restart_exited_processes()?;
         self.recover().await;
         self.watch_commits();
-        if !self.stuck && self.pace.overdue() > OVERDUE_MAX {
+        if !self.stuck && self.pace.stall_duration() > OVERDUE_MAX {
             self.stuck = true;
-            self.report.finding(format!("no commit for {OVERDUE_MAX:?} although at most {IMPAIRED_MAX} storage nodes, one metadata member and the engine were impaired"));
+            self.report.finding(format!("no commit for {OVERDUE_MAX:?} although at most {IMPAIRED_NODES_MAX} storage nodes, one metadata member and the engine were impaired"));
         }
-        if self.said.elapsed() >= SAY_EVERY {
+        if self.said.elapsed() >= PROGRESS_INTERVAL {
             self.said = Instant::now();
-            self.print_progress(&format!("{} acked, {} kills", self.pace.acks(), self.kills()));
+            self.print_progress(&format!("{} acked, {} kills", self.pace.ack_count(), self.kill_count()));
         }
         sleep(TICK).await;
         Ok(())
     }
 
     /// Ends all faults and waits until every process has recovered.
-    pub async fn calm(&mut self) -> io::Result<()> {
+    pub async fn heal_all(&mut self) -> io::Result<()> {
         let now = Instant::now();
         self.active.iter_mut().for_each(|active| active.until = now);
         let deadline = now + RECOVER_LIMIT;
@@ -212,22 +212,22 @@ impl<'a> FaultInjector<'a> {
         let deadline = Instant::now() + START_LIMIT;
         while Instant::now() < deadline {
             let port = self.cluster.sql_ports()[0];
-            if bank::try_connect_to(port).await.is_some() {
+            if bank::try_connect_to_writer(port).await.is_some() {
                 return Ok(());
             }
-            self.look_after_processes()?;
+            self.restart_exited_processes()?;
             sleep(TICK).await;
         }
         let writer = &self.cluster.engines[self.cluster.writer];
         self.report.finding(format!(
             "{} does not answer SQL after {START_LIMIT:?}; its log ends with\n{}",
             writer.name,
-            writer.last_lines(5)
+            writer.log_tail(5)
         ));
         Ok(())
     }
 
-    fn end(&mut self, strike: InjectedFault) -> io::Result<()> {
+    fn end_fault(&mut self, strike: InjectedFault) -> io::Result<()> {
         match &strike {
             InjectedFault::KillNodes(victims) => {
                 victims.iter().try_for_each(|victim| self.cluster.nodes[*victim].start())?;
@@ -240,25 +240,25 @@ impl<'a> FaultInjector<'a> {
             InjectedFault::KillEngine => self.cluster.engines[self.cluster.writer].start()?,
             InjectedFault::FullDisk | InjectedFault::ReplaceEngine | InjectedFault::KillEverything => {}
         }
-        self.recovering.push(Recovering { strike, since: Instant::now(), target: None });
+        self.recovering.push(RecoveringFault { strike, since: Instant::now(), target: None });
         Ok(())
     }
 
     /// Restarts processes that exited by themselves. That is a failure for a storage node or metadata member; an engine may exit
     /// and rely on its supervisor to restart it.
-    fn look_after_processes(&mut self) -> io::Result<()> {
+    fn restart_exited_processes(&mut self) -> io::Result<()> {
         let storage_and_meta = self.cluster.nodes.iter_mut().chain(&mut self.cluster.meta);
         for role in storage_and_meta {
-            if let Some(status) = role.ended() {
-                let (name, log) = (&role.name, role.last_lines(5));
+            if let Some(status) = role.take_exit_status() {
+                let (name, log) = (&role.name, role.log_tail(5));
                 self.report.finding(format!("{name} ended by itself ({status}); its log ends with\n{log}"));
                 role.start()?;
             }
         }
         for place in 0..2 {
             let role = &mut self.cluster.engines[place];
-            let Some(status) = role.ended() else { continue };
-            let (name, log) = (role.name.clone(), role.last_lines(5));
+            let Some(status) = role.take_exit_status() else { continue };
+            let (name, log) = (role.name.clone(), role.log_tail(5));
             match status.code() {
                 Some(code) if code == i32::from(exit::FENCED) => self.report.event("engine ended as fenced"),
                 Some(1) => {
@@ -277,11 +277,11 @@ impl<'a> FaultInjector<'a> {
     /// Marks the fault targets that have caught up with their peers as healthy.
     async fn recover(&mut self) {
         for mut one in std::mem::take(&mut self.recovering) {
-            if self.is_well(&one.strike, &mut one.target).await {
-                one.strike.impair(&mut self.impaired, false);
+            if self.has_recovered(&one.strike, &mut one.target).await {
+                one.strike.set_targets_impaired(&mut self.impaired, false);
                 self.report.recovered(one.since.elapsed());
             } else if one.since.elapsed() > RECOVER_LIMIT {
-                one.strike.impair(&mut self.impaired, false);
+                one.strike.set_targets_impaired(&mut self.impaired, false);
                 self.report.finding(format!(
                     "{RECOVER_LIMIT:?} after \"{}\" the affected processes have not recovered",
                     one.strike
@@ -292,7 +292,7 @@ impl<'a> FaultInjector<'a> {
         }
     }
 
-    async fn is_well(&self, strike: &InjectedFault, target: &mut Option<catch_up::Target>) -> bool {
+    async fn has_recovered(&self, strike: &InjectedFault, target: &mut Option<catch_up::Target>) -> bool {
         match strike {
             InjectedFault::KillNodes(victims) => catch_up::done(self.cluster, victims, target).await,
             InjectedFault::PauseNode(victim) => catch_up::done(self.cluster, &[*victim], target).await,
@@ -302,24 +302,25 @@ impl<'a> FaultInjector<'a> {
                     && catch_up::done(self.cluster, &[*victim], target).await
             }
             InjectedFault::FullDisk => {
-                catch_up::done(self.cluster, &[crate::cluster::SMALL_NODE], target).await
+                catch_up::done(self.cluster, &[crate::cluster::SMALL_DISK_NODE], target).await
             }
             InjectedFault::KillMeta(victim)
             | InjectedFault::PauseMeta(victim)
             | InjectedFault::MetaLink(victim, _) => {
-                let health = http_get::health(&self.cluster.meta_http(*victim), catch_up::PATIENCE).await;
+                let health =
+                    http_get::health(&self.cluster.meta_http_address(*victim), catch_up::PATIENCE).await;
                 self.cluster.meta_links[*victim].tainted() == 0
                     && health.is_ok_and(|health| health["ok"] == true)
             }
             InjectedFault::KillEngine | InjectedFault::ReplaceEngine => {
-                bank::try_connect_to(self.cluster.sql_ports()[0]).await.is_some()
+                bank::try_connect_to_writer(self.cluster.sql_ports()[0]).await.is_some()
             }
             InjectedFault::KillEverything => true,
         }
     }
 
     fn watch_commits(&self) {
-        self.pace.expect_commits(self.impaired.nodes_down() <= IMPAIRED_MAX);
+        self.pace.expect_commits(self.impaired.impaired_node_count() <= IMPAIRED_NODES_MAX);
     }
 }
 

@@ -6,7 +6,7 @@
 use sextant_redo::{Lsn, PgId, SegmentKind, VolumeEpoch};
 
 use crate::model::Model;
-use crate::{Checked, check};
+use crate::{CheckResult, check};
 
 /// The number of copies in a write quorum.
 const WRITE_QUORUM: usize = 4;
@@ -14,9 +14,9 @@ const WRITE_QUORUM: usize = 4;
 const FULL_QUORUM: usize = 3;
 
 /// Checks that recovery under `epoch`, which found `vdl`, lost no acknowledged commit.
-pub fn opening_keeps_commits(model: &Model, epoch: VolumeEpoch, vdl: Lsn) -> Checked {
+pub fn check_recovery_keeps_commits(model: &Model, epoch: VolumeEpoch, vdl: Lsn) -> CheckResult {
     let lost = model.commits.iter().rev().find(|((lsn, _), commit)| {
-        commit.acked && commit.epoch < epoch && *lsn > vdl && model.is_live(commit.epoch, *lsn, epoch)
+        commit.acked && commit.epoch < epoch && *lsn > vdl && model.is_visible(commit.epoch, *lsn, epoch)
     });
     check("I1", lost.is_none(), || {
         format!("the opening under {epoch:?} found VDL {vdl}, but {lost:?} was acknowledged")
@@ -25,14 +25,14 @@ pub fn opening_keeps_commits(model: &Model, epoch: VolumeEpoch, vdl: Lsn) -> Che
 
 /// Checks that the log up to `vdl`, which the writer of `epoch` declares durable, is on a write quorum. `copies` has the kind and
 /// on-disk SCL of each of the group's six members.
-pub fn durable_on_a_quorum(
+pub fn check_vdl_on_write_quorum(
     model: &Model,
     epoch: VolumeEpoch,
     vdl: Lsn,
     pg: PgId,
     copies: &[(SegmentKind, Lsn)],
-) -> Checked {
-    let last = model.last_record(pg, vdl, epoch);
+) -> CheckResult {
+    let last = model.last_record_lsn(pg, vdl, epoch);
     check("I1", is_write_quorum(copies, last), || {
         format!(
             "{epoch:?} says {vdl} is durable; {pg:?} ends at {last} there, but its copies stand at {copies:?}"
@@ -49,14 +49,14 @@ fn is_write_quorum(copies: &[(SegmentKind, Lsn)], last: Lsn) -> bool {
 }
 
 /// Checks that a restarted copy still has everything that it acknowledged. `lost` describes what is missing, if anything.
-pub fn copy_keeps_acked_log(node: usize, lost: Option<&String>) -> Checked {
+pub fn check_acked_log_retained(node: usize, lost: Option<&String>) -> CheckResult {
     check("I1", lost.is_none(), || format!("node {node} lost what it had acknowledged: {lost:?}"))
 }
 
 /// Checks that every record up to `vdl` is on a write quorum. The writer reported `vdl` before the copies were polled. `copies`
 /// has the SCLs of those that responded, and `next` is the first record above the highest SCL that a write quorum could have
 /// reached.
-pub fn durable_log_is_on_quorum(pg: PgId, vdl: Lsn, next: Option<Lsn>, copies: &[Lsn]) -> Checked {
+pub fn check_polled_log_on_quorum(pg: PgId, vdl: Lsn, next: Option<Lsn>, copies: &[Lsn]) -> CheckResult {
     check("I1", next.is_none_or(|next| next > vdl), || {
         format!(
             "{vdl} is said to be durable, but of {pg:?} record {next:?} is not on a write quorum: {copies:?}"
@@ -65,10 +65,14 @@ pub fn durable_log_is_on_quorum(pg: PgId, vdl: Lsn, next: Option<Lsn>, copies: &
 }
 
 // Names that release 0.2.0 exported.
-#[deprecated(since = "0.3.0", note = "renamed to `copy_keeps_acked_log`")]
-pub use self::copy_keeps_acked_log as copy_keeps_its_word;
-#[deprecated(since = "0.3.0", note = "renamed to `durable_log_is_on_quorum`")]
-pub use self::durable_log_is_on_quorum as nothing_durable_is_rare;
+#[deprecated(since = "0.3.0", note = "renamed to `check_acked_log_retained`")]
+pub use self::check_acked_log_retained as copy_keeps_its_word;
+#[deprecated(since = "0.3.0", note = "renamed to `check_polled_log_on_quorum`")]
+pub use self::check_polled_log_on_quorum as nothing_durable_is_rare;
+#[deprecated(since = "0.3.0", note = "renamed to `check_recovery_keeps_commits`")]
+pub use self::check_recovery_keeps_commits as opening_keeps_commits;
+#[deprecated(since = "0.3.0", note = "renamed to `check_vdl_on_write_quorum`")]
+pub use self::check_vdl_on_write_quorum as durable_on_a_quorum;
 
 #[cfg(test)]
 mod tests {
@@ -91,7 +95,7 @@ mod tests {
 
     #[test]
     fn a_durable_record_that_few_copies_have_is_found() {
-        let rare = |next| durable_log_is_on_quorum(PgId(0), Lsn(100), next, &[Lsn(90), Lsn(110)]);
+        let rare = |next| check_polled_log_on_quorum(PgId(0), Lsn(100), next, &[Lsn(90), Lsn(110)]);
         assert!(rare(None).is_ok() && rare(Some(Lsn(101))).is_ok());
         assert!(rare(Some(Lsn(100))).is_err());
     }

@@ -2,17 +2,17 @@
 //! commit is acknowledged only when its LSN is at or below the VDL. A copy's SCL decreases only because of a truncation range.
 //! Source: P17 section 4.2.1, P18 section 2.3.
 //!
-//! On a live cluster, [`copy_advances`] compares two `Status` responses of one copy.
+//! On a live cluster, [`check_copy_monotonic`] compares two `Status` responses of one copy.
 
 use sextant_redo::wire::SegmentState;
 use sextant_redo::{Lsn, NodeId, VolumeEpoch};
 
 use crate::model::Model;
-use crate::{Checked, check};
+use crate::{CheckResult, check};
 
 /// The VCL and VDL of one writer.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-pub struct Points {
+pub struct DurabilityPoints {
     /// Volume complete LSN.
     pub vcl: Lsn,
     /// Volume durable LSN.
@@ -20,7 +20,12 @@ pub struct Points {
 }
 
 /// Checks that VCL and VDL have not decreased, and that the VDL is a consistency point at or below the VCL.
-pub fn points_advance(model: &Model, epoch: VolumeEpoch, before: Points, now: Points) -> Checked {
+pub fn check_vcl_vdl_monotonic(
+    model: &Model,
+    epoch: VolumeEpoch,
+    before: DurabilityPoints,
+    now: DurabilityPoints,
+) -> CheckResult {
     check("I2", now.vcl >= before.vcl && now.vdl >= before.vdl && now.vdl <= now.vcl, || {
         format!("the points of {epoch:?} went from {before:?} to {now:?}")
     })?;
@@ -30,12 +35,12 @@ pub fn points_advance(model: &Model, epoch: VolumeEpoch, before: Points, now: Po
 }
 
 /// Checks that the commit at `cpl`, which is being acknowledged, is at or below the VDL.
-pub fn ack_below_vdl(epoch: VolumeEpoch, cpl: Lsn, points: Points) -> Checked {
+pub fn check_ack_within_vdl(epoch: VolumeEpoch, cpl: Lsn, points: DurabilityPoints) -> CheckResult {
     check("I2", cpl <= points.vdl, || format!("{epoch:?} acknowledged {cpl} at {points:?}"))
 }
 
 /// Checks that the copy on `node` has not regressed between two status responses, except by truncation.
-pub fn copy_advances(node: NodeId, before: &SegmentState, now: &SegmentState) -> Checked {
+pub fn check_copy_monotonic(node: NodeId, before: &SegmentState, now: &SegmentState) -> CheckResult {
     let kept = now.epochs.volume >= before.epochs.volume
         && now.epochs.membership >= before.epochs.membership
         && now.vdl >= before.vdl;
@@ -46,6 +51,16 @@ pub fn copy_advances(node: NodeId, before: &SegmentState, now: &SegmentState) ->
     })
 }
 
+// Names that release 0.2.0 exported.
+#[deprecated(since = "0.3.0", note = "renamed to `DurabilityPoints`")]
+pub use self::DurabilityPoints as Points;
+#[deprecated(since = "0.3.0", note = "renamed to `check_ack_within_vdl`")]
+pub use self::check_ack_within_vdl as ack_below_vdl;
+#[deprecated(since = "0.3.0", note = "renamed to `check_copy_monotonic`")]
+pub use self::check_copy_monotonic as copy_advances;
+#[deprecated(since = "0.3.0", note = "renamed to `check_vcl_vdl_monotonic`")]
+pub use self::check_vcl_vdl_monotonic as points_advance;
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -54,12 +69,12 @@ mod tests {
     #[test]
     fn a_copy_goes_back_only_when_it_is_truncated() {
         let before = state(3, 100);
-        assert_eq!(copy_advances(NodeId(1), &before, &state(3, 120)), Ok(()));
-        assert!(copy_advances(NodeId(1), &before, &state(3, 90)).is_err());
-        assert!(copy_advances(NodeId(1), &before, &state(2, 100)).is_err());
+        assert_eq!(check_copy_monotonic(NodeId(1), &before, &state(3, 120)), Ok(()));
+        assert!(check_copy_monotonic(NodeId(1), &before, &state(3, 90)).is_err());
+        assert!(check_copy_monotonic(NodeId(1), &before, &state(2, 100)).is_err());
         let mut truncated = state(4, 90);
         let (from, to) = (Lsn(90), Lsn(500));
         truncated.truncations.push(sextant_redo::TruncationRange { epoch: VolumeEpoch(4), from, to });
-        assert_eq!(copy_advances(NodeId(1), &before, &truncated), Ok(()));
+        assert_eq!(check_copy_monotonic(NodeId(1), &before, &truncated), Ok(()));
     }
 }

@@ -1,23 +1,23 @@
 //! I3, fencing: only one epoch can write to a volume, and nothing in a truncated range is ever visible. Source: P18 section 2.4,
 //! "changes the locks on the door". The page read check (I4) verifies that truncated records are invisible.
 //!
-//! On a live cluster, [`copies_agree_on_truncations`] checks the `Status` responses of a group's copies.
+//! On a live cluster, [`check_truncations_agree`] checks the `Status` responses of a group's copies.
 
 use sextant_redo::wire::SegmentState;
 use sextant_redo::{Lsn, NodeId, VolumeEpoch};
 
 use crate::model::Model;
-use crate::{Checked, check};
+use crate::{CheckResult, check};
 
 /// Checks that no later recovery has truncated `cpl`, which the writer of `epoch` is acknowledging.
-pub fn ack_is_not_void(model: &Model, epoch: VolumeEpoch, cpl: Lsn) -> Checked {
+pub fn check_ack_not_truncated(model: &Model, epoch: VolumeEpoch, cpl: Lsn) -> CheckResult {
     let voided = model.openings.iter().find(|o| o.epoch > epoch && cpl > o.vdl);
     check("I3", voided.is_none(), || format!("{epoch:?} acknowledged {cpl}, which is void since {voided:?}"))
 }
 
 /// Checks that the LSNs from `first` to `cpl`, allocated by the writer of `epoch`, are above its own truncation range and within
 /// the range of every later recovery.
-pub fn allocation_is_disjoint(model: &Model, epoch: VolumeEpoch, first: Lsn, cpl: Lsn) -> Checked {
+pub fn check_lsn_allocation_disjoint(model: &Model, epoch: VolumeEpoch, first: Lsn, cpl: Lsn) -> CheckResult {
     let wrong = model.openings.iter().find(|o| if o.epoch <= epoch { first <= o.base } else { cpl > o.base });
     check("I3", wrong.is_none(), || {
         format!("{epoch:?} allocated {first} to {cpl}, which another epoch may use too: {wrong:?}")
@@ -25,7 +25,7 @@ pub fn allocation_is_disjoint(model: &Model, epoch: VolumeEpoch, first: Lsn, cpl
 }
 
 /// Checks that no older writer allocated an LSN above `base`, the end of the truncation range of `epoch`.
-pub fn range_covers_all(model: &Model, epoch: VolumeEpoch, base: Lsn) -> Checked {
+pub fn check_truncation_covers_old_lsns(model: &Model, epoch: VolumeEpoch, base: Lsn) -> CheckResult {
     let above =
         model.commits.range((Lsn(base.0 + 1), VolumeEpoch(0))..).find(|(_, commit)| commit.epoch < epoch);
     check("I3", above.is_none(), || {
@@ -37,7 +37,7 @@ pub fn range_covers_all(model: &Model, epoch: VolumeEpoch, base: Lsn) -> Checked
 
 /// Checks that no copy's epoch exceeds `granted`, and that copies with the same latest truncation range have identical truncation
 /// lists. The copies were polled at about the same time, and `granted` was read from the metadata service afterwards.
-pub fn copies_agree_on_truncations(granted: VolumeEpoch, copies: &[(NodeId, SegmentState)]) -> Checked {
+pub fn check_truncations_agree(granted: VolumeEpoch, copies: &[(NodeId, SegmentState)]) -> CheckResult {
     for (node, copy) in copies {
         let epochs = || copy.truncations.iter().map(|range| range.epoch);
         let known = copy.epochs.volume <= granted && epochs().all(|epoch| epoch <= copy.epochs.volume);
@@ -59,8 +59,14 @@ pub fn copies_agree_on_truncations(granted: VolumeEpoch, copies: &[(NodeId, Segm
 }
 
 // Names that release 0.2.0 exported.
-#[deprecated(since = "0.3.0", note = "renamed to `copies_agree_on_truncations`")]
-pub use self::copies_agree_on_truncations as copies_know_one_opening;
+#[deprecated(since = "0.3.0", note = "renamed to `check_ack_not_truncated`")]
+pub use self::check_ack_not_truncated as ack_is_not_void;
+#[deprecated(since = "0.3.0", note = "renamed to `check_lsn_allocation_disjoint`")]
+pub use self::check_lsn_allocation_disjoint as allocation_is_disjoint;
+#[deprecated(since = "0.3.0", note = "renamed to `check_truncation_covers_old_lsns`")]
+pub use self::check_truncation_covers_old_lsns as range_covers_all;
+#[deprecated(since = "0.3.0", note = "renamed to `check_truncations_agree`")]
+pub use self::check_truncations_agree as copies_know_one_opening;
 
 #[cfg(test)]
 mod tests {
@@ -78,9 +84,9 @@ mod tests {
             copy
         };
         let copies = [(NodeId(1), with(200)), (NodeId(2), with(200)), (NodeId(3), state(2, 90))];
-        assert_eq!(copies_agree_on_truncations(VolumeEpoch(3), &copies), Ok(()));
-        assert!(copies_agree_on_truncations(VolumeEpoch(2), &copies).is_err());
+        assert_eq!(check_truncations_agree(VolumeEpoch(3), &copies), Ok(()));
+        assert!(check_truncations_agree(VolumeEpoch(2), &copies).is_err());
         let copies = [(NodeId(1), with(200)), (NodeId(2), with(300))];
-        assert!(copies_agree_on_truncations(VolumeEpoch(3), &copies).is_err());
+        assert!(check_truncations_agree(VolumeEpoch(3), &copies).is_err());
     }
 }

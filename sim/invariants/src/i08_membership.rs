@@ -4,8 +4,8 @@
 //! Quorums are monotone, so two quorums always intersect unless some subset of the nodes satisfies one while the remaining nodes
 //! satisfy the other. A group with its replacements has at most ten nodes, so the check tries every subset.
 //!
-//! On a live cluster, [`is_sound`] checks the metadata service's view, [`step_is_sound`] two consecutive views, and
-//! [`copy_is_not_ahead`] a copy's `Status` response.
+//! On a live cluster, [`check_quorums`] checks the metadata service's view, [`check_membership_transition`] two consecutive views, and
+//! [`check_copy_epoch_not_ahead`] a copy's `Status` response.
 
 use std::collections::BTreeSet;
 
@@ -14,7 +14,7 @@ use sextant_redo::wire::SegmentState;
 use sextant_redo::{AzId, MembershipEpoch, NodeId, PgId};
 use sextant_volume::quorum::{MAX_MEMBERS, MemberSet, Quorum, QuorumSet};
 
-use crate::{Checked, check};
+use crate::{CheckResult, check};
 
 /// A group's members under one membership epoch.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -32,13 +32,13 @@ pub struct Membership {
 impl Membership {
     /// Builds the membership from the metadata service's description of the group.
     #[must_use]
-    pub fn of(info: &PgInfo) -> Membership {
+    pub fn from_pg_info(info: &PgInfo) -> Membership {
         let place = |node| info.members.iter().position(|member| member.node == node);
         Membership {
             pg: info.pg,
             epoch: info.membership,
             members: info.members.iter().map(|member| (member.node, member.az)).collect(),
-            quorums: QuorumSet::of_group(info, |node| place(node).unwrap_or(MAX_MEMBERS - 1)),
+            quorums: QuorumSet::for_group(info, |node| place(node).unwrap_or(MAX_MEMBERS - 1)),
         }
     }
 
@@ -48,7 +48,7 @@ impl Membership {
 
     fn met(&self, quorum: &Quorum, by: &BTreeSet<NodeId>) -> bool {
         let place = |(n, (node, _)): (usize, &(NodeId, AzId))| by.contains(node).then_some(n);
-        quorum.met(self.members.iter().enumerate().filter_map(place).collect::<MemberSet>())
+        quorum.is_met_by(self.members.iter().enumerate().filter_map(place).collect::<MemberSet>())
     }
 }
 
@@ -69,7 +69,7 @@ fn apart(
 
 /// Checks that the group's nodes are distinct, and that every write quorum intersects every write and read quorum. The group must
 /// also stay writable without any one zone, and readable without a zone and one more node.
-pub fn is_sound(group: &Membership) -> Checked {
+pub fn check_quorums(group: &Membership) -> CheckResult {
     let nodes = group.nodes();
     check("I8", nodes.len() == group.members.len(), || format!("a node is a member twice: {group:?}"))?;
     for quorum in [&group.quorums.write, &group.quorums.read] {
@@ -97,7 +97,7 @@ pub fn is_sound(group: &Membership) -> Checked {
 /// Checks two successive views of a group: they must be equal within an epoch, and the write quorums of consecutive epochs must
 /// intersect. Fencing depends on this. Recovery waits for a write quorum, so afterwards an old writer cannot complete a write with
 /// the members of the previous or the next epoch.
-pub fn step_is_sound(before: &Membership, now: &Membership) -> Checked {
+pub fn check_membership_transition(before: &Membership, now: &Membership) -> CheckResult {
     check("I8", before.pg == now.pg && before.epoch <= now.epoch, || {
         format!("the membership went back from {before:?} to {now:?}")
     })?;
@@ -119,11 +119,19 @@ pub fn step_is_sound(before: &Membership, now: &Membership) -> Checked {
 
 /// Checks that the copy on `node` has no higher membership epoch than `group`, which was read from the metadata service after the
 /// copy responded.
-pub fn copy_is_not_ahead(group: &Membership, node: NodeId, copy: &SegmentState) -> Checked {
+pub fn check_copy_epoch_not_ahead(group: &Membership, node: NodeId, copy: &SegmentState) -> CheckResult {
     check("I8", copy.epochs.membership <= group.epoch, || {
         format!("the copy on node {node} is of a membership that was never decided: {copy:?}, {group:?}")
     })
 }
+
+// Names that release 0.2.0 exported.
+#[deprecated(since = "0.3.0", note = "renamed to `check_copy_epoch_not_ahead`")]
+pub use self::check_copy_epoch_not_ahead as copy_is_not_ahead;
+#[deprecated(since = "0.3.0", note = "renamed to `check_membership_transition`")]
+pub use self::check_membership_transition as step_is_sound;
+#[deprecated(since = "0.3.0", note = "renamed to `check_quorums`")]
+pub use self::check_quorums as is_sound;
 
 #[cfg(test)]
 mod tests {
@@ -156,10 +164,10 @@ mod tests {
         let after = group(3, &[1, 2, 3, 4, 5, 7], QuorumSet::four_of_six());
         let back = group(3, &[1, 2, 3, 4, 5, 6], QuorumSet::four_of_six());
         for membership in [&before, &changing(), &after, &back] {
-            assert_eq!(is_sound(membership), Ok(()));
+            assert_eq!(check_quorums(membership), Ok(()));
         }
         for (a, b) in [(&before, &changing()), (&changing(), &after), (&changing(), &back)] {
-            assert_eq!(step_is_sound(a, b), Ok(()));
+            assert_eq!(check_membership_transition(a, b), Ok(()));
         }
     }
 
@@ -167,16 +175,16 @@ mod tests {
     fn two_sets_under_one_epoch_and_two_members_at_a_time_are_seen() {
         let before = group(1, &[1, 2, 3, 4, 5, 6], QuorumSet::four_of_six());
         let same_epoch = group(1, &[1, 2, 3, 4, 5, 7], QuorumSet::four_of_six());
-        assert!(step_is_sound(&before, &same_epoch).is_err());
+        assert!(check_membership_transition(&before, &same_epoch).is_err());
         // {1, 2, 3, 4} and {5, 6, 7, 8} have no member in common.
         let leap = group(2, &[3, 5, 6, 7, 8, 9], QuorumSet::four_of_six());
-        assert!(step_is_sound(&before, &leap).is_err());
+        assert!(check_membership_transition(&before, &leap).is_err());
     }
 
     #[test]
     fn a_quorum_too_small_is_seen() {
         let mut group = group(1, &[1, 2, 3, 4, 5, 6], QuorumSet::four_of_six());
         group.quorums.write = at_least(3, 0..6);
-        assert!(is_sound(&group).is_err());
+        assert!(check_quorums(&group).is_err());
     }
 }

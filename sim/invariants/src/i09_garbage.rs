@@ -5,11 +5,11 @@
 use sextant_redo::wire::{SegmentError, SegmentState};
 use sextant_redo::{Lsn, NodeId, SegmentKind};
 
-use crate::{Checked, check};
+use crate::{CheckResult, check};
 
 /// Checks that a copy's rejection of the current writer's read at `read_point` is transient, so that another copy or a retry can
 /// serve it. `BadRequest` is never allowed, and `ReadPointTooOld` only below `floor`, the minimum read point.
-pub fn read_refusal_is_transient(read_point: Lsn, floor: Lsn, error: &SegmentError) -> Checked {
+pub fn check_read_rejection_transient(read_point: Lsn, floor: Lsn, error: &SegmentError) -> CheckResult {
     let too_old = matches!(error, SegmentError::ReadPointTooOld { .. }) && read_point >= floor;
     let for_good = too_old || matches!(error, SegmentError::BadRequest { .. });
     check("I9", !for_good, || {
@@ -21,7 +21,7 @@ pub fn read_refusal_is_transient(read_point: Lsn, floor: Lsn, error: &SegmentErr
 
 /// Checks that the garbage collection limit `pgmrpl` of a current-epoch copy is not above `oldest`, its writer's oldest read
 /// point.
-pub fn floor_spares_readers(node: NodeId, pgmrpl: Lsn, oldest: Lsn) -> Checked {
+pub fn check_gc_limit_within_read_points(node: NodeId, pgmrpl: Lsn, oldest: Lsn) -> CheckResult {
     check("I9", pgmrpl <= oldest, || {
         format!("the copy on node {node} collects below {pgmrpl}, and is still read at {oldest}")
     })
@@ -29,10 +29,10 @@ pub fn floor_spares_readers(node: NodeId, pgmrpl: Lsn, oldest: Lsn) -> Checked {
 
 /// Checks that no tail segment has discarded log that a full segment still lacks. `kinds` gives each member's kind and omits
 /// replacement copies, which are still empty.
-pub fn tails_spare_full_segments(
+pub fn check_tails_retain_needed_log(
     kinds: &[(NodeId, SegmentKind)],
     copies: &[(NodeId, SegmentState)],
-) -> Checked {
+) -> CheckResult {
     let of = |wanted: SegmentKind| {
         copies.iter().filter(move |(node, _)| kinds.iter().any(|(n, kind)| n == node && *kind == wanted))
     };
@@ -49,8 +49,12 @@ pub fn tails_spare_full_segments(
 }
 
 // Names that release 0.2.0 exported.
-#[deprecated(since = "0.3.0", note = "renamed to `read_refusal_is_transient`")]
-pub use self::read_refusal_is_transient as refusal_passes;
+#[deprecated(since = "0.3.0", note = "renamed to `check_gc_limit_within_read_points`")]
+pub use self::check_gc_limit_within_read_points as floor_spares_readers;
+#[deprecated(since = "0.3.0", note = "renamed to `check_read_rejection_transient`")]
+pub use self::check_read_rejection_transient as refusal_passes;
+#[deprecated(since = "0.3.0", note = "renamed to `check_tails_retain_needed_log`")]
+pub use self::check_tails_retain_needed_log as tails_spare_full_segments;
 
 #[cfg(test)]
 mod tests {
@@ -64,7 +68,7 @@ mod tests {
             let tail = SegmentState { log_start: Lsn(log_start), ..state(1, 100) };
             [(NodeId(1), state(1, scl)), (NodeId(2), tail), (NodeId(3), state(1, 10))]
         };
-        assert_eq!(tails_spare_full_segments(&kinds, &copies(50, 50)), Ok(()), "node 3 is a successor");
-        assert!(tails_spare_full_segments(&kinds, &copies(49, 50)).is_err());
+        assert_eq!(check_tails_retain_needed_log(&kinds, &copies(50, 50)), Ok(()), "node 3 is a successor");
+        assert!(check_tails_retain_needed_log(&kinds, &copies(49, 50)).is_err());
     }
 }

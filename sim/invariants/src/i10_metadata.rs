@@ -4,12 +4,12 @@
 //! The linearized value is the volume epoch, a register that each grant increments. Responses reveal it, and it never decreases in
 //! real time: a request sent after a response was received must report at least that epoch, or be granted a higher one.
 //!
-//! On a live cluster, [`is_linearizable`] checks the clients' requests and responses, timed by one clock.
+//! On a live cluster, [`check_linearizable`] checks the clients' requests and responses, timed by one clock.
 
 use sextant_redo::VolumeEpoch;
 
 use crate::time::Time;
-use crate::{Checked, check};
+use crate::{CheckResult, check};
 
 /// The volume epoch that a response reveals.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -40,7 +40,7 @@ pub struct EpochOperation {
 }
 
 /// Checks that `new` is consistent with the operations in `before`, which all completed earlier.
-pub fn consistent_with_earlier(before: &[EpochOperation], new: &EpochOperation) -> Checked {
+pub fn check_consistent_with_history(before: &[EpochOperation], new: &EpochOperation) -> CheckResult {
     let epoch = new.said.epoch();
     let against = before.iter().find(|known| {
         let earlier = known.answered < new.sent;
@@ -54,12 +54,12 @@ pub fn consistent_with_earlier(before: &[EpochOperation], new: &EpochOperation) 
 }
 
 /// Checks a whole history, which must be sorted by response time.
-pub fn is_linearizable(history: &[EpochOperation]) -> Checked {
-    history.iter().enumerate().try_for_each(|(n, asked)| consistent_with_earlier(&history[..n], asked))
+pub fn check_linearizable(history: &[EpochOperation]) -> CheckResult {
+    history.iter().enumerate().try_for_each(|(n, asked)| check_consistent_with_history(&history[..n], asked))
 }
 
 /// Checks that two replicas that applied the same log have equal state.
-pub fn replicas_are_equal(equal: bool) -> Checked {
+pub fn check_replicas_equal(equal: bool) -> CheckResult {
     check("I10", equal, || "two replicas that applied the same log differ".to_owned())
 }
 
@@ -68,8 +68,12 @@ pub fn replicas_are_equal(equal: bool) -> Checked {
 pub use self::EpochOperation as Asked;
 #[deprecated(since = "0.3.0", note = "renamed to `ObservedEpoch`")]
 pub use self::ObservedEpoch as Said;
-#[deprecated(since = "0.3.0", note = "renamed to `consistent_with_earlier`")]
-pub use self::consistent_with_earlier as fits;
+#[deprecated(since = "0.3.0", note = "renamed to `check_consistent_with_history`")]
+pub use self::check_consistent_with_history as fits;
+#[deprecated(since = "0.3.0", note = "renamed to `check_linearizable`")]
+pub use self::check_linearizable as is_linearizable;
+#[deprecated(since = "0.3.0", note = "renamed to `check_replicas_equal`")]
+pub use self::check_replicas_equal as replicas_are_equal;
 
 #[cfg(test)]
 mod tests {
@@ -84,23 +88,23 @@ mod tests {
         let (one, two) = (VolumeEpoch(1), VolumeEpoch(2));
         let grants = [asked(0, 10, ObservedEpoch::Granted(one)), asked(20, 40, ObservedEpoch::Granted(two))];
         let crossing = asked(30, 50, ObservedEpoch::Current(one));
-        assert_eq!(is_linearizable(&[grants[0], grants[1], crossing]), Ok(()));
+        assert_eq!(check_linearizable(&[grants[0], grants[1], crossing]), Ok(()));
         let late = asked(41, 50, ObservedEpoch::Current(one));
-        assert!(is_linearizable(&[grants[0], grants[1], late]).is_err());
+        assert!(check_linearizable(&[grants[0], grants[1], late]).is_err());
     }
 
     #[test]
     fn an_epoch_is_granted_once_and_rises() {
         let one = VolumeEpoch(1);
         let twice = [asked(0, 10, ObservedEpoch::Granted(one)), asked(5, 12, ObservedEpoch::Granted(one))];
-        assert!(is_linearizable(&twice).is_err());
+        assert!(check_linearizable(&twice).is_err());
         let falling = [
             asked(0, 10, ObservedEpoch::Granted(VolumeEpoch(2))),
             asked(11, 12, ObservedEpoch::Granted(one)),
         ];
-        assert!(is_linearizable(&falling).is_err());
+        assert!(check_linearizable(&falling).is_err());
         let before_it_was =
             [asked(0, 10, ObservedEpoch::Current(one)), asked(11, 12, ObservedEpoch::Granted(one))];
-        assert!(is_linearizable(&before_it_was).is_err());
+        assert!(check_linearizable(&before_it_was).is_err());
     }
 }

@@ -2,7 +2,7 @@
 //! Source: docs/testing.md.
 
 use crate::time::{SECOND, Time};
-use crate::{Checked, check};
+use crate::{CheckResult, check};
 
 /// The time allowed from the end of the faults to a commit, and between commits until a newly started one completes. Queued
 /// commits complete first, and they are slow when memory is short.
@@ -13,16 +13,24 @@ pub const CONVERGE_DEADLINE: Time = 60 * SECOND;
 pub const QUEUE_MAX: usize = 5_000;
 
 /// Checks that `what` is either `done` or still within its deadline. `since` is the time since the faults ended.
-pub fn in_time(what: &str, done: bool, since: Time, deadline: Time) -> Checked {
+pub fn check_deadline(what: &str, done: bool, since: Time, deadline: Time) -> CheckResult {
     check("I11", done || since <= deadline, || format!("{what}: not reached after {} ms", since / 1000))
 }
 
 /// Checks that a node has not exited for a reason (`why`) that no injected fault explains.
-pub fn nodes_run(node: usize, why: Option<&String>) -> Checked {
+pub fn check_no_unexpected_exit(node: usize, why: Option<&String>) -> CheckResult {
     check("I11", why.is_none(), || format!("node {node} exited unexpectedly: {why:?}"))
 }
 
 /// Checks that a queue's length does not exceed the limit.
-pub fn queues_are_bounded(whose: &str, length: usize) -> Checked {
+pub fn check_queue_bounded(whose: &str, length: usize) -> CheckResult {
     check("I11", length <= QUEUE_MAX, || format!("{length} requests wait at {whose}"))
 }
+
+// Names that release 0.2.0 exported.
+#[deprecated(since = "0.3.0", note = "renamed to `check_deadline`")]
+pub use self::check_deadline as in_time;
+#[deprecated(since = "0.3.0", note = "renamed to `check_no_unexpected_exit`")]
+pub use self::check_no_unexpected_exit as nodes_run;
+#[deprecated(since = "0.3.0", note = "renamed to `check_queue_bounded`")]
+pub use self::check_queue_bounded as queues_are_bounded;

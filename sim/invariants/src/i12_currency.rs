@@ -9,7 +9,7 @@
 use sextant_redo::VolumeEpoch;
 
 use crate::time::Time;
-use crate::{Checked, check};
+use crate::{CheckResult, check};
 
 /// A writer's first acknowledgement.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -24,7 +24,7 @@ pub struct FirstAck {
 
 /// The evidence on which a writer assumes that its state is the latest.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Proof {
+pub enum FreshnessEvidence {
     /// The lease of the instance with this index was valid.
     Lease(usize),
     /// Storage has confirmed the epoch.
@@ -32,10 +32,15 @@ pub enum Proof {
 }
 
 /// Checks that no newer writer acknowledged a commit before `since`, when a statement arrived at the writer of `epoch`.
-pub fn state_is_newest(acks: &[FirstAck], epoch: VolumeEpoch, since: Time, proof: Proof) -> Checked {
+pub fn check_writer_not_stale(
+    acks: &[FirstAck],
+    epoch: VolumeEpoch,
+    since: Time,
+    proof: FreshnessEvidence,
+) -> CheckResult {
     let counts = |ack: &&FirstAck| match proof {
-        Proof::Lease(instance) => ack.instance != instance,
-        Proof::Storage => true,
+        FreshnessEvidence::Lease(instance) => ack.instance != instance,
+        FreshnessEvidence::Storage => true,
     };
     let newer = acks.iter().filter(counts).find(|ack| ack.epoch > epoch && ack.at < since);
     check("I12", newer.is_none(), || {
@@ -45,6 +50,12 @@ pub fn state_is_newest(acks: &[FirstAck], epoch: VolumeEpoch, since: Time, proof
     })
 }
 
+// Names that release 0.2.0 exported.
+#[deprecated(since = "0.3.0", note = "renamed to `FreshnessEvidence`")]
+pub use self::FreshnessEvidence as Proof;
+#[deprecated(since = "0.3.0", note = "renamed to `check_writer_not_stale`")]
+pub use self::check_writer_not_stale as state_is_newest;
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -52,9 +63,15 @@ mod tests {
     #[test]
     fn only_what_was_acknowledged_before_counts() {
         let acks = [FirstAck { epoch: VolumeEpoch(2), instance: 1, at: 100 }];
-        let newest = |epoch, since, proof| state_is_newest(&acks, VolumeEpoch(epoch), since, proof);
-        assert!(newest(1, 100, Proof::Storage).is_ok() && newest(2, 500, Proof::Lease(1)).is_ok());
-        assert!(newest(1, 101, Proof::Storage).is_err() && newest(1, 101, Proof::Lease(0)).is_err());
-        assert!(newest(1, 101, Proof::Lease(1)).is_ok(), "the same instance, started again");
+        let newest = |epoch, since, proof| check_writer_not_stale(&acks, VolumeEpoch(epoch), since, proof);
+        assert!(
+            newest(1, 100, FreshnessEvidence::Storage).is_ok()
+                && newest(2, 500, FreshnessEvidence::Lease(1)).is_ok()
+        );
+        assert!(
+            newest(1, 101, FreshnessEvidence::Storage).is_err()
+                && newest(1, 101, FreshnessEvidence::Lease(0)).is_err()
+        );
+        assert!(newest(1, 101, FreshnessEvidence::Lease(1)).is_ok(), "the same instance, started again");
     }
 }

@@ -5,17 +5,17 @@
 use sextant_redo::{ApplyError, Lsn, Page, PageId, VolumeEpoch, page};
 
 use crate::model::Model;
-use crate::{Checked, check};
+use crate::{CheckResult, check};
 
 /// Checks that a replica's cached `image` of page `id` matches the log of epoch `writer` up to `applied`.
-pub fn cached_page_is_its_log(
+pub fn check_cached_page_matches_log(
     model: &Model,
     writer: VolumeEpoch,
     id: PageId,
     applied: Lsn,
     image: &Page,
-) -> Checked {
-    let expected = model.page(id, applied, writer);
+) -> CheckResult {
+    let expected = model.expected_page_version(id, applied, writer);
     let found = (image.lsn(), page::checksum(&image.0));
     check("I13", found == expected, || {
         format!(
@@ -25,7 +25,7 @@ pub fn cached_page_is_its_log(
 }
 
 /// Checks that the `vdl` that a writer sent to a replica is a consistency point and not below `before`, the previous one.
-pub fn replica_vdl_is_valid(model: &Model, writer: VolumeEpoch, before: Lsn, vdl: Lsn) -> Checked {
+pub fn check_replica_vdl(model: &Model, writer: VolumeEpoch, before: Lsn, vdl: Lsn) -> CheckResult {
     check("I13", vdl >= before, || {
         format!("a replica of {writer:?} received VDL {before}, and then the lower VDL {vdl}")
     })?;
@@ -37,13 +37,17 @@ pub fn replica_vdl_is_valid(model: &Model, writer: VolumeEpoch, before: Lsn, vdl
 }
 
 /// Reports a violation for a record that could not be applied to a cached page.
-pub fn log_fits(id: PageId, error: &ApplyError) -> Checked {
+pub fn report_apply_error(id: PageId, error: &ApplyError) -> CheckResult {
     check("I13", false, || format!("cannot apply the log to {id:?} in a replica's cache: {error}"))
 }
 
 // Names that release 0.2.0 exported.
-#[deprecated(since = "0.3.0", note = "renamed to `replica_vdl_is_valid`")]
-pub use self::replica_vdl_is_valid as told_what_is_durable;
+#[deprecated(since = "0.3.0", note = "renamed to `check_cached_page_matches_log`")]
+pub use self::check_cached_page_matches_log as cached_page_is_its_log;
+#[deprecated(since = "0.3.0", note = "renamed to `check_replica_vdl`")]
+pub use self::check_replica_vdl as told_what_is_durable;
+#[deprecated(since = "0.3.0", note = "renamed to `report_apply_error`")]
+pub use self::report_apply_error as log_fits;
 
 #[cfg(test)]
 mod tests {
@@ -54,11 +58,11 @@ mod tests {
         let (id, writer) = (PageId(3), VolumeEpoch(1));
         let mut model = Model::default();
         let empty = Page::zero();
-        assert_eq!(cached_page_is_its_log(&model, writer, id, Lsn(5), &empty), Ok(()));
-        model.logged(writer, Lsn(10), 8, &[(id, Lsn(10), 7)]);
-        assert_eq!(cached_page_is_its_log(&model, writer, id, Lsn(9), &empty), Ok(()));
-        assert!(cached_page_is_its_log(&model, writer, id, Lsn(10), &empty).is_err());
-        assert_eq!(replica_vdl_is_valid(&model, writer, Lsn::ZERO, Lsn(10)), Ok(()));
-        assert!(replica_vdl_is_valid(&model, writer, Lsn::ZERO, Lsn(9)).is_err());
+        assert_eq!(check_cached_page_matches_log(&model, writer, id, Lsn(5), &empty), Ok(()));
+        model.record_mtr(writer, Lsn(10), 8, &[(id, Lsn(10), 7)]);
+        assert_eq!(check_cached_page_matches_log(&model, writer, id, Lsn(9), &empty), Ok(()));
+        assert!(check_cached_page_matches_log(&model, writer, id, Lsn(10), &empty).is_err());
+        assert_eq!(check_replica_vdl(&model, writer, Lsn::ZERO, Lsn(10)), Ok(()));
+        assert!(check_replica_vdl(&model, writer, Lsn::ZERO, Lsn(9)).is_err());
     }
 }

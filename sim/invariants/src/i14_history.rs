@@ -4,19 +4,19 @@
 use sextant_redo::{Lsn, Page, PageId, VolumeEpoch, page};
 
 use crate::model::Model;
-use crate::{Checked, check};
+use crate::{CheckResult, check};
 
 /// Checks the `image` that the archive returned for page `id` as of `point`. If a branch had not written the page by then, the
 /// image must equal its origin's page, `origin`.
-pub fn archived_page_matches_log(
+pub fn check_archived_page_matches_log(
     model: &Model,
     reader: VolumeEpoch,
     id: PageId,
     point: Lsn,
     image: &Page,
     origin: Option<&Page>,
-) -> Checked {
-    let expected = match (model.page(id, point, reader), origin) {
+) -> CheckResult {
+    let expected = match (model.expected_page_version(id, point, reader), origin) {
         ((Lsn::ZERO, _), Some(origin)) => (origin.lsn(), page::checksum(&origin.0)),
         (own, _) => own,
     };
@@ -27,14 +27,18 @@ pub fn archived_page_matches_log(
 }
 
 /// Checks that reading the page from the archive as of `point` did not fail.
-pub fn archived_point_is_readable(id: PageId, point: Lsn, error: Option<&dyn std::fmt::Display>) -> Checked {
+pub fn check_archived_point_readable(
+    id: PageId,
+    point: Lsn,
+    error: Option<&dyn std::fmt::Display>,
+) -> CheckResult {
     check("I14", error.is_none(), || {
         format!("{id:?} as of {point} is lost: {}", error.map_or_else(String::new, ToString::to_string))
     })
 }
 
 /// Checks that an archiver whose previous list lost to list `newest` continues from there: its next list `number` must be higher.
-pub fn archiver_continues_from_newest_list(number: u64, newest: u64) -> Checked {
+pub fn check_archiver_continues_from_newest_list(number: u64, newest: u64) -> CheckResult {
     check("I14", number > newest, || {
         format!(
             "an archiver writes list {number}, although list {newest} already existed at its previous attempt"
@@ -43,9 +47,9 @@ pub fn archiver_continues_from_newest_list(number: u64, newest: u64) -> Checked 
 }
 
 // Names that release 0.2.0 exported.
-#[deprecated(since = "0.3.0", note = "renamed to `archived_page_matches_log`")]
-pub use self::archived_page_matches_log as page_was_so;
-#[deprecated(since = "0.3.0", note = "renamed to `archived_point_is_readable`")]
-pub use self::archived_point_is_readable as point_is_there;
-#[deprecated(since = "0.3.0", note = "renamed to `archiver_continues_from_newest_list`")]
-pub use self::archiver_continues_from_newest_list as keeper_goes_on_from_the_newest;
+#[deprecated(since = "0.3.0", note = "renamed to `check_archived_page_matches_log`")]
+pub use self::check_archived_page_matches_log as page_was_so;
+#[deprecated(since = "0.3.0", note = "renamed to `check_archived_point_readable`")]
+pub use self::check_archived_point_readable as point_is_there;
+#[deprecated(since = "0.3.0", note = "renamed to `check_archiver_continues_from_newest_list`")]
+pub use self::check_archiver_continues_from_newest_list as keeper_goes_on_from_the_newest;

@@ -2,23 +2,23 @@
 //! and none of the origin's later changes. The archive retains that LSN for the branch. A writer gets the volume that has the
 //! requested name, even when a rewind moves the name to another volume. Source: decision 36.
 
-use sextant_redo::{Lsn, PAGE_HEADER, Page, PageId, VolumeEpoch};
+use sextant_redo::{Lsn, PAGE_HEADER_SIZE, Page, PageId, VolumeEpoch};
 
-use crate::model::{Model, NEWEST};
-use crate::{Checked, check};
+use crate::model::{Model, NEWEST_EPOCH};
+use crate::{CheckResult, check};
 
 /// Checks a read of the latest version of page `id`, issued when the VDL was `since`, that returned an image from before the
 /// branch point. The branch must not have changed the page, and the image must match `origin`, which is `None` if the origin never
 /// wrote the page.
-pub fn page_matches_origin(
+pub fn check_page_matches_origin(
     model: &Model,
     reader: VolumeEpoch,
     id: PageId,
     since: Lsn,
     image: &Page,
     origin: Option<&Page>,
-) -> Checked {
-    let own = model.page(id, since, reader).0;
+) -> CheckResult {
+    let own = model.expected_page_version(id, since, reader).0;
     check("I15", own == Lsn::ZERO, || {
         format!("{id:?} is as the branch's origin had it, but the branch has changed it at {own}")
     })?;
@@ -34,35 +34,41 @@ pub fn page_matches_origin(
 }
 
 /// Checks that `told`, the initial page image in the branch's own log, matches the origin's page.
-pub fn logged_image_matches_origin(id: PageId, told: &Page, origin: Option<&Page>) -> Checked {
+pub fn check_logged_image_matches_origin(id: PageId, told: &Page, origin: Option<&Page>) -> CheckResult {
     check("I15", has_body_of(told, origin), || {
         format!("the initial image of {id:?} in the branch's log differs from the origin's page")
     })
 }
 
 fn has_body_of(image: &Page, origin: Option<&Page>) -> bool {
-    image.0[PAGE_HEADER..] == origin.unwrap_or(&Page::zero()).0[PAGE_HEADER..]
+    image.0[PAGE_HEADER_SIZE..] == origin.unwrap_or(&Page::zero()).0[PAGE_HEADER_SIZE..]
 }
 
 /// Checks that `point`, which the archive offers as a branch point, is a consistency point.
-pub fn point_is_consistent(model: &Model, point: Lsn) -> Checked {
-    check("I15", model.is_consistency_point(point, NEWEST), || {
+pub fn check_branch_point_consistent(model: &Model, point: Lsn) -> CheckResult {
+    check("I15", model.is_consistency_point(point, NEWEST_EPOCH), || {
         format!("a volume is to begin at {point}, inside a mini-transaction or in a void range")
     })
 }
 
 /// Checks that the archive still has the branch point `point`. `error` is the failure to read it, if any.
-pub fn origin_is_kept(point: Lsn, error: Option<String>) -> Checked {
+pub fn check_branch_point_retained(point: Lsn, error: Option<String>) -> CheckResult {
     check("I15", error.is_none(), || format!("a branch began at {point}, which is lost: {error:?}"))
 }
 
 /// Checks that the volume granted to a writer had the requested name at the time of the grant.
-pub fn writer_has_its_name(wanted: &str, granted: &str) -> Checked {
+pub fn check_granted_volume_name(wanted: &str, granted: &str) -> CheckResult {
     check("I15", wanted == granted, || format!("a writer of \"{wanted}\" serves the volume \"{granted}\""))
 }
 
 // Names that release 0.2.0 exported.
-#[deprecated(since = "0.3.0", note = "renamed to `logged_image_matches_origin`")]
-pub use self::logged_image_matches_origin as origin_is_told;
-#[deprecated(since = "0.3.0", note = "renamed to `page_matches_origin`")]
-pub use self::page_matches_origin as page_is_its_origins;
+#[deprecated(since = "0.3.0", note = "renamed to `check_branch_point_consistent`")]
+pub use self::check_branch_point_consistent as point_is_consistent;
+#[deprecated(since = "0.3.0", note = "renamed to `check_branch_point_retained`")]
+pub use self::check_branch_point_retained as origin_is_kept;
+#[deprecated(since = "0.3.0", note = "renamed to `check_granted_volume_name`")]
+pub use self::check_granted_volume_name as writer_has_its_name;
+#[deprecated(since = "0.3.0", note = "renamed to `check_logged_image_matches_origin`")]
+pub use self::check_logged_image_matches_origin as origin_is_told;
+#[deprecated(since = "0.3.0", note = "renamed to `check_page_matches_origin`")]
+pub use self::check_page_matches_origin as page_is_its_origins;

@@ -4,20 +4,21 @@
 //!
 //! | check | input |
 //! | --- | --- |
-//! | [`i01_durability::durable_log_is_on_quorum`] | the copies of a group, polled after the writer reported its VDL |
-//! | [`i02_points::copy_advances`] | two successive responses of one copy |
-//! | [`i03_fencing::copies_agree_on_truncations`] | the copies of a group, and the latest granted epoch |
-//! | [`i05_convergence::copy_has_caught_up`] | a copy, some time after another copy was polled |
-//! | [`i05_convergence::copies_are_equal`], [`i05_convergence::pages_are_equal`] | the copies of an idle group |
-//! | [`i06_no_lie::page_is_sealed`] | a page that was served |
-//! | [`i08_membership::is_sound`], [`i08_membership::step_is_sound`], [`i08_membership::copy_is_not_ahead`] | a group's current and previous members |
-//! | [`i09_garbage::tails_spare_full_segments`] | the copies of a group, with full segments polled after tail segments |
-//! | [`i10_metadata::is_linearizable`] | timed requests to the metadata service |
+//! | [`i01_durability::check_polled_log_on_quorum`] | the copies of a group, polled after the writer reported its VDL |
+//! | [`i02_points::check_copy_monotonic`] | two successive responses of one copy |
+//! | [`i03_fencing::check_truncations_agree`] | the copies of a group, and the latest granted epoch |
+//! | [`i05_convergence::check_copy_caught_up`] | a copy, some time after another copy was polled |
+//! | [`i05_convergence::check_copies_equal`], [`i05_convergence::check_pages_equal`] | the copies of an idle group |
+//! | [`i06_no_lie::check_page_integrity`] | a page that was served |
+//! | [`i08_membership::check_quorums`], [`i08_membership::check_membership_transition`], [`i08_membership::check_copy_epoch_not_ahead`] | a group's current and previous members |
+//! | [`i09_garbage::check_tails_retain_needed_log`] | the copies of a group, with full segments polled after tail segments |
+//! | [`i10_metadata::check_linearizable`] | timed requests to the metadata service |
 //!
 //! The other checks compare against a [`model`] of the volume's expected contents.
 
 #![deny(clippy::disallowed_methods, clippy::disallowed_types)]
 
+mod deprecated;
 pub mod i01_durability;
 pub mod i02_points;
 pub mod i03_fencing;
@@ -53,10 +54,10 @@ impl std::fmt::Display for Violation {
 }
 
 /// The result of an invariant check.
-pub type Checked = Result<(), Violation>;
+pub type CheckResult = Result<(), Violation>;
 
 /// Returns a violation of `invariant`, described by `what`, unless `holds` is true.
-pub(crate) fn check(invariant: &'static str, holds: bool, what: impl FnOnce() -> String) -> Checked {
+pub(crate) fn check(invariant: &'static str, holds: bool, what: impl FnOnce() -> String) -> CheckResult {
     if holds { Ok(()) } else { Err(Violation { invariant, what: what() }) }
 }
 
@@ -78,3 +79,7 @@ pub(crate) mod tests {
         }
     }
 }
+
+// Names that release 0.2.0 exported.
+#[deprecated(since = "0.3.0", note = "renamed to `CheckResult`")]
+pub use self::CheckResult as Checked;

@@ -6,10 +6,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use sextant_redo::{Lsn, Page, PageId, PgId, VolumeEpoch, page};
 
 /// The epoch of a reader that sees the effect of every recovery.
-pub const NEWEST: VolumeEpoch = VolumeEpoch(u64::MAX);
+pub const NEWEST_EPOCH: VolumeEpoch = VolumeEpoch(u64::MAX);
 
 /// An LSN and the epoch that logged it. A follower volume logs an LSN again after a recovery has truncated it.
-pub type Place = (Lsn, VolumeEpoch);
+pub type LogPosition = (Lsn, VolumeEpoch);
 
 /// The state of a mini-transaction, stored under its consistency point.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -22,7 +22,7 @@ pub struct Commit {
 
 /// A completed opening (recovery) of the volume.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Opening {
+pub struct CompletedRecovery {
     /// The volume epoch of the opening.
     pub epoch: VolumeEpoch,
     /// The recovered VDL. Records of older epochs above it are truncated.
@@ -35,18 +35,18 @@ pub struct Opening {
 #[derive(Debug, Default)]
 pub struct Model {
     /// The checksum of each version of each page.
-    versions: BTreeMap<PageId, BTreeMap<Place, u32>>,
-    records: BTreeMap<PgId, BTreeSet<Place>>,
+    versions: BTreeMap<PageId, BTreeMap<LogPosition, u32>>,
+    records: BTreeMap<PgId, BTreeSet<LogPosition>>,
     /// The logged mini-transactions, keyed by consistency point.
-    pub commits: BTreeMap<Place, Commit>,
+    pub commits: BTreeMap<LogPosition, Commit>,
     /// The openings, in order of completion.
-    pub openings: Vec<Opening>,
+    pub openings: Vec<CompletedRecovery>,
 }
 
 impl Model {
     /// Records a mini-transaction that the writer of `epoch` logged and that ends at `cpl`. `changes` has each record's page, LSN
     /// and resulting page checksum.
-    pub fn logged(
+    pub fn record_mtr(
         &mut self,
         epoch: VolumeEpoch,
         cpl: Lsn,
@@ -62,23 +62,23 @@ impl Model {
     }
 
     /// Records that the volume is a branch of another volume at `point`, which becomes one of its consistency points.
-    pub fn begins(&mut self, point: Lsn) {
+    pub fn record_branch_point(&mut self, point: Lsn) {
         self.commits.insert((point, VolumeEpoch(0)), Commit { epoch: VolumeEpoch(0), acked: true });
     }
 
     /// Whether the record that `epoch` wrote at `lsn` is visible to a reader of epoch `reader` with a high enough read point.
     #[must_use]
-    pub fn is_live(&self, epoch: VolumeEpoch, lsn: Lsn, reader: VolumeEpoch) -> bool {
-        let voids = |o: &Opening| o.epoch > epoch && o.epoch <= reader && lsn > o.vdl;
+    pub fn is_visible(&self, epoch: VolumeEpoch, lsn: Lsn, reader: VolumeEpoch) -> bool {
+        let voids = |o: &CompletedRecovery| o.epoch > epoch && o.epoch <= reader && lsn > o.vdl;
         epoch <= reader && !self.openings.iter().any(voids)
     }
 
     /// Returns the LSN and checksum of `page` that a reader of epoch `reader` must see at `read_point`.
     #[must_use]
-    pub fn page(&self, page: PageId, read_point: Lsn, reader: VolumeEpoch) -> (Lsn, u32) {
+    pub fn expected_page_version(&self, page: PageId, read_point: Lsn, reader: VolumeEpoch) -> (Lsn, u32) {
         let versions = self.versions.get(&page);
         let newest = versions.and_then(|versions| {
-            let seen = |((lsn, epoch), _): &(&Place, &u32)| self.is_live(*epoch, *lsn, reader);
+            let seen = |((lsn, epoch), _): &(&LogPosition, &u32)| self.is_visible(*epoch, *lsn, reader);
             versions.range(..=(read_point, reader)).rev().find(seen)
         });
         newest.map_or_else(|| (Lsn::ZERO, page::checksum(&Page::zero().0)), |((lsn, _), sum)| (*lsn, *sum))
@@ -86,10 +86,10 @@ impl Model {
 
     /// Returns the LSN of the group's last record at or below `at` that is visible to a reader of epoch `reader`.
     #[must_use]
-    pub fn last_record(&self, pg: PgId, at: Lsn, reader: VolumeEpoch) -> Lsn {
+    pub fn last_record_lsn(&self, pg: PgId, at: Lsn, reader: VolumeEpoch) -> Lsn {
         let records = self.records.get(&pg);
         let newest = records.and_then(|records| {
-            let seen = |(lsn, epoch): &&Place| self.is_live(*epoch, *lsn, reader);
+            let seen = |(lsn, epoch): &&LogPosition| self.is_visible(*epoch, *lsn, reader);
             records.range(..=(at, reader)).rev().find(seen)
         });
         newest.map_or(Lsn::ZERO, |(lsn, _)| *lsn)
@@ -99,19 +99,27 @@ impl Model {
     #[must_use]
     pub fn is_consistency_point(&self, lsn: Lsn, reader: VolumeEpoch) -> bool {
         let mut logged = self.commits.range((lsn, VolumeEpoch(0))..=(lsn, reader));
-        lsn == Lsn::ZERO || logged.any(|(_, commit)| self.is_live(commit.epoch, lsn, reader))
+        lsn == Lsn::ZERO || logged.any(|(_, commit)| self.is_visible(commit.epoch, lsn, reader))
     }
 
     /// Returns the consistency points that no recovery has truncated, in order.
     #[must_use]
-    pub fn points(&self) -> Vec<Lsn> {
-        let live = self.commits.keys().filter(|(lsn, epoch)| self.is_live(*epoch, *lsn, NEWEST));
+    pub fn consistency_points(&self) -> Vec<Lsn> {
+        let live = self.commits.keys().filter(|(lsn, epoch)| self.is_visible(*epoch, *lsn, NEWEST_EPOCH));
         live.map(|(lsn, _)| *lsn).collect()
     }
 
     /// Returns the highest consistency point logged.
     #[must_use]
-    pub fn end(&self) -> Lsn {
+    pub fn highest_consistency_point(&self) -> Lsn {
         self.commits.last_key_value().map_or(Lsn::ZERO, |((lsn, _), _)| *lsn)
     }
 }
+
+// Names that release 0.2.0 exported.
+#[deprecated(since = "0.3.0", note = "renamed to `CompletedRecovery`")]
+pub use self::CompletedRecovery as Opening;
+#[deprecated(since = "0.3.0", note = "renamed to `LogPosition`")]
+pub use self::LogPosition as Place;
+#[deprecated(since = "0.3.0", note = "renamed to `NEWEST_EPOCH`")]
+pub use self::NEWEST_EPOCH as NEWEST;

@@ -182,7 +182,7 @@ impl ProcessArchive {
     fn check_list(&self, folder: &str, number: u64) {
         let mut beaten = self.beaten.borrow_mut();
         if let Some(newest) = beaten.remove(folder)
-            && let Err(violation) = i14_history::archiver_continues_from_newest_list(number, newest)
+            && let Err(violation) = i14_history::check_archiver_continues_from_newest_list(number, newest)
         {
             self.shared.violation.replace(Some(violation));
         }

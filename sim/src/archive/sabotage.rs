@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 
 use bytes::Bytes;
 use sextant_history::archive::{Archive, Listing, MemoryArchive};
-use sextant_history::list::List;
+use sextant_history::list::RunList;
 use sextant_history::name::ObjectName;
 use sextant_history::run::{Entry, EntryKind, Run, RunHeader, RunId, RunWriter};
 use sextant_redo::wire::Request;
@@ -37,7 +37,7 @@ impl Sabotage {
             return;
         };
         let batch = Batch::decode(&append.batch).expect("a writer made it");
-        for at in batch.contents() {
+        for at in batch.record_locations() {
             let bytes = batch.bytes().slice(at.start as usize..(at.start + at.len) as usize);
             let entry = Entry { page: at.page, lsn: at.lsn, kind: EntryKind::Record, bytes };
             self.sent.borrow_mut().insert((append.segment, at.lsn), entry);
@@ -77,12 +77,12 @@ impl Sabotage {
         let store = MemoryArchive::new();
         expect_ready(store.create(name, bytes.clone())).expect("the only object");
         let run = expect_ready(Run::open(&store, name, header.id, bytes.len() as u64)).expect("a whole run");
-        let mut entries = expect_ready(run.entries(&store, 0..run.chunks())).expect("a whole run");
+        let mut entries = expect_ready(run.read_entries(&store, 0..run.chunk_count())).expect("a whole run");
         spoil(header.id, &mut entries);
         let mut writer = RunWriter::new(&header).expect("it can be compressed");
         entries.iter().for_each(|entry| writer.push(entry).expect("what a reader cannot see"));
-        writer.finish(run.seconds().to_vec()).expect("it was written before");
-        let bytes = writer.take(usize::MAX);
+        writer.finish(run.time_table().to_vec()).expect("it was written before");
+        let bytes = writer.take_output(usize::MAX);
         self.lengths.borrow_mut().insert(name.to_owned(), bytes.len() as u64);
         bytes
     }
@@ -120,7 +120,7 @@ impl Sabotage {
 
     /// Rewrites a list with the actual lengths of the corrupted runs.
     fn right_lengths(&self, bytes: Bytes) -> Bytes {
-        let mut list = List::decode(&bytes).expect("a keeper makes lists");
+        let mut list = RunList::decode(&bytes).expect("a keeper makes lists");
         let lengths = self.lengths.borrow();
         for run in &mut list.runs {
             run.bytes = lengths.get(&run.object).copied().unwrap_or(run.bytes);

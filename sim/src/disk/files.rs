@@ -219,7 +219,7 @@ fn torn(write: &Write, sector: usize, rng: &mut Rng) -> Vec<Write> {
     };
     let mut kept = Vec::new();
     for n in 0..sectors {
-        if prefix.map_or_else(|| rng.percent(50), |prefix| n < prefix) {
+        if prefix.map_or_else(|| rng.chance_percent(50), |prefix| n < prefix) {
             let bytes = &write.bytes[n * sector..((n + 1) * sector).min(write.bytes.len())];
             kept.push(Write { offset: write.offset + n * sector, bytes: bytes.to_vec() });
         }

@@ -18,7 +18,7 @@ use std::io;
 use std::rc::Rc;
 
 use sextant_redo::{PAGE_SIZE, page};
-use sextant_segment_store::disk::{AlignedBuf, Disk, FileId, Flush, LocalFuture, Transfer};
+use sextant_segment_store::disk::{AlignedBuf, Disk, FileId, FlushMethod, LocalFuture, TransferResult};
 use tokio::sync::oneshot;
 
 use crate::mutant::Mutant;
@@ -31,7 +31,7 @@ pub(crate) use operation::PAGES;
 
 /// The way in which a node crashes.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Crash {
+pub enum CrashKind {
     /// The process is killed, and the kernel keeps running.
     Kill,
     /// Power is lost, so unflushed data may be lost.
@@ -40,7 +40,7 @@ pub enum Crash {
 
 /// A disk's fault rates, in parts per million operations.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-pub struct Reliability {
+pub struct DiskFaultRates {
     /// The rate of failed reads.
     pub read_errors_ppm: u64,
     /// The rate of reads that return a flipped bit.
@@ -56,7 +56,7 @@ const MISDIRECTED_MAX: u64 = 2;
 
 /// Counters of a disk's operations and injected faults.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-pub struct DiskCounts {
+pub struct DiskCounters {
     /// Reads that failed.
     pub read_errors: u64,
     /// Reads with a flipped bit.
@@ -93,7 +93,7 @@ struct Inner {
     full: bool,
     /// Whether the next write or flush fails.
     failing: bool,
-    reliability: Reliability,
+    reliability: DiskFaultRates,
     failed: bool,
     failed_append: Option<Vec<u8>>,
     /// Whether the node is recovering. No read faults are injected then, because they would only prevent startup, which is
@@ -102,7 +102,7 @@ struct Inner {
     mutant: Option<Mutant>,
     /// The name and previous inode of the last replaced file. A mutant reverts to it after a power loss.
     replaced: Option<(String, Option<Inode>)>,
-    counts: DiskCounts,
+    counts: DiskCounters,
 }
 
 /// A simulated disk with fault injection.
@@ -130,19 +130,19 @@ impl SimDisk {
             rng,
             full: false,
             failing: false,
-            reliability: Reliability::default(),
+            reliability: DiskFaultRates::default(),
             failed: false,
             failed_append: None,
             recovering: false,
             mutant,
             replaced: None,
-            counts: DiskCounts::default(),
+            counts: DiskCounters::default(),
         };
         SimDisk { inner: RefCell::new(inner), agenda }
     }
 
     /// Sets the fault rates for subsequent reads and writes.
-    pub fn set_reliability(&self, reliability: Reliability) {
+    pub fn set_fault_rates(&self, reliability: DiskFaultRates) {
         self.inner.borrow_mut().reliability = reliability;
     }
 
@@ -181,7 +181,7 @@ impl SimDisk {
 
     /// Returns the disk's counters.
     #[must_use]
-    pub fn counts(&self) -> DiskCounts {
+    pub fn counters(&self) -> DiskCounters {
         self.inner.borrow().counts
     }
 
@@ -192,14 +192,14 @@ impl SimDisk {
     }
 
     /// Simulates a crash: closes all files, interrupts in-flight operations, and discards the data that this kind of crash loses.
-    pub fn crash(&self, crash: Crash) {
+    pub fn crash(&self, crash: CrashKind) {
         let mut inner = self.inner.borrow_mut();
         let inner = &mut *inner;
         inner.open.clear();
         for (_, operation) in std::mem::take(&mut inner.flights) {
             inner.interrupt(operation);
         }
-        if crash == Crash::PowerLoss {
+        if crash == CrashKind::PowerLoss {
             inner.files.lose_power(inner.sector, &mut inner.rng);
             if let (Some(Mutant::CheckpointNotDurable), Some((name, before))) =
                 (inner.mutant, inner.replaced.take())
@@ -238,18 +238,18 @@ impl SimDisk {
     }
 
     /// Flips one durable bit; see [`Files::rot`].
-    pub fn rot(&self) -> bool {
+    pub fn inject_bit_rot(&self) -> bool {
         let inner = &mut *self.inner.borrow_mut();
         inner.files.rot(&mut inner.rng)
     }
 
     /// Undoes bit rot, lost writes and misdirected writes, as an operator would restore the files of a node that cannot start.
-    pub fn restore_damage(&self) {
+    pub fn repair_damage(&self) {
         self.inner.borrow_mut().files.restore_damage();
     }
 
     /// Lets a mutant modify a file's current bytes.
-    pub fn edit(&self, name: &str, edit: impl FnOnce(&mut [u8])) {
+    pub fn edit_file(&self, name: &str, edit: impl FnOnce(&mut [u8])) {
         self.inner.borrow_mut().files.edit(name, edit);
     }
 
@@ -360,7 +360,13 @@ impl Disk for SimDisk {
         Ok(self.inner.borrow().files.load(name))
     }
 
-    fn append(&self, file: FileId, offset: u64, bytes: AlignedBuf, _: Flush) -> LocalFuture<'_, Transfer> {
+    fn append(
+        &self,
+        file: FileId,
+        offset: u64,
+        bytes: AlignedBuf,
+        _: FlushMethod,
+    ) -> LocalFuture<'_, TransferResult> {
         let offset = offset as usize;
         self.begin(100, |inner, tell| Operation::Write {
             file: inner.inode(file),
@@ -371,7 +377,7 @@ impl Disk for SimDisk {
         })
     }
 
-    fn write(&self, file: FileId, offset: u64, bytes: AlignedBuf) -> LocalFuture<'_, Transfer> {
+    fn write(&self, file: FileId, offset: u64, bytes: AlignedBuf) -> LocalFuture<'_, TransferResult> {
         let offset = offset as usize;
         self.begin(50, |inner, tell| Operation::Write {
             file: inner.inode(file),
@@ -382,18 +388,23 @@ impl Disk for SimDisk {
         })
     }
 
-    fn read(&self, file: FileId, offset: u64, into: AlignedBuf) -> LocalFuture<'_, Transfer> {
+    fn read(&self, file: FileId, offset: u64, into: AlignedBuf) -> LocalFuture<'_, TransferResult> {
         let offset = offset as usize;
         self.begin(25, |inner, tell| Operation::Read { file: inner.inode(file), offset, into, tell })
     }
 
-    fn read_background(&self, file: FileId, offset: u64, into: AlignedBuf) -> LocalFuture<'_, Transfer> {
+    fn read_background(
+        &self,
+        file: FileId,
+        offset: u64,
+        into: AlignedBuf,
+    ) -> LocalFuture<'_, TransferResult> {
         let blind = self.inner.borrow().mutant == Some(Mutant::ScrubBlind);
         let read = self.read(file, offset, into);
         Box::pin(async move {
             let (result, mut buffer) = read.await;
             if blind && let Ok(image) = <&mut [u8; PAGE_SIZE]>::try_from(&mut buffer[..]) {
-                page::seal(image);
+                page::set_checksum(image);
             }
             (result, buffer)
         })
@@ -407,3 +418,11 @@ impl Disk for SimDisk {
         })
     }
 }
+
+// Names that release 0.2.0 exported.
+#[deprecated(since = "0.3.0", note = "renamed to `CrashKind`")]
+pub use self::CrashKind as Crash;
+#[deprecated(since = "0.3.0", note = "renamed to `DiskCounters`")]
+pub use self::DiskCounters as DiskCounts;
+#[deprecated(since = "0.3.0", note = "renamed to `DiskFaultRates`")]
+pub use self::DiskFaultRates as Reliability;

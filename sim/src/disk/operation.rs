@@ -3,7 +3,7 @@
 use std::io;
 
 use sextant_redo::{PAGE_SIZE, page};
-use sextant_segment_store::disk::{AlignedBuf, FileId, Transfer};
+use sextant_segment_store::disk::{AlignedBuf, FileId, TransferResult};
 use tokio::sync::oneshot::Sender;
 
 use super::files::{Inode, Write};
@@ -23,13 +23,13 @@ pub(super) enum Operation {
         offset: usize,
         bytes: AlignedBuf,
         durable: bool,
-        tell: Sender<Transfer>,
+        tell: Sender<TransferResult>,
     },
     Read {
         file: Inode,
         offset: usize,
         into: AlignedBuf,
-        tell: Sender<Transfer>,
+        tell: Sender<TransferResult>,
     },
     /// A flush of the writes that had completed when it was requested.
     Sync {
@@ -138,7 +138,7 @@ impl Inner {
             Operation::Read { .. } | Operation::Sync { .. } => {}
             Operation::Create { name, len, .. } => {
                 self.counts.interrupted += 1;
-                if !self.full && self.rng.percent(75) {
+                if !self.full && self.rng.chance_percent(75) {
                     let len = self.part_of(len);
                     self.files.put_file(&name, vec![0; len]);
                 }
@@ -158,19 +158,19 @@ impl Inner {
             }
             Operation::Rename { from, to, .. } => {
                 self.counts.interrupted += 1;
-                if self.rng.percent(50) {
+                if self.rng.chance_percent(50) {
                     self.files.rename(&from, &to);
                 }
             }
             Operation::Delete { name, .. } => {
                 self.counts.interrupted += 1;
-                if self.rng.percent(50) {
+                if self.rng.chance_percent(50) {
                     self.files.name(&name, None);
                 }
             }
             Operation::Replace { name, bytes, .. } => {
                 self.counts.interrupted += 1;
-                if !self.full && self.rng.percent(50) {
+                if !self.full && self.rng.chance_percent(50) {
                     self.files.put_file(&name, bytes);
                 }
             }
@@ -208,13 +208,13 @@ impl Inner {
         if self.mutant == Some(Mutant::EpochNotDurable) && durable {
             sabotage::forget_epochs(&mut write.bytes);
         }
-        if self.rng.ppm(self.reliability.lost_writes_ppm) {
+        if self.rng.chance_ppm(self.reliability.lost_writes_ppm) {
             self.counts.lost_writes += 1;
             self.files.note_damage(file, write);
             return Ok(());
         }
         if self.counts.misdirected < MISDIRECTED_MAX
-            && self.rng.ppm(self.reliability.misdirected_ppm)
+            && self.rng.chance_ppm(self.reliability.misdirected_ppm)
             && self.misdirect(file, &write)
         {
             return Ok(());
@@ -241,20 +241,20 @@ impl Inner {
     }
 
     fn read(&mut self, file: Inode, offset: usize, into: &mut [u8]) -> io::Result<()> {
-        if !self.recovering && self.rng.ppm(self.reliability.read_errors_ppm) {
+        if !self.recovering && self.rng.chance_ppm(self.reliability.read_errors_ppm) {
             self.counts.read_errors += 1;
             return Err(failed("read"));
         }
         if !self.files.read(file, offset, into) {
             return Err(io::ErrorKind::UnexpectedEof.into());
         }
-        if !self.recovering && self.rng.ppm(self.reliability.read_flips_ppm) {
+        if !self.recovering && self.rng.chance_ppm(self.reliability.read_flips_ppm) {
             self.counts.read_flips += 1;
             let at = self.rng.index(into.len());
             into[at] ^= 1 << self.rng.below(8);
         }
         if self.mutant == Some(Mutant::PageUnchecked) && self.files.name_of(file) == PAGES {
-            into.as_chunks_mut::<PAGE_SIZE>().0.iter_mut().for_each(page::seal);
+            into.as_chunks_mut::<PAGE_SIZE>().0.iter_mut().for_each(page::set_checksum);
         }
         Ok(())
     }

@@ -12,8 +12,8 @@ use std::rc::Rc;
 use sextant_redo::wire::{Reply, Request, SegmentError, SegmentState};
 use sextant_redo::{Lsn, NodeId, PAGE_SIZE, Page, PageId, SegmentId};
 use sextant_segment_store::NodeError;
-use sextant_segment_store::core::{Entry, Store, Ticket};
-use sextant_segment_store::disk::{Disk, Flush};
+use sextant_segment_store::core::{Entry, ReplyAddress, Store};
+use sextant_segment_store::disk::{Disk, FlushMethod};
 use sextant_segment_store::health::{self, HealthOptions};
 use sextant_segment_store::history::{self, ArchiverSetup};
 use sextant_segment_store::host::Host;
@@ -22,7 +22,7 @@ use sextant_segment_store::node::{Node, NodeOptions};
 use sextant_segment_store::server::ReplySink;
 
 use crate::archive::{ProcessArchive, SimArchive};
-use crate::disk::{Crash, SimDisk};
+use crate::disk::{CrashKind, SimDisk};
 use crate::meta::CLUSTER;
 use crate::mutant::Mutant;
 use crate::profile::Profile;
@@ -34,7 +34,7 @@ use peers::{Call, SimPeers};
 /// An action that a node requests from the world, or a change of its state.
 pub(crate) enum NodeOut {
     /// Send a reply.
-    Reply(Ticket, Reply),
+    Reply(ReplyAddress, Reply),
     /// Send a request to another node. The response goes to [`StorageNode::on_answer`].
     Call(Call),
     /// Call [`StorageNode::on_event`] after the given delay.
@@ -55,19 +55,19 @@ const QUEUE_BYTES: u64 = 8 << 20;
 /// The limit on retained unarchived log, larger than any run produces.
 const HOLD_BYTES: u64 = 1 << 40;
 
-type Replies = Rc<RefCell<Vec<(Ticket, Reply)>>>;
+type Replies = Rc<RefCell<Vec<(ReplyAddress, Reply)>>>;
 type Opened = Rc<RefCell<Option<Result<Rc<Node>, NodeError>>>>;
 
 /// A connection from a writer or another node. As on a buffered socket, replies are sent at the flush.
 struct Connection {
     id: u64,
-    waiting: RefCell<Vec<(Ticket, Reply)>>,
+    waiting: RefCell<Vec<(ReplyAddress, Reply)>>,
     sent: Replies,
 }
 
 impl ReplySink for Connection {
     fn push(&self, request: u64, reply: &Reply) {
-        self.waiting.borrow_mut().push((Ticket { connection: self.id, request }, reply.clone()));
+        self.waiting.borrow_mut().push((ReplyAddress { connection: self.id, request }, reply.clone()));
     }
 
     fn flush(&self) {
@@ -122,7 +122,7 @@ impl StorageNode {
     ) -> StorageNode {
         let agenda = Rc::new(Agenda::default());
         let disk = SimDisk::new(profile.sector, profile.write_time, rng, mutant, agenda.clone());
-        disk.set_reliability(profile.reliability);
+        disk.set_fault_rates(profile.reliability);
         let host = Rc::new(SimHost::new(agenda.clone()));
         let mut node = StorageNode {
             identity: LogIdentity { cluster: CLUSTER, node: id },
@@ -168,7 +168,7 @@ impl StorageNode {
     }
 
     /// Crashes the process.
-    pub(crate) fn crash(&mut self, crash: Crash) {
+    pub(crate) fn crash(&mut self, crash: CrashKind) {
         if let Some(node) = self.node.take() {
             self.last = node.store().clone();
             let pending = self.disk.unacknowledged_appends();
@@ -200,7 +200,7 @@ impl StorageNode {
         let (disk, host): (Rc<dyn Disk>, Rc<dyn Host>) = (self.disk.clone(), self.host.clone());
         let (identity, options, opened) = (self.identity, self.options, self.opened.clone());
         self.host.executor.spawn(Box::pin(async move {
-            let result = Node::open(disk, host, Flush::DsyncWrite, identity, options).await;
+            let result = Node::open(disk, host, FlushMethod::DsyncWrite, identity, options).await;
             opened.replace(Some(result));
         }));
     }
@@ -217,7 +217,7 @@ impl StorageNode {
                 self.keep_history(&node);
                 let (failing, failed) = (node.clone(), self.failed.clone());
                 self.host.executor.spawn(Box::pin(async move {
-                    let error = failing.failed().await;
+                    let error = failing.wait_for_failure().await;
                     failed.replace(Some(error));
                 }));
                 (self.node, self.up, self.refuses) = (Some(node), true, None);
@@ -251,7 +251,7 @@ impl StorageNode {
     pub(crate) fn on_request(
         &mut self,
         now: Time,
-        ticket: Ticket,
+        ticket: ReplyAddress,
         mut request: Request,
         out: &mut Vec<NodeOut>,
     ) {
@@ -281,7 +281,7 @@ impl StorageNode {
             node.on_request(ticket, forged);
         }
         node.on_request(ticket, request);
-        node.send(id);
+        node.flush_replies(id);
         self.run(out);
     }
 
@@ -320,7 +320,7 @@ impl StorageNode {
             }
             out.push(NodeOut::Reply(ticket, reply));
         }
-        self.most_pending = self.most_pending.max(self.with_store(Store::pending_records));
+        self.most_pending = self.most_pending.max(self.with_store(Store::pending_record_count));
         out.extend(self.peers.take().into_iter().map(NodeOut::Call));
         for due in self.agenda.take() {
             let after = if due.by_disk { due.after * self.slow } else { due.after };

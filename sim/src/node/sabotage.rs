@@ -4,7 +4,7 @@
 use bytes::Bytes;
 use sextant_redo::wire::{Append, Epochs, PageResult, Reply, Request, SegmentError};
 use sextant_redo::{Lsn, PAGE_SIZE, Page, page};
-use sextant_segment_store::core::{Entry, Store, Ticket};
+use sextant_segment_store::core::{Entry, ReplyAddress, Store};
 use sextant_segment_store::disk::Disk;
 use sextant_segment_store::log::{self, FileHeader, GroupHeader};
 
@@ -36,7 +36,7 @@ pub(super) fn reply(mutant: Mutant, store: &Store, reads_page: bool, reply: &mut
     match (mutant, &mut *reply) {
         (Mutant::AckHighest, Reply::Appended { segment, scl }) => {
             if let Some(slot) = store.segments().get(segment) {
-                *scl = slot.segment.chain().highest();
+                *scl = slot.segment.chain().highest_lsn();
             }
         }
         (Mutant::ServeUnchecked, Reply::PageResults(results)) => {
@@ -46,7 +46,7 @@ pub(super) fn reply(mutant: Mutant, store: &Store, reads_page: bool, reply: &mut
         (Mutant::PagesMixedUp, Reply::PageResults(results)) => results.reverse(),
         (Mutant::ServeUnchecked, Reply::Error(SegmentError::Damaged { .. })) if reads_page => {
             let mut made = Page::zero();
-            page::seal(&mut made.0);
+            page::set_checksum(&mut made.0);
             *reply = Reply::Page { image: Bytes::copy_from_slice(&made.0[..]) };
         }
         _ => {}
@@ -60,8 +60,8 @@ pub(super) fn answer(mutant: Mutant, reply: &mut Reply) {
             let mut images = part.images.to_vec();
             for bytes in images.chunks_exact_mut(PAGE_SIZE) {
                 if let Ok(image) = <&mut [u8; PAGE_SIZE]>::try_from(bytes) {
-                    page::stamp(image, page::id(image), part.pgmrpl);
-                    page::seal(image);
+                    page::set_lsn_and_id(image, page::id(image), part.pgmrpl);
+                    page::set_checksum(image);
                 }
             }
             part.images = images.into();
@@ -81,7 +81,7 @@ pub(super) fn reads_page(request: &Request) -> bool {
 }
 
 /// The tickets of page reads in progress.
-pub(super) type Reads = std::collections::BTreeSet<Ticket>;
+pub(super) type Reads = std::collections::BTreeSet<ReplyAddress>;
 
 /// Decodes the log entries in a log write.
 pub(super) fn entries(bytes: &[u8]) -> Vec<Entry> {
@@ -124,18 +124,18 @@ pub(super) fn believe_torn_group(disk: &SimDisk) {
         names.into_iter().filter_map(|name| Some((log::file_number(&name)?, name))).collect();
     files.sort();
     for (number, name) in files {
-        disk.edit(&name, |bytes| {
+        disk.edit_file(&name, |bytes| {
             let Ok(header) = FileHeader::decode(bytes) else { return };
             let (mut at, mut sequence) = (FILE_HEADER, header.first_sequence);
-            while at < bytes.len() && GroupHeader::looks_begun(&bytes[at..], sequence) {
+            while at < bytes.len() && GroupHeader::has_group_prefix(&bytes[at..], sequence) {
                 let word = |from| u32::from_le_bytes(bytes[from..from + 4].try_into().expect("four bytes"));
                 let (payload, entries, node) = (word(at + 4), word(at + 28), header.identity.node);
                 let group = GroupHeader { payload, sequence, node, file: number, entries };
-                if at + group.space() > bytes.len() {
+                if at + group.size_on_disk() > bytes.len() {
                     return;
                 }
                 group.encode(&mut bytes[at..]);
-                at += group.space();
+                at += group.size_on_disk();
                 sequence += 1;
             }
         });

@@ -1,7 +1,7 @@
 //! Creates a clone of the current state, a clone of that clone's past, and a full copy of the second clone. Each source keeps
 //! being written and is finally dropped. Some pages of the last volume are resolved through all three sources' archives.
 
-use sextant_redo::Copying;
+use sextant_redo::BranchCopyMode;
 
 use super::{Scenario, Step};
 use crate::schedule::{MS, SECOND};
@@ -22,17 +22,17 @@ pub(super) const SCENARIO: Scenario = Scenario {
             Step::new(
                 "the volume is cloned as it is",
                 |w| w.acked_count() > 40,
-                |w| w.request_branch(BranchRequest::Clone(BranchPoint::Now, Copying::OnWrite)),
+                |w| w.request_branch(BranchRequest::Clone(BranchPoint::Now, BranchCopyMode::OnWrite)),
             ),
             Step::new(
                 "the clone is cloned as it was",
                 |w| w.branch_is_done() && w.acked_by_newest() > 60,
-                |w| w.request_branch(BranchRequest::Clone(BranchPoint::Past(50), Copying::OnWrite)),
+                |w| w.request_branch(BranchRequest::Clone(BranchPoint::Past(50), BranchCopyMode::OnWrite)),
             ),
             Step::new(
                 "the second clone is copied",
                 |w| w.branch_is_done() && w.acked_by_newest() > 20,
-                |w| w.request_branch(BranchRequest::Clone(BranchPoint::Now, Copying::All)),
+                |w| w.request_branch(BranchRequest::Clone(BranchPoint::Now, BranchCopyMode::All)),
             ),
             Step::new(
                 "the writers of the sources end, and the copy's own",

@@ -1,7 +1,7 @@
 //! The source of a clone keeps being written until the clone's branch point is far outside its retention window. Detects the
 //! mutant `origin-not-kept`.
 
-use sextant_redo::Copying;
+use sextant_redo::BranchCopyMode;
 
 use super::{Scenario, Step};
 use crate::mutant::Mutant;
@@ -26,7 +26,7 @@ pub(super) const SCENARIO: Scenario = Scenario {
             Step::new(
                 "the volume is cloned",
                 |w| w.acked_count() > 20,
-                |w| w.request_branch(BranchRequest::Clone(BranchPoint::Now, Copying::OnWrite)),
+                |w| w.request_branch(BranchRequest::Clone(BranchPoint::Now, BranchCopyMode::OnWrite)),
             ),
             Step::new(
                 "the clone is so old that its own first runs are gone",

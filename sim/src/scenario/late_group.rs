@@ -1,7 +1,7 @@
 //! Group 0 is archived while group 1, which is also written, has no archive list yet. A clone requested meanwhile must wait.
 //! Otherwise it would start at an archived LSN of group 0, with zero pages in group 1.
 
-use sextant_redo::{Copying, Lsn, PgId};
+use sextant_redo::{BranchCopyMode, Lsn, PgId};
 
 use super::{Scenario, Step};
 use crate::schedule::{MS, SECOND};
@@ -27,7 +27,7 @@ pub(super) const SCENARIO: Scenario = Scenario {
                 "group 0 has runs; a clone is wanted",
                 |w| w.acked_count() > 20 && w.archived() > Lsn::ZERO,
                 |w| {
-                    w.request_branch(BranchRequest::Clone(BranchPoint::Now, Copying::OnWrite));
+                    w.request_branch(BranchRequest::Clone(BranchPoint::Now, BranchCopyMode::OnWrite));
                     w.remember_now();
                 },
             ),

@@ -45,7 +45,7 @@ pub(super) const SCENARIO: Scenario = Scenario {
 
 /// Configures one group with full segments on nodes 0, 2 and 4, and nodes that retain little log.
 pub(super) fn small_log_with_tails(profile: &mut Profile) {
-    profile.segments = sextant_redo::Segments::FullTail;
+    profile.segments = sextant_redo::SegmentLayout::FullTail;
     profile.groups = 1;
     profile.log_file_bytes = 64 << 10;
     profile.log_budget_files = 2;

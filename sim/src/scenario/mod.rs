@@ -126,6 +126,10 @@ pub const ALL: &[&Scenario] = &[
 
 /// Returns the scenario called `name`.
 #[must_use]
-pub fn named(name: &str) -> Option<&'static Scenario> {
+pub fn find_by_name(name: &str) -> Option<&'static Scenario> {
     ALL.iter().find(|scenario| scenario.name == name).copied()
 }
+
+// Names that release 0.2.0 exported.
+#[deprecated(since = "0.3.0", note = "renamed to `find_by_name`")]
+pub use self::find_by_name as named;

@@ -1,16 +1,16 @@
 //! A simulated operator that creates volumes from the archive, following the steps of `sextant clone`, `rewind`, `region follow`
 //! and `restore`. The run continues on the new volume, and the old volume's writer keeps running as long as it can.
 
-use sextant_history::retention::keep;
+use sextant_history::retention::create_retention_mark;
 use sextant_history::volume::{VolumeHistory, VolumeHistoryError};
 use sextant_meta::region::{RegionChange, Upstream};
-use sextant_redo::{Copying, Lsn, PgId, SegmentId, VolumeId};
+use sextant_redo::{BranchCopyMode, Lsn, PgId, SegmentId, VolumeId};
 
 use super::phases::Phase;
 use super::volume_record::{BranchBase, VolumeRecord};
-use super::{Failure, Run, World};
+use super::{Failure, RunResult, World};
 use crate::archive::expect_ready;
-use crate::invariants::{Checked, Violation};
+use crate::invariants::{CheckResult, Violation};
 use crate::meta::{CLUSTER, MetaReply, MetaRequest, NAME};
 use crate::mutant::Mutant;
 use crate::rng::Rng;
@@ -33,7 +33,7 @@ pub(crate) enum BranchPoint {
 /// An operation that the simulated operator wants to perform.
 #[derive(Debug, Clone, Copy)]
 pub(crate) enum BranchRequest {
-    Clone(BranchPoint, Copying),
+    Clone(BranchPoint, BranchCopyMode),
     Rewind(BranchPoint),
     /// Create a follower volume. It shares the storage nodes, which are unaware of regions.
     Follow(BranchPoint),
@@ -55,29 +55,29 @@ impl World {
     }
 
     /// Performs the operator's pending work. Called several times a second.
-    pub(super) fn tend_branches(&mut self) -> Checked {
+    pub(super) fn tend_branches(&mut self) -> CheckResult {
         let Some(archive) = self.archive.clone() else { return Ok(()) };
         if self.phase != Phase::Faults || self.meta_away || archive.is_away.get() {
             return Ok(());
         }
-        if self.profile.branches && self.archivist.percent(ACTS) {
+        if self.profile.branches && self.archivist.chance_percent(ACTS) {
             self.draw_wish();
         }
         let Some((wish, goal)) = self.wish else { return Ok(()) };
         let (at, copying) = match wish {
             BranchRequest::Clone(at, copying) => (at, copying),
-            BranchRequest::Rewind(at) | BranchRequest::Follow(at) => (at, Copying::All),
+            BranchRequest::Rewind(at) | BranchRequest::Follow(at) => (at, BranchCopyMode::All),
         };
         let history = match expect_ready(VolumeHistory::open(&archive.objects, (CLUSTER, self.meta.volume))) {
             Err(VolumeHistoryError::Unknown { .. }) => return Ok(()),
             history => history.map_err(|error| unreadable(&error))?,
         };
-        let point = match (at, history.seconds()) {
+        let point = match (at, history.time_range_seconds()) {
             (BranchPoint::Now, _) => {
                 expect_ready(history.newest_point()).map(|point| (point >= goal).then_some(point))
             }
             (BranchPoint::Past(share), Some([first, last])) => {
-                expect_ready(history.point_at(first + (last - first) * share / 100)).map(Some)
+                expect_ready(history.lsn_at_second(first + (last - first) * share / 100)).map(Some)
             }
             (BranchPoint::Past(_), None) => Ok(None),
         };
@@ -89,8 +89,13 @@ impl World {
         let Some(point) = point.filter(|point| *point > Lsn::ZERO) else { return Ok(()) };
         let Some(ground) = self.branch_base_at(&history, point, copying)? else { return Ok(()) };
         if self.mutant != Some(Mutant::OriginNotKept) {
-            let mark =
-                keep(&archive.objects, (CLUSTER, self.meta.volume), point, self.archivist.bits(), "a branch");
+            let mark = create_retention_mark(
+                &archive.objects,
+                (CLUSTER, self.meta.volume),
+                point,
+                self.archivist.next_u64(),
+                "a branch",
+            );
             expect_ready(mark).map_err(|error| unreadable(&error.into()))?;
         }
         self.make(wish, ground);
@@ -98,14 +103,14 @@ impl World {
     }
 
     fn draw_wish(&mut self) {
-        let at = if self.archivist.percent(40) {
+        let at = if self.archivist.chance_percent(40) {
             BranchPoint::Now
         } else {
             BranchPoint::Past(self.archivist.below(100) as u32)
         };
         match self.archivist.below(10) {
             _ if self.tested_volume().source.is_some() => {
-                if self.archivist.percent(30) {
+                if self.archivist.chance_percent(30) {
                     self.promote();
                 }
             }
@@ -114,8 +119,8 @@ impl World {
             _ if self.lines.len() == VOLUMES_MAX => {}
             // A volume that has pages from an origin cannot be followed.
             0..3 if self.tested_volume().ground.is_none() => self.request_branch(BranchRequest::Follow(at)),
-            0..5 => self.request_branch(BranchRequest::Clone(at, Copying::OnWrite)),
-            5 => self.request_branch(BranchRequest::Clone(at, Copying::All)),
+            0..5 => self.request_branch(BranchRequest::Clone(at, BranchCopyMode::OnWrite)),
+            5 => self.request_branch(BranchRequest::Clone(at, BranchCopyMode::All)),
             _ => self.request_branch(BranchRequest::Rewind(at)),
         }
     }
@@ -192,7 +197,7 @@ impl World {
             if !self.meta.dropped().contains(&volume)
                 && self.command(volume, MetaRequest::DropVolume).is_some()
             {
-                self.stats.fault("origin dropped");
+                self.stats.record_fault("origin dropped");
                 self.left = self.left.filter(|left| *left != volume);
             }
         }
@@ -255,16 +260,16 @@ impl World {
     }
 
     /// Restores the volume into a new cluster from the archive alone, and continues the run there.
-    pub(super) fn restored(self, found: Run) -> Run {
+    pub(super) fn restored(self, found: RunResult) -> RunResult {
         let (at, Some(archive)) = (self.schedule.now(), self.archive.clone()) else { return found };
-        let points = self.tested_volume().model.points();
+        let points = self.tested_volume().model.consistency_points();
         let history = expect_ready(VolumeHistory::open(&archive.objects, (CLUSTER, self.meta.volume)));
         // Choose a point that has later commits after it.
         let (Some(point), Ok(history)) = (points.get(points.len() * 2 / 3), history) else { return found };
-        let ground = match self.branch_base_at(&history, *point, Copying::All) {
+        let ground = match self.branch_base_at(&history, *point, BranchCopyMode::All) {
             Ok(Some(ground)) => ground,
             Ok(None) => return found,
-            Err(violation) => return Run { failure: Some(Failure { violation, at }), ..found },
+            Err(violation) => return RunResult { failure: Some(Failure { violation, at }), ..found },
         };
         let mut profile = self.profile.clone();
         (profile.restores, profile.branches, profile.replicas) = (false, false, 0);
@@ -277,6 +282,6 @@ impl World {
         let mut stats = found.stats;
         stats.add(&Stats { seeds: 0, restored: 1, ..then.stats });
         let trace = [found.trace, vec!["RESTORED".to_owned()], then.trace].concat();
-        Run { stats, hash: found.hash.rotate_left(7) ^ then.hash, failure: then.failure, trace }
+        RunResult { stats, hash: found.hash.rotate_left(7) ^ then.hash, failure: then.failure, trace }
     }
 }

@@ -8,8 +8,8 @@ use super::network::{MetaCut, NetworkPartition};
 use super::phases::Phase;
 use super::{Clocked, Event, World};
 use crate::clock::Clock;
-use crate::disk::Crash;
-use crate::invariants::Checked;
+use crate::disk::CrashKind;
+use crate::invariants::CheckResult;
 use crate::meta::MEMBERS;
 use crate::profile::Fault;
 use crate::schedule::{MS, SECOND, Time};
@@ -81,17 +81,17 @@ impl World {
     }
 
     /// Injects a random fault and schedules the next one.
-    pub(super) fn fault(&mut self) -> Checked {
+    pub(super) fn fault(&mut self) -> CheckResult {
         if self.phase != Phase::Faults {
             return Ok(());
         }
         let after = 5 * MS + self.rng.exponential(self.profile.fault_gap);
-        self.schedule.after(after, Event::Fault);
-        if let Some(fault) = self.profile.fault(&mut self.rng)
+        self.schedule.schedule_after(after, Event::Fault);
+        if let Some(fault) = self.profile.choose_fault(&mut self.rng)
             && let Some(kind) = self.strike(fault)
         {
             self.note(|_| format!("FAULT {kind}"));
-            self.stats.fault(kind);
+            self.stats.record_fault(kind);
         }
         Ok(())
     }
@@ -100,8 +100,8 @@ impl World {
     fn strike(&mut self, fault: Fault) -> Option<&'static str> {
         let time = self.repair_time();
         match fault {
-            Fault::NodeKill => self.down(Crash::Kill, time).map(|()| "storage kill"),
-            Fault::NodePowerLoss => self.down(Crash::PowerLoss, time).map(|()| "storage power loss"),
+            Fault::NodeKill => self.down(CrashKind::Kill, time).map(|()| "storage kill"),
+            Fault::NodePowerLoss => self.down(CrashKind::PowerLoss, time).map(|()| "storage power loss"),
             Fault::WriteError => {
                 let node = self.victim()?;
                 self.nodes[node].disk.set_failing(true);
@@ -112,24 +112,24 @@ impl World {
                 let node = self.victim()?;
                 let until = self.schedule.now() + self.pause_time();
                 self.nodes[node].resume_at = until;
-                self.schedule.at(until, Event::EndPause);
+                self.schedule.schedule_at(until, Event::EndPause);
                 Some("storage pause")
             }
             Fault::SlowDisk => {
                 let node = self.rng.index(self.nodes.len());
                 self.nodes[node].slow = self.rng.between(10, 100);
-                self.schedule.after(time, Event::EndSlow(node));
+                self.schedule.schedule_after(time, Event::EndSlow(node));
                 Some("slow disk")
             }
             Fault::FullDisk => {
                 let node = self.victim()?;
                 self.nodes[node].disk.set_full(true);
-                self.schedule.after(time, Event::EndFull(node));
+                self.schedule.schedule_after(time, Event::EndFull(node));
                 Some("full disk")
             }
             Fault::Rot => {
                 let allowed = self.has_faulty_disk(self.faulty_node) || self.budget() > 0;
-                (allowed && self.nodes[self.faulty_node].disk.rot()).then_some("bit rot")
+                (allowed && self.nodes[self.faulty_node].disk.inject_bit_rot()).then_some("bit rot")
             }
             Fault::WriterKill => {
                 self.writers.remove(&self.current)?;
@@ -152,7 +152,7 @@ impl World {
             }
             Fault::OneWay => {
                 let node = self.victim()?;
-                let to = self.rng.percent(50);
+                let to = self.rng.chance_percent(50);
                 self.cut_off(vec![node], to, !to, time);
                 Some("node cut off one way")
             }
@@ -161,29 +161,29 @@ impl World {
             Fault::Clog => {
                 let node = self.rng.index(self.nodes.len());
                 self.network.clogged.insert(node);
-                self.schedule.after(time, Event::EndClog(node));
+                self.schedule.schedule_after(time, Event::EndClog(node));
                 Some("clogged link")
             }
             Fault::MetaAway => {
                 self.meta_away = true;
-                self.schedule.after(time, Event::MetaBack);
+                self.schedule.schedule_after(time, Event::MetaBack);
                 Some("metadata away")
             }
             Fault::MetaOneWay => {
-                let to = self.rng.percent(50);
+                let to = self.rng.chance_percent(50);
                 self.network.meta_cut = MetaCut { to, from: !to };
-                self.schedule.after(time, Event::EndMetaCut);
+                self.schedule.schedule_after(time, Event::EndMetaCut);
                 Some("metadata cut off one way")
             }
             Fault::MetaLeader => {
                 let now = self.schedule.now();
                 self.meta.depose(now);
-                self.schedule.after(time, Event::EndDeposed);
+                self.schedule.schedule_after(time, Event::EndDeposed);
                 Some("metadata leader deposed")
             }
             Fault::MetaLeaderKill => {
                 let now = self.schedule.now();
-                self.lose_grant = self.rng.percent(50);
+                self.lose_grant = self.rng.chance_percent(50);
                 self.meta.elect((self.meta.leader() + 1) % MEMBERS, now);
                 Some("metadata leader kill")
             }
@@ -191,18 +191,18 @@ impl World {
         }
     }
 
-    fn down(&mut self, crash: Crash, time: Time) -> Option<()> {
+    fn down(&mut self, crash: CrashKind, time: Time) -> Option<()> {
         let node = self.victim()?;
         self.crash_node(node, crash);
-        self.schedule.after(time, Event::Start { node });
+        self.schedule.schedule_after(time, Event::Start { node });
         Some(())
     }
 
     fn all_down(&mut self) -> Option<()> {
         for node in 0..self.nodes.len() {
-            self.crash_node(node, Crash::PowerLoss);
+            self.crash_node(node, CrashKind::PowerLoss);
             let after = MS + self.rng.below(300 * MS);
-            self.schedule.after(after, Event::Start { node });
+            self.schedule.schedule_after(after, Event::Start { node });
         }
         Some(())
     }
@@ -216,7 +216,7 @@ impl World {
             1 => Clocked::Meta(self.rng.index(MEMBERS)),
             _ => Clocked::Meta(self.meta.leader()),
         };
-        let ahead = self.rng.percent(50);
+        let ahead = self.rng.chance_percent(50);
         self.clocks_differ = true;
         let clock = self.clock(process)?;
         if ahead {
@@ -224,7 +224,7 @@ impl World {
             return Some("clock leaps ahead");
         }
         clock.stop(now, length);
-        self.schedule.after(length, Event::EndStandstill(process));
+        self.schedule.schedule_after(length, Event::EndStandstill(process));
         Some("clock stands still")
     }
 
@@ -261,19 +261,19 @@ impl World {
     pub(super) fn pause_current_writer(&mut self, length: Time) -> Option<()> {
         let until = self.schedule.now() + length;
         self.writers.get_mut(&self.current)?.writer.resume_at = until;
-        self.schedule.at(until, Event::EndPause);
+        self.schedule.schedule_at(until, Event::EndPause);
         Some(())
     }
 
     /// Reschedules the events that were held back for paused processes.
     pub(super) fn release(&mut self) {
         let now = self.schedule.now();
-        self.held.drain(..).for_each(|event| self.schedule.at(now, event));
+        self.held.drain(..).for_each(|event| self.schedule.schedule_at(now, event));
     }
 
     fn cut_off(&mut self, nodes: Vec<usize>, to: bool, from: bool, time: Time) {
         let cut = self.network.cut(NetworkPartition { nodes: nodes.into_iter().collect(), to, from });
-        self.schedule.after(time, Event::EndCut(cut));
+        self.schedule.schedule_after(time, Event::EndCut(cut));
     }
 
     fn cut_az(&mut self, plus_one: bool, time: Time) -> Option<()> {
@@ -306,12 +306,12 @@ impl World {
             (n.slow, n.resume_at) = (1, now);
             n.disk.set_full(false);
             n.disk.set_failing(false);
-            n.disk.set_reliability(Default::default());
+            n.disk.set_fault_rates(Default::default());
             if n.refuses.is_some() {
-                n.disk.restore_damage();
+                n.disk.repair_damage();
             }
             if !n.up {
-                self.schedule.after(MS, Event::Start { node });
+                self.schedule.schedule_after(MS, Event::Start { node });
             }
         }
         for process in self.writers.values_mut() {

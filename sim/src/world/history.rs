@@ -3,7 +3,7 @@
 
 use std::time::Duration;
 
-use sextant_history::list::{ABOUT_FORMAT, List, VolumeDescription, newest};
+use sextant_history::list::{DESCRIPTION_FORMAT, RunList, VolumeDescription, read_newest};
 use sextant_history::name::{Group, ObjectName};
 use sextant_history::volume::{VolumeHistory, VolumeHistoryError};
 use sextant_meta::VolumeInfo;
@@ -15,7 +15,7 @@ use super::branches::unreadable;
 use super::network::Requester;
 use super::phases::Phase;
 use crate::archive::{Delay, SimArchive, expect_ready};
-use crate::invariants::{Checked, Violation};
+use crate::invariants::{CheckResult, Violation};
 use crate::meta::{CLUSTER, node_at};
 use crate::mutant::Mutant;
 
@@ -30,15 +30,19 @@ pub(super) fn group(volume: VolumeId, pg: PgId) -> Group {
 }
 
 /// Returns a group's newest archive list.
-pub(super) fn list_of(archive: &SimArchive, volume: VolumeId, pg: PgId) -> Result<Option<List>, Violation> {
-    let found = expect_ready(newest::<List>(&archive.objects, &group(volume, pg)));
+pub(super) fn list_of(
+    archive: &SimArchive,
+    volume: VolumeId,
+    pg: PgId,
+) -> Result<Option<RunList>, Violation> {
+    let found = expect_ready(read_newest::<RunList>(&archive.objects, &group(volume, pg)));
     let found = found.map_err(|error| Violation { invariant: "I14", what: error.to_string() })?;
     Ok(found.map(|found| found.document))
 }
 
 impl World {
     /// Checks and drives the archive. Called several times a second.
-    pub(super) fn tend_archive(&mut self) -> Checked {
+    pub(super) fn tend_archive(&mut self) -> CheckResult {
         let Some(archive) = self.archive.clone() else { return Ok(()) };
         archive.violation.take().map_or(Ok(()), Err)?;
         // Only scenarios use the cached list.
@@ -47,15 +51,15 @@ impl World {
         }
         let second = archive.second(Duration::from_micros(self.schedule.now()));
         self.lines.values_mut().for_each(|line| line.moments.push((second, line.vdl)));
-        if self.phase == Phase::Faults && self.profile.archive_fails && self.archivist.percent(3) {
+        if self.phase == Phase::Faults && self.profile.archive_fails && self.archivist.chance_percent(3) {
             archive.is_away.set(!archive.is_away.get());
-            self.stats.fault("archive away or back");
+            self.stats.record_fault("archive away or back");
         }
-        if self.archivist.percent(30) { self.archive_now() } else { Ok(()) }
+        if self.archivist.chance_percent(30) { self.archive_now() } else { Ok(()) }
     }
 
     /// Asks the storage nodes to archive their log now.
-    pub(super) fn archive_now(&mut self) -> Checked {
+    pub(super) fn archive_now(&mut self) -> CheckResult {
         let infos: Vec<_> = self.lines.keys().filter_map(|volume| self.meta.info_of(*volume)).collect();
         for (volume, pg) in infos.iter().flat_map(|info| info.pgs.iter().map(|pg| (info.id, pg))) {
             let segment = SegmentId { volume, pg: pg.pg };
@@ -69,7 +73,7 @@ impl World {
     /// Returns the volume description that archivers store in the archive.
     pub(super) fn about(&self, info: &VolumeInfo) -> VolumeDescription {
         VolumeDescription {
-            format: ABOUT_FORMAT,
+            format: DESCRIPTION_FORMAT,
             name: info.name.clone(),
             geometry: info.geometry,
             segments: info.segments,
@@ -82,7 +86,7 @@ impl World {
     pub(super) fn has_archived(&self, epoch: VolumeEpoch, vdl: Lsn) -> Result<bool, Violation> {
         let Some(archive) = &self.archive else { return Ok(true) };
         for pg in self.meta.info().iter().flat_map(|info| &info.pgs) {
-            let last = self.tested_volume().model.last_record(pg.pg, vdl, epoch);
+            let last = self.tested_volume().model.last_record_lsn(pg.pg, vdl, epoch);
             let archived = list_of(archive, self.meta.volume, pg.pg)?.map_or(Lsn::ZERO, |list| list.archived);
             if archived < last {
                 return Ok(false);

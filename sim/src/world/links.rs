@@ -4,12 +4,12 @@
 use std::collections::VecDeque;
 
 use sextant_redo::wire::{Reply, Request};
-use sextant_segment_store::core::Ticket;
+use sextant_segment_store::core::ReplyAddress;
 
 use super::network::Requester;
 use super::{Event, World};
-use crate::disk::Crash;
-use crate::invariants::Checked;
+use crate::disk::CrashKind;
+use crate::invariants::CheckResult;
 use crate::schedule::{MS, Time};
 
 /// The retransmission delay for a lost packet.
@@ -80,7 +80,7 @@ impl World {
         if !self.network.loses(&mut self.rng) {
             return time;
         }
-        if self.rng.percent(BREAKS) {
+        if self.rng.chance_percent(BREAKS) {
             self.break_link(link);
         }
         time + SENT_AGAIN
@@ -89,13 +89,13 @@ impl World {
     /// Starts a writer's connection attempt to a node.
     pub(super) fn dial(&mut self, writer: usize, link: u64, node: usize) {
         let after = self.packet_time(link, node);
-        self.schedule.after(after, Event::Dial { writer, link, node });
+        self.schedule.schedule_after(after, Event::Dial { writer, link, node });
     }
 
     /// Handles a connection attempt at the node, or retries it later if the network is partitioned.
-    pub(super) fn on_dial(&mut self, writer: usize, link: u64, node: usize) -> Checked {
+    pub(super) fn on_dial(&mut self, writer: usize, link: u64, node: usize) -> CheckResult {
         if self.network.blocks(None, Some(node)) || self.network.blocks(Some(node), None) {
-            self.schedule.after(SENT_AGAIN, Event::Dial { writer, link, node });
+            self.schedule.schedule_after(SENT_AGAIN, Event::Dial { writer, link, node });
             return Ok(());
         }
         let accepted = self.nodes[node].up;
@@ -108,7 +108,7 @@ impl World {
             );
         }
         let after = self.network.delay(&mut self.rng, &self.profile);
-        self.schedule.after(after, Event::Dialed { writer, link, accepted });
+        self.schedule.schedule_after(after, Event::Dialed { writer, link, accepted });
         Ok(())
     }
 
@@ -121,7 +121,7 @@ impl World {
             let at = at.max(known.to_node.last + 1);
             known.to_node.last = at;
             known.to_node.waiting.push_back(what);
-            self.schedule.at(at, Event::Arrive { link, direction: Direction::ToNode });
+            self.schedule.schedule_at(at, Event::Arrive { link, direction: Direction::ToNode });
         }
     }
 
@@ -133,17 +133,17 @@ impl World {
             let at = at.max(known.to_writer.last + 1);
             known.to_writer.last = at;
             known.to_writer.waiting.push_back(what);
-            self.schedule.at(at, Event::Arrive { link, direction: Direction::ToWriter });
+            self.schedule.schedule_at(at, Event::Arrive { link, direction: Direction::ToWriter });
         }
     }
 
     /// Delivers the next message, or retransmits it later if the network is partitioned or the node is down.
-    pub(super) fn on_arrival(&mut self, link: u64, direction: Direction) -> Checked {
+    pub(super) fn on_arrival(&mut self, link: u64, direction: Direction) -> CheckResult {
         let Some(known) = self.links.get_mut(&link) else { return Ok(()) };
         let (writer, node) = (known.writer, known.node);
         match direction {
             Direction::ToNode if self.network.blocks(None, Some(node)) || !self.nodes[node].up => {
-                self.schedule.after(SENT_AGAIN, Event::Arrive { link, direction });
+                self.schedule.schedule_after(SENT_AGAIN, Event::Arrive { link, direction });
                 Ok(())
             }
             Direction::ToNode if self.nodes[node].life != known.life => {
@@ -167,7 +167,7 @@ impl World {
                 None => Ok(()),
             },
             Direction::ToWriter if self.network.blocks(Some(node), None) => {
-                self.schedule.after(SENT_AGAIN, Event::Arrive { link, direction });
+                self.schedule.schedule_after(SENT_AGAIN, Event::Arrive { link, direction });
                 Ok(())
             }
             Direction::ToWriter => match known.to_writer.waiting.pop_front() {
@@ -195,14 +195,14 @@ impl World {
         let at = (self.schedule.now() + MS).max(known.to_writer.last + 1);
         known.to_writer.last = at;
         known.to_writer.waiting.push_back(ToWriter::Reset);
-        self.schedule.at(at, Event::Arrive { link, direction: Direction::ToWriter });
+        self.schedule.schedule_at(at, Event::Arrive { link, direction: Direction::ToWriter });
         self.network.broken += 1;
     }
 
     /// Crashes a node. If its kernel survives, the kernel resets the node's connections.
-    pub(super) fn crash_node(&mut self, node: usize, crash: Crash) {
+    pub(super) fn crash_node(&mut self, node: usize, crash: CrashKind) {
         self.nodes[node].crash(crash);
-        if crash == Crash::Kill {
+        if crash == CrashKind::Kill {
             let of_node = |(link, known): (&u64, &Link)| (known.node == node).then_some(*link);
             let links: Vec<u64> = self.links.iter().filter_map(of_node).collect();
             links.into_iter().for_each(|link| self.break_link(link));
@@ -220,7 +220,7 @@ impl World {
     }
 
     /// Sends a node's reply on a writer's connection.
-    pub(super) fn reply_to_writer(&mut self, node: usize, link: u64, ticket: Ticket, reply: Reply) {
+    pub(super) fn reply_to_writer(&mut self, node: usize, link: u64, ticket: ReplyAddress, reply: Reply) {
         self.send_to_writer(link, ToWriter::Reply { node, id: ticket.request, reply });
     }
 }

@@ -51,16 +51,16 @@ use volume_record::{BranchBase, VolumeRecord};
 
 use crate::archive::SimArchive;
 use crate::clock::Clock;
-use crate::disk::Reliability;
-use crate::invariants::i02_points::Points;
-use crate::invariants::{Checked, Violation};
+use crate::disk::DiskFaultRates;
+use crate::invariants::i02_points::DurabilityPoints;
+use crate::invariants::{CheckResult, Violation};
 use crate::meta::{Meta, MetaCall, MetaReply};
 use crate::mutant::Mutant;
 use crate::node::{NodeOut, StorageNode};
 use crate::profile::{ARCHIVES, Profile, REPLICAS};
 use crate::rng::Rng;
 use crate::scenario::{Scenario, Step};
-use crate::schedule::{MS, SECOND, Schedule, Time};
+use crate::schedule::{EventQueue, MS, SECOND, Time};
 use crate::stats::Stats;
 use crate::writer::{Timer, Writer, WriterOutput};
 
@@ -75,7 +75,7 @@ pub struct Failure {
 
 /// The result of a seed or scenario.
 #[derive(Debug, Clone)]
-pub struct Run {
+pub struct RunResult {
     /// The run's statistics.
     pub stats: Stats,
     /// Hash over all events.
@@ -127,7 +127,7 @@ enum Clocked {
 struct Process {
     writer: Writer,
     clock: Clock,
-    points: Points,
+    points: DurabilityPoints,
     last_ack: Lsn,
     /// The name that the writer's volume had when it was first granted.
     granted: String,
@@ -137,13 +137,13 @@ struct Process {
 
 impl Process {
     fn new(writer: Writer, clock: Clock) -> Process {
-        let (points, statements) = (Points::default(), BTreeMap::new());
+        let (points, statements) = (DurabilityPoints::default(), BTreeMap::new());
         Process { writer, clock, points, last_ack: Lsn::ZERO, granted: String::new(), statements }
     }
 }
 
 pub(crate) struct World {
-    schedule: Schedule<Event>,
+    schedule: EventQueue<Event>,
     rng: Rng,
     /// The random stream for member replacements.
     operator: Rng,
@@ -207,7 +207,7 @@ const TRACE_LINES: usize = 4_000;
 
 /// Runs a seed.
 #[must_use]
-pub fn run(seed: u64, mutant: Option<Mutant>, tracing: bool) -> Run {
+pub fn run(seed: u64, mutant: Option<Mutant>, tracing: bool) -> RunResult {
     let mut rng = Rng::new(seed);
     let profile = Profile::of_seed(seed, &mut rng);
     run_with_restore(World::new(seed, rng, profile, mutant, tracing, None))
@@ -215,7 +215,7 @@ pub fn run(seed: u64, mutant: Option<Mutant>, tracing: bool) -> Run {
 
 /// Plays a scenario.
 #[must_use]
-pub fn play(scenario: &Scenario, mutant: Option<Mutant>, tracing: bool) -> Run {
+pub fn run_scenario(scenario: &Scenario, mutant: Option<Mutant>, tracing: bool) -> RunResult {
     let mut profile = Profile::quiet();
     (scenario.profile)(&mut profile);
     let mut world = World::new(0, Rng::new(0), profile, mutant, tracing, None);
@@ -225,12 +225,12 @@ pub fn play(scenario: &Scenario, mutant: Option<Mutant>, tracing: bool) -> Run {
 }
 
 /// Runs the world to its end and then, if the profile has a restore, runs the restored volume to its end.
-fn run_with_restore(world: World) -> Run {
+fn run_with_restore(world: World) -> RunResult {
     let (found, world) = to_end(world);
     if world.profile.restores && found.failure.is_none() { world.restored(found) } else { found }
 }
 
-fn to_end(mut world: World) -> (Run, World) {
+fn to_end(mut world: World) -> (RunResult, World) {
     let result = catch_unwind(AssertUnwindSafe(|| world.run_to_end()));
     let violation = result.unwrap_or_else(|panic| {
         let text = panic.downcast_ref::<String>().cloned();
@@ -241,7 +241,7 @@ fn to_end(mut world: World) -> (Run, World) {
     let at = world.schedule.now();
     let failure = violation.err().map(|violation| Failure { violation, at });
     let (stats, trace) = (world.stats.clone(), std::mem::take(&mut world.trace));
-    (Run { stats, hash: world.hash, failure, trace }, world)
+    (RunResult { stats, hash: world.hash, failure, trace }, world)
 }
 
 impl World {
@@ -268,7 +268,7 @@ impl World {
         let nodes: Vec<StorageNode> = meta.nodes.iter().map(&mut node).collect();
         let liar = rng.index(nodes.len());
         let mut world = World {
-            schedule: Schedule::default(),
+            schedule: EventQueue::default(),
             network: Network::new(&profile),
             links: BTreeMap::new(),
             rng,
@@ -312,7 +312,7 @@ impl World {
     }
 
     fn begin(&mut self) {
-        self.nodes[self.faulty_node].disk.set_reliability(Reliability {
+        self.nodes[self.faulty_node].disk.set_fault_rates(DiskFaultRates {
             lost_writes_ppm: self.profile.lost_writes_ppm,
             misdirected_ppm: self.profile.misdirected_ppm,
             ..self.profile.reliability
@@ -326,14 +326,14 @@ impl World {
         self.note(|world| format!("{:?}", world.profile));
         self.start_writer(0);
         (0..self.profile.replicas).for_each(|_| self.start_replica());
-        self.schedule.after(100 * MS, Event::Supervise);
+        self.schedule.schedule_after(100 * MS, Event::Supervise);
         if !self.profile.faults.is_empty() {
-            self.schedule.after(500 * MS, Event::Fault);
+            self.schedule.schedule_after(500 * MS, Event::Fault);
         }
         if self.profile.replacements && self.profile.nodes_per_az > COPIES_PER_AZ {
-            self.schedule.after(700 * MS, Event::Replace);
+            self.schedule.schedule_after(700 * MS, Event::Replace);
         }
-        self.schedule.after(self.profile.fault_time, Event::Heal);
+        self.schedule.schedule_after(self.profile.fault_time, Event::Heal);
     }
 
     fn note(&mut self, line: impl FnOnce(&World) -> String) {
@@ -350,7 +350,7 @@ impl World {
         self.hash = (self.hash ^ value).wrapping_mul(0x0000_0100_0000_01b3).rotate_left(23);
     }
 
-    fn run_to_end(&mut self) -> Checked {
+    fn run_to_end(&mut self) -> CheckResult {
         while let Some(event) = self.schedule.pop() {
             self.stats.events += 1;
             if self.stats.events > EVENTS_MAX {
@@ -391,7 +391,7 @@ impl World {
         resumes.is_some_and(|at| at > self.schedule.now())
     }
 
-    fn dispatch(&mut self, event: Event) -> Checked {
+    fn dispatch(&mut self, event: Event) -> CheckResult {
         if self.is_held(&event) {
             self.held.push(event);
             return Ok(());

@@ -4,7 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use sextant_redo::wire::{Reply, Request};
-use sextant_segment_store::core::Ticket;
+use sextant_segment_store::core::ReplyAddress;
 
 use super::links::ToNode;
 use super::{Event, World};
@@ -130,7 +130,7 @@ impl Network {
     }
 
     pub(super) fn loses(&mut self, rng: &mut Rng) -> bool {
-        let lost = rng.ppm(self.loss_ppm);
+        let lost = rng.chance_ppm(self.loss_ppm);
         self.lost += u64::from(lost);
         lost
     }
@@ -148,7 +148,7 @@ impl World {
         if self.network.blocks(from, into) || self.network.loses(&mut self.rng) {
             return Vec::new();
         }
-        let copies = 1 + usize::from(self.rng.ppm(self.network.duplicate_ppm));
+        let copies = 1 + usize::from(self.rng.chance_ppm(self.network.duplicate_ppm));
         self.network.duplicated += copies as u64 - 1;
         let slow = if self.network.is_clogged(asker, node) { 30 } else { 1 };
         (0..copies)
@@ -164,13 +164,13 @@ impl World {
             .collect()
     }
 
-    pub(super) fn reply(&mut self, node: usize, ticket: Ticket, reply: Reply) {
+    pub(super) fn reply(&mut self, node: usize, ticket: ReplyAddress, reply: Reply) {
         match Requester::of(ticket.connection) {
             Requester::Writer(link) => self.reply_to_writer(node, link, ticket, reply),
             Requester::Node(asker) => {
                 for at in self.arrival_times(asker, node, false) {
                     let (id, reply) = (ticket.request, reply.clone());
-                    self.schedule.at(at, Event::ToAsker { asker, node, id, reply });
+                    self.schedule.schedule_at(at, Event::ToAsker { asker, node, id, reply });
                 }
             }
         }
@@ -180,7 +180,7 @@ impl World {
     pub(super) fn send_peer_request(&mut self, asker: usize, node: usize, id: u64, request: &Request) {
         for at in self.arrival_times(asker, node, true) {
             let request = request.clone();
-            self.schedule.at(at, Event::ToNode { asker, node, id, request });
+            self.schedule.schedule_at(at, Event::ToNode { asker, node, id, request });
         }
     }
 
@@ -205,11 +205,11 @@ impl World {
                 self.asked.insert((writer, id), (self.schedule.now(), volume));
                 if !self.network.meta_cut.to && !self.network.loses(&mut self.rng) {
                     let after = self.network.delay(&mut self.rng, &self.profile);
-                    self.schedule.after(after, Event::ToMeta { writer, id, request });
+                    self.schedule.schedule_after(after, Event::ToMeta { writer, id, request });
                 }
             }
             WriterOutput::Timer { after, timer } => {
-                self.schedule.after(after, Event::Alarm { writer, timer })
+                self.schedule.schedule_after(after, Event::Alarm { writer, timer })
             }
             WriterOutput::Opened { .. }
             | WriterOutput::Logged { .. }

@@ -2,33 +2,39 @@
 
 use sextant_redo::PAGE_SIZE;
 use sextant_redo::wire::{PageResult, Reply, Request, SegmentError};
-use sextant_segment_store::core::Ticket;
+use sextant_segment_store::core::ReplyAddress;
 
 use super::network::Requester;
 use super::{Event, World};
-use crate::disk::Crash;
-use crate::invariants::{Checked, i01_durability, i06_no_lie, i11_liveness};
+use crate::disk::CrashKind;
+use crate::invariants::{CheckResult, i01_durability, i06_no_lie, i11_liveness};
 use crate::node::peers::Call;
 use crate::node::{Lost, NodeOut};
 use crate::schedule::SECOND;
 
 impl World {
-    pub(super) fn deliver(&mut self, asker: Requester, node: usize, id: u64, request: Request) -> Checked {
+    pub(super) fn deliver(
+        &mut self,
+        asker: Requester,
+        node: usize,
+        id: u64,
+        request: Request,
+    ) -> CheckResult {
         self.mix(id << 8 | u64::from(request.kind()));
         if !self.nodes[node].up {
             return Ok(());
         }
         self.note(|_| format!("node {node} <- {asker:?} #{id:x} {}", brief_request(&request)));
         let mut out = std::mem::take(&mut self.node_outs);
-        let ticket = Ticket { connection: asker.connection(), request: id };
+        let ticket = ReplyAddress { connection: asker.connection(), request: id };
         self.nodes[node].on_request(self.schedule.now(), ticket, request, &mut out);
         self.node_outs = out;
-        i11_liveness::queues_are_bounded("a storage node", self.nodes[node].queued())?;
+        i11_liveness::check_queue_bounded("a storage node", self.nodes[node].queued())?;
         self.perform_node(node)
     }
 
     /// Delivers another node's response to node `asker`.
-    pub(super) fn answer(&mut self, asker: usize, node: usize, id: u64, reply: Reply) -> Checked {
+    pub(super) fn answer(&mut self, asker: usize, node: usize, id: u64, reply: Reply) -> CheckResult {
         self.mix(id << 8 | u64::from(reply.kind()));
         if !self.nodes[asker].up {
             return Ok(());
@@ -36,7 +42,7 @@ impl World {
         self.note(|_| format!("node {asker} <- node {node} #{id:x} {}", brief_reply(&reply)));
         match &reply {
             Reply::Error(SegmentError::Damaged { what }) => {
-                i06_no_lie::damage_is_real(node, what, self.may_be_damaged(node))?;
+                i06_no_lie::check_reported_damage(node, what, self.may_be_damaged(node))?;
             }
             Reply::Pages(part) => self.stats.pages_given += (part.images.len() / PAGE_SIZE) as u64,
             Reply::Log { batches, .. } => self.stats.log_given += batches.len() as u64,
@@ -45,11 +51,11 @@ impl World {
         let mut out = std::mem::take(&mut self.node_outs);
         self.nodes[asker].on_answer(self.schedule.now(), id, reply, &mut out);
         self.node_outs = out;
-        i11_liveness::queues_are_bounded("a storage node", self.nodes[asker].queued())?;
+        i11_liveness::check_queue_bounded("a storage node", self.nodes[asker].queued())?;
         self.perform_node(asker)
     }
 
-    pub(super) fn node_event(&mut self, node: usize, life: u64, number: u64) -> Checked {
+    pub(super) fn node_event(&mut self, node: usize, life: u64, number: u64) -> CheckResult {
         if self.nodes[node].life != life {
             return Ok(());
         }
@@ -62,7 +68,7 @@ impl World {
         self.perform_node(node)
     }
 
-    pub(super) fn perform_node(&mut self, node: usize) -> Checked {
+    pub(super) fn perform_node(&mut self, node: usize) -> CheckResult {
         let mut outs = std::mem::take(&mut self.node_outs);
         for out in outs.drain(..) {
             match out {
@@ -75,7 +81,7 @@ impl World {
                 }
                 NodeOut::Event { number, after } => {
                     let life = self.nodes[node].life;
-                    self.schedule.after(after, Event::Node { node, life, number });
+                    self.schedule.schedule_after(after, Event::Node { node, life, number });
                 }
                 NodeOut::Started(lost) => self.node_started(node, lost)?,
                 NodeOut::Refused => self.node_refused(node)?,
@@ -86,31 +92,31 @@ impl World {
         Ok(())
     }
 
-    fn node_started(&mut self, node: usize, lost: Lost) -> Checked {
+    fn node_started(&mut self, node: usize, lost: Lost) -> CheckResult {
         self.note(|_| format!("node {node} serves again, lost {lost:?}"));
         let damaged = self.nodes[node].disk.is_damaged();
-        i01_durability::copy_keeps_acked_log(node, lost.as_ref().filter(|_| !damaged))
+        i01_durability::check_acked_log_retained(node, lost.as_ref().filter(|_| !damaged))
     }
 
-    fn node_refused(&mut self, node: usize) -> Checked {
+    fn node_refused(&mut self, node: usize) -> CheckResult {
         self.note(|world| format!("node {node} does not start: {:?}", world.nodes[node].refuses));
         let damaged = self.nodes[node].disk.is_damaged();
-        i06_no_lie::intact_node_starts(node, self.nodes[node].refuses.as_ref(), damaged)?;
+        i06_no_lie::check_intact_node_starts(node, self.nodes[node].refuses.as_ref(), damaged)?;
         // The disk is full or the log is corrupt. Retry, which succeeds once space is freed or the log is restored.
-        self.schedule.after(SECOND / 2, Event::Start { node });
+        self.schedule.schedule_after(SECOND / 2, Event::Start { node });
         Ok(())
     }
 
     /// Handles a node that exited by itself. That is a violation unless a disk write failed.
-    fn node_ended(&mut self, node: usize, why: Option<String>) -> Checked {
+    fn node_ended(&mut self, node: usize, why: Option<String>) -> CheckResult {
         self.note(|_| format!("node {node} ends itself"));
-        self.crash_node(node, Crash::Kill);
+        self.crash_node(node, CrashKind::Kill);
         let time = self.repair_time();
-        self.schedule.after(time, Event::Start { node });
-        i11_liveness::nodes_run(node, why.as_ref())
+        self.schedule.schedule_after(time, Event::Start { node });
+        i11_liveness::check_no_unexpected_exit(node, why.as_ref())
     }
 
-    pub(super) fn start_node(&mut self, node: usize) -> Checked {
+    pub(super) fn start_node(&mut self, node: usize) -> CheckResult {
         if self.nodes[node].up || self.nodes[node].is_starting() {
             return Ok(());
         }

@@ -6,22 +6,22 @@ use std::time::Duration;
 
 use sextant_history::page::{GroupHistory, LogOrigin, PageHistoryError, PastPage};
 use sextant_history::volume::VolumeHistory;
-use sextant_redo::{Copying, Lsn, Origin, Page, PageId, PgId, VolumeId};
+use sextant_redo::{BranchCopyMode, Lsn, Origin, Page, PageId, PgId, VolumeId};
 
 use super::World;
 use super::history::{WINDOW_H, group, list_of};
 use super::volume_record::{BranchBase, VolumeRecord};
 use crate::archive::{SimArchive, expect_ready};
-use crate::invariants::{Checked, Violation, i14_history, i15_branches};
+use crate::invariants::{CheckResult, Violation, i14_history, i15_branches};
 use crate::meta::CLUSTER;
-use crate::model::NEWEST;
+use crate::model::NEWEST_EPOCH;
 
 /// The number of random commits, and of random LSNs, checked per group in addition to the first and last point.
 const POINTS: usize = 6;
 
 impl World {
     /// Checks every volume's archived pages at random retained LSNs, and that all branch points are still archived.
-    pub(super) fn check_archive(&mut self) -> Checked {
+    pub(super) fn check_archive(&mut self) -> CheckResult {
         let Some(archive) = self.archive.clone() else { return Ok(()) };
         for volume in self.lines.keys().copied().collect::<Vec<_>>() {
             (0..self.profile.groups)
@@ -30,8 +30,11 @@ impl World {
                 let archive = archive.named(&origin.archive);
                 let history =
                     expect_ready(VolumeHistory::open(&archive.objects, (origin.cluster, origin.volume)));
-                let kept = history.and_then(|history| history.check(origin.lsn));
-                i15_branches::origin_is_kept(origin.lsn, kept.err().map(|error| error.to_string()))?;
+                let kept = history.and_then(|history| history.check_restorable(origin.lsn));
+                i15_branches::check_branch_point_retained(
+                    origin.lsn,
+                    kept.err().map(|error| error.to_string()),
+                )?;
             }
         }
         Ok(())
@@ -45,20 +48,20 @@ impl World {
         first.filter(|_| line.moments.first() != first).map_or(line.begins(), |(_, vdl)| *vdl)
     }
 
-    fn check_archived_group(&mut self, archive: &SimArchive, volume: VolumeId, pg: PgId) -> Checked {
+    fn check_archived_group(&mut self, archive: &SimArchive, volume: VolumeId, pg: PgId) -> CheckResult {
         let Some(list) = list_of(archive, volume, pg)? else { return Ok(()) };
         let line = &self.lines[&volume];
         let floor = self.floor(archive, line);
         // An abandoned volume may have log that was never reported to its archiver as durable.
-        if volume != self.meta.volume && line.model.last_record(pg, floor, NEWEST) > list.archived {
+        if volume != self.meta.volume && line.model.last_record_lsn(pg, floor, NEWEST_EPOCH) > list.archived {
             return Ok(());
         }
         let archived = list.archived.max(floor);
-        let mut commits = line.model.points();
+        let mut commits = line.model.consistency_points();
         commits.retain(|point| (floor..=archived).contains(point));
         let mut points = vec![floor, archived];
         for _ in 0..POINTS {
-            points.push(Lsn(floor.0 + self.archivist.below(archived.since(floor) + 1)));
+            points.push(Lsn(floor.0 + self.archivist.below(archived.bytes_since(floor) + 1)));
             points.extend(commits.get(self.archivist.index(commits.len())));
         }
         let beginning =
@@ -66,7 +69,7 @@ impl World {
         let history = GroupHistory::new(&archive.objects, group(volume, pg), list, beginning);
         let first = u64::from(pg.0) * self.profile.pages_per_pg;
         for point in points {
-            let last = line.model.last_record(pg, point, NEWEST);
+            let last = line.model.last_record_lsn(pg, point, NEWEST_EPOCH);
             for page in (first..first + self.profile.pages_per_pg).map(PageId) {
                 self.stats.past_pages += 1;
                 let found = expect_ready(history.page(page, point, last));
@@ -74,15 +77,15 @@ impl World {
                     found,
                     Err(PageHistoryError::Gap { .. } | PageHistoryError::BeforeHistory { .. })
                 );
-                if is_gap && self.profile.may_have_gaps() {
+                if is_gap && self.profile.can_have_archive_gaps() {
                     continue;
                 }
                 if matches!(&found, Ok(PastPage::OnOrigin(chain)) if chain.is_empty()) {
-                    let told = expect_ready(history.before_branch(page, point));
+                    let told = expect_ready(history.unmodified_origin_page(page, point));
                     let told =
                         told.map_err(|error| Violation { invariant: "I15", what: error.to_string() })?;
                     told.map_or(Ok(()), |told| {
-                        i15_branches::logged_image_matches_origin(page, &told, line.origin_page(page))
+                        i15_branches::check_logged_image_matches_origin(page, &told, line.origin_page(page))
                     })?;
                 }
                 verify_archived_page(line, page, point, found)?;
@@ -96,14 +99,14 @@ impl World {
         &self,
         history: &VolumeHistory<'_>,
         point: Lsn,
-        copying: Copying,
+        copying: BranchCopyMode,
     ) -> Result<Option<BranchBase>, Violation> {
         let (line, Some(archive)) = (self.tested_volume(), &self.archive) else { return Ok(None) };
-        i15_branches::point_is_consistent(&line.model, point)?;
-        match history.check(point) {
+        i15_branches::check_branch_point_consistent(&line.model, point)?;
+        match history.check_restorable(point) {
             Ok(()) => {}
-            Err(_) if self.profile.may_have_gaps() => return Ok(None),
-            Err(error) => i14_history::archived_point_is_readable(PageId(0), point, Some(&error))?,
+            Err(_) if self.profile.can_have_archive_gaps() => return Ok(None),
+            Err(error) => i14_history::check_archived_point_readable(PageId(0), point, Some(&error))?,
         }
         let mut pages = BTreeMap::new();
         for page in (0..self.profile.pages()).map(PageId) {
@@ -136,8 +139,8 @@ fn verify_archived_page(
         Err(error) => Err(error.to_string()),
     };
     let made = made.or_else(|why| {
-        i14_history::archived_point_is_readable(page, point, Some(&why)).map(|()| Page::zero())
+        i14_history::check_archived_point_readable(page, point, Some(&why)).map(|()| Page::zero())
     })?;
-    i14_history::archived_page_matches_log(&line.model, NEWEST, page, point, &made, origin)?;
+    i14_history::check_archived_page_matches_log(&line.model, NEWEST_EPOCH, page, point, &made, origin)?;
     Ok(made)
 }

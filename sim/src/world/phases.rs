@@ -8,7 +8,9 @@ use sextant_redo::{Lsn, SegmentId};
 use sextant_segment_store::peers::Membership;
 
 use super::{Event, World};
-use crate::invariants::{Checked, Violation, i04_page_truth, i05_convergence, i10_metadata, i11_liveness};
+use crate::invariants::{
+    CheckResult, Violation, i04_page_truth, i05_convergence, i10_metadata, i11_liveness,
+};
 use crate::meta::{MetaCall, MetaRequest, node_at};
 use crate::node::peers::MetaSnapshot;
 use crate::schedule::{MS, SECOND, Time};
@@ -40,10 +42,10 @@ const LOOK: Time = 50 * MS;
 
 impl World {
     /// Starts a writer if none is running, and performs the world's other periodic work.
-    pub(super) fn supervise(&mut self) -> Checked {
-        self.schedule.after(50 * MS + self.rng.below(100 * MS), Event::Supervise);
+    pub(super) fn supervise(&mut self) -> CheckResult {
+        self.schedule.schedule_after(50 * MS + self.rng.below(100 * MS), Event::Supervise);
         if !self.writers.contains_key(&self.current) && !self.is_dropped() {
-            let instance = usize::from(self.rng.percent(50));
+            let instance = usize::from(self.rng.chance_percent(50));
             let (instance, reach) = self.again.take().unwrap_or((instance, Lsn::ZERO));
             self.start_reaching(instance, reach);
         }
@@ -84,7 +86,7 @@ impl World {
         self.nodes.iter().for_each(|node| node.peers.learn(told.clone()));
     }
 
-    pub(super) fn heal(&mut self) -> Checked {
+    pub(super) fn heal(&mut self) -> CheckResult {
         if self.phase != Phase::Faults {
             return Ok(());
         }
@@ -94,8 +96,13 @@ impl World {
         self.end_branching();
         let at = self.schedule.now();
         self.note(|_| "HEALED".to_owned());
-        self.phase = Phase::Healed { at, end: self.tested_volume().model.end(), committed: false, acked: at };
-        self.schedule.after(LOOK, Event::Look);
+        self.phase = Phase::Healed {
+            at,
+            end: self.tested_volume().model.highest_consistency_point(),
+            committed: false,
+            acked: at,
+        };
+        self.schedule.schedule_after(LOOK, Event::Look);
         Ok(())
     }
 
@@ -112,31 +119,31 @@ impl World {
     }
 
     /// Checks the progress of recovery against the deadlines, and starts the final verification once the cluster has converged.
-    pub(super) fn check_convergence(&mut self) -> Checked {
+    pub(super) fn check_convergence(&mut self) -> CheckResult {
         let now = self.schedule.now();
         let Phase::Healed { at, committed, acked, .. } = self.phase else { return Ok(()) };
         self.take_the_serving_writer();
-        self.schedule.after(LOOK, Event::Look);
+        self.schedule.schedule_after(LOOK, Event::Look);
         let since = now - at;
         if self.is_dropped() {
             return self.look_for_leftovers(since);
         }
-        i11_liveness::in_time("a commit", committed, now - acked, i11_liveness::COMMIT_DEADLINE)?;
-        i11_liveness::in_time("a new commit", committed, since, i11_liveness::CONVERGE_DEADLINE)?;
+        i11_liveness::check_deadline("a commit", committed, now - acked, i11_liveness::COMMIT_DEADLINE)?;
+        i11_liveness::check_deadline("a new commit", committed, since, i11_liveness::CONVERGE_DEADLINE)?;
         if !committed || since < WORK_AFTER {
             return Ok(());
         }
         self.writers.values_mut().for_each(|process| process.writer.working = false);
         if self.has_zombie() {
             let what = "the writer from before a rewind ends";
-            return i11_liveness::in_time(what, false, since, i11_liveness::CONVERGE_DEADLINE);
+            return i11_liveness::check_deadline(what, false, since, i11_liveness::CONVERGE_DEADLINE);
         }
         let idle = self.writers.get(&self.current).is_some_and(|process| process.writer.is_idle());
         let converged = if idle { self.converged() } else { Ok(()) };
         let current = self.replicas_are_current();
         if idle && converged.is_ok() && current && !self.is_all_archived()? {
             self.archive_now()?;
-            return i11_liveness::in_time("all log archived", false, since, ARCHIVE_DEADLINE);
+            return i11_liveness::check_deadline("all log archived", false, since, ARCHIVE_DEADLINE);
         }
         if idle && converged.is_ok() && current {
             self.stats.converged = self.stats.converged.max(since);
@@ -144,14 +151,14 @@ impl World {
         }
         if since > i11_liveness::CONVERGE_DEADLINE {
             converged?;
-            i11_liveness::in_time(
+            i11_liveness::check_deadline(
                 "replicas that have everything",
                 current || !idle,
                 since,
                 i11_liveness::CONVERGE_DEADLINE,
             )?;
         }
-        i11_liveness::in_time("everything durable", false, since, i11_liveness::CONVERGE_DEADLINE)
+        i11_liveness::check_deadline("everything durable", false, since, i11_liveness::CONVERGE_DEADLINE)
     }
 
     /// Whether the archive, if there is one, has all durable log.
@@ -161,13 +168,18 @@ impl World {
     }
 
     /// Checks that a dropped volume's copies and writers disappear within the deadline.
-    fn look_for_leftovers(&mut self, since: Time) -> Checked {
+    fn look_for_leftovers(&mut self, since: Time) -> CheckResult {
         let gone = self.writers.is_empty() && (0..self.nodes.len()).all(|node| self.has_freed(node));
         if gone {
             self.stats.converged = self.stats.converged.max(since);
             self.phase = Phase::Over;
         }
-        i11_liveness::in_time("nothing is left of the volume", gone, since, i11_liveness::CONVERGE_DEADLINE)
+        i11_liveness::check_deadline(
+            "nothing is left of the volume",
+            gone,
+            since,
+            i11_liveness::CONVERGE_DEADLINE,
+        )
     }
 
     /// Makes the newest serving writer the current one. A resumed writer may hold the lease while a newer process waits for it.
@@ -180,30 +192,30 @@ impl World {
     }
 
     /// Checks that all copies are complete and equal, except those on a corrupted disk.
-    fn converged(&self) -> Checked {
+    fn converged(&self) -> CheckResult {
         let Some(info) = self.meta.info() else { return Ok(()) };
         let Some(process) = self.writers.get(&self.current) else { return Ok(()) };
         let (epoch, vdl) = (process.writer.epoch, process.writer.vdl());
         for pg in &info.pgs {
             let segment = SegmentId { volume: info.id, pg: pg.pg };
-            let last = self.tested_volume().model.last_record(pg.pg, vdl, epoch);
+            let last = self.tested_volume().model.last_record_lsn(pg.pg, vdl, epoch);
             let nodes = pg.members.iter().map(|m| node_at(m.addr));
             let sound = nodes.filter(|n| !self.nodes[*n].disk.is_damaged());
             let scls: Vec<Lsn> = sound.clone().map(|node| self.nodes[node].scl(segment)).collect();
-            i05_convergence::copies_are_complete(pg.pg, last, &scls)?;
+            i05_convergence::check_copies_complete(pg.pg, last, &scls)?;
             let copy = |node: usize| Some((self.meta.nodes[node], self.nodes[node].copy(segment)?.0));
             let Some(copies) = sound.map(copy).collect::<Option<Vec<_>>>() else {
                 let what = format!("{:?} was not created everywhere", pg.pg);
                 return Err(Violation { invariant: "I5", what });
             };
-            i05_convergence::copies_are_equal(pg.pg, &copies)?;
+            i05_convergence::check_copies_equal(pg.pg, &copies)?;
         }
         Ok(())
     }
 
     /// Compares the pages of every full segment with the model. A new writer then opens the volume and reads them through the
     /// driver.
-    fn compare(&mut self) -> Checked {
+    fn compare(&mut self) -> CheckResult {
         self.note(|_| "CONVERGED".to_owned());
         let Some(process) = self.writers.get(&self.current) else { return Ok(()) };
         let (epoch, vdl) = (process.writer.epoch, process.writer.vdl());
@@ -219,7 +231,7 @@ impl World {
                     let made = self.nodes[*node].page_at(segment, page, vdl);
                     let image =
                         made.map_err(|error| Violation { invariant: "I5", what: error.to_string() })?;
-                    i04_page_truth::page_is_its_records(
+                    i04_page_truth::check_page_matches_log(
                         &self.tested_volume().model,
                         epoch,
                         page,
@@ -230,11 +242,11 @@ impl World {
                     images.push((self.meta.nodes[*node], image));
                 }
                 let bytes: Vec<_> = images.iter().map(|(node, image)| (*node, &image.0[..])).collect();
-                i05_convergence::pages_are_equal(page, vdl, &bytes)?;
+                i05_convergence::check_pages_equal(page, vdl, &bytes)?;
             }
         }
         self.check_archive()?;
-        i10_metadata::replicas_are_equal(self.meta.members_agree())?;
+        i10_metadata::check_replicas_equal(self.meta.members_agree())?;
         self.phase = Phase::Compare;
         let instance = process_instance(self);
         self.writers.clear();
@@ -243,7 +255,7 @@ impl World {
     }
 
     /// Runs until the final writer has opened the volume, then reads every page.
-    fn compare_when_open(&mut self) -> Checked {
+    fn compare_when_open(&mut self) -> CheckResult {
         let deadline = self.schedule.now() + 10 * SECOND;
         loop {
             let open = self.writers.get(&self.current).is_some_and(|p| p.writer.is_serving());
@@ -282,19 +294,19 @@ impl World {
     /// Adds the network and disk counters to the run's statistics.
     pub(super) fn finish_stats(&mut self) {
         self.stats.time = self.schedule.now();
-        self.stats.faults_add("message lost", self.network.lost);
-        self.stats.faults_add("connection broken", self.network.broken);
-        self.stats.faults_add("message twice", self.network.duplicated);
+        self.stats.record_faults("message lost", self.network.lost);
+        self.stats.record_faults("connection broken", self.network.broken);
+        self.stats.record_faults("message twice", self.network.duplicated);
         for node in 0..self.nodes.len() {
-            let counts = self.nodes[node].disk.counts();
-            self.stats.faults_add("read error", counts.read_errors);
-            self.stats.faults_add("bit flipped by a read", counts.read_flips);
-            self.stats.faults_add("lost write", counts.lost_writes);
-            self.stats.faults_add("torn write", counts.torn_writes);
-            self.stats.faults_add("misdirected write", counts.misdirected);
-            self.stats.faults_add("write error", counts.write_errors);
-            self.stats.faults_add("no space", counts.refused_full);
-            self.stats.faults_add("file operation interrupted", counts.interrupted);
+            let counts = self.nodes[node].disk.counters();
+            self.stats.record_faults("read error", counts.read_errors);
+            self.stats.record_faults("bit flipped by a read", counts.read_flips);
+            self.stats.record_faults("lost write", counts.lost_writes);
+            self.stats.record_faults("torn write", counts.torn_writes);
+            self.stats.record_faults("misdirected write", counts.misdirected);
+            self.stats.record_faults("write error", counts.write_errors);
+            self.stats.record_faults("no space", counts.refused_full);
+            self.stats.record_faults("file operation interrupted", counts.interrupted);
             self.stats.images += counts.images;
             self.stats.checkpoints += counts.checkpoints;
             self.stats.log_files_freed += counts.log_files_freed;

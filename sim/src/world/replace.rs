@@ -7,7 +7,7 @@ use sextant_redo::{NodeId, VolumeId};
 
 use super::phases::Phase;
 use super::{Event, World};
-use crate::invariants::Checked;
+use crate::invariants::CheckResult;
 use crate::meta::{MetaCall, MetaReply, MetaRequest};
 use crate::rng::Rng;
 use crate::schedule::SECOND;
@@ -17,12 +17,12 @@ const REVERTED: u64 = 25;
 
 impl World {
     /// Performs a random replacement step and schedules the next one.
-    pub(super) fn replace(&mut self) -> Checked {
+    pub(super) fn replace(&mut self) -> CheckResult {
         if self.phase != Phase::Faults {
             return Ok(());
         }
         let after = SECOND / 4 + self.operator.exponential(SECOND);
-        self.schedule.after(after, Event::Replace);
+        self.schedule.schedule_after(after, Event::Replace);
         if let Some(step) = step(self.meta.info(), &mut self.operator).filter(|_| !self.meta_away) {
             self.operate(&step);
         }
@@ -32,7 +32,7 @@ impl World {
     /// Submits an operator's step to the metadata service. A replacement is rejected if no node is eligible.
     pub(super) fn operate(&mut self, step: &MetaRequest) {
         if self.command(self.meta.volume, step.clone()).is_some() {
-            self.stats.fault(if self.is_dropped() { "volume dropped" } else { "member replaced" });
+            self.stats.record_fault(if self.is_dropped() { "volume dropped" } else { "member replaced" });
         }
     }
 
@@ -54,7 +54,7 @@ fn step(info: Option<sextant_meta::VolumeInfo>, rng: &mut Rng) -> Option<MetaReq
     let (pg, membership) = (group.pg, group.membership);
     let old = group.members[rng.index(group.members.len())].node;
     Some(match group.replacements.first() {
-        Some(under_way) if rng.percent(REVERTED) => {
+        Some(under_way) if rng.chance_percent(REVERTED) => {
             MetaRequest::RevertReplacement { pg, membership, old: under_way.old, new: under_way.new }
         }
         _ => MetaRequest::BeginReplacement { pg, membership, old },

@@ -3,12 +3,12 @@
 
 use sextant_redo::{Batch, Lsn, VolumeId};
 use sextant_volume::Follower;
-use sextant_volume::follow::{Durable, ToReplica};
+use sextant_volume::follow::{DurablePoint, ToReplica};
 
 use super::phases::Phase;
 use super::{Event, Process, World};
 use crate::clock::Clock;
-use crate::invariants::Checked;
+use crate::invariants::CheckResult;
 use crate::mutant::Mutant;
 use crate::schedule::{MS, SECOND, Time};
 use crate::writer::Writer;
@@ -42,17 +42,18 @@ impl World {
         self.writers.insert(replica, Process::new(writer, clock));
         self.note(|_| format!("replica {replica} starts"));
         self.listen(replica);
-        self.schedule.after(MS, Event::Alarm { writer: replica, timer: crate::writer::Timer::Client });
+        self.schedule
+            .schedule_after(MS, Event::Alarm { writer: replica, timer: crate::writer::Timer::Client });
     }
 
     /// Makes process `replica` start looking for a writer to follow.
     pub(super) fn listen(&mut self, replica: usize) {
         self.following.push(Following { replica, writer: None, life: 0, last: 0, sent: Lsn::ZERO });
-        self.schedule.after(MS, Event::Follow { replica });
+        self.schedule.schedule_after(MS, Event::Follow { replica });
     }
 
     /// Polls the writer's feed for a replica, and occasionally injects a fault.
-    pub(super) fn follow(&mut self, replica: usize) -> Checked {
+    pub(super) fn follow(&mut self, replica: usize) -> CheckResult {
         if !self.writers.contains_key(&replica) {
             self.following.retain(|following| following.replica != replica);
             return Ok(());
@@ -62,12 +63,12 @@ impl World {
         if self.phase == Phase::Faults && self.followers.below(DIES) == 0 && may_die {
             self.writers.remove(&replica);
             self.following.retain(|following| following.replica != replica);
-            self.stats.fault("replica kill");
+            self.stats.record_fault("replica kill");
             self.start_replica();
             return Ok(());
         }
         let after = 1 + self.followers.exponential(LOOK);
-        self.schedule.after(after, Event::Follow { replica });
+        self.schedule.schedule_after(after, Event::Follow { replica });
         let Some(at) = self.following.iter().position(|following| following.replica == replica) else {
             return Ok(());
         };
@@ -93,7 +94,7 @@ impl World {
     }
 
     /// Connects a replica to the newest writer of its volume, or of `source` if it is a follower.
-    fn find_writer(&mut self, at: usize, has: Option<Lsn>, source: Option<VolumeId>) -> Checked {
+    fn find_writer(&mut self, at: usize, has: Option<Lsn>, source: Option<VolumeId>) -> CheckResult {
         let now = self.schedule.now();
         let volume = source.unwrap_or(self.meta.volume);
         let serves = |writer: &Writer| writer.is_serving() && writer.volume == volume;
@@ -110,7 +111,7 @@ impl World {
         };
         let (writer, feed) = (*writer, process.writer.feed());
         let Some(feed) = feed else { return Ok(()) };
-        let (welcome, follower) = feed.follow(has);
+        let (welcome, follower) = feed.add_follower(has);
         let following = &mut self.following[at];
         following.life += 1;
         following.sent = welcome.begins;
@@ -127,7 +128,7 @@ impl World {
         let now = self.schedule.now() as i64;
         loop {
             let Some((_, follower)) = &mut self.following[at].writer else { return };
-            let Ok((news, more)) = follower.take(now) else {
+            let Ok((news, more)) = follower.take_messages(now) else {
                 // The replica lags too far behind.
                 self.following[at].writer = None;
                 return;
@@ -152,7 +153,7 @@ impl World {
                 let last = Batch::decode(bytes).map_or(Lsn::ZERO, |batch| batch.header().last);
                 *sent = last.max(*sent);
             }
-            ToReplica::Durable(Durable { vdl, .. }) => *vdl = (*vdl).max(*sent),
+            ToReplica::Durable(DurablePoint { vdl, .. }) => *vdl = (*vdl).max(*sent),
             _ => {}
         }
     }
@@ -162,11 +163,11 @@ impl World {
         let following = &mut self.following[at];
         following.last = (self.schedule.now() + delay).max(following.last + 1);
         let (replica, life) = (following.replica, following.life);
-        self.schedule.at(following.last, Event::News { replica, life, news });
+        self.schedule.schedule_at(following.last, Event::News { replica, life, news });
     }
 
     /// Delivers a message to a replica.
-    pub(super) fn on_news(&mut self, replica: usize, life: u64, news: ToReplica) -> Checked {
+    pub(super) fn on_news(&mut self, replica: usize, life: u64, news: ToReplica) -> CheckResult {
         let is_current = |following: &Following| following.replica == replica && following.life == life;
         if !self.following.iter().any(is_current) {
             return Ok(());

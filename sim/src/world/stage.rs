@@ -2,13 +2,15 @@
 
 use std::collections::VecDeque;
 
-use sextant_redo::{Copying, Lsn, MembershipEpoch, PAGE_SIZE, PageId, PgId, SegmentId, VolumeEpoch, page};
+use sextant_redo::{
+    BranchCopyMode, Lsn, MembershipEpoch, PAGE_SIZE, PageId, PgId, SegmentId, VolumeEpoch, page,
+};
 use sextant_segment_store::disk::Disk;
 
 use super::network::{Filter, MetaCut};
 use super::{Event, World};
-use crate::disk::{Crash, PAGES};
-use crate::invariants::{Checked, Violation};
+use crate::disk::{CrashKind, PAGES};
+use crate::invariants::{CheckResult, Violation};
 use crate::meta::{MetaRequest, node_at};
 use crate::scenario::Step;
 use crate::schedule::{MS, Time};
@@ -46,13 +48,13 @@ impl World {
             self.note(|_| format!("SCRIPT {}", step.what));
             (step.act)(self);
             if self.stage.steps.is_empty() {
-                self.schedule.after(AFTER, Event::Heal);
+                self.schedule.schedule_after(AFTER, Event::Heal);
             }
         }
     }
 
     /// Checks that the script has finished by the end of the fault phase.
-    pub(super) fn script_is_over(&self) -> Checked {
+    pub(super) fn script_is_over(&self) -> CheckResult {
         let Some(step) = self.stage.steps.front() else { return Ok(()) };
         Err(Violation { invariant: "I11", what: format!("the script never reached the step: {}", step.what) })
     }
@@ -64,7 +66,10 @@ impl World {
 
     /// Whether the volume under test still depends on an origin.
     pub(crate) fn has_origin(&self) -> bool {
-        self.meta.info().and_then(|info| info.origin).is_some_and(|origin| origin.copying != Copying::Done)
+        self.meta
+            .info()
+            .and_then(|info| info.origin)
+            .is_some_and(|origin| origin.copying != BranchCopyMode::Done)
     }
 
     /// Returns the number of completed volume openings.
@@ -154,12 +159,12 @@ impl World {
 
     /// Saves the node's checkpoint count for `has_written_checkpoints`.
     pub(crate) fn remember_checkpoints(&mut self, node: usize) {
-        self.stage.checkpoints = self.nodes[node].disk.counts().checkpoints;
+        self.stage.checkpoints = self.nodes[node].disk.counters().checkpoints;
     }
 
     /// Whether the node has written `count` checkpoints since `remember_checkpoints`.
     pub(crate) fn has_written_checkpoints(&self, node: usize, count: u64) -> bool {
-        self.nodes[node].disk.counts().checkpoints >= self.stage.checkpoints + count
+        self.nodes[node].disk.counters().checkpoints >= self.stage.checkpoints + count
     }
 
     /// Whether the node is down.
@@ -185,7 +190,7 @@ impl World {
     /// Makes all reads from the node's disk fail until the faults end.
     pub(crate) fn fail_reads(&mut self, node: usize) {
         self.profile.reliability.read_errors_ppm = 1_000_000;
-        self.nodes[node].disk.set_reliability(self.profile.reliability);
+        self.nodes[node].disk.set_fault_rates(self.profile.reliability);
     }
 
     /// Returns the number of page images on the node's disk, including obsolete ones.
@@ -196,7 +201,7 @@ impl World {
 
     /// Flips a bit in every page image on the node's disk.
     pub(crate) fn rot_pages(&mut self, node: usize) {
-        self.nodes[node].disk.edit(PAGES, |bytes| {
+        self.nodes[node].disk.edit_file(PAGES, |bytes| {
             let slots = bytes.chunks_exact_mut(PAGE_SIZE).filter(|slot| is_image(slot));
             slots.for_each(|slot| slot[PAGE_SIZE / 2] ^= 1);
         });
@@ -215,13 +220,13 @@ impl World {
 
     /// Cuts the power of `nodes`.
     pub(crate) fn power_off(&mut self, nodes: &[usize]) {
-        nodes.iter().for_each(|node| self.crash_node(*node, Crash::PowerLoss));
+        nodes.iter().for_each(|node| self.crash_node(*node, CrashKind::PowerLoss));
     }
 
     /// Starts all nodes that are down.
     pub(crate) fn power_on(&mut self) {
         for node in (0..self.nodes.len()).filter(|node| !self.nodes[*node].up) {
-            self.schedule.after(MS, Event::Start { node });
+            self.schedule.schedule_after(MS, Event::Start { node });
         }
     }
 
@@ -287,7 +292,7 @@ impl World {
     /// Makes another member the leader, without the previous leader noticing for `length`.
     pub(crate) fn depose_meta_leader(&mut self, length: Time) {
         self.meta.depose(self.schedule.now());
-        self.schedule.after(length, Event::EndDeposed);
+        self.schedule.schedule_after(length, Event::EndDeposed);
     }
 
     /// Routes all writers' requests to the deposed leader while it believes that it leads.

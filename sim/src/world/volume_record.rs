@@ -3,7 +3,7 @@
 
 use std::collections::BTreeMap;
 
-use sextant_history::list::List;
+use sextant_history::list::RunList;
 use sextant_redo::{Lsn, Origin, Page, PageId, PgId, VolumeId};
 
 use super::World;
@@ -32,7 +32,7 @@ pub(super) struct VolumeRecord {
     /// Samples of the VDL, each with its wall-clock second.
     pub(super) moments: Vec<(u64, Lsn)>,
     /// The newest archive list of group 0 at the last check.
-    pub(super) list: Option<List>,
+    pub(super) list: Option<RunList>,
     /// The metadata responses that revealed this volume's epoch.
     pub(super) epochs: Vec<EpochOperation>,
     /// The first acknowledgement of each writer.
@@ -45,7 +45,7 @@ impl VolumeRecord {
     /// Creates the record of a branch that starts from `ground`.
     pub(super) fn for_branch(ground: BranchBase) -> VolumeRecord {
         let mut model = Model::default();
-        model.begins(ground.origin.lsn);
+        model.record_branch_point(ground.origin.lsn);
         VolumeRecord { model, vdl: ground.origin.lsn, ground: Some(ground), ..VolumeRecord::default() }
     }
 

@@ -8,7 +8,7 @@ use super::nodes::brief_reply;
 use super::phases::Phase;
 use super::{Event, Process, World};
 use crate::clock::Clock;
-use crate::invariants::{Checked, i06_no_lie, i11_liveness};
+use crate::invariants::{CheckResult, i06_no_lie, i11_liveness};
 use crate::meta::{MetaCall, MetaReply};
 use crate::model::Model;
 use crate::schedule::{SECOND, Time};
@@ -41,7 +41,7 @@ impl World {
         &mut self,
         number: usize,
         act: impl FnOnce(&mut Writer, Time, &Model, &mut Vec<WriterOutput>),
-    ) -> Checked {
+    ) -> CheckResult {
         let now = self.schedule.now();
         let Some(process) = self.writers.get_mut(&number) else { return Ok(()) };
         let mut outs = std::mem::take(&mut self.outs);
@@ -65,7 +65,7 @@ impl World {
             self.writers.remove(&number);
         }
         checked?;
-        i11_liveness::queues_are_bounded("a writer", load)
+        i11_liveness::check_queue_bounded("a writer", load)
     }
 
     /// Delivers a node's reply to a writer.
@@ -74,24 +74,24 @@ impl World {
         writer: usize,
         link: u64,
         (node, id, reply): (usize, u64, Reply),
-    ) -> Checked {
+    ) -> CheckResult {
         self.mix(id << 8 | u64::from(reply.kind()));
         self.note(|_| format!("writer {writer} <- node {node} #{id:x} {}", brief_reply(&reply)));
         if let Reply::Error(SegmentError::Damaged { what }) = &reply {
-            i06_no_lie::damage_is_real(node, what, self.may_be_damaged(node))?;
+            i06_no_lie::check_reported_damage(node, what, self.may_be_damaged(node))?;
         }
         self.with_writer(writer, |w, _, _, out| w.on_reply(node, link, id, reply, out))?;
         self.maybe_end_opening(writer);
         Ok(())
     }
 
-    pub(super) fn ask_meta(&mut self, writer: usize, id: u64, request: &MetaCall) -> Checked {
+    pub(super) fn ask_meta(&mut self, writer: usize, id: u64, request: &MetaCall) -> CheckResult {
         self.mix(id);
         if self.meta_away || self.stage.cut_from_meta == Some(writer) {
             return Ok(());
         }
         self.note(|_| format!("meta <- writer {writer} #{id} {request:?}"));
-        if self.meta.has_deposed() && (self.stage.all_ask_the_deposed || self.rng.percent(50)) {
+        if self.meta.has_deposed() && (self.stage.all_ask_the_deposed || self.rng.chance_percent(50)) {
             return match self.meta.on_deposed(request) {
                 Some(reply) => self.answer_from_meta(writer, id, reply),
                 None => Ok(()),
@@ -107,10 +107,15 @@ impl World {
         self.answer_from_meta(writer, id, reply)
     }
 
-    fn answer_from_meta(&mut self, writer: usize, id: u64, reply: Result<MetaReply, MetaError>) -> Checked {
+    fn answer_from_meta(
+        &mut self,
+        writer: usize,
+        id: u64,
+        reply: Result<MetaReply, MetaError>,
+    ) -> CheckResult {
         let after = self.network.delay(&mut self.rng, &self.profile);
         if !self.network.meta_cut.from && !self.network.loses(&mut self.rng) {
-            self.schedule.after(after, Event::FromMeta { writer, id, reply });
+            self.schedule.schedule_after(after, Event::FromMeta { writer, id, reply });
         }
         Ok(())
     }

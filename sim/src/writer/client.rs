@@ -8,7 +8,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use sextant_redo::patch::Patch;
-use sextant_redo::{Lsn, Mtr, PAGE_HEADER, PAGE_SIZE, Page, PageId, PgId, VolumeEpoch, page};
+use sextant_redo::{Lsn, Mtr, PAGE_HEADER_SIZE, PAGE_SIZE, Page, PageId, PgId, VolumeEpoch, page};
 use sextant_volume::host::Host;
 use sextant_volume::{LogStore, OpenTransaction, Volume, VolumeError};
 
@@ -205,7 +205,7 @@ impl Client {
         if self.reading < READS_MAX {
             self.look(epoch, model);
         }
-        if self.rng.percent(10) {
+        if self.rng.chance_percent(10) {
             self.read_newest(out);
         }
         match self.rng.below(20) {
@@ -312,8 +312,8 @@ impl Client {
             return Some(mtr.add_page(page, before));
         }
         let index = mtr.add_page(page, Lsn::ZERO);
-        mtr.patch(index, Patch::Image { body: &cached.0[PAGE_HEADER..] });
-        mtr.patch(index, Patch::AS_ORIGIN);
+        mtr.patch(index, Patch::Image { body: &cached.0[PAGE_HEADER_SIZE..] });
+        mtr.patch(index, Patch::ORIGIN_IMAGE_MARKER);
         Some(index)
     }
 
@@ -331,8 +331,8 @@ impl Client {
             return;
         }
         let Some(index) = self.begin_record(mtr, page) else { return };
-        let word = self.rng.bits().to_le_bytes();
-        let at = |rng: &mut Rng, len: usize| PAGE_HEADER + rng.index(PAGE_SIZE - PAGE_HEADER - len);
+        let word = self.rng.next_u64().to_le_bytes();
+        let at = |rng: &mut Rng, len: usize| PAGE_HEADER_SIZE + rng.index(PAGE_SIZE - PAGE_HEADER_SIZE - len);
         match self.rng.below(20) {
             0 => {
                 let len = self.rng.between(100, 3000) as usize;
@@ -358,7 +358,7 @@ impl Client {
     fn evict(&mut self) {
         let vdl = self.volume.vdl();
         let crowded = self.cache.len() > CACHE_PAGES;
-        if (crowded || self.rng.percent(3)) && !self.cache.is_empty() {
+        if (crowded || self.rng.chance_percent(3)) && !self.cache.is_empty() {
             let at = self.rng.index(self.cache.len());
             let page = self.cache.keys().nth(at).copied();
             if let Some(page) = page.filter(|page| self.cache[page].lsn() <= vdl) {
@@ -369,16 +369,16 @@ impl Client {
 
     fn look(&mut self, epoch: VolumeEpoch, model: &Model) {
         let page = PageId(self.rng.below(self.pages()));
-        if self.rng.percent(20) {
+        if self.rng.chance_percent(20) {
             self.read(vec![page], ReadKind::Look);
         }
         if !self.profile.snapshots {
             return;
         }
         match &mut self.snapshot {
-            None if self.rng.percent(5) => self.take_snapshot(epoch, model),
+            None if self.rng.chance_percent(5) => self.take_snapshot(epoch, model),
             Some(snapshot) if snapshot.reads_left == 0 && snapshot.reading.get() == 0 => self.snapshot = None,
-            Some(snapshot) if snapshot.reads_left > 0 && self.rng.percent(15) => {
+            Some(snapshot) if snapshot.reads_left > 0 && self.rng.chance_percent(15) => {
                 snapshot.reads_left -= 1;
                 self.read_snapshot(page);
             }
@@ -403,7 +403,8 @@ impl Client {
 
     fn take_snapshot(&mut self, epoch: VolumeEpoch, model: &Model) {
         let at = self.volume.vdl();
-        let lasts = (0..self.groups.get() as u32).map(|pg| model.last_record(PgId(pg), at, epoch)).collect();
+        let lasts =
+            (0..self.groups.get() as u32).map(|pg| model.last_record_lsn(PgId(pg), at, epoch)).collect();
         let reads_left = self.rng.between(3, 20) as u32;
         self.snapshot = Some(Snapshot { at, lasts, reads_left, reading: Rc::default() });
     }
@@ -438,7 +439,7 @@ impl Client {
             let together = if pages.len() > 1 { volume.read_pages(&pages).await } else { vec![None] };
             for (page, image) in pages.into_iter().zip(together) {
                 let image = match image {
-                    Some(image) => Some(Page::copy_of(&image)),
+                    Some(image) => Some(Page::from_bytes(&image)),
                     None => volume.read_page(page).await.ok(),
                 };
                 told.borrow_mut().read.push((page, kind, since, None, image));
@@ -506,5 +507,5 @@ fn apply(cached: &mut Page, change: &sextant_redo::PageChange) {
     for patch in sextant_redo::patch::Patches::new(&change.patches).flatten() {
         patch.apply(&mut cached.0, change.lsn);
     }
-    page::stamp(&mut cached.0, change.page, change.lsn);
+    page::set_lsn_and_id(&mut cached.0, change.page, change.lsn);
 }

@@ -72,7 +72,7 @@ impl Link {
         let mut written = self.written.borrow_mut();
         while let Some(frame) = frame::decode(&mut written).expect("the driver writes frames") {
             let request = Request::decode(frame.kind, &frame.payload).expect("the driver sends requests");
-            let bytes = frame::FRAME_HEADER + frame.payload.len();
+            let bytes = frame::FRAME_HEADER_SIZE + frame.payload.len();
             self.waiting.set(self.waiting.get() + bytes);
             let sent = Sent::Frame { link: self.number, id: frame.request, request, bytes };
             self.sent.borrow_mut().push(sent);

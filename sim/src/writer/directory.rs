@@ -1,4 +1,4 @@
-//! The simulated [`Directory`], through which a writer's driver reaches the metadata service. Requests and responses are simulated
+//! The simulated [`MetadataService`], through which a writer's driver reaches the metadata service. Requests and responses are simulated
 //! messages, which may be lost.
 
 use std::cell::{Cell, RefCell};
@@ -8,13 +8,14 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use sextant_history::archive::Archive;
-use sextant_meta::{Grant, MetaError, Renewal, VolumeInfo};
+use sextant_meta::{LeaseGrant, LeaseRenewal, MetaError, VolumeInfo};
 use sextant_redo::{
-    ClusterId, Copying, Geometry, Lsn, MembershipEpoch, NodeId, Origin, PgId, Segments, VolumeEpoch, VolumeId,
+    BranchCopyMode, ClusterId, Geometry, Lsn, MembershipEpoch, NodeId, Origin, PgId, SegmentLayout,
+    VolumeEpoch, VolumeId,
 };
-use sextant_volume::directory::{Answer, Directory, Instance};
+use sextant_volume::directory::{Instance, MetaFuture, MetadataService};
 use sextant_volume::host::{Host, timeout};
-use sextant_volume::past::{Archives, Past};
+use sextant_volume::past::{ArchiveResolver, PointInTimeReader};
 use tokio::sync::oneshot;
 
 use super::machine::{DriverHost, Machine, Sent};
@@ -56,7 +57,7 @@ impl SimDirectory {
     }
 
     /// Returns this process's access to the archives, if the run has one.
-    pub(super) fn archives(&self) -> Option<Archives> {
+    pub(super) fn archives(&self) -> Option<ArchiveResolver> {
         let (archive, host) = (self.archive.clone()?, Rc::clone(&self.machine.host));
         Some(Rc::new(move |name: &str| -> Rc<dyn Archive> {
             Rc::new(ProcessArchive::new(archive.named(name), Rc::clone(&host), 0))
@@ -111,16 +112,21 @@ fn unexpected(reply: &MetaReply) -> MetaError {
     MetaError::Refused { reason: format!("an answer to another question: {reply:?}") }
 }
 
-impl Directory for SimDirectory {
-    fn cluster(&self) -> Answer<'_, ClusterId> {
+impl MetadataService for SimDirectory {
+    fn cluster(&self) -> MetaFuture<'_, ClusterId> {
         Box::pin(std::future::ready(Ok(CLUSTER)))
     }
 
-    fn create_volume<'a>(&'a self, name: &'a str, _: Geometry, _: Segments) -> Answer<'a, VolumeInfo> {
+    fn create_volume<'a>(
+        &'a self,
+        name: &'a str,
+        _: Geometry,
+        _: SegmentLayout,
+    ) -> MetaFuture<'a, VolumeInfo> {
         Box::pin(self.named(name))
     }
 
-    fn volume<'a>(&'a self, name: &'a str) -> Answer<'a, VolumeInfo> {
+    fn volume<'a>(&'a self, name: &'a str) -> MetaFuture<'a, VolumeInfo> {
         Box::pin(async move {
             let info = self.named(name).await?;
             self.before.replace(Some(info.clone()));
@@ -128,7 +134,7 @@ impl Directory for SimDirectory {
         })
     }
 
-    fn acquire<'a>(&'a self, volume: VolumeId, instance: &'a Instance) -> Answer<'a, Grant> {
+    fn acquire<'a>(&'a self, volume: VolumeId, instance: &'a Instance) -> MetaFuture<'a, LeaseGrant> {
         Box::pin(async move {
             match self.ask(volume, MetaRequest::Acquire { instance: instance.name.clone() }).await? {
                 MetaReply::Granted(grant) => Ok(grant),
@@ -143,8 +149,9 @@ impl Directory for SimDirectory {
         instance: &'a Instance,
         epoch: VolumeEpoch,
         _: Duration,
-    ) -> Answer<'a, Renewal> {
-        let renewal = |length: Duration| Renewal { lease_ms: length.as_millis() as u64, successor: None };
+    ) -> MetaFuture<'a, LeaseRenewal> {
+        let renewal =
+            |length: Duration| LeaseRenewal { lease_ms: length.as_millis() as u64, successor: None };
         Box::pin(async move {
             match self.ask(volume, MetaRequest::Renew { instance: instance.name.clone(), epoch }).await? {
                 MetaReply::Renewed(_) if self.mutant == Some(Mutant::EndlessLease) => {
@@ -163,11 +170,11 @@ impl Directory for SimDirectory {
         _: &'a Instance,
         _: VolumeEpoch,
         _: Option<&'a str>,
-    ) -> Answer<'a, ()> {
+    ) -> MetaFuture<'a, ()> {
         Box::pin(std::future::ready(Ok(())))
     }
 
-    fn add_pg(&self, volume: VolumeId, epoch: VolumeEpoch, pg: PgId) -> Answer<'_, VolumeInfo> {
+    fn add_pg(&self, volume: VolumeId, epoch: VolumeEpoch, pg: PgId) -> MetaFuture<'_, VolumeInfo> {
         Box::pin(self.ask_for_volume(volume, MetaRequest::AddPg { epoch, pg }))
     }
 
@@ -177,7 +184,7 @@ impl Directory for SimDirectory {
         epoch: VolumeEpoch,
         (pg, membership): (PgId, MembershipEpoch),
         node: NodeId,
-    ) -> Answer<'_, VolumeInfo> {
+    ) -> MetaFuture<'_, VolumeInfo> {
         Box::pin(self.ask_for_volume(volume, MetaRequest::MarkCreated { epoch, pg, membership, node }))
     }
 
@@ -187,7 +194,7 @@ impl Directory for SimDirectory {
         epoch: VolumeEpoch,
         pg: PgId,
         new: NodeId,
-    ) -> Answer<'_, VolumeInfo> {
+    ) -> MetaFuture<'_, VolumeInfo> {
         Box::pin(self.ask_for_step(volume, MetaRequest::MarkHydrated { epoch, pg, new }))
     }
 
@@ -197,21 +204,21 @@ impl Directory for SimDirectory {
         pg: PgId,
         membership: MembershipEpoch,
         (old, new): (NodeId, NodeId),
-    ) -> Answer<'_, VolumeInfo> {
+    ) -> MetaFuture<'_, VolumeInfo> {
         Box::pin(self.ask_for_step(volume, MetaRequest::FinishReplacement { pg, membership, old, new }))
     }
 
-    fn past(&self, volume: &VolumeInfo) -> Option<Arc<Past>> {
-        let origin = volume.origin.clone().filter(|origin| origin.copying != Copying::Done)?;
+    fn past(&self, volume: &VolumeInfo) -> Option<Arc<PointInTimeReader>> {
+        let origin = volume.origin.clone().filter(|origin| origin.copying != BranchCopyMode::Done)?;
         let lsn = match self.mutant {
             Some(Mutant::BranchBeginsTooLow) => Lsn(origin.lsn.0 / 2),
             _ => origin.lsn,
         };
         let host: Rc<dyn Host> = Rc::new(DriverHost(Rc::clone(&self.machine)));
-        Some(Past::beside(Origin { lsn, ..origin }, volume.geometry, &host, &self.archives()?))
+        Some(PointInTimeReader::on_host(Origin { lsn, ..origin }, volume.geometry, &host, &self.archives()?))
     }
 
-    fn forget_origin(&self, volume: VolumeId, epoch: VolumeEpoch) -> Answer<'_, VolumeInfo> {
+    fn forget_origin(&self, volume: VolumeId, epoch: VolumeEpoch) -> MetaFuture<'_, VolumeInfo> {
         Box::pin(self.ask_for_volume(volume, MetaRequest::ForgetOrigin { epoch }))
     }
 
@@ -221,7 +228,7 @@ impl Directory for SimDirectory {
         epoch: VolumeEpoch,
         pg: PgId,
         membership: MembershipEpoch,
-    ) -> Answer<'_, VolumeInfo> {
+    ) -> MetaFuture<'_, VolumeInfo> {
         Box::pin(self.ask_for_volume(volume, MetaRequest::MembersKnown { epoch, pg, membership }))
     }
 }

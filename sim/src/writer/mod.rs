@@ -33,7 +33,7 @@ use sextant_redo::wire::{PageResult, Reply, Request};
 use sextant_redo::{Geometry, Lsn, Page, PageId, VolumeEpoch, VolumeId, page};
 use sextant_volume::directory::Instance;
 use sextant_volume::follow::ToReplica;
-use sextant_volume::{Candidacy, Feed, LogStore, OpenResult, Opened, Opener, Tuning, Volume};
+use sextant_volume::{Candidacy, Feed, LogStore, OpenReport, OpenResult, Opener, Tuning, Volume};
 use tokio::sync::oneshot;
 
 use crate::archive::SimArchive;
@@ -371,7 +371,7 @@ impl Writer {
         }
     }
 
-    fn begin_service(&mut self, volume: Arc<Volume>, found: Opened, out: &mut Vec<WriterOutput>) {
+    fn begin_service(&mut self, volume: Arc<Volume>, found: OpenReport, out: &mut Vec<WriterOutput>) {
         (self.volume, self.epoch) = (volume.status().volume, volume.epoch());
         let vdl = volume.vdl();
         self.points = (vdl, vdl);
@@ -455,7 +455,7 @@ fn image_of(result: &PageResult) -> Option<Bytes> {
         PageResult::Image(image) => Some(image.clone()),
         PageResult::Zero => {
             let mut zero = Page::zero();
-            page::seal(&mut zero.0);
+            page::set_checksum(&mut zero.0);
             Some(Bytes::copy_from_slice(&zero.0[..]))
         }
         PageResult::Failed => None,
@@ -486,7 +486,7 @@ fn opener(task: &Task, profile: &Profile, mutant: Option<Mutant>) -> Opener {
             name: format!("engine-{}", task.instance),
             advertise: "engine:5432".to_owned(),
             http: "engine:9000".to_owned(),
-            standing: Candidacy::waiting(TIER_DEFAULT, 0),
+            standing: Candidacy::without_writer(TIER_DEFAULT, 0),
         },
         granted: None,
         reach: task.reach,

@@ -15,8 +15,8 @@ use std::time::Duration;
 use sextant_history::archive::Archive;
 use sextant_meta::region::{RegionChange, Upstream};
 use sextant_redo::{Lsn, PageId, VolumeId};
-use sextant_volume::directory::Directory;
-use sextant_volume::follow::{Located, Order, ToReplica};
+use sextant_volume::directory::MetadataService;
+use sextant_volume::follow::{EncodedRecord, ReorderBuffer, ToReplica};
 use sextant_volume::host::{Host, timeout};
 use sextant_volume::{LogStore, Volume, VolumeError, past};
 use tokio::sync::mpsc;
@@ -155,10 +155,10 @@ impl FollowerTask {
     async fn take_all(&self, news: &mut News) -> Result<Infallible, Stop> {
         let (mut append, of) = (Append::new(&self.volume), (self.upstream.cluster, self.upstream.volume));
         while self.volume.last() < self.begins {
-            if self.begins > self.volume.reach() {
+            if self.begins > self.volume.lsn_limit() {
                 return Err(Stop::Reach(self.begins));
             }
-            self.volume.tell_seconds(false);
+            self.volume.set_batch_timestamps(false);
             let (sender, mut pages) = mpsc::channel(self.pages);
             // If the archive fails, the pages read so far are still valid and in order.
             let _ = past::read_pages(&*self.archive, of, (self.begins, self.volume.last()), &sender).await;
@@ -169,7 +169,7 @@ impl FollowerTask {
             self.seam.sleep(PAUSE).await;
         }
         append.settle().await?;
-        self.volume.tell_seconds(true);
+        self.volume.set_batch_timestamps(true);
         loop {
             self.listens.set(true);
             let streamed = self.stream(&mut append, news).await;
@@ -191,14 +191,14 @@ impl FollowerTask {
         while let Some(Some(message)) = timeout(&self.seam, PAUSE, news.recv()).await {
             match (message, &mut order) {
                 (ToReplica::Welcome(welcome), _) if welcome.goes_on => {
-                    order = Some(Order::new(self.volume.last()))
+                    order = Some(ReorderBuffer::new(self.volume.last()))
                 }
                 (ToReplica::Welcome(_), _) | (_, None) => break,
                 (ToReplica::Batch(batch), Some(order)) => {
                     let Ok(()) = order.push(&batch) else { break };
                 }
                 (ToReplica::Durable(said), Some(order)) => {
-                    while order.next(said.vdl, &mut mtr).is_ok_and(|is_next| is_next) {
+                    while order.next_mtr(said.vdl, &mut mtr).is_ok_and(|is_next| is_next) {
                         self.append(append, &mtr).await?;
                     }
                 }
@@ -209,11 +209,11 @@ impl FollowerTask {
     }
 
     /// Appends complete mini-transactions, one at a time.
-    async fn append(&self, append: &mut Append, log: &[Located]) -> Result<(), Stop> {
-        let is_cpl = |located: &Located| located.record().is_ok_and(|record| record.links.is_cpl);
+    async fn append(&self, append: &mut Append, log: &[EncodedRecord]) -> Result<(), Stop> {
+        let is_cpl = |located: &EncodedRecord| located.record().is_ok_and(|record| record.links.is_cpl);
         for mtr in log.split_inclusive(is_cpl) {
             append.log(mtr).await?;
-            let records = mtr.iter().flat_map(Located::record);
+            let records = mtr.iter().flat_map(EncodedRecord::record);
             self.logged(records.map(|record| (record.page, record.links.lsn)).collect()).await;
         }
         Ok(())
@@ -239,7 +239,7 @@ impl FollowerTask {
     /// Records in the metadata service the LSN at which the volume's own log begins.
     async fn leave(&self) -> Stop {
         let (id, epoch, lsn) = (self.volume.status().volume, self.volume.epoch(), self.volume.last());
-        if let Err(error) = self.volume.settled(lsn).await {
+        if let Err(error) = self.volume.wait_locally_durable(lsn).await {
             return error.into();
         }
         // If this writer is fenced meanwhile, it loses the volume, which ends the loop with the process.

@@ -8,7 +8,8 @@ use std::sync::Arc;
 
 use sextant_redo::{ApplyError, Geometry, Lsn, Page, PageId, Record, VolumeEpoch, VolumeId, apply};
 use sextant_volume::follow::{
-    Durable, Located, Order, OrderError, PageReader, PageSource, ReplicaStore, ToReplica, Welcome,
+    DurablePoint, EncodedRecord, FollowResponse, PageReader, PageSource, ReorderBuffer, ReorderError,
+    ReplicaStore, ToReplica,
 };
 use sextant_volume::host::Host;
 use sextant_volume::{LogStore, Tuning, VolumeError};
@@ -31,11 +32,11 @@ const LOAD_GAP: Time = 4 * MS;
 
 /// The replica's state since it last started with an empty cache.
 struct Follower {
-    order: Order,
+    order: ReorderBuffer,
     store: Arc<ReplicaStore>,
     cache: BTreeMap<PageId, Page>,
     /// Records buffered for pages that are being loaded.
-    beside: BTreeMap<PageId, Vec<Located>>,
+    beside: BTreeMap<PageId, Vec<EncodedRecord>>,
     /// Whether all log before `begins` is durable, so that pages can be read.
     is_ready: bool,
     begins: Lsn,
@@ -72,7 +73,7 @@ impl Replica {
         let host: Rc<dyn Host> = Rc::new(DriverHost(Rc::clone(&seam.0)));
         let tuning = Tuning { stalled_ticks: 1, ..Tuning::default() };
         let volume = (volume, NAME.to_owned());
-        let reader = PageReader::on(&host, directory, CLUSTER, volume, geometry, tuning);
+        let reader = PageReader::start_on_host(&host, directory, CLUSTER, volume, geometry, tuning);
         Replica {
             seam,
             reader,
@@ -99,12 +100,15 @@ impl Replica {
 
     /// Returns the LSN up to which all log has arrived, or `None` if the replica has no state.
     pub(super) fn newest(&self) -> Option<Lsn> {
-        self.follower.as_ref().map(|follower| follower.order.newest())
+        self.follower.as_ref().map(|follower| follower.order.received_lsn())
     }
 
     /// Returns the LSN of the last mini-transaction applied to the cache.
     pub(super) fn applied(&self) -> Option<Lsn> {
-        self.follower.as_ref().filter(|follower| follower.is_ready).map(|follower| follower.store.applied())
+        self.follower
+            .as_ref()
+            .filter(|follower| follower.is_ready)
+            .map(|follower| follower.store.applied_lsn())
     }
 
     /// Handles a message from the writer.
@@ -133,18 +137,18 @@ impl Replica {
 
     fn forget(&mut self) {
         if let Some(follower) = self.follower.take() {
-            follower.store.end(VolumeError::Closed);
+            follower.store.stop_with_error(VolumeError::Closed);
         }
     }
 
-    fn begin(&mut self, welcome: Welcome) {
+    fn begin(&mut self, welcome: FollowResponse) {
         let is_other = std::mem::replace(&mut self.epoch, welcome.epoch) != welcome.epoch;
         self.groups = welcome.members.groups.len() as u64;
         self.reader.follow(welcome.epoch, welcome.members.groups);
         match &mut self.follower {
             Some(follower) if welcome.goes_on => {
                 if is_other && self.mutant != Some(Mutant::ReplicaKeepsVoidLog) {
-                    follower.order.cut(welcome.begins);
+                    follower.order.truncate_after(welcome.begins);
                 }
             }
             _ => {
@@ -152,7 +156,7 @@ impl Replica {
                 self.life += 1;
                 let source = Arc::new(self.reader.clone());
                 self.follower = Some(Follower {
-                    order: Order::new(welcome.begins),
+                    order: ReorderBuffer::new(welcome.begins),
                     store: ReplicaStore::new(source, welcome.begins, welcome.last_of),
                     cache: BTreeMap::new(),
                     beside: BTreeMap::new(),
@@ -164,13 +168,13 @@ impl Replica {
     }
 
     /// Applies the log that has become durable.
-    fn replay(&mut self, durable: Durable, out: &mut Vec<WriterOutput>) -> Result<(), OrderError> {
+    fn replay(&mut self, durable: DurablePoint, out: &mut Vec<WriterOutput>) -> Result<(), ReorderError> {
         let Some(follower) = &mut self.follower else { return Ok(()) };
         let forgets = self.mutant == Some(Mutant::ReplicaLosesRecords);
         let latches_singly = self.mutant == Some(Mutant::ReplicaLatchesSingly);
         let (mut mtr, mut changed) = (Vec::new(), BTreeSet::new());
-        while follower.order.next(durable.vdl, &mut mtr)? {
-            follower.store.begin(&mtr);
+        while follower.order.next_mtr(durable.vdl, &mut mtr)? {
+            follower.store.begin_apply(&mtr);
             for located in &mtr {
                 let record = located.record()?;
                 if let Some(cached) = follower.cache.get_mut(&record.page) {
@@ -187,9 +191,9 @@ impl Replica {
                     beside.push(located.clone());
                 }
             }
-            follower.store.applied_to(follower.order.last());
+            follower.store.mark_applied(follower.order.last_returned_lsn());
         }
-        follower.store.caught_up(durable);
+        follower.store.mark_caught_up(durable);
         follower.is_ready |= durable.vdl >= follower.begins;
         out.push(WriterOutput::ReplicaAdvanced { vdl: durable.vdl });
         changed.into_iter().for_each(|page| follower.show(page, out));
@@ -214,7 +218,7 @@ impl Replica {
             let together = store.read_pages(&pages).await;
             for (page, image) in pages.into_iter().zip(together) {
                 let image = match image {
-                    Some(image) => Some(Page::copy_of(&image)),
+                    Some(image) => Some(Page::from_bytes(&image)),
                     None => store.read_page(page).await.ok(),
                 };
                 loaded.borrow_mut().push((life, page, image));
@@ -228,7 +232,7 @@ impl Replica {
             let Some(follower) = self.follower.as_mut().filter(|_| life == self.life) else { continue };
             let beside = follower.beside.remove(&page).unwrap_or_default();
             let Some(mut image) = image else { continue };
-            for record in beside.iter().flat_map(Located::record) {
+            for record in beside.iter().flat_map(EncodedRecord::record) {
                 if let Err(error) = bring_up(&mut image, &record) {
                     out.push(WriterOutput::ApplyFailed { page, error });
                 }
@@ -248,7 +252,7 @@ impl Follower {
     /// Reports a cached page to the invariant checks.
     fn show(&self, page: PageId, out: &mut Vec<WriterOutput>) {
         if let Some(image) = self.cache.get(&page) {
-            out.push(WriterOutput::Cached { page, applied: self.store.applied(), image: image.clone() });
+            out.push(WriterOutput::Cached { page, applied: self.store.applied_lsn(), image: image.clone() });
         }
     }
 }

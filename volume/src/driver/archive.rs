@@ -17,7 +17,7 @@ impl Driver {
     pub(crate) async fn archive_on_demand(self: Rc<Self>) {
         let Some(shared) = self.shared.get().cloned() else { return };
         loop {
-            shared.feed.archive_wanted().await;
+            shared.feed.wait_for_archive_request().await;
             let copies: Vec<(usize, Request)> = {
                 let core = self.core.borrow();
                 let of = |group: &super::state::Group| {

@@ -82,7 +82,7 @@ impl Driver {
         let mut flying: Vec<InFlightRequest> = members.into_iter().filter_map(ask).collect();
         let mut answered = MemberSet::EMPTY;
         let all = async {
-            while !quorum.met(answered) && !flying.is_empty() {
+            while !quorum.is_met_by(answered) && !flying.is_empty() {
                 if let (member, Ok(Reply::State(_))) = next_reply(&mut flying).await {
                     answered.insert(member);
                 }
@@ -90,10 +90,10 @@ impl Driver {
         };
         // A timeout is handled below as a missing quorum.
         let _ = timeout(&*self.host, self.setup.tuning.call_timeout, all).await;
-        if quorum.met(answered) {
+        if quorum.is_met_by(answered) {
             return Ok(());
         }
-        let (what, needed) = ("confirm that no newer writer has the volume", quorum.size());
+        let (what, needed) = ("confirm that no newer writer has the volume", quorum.min_member_count());
         Err(VolumeError::NoQuorum { pg, what, answered: answered.len(), needed })
     }
 }

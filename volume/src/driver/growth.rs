@@ -63,7 +63,7 @@ impl Driver {
                 }
                 Err(error) => {
                     let error = from_meta(&error, epoch);
-                    if error.is_final() {
+                    if error.is_fatal() {
                         self.lose(error.clone());
                     }
                     return Err(error);
@@ -85,7 +85,7 @@ impl Driver {
                 let group = &core.groups[index];
                 (group.live(), group.membership.quorums().write.clone(), group.segment.pg)
             };
-            if quorum.met(live) {
+            if quorum.is_met_by(live) {
                 return Ok(());
             }
             if let Some(error) = self.lost.reason() {
@@ -93,7 +93,7 @@ impl Driver {
             }
             let left = deadline.saturating_sub(self.host.now());
             if timeout(&*self.host, left, changed).await.is_none() {
-                let (answered, needed) = (live.len(), quorum.size());
+                let (answered, needed) = (live.len(), quorum.min_member_count());
                 return Err(VolumeError::NoQuorum { pg, what: "create it", answered, needed });
             }
         }

@@ -269,7 +269,7 @@ impl Driver {
         let id = request_id(statement, core.next_request);
         core.next_request = core.next_request.wrapping_add(1);
         let link = core.nodes[node].link.as_mut().filter(|l| !l.broken).ok_or(CallError::Down)?;
-        let mut front = Vec::with_capacity(frame::FRAME_HEADER + head.len());
+        let mut front = Vec::with_capacity(frame::FRAME_HEADER_SIZE + head.len());
         front.extend_from_slice(&frame::header(kind, id, &[head, &body]));
         front.extend_from_slice(head);
         link.push(Outgoing::Frame(front, body));
@@ -304,9 +304,9 @@ impl Driver {
         let (node, prefix) = {
             let core = self.core.borrow();
             let epochs = core.epochs(at.group, self.epoch.get());
-            (core.node_of(at), Append::prefix(core.groups[at.group].segment, epochs))
+            (core.node_of(at), Append::encode_prefix(core.groups[at.group].segment, epochs))
         };
-        self.send_frame(node, Request::APPEND, &prefix, batch, 0, None)
+        self.send_frame(node, Request::KIND_APPEND, &prefix, batch, 0, None)
     }
 
     /// Waits for the reply to a request. An error reply is returned as `Err`.

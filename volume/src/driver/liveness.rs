@@ -40,7 +40,7 @@ impl Driver {
         let Some(shared) = self.shared.get() else { return };
         // A follower's log has the source volume's LSNs, so `next_lsn` does not apply.
         let end = if shared.feed.is_relayed() { shared.log.last() } else { shared.log.next_lsn() };
-        METRICS.vdl_distance.set(end.since(shared.commits.vdl()) as i64);
+        METRICS.vdl_distance.set(end.bytes_since(shared.commits.vdl()) as i64);
         core.active.sort_unstable();
         let (mut groups, nodes) = (core.group_statuses(), core.node_statuses());
         let second = if core.know_seconds() { self.host.second() } else { 0 };
@@ -49,7 +49,7 @@ impl Driver {
         shared.second.store(second, SeqCst);
         if groups.iter().all(|group| group.writable) {
             // Allow for the next tick being late.
-            shared.feed.found_writable(self.host.now(), 3 * TICK);
+            shared.feed.record_write_quorum(self.host.now(), 3 * TICK);
         }
         for line in self.outages.borrow_mut().note(&mut groups, &nodes, self.host.now()) {
             match line {
@@ -222,7 +222,7 @@ impl Core {
             membership: g.membership.epoch(),
             settled: g.membership.is_settled(),
             replacements: g.membership.replacements().to_vec(),
-            writable: g.membership.quorums().write.met(g.live()),
+            writable: g.membership.quorums().write.is_met_by(g.live()),
             problem: None,
             retained_batches: g.log.len(),
             members: g.membership.members().map(|m| member(&g.members[m])).collect(),

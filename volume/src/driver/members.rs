@@ -104,7 +104,7 @@ impl Driver {
         self.core.borrow_mut().follow_addresses(info);
         if let Some(shared) = self.shared.get() {
             shared.feed.set_members(&info.pgs);
-            shared.feed.bound().set(info.region.rpo_ms);
+            shared.feed.lag_bound().set(info.region.rpo_ms);
             if info.region.follows.is_some() && !shared.feed.is_relayed() {
                 // The volume has become a follower, so this writer must stop. The next opening takes the other region's log.
                 self.hand_over.request(self.setup.instance.name.clone());
@@ -218,7 +218,7 @@ impl Core {
     ) -> Option<Vec<usize>> {
         let group = self.groups.get_mut(index)?;
         let is_hydrated_since = group.membership.replacements() != info.replacements;
-        let change = group.membership.learn(info, |member| group.members[member].joining);
+        let change = group.membership.update(info, |member| group.members[member].joining);
         if is_hydrated_since {
             self.activate(index);
         }
@@ -248,7 +248,8 @@ impl Core {
     /// Notes that the segment on `node` has durably recorded a membership epoch.
     pub(super) fn on_recorded(&mut self, at: Place, node: usize, epoch: MembershipEpoch) {
         // The index may belong to another member by now.
-        if self.node_of(at) == node && self.groups[at.group].membership.recorded(at.member, epoch) {
+        if self.node_of(at) == node && self.groups[at.group].membership.mark_epoch_recorded(at.member, epoch)
+        {
             self.count_by_members(at.group);
         }
     }
@@ -257,7 +258,7 @@ impl Core {
         self.activate(index);
         let membership = &self.groups[index].membership;
         if let Some(tracker) = &mut self.tracker {
-            tracker.set_quorums(index, membership.quorums().clone(), membership.indices());
+            tracker.set_quorums(index, membership.quorums().clone(), membership.index_count());
         }
     }
 }

@@ -48,20 +48,20 @@ use std::sync::atomic::{AtomicBool, AtomicU32, AtomicU64, Ordering::SeqCst};
 use std::time::Duration;
 
 use parking_lot::Mutex;
-use sextant_meta::{Grant, PgInfo};
+use sextant_meta::{LeaseGrant, PgInfo};
 use sextant_node::statement;
 use sextant_redo::{ClusterId, Geometry, Lsn, Page, PgId, SegmentId, StatementId, VolumeEpoch, VolumeId};
 use tokio::sync::{Notify, mpsc, oneshot, watch};
 
 use crate::commit::CommitQueue;
-use crate::directory::{Directory, Instance, from_meta};
+use crate::directory::{Instance, MetadataService, from_meta};
 use crate::hand_over::HandOver;
 use crate::host::{Host, Moment, timeout};
 use crate::lease::Lease;
 use crate::log::Log;
 use crate::lost::LossSignal;
 use crate::outages::Outages;
-use crate::past::Past;
+use crate::past::PointInTimeReader;
 use crate::recovery::{Outcome, Place, Recovery};
 use crate::renewer::DriverHeartbeat;
 use crate::rounds::Rounds;
@@ -94,7 +94,7 @@ pub(crate) struct Setup {
     /// Whether this driver only reads, while another engine writes.
     pub(crate) reads_only: bool,
     /// The source of the pages that a branch has not written itself.
-    pub(crate) origin: Option<Arc<Past>>,
+    pub(crate) origin: Option<Arc<PointInTimeReader>>,
 }
 
 impl Setup {
@@ -118,7 +118,7 @@ pub(crate) struct Shared {
     read_floor: AtomicU64,
     /// The Unix time in seconds at the last tick, or 0 while batches must not carry timestamps.
     second: AtomicU32,
-    /// Whether batch timestamps are disabled; see [`Volume::tell_seconds`].
+    /// Whether batch timestamps are disabled; see [`Volume::set_batch_timestamps`].
     pub(crate) untimed: AtomicBool,
 }
 
@@ -178,7 +178,7 @@ pub(crate) enum Command {
 
 pub(crate) struct Driver {
     pub(crate) host: Rc<dyn Host>,
-    pub(crate) directory: Rc<dyn Directory>,
+    pub(crate) directory: Rc<dyn MetadataService>,
     pub(crate) setup: Setup,
     /// The most recently granted epoch.
     pub(crate) epoch: Cell<VolumeEpoch>,
@@ -206,7 +206,7 @@ pub(crate) struct Driver {
 
 impl Driver {
     /// Creates a driver without an epoch or connections.
-    pub(crate) fn new(host: Rc<dyn Host>, directory: Rc<dyn Directory>, setup: Setup) -> Rc<Driver> {
+    pub(crate) fn new(host: Rc<dyn Host>, directory: Rc<dyn MetadataService>, setup: Setup) -> Rc<Driver> {
         let lease = Arc::new(Lease::new(host.clock()));
         Rc::new(Driver {
             host,
@@ -231,7 +231,7 @@ impl Driver {
 
     /// Starts an opening attempt with the epoch and members of `grant`, which was requested at time `asked`. Connections from an
     /// earlier attempt are kept.
-    pub(crate) fn begin_epoch(self: &Rc<Self>, grant: &Grant, asked: Moment) {
+    pub(crate) fn begin_epoch(self: &Rc<Self>, grant: &LeaseGrant, asked: Moment) {
         let lease = Duration::from_millis(grant.lease_ms);
         self.lease.renewed(asked, lease);
         let is_first = self.epoch.replace(grant.epoch) == VolumeEpoch(0);
@@ -369,7 +369,7 @@ impl Driver {
                 Command::Read { wanted, reply } => drop(reply.send(driver.read_page(wanted).await)),
                 Command::ReadPages { wanted, reply } => drop(reply.send(driver.read_pages(wanted).await)),
                 Command::Grow { statement, pg, reply } => {
-                    drop(reply.send(statement::on_behalf_of(statement, driver.grow(pg)).await));
+                    drop(reply.send(statement::with_statement_id(statement, driver.grow(pg)).await));
                 }
                 Command::Confirm { reply } => driver.confirm_epoch(reply).await,
                 Command::ForgetOrigin { reply } => drop(reply.send(driver.forget_origin().await)),
@@ -414,7 +414,7 @@ impl Driver {
         };
         shared.vcl.fetch_max(vcl.0, SeqCst);
         if vdl > shared.commits.vdl() {
-            shared.feed.durable(vdl);
+            shared.feed.advance_vdl(vdl);
             shared.commits.advance(vdl);
             shared.log.quota.advance(vdl);
         }

@@ -3,7 +3,7 @@
 use std::rc::Rc;
 use std::time::Duration;
 
-use sextant_node::logging::LONG;
+use sextant_node::logging::SLOW_OPERATION_THRESHOLD;
 use sextant_redo::wire::{Reply, Request};
 use sextant_redo::{Lsn, Page, PageId, StatementId, page};
 
@@ -29,7 +29,7 @@ impl Driver {
     /// Reads a page at the current VDL, or at an earlier point.
     pub(crate) async fn read_page(self: Rc<Self>, wanted: PageRead) -> Result<Page, VolumeError> {
         let Some(origin) = &self.setup.origin else { return self.read_written(wanted).await };
-        let group = self.setup.geometry.pg_of(wanted.page).0 as usize;
+        let group = self.setup.geometry.pg_for_page(wanted.page).0 as usize;
         let is_ours = group < self.core.borrow().groups.len();
         let page = if is_ours { self.read_written(wanted).await? } else { Page::zero() };
         if page.lsn() == Lsn::ZERO { origin.page(wanted.page).await } else { Ok(page) }
@@ -61,7 +61,7 @@ impl Driver {
     /// Tries each eligible copy once.
     async fn read_round(&self, wanted: PageRead, failure: &mut Failure) -> Option<Page> {
         let PageRead { page, at, statement } = wanted;
-        let group = self.setup.geometry.pg_of(page).0 as usize;
+        let group = self.setup.geometry.pg_for_page(page).0 as usize;
         let copies = self.copies_for(group, at, (1, None), failure)?;
         let request = Request::ReadPage {
             segment: copies.segment,
@@ -101,7 +101,7 @@ impl Driver {
                 return Err(format!("{id:?}: {error}"));
             }
         };
-        let image = Page::copy_of(
+        let image = Page::from_bytes(
             image.as_ref().try_into().map_err(|_| "the page image has the wrong size".to_owned())?,
         );
         if let Err(error) = page::verify(&image.0, page) {
@@ -115,7 +115,7 @@ impl Driver {
         count("ok");
         METRICS.page_read_seconds.with_label_values(&[label.as_str()]).observe(time.as_secs_f64());
         let ms = time.as_millis() as u64;
-        if time >= LONG {
+        if time >= SLOW_OPERATION_THRESHOLD {
             tracing::warn!(statement, node = %id, %page, ms, "slow page read from storage");
         } else {
             tracing::debug!(statement, node = %id, %page, ms, "a page came from storage");

@@ -3,7 +3,7 @@
 
 use std::sync::Arc;
 
-use sextant_node::logging::LONG;
+use sextant_node::logging::SLOW_OPERATION_THRESHOLD;
 use sextant_redo::excerpt::Selection;
 use sextant_redo::wire::{PageResult, Reply, Request};
 use sextant_redo::{Feature, NodeId, PageId, StatementId};
@@ -38,7 +38,7 @@ impl Driver {
     /// Reads several pages at the current VDL, or at an earlier point; `None` if no copy answers.
     pub(crate) async fn read_pages(&self, wanted: PagesRead) -> Option<PagesReply> {
         let PagesRead { pages, at, statement, selection } = wanted;
-        let (group, count) = (self.setup.geometry.pg_of(*pages.first()?).0 as usize, pages.len());
+        let (group, count) = (self.setup.geometry.pg_for_page(*pages.first()?).0 as usize, pages.len());
         let mut failure = Failure::none_asked();
         let needs = if selection.is_some() { Feature::Excerpts } else { Feature::ReadPages };
         let copies = self.copies_for(group, at, (count, Some(needs)), &mut failure)?;
@@ -96,7 +96,7 @@ impl Driver {
         };
         METRICS.page_read_seconds.with_label_values(&[label.as_str()]).observe(time.as_secs_f64());
         let (statement, ms) = (statement.map(tracing::field::display), time.as_millis() as u64);
-        if time >= LONG {
+        if time >= SLOW_OPERATION_THRESHOLD {
             tracing::warn!(statement, node = %from, pages = count, ms, "slow multi-page read from storage");
         } else {
             tracing::debug!(statement, node = %from, pages = count, ms, "pages came from storage");

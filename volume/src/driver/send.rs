@@ -13,7 +13,7 @@ use std::io::{ErrorKind, IoSlice};
 use std::rc::Rc;
 
 use bytes::Bytes;
-use sextant_redo::statement::BATCH_ID;
+use sextant_redo::statement::BATCH_REQUEST_FLAG;
 use sextant_redo::wire::{Append, Epochs, Request};
 use sextant_redo::{BatchName, PgId, VolumeEpoch, frame};
 
@@ -32,7 +32,7 @@ const SLICES: usize = 64;
 
 /// Returns the group encoded in a batch's request ID, which is the same for all six copies.
 pub(crate) fn batch_group(request: u64) -> Option<usize> {
-    (request & BATCH_ID != 0).then_some(((request & !BATCH_ID) >> 31) as usize)
+    (request & BATCH_REQUEST_FLAG != 0).then_some(((request & !BATCH_REQUEST_FLAG) >> 31) as usize)
 }
 
 impl Driver {
@@ -99,7 +99,7 @@ impl Core {
         }
         let names = sealed.iter().map(|(pg, _, last)| BatchName { pg: PgId(*pg as u32), last: *last });
         shared.rounds.sent(round.last, names);
-        shared.feed.round(sealed, round.last);
+        shared.feed.publish_round(sealed, round.last);
         tracker.round_end(round.last);
         self.round_in_flight = Some(round.last);
         for group in grown {
@@ -212,11 +212,16 @@ impl Core {
 impl Group {
     /// Returns the frame header and request prefix for batch `seq`, which are the same for every member.
     fn batch_head(&self, index: usize, seq: u64, volume: VolumeEpoch, bytes: &Bytes) -> [u8; BATCH_HEAD] {
-        let id = BATCH_ID | (index as u64) << 31 | (seq & 0x7fff_ffff);
-        let prefix = Append::prefix(self.segment, Epochs { volume, membership: self.membership.epoch() });
+        let id = BATCH_REQUEST_FLAG | (index as u64) << 31 | (seq & 0x7fff_ffff);
+        let prefix =
+            Append::encode_prefix(self.segment, Epochs { volume, membership: self.membership.epoch() });
         let mut head = [0; BATCH_HEAD];
-        head[..frame::FRAME_HEADER].copy_from_slice(&frame::header(Request::APPEND, id, &[&prefix, bytes]));
-        head[frame::FRAME_HEADER..].copy_from_slice(&prefix);
+        head[..frame::FRAME_HEADER_SIZE].copy_from_slice(&frame::header(
+            Request::KIND_APPEND,
+            id,
+            &[&prefix, bytes],
+        ));
+        head[frame::FRAME_HEADER_SIZE..].copy_from_slice(&prefix);
         head
     }
 }

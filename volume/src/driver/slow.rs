@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use sextant_node::logging::LONG;
+use sextant_node::logging::SLOW_OPERATION_THRESHOLD;
 use sextant_redo::Lsn;
 
 use super::state::Core;
@@ -13,7 +13,7 @@ impl Core {
     /// Logs that the round ending at `last` became durable after `took`, as a warning if it was slow.
     pub(super) fn log_round_duration(&self, last: Lsn, took: Duration, rounds: &Rounds) {
         let ms = took.as_millis() as u64;
-        if took >= LONG {
+        if took >= SLOW_OPERATION_THRESHOLD {
             tracing::warn!(
                 batches = rounds.with(last).map(display),
                 ms,

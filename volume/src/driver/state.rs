@@ -11,7 +11,7 @@ use prometheus::IntCounter;
 use sextant_meta::{Member as MemberInfo, PgInfo};
 use sextant_redo::wire::{Append, Epochs, Reply};
 use sextant_redo::{
-    AzId, Feature, Level, Lsn, MembershipEpoch, NodeId, SegmentId, SegmentKind, TruncationRange, frame,
+    AzId, Feature, FeatureLevel, Lsn, MembershipEpoch, NodeId, SegmentId, SegmentKind, TruncationRange, frame,
 };
 use tokio::sync::{Notify, oneshot};
 
@@ -25,7 +25,7 @@ use crate::recovery::Place;
 use crate::tracker::Tracker;
 
 /// The size of the frame header and request prefix before a batch. Both are the same for all six copies.
-pub(crate) const BATCH_HEAD: usize = frame::FRAME_HEADER + Append::PREFIX;
+pub(crate) const BATCH_HEAD: usize = frame::FRAME_HEADER_SIZE + Append::PREFIX_SIZE;
 
 /// A sealed batch, encoded once for all six copies.
 pub(crate) struct OutBatch {
@@ -76,7 +76,7 @@ pub(crate) struct Link {
     /// Whether the handshake has completed.
     pub(crate) ready: bool,
     /// The node's feature level, from its last frame.
-    pub(crate) level: Level,
+    pub(crate) level: FeatureLevel,
     pub(crate) broken: bool,
     pub(crate) frames_received: u64,
     pub(crate) frames_seen: u64,
@@ -93,7 +93,7 @@ impl Link {
             calls: BTreeMap::new(),
             want_write,
             ready: false,
-            level: Level::default(),
+            level: FeatureLevel::default(),
             broken: false,
             frames_received: 0,
             frames_seen: 0,
@@ -164,7 +164,7 @@ impl Node {
 
     /// Whether the node is known to support `feature`.
     pub(crate) fn knows(&self, feature: Feature) -> bool {
-        self.link.as_ref().is_some_and(|link| link.level.knows(feature))
+        self.link.as_ref().is_some_and(|link| link.level.supports(feature))
     }
 
     pub(crate) fn is_ready(&self) -> bool {

@@ -32,7 +32,7 @@ const WRITER: u8 = 76;
 
 /// A replica's first message, which requests the log stream.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Follow {
+pub struct FollowRequest {
     /// The replica's cluster.
     pub cluster: ClusterId,
     /// The volume to follow.
@@ -47,14 +47,14 @@ pub struct Follow {
     /// there.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub region: bool,
-    /// Whether the replica understands [`ToReplica::packed`] messages.
+    /// Whether the replica understands [`ToReplica::into_compact`] messages.
     #[serde(default)]
     pub unpacks: bool,
 }
 
 /// The writer's first message, in response to `Follow`.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Welcome {
+pub struct FollowResponse {
     /// The writer's volume epoch.
     pub epoch: VolumeEpoch,
     /// Whether the replica may keep its cache, because the stream starts at a `begins` that it has already reached.
@@ -82,7 +82,7 @@ pub struct Members {
 impl Members {
     /// Wraps `groups`, which must be in order.
     #[must_use]
-    pub fn of(groups: Vec<PgInfo>) -> Members {
+    pub fn new(groups: Vec<PgInfo>) -> Members {
         Members { groups, packed: None }
     }
 
@@ -92,13 +92,13 @@ impl Members {
 
     fn unpacked(self) -> Result<Members, MessageError> {
         let Some(packed) = &self.packed else { return Ok(self) };
-        packed.unpack().map(Members::of).ok_or(DecodeError::OutOfRange { what: "protection groups" }.into())
+        packed.unpack().map(Members::new).ok_or(DecodeError::OutOfRange { what: "protection groups" }.into())
     }
 }
 
 /// A message that reports the VDL. It also serves as a heartbeat.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Durable {
+pub struct DurablePoint {
     /// The VDL. All log at or below it is durable and was sent before this message.
     pub vdl: Lsn,
     /// The last commit at or below `vdl` that changed the catalog.
@@ -124,7 +124,7 @@ pub struct WriterState {
 
 /// A replica's report of its replay progress.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
-pub struct Progress {
+pub struct ReplayProgress {
     /// The LSN up to which log is applied to the replica's cached pages.
     pub applied: Lsn,
     /// The LSN that new snapshots see.
@@ -141,11 +141,11 @@ pub struct Progress {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum ToReplica {
     /// The response to [`Follow`].
-    Welcome(Welcome),
+    Welcome(FollowResponse),
     /// A sealed batch.
     Batch(Bytes),
     /// The VDL has advanced, or a heartbeat is due.
-    Durable(Durable),
+    Durable(DurablePoint),
     /// The members have changed.
     Members(Members),
     /// The writer no longer waits for snapshots below this LSN, and is about to reclaim their row versions.
@@ -158,9 +158,9 @@ pub enum ToReplica {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum ToWriter {
     /// The request that starts the stream.
-    Follow(Follow),
+    Follow(FollowRequest),
     /// The replica's replay progress.
-    Progress(Progress),
+    Progress(ReplayProgress),
 }
 
 /// The error for a frame that is not a valid message of this protocol.
@@ -193,10 +193,10 @@ impl ToReplica {
     /// Converts the message to the compact form for a replica that set [`Follow::unpacks`]. Otherwise the members of many
     /// thousands of groups would not fit in a frame.
     #[must_use]
-    pub fn packed(self) -> ToReplica {
+    pub fn into_compact(self) -> ToReplica {
         match self {
             ToReplica::Welcome(welcome) => {
-                ToReplica::Welcome(Welcome { members: welcome.members.packed(), ..welcome })
+                ToReplica::Welcome(FollowResponse { members: welcome.members.packed(), ..welcome })
             }
             ToReplica::Members(members) => ToReplica::Members(members.packed()),
             other => other,
@@ -208,7 +208,7 @@ impl ToReplica {
         match self {
             ToReplica::Welcome(welcome) => put_json(out, WELCOME, welcome),
             ToReplica::Batch(batch) => frame::encode(out, BATCH, 0, batch),
-            ToReplica::Durable(Durable { vdl, catalog, at }) => {
+            ToReplica::Durable(DurablePoint { vdl, catalog, at }) => {
                 put_numbers(out, DURABLE, [vdl.0, catalog.0, at.cast_unsigned()]);
             }
             ToReplica::Members(members) => put_json(out, MEMBERS, members),
@@ -225,11 +225,11 @@ impl ToReplica {
         let mut reader = Reader::new(&frame.payload);
         Ok(Some(match frame.kind {
             WELCOME => {
-                let welcome: Welcome = serde_json::from_slice(&frame.payload)?;
-                ToReplica::Welcome(Welcome { members: welcome.members.unpacked()?, ..welcome })
+                let welcome: FollowResponse = serde_json::from_slice(&frame.payload)?;
+                ToReplica::Welcome(FollowResponse { members: welcome.members.unpacked()?, ..welcome })
             }
             BATCH => ToReplica::Batch(frame.payload.clone()),
-            DURABLE => ToReplica::Durable(Durable {
+            DURABLE => ToReplica::Durable(DurablePoint {
                 vdl: Lsn(reader.u64()?),
                 catalog: Lsn(reader.u64()?),
                 at: reader.u64()?.cast_signed(),
@@ -248,7 +248,7 @@ impl ToWriter {
     pub fn encode(&self, out: &mut Vec<u8>) {
         match self {
             ToWriter::Follow(follow) => put_json(out, FOLLOW, follow),
-            ToWriter::Progress(Progress { applied, visible, floor, reads, at }) => {
+            ToWriter::Progress(ReplayProgress { applied, visible, floor, reads, at }) => {
                 let numbers = [applied.0, visible.0, floor.0, reads.0, at.cast_unsigned()];
                 put_numbers(out, PROGRESS, numbers);
             }
@@ -263,7 +263,7 @@ impl ToWriter {
         let mut reader = Reader::new(&frame.payload);
         Ok(Some(match frame.kind {
             FOLLOW => ToWriter::Follow(serde_json::from_slice(&frame.payload)?),
-            PROGRESS => ToWriter::Progress(Progress {
+            PROGRESS => ToWriter::Progress(ReplayProgress {
                 applied: Lsn(reader.u64()?),
                 visible: Lsn(reader.u64()?),
                 floor: Lsn(reader.u64()?),
@@ -290,19 +290,19 @@ mod tests {
 
     #[test]
     fn messages_come_out_as_they_went_in() {
-        let welcome = Welcome {
+        let welcome = FollowResponse {
             epoch: VolumeEpoch(7),
             goes_on: true,
             begins: Lsn(9),
             last_of: vec![Lsn(8)],
             void: Lsn(3),
-            members: Members::of(Vec::new()),
+            members: Members::new(Vec::new()),
         };
         let messages = [
             ToReplica::Welcome(welcome),
             ToReplica::Batch(Bytes::from_static(b"log")),
-            ToReplica::Durable(Durable { vdl: Lsn(5), catalog: Lsn(4), at: -3 }),
-            ToReplica::Members(Members::of(Vec::new())),
+            ToReplica::Durable(DurablePoint { vdl: Lsn(5), catalog: Lsn(4), at: -3 }),
+            ToReplica::Members(Members::new(Vec::new())),
             ToReplica::Void(Lsn(6)),
             ToReplica::Writer(WriterState {
                 cache_bytes: 1 << 30,
@@ -313,13 +313,13 @@ mod tests {
         ];
         for message in messages {
             let frame = frame_of(|out| message.encode(out));
-            let packed = frame_of(|out| message.clone().packed().encode(out));
+            let packed = frame_of(|out| message.clone().into_compact().encode(out));
             assert_eq!(ToReplica::decode(&packed).expect("valid").as_ref(), Some(&message));
             assert_eq!(ToReplica::decode(&frame).expect("valid"), Some(message));
         }
         let progress =
-            Progress { applied: Lsn(1), visible: Lsn(2), floor: Lsn(3), reads: Lsn(4), at: i64::MIN };
-        let follow = Follow {
+            ReplayProgress { applied: Lsn(1), visible: Lsn(2), floor: Lsn(3), reads: Lsn(4), at: i64::MIN };
+        let follow = FollowRequest {
             cluster: ClusterId(1),
             volume: VolumeId(2),
             instance: "reader \"one\"".to_owned(),

@@ -18,10 +18,12 @@ use sextant_meta::PgInfo;
 use sextant_redo::excerpt::Selection;
 use sextant_redo::{Geometry, Lsn, Page, PageId, VolumeEpoch};
 
-use crate::{BoxFuture, Excerpts, PageImage, VolumeError, images};
+use crate::{BoxFuture, FilteredPagesFuture, PageImage, VolumeError, images};
 
-pub use message::{Durable, Follow, Members, Progress, ToReplica, ToWriter, Welcome, WriterState};
-pub use order::{Located, Order, OrderError};
+pub use message::{
+    DurablePoint, FollowRequest, FollowResponse, Members, ReplayProgress, ToReplica, ToWriter, WriterState,
+};
+pub use order::{EncodedRecord, ReorderBuffer, ReorderError};
 pub use reader::PageReader;
 pub use store::ReplicaStore;
 
@@ -59,7 +61,23 @@ pub trait PageSource: Send + Sync + 'static {
         _read_point: Lsn,
         _required_scl: Lsn,
         _: &Arc<Selection>,
-    ) -> Excerpts {
+    ) -> FilteredPagesFuture {
         images::no_excerpts(pages)
     }
 }
+
+// Names that release 0.2.0 exported.
+#[deprecated(since = "0.3.0", note = "renamed to `DurablePoint`")]
+pub use self::DurablePoint as Durable;
+#[deprecated(since = "0.3.0", note = "renamed to `EncodedRecord`")]
+pub use self::EncodedRecord as Located;
+#[deprecated(since = "0.3.0", note = "renamed to `FollowRequest`")]
+pub use self::FollowRequest as Follow;
+#[deprecated(since = "0.3.0", note = "renamed to `FollowResponse`")]
+pub use self::FollowResponse as Welcome;
+#[deprecated(since = "0.3.0", note = "renamed to `ReorderBuffer`")]
+pub use self::ReorderBuffer as Order;
+#[deprecated(since = "0.3.0", note = "renamed to `ReorderError`")]
+pub use self::ReorderError as OrderError;
+#[deprecated(since = "0.3.0", note = "renamed to `ReplayProgress`")]
+pub use self::ReplayProgress as Progress;

@@ -11,22 +11,22 @@ use std::cmp::Reverse;
 use std::collections::{BTreeMap, BinaryHeap, VecDeque};
 
 use bytes::Bytes;
-use sextant_redo::batch::cut_after;
-use sextant_redo::{Batch, BatchError, DecodeError, Lsn, PgId, Record, RecordAt};
+use sextant_redo::batch::truncate_after;
+use sextant_redo::{Batch, BatchError, DecodeError, Lsn, PgId, Record, RecordLocation};
 
 /// An encoded log record that shares its batch's memory, with its LSN and protection group.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Located {
+pub struct EncodedRecord {
     /// The record's protection group.
     pub pg: PgId,
     pub lsn: Lsn,
     bytes: Bytes,
 }
 
-impl Located {
+impl EncodedRecord {
     /// Wraps the bytes of a record, as encoded in its batch.
-    pub(crate) fn new(pg: PgId, lsn: Lsn, bytes: Bytes) -> Located {
-        Located { pg, lsn, bytes }
+    pub(crate) fn new(pg: PgId, lsn: Lsn, bytes: Bytes) -> EncodedRecord {
+        EncodedRecord { pg, lsn, bytes }
     }
 
     /// Decodes the record. Its batch was validated on arrival.
@@ -34,14 +34,14 @@ impl Located {
     /// # Errors
     /// None for a validated batch.
     pub fn record(&self) -> Result<Record<'_>, DecodeError> {
-        Record::decode_alone(&self.bytes, self.lsn)
+        Record::decode_standalone(&self.bytes, self.lsn)
     }
 }
 
 /// An inconsistency in the received log, after which the replica must start over.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
-pub enum OrderError {
+pub enum ReorderError {
     /// A batch is corrupt.
     #[error(transparent)]
     Batch(#[from] BatchError),
@@ -60,48 +60,53 @@ pub enum OrderError {
 
 /// A reorder buffer that turns per-group batches into mini-transactions in log order.
 #[derive(Debug)]
-pub struct Order {
+pub struct ReorderBuffer {
     /// The LSN of the last record returned.
-    last: Lsn,
+    last_returned_lsn: Lsn,
     /// The highest LSN received.
-    newest: Lsn,
+    received_lsn: Lsn,
     waiting: BTreeMap<PgId, VecDeque<Batch>>,
     /// The next record of each group that has one, as its LSN, group, and index in the group's first batch.
-    next: BinaryHeap<Reverse<(Lsn, PgId, usize)>>,
+    next_mtr: BinaryHeap<Reverse<(Lsn, PgId, usize)>>,
 }
 
-impl Order {
+impl ReorderBuffer {
     /// Creates a buffer for the log after `last`, which must be a consistency point.
     #[must_use]
-    pub fn new(last: Lsn) -> Order {
-        Order { last, newest: last, waiting: BTreeMap::new(), next: BinaryHeap::new() }
+    pub fn new(last: Lsn) -> ReorderBuffer {
+        ReorderBuffer {
+            last_returned_lsn: last,
+            received_lsn: last,
+            waiting: BTreeMap::new(),
+            next_mtr: BinaryHeap::new(),
+        }
     }
 
     /// Returns the LSN of the last record that `next` returned.
     #[must_use]
-    pub fn last(&self) -> Lsn {
-        self.last
+    pub fn last_returned_lsn(&self) -> Lsn {
+        self.last_returned_lsn
     }
 
     /// Returns the LSN up to which all log has been received.
     #[must_use]
-    pub fn newest(&self) -> Lsn {
-        self.newest
+    pub fn received_lsn(&self) -> Lsn {
+        self.received_lsn
     }
 
     /// Adds a batch. A batch that was already received is ignored.
     ///
     /// # Errors
-    /// [`OrderError::Batch`].
-    pub fn push(&mut self, bytes: &Bytes) -> Result<(), OrderError> {
+    /// [`ReorderError::Batch`].
+    pub fn push(&mut self, bytes: &Bytes) -> Result<(), ReorderError> {
         let batch = Batch::decode(bytes)?;
         let (pg, last) = (batch.header().segment.pg, batch.header().last);
         let waiting = self.waiting.entry(pg).or_default();
-        let known = waiting.back().map_or(self.last, |batch| batch.header().last);
+        let known = waiting.back().map_or(self.last_returned_lsn, |batch| batch.header().last);
         if last <= known {
             return Ok(());
         }
-        self.newest = self.newest.max(last);
+        self.received_lsn = self.received_lsn.max(last);
         waiting.push_back(batch);
         if waiting.len() == 1 {
             self.offer(pg, 0);
@@ -113,9 +118,11 @@ impl Order {
     fn offer(&mut self, pg: PgId, mut at: usize) {
         let Some(waiting) = self.waiting.get_mut(&pg) else { return };
         while let Some(batch) = waiting.front() {
-            if let Some(found) = batch.contents()[at..].iter().position(|record| record.lsn > self.last) {
+            if let Some(found) =
+                batch.record_locations()[at..].iter().position(|record| record.lsn > self.last_returned_lsn)
+            {
                 let at = at + found;
-                return self.next.push(Reverse((batch.contents()[at].lsn, pg, at)));
+                return self.next_mtr.push(Reverse((batch.record_locations()[at].lsn, pg, at)));
             }
             waiting.pop_front();
             at = 0;
@@ -123,39 +130,39 @@ impl Order {
     }
 
     /// Drops the records above `end`, where a later writer opened the volume. They were never durable.
-    pub fn cut(&mut self, end: Lsn) {
+    pub fn truncate_after(&mut self, end: Lsn) {
         for waiting in self.waiting.values_mut() {
             while let Some(batch) = waiting.pop_back_if(|batch| batch.header().last > end) {
-                let kept = batch.contents().iter().rfind(|record| record.lsn <= end);
-                let kept = kept.and_then(|record| cut_after(&batch, record.lsn));
+                let kept = batch.record_locations().iter().rfind(|record| record.lsn <= end);
+                let kept = kept.and_then(|record| truncate_after(&batch, record.lsn));
                 waiting.extend(kept.and_then(|bytes| Batch::decode(&bytes).ok()));
             }
         }
-        self.newest = self.newest.min(end);
+        self.received_lsn = self.received_lsn.min(end);
         let groups: Vec<PgId> = self.waiting.keys().copied().collect();
-        self.next.clear();
+        self.next_mtr.clear();
         groups.into_iter().for_each(|pg| self.offer(pg, 0));
     }
 
     /// Stores the next complete mini-transaction at or below `vdl` in `out`. Returns false if there is none yet.
     ///
     /// # Errors
-    /// [`OrderError::Missing`].
-    pub fn next(&mut self, vdl: Lsn, out: &mut Vec<Located>) -> Result<bool, OrderError> {
+    /// [`ReorderError::Missing`].
+    pub fn next_mtr(&mut self, vdl: Lsn, out: &mut Vec<EncodedRecord>) -> Result<bool, ReorderError> {
         out.clear();
-        while let Some(&Reverse((lsn, pg, at))) = self.next.peek()
+        while let Some(&Reverse((lsn, pg, at))) = self.next_mtr.peek()
             && lsn <= vdl
         {
-            self.next.pop();
+            self.next_mtr.pop();
             let Some(batch) = self.waiting.get(&pg).and_then(VecDeque::front) else { continue };
-            let RecordAt { start, len, .. } = batch.contents()[at];
+            let RecordLocation { start, len, .. } = batch.record_locations()[at];
             let located =
-                Located { pg, lsn, bytes: batch.bytes().slice(start as usize..(start + len) as usize) };
+                EncodedRecord { pg, lsn, bytes: batch.bytes().slice(start as usize..(start + len) as usize) };
             let links = located.record()?.links;
-            if links.prev_volume != self.last {
-                return Err(OrderError::Missing { have: self.last, next: lsn });
+            if links.prev_volume != self.last_returned_lsn {
+                return Err(ReorderError::Missing { have: self.last_returned_lsn, next: lsn });
             }
-            self.last = lsn;
+            self.last_returned_lsn = lsn;
             out.push(located);
             self.offer(pg, at + 1);
             if links.is_cpl {
@@ -165,7 +172,7 @@ impl Order {
         match out.first() {
             None => Ok(false),
             // The VDL is a consistency point, so the rest of the mini-transaction should have arrived.
-            Some(first) => Err(OrderError::Missing { have: self.last, next: first.lsn }),
+            Some(first) => Err(ReorderError::Missing { have: self.last_returned_lsn, next: first.lsn }),
         }
     }
 }
@@ -214,9 +221,9 @@ mod tests {
         Writer { last: Lsn(50), next: Lsn(60), last_of: [Lsn(50), Lsn::ZERO, Lsn::ZERO] }
     }
 
-    fn all(order: &mut Order, vdl: Lsn) -> Vec<Vec<u32>> {
+    fn all(order: &mut ReorderBuffer, vdl: Lsn) -> Vec<Vec<u32>> {
         let (mut out, mut mtrs) = (Vec::new(), Vec::new());
-        while order.next(vdl, &mut out).expect("nothing is missing") {
+        while order.next_mtr(vdl, &mut out).expect("nothing is missing") {
             mtrs.push(out.iter().map(|record| record.pg.0).collect());
         }
         mtrs
@@ -230,7 +237,7 @@ mod tests {
             again: bool,
         ) {
             let mut writer = writer();
-            let mut order = Order::new(writer.last);
+            let mut order = ReorderBuffer::new(writer.last);
             let mut expected = Vec::new();
             for mtrs in &rounds {
                 let batches = writer.round(mtrs);
@@ -242,10 +249,10 @@ mod tests {
                 }
                 expected.extend(mtrs.iter().map(|mtr| mtr.iter().map(|g| *g as u32).collect::<Vec<_>>()));
             }
-            prop_assert_eq!(order.newest(), writer.last);
+            prop_assert_eq!(order.received_lsn(), writer.last);
             prop_assert_eq!(all(&mut order, Lsn(50)), Vec::<Vec<u32>>::new());
             prop_assert_eq!(all(&mut order, writer.last), expected);
-            prop_assert_eq!(order.last(), writer.last);
+            prop_assert_eq!(order.last_returned_lsn(), writer.last);
         }
     }
 
@@ -256,11 +263,11 @@ mod tests {
         let middle = old.round(&[vec![1]]);
         let end = old.last;
         let void = old.round(&[vec![0], vec![2]]);
-        let mut order = Order::new(Lsn(50));
+        let mut order = ReorderBuffer::new(Lsn(50));
         kept.iter().chain(&middle).chain(&void).for_each(|batch| order.push(batch).expect("valid"));
         // The later writer found the volume durable up to `end`.
-        order.cut(end);
-        assert_eq!(order.newest(), end);
+        order.truncate_after(end);
+        assert_eq!(order.received_lsn(), end);
         let mut new = Writer { last: end, next: Lsn(end.0 + 10_000), last_of: [end, end, Lsn::ZERO] };
         new.round(&[vec![1]]).iter().for_each(|batch| order.push(batch).expect("valid"));
         assert_eq!(all(&mut order, new.last), [vec![0], vec![1, 0], vec![1], vec![1]]);
@@ -270,24 +277,24 @@ mod tests {
     fn a_round_is_cut_where_the_later_writer_found_its_end() {
         let mut old = writer();
         let batches = old.round(&[vec![0, 1], vec![0], vec![1]]);
-        let mut order = Order::new(Lsn(50));
+        let mut order = ReorderBuffer::new(Lsn(50));
         batches.iter().for_each(|batch| order.push(batch).expect("valid"));
-        let (mut out, mut first) = (Vec::new(), Order::new(Lsn(50)));
+        let (mut out, mut first) = (Vec::new(), ReorderBuffer::new(Lsn(50)));
         batches.iter().for_each(|batch| first.push(batch).expect("valid"));
-        assert!(first.next(old.last, &mut out).expect("whole"));
-        let end = first.last();
-        order.cut(end);
+        assert!(first.next_mtr(old.last, &mut out).expect("whole"));
+        let end = first.last_returned_lsn();
+        order.truncate_after(end);
         assert_eq!(all(&mut order, Lsn(u64::MAX)), [vec![0, 1]]);
-        assert_eq!((order.last(), order.newest()), (end, end));
+        assert_eq!((order.last_returned_lsn(), order.received_lsn()), (end, end));
     }
 
     #[test]
     fn a_gap_is_an_error() {
         let mut writer = writer();
         writer.round(&[vec![0]]);
-        let mut order = Order::new(Lsn(50));
+        let mut order = ReorderBuffer::new(Lsn(50));
         writer.round(&[vec![1]]).iter().for_each(|batch| order.push(batch).expect("valid"));
-        let missing = order.next(writer.last, &mut Vec::new());
-        assert!(matches!(missing, Err(OrderError::Missing { have: Lsn(50), .. })), "{missing:?}");
+        let missing = order.next_mtr(writer.last, &mut Vec::new());
+        assert!(matches!(missing, Err(ReorderError::Missing { have: Lsn(50), .. })), "{missing:?}");
     }
 }

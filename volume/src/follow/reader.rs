@@ -12,11 +12,11 @@ use sextant_redo::{ClusterId, Geometry, Lsn, Page, PageId, VolumeEpoch, VolumeId
 use tokio::sync::{mpsc, oneshot};
 
 use super::PageSource;
-use crate::directory::{Directory, Instance};
+use crate::directory::{Instance, MetadataService};
 use crate::driver::{Command, Driver, PageRead, ReadPoint, Setup};
 use crate::host::{Host, TokioHost};
-use crate::past::Past;
-use crate::{BoxFuture, Candidacy, Excerpts, LAL_BYTES, PageImage, Tuning, VolumeError, images};
+use crate::past::PointInTimeReader;
+use crate::{BoxFuture, Candidacy, FilteredPagesFuture, LAL_BYTES, PageImage, Tuning, VolumeError, images};
 
 /// A handle for reading pages of a volume that another engine writes.
 #[derive(Debug, Clone)]
@@ -29,14 +29,14 @@ fn setup(
     cluster: ClusterId,
     volume: (VolumeId, String),
     geometry: Geometry,
-    origin: Option<Arc<Past>>,
+    origin: Option<Arc<PointInTimeReader>>,
     tuning: Tuning,
 ) -> Setup {
     let nobody = Instance {
         name: String::new(),
         advertise: String::new(),
         http: String::new(),
-        standing: Candidacy::waiting(TIER_DEFAULT, 0),
+        standing: Candidacy::without_writer(TIER_DEFAULT, 0),
     };
     let (volume, name) = volume;
     Setup {
@@ -56,7 +56,7 @@ fn setup(
 /// Serves page reads until all handles are dropped.
 async fn serve(
     host: Rc<dyn Host>,
-    directory: Rc<dyn Directory>,
+    directory: Rc<dyn MetadataService>,
     setup: Setup,
     mut commands: mpsc::UnboundedReceiver<Command>,
 ) {
@@ -75,7 +75,7 @@ impl PageReader {
         cluster: ClusterId,
         volume: VolumeInfo,
     ) -> Result<PageReader, VolumeError> {
-        let origin = Past::of_branch(&volume);
+        let origin = PointInTimeReader::for_branch(&volume);
         let VolumeInfo { id, name, geometry, .. } = volume;
         let (commands, receiver) = mpsc::unbounded_channel();
         let setup = setup(cluster, (id, name), geometry, origin, Tuning::default());
@@ -94,9 +94,9 @@ impl PageReader {
 
     /// Like `start`, but runs the reader as a task of `host` instead of a thread.
     #[must_use]
-    pub fn on(
+    pub fn start_on_host(
         host: &Rc<dyn Host>,
-        directory: Rc<dyn Directory>,
+        directory: Rc<dyn MetadataService>,
         cluster: ClusterId,
         volume: (VolumeId, String),
         geometry: Geometry,
@@ -158,7 +158,7 @@ impl PageSource for PageReader {
         read_point: Lsn,
         required_scl: Lsn,
         selection: &Arc<Selection>,
-    ) -> Excerpts {
+    ) -> FilteredPagesFuture {
         images::request_filtered_pages(
             &self.commands,
             pages,

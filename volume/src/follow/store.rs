@@ -17,17 +17,17 @@ use sextant_redo::excerpt::Selection;
 use sextant_redo::{Lsn, Mtr, Page, PageId, PgId};
 use tokio::sync::watch;
 
-use super::{Durable, Located, PageSource};
-use crate::{BoxFuture, Excerpts, LogStore, PageImage, Reservation, VolumeError, images};
+use super::{DurablePoint, EncodedRecord, PageSource};
+use crate::{BoxFuture, FilteredPagesFuture, LogStore, PageImage, Reservation, VolumeError, images};
 
 /// The read-only log store of a replica.
 pub struct ReplicaStore {
     source: Arc<dyn PageSource>,
     reads: Mutex<ReadFrom>,
-    applied: AtomicU64,
+    applied_lsn: AtomicU64,
     visible: AtomicU64,
     /// The timestamp of the writer's report for the visible LSN, in microseconds of the writer's clock.
-    said_at: AtomicI64,
+    visible_lsn_time: AtomicI64,
     sight: Mutex<CatalogLsns>,
     /// A counter that wakes waiters when one of the LSNs advances.
     moved: watch::Sender<u64>,
@@ -59,9 +59,9 @@ impl ReplicaStore {
         Arc::new(ReplicaStore {
             source,
             reads: Mutex::new(ReadFrom { point: begins, last_of }),
-            applied: AtomicU64::new(begins.0),
+            applied_lsn: AtomicU64::new(begins.0),
             visible: AtomicU64::new(begins.0),
-            said_at: AtomicI64::new(0),
+            visible_lsn_time: AtomicI64::new(0),
             sight: Mutex::new(CatalogLsns { changed: Lsn::ZERO, read: begins }),
             moved: watch::Sender::new(0),
             ended: watch::Sender::new(None),
@@ -75,7 +75,7 @@ impl ReplicaStore {
     }
 
     /// Raises the read point before `mtr` is applied, so that any page fetch that starts afterwards includes it.
-    pub fn begin(&self, mtr: &[Located]) {
+    pub fn begin_apply(&self, mtr: &[EncodedRecord]) {
         let mut reads = self.reads.lock();
         for record in mtr {
             let PgId(group) = record.pg;
@@ -88,25 +88,25 @@ impl ReplicaStore {
         }
     }
 
-    /// Records that every cached page has the log up to `lsn`, which was passed to [`ReplicaStore::begin`].
-    pub fn applied_to(&self, lsn: Lsn) {
-        self.applied.fetch_max(lsn.0, SeqCst);
+    /// Records that every cached page has the log up to `lsn`, which was passed to [`ReplicaStore::begin_apply`].
+    pub fn mark_applied(&self, lsn: Lsn) {
+        self.applied_lsn.fetch_max(lsn.0, SeqCst);
     }
 
     /// Returns the LSN of the last mini-transaction that is applied to every cached page.
     #[must_use]
-    pub fn applied(&self) -> Lsn {
-        Lsn(self.applied.load(SeqCst))
+    pub fn applied_lsn(&self) -> Lsn {
+        Lsn(self.applied_lsn.load(SeqCst))
     }
 
     /// Records that all log that was durable at `said.at` is applied. The visible LSN advances only once the last catalog change
     /// in that log has been loaded.
-    pub fn caught_up(&self, said: Durable) {
+    pub fn mark_caught_up(&self, said: DurablePoint) {
         let mut sight = self.sight.lock();
         sight.changed = sight.changed.max(said.catalog);
         if sight.changed <= sight.read {
-            self.said_at.store(said.at, SeqCst);
-            self.visible.fetch_max(self.applied().0, SeqCst);
+            self.visible_lsn_time.store(said.at, SeqCst);
+            self.visible.fetch_max(self.applied_lsn().0, SeqCst);
         }
         drop(sight);
         self.moved.send_modify(|count| *count = count.wrapping_add(1));
@@ -114,22 +114,22 @@ impl ReplicaStore {
 
     /// Returns the time at which the writer reported this replica's visible LSN, in microseconds of the writer's clock.
     #[must_use]
-    pub fn said_at(&self) -> i64 {
-        self.said_at.load(SeqCst)
+    pub fn visible_lsn_time(&self) -> i64 {
+        self.visible_lsn_time.load(SeqCst)
     }
 
     /// Records that the catalog was reloaded as of `lsn`, which lets the visible LSN advance.
-    pub fn catalog_read(&self, lsn: Lsn) {
+    pub fn mark_catalog_loaded(&self, lsn: Lsn) {
         let mut sight = self.sight.lock();
         sight.read = sight.read.max(lsn);
-        let seen = if sight.changed <= sight.read { self.applied() } else { lsn };
+        let seen = if sight.changed <= sight.read { self.applied_lsn() } else { lsn };
         self.visible.fetch_max(seen.0, SeqCst);
         drop(sight);
         self.moved.send_modify(|count| *count = count.wrapping_add(1));
     }
 
     /// Resolves when the catalog has changed since it was last loaded.
-    pub async fn catalog_changed(&self) {
+    pub async fn wait_for_catalog_change(&self) {
         let mut moved = self.moved.subscribe();
         loop {
             let sight = *self.sight.lock();
@@ -142,13 +142,13 @@ impl ReplicaStore {
     }
 
     /// Ends replication and wakes all waiters with the error `why`.
-    pub fn end(&self, why: VolumeError) {
+    pub fn stop_with_error(&self, why: VolumeError) {
         self.ended.send_replace(Some(why));
     }
 
     /// Returns the current read point and the last LSN of the page's protection group at that point.
     fn read_point(&self, page: PageId) -> (Lsn, Lsn) {
-        let group = self.source.geometry().pg_of(page).0 as usize;
+        let group = self.source.geometry().pg_for_page(page).0 as usize;
         let reads = self.reads.lock();
         (reads.point, reads.last_of.get(group).copied().unwrap_or(Lsn::ZERO))
     }
@@ -199,15 +199,15 @@ impl LogStore for ReplicaStore {
     }
 
     fn last(&self) -> Lsn {
-        self.applied()
+        self.applied_lsn()
     }
 
     fn storable(&self) -> Lsn {
-        self.applied()
+        self.applied_lsn()
     }
 
     fn replayed(&self) -> Lsn {
-        self.applied()
+        self.applied_lsn()
     }
 
     fn try_reserve(&self, _: u64) -> Option<Reservation> {
@@ -243,7 +243,7 @@ impl LogStore for ReplicaStore {
         Box::pin(images::all(asked))
     }
 
-    fn read_excerpts(&self, pages: &[PageId], selection: &Arc<Selection>) -> Excerpts {
+    fn read_excerpts(&self, pages: &[PageId], selection: &Arc<Selection>) -> FilteredPagesFuture {
         let ask = |some: &[PageId]| {
             let (point, required) = self.read_point(some[0]);
             self.source.cut_several(some, point, required, selection)

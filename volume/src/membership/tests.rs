@@ -4,21 +4,21 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use proptest::prelude::*;
 use sextant_meta::Member;
-use sextant_redo::{AzId, PgId, SegmentKind, Segments};
+use sextant_redo::{AzId, PgId, SegmentKind, SegmentLayout};
 
 use super::*;
-use crate::quorum::Seat;
+use crate::quorum::MemberSlot;
 use crate::quorum::tests::{meet, seats_of};
 
 const NEVER: fn(usize) -> bool = |_| false;
 
 /// Returns a group of full segments as the metadata service reports it: six seats, each with an optional replacement.
 fn info(epoch: u64, seats: &[(u64, Option<u64>)]) -> PgInfo {
-    info_of(Segments::Full, epoch, seats)
+    info_of(SegmentLayout::Full, epoch, seats)
 }
 
 /// Like `info`, with the given mix of segment kinds.
-fn info_of(segments: Segments, epoch: u64, seats: &[(u64, Option<u64>)]) -> PgInfo {
+fn info_of(segments: SegmentLayout, epoch: u64, seats: &[(u64, Option<u64>)]) -> PgInfo {
     let kinds = seats_of(segments, &[]);
     let holders = seats.iter().zip(&kinds).map(|((old, _), seat)| (*old, seat.kind));
     let successors = seats.iter().zip(&kinds).filter_map(|((_, new), seat)| Some(((*new)?, seat.kind)));
@@ -47,7 +47,7 @@ fn plain() -> Vec<(u64, Option<u64>)> {
 }
 
 fn record(membership: &mut Membership, members: impl IntoIterator<Item = usize>, epoch: u64) -> bool {
-    members.into_iter().filter(|m| membership.recorded(*m, MembershipEpoch(epoch))).count() > 0
+    members.into_iter().filter(|m| membership.mark_epoch_recorded(*m, MembershipEpoch(epoch))).count() > 0
 }
 
 #[test]
@@ -56,21 +56,21 @@ fn a_replacement_from_begin_to_finish() {
     assert_eq!(*membership.quorums(), QuorumSet::four_of_six());
     let mut seats = plain();
     seats[5].1 = Some(9);
-    let change = membership.learn(&info(2, &seats), NEVER).expect("newer");
-    assert_eq!(change, Change { joined: vec![6], left: vec![] });
+    let change = membership.update(&info(2, &seats), NEVER).expect("newer");
+    assert_eq!(change, MembershipChange { joined: vec![6], left: vec![] });
     assert_eq!(membership.epoch(), MembershipEpoch(2));
-    let both = |set: &[usize]| membership.quorums().write.met(set.iter().copied().collect());
+    let both = |set: &[usize]| membership.quorums().write.is_met_by(set.iter().copied().collect());
     assert!(both(&[0, 1, 2, 3]) && !both(&[0, 1, 2, 5]) && both(&[0, 1, 2, 5, 6]));
     assert!(!record(&mut membership, [0, 1, 5], 2) && !membership.is_settled());
     assert!(record(&mut membership, [2, 6], 2) && membership.is_settled());
     seats[5] = (9, None);
-    let change = membership.learn(&info(3, &seats), NEVER).expect("newer");
-    assert_eq!(change, Change { joined: vec![], left: vec![5] });
-    assert!(!membership.quorums().write.met([0, 1, 2, 6].into_iter().collect()), "not recorded yet");
+    let change = membership.update(&info(3, &seats), NEVER).expect("newer");
+    assert_eq!(change, MembershipChange { joined: vec![], left: vec![5] });
+    assert!(!membership.quorums().write.is_met_by([0, 1, 2, 6].into_iter().collect()), "not recorded yet");
     assert!(record(&mut membership, [0, 1, 2, 6], 3));
-    let mut finished: Vec<Seat> = (0..6).map(Seat::held_by).collect();
-    finished[5] = Seat::held_by(6);
-    assert_eq!(*membership.quorums(), QuorumSet::of_seats(&finished));
+    let mut finished: Vec<MemberSlot> = (0..6).map(MemberSlot::new).collect();
+    finished[5] = MemberSlot::new(6);
+    assert_eq!(*membership.quorums(), QuorumSet::from_slots(&finished));
     assert_eq!(membership.members().collect::<Vec<_>>(), [0, 1, 2, 3, 4, 6]);
 }
 
@@ -80,10 +80,10 @@ fn a_reverted_change_needs_nobody_but_the_old_members() {
     let mut membership = Membership::new(&info(1, &plain()));
     let mut seats = plain();
     seats[5].1 = Some(9);
-    membership.learn(&info(2, &seats), NEVER).expect("newer");
+    membership.update(&info(2, &seats), NEVER).expect("newer");
     record(&mut membership, [0, 1, 2, 5], 2);
     assert!(!membership.is_settled());
-    membership.learn(&info(3, &plain()), NEVER).expect("newer");
+    membership.update(&info(3, &plain()), NEVER).expect("newer");
     assert!(record(&mut membership, [0, 1, 2, 5], 3));
     assert_eq!(*membership.quorums(), QuorumSet::four_of_six());
 }
@@ -93,8 +93,8 @@ fn what_is_not_newer_changes_nothing() {
     let mut membership = Membership::new(&info(2, &plain()));
     let mut seats = plain();
     seats[0].1 = Some(9);
-    assert_eq!(membership.learn(&info(2, &seats), NEVER), None);
-    assert_eq!(membership.learn(&info(1, &seats), NEVER), None);
+    assert_eq!(membership.update(&info(2, &seats), NEVER), None);
+    assert_eq!(membership.update(&info(1, &seats), NEVER), None);
     assert!(membership.is_settled());
 }
 
@@ -106,12 +106,12 @@ fn indices_never_run_out() {
     for node in 100..300 {
         seats[5].1 = Some(node);
         epoch += 1;
-        let change = membership.learn(&info(epoch, &seats), |index| index == 6).expect("there is room");
+        let change = membership.update(&info(epoch, &seats), |index| index == 6).expect("there is room");
         assert!(change.joined.iter().all(|index| *index < 10 && (*index != 6 || node == 100)));
         record(&mut membership, 0..4, epoch);
         seats[5] = (node, None);
         epoch += 1;
-        membership.learn(&info(epoch, &seats), |index| index == 6).expect("nobody joins");
+        membership.update(&info(epoch, &seats), |index| index == 6).expect("nobody joins");
         record(&mut membership, 0..4, epoch);
     }
 }
@@ -142,7 +142,7 @@ proptest! {
     #[test]
     fn the_writer_meets_whoever_opens(
         steps in steps(),
-        segments in prop_oneof![Just(Segments::Full), Just(Segments::FullTail)],
+        segments in prop_oneof![Just(SegmentLayout::Full), Just(SegmentLayout::FullTail)],
     ) {
         let info = |epoch, seats: &[(u64, Option<u64>)]| info_of(segments, epoch, seats);
         let (mut seats, mut epoch, mut next_node) = (plain(), 1, 6);
@@ -166,13 +166,13 @@ proptest! {
                     _ => continue,
                 },
                 Step::Learn => {
-                    membership.learn(&info(epoch, &seats), NEVER);
+                    membership.update(&info(epoch, &seats), NEVER);
                     continue;
                 }
                 Step::Record(member) => {
                     if membership.is_member(member) {
                         let now = membership.epoch();
-                        membership.recorded(member, now);
+                        membership.mark_epoch_recorded(member, now);
                     }
                     // The writer may report a replacement copy as hydrated once the change is settled.
                     if membership.is_settled() {
@@ -188,9 +188,9 @@ proptest! {
                 break;
             }
             let by_node = |node: NodeId| node.0 as usize;
-            let opener = QuorumSet::of_group(&info(epoch, &seats), by_node);
+            let opener = QuorumSet::for_group(&info(epoch, &seats), by_node);
             // The writer's quorums over node numbers: the minimum that the latest epoch it has learned requires.
-            let known = QuorumSet::of_group(&info(membership.epoch().0, &said[&membership.epoch().0]), by_node);
+            let known = QuorumSet::for_group(&info(membership.epoch().0, &said[&membership.epoch().0]), by_node);
             prop_assert!(meet(&opener.write, &known.write), "{:?} {:?}", opener, known);
         }
     }

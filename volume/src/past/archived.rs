@@ -12,10 +12,10 @@ use sextant_history::archive::{Archive, open as open_archive};
 use sextant_history::catalog::read_entry;
 use sextant_history::page::{PageChain, PageHistoryError, PastPage};
 use sextant_history::volume::VolumeHistory;
-use sextant_redo::{Copying, Geometry, Origin, Page, PageId, page};
+use sextant_redo::{BranchCopyMode, Geometry, Origin, Page, PageId, page};
 use tokio::sync::mpsc;
 
-use super::{ArchivedPageRequest, Past};
+use super::{ArchivedPageRequest, PointInTimeReader};
 
 /// The maximum number of concurrent page reads.
 const AT_ONCE: usize = 32;
@@ -24,7 +24,7 @@ pub(super) const READAHEAD: u64 = 256 << 10;
 const READAHEAD_ALL: u64 = 2 << 20;
 
 /// A function that returns the page reader for a branch's origin.
-type Before<'a> = &'a dyn Fn(Origin, Geometry) -> Arc<Past>;
+type Before<'a> = &'a dyn Fn(Origin, Geometry) -> Arc<PointInTimeReader>;
 
 struct Archived<'a> {
     origin: &'a Origin,
@@ -32,7 +32,7 @@ struct Archived<'a> {
     /// The volume's history as of its newest lists.
     history: RefCell<Rc<VolumeHistory<'a>>>,
     /// The page reader for the volume's origin, if it is a branch.
-    before: Option<Arc<Past>>,
+    before: Option<Arc<PointInTimeReader>>,
 }
 
 fn text(error: impl std::fmt::Display) -> String {
@@ -43,7 +43,7 @@ fn text(error: impl std::fmt::Display) -> String {
 /// and the next request starts a new thread.
 pub(super) async fn serve(origin: Origin, mut wanted: mpsc::UnboundedReceiver<ArchivedPageRequest>) {
     let served = match open_archive(&origin.archive) {
-        Ok(archive) => serve_requests(&origin, &archive, &Past::new, &mut wanted).await,
+        Ok(archive) => serve_requests(&origin, &archive, &PointInTimeReader::new, &mut wanted).await,
         Err(error) => Err(text(error)),
     };
     if let Err(why) = served {
@@ -93,7 +93,7 @@ fn refuse(mut wanted: mpsc::UnboundedReceiver<ArchivedPageRequest>, why: &str) {
 
 async fn open<'a>(origin: &Origin, archive: &'a dyn Archive) -> Result<Rc<VolumeHistory<'a>>, String> {
     let history = VolumeHistory::open(archive, (origin.cluster, origin.volume)).await.map_err(text)?;
-    Ok(Rc::new(history.with_readahead(if origin.copying == Copying::All {
+    Ok(Rc::new(history.with_readahead(if origin.copying == BranchCopyMode::All {
         READAHEAD_ALL
     } else {
         READAHEAD
@@ -107,7 +107,7 @@ impl<'a> Archived<'a> {
         before: Before<'_>,
     ) -> Result<Archived<'a>, String> {
         let history = open(origin, archive).await?;
-        let about = history.about();
+        let about = history.description();
         let mut earlier = about.origin.clone();
         // If the archive has moved, the origin's history has moved with it.
         if let Some(earlier) = earlier.as_mut().filter(|earlier| earlier.archive != origin.archive) {
@@ -136,7 +136,7 @@ impl<'a> Archived<'a> {
             PastPage::OnOrigin(changes) => {
                 let own = if changes.is_empty() {
                     let history = Rc::clone(&self.history.borrow());
-                    history.before_branch(page, self.origin.lsn).await.map_err(text)?
+                    history.unmodified_origin_page(page, self.origin.lsn).await.map_err(text)?
                 } else {
                     None
                 };
@@ -148,7 +148,7 @@ impl<'a> Archived<'a> {
                 if changes.is_empty() { ground } else { self.build(page, changes, ground)? }
             }
         };
-        page::seal(&mut whole.0);
+        page::set_checksum(&mut whole.0);
         Ok(whole)
     }
 

@@ -24,7 +24,7 @@ const LOOK: (Duration, Duration) = (Duration::from_millis(5), Duration::from_mil
 
 /// A running cluster, which can archive the log that its archive still lacks.
 #[derive(Clone, Copy)]
-pub struct Live<'a> {
+pub struct LiveCluster<'a> {
     /// The cluster's state, read after the requested time.
     pub view: &'a ClusterView,
     /// A callback that periodically receives the time waited so far and the number of log bytes not yet archived.
@@ -33,7 +33,7 @@ pub struct Live<'a> {
 
 /// Sends the VDL to the copies of a volume that has no writer, so that they archive its last commits. Returns false if some may
 /// not have received it.
-pub async fn settle_unwritten(view: &ClusterView, volume: &VolumeInfo) -> bool {
+pub async fn send_vdl_without_writer(view: &ClusterView, volume: &VolumeInfo) -> bool {
     let nodes = Nodes::of(view, volume);
     let Some(end) = settle(&nodes, volume, &nodes.states().await).await else { return false };
     nodes.states().await.values().all(|state| state.vdl >= end.min(state.scl))
@@ -43,7 +43,7 @@ pub async fn settle_unwritten(view: &ClusterView, volume: &VolumeInfo) -> bool {
 /// it has one.
 pub(super) async fn catch_up<'a>(
     archive: &'a dyn Archive,
-    live: Live<'_>,
+    live: LiveCluster<'_>,
     volume: &VolumeInfo,
 ) -> Result<Option<VolumeHistory<'a>>, PointError> {
     let (nodes, began) = (Nodes::of(live.view, volume), Instant::now());
@@ -67,13 +67,13 @@ pub(super) async fn catch_up<'a>(
         match &mut history {
             // Refresh only the lists of groups that are not fully archived.
             Some(history) => {
-                let behind = states.iter().filter(|((pg, _), state)| state.scl > history.archived(*pg));
+                let behind = states.iter().filter(|((pg, _), state)| state.scl > history.archived_lsn(*pg));
                 let behind: Vec<_> = behind.map(|((pg, _), _)| *pg).collect();
                 history.refresh(behind).await?;
             }
             None => history = open_history(archive, (live.view.cluster, volume.id)).await?,
         }
-        let archived_of = |pg| history.as_ref().map_or(Lsn::ZERO, |history| history.archived(pg));
+        let archived_of = |pg| history.as_ref().map_or(Lsn::ZERO, |history| history.archived_lsn(pg));
         let behind = states.iter().filter(|((pg, _), state)| state.scl > archived_of(*pg));
         let requests = behind.map(|((_, node), state)| (*node, Request::Archive { segment: state.segment }));
         let requests: Vec<_> = requests.collect();

@@ -8,14 +8,14 @@ use sextant_redo::{ClusterId, Lsn, Page, PageId, VolumeId};
 use tokio::sync::mpsc;
 
 use super::archived::READAHEAD;
-use crate::follow::Located;
+use crate::follow::EncodedRecord;
 
 /// The number of concurrent page reads.
-const AT_ONCE: usize = 32;
+const CONCURRENT_READS: usize = 32;
 /// The amount of log read per call, in bytes.
 const LOG_BYTES: usize = 32 * 1024 * 1024;
 
-type Found = Result<(PageId, Page), VolumeHistoryError>;
+type PageReadResult = Result<(PageId, Page), VolumeHistoryError>;
 
 /// Streams every page written up to `point`, in page LSN order, starting after `above`. The channel closes after the last page or
 /// after an error.
@@ -27,8 +27,8 @@ pub fn pages_as_of(
     of: (ClusterId, VolumeId),
     point: Lsn,
     above: Lsn,
-) -> std::io::Result<mpsc::Receiver<Found>> {
-    let (sender, pages) = mpsc::channel(2 * AT_ONCE);
+) -> std::io::Result<mpsc::Receiver<PageReadResult>> {
+    let (sender, pages) = mpsc::channel(2 * CONCURRENT_READS);
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
     std::thread::Builder::new().name("copy".to_owned()).spawn(move || {
         runtime.block_on(async {
@@ -50,10 +50,10 @@ pub async fn read_pages(
     archive: &dyn Archive,
     of: (ClusterId, VolumeId),
     (point, above): (Lsn, Lsn),
-    sender: &mpsc::Sender<Found>,
+    sender: &mpsc::Sender<PageReadResult>,
 ) -> Result<(), VolumeHistoryError> {
     let history = VolumeHistory::open(archive, of).await?.with_readahead(READAHEAD);
-    let mut wanted = history.pages(point).await?;
+    let mut wanted = history.written_pages(point).await?;
     wanted.drain(..wanted.partition_point(|(lsn, _)| *lsn <= above));
     let history = &history;
     let read = |page| async move {
@@ -62,7 +62,7 @@ pub async fn read_pages(
             PastPage::OnOrigin(_) => Err(VolumeHistoryError::OfOrigin),
         }
     };
-    let mut pages = futures_util::stream::iter(wanted).map(|(_, page)| read(page)).buffered(AT_ONCE);
+    let mut pages = futures_util::stream::iter(wanted).map(|(_, page)| read(page)).buffered(CONCURRENT_READS);
     while let Some(found) = pages.next().await {
         if sender.send(Ok(found?)).await.is_err() {
             break;
@@ -79,7 +79,7 @@ pub async fn log_after(
     archive: String,
     of: (ClusterId, VolumeId),
     after: Lsn,
-) -> Result<Vec<Located>, VolumeHistoryError> {
+) -> Result<Vec<EncodedRecord>, VolumeHistoryError> {
     let address = archive.clone();
     let read = move || {
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
@@ -99,7 +99,7 @@ pub async fn read_log(
     archive: &dyn Archive,
     of: (ClusterId, VolumeId),
     after: Lsn,
-) -> Result<Vec<Located>, VolumeHistoryError> {
-    let found = VolumeHistory::open(archive, of).await?.log_behind(after, LOG_BYTES).await?;
-    Ok(found.into_iter().map(|record| Located::new(record.pg, record.lsn, record.bytes)).collect())
+) -> Result<Vec<EncodedRecord>, VolumeHistoryError> {
+    let found = VolumeHistory::open(archive, of).await?.log_after(after, LOG_BYTES).await?;
+    Ok(found.into_iter().map(|record| EncodedRecord::new(record.pg, record.lsn, record.bytes)).collect())
 }

@@ -28,7 +28,7 @@ use std::time::Duration;
 use parking_lot::Mutex;
 use sextant_history::archive::Archive;
 use sextant_meta::{PgInfo, VolumeInfo};
-use sextant_redo::{Copying, Geometry, Lsn, Origin, Page, PageId, VolumeEpoch};
+use sextant_redo::{BranchCopyMode, Geometry, Lsn, Origin, Page, PageId, VolumeEpoch};
 use tokio::sync::{mpsc, oneshot};
 use tokio::time::timeout;
 
@@ -36,18 +36,18 @@ use crate::follow::PageSource;
 use crate::host::Host;
 use crate::{BoxFuture, VolumeError};
 
-pub use catch_up::{Live, settle_unwritten};
+pub use catch_up::{LiveCluster, send_vdl_without_writer};
 pub use copied::{log_after, pages_as_of, read_log, read_pages};
 pub use point::{
-    Located, PointError, VolumeHistoryError, locate, locate_live, now_micros, point_at, wait_for,
+    HistoryPoint, PointError, VolumeHistoryError, locate, locate_live, now_micros, point_at, wait_until,
 };
 pub use store::point_in_time_store;
 
 /// The timeout for reading one page. A slow page does not delay other pages.
-const PATIENCE: Duration = Duration::from_secs(10);
+const READ_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// A function that returns the archive with the given name.
-pub type Archives = Rc<dyn Fn(&str) -> Rc<dyn Archive>>;
+pub type ArchiveResolver = Rc<dyn Fn(&str) -> Rc<dyn Archive>>;
 
 /// A pending request for an archived page.
 pub(super) struct ArchivedPageRequest {
@@ -64,43 +64,48 @@ enum Pages {
 }
 
 /// A reader for a volume's archived pages as of one LSN.
-pub struct Past {
+pub struct PointInTimeReader {
     origin: Origin,
     geometry: Geometry,
     pages: Pages,
 }
 
-impl std::fmt::Debug for Past {
+impl std::fmt::Debug for PointInTimeReader {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         write!(f, "Past({:?})", self.origin)
     }
 }
 
-impl Past {
+impl PointInTimeReader {
     /// Creates a reader for the volume and LSN that `origin` names. Nothing is read yet.
     #[must_use]
-    pub fn new(origin: Origin, geometry: Geometry) -> Arc<Past> {
-        Arc::new(Past { origin, geometry, pages: Pages::Archived(Mutex::default()) })
+    pub fn new(origin: Origin, geometry: Geometry) -> Arc<PointInTimeReader> {
+        Arc::new(PointInTimeReader { origin, geometry, pages: Pages::Archived(Mutex::default()) })
     }
 
     /// Like `new`, but reads in a task of `host` and without a timeout. This is for the simulator, which has no threads.
     #[must_use]
-    pub fn beside(origin: Origin, geometry: Geometry, host: &Rc<dyn Host>, archives: &Archives) -> Arc<Past> {
+    pub fn on_host(
+        origin: Origin,
+        geometry: Geometry,
+        host: &Rc<dyn Host>,
+        archives: &ArchiveResolver,
+    ) -> Arc<PointInTimeReader> {
         let (task, mut wanted) = mpsc::unbounded_channel();
         let (of, on, archives) = (origin.clone(), Rc::clone(host), Rc::clone(archives));
         host.spawn(Box::pin(async move {
             let archive = archives(&of.archive);
-            let before = |origin, geometry| Past::beside(origin, geometry, &on, &archives);
+            let before = |origin, geometry| PointInTimeReader::on_host(origin, geometry, &on, &archives);
             while archived::serve_requests(&of, &*archive, &before, &mut wanted).await.is_err() {}
         }));
-        Arc::new(Past { origin, geometry, pages: Pages::Beside(task) })
+        Arc::new(PointInTimeReader { origin, geometry, pages: Pages::Beside(task) })
     }
 
     /// Returns a reader for the pages that a branch has only in its origin, or `None` if the volume has all its pages.
     #[must_use]
-    pub fn of_branch(volume: &VolumeInfo) -> Option<Arc<Past>> {
-        let origin = volume.origin.clone().filter(|origin| origin.copying != Copying::Done)?;
-        Some(Past::new(origin, volume.geometry))
+    pub fn for_branch(volume: &VolumeInfo) -> Option<Arc<PointInTimeReader>> {
+        let origin = volume.origin.clone().filter(|origin| origin.copying != BranchCopyMode::Done)?;
+        Some(PointInTimeReader::new(origin, volume.geometry))
     }
 
     /// Returns the LSN as of which pages are read.
@@ -111,8 +116,8 @@ impl Past {
 
     /// Whether the branch that started at this LSN is to copy all of these pages.
     #[must_use]
-    pub fn is_copied(&self) -> bool {
-        self.origin.copying == Copying::All
+    pub fn needs_full_copy(&self) -> bool {
+        self.origin.copying == BranchCopyMode::All
     }
 
     /// Returns the page with a valid checksum, or the zero page if it had not been written by this LSN.
@@ -126,7 +131,7 @@ impl Past {
             Pages::Archived(thread) => {
                 self.ask(thread, ArchivedPageRequest { page, reply })
                     .map_err(|error| fail(error.to_string()))?;
-                timeout(PATIENCE, answer).await
+                timeout(READ_TIMEOUT, answer).await
             }
             Pages::Beside(task) => {
                 // If the task has ended, the dropped reply channel reports the error.
@@ -137,7 +142,7 @@ impl Past {
         match answer {
             Ok(Ok(answer)) => answer.map_err(fail),
             Ok(Err(_)) => Err(fail("the archive reader thread has exited".to_owned())),
-            Err(_) => Err(fail(format!("no answer within {PATIENCE:?}"))),
+            Err(_) => Err(fail(format!("no answer within {READ_TIMEOUT:?}"))),
         }
     }
 
@@ -168,7 +173,7 @@ impl Past {
     }
 }
 
-impl PageSource for Past {
+impl PageSource for PointInTimeReader {
     fn geometry(&self) -> Geometry {
         self.geometry
     }
@@ -181,6 +186,10 @@ impl PageSource for Past {
 }
 
 // Names that release 0.2.0 exported.
+#[deprecated(since = "0.3.0", note = "renamed to `ArchiveResolver`")]
+pub use self::ArchiveResolver as Archives;
+#[deprecated(since = "0.3.0", note = "renamed to `PointInTimeReader`")]
+pub use self::PointInTimeReader as Past;
 #[deprecated(since = "0.3.0", note = "renamed to `log_after`")]
 pub use self::log_after as log_behind;
 #[deprecated(since = "0.3.0", note = "renamed to `point_in_time_store`")]

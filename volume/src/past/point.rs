@@ -1,28 +1,28 @@
 //! Resolves a volume name and a time to a volume and an LSN, across rewinds, clones and restores. Both commands and
 //! `sextant.as_of` use it.
 //!
-//! Invariant: the resulting point includes every commit that was acknowledged before [`Located::time`], and none that began after
+//! Invariant: the resulting point includes every commit that was acknowledged before [`HistoryPoint::time`], and none that began after
 //! it.
 
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use sextant_history::archive::{self, Archive, ArchiveError};
-use sextant_history::catalog::{Catalog, Entry, Unresolved, read_entry};
+use sextant_history::catalog::{Catalog, Entry, ResolveError, read_entry};
 use sextant_history::list::{DocumentError, VolumeDescription};
-use sextant_history::time::Position;
+use sextant_history::time::TimePosition;
 use sextant_history::volume::VolumeHistory;
 pub use sextant_history::volume::VolumeHistoryError;
 use sextant_meta::{MetaClient, MetaError, VolumeInfo};
 use sextant_redo::{ClusterId, Lsn, Origin, VolumeId};
 
-use super::catch_up::{Live, catch_up};
+use super::catch_up::{LiveCluster, catch_up};
 
 /// The tolerated clock skew: a time up to this far in the future is waited for instead of rejected.
 const SKEW: Duration = Duration::from_secs(2);
 /// The maximum number of origins to follow, so that corrupt descriptions cannot cause an endless loop.
 const ORIGINS_MAX: usize = 10_000;
 
-type Of = (ClusterId, VolumeId);
+type VolumeKey = (ClusterId, VolumeId);
 
 /// The reason why a point in time cannot be resolved. Nothing was changed.
 #[derive(Debug, thiserror::Error)]
@@ -109,11 +109,11 @@ impl PointError {
 
 /// A point in a volume's history.
 #[derive(Debug, Clone)]
-pub struct Located {
+pub struct HistoryPoint {
     /// The archive that contains the point.
     pub archive: String,
     /// The cluster and volume whose log contains the point. This may be an origin of the requested volume.
-    pub of: Of,
+    pub of: VolumeKey,
     /// The description of the volume in `of`.
     pub about: VolumeDescription,
     /// The point's LSN.
@@ -133,7 +133,7 @@ pub fn now_micros() -> u64 {
 ///
 /// # Errors
 /// [`PointError::Future`] if that would take more than two seconds.
-pub async fn wait_for(micros: u64) -> Result<(), PointError> {
+pub async fn wait_until(micros: u64) -> Result<(), PointError> {
     match Duration::from_micros(micros.saturating_sub(now_micros())) {
         ahead if ahead > SKEW => return Err(PointError::Future { ahead }),
         ahead if !ahead.is_zero() => tokio::time::sleep(ahead).await,
@@ -148,16 +148,16 @@ pub async fn wait_for(micros: u64) -> Result<(), PointError> {
 /// See [`PointError`].
 pub async fn locate_live(
     address: &str,
-    live: Live<'_>,
+    live: LiveCluster<'_>,
     volume: &VolumeInfo,
     at: Option<u64>,
-) -> Result<Located, PointError> {
+) -> Result<HistoryPoint, PointError> {
     let mut of = (live.view.cluster, volume.id);
     if let Some(at) = at {
         let catalog = Catalog::read(&archive::open(address)?, Some(of.0)).await?;
         match catalog.predecessor(of, &volume.name, at) {
             // Older versions did not record names. Prefer the volume's own lineage if it covers exactly that time.
-            Err(Unresolved::Ambiguous(all)) => {
+            Err(ResolveError::Ambiguous(all)) => {
                 let own = locate(address, of, Some(at), Some(live)).await?;
                 return if own.time == Some(at) {
                     Ok(own)
@@ -178,10 +178,10 @@ pub async fn locate_live(
 /// See [`PointError`].
 pub async fn locate(
     address: &str,
-    of: Of,
+    of: VolumeKey,
     at: Option<u64>,
-    live: Option<Live<'_>>,
-) -> Result<Located, PointError> {
+    live: Option<LiveCluster<'_>>,
+) -> Result<HistoryPoint, PointError> {
     let archive = archive::open(address)?;
     let running = live.filter(|live| live.view.cluster == of.0);
     let running =
@@ -191,7 +191,7 @@ pub async fn locate(
         _ => open_history(&archive, of).await?,
     };
     let mut position = position_in(history.as_ref(), at).await?;
-    let mut is_complete = matches!(position, Some(Position::At(_) | Position::BeforeFirst));
+    let mut is_complete = matches!(position, Some(TimePosition::At(_) | TimePosition::BeforeFirst));
     if let Some((live, volume)) = running.filter(|_| !is_complete) {
         history = catch_up(&archive, live, volume).await?;
         (position, is_complete) = (position_in(history.as_ref(), at).await?, true);
@@ -200,15 +200,15 @@ pub async fn locate(
     let origin = entry.as_ref().and_then(|entry| entry.about.origin.clone());
     let origin = origin.or_else(|| running.and_then(|(_, volume)| volume.origin.clone()));
     let begins = origin.as_ref().map_or(Lsn::ZERO, |origin| origin.lsn);
-    if let Some(Position::At(lsn) | Position::AfterLast(lsn)) =
-        position.filter(|at| *at != Position::AfterLast(begins))
+    if let Some(TimePosition::At(lsn) | TimePosition::AfterLast(lsn)) =
+        position.filter(|at| *at != TimePosition::AfterLast(begins))
         && let Some(history) = &history
     {
         return checked(history, address, (of, lsn), is_complete.then_some(at)).await;
     }
     let Some(origin) = origin else {
         return Err(match (VolumeHistory::open(&archive, of).await, running) {
-            (Ok(history), _) => history.no_such_time().into(),
+            (Ok(history), _) => history.time_not_covered_error().into(),
             (Err(VolumeHistoryError::Unknown { .. }), Some((_, volume))) => {
                 PointError::Unwritten { name: volume.name.clone() }
             }
@@ -223,7 +223,7 @@ pub async fn locate(
 /// Opens a volume's history, or returns `None` if the archive has no log for it.
 pub(super) async fn open_history(
     archive: &dyn Archive,
-    of: Of,
+    of: VolumeKey,
 ) -> Result<Option<VolumeHistory<'_>>, VolumeHistoryError> {
     match VolumeHistory::open(archive, of).await {
         Err(VolumeHistoryError::Unknown { .. }) => Ok(None),
@@ -234,11 +234,11 @@ pub(super) async fn open_history(
 async fn position_in(
     history: Option<&VolumeHistory<'_>>,
     at: Option<u64>,
-) -> Result<Option<Position>, VolumeHistoryError> {
+) -> Result<Option<TimePosition>, VolumeHistoryError> {
     match (history, at) {
         (None, _) => Ok(None),
-        (Some(history), Some(at)) => history.position(at).await.map(Some),
-        (Some(history), None) => Ok(Some(Position::AfterLast(history.newest_point().await?))),
+        (Some(history), Some(at)) => history.position_at_time(at).await.map(Some),
+        (Some(history), None) => Ok(Some(TimePosition::AfterLast(history.newest_point().await?))),
     }
 }
 
@@ -248,7 +248,7 @@ async fn in_origin(
     mut origin: Origin,
     at: Option<u64>,
     time: Option<Option<u64>>,
-) -> Result<Located, PointError> {
+) -> Result<HistoryPoint, PointError> {
     let mut address = address.to_owned();
     for _ in 0..ORIGINS_MAX {
         let of = (origin.cluster, origin.volume);
@@ -259,12 +259,12 @@ async fn in_origin(
         let archive = archive::open(&address)?;
         let history = VolumeHistory::open(&archive, of).await?;
         let Some(micros) = at else { return checked(&history, &address, (of, origin.lsn), time).await };
-        match (history.position(micros).await?, &history.about().origin) {
-            (Position::At(lsn), _) if lsn <= origin.lsn => {
+        match (history.position_at_time(micros).await?, &history.description().origin) {
+            (TimePosition::At(lsn), _) if lsn <= origin.lsn => {
                 return checked(&history, &address, (of, lsn), Some(at)).await;
             }
-            (Position::BeforeFirst, Some(earlier)) => origin = earlier.clone(),
-            (Position::BeforeFirst, None) => return Err(history.no_such_time().into()),
+            (TimePosition::BeforeFirst, Some(earlier)) => origin = earlier.clone(),
+            (TimePosition::BeforeFirst, None) => return Err(history.time_not_covered_error().into()),
             _ => return checked(&history, &address, (of, origin.lsn), None).await,
         }
     }
@@ -277,15 +277,15 @@ async fn in_origin(
 async fn checked(
     history: &VolumeHistory<'_>,
     address: &str,
-    (of, lsn): (Of, Lsn),
+    (of, lsn): (VolumeKey, Lsn),
     time: Option<Option<u64>>,
-) -> Result<Located, PointError> {
-    history.check(lsn)?;
+) -> Result<HistoryPoint, PointError> {
+    history.check_restorable(lsn)?;
     let time = match time {
         Some(time) => time,
-        None => history.time_of(lsn).await?,
+        None => history.time_at_lsn(lsn).await?,
     };
-    Ok(Located { archive: address.to_owned(), of, about: history.about().clone(), lsn, time })
+    Ok(HistoryPoint { archive: address.to_owned(), of, about: history.description().clone(), lsn, time })
 }
 
 /// Runs [`locate_live`] for an engine, on a blocking thread. If the metadata service does not respond, it uses only the archive.
@@ -295,16 +295,17 @@ async fn checked(
 pub async fn point_at(
     archive: String,
     meta: MetaClient,
-    (of, name): (Of, String),
+    (of, name): (VolumeKey, String),
     micros: u64,
-) -> Result<Located, PointError> {
-    wait_for(micros).await?;
+) -> Result<HistoryPoint, PointError> {
+    wait_until(micros).await?;
     let (view, address) = (meta.cluster().await, archive.clone());
     let find = async move || match view {
         Ok(view) => {
             let volume = view.volumes.iter().find(|volume| volume.id == of.1);
             let volume = volume.ok_or(MetaError::UnknownVolume { name })?;
-            locate_live(&archive, Live { view: &view, progress: &|_, _| () }, volume, Some(micros)).await
+            locate_live(&archive, LiveCluster { view: &view, progress: &|_, _| () }, volume, Some(micros))
+                .await
         }
         Err(error) => {
             let catalog = Catalog::read(&archive::open(&archive)?, Some(of.0)).await?;

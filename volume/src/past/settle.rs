@@ -10,7 +10,7 @@
 //! - no epoch, truncation list or minimum read point is changed, so a writer is unaffected.
 
 use sextant_meta::{PgInfo, VolumeInfo};
-use sextant_redo::points::{GroupLog, points};
+use sextant_redo::points::{GroupLog, compute_recovery_points};
 use sextant_redo::wire::{Reply, Request, SegmentState};
 use sextant_redo::{Lsn, NodeId, RecordLinks, VolumeEpoch};
 
@@ -43,7 +43,7 @@ impl<'s> Copies<'s> {
             |node| pg.members.iter().position(|member| member.node == node).unwrap_or(pg.members.len());
         Copies {
             states: pg.members.iter().map(|member| copy(member.node)).collect(),
-            quorums: QuorumSet::of_group(pg, place),
+            quorums: QuorumSet::for_group(pg, place),
         }
     }
 
@@ -51,7 +51,7 @@ impl<'s> Copies<'s> {
     pub(super) fn are_read_quorum(&self) -> bool {
         self.quorums
             .read
-            .met((0..self.states.len()).filter(|at| self.states[*at].is_some()).collect::<MemberSet>())
+            .is_met_by((0..self.states.len()).filter(|at| self.states[*at].is_some()).collect::<MemberSet>())
     }
 
     fn all(&self) -> impl Iterator<Item = (NodeId, &'s SegmentState)> {
@@ -62,7 +62,7 @@ impl<'s> Copies<'s> {
     fn complete(&self) -> Lsn {
         let scls: Vec<Lsn> =
             self.states.iter().map(|copy| copy.map_or(Lsn::ZERO, |(_, state)| state.scl)).collect();
-        self.quorums.write.point(&scls)
+        self.quorums.write.quorum_lsn(&scls)
     }
 }
 
@@ -86,13 +86,13 @@ pub(super) async fn settle(nodes: &Nodes, volume: &VolumeInfo, states: &States) 
         on_quorum.push(GroupLog { links: complete, end: Lsn::ZERO });
         anywhere.push(GroupLog { links, end: Lsn::ZERO });
     }
-    let vdl = points(told, &on_quorum).vdl;
+    let vdl = compute_recovery_points(told, &on_quorum).vdl;
     let unaware = groups.iter().flat_map(Copies::all).filter(|(_, state)| state.vdl < vdl.min(state.scl));
     let tell = |(node, state): (NodeId, &SegmentState)| {
         (node, Request::Advance { segment: state.segment, epochs: state.epochs, vdl, pgmrpl: Lsn::ZERO })
     };
     nodes.call_all(unaware.map(tell).collect::<Vec<_>>()).await;
-    Some(points(told, &anywhere).vdl)
+    Some(compute_recovery_points(told, &anywhere).vdl)
 }
 
 /// Reads the links of a copy's records above `after`, up to its SCL.

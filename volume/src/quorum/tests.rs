@@ -1,7 +1,7 @@
 //! Tests quorums with the papers' examples, and checks every pair of quorums that must intersect.
 
 use proptest::prelude::*;
-use sextant_redo::Segments;
+use sextant_redo::SegmentLayout;
 
 use super::*;
 
@@ -9,21 +9,23 @@ fn at_least(needed: usize, members: impl IntoIterator<Item = usize>) -> Quorum {
     Quorum::AtLeast { needed, of: members.into_iter().collect() }
 }
 
-const BOTH: [Segments; 2] = [Segments::Full, Segments::FullTail];
+const BOTH: [SegmentLayout; 2] = [SegmentLayout::Full, SegmentLayout::FullTail];
 
 /// Returns seats 0 to 5 with full segments. `successors` lists the seats being replaced and their new members.
-fn seats(successors: &[(usize, usize)]) -> Vec<Seat> {
-    seats_of(Segments::Full, successors)
+fn seats(successors: &[(usize, usize)]) -> Vec<MemberSlot> {
+    seats_of(SegmentLayout::Full, successors)
 }
 
 /// Like `seats`, with the given mix of segment kinds. Adjacent pairs share a zone, and with tails the even seats are full.
-pub(crate) fn seats_of(segments: Segments, successors: &[(usize, usize)]) -> Vec<Seat> {
+pub(crate) fn seats_of(segments: SegmentLayout, successors: &[(usize, usize)]) -> Vec<MemberSlot> {
     let successor = |seat: usize| successors.iter().find(|(old, _)| *old == seat).map(|(_, new)| *new);
     let kind = |seat: usize| match segments {
-        Segments::FullTail if seat % 2 == 1 => SegmentKind::Tail,
+        SegmentLayout::FullTail if seat % 2 == 1 => SegmentKind::Tail,
         _ => SegmentKind::Full,
     };
-    (0..COPIES).map(|holder| Seat { holder, successor: successor(holder), kind: kind(holder) }).collect()
+    (0..COPIES)
+        .map(|holder| MemberSlot { holder, successor: successor(holder), kind: kind(holder) })
+        .collect()
 }
 
 fn set(members: impl IntoIterator<Item = usize>) -> MemberSet {
@@ -35,7 +37,7 @@ pub(crate) fn meet(a: &Quorum, b: &Quorum) -> bool {
     let all = a.members().0 | b.members().0;
     let mut set = all;
     loop {
-        if a.met(MemberSet(set)) && b.met(MemberSet(all & !set)) {
+        if a.is_met_by(MemberSet(set)) && b.is_met_by(MemberSet(all & !set)) {
             return false;
         }
         if set == 0 {
@@ -56,13 +58,13 @@ fn assert_meet(a: &QuorumSet, b: &QuorumSet) {
 fn the_four_healthy_members_satisfy_a_double_change() {
     let sets = [[0, 1, 2, 3, 4, 5], [0, 1, 2, 3, 4, 6], [0, 1, 2, 3, 5, 7], [0, 1, 2, 3, 6, 7]];
     let printed = Quorum::All(sets.into_iter().map(|s| at_least(4, s)).collect());
-    let QuorumSet { write, read } = QuorumSet::of_seats(&seats(&[(5, 6), (4, 7)]));
+    let QuorumSet { write, read } = QuorumSet::from_slots(&seats(&[(5, 6), (4, 7)]));
     for set in (0..256).map(MemberSet) {
-        assert_eq!(write.met(set), printed.met(set), "{set:?}");
+        assert_eq!(write.is_met_by(set), printed.is_met_by(set), "{set:?}");
     }
-    assert!(write.met(MemberSet::first(4)) && read.met(MemberSet::first(3)));
-    assert!(!write.met([0, 1, 2, 4, 5].into_iter().collect()));
-    assert_eq!(write.size(), 4);
+    assert!(write.is_met_by(MemberSet::first_n(4)) && read.is_met_by(MemberSet::first_n(3)));
+    assert!(!write.is_met_by([0, 1, 2, 4, 5].into_iter().collect()));
+    assert_eq!(write.min_member_count(), 4);
 }
 
 #[test]
@@ -79,11 +81,11 @@ fn those_who_are_not_replaced_are_enough() {
         for (first, second) in (0..6).flat_map(|a| (0..6).map(move |b| (a, b))) {
             let changes = if first == second { vec![(first, 6)] } else { vec![(first, 6), (second, 7)] };
             let seats = seats_of(segments, &changes);
-            let quorums = QuorumSet::of_seats(&seats);
+            let quorums = QuorumSet::from_slots(&seats);
             let mut healthy: Vec<usize> = (0..6).filter(|m| *m != first && *m != second).collect();
             healthy.sort_by_key(|member| !seats[*member].kind.is_full());
-            assert!(quorums.write.met(set(healthy[..4].iter().copied())));
-            assert!(quorums.read.met(set(healthy[..3].iter().copied())));
+            assert!(quorums.write.is_met_by(set(healthy[..4].iter().copied())));
+            assert!(quorums.read.is_met_by(set(healthy[..3].iter().copied())));
         }
     }
 }
@@ -93,14 +95,14 @@ fn those_who_are_not_replaced_are_enough() {
 fn quorums_of_neighbouring_epochs_meet() {
     for segments in BOTH {
         for (first, second) in (0..6).flat_map(|a| (0..6).map(move |b| (a, b))).filter(|(a, b)| a != b) {
-            let plain = QuorumSet::of_seats(&seats_of(segments, &[]));
-            let one = QuorumSet::of_seats(&seats_of(segments, &[(first, 6)]));
-            let both = QuorumSet::of_seats(&seats_of(segments, &[(first, 6), (second, 7)]));
+            let plain = QuorumSet::from_slots(&seats_of(segments, &[]));
+            let one = QuorumSet::from_slots(&seats_of(segments, &[(first, 6)]));
+            let both = QuorumSet::from_slots(&seats_of(segments, &[(first, 6), (second, 7)]));
             let mut finished = seats_of(segments, &[(second, 7)]);
-            finished[first] = finished[first].taken_by(6);
-            let rest = QuorumSet::of_seats(&finished);
-            finished[second] = finished[second].taken_by(second);
-            let alone = QuorumSet::of_seats(&finished);
+            finished[first] = finished[first].with_holder(6);
+            let rest = QuorumSet::from_slots(&finished);
+            finished[second] = finished[second].with_holder(second);
+            let alone = QuorumSet::from_slots(&finished);
             for (before, after) in
                 [(&plain, &one), (&one, &both), (&both, &rest), (&one, &alone), (&alone, &rest)]
             {
@@ -114,13 +116,13 @@ fn quorums_of_neighbouring_epochs_meet() {
 #[test]
 fn two_replacements_at_once_would_break_it() {
     let mut after = seats(&[]);
-    (after[4], after[5]) = (Seat::held_by(6), Seat::held_by(7));
-    assert!(!meet(&QuorumSet::of_seats(&after).write, &QuorumSet::four_of_six().write));
+    (after[4], after[5]) = (MemberSlot::new(6), MemberSlot::new(7));
+    assert!(!meet(&QuorumSet::from_slots(&after).write, &QuorumSet::four_of_six().write));
 }
 
 #[test]
 fn a_group_without_change_has_the_plain_quorums() {
-    let of = MemberSet::first(6);
+    let of = MemberSet::first_n(6);
     let plain =
         QuorumSet { write: Quorum::AtLeast { needed: 4, of }, read: Quorum::AtLeast { needed: 3, of } };
     assert_eq!(QuorumSet::four_of_six(), plain);
@@ -130,27 +132,27 @@ fn a_group_without_change_has_the_plain_quorums() {
 /// Checks the rules of P18 section 4.2 for each of the 64 member sets.
 #[test]
 fn full_and_tail_segments() {
-    let QuorumSet { write, read } = QuorumSet::of_seats(&seats_of(Segments::FullTail, &[]));
+    let QuorumSet { write, read } = QuorumSet::from_slots(&seats_of(SegmentLayout::FullTail, &[]));
     for set in (0..64).map(MemberSet) {
         let full = set.iter().filter(|member| member % 2 == 0).count();
-        assert_eq!(write.met(set), set.len() >= 4 || full == 3, "{set:?}");
-        assert_eq!(read.met(set), set.len() >= 3 && full >= 1, "{set:?}");
+        assert_eq!(write.is_met_by(set), set.len() >= 4 || full == 3, "{set:?}");
+        assert_eq!(read.is_met_by(set), set.len() >= 3 && full >= 1, "{set:?}");
     }
-    assert_eq!(write.point(&[9, 1, 8, 1, 7, 1].map(Lsn)), Lsn(7), "three full ones");
-    assert_eq!(write.point(&[9, 3, 1, 3, 1, 3].map(Lsn)), Lsn(3), "four of six");
-    assert_eq!(write.size(), 3);
+    assert_eq!(write.quorum_lsn(&[9, 1, 8, 1, 7, 1].map(Lsn)), Lsn(7), "three full ones");
+    assert_eq!(write.quorum_lsn(&[9, 3, 1, 3, 1, 3].map(Lsn)), Lsn(3), "four of six");
+    assert_eq!(write.min_member_count(), 3);
 }
 
 /// With or without tails, a volume stays writable after losing a zone, and readable after losing one more node.
 #[test]
 fn a_zone_and_one_more_may_be_lost() {
     for segments in BOTH {
-        let QuorumSet { write, read } = QuorumSet::of_seats(&seats_of(segments, &[]));
+        let QuorumSet { write, read } = QuorumSet::from_slots(&seats_of(segments, &[]));
         for zone in 0..3 {
             let left: Vec<usize> = (0..6).filter(|member| member / 2 != zone).collect();
-            assert!(write.met(set(left.iter().copied())));
+            assert!(write.is_met_by(set(left.iter().copied())));
             for lost in &left {
-                assert!(read.met(set(left.iter().copied().filter(|member| member != lost))));
+                assert!(read.is_met_by(set(left.iter().copied().filter(|member| member != lost))));
             }
         }
     }
@@ -159,7 +161,7 @@ fn a_zone_and_one_more_may_be_lost() {
 /// Shows why a tail counts less than a full segment: a read quorum could otherwise miss a write.
 #[test]
 fn tails_that_count_as_full_would_miss_writes() {
-    let QuorumSet { write, read } = QuorumSet::of_seats(&seats_of(Segments::FullTail, &[]));
+    let QuorumSet { write, read } = QuorumSet::from_slots(&seats_of(SegmentLayout::FullTail, &[]));
     let three_tails = Quorum::Any(vec![write.clone(), at_least(3, [1, 3, 5])]);
     assert!(!meet(&three_tails, &write) && !meet(&three_tails, &read));
     let no_full_one = at_least(3, 0..6);
@@ -183,17 +185,17 @@ proptest! {
     fn point_agrees_with_met(quorum in quorums(), scls in proptest::collection::vec(0u64..20, 8)) {
         let scls: Vec<Lsn> = scls.into_iter().map(Lsn).collect();
         let naive = (0..=20).rev().map(Lsn)
-            .find(|p| quorum.met((0..8).filter(|m| scls[*m] >= *p).collect()))
+            .find(|p| quorum.is_met_by((0..8).filter(|m| scls[*m] >= *p).collect()))
             .unwrap_or(Lsn::ZERO);
-        prop_assert_eq!(quorum.point(&scls), naive);
+        prop_assert_eq!(quorum.quorum_lsn(&scls), naive);
     }
 
     #[test]
     fn quorums_of_a_set_meet(a in 0u32..64, b in 0u32..64) {
         let q = QuorumSet::four_of_six();
         let (a, b) = (MemberSet(a), MemberSet(b));
-        if q.write.met(a) && (q.write.met(b) || q.read.met(b)) {
-            prop_assert!(!a.and(b).is_empty());
+        if q.write.is_met_by(a) && (q.write.is_met_by(b) || q.read.is_met_by(b)) {
+            prop_assert!(!a.intersection(b).is_empty());
         }
     }
 
@@ -204,19 +206,19 @@ proptest! {
     fn an_opener_meets_a_writer_that_knows_newer_steps(
         began in proptest::collection::btree_set(0usize..6, 0..3),
         steps in proptest::collection::vec((0usize..6, any::<bool>()), 0..12),
-        segments in prop_oneof![Just(Segments::Full), Just(Segments::FullTail)],
+        segments in prop_oneof![Just(SegmentLayout::Full), Just(SegmentLayout::FullTail)],
     ) {
         let mut next = 6;
         let mut fresh = || { next += 1; next - 1 };
         let mut seats = seats_of(segments, &[]);
         began.iter().for_each(|seat| seats[*seat].successor = Some(fresh()));
-        let opener = QuorumSet::of_seats(&seats);
+        let opener = QuorumSet::from_slots(&seats);
         let mut may_finish = began;
         for (seat, finish) in steps {
             let under_way = seats.iter().filter(|seat| seat.successor.is_some()).count();
             match seats[seat].successor {
                 None if under_way < 2 => seats[seat].successor = Some(fresh()),
-                Some(new) if finish && may_finish.remove(&seat) => seats[seat] = seats[seat].taken_by(new),
+                Some(new) if finish && may_finish.remove(&seat) => seats[seat] = seats[seat].with_holder(new),
                 Some(_) if !finish => {
                     may_finish.remove(&seat);
                     seats[seat].successor = None;
@@ -224,7 +226,7 @@ proptest! {
                 _ => {}
             }
         }
-        let writer = QuorumSet::of_seats(&seats);
+        let writer = QuorumSet::from_slots(&seats);
         prop_assert!(meet(&opener.write, &writer.write));
     }
 }

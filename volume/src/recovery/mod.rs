@@ -36,7 +36,7 @@ use sextant_redo::wire::SegmentState;
 use sextant_redo::{Lsn, RecordLinks, TruncationRange, VolumeEpoch};
 
 use crate::quorum::{MemberSet, QuorumSet};
-pub use sextant_redo::points::{GroupLog, Points, points};
+pub use sextant_redo::points::{GroupLog, RecoveryPoints, compute_recovery_points};
 
 /// Identifies a segment by its group index and member index.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -152,7 +152,7 @@ struct Group {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Outcome {
     /// The VCL, the VDL and each group's last record.
-    pub points: Points,
+    pub points: RecoveryPoints,
     /// All truncation ranges, ending with this opening's.
     pub ranges: Vec<TruncationRange>,
 }
@@ -194,7 +194,7 @@ pub struct Recovery {
     begins: Lsn,
     /// The LSN that this opening's truncation range must extend beyond.
     reach: Lsn,
-    points: Points,
+    points: RecoveryPoints,
     /// The groups that have not completed the current stage. This and the following sets make the cost of an event independent of
     /// the number of groups.
     pending: BTreeSet<usize>,
@@ -232,7 +232,7 @@ impl Recovery {
             read: false,
             last: Lsn::ZERO,
         };
-        let nothing = Points { vcl: Lsn::ZERO, vdl: Lsn::ZERO, last: Vec::new() };
+        let nothing = RecoveryPoints { vcl: Lsn::ZERO, vdl: Lsn::ZERO, last: Vec::new() };
         let mut recovery = Recovery {
             epoch,
             lal,
@@ -315,13 +315,14 @@ impl Recovery {
     /// Updates the per-stage sets after a change in group `index`.
     fn review(&mut self, index: usize) {
         let group = &self.groups[index];
-        let is_aligned = || group.quorums.write.met(group.members_where(|s| s.truncations == self.ranges));
+        let is_aligned =
+            || group.quorums.write.is_met_by(group.members_where(|s| s.truncations == self.ranges));
         let (is_done, is_lost) = match self.stage {
             Stage::Collect => (is_aligned(), false),
             Stage::Chain => (group.read, false),
             Stage::Finish => {
                 let holders = self.holders(group);
-                (group.quorums.write.met(holders), holders.is_empty() && is_aligned())
+                (group.quorums.write.is_met_by(holders), holders.is_empty() && is_aligned())
             }
             Stage::Done => (true, false),
         };
@@ -395,7 +396,7 @@ impl Recovery {
         }
         if self.stage == Stage::Chain && self.pending.is_empty() && !self.waits_for_obsolete() {
             let logs: Vec<GroupLog> = self.groups.iter_mut().map(|g| std::mem::take(&mut g.log)).collect();
-            self.points = points(self.low, &logs);
+            self.points = compute_recovery_points(self.low, &logs);
             for (group, last) in self.groups.iter_mut().zip(&self.points.last) {
                 group.last = *last;
             }
@@ -571,7 +572,8 @@ impl Recovery {
     pub fn lacking(&self) -> Option<(usize, usize, usize)> {
         self.groups.iter().enumerate().find_map(|(index, group)| {
             let answered = group.members_where(|_| true);
-            (!group.quorums.write.met(answered)).then(|| (index, answered.len(), group.quorums.write.size()))
+            (!group.quorums.write.is_met_by(answered))
+                .then(|| (index, answered.len(), group.quorums.write.min_member_count()))
         })
     }
 }
@@ -591,7 +593,8 @@ impl Group {
         limits.sort_unstable();
         let sets =
             limits.iter().map(|limit| aligned.iter().filter(|member| unread(member) <= *limit).collect());
-        let able = sets.into_iter().find(|able: &MemberSet| self.quorums.read.met(*able)).unwrap_or(aligned);
+        let able =
+            sets.into_iter().find(|able: &MemberSet| self.quorums.read.is_met_by(*able)).unwrap_or(aligned);
         able.iter().max_by_key(|m| self.members[*m].state.as_ref().map(|s| s.scl)).unwrap_or(0)
     }
 
@@ -600,3 +603,9 @@ impl Group {
         self.members.iter().enumerate().filter_map(answered).collect()
     }
 }
+
+// Names that release 0.2.0 exported.
+#[deprecated(since = "0.3.0", note = "renamed to `RecoveryPoints`")]
+pub use self::RecoveryPoints as Points;
+#[deprecated(since = "0.3.0", note = "renamed to `compute_recovery_points`")]
+pub use self::compute_recovery_points as points;

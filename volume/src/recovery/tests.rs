@@ -5,10 +5,10 @@ use std::collections::BTreeMap;
 
 use proptest::prelude::*;
 use sextant_redo::wire::Epochs;
-use sextant_redo::{MembershipEpoch, PgId, SegmentId, Segments, VolumeId};
+use sextant_redo::{MembershipEpoch, PgId, SegmentId, SegmentLayout, VolumeId};
 
 use super::*;
-use crate::quorum::Seat;
+use crate::quorum::MemberSlot;
 use crate::quorum::tests::seats_of;
 
 const MEMBERS: usize = 6;
@@ -47,7 +47,8 @@ impl Segment {
 
     /// Returns the segment's chain of untruncated records.
     fn chain(&self) -> Vec<(RecordLinks, VolumeEpoch)> {
-        let void = |r: &(RecordLinks, VolumeEpoch)| self.ranges.iter().any(|t| t.voids(r.1, r.0.lsn));
+        let void =
+            |r: &(RecordLinks, VolumeEpoch)| self.ranges.iter().any(|t| t.is_record_void(r.1, r.0.lsn));
         let mut chain: Vec<(RecordLinks, VolumeEpoch)> = Vec::new();
         loop {
             let at = chain.last().map_or(Lsn::ZERO, |r| r.0.lsn);
@@ -61,12 +62,13 @@ impl Segment {
     /// Frees the oldest log, including its truncated records. Valid records are assumed to be in page images.
     fn free_log(&mut self) {
         let ranges = &self.ranges;
-        self.records.retain(|r| !ranges.iter().any(|t| t.voids(r.1, r.0.lsn)));
+        self.records.retain(|r| !ranges.iter().any(|t| t.is_record_void(r.1, r.0.lsn)));
     }
 
     /// Returns the ranges that cover no record still in the log.
     fn obsolete(&self) -> Vec<VolumeEpoch> {
-        let voids_nothing = |t: &&TruncationRange| !self.records.iter().any(|r| t.voids(r.1, r.0.lsn));
+        let voids_nothing =
+            |t: &&TruncationRange| !self.records.iter().any(|r| t.is_record_void(r.1, r.0.lsn));
         self.ranges.iter().filter(voids_nothing).map(|t| t.epoch).collect()
     }
 
@@ -98,7 +100,7 @@ struct Writer {
     base: Lsn,
     scls: Vec<Vec<Lsn>>,
     /// The members of each group, which this writer never updates.
-    seats: Vec<Vec<Seat>>,
+    seats: Vec<Vec<MemberSlot>>,
     quorums: Vec<QuorumSet>,
     /// The members that have the writer's truncation list. It sends only to these.
     joined: Vec<MemberSet>,
@@ -118,7 +120,7 @@ impl Writer {
         let mut vdl = self.found;
         for (group, links) in self.log.iter().filter(|(_, l)| l.lsn > self.found) {
             let have = (0..self.scls[*group].len()).filter(|m| self.scls[*group][*m] >= links.lsn).collect();
-            if !self.quorums[*group].write.met(have) {
+            if !self.quorums[*group].write.is_met_by(have) {
                 break;
             }
             if links.is_cpl {
@@ -133,7 +135,7 @@ struct World {
     dice: Dice,
     segments: Vec<Vec<Segment>>,
     /// The seats of each group, according to the metadata service.
-    seats: Vec<Vec<Seat>>,
+    seats: Vec<Vec<MemberSlot>>,
     writers: Vec<Writer>,
     /// The records that some writer has acknowledged to its clients.
     acked: BTreeMap<Lsn, (usize, RecordLinks)>,
@@ -147,7 +149,7 @@ struct World {
 }
 
 impl World {
-    fn new(seed: u64, groups: usize, segments: Segments) -> World {
+    fn new(seed: u64, groups: usize, segments: SegmentLayout) -> World {
         World {
             dice: Dice(seed | 1),
             segments: vec![vec![Segment::default(); MEMBERS]; groups],
@@ -179,7 +181,7 @@ impl World {
                     known && writer.scls[group][new] >= writer.needed(group)
                 });
                 if hydrated {
-                    self.seats[group][seat] = self.seats[group][seat].taken_by(new);
+                    self.seats[group][seat] = self.seats[group][seat].with_holder(new);
                 } else if self.dice.one_in(2) {
                     self.seats[group][seat].successor = None;
                 }
@@ -283,7 +285,7 @@ impl World {
         self.epoch += 1;
         let groups = self.segments.len();
         let quorums =
-            (0..groups).map(|g| (QuorumSet::of_seats(&self.seats[g]), self.segments[g].len())).collect();
+            (0..groups).map(|g| (QuorumSet::from_slots(&self.seats[g]), self.segments[g].len())).collect();
         for segment in self.segments.iter_mut().flatten() {
             if self.dice.one_in(2) {
                 segment.free_log();
@@ -349,8 +351,8 @@ impl World {
         for (group, members) in self.segments.iter().enumerate() {
             let has = |s: &Segment| s.scl() >= outcome.points.last[group] && s.ranges == outcome.ranges;
             let holders: MemberSet = (0..members.len()).filter(|m| has(&members[*m])).collect();
-            let quorums = QuorumSet::of_seats(&self.seats[group]);
-            assert!(quorums.write.met(holders), "a write quorum has the log");
+            let quorums = QuorumSet::from_slots(&self.seats[group]);
+            assert!(quorums.write.is_met_by(holders), "a write quorum has the log");
             let chains: Vec<Vec<_>> = holders
                 .iter()
                 .map(|m| members[m].chain().into_iter().map(|r| r.0).filter(|l| l.lsn <= vdl).collect())
@@ -368,7 +370,7 @@ impl World {
             base: outcome.base(),
             scls: self.segments.iter().map(|group| vec![Lsn::ZERO; group.len()]).collect(),
             seats: self.seats.clone(),
-            quorums: self.seats.iter().map(|seats| QuorumSet::of_seats(seats)).collect(),
+            quorums: self.seats.iter().map(|seats| QuorumSet::from_slots(seats)).collect(),
             joined,
             undelivered: Vec::new(),
         });
@@ -385,7 +387,7 @@ proptest! {
         seed in any::<u64>(),
         groups in 1usize..4,
         changes in any::<bool>(),
-        segments in prop_oneof![Just(Segments::Full), Just(Segments::FullTail)],
+        segments in prop_oneof![Just(SegmentLayout::Full), Just(SegmentLayout::FullTail)],
     ) {
         let mut world = World::new(seed, groups, segments);
         let mut last: Option<Outcome> = None;
@@ -413,7 +415,7 @@ proptest! {
 
 /// Returns the number of ranges left after twelve openings with writes.
 fn ranges_left(seed: u64, few: usize, forgets_early: bool) -> usize {
-    let of_seed = World::new(seed * 7919, 2, Segments::Full);
+    let of_seed = World::new(seed * 7919, 2, SegmentLayout::Full);
     let mut world = World { few, forgets_early, away_max: 0, ..of_seed };
     let mut left = 0;
     for _ in 0..12 {
@@ -434,7 +436,7 @@ fn ranges_are_forgotten_once_no_copy_needs_them() {
 
 #[test]
 fn a_range_is_forgotten_only_if_every_member_says_so() {
-    let group = || (QuorumSet::of_seats(&seats_of(Segments::Full, &[])), MEMBERS);
+    let group = || (QuorumSet::from_slots(&seats_of(SegmentLayout::Full, &[])), MEMBERS);
     let range = |epoch: u64| TruncationRange {
         epoch: VolumeEpoch(epoch),
         from: Lsn(epoch * 100),
@@ -478,7 +480,7 @@ fn a_range_is_forgotten_only_if_every_member_says_so() {
 #[test]
 fn opening_twice_without_a_write_changes_nothing() {
     for seed in 1..200 {
-        let segments = if seed % 2 == 0 { Segments::Full } else { Segments::FullTail };
+        let segments = if seed % 2 == 0 { SegmentLayout::Full } else { SegmentLayout::FullTail };
         let mut world = World { few: usize::MAX, ..World::new(seed * 7919, 2, segments) };
         while world.open().is_none() {}
         world.write();
@@ -503,7 +505,7 @@ fn opening_twice_without_a_write_changes_nothing() {
 #[test]
 fn a_source_that_cannot_be_read_does_not_hold_up_the_opening_for_ever() {
     let groups = 3;
-    let quorums = || QuorumSet::of_seats(&seats_of(Segments::Full, &[]));
+    let quorums = || QuorumSet::from_slots(&seats_of(SegmentLayout::Full, &[]));
     let mut recovery =
         Recovery::new(VolumeEpoch(1), LAL, 1, (0..groups).map(|_| (quorums(), MEMBERS)).collect());
     let (mut ranges, mut waiting) =
@@ -552,7 +554,7 @@ fn a_source_that_cannot_be_read_does_not_hold_up_the_opening_for_ever() {
 /// Full segments have freed log that a tail still retains, so lagging segments copy it from the tail.
 #[test]
 fn log_is_copied_from_whom_has_it() {
-    let quorums = QuorumSet::of_seats(&seats_of(Segments::FullTail, &[]));
+    let quorums = QuorumSet::from_slots(&seats_of(SegmentLayout::FullTail, &[]));
     let mut recovery = Recovery::new(VolumeEpoch(1), LAL, 1, vec![(quorums, MEMBERS)]);
     let state = |ranges: &[TruncationRange], scl: u64, log_start: u64| SegmentState {
         segment: SegmentId { volume: VolumeId(1), pg: PgId(0) },

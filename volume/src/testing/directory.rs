@@ -5,14 +5,16 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use parking_lot::Mutex;
-use sextant_meta::{Grant, Member, MetaError, PgInfo, Renewal, Replacement, VolumeInfo, WriterInfo};
+use sextant_meta::{
+    LeaseGrant, LeaseRenewal, Member, MetaError, PgInfo, Replacement, VolumeInfo, WriterInfo,
+};
 use sextant_redo::{
-    AzId, ClusterId, Geometry, GeometryEpoch, MembershipEpoch, NodeId, PgId, SegmentKind, Segments,
+    AzId, ClusterId, Geometry, GeometryEpoch, MembershipEpoch, NodeId, PgId, SegmentKind, SegmentLayout,
     VolumeEpoch, VolumeId,
 };
 
 use super::node::{CLUSTER, VOLUME};
-use crate::directory::{Answer, Directory, Instance};
+use crate::directory::{Instance, MetaFuture, MetadataService};
 
 const LEASE: Duration = Duration::from_millis(300);
 
@@ -105,7 +107,10 @@ impl FakeDirectory {
         group.membership.0 += 1;
     }
 
-    fn with<T: Send + 'static>(&self, act: impl FnOnce(&mut Inner) -> Result<T, MetaError>) -> Answer<'_, T> {
+    fn with<T: Send + 'static>(
+        &self,
+        act: impl FnOnce(&mut Inner) -> Result<T, MetaError>,
+    ) -> MetaFuture<'_, T> {
         let mut inner = self.0.lock();
         let answer = if inner.away {
             Err(MetaError::Unavailable { reason: "away".to_owned() })
@@ -141,8 +146,8 @@ impl Inner {
     }
 }
 
-impl Directory for Arc<FakeDirectory> {
-    fn cluster(&self) -> Answer<'_, ClusterId> {
+impl MetadataService for Arc<FakeDirectory> {
+    fn cluster(&self) -> MetaFuture<'_, ClusterId> {
         self.with(|_| Ok(CLUSTER))
     }
 
@@ -150,8 +155,8 @@ impl Directory for Arc<FakeDirectory> {
         &'a self,
         name: &'a str,
         geometry: Geometry,
-        segments: Segments,
-    ) -> Answer<'a, VolumeInfo> {
+        segments: SegmentLayout,
+    ) -> MetaFuture<'a, VolumeInfo> {
         self.with(|inner| {
             let first = inner.group(0);
             let volume = inner.volume.get_or_insert_with(|| VolumeInfo {
@@ -171,11 +176,11 @@ impl Directory for Arc<FakeDirectory> {
         })
     }
 
-    fn volume<'a>(&'a self, _: &'a str) -> Answer<'a, VolumeInfo> {
+    fn volume<'a>(&'a self, _: &'a str) -> MetaFuture<'a, VolumeInfo> {
         self.with(|inner| Ok(inner.volume.clone().expect("created")))
     }
 
-    fn acquire<'a>(&'a self, _: VolumeId, instance: &'a Instance) -> Answer<'a, Grant> {
+    fn acquire<'a>(&'a self, _: VolumeId, instance: &'a Instance) -> MetaFuture<'a, LeaseGrant> {
         self.with(|inner| {
             let volume = inner.volume.as_mut().expect("created");
             let left =
@@ -195,7 +200,7 @@ impl Directory for Arc<FakeDirectory> {
                 epoch: volume.epoch,
             });
             inner.lease_until = Some(Instant::now() + LEASE);
-            Ok(Grant { epoch: volume.epoch, lease_ms: LEASE.as_millis() as u64, volume: volume.clone() })
+            Ok(LeaseGrant { epoch: volume.epoch, lease_ms: LEASE.as_millis() as u64, volume: volume.clone() })
         })
     }
 
@@ -205,14 +210,14 @@ impl Directory for Arc<FakeDirectory> {
         _: &'a Instance,
         epoch: VolumeEpoch,
         _: Duration,
-    ) -> Answer<'a, Renewal> {
+    ) -> MetaFuture<'a, LeaseRenewal> {
         self.with(|inner| {
             if inner.renews_nothing {
                 return Err(MetaError::Unavailable { reason: "renews nothing".to_owned() });
             }
             inner.current(epoch)?;
             inner.lease_until = Some(Instant::now() + LEASE);
-            Ok(Renewal { lease_ms: LEASE.as_millis() as u64, successor: inner.successor.clone() })
+            Ok(LeaseRenewal { lease_ms: LEASE.as_millis() as u64, successor: inner.successor.clone() })
         })
     }
 
@@ -222,7 +227,7 @@ impl Directory for Arc<FakeDirectory> {
         _: &'a Instance,
         epoch: VolumeEpoch,
         successor: Option<&'a str>,
-    ) -> Answer<'a, ()> {
+    ) -> MetaFuture<'a, ()> {
         self.with(|inner| {
             inner.handed_to = successor.map(ToOwned::to_owned);
             inner.current(epoch)?.writer = None;
@@ -231,7 +236,7 @@ impl Directory for Arc<FakeDirectory> {
         })
     }
 
-    fn add_pg(&self, _: VolumeId, epoch: VolumeEpoch, pg: PgId) -> Answer<'_, VolumeInfo> {
+    fn add_pg(&self, _: VolumeId, epoch: VolumeEpoch, pg: PgId) -> MetaFuture<'_, VolumeInfo> {
         self.with(|inner| {
             let group = inner.group(pg.0);
             let volume = inner.current(epoch)?;
@@ -249,7 +254,7 @@ impl Directory for Arc<FakeDirectory> {
         epoch: VolumeEpoch,
         (pg, _): (PgId, MembershipEpoch),
         node: NodeId,
-    ) -> Answer<'_, VolumeInfo> {
+    ) -> MetaFuture<'_, VolumeInfo> {
         self.with(|inner| {
             let volume = inner.current(epoch)?;
             let members = volume.pgs[pg.0 as usize].members.iter_mut();
@@ -264,7 +269,7 @@ impl Directory for Arc<FakeDirectory> {
         epoch: VolumeEpoch,
         pg: PgId,
         new: NodeId,
-    ) -> Answer<'_, VolumeInfo> {
+    ) -> MetaFuture<'_, VolumeInfo> {
         self.with(|inner| {
             let volume = inner.current(epoch)?;
             let pending = volume.pgs[pg.0 as usize].replacements.iter_mut();
@@ -279,7 +284,7 @@ impl Directory for Arc<FakeDirectory> {
         pg: PgId,
         membership: MembershipEpoch,
         (old, new): (NodeId, NodeId),
-    ) -> Answer<'_, VolumeInfo> {
+    ) -> MetaFuture<'_, VolumeInfo> {
         self.with(|inner| {
             let volume = inner.volume.as_mut().expect("created");
             let group = &mut volume.pgs[pg.0 as usize];
@@ -301,7 +306,7 @@ impl Directory for Arc<FakeDirectory> {
         epoch: VolumeEpoch,
         pg: PgId,
         membership: MembershipEpoch,
-    ) -> Answer<'_, VolumeInfo> {
+    ) -> MetaFuture<'_, VolumeInfo> {
         self.with(|inner| {
             let volume = inner.current(epoch)?;
             let current = volume.pgs[pg.0 as usize].membership;

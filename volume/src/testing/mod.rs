@@ -52,7 +52,7 @@ impl Cluster {
                 name: instance.to_owned(),
                 advertise: "127.0.0.1:1".to_owned(),
                 http: "127.0.0.1:2".to_owned(),
-                standing: Candidacy::waiting(TIER_DEFAULT, 0),
+                standing: Candidacy::without_writer(TIER_DEFAULT, 0),
             },
             granted: None,
             reach: Lsn::ZERO,

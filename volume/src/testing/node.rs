@@ -11,7 +11,7 @@ use parking_lot::Mutex;
 use sextant_node::net::FrameReader;
 use sextant_redo::frame::{self, Frame};
 use sextant_redo::wire::{PageResult, Reply, Request, SegmentError};
-use sextant_redo::{ClusterId, Level, Lsn, NodeId, PageId, PgId, SegmentId, VolumeId, page};
+use sextant_redo::{ClusterId, FeatureLevel, Lsn, NodeId, PageId, PgId, SegmentId, VolumeId, page};
 use tokio::io::AsyncWriteExt;
 use tokio::net::{TcpListener, TcpStream};
 use tokio::task::JoinSet;
@@ -34,7 +34,7 @@ pub(crate) struct NodeBehavior {
     /// A page that the node reports as unreadable.
     pub(crate) lacks: Option<PageId>,
     /// The feature level of an older version to simulate.
-    pub(crate) level: Option<Level>,
+    pub(crate) level: Option<FeatureLevel>,
     /// An error with which the node rejects every batch.
     pub(crate) refuse_appends: Option<SegmentError>,
     /// Closes the connection at every Nth frame.
@@ -194,8 +194,8 @@ async fn serve(stream: TcpStream, id: NodeId, inner: Arc<Mutex<Inner>>) {
             tokio::time::sleep(pause).await;
         }
         let mut out = Vec::new();
-        let level = manner.level.unwrap_or(Level::OURS);
-        frame::encode_as(level, &mut out, reply.kind(), request, &reply.payload());
+        let level = manner.level.unwrap_or(FeatureLevel::CURRENT);
+        frame::encode_with_level(level, &mut out, reply.kind(), request, &reply.payload());
         if write.write_all(&out).await.is_err() {
             return;
         }

@@ -3,7 +3,7 @@
 use std::collections::HashMap;
 
 use bytes::{Bytes, BytesMut};
-use sextant_redo::batch::cut_after;
+use sextant_redo::batch::truncate_after;
 use sextant_redo::wire::{Append, Epochs, SegmentError, SegmentState};
 use sextant_redo::{
     Batch, Lsn, Page, PageId, RecordLinks, SegmentId, TruncationRange, VolumeEpoch, apply, page,
@@ -97,8 +97,9 @@ impl Segment {
     ) -> Result<SegmentState, SegmentError> {
         self.check(epochs)?;
         self.ranges = ranges;
-        let void =
-            |r: &Stored, ranges: &[TruncationRange]| ranges.iter().any(|t| t.voids(r.epoch, r.links.lsn));
+        let void = |r: &Stored, ranges: &[TruncationRange]| {
+            ranges.iter().any(|t| t.is_record_void(r.epoch, r.links.lsn))
+        };
         for stored in self.records.values_mut() {
             stored.retain(|r| !void(r, &self.ranges));
         }
@@ -130,7 +131,7 @@ impl Segment {
             let (_, record) = located.map_err(|e| bad(&e.to_string()))?;
             let epoch = batch.header().epoch;
             let stored = Stored { links: record.links, epoch, page: record.page, batch: batch.clone() };
-            if self.ranges.iter().any(|t| t.voids(epoch, record.links.lsn)) {
+            if self.ranges.iter().any(|t| t.is_record_void(epoch, record.links.lsn)) {
                 continue;
             }
             let same = self.records.entry(record.links.prev_pg).or_default();
@@ -171,7 +172,7 @@ impl Segment {
             let record = records.find(|r| r.links == stored.links).expect("it came from there");
             apply(&record, &mut image.0).expect("the page chain is kept");
         }
-        page::seal(&mut image.0);
+        page::set_checksum(&mut image.0);
         Ok(Bytes::copy_from_slice(&image.0[..]))
     }
 
@@ -209,7 +210,7 @@ impl Segment {
                 out.extend_from_slice(stored.batch.bytes());
                 last = header.last;
             } else {
-                out.extend_from_slice(&cut_after(&stored.batch, up_to).expect("a record is below"));
+                out.extend_from_slice(&truncate_after(&stored.batch, up_to).expect("a record is below"));
                 last = up_to;
             }
         }

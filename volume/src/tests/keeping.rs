@@ -4,32 +4,32 @@ use std::sync::Arc;
 
 use sextant_redo::{Lsn, Mtr, PageId};
 
-use crate::follow::{Order, ToReplica};
+use crate::follow::{ReorderBuffer, ToReplica};
 use crate::testing::{Cluster, Writer, value};
 use crate::{LogStore, Opener, Volume};
 
 /// Appends the log that `source` has after the copy's end. Fails with the first LSN that exceeds the copy's limit.
 async fn take(source: &Volume, copy: &Arc<Volume>) -> Result<(), Lsn> {
-    let (welcome, mut follower) = source.feed().expect("followed").follow(Some(copy.last()));
+    let (welcome, mut follower) = source.feed().expect("followed").add_follower(Some(copy.last()));
     assert!(welcome.goes_on, "the source keeps its log");
-    let (mut order, mut log) = (Order::new(copy.last()), Vec::new());
-    let (news, more) = follower.take(1).expect("kept");
+    let (mut order, mut log) = (ReorderBuffer::new(copy.last()), Vec::new());
+    let (news, more) = follower.take_messages(1).expect("kept");
     assert!(!more);
     for message in news {
         match message {
             ToReplica::Batch(batch) => order.push(&batch).expect("whole"),
             ToReplica::Durable(said) => {
-                copy.relay(said);
-                while order.next(said.vdl, &mut log).expect("nothing is missing") {
+                copy.relay_durable_point(said);
+                while order.next_mtr(said.vdl, &mut log).expect("nothing is missing") {
                     let mut mtr = Mtr::new();
                     log.iter().for_each(|located| mtr.add_record(&located.record().expect("whole")));
                     let end = log.last().expect("records").lsn.advance(mtr.max_log_bytes() as u64);
-                    if end > copy.reach() {
+                    if end > copy.lsn_limit() {
                         return Err(end);
                     }
                     let highest = mtr.changes().iter().map(|change| change.page).max().expect("pages");
                     copy.ensure_pages(highest).await.expect("placed");
-                    copy.append_kept(&mut mtr);
+                    copy.append_preserving_lsns(&mut mtr);
                 }
             }
             _ => {}
@@ -52,13 +52,13 @@ async fn a_copy_keeps_its_lsns_over_every_leap_and_is_written_in_the_end() {
         }
         while let Err(reach) = take(&source, &copy).await {
             leaps += 1;
-            copy.settled(copy.last()).await.expect("durable");
+            copy.wait_locally_durable(copy.last()).await.expect("durable");
             let opener = Opener { reach, ..here.opener("copy") };
             let (next, found) = here.open_with(opener).await.expect("opens again");
             assert_eq!(found.vdl, copy.last());
             copy = next;
         }
-        copy.settled(source.vdl()).await.expect("durable");
+        copy.wait_locally_durable(source.vdl()).await.expect("durable");
         assert_eq!(copy.last(), source.last());
         for page in [1, 2, 3, 40, 41] {
             let (a, b) = (source.read_page(PageId(page)).await, copy.read_page(PageId(page)).await);
@@ -74,7 +74,7 @@ async fn a_copy_keeps_its_lsns_over_every_leap_and_is_written_in_the_end() {
         }
     }
     assert!(leaps > 0, "the log leaps further than there is room");
-    let (end, reach) = (copy.last(), copy.reach());
+    let (end, reach) = (copy.last(), copy.lsn_limit());
     let (promoted, found) = here.open("copy").await.expect("opens");
     assert_eq!(found.vdl, end);
     let lsn = Writer::new(&promoted).commit(&[1], b"own").await.expect("durable");

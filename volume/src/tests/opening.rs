@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use sextant_redo::{Lsn, PageId, Segments};
+use sextant_redo::{Lsn, PageId, SegmentLayout};
 
 use crate::testing::{Cluster, Writer, eventually, value};
 use crate::{LogStore, VolumeError};
@@ -85,7 +85,7 @@ async fn the_writer_of_a_dropped_volume_is_told_so_once_and_for_all() {
     Writer::new(&volume).commit(&[1], b"last").await.expect("durable");
     cluster.directory.drop_volume();
     let lost = tokio::time::timeout(Duration::from_secs(5), volume.lost()).await.expect("told");
-    assert!(matches!(lost, VolumeError::Dropped { .. }) && lost.is_final() && !lost.is_retryable(), "{lost}");
+    assert!(matches!(lost, VolumeError::Dropped { .. }) && lost.is_fatal() && !lost.is_retryable(), "{lost}");
     assert!(matches!(volume.reserve(10).await, Err(VolumeError::Dropped { .. })));
     assert!(matches!(volume.read_page(PageId(1)).await, Err(VolumeError::Dropped { .. })));
 }
@@ -94,12 +94,12 @@ async fn the_writer_of_a_dropped_volume_is_told_so_once_and_for_all() {
 async fn a_volume_keeps_the_segments_that_it_was_made_of() {
     let cluster = Cluster::start().await;
     let with = |segments| crate::Opener { segments, ..cluster.opener("a") };
-    cluster.open_with(with(Some(Segments::Full))).await.expect("created");
-    cluster.open_with(with(Some(Segments::Full))).await.expect("the same choice");
+    cluster.open_with(with(Some(SegmentLayout::Full))).await.expect("created");
+    cluster.open_with(with(Some(SegmentLayout::Full))).await.expect("the same choice");
     cluster.open_with(with(None)).await.expect("no choice");
     let refused =
-        cluster.open_with(with(Some(Segments::FullTail))).await.map(|_| ()).expect_err("another choice");
-    assert!(matches!(refused, VolumeError::OtherSegments { made: Segments::Full, .. }), "{refused}");
+        cluster.open_with(with(Some(SegmentLayout::FullTail))).await.map(|_| ()).expect_err("another choice");
+    assert!(matches!(refused, VolumeError::OtherSegments { made: SegmentLayout::Full, .. }), "{refused}");
     assert!(!refused.is_retryable(), "an engine that waits would wait for ever");
 }
 

@@ -133,7 +133,7 @@ async fn log_space_is_limited_and_comes_back() {
         appended += 1;
         assert!(appended < 100, "the limit holds");
     }
-    assert!(volume.shared.log.next_lsn().since(base) <= 20_000);
+    assert!(volume.shared.log.next_lsn().bytes_since(base) <= 20_000);
     assert!(appended > 20);
     for node in &cluster.nodes[..3] {
         node.behave(|m| m.mute = false);

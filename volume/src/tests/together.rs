@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use sextant_redo::excerpt::Selection;
-use sextant_redo::{Feature, Level, Lsn, PageId, page};
+use sextant_redo::{Feature, FeatureLevel, Lsn, PageId, page};
 
 use crate::testing::{Cluster, NodeBehavior, PAGES_PER_PG, Writer, eventually, value};
 use crate::{LogStore, Volume};
@@ -79,7 +79,7 @@ async fn a_page_that_a_copy_lacks_is_left_to_a_read_of_its_own() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn nodes_of_older_builds_are_asked_for_single_pages() {
     let cluster = Cluster::start().await;
-    let older = Level(Feature::ReadPages.level().0 - 1);
+    let older = FeatureLevel(Feature::ReadPages.level().0 - 1);
     cluster.nodes.iter().for_each(|node| node.behave(|m| m.level = Some(older)));
     let volume = open(&cluster).await;
     assert!(!read(&volume).await.into_iter().any(|came| came));
@@ -104,7 +104,9 @@ async fn nodes_of_older_builds_are_asked_for_single_pages() {
 async fn nodes_that_make_excerpts_take_turns_and_older_ones_are_not_asked() {
     let cluster = Cluster::start().await;
     let (older, newer) = cluster.nodes.split_at(2);
-    older.iter().for_each(|node| node.behave(|m| m.level = Some(Level(Feature::Excerpts.level().0 - 1))));
+    older
+        .iter()
+        .for_each(|node| node.behave(|m| m.level = Some(FeatureLevel(Feature::Excerpts.level().0 - 1))));
     // This delay dominates all others, so that all nodes are equally fast.
     newer.iter().for_each(|node| node.behave(|m| m.read_delay = Duration::from_millis(30)));
     let volume = open(&cluster).await;

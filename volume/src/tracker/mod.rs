@@ -124,7 +124,7 @@ impl Tracker {
 
     fn count(&mut self, group: usize) -> bool {
         let group = &mut self.groups[group];
-        let pgcl = group.quorums.write.point(&group.scls);
+        let pgcl = group.quorums.write.quorum_lsn(&group.scls);
         if pgcl <= group.pgcl {
             return false;
         }

@@ -3,7 +3,7 @@
 use proptest::prelude::*;
 
 use super::*;
-use crate::quorum::{Quorum, Seat};
+use crate::quorum::{MemberSlot, Quorum};
 
 const MEMBERS: usize = 6;
 
@@ -105,7 +105,7 @@ fn naive(records: &[NaiveRecord], scls: &[Vec<Lsn>], write: &Quorum) -> (Lsn, Ls
     let (mut vcl, mut vdl) = (Lsn::ZERO, Lsn::ZERO);
     for record in records {
         let have = (0..MEMBERS).filter(|m| scls[record.group][*m] >= record.lsn).collect();
-        if !write.met(have) {
+        if !write.is_met_by(have) {
             break;
         }
         vcl = record.lsn;
@@ -227,7 +227,7 @@ proptest! {
                 let required = pair.tracker.required_scl(group);
                 let newest = pair.records.iter().rev().find(|r| r.group == group && r.lsn <= vdl);
                 prop_assert!(newest.is_none_or(|r| required >= r.lsn) && required <= vdl.max(Lsn::ZERO));
-                prop_assert!(write.met((0..MEMBERS).filter(|m| pair.scls[group][*m] >= required).collect()));
+                prop_assert!(write.is_met_by((0..MEMBERS).filter(|m| pair.scls[group][*m] >= required).collect()));
             }
             before = now;
         }
@@ -263,17 +263,18 @@ fn the_end_of_a_change_may_make_more_durable() {
     t.round_end(Lsn(1));
     ack_by(&mut t, 0, 0..3, 1);
     assert!(!t.ack(0, 6, Lsn(1)));
-    let mut finished: Vec<Seat> = (0..MEMBERS).map(Seat::held_by).collect();
-    finished[5] = Seat::held_by(6);
-    assert!(t.set_quorums(0, QuorumSet::of_seats(&finished), 7));
+    let mut finished: Vec<MemberSlot> = (0..MEMBERS).map(MemberSlot::new).collect();
+    finished[5] = MemberSlot::new(6);
+    assert!(t.set_quorums(0, QuorumSet::from_slots(&finished), 7));
     assert_eq!(t.vdl(), Lsn(1));
 }
 
 fn changing(successors: &[(usize, usize)]) -> QuorumSet {
     let successor = |seat| successors.iter().find(|(old, _)| *old == seat).map(|(_, new)| *new);
-    let seats: Vec<Seat> =
-        (0..MEMBERS).map(|holder| Seat { successor: successor(holder), ..Seat::held_by(holder) }).collect();
-    QuorumSet::of_seats(&seats)
+    let seats: Vec<MemberSlot> = (0..MEMBERS)
+        .map(|holder| MemberSlot { successor: successor(holder), ..MemberSlot::new(holder) })
+        .collect();
+    QuorumSet::from_slots(&seats)
 }
 
 proptest! {
@@ -303,7 +304,7 @@ proptest! {
                     t.set_quorums(0, quorums.clone(), 8);
                 }
             }
-            let met = |lsn: &u64| quorums.write.met((0..8).filter(|m| scls[*m] >= Lsn(*lsn)).collect());
+            let met = |lsn: &u64| quorums.write.is_met_by((0..8).filter(|m| scls[*m] >= Lsn(*lsn)).collect());
             durable = durable.max(Lsn((1..=40).rev().find(met).unwrap_or(0)));
             prop_assert_eq!((t.pgcl(0), t.vdl()), (durable, durable));
         }

@@ -5,7 +5,7 @@ use tokio_postgres::types::FromSqlOwned;
 use tokio_postgres::{Client, Error};
 
 use super::decimal::Decimal;
-use crate::workload::Target;
+use crate::workload::ConnectionParams;
 use crate::{BenchError, sql};
 
 /// A warehouse ID and a district ID.
@@ -25,7 +25,7 @@ struct State {
 }
 
 /// Reads the aggregates from the database and checks the consistency conditions.
-pub(super) async fn check(target: &Target) -> Result<String, BenchError> {
+pub(super) async fn check(target: &ConnectionParams) -> Result<String, BenchError> {
     let read = async { read(&sql::connect(target).await?).await };
     let state = read.await.map_err(sql::failed("cannot read the data for the TPC-C consistency check"))?;
     violated(&state).map_or_else(

@@ -10,7 +10,7 @@ use tokio_postgres::{Client, CopyInSink, Error};
 use super::dice::TpccRandom;
 use super::schema::{DROP, KEYS, TABLES};
 use super::size::{DISTRICTS, Size};
-use crate::workload::Target;
+use crate::workload::ConnectionParams;
 use crate::{BenchError, sql};
 
 /// Bytes of COPY data sent in one message.
@@ -19,7 +19,7 @@ const CHUNK: usize = 256 << 10;
 const THEN: &str = "2026-01-01 00:00:00";
 
 /// Drops, recreates and fills the tables.
-pub(super) async fn load(target: &Target, size: Size) -> Result<(), BenchError> {
+pub(super) async fn load(target: &ConnectionParams, size: Size) -> Result<(), BenchError> {
     let filled = async {
         let client = sql::connect(target).await?;
         client.batch_execute(DROP).await?;

@@ -25,7 +25,7 @@ mod transactions;
 
 use std::time::{Duration, Instant};
 
-use super::{Measured, Target, Workload};
+use super::{ConnectionParams, Measurements, Workload};
 use crate::{BenchArgs, BenchError, sql};
 use size::Size;
 use terminal::{Tally, Terminal};
@@ -44,7 +44,7 @@ impl Tpcc {
         Tpcc { size: Size::of(args), clients: args.clients.max(1) }
     }
 
-    async fn terminals(&self, target: &Target, until: Duration) -> Result<Tally, BenchError> {
+    async fn terminals(&self, target: &ConnectionParams, until: Duration) -> Result<Tally, BenchError> {
         let mut terminals = Vec::new();
         for number in 0..self.clients {
             terminals.push(Terminal::connect(target, self.size, number).await?);
@@ -66,16 +66,16 @@ impl Workload for Tpcc {
         format!("TPC-C transactions, {}, {} clients without think time", self.size, self.clients)
     }
 
-    fn load(&self, target: &Target) -> Result<(), BenchError> {
+    fn load(&self, target: &ConnectionParams) -> Result<(), BenchError> {
         sql::block_on(load::load(target, self.size))
     }
 
-    fn run(&self, target: &Target, seconds: u32) -> Result<Measured, BenchError> {
+    fn run(&self, target: &ConnectionParams, seconds: u32) -> Result<Measurements, BenchError> {
         let until = Duration::from_secs(u64::from(seconds));
         Ok(sql::block_on(self.terminals(target, until))?.measured())
     }
 
-    fn check(&self, target: &Target) -> Result<Option<String>, BenchError> {
+    fn check(&self, target: &ConnectionParams) -> Result<Option<String>, BenchError> {
         sql::block_on(consistency::check(target)).map(Some)
     }
 }

@@ -9,7 +9,7 @@ use tokio_postgres::{Client, Error};
 use super::dice::TpccRandom;
 use super::size::{DISTRICTS, Size};
 use super::transactions::{Job, NAMES, Prepared};
-use crate::workload::{Measured, Part, Target, buckets};
+use crate::workload::{ConnectionParams, Measurements, TransactionTypeStats, buckets};
 use crate::{BenchError, sql};
 
 /// Maximum number of attempts per transaction. A server that aborts it more often is considered stuck.
@@ -27,7 +27,11 @@ pub(super) struct Terminal {
 
 impl Terminal {
     /// Connects terminal `number`. Terminals are assigned to warehouses round-robin, and each has a fixed district.
-    pub(super) async fn connect(target: &Target, size: Size, number: u32) -> Result<Terminal, BenchError> {
+    pub(super) async fn connect(
+        target: &ConnectionParams,
+        size: Size,
+        number: u32,
+    ) -> Result<Terminal, BenchError> {
         let connected = async {
             let client = sql::connect(target).await?;
             let prepared = Prepared::on(&client).await?;
@@ -109,16 +113,16 @@ impl Tally {
         }
     }
 
-    pub(super) fn measured(self) -> Measured {
+    pub(super) fn measured(self) -> Measurements {
         let seconds = self.time.as_secs_f64();
         let all = || self.latencies_ms.iter().flatten().copied();
         let count = all().count() as f64;
-        let part = |(name, latencies): (&'static str, &Vec<f64>)| Part {
+        let part = |(name, latencies): (&'static str, &Vec<f64>)| TransactionTypeStats {
             name,
             per_s: latencies.len() as f64 / seconds,
             latencies: buckets(latencies.iter().copied()),
         };
-        Measured {
+        Measurements {
             tps: count / seconds,
             latency_ms: if count > 0.0 { all().sum::<f64>() / count } else { 0.0 },
             failed: 0,

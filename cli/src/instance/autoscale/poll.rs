@@ -25,7 +25,7 @@ impl Watcher {
 
     /// Returns the current engines and their load.
     pub(crate) async fn poll(&self) -> Result<EngineSnapshot, MetaError> {
-        let (writer, standbys) = match self.meta.engines(&self.volume, None).await {
+        let (writer, standbys) = match self.meta.poll_engines(&self.volume, None).await {
             Err(MetaError::NotKnownYet { .. }) => self.ask_for_all().await?,
             engines => engines.map(|engines| (engines.writer, engines.standbys))?,
         };

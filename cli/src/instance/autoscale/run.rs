@@ -66,7 +66,7 @@ impl Scaler {
         let (told, mut ended) = mpsc::channel(self.names.len().max(1));
         let (began, mut look) = (Instant::now(), interval(POLL_INTERVAL));
         look.set_missed_tick_behavior(MissedTickBehavior::Delay);
-        let mut stop = std::pin::pin!(shutdown::signal());
+        let mut stop = std::pin::pin!(shutdown::wait_for_signal());
         print(
             output,
             &Step { why: format!("volume \"{}\": {}", self.volume, self.wish), tasks: Vec::new() },

@@ -7,9 +7,9 @@ use std::sync::Arc;
 use sextant_tables::txn::Transaction;
 use sextant_values::{Datum, SqlResult, SqlType, key};
 
-use super::rows::Row;
+use super::rows::CatalogRow;
 use super::{Catalog, name_taken, relations, rows};
-use crate::broken::Definition;
+use crate::broken::DefinitionId;
 use crate::model::{Change, Relation, TableInfo};
 use crate::objects::exclusion::validate_exclusion;
 use crate::objects::index::IndexInfo;
@@ -19,10 +19,10 @@ use crate::system_tables::SystemTable;
 type CatalogRowKey = (u32, Vec<u8>);
 
 /// Returns the identity of a row and its key values in the system table's first index, which is unique.
-fn catalog_row_key(row: &Row) -> (CatalogRowKey, Vec<Datum>) {
+fn catalog_row_key(row: &CatalogRow) -> (CatalogRowKey, Vec<Datum>) {
     let (def, row) = row;
     let values: Vec<Datum> =
-        def.indexes[0].columns.iter().map(|column| row[def.column(column)].clone()).collect();
+        def.indexes[0].columns.iter().map(|column| row[def.column_position(column)].clone()).collect();
     let mut bytes = Vec::new();
     // All of these keys are numbers, or numbers and a name.
     values.iter().for_each(|value| key::encode(value, SqlType::INT8, Default::default(), &mut bytes));
@@ -40,17 +40,17 @@ impl Catalog {
         let view = self.view(Some(txn));
         for (n, (before, after)) in old.columns.iter().zip(&new.columns).enumerate() {
             // The type of a broken column is a placeholder, which may be stored only once the column is dropped.
-            let definition = Definition::Column(old.oid, n);
+            let definition = DefinitionId::Column(old.oid, n);
             let stored = |column| rows::attribute(old.oid, n, column).1;
             if view.is_broken(definition) && !after.dropped && stored(before) != stored(after) {
-                view.require(definition)?;
+                view.require_loaded(definition)?;
             }
         }
         let written = self.write_changes(txn, rows::all_table_rows(old), rows::all_table_rows(&new)).await;
         written.map_err(|error| name_taken(error, &new.name))?;
         for index in &old.indexes {
             if !new.indexes.iter().any(|other| other.oid == index.oid) {
-                self.system.index_goes(index.oid, old.oid);
+                self.system.on_index_drop(index.oid, old.oid);
                 txn.drop_tree(index.store.tree).await?;
                 self.change(txn, Change::Remove(index.oid));
             }
@@ -67,10 +67,10 @@ impl Catalog {
     pub(super) async fn write_changes(
         &self,
         txn: &mut Transaction,
-        before: Vec<Row>,
-        after: Vec<Row>,
+        before: Vec<CatalogRow>,
+        after: Vec<CatalogRow>,
     ) -> SqlResult<()> {
-        let by_place = |rows: Vec<Row>| -> BTreeMap<CatalogRowKey, Row> {
+        let by_place = |rows: Vec<CatalogRow>| -> BTreeMap<CatalogRowKey, CatalogRow> {
             rows.into_iter().map(|row| (catalog_row_key(&row).0, row)).collect()
         };
         let mut before = by_place(before);
@@ -97,19 +97,19 @@ impl Catalog {
 
     /// Returns the table `new` with empty trees, into which the caller copies the rows of `old`. The old trees are dropped when
     /// the transaction commits.
-    pub async fn empty_copy(
+    pub async fn create_empty_copy(
         &self,
         txn: &mut Transaction,
         old: &TableInfo,
         mut new: TableInfo,
     ) -> SqlResult<TableInfo> {
         self.view(Some(txn)).require_writable(&new)?;
-        txn.emptied(relations(old))?;
+        txn.record_truncation(relations(old))?;
         let tree = self.fresh_tree(txn, old.store.tree).await?;
         new.store = self.system.table(old.oid, tree);
         for index in &mut new.indexes {
             let tree = self.fresh_tree(txn, index.store.tree).await?;
-            *index = index.over(tree.root, &new.columns);
+            *index = index.with_root_and_columns(tree.root, &new.columns);
         }
         Ok(new)
     }
@@ -125,10 +125,11 @@ impl Catalog {
     ) -> SqlResult<()> {
         let mut changed = table.clone();
         for index in changed.indexes.iter_mut().filter(|index| which.contains(&index.oid)) {
-            self.view(Some(txn)).require(Definition::Index(index.oid))?;
+            self.view(Some(txn)).require_loaded(DefinitionId::Index(index.oid))?;
             let tree = self.fresh_tree(txn, index.store.tree).await?;
             let entries = self.prepare_entry_kind(index.method, &index.columns).await?;
-            let fresh = IndexInfo { entries, ..IndexInfo::clone(index) }.over(tree.root, &table.columns);
+            let fresh = IndexInfo { entries, ..IndexInfo::clone(index) }
+                .with_root_and_columns(tree.root, &table.columns);
             // The validity of a partitioned table's index depends on the partitions' indexes.
             let valid = index.valid || table.partitioning.is_none();
             let fresh = IndexInfo { valid, ready: true, ..IndexInfo::clone(&fresh) };

@@ -7,7 +7,7 @@ use crate::{Catalog, CollationInfo, ObjectAddress};
 
 impl Catalog {
     pub async fn create_collation(&self, txn: &mut Transaction, made: &CollationInfo) -> SqlResult<()> {
-        self.comment(txn, made.storage_address(), Some(&made.text())).await?;
+        self.set_comment(txn, made.storage_address(), Some(&made.to_json())).await?;
         self.init_owner_and_acl(txn, ObjectAddress::Collation(made.oid), made.namespace).await
     }
 
@@ -18,8 +18,8 @@ impl Catalog {
         old: &CollationInfo,
         new: &CollationInfo,
     ) -> SqlResult<()> {
-        self.comment(txn, old.storage_address(), None).await?;
-        self.comment(txn, new.storage_address(), Some(&new.text())).await
+        self.set_comment(txn, old.storage_address(), None).await?;
+        self.set_comment(txn, new.storage_address(), Some(&new.to_json())).await
     }
 
     /// Drops an unused collation and its comment.

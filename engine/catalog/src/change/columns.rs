@@ -63,9 +63,9 @@ impl Catalog {
         let n = table.columns.len();
         let mut changed = table.clone();
         changed.columns.push(column);
-        changed.layout = TableInfo::layout_of(&changed.columns);
+        changed.layout = TableInfo::row_layout_for(&changed.columns);
         for index in &mut changed.indexes {
-            *index = index.over(index.store.tree.root, &changed.columns);
+            *index = index.with_root_and_columns(index.store.tree.root, &changed.columns);
         }
         self.add(txn, rows::column_rows(table.oid, n, &changed.columns[n])).await?;
         self.replace(txn, 0, &[Datum::Oid(table.oid)], rows::table_pg_class_row(&changed)).await?;

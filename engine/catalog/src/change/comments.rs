@@ -11,7 +11,7 @@ use crate::objects::comment::{ObjectAddress, description_table_for};
 
 impl Catalog {
     /// Sets the comment on an object, or removes it if `text` is `None`.
-    pub async fn comment(
+    pub async fn set_comment(
         &self,
         txn: &mut Transaction,
         on: ObjectAddress,
@@ -22,7 +22,7 @@ impl Catalog {
         let table = description_table_for(&self.view(Some(txn)), class);
         self.delete(txn, table, 0, &key).await?;
         if let Some(text) = text {
-            let row = table.row(&[
+            let row = table.build_row(&[
                 ("objoid", Datum::Oid(oid)),
                 ("classoid", Datum::Oid(class)),
                 ("objsubid", Datum::Int4(part)),

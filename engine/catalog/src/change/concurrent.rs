@@ -13,7 +13,7 @@ use crate::objects::index::IndexInfo;
 impl Catalog {
     /// Registers an empty index and returns its OID. After this transaction commits, writers maintain the index, but queries do
     /// not use it.
-    pub async fn declare_index(
+    pub async fn register_concurrent_index(
         &self,
         txn: &mut Transaction,
         table: &TableInfo,
@@ -27,17 +27,17 @@ impl Catalog {
 
     /// Indexes the rows written before the index was registered, and marks the index valid for queries once this transaction
     /// commits. No transaction may still be writing with an older table definition. Fails with 23505 on duplicates.
-    pub async fn complete_index(
+    pub async fn finish_concurrent_index(
         &self,
         txn: &mut Transaction,
         table: &TableInfo,
         index: &IndexInfo,
     ) -> SqlResult<()> {
         self.check_index_expressions(txn, table, index).await?;
-        index.store.enter_all(txn, &table.store).await?;
+        index.store.build_concurrently(txn, &table.store).await?;
         if index.unique {
             // Writers from now on see all index entries. This pass finds the duplicates of earlier writers.
-            match index.store.ask_all(txn, &table.store).await {
+            match index.store.validate_uniqueness(txn, &table.store).await {
                 Err(TxnError::UniqueViolation { row, .. }) => {
                     return Err(self.not_unique(txn, table, index, row).await);
                 }
@@ -48,7 +48,7 @@ impl Catalog {
     }
 
     /// Marks an index invalid, so that queries stop using it once this transaction commits. Writers still maintain it.
-    pub async fn hide_index(
+    pub async fn mark_index_invalid(
         &self,
         txn: &mut Transaction,
         table: &TableInfo,
@@ -59,7 +59,7 @@ impl Catalog {
 
     /// Marks a failed or soon to be dropped index as not ready, so that writers stop maintaining it. The index remains until it is
     /// dropped.
-    pub async fn give_up_index(
+    pub async fn mark_index_not_ready(
         &self,
         txn: &mut Transaction,
         table: &TableInfo,
@@ -69,7 +69,7 @@ impl Catalog {
     }
 
     /// Swaps the storage of two indexes that have the same keys.
-    pub async fn exchange_entries(
+    pub async fn swap_index_storage(
         &self,
         txn: &mut Transaction,
         table: &TableInfo,
@@ -84,7 +84,7 @@ impl Catalog {
                 _ => continue,
             };
             let taken = IndexInfo { entries: from.entries, ..IndexInfo::clone(index) };
-            let taken = taken.over(from.store.tree.root, &table.columns);
+            let taken = taken.with_root_and_columns(from.store.tree.root, &table.columns);
             *index = Arc::new(IndexInfo { valid: from.valid, ready: from.ready, ..IndexInfo::clone(&taken) });
         }
         self.alter_table(txn, table, changed).await?;

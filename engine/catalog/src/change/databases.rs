@@ -5,7 +5,7 @@ use std::sync::Arc;
 use sextant_pages::btree::Tree;
 use sextant_pages::mtr::MiniTxn;
 use sextant_pages::space;
-use sextant_pages::space::Roots;
+use sextant_pages::space::RootSlots;
 use sextant_tables::txn::{LockWait, TableLock, Transaction, TxnError};
 use sextant_values::{Datum, SqlResult};
 
@@ -17,7 +17,7 @@ use crate::objects::database::{DatabaseChange, DatabaseInfo};
 use crate::privileges::acl::{Acl, AclItem, PUBLIC_GRANTEE};
 use crate::privileges::kinds::{AclObjectKind, PrivilegeSet};
 use crate::privileges::ownership::OwnershipChange;
-use crate::privileges::role::SUPERUSER;
+use crate::privileges::role::BOOTSTRAP_SUPERUSER_OID;
 use crate::{DatabaseLocale, ObjectAddress, bootstrap, system_tables};
 
 /// The template databases: OID, name, whether connections are allowed, and comment.
@@ -33,7 +33,7 @@ pub fn is_template(name: &str) -> bool {
 
 impl Catalog {
     /// Returns the B-trees that belong to this database alone, which excludes those of shared catalogs.
-    pub fn own_trees(&self) -> Vec<Tree> {
+    pub fn database_local_trees(&self) -> Vec<Tree> {
         let view = self.view(None);
         let is_shared = |oid: u32| system_tables::SHARED.iter().any(|shared| shared.oid == oid);
         let mut trees = vec![self.sequences.tree()];
@@ -54,14 +54,16 @@ impl Catalog {
         let list = system_tables::PG_DATABASE.oid;
         txn.lock_table(list, TableLock::ShareUpdateExclusive, LockWait::Block).await?;
         txn.begin_statement();
-        if !self.view(Some(txn)).has_several_databases() {
+        if !self.view(Some(txn)).has_database_list() {
             self.create_database_catalog(txn, name).await?;
         }
         Ok(())
     }
 
     async fn create_database_catalog(&self, txn: &mut Transaction, name: &str) -> SqlResult<()> {
-        space::raise_format(self.system.pool(), space::WITH_DATABASES).await.map_err(TxnError::from)?;
+        space::raise_format(self.system.pool(), space::FORMAT_WITH_DATABASES)
+            .await
+            .map_err(TxnError::from)?;
         let before = self.view(Some(txn));
         let tables = bootstrap::tables(txn, &system_tables::MULTI_DATABASE_TABLES).await?;
         self.add(txn, bootstrap::describe(tables.values())).await?;
@@ -76,7 +78,7 @@ impl Catalog {
         {
             let key = [Datum::Oid(*oid), Datum::Oid(*class), Datum::Int4(*part)];
             self.delete(txn, &system_tables::PG_DESCRIPTION, 0, &key).await?;
-            let row = system_tables::PG_SHDESCRIPTION.row(&[
+            let row = system_tables::PG_SHDESCRIPTION.build_row(&[
                 ("objoid", Datum::Oid(*oid)),
                 ("classoid", Datum::Oid(*class)),
                 ("objsubid", Datum::Int4(*part)),
@@ -84,7 +86,7 @@ impl Catalog {
             ]);
             self.add(txn, vec![(&system_tables::PG_SHDESCRIPTION, row)]).await?;
         }
-        let on = before.this_database();
+        let on = before.current_database_address();
         let (class, oid, part) = on.object_key();
         let key = [Datum::Oid(oid), Datum::Oid(class), Datum::Int4(part)];
         self.delete(txn, &system_tables::PG_SHDEPEND, 0, &key).await?;
@@ -99,7 +101,7 @@ impl Catalog {
             sequences: self.sequences.tree().root,
         };
         let acl = before.explicit_acl(on.object_key());
-        self.add(txn, vec![only.row(before.owner_of(on), acl.as_deref())]).await?;
+        self.add(txn, vec![only.to_catalog_row(before.owner_of(on), acl.as_deref())]).await?;
         self.change(txn, Change::Database(DatabaseChange::Put(Arc::new(only))));
         txn.begin_statement();
         for (oid, name, allows_connections, about) in TEMPLATES {
@@ -119,16 +121,16 @@ impl Catalog {
             // PUBLIC may connect to a template but may not create objects in it.
             let given = |to, rights| AclItem {
                 grantee: to,
-                grantor: SUPERUSER,
+                grantor: BOOTSTRAP_SUPERUSER_OID,
                 privileges: rights,
                 grant_options: PrivilegeSet::NONE,
             };
             let acl = vec![
                 given(PUBLIC_GRANTEE, PrivilegeSet::CONNECT),
-                given(SUPERUSER, AclObjectKind::Database.all_privileges()),
+                given(BOOTSTRAP_SUPERUSER_OID, AclObjectKind::Database.all_privileges()),
             ];
-            self.register_database(txn, template, SUPERUSER, Some(Acl(acl))).await?;
-            self.comment(txn, ObjectAddress::Database(oid), Some(about)).await?;
+            self.register_database(txn, template, BOOTSTRAP_SUPERUSER_OID, Some(Acl(acl))).await?;
+            self.set_comment(txn, ObjectAddress::Database(oid), Some(about)).await?;
         }
         Ok(())
     }
@@ -140,7 +142,7 @@ impl Catalog {
         owner: u32,
         acl: Option<Acl>,
     ) -> SqlResult<()> {
-        self.add(txn, vec![new.row(owner, acl.as_ref())]).await?;
+        self.add(txn, vec![new.to_catalog_row(owner, acl.as_ref())]).await?;
         let place = ObjectAddress::Database(new.oid).object_key();
         self.change(txn, Change::Database(DatabaseChange::Put(Arc::new(new))));
         let owned = OwnershipChange::Object(place, owner, acl.map(Arc::new));
@@ -171,10 +173,10 @@ impl Catalog {
         database: u32,
         locale: &DatabaseLocale,
     ) -> SqlResult<()> {
-        if *locale == self.view(Some(txn)).locale_of(database) {
+        if *locale == self.view(Some(txn)).database_locale(database) {
             return Ok(());
         }
-        self.comment(txn, ObjectAddress::Locale(database), Some(&locale.text())).await
+        self.set_comment(txn, ObjectAddress::Locale(database), Some(&locale.to_json())).await
     }
 
     /// Replaces the definition of a database with `changed`.
@@ -182,7 +184,7 @@ impl Catalog {
         let view = self.view(Some(txn));
         let on = ObjectAddress::Database(changed.oid);
         let acl = view.explicit_acl(on.object_key());
-        let row = changed.row(view.owner_of(on), acl.as_deref());
+        let row = changed.to_catalog_row(view.owner_of(on), acl.as_deref());
         self.replace(txn, 0, &[Datum::Oid(changed.oid)], row).await?;
         self.change(txn, Change::Database(DatabaseChange::Put(Arc::new(changed))));
         txn.begin_statement();
@@ -196,19 +198,20 @@ impl Catalog {
         database: &DatabaseInfo,
         content: &Catalog,
     ) -> SqlResult<()> {
-        for tree in content.own_trees() {
+        for tree in content.database_local_trees() {
             txn.drop_tree(tree).await?;
         }
-        let own = self.view(Some(txn)).database(self.view(None).own_database()).cloned();
+        let own = self.view(Some(txn)).database(self.view(None).current_database_oid()).cloned();
         if let Some(own) = own {
             let pool = self.system.pool();
             // Startup needs the catalog of some database to reach the shared catalogs. If it used the dropped one, point it at the
             // current one.
             let enter = |mtr: &mut MiniTxn<'_>| {
-                Roots::set(mtr, Roots::CATALOG, own.catalog.0)?;
-                Roots::set(mtr, Roots::SEQUENCES, own.sequences.0)
+                RootSlots::set(mtr, RootSlots::CATALOG, own.catalog.0)?;
+                RootSlots::set(mtr, RootSlots::SEQUENCES, own.sequences.0)
             };
-            let first = pool.run(|| Roots::get(pool, Roots::CATALOG)).await.map_err(TxnError::from)?;
+            let first =
+                pool.run(|| RootSlots::get(pool, RootSlots::CATALOG)).await.map_err(TxnError::from)?;
             if first == database.catalog.0 {
                 pool.write(enter).await.map_err(TxnError::from)?;
             }
@@ -218,8 +221,8 @@ impl Catalog {
         {
             self.set_role_settings(txn, place, Vec::new()).await?;
         }
-        self.comment(txn, on, None).await?;
-        self.comment(txn, ObjectAddress::Locale(database.oid), None).await?;
+        self.set_comment(txn, on, None).await?;
+        self.set_comment(txn, ObjectAddress::Locale(database.oid), None).await?;
         self.delete(txn, &system_tables::PG_DATABASE, 0, &[Datum::Oid(database.oid)]).await?;
         let owned = OwnershipChange::Object(on.object_key(), 0, None);
         self.change(txn, Change::Ownership(owned));

@@ -20,15 +20,17 @@ use std::sync::Arc;
 
 pub use databases::is_template;
 pub use foreign::NewForeignKey;
-use rows::Row;
+use rows::CatalogRow;
 use sextant_tables::table::{BuildError, RowBatch, TableScan};
 use sextant_tables::txn::{Transaction, TxnError};
 use sextant_tables::yielding;
 use sextant_values::{Datum, SqlError, SqlResult, SqlType, sqlstate};
 
 use super::model::{Change, ColumnInfo, ConstraintTiming, Relation, SequenceInfo, TableInfo};
-use super::races::{concurrent_ddl, lock_unchanged};
-use super::{AccessMethod, Catalog, Materialized, ObjectAddress, RowSecurity, TypeInfo, relation, stored};
+use super::races::{concurrent_ddl_error, lock_unchanged};
+use super::{
+    AccessMethod, Catalog, MaterializedViewState, ObjectAddress, RowSecurity, TypeInfo, relation, stored,
+};
 use crate::objects::exclusion::Exclusion;
 use crate::objects::index::{IndexColumn, IndexInfo};
 use crate::objects::{collation, exclusion, index};
@@ -45,7 +47,7 @@ pub struct NewTable {
     /// See [`TableInfo::options`].
     pub options: Vec<String>,
     /// See [`TableInfo::materialized`].
-    pub materialized: Option<Materialized>,
+    pub materialized: Option<MaterializedViewState>,
     /// See [`TableInfo::of_type`].
     pub of_type: u32,
 }
@@ -117,7 +119,7 @@ impl Catalog {
         })
     }
 
-    async fn add(&self, txn: &mut Transaction, rows: Vec<Row>) -> SqlResult<()> {
+    async fn add(&self, txn: &mut Transaction, rows: Vec<CatalogRow>) -> SqlResult<()> {
         if rows.iter().any(|(def, row)| collation::needs_icu_support(def, row)) {
             self.enable_icu_collations().await?;
         }
@@ -130,9 +132,9 @@ impl Catalog {
 
     /// Inserts a catalog row after the previous version, if any, was deleted. A duplicate key can therefore only come from
     /// concurrent DDL.
-    async fn add_again(&self, txn: &mut Transaction, row: Row) -> SqlResult<()> {
+    async fn add_again(&self, txn: &mut Transaction, row: CatalogRow) -> SqlResult<()> {
         self.add(txn, vec![row]).await.map_err(|error| match error.sqlstate {
-            sqlstate::UNIQUE_VIOLATION => concurrent_ddl(),
+            sqlstate::UNIQUE_VIOLATION => concurrent_ddl_error(),
             _ => error,
         })
     }
@@ -147,7 +149,7 @@ impl Catalog {
     ) -> SqlResult<()> {
         let table = self.system_table(def, txn)?;
         let index = system_index(&table, def, index)?;
-        for (id, row) in relation::find(&txn.newest(), &table, index, key).await? {
+        for (id, row) in relation::find_by_key(&txn.unbounded_snapshot(), &table, index, key).await? {
             lock_unchanged(txn, &table, id, &row).await?;
             table.store.delete(txn, id).await?;
         }
@@ -155,15 +157,21 @@ impl Catalog {
     }
 
     /// Replaces the single catalog row whose index columns equal `key`.
-    async fn replace(&self, txn: &mut Transaction, index: usize, key: &[Datum], new: Row) -> SqlResult<()> {
+    async fn replace(
+        &self,
+        txn: &mut Transaction,
+        index: usize,
+        key: &[Datum],
+        new: CatalogRow,
+    ) -> SqlResult<()> {
         let (def, new) = new;
         if collation::needs_icu_support(def, &new) {
             self.enable_icu_collations().await?;
         }
         let table = self.system_table(def, txn)?;
         let index = system_index(&table, def, index)?;
-        let found = relation::find(&txn.newest(), &table, index, key).await?;
-        let (id, old) = found.into_iter().next().ok_or_else(concurrent_ddl)?;
+        let found = relation::find_by_key(&txn.unbounded_snapshot(), &table, index, key).await?;
+        let (id, old) = found.into_iter().next().ok_or_else(concurrent_ddl_error)?;
         lock_unchanged(txn, &table, id, &old).await?;
         relation::update(txn, &table, id, &old, &new).await
     }
@@ -202,7 +210,7 @@ impl Catalog {
             namespace: new.namespace,
             schema: self.view(Some(txn)).namespace_name(new.namespace).unwrap_or_default().to_owned(),
             name: new.name,
-            layout: TableInfo::layout_of(&columns),
+            layout: TableInfo::row_layout_for(&columns),
             columns,
             store: self.system.table(oid, tree),
             indexes: Vec::new(),
@@ -323,7 +331,7 @@ impl Catalog {
             Err(BuildError::Txn(TxnError::UniqueViolation { row, .. })) => {
                 Err(self.not_unique(txn, table, index, row).await)
             }
-            Err(BuildError::Txn(other)) => Err(relation::key_too_big(other, table, index)),
+            Err(BuildError::Txn(other)) => Err(relation::index_insert_error(other, table, index)),
             Err(BuildError::Spill(error)) => Err(error),
         }
     }
@@ -338,14 +346,14 @@ impl Catalog {
         if index.plain_columns().is_some() {
             return Ok(());
         }
-        let mut scan = TableScan::new(txn.newest());
+        let mut scan = TableScan::new(txn.unbounded_snapshot());
         let (mut batch, mut key) = (RowBatch::new(), Vec::new());
         while scan.next_batch(&table.store, &mut batch).await? {
             for (id, bytes) in batch.iter() {
                 key.clear();
                 let wanted = |n| index.store.reads.contains(&n);
                 let row = stored::decode(table, id, bytes, wanted).await?;
-                index.key(&row, &mut key)?;
+                index.encode_key(&row, &mut key)?;
                 index.inverted_keys(table, &row)?;
                 // Computing a single key may take a long time.
                 yielding::yield_if_due().await;
@@ -366,7 +374,7 @@ impl Catalog {
             .schema(table.schema.clone())
             .table(table.name.clone())
             .constraint(index.name.clone());
-        let snapshot = txn.newest();
+        let snapshot = txn.unbounded_snapshot();
         let mut bytes = Vec::new();
         let id = sextant_tables::table::RowId(row);
         let found = table.store.get(&snapshot, id, &mut bytes).await;
@@ -382,13 +390,13 @@ impl Catalog {
 
     /// Gives a table and its indexes new, empty trees. The old trees are dropped when the transaction commits.
     pub async fn truncate(&self, txn: &mut Transaction, table: &TableInfo) -> SqlResult<()> {
-        txn.emptied(relations(table))?;
+        txn.record_truncation(relations(table))?;
         let mut changed = table.clone();
         let tree = self.fresh_tree(txn, table.store.tree).await?;
         changed.store = self.system.table(table.oid, tree);
         for index in &mut changed.indexes {
             let tree = self.fresh_tree(txn, index.store.tree).await?;
-            *index = index.over(tree.root, &table.columns);
+            *index = index.with_root_and_columns(tree.root, &table.columns);
             self.replace(txn, 0, &[Datum::Oid(index.oid)], rows::index_pg_class_row(index)).await?;
         }
         self.replace(txn, 0, &[Datum::Oid(table.oid)], rows::table_pg_class_row(&changed)).await?;
@@ -411,7 +419,7 @@ impl Catalog {
 
     /// Drops a table with its indexes and the sequences owned by its columns.
     pub async fn drop_table(&self, txn: &mut Transaction, table: &TableInfo) -> SqlResult<()> {
-        txn.emptied(relations(table))?;
+        txn.record_truncation(relations(table))?;
         let view = self.view(Some(txn));
         for index in &table.indexes {
             self.drop_index_rows(txn, index).await?;
@@ -477,7 +485,7 @@ impl Catalog {
         table: &TableInfo,
         index: &IndexInfo,
     ) -> SqlResult<()> {
-        self.system.index_goes(index.oid, table.oid);
+        self.system.on_index_drop(index.oid, table.oid);
         self.drop_index_rows(txn, index).await?;
         let mut changed = table.clone();
         changed.indexes.retain(|i| i.oid != index.oid);
@@ -509,7 +517,7 @@ impl Catalog {
             owner: None,
         });
         // A transaction that rolled back may have used the same OID, so reset the stored sequence value.
-        self.sequences.set(&sequence, Some(sequence.start)).await?;
+        self.sequences.restart_at(&sequence, Some(sequence.start)).await?;
         let added = self.add(txn, rows::sequence_rows(&sequence)).await;
         added.map_err(|e| name_taken(e, &sequence.name))?;
         self.put(txn, Relation::Sequence(sequence.clone()));
@@ -518,7 +526,7 @@ impl Catalog {
     }
 
     /// Makes the zero-based `column` the owner of a sequence, so that the sequence is dropped with the table.
-    pub async fn own_sequence(
+    pub async fn set_sequence_owned_by(
         &self,
         txn: &mut Transaction,
         sequence: &SequenceInfo,
@@ -550,7 +558,7 @@ impl Catalog {
 
     /// Alters a sequence like `alter_sequence` and gives it a new counter, which a rollback discards. The next value follows
     /// `value` if `is_called` is set, and otherwise is `value` itself.
-    pub async fn alter_values(
+    pub async fn alter_sequence_with_position(
         &self,
         txn: &mut Transaction,
         old: &SequenceInfo,
@@ -563,7 +571,7 @@ impl Catalog {
     }
 
     /// Returns a sequence's `last_value` and `is_called`. Before the first call, these are the first value and false.
-    pub async fn position_of(&self, sequence: &SequenceInfo) -> SqlResult<(i64, bool)> {
+    pub async fn sequence_position(&self, sequence: &SequenceInfo) -> SqlResult<(i64, bool)> {
         loop {
             match self.sequences.position(sequence) {
                 Some(position) => return Ok(position),
@@ -575,7 +583,7 @@ impl Catalog {
     /// Restarts a sequence at its start value.
     pub async fn restart_sequence(&self, txn: &mut Transaction, sequence: &SequenceInfo) -> SqlResult<()> {
         let again = Arc::new(SequenceInfo { file: self.fresh_oid(), ..sequence.clone() });
-        self.sequences.set(&again, Some(again.start)).await?;
+        self.sequences.restart_at(&again, Some(again.start)).await?;
         for row in rows::sequence_rows(&again) {
             self.replace(txn, 0, &[Datum::Oid(again.oid)], row).await?;
         }

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use sextant_redo::Lsn;
-use sextant_tables::txn::{Attached, Transaction};
+use sextant_tables::txn::{Transaction, TransactionAttachment};
 use sextant_values::{Datum, SqlResult};
 
 use super::Catalog;
@@ -11,13 +11,13 @@ use crate::model::Change;
 use crate::objects::comment::{ObjectAddress, ObjectKey};
 use crate::privileges::acl::Acl;
 use crate::privileges::ownership::{DefaultAclKey, OwnershipChange};
-use crate::privileges::role::SUPERUSER;
+use crate::privileges::role::BOOTSTRAP_SUPERUSER_OID;
 use crate::system_tables;
 
 /// The role that owns the objects that a transaction creates.
 struct CreatingRole(u32);
 
-impl Attached for CreatingRole {
+impl TransactionAttachment for CreatingRole {
     fn committed(&mut self, _: Lsn) {}
 
     fn mark(&self) -> usize {
@@ -32,7 +32,7 @@ impl Catalog {
     pub fn set_creating_role(&self, txn: &mut Transaction, role: u32) {
         match txn.attached_mut::<CreatingRole>() {
             Some(maker) => maker.0 = role,
-            None if role == SUPERUSER => {}
+            None if role == BOOTSTRAP_SUPERUSER_OID => {}
             None => txn.attach(Box::new(CreatingRole(role))),
         }
     }
@@ -44,10 +44,10 @@ impl Catalog {
         on: ObjectAddress,
         namespace: u32,
     ) -> SqlResult<()> {
-        let owner = txn.attached::<CreatingRole>().map_or(SUPERUSER, |maker| maker.0);
+        let owner = txn.attached::<CreatingRole>().map_or(BOOTSTRAP_SUPERUSER_OID, |maker| maker.0);
         let view = self.view(Some(txn));
         let acl = view.acl_for_new_object(owner, namespace, view.acl_object_kind(on));
-        if owner == SUPERUSER && acl.is_none() {
+        if owner == BOOTSTRAP_SUPERUSER_OID && acl.is_none() {
             return Ok(());
         }
         self.set_owner_and_acl(txn, on.object_key(), owner, acl).await
@@ -90,17 +90,17 @@ impl Catalog {
         let view = self.view(Some(txn));
         let database = view.database(oid).filter(|_| class == system_tables::PG_DATABASE.oid);
         if let Some(database) = database {
-            self.replace(txn, 0, &[Datum::Oid(oid)], database.row(owner, acl.as_ref())).await?;
+            self.replace(txn, 0, &[Datum::Oid(oid)], database.to_catalog_row(owner, acl.as_ref())).await?;
         } else {
             self.delete(txn, &system_tables::PG_SHDEPEND, 0, &key).await?;
         }
         if database.is_none() && (owner != 0 || acl.is_some()) {
-            let row = system_tables::PG_SHDEPEND.row(&[
+            let row = system_tables::PG_SHDEPEND.build_row(&[
                 ("classid", Datum::Oid(class)),
                 ("objid", Datum::Oid(oid)),
                 ("objsubid", Datum::Int4(part)),
                 ("owner", Datum::Oid(owner)),
-                ("acl", acl.as_ref().map_or(Datum::Null, |acl| Datum::text(acl.stored()))),
+                ("acl", acl.as_ref().map_or(Datum::Null, |acl| Datum::text(acl.to_stored()))),
             ]);
             self.add_again(txn, (&system_tables::PG_SHDEPEND, row)).await?;
         }
@@ -139,11 +139,11 @@ impl Catalog {
         let key = [Datum::Oid(role), Datum::Oid(namespace), Datum::text(kind.letter())];
         self.delete(txn, &system_tables::PG_DEFAULT_ACL, 0, &key).await?;
         if let Some(acl) = &acl {
-            let row = system_tables::PG_DEFAULT_ACL.row(&[
+            let row = system_tables::PG_DEFAULT_ACL.build_row(&[
                 ("defaclrole", Datum::Oid(role)),
                 ("defaclnamespace", Datum::Oid(namespace)),
                 ("defaclobjtype", Datum::text(kind.letter())),
-                ("defaclacl", Datum::text(acl.stored())),
+                ("defaclacl", Datum::text(acl.to_stored())),
             ]);
             self.add_again(txn, (&system_tables::PG_DEFAULT_ACL, row)).await?;
         }

@@ -15,11 +15,11 @@ impl Catalog {
         let new = match new.oid {
             0 => {
                 let new = PolicyInfo { oid: self.fresh_oid(), ..new };
-                self.add(txn, vec![new.row()]).await?;
+                self.add(txn, vec![new.to_catalog_row()]).await?;
                 new
             }
             oid => {
-                self.replace(txn, 0, &[Datum::Oid(oid)], new.row()).await?;
+                self.replace(txn, 0, &[Datum::Oid(oid)], new.to_catalog_row()).await?;
                 new
             }
         };

@@ -19,14 +19,14 @@ impl Catalog {
     /// Creates a role, assigns its OID and returns the role.
     pub async fn create_role(&self, txn: &mut Transaction, new: RoleInfo) -> SqlResult<Arc<RoleInfo>> {
         let role = Arc::new(RoleInfo { oid: self.fresh_oid(), ..new });
-        self.add(txn, vec![role.row()]).await?;
+        self.add(txn, vec![role.to_catalog_row()]).await?;
         self.change_roles(txn, RoleChange::Put(role.clone()));
         Ok(role)
     }
 
     /// Replaces the definition of a role with `changed`.
     pub async fn alter_role(&self, txn: &mut Transaction, changed: RoleInfo) -> SqlResult<()> {
-        self.replace(txn, 0, &[Datum::Oid(changed.oid)], changed.row()).await?;
+        self.replace(txn, 0, &[Datum::Oid(changed.oid)], changed.to_catalog_row()).await?;
         self.change_roles(txn, RoleChange::Put(Arc::new(changed)));
         Ok(())
     }
@@ -35,7 +35,7 @@ impl Catalog {
     pub async fn drop_role(&self, txn: &mut Transaction, role: u32) -> SqlResult<()> {
         let view = self.view(Some(txn));
         for one in view.memberships().filter(|one| one.role == role || one.member == role) {
-            self.leave_role(txn, one.role, one.member).await?;
+            self.revoke_membership(txn, one.role, one.member).await?;
         }
         for (place, _) in view.all_role_settings().filter(|((_, of), _)| *of == role) {
             self.set_role_settings(txn, place, Vec::new()).await?;
@@ -47,16 +47,16 @@ impl Catalog {
     }
 
     /// Grants a role membership, or changes the options of an existing one.
-    pub async fn join_role(&self, txn: &mut Transaction, one: Membership) -> SqlResult<()> {
+    pub async fn grant_membership(&self, txn: &mut Transaction, one: Membership) -> SqlResult<()> {
         let key = [Datum::Oid(one.role), Datum::Oid(one.member)];
         self.delete(txn, &system_tables::PG_AUTH_MEMBERS, 0, &key).await?;
-        self.add(txn, vec![one.row()]).await?;
+        self.add(txn, vec![one.to_catalog_row()]).await?;
         self.change_roles(txn, RoleChange::Grant(one));
         Ok(())
     }
 
     /// Revokes the membership of `member` in `role`.
-    pub async fn leave_role(&self, txn: &mut Transaction, role: u32, member: u32) -> SqlResult<()> {
+    pub async fn revoke_membership(&self, txn: &mut Transaction, role: u32, member: u32) -> SqlResult<()> {
         let key = [Datum::Oid(role), Datum::Oid(member)];
         self.delete(txn, &system_tables::PG_AUTH_MEMBERS, 0, &key).await?;
         self.change_roles(txn, RoleChange::Revoke(role, member));
@@ -74,7 +74,7 @@ impl Catalog {
         let key = [Datum::Oid(database), Datum::Oid(role)];
         self.delete(txn, &system_tables::PG_DB_ROLE_SETTING, 0, &key).await?;
         if !settings.is_empty() {
-            let row = system_tables::PG_DB_ROLE_SETTING.row(&[
+            let row = system_tables::PG_DB_ROLE_SETTING.build_row(&[
                 ("setdatabase", Datum::Oid(database)),
                 ("setrole", Datum::Oid(role)),
                 ("setconfig", Datum::text(serde_json::json!(settings).to_string())),

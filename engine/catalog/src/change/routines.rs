@@ -6,7 +6,7 @@ use sextant_tables::txn::Transaction;
 use sextant_values::functions::Volatility;
 use sextant_values::{Datum, SqlError, SqlResult, sqlstate};
 
-use super::rows::{BOOTSTRAP_OWNER, Row};
+use super::rows::{BOOTSTRAP_OWNER, CatalogRow};
 use crate::model::Change;
 use crate::stored_expr::to_stored;
 use crate::{Catalog, ObjectAddress, RoutineBody, RoutineInfo, TriggerInfo, system_tables};
@@ -107,16 +107,16 @@ fn texts<'t>(all: impl Iterator<Item = &'t str>) -> Datum {
 }
 
 /// Returns the pg_proc row of a routine.
-pub fn pg_proc_row(routine: &RoutineInfo) -> Row {
+pub fn pg_proc_row(routine: &RoutineInfo) -> CatalogRow {
     let inputs = routine.input_oids();
     let defaults: Vec<String> =
         routine.inputs().filter_map(|parameter| parameter.default.as_deref()).map(to_stored).collect();
     let (source, statements) = match &routine.body {
         RoutineBody::Text(text) => (text.clone(), Datum::Null),
-        RoutineBody::Aggregate(of) => (of.stored(), Datum::Null),
-        RoutineBody::Operator(of) => (of.stored(), Datum::Null),
-        RoutineBody::Cast(of) => (of.stored(), Datum::Null),
-        RoutineBody::Rule(of) => (of.stored(), Datum::Null),
+        RoutineBody::Aggregate(of) => (of.to_json(), Datum::Null),
+        RoutineBody::Operator(of) => (of.to_json(), Datum::Null),
+        RoutineBody::Cast(of) => (of.to_json(), Datum::Null),
+        RoutineBody::Rule(of) => (of.to_json(), Datum::Null),
         RoutineBody::Statements(all, is_return) => {
             let all: Vec<String> = all.iter().map(|text| to_stored(text)).collect();
             (String::new(), Datum::text(serde_json::json!([all, is_return]).to_string()))
@@ -127,7 +127,7 @@ pub fn pg_proc_row(routine: &RoutineInfo) -> Row {
         Volatility::Stable => "s",
         Volatility::Volatile => "v",
     };
-    let row = system_tables::PG_PROC.row(&[
+    let row = system_tables::PG_PROC.build_row(&[
         ("oid", Datum::Oid(routine.oid)),
         ("proname", Datum::text(routine.name.as_str())),
         ("pronamespace", Datum::Oid(routine.namespace)),
@@ -135,7 +135,7 @@ pub fn pg_proc_row(routine: &RoutineInfo) -> Row {
         ("prolang", Datum::Oid(routine.language.oid())),
         ("procost", Datum::Float4(routine.cost)),
         ("prorows", Datum::Float4(routine.rows)),
-        ("prokind", Datum::text(routine.kind())),
+        ("prokind", Datum::text(routine.prokind())),
         ("prosecdef", Datum::Bool(routine.definer)),
         ("proleakproof", Datum::Bool(routine.leakproof)),
         ("proisstrict", Datum::Bool(routine.strict)),
@@ -158,16 +158,16 @@ pub fn pg_proc_row(routine: &RoutineInfo) -> Row {
 }
 
 /// Returns the pg_trigger row of a trigger.
-pub fn pg_trigger_row(trigger: &TriggerInfo) -> Row {
+pub fn pg_trigger_row(trigger: &TriggerInfo) -> CatalogRow {
     let text = |text: &Option<String>| text.as_deref().map_or(Datum::Null, Datum::text);
     let (deferrable, deferred) = trigger.constraint.unwrap_or_default();
     let columns: Vec<String> = trigger.columns.iter().map(|n| (n + 1).to_string()).collect();
-    let row = system_tables::PG_TRIGGER.row(&[
+    let row = system_tables::PG_TRIGGER.build_row(&[
         ("oid", Datum::Oid(trigger.oid)),
         ("tgrelid", Datum::Oid(trigger.relation)),
         ("tgname", Datum::text(trigger.name.as_str())),
         ("tgfoid", Datum::Oid(trigger.routine)),
-        ("tgtype", Datum::Int2(trigger.kind())),
+        ("tgtype", Datum::Int2(trigger.tgtype())),
         ("tgenabled", Datum::text(trigger.state.as_str())),
         ("tgconstraint", Datum::Oid(if trigger.constraint.is_some() { trigger.oid } else { 0 })),
         ("tgdeferrable", Datum::Bool(deferrable)),

@@ -1,7 +1,7 @@
 //! Builds the system table rows that describe relations, types and schemas.
 
-use sextant_values::types::ARRAY_OF;
-use sextant_values::{Datum, Formatting, SqlType, oids, row, text_of};
+use sextant_values::types::ARRAY_TYPE_OID_OFFSET;
+use sextant_values::{Datum, FormatContext, SqlType, oids, row, to_text};
 
 use super::types::{domain_check_row, enum_label_row};
 use crate::model::{CheckInfo, ColumnInfo, ForeignKeyInfo, SequenceInfo, TableInfo};
@@ -19,7 +19,7 @@ use crate::{PG_CATALOG, TEMP_SCHEMA_PREFIX, system_tables};
 pub const BOOTSTRAP_OWNER: u32 = 10;
 
 /// A row and the system table it belongs to.
-pub type Row = (&'static SystemTable, Vec<Datum>);
+pub type CatalogRow = (&'static SystemTable, Vec<Datum>);
 
 fn class(
     oid: u32,
@@ -54,7 +54,7 @@ fn class(
 }
 
 /// Returns the pg_class row of a table.
-pub(crate) fn table_pg_class_row(table: &TableInfo) -> Row {
+pub(crate) fn table_pg_class_row(table: &TableInfo) -> CatalogRow {
     let root = table.store.tree.root.0;
     let kind = match (&table.partitioning, &table.materialized) {
         (Some(_), _) => "p",
@@ -76,7 +76,7 @@ pub(crate) fn table_pg_class_row(table: &TableInfo) -> Row {
         set.push(("relpersistence", Datum::text("t")));
     }
     set.extend(options(&table.options));
-    (&system_tables::PG_CLASS, system_tables::PG_CLASS.row(&set))
+    (&system_tables::PG_CLASS, system_tables::PG_CLASS.build_row(&set))
 }
 
 fn options(options: &[String]) -> Option<(&'static str, Datum)> {
@@ -84,15 +84,15 @@ fn options(options: &[String]) -> Option<(&'static str, Datum)> {
 }
 
 /// Returns the pg_class row of an index.
-pub(crate) fn index_pg_class_row(index: &IndexInfo) -> Row {
+pub(crate) fn index_pg_class_row(index: &IndexInfo) -> CatalogRow {
     let root = index.store.tree.root.0;
     let mut set = class(index.oid, &index.name, index.namespace, "i", index.columns.len(), root);
     set.push(("relam", Datum::Oid(index.method.oid())));
-    (&system_tables::PG_CLASS, system_tables::PG_CLASS.row(&set))
+    (&system_tables::PG_CLASS, system_tables::PG_CLASS.build_row(&set))
 }
 
 /// Returns the catalog rows of a table, including its indexes and constraints.
-pub(crate) fn all_table_rows(table: &TableInfo) -> Vec<Row> {
+pub(crate) fn all_table_rows(table: &TableInfo) -> Vec<CatalogRow> {
     let mut rows = table_rows(table);
     rows.extend(table.indexes.iter().flat_map(|index| index_rows(index)));
     rows.extend(table.checks.iter().map(|check| check_constraint_row(table, check)));
@@ -101,7 +101,7 @@ pub(crate) fn all_table_rows(table: &TableInfo) -> Vec<Row> {
 }
 
 /// Returns the catalog rows of a table, its columns and their defaults, without its indexes.
-pub fn table_rows(table: &TableInfo) -> Vec<Row> {
+pub fn table_rows(table: &TableInfo) -> Vec<CatalogRow> {
     let mut rows = vec![table_pg_class_row(table)];
     rows.extend(table.partitioning.as_ref().map(|by| of_partitioning(table, by)));
     rows.extend(table.partition_of.as_ref().map(|of| of_partition(table, of)));
@@ -113,10 +113,10 @@ pub fn table_rows(table: &TableInfo) -> Vec<Row> {
     rows
 }
 
-fn of_partitioning(table: &TableInfo, by: &Partitioning) -> Row {
-    let texts = by.keys.iter().filter_map(|key| Some(to_stored(key.formula()?.text())));
+fn of_partitioning(table: &TableInfo, by: &Partitioning) -> CatalogRow {
+    let texts = by.keys.iter().filter_map(|key| Some(to_stored(key.expression()?.text())));
     let texts: Vec<String> = texts.collect();
-    let row = system_tables::PG_PARTITIONED_TABLE.row(&[
+    let row = system_tables::PG_PARTITIONED_TABLE.build_row(&[
         ("partrelid", Datum::Oid(table.oid)),
         ("partstrat", Datum::text(by.strategy.letter())),
         ("partnatts", Datum::Int2(by.keys.len() as i16)),
@@ -126,8 +126,8 @@ fn of_partitioning(table: &TableInfo, by: &Partitioning) -> Row {
     (&system_tables::PG_PARTITIONED_TABLE, row)
 }
 
-fn of_partition(table: &TableInfo, of: &PartitionOf) -> Row {
-    let row = system_tables::PG_INHERITS.row(&[
+fn of_partition(table: &TableInfo, of: &PartitionOf) -> CatalogRow {
+    let row = system_tables::PG_INHERITS.build_row(&[
         ("inhrelid", Datum::Oid(table.oid)),
         ("inhparent", Datum::Oid(of.parent)),
         ("inhseqno", Datum::Int4(1)),
@@ -137,8 +137,8 @@ fn of_partition(table: &TableInfo, of: &PartitionOf) -> Row {
 }
 
 /// Returns the pg_inherits row for the table's `n`th parent, counted from 0.
-fn inherits_row(table: &TableInfo, n: usize, parent: u32) -> Row {
-    let row = system_tables::PG_INHERITS.row(&[
+fn inherits_row(table: &TableInfo, n: usize, parent: u32) -> CatalogRow {
+    let row = system_tables::PG_INHERITS.build_row(&[
         ("inhrelid", Datum::Oid(table.oid)),
         ("inhparent", Datum::Oid(parent)),
         ("inhseqno", Datum::Int4(n as i32 + 1)),
@@ -147,12 +147,12 @@ fn inherits_row(table: &TableInfo, n: usize, parent: u32) -> Row {
 }
 
 /// Returns the pg_attribute row of the zero-based column `n`, and its pg_attrdef row if it has a default.
-pub(crate) fn column_rows(table: u32, n: usize, column: &ColumnInfo) -> Vec<Row> {
+pub(crate) fn column_rows(table: u32, n: usize, column: &ColumnInfo) -> Vec<CatalogRow> {
     let number = Datum::Int2(n as i16 + 1);
     let mut rows = vec![attribute(table, n, column)];
     if let Some(default) = &column.default {
         // A default needs no OID, because nothing refers to it.
-        let row = system_tables::PG_ATTRDEF.row(&[
+        let row = system_tables::PG_ATTRDEF.build_row(&[
             ("oid", Datum::Oid(0)),
             ("adrelid", Datum::Oid(table)),
             ("adnum", number),
@@ -164,25 +164,25 @@ pub(crate) fn column_rows(table: u32, n: usize, column: &ColumnInfo) -> Vec<Row>
 }
 
 /// Returns the pg_attribute row of the zero-based column `n`.
-pub(crate) fn attribute(table: u32, n: usize, column: &ColumnInfo) -> Row {
+pub(crate) fn attribute(table: u32, n: usize, column: &ColumnInfo) -> CatalogRow {
     let missing = match &column.missing {
         Datum::Null => Datum::Null,
         // Store the label's OID, because the label may be renamed.
         Datum::Enum(label) => Datum::text(label.oid.to_string()),
         value if column.declared.is_some() && (column.ty.is_array() || column.ty.is_row()) => {
-            let bytes = row::stored(value, column.ty);
-            Datum::text(text_of(&Datum::Bytea(bytes.into()), SqlType::BYTEA, &Formatting::default()))
+            let bytes = row::encode_value(value, column.ty);
+            Datum::text(to_text(&Datum::Bytea(bytes.into()), SqlType::BYTEA, &FormatContext::default()))
         }
-        value => Datum::text(text_of(value, to_stored_type(column.ty), &Formatting::default())),
+        value => Datum::text(to_text(value, to_stored_type(column.ty), &FormatContext::default())),
     };
     let declared = column.declared.as_ref().filter(|declared| !declared.is_element_of(column.ty));
     let kept = to_stored_type(column.ty);
     // Only the column knows that it is an array of a domain. Everywhere else it is an array of the base type.
     let of_domain = column.declared.as_ref().filter(|own| declared.is_none() && own.domain().is_some());
-    let of_domain = of_domain.map(|domain| domain.oid + ARRAY_OF);
+    let of_domain = of_domain.map(|domain| domain.oid + ARRAY_TYPE_OID_OFFSET);
     let ty = declared.map_or(of_domain.unwrap_or(kept.oid), |declared| declared.oid);
     let identity = column.identity.map_or(String::new(), String::from);
-    let row = system_tables::PG_ATTRIBUTE.row(&[
+    let row = system_tables::PG_ATTRIBUTE.build_row(&[
         ("attrelid", Datum::Oid(table)),
         ("attname", Datum::text(column.name.as_str())),
         ("atttypid", Datum::Oid(ty)),
@@ -192,7 +192,7 @@ pub(crate) fn attribute(table: u32, n: usize, column: &ColumnInfo) -> Row {
         ("atttypmod", Datum::Int4(if column.domain().is_some() { -1 } else { kept.typmod })),
         ("attbyval", Datum::Bool((1..=8).contains(&column.ty.len()))),
         ("attalign", Datum::text(alignment(column.ty))),
-        ("attstorage", Datum::text(storage(column.ty))),
+        ("attstorage", Datum::text(toast_strategy(column.ty))),
         ("attnotnull", Datum::Bool(column.not_null)),
         ("atthasdef", Datum::Bool(column.default.is_some())),
         ("atthasmissing", Datum::Bool(!column.missing.is_null())),
@@ -215,7 +215,7 @@ fn stored_collation(ty: SqlType) -> Datum {
 }
 
 /// Returns the TOAST storage strategy (`attstorage`) that PostgreSQL would use for a type.
-pub fn storage(ty: SqlType) -> &'static str {
+pub fn toast_strategy(ty: SqlType) -> &'static str {
     match ty.oid {
         _ if ty.len() > 0 => "p",
         oids::NUMERIC | oids::INET | oids::CIDR => "m",
@@ -242,7 +242,7 @@ fn text_list(texts: Vec<String>) -> String {
 }
 
 /// Returns the pg_class and pg_index rows of an index, and the pg_constraint row of its constraint, if any.
-pub fn index_rows(index: &IndexInfo) -> Vec<Row> {
+pub fn index_rows(index: &IndexInfo) -> Vec<CatalogRow> {
     // Attribute number 0 stands for an expression.
     let keys = || vector(index.columns.iter().map(|c| c.column().map_or(0, |n| n as i64 + 1)));
     let texts = index.columns.iter().filter_map(|part| match &part.source {
@@ -258,7 +258,7 @@ pub fn index_rows(index: &IndexInfo) -> Vec<Row> {
         let order = i64::from(part.order.descending) | i64::from(part.order.nulls_first) << 1;
         order | inverted::option(index, part)
     };
-    let row = system_tables::PG_INDEX.row(&[
+    let row = system_tables::PG_INDEX.build_row(&[
         ("indexrelid", Datum::Oid(index.oid)),
         ("indrelid", Datum::Oid(index.table)),
         ("indnatts", Datum::Int2((count + index.include.len()) as i16)),
@@ -285,7 +285,7 @@ pub fn index_rows(index: &IndexInfo) -> Vec<Row> {
             (false, None) => "u",
         };
         let exclusion = index.exclusion.as_ref();
-        let row = system_tables::PG_CONSTRAINT.row(&[
+        let row = system_tables::PG_CONSTRAINT.build_row(&[
             // The constraint reuses the index's OID. OIDs need to be unique only within one system table.
             ("oid", Datum::Oid(index.oid)),
             ("conname", Datum::text(index.name.as_str())),
@@ -302,7 +302,7 @@ pub fn index_rows(index: &IndexInfo) -> Vec<Row> {
             ("conislocal", Datum::Bool(true)),
             ("connoinherit", Datum::Bool(true)),
             ("conkey", keys()),
-            ("conbin", exclusion.map_or(Datum::Null, |of| Datum::text(of.stored()))),
+            ("conbin", exclusion.map_or(Datum::Null, |of| Datum::text(of.to_json()))),
         ]);
         rows.push((&system_tables::PG_CONSTRAINT, row));
     }
@@ -310,8 +310,8 @@ pub fn index_rows(index: &IndexInfo) -> Vec<Row> {
 }
 
 /// Returns the pg_constraint row of a CHECK constraint.
-pub fn check_constraint_row(table: &TableInfo, check: &CheckInfo) -> Row {
-    let row = system_tables::PG_CONSTRAINT.row(&[
+pub fn check_constraint_row(table: &TableInfo, check: &CheckInfo) -> CatalogRow {
+    let row = system_tables::PG_CONSTRAINT.build_row(&[
         ("oid", Datum::Oid(check.oid)),
         ("conname", Datum::text(check.name.as_str())),
         ("connamespace", Datum::Oid(table.namespace)),
@@ -330,9 +330,9 @@ pub fn check_constraint_row(table: &TableInfo, check: &CheckInfo) -> Row {
 }
 
 /// Returns the pg_constraint row of a foreign key.
-pub fn foreign_key_row(table: &TableInfo, key: &ForeignKeyInfo) -> Row {
+pub fn foreign_key_row(table: &TableInfo, key: &ForeignKeyInfo) -> CatalogRow {
     let numbers = |columns: &[usize]| vector(columns.iter().map(|n| *n as i64 + 1));
-    let row = system_tables::PG_CONSTRAINT.row(&[
+    let row = system_tables::PG_CONSTRAINT.build_row(&[
         ("oid", Datum::Oid(key.oid)),
         ("conname", Datum::text(key.name.as_str())),
         ("connamespace", Datum::Oid(table.namespace)),
@@ -356,21 +356,21 @@ pub fn foreign_key_row(table: &TableInfo, key: &ForeignKeyInfo) -> Row {
 }
 
 /// Returns the catalog rows of a view, its columns and its query.
-pub fn view_rows(view: &ViewInfo) -> Vec<Row> {
+pub fn view_rows(view: &ViewInfo) -> Vec<CatalogRow> {
     let mut set = class(view.oid, &view.name, view.namespace, "v", view.columns.len(), 0);
     set.push(("relhasrules", Datum::Bool(true)));
     set.push(("relfilenode", Datum::Oid(0)));
     set.push(("relreplident", Datum::text("n")));
     set.extend(options(&view.options));
-    let mut rows = vec![(&system_tables::PG_CLASS, system_tables::PG_CLASS.row(&set))];
+    let mut rows = vec![(&system_tables::PG_CLASS, system_tables::PG_CLASS.build_row(&set))];
     rows.extend(view.columns.iter().enumerate().flat_map(|(n, column)| column_rows(view.oid, n, column)));
     rows.push(view_query_row(view.oid, &view.definition));
     rows
 }
 
 /// Returns the pg_rewrite row that stores the query of a view or materialized view.
-fn view_query_row(view: u32, definition: &ViewDefinition) -> Row {
-    let rule = system_tables::PG_REWRITE.row(&[
+fn view_query_row(view: u32, definition: &ViewDefinition) -> CatalogRow {
+    let rule = system_tables::PG_REWRITE.build_row(&[
         // The rule reuses the view's OID. OIDs need to be unique only within one system table.
         ("oid", Datum::Oid(view)),
         ("rulename", Datum::text("_RETURN")),
@@ -378,18 +378,18 @@ fn view_query_row(view: u32, definition: &ViewDefinition) -> Row {
         ("ev_type", Datum::text("1")),
         ("ev_enabled", Datum::text("O")),
         ("is_instead", Datum::Bool(true)),
-        ("ev_action", Datum::text(definition.stored())),
+        ("ev_action", Datum::text(definition.to_stored())),
     ]);
     (&system_tables::PG_REWRITE, rule)
 }
 
 /// Returns the `pg_type.typcategory` letter of a type.
 pub(crate) fn category(ty: SqlType) -> &'static str {
-    ty.class().letter()
+    ty.category().letter()
 }
 
 /// Returns the catalog rows of a user-defined type, including its enum labels, domain constraints or fields.
-pub fn type_rows(info: &TypeInfo) -> Vec<Row> {
+pub fn type_rows(info: &TypeInfo) -> Vec<CatalogRow> {
     let mut set = vec![
         ("oid", Datum::Oid(info.oid)),
         ("typname", Datum::text(info.name.as_str())),
@@ -435,13 +435,13 @@ pub fn type_rows(info: &TypeInfo) -> Vec<Row> {
             rows.extend(fields.iter().enumerate().map(|(n, field)| attribute(info.oid, n, field)));
         }
     }
-    rows.push((&system_tables::PG_TYPE, system_tables::PG_TYPE.row(&set)));
+    rows.push((&system_tables::PG_TYPE, system_tables::PG_TYPE.build_row(&set)));
     rows
 }
 
 /// Returns the pg_namespace row of a schema.
-pub(crate) fn namespace_row(name: &str, oid: u32) -> Row {
-    let row = system_tables::PG_NAMESPACE.row(&[
+pub(crate) fn namespace_row(name: &str, oid: u32) -> CatalogRow {
+    let row = system_tables::PG_NAMESPACE.build_row(&[
         ("oid", Datum::Oid(oid)),
         ("nspname", Datum::text(name)),
         ("nspowner", Datum::Oid(BOOTSTRAP_OWNER)),
@@ -450,9 +450,9 @@ pub(crate) fn namespace_row(name: &str, oid: u32) -> Row {
 }
 
 /// Returns the pg_class and pg_sequence rows of a sequence.
-pub fn sequence_rows(s: &SequenceInfo) -> Vec<Row> {
+pub fn sequence_rows(s: &SequenceInfo) -> Vec<CatalogRow> {
     let (owner, column) = s.owner.unwrap_or((0, 0));
-    let row = system_tables::PG_SEQUENCE.row(&[
+    let row = system_tables::PG_SEQUENCE.build_row(&[
         ("seqrelid", Datum::Oid(s.oid)),
         ("seqtypid", Datum::Oid(s.ty.oid)),
         ("seqstart", Datum::Int8(s.start)),
@@ -466,5 +466,8 @@ pub fn sequence_rows(s: &SequenceInfo) -> Vec<Row> {
     ]);
     let mut set = class(s.oid, &s.name, s.namespace, "S", 3, 0);
     set.push(("relfilenode", Datum::Oid(s.file)));
-    vec![(&system_tables::PG_CLASS, system_tables::PG_CLASS.row(&set)), (&system_tables::PG_SEQUENCE, row)]
+    vec![
+        (&system_tables::PG_CLASS, system_tables::PG_CLASS.build_row(&set)),
+        (&system_tables::PG_SEQUENCE, row),
+    ]
 }

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use sextant_tables::txn::Transaction;
-use sextant_values::types::ROW_OF;
+use sextant_values::types::ROW_TYPE_OID_OFFSET;
 use sextant_values::{Datum, EnumLabel, EnumType, SqlError, SqlResult, order_key, sqlstate};
 
 use super::rows;
@@ -34,7 +34,7 @@ impl Catalog {
                 fresh: false,
             });
         }
-        let of = EnumType::new(oid, &TypeInfo::spelled(&schema, &name), made);
+        let of = EnumType::new(oid, &TypeInfo::format_name(&schema, &name), made);
         let info = TypeInfo { oid, namespace, schema, name, kind: TypeKind::Enum(Arc::new(of)) };
         self.create_type(txn, info).await
     }
@@ -73,7 +73,7 @@ impl Catalog {
 
     /// Allocates an OID for a new enum label or domain constraint.
     #[must_use]
-    pub fn part_oid(&self) -> u32 {
+    pub fn allocate_type_member_oid(&self) -> u32 {
         self.fresh_oid()
     }
 
@@ -89,12 +89,12 @@ impl Catalog {
     pub fn refresh_row_type_columns(&self, txn: &mut Transaction, table: &TableInfo) {
         let view = self.view(Some(txn));
         let known = |column: &ColumnInfo| {
-            let is_row = column.declared.as_ref().is_some_and(|info| info.oid >= ROW_OF);
+            let is_row = column.declared.as_ref().is_some_and(|info| info.oid >= ROW_TYPE_OID_OFFSET);
             let declared = if is_row { None } else { column.declared.clone() };
             view.resolve_row_fields(ColumnInfo { declared, ..column.clone() })
         };
         let columns: Vec<ColumnInfo> = table.columns.iter().map(known).collect();
-        let changed = TableInfo { layout: TableInfo::layout_of(&columns), columns, ..table.clone() };
+        let changed = TableInfo { layout: TableInfo::row_layout_for(&columns), columns, ..table.clone() };
         self.change(txn, Change::Put(Relation::Table(Arc::new(changed))));
         txn.begin_statement();
     }
@@ -110,7 +110,7 @@ impl Catalog {
         // All attributes of a composite type share the same leading key, so one delete removes them all.
         let mut done: Vec<(u32, Datum)> = Vec::new();
         for (def, row) in rows::type_rows(info) {
-            let key = row[def.column(def.indexes[0].columns[0])].clone();
+            let key = row[def.column_position(def.indexes[0].columns[0])].clone();
             if !done.contains(&(def.oid, key.clone())) {
                 self.delete(txn, def, 0, std::slice::from_ref(&key)).await?;
                 done.push((def.oid, key));
@@ -132,8 +132,8 @@ fn type_name_taken(error: SqlError, name: &str) -> SqlError {
 }
 
 /// Returns the pg_enum row of an enum label.
-pub(super) fn enum_label_row(of: &EnumType, label: &EnumLabel) -> rows::Row {
-    let row = system_tables::PG_ENUM.row(&[
+pub(super) fn enum_label_row(of: &EnumType, label: &EnumLabel) -> rows::CatalogRow {
+    let row = system_tables::PG_ENUM.build_row(&[
         ("oid", Datum::Oid(label.oid)),
         ("enumtypid", Datum::Oid(of.oid())),
         ("enumsortorder", Datum::Float4(label.sort_order)),
@@ -144,8 +144,8 @@ pub(super) fn enum_label_row(of: &EnumType, label: &EnumLabel) -> rows::Row {
 }
 
 /// Returns the pg_constraint row of a domain constraint.
-pub(super) fn domain_check_row(info: &TypeInfo, check: &DomainCheck) -> rows::Row {
-    let row = system_tables::PG_CONSTRAINT.row(&[
+pub(super) fn domain_check_row(info: &TypeInfo, check: &DomainCheck) -> rows::CatalogRow {
+    let row = system_tables::PG_CONSTRAINT.build_row(&[
         ("oid", Datum::Oid(check.oid)),
         ("conname", Datum::text(check.name.as_str())),
         ("connamespace", Datum::Oid(info.namespace)),

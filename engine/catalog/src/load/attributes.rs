@@ -2,13 +2,13 @@
 
 use std::collections::{BTreeMap, HashMap};
 
-use sextant_values::types::ROW_OF;
+use sextant_values::types::ROW_TYPE_OID_OFFSET;
 use sextant_values::{
-    Datum, Formatting, SqlError, SqlResult, SqlType, UserTypes, decode_text, row as rows, sqlstate,
+    Datum, FormatContext, SqlError, SqlResult, SqlType, UserTypes, decode_text, row as rows, sqlstate,
 };
 
 use super::Loader;
-use crate::broken::Definition;
+use crate::broken::DefinitionId;
 use crate::long_names::ShortNames;
 use crate::model::{CatalogSnapshot, ColumnInfo};
 use crate::objects::stored_type::{from_stored_type, to_stored_type};
@@ -58,13 +58,13 @@ impl<'l> Attributes<'l> {
         for ((table, number), row) in &self.rows {
             let columns = by_table.entry(*table).or_default();
             let column = self.column(*table, *number, row, view).and_then(|column| match &column.declared {
-                Some(ty) if !column.dropped && loader.has_failed(Definition::Type(ty.oid)) => {
+                Some(ty) if !column.dropped && loader.has_failed(DefinitionId::Type(ty.oid)) => {
                     let cause = format!("its type \"{}\" cannot be loaded", ty.name);
                     Err(SqlError::new(sqlstate::DATA_CORRUPTED, cause))
                 }
                 _ => Ok(column),
             });
-            let column = loader.attempt(Definition::Column(*table, columns.len()), column);
+            let column = loader.attempt(DefinitionId::Column(*table, columns.len()), column);
             columns.push(column.unwrap_or_else(|| self.placeholder(*table, row)));
             if columns.len() as i64 != *number {
                 return Err(SqlError::corrupt(format!(
@@ -81,7 +81,7 @@ impl<'l> Attributes<'l> {
         let builtin = SqlType::from_oid(row.oid("atttypid")).filter(|ty| !ty.is_enum());
         let ty = builtin.unwrap_or_else(|| type_of_width(row.number("attlen")));
         let name = self.names.short(table, row.text("attname"));
-        ColumnInfo { dropped: row.flag("attisdropped"), ..ColumnInfo::of_type(&name, ty) }
+        ColumnInfo { dropped: row.flag("attisdropped"), ..ColumnInfo::new(&name, ty) }
     }
 
     fn column(
@@ -94,12 +94,14 @@ impl<'l> Attributes<'l> {
         let name = self.names.short(table, row.text("attname"));
         let own = row.oid("atttypid");
         let of = SqlType::from_stored_oid(own).and_then(SqlType::element).map_or(own, |element| element.oid);
-        let declared = view.type_of_values(SqlType::of(of)).cloned();
+        let declared = view.user_type_info(SqlType::from_oid_unchecked(of)).cloned();
         let known = match &declared {
             Some(declared) if of == own => Some(declared.value_type()),
             Some(declared) if declared.domain().is_some() => declared.value_type().array(),
             // The type of a dropped column may have been dropped too. Only its stored width matters then.
-            None if row.flag("attisdropped") && of >= ROW_OF => Some(type_of_width(row.number("attlen"))),
+            None if row.flag("attisdropped") && of >= ROW_TYPE_OID_OFFSET => {
+                Some(type_of_width(row.number("attlen")))
+            }
             _ => SqlType::from_stored_oid(own)
                 .or_else(|| row.flag("attisdropped").then(|| type_of_width(row.number("attlen")))),
         };
@@ -109,7 +111,7 @@ impl<'l> Attributes<'l> {
             None => from_stored_type(SqlType { typmod: row.number("atttypmod") as i32, ..ty }),
         };
         // System tables have the same collations in all databases.
-        let ty = if table < FIRST_USER_OID { ty } else { view.collated(ty, row.oid("attcollation"))? };
+        let ty = if table < FIRST_USER_OID { ty } else { view.apply_collation(ty, row.oid("attcollation"))? };
         let missing = missing(row.get("attmissingval"), ty, declared.as_deref()).map_err(|error| {
             SqlError::corrupt(format!("cannot read the stored default of column \"{name}\" for rows that predate the column: {error}"))
         })?;
@@ -147,19 +149,19 @@ fn missing(stored: &Datum, ty: SqlType, declared: Option<&TypeInfo>) -> SqlResul
     let Datum::Text(text) = stored else { return Ok(Datum::Null) };
     let of = declared.and_then(|declared| declared.enum_type());
     if let (Some(declared), true) = (declared, ty.is_array() || ty.is_row()) {
-        let Datum::Bytea(bytes) = decode_text(text, SqlType::BYTEA, &Formatting::default())? else {
+        let Datum::Bytea(bytes) = decode_text(text, SqlType::BYTEA, &FormatContext::default())? else {
             return Ok(Datum::Null);
         };
         let (mut enums, mut rows_of) = (Vec::new(), Vec::new());
         declared.collect_decoding_types(&mut enums, &mut rows_of);
-        return rows::from_stored(&bytes, ty, &UserTypes::new(enums, rows_of));
+        return rows::decode_value(&bytes, ty, &UserTypes::new(enums, rows_of));
     }
     match of {
         Some(of) => {
-            let label = text.parse().ok().and_then(|oid| of.label(oid));
+            let label = text.parse().ok().and_then(|oid| of.label_by_oid(oid));
             label.map(Datum::Enum).ok_or_else(|| SqlError::corrupt("unknown enum label"))
         }
-        None => decode_text(text, to_stored_type(ty).plain(), &Formatting::default()),
+        None => decode_text(text, to_stored_type(ty).without_modifier(), &FormatContext::default()),
     }
 }
 

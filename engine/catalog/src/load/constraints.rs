@@ -42,7 +42,7 @@ pub(super) fn foreign_keys(
     for row in loader.rows(&system_tables::PG_CONSTRAINT).filter(|row| row.text("contype") == "f") {
         let name = names.short(row.oid("conrelid"), row.text("conname"));
         let action = |column| {
-            ForeignAction::of_letter(&row.text(column)).ok_or_else(|| {
+            ForeignAction::from_letter(&row.text(column)).ok_or_else(|| {
                 SqlError::corrupt(format!("foreign key \"{name}\" has an unknown referential action"))
             })
         };
@@ -68,5 +68,5 @@ pub(super) fn foreign_keys(
 }
 
 pub(super) fn timing(constraint: &SystemRow<'_>) -> ConstraintTiming {
-    ConstraintTiming::of_flags(constraint.flag("condeferrable"), constraint.flag("condeferred"))
+    ConstraintTiming::from_flags(constraint.flag("condeferrable"), constraint.flag("condeferred"))
 }

@@ -8,7 +8,7 @@ use sextant_values::{SqlError, SqlResult, sqlstate};
 
 use super::Loader;
 use super::constraints::timing;
-use crate::broken::Definition;
+use crate::broken::DefinitionId;
 use crate::long_names::ShortNames;
 use crate::model::{CatalogSnapshot, ColumnInfo, ConstraintTiming};
 use crate::objects::access_method::{AccessMethod, IndexEntryKind};
@@ -53,7 +53,7 @@ pub(super) fn indexes(
         let class = classes.get(&oid).ok_or_else(damaged)?;
         let of_table = columns.get(&table).ok_or_else(damaged)?;
         let of = classes.get(&table).map(name_of).ok_or_else(damaged)?;
-        let definition = Definition::Index(oid);
+        let definition = DefinitionId::Index(oid);
         let bind = |text: &str| loader.bind_index_expr(definition, text, (&of, of_table), view);
         let options = row.numbers("indoption");
         let parts = key_columns((&row.numbers("indkey"), &options), &row.text("indexprs"), of_table, &bind);
@@ -67,15 +67,15 @@ pub(super) fn indexes(
         }
         let predicate = row.get("indpred").as_str().map(bind);
         let inputs = index::inputs(&parts, predicate.as_deref());
-        if let Some(n) = inputs.iter().find(|n| loader.has_failed(Definition::Column(table, **n))) {
+        if let Some(n) = inputs.iter().find(|n| loader.has_failed(DefinitionId::Column(table, **n))) {
             let cause = format!("its column \"{}\" cannot be loaded", of_table[*n].name);
             loader.fail(definition, SqlError::new(sqlstate::DATA_CORRUPTED, cause));
         }
         let unique = row.flag("indisunique");
         let nulls_equal = row.flag("indnullsnotdistinct");
-        let method = AccessMethod::of_oid(class.oid("relam"));
+        let method = AccessMethod::from_oid(class.oid("relam"));
         let entries = inverted::read_options(method, &options, &mut parts);
-        let exclusion = exclusions.get(&oid).map(|text| Exclusion::read(text, &parts, view));
+        let exclusion = exclusions.get(&oid).map(|text| Exclusion::from_json(text, &parts, view));
         let exclusion = exclusion.and_then(|read| loader.attempt(definition, read)).map(Arc::new);
         // Neither queries nor vacuum touch the entries of an index whose keys cannot be computed.
         let entries = if loader.has_failed(definition) { IndexEntryKind::None } else { entries };
@@ -120,7 +120,7 @@ impl Loader<'_> {
     /// placeholder.
     pub(super) fn bind_index_expr(
         &self,
-        definition: Definition,
+        definition: DefinitionId,
         stored: &str,
         (table, columns): (&str, &[ColumnInfo]),
         view: &Arc<CatalogSnapshot>,
@@ -128,7 +128,7 @@ impl Loader<'_> {
         let text = from_stored(stored);
         Arc::new(IndexExpr::from_text(&text, table, columns, view).unwrap_or_else(|cause| {
             self.fail(definition, cause.clone());
-            IndexExpr::broken(&text, columns, cause)
+            IndexExpr::broken_placeholder(&text, columns, cause)
         }))
     }
 }
@@ -153,7 +153,7 @@ pub(super) fn key_columns(
             continue;
         }
         let column = usize::try_from(*attnum - 1).ok().filter(|n| *n < columns.len())?;
-        parts.push(IndexColumn::of(columns, column, order));
+        parts.push(IndexColumn::from_table_column(columns, column, order));
     }
     Some(parts)
 }

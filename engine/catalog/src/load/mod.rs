@@ -25,11 +25,11 @@ use sextant_pages::btree::Tree;
 use sextant_redo::{Lsn, PageId};
 use sextant_tables::txn::{Isolation, Snapshot, TransactionSystem};
 use sextant_values::collation::DEFAULT_COLLATION;
-use sextant_values::types::ROW_OF;
+use sextant_values::types::ROW_TYPE_OID_OFFSET;
 use sextant_values::{Collation, Datum, SqlError, SqlResult, SqlType, sqlstate};
 use types::{domains_and_composites, enum_types};
 
-use super::broken::{Definition, LoadFailures};
+use super::broken::{DefinitionId, LoadFailures};
 use super::long_names::ShortNames;
 use super::model::{CatalogSnapshot, Change, ColumnInfo, Relation, SequenceInfo, TableInfo};
 use super::query_layer::QueryLayer;
@@ -40,7 +40,7 @@ use crate::objects::policy::{PolicyInfo, RowSecurity};
 use crate::objects::table_statistics;
 use crate::objects::table_statistics::StoredStatistics;
 use crate::objects::types::has_unresolved_row_type;
-use crate::objects::view::{Materialized, ViewDefinition, ViewInfo};
+use crate::objects::view::{MaterializedViewState, ViewDefinition, ViewInfo};
 use crate::privileges::ownership::OwnershipChange;
 use crate::privileges::role::RoleChange;
 use crate::system_tables;
@@ -55,7 +55,7 @@ pub(super) fn system_table(system: &Arc<TransactionSystem>, def: &SystemTable, r
         .iter()
         .map(|(name, ty)| ColumnInfo {
             not_null: !matches!(*ty, SqlType::TEXT | SqlType::TIMESTAMPTZ),
-            ..ColumnInfo::of_type(name, *ty)
+            ..ColumnInfo::new(name, *ty)
         })
         .collect();
     TableInfo {
@@ -63,7 +63,7 @@ pub(super) fn system_table(system: &Arc<TransactionSystem>, def: &SystemTable, r
         namespace: super::PG_CATALOG,
         schema: "pg_catalog".to_owned(),
         name: def.name.to_owned(),
-        layout: TableInfo::layout_of(&columns),
+        layout: TableInfo::row_layout_for(&columns),
         columns,
         store: system.table(def.oid, Tree { root }),
         indexes: Vec::new(),
@@ -94,16 +94,16 @@ impl Loader<'_> {
     }
 
     /// Records that a definition could not be loaded. Only its first failure is stored.
-    fn fail(&self, definition: Definition, cause: SqlError) {
+    fn fail(&self, definition: DefinitionId, cause: SqlError) {
         self.failures.borrow_mut().entry(definition).or_insert(cause);
     }
 
     /// Returns the loaded value, or records the failure and returns `None`.
-    fn attempt<T>(&self, definition: Definition, loaded: SqlResult<T>) -> Option<T> {
+    fn attempt<T>(&self, definition: DefinitionId, loaded: SqlResult<T>) -> Option<T> {
         loaded.map_err(|cause| self.fail(definition, cause)).ok()
     }
 
-    fn has_failed(&self, definition: Definition) -> bool {
+    fn has_failed(&self, definition: DefinitionId) -> bool {
         self.failures.borrow().contains_key(&definition)
     }
 
@@ -195,7 +195,7 @@ fn build(
         last_oid = last_oid.max(row.oid("oid"));
         let policy = PolicyInfo::from_row(&row);
         for condition in policy.conditions() {
-            loader.attempt(Definition::Policy(policy.table, policy.oid), condition.definition.condition());
+            loader.attempt(DefinitionId::Policy(policy.table, policy.oid), condition.definition.condition());
         }
         view.apply(&Change::PutPolicy(Arc::new(policy)));
     }
@@ -208,8 +208,8 @@ fn build(
     }
     last_oid =
         view.collations().fold(last_oid, |n, made| n.max(made.oid)).max(view.max_oid_in_enabled_states());
-    let order = view.locale_of(view.database).order()?;
-    if !order.is_bytes() {
+    let order = view.database_locale(view.database).sort_order()?;
+    if !order.is_byte_order() {
         view.default_collation = Collation { oid: DEFAULT_COLLATION, order };
     }
     for info in enum_types(loader, &view) {
@@ -249,7 +249,7 @@ fn build(
         .collect();
     // A new type must not get the OID of a missing one that a broken column still names.
     let types = loader.rows(&system_tables::PG_ATTRIBUTE).map(|row| row.oid("atttypid"));
-    last_oid = types.filter(|oid| *oid < ROW_OF).fold(last_oid, u32::max);
+    last_oid = types.filter(|oid| *oid < ROW_TYPE_OID_OFFSET).fold(last_oid, u32::max);
     for row in loader.rows(&system_tables::PG_CONSTRAINT) {
         last_oid = last_oid.max(row.oid("oid"));
     }
@@ -267,7 +267,7 @@ fn build(
                 let materialized = match kind {
                     "m" => {
                         let definition = Arc::new(definition(loader, &rules, oid));
-                        Some(Materialized { definition, populated: row.flag("relispopulated") })
+                        Some(MaterializedViewState { definition, populated: row.flag("relispopulated") })
                     }
                     _ => None,
                 };
@@ -277,7 +277,7 @@ fn build(
                     namespace,
                     schema: view.namespace_name(namespace).unwrap_or_default().to_owned(),
                     name: relations.short(namespace, row.text("relname")),
-                    layout: TableInfo::layout_of(&columns),
+                    layout: TableInfo::row_layout_for(&columns),
                     columns,
                     store: loader.system.table(oid, Tree { root: loader.roots[&oid] }),
                     indexes: own,
@@ -337,7 +337,7 @@ fn resolve_row_type_fields(view: &mut CatalogSnapshot) {
     for table in tables.collect::<Vec<_>>() {
         let columns = table.columns.iter().cloned().map(|column| view.resolve_row_fields(column));
         let columns: Vec<ColumnInfo> = columns.collect();
-        let changed = TableInfo { layout: TableInfo::layout_of(&columns), columns, ..(*table).clone() };
+        let changed = TableInfo { layout: TableInfo::row_layout_for(&columns), columns, ..(*table).clone() };
         view.apply(&Change::Put(Relation::Table(Arc::new(changed))));
     }
 }
@@ -356,7 +356,7 @@ fn add_missing_schemas(loader: &Loader<'_>, view: &mut CatalogSnapshot) -> u32 {
             if oid >= super::FIRST_USER_OID && known.insert(oid) {
                 view.apply(&Change::PutNamespace(format!("dropped_schema_{oid}"), oid));
                 let cause = "it was dropped while another transaction created objects in it";
-                loader.fail(Definition::Schema(oid), SqlError::new(sqlstate::DATA_CORRUPTED, cause));
+                loader.fail(DefinitionId::Schema(oid), SqlError::new(sqlstate::DATA_CORRUPTED, cause));
                 highest = highest.max(oid);
             }
         }
@@ -366,8 +366,8 @@ fn add_missing_schemas(loader: &Loader<'_>, view: &mut CatalogSnapshot) -> u32 {
 
 /// Loads the query of a view, and records a failure if it cannot be parsed.
 fn definition(loader: &Loader<'_>, rules: &HashMap<u32, String>, view: u32) -> ViewDefinition {
-    let definition = ViewDefinition::read(rules.get(&view).map_or("", String::as_str));
-    loader.attempt(Definition::View(view), definition.query());
+    let definition = ViewDefinition::from_stored(rules.get(&view).map_or("", String::as_str));
+    loader.attempt(DefinitionId::View(view), definition.query());
     definition
 }
 

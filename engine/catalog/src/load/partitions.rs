@@ -7,7 +7,7 @@ use sextant_values::{SqlError, SqlResult, SqlType, UserTypes};
 
 use super::Loader;
 use super::indexes::key_columns;
-use crate::broken::Definition;
+use crate::broken::DefinitionId;
 use crate::long_names::ShortNames;
 use crate::lookup::NameResolver;
 use crate::model::{CatalogSnapshot, ColumnInfo};
@@ -38,10 +38,11 @@ pub(super) fn partitionings(
         let attributes = row.numbers("partattrs");
         let plain = vec![0; attributes.len()];
         let of_table = columns.get(&oid).ok_or_else(damaged)?;
-        let bind =
-            |text: &str| loader.bind_index_expr(Definition::PartitionKey(oid), text, (&name, of_table), view);
+        let bind = |text: &str| {
+            loader.bind_index_expr(DefinitionId::PartitionKey(oid), text, (&name, of_table), view)
+        };
         let keys = key_columns((&attributes, &plain), &row.text("partexprs"), of_table, &bind);
-        let strategy = Strategy::of_letter(&row.text("partstrat")).ok_or_else(damaged)?;
+        let strategy = Strategy::from_letter(&row.text("partstrat")).ok_or_else(damaged)?;
         found.insert(oid, Arc::new(Partitioning { strategy, keys: keys.ok_or_else(damaged)? }));
     }
     Ok(found)
@@ -59,12 +60,12 @@ pub(super) fn partitions(
         // A partition whose parent no longer exists is loaded as an ordinary table.
         let Some(by) = partitionings.get(&parent) else { continue };
         let types: Vec<SqlType> = by.keys.iter().map(|key| key.ty).collect();
-        let user_types = UserTypes::needed(types.iter().copied(), &NameResolver::new(Some(view), &[]));
-        let bound = match loader.has_failed(Definition::PartitionKey(parent)) {
+        let user_types = UserTypes::collect_from(types.iter().copied(), &NameResolver::new(Some(view), &[]));
+        let bound = match loader.has_failed(DefinitionId::PartitionKey(parent)) {
             // Without the partition key, the types of the bound's values are unknown.
             true => None,
             false => {
-                loader.attempt(Definition::PartitionBound(oid), bound::decode(&stored, &types, &user_types))
+                loader.attempt(DefinitionId::PartitionBound(oid), bound::decode(&stored, &types, &user_types))
             }
         };
         let bound = bound.unwrap_or_else(|| PartitionBound::unreadable(stored));

@@ -4,7 +4,7 @@ use sextant_values::functions::Volatility;
 use sextant_values::{Datum, SqlError, SqlType, sqlstate};
 
 use super::{Loader, list};
-use crate::broken::Definition;
+use crate::broken::DefinitionId;
 use crate::model::CatalogSnapshot;
 use crate::objects::aggregate::AggregateInfo;
 use crate::objects::cast::CastInfo;
@@ -21,7 +21,7 @@ pub(super) fn routines(loader: &Loader<'_>, view: &CatalogSnapshot) -> Vec<Routi
     let declared = |oid: u32| {
         let of_user = view.type_info(oid).map(|info| info.value_type());
         DeclaredType {
-            ty: of_user.or_else(|| SqlType::from_stored_oid(oid)).unwrap_or(SqlType::of(oid)),
+            ty: of_user.or_else(|| SqlType::from_stored_oid(oid)).unwrap_or(SqlType::from_oid_unchecked(oid)),
             oid,
         }
     };
@@ -29,7 +29,7 @@ pub(super) fn routines(loader: &Loader<'_>, view: &CatalogSnapshot) -> Vec<Routi
         let name = row.text("proname");
         let damaged = || {
             let cause = SqlError::new(sqlstate::DATA_CORRUPTED, "its row in pg_proc cannot be decoded");
-            loader.fail(Definition::Routine(row.oid("oid")), cause);
+            loader.fail(DefinitionId::Routine(row.oid("oid")), cause);
         };
         let types = row.text("proallargtypes");
         let types = types.split_ascii_whitespace().filter_map(|oid| oid.parse().ok()).map(declared);
@@ -37,7 +37,7 @@ pub(super) fn routines(loader: &Loader<'_>, view: &CatalogSnapshot) -> Vec<Routi
         let mut parameters = Vec::new();
         for ((of, way), name) in types.zip(ways.chars()).zip(names) {
             let way =
-                ParameterMode::of_letter(&way.to_string()).ok_or_else(damaged).unwrap_or(ParameterMode::In);
+                ParameterMode::from_letter(&way.to_string()).ok_or_else(damaged).unwrap_or(ParameterMode::In);
             let name = (!name.is_empty()).then_some(name);
             parameters.push(Parameter { name, way, of, default: None });
         }
@@ -49,10 +49,12 @@ pub(super) fn routines(loader: &Loader<'_>, view: &CatalogSnapshot) -> Vec<Routi
         }
         let source = row.text("prosrc");
         let body = match (row.text("prokind").as_str(), row.get("prosqlbody")) {
-            ("a", _) => AggregateInfo::read(&source, &declared).map(Box::new).map(RoutineBody::Aggregate),
-            ("c", _) => CastInfo::read(&source).map(Box::new).map(RoutineBody::Cast),
-            ("r", _) => RuleInfo::read(&source).map(Box::new).map(RoutineBody::Rule),
-            ("o", _) => OperatorInfo::read(&source).map(Box::new).map(RoutineBody::Operator),
+            ("a", _) => {
+                AggregateInfo::from_json(&source, &declared).map(Box::new).map(RoutineBody::Aggregate)
+            }
+            ("c", _) => CastInfo::from_json(&source).map(Box::new).map(RoutineBody::Cast),
+            ("r", _) => RuleInfo::from_json(&source).map(Box::new).map(RoutineBody::Rule),
+            ("o", _) => OperatorInfo::from_json(&source).map(Box::new).map(RoutineBody::Operator),
             (_, Datum::Text(text)) => {
                 serde_json::from_str(text).ok().map(|(statements, is_return): (Vec<String>, bool)| {
                     RoutineBody::Statements(
@@ -72,7 +74,7 @@ pub(super) fn routines(loader: &Loader<'_>, view: &CatalogSnapshot) -> Vec<Routi
             oid: row.oid("oid"),
             namespace: row.oid("pronamespace"),
             is_procedure: row.text("prokind") == "p",
-            language: Language::of_oid(row.oid("prolang")).ok_or_else(damaged).unwrap_or(Language::Sql),
+            language: Language::from_oid(row.oid("prolang")).ok_or_else(damaged).unwrap_or(Language::Sql),
             parameters,
             result: declared(row.oid("prorettype")),
             gives_rows: row.flag("proretset"),

@@ -7,7 +7,7 @@ use sextant_values::{Datum, EnumLabel, EnumType, SqlError, SqlType, sqlstate};
 
 use super::Loader;
 use super::attributes::{Attributes, missing_type, type_of_width};
-use crate::broken::Definition;
+use crate::broken::DefinitionId;
 use crate::model::{CatalogSnapshot, Change};
 use crate::objects::domain::{DomainCheck, DomainInfo};
 use crate::objects::stored_type::from_stored_type;
@@ -48,7 +48,7 @@ pub(super) fn domains_and_composites(
             if is_stuck {
                 let cause = "a type that it is built on cannot be loaded";
                 loader.fail(
-                    Definition::Type(oid),
+                    DefinitionId::Type(oid),
                     failure.unwrap_or_else(|| SqlError::new(sqlstate::DATA_CORRUPTED, cause)),
                 );
             }
@@ -76,7 +76,7 @@ pub(super) fn enum_types(loader: &Loader<'_>, view: &CatalogSnapshot) -> Vec<Typ
         let (oid, namespace, name) = (row.oid("oid"), row.oid("typnamespace"), row.text("typname"));
         let schema = view.namespace_name(namespace).unwrap_or_default().to_owned();
         let labels = labels.remove(&oid).unwrap_or_default();
-        let of = EnumType::new(oid, &TypeInfo::spelled(&schema, &name), labels);
+        let of = EnumType::new(oid, &TypeInfo::format_name(&schema, &name), labels);
         TypeInfo { oid, namespace, schema, name, kind: TypeKind::Enum(Arc::new(of)) }
     })
     .collect()
@@ -111,7 +111,7 @@ fn domain(
     };
     let base = base.ok_or_else(|| missing_type(of)).and_then(|base| match row.oid("typcollation") {
         0 if below.is_some() => Ok(base),
-        oid => view.collated(base, oid),
+        oid => view.apply_collation(base, oid),
     });
     let (base, failure) = match base {
         Ok(base) => (base, None),

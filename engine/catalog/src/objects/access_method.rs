@@ -2,8 +2,8 @@
 //! entry per element of a value ([`super::inverted`]). `gist` and `spgist` indexes are accepted and displayed but have no entries,
 //! because neither structure supports their searches.
 
-use sextant_values::inverted::InvertedClass;
-use sextant_values::{SqlError, SqlResult, SqlType, TypeClass, sqlstate};
+use sextant_values::inverted::GinOperatorClass;
+use sextant_values::{SqlError, SqlResult, SqlType, TypeCategory, sqlstate};
 
 /// The access method in an index's USING clause.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
@@ -65,7 +65,7 @@ impl AccessMethod {
 
     /// Returns the method with this OID, or the default. Older volumes record no other method than the default.
     #[must_use]
-    pub fn of_oid(oid: u32) -> AccessMethod {
+    pub fn from_oid(oid: u32) -> AccessMethod {
         AccessMethod::ALL.into_iter().find(|method| method.oid() == oid).unwrap_or_default()
     }
 
@@ -73,7 +73,7 @@ impl AccessMethod {
     ///
     /// # Errors
     /// 42704 if the method does not exist.
-    pub fn named(name: &str) -> SqlResult<AccessMethod> {
+    pub fn from_name(name: &str) -> SqlResult<AccessMethod> {
         AccessMethod::ALL.into_iter().find(|method| method.name() == name).ok_or_else(|| {
             SqlError::new(sqlstate::UNDEFINED_OBJECT, format!("access method \"{name}\" does not exist"))
         })
@@ -81,7 +81,7 @@ impl AccessMethod {
 
     /// Returns the kind of entries that a new index with this method stores.
     #[must_use]
-    pub fn entries(self) -> IndexEntryKind {
+    pub fn entry_kind(self) -> IndexEntryKind {
         match self {
             AccessMethod::Btree | AccessMethod::Hash | AccessMethod::Brin => IndexEntryKind::Ordered,
             AccessMethod::Gin => IndexEntryKind::Inverted,
@@ -91,18 +91,18 @@ impl AccessMethod {
 
     /// Whether PostgreSQL has a default operator class for this method and type.
     #[must_use]
-    pub fn takes(self, ty: SqlType) -> bool {
+    pub fn has_default_opclass(self, ty: SqlType) -> bool {
         match self {
             AccessMethod::Btree | AccessMethod::Hash | AccessMethod::Brin => ty.is_comparable(),
-            AccessMethod::Gin => InvertedClass::of_type(ty).is_some(),
+            AccessMethod::Gin => GinOperatorClass::default_for_type(ty).is_some(),
             AccessMethod::Gist => {
                 use SqlType as T;
                 let others = [T::TSVECTOR, T::TSQUERY, T::POINT, T::BOX, T::POLYGON, T::CIRCLE];
-                ty.class() == TypeClass::Range || others.contains(&ty)
+                ty.category() == TypeCategory::Range || others.contains(&ty)
             }
             AccessMethod::Spgist => {
                 let others = [SqlType::INET, SqlType::POINT, SqlType::BOX, SqlType::POLYGON];
-                ty.class() == TypeClass::Range || ty.is_string() || others.contains(&ty)
+                ty.category() == TypeCategory::Range || ty.is_string() || others.contains(&ty)
             }
         }
     }

@@ -11,20 +11,20 @@ pub struct TableActivity {
 
 impl TableActivity {
     /// Records that a statement updated or deleted this many rows.
-    pub fn changed(&self, rows: u64) {
+    pub fn record_changes(&self, rows: u64) {
         if rows > 0 {
             self.record_changes.fetch_add(rows, Ordering::Relaxed);
         }
     }
 
-    /// Returns the number of rows updated or deleted since the last [`TableActivity::forget`].
+    /// Returns the number of rows updated or deleted since the last [`TableActivity::subtract_changes`].
     #[must_use]
-    pub fn changes(&self) -> u64 {
+    pub fn change_count(&self) -> u64 {
         self.record_changes.load(Ordering::Relaxed)
     }
 
     /// Subtracts the `known` changes that new statistics already reflect.
-    pub fn forget(&self, known: u64) {
-        self.record_changes.fetch_sub(known.min(self.changes()), Ordering::Relaxed);
+    pub fn subtract_changes(&self, known: u64) {
+        self.record_changes.fetch_sub(known.min(self.change_count()), Ordering::Relaxed);
     }
 }

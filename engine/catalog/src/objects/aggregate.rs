@@ -79,7 +79,7 @@ impl AggregateFunctions {
 
 impl AggregateInfo {
     /// Serializes the definition as JSON for `prosrc`.
-    pub fn stored(&self) -> String {
+    pub fn to_json(&self) -> String {
         let moving = self.moving.as_ref().map(AggregateFunctions::stored);
         let (plain, parts) = (self.plain.stored(), &self.parts);
         match self.direct {
@@ -88,7 +88,7 @@ impl AggregateInfo {
         }
     }
 
-    pub fn read(text: &str, declared: &dyn Fn(u32) -> DeclaredType) -> Option<AggregateInfo> {
+    pub fn from_json(text: &str, declared: &dyn Fn(u32) -> DeclaredType) -> Option<AggregateInfo> {
         type Stored = (StoredSteps, Option<StoredSteps>, [Option<String>; 3], Option<String>);
         type Ordered = (StoredSteps, Option<StoredSteps>, [Option<String>; 3], Option<String>, (usize, bool));
         let ((plain, moving, parts, sort_operator), direct): (Stored, _) = match serde_json::from_str(text) {

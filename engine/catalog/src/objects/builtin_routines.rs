@@ -1,5 +1,5 @@
 //! Built-in functions that run queries or read tables. They are compiled into the program and have no rows in the system tables.
-//! The text search functions are written in PL/pgSQL, and `sextant_sql::check` implements the others.
+//! The text search functions are written in PL/pgSQL, and `sextant_sql::check_limit` implements the others.
 
 use std::sync::{Arc, LazyLock};
 
@@ -10,9 +10,9 @@ use super::routine::{DeclaredType, Language, Parameter, ParameterMode, RoutineBo
 use crate::{CacheSlot, PG_CATALOG};
 
 /// The OID of `sextant_check_definitions`, from the range that PostgreSQL leaves to its forks.
-pub const CHECK_DEFINITIONS: u32 = 9_900;
+pub const CHECK_DEFINITIONS_OID: u32 = 9_900;
 /// The OID of `sextant_check_rows`.
-pub const CHECK_ROWS: u32 = 9_901;
+pub const CHECK_ROWS_OID: u32 = 9_901;
 
 /// The body of `ts_stat`. If no weights are specified, a lexeme without positions counts once.
 const TS_STAT: &str = "BEGIN RETURN QUERY EXECUTE
@@ -88,12 +88,12 @@ static ALL: LazyLock<[Arc<RoutineInfo>; 5]> = LazyLock::new(|| {
     let of_rows = [checked, ("next_row", SqlType::INT8), findings];
     [
         routine(
-            (CHECK_DEFINITIONS, "sextant_check_definitions"),
+            (CHECK_DEFINITIONS_OID, "sextant_check_definitions"),
             &[],
             (SqlType::RECORD, &[checked, findings]),
             String::new(),
         ),
-        routine((CHECK_ROWS, "sextant_check_rows"), &rows, (SqlType::RECORD, &of_rows), String::new()),
+        routine((CHECK_ROWS_OID, "sextant_check_rows"), &rows, (SqlType::RECORD, &of_rows), String::new()),
         routine((3689, "ts_stat"), &[query], words, TS_STAT.replace("WEIGHTS", "''")),
         routine((3690, "ts_stat"), &[query, weights], words, TS_STAT.replace("WEIGHTS", "weights")),
         routine((3685, "ts_rewrite"), &rewritten, (SqlType::TSQUERY, &[]), TS_REWRITE.to_owned()),

@@ -24,11 +24,11 @@ pub struct CastInfo {
 
 impl CastInfo {
     /// Serializes the definition as JSON for `pg_proc.prosrc`.
-    pub fn stored(&self) -> String {
+    pub fn to_json(&self) -> String {
         json!([self.call.as_deref().map(to_stored), self.is_same, self.context]).to_string()
     }
 
-    pub fn read(text: &str) -> Option<CastInfo> {
+    pub fn from_json(text: &str) -> Option<CastInfo> {
         let (call, is_same, context): (Option<String>, bool, char) = serde_json::from_str(text).ok()?;
         Some(CastInfo { call: call.as_deref().map(from_stored), is_same, context })
     }

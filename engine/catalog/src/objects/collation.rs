@@ -43,7 +43,7 @@ impl CollationInfo {
     }
 
     /// Serializes the definition as JSON for storage.
-    pub fn text(&self) -> String {
+    pub fn to_json(&self) -> String {
         json!([self.name, self.locale, self.deterministic, self.version]).to_string()
     }
 
@@ -97,7 +97,7 @@ pub fn is_byte_order_locale(name: &str) -> bool {
 
 /// Returns the ICU locale for a libc locale name. The encoding suffix is ignored, because text is always UTF-8.
 pub fn icu_locale_for_libc(name: &str) -> Option<&'static str> {
-    known::named(name.split(['.', '@']).next()?)?.locale
+    known::by_name(name.split(['.', '@']).next()?)?.locale
 }
 
 impl Default for DatabaseLocale {
@@ -109,7 +109,7 @@ impl Default for DatabaseLocale {
 
 impl DatabaseLocale {
     /// Serializes the locale as JSON for storage.
-    pub fn text(&self) -> String {
+    pub fn to_json(&self) -> String {
         json!([self.provider, self.collate, self.ctype, self.icu, self.version]).to_string()
     }
 
@@ -119,7 +119,7 @@ impl DatabaseLocale {
     }
 
     /// Returns the ICU locale used for sorting, or `None` for byte order.
-    pub fn locale(&self) -> Option<&str> {
+    pub fn icu_locale(&self) -> Option<&str> {
         match &self.icu {
             Some(icu) if self.provider == 'i' => Some(icu),
             _ if is_byte_order_locale(&self.collate) => None,
@@ -128,15 +128,15 @@ impl DatabaseLocale {
     }
 
     /// Whether the locale is supported.
-    pub fn is_known(&self) -> bool {
+    pub fn is_supported(&self) -> bool {
         self.provider == 'i'
             || is_byte_order_locale(&self.collate)
             || icu_locale_for_libc(&self.collate).is_some()
     }
 
     /// Returns the locale's sort order.
-    pub fn order(&self) -> SqlResult<TextOrder> {
-        self.locale().map_or(Ok(TextOrder::BYTES), |locale| TextOrder::icu(locale, true))
+    pub fn sort_order(&self) -> SqlResult<TextOrder> {
+        self.icu_locale().map_or(Ok(TextOrder::BYTES), |locale| TextOrder::icu(locale, true))
     }
 }
 
@@ -159,9 +159,10 @@ impl CatalogSnapshot {
     }
 
     /// Applies the stored collation OID `kept` to a type. 0 means the default collation.
-    pub fn collated(&self, ty: SqlType, kept: u32) -> SqlResult<SqlType> {
+    pub fn apply_collation(&self, ty: SqlType, kept: u32) -> SqlResult<SqlType> {
         // The `name` type sorts by bytes in every database.
-        if !ty.is_collatable() || (kept == 0 && (self.default_collation.order.is_bytes() || is_name_type(ty)))
+        if !ty.is_collatable()
+            || (kept == 0 && (self.default_collation.order.is_byte_order() || is_name_type(ty)))
         {
             return Ok(ty);
         }
@@ -196,7 +197,7 @@ impl CatalogSnapshot {
     }
 
     /// Returns the locale of a database.
-    pub fn locale_of(&self, database: u32) -> DatabaseLocale {
+    pub fn database_locale(&self, database: u32) -> DatabaseLocale {
         let kept = self.comments.get(&ObjectAddress::Locale(database).object_key());
         kept.and_then(|text| DatabaseLocale::read(text)).unwrap_or_default()
     }
@@ -221,7 +222,7 @@ pub(crate) fn index_collations_row(index: &IndexInfo) -> Option<(&'static System
     if index.version.is_none() && collations.iter().all(Option::is_none) {
         return None;
     }
-    let row = system_tables::PG_DESCRIPTION.row(&[
+    let row = system_tables::PG_DESCRIPTION.build_row(&[
         ("objoid", Datum::Oid(index.oid)),
         ("classoid", Datum::Oid(system_tables::PG_INDEX.oid)),
         ("objsubid", Datum::Int4(PART)),
@@ -243,13 +244,13 @@ impl CatalogSnapshot {
 
 /// Returns the collation version for new keys of these columns, or `None` if they all sort by bytes.
 pub(crate) fn collation_version_for(columns: &[IndexColumn]) -> Option<String> {
-    let is_by_bytes = |part: &IndexColumn| part.ty.text_order().is_bytes();
+    let is_by_bytes = |part: &IndexColumn| part.ty.text_order().is_byte_order();
     (!columns.iter().all(is_by_bytes)).then(|| ICU_VERSION.to_owned())
 }
 
 /// Whether a catalog row can be understood only by builds that support ICU collations.
 pub(crate) fn needs_icu_support(def: &SystemTable, row: &[Datum]) -> bool {
-    let orders = |column: &str| match row[def.column(column)] {
+    let orders = |column: &str| match row[def.column_position(column)] {
         Datum::Oid(0) => false,
         Datum::Oid(oid) => known::by_oid(oid).is_none_or(|known| known.locale.is_some()),
         _ => false,
@@ -258,7 +259,7 @@ pub(crate) fn needs_icu_support(def: &SystemTable, row: &[Datum]) -> bool {
         oid if oid == system_tables::PG_ATTRIBUTE.oid => orders("attcollation"),
         oid if oid == system_tables::PG_TYPE.oid => orders("typcollation"),
         oid if oid == system_tables::PG_DESCRIPTION.oid || oid == system_tables::PG_SHDESCRIPTION.oid => {
-            let number = |column: &str| row[def.column(column)].as_i64().unwrap_or_default();
+            let number = |column: &str| row[def.column_position(column)].as_i64().unwrap_or_default();
             is_stored_definition((number("classoid") as u32, 0, number("objsubid") as i32))
         }
         _ => false,
@@ -271,7 +272,7 @@ impl Catalog {
         if let Some(others) = self.other_engines.get() {
             others.adopt_collations().await?;
         }
-        let raised = space::raise_format(self.system.pool(), space::WITH_COLLATIONS).await;
+        let raised = space::raise_format(self.system.pool(), space::FORMAT_WITH_COLLATIONS).await;
         Ok(raised.map_err(TxnError::from)?)
     }
 }

@@ -111,7 +111,7 @@ impl ObjectAddress {
 
 /// Returns the system table that stores the comments for objects of this class.
 pub(crate) fn description_table_for(view: &CatalogSnapshot, class: u32) -> &'static SystemTable {
-    match view.has_several_databases() && is_shared(class) {
+    match view.has_database_list() && is_shared(class) {
         true => &system_tables::PG_SHDESCRIPTION,
         false => &system_tables::PG_DESCRIPTION,
     }

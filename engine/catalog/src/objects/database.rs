@@ -14,7 +14,7 @@ use super::comment::{INITIAL_DATABASE_OID, ObjectAddress, is_shared};
 use crate::model::{CatalogSnapshot, Change};
 use crate::privileges::acl::Acl;
 use crate::privileges::ownership::OwnershipChange;
-use crate::rows::Row;
+use crate::rows::CatalogRow;
 use crate::system_tables;
 use crate::system_tables::SystemRow;
 
@@ -58,15 +58,15 @@ impl DatabaseInfo {
     }
 
     /// Returns the `pg_database` row, with the given owner and ACL.
-    pub fn row(&self, owner: u32, acl: Option<&Acl>) -> Row {
-        let row = system_tables::PG_DATABASE.row(&[
+    pub fn to_catalog_row(&self, owner: u32, acl: Option<&Acl>) -> CatalogRow {
+        let row = system_tables::PG_DATABASE.build_row(&[
             ("oid", Datum::Oid(self.oid)),
             ("datname", Datum::text(self.name.as_str())),
             ("datdba", Datum::Oid(owner)),
             ("datistemplate", Datum::Bool(self.is_template)),
             ("datallowconn", Datum::Bool(self.allows_connections)),
             ("datconnlimit", Datum::Int4(self.connection_limit)),
-            ("datacl", acl.map_or(Datum::Null, |acl| Datum::text(acl.stored()))),
+            ("datacl", acl.map_or(Datum::Null, |acl| Datum::text(acl.to_stored()))),
             ("datroot", Datum::Int8(self.catalog.0 as i64)),
             ("datsequences", Datum::Int8(self.sequences.0 as i64)),
         ]);
@@ -90,7 +90,7 @@ impl Change {
 impl CatalogSnapshot {
     /// Whether `pg_database` lists the databases, which it does once the volume has had more than one.
     #[must_use]
-    pub fn has_several_databases(&self) -> bool {
+    pub fn has_database_list(&self) -> bool {
         !self.databases.is_empty()
     }
 
@@ -113,12 +113,12 @@ impl CatalogSnapshot {
 
     /// Returns the OID of the database that this catalog describes.
     #[must_use]
-    pub fn own_database(&self) -> u32 {
+    pub fn current_database_oid(&self) -> u32 {
         self.database
     }
 
     /// Returns the object address of this catalog's database, for looking up its owner and privileges.
-    pub fn this_database(&self) -> ObjectAddress {
+    pub fn current_database_address(&self) -> ObjectAddress {
         ObjectAddress::Database(self.database)
     }
 

@@ -30,7 +30,7 @@ impl EventTrigger {
     }
 
     /// Serializes the definition as JSON for storage.
-    pub fn text(&self) -> String {
+    pub fn to_json(&self) -> String {
         json!([self.name, self.event, self.tags, self.function, self.state]).to_string()
     }
 

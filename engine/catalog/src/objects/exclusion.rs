@@ -18,7 +18,7 @@ use sextant_pages::btree::Direction;
 use sextant_tables::table::{IndexScan, RowBatch, RowId, TableScan};
 use sextant_tables::txn::{LockWait, RowLock, Snapshot, Transaction};
 use sextant_tables::yielding;
-use sextant_values::{Datum, Formatting, SqlError, SqlResult, compare, key, sqlstate, text_of};
+use sextant_values::{Datum, FormatContext, SqlError, SqlResult, compare, key, sqlstate, to_text};
 
 use super::access_method::{AccessMethod, IndexEntryKind};
 use super::index::{IndexColumn, IndexInfo};
@@ -67,18 +67,22 @@ impl Exclusion {
     }
 
     /// Serializes the definition as JSON for pg_constraint.
-    pub fn stored(&self) -> String {
+    pub fn to_json(&self) -> String {
         json!([self.method.name(), self.operators, self.written]).to_string()
     }
 
-    pub fn read(text: &str, columns: &[IndexColumn], view: &Arc<CatalogSnapshot>) -> SqlResult<Exclusion> {
+    pub fn from_json(
+        text: &str,
+        columns: &[IndexColumn],
+        view: &Arc<CatalogSnapshot>,
+    ) -> SqlResult<Exclusion> {
         let damaged = || SqlError::corrupt(format!("the exclusion constraint {text} cannot be read"));
         let (method, operators, written): (String, Vec<String>, Vec<usize>) =
             serde_json::from_str(text).map_err(|_| damaged())?;
         if operators.len() != columns.len() || written.iter().any(|n| *n >= columns.len()) {
             return Err(damaged());
         }
-        Exclusion::new(AccessMethod::named(&method)?, operators, written, columns, view)
+        Exclusion::new(AccessMethod::from_name(&method)?, operators, written, columns, view)
     }
 
     /// Returns the number of leading columns that are compared with `=`.
@@ -106,7 +110,7 @@ impl Exclusion {
 /// Returns a row's index values. Returns `None` if the row fails the index predicate or has a NULL, and so cannot conflict.
 fn values_of(index: &IndexInfo, row: &[Datum]) -> SqlResult<Option<Vec<Datum>>> {
     if let Some(predicate) = &index.predicate
-        && !predicate.value(row)?.is_true()
+        && !predicate.eval(row)?.is_true()
     {
         return Ok(None);
     }
@@ -160,7 +164,7 @@ impl Search<'_> {
                 let row = stored::decode(table, id, &bytes, |n| index.store.reads.contains(&n)).await?;
                 let mut key = Vec::new();
                 // Skip entries that belong to other versions of the row.
-                if index.key(&row, &mut key)?.is_none() || key != entry {
+                if index.encode_key(&row, &mut key)?.is_none() || key != entry {
                     continue;
                 }
                 let excludes = self.examine_row(id, &row)?;
@@ -202,7 +206,7 @@ async fn find_conflict(
     is_alone: bool,
 ) -> SqlResult<Option<ConflictSearchResult>> {
     loop {
-        let mark = txn.locks_taken();
+        let mark = txn.lock_mark();
         let looked = find_conflict_once(txn, (table, index), row, is_there, is_alone).await?;
         let Some(Found { has_own: true, own, other: Some((other, _)) }) =
             looked.as_ref().map(|looked| &looked.found)
@@ -236,7 +240,7 @@ async fn find_conflict_once(
         txn.lock_row_key(index.oid, hasher.finish(), RowLock::Update, LockWait::Block).await?;
     }
     txn.begin_statement();
-    search((table, index, of), (row, values), is_there, &txn.newest()).await
+    search((table, index, of), (row, values), is_there, &txn.unbounded_snapshot()).await
 }
 
 /// Whether the snapshot sees a conflicting row that was inserted before this one. Takes no locks.
@@ -277,7 +281,7 @@ async fn search(
         () if is_of_ranges && !excludes_itself => return Ok(None),
         () if is_of_ranges => {
             let mut own = Vec::new();
-            index.key(row, &mut own)?;
+            index.encode_key(row, &mut own)?;
             let behind = (Bound::Included(own.clone()), among(&prefix));
             search.scan_index_range(behind, Direction::Forward, true).await?;
             let before = (among(&prefix), Bound::Excluded(own));
@@ -328,7 +332,7 @@ pub async fn validate_exclusion(
     table: &TableInfo,
     index: &IndexInfo,
 ) -> SqlResult<()> {
-    let mut scan = TableScan::new(txn.newest());
+    let mut scan = TableScan::new(txn.unbounded_snapshot());
     let mut batch = RowBatch::new();
     while scan.next_batch(&table.store, &mut batch).await? {
         for (id, bytes) in batch.iter() {
@@ -357,11 +361,12 @@ fn conflict(
     new: &[Datum],
     there: &[Datum],
 ) -> SqlError {
-    let plain = Formatting::default();
-    let names: Vec<String> = of.written.iter().map(|n| index.columns[*n].shown(&table.columns)).collect();
+    let plain = FormatContext::default();
+    let names: Vec<String> =
+        of.written.iter().map(|n| index.columns[*n].display_text(&table.columns)).collect();
     let names = names.join(", ");
     let shown = |values: &[Datum]| {
-        let all = of.written.iter().map(|n| text_of(&values[*n], index.columns[*n].ty, &plain));
+        let all = of.written.iter().map(|n| to_text(&values[*n], index.columns[*n].ty, &plain));
         all.collect::<Vec<String>>().join(", ")
     };
     let message = format!("conflicting key value violates exclusion constraint \"{}\"", index.name);

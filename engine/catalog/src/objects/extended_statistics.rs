@@ -34,7 +34,7 @@ impl ExtendedStatistics {
     }
 
     /// Serializes the definition as JSON for storage.
-    pub fn text(&self) -> String {
+    pub fn to_json(&self) -> String {
         json!([self.namespace, self.name, self.kinds, self.columns, self.expressions]).to_string()
     }
 
@@ -56,7 +56,7 @@ impl ExtendedStatistics {
 
 impl CatalogSnapshot {
     /// Returns all extended statistics objects, oldest first.
-    pub fn statistics(&self) -> Vec<ExtendedStatistics> {
+    pub fn extended_statistics(&self) -> Vec<ExtendedStatistics> {
         let of = self.comments().filter(|((class, ..), _)| *class == PG_STATISTIC_EXT);
         let read = of.filter_map(|((_, table, oid), text)| {
             ExtendedStatistics::read(self.table(*table)?, *oid as u32, text)

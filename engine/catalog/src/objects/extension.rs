@@ -20,7 +20,7 @@ pub struct Extension {
 }
 
 const fn extension(n: u32, name: &'static str, version: &'static str, about: &'static str) -> Extension {
-    Extension { oid: sextant_values::types::ROW_OF - 100 + n, name, version, description: about }
+    Extension { oid: sextant_values::types::ROW_TYPE_OID_OFFSET - 100 + n, name, version, description: about }
 }
 
 /// The plpgsql extension, which is always installed and has PostgreSQL's OID.
@@ -49,7 +49,7 @@ pub static EXTENSIONS: &[Extension] = &[
 
 impl Extension {
     /// Looks up an available extension by name.
-    pub fn named(name: &str) -> Option<&'static Extension> {
+    pub fn by_name(name: &str) -> Option<&'static Extension> {
         EXTENSIONS.iter().find(|extension| extension.name == name)
     }
 }
@@ -65,7 +65,7 @@ impl CatalogSnapshot {
 
     /// Whether the named extension is installed.
     pub fn has_extension(&self, name: &str) -> bool {
-        Extension::named(name).is_some_and(|extension| self.extension_schema(extension).is_some())
+        Extension::by_name(name).is_some_and(|extension| self.extension_schema(extension).is_some())
     }
 
     /// Returns the object address of an extension installed with CREATE EXTENSION.

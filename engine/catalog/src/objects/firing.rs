@@ -12,14 +12,14 @@ use crate::model::{CatalogSnapshot, ForeignKeyInfo};
 use crate::{Catalog, TriggerInfo, system_tables};
 
 /// The `tgenabled` letter of the default state, enabled.
-pub const ENABLED: &str = "O";
+pub const TRIGGER_FIRES_ON_ORIGIN: &str = "O";
 
 /// Whether a trigger or rule in this state fires. `is_replica` is whether `session_replication_role` is `replica`.
-pub fn fires(state: &str, is_replica: bool) -> bool {
+pub fn should_fire(state: &str, is_replica: bool) -> bool {
     match state {
         "A" => true,
         "R" => is_replica,
-        ENABLED => !is_replica,
+        TRIGGER_FIRES_ON_ORIGIN => !is_replica,
         _ => false,
     }
 }
@@ -33,7 +33,7 @@ impl CatalogSnapshot {
     /// Returns the enabled state of a foreign key for changes to `table`, which is its referencing or referenced table.
     pub fn foreign_key_state(&self, key: &ForeignKeyInfo, table: u32) -> &str {
         self.comment(ObjectAddress::ForeignKeyState(key.oid, table).object_key())
-            .map_or(ENABLED, |state| state)
+            .map_or(TRIGGER_FIRES_ON_ORIGIN, |state| state)
     }
 
     /// Returns the enabled state of a trigger on its own table or on one of that table's partitions.
@@ -72,14 +72,14 @@ impl Catalog {
         if self.view(Some(txn)).comment(on.object_key()).map(|old| &**old) == new {
             return Ok(());
         }
-        self.comment(txn, on, new).await
+        self.set_comment(txn, on, new).await
     }
 
     /// Removes the stored enabled states of a table that is being dropped.
     pub(crate) async fn drop_enabled_states(&self, txn: &mut Transaction, table: u32) -> SqlResult<()> {
         let own: Vec<_> = self.view(Some(txn)).states().filter(|(_, of)| *of == table).collect();
         for (on, _) in own {
-            self.comment(txn, on, None).await?;
+            self.set_comment(txn, on, None).await?;
         }
         Ok(())
     }

@@ -7,9 +7,9 @@ use std::sync::Arc;
 
 use sextant_pages::btree::Tree;
 use sextant_redo::PageId;
-use sextant_tables::table::{Index, IndexKey, KeyOf};
+use sextant_tables::table::{Index, IndexKey, KeyExtractor};
 use sextant_values::collation::ICU_VERSION;
-use sextant_values::inverted::InvertedClass;
+use sextant_values::inverted::GinOperatorClass;
 use sextant_values::key::KeyOrder;
 use sextant_values::{Collation, Datum, SqlResult, SqlType, key};
 
@@ -17,7 +17,7 @@ use super::access_method::{AccessMethod, IndexEntryKind};
 use super::exclusion::Exclusion;
 use super::{collation, inverted};
 use crate::model::{CatalogSnapshot, ColumnInfo, ConstraintTiming, TableInfo};
-use crate::{IndexExpr, quoted};
+use crate::{IndexExpr, quote_if_needed};
 
 /// The source of an index column's values.
 #[derive(Debug, Clone)]
@@ -36,7 +36,7 @@ pub struct IndexColumn {
     /// The sort direction and the position of NULLs.
     pub order: KeyOrder,
     /// The GIN operator class, which extracts keys from the column's values.
-    pub class: Option<InvertedClass>,
+    pub class: Option<GinOperatorClass>,
     /// Whether the index specifies a collation that differs from that of the source values.
     pub recollated: bool,
 }
@@ -89,14 +89,14 @@ pub struct IndexInfo {
 impl IndexColumn {
     /// Creates an index column for a plain table column.
     #[must_use]
-    pub fn of(columns: &[ColumnInfo], column: usize, order: KeyOrder) -> IndexColumn {
+    pub fn from_table_column(columns: &[ColumnInfo], column: usize, order: KeyOrder) -> IndexColumn {
         let (source, ty) = (KeySource::Column(column), columns[column].ty);
         IndexColumn { source, ty, order, class: None, recollated: false }
     }
 
     /// Returns the column with the given collation, or unchanged if that does not affect its sort order.
     #[must_use]
-    pub fn collated(self, collation: Collation) -> IndexColumn {
+    pub fn with_collation(self, collation: Collation) -> IndexColumn {
         if !self.ty.is_collatable() || self.ty.text_order() == collation.order {
             return self;
         }
@@ -114,16 +114,16 @@ impl IndexColumn {
 
     /// Formats the key for error messages: a column name, a function call, or an expression in parentheses.
     #[must_use]
-    pub fn shown(&self, columns: &[ColumnInfo]) -> String {
+    pub fn display_text(&self, columns: &[ColumnInfo]) -> String {
         match &self.source {
-            KeySource::Column(n) => quoted(&columns[*n].name),
-            KeySource::Expr(formula) => formula.shown().to_owned(),
+            KeySource::Column(n) => quote_if_needed(&columns[*n].name),
+            KeySource::Expr(formula) => formula.display_text().to_owned(),
         }
     }
 
     /// Returns the key expression, or `None` for a plain column.
     #[must_use]
-    pub fn formula(&self) -> Option<&Arc<IndexExpr>> {
+    pub fn expression(&self) -> Option<&Arc<IndexExpr>> {
         match &self.source {
             KeySource::Column(_) => None,
             KeySource::Expr(formula) => Some(formula),
@@ -133,7 +133,7 @@ impl IndexColumn {
     fn inputs(&self) -> &[usize] {
         match &self.source {
             KeySource::Column(n) => std::slice::from_ref(n),
-            KeySource::Expr(formula) => formula.inputs(),
+            KeySource::Expr(formula) => formula.input_columns(),
         }
     }
 
@@ -141,7 +141,7 @@ impl IndexColumn {
     pub fn value(&self, row: &[Datum]) -> SqlResult<Datum> {
         match &self.source {
             KeySource::Column(n) => Ok(row[*n].clone()),
-            KeySource::Expr(formula) => formula.value(row),
+            KeySource::Expr(formula) => formula.eval(row),
         }
     }
 }
@@ -149,7 +149,7 @@ impl IndexColumn {
 /// Returns the table columns that an index's keys and predicate read.
 #[must_use]
 pub(crate) fn inputs(columns: &[IndexColumn], predicate: Option<&IndexExpr>) -> Vec<usize> {
-    let of_predicate = predicate.map_or(&[][..], IndexExpr::inputs);
+    let of_predicate = predicate.map_or(&[][..], IndexExpr::input_columns);
     let all = columns.iter().flat_map(IndexColumn::inputs).chain(of_predicate);
     let mut inputs = Vec::new();
     all.for_each(|n| {
@@ -163,7 +163,7 @@ pub(crate) fn inputs(columns: &[IndexColumn], predicate: Option<&IndexExpr>) -> 
 impl IndexInfo {
     /// Appends a row's index key to `out`. Returns `None` if the row is not indexed, and otherwise whether a NULL exempts it from
     /// unique checks.
-    pub fn key(&self, row: &[Datum], out: &mut Vec<u8>) -> SqlResult<Option<bool>> {
+    pub fn encode_key(&self, row: &[Datum], out: &mut Vec<u8>) -> SqlResult<Option<bool>> {
         if self.entries != IndexEntryKind::Ordered {
             return Ok(None);
         }
@@ -174,19 +174,19 @@ impl IndexInfo {
     /// Whether queries can look up rows by key in this index. An index built with another collation version is unusable, because
     /// its entries sort differently.
     #[must_use]
-    pub fn is_read(&self) -> bool {
-        self.valid && self.entries == IndexEntryKind::Ordered && !self.has_other_rules()
+    pub fn supports_key_lookup(&self) -> bool {
+        self.valid && self.entries == IndexEntryKind::Ordered && !self.has_collation_version_mismatch()
     }
 
     /// Whether the index was built with a collation version other than this build's.
     #[must_use]
-    pub fn has_other_rules(&self) -> bool {
+    pub fn has_collation_version_mismatch(&self) -> bool {
         self.version.as_deref().is_some_and(|version| version != ICU_VERSION)
     }
 
     /// Whether two versions of a row agree in all columns that the index reads.
     #[must_use]
-    pub fn same_inputs(&self, old: &[Datum], new: &[Datum]) -> bool {
+    pub fn has_same_inputs(&self, old: &[Datum], new: &[Datum]) -> bool {
         self.inputs.iter().all(|n| old[*n] == new[*n])
     }
 
@@ -201,13 +201,13 @@ impl IndexInfo {
 
     /// Returns the access method to display in the index's definition.
     #[must_use]
-    pub fn shown_method(&self) -> AccessMethod {
+    pub fn display_method(&self) -> AccessMethod {
         self.exclusion.as_ref().map_or(self.method, |of| of.method)
     }
 
     /// Returns the SQL text of the key expressions and the predicate.
     pub fn expression_texts(&self) -> impl Iterator<Item = &str> {
-        let of_columns = self.columns.iter().filter_map(IndexColumn::formula);
+        let of_columns = self.columns.iter().filter_map(IndexColumn::expression);
         of_columns.chain(&self.predicate).map(|formula| formula.text())
     }
 
@@ -220,7 +220,7 @@ impl IndexInfo {
     /// Whether a foreign key can reference this index: it is unique, not partial, and has no expressions. Its columns are the key
     /// columns in the sense of FOR NO KEY UPDATE.
     #[must_use]
-    pub fn is_key(&self) -> bool {
+    pub fn can_be_referenced(&self) -> bool {
         self.unique && self.predicate.is_none() && self.columns.iter().all(|part| part.column().is_some())
     }
 
@@ -232,7 +232,7 @@ impl IndexInfo {
 
     /// Returns the index rebound to table columns whose types or names changed. `text` rewrites each stored expression for the new
     /// names.
-    pub fn rebound(
+    pub fn rebind(
         &self,
         table: &str,
         columns: &[ColumnInfo],
@@ -256,7 +256,7 @@ impl IndexInfo {
                 part.ty = part.ty.with_collation(was.collation);
             }
             if part.class.is_some() && part.ty != was {
-                part.class = InvertedClass::of_type(part.ty);
+                part.class = GinOperatorClass::default_for_type(part.ty);
             }
         }
         new.predicate = self.predicate.as_deref().map(again).transpose()?;
@@ -265,12 +265,12 @@ impl IndexInfo {
             let again = Exclusion::new(of.method, operators, written, &new.columns, view)?;
             new.exclusion = Some(Arc::new(again));
         }
-        Ok(new.over(self.store.tree.root, columns))
+        Ok(new.with_root_and_columns(self.store.tree.root, columns))
     }
 
     /// Returns a copy of the index with the given root page and table columns.
     #[must_use]
-    pub fn over(&self, root: PageId, columns: &[ColumnInfo]) -> Arc<IndexInfo> {
+    pub fn with_root_and_columns(&self, root: PageId, columns: &[ColumnInfo]) -> Arc<IndexInfo> {
         let predicate = self.predicate.as_ref();
         let kind = (self.entries, self.unique, self.nulls_equal);
         let store = store(self.oid, root, kind, &self.columns, predicate, columns);
@@ -291,7 +291,7 @@ fn key_of_row(
     out: &mut Vec<u8>,
 ) -> SqlResult<Option<bool>> {
     if let Some(predicate) = predicate
-        && !predicate.value(row)?.is_true()
+        && !predicate.eval(row)?.is_true()
     {
         return Ok(None);
     }
@@ -303,7 +303,7 @@ fn key_of_row(
                 key::encode(&row[*n], part.ty, part.order, out);
                 continue;
             }
-            KeySource::Expr(formula) => formula.value(row)?,
+            KeySource::Expr(formula) => formula.eval(row)?,
         };
         has_null |= datum.is_null();
         key::encode(&datum, part.ty, part.order, out);
@@ -329,20 +329,20 @@ pub(crate) fn store(
         _ => of_expressions(parts.to_vec(), predicate.cloned(), columns),
     };
     let key_of = match entries {
-        IndexEntryKind::None => KeyOf::One(Arc::new(|_| None)),
+        IndexEntryKind::None => KeyExtractor::One(Arc::new(|_| None)),
         IndexEntryKind::Inverted => inverted::keys_of(parts.to_vec(), predicate.cloned(), columns),
         IndexEntryKind::Ordered if nulls_equal => {
             let key_of = key_of();
-            KeyOf::One(Arc::new(move |row| key_of(row).map(|key| IndexKey { distinct: true, ..key })))
+            KeyExtractor::One(Arc::new(move |row| key_of(row).map(|key| IndexKey { distinct: true, ..key })))
         }
-        IndexEntryKind::Ordered => KeyOf::One(key_of()),
+        IndexEntryKind::Ordered => KeyExtractor::One(key_of()),
     };
     let reads = inputs(parts, predicate.map(|formula| &**formula)).into_iter().collect();
     Index { oid, tree: Tree { root }, unique, key_of, reads }
 }
 
 fn of_columns(parts: Vec<IndexColumn>, plain: Vec<usize>, columns: &[ColumnInfo]) -> OneKeyOf {
-    let layout = TableInfo::layout_of(columns);
+    let layout = TableInfo::row_layout_for(columns);
     Arc::new(move |row| {
         let row = layout.read(row).ok()?;
         let mut key = IndexKey { bytes: Vec::with_capacity(16), distinct: true };
@@ -362,7 +362,7 @@ fn of_expressions(
     predicate: Option<Arc<IndexExpr>>,
     columns: &[ColumnInfo],
 ) -> OneKeyOf {
-    let layout = TableInfo::layout_of(columns);
+    let layout = TableInfo::row_layout_for(columns);
     let inputs = inputs(&parts, predicate.as_deref());
     let wanted: Vec<bool> = (0..columns.len()).map(|n| inputs.contains(&n)).collect();
     Arc::new(move |bytes| {

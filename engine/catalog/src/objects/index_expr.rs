@@ -14,7 +14,7 @@ pub struct IndexExpr {
     /// The bound expression, or the reason why the stored text could not be bound.
     expr: SqlResult<Box<dyn RowExpr>>,
     ty: SqlType,
-    inputs: Vec<usize>,
+    input_columns: Vec<usize>,
     display_text: String,
 }
 
@@ -28,19 +28,25 @@ impl IndexExpr {
     ) -> SqlResult<IndexExpr> {
         let BoundRowExpr { expr, ty, inputs, display_text: shown } =
             view.query_layer()?.bind_row_expr(text, table, columns, view)?;
-        Ok(IndexExpr { text: text.to_owned(), expr: Ok(expr), ty, inputs, display_text: shown })
+        Ok(IndexExpr {
+            text: text.to_owned(),
+            expr: Ok(expr),
+            ty,
+            input_columns: inputs,
+            display_text: shown,
+        })
     }
 
     /// Creates the placeholder for a stored expression that could not be bound. It lists the columns named in the text as inputs,
     /// and evaluating it fails.
-    pub fn broken(text: &str, columns: &[ColumnInfo], failure: SqlError) -> IndexExpr {
+    pub fn broken_placeholder(text: &str, columns: &[ColumnInfo], failure: SqlError) -> IndexExpr {
         let named = stored_expr::column_names(text);
         let inputs = (0..columns.len()).filter(|n| named.contains(&columns[*n].name)).collect();
         IndexExpr {
             text: text.to_owned(),
             expr: Err(failure),
             ty: SqlType::TEXT,
-            inputs,
+            input_columns: inputs,
             display_text: format!("({text})"),
         }
     }
@@ -59,18 +65,18 @@ impl IndexExpr {
 
     /// Returns the positions of the columns that the expression reads, ascending.
     #[must_use]
-    pub fn inputs(&self) -> &[usize] {
-        &self.inputs
+    pub fn input_columns(&self) -> &[usize] {
+        &self.input_columns
     }
 
     /// Returns the expression as error messages print it in a key.
     #[must_use]
-    pub fn shown(&self) -> &str {
+    pub fn display_text(&self) -> &str {
         &self.display_text
     }
 
     /// Returns the bound expression, or `None` if the stored text could not be bound.
-    pub fn bound(&self) -> Option<&dyn RowExpr> {
+    pub fn bound_expr(&self) -> Option<&dyn RowExpr> {
         self.expr.as_deref().ok()
     }
 
@@ -80,7 +86,7 @@ impl IndexExpr {
     }
 
     /// Evaluates the expression for a row of the table.
-    pub fn value(&self, row: &[Datum]) -> SqlResult<Datum> {
+    pub fn eval(&self, row: &[Datum]) -> SqlResult<Datum> {
         self.expr.as_ref().map_err(Clone::clone)?.value(row)
     }
 }

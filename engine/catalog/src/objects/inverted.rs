@@ -8,9 +8,9 @@
 use std::sync::Arc;
 
 use sextant_pages::space;
-use sextant_tables::table::{KeyOf, MAX_KEY_SOURCE, RowId};
+use sextant_tables::table::{KeyExtractor, MAX_INDEXED_VALUE_BYTES, RowId};
 use sextant_tables::txn::{Transaction, TxnError};
-use sextant_values::inverted::InvertedClass;
+use sextant_values::inverted::GinOperatorClass;
 use sextant_values::{Datum, SqlResult};
 use sextant_volume::BoxFuture;
 
@@ -42,7 +42,7 @@ pub fn inverted_key(column: usize, hash: u64) -> Vec<u8> {
 /// Returns the GIN flags of an index column for `pg_index.indoption`.
 pub(crate) fn option(index: &IndexInfo, part: &IndexColumn) -> i64 {
     let has_entries = if index.entries == IndexEntryKind::Inverted { HAS_ENTRIES } else { 0 };
-    let of_paths = if part.class == Some(InvertedClass::Paths) { OF_PATHS } else { 0 };
+    let of_paths = if part.class == Some(GinOperatorClass::Paths) { OF_PATHS } else { 0 };
     let is_whole = if index.method == AccessMethod::Gin && part.class.is_none() { IS_WHOLE } else { 0 };
     i64::from(has_entries | of_paths | is_whole)
 }
@@ -54,15 +54,15 @@ pub(crate) fn read_options(
     parts: &mut [IndexColumn],
 ) -> IndexEntryKind {
     if method != AccessMethod::Gin {
-        return method.entries();
+        return method.entry_kind();
     }
     for (part, option) in parts.iter_mut().zip(options) {
-        let of_type = InvertedClass::of_type(part.ty);
-        let is_of_paths = option & OF_PATHS != 0 && of_type == Some(InvertedClass::Document);
-        let of_string = part.ty.is_string().then_some(InvertedClass::Trigrams);
+        let of_type = GinOperatorClass::default_for_type(part.ty);
+        let is_of_paths = option & OF_PATHS != 0 && of_type == Some(GinOperatorClass::Document);
+        let of_string = part.ty.is_string().then_some(GinOperatorClass::Trigrams);
         part.class = match option {
             _ if option & IS_WHOLE != 0 => None,
-            _ if is_of_paths => Some(InvertedClass::Paths),
+            _ if is_of_paths => Some(GinOperatorClass::Paths),
             _ => of_type.or(of_string),
         };
     }
@@ -80,7 +80,7 @@ fn keys_of_row(
     row: &[Datum],
 ) -> SqlResult<Vec<Vec<u8>>> {
     if let Some(predicate) = predicate
-        && !predicate.value(row)?.is_true()
+        && !predicate.eval(row)?.is_true()
     {
         return Ok(Vec::new());
     }
@@ -88,8 +88,8 @@ fn keys_of_row(
     for (column, part) in parts.iter().enumerate() {
         let Some(class) = part.class else { continue };
         match part.column() {
-            Some(n) => class.keys(&row[n], &mut hashes),
-            None => class.keys(&part.value(row)?, &mut hashes),
+            Some(n) => class.extract_keys(&row[n], &mut hashes),
+            None => class.extract_keys(&part.value(row)?, &mut hashes),
         }
         hashes.sort_unstable();
         hashes.dedup();
@@ -104,11 +104,11 @@ pub(crate) fn keys_of(
     parts: Vec<IndexColumn>,
     predicate: Option<Arc<IndexExpr>>,
     columns: &[ColumnInfo],
-) -> KeyOf {
-    let layout = TableInfo::layout_of(columns);
+) -> KeyExtractor {
+    let layout = TableInfo::row_layout_for(columns);
     let inputs = inputs(&parts, predicate.as_deref());
     let wanted: Vec<bool> = (0..columns.len()).map(|n| inputs.contains(&n)).collect();
-    KeyOf::Several(Arc::new(move |bytes| {
+    KeyExtractor::Several(Arc::new(move |bytes| {
         let Some(bytes) = bytes else { return vec![OVERSIZED_VALUE_KEY.to_vec()] };
         let mut row = Vec::with_capacity(wanted.len());
         match layout.decode_into(bytes, &wanted, &mut row) {
@@ -121,8 +121,10 @@ pub(crate) fn keys_of(
 impl IndexColumn {
     /// Returns the name of the column's operator class, unless it is the default for the type.
     #[must_use]
-    pub fn own_class(&self) -> Option<&'static str> {
-        self.class.filter(|class| InvertedClass::of_type(self.ty) != Some(*class)).map(InvertedClass::name)
+    pub fn non_default_opclass(&self) -> Option<&'static str> {
+        self.class
+            .filter(|class| GinOperatorClass::default_for_type(self.ty) != Some(*class))
+            .map(GinOperatorClass::name)
     }
 }
 
@@ -139,7 +141,8 @@ impl IndexInfo {
             return Ok(Vec::new());
         }
         // Apply the same length limit as for stored rows.
-        if self.store.reads.iter().any(|n| table.layout.is_longer(*n, &row[*n], MAX_KEY_SOURCE)) {
+        if self.store.reads.iter().any(|n| table.layout.is_longer_than(*n, &row[*n], MAX_INDEXED_VALUE_BYTES))
+        {
             return Ok(vec![OVERSIZED_VALUE_KEY.to_vec()]);
         }
         keys_of_row(&self.columns, self.predicate.as_deref(), row)
@@ -167,10 +170,10 @@ pub(crate) fn insert<'a>(
             for (id, row) in &rows {
                 keys.extend(index.inverted_keys(table, row)?.into_iter().map(|key| (*id, key)));
                 if keys.len() >= HELD_MAX {
-                    index.store.insert_several(txn, &table.store, std::mem::take(&mut keys)).await?;
+                    index.store.insert_keys(txn, &table.store, std::mem::take(&mut keys)).await?;
                 }
             }
-            index.store.insert_several(txn, &table.store, keys).await?;
+            index.store.insert_keys(txn, &table.store, keys).await?;
         }
         Ok(())
     })
@@ -184,14 +187,14 @@ pub(crate) fn update<'a>(
     (old, new): (&'a [Datum], &'a [Datum]),
 ) -> BoxFuture<'a, SqlResult<()>> {
     Box::pin(async move {
-        for index in maintained_gin_indexes(table).filter(|index| !index.same_inputs(old, new)) {
+        for index in maintained_gin_indexes(table).filter(|index| !index.has_same_inputs(old, new)) {
             let (mut gone, keys) = (index.inverted_keys(table, old)?, index.inverted_keys(table, new)?);
             let (stay, added): (Vec<_>, Vec<_>) =
                 keys.into_iter().partition(|key| gone.binary_search(key).is_ok());
             gone.retain(|key| stay.binary_search(key).is_err());
-            index.store.insert_several(txn, &table.store, added.into_iter().map(|key| (id, key))).await?;
+            index.store.insert_keys(txn, &table.store, added.into_iter().map(|key| (id, key))).await?;
             if !gone.is_empty() {
-                index.store.leave_several(txn, &table.store, id, gone).await?;
+                index.store.mark_keys_obsolete(txn, &table.store, id, gone).await?;
             }
         }
         Ok(())
@@ -206,12 +209,16 @@ impl Catalog {
         method: AccessMethod,
         of: &[IndexColumn],
     ) -> SqlResult<IndexEntryKind> {
-        let entries = method.entries();
+        let entries = method.entry_kind();
         if entries == IndexEntryKind::Inverted {
             let is_of_words = |part: &IndexColumn| {
-                matches!(part.class, Some(InvertedClass::Lexemes | InvertedClass::Trigrams))
+                matches!(part.class, Some(GinOperatorClass::Lexemes | GinOperatorClass::Trigrams))
             };
-            let format = if of.iter().any(is_of_words) { space::WITH_WORDS } else { space::WITH_INVERTED };
+            let format = if of.iter().any(is_of_words) {
+                space::FORMAT_WITH_TEXT_SEARCH
+            } else {
+                space::FORMAT_WITH_GIN
+            };
             let raised = space::raise_format(self.system.pool(), format).await;
             raised.map_err(TxnError::from)?;
         }

@@ -11,7 +11,7 @@ use crate::model::{CatalogSnapshot, TableInfo};
 use crate::{Catalog, system_tables};
 
 /// Returns pg_largeobject, which holds the data, and pg_largeobject_metadata, which holds the owners.
-pub fn large_objects(view: &CatalogSnapshot) -> SqlResult<(&Arc<TableInfo>, &Arc<TableInfo>)> {
+pub fn large_object_tables(view: &CatalogSnapshot) -> SqlResult<(&Arc<TableInfo>, &Arc<TableInfo>)> {
     let pages = view.table(system_tables::PG_LARGEOBJECT.oid);
     let both = pages.zip(view.table(system_tables::PG_LARGEOBJECT_METADATA.oid));
     both.ok_or_else(|| SqlError::corrupt("system table pg_largeobject is missing from the catalog"))
@@ -20,14 +20,14 @@ pub fn large_objects(view: &CatalogSnapshot) -> SqlResult<(&Arc<TableInfo>, &Arc
 impl Catalog {
     /// Raises the volume format to exclude builds without large objects. Call it before the first use of a large object or of
     /// another feature from the same format level.
-    pub async fn allow_large_objects(&self) -> SqlResult<()> {
+    pub async fn enable_large_objects(&self) -> SqlResult<()> {
         if self.large_objects_supported.load(Ordering::Relaxed) {
             return Ok(());
         }
         if let Some(others) = self.other_engines.get() {
             others.adopt_large_objects().await?;
         }
-        let raised = space::raise_format(self.system.pool(), space::WITH_LARGE_OBJECTS).await;
+        let raised = space::raise_format(self.system.pool(), space::FORMAT_WITH_LARGE_OBJECTS).await;
         raised.map_err(TxnError::from)?;
         self.large_objects_supported.store(true, Ordering::Relaxed);
         Ok(())

@@ -26,12 +26,12 @@ pub struct OperatorInfo {
 
 impl OperatorInfo {
     /// Serializes the definition as JSON for `pg_proc.prosrc`.
-    pub fn stored(&self) -> String {
+    pub fn to_json(&self) -> String {
         let OperatorInfo { call, commutator, negator, restrict, join, merges, hashes } = self;
         json!([to_stored(call), commutator, negator, restrict, join, merges, hashes]).to_string()
     }
 
-    pub fn read(text: &str) -> Option<OperatorInfo> {
+    pub fn from_json(text: &str) -> Option<OperatorInfo> {
         let (call, commutator, negator, restrict, join, merges, hashes): (String, _, _, _, _, _, _) =
             serde_json::from_str(text).ok()?;
         let call = from_stored(&call);

@@ -11,7 +11,7 @@ use sextant_values::{Datum, SqlError, SqlResult};
 use super::comment::ObjectAddress;
 use super::view::{ViewDefinition, ViewInfo};
 use crate::model::{CatalogSnapshot, TableInfo};
-use crate::rows::Row;
+use crate::rows::CatalogRow;
 use crate::system_tables;
 use crate::system_tables::SystemRow;
 
@@ -67,7 +67,7 @@ const LETTERS: [(PolicyCommand, &str, &str); 5] = [
 
 impl PolicyCommand {
     /// Returns the command for the keyword in a FOR clause.
-    pub fn named(word: &str) -> PolicyCommand {
+    pub fn from_keyword(word: &str) -> PolicyCommand {
         LETTERS.iter().find(|(.., known)| *known == word).map_or(PolicyCommand::All, |(command, ..)| *command)
     }
 
@@ -85,7 +85,7 @@ impl PolicyCommand {
 }
 
 /// Wraps a definition as a policy condition on `table`.
-pub fn condition(table: u32, definition: ViewDefinition) -> PolicyCondition {
+pub fn new_policy_condition(table: u32, definition: ViewDefinition) -> PolicyCondition {
     Arc::new(ViewInfo {
         oid: table,
         namespace: 0,
@@ -99,8 +99,8 @@ pub fn condition(table: u32, definition: ViewDefinition) -> PolicyCondition {
 
 /// Parses the text in a `pg_policy` condition column. Returns `None` if it is not a stored condition.
 pub fn parse_policy_condition(table: u32, stored: &str) -> Option<PolicyCondition> {
-    let definition = stored.starts_with('[').then(|| ViewDefinition::read(stored))?;
-    definition.condition().is_ok().then(|| condition(table, definition))
+    let definition = stored.starts_with('[').then(|| ViewDefinition::from_stored(stored))?;
+    definition.condition().is_ok().then(|| new_policy_condition(table, definition))
 }
 
 impl ViewDefinition {
@@ -117,14 +117,14 @@ impl ViewDefinition {
 
 /// Returns a condition in the form stored in `pg_policy`.
 pub fn condition_text(condition: Option<&PolicyCondition>) -> Datum {
-    condition.map_or(Datum::Null, |condition| Datum::text(condition.definition.stored()))
+    condition.map_or(Datum::Null, |condition| Datum::text(condition.definition.to_stored()))
 }
 
 impl PolicyInfo {
     /// Returns the policy's `pg_policy` row.
-    pub fn row(&self) -> Row {
+    pub fn to_catalog_row(&self) -> CatalogRow {
         let roles = self.roles.iter().map(u32::to_string).collect::<Vec<_>>().join(" ");
-        let row = system_tables::PG_POLICY.row(&[
+        let row = system_tables::PG_POLICY.build_row(&[
             ("oid", Datum::Oid(self.oid)),
             ("polname", Datum::text(self.name.as_str())),
             ("polrelid", Datum::Oid(self.table)),
@@ -137,11 +137,13 @@ impl PolicyInfo {
         (&system_tables::PG_POLICY, row)
     }
 
-    /// Decodes a row written by [`PolicyInfo::row`].
+    /// Decodes a row written by [`PolicyInfo::to_catalog_row`].
     pub(crate) fn from_row(row: &SystemRow<'_>) -> PolicyInfo {
         let table = row.oid("polrelid");
         let read = |column: &str| {
-            row.get(column).as_str().map(|stored| condition(table, ViewDefinition::read(stored)))
+            row.get(column)
+                .as_str()
+                .map(|stored| new_policy_condition(table, ViewDefinition::from_stored(stored)))
         };
         PolicyInfo {
             oid: row.oid("oid"),
@@ -161,8 +163,8 @@ impl PolicyInfo {
     }
 
     /// Whether the policy depends on the relation `oid`, or on the given zero-based column of it.
-    pub fn looks_at(&self, oid: u32, column: Option<usize>) -> bool {
-        self.conditions().any(|condition| condition.definition.looks_at(oid, column))
+    pub fn depends_on(&self, oid: u32, column: Option<usize>) -> bool {
+        self.conditions().any(|condition| condition.definition.depends_on(oid, column))
     }
 }
 
@@ -202,7 +204,7 @@ impl CatalogSnapshot {
         if !table.security.enabled || passes() {
             return None;
         }
-        let owns = self.owns(role, ObjectAddress::Relation(table.oid, 0));
+        let owns = self.has_ownership(role, ObjectAddress::Relation(table.oid, 0));
         (!owns || table.security.forced).then_some(owns)
     }
 }

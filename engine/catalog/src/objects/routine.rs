@@ -17,7 +17,7 @@ pub enum Language {
 impl Language {
     /// Looks up a language by its name in CREATE FUNCTION.
     #[must_use]
-    pub fn named(name: &str) -> Option<Language> {
+    pub fn from_name(name: &str) -> Option<Language> {
         match name.to_ascii_lowercase().as_str() {
             "sql" => Some(Language::Sql),
             "plpgsql" => Some(Language::PlPgSql),
@@ -44,7 +44,7 @@ impl Language {
 
     /// Looks up a language by its OID in pg_language.
     #[must_use]
-    pub fn of_oid(oid: u32) -> Option<Language> {
+    pub fn from_oid(oid: u32) -> Option<Language> {
         [Language::Sql, Language::PlPgSql].into_iter().find(|language| language.oid() == oid)
     }
 }
@@ -76,7 +76,7 @@ impl ParameterMode {
         WAYS.iter().find(|(way, _)| *way == self).map_or("i", |(_, letter)| letter)
     }
 
-    pub fn of_letter(letter: &str) -> Option<ParameterMode> {
+    pub fn from_letter(letter: &str) -> Option<ParameterMode> {
         WAYS.iter().find(|(_, known)| *known == letter).map(|(way, _)| *way)
     }
 
@@ -164,7 +164,7 @@ pub struct RoutineInfo {
 
 impl RoutineInfo {
     /// Returns the names and values of the routine's SET clauses.
-    pub fn own_settings(&self) -> impl Iterator<Item = (&str, &str)> {
+    pub fn set_clauses(&self) -> impl Iterator<Item = (&str, &str)> {
         self.settings.iter().filter_map(|setting| setting.split_once('='))
     }
 
@@ -228,13 +228,13 @@ impl RoutineInfo {
 
     /// Whether statements can call the routine by name, which excludes operators, casts and rules.
     #[must_use]
-    pub fn is_called(&self) -> bool {
+    pub fn is_callable(&self) -> bool {
         !matches!(self.body, RoutineBody::Operator(_) | RoutineBody::Cast(_) | RoutineBody::Rule(_))
     }
 
     /// Returns the `prokind` letter. Beyond PostgreSQL's letters, `o` is an operator, `c` a cast and `r` a rule.
     #[must_use]
-    pub fn kind(&self) -> &'static str {
+    pub fn prokind(&self) -> &'static str {
         match &self.body {
             RoutineBody::Aggregate(_) => "a",
             RoutineBody::Operator(_) => "o",
@@ -247,8 +247,8 @@ impl RoutineInfo {
 
     /// Returns the kind of routine as messages name it, such as "function".
     #[must_use]
-    pub fn word(&self) -> &'static str {
-        match self.kind() {
+    pub fn kind_name(&self) -> &'static str {
+        match self.prokind() {
             "a" => "aggregate",
             "o" => "operator",
             "c" => "cast",
@@ -260,13 +260,13 @@ impl RoutineInfo {
 
     /// Whether this is a trigger function.
     #[must_use]
-    pub fn is_of_triggers(&self) -> bool {
+    pub fn is_trigger_function(&self) -> bool {
         self.result.oid == oids::TRIGGER
     }
 
     /// Whether this is an event trigger function.
     #[must_use]
-    pub fn is_of_events(&self) -> bool {
+    pub fn is_event_trigger_function(&self) -> bool {
         self.result.oid == oids::EVENT_TRIGGER
     }
 
@@ -300,7 +300,7 @@ impl RoutineInfo {
 
     /// Returns the result columns defined by OUT parameters, if the result is a record.
     #[must_use]
-    pub fn columns(&self) -> Option<Arc<RowShape>> {
+    pub fn result_columns(&self) -> Option<Arc<RowShape>> {
         let outputs: Vec<&Parameter> = self.outputs().collect();
         if outputs.len() < 2 && !(self.is_procedure && outputs.len() == 1) {
             return None;

@@ -33,14 +33,14 @@ pub struct RuleInfo {
 
 impl RuleInfo {
     /// Serializes the definition as JSON for `pg_proc.prosrc`.
-    pub fn stored(&self) -> String {
+    pub fn to_json(&self) -> String {
         let actions: Vec<String> = self.actions.iter().map(|text| to_stored(text)).collect();
         let condition = self.condition.as_deref().map(to_stored);
         json!([self.relation, self.event.0, self.instead, condition, actions, self.state, self.known])
             .to_string()
     }
 
-    pub fn read(text: &str) -> Option<RuleInfo> {
+    pub fn from_json(text: &str) -> Option<RuleInfo> {
         type Stored = (u32, i16, bool, Option<String>, Vec<String>, String, Vec<String>);
         let (relation, event, instead, condition, actions, state, known): Stored =
             serde_json::from_str(text).ok()?;
@@ -57,7 +57,7 @@ impl RuleInfo {
 
     /// Returns the `ev_type` code of the rule's event.
     #[must_use]
-    pub fn letter(&self) -> &'static str {
+    pub fn ev_type(&self) -> &'static str {
         match self.event {
             TriggerEventSet::UPDATE => "2",
             TriggerEventSet::INSERT => "3",

@@ -9,9 +9,9 @@ use std::sync::Arc;
 
 use parking_lot::Mutex;
 use sextant_pages::btree::{Edit, Tree};
-use sextant_pages::buffer::{BufferPool, Stop, StorageError};
+use sextant_pages::buffer::{BufferPool, StepInterruption, StorageError};
 use sextant_pages::mtr::MiniTxn;
-use sextant_pages::space::Roots;
+use sextant_pages::space::RootSlots;
 use sextant_redo::{Lsn, PageId};
 use sextant_tables::txn::TxnError;
 use sextant_values::{SqlError, SqlResult, sqlstate};
@@ -47,14 +47,14 @@ impl Sequences {
         if let Some(root) = own {
             return Ok(Sequences { tree: Tree { root }, pool, positions: Mutex::default() });
         }
-        let root = pool.run(|| Roots::get(&pool, Roots::SEQUENCES)).await.map_err(TxnError::from)?;
+        let root = pool.run(|| RootSlots::get(&pool, RootSlots::SEQUENCES)).await.map_err(TxnError::from)?;
         if root != 0 {
             return Ok(Sequences { tree: Tree { root: PageId(root) }, pool, positions: Mutex::default() });
         }
         let (tree, _) = pool
             .write(|mtr| {
                 let tree = Tree::create(mtr)?;
-                Roots::set(mtr, Roots::SEQUENCES, tree.root.0)?;
+                RootSlots::set(mtr, RootSlots::SEQUENCES, tree.root.0)?;
                 Ok(tree)
             })
             .await
@@ -80,8 +80,8 @@ impl Sequences {
         self.positions.lock().clear();
     }
 
-    /// Reserves a block of values for [`Sequences::take`]. Fails with 2200H if a sequence without CYCLE is exhausted.
-    pub async fn refill(&self, sequence: &SequenceInfo) -> SqlResult<()> {
+    /// Reserves a block of values for [`Sequences::take_next_value`]. Fails with 2200H if a sequence without CYCLE is exhausted.
+    pub async fn reserve_values(&self, sequence: &SequenceInfo) -> SqlResult<()> {
         let mut block = self.reserve(sequence).await?;
         let mut positions = self.positions.lock();
         let ours = positions.entry(sequence.file).or_insert(block);
@@ -95,7 +95,7 @@ impl Sequences {
 
     /// Returns the next reserved value, if any, and the LSN that must be durable before the value is relied on. This implements
     /// `nextval`.
-    pub fn take(&self, sequence: &SequenceInfo) -> Option<(i64, Lsn)> {
+    pub fn take_next_value(&self, sequence: &SequenceInfo) -> Option<(i64, Lsn)> {
         let mut positions = self.positions.lock();
         let position = positions.get_mut(&sequence.file).filter(|position| position.left > 0)?;
         let value = position.next?;
@@ -164,7 +164,7 @@ impl Sequences {
     }
 
     /// Resets a sequence to the never-called state, with `next` as its next value.
-    pub async fn set(&self, sequence: &SequenceInfo, next: Option<i64>) -> SqlResult<()> {
+    pub async fn restart_at(&self, sequence: &SequenceInfo, next: Option<i64>) -> SqlResult<()> {
         self.put(sequence, next, None).await.map(|_| ())
     }
 
@@ -213,12 +213,12 @@ fn encode(next: Option<i64>) -> Vec<u8> {
     next.map_or(Vec::new(), |n| n.to_le_bytes().to_vec())
 }
 
-fn decode(value: &[u8]) -> Result<Option<i64>, Stop> {
+fn decode(value: &[u8]) -> Result<Option<i64>, StepInterruption> {
     if value.is_empty() {
         return Ok(None);
     }
     let raw: [u8; 8] = value.try_into().map_err(|_| {
-        Stop::Failed(StorageError::Corrupt {
+        StepInterruption::Failed(StorageError::Corrupt {
             page: PageId(0),
             what: "a stored sequence value is not eight bytes long",
         })

@@ -6,7 +6,7 @@
 use std::sync::{Arc, OnceLock};
 
 use bytes::BytesMut;
-use sextant_values::{Datum, Formatting, SqlType, decode_text, encode_text};
+use sextant_values::{Datum, FormatContext, SqlType, decode_text, encode_text};
 
 use super::comment::{ObjectAddress, ObjectKey};
 use crate::model::{CatalogSnapshot, Relation, TableInfo};
@@ -53,7 +53,7 @@ pub struct ColumnStatistics {
 impl TableStatistics {
     /// Estimates how many PostgreSQL-sized pages the rows would fill.
     #[must_use]
-    pub fn pages(&self) -> f64 {
+    pub fn estimated_page_count(&self) -> f64 {
         /// The usable bytes of a page, and the bytes of a row's header and line pointer.
         const PAGE: f64 = 8168.0;
         const ROW: f64 = 28.0;
@@ -65,7 +65,7 @@ impl TableStatistics {
 impl ColumnStatistics {
     /// Estimates the number of distinct values in a table of `rows` rows.
     #[must_use]
-    pub fn values_among(&self, rows: f64) -> f64 {
+    pub fn estimated_distinct_count(&self, rows: f64) -> f64 {
         let count = if self.distinct < 0.0 { -self.distinct * rows } else { self.distinct };
         count.clamp(1.0, rows.max(1.0))
     }
@@ -102,10 +102,10 @@ fn table_at(place: ObjectKey) -> Option<u32> {
 
 impl TableStatistics {
     /// Serializes the statistics as JSON for storage.
-    pub fn text(&self) -> String {
+    pub fn to_json(&self) -> String {
         let spelled = |value: &Datum, ty: SqlType| {
             let mut out = BytesMut::new();
-            encode_text(value, ty, &Formatting::default(), &mut out);
+            encode_text(value, ty, &FormatContext::default(), &mut out);
             String::from_utf8_lossy(&out).into_owned()
         };
         let column = |of: &ColumnStatistics| {
@@ -127,7 +127,7 @@ impl TableStatistics {
         let column = |of: StoredColumnStatistics| {
             let (column, ty, nulls, width, distinct, correlation, values, shares, histogram) = of;
             let ty = table.columns.get(column).map(|column| column.ty).filter(|now| now.oid == ty)?;
-            let value = |text: &String| decode_text(text, ty, &Formatting::default()).ok();
+            let value = |text: &String| decode_text(text, ty, &FormatContext::default()).ok();
             let values: Option<Vec<Datum>> = values.iter().map(value).collect();
             let shares = shares.into_iter().map(f64::from);
             Some(ColumnStatistics {
@@ -149,7 +149,7 @@ impl TableStatistics {
 impl TableInfo {
     /// Returns the table's statistics, if it has been analyzed.
     #[must_use]
-    pub fn analyzed(&self) -> Option<&TableStatistics> {
+    pub fn table_statistics(&self) -> Option<&TableStatistics> {
         let kept = self.statistics.as_ref()?;
         kept.read.get_or_init(|| TableStatistics::read(&kept.text, self)).as_ref()
     }
@@ -158,14 +158,14 @@ impl TableInfo {
     #[must_use]
     pub fn column_statistics(&self, column: usize) -> Option<&ColumnStatistics> {
         let ty = self.columns.get(column)?.ty;
-        self.analyzed()?.columns.iter().find(|of| of.column == column && of.ty.oid == ty.oid)
+        self.table_statistics()?.columns.iter().find(|of| of.column == column && of.ty.oid == ty.oid)
     }
 
     /// Estimates the table's current number of rows.
     #[must_use]
-    pub fn rows_about(&self) -> f64 {
-        let ids = self.store.rows_known();
-        match self.analyzed() {
+    pub fn estimated_row_count(&self) -> f64 {
+        let ids = self.store.allocated_row_id_count();
+        match self.table_statistics() {
             None => ids as f64,
             // Nothing was inserted since the engine started.
             Some(then) if ids == 0 => then.rows,

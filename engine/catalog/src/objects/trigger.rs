@@ -56,7 +56,7 @@ impl TriggerEventSet {
 
     /// Whether the set contains the event `one`.
     #[must_use]
-    pub fn has(self, one: TriggerEventSet) -> bool {
+    pub fn contains(self, one: TriggerEventSet) -> bool {
         self.0 & one.0 != 0
     }
 
@@ -79,7 +79,7 @@ const INSTEAD: i16 = 64;
 impl TriggerInfo {
     /// Returns the `tgtype` bits.
     #[must_use]
-    pub fn kind(&self) -> i16 {
+    pub fn tgtype(&self) -> i16 {
         let time = match self.time {
             TriggerFiringTime::Before => BEFORE,
             TriggerFiringTime::After => 0,
@@ -101,7 +101,7 @@ impl TriggerInfo {
     #[must_use]
     pub fn timing(&self) -> ConstraintTiming {
         let (deferrable, deferred) = self.constraint.unwrap_or_default();
-        ConstraintTiming::of_flags(deferrable, deferred)
+        ConstraintTiming::from_flags(deferrable, deferred)
     }
 }
 

@@ -2,12 +2,12 @@
 
 use std::sync::Arc;
 
-use sextant_values::types::ROW_OF;
+use sextant_values::types::ROW_TYPE_OID_OFFSET;
 use sextant_values::{EnumType, RowField, RowShape, SqlType};
 
 use super::domain::DomainInfo;
 use crate::model::{CatalogSnapshot, ColumnInfo};
-use crate::quoted;
+use crate::quote_if_needed;
 
 /// The definition of a user-defined type.
 #[derive(Debug, Clone)]
@@ -44,11 +44,11 @@ pub(crate) fn has_unresolved_row_type(column: &ColumnInfo) -> bool {
 impl CatalogSnapshot {
     /// Returns a relation's row type, described as a composite type.
     pub fn row_type(&self, relation: u32) -> Option<Arc<TypeInfo>> {
-        let of = self.relation(relation).filter(|of| of.has_rows())?;
+        let of = self.relation(relation).filter(|of| of.has_row_type())?;
         let (namespace, name) = of.name();
         let fields = of.columns().iter().filter(|column| !column.dropped).cloned();
         Some(Arc::new(TypeInfo {
-            oid: relation + ROW_OF,
+            oid: relation + ROW_TYPE_OID_OFFSET,
             namespace,
             schema: self.namespace_name(namespace).unwrap_or_default().to_owned(),
             name: name.to_owned(),
@@ -64,7 +64,7 @@ impl CatalogSnapshot {
         let declared = match &column.declared {
             None => {
                 let row = column.ty.element().unwrap_or(column.ty);
-                row.oid.checked_sub(ROW_OF).and_then(|relation| self.row_type(relation))
+                row.oid.checked_sub(ROW_TYPE_OID_OFFSET).and_then(|relation| self.row_type(relation))
             }
             Some(info) => {
                 let TypeKind::Composite(fields) = &info.kind else { return column };
@@ -127,11 +127,11 @@ impl TypeInfo {
 
     /// Whether this is the type `oid`, a domain over it, or a composite type with a field that uses it.
     #[must_use]
-    pub fn uses(&self, oid: u32) -> bool {
-        self.is_over(oid)
+    pub fn uses_type(&self, oid: u32) -> bool {
+        self.is_or_has_base_type(oid)
             || match &self.kind {
                 TypeKind::Composite(fields) => {
-                    fields.iter().any(|field| field.declared.as_ref().is_some_and(|of| of.uses(oid)))
+                    fields.iter().any(|field| field.declared.as_ref().is_some_and(|of| of.uses_type(oid)))
                 }
                 _ => false,
             }
@@ -148,9 +148,9 @@ impl TypeInfo {
 
     /// Whether this is the type `oid` or a domain over it.
     #[must_use]
-    pub fn is_over(&self, oid: u32) -> bool {
+    pub fn is_or_has_base_type(&self, oid: u32) -> bool {
         let below = || self.domain()?.below.as_ref();
-        self.oid == oid || below().is_some_and(|below| below.is_over(oid))
+        self.oid == oid || below().is_some_and(|below| below.is_or_has_base_type(oid))
     }
 
     /// Returns a copy in which a domain's base type is replaced by the definition that `now` returns.
@@ -168,30 +168,34 @@ impl TypeInfo {
     #[must_use]
     pub fn value_type(&self) -> SqlType {
         match &self.kind {
-            TypeKind::Enum(of) => SqlType::of(of.oid()),
+            TypeKind::Enum(of) => SqlType::from_oid_unchecked(of.oid()),
             TypeKind::Domain(domain) => domain.base,
             // A relation's row type already has the OID of its values.
-            TypeKind::Composite(_) if self.oid >= ROW_OF => SqlType::of(self.oid),
-            TypeKind::Composite(_) => SqlType::of(self.oid + ROW_OF),
+            TypeKind::Composite(_) if self.oid >= ROW_TYPE_OID_OFFSET => {
+                SqlType::from_oid_unchecked(self.oid)
+            }
+            TypeKind::Composite(_) => SqlType::from_oid_unchecked(self.oid + ROW_TYPE_OID_OFFSET),
         }
     }
 
     /// Formats a type name for messages, schema-qualified unless the schema is public.
     #[must_use]
-    pub fn spelled(schema: &str, name: &str) -> String {
+    pub fn format_name(schema: &str, name: &str) -> String {
         match schema {
-            "public" => quoted(name),
-            other => format!("{}.{}", quoted(other), quoted(name)),
+            "public" => quote_if_needed(name),
+            other => format!("{}.{}", quote_if_needed(other), quote_if_needed(name)),
         }
     }
 
     /// Returns a copy of the type with another schema or name.
     #[must_use]
-    pub fn moved(&self, (namespace, schema): (u32, &str), name: &str) -> TypeInfo {
+    pub fn with_qualified_name(&self, (namespace, schema): (u32, &str), name: &str) -> TypeInfo {
         let kind = match &self.kind {
             TypeKind::Enum(of) => {
                 let labels = of.labels().iter().map(|label| (**label).clone()).collect();
-                TypeKind::Enum(Arc::new(of.with(&TypeInfo::spelled(schema, name), labels)))
+                TypeKind::Enum(Arc::new(
+                    of.with_name_and_labels(&TypeInfo::format_name(schema, name), labels),
+                ))
             }
             other => other.clone(),
         };
@@ -200,9 +204,9 @@ impl TypeInfo {
 
     /// Returns the type as it is after the transaction that changed it has committed.
     #[must_use]
-    pub fn settled(&self) -> TypeInfo {
+    pub fn to_committed(&self) -> TypeInfo {
         let kind = match &self.kind {
-            TypeKind::Enum(of) => TypeKind::Enum(Arc::new(of.settled())),
+            TypeKind::Enum(of) => TypeKind::Enum(Arc::new(of.with_committed_labels())),
             other => other.clone(),
         };
         TypeInfo { kind, ..self.clone() }

@@ -9,7 +9,7 @@ use sextant_parser::{ast, truncate_identifier};
 use sextant_values::{SqlError, SqlResult};
 
 use crate::model::{ColumnInfo, TableInfo};
-use crate::{identifiers, quoted, stored_expr};
+use crate::{identifiers, quote_if_needed, stored_expr};
 
 /// The definition of a view.
 #[derive(Debug, Clone)]
@@ -30,7 +30,7 @@ pub struct ViewInfo {
 
 /// The additional state of a table that is a materialized view.
 #[derive(Debug, Clone)]
-pub struct Materialized {
+pub struct MaterializedViewState {
     /// The query that produces the rows.
     pub definition: Arc<ViewDefinition>,
     /// Whether the rows have been computed. Until then, the materialized view cannot be read.
@@ -62,13 +62,13 @@ impl ViewInfo {
     /// Whether `security_invoker` is set, so that base relations are read with the querying role's privileges instead of the
     /// owner's.
     #[must_use]
-    pub fn is_invoker(&self) -> bool {
+    pub fn is_security_invoker(&self) -> bool {
         self.is_on("security_invoker=")
     }
 
     /// Whether `security_barrier` is set, so that conditions that could leak data are not evaluated on rows that the view hides.
     #[must_use]
-    pub fn is_barrier(&self) -> bool {
+    pub fn is_security_barrier(&self) -> bool {
         self.is_on("security_barrier=")
     }
 
@@ -80,7 +80,7 @@ impl ViewInfo {
     /// Whether the view depends on the relation or type `oid`, or on the given zero-based column of that relation.
     #[must_use]
     pub fn depends_on(&self, oid: u32, column: Option<usize>) -> bool {
-        self.definition.looks_at(oid, column) || self.columns.iter().any(|c| c.ty.oid == oid)
+        self.definition.depends_on(oid, column) || self.columns.iter().any(|c| c.ty.oid == oid)
     }
 }
 
@@ -113,7 +113,7 @@ impl ViewDefinition {
     /// Creates a definition from a parsed query, discarding its source positions.
     pub fn new(query: &ast::Query, meant: Vec<ViewReference>) -> SqlResult<ViewDefinition> {
         let text = query.to_string();
-        let again = stored_expr::query(&text)?;
+        let again = stored_expr::parse_stored_query(&text)?;
         if again != *query {
             return Err(SqlError::internal(
                 "the text of a view's query does not parse back to the same query",
@@ -123,7 +123,7 @@ impl ViewDefinition {
     }
 
     /// Serializes the definition for `pg_rewrite.ev_action`.
-    pub fn stored(&self) -> String {
+    pub fn to_stored(&self) -> String {
         let one = |m: &ViewReference| (m.written.clone(), m.oid, m.columns.clone(), m.used.clone());
         let meant: Vec<Stored> = self.references.iter().map(one).collect();
         // A query that could not be parsed is written back unchanged.
@@ -131,8 +131,8 @@ impl ViewDefinition {
         serde_json::json!([text, meant]).to_string()
     }
 
-    /// Parses the output of [`ViewDefinition::stored`]. If that fails, [`ViewDefinition::query`] returns the error.
-    pub fn read(stored: &str) -> ViewDefinition {
+    /// Parses the output of [`ViewDefinition::to_stored`]. If that fails, [`ViewDefinition::query`] returns the error.
+    pub fn from_stored(stored: &str) -> ViewDefinition {
         let (stored, meant): (String, Vec<Stored>) = match serde_json::from_str(stored) {
             Ok(parts) => parts,
             Err(error) => {
@@ -142,14 +142,15 @@ impl ViewDefinition {
         };
         // Normalize the stored names: their quoting depended on the keywords of that version, and older versions did not truncate
         // them. A routine has no columns and `()` after its name, which earlier versions put inside the quotes.
-        let requoted = |written: String, has_columns: bool| match identifiers::split(&written) {
+        let requoted = |written: String, has_columns: bool| match identifiers::split_qualified_name(&written)
+        {
             Some(mut parts) => {
                 let routine = parts.last().and_then(|name| name.strip_suffix("()")).filter(|_| !has_columns);
                 let mark = if routine.is_some() { "()" } else { "" };
                 if let Some(name) = parts.last_mut() {
                     name.truncate(name.len() - mark.len());
                 }
-                let parts = parts.iter().map(|part| quoted(truncate_identifier(part)));
+                let parts = parts.iter().map(|part| quote_if_needed(truncate_identifier(part)));
                 parts.collect::<Vec<_>>().join(".") + mark
             }
             None => written,
@@ -181,13 +182,13 @@ impl ViewDefinition {
 
     /// Returns the objects that the query depends on.
     #[must_use]
-    pub fn meant(&self) -> &[ViewReference] {
+    pub fn references(&self) -> &[ViewReference] {
         &self.references
     }
 
     /// Whether the query depends on the relation `oid`, or on the given zero-based column of it.
     #[must_use]
-    pub fn looks_at(&self, oid: u32, column: Option<usize>) -> bool {
+    pub fn depends_on(&self, oid: u32, column: Option<usize>) -> bool {
         let concerns = |m: &ViewReference| m.oid == oid && column.is_none_or(|n| m.used.contains(&n));
         self.references.iter().any(concerns)
     }

@@ -31,8 +31,8 @@ pub(crate) fn encode(of: &PartitionOf) -> String {
         if value.is_null() {
             return Value::Null;
         }
-        let digits: String = row::stored(value, ty).iter().map(|byte| format!("{byte:02x}")).collect();
-        if !ty.is_fixed() {
+        let digits: String = row::encode_value(value, ty).iter().map(|byte| format!("{byte:02x}")).collect();
+        if !ty.is_fixed_length() {
             return digits.into();
         }
         fixed.push(digits);
@@ -74,12 +74,12 @@ pub(crate) fn decode(text: &str, types: &[SqlType], user_types: &UserTypes) -> S
     let mut value = |json: &Value, ty: SqlType| {
         let digits = match json.as_str() {
             None => return Ok(Datum::Null),
-            Some("") if ty.is_fixed() => fixed.next().ok_or_else(lost)?,
+            Some("") if ty.is_fixed_length() => fixed.next().ok_or_else(lost)?,
             Some(digits) => digits,
         };
         let byte = |n: usize| u8::from_str_radix(digits.get(n..n + 2)?, 16).ok();
         let bytes = (0..digits.len()).step_by(2).map(byte).collect::<Option<Vec<u8>>>();
-        row::from_stored(&bytes.ok_or_else(damaged)?, ty, user_types)
+        row::decode_value(&bytes.ok_or_else(damaged)?, ty, user_types)
     };
     if let Some(values) = list("in") {
         let ty = *types.first().ok_or_else(damaged)?;

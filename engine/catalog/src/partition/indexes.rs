@@ -15,7 +15,7 @@ pub fn matches_parent_index(
     (parent, index): (&TableInfo, &IndexInfo),
 ) -> bool {
     let names = |of: &TableInfo, index: &IndexInfo| -> Vec<String> {
-        index.columns.iter().map(|part| part.shown(&of.columns)).collect()
+        index.columns.iter().map(|part| part.display_text(&of.columns)).collect()
     };
     let order = |part: &IndexColumn| part.ty.text_order();
     let moved = Renaming::Table { from: &parent.name, to: &table.name };
@@ -65,7 +65,7 @@ impl TableInfo {
 
 impl CatalogSnapshot {
     /// Returns the parent of a partition or of a partition's index.
-    pub fn parent_of(&self, relation: u32) -> Option<u32> {
+    pub fn partition_parent(&self, relation: u32) -> Option<u32> {
         match self.relation(relation)? {
             Relation::Table(table) => table.partition_of.as_ref().map(|of| of.parent),
             Relation::Index(own) => {
@@ -106,13 +106,15 @@ impl CatalogSnapshot {
     }
 
     /// Returns the OIDs of the direct partitions of a partitioned table or index.
-    pub fn children_of(&self, relation: u32) -> Vec<u32> {
+    pub fn partition_children(&self, relation: u32) -> Vec<u32> {
         match self.relation(relation) {
-            Some(Relation::Table(table)) => self.parts_of(table.oid).iter().map(|part| part.oid).collect(),
+            Some(Relation::Table(table)) => {
+                self.direct_partitions(table.oid).iter().map(|part| part.oid).collect()
+            }
             Some(Relation::Index(index)) => {
-                let parts = self.parts_of(index.table);
+                let parts = self.direct_partitions(index.table);
                 let indexes = parts.iter().flat_map(|part| &part.indexes).map(|own| own.oid);
-                indexes.filter(|own| self.parent_of(*own) == Some(relation)).collect()
+                indexes.filter(|own| self.partition_parent(*own) == Some(relation)).collect()
             }
             _ => Vec::new(),
         }
@@ -131,10 +133,10 @@ impl CatalogSnapshot {
 
     /// Returns a relation and its partition ancestors, from the bottom up. The result is empty outside a partition hierarchy.
     pub fn partition_ancestors(&self, relation: u32) -> Vec<u32> {
-        if !self.is_partitioned(relation) && self.parent_of(relation).is_none() {
+        if !self.is_partitioned(relation) && self.partition_parent(relation).is_none() {
             return Vec::new();
         }
-        std::iter::successors(Some(relation), |one| self.parent_of(*one)).collect()
+        std::iter::successors(Some(relation), |one| self.partition_parent(*one)).collect()
     }
 
     /// Returns a relation and all its partitions, level by level. The result is empty outside a partition hierarchy.
@@ -142,7 +144,7 @@ impl CatalogSnapshot {
         let mut members = Vec::new();
         let mut level = match self.partition_ancestors(relation).is_empty() {
             true => Vec::new(),
-            false => vec![(relation, self.parent_of(relation))],
+            false => vec![(relation, self.partition_parent(relation))],
         };
         for depth in 0.. {
             let mut below = Vec::new();
@@ -153,7 +155,7 @@ impl CatalogSnapshot {
                     is_leaf: !self.is_partitioned(oid),
                     level: depth,
                 });
-                below.extend(self.children_of(oid).into_iter().map(|child| (child, Some(oid))));
+                below.extend(self.partition_children(oid).into_iter().map(|child| (child, Some(oid))));
             }
             if below.is_empty() {
                 return members;

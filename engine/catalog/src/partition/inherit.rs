@@ -28,13 +28,13 @@ impl CatalogSnapshot {
 
     /// Returns the direct partitions and child tables of a table, which inherit its columns.
     pub fn partitions_and_children(&self, table: u32) -> Vec<Arc<TableInfo>> {
-        let mut followers = self.parts_of(table);
+        let mut followers = self.direct_partitions(table);
         followers.extend(self.child_tables_of(table));
         followers
     }
 
     /// Returns a table and all its partitions or child tables at every level, each once, parents first.
-    pub fn with_descendants(&self, table: u32) -> Vec<u32> {
+    pub fn table_and_descendants(&self, table: u32) -> Vec<u32> {
         let (mut all, mut seen) = (vec![table], HashSet::from([table]));
         let mut next = 0;
         while let Some(oid) = all.get(next) {
@@ -53,18 +53,18 @@ impl CatalogSnapshot {
     }
 
     /// Whether a table inherits the named column from a parent, as a partition or as a child table.
-    pub fn is_inherited(&self, table: &TableInfo, column: &str) -> bool {
-        self.parents_of(table).iter().any(|parent| parent.column(column).is_some())
+    pub fn is_inherited_column(&self, table: &TableInfo, column: &str) -> bool {
+        self.parents_of(table).iter().any(|parent| parent.column_position(column).is_some())
     }
 
     /// Whether a table defines the named column locally, whether or not it also inherits it.
     pub fn is_local_column(&self, table: &TableInfo, name: &str) -> bool {
-        let is_merged = table.column(name).is_some_and(|n| table.columns[n].merged);
-        is_merged && table.partition_of.is_none() || !self.is_inherited(table, name)
+        let is_merged = table.column_position(name).is_some_and(|n| table.columns[n].merged);
+        is_merged && table.partition_of.is_none() || !self.is_inherited_column(table, name)
     }
 
     /// Returns the number of parents from which a table inherits the named CHECK constraint.
-    pub fn parents_with_check(&self, table: &TableInfo, name: &str) -> usize {
+    pub fn check_inheritance_count(&self, table: &TableInfo, name: &str) -> usize {
         let gives =
             |parent: &&Arc<TableInfo>| parent.checks.iter().any(|check| check.name == name && !check.alone);
         self.parents_of(table).iter().filter(gives).count()
@@ -73,7 +73,7 @@ impl CatalogSnapshot {
     /// Whether a table defines the named CHECK constraint locally, whether or not it also inherits it.
     pub fn is_local_check(&self, table: &TableInfo, name: &str) -> bool {
         let is_merged = table.checks.iter().any(|check| check.name == name && check.merged);
-        is_merged && table.partition_of.is_none() || self.parents_with_check(table, name) == 0
+        is_merged && table.partition_of.is_none() || self.check_inheritance_count(table, name) == 0
     }
 
     /// Returns the partitions or child tables that hold a table's rows, or `None` if only the table itself does.
@@ -96,7 +96,7 @@ impl CatalogSnapshot {
         }
         let part = |own: Arc<TableInfo>| {
             let place = |column: &crate::ColumnInfo| {
-                if column.dropped { None } else { own.column(&column.name) }
+                if column.dropped { None } else { own.column_position(&column.name) }
             };
             let columns = table.columns.iter().map(place).collect();
             PartitionEntry { table: own, bound: PartitionBound::Default, columns, subpartitions: None }
@@ -116,7 +116,7 @@ impl CatalogSnapshot {
 impl Catalog {
     /// Raises the volume format to exclude builds without table inheritance. Call it before creating the first child table.
     pub async fn enable_inheritance(&self) -> SqlResult<()> {
-        let raised = space::raise_format(self.system.pool(), space::WITH_WORDS).await;
+        let raised = space::raise_format(self.system.pool(), space::FORMAT_WITH_TEXT_SEARCH).await;
         Ok(raised.map_err(TxnError::from)?)
     }
 }

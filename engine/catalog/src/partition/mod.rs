@@ -11,9 +11,9 @@ use std::sync::Arc;
 
 use bound::UnreadableBound;
 use hash::hash_row;
-use sextant_values::{Datum, Formatting, SqlError, SqlResult, SqlType, compare, sqlstate, text_of};
+use sextant_values::{Datum, FormatContext, SqlError, SqlResult, SqlType, compare, sqlstate, to_text};
 
-use super::broken::Definition;
+use super::broken::DefinitionId;
 use super::model::{CatalogSnapshot, TableInfo};
 use crate::objects::index::IndexColumn;
 
@@ -111,7 +111,7 @@ impl Strategy {
 
     /// Returns the strategy for a letter stored in pg_partitioned_table.
     #[must_use]
-    pub fn of_letter(letter: &str) -> Option<Strategy> {
+    pub fn from_letter(letter: &str) -> Option<Strategy> {
         [Strategy::Range, Strategy::List, Strategy::Hash].into_iter().find(|one| one.letter() == letter)
     }
 }
@@ -170,7 +170,7 @@ impl Partitioning {
 impl PartitionBound {
     /// Whether a row with this key lies within the bound. Always false for the default partition, which takes the rows that match
     /// no other.
-    pub fn has(&self, key: &[Datum], by: &Partitioning) -> bool {
+    pub fn contains(&self, key: &[Datum], by: &Partitioning) -> bool {
         match self {
             PartitionBound::Default | PartitionBound::Unreadable(_) => false,
             PartitionBound::In(values) => values.iter().any(|value| match (value, &key[0]) {
@@ -189,12 +189,12 @@ impl PartitionBound {
     }
 
     /// Formats the bound as pg_get_expr() does.
-    pub fn shown(&self, by: &Partitioning) -> String {
+    pub fn to_sql(&self, by: &Partitioning) -> String {
         let value = |(value, key): (&Datum, &IndexColumn)| match value {
             Datum::Null => "NULL".to_owned(),
             Datum::Bool(value) => value.to_string(),
             value => {
-                let text = text_of(value, key.ty, &Formatting::default());
+                let text = to_text(value, key.ty, &FormatContext::default());
                 let is_bare = match value {
                     Datum::Int4(n) => *n >= 0 && text == n.to_string(),
                     Datum::Numeric(_) => text.starts_with(|c: char| c.is_ascii_digit()) && text.contains('.'),
@@ -229,7 +229,7 @@ impl PartitionBound {
 
 impl PartitionEntry {
     /// Converts a row of the parent table to the partition's column order.
-    pub fn row<'r>(&self, row: &'r [Datum]) -> Cow<'r, [Datum]> {
+    pub fn to_partition_layout<'r>(&self, row: &'r [Datum]) -> Cow<'r, [Datum]> {
         if is_identity_mapping(&self.columns, self.table.columns.len()) {
             return Cow::Borrowed(row);
         }
@@ -261,9 +261,9 @@ impl Partitions {
                 };
                 self.parts.get(self.parts.partition_point(ends_before))
             }
-            _ => self.parts.iter().find(|part| part.bound.has(key, by)),
+            _ => self.parts.iter().find(|part| part.bound.contains(key, by)),
         };
-        let found = found.filter(|part| part.bound.has(key, by));
+        let found = found.filter(|part| part.bound.contains(key, by));
         found.or_else(|| self.parts.last().filter(|part| part.bound == PartitionBound::Default))
     }
 
@@ -280,7 +280,7 @@ impl Partitions {
     }
 
     /// Returns the leaf partition for a row. Fails with 23514 if there is none.
-    pub fn leaf(&self, row: &[Datum]) -> SqlResult<&Arc<TableInfo>> {
+    pub fn leaf_for_row(&self, row: &[Datum]) -> SqlResult<&Arc<TableInfo>> {
         let (mut level, mut row) = (self, Cow::Borrowed(row));
         loop {
             let (part, key) = level.route(&row)?;
@@ -288,7 +288,7 @@ impl Partitions {
             match &part.subpartitions {
                 None => return Ok(&part.table),
                 Some(below) => {
-                    row = Cow::Owned(part.row(&row).into_owned());
+                    row = Cow::Owned(part.to_partition_layout(&row).into_owned());
                     level = below;
                 }
             }
@@ -297,10 +297,10 @@ impl Partitions {
 
     fn no_part(&self, key: &[Datum]) -> SqlError {
         let keys = &self.partitioning.keys;
-        let names: Vec<String> = keys.iter().map(|key| key.shown(&self.table.columns)).collect();
+        let names: Vec<String> = keys.iter().map(|key| key.display_text(&self.table.columns)).collect();
         let value = |(value, key): (&Datum, &IndexColumn)| match value {
             Datum::Null => "null".to_owned(),
-            value => text_of(value, key.ty, &Formatting::default()),
+            value => to_text(value, key.ty, &FormatContext::default()),
         };
         let values: Vec<String> = key.iter().zip(keys).map(value).collect();
         let message = format!("no partition of relation \"{}\" found for row", self.table.name);
@@ -333,12 +333,12 @@ impl CatalogSnapshot {
     pub fn partitions(&self, table: &Arc<TableInfo>) -> Option<Arc<Partitions>> {
         let partitioning = table.partitioning.clone()?;
         let mut parts: Vec<PartitionEntry> = self
-            .parts_of(table.oid)
+            .direct_partitions(table.oid)
             .into_iter()
             .filter_map(|part| {
                 let bound = part.partition_of.as_ref()?.bound.clone();
                 let place = |column: &super::ColumnInfo| {
-                    if column.dropped { None } else { part.column(&column.name) }
+                    if column.dropped { None } else { part.column_position(&column.name) }
                 };
                 let columns = table.columns.iter().map(place).collect();
                 Some(PartitionEntry { subpartitions: self.partitions(&part), table: part, bound, columns })
@@ -355,11 +355,11 @@ impl CatalogSnapshot {
             }
             _ => (rank(a), a.table.oid).cmp(&(rank(b), b.table.oid)),
         });
-        let bounds = parts.iter().map(|part| Definition::PartitionBound(part.table.oid));
-        let broken = [Definition::PartitionKey(table.oid)]
+        let bounds = parts.iter().map(|part| DefinitionId::PartitionBound(part.table.oid));
+        let broken = [DefinitionId::PartitionKey(table.oid)]
             .into_iter()
             .chain(bounds)
-            .find_map(|one| self.require(one).err());
+            .find_map(|one| self.require_loaded(one).err());
         Some(Arc::new(Partitions { table: table.clone(), partitioning, parts, inherited: false, broken }))
     }
 }

@@ -76,7 +76,7 @@ impl Acl {
     /// Chooses the grantor on whose behalf `role` grants or revokes `rights`, and returns it with the subset that it may grant.
     /// This is the owner if `role` has the owner's privileges. Otherwise it is the role that may grant the most, among `role`
     /// itself, which is preferred, and those of `roles` that it inherits from.
-    pub fn grantor(
+    pub fn select_best_grantor(
         &self,
         (role, owner): (u32, u32),
         rights: PrivilegeSet,
@@ -190,7 +190,7 @@ impl Acl {
             let all = !PrivilegeSet::NONE;
             without.take(AclItem { privileges: all, grant_options: all, ..held }, owner, true, inherits)?;
         }
-        if without.grant_options_of(change.grantor, owner, inherits).has(change.grant_options) {
+        if without.grant_options_of(change.grantor, owner, inherits).contains(change.grant_options) {
             return Ok(());
         }
         Err(SqlError::new(INVALID_GRANT, "grant options cannot be granted back to your own grantor"))
@@ -222,14 +222,14 @@ impl Acl {
     }
 
     /// Serializes the ACL for the catalog, with role OIDs: `10=arw*/10 0=r/10`.
-    pub fn stored(&self) -> String {
+    pub fn to_stored(&self) -> String {
         let one = |one: &AclItem| format!("{}={}/{}", one.grantee, one.letters(), one.grantor);
         self.0.iter().map(one).collect::<Vec<_>>().join(" ")
     }
 
     /// Parses an ACL stored in the catalog.
     pub fn from_stored(text: &str) -> Option<Acl> {
-        let all = text.split_ascii_whitespace().map(|one| AclItem::read(one, |role| role.parse().ok()));
+        let all = text.split_ascii_whitespace().map(|one| AclItem::from_text(one, |role| role.parse().ok()));
         all.collect::<Option<_>>().map(Acl)
     }
 }
@@ -238,9 +238,9 @@ impl AclItem {
     fn letters(&self) -> String {
         let mut text = String::new();
         for (n, (letter, _)) in PRIVILEGE_NAMES.iter().enumerate() {
-            if self.privileges.has(PrivilegeSet::nth(n)) {
+            if self.privileges.contains(PrivilegeSet::from_index(n)) {
                 text.push(*letter);
-                if self.grant_options.has(PrivilegeSet::nth(n)) {
+                if self.grant_options.contains(PrivilegeSet::from_index(n)) {
                     text.push('*');
                 }
             }
@@ -255,7 +255,7 @@ impl AclItem {
     }
 
     /// Parses the text of an `aclitem`, using `role` to resolve role names. Returns `None` on invalid input.
-    pub fn read(text: &str, role: impl Fn(&str) -> Option<u32>) -> Option<AclItem> {
+    pub fn from_text(text: &str, role: impl Fn(&str) -> Option<u32>) -> Option<AclItem> {
         let (to, rest) = name_of(text)?;
         let (letters, by) = rest.strip_prefix('=')?.split_once('/')?;
         let (by, "") = name_of(by)? else { return None };
@@ -271,7 +271,9 @@ impl AclItem {
             match letter {
                 '*' => given.grant_options = given.grant_options | last,
                 letter => {
-                    last = PrivilegeSet::nth(PRIVILEGE_NAMES.iter().position(|(known, _)| *known == letter)?);
+                    last = PrivilegeSet::from_index(
+                        PRIVILEGE_NAMES.iter().position(|(known, _)| *known == letter)?,
+                    );
                     given.privileges = given.privileges | last;
                 }
             }
@@ -338,7 +340,7 @@ mod tests {
     #[test]
     fn an_acl_is_read_as_it_is_written() {
         for text in ["10=arwdDxt/10 0=r/10", "20=r*w/10 21=r/20", ""] {
-            assert_eq!(Acl::from_stored(text).unwrap().stored(), text);
+            assert_eq!(Acl::from_stored(text).unwrap().to_stored(), text);
         }
         let name = |role: u32| if role == ANNA { "An \"na".to_owned() } else { "postgres".to_owned() };
         let given = AclItem {
@@ -349,10 +351,10 @@ mod tests {
         };
         assert_eq!(given.to_text(name), "\"An \"\"na\"=r*/postgres");
         let role = |name: &str| Some(if name == "An \"na" { ANNA } else { OWNER });
-        assert_eq!(AclItem::read("\"An \"\"na\"=r*/postgres", role), Some(given));
+        assert_eq!(AclItem::from_text("\"An \"\"na\"=r*/postgres", role), Some(given));
         assert_eq!(AclItem { grantee: PUBLIC_GRANTEE, ..given }.to_text(name), "=r*/postgres");
         for wrong in ["anna", "anna=r", "anna=q/x", "\"anna=r/x", "anna=r/x/y"] {
-            assert_eq!(AclItem::read(wrong, |_| Some(1)), None, "{wrong}");
+            assert_eq!(AclItem::from_text(wrong, |_| Some(1)), None, "{wrong}");
         }
     }
 
@@ -363,7 +365,7 @@ mod tests {
             granting(OWNER, &[ANNA], PrivilegeSet::SELECT),
         )
         .unwrap();
-        assert_eq!(acl.stored(), "10=arwdDxt/10 20=r/10");
+        assert_eq!(acl.to_stored(), "10=arwdDxt/10 20=r/10");
         assert_eq!(acl.privileges_of(CLARA, &inherits), PrivilegeSet::SELECT);
         assert_eq!(acl.privileges_of(BERT, &inherits), PrivilegeSet::NONE);
         assert_eq!(
@@ -377,15 +379,15 @@ mod tests {
         let with_option = AclChange { grant_option: true, ..granting(OWNER, &[ANNA], PrivilegeSet::SELECT) };
         let acl = after(&Acl::default_for(AclObjectKind::Table, OWNER), with_option).unwrap();
         let acl = after(&acl, granting(ANNA, &[BERT], PrivilegeSet::SELECT)).unwrap();
-        assert_eq!(acl.stored(), "10=arwdDxt/10 20=r*/10 21=r/20");
+        assert_eq!(acl.to_stored(), "10=arwdDxt/10 20=r*/10 21=r/20");
 
         let revoke = AclChange { grant: false, ..granting(OWNER, &[ANNA], PrivilegeSet::SELECT) };
         let error = after(&acl, revoke).unwrap_err();
         assert_eq!((error.sqlstate, error.message.as_str()), ("2BP01", "dependent privileges exist"));
         let option_alone = AclChange { grant_option: true, cascade: true, ..revoke };
-        assert_eq!(after(&acl, option_alone).unwrap().stored(), "10=arwdDxt/10 20=r/10");
+        assert_eq!(after(&acl, option_alone).unwrap().to_stored(), "10=arwdDxt/10 20=r/10");
         let cascade = AclChange { cascade: true, ..revoke };
-        assert_eq!(after(&acl, cascade).unwrap().stored(), "10=arwdDxt/10");
+        assert_eq!(after(&acl, cascade).unwrap().to_stored(), "10=arwdDxt/10");
     }
 
     #[test]
@@ -401,7 +403,8 @@ mod tests {
     fn rights_are_given_in_the_name_of_who_may_give_most() {
         let acl = Acl::from_stored("10=arwdDxt/10 20=r*w*/10 22=r*/10").unwrap();
         let wanted = PrivilegeSet::SELECT | PrivilegeSet::UPDATE;
-        let grantor = |role| acl.grantor((role, OWNER), wanted, [ANNA, BERT].into_iter(), &inherits);
+        let grantor =
+            |role| acl.select_best_grantor((role, OWNER), wanted, [ANNA, BERT].into_iter(), &inherits);
         assert_eq!(grantor(CLARA), (ANNA, wanted));
         assert_eq!(grantor(BERT), (BERT, PrivilegeSet::NONE));
         assert_eq!(grantor(OWNER), (OWNER, wanted));
@@ -410,8 +413,8 @@ mod tests {
     #[test]
     fn a_new_owner_takes_the_place_of_the_old_one() {
         let acl = Acl::from_stored("10=arwdDxt/10 20=r/10 0=r/10").unwrap();
-        assert_eq!(acl.with_new_owner(OWNER, ANNA).stored(), "20=arwdDxt/20 0=r/20");
+        assert_eq!(acl.with_new_owner(OWNER, ANNA).to_stored(), "20=arwdDxt/20 0=r/20");
         let acl = Acl::from_stored("10=arwdDxt/10 20=r*/10 21=r*/20 22=r/21 0=r/10").unwrap();
-        assert_eq!(acl.without_role(ANNA, OWNER, &inherits).unwrap().stored(), "10=arwdDxt/10 0=r/10");
+        assert_eq!(acl.without_role(ANNA, OWNER, &inherits).unwrap().to_stored(), "10=arwdDxt/10 0=r/10");
     }
 }

@@ -7,7 +7,7 @@ use crate::objects::comment::ObjectAddress;
 use crate::objects::extension::EXTENSIONS;
 use crate::objects::routine::Language;
 use crate::objects::types::TypeInfo;
-use crate::query_layer::FIRST_VIEW;
+use crate::query_layer::FIRST_SYSTEM_VIEW_OID;
 
 impl CatalogSnapshot {
     /// Returns an object's kind and name for use in messages.
@@ -15,24 +15,24 @@ impl CatalogSnapshot {
         match on {
             ObjectAddress::Relation(oid, _) | ObjectAddress::IndexCollations(oid) => match self.relation(oid)
             {
-                Some(relation) => (relation.word(), relation.name().1.to_owned()),
+                Some(relation) => (relation.kind_name(), relation.name().1.to_owned()),
                 None => {
                     let known = self.builtin_relation_name(oid);
-                    let word = if oid >= FIRST_VIEW { "view" } else { "table" };
+                    let word = if oid >= FIRST_SYSTEM_VIEW_OID { "view" } else { "table" };
                     (word, known.map_or_else(|| oid.to_string(), str::to_owned))
                 }
             },
             ObjectAddress::Schema(oid) => ("schema", self.namespace_name(oid).unwrap_or_default().to_owned()),
             ObjectAddress::Type(oid) => {
-                let name = |info: &std::sync::Arc<TypeInfo>| TypeInfo::spelled(&info.schema, &info.name);
+                let name = |info: &std::sync::Arc<TypeInfo>| TypeInfo::format_name(&info.schema, &info.name);
                 ("type", self.type_info(oid).map_or_else(|| oid.to_string(), name))
             }
             ObjectAddress::Routine(oid) => match self.routine(oid) {
-                Some(routine) => (routine.word(), routine.name.clone()),
+                Some(routine) => (routine.kind_name(), routine.name.clone()),
                 None => ("function", oid.to_string()),
             },
             ObjectAddress::Language(oid) => {
-                ("language", Language::of_oid(oid).map_or("internal", Language::name).to_owned())
+                ("language", Language::from_oid(oid).map_or("internal", Language::name).to_owned())
             }
             ObjectAddress::Extension(oid, _) => {
                 let known = EXTENSIONS.iter().find(|extension| extension.oid == oid);
@@ -69,7 +69,7 @@ impl CatalogSnapshot {
     }
 
     /// Returns an error such as `must be owner of table t`.
-    pub fn not_owner(&self, on: ObjectAddress) -> SqlError {
+    pub fn not_owner_error(&self, on: ObjectAddress) -> SqlError {
         let (word, name) = self.kind_and_name(on);
         SqlError::new(sqlstate::INSUFFICIENT_PRIVILEGE, format!("must be owner of {word} {name}"))
     }

@@ -42,16 +42,18 @@ impl PrivilegeSet {
     );
 
     /// Returns the privilege at index `n` of [`PRIVILEGE_NAMES`].
-    pub const fn nth(n: usize) -> PrivilegeSet {
+    pub const fn from_index(n: usize) -> PrivilegeSet {
         PrivilegeSet(1 << n)
     }
 
     /// Returns the privilege for a keyword. The obsolete keyword RULE yields the empty set.
-    pub fn named(word: &str) -> Option<PrivilegeSet> {
+    pub fn from_keyword(word: &str) -> Option<PrivilegeSet> {
         match word.to_ascii_uppercase().as_str() {
             "TEMP" => Some(PrivilegeSet::TEMPORARY),
             "RULE" => Some(PrivilegeSet::NONE),
-            word => PRIVILEGE_NAMES.iter().position(|(_, known)| *known == word).map(PrivilegeSet::nth),
+            word => {
+                PRIVILEGE_NAMES.iter().position(|(_, known)| *known == word).map(PrivilegeSet::from_index)
+            }
         }
     }
 
@@ -60,7 +62,7 @@ impl PrivilegeSet {
     }
 
     /// Whether the set contains all privileges in `other`.
-    pub const fn has(self, other: PrivilegeSet) -> bool {
+    pub const fn contains(self, other: PrivilegeSet) -> bool {
         self.0 & other.0 == other.0
     }
 
@@ -73,8 +75,8 @@ impl PrivilegeSet {
     }
 
     /// Iterates over the individual privileges in the set.
-    pub fn each(self) -> impl Iterator<Item = PrivilegeSet> {
-        (0..PRIVILEGE_NAMES.len()).map(PrivilegeSet::nth).filter(move |one| self.has(*one))
+    pub fn iter(self) -> impl Iterator<Item = PrivilegeSet> {
+        (0..PRIVILEGE_NAMES.len()).map(PrivilegeSet::from_index).filter(move |one| self.contains(*one))
     }
 
     /// Returns the keyword of a single privilege.

@@ -8,12 +8,12 @@ use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
 
 use sextant_values::SqlType;
-use sextant_values::types::ROW_OF;
+use sextant_values::types::ROW_TYPE_OID_OFFSET;
 
 use super::acl::{Acl, AclItem, PUBLIC_GRANTEE};
 use super::kinds::{AclObjectKind, PrivilegeSet};
-use super::role::{DATABASE_OWNER, SUPERUSER};
-use crate::model::{CatalogSnapshot, PUBLIC, Relation, SequenceInfo};
+use super::role::{BOOTSTRAP_SUPERUSER_OID, ROLE_PG_DATABASE_OWNER};
+use crate::model::{CatalogSnapshot, PUBLIC_NAMESPACE, Relation, SequenceInfo};
 use crate::objects::comment::{ObjectAddress, ObjectKey, is_shared};
 use crate::objects::types::TypeInfo;
 use crate::{FIRST_USER_OID, system_tables};
@@ -141,8 +141,8 @@ impl CatalogSnapshot {
             },
             // An array type has the owner of its element type, and a row type that of its relation.
             ObjectAddress::Type(oid) => {
-                let of = SqlType::of(oid).element().map_or(oid, |element| element.oid);
-                match of.checked_sub(ROW_OF) {
+                let of = SqlType::from_oid_unchecked(oid).element().map_or(oid, |element| element.oid);
+                match of.checked_sub(ROW_TYPE_OID_OFFSET) {
                     Some(relation) => return self.owner_of(ObjectAddress::Relation(relation, 0)),
                     None => ObjectAddress::Type(of),
                 }
@@ -152,8 +152,10 @@ impl CatalogSnapshot {
         let (class, oid, _) = on.object_key();
         match self.ownership.owners.get(&(class, oid)) {
             Some(owner) => *owner,
-            None if on.object_key() == ObjectAddress::Schema(PUBLIC).object_key() => DATABASE_OWNER,
-            None => SUPERUSER,
+            None if on.object_key() == ObjectAddress::Schema(PUBLIC_NAMESPACE).object_key() => {
+                ROLE_PG_DATABASE_OWNER
+            }
+            None => BOOTSTRAP_SUPERUSER_OID,
         }
     }
 
@@ -181,7 +183,9 @@ impl CatalogSnapshot {
     /// Returns the ACLs that a new database starts with.
     pub fn initial_acls(&self) -> Vec<(ObjectAddress, Acl)> {
         let schemas = self.namespaces().map(|(_, schema)| schema).filter(|schema| self.is_open(*schema));
-        let owner = |schema: u32| if schema == PUBLIC { DATABASE_OWNER } else { SUPERUSER };
+        let owner = |schema: u32| {
+            if schema == PUBLIC_NAMESPACE { ROLE_PG_DATABASE_OWNER } else { BOOTSTRAP_SUPERUSER_OID }
+        };
         schemas.map(|schema| (ObjectAddress::Schema(schema), open(owner(schema)))).collect()
     }
 
@@ -197,10 +201,11 @@ impl CatalogSnapshot {
     }
 
     /// Whether `role` has the privileges of the role `of`. The database's owner has those of pg_database_owner.
-    pub fn inherits(&self, role: u32, of: u32) -> bool {
+    pub fn inherits_privileges(&self, role: u32, of: u32) -> bool {
         role == of
             || self.has_privs_of(role, of)
-            || of == DATABASE_OWNER && self.has_privs_of(role, self.owner_of(self.this_database()))
+            || of == ROLE_PG_DATABASE_OWNER
+                && self.has_privs_of(role, self.owner_of(self.current_database_address()))
     }
 
     /// Whether a sequence belongs to an identity column. Any role that may insert into the table may use it.
@@ -213,8 +218,8 @@ impl CatalogSnapshot {
     }
 
     /// Whether a role has the privileges of an object's owner, or is a superuser.
-    pub fn owns(&self, role: u32, on: ObjectAddress) -> bool {
-        self.is_superuser(role) || self.inherits(role, self.owner_of(on))
+    pub fn has_ownership(&self, role: u32, on: ObjectAddress) -> bool {
+        self.is_superuser(role) || self.inherits_privileges(role, self.owner_of(on))
     }
 
     /// Returns the privileges that a role has on an object.
@@ -222,7 +227,7 @@ impl CatalogSnapshot {
         if self.is_superuser(role) {
             return !PrivilegeSet::NONE;
         }
-        let inherits = |role: u32, of: u32| self.inherits(role, of);
+        let inherits = |role: u32, of: u32| self.inherits_privileges(role, of);
         let kind = self.acl_object_kind(on);
         let mut held = self.acl_of(on, kind).privileges_of(role, &inherits);
         match on {
@@ -251,7 +256,7 @@ impl CatalogSnapshot {
 
     /// Returns the privileges on an object that a role may grant to others.
     pub fn grantable_privileges(&self, role: u32, on: ObjectAddress) -> PrivilegeSet {
-        let inherits = |role: u32, of: u32| self.inherits(role, of);
+        let inherits = |role: u32, of: u32| self.inherits_privileges(role, of);
         self.acl_of(on, self.acl_object_kind(on)).grant_options_of(role, self.owner_of(on), &inherits)
     }
 

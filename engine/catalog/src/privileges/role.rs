@@ -6,36 +6,36 @@ use std::sync::Arc;
 use sextant_values::Datum;
 
 use crate::model::CatalogSnapshot;
-use crate::rows::Row;
+use crate::rows::CatalogRow;
 use crate::system_tables::SystemRow;
 use crate::{FIRST_USER_OID, system_tables};
 
 /// The OID of the bootstrap superuser. It owns all objects created before roles were supported.
-pub const SUPERUSER: u32 = 10;
+pub const BOOTSTRAP_SUPERUSER_OID: u32 = 10;
 
 /// The OID of pg_database_owner, whose implicit member is the database's owner.
-pub const DATABASE_OWNER: u32 = 6171;
+pub const ROLE_PG_DATABASE_OWNER: u32 = 6171;
 
 const READ_ALL_SETTINGS: u32 = 3374;
 const READ_ALL_STATS: u32 = 3375;
 const SCAN_TABLES: u32 = 3377;
 const MONITOR: u32 = 3373;
 /// The OID of pg_checkpoint, whose members may run CHECKPOINT.
-pub const CHECKPOINT: u32 = 4544;
+pub const ROLE_PG_CHECKPOINT: u32 = 4544;
 
 /// The predefined roles, with PostgreSQL's names and OIDs.
 const PREDEFINED: [(u32, &str); 13] = [
-    (SUPERUSER, "postgres"),
+    (BOOTSTRAP_SUPERUSER_OID, "postgres"),
     (MONITOR, "pg_monitor"),
     (READ_ALL_SETTINGS, "pg_read_all_settings"),
     (READ_ALL_STATS, "pg_read_all_stats"),
     (SCAN_TABLES, "pg_stat_scan_tables"),
     (4200, "pg_signal_backend"),
-    (CHECKPOINT, "pg_checkpoint"),
+    (ROLE_PG_CHECKPOINT, "pg_checkpoint"),
     (4569, "pg_read_server_files"),
     (4570, "pg_write_server_files"),
     (4571, "pg_execute_server_program"),
-    (DATABASE_OWNER, "pg_database_owner"),
+    (ROLE_PG_DATABASE_OWNER, "pg_database_owner"),
     (6181, "pg_read_all_data"),
     (6182, "pg_write_all_data"),
 ];
@@ -127,7 +127,7 @@ impl RoleInfo {
     }
 
     fn predefined(oid: u32, name: &str) -> RoleInfo {
-        let all = oid == SUPERUSER;
+        let all = oid == BOOTSTRAP_SUPERUSER_OID;
         RoleInfo {
             superuser: all,
             create_role: all,
@@ -160,7 +160,7 @@ impl RoleInfo {
     }
 
     /// Returns the role's `pg_authid` column values, for storage or display.
-    pub fn columns(&self) -> [(&'static str, Datum); 12] {
+    pub fn catalog_values(&self) -> [(&'static str, Datum); 12] {
         [
             ("oid", Datum::Oid(self.oid)),
             ("rolname", Datum::text(self.name.as_str())),
@@ -177,8 +177,8 @@ impl RoleInfo {
         ]
     }
 
-    pub fn row(&self) -> Row {
-        (&system_tables::PG_AUTHID, system_tables::PG_AUTHID.row(&self.columns()))
+    pub fn to_catalog_row(&self) -> CatalogRow {
+        (&system_tables::PG_AUTHID, system_tables::PG_AUTHID.build_row(&self.catalog_values()))
     }
 }
 
@@ -193,7 +193,7 @@ impl Membership {
     }
 
     /// Returns the membership's `pg_auth_members` column values, for storage or display.
-    pub fn columns(&self) -> [(&'static str, Datum); 4] {
+    pub fn catalog_values(&self) -> [(&'static str, Datum); 4] {
         [
             ("roleid", Datum::Oid(self.role)),
             ("member", Datum::Oid(self.member)),
@@ -202,22 +202,22 @@ impl Membership {
         ]
     }
 
-    pub fn row(&self) -> Row {
-        (&system_tables::PG_AUTH_MEMBERS, system_tables::PG_AUTH_MEMBERS.row(&self.columns()))
+    pub fn to_catalog_row(&self) -> CatalogRow {
+        (&system_tables::PG_AUTH_MEMBERS, system_tables::PG_AUTH_MEMBERS.build_row(&self.catalog_values()))
     }
 }
 
 /// Returns the catalog rows for the predefined roles that a catalog lacks, and for their memberships.
-pub(crate) fn missing_predefined_roles(view: &CatalogSnapshot) -> Vec<Row> {
+pub(crate) fn missing_predefined_roles(view: &CatalogSnapshot) -> Vec<CatalogRow> {
     let lacks = |oid: u32| view.role(oid).is_none();
     let roles = PREDEFINED.iter().filter(|(oid, _)| lacks(*oid));
-    let roles = roles.map(|(oid, name)| RoleInfo::predefined(*oid, name).row());
+    let roles = roles.map(|(oid, name)| RoleInfo::predefined(*oid, name).to_catalog_row());
     // A newly created pg_auth_members has none of the predefined memberships.
     let is_new = view.table(system_tables::PG_AUTH_MEMBERS.oid).is_none();
     let monitored = [READ_ALL_SETTINGS, READ_ALL_STATS, SCAN_TABLES].into_iter();
-    let memberships = monitored
-        .filter(|role| is_new || lacks(MONITOR) || lacks(*role))
-        .map(|role| Membership { role, member: MONITOR, grantor: SUPERUSER, admin: false }.row());
+    let memberships = monitored.filter(|role| is_new || lacks(MONITOR) || lacks(*role)).map(|role| {
+        Membership { role, member: MONITOR, grantor: BOOTSTRAP_SUPERUSER_OID, admin: false }.to_catalog_row()
+    });
     roles.chain(memberships).collect()
 }
 
@@ -287,7 +287,7 @@ impl CatalogSnapshot {
     #[must_use]
     pub fn is_superuser(&self, role: u32) -> bool {
         // The bootstrap superuser counts even if the writer is an older build that stores no roles.
-        self.role(role).map_or(role == SUPERUSER, |role| role.superuser)
+        self.role(role).map_or(role == BOOTSTRAP_SUPERUSER_OID, |role| role.superuser)
     }
 
     /// Whether `role` may SET ROLE to `of`: it is that role, a member of it, or a superuser.
@@ -298,7 +298,7 @@ impl CatalogSnapshot {
 
     /// Whether `role` is `of` or a direct or indirect member of it. Superusers get no special treatment.
     #[must_use]
-    pub fn was_granted(&self, role: u32, of: u32) -> bool {
+    pub fn is_member_ignoring_superuser(&self, role: u32, of: u32) -> bool {
         self.roles.reaches(role, of, |_| true)
     }
 
@@ -310,9 +310,9 @@ impl CatalogSnapshot {
 
     /// Whether `role` has the ADMIN OPTION on `of`, directly or through other roles.
     #[must_use]
-    pub fn gives_role(&self, role: u32, of: u32) -> bool {
+    pub fn has_admin_option(&self, role: u32, of: u32) -> bool {
         let mut admins = self.roles.memberships.values().filter(|one| one.role == of && one.admin);
-        admins.any(|one| self.was_granted(role, one.member))
+        admins.any(|one| self.is_member_ignoring_superuser(role, one.member))
     }
 
     /// Returns the membership of `member` in `role`, if it was granted directly.

@@ -2,7 +2,7 @@
 
 use sextant_parser::ast::{Expr, ExprKind, Literal, Query};
 use sextant_parser::{Node, walk_expression, walk_query};
-use sextant_values::{Array, Datum, Formatting, SqlType, decode_text, text_of};
+use sextant_values::{Array, Datum, FormatContext, SqlType, decode_text, to_text};
 
 /// The maximum number of matching literals for which all combinations of label or plain string are tried.
 const TRIED_MAX: usize = 8;
@@ -20,13 +20,13 @@ fn renamed(literal: &str, from: &str, to: &str) -> Option<String> {
     if literal == from {
         return Some(to.to_owned());
     }
-    let (ty, plain) = (SqlType::TEXT_ARRAY, Formatting::default());
+    let (ty, plain) = (SqlType::TEXT_ARRAY, FormatContext::default());
     let Ok(Datum::Array(array)) = decode_text(literal, ty, &plain) else { return None };
     let mut array = Array::clone(&array);
     let mut labels = array.items.iter_mut().filter(|value| value.as_str() == Some(from)).peekable();
     labels.peek()?;
     labels.for_each(|label| *label = Datum::text(to));
-    Some(text_of(&Datum::array(array), ty, &plain))
+    Some(to_text(&Datum::array(array), ty, &plain))
 }
 
 fn mentions(node: Node<'_>, label: &str) -> bool {
@@ -36,7 +36,7 @@ fn mentions(node: Node<'_>, label: &str) -> bool {
 /// Whether a stored expression has a string literal that equals `value` or is an array that contains it.
 pub fn has_literal(text: &str, value: &str) -> bool {
     let mut found = false;
-    if let Ok(mut expr) = super::expression(text) {
+    if let Ok(mut expr) = super::parse_stored_expression(text) {
         walk_expression(&mut expr, &mut |node| found |= mentions(node, value));
     }
     found
@@ -52,7 +52,7 @@ pub fn query_has_literal(query: &Query, value: &str) -> bool {
 /// Returns a stored expression with an enum label renamed. A matching literal may be the label or a plain string, so the
 /// combinations are tried until `same` confirms that the new text has the old meaning.
 pub fn rename_enum_label(text: &str, from: &str, to: &str, same: &dyn Fn(&str) -> bool) -> Option<String> {
-    let expr = super::expression(text).ok()?;
+    let expr = super::parse_stored_expression(text).ok()?;
     // Bit n of `chosen` selects the nth matching literal.
     let written = |chosen: u32| {
         let (mut expr, mut count) = (expr.clone(), 0);

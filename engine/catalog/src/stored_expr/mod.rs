@@ -35,17 +35,17 @@ const ROUTINE_BY_OID: &str = "pg_proc";
 const COLLATION_BY_OID: &str = "pg_collation";
 
 /// Parses a stored expression.
-pub fn expression(text: &str) -> SqlResult<Expr> {
+pub fn parse_stored_expression(text: &str) -> SqlResult<Expr> {
     sextant_parser::parse_expression(text).map_err(|error| unreadable(text, &error))
 }
 
 /// Parses a stored query.
-pub fn query(text: &str) -> SqlResult<Query> {
+pub fn parse_stored_query(text: &str) -> SqlResult<Query> {
     sextant_parser::parse_query(text).map_err(|error| unreadable(text, &error))
 }
 
 /// Parses a stored statement.
-pub fn statement(text: &str) -> SqlResult<Statement> {
+pub fn parse_stored_statement(text: &str) -> SqlResult<Statement> {
     let parsed = sextant_parser::parse(text).map_err(|error| unreadable(text, &error))?;
     let first = parsed.into_iter().next().map(|parsed| parsed.statement);
     first.ok_or_else(|| SqlError::corrupt("a stored definition contains no SQL statement"))
@@ -58,7 +58,7 @@ fn unreadable(text: &str, error: &SyntaxError) -> SqlError {
 /// Returns the names of the columns that a stored expression refers to.
 pub(crate) fn column_names(text: &str) -> Vec<String> {
     let mut found = Vec::new();
-    if let Ok(mut expr) = expression(text) {
+    if let Ok(mut expr) = parse_stored_expression(text) {
         walk_expression(&mut expr, &mut |node| {
             if let Node::Expr(Expr { kind: ExprKind::Column(names), .. }) = node {
                 found.extend(names.last().cloned());
@@ -71,7 +71,7 @@ pub(crate) fn column_names(text: &str) -> Vec<String> {
 /// Whether a stored expression selects a field of this name from a composite value.
 pub fn selects_field(text: &str, name: &str) -> bool {
     let mut found = false;
-    if let Ok(mut expr) = expression(text) {
+    if let Ok(mut expr) = parse_stored_expression(text) {
         walk_expression(&mut expr, &mut |node| {
             found |=
                 matches!(node, Node::Expr(Expr { kind: ExprKind::Field { field, .. }, .. }) if field == name);
@@ -175,38 +175,39 @@ impl OidResolvers<'_> {
 }
 
 /// Returns the text to store for an expression, with objects named by OID.
-pub fn text_of(expr: &Expr, meanings: &OidResolvers<'_>) -> SqlResult<String> {
+pub fn expr_to_stored_text(expr: &Expr, meanings: &OidResolvers<'_>) -> SqlResult<String> {
     let (mut expr, mut result) = (expr.clone(), Ok(()));
     walk_expression(&mut expr, &mut |node| meanings.keep(node, &mut result));
     result.map(|()| expr.to_string())
 }
 
 /// Returns the text to store for a query, with objects named by OID.
-pub fn query_text_of(query: &Query, meanings: &OidResolvers<'_>) -> SqlResult<String> {
+pub fn query_to_stored_text(query: &Query, meanings: &OidResolvers<'_>) -> SqlResult<String> {
     let (mut query, mut result) = (query.clone(), Ok(()));
     walk_query(&mut query, &mut |node| meanings.keep(node, &mut result));
     result.map(|()| query.to_string())
 }
 
 /// Returns the text to store for a data-modifying statement, with objects named by OID.
-pub fn statement_text_of(statement: &Statement, meanings: &OidResolvers<'_>) -> SqlResult<String> {
+pub fn statement_to_stored_text(statement: &Statement, meanings: &OidResolvers<'_>) -> SqlResult<String> {
     let (mut statement, mut result) = (statement.clone(), Ok(()));
     walk_statement(&mut statement, &mut |node| meanings.keep(node, &mut result));
     result.map(|()| statement.to_string())
 }
 
 /// Replaces the OID-based names in an expression with the objects' current names.
-pub fn with_names(expr: &mut Expr, names: &NameResolver<'_>) {
+pub fn restore_expr_names(expr: &mut Expr, names: &NameResolver<'_>) {
     walk_expression(expr, &mut |node| name_node(node, names));
 }
 
 /// Replaces the OID-based names in a query with the objects' current names.
-pub fn query_with_names(query: &mut Query, names: &NameResolver<'_>) {
+pub fn restore_query_names(query: &mut Query, names: &NameResolver<'_>) {
     walk_query(query, &mut |node| name_node(node, names));
 }
 
 fn name_node(node: Node<'_>, names: &NameResolver<'_>) {
-    let shown = |ty: SqlType, oid: u32| crate::identifiers::split(&names.object_name(ty, oid)?);
+    let shown =
+        |ty: SqlType, oid: u32| crate::identifiers::split_qualified_name(&names.object_name(ty, oid)?);
     match node {
         Node::Type(ty) => {
             let oid = type_oid_in_name(&ty.name);
@@ -282,7 +283,11 @@ mod tests {
             ("x::double precision + mood(a)", "x::double precision + mood(a)"),
             ("a COLLATE loose < b COLLATE \"C\"", "a COLLATE pg_collation.\"16402\" < b COLLATE \"C\""),
         ] {
-            let kept = text_of(&expression(text).unwrap(), &OidResolvers { ty: &find, ..nothing }).unwrap();
+            let kept = expr_to_stored_text(
+                &parse_stored_expression(text).unwrap(),
+                &OidResolvers { ty: &find, ..nothing },
+            )
+            .unwrap();
             assert_eq!(kept, wanted);
             assert_eq!(references_type(&kept, 16_400), kept.contains("pg_type"));
             assert_eq!(references_collation(&kept, 16_402), kept.contains("pg_collation"));
@@ -295,7 +300,11 @@ mod tests {
             ("nextval('other')", "nextval('other')"),
         ] {
             assert_eq!(
-                text_of(&expression(text).unwrap(), &OidResolvers { literal: &sequence, ..nothing }).unwrap(),
+                expr_to_stored_text(
+                    &parse_stored_expression(text).unwrap(),
+                    &OidResolvers { literal: &sequence, ..nothing }
+                )
+                .unwrap(),
                 wanted
             );
         }

@@ -15,7 +15,7 @@ pub enum Renaming<'a> {
 
 /// Returns the stored expression with the rename applied.
 pub fn rename(text: &str, what: Renaming<'_>) -> SqlResult<String> {
-    let mut expr = super::expression(text)?;
+    let mut expr = super::parse_stored_expression(text)?;
     walk_expression(&mut expr, &mut |node| {
         let Node::Expr(Expr { kind: ExprKind::Column(names), .. }) = node else { return };
         // The last part of a column reference is the column name, and the one before it is the table name.

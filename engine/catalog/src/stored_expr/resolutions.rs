@@ -10,7 +10,7 @@ use std::sync::Arc;
 use parking_lot::Mutex;
 use sextant_parser::ast::{Expr, ExprKind, Literal, ObjectName, Query, SourcePosition};
 use sextant_parser::{Node, walk_query};
-use sextant_values::{Datum, Formatting, SqlType, TypeClass, text_of};
+use sextant_values::{Datum, FormatContext, SqlType, TypeCategory, to_text};
 
 /// The binder's resolutions of the literals and calls in one source text.
 #[derive(Debug, Clone, Default)]
@@ -28,7 +28,7 @@ struct ByPosition {
 
 impl BinderResolutions {
     /// Records which user-defined routine a call resolved to.
-    pub fn note_call(&self, name: &ObjectName, routine: u32) {
+    pub fn record_call(&self, name: &ObjectName, routine: u32) {
         self.0.lock().calls.insert(name.at.0, (name.name().to_owned(), routine));
     }
 
@@ -43,13 +43,13 @@ impl BinderResolutions {
     }
 
     /// Records the value that a date, time, interval or range literal was parsed as.
-    pub fn note_literal(&self, at: SourcePosition, written: &str, value: &Datum, ty: SqlType) {
-        let class = ty.element().unwrap_or(ty).class();
-        if matches!(class, TypeClass::DateTime | TypeClass::Timespan | TypeClass::Range) {
+    pub fn record_literal(&self, at: SourcePosition, written: &str, value: &Datum, ty: SqlType) {
+        let class = ty.element().unwrap_or(ty).category();
+        if matches!(class, TypeCategory::DateTime | TypeCategory::Timespan | TypeCategory::Range) {
             self.0
                 .lock()
                 .literals
-                .insert(at.0, (written.to_owned(), text_of(value, ty, &Formatting::default())));
+                .insert(at.0, (written.to_owned(), to_text(value, ty, &FormatContext::default())));
         }
     }
 

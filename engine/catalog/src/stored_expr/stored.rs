@@ -33,7 +33,7 @@ pub fn from_stored(stored: &str) -> String {
 /// Parses a view's query from a catalog row.
 pub(crate) fn query_from_stored(stored: &str) -> SqlResult<Query> {
     match stored.strip_suffix(' ') {
-        Some(text) => super::query(text),
-        None => format1::query(stored).map_or_else(|| super::query(stored), Ok),
+        Some(text) => super::parse_stored_query(text),
+        None => format1::query(stored).map_or_else(|| super::parse_stored_query(stored), Ok),
     }
 }

@@ -3,10 +3,10 @@
 
 use sextant_query::aggregates::PartialAggregate;
 use sextant_query::expr::EvalCx;
-use sextant_query::session::debug_switches::Switch;
+use sextant_query::session::debug_switches::ExecutionPathSwitch;
 use sextant_tables::spill::Budget;
 use sextant_tables::yielding;
-use sextant_tables::yielding::Pace;
+use sextant_tables::yielding::YieldCheck;
 use sextant_values::key::KeyOrder;
 use sextant_values::{Datum, SqlResult, key};
 
@@ -35,12 +35,14 @@ impl Pass {
     /// Aggregates the input on the vectorized path until it ends or the row executor must take over. Returns the width of the rows
     /// that went through the row executor, if any did.
     pub(super) async fn fold(&mut self, input: &mut Node, cx: &mut Cx<'_>) -> SqlResult<Option<usize>> {
-        let paths = cx.ctx.paths();
+        let paths = cx.ctx.execution_paths();
         let is_wanted = match paths.vectorized {
-            Switch::Auto if paths.spill == Switch::Force => false,
-            Switch::Auto => hash_budget(cx).limit() >= MEMORY_MIN && tree::is_large(input).await?,
-            Switch::Force => true,
-            Switch::Off => false,
+            ExecutionPathSwitch::Auto if paths.spill == ExecutionPathSwitch::Force => false,
+            ExecutionPathSwitch::Auto => {
+                hash_budget(cx).limit() >= MEMORY_MIN && tree::is_large(input).await?
+            }
+            ExecutionPathSwitch::Force => true,
+            ExecutionPathSwitch::Off => false,
         };
         if !is_wanted {
             return Ok(None);
@@ -106,7 +108,7 @@ impl Pass {
 
     fn program(&self, input: &Node, cx: &Cx<'_>) -> Option<VectorAggregation> {
         let (pipeline, given) = tree::pipeline(input, cx)?;
-        VectorAggregation::new(pipeline, &given, &self.plan, &cx.eval())
+        VectorAggregation::new(pipeline, &given, &self.plan, &cx.eval_context())
     }
 
     async fn join_all(
@@ -122,8 +124,8 @@ impl Pass {
 
     /// Merges vectorized groups into this pass until the time slice ends. Returns false when no groups are left.
     fn join_some(&mut self, groups: &mut impl Iterator<Item = PartialGroup>, cx: &Cx<'_>) -> SqlResult<bool> {
-        let (eval, mut pace) = (cx.eval(), Pace::default());
-        while !pace.is_over() {
+        let (eval, mut pace) = (cx.eval_context(), YieldCheck::default());
+        while !pace.should_yield() {
             let Some((keys, parts)) = groups.next() else { return Ok(false) };
             self.join(keys, parts, &eval)?;
         }

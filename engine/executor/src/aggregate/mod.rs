@@ -17,7 +17,7 @@ use sextant_query::expr::EvalCx;
 use sextant_query::plan::Aggregation;
 use sextant_tables::spill::{Budget, Sorter};
 use sextant_tables::yielding;
-use sextant_tables::yielding::Pace;
+use sextant_tables::yielding::YieldCheck;
 use sextant_values::key::KeyOrder;
 use sextant_values::{Datum, SqlError, SqlResult, key};
 
@@ -65,9 +65,9 @@ impl AggregateNode {
             let calls = &self.plan.calls;
             let mut out = RowBatch::new(self.plan.keys.len() + calls.len());
             {
-                let (eval, mut pace) = (cx.eval(), Pace::default());
+                let (eval, mut pace) = (cx.eval_context(), YieldCheck::default());
                 while out.len() < BATCH
-                    && !pace.is_over()
+                    && !pace.should_yield()
                     && let Some(group) = self.groups.next()
                 {
                     out.push_with(|data| {
@@ -118,10 +118,11 @@ async fn finish_user_defined(
         let Some(made) = &call.user_defined else { continue };
         for group in groups.iter_mut().take(BATCH) {
             let keys = &group.keys;
-            let direct = call.direct.iter().map(|arg| arg.eval(keys, &cx.eval()).map(Cow::into_owned));
+            let direct =
+                call.direct.iter().map(|arg| arg.eval(keys, &cx.eval_context()).map(Cow::into_owned));
             let direct = direct.collect::<SqlResult<Vec<Datum>>>()?;
             if let Some(folded) = group.slots[n].state.folded() {
-                folded.finish(made.steps(), (&direct, call.types.len()), cx).await?;
+                folded.finish(made.active_functions(), (&direct, call.types.len()), cx).await?;
             }
         }
     }
@@ -192,7 +193,7 @@ impl Pass {
                 (Need::Flush(n), Some(partitions)) => partitions.flush(n).await?,
                 (Need::Flush(_), None) => {}
                 (Need::Turn, _) => yielding::yield_if_due().await,
-                (Need::Room, _) => self.sorter.make_room().await?,
+                (Need::Room, _) => self.sorter.prune_or_spill().await?,
             }
         }
         match self.waiting.is_empty() {
@@ -207,7 +208,7 @@ impl Pass {
         for (group, n, args) in self.waiting.drain(..) {
             let slot = &mut self.groups[group].slots[n];
             if let (Some(made), Some(folded)) = (&plan.calls[n].user_defined, slot.state.folded()) {
-                self.budget.take(folded.take(made.steps(), &args, cx).await?);
+                self.budget.take(folded.take(made.active_functions(), &args, cx).await?);
             }
         }
         Ok(())
@@ -215,9 +216,9 @@ impl Pass {
 
     /// Aggregates rows from index `at` until the batch ends or an asynchronous step is needed.
     fn take_some(&mut self, batch: &RowBatch, at: &mut usize, cx: &Cx<'_>) -> SqlResult<Option<Need>> {
-        let (eval, mut pace) = (cx.eval(), Pace::default());
+        let (eval, mut pace) = (cx.eval_context(), YieldCheck::default());
         while *at < batch.len() {
-            if pace.is_over() {
+            if pace.should_yield() {
                 return Ok(Some(Need::Turn));
             }
             let row = batch.row(*at);
@@ -310,7 +311,7 @@ impl Pass {
         if !self.plan.calls.iter().any(AggregateCall::is_ordered_set) {
             return Ok(());
         }
-        let eval = cx.eval();
+        let eval = cx.eval_context();
         for Group { keys, slots } in &mut self.groups {
             for (slot, call) in
                 slots.iter_mut().zip(&self.plan.calls).filter(|(_, call)| call.is_ordered_set())
@@ -344,9 +345,9 @@ impl Pass {
                 match &call.user_defined {
                     Some(made) => {
                         let folded = slot.state.folded().ok_or_else(damaged)?;
-                        Box::pin(folded.take(made.steps(), &args, cx)).await?;
+                        Box::pin(folded.take(made.active_functions(), &args, cx)).await?;
                     }
-                    None => _ = slot.state.add(&args, &state_cx(call, &cx.eval()))?,
+                    None => _ = slot.state.add(&args, &state_cx(call, &cx.eval_context()))?,
                 }
                 last = key;
             }

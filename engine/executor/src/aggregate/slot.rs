@@ -3,10 +3,10 @@
 use std::borrow::Cow;
 use std::collections::HashSet;
 
-use sextant_query::aggregates::{InputOrder, State, StateCx};
+use sextant_query::aggregates::{InputOrder, StateCx, TransitionState};
 use sextant_query::bind::AggregateCall;
 use sextant_query::expr::EvalCx;
-use sextant_values::functions::Call;
+use sextant_values::functions::CallContext;
 use sextant_values::key::KeyOrder;
 use sextant_values::{Datum, SqlResult, key};
 
@@ -24,7 +24,7 @@ pub(super) enum DistinctCheck {
 
 /// The state of one aggregate call in one group.
 pub(super) struct Slot {
-    pub(super) state: Box<dyn State>,
+    pub(super) state: Box<dyn TransitionState>,
     /// The number of this call's rows that are waiting in the sorter.
     pub(super) sorted: u64,
     /// The encoded arguments seen so far, for a DISTINCT aggregate whose input order does not matter.
@@ -90,7 +90,7 @@ fn put_args(call: &AggregateCall, args: &[Datum], out: &mut Vec<u8>) {
 /// Builds the context that is passed to the state of an aggregate call.
 pub(crate) fn state_cx<'a>(call: &'a AggregateCall, eval: &'a EvalCx<'_>) -> StateCx<'a> {
     let formatting = eval.formatting();
-    let call_cx = Call { formatting, types: &call.types, result: call.result, declared: None };
+    let call_cx = CallContext { formatting, types: &call.types, result: call.result, declared: None };
     StateCx { call: call_cx, order: &call.order }
 }
 

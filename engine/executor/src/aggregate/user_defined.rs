@@ -11,7 +11,7 @@ use sextant_values::{Datum, SqlError, SqlResult, sqlstate};
 use crate::Cx;
 
 async fn call(step: &AggregateSupportCall, row: &[Datum], cx: &mut Cx<'_>) -> SqlResult<Datum> {
-    cx.compute(&mut |eval| step.expr.eval(row, eval).map(Cow::into_owned)).await
+    cx.eval_with_retry(&mut |eval| step.expr.eval(row, eval).map(Cow::into_owned)).await
 }
 
 /// Applies an `array_append` transition function in place, which avoids copying the whole array for each row. Returns the
@@ -77,7 +77,7 @@ impl RunAggregate for UserAggregateState {
             self.state = Some(match &steps.first {
                 Some(first) if begins => {
                     self.rows = 1;
-                    cx.compute(&mut |eval| first.eval(args, eval).map(Cow::into_owned)).await?
+                    cx.eval_with_retry(&mut |eval| first.eval(args, eval).map(Cow::into_owned)).await?
                 }
                 _ => before,
             });
@@ -87,18 +87,18 @@ impl RunAggregate for UserAggregateState {
         let before = match appended(&steps.transition, before, args) {
             Ok(state) => {
                 self.state = Some(state);
-                return Ok(size_of::<Datum>() + args[0].string_bytes());
+                return Ok(size_of::<Datum>() + args[0].heap_bytes());
             }
             Err(before) => before,
         };
-        let held = before.string_bytes();
+        let held = before.heap_bytes();
         let row: Vec<Datum> = std::iter::once(before).chain(args.iter().cloned()).collect();
         let state = call(&steps.transition, &row, cx).await?;
         if steps.inverse.is_some() && state.is_null() {
             let message = "moving-aggregate transition function must not return null";
             return Err(SqlError::new(sqlstate::NULL_NOT_ALLOWED, message));
         }
-        let grown = state.string_bytes().saturating_sub(held);
+        let grown = state.heap_bytes().saturating_sub(held);
         self.state = Some(state);
         Ok(grown)
     }

@@ -59,14 +59,14 @@ pub async fn analyze_due_tables(db: &Arc<OpenDatabase>) -> SqlResult<()> {
 }
 
 fn is_due(table: &TableInfo) -> bool {
-    let (ids, changes) = (table.store.rows_known(), table.activity.changes());
+    let (ids, changes) = (table.store.allocated_row_id_count(), table.activity.change_count());
     let is_off =
         |option: &String| matches!(option.split_once('='), Some(("autovacuum_enabled", "false" | "off")));
     let is_temporary = table.schema.starts_with(TEMP_SCHEMA_PREFIX);
     if ids + changes == 0 || is_temporary || !is_analyzable(table) || table.options.iter().any(is_off) {
         return false;
     }
-    let (rows, inserted) = match table.analyzed() {
+    let (rows, inserted) = match table.table_statistics() {
         None => (0.0, ids),
         // The table was truncated after it was last analyzed.
         Some(then) if ids < then.ids => (0.0, ids),

@@ -33,8 +33,8 @@ pub(super) fn summarize(sample: &Sample<'_>) -> ColumnStatistics {
     let all = values.len().max(1) as f64;
     let width = |value: &&Datum| match value {
         Datum::Large(at) => at.len as usize,
-        _ if ty.is_fixed() => ty.len().max(1) as usize,
-        value => value.string_bytes(),
+        _ if ty.is_fixed_length() => ty.len().max(1) as usize,
+        value => value.heap_bytes(),
     };
     let bytes: usize = there.iter().map(width).sum();
     let mut found = ColumnStatistics {
@@ -99,7 +99,7 @@ fn distinct(groups: &[Group<'_>], sampled: usize, rows: f64) -> f64 {
 
 /// Marks the values that are frequent enough for the list of most common values.
 fn common(groups: &[Group<'_>], sampled: usize, distinct: f64) -> Vec<bool> {
-    let is_short = |group: &Group<'_>| group.value.string_bytes() <= LONG;
+    let is_short = |group: &Group<'_>| group.value.heap_bytes() <= LONG;
     // The sample contains every distinct value of the column, and they all fit in the list.
     if distinct > 0.0 && groups.len() <= TARGET && distinct <= groups.len() as f64 {
         return groups.iter().map(is_short).collect();
@@ -118,7 +118,7 @@ fn common(groups: &[Group<'_>], sampled: usize, distinct: f64) -> Vec<bool> {
 /// Returns the bucket bounds of an equal-frequency histogram.
 fn histogram(groups: &[(usize, &Group<'_>)]) -> Vec<Datum> {
     let groups: Vec<&Group<'_>> =
-        groups.iter().map(|(_, group)| *group).filter(|group| group.value.string_bytes() <= LONG).collect();
+        groups.iter().map(|(_, group)| *group).filter(|group| group.value.heap_bytes() <= LONG).collect();
     if groups.len() < 2 {
         return Vec::new();
     }
@@ -173,7 +173,7 @@ mod tests {
     fn a_key_has_as_many_values_as_the_table_rows() {
         let values: Vec<Datum> = (0..3000).map(|n| Datum::Int4(n * 7)).collect();
         let found = of(&values, 1_000_000.0);
-        assert_eq!((found.distinct, found.values_among(2_000_000.0)), (-1.0, 2_000_000.0));
+        assert_eq!((found.distinct, found.estimated_distinct_count(2_000_000.0)), (-1.0, 2_000_000.0));
         assert!(found.common.is_empty() && (found.correlation - 1.0).abs() < 1e-9);
         assert_eq!(found.histogram.len(), TARGET + 1);
         assert_eq!(

@@ -71,10 +71,10 @@ struct TableSample {
 
 impl TableSample {
     async fn of(table: Arc<TableInfo>, snapshot: Snapshot) -> SqlResult<TableSample> {
-        let changes = table.activity.changes();
+        let changes = table.activity.change_count();
         // This call loads the row id bound that `rows_known` returns.
-        table.store.rows_at_most().await?;
-        let ids = table.store.rows_known();
+        table.store.row_count_upper_bound().await?;
+        let ids = table.store.allocated_row_id_count();
         let drawn = sample::sample_rows(&table, snapshot).await?;
         Ok(TableSample { table, changes, ids, drawn })
     }
@@ -99,9 +99,9 @@ pub async fn analyze_in_transaction(db: &OpenDatabase, txn: &mut Transaction, oi
     let Some(table) = view.table(oid).filter(|table| is_analyzable(table)).cloned() else { return Ok(()) };
     let activity = table.activity.clone();
     let learned = TableSample::of(table, txn.snapshot()).await?.learned(false).await?;
-    let text = learned.statistics.text();
-    db.catalog.comment(txn, place_of_statistics(oid), Some(&text)).await?;
-    activity.forget(learned.changes);
+    let text = learned.statistics.to_json();
+    db.catalog.set_comment(txn, place_of_statistics(oid), Some(&text)).await?;
+    activity.subtract_changes(learned.changes);
     Ok(())
 }
 
@@ -133,11 +133,11 @@ pub async fn store_statistics(db: &OpenDatabase, learned: &[ComputedStatistics])
         let Some(table) = view.table(one.table).filter(|table| table.store.tree == one.tree) else {
             continue;
         };
-        let text = one.statistics.text();
-        db.catalog.comment(&mut txn, place_of_statistics(table.oid), Some(&text)).await?;
+        let text = one.statistics.to_json();
+        db.catalog.set_comment(&mut txn, place_of_statistics(table.oid), Some(&text)).await?;
         kept.push((table.activity.clone(), one.changes));
     }
     txn.commit().await?;
-    kept.iter().for_each(|(activity, changes)| activity.forget(*changes));
+    kept.iter().for_each(|(activity, changes)| activity.subtract_changes(*changes));
     Ok(())
 }

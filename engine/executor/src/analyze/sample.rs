@@ -25,7 +25,7 @@ pub(super) struct RowSample {
 
 /// Samples the rows visible to a snapshot. Out-of-line values are not fetched.
 pub(super) async fn sample_rows(table: &TableInfo, snapshot: Snapshot) -> SqlResult<RowSample> {
-    let ids = table.store.rows_at_most().await?;
+    let ids = table.store.row_count_upper_bound().await?;
     let (kept, all) = match ids < WHOLE {
         true => read_all(table, snapshot).await?,
         false => look_up(table, snapshot, ids).await?,

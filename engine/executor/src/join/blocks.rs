@@ -8,7 +8,7 @@ use sextant_query::bind::JoinKind;
 use sextant_query::plan::Join;
 use sextant_tables::spill::Budget;
 use sextant_tables::yielding;
-use sextant_tables::yielding::Pace;
+use sextant_tables::yielding::YieldCheck;
 use sextant_values::{Datum, SqlResult};
 
 use super::rows::JoinRows;
@@ -167,7 +167,7 @@ impl BlockNestedLoop {
 
     /// Moves pending left rows into the block until it is full.
     fn load_rest(&mut self, cx: &Cx<'_>) -> SqlResult<()> {
-        let eval = cx.eval();
+        let eval = cx.eval_context();
         while !self.is_full()
             && let Some(row) = self.rest.pop()
         {
@@ -190,9 +190,9 @@ impl Passing {
         cx: &Cx<'_>,
         out: &mut RowBatch,
     ) -> SqlResult<bool> {
-        let (eval, mut pace) = (cx.eval(), Pace::default());
+        let (eval, mut pace) = (cx.eval_context(), YieldCheck::default());
         while self.row < self.batch.len() {
-            if pace.is_over() {
+            if pace.should_yield() {
                 return Ok(true);
             }
             let right = self.batch.row(self.row);
@@ -213,7 +213,7 @@ impl Passing {
                     }
                 }
                 candidate = table.after(n);
-                if out.len() >= BATCH || pace.is_over() {
+                if out.len() >= BATCH || pace.should_yield() {
                     self.candidate = Some(candidate);
                     return Ok(true);
                 }

@@ -8,7 +8,7 @@ use sextant_query::bind::JoinKind;
 use sextant_query::plan::Join;
 use sextant_tables::spill::Budget;
 use sextant_tables::yielding;
-use sextant_tables::yielding::Pace;
+use sextant_tables::yielding::YieldCheck;
 use sextant_values::{Datum, SqlResult};
 
 use super::key_filter::SpilledKeyFilter;
@@ -92,9 +92,9 @@ impl Build {
         rows: &mut impl Iterator<Item = Vec<Datum>>,
         cx: &Cx<'_>,
     ) -> SqlResult<Option<Need>> {
-        let (eval, mut pace) = (cx.eval(), Pace::default());
+        let (eval, mut pace) = (cx.eval_context(), YieldCheck::default());
         loop {
-            if pace.is_over() {
+            if pace.should_yield() {
                 return Ok(Some(Need::Turn));
             }
             let Some(row) = rows.next() else { return Ok(None) };

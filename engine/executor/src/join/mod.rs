@@ -15,7 +15,7 @@
 //! | `probe` | probing the hash table with left rows |
 //! | `blocks` | the block nested loop join |
 //!
-//! If the right side has a suitable index and the left side has few rows, each left row does an index lookup instead ([`Lookup`]).
+//! If the right side has a suitable index and the left side has few rows, each left row does an index lookup instead ([`IndexLookupJoin`]).
 //!
 //! A full join marks the matched right rows and returns the others after the last left row. Semi and anti joins return only left
 //! columns.
@@ -34,7 +34,7 @@ use std::collections::VecDeque;
 use std::sync::Arc;
 
 use sextant_catalog::RowBatch;
-use sextant_query::plan::{Instrumentation, Join, Lookup};
+use sextant_query::plan::{IndexLookupJoin, Instrumentation, Join};
 use sextant_values::SqlResult;
 
 use self::blocks::BlockNestedLoop;
@@ -110,7 +110,7 @@ impl JoinNode {
     }
 
     /// Chooses between index lookups and a hash join by buffering left rows until they end or exceed the threshold.
-    async fn decide(&mut self, lookup: &Lookup, cx: &mut Cx<'_>) -> SqlResult<()> {
+    async fn decide(&mut self, lookup: &IndexLookupJoin, cx: &mut Cx<'_>) -> SqlResult<()> {
         self.is_decided = true;
         let Some(Pair { left: Side::Node(left), .. }) = self.later.first_mut() else { return Ok(()) };
         let look_up = |left: Node| {
@@ -168,8 +168,8 @@ impl JoinNode {
 }
 
 /// Returns the largest number of left rows for which index lookups are preferred to a hash join.
-pub(super) async fn lookup_threshold(lookup: &Lookup) -> SqlResult<usize> {
-    let rows = lookup.table.store.rows_at_most().await?;
+pub(super) async fn lookup_threshold(lookup: &IndexLookupJoin) -> SqlResult<usize> {
+    let rows = lookup.table.store.row_count_upper_bound().await?;
     Ok(usize::try_from(rows / ROWS_PER_LOOKUP).map_or(LOOKUP_ROWS_MAX, |few| few.min(LOOKUP_ROWS_MAX)))
 }
 

@@ -7,7 +7,7 @@ use sextant_catalog::RowBatch;
 use sextant_query::bind::JoinKind;
 use sextant_query::plan::Join;
 use sextant_tables::yielding;
-use sextant_tables::yielding::Pace;
+use sextant_tables::yielding::YieldCheck;
 use sextant_values::SqlResult;
 
 use super::build::SpilledBuild;
@@ -109,9 +109,9 @@ impl Probe {
     }
 
     fn fill(&mut self, cx: &Cx<'_>, out: &mut RowBatch) -> SqlResult<Stop> {
-        let (eval, mut pace) = (cx.eval(), Pace::default());
+        let (eval, mut pace) = (cx.eval_context(), YieldCheck::default());
         while self.row < self.batch.len() {
-            if pace.is_over() {
+            if pace.should_yield() {
                 return Ok(Stop::Full);
             }
             let left = self.batch.row(self.row);
@@ -150,7 +150,7 @@ impl Probe {
                 // Semi and anti joins return no right columns, so they stop after the first match.
                 let is_enough = found && self.join.kind.outputs_left_only();
                 looking.candidate = if is_enough { None } else { self.table.after(n) };
-                if out.len() >= BATCH || pace.is_over() {
+                if out.len() >= BATCH || pace.should_yield() {
                     self.looking = Some(looking);
                     return Ok(Stop::Full);
                 }

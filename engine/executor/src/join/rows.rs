@@ -125,7 +125,7 @@ fn join_key<'e>(
         if value.is_null() {
             return Ok(false);
         }
-        key::encode_equal(&value, ty, out);
+        key::encode_for_equality(&value, ty, out);
     }
     Ok(true)
 }

@@ -8,7 +8,7 @@ use sextant_values::{Datum, SqlError, SqlResult, sqlstate};
 
 use super::owners::{LargeObjectMetadata, check_owner, look_up};
 use super::pages::Pages;
-use super::{find, open, owners};
+use super::{find_metadata, open, owners};
 
 /// The maximum size of a large object in bytes, as in PostgreSQL.
 const BYTES_MAX: i64 = i32::MAX as i64 * 2048;
@@ -30,7 +30,7 @@ pub async fn run(
     txn: &mut Transaction,
 ) -> SqlResult<Datum> {
     let refuses = ctx.session().read_only || db.is_replica();
-    if refuses && (wish.writes() || matches!(wish, LargeObjectOp::Open(_, mode) if mode & WRITE != 0)) {
+    if refuses && (wish.is_write() || matches!(wish, LargeObjectOp::Open(_, mode) if mode & WRITE != 0)) {
         let message = "cannot write large objects in a read-only transaction";
         return Err(SqlError::new(sqlstate::READ_ONLY_TRANSACTION, message));
     }
@@ -59,15 +59,15 @@ impl Calls<'_> {
                 Datum::Oid(oid)
             }
             LargeObjectOp::Unlink(oid) => {
-                let newest = txn.newest();
-                let object = find(self.view, &newest, oid).await?;
+                let newest = txn.unbounded_snapshot();
+                let object = find_metadata(self.view, &newest, oid).await?;
                 check_owner(self.view, self.ctx, &object)?;
                 open::close_all(txn, oid);
                 owners::remove(self.view, txn, &object).await?;
                 pages.truncate(txn, oid, 0).await?;
                 let on = ObjectAddress::LargeObject(oid);
                 if self.view.comment(on.object_key()).is_some() {
-                    self.db.catalog.comment(txn, on, None).await?;
+                    self.db.catalog.set_comment(txn, on, None).await?;
                 }
                 Datum::Int4(1)
             }
@@ -81,7 +81,7 @@ impl Calls<'_> {
                     let open = open::get(txn, descriptor)?;
                     (open.object, open.at, open.snapshot.clone())
                 };
-                let snapshot = snapshot.unwrap_or_else(|| txn.newest());
+                let snapshot = snapshot.unwrap_or_else(|| txn.unbounded_snapshot());
                 let read = pages.read(&snapshot, object, (at, i64::from(count.max(0)))).await?;
                 open::get(txn, descriptor)?.at += read.len() as i64;
                 Datum::Bytea(read.into())
@@ -102,7 +102,7 @@ impl Calls<'_> {
                     0 => 0,
                     1 => at,
                     2 => {
-                        let snapshot = snapshot.unwrap_or_else(|| txn.newest());
+                        let snapshot = snapshot.unwrap_or_else(|| txn.unbounded_snapshot());
                         pages.size(&snapshot, object).await?
                     }
                     _ => return Err(invalid(format!("invalid whence setting: {whence}"))),
@@ -125,7 +125,7 @@ impl Calls<'_> {
             }
             LargeObjectOp::Get(oid, from, count) => {
                 let snapshot = txn.snapshot();
-                find(self.view, &snapshot, oid).await?.check_privilege(
+                find_metadata(self.view, &snapshot, oid).await?.check_privilege(
                     self.view,
                     self.ctx,
                     PrivilegeSet::SELECT,
@@ -138,8 +138,8 @@ impl Calls<'_> {
                 Datum::Bytea(pages.read(&snapshot, oid, (from, count.max(0))).await?.into())
             }
             LargeObjectOp::Put(oid, at, bytes) => {
-                let newest = txn.newest();
-                find(self.view, &newest, oid).await?.check_privilege(
+                let newest = txn.unbounded_snapshot();
+                find_metadata(self.view, &newest, oid).await?.check_privilege(
                     self.view,
                     self.ctx,
                     PrivilegeSet::UPDATE,
@@ -152,16 +152,16 @@ impl Calls<'_> {
     }
 
     async fn create(&self, txn: &mut Transaction, wanted: u32) -> SqlResult<u32> {
-        self.db.catalog.allow_large_objects().await?;
+        self.db.catalog.enable_large_objects().await?;
         let mut oid = wanted;
         while oid == 0 {
             let fresh = self.db.catalog.fresh_oid();
-            let newest = txn.newest();
+            let newest = txn.unbounded_snapshot();
             if look_up(self.view, &newest, fresh).await?.is_none() {
                 oid = fresh;
             }
         }
-        owners::put(self.view, txn, &LargeObjectMetadata::new(oid, self.ctx.role())).await?;
+        owners::put_metadata(self.view, txn, &LargeObjectMetadata::new(oid, self.ctx.role())).await?;
         Ok(oid)
     }
 
@@ -170,8 +170,8 @@ impl Calls<'_> {
             return Err(invalid(format!("invalid flags for opening a large object: {mode}")));
         }
         let writes = mode & WRITE != 0;
-        let snapshot = if writes { txn.newest() } else { txn.snapshot() };
-        let object = find(self.view, &snapshot, oid).await?;
+        let snapshot = if writes { txn.unbounded_snapshot() } else { txn.snapshot() };
+        let object = find_metadata(self.view, &snapshot, oid).await?;
         if mode & READ != 0 {
             object.check_privilege(self.view, self.ctx, PrivilegeSet::SELECT)?;
         }

@@ -1,7 +1,7 @@
 //! A transaction's open large objects, indexed by the descriptors that `lo_open` returns.
 
 use sextant_redo::Lsn;
-use sextant_tables::txn::{Attached, Snapshot, Transaction};
+use sextant_tables::txn::{Snapshot, Transaction, TransactionAttachment};
 use sextant_values::{SqlError, SqlResult, sqlstate};
 
 /// An open large object and its current offset.
@@ -22,7 +22,7 @@ struct Descriptors {
     opened: usize,
 }
 
-impl Attached for Descriptors {
+impl TransactionAttachment for Descriptors {
     fn committed(&mut self, _: Lsn) {}
 
     fn mark(&self) -> usize {

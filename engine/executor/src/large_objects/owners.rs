@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use sextant_catalog::large_objects;
+use sextant_catalog::large_object_tables;
 use sextant_catalog::{Acl, AclObjectKind, CatalogSnapshot, PrivilegeSet, TableInfo, relation};
 use sextant_query::SessionContext;
 use sextant_tables::table::RowId;
@@ -38,7 +38,7 @@ impl LargeObjectMetadata {
     }
 
     fn values(&self) -> [Datum; 3] {
-        let acl = self.acl.as_ref().map_or(Datum::Null, |acl| Datum::text(acl.stored()));
+        let acl = self.acl.as_ref().map_or(Datum::Null, |acl| Datum::text(acl.to_stored()));
         [Datum::Oid(self.oid), Datum::Oid(self.owner), acl]
     }
 
@@ -54,8 +54,9 @@ impl LargeObjectMetadata {
         ctx: &SessionContext,
         right: PrivilegeSet,
     ) -> SqlResult<()> {
-        let held = self.effective_acl().privileges_of(ctx.role(), &|role, of| view.inherits(role, of));
-        match held.has(right) || view.is_superuser(ctx.role()) {
+        let held =
+            self.effective_acl().privileges_of(ctx.role(), &|role, of| view.inherits_privileges(role, of));
+        match held.contains(right) || view.is_superuser(ctx.role()) {
             true => Ok(()),
             false => Err(denied(format!("permission denied for large object {}", self.oid))),
         }
@@ -72,18 +73,22 @@ pub fn check_owner(
     ctx: &SessionContext,
     object: &LargeObjectMetadata,
 ) -> SqlResult<()> {
-    match view.inherits(ctx.role(), object.owner) || view.is_superuser(ctx.role()) {
+    match view.inherits_privileges(ctx.role(), object.owner) || view.is_superuser(ctx.role()) {
         true => Ok(()),
         false => Err(denied(format!("must be owner of large object {}", object.oid))),
     }
 }
 
 fn table(view: &CatalogSnapshot) -> SqlResult<&Arc<TableInfo>> {
-    large_objects(view).map(|(_, table)| table)
+    large_object_tables(view).map(|(_, table)| table)
 }
 
 /// Returns the metadata of a large object. Fails with 42704 if the object does not exist.
-pub async fn find(view: &CatalogSnapshot, snapshot: &Snapshot, oid: u32) -> SqlResult<LargeObjectMetadata> {
+pub async fn find_metadata(
+    view: &CatalogSnapshot,
+    snapshot: &Snapshot,
+    oid: u32,
+) -> SqlResult<LargeObjectMetadata> {
     look_up(view, snapshot, oid).await?.ok_or_else(|| missing(oid))
 }
 
@@ -94,12 +99,12 @@ pub(super) async fn look_up(
 ) -> SqlResult<Option<LargeObjectMetadata>> {
     let table = table(view)?;
     let index = table.indexes.first().ok_or_else(|| missing(oid))?;
-    let found = relation::find(snapshot, table, index, &[Datum::Oid(oid)]).await?;
+    let found = relation::find_by_key(snapshot, table, index, &[Datum::Oid(oid)]).await?;
     found.first().map(|(row, values)| LargeObjectMetadata::read(*row, values)).transpose()
 }
 
 /// Inserts the metadata of a new large object, or updates that of an existing one.
-pub async fn put(
+pub async fn put_metadata(
     view: &CatalogSnapshot,
     txn: &mut Transaction,
     object: &LargeObjectMetadata,
@@ -110,8 +115,8 @@ pub async fn put(
             if !relation::lock(txn, table, row).await? {
                 return Err(missing(object.oid));
             }
-            let newest = txn.newest();
-            let old = find(view, &newest, object.oid).await?;
+            let newest = txn.unbounded_snapshot();
+            let old = find_metadata(view, &newest, object.oid).await?;
             relation::update(txn, table, row, &old.values(), &object.values()).await?;
         }
         None => _ = relation::insert(txn, table, &object.values()).await?,
@@ -137,7 +142,7 @@ pub(super) async fn remove(
 }
 
 /// Returns the large objects that a role owns or that name the role in their ACL.
-pub async fn referencing_role(
+pub async fn find_referencing_role(
     view: &CatalogSnapshot,
     snapshot: Snapshot,
     role: u32,

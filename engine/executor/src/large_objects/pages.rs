@@ -4,7 +4,7 @@ use std::collections::VecDeque;
 use std::ops::Bound;
 use std::sync::Arc;
 
-use sextant_catalog::large_objects;
+use sextant_catalog::large_object_tables;
 use sextant_catalog::{CatalogSnapshot, IndexInfo, TableInfo, relation, stored};
 use sextant_pages::btree::Direction;
 use sextant_tables::table::{IndexScan, RowBatch, RowId};
@@ -45,7 +45,7 @@ impl Walk<'_> {
                 }
                 let values = stored::decode(table, row, &bytes, |_| true).await?;
                 let mut key = Vec::new();
-                if index.key(&values, &mut key)?.is_some()
+                if index.encode_key(&values, &mut key)?.is_some()
                     && key == entered
                     && let [_, number, Datum::Bytea(data)] = &values[..]
                 {
@@ -64,7 +64,7 @@ impl Walk<'_> {
 
 impl Pages {
     pub(super) fn of(view: &CatalogSnapshot) -> SqlResult<Pages> {
-        large_objects(view).map(|(table, _)| Pages { table: table.clone() })
+        large_object_tables(view).map(|(table, _)| Pages { table: table.clone() })
     }
 
     fn index(&self) -> SqlResult<&IndexInfo> {
@@ -173,7 +173,7 @@ impl Pages {
         content: bool,
     ) -> SqlResult<Option<Page>> {
         loop {
-            let newest = txn.newest();
+            let newest = txn.unbounded_snapshot();
             let found = self.walk(&newest, object, number, Direction::Forward)?.next().await?;
             let Some(page) = found.filter(|page| page.number == number) else { return Ok(None) };
             if relation::lock(txn, &self.table, page.row).await? {
@@ -181,7 +181,7 @@ impl Pages {
                     return Ok(Some(page));
                 }
                 // Another transaction may have written the page while this one waited for the lock.
-                let newest = txn.newest();
+                let newest = txn.unbounded_snapshot();
                 let again = self.walk(&newest, object, number, Direction::Forward)?.next().await?;
                 return Ok(again.filter(|page| page.number == number));
             }
@@ -208,7 +208,7 @@ impl Pages {
     pub(super) async fn truncate(&self, txn: &mut Transaction, object: u32, length: i64) -> SqlResult<()> {
         let (last, kept) = (length / PAGE, (length % PAGE) as usize);
         loop {
-            let newest = txn.newest();
+            let newest = txn.unbounded_snapshot();
             let mut walk = self.walk(&newest, object, last, Direction::Forward)?;
             let mut goes = Vec::new();
             while let Some(page) = walk.next().await? {
@@ -250,7 +250,7 @@ impl Pages {
     }
 
     async fn has_page(&self, txn: &mut Transaction, object: u32, number: i64) -> SqlResult<bool> {
-        let newest = txn.newest();
+        let newest = txn.unbounded_snapshot();
         let found = self.walk(&newest, object, number, Direction::Forward)?.next().await?;
         Ok(found.is_some_and(|page| page.number == number))
     }

@@ -14,8 +14,8 @@ use sextant_catalog::{IndexInfo, RowBatch, TableInfo, relation, stored};
 use sextant_pages::btree::MAX_KEY;
 use sextant_pages::buffer::StorageError;
 use sextant_redo::Lsn;
-use sextant_tables::table::{NewKeys, RowId};
-use sextant_tables::txn::{Attached, Transaction};
+use sextant_tables::table::{KeyBuffer, RowId};
+use sextant_tables::txn::{Transaction, TransactionAttachment};
 use sextant_tables::yielding;
 use sextant_values::{SqlError, SqlResult};
 
@@ -36,7 +36,7 @@ pub(crate) struct PendingIndexKeys {
 struct Part {
     table: Arc<TableInfo>,
     /// One buffer for each of the table's indexes, in order. It stays empty for an index that is not being maintained.
-    keys: Vec<NewKeys>,
+    keys: Vec<KeyBuffer>,
     numbers: Numbers,
 }
 
@@ -65,7 +65,7 @@ impl Numbers {
     }
 }
 
-impl Attached for PendingIndexKeys {
+impl TransactionAttachment for PendingIndexKeys {
     fn committed(&mut self, _: Lsn) {}
 
     fn mark(&self) -> usize {
@@ -86,13 +86,14 @@ impl PendingIndexKeys {
     }
 
     fn held(&self) -> usize {
-        let of_part = |part: &Part| part.numbers.held() + part.keys.iter().map(NewKeys::held).sum::<usize>();
+        let of_part =
+            |part: &Part| part.numbers.held() + part.keys.iter().map(KeyBuffer::memory_bytes).sum::<usize>();
         self.tables.iter().map(of_part).sum()
     }
 
     fn part(&mut self, table: &Arc<TableInfo>) -> &mut Part {
         let at = self.tables.iter().position(|part| part.table.oid == table.oid).unwrap_or_else(|| {
-            let keys = table.indexes.iter().map(|_| NewKeys::default()).collect();
+            let keys = table.indexes.iter().map(|_| KeyBuffer::default()).collect();
             self.tables.push(Part { table: table.clone(), keys, numbers: Numbers::default() });
             self.tables.len() - 1
         });
@@ -117,7 +118,7 @@ impl Part {
             for (index, keys) in indexes.filter(|(index, _)| index.ready) {
                 let written = keys.push(id, |out| {
                     let start = out.len();
-                    let has_null = index.key(row, out)?;
+                    let has_null = index.encode_key(row, out)?;
                     check_length(out.len() - start + ROW, &self.table, index)?;
                     Ok::<_, SqlError>(has_null.map(|has_null| !has_null))
                 });
@@ -133,7 +134,7 @@ fn check_length(len: usize, table: &TableInfo, index: &IndexInfo) -> SqlResult<(
         return Ok(());
     }
     let error = StorageError::KeyTooLarge { len, limit: MAX_KEY };
-    Err(relation::key_too_big(error.into(), table, index))
+    Err(relation::index_insert_error(error.into(), table, index))
 }
 
 /// Inserts rows and buffers their index keys until [`finish`]. `numbers` are the row ordinals to report in errors, and `most` is
@@ -154,7 +155,7 @@ pub async fn insert(
         loading.failed = Some(number);
         return Err(error);
     }
-    let is_much = loading.held() >= most.min(NewKeys::BYTES_MAX);
+    let is_much = loading.held() >= most.min(KeyBuffer::BYTES_MAX);
     relation::insert_gin_entries(txn, table, first, rows).await?;
     if is_much { Box::pin(enter_all(txn)).await } else { Ok(()) }
 }
@@ -207,7 +208,7 @@ async fn enter_all(txn: &mut Transaction) -> SqlResult<()> {
                 continue;
             }
             let refused = index.store.insert_all(txn, &table.store, keys).await;
-            let refused = refused.map_err(|error| relation::key_too_big(error, &table, index))?;
+            let refused = refused.map_err(|error| relation::index_insert_error(error, &table, index))?;
             let one =
                 |(row, key)| (table.clone(), RejectedEntry { number: numbers.of(row), index: at, row, key });
             left.extend(refused.into_iter().map(one));
@@ -227,7 +228,7 @@ async fn enter_all(txn: &mut Transaction) -> SqlResult<()> {
 /// violation.
 async fn enter_one(txn: &mut Transaction, table: &TableInfo, one: &RejectedEntry) -> SqlResult<()> {
     let index = &table.indexes[one.index];
-    let Some(bytes) = table.store.newest_bytes(one.row).await? else {
+    let Some(bytes) = table.store.read_newest_version(one.row).await? else {
         return Err(SqlError::internal("could not find a row that this statement just inserted"));
     };
     let row = stored::decode(table, one.row, &bytes, |n| index.store.reads.contains(&n)).await?;

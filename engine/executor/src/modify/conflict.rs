@@ -5,13 +5,13 @@
 //! other finds it, and they do not deadlock.
 
 use sextant_catalog::{RowBatch, TableInfo, TriggerEventSet, relation};
-use sextant_query::bind::{deferrable_arbiter, no_arbiter};
+use sextant_query::bind::{deferrable_arbiter_error, no_arbiter_error};
 use sextant_query::expr::Expr;
 use sextant_tables::table::{LockOutcome, RowId};
 use sextant_tables::txn::{LockWait, RowLock, TxnError};
 use sextant_values::{Datum, SqlError, SqlResult, sqlstate};
 
-use super::dml::{Conflict, ModifyProgress, ModifyTable, SetClause};
+use super::dml::{ModifyProgress, ModifyTable, OnConflictPlan, SetClause};
 use super::policies::{PolicyRowKind, check_policies};
 use super::target::decode_newest;
 use crate::Cx;
@@ -21,7 +21,7 @@ impl ModifyTable {
     pub(crate) async fn run_insert_or(
         &self,
         mut node: Node,
-        conflict: &Conflict,
+        conflict: &OnConflictPlan,
         cx: &mut Cx<'_>,
         changed: &mut ModifyProgress,
     ) -> SqlResult<()> {
@@ -45,7 +45,7 @@ impl ModifyTable {
     async fn insert_all_or(
         &self,
         rows: RowBatch,
-        conflict: &Conflict,
+        conflict: &OnConflictPlan,
         cx: &mut Cx<'_>,
         changed: &mut ModifyProgress,
     ) -> SqlResult<()> {
@@ -65,7 +65,7 @@ impl ModifyTable {
         &self,
         leaf: usize,
         row: Vec<Datum>,
-        conflict: &Conflict,
+        conflict: &OnConflictPlan,
         cx: &mut Cx<'_>,
         changed: &mut ModifyProgress,
     ) -> SqlResult<()> {
@@ -138,7 +138,7 @@ impl ModifyTable {
         changed: &mut ModifyProgress,
     ) -> SqlResult<()> {
         if let Some(filter) = filter
-            && !cx.compute(&mut |eval| filter.is_true(&there, eval)).await?
+            && !cx.eval_with_retry(&mut |eval| filter.is_true(&there, eval)).await?
         {
             return Ok(());
         }
@@ -153,13 +153,13 @@ impl ModifyTable {
             return Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, "invalid ON UPDATE specification")
                 .detail("The result tuple would appear in a different partition than the original tuple."));
         }
-        self.replace(other, &there, new, cx, changed).await
+        self.update_locked_row(other, &there, new, cx, changed).await
     }
 }
 
 /// Fails with a serialization error if DO NOTHING, at REPEATABLE READ or above, conflicts with a row that the snapshot cannot see.
 async fn check_conflict_visible(table: &TableInfo, other: RowId, cx: &mut Cx<'_>) -> SqlResult<()> {
-    if cx.txn.isolation().keeps_snapshot() {
+    if cx.txn.isolation().uses_transaction_snapshot() {
         let mut snapshot = cx.txn.snapshot();
         // The current statement may have inserted the conflicting row itself.
         snapshot.command = u32::MAX;
@@ -182,7 +182,7 @@ pub(crate) fn arbiters_of(
         Some(named) => {
             let named = table.indexes.iter().filter(|index| named.contains(&index.oid));
             named
-                .map(|index| leaf.matching_index(table, index).ok_or_else(no_arbiter))
+                .map(|index| leaf.matching_index(table, index).ok_or_else(no_arbiter_error))
                 .collect::<SqlResult<_>>()?
         }
         None => {
@@ -190,7 +190,7 @@ pub(crate) fn arbiters_of(
         }
     };
     if arbiters.iter().any(|index| index.timing.is_deferrable()) {
-        return Err(deferrable_arbiter());
+        return Err(deferrable_arbiter_error());
     }
     Ok(arbiters.iter().map(|index| index.oid).collect())
 }

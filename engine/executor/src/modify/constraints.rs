@@ -2,7 +2,7 @@
 
 use sextant_catalog::{ColumnInfo, RowBatch, TableInfo};
 use sextant_query::bind::{BoundCheck, PartitionConstraint, RowConstraints};
-use sextant_values::{Datum, Formatting, SqlError, SqlResult, sqlstate, text_of};
+use sextant_values::{Datum, FormatContext, SqlError, SqlResult, sqlstate, to_text};
 
 use crate::Cx;
 
@@ -31,7 +31,7 @@ impl EnforceConstraints for RowConstraints {
         if self.generated.is_empty() {
             return Ok(());
         }
-        cx.compute(&mut |eval| {
+        cx.eval_with_retry(&mut |eval| {
             for (column, value) in &self.generated {
                 let value = value.eval(row, eval)?.into_owned();
                 row[*column] = value;
@@ -57,7 +57,7 @@ impl EnforceConstraints for RowConstraints {
         if self.domains.is_empty() {
             return Ok(());
         }
-        cx.compute(&mut |eval| {
+        cx.eval_with_retry(&mut |eval| {
             let mut asked = self.domains.iter().filter(|(n, _)| columns.contains(n));
             asked.try_for_each(|(n, rules)| rules.check(&row[*n], eval))
         })
@@ -82,7 +82,7 @@ pub(super) fn check_bound(
     table: &TableInfo,
     row: &[Datum],
 ) -> SqlResult<()> {
-    if membership.admits(row)? { Ok(()) } else { Err(outside_bound(table, row)) }
+    if membership.is_satisfied_by(row)? { Ok(()) } else { Err(outside_bound(table, row)) }
 }
 
 pub(crate) fn outside_bound(table: &TableInfo, row: &[Datum]) -> SqlError {
@@ -120,7 +120,7 @@ pub async fn check_row(
     if checks.is_empty() {
         return Ok(());
     }
-    cx.compute(&mut |eval| {
+    cx.eval_with_retry(&mut |eval| {
         for check in checks {
             if matches!(*check.condition.eval(row, eval)?, Datum::Bool(false)) {
                 return Err(forbidden(table, &check.name, row));
@@ -139,7 +139,7 @@ pub(crate) async fn check_views(
     cx: &mut Cx<'_>,
 ) -> SqlResult<()> {
     for BoundCheck { name, condition } in checks {
-        if !cx.compute(&mut |eval| condition.is_true(row, eval)).await? {
+        if !cx.eval_with_retry(&mut |eval| condition.is_true(row, eval)).await? {
             let message = format!("new row violates check option for view \"{name}\"");
             return Err(SqlError::new(sqlstate::CHECK_OPTION_VIOLATION, message).detail(failing(table, row)));
         }
@@ -163,7 +163,7 @@ fn failing(table: &TableInfo, row: &[Datum]) -> String {
         .live_columns()
         .map(|(n, c)| match &row[n] {
             Datum::Null => "null".to_owned(),
-            value => text_of(value, c.ty, &Formatting::default()),
+            value => to_text(value, c.ty, &FormatContext::default()),
         })
         .collect();
     format!("Failing row contains ({}).", values.join(", "))

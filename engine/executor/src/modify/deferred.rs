@@ -13,7 +13,7 @@ use sextant_tables::yielding;
 use sextant_values::{Datum, SqlError, SqlResult};
 
 use super::foreign_keys::{check_not_referenced, lock_referenced_row_if_used};
-use crate::{ChangedRow, Cx};
+use crate::{AfterRowEvent, Cx};
 
 /// A queued foreign key check or constraint trigger call.
 pub enum DeferredCheck {
@@ -22,7 +22,7 @@ pub enum DeferredCheck {
     /// Checks that no row still references a key that was removed from the referenced table.
     KeyUnreferenced(Arc<ForeignKeyLink>, Vec<Datum>),
     /// Fires a constraint trigger for a row. The index selects one of the table's triggers.
-    Trigger(Arc<ChangedRow>, usize),
+    Trigger(Arc<AfterRowEvent>, usize),
 }
 
 impl PendingCheck for DeferredCheck {
@@ -51,7 +51,7 @@ pub(crate) fn has_checks(txn: &Transaction) -> bool {
 pub async fn end_statement(cx: &mut Cx<'_>) -> SqlResult<()> {
     let checks = match cx.txn.attached_mut::<DeferredChecks>() {
         None => return Ok(()),
-        Some(deferred) => deferred.end_statement(),
+        Some(deferred) => deferred.take_statement_checks(),
     };
     run_checks(checks, cx).await
 }

@@ -13,7 +13,7 @@ use sextant_query::bind::{
 };
 use sextant_query::expr::Expr;
 use sextant_query::plan::{ExplainOutput, Instrumentation, Plan};
-use sextant_query::session::debug_switches::Rewrites;
+use sextant_query::session::debug_switches::RewriteMode;
 use sextant_query::{functions, plan};
 use sextant_tables::table::RowId;
 use sextant_tables::txn::RowLock;
@@ -24,7 +24,7 @@ use super::bulk_insert;
 use super::conflict::arbiters_of;
 use super::constraints::check_views;
 use super::foreign_keys::AfterEventQueue;
-use super::leaves::{LeafTable, Leaves};
+use super::leaves::{LeafTable, TargetLeafTables};
 use super::merge::Merge;
 use super::moving::{move_row, trigger_moved_row_error};
 use super::returned::{ReturnedRows, ReturnedRowsBuilder};
@@ -39,7 +39,7 @@ pub struct ModifyTable {
     pub table: Arc<TableInfo>,
     pub kind: ModifyKind,
     /// The tables that store the target's rows: the table itself, or its partitions or child tables.
-    pub leaves: Leaves,
+    pub leaves: TargetLeafTables,
     /// The foreign keys and triggers that the statement may invoke.
     pub referential: ForeignKeyGraph,
     /// The RETURNING expressions, over the target row followed by the joined columns. Empty without RETURNING.
@@ -57,7 +57,7 @@ pub struct ModifyTable {
 #[derive(Debug)]
 pub enum ModifyKind {
     /// An INSERT, whose plan produces rows with all columns of the table.
-    Insert(Plan, Option<Conflict>),
+    Insert(Plan, Option<OnConflictPlan>),
     Update(TargetRows, SetClause),
     Delete(TargetRows),
     Merge(Box<Merge>),
@@ -74,7 +74,7 @@ pub struct SetClause {
 
 /// The plan of an ON CONFLICT clause.
 #[derive(Debug)]
-pub struct Conflict {
+pub struct OnConflictPlan {
     /// For each leaf table, the OIDs of its arbiter indexes, or the error to raise if a row is routed to it.
     pub(crate) arbiters: Vec<SqlResult<Vec<u32>>>,
     /// The SET clause and WHERE condition of DO UPDATE, over the existing row followed by the proposed row.
@@ -99,8 +99,9 @@ pub struct ModifyProgress {
 
 impl SetClause {
     pub fn new(table: &TableInfo, values: Vec<(usize, Expr)>) -> SetClause {
-        let of_key =
-            |column: &usize| table.indexes.iter().any(|index| index.is_key() && index.has_column(*column));
+        let of_key = |column: &usize| {
+            table.indexes.iter().any(|index| index.can_be_referenced() && index.has_column(*column))
+        };
         let generated = table.live_columns().filter(|(_, column)| column.generated).map(|(n, _)| n);
         let changed = values.iter().map(|(column, _)| *column).chain(generated);
         SetClause { keys: changed.filter(of_key).collect(), values }
@@ -112,13 +113,13 @@ impl SetClause {
     }
 
     /// Appends the columns that the assigned expressions read.
-    pub fn columns(&self, columns: &mut Vec<usize>) {
-        self.values.iter().for_each(|(_, value)| value.columns(columns));
+    pub fn collect_input_columns(&self, columns: &mut Vec<usize>) {
+        self.values.iter().for_each(|(_, value)| value.collect_columns(columns));
     }
 }
 
 impl ModifyTable {
-    pub fn of(bound: BoundModifyingCte, rewrites: Rewrites) -> ModifyTable {
+    pub fn from_cte(bound: BoundModifyingCte, rewrites: RewriteMode) -> ModifyTable {
         match bound {
             BoundModifyingCte::Insert(bound) => ModifyTable::insert(bound, rewrites),
             BoundModifyingCte::Update(bound) => ModifyTable::update(bound, rewrites),
@@ -126,14 +127,14 @@ impl ModifyTable {
         }
     }
 
-    pub fn insert(bound: BoundInsert, rewrites: Rewrites) -> ModifyTable {
+    pub fn insert(bound: BoundInsert, rewrites: RewriteMode) -> ModifyTable {
         let width = bound.table.columns.len();
         let source = match bound.source {
             InsertSource::Values(rows) => Plan::Values(Arc::new(rows), width),
             InsertSource::Query(rel) => plan::plan(rel, rewrites),
         };
-        let leaves = Leaves::new(bound.leaves);
-        let conflict = bound.conflict.map(|OnConflict { arbiters, has_target, update }| Conflict {
+        let leaves = TargetLeafTables::new(bound.leaves);
+        let conflict = bound.conflict.map(|OnConflict { arbiters, has_target, update }| OnConflictPlan {
             arbiters: leaves
                 .all()
                 .iter()
@@ -153,16 +154,16 @@ impl ModifyTable {
         }
     }
 
-    pub fn update(bound: BoundUpdate, rewrites: Rewrites) -> ModifyTable {
+    pub fn update(bound: BoundUpdate, rewrites: RewriteMode) -> ModifyTable {
         let sees_all = sees_all(&bound.table, &bound.referential);
         let sets = SetClause::new(&bound.table, bound.sets);
-        let leaves = Leaves::new(bound.leaves);
+        let leaves = TargetLeafTables::new(bound.leaves);
         let mut looked_at = constraint_columns(&bound.table, &bound.referential);
-        leaves.all().iter().for_each(|leaf| looked_at.extend(leaf.rules.columns()));
-        sets.columns(&mut looked_at);
-        bound.returning.exprs.iter().for_each(|expr| expr.columns(&mut looked_at));
-        bound.view_checks.iter().for_each(|check| check.condition.columns(&mut looked_at));
-        bound.guards.columns(&mut looked_at);
+        leaves.all().iter().for_each(|leaf| looked_at.extend(leaf.rules.referenced_columns()));
+        sets.collect_input_columns(&mut looked_at);
+        bound.returning.exprs.iter().for_each(|expr| expr.collect_columns(&mut looked_at));
+        bound.view_checks.iter().for_each(|check| check.condition.collect_columns(&mut looked_at));
+        bound.guards.collect_columns(&mut looked_at);
         ModifyTable {
             kind: ModifyKind::Update(
                 TargetRows::new(&bound.table, bound.found, (!sees_all).then_some(&looked_at), rewrites),
@@ -178,10 +179,10 @@ impl ModifyTable {
         }
     }
 
-    pub fn delete(bound: BoundDelete, rewrites: Rewrites) -> ModifyTable {
+    pub fn delete(bound: BoundDelete, rewrites: RewriteMode) -> ModifyTable {
         let sees_all = sees_all(&bound.table, &bound.referential);
         let mut looked_at = constraint_columns(&bound.table, &bound.referential);
-        bound.returning.exprs.iter().for_each(|expr| expr.columns(&mut looked_at));
+        bound.returning.exprs.iter().for_each(|expr| expr.collect_columns(&mut looked_at));
         ModifyTable {
             kind: ModifyKind::Delete(TargetRows::new(
                 &bound.table,
@@ -190,7 +191,7 @@ impl ModifyTable {
                 rewrites,
             )),
             table: bound.table,
-            leaves: Leaves::new(bound.leaves),
+            leaves: TargetLeafTables::new(bound.leaves),
             referential: bound.referential,
             returning: bound.returning.exprs,
             replaced: Vec::new(),
@@ -199,12 +200,12 @@ impl ModifyTable {
         }
     }
 
-    pub fn merge(bound: BoundMerge, rewrites: Rewrites) -> ModifyTable {
+    pub fn merge(bound: BoundMerge, rewrites: RewriteMode) -> ModifyTable {
         let merge = Merge::new(&bound.table, bound.found, bound.whens, rewrites);
         ModifyTable {
             table: bound.table,
             kind: ModifyKind::Merge(Box::new(merge)),
-            leaves: Leaves::new(bound.leaves),
+            leaves: TargetLeafTables::new(bound.leaves),
             referential: bound.referential,
             returning: Vec::new(),
             replaced: Vec::new(),
@@ -217,7 +218,7 @@ impl ModifyTable {
     pub fn explain(&self, shown: &mut ExplainOutput<'_>) {
         let (verb, rows) = match &self.kind {
             ModifyKind::Insert(source, _) => {
-                return shown.modify_table("Insert", &self.table.name, self.place(), source);
+                return shown.add_modify_table("Insert", &self.table.name, self.place(), source);
             }
             ModifyKind::Update(rows, _) => ("Update", rows),
             ModifyKind::Delete(rows) => ("Delete", rows),
@@ -225,9 +226,11 @@ impl ModifyTable {
         };
         match rows {
             TargetRows::Scan(scan) | TargetRows::Current(scan, _) => {
-                shown.modify_table(verb, &self.table.name, self.place(), &Plan::Scan(scan.clone()));
+                shown.add_modify_table(verb, &self.table.name, self.place(), &Plan::Scan(scan.clone()));
             }
-            TargetRows::Joined(plan, ..) => shown.modify_table(verb, &self.table.name, self.place(), plan),
+            TargetRows::Joined(plan, ..) => {
+                shown.add_modify_table(verb, &self.table.name, self.place(), plan)
+            }
         }
     }
 
@@ -255,10 +258,10 @@ impl ModifyTable {
             // Spread the count evenly over the partitions; the statistics need not be exact.
             let leaves = self.leaves.all();
             let each = changed.count.div_ceil(leaves.len().max(1) as u64);
-            leaves.iter().for_each(|leaf| leaf.table.activity.changed(each));
+            leaves.iter().for_each(|leaf| leaf.table.activity.record_changes(each));
         }
         let returned = match self.returning.is_empty() {
-            true => ReturnedRows::none(),
+            true => ReturnedRows::empty(),
             false => Box::pin(changed.returned.finish()).await?,
         };
         Ok((ModifyResult { count: changed.count, returned }, changed.keys))
@@ -268,7 +271,7 @@ impl ModifyTable {
     pub(crate) fn set_columns(&self) -> Vec<usize> {
         match &self.kind {
             ModifyKind::Update(_, sets)
-            | ModifyKind::Insert(_, Some(Conflict { update: Some((sets, _)), .. })) => {
+            | ModifyKind::Insert(_, Some(OnConflictPlan { update: Some((sets, _)), .. })) => {
                 sets.assigned_columns().collect()
             }
             ModifyKind::Merge(merge) => merge.updates().flat_map(SetClause::assigned_columns).collect(),
@@ -295,7 +298,7 @@ impl ModifyTable {
             let own = leaf.to_leaf_layout(&row).into_owned();
             if let Some(row) = triggers.before_row(TriggerEventSet::INSERT, None, Some(own), None, cx).await?
             {
-                if !self.leaves.still_belongs(at, &row)? {
+                if !self.leaves.is_row_in_partition(at, &row)? {
                     return Err(trigger_moved_row_error(triggers, &leaf.table, &row));
                 }
                 left.push(leaf.to_target_layout(row));
@@ -319,7 +322,7 @@ impl ModifyTable {
             .map(|check| &check.condition)
             .chain(policies)
             .chain(&self.returning)
-            .any(Expr::sees_earlier_rows)
+            .any(Expr::can_see_earlier_row_changes)
     }
 
     /// Runs the statement with instrumentation for EXPLAIN ANALYZE.
@@ -329,12 +332,12 @@ impl ModifyTable {
         watch: &Instrumentation,
         before: PendingCteEvents<'_>,
     ) -> SqlResult<()> {
-        let seen = watch.of(self.place());
+        let seen = watch.node_statistics(self.place());
         let mut cx = Cx { spill: seen.spill(), ..cx.reborrow() };
-        let began = seen.begin();
+        let began = seen.begin_call();
         let changed = self.run(&mut cx, Some(watch), before).await?;
         let given = if self.returning.is_empty() { 0 } else { changed.count };
-        seen.end(began, usize::try_from(given).unwrap_or(usize::MAX));
+        seen.end_call(began, usize::try_from(given).unwrap_or(usize::MAX));
         Ok(())
     }
 
@@ -359,7 +362,7 @@ impl ModifyTable {
             ModifyKind::Update(..) => (TriggerEventSet::UPDATE, "updated"),
             _ => (TriggerEventSet::DELETE, "deleted"),
         };
-        let mut finder = rows.find(&self.table, watch);
+        let mut finder = rows.open_reader(&self.table, watch);
         let (mut ids, mut bytes) = (Vec::new(), Vec::new());
         while let Some(found) = finder.next(&self.leaves, cx, &mut ids).await? {
             for (id, seen) in ids.iter().zip(found.rows()) {
@@ -374,9 +377,9 @@ impl ModifyTable {
                     let Some((old, new)) = self.lock_to_update(&target, sets, &mut bytes, cx).await? else {
                         continue;
                     };
-                    self.replace(at, &old, new, cx, changed).await?;
+                    self.update_locked_row(at, &old, new, cx, changed).await?;
                 } else if let Some(old) = target.lock(RowLock::Update, &mut bytes, cx).await? {
-                    self.remove(at, old, cx, changed).await?;
+                    self.delete_locked_row(at, old, cx, changed).await?;
                 }
             }
             changed.keys.spill_if_needed(cx.db, cx.ctx).await?;
@@ -402,7 +405,7 @@ impl ModifyTable {
             if triggers.before_row(TriggerEventSet::DELETE, Some(&own), None, None, cx).await?.is_some() {
                 target.check_unchanged(&before, cx).await?;
                 drop(own);
-                self.remove(at, old, cx, changed).await?;
+                self.delete_locked_row(at, old, cx, changed).await?;
             }
             return Ok(());
         };
@@ -414,7 +417,7 @@ impl ModifyTable {
         if stronger != RowLock::NoKeyUpdate && target.lock(stronger, &mut bytes, cx).await?.is_none() {
             return Ok(());
         }
-        self.replace(at, &old, new, cx, changed).await
+        self.update_locked_row(at, &old, new, cx, changed).await
     }
 
     /// Computes the new row of an UPDATE and passes it through the BEFORE ROW triggers. Returns `None` if a trigger skips the row.
@@ -433,7 +436,7 @@ impl ModifyTable {
         let new = leaf.merge_with_stored(from.1, &new, cx).await?.into_owned();
         let row = triggers.before_row(TriggerEventSet::UPDATE, Some(&own), Some(new), Some(&set), cx).await?;
         let finished = match row {
-            Some(row) if self.leaves.is_inherited() => {
+            Some(row) if self.leaves.is_inheritance_parent() => {
                 self.leaves.validate_in_leaf(from.0, row, &self.policy_checks.updated, cx).await
             }
             Some(row) => {
@@ -452,7 +455,7 @@ impl ModifyTable {
     }
 
     /// Updates a locked row, moving it to another partition if necessary. `old` holds the row followed by the joined columns.
-    pub async fn replace(
+    pub async fn update_locked_row(
         &self,
         (from, id): (usize, RowId),
         old: &[Datum],
@@ -474,7 +477,7 @@ impl ModifyTable {
         } else {
             let there = self.leaves.get(to);
             let (gone, come) = ((&*leaf.table, id, &old[..]), (&*there.table, &there.rules, new));
-            let stays = |row: &[Datum]| self.leaves.still_belongs(to, row);
+            let stays = |row: &[Datum]| self.leaves.is_row_in_partition(to, row);
             let moved =
                 Box::pin(move_row(&self.referential, gone, come, &stays, cx, &mut changed.keys)).await?;
             let Some((id, moved)) = moved else { return Ok(()) };
@@ -502,7 +505,7 @@ impl ModifyTable {
     }
 
     /// Deletes a locked row. `old` holds the row followed by the joined columns.
-    pub async fn remove(
+    pub async fn delete_locked_row(
         &self,
         (from, id): (usize, RowId),
         old: Vec<Datum>,
@@ -698,11 +701,11 @@ impl ModifyTable {
     /// Returns the row that results from applying SET to `old`.
     async fn set_row(&self, sets: &SetClause, old: &[Datum], cx: &mut Cx<'_>) -> SqlResult<Vec<Datum>> {
         let mut new = old[..self.table.columns.len()].to_vec();
-        cx.compute(&mut |eval| {
+        cx.eval_with_retry(&mut |eval| {
             for (column, value) in &sets.values {
                 new[*column] = value.eval(old, eval)?.into_owned();
             }
-            eval.row_done();
+            eval.finish_row();
             Ok(())
         })
         .await?;

@@ -7,7 +7,7 @@ use sextant_query::bind::{BoundInsteadOf, Triggers};
 use sextant_query::expr::Expr;
 use sextant_query::plan;
 use sextant_query::plan::Plan;
-use sextant_query::session::debug_switches::Rewrites;
+use sextant_query::session::debug_switches::RewriteMode;
 use sextant_tables::yielding;
 use sextant_values::SqlResult;
 
@@ -19,17 +19,17 @@ use crate::node::{Node, project};
 
 /// The plan of a statement that modifies a view through INSTEAD OF triggers.
 #[derive(Debug)]
-pub struct InsteadOf {
+pub struct InsteadOfPlan {
     triggers: Arc<Triggers>,
     event: TriggerEventSet,
     rows: Plan,
     returning: Vec<Expr>,
 }
 
-impl InsteadOf {
-    pub fn new(bound: BoundInsteadOf, rewrites: Rewrites) -> InsteadOf {
+impl InsteadOfPlan {
+    pub fn new(bound: BoundInsteadOf, rewrites: RewriteMode) -> InsteadOfPlan {
         let BoundInsteadOf { triggers, event, rel, returning } = bound;
-        InsteadOf { triggers, event, rows: plan::plan(rel, rewrites), returning: returning.exprs }
+        InsteadOfPlan { triggers, event, rows: plan::plan(rel, rewrites), returning: returning.exprs }
     }
 
     /// Runs the statement, firing the INSTEAD OF triggers for each row.

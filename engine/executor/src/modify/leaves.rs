@@ -31,7 +31,7 @@ pub struct LeafTable {
 
 /// All tables that store rows of a statement's target.
 #[derive(Debug)]
-pub struct Leaves {
+pub struct TargetLeafTables {
     partitions: Option<Arc<Partitions>>,
     /// The partition bounds of the target, if it is itself a partition.
     above: Option<PartitionConstraint>,
@@ -63,7 +63,7 @@ impl LeafTable {
             return Ok(self.to_leaf_layout(row));
         };
         Box::pin(async {
-            let (newest, mut bytes) = (cx.txn.newest(), Vec::new());
+            let (newest, mut bytes) = (cx.txn.unbounded_snapshot(), Vec::new());
             if !self.table.store.get(&newest, id, &mut bytes).await? {
                 return Ok(self.to_leaf_layout(row));
             }
@@ -95,10 +95,11 @@ impl LeafTable {
     }
 }
 
-impl Leaves {
-    pub fn new(bound: bind::LeafTables) -> Leaves {
-        let is_in_key =
-            |table: &TableInfo, n| table.indexes.iter().any(|index| index.is_key() && index.has_column(n));
+impl TargetLeafTables {
+    pub fn new(bound: bind::LeafTables) -> TargetLeafTables {
+        let is_in_key = |table: &TableInfo, n| {
+            table.indexes.iter().any(|index| index.can_be_referenced() && index.has_column(n))
+        };
         let leaf =
             |(table, rules, columns): (Arc<TableInfo>, RowConstraints, Arc<[Option<usize>]>)| LeafTable {
                 has_more: (0..table.columns.len()).any(|n| !columns.contains(&Some(n))),
@@ -109,7 +110,7 @@ impl Leaves {
                 table,
                 rules,
             };
-        Leaves {
+        TargetLeafTables {
             partitions: bound.partitions,
             above: bound.partition_constraint,
             all: bound.tables.into_iter().map(leaf).collect(),
@@ -150,18 +151,18 @@ impl Leaves {
             Some(partitions) if partitions.inherited => Ok(0),
             Some(partitions) => {
                 self.above.iter().try_for_each(|above| check_bound(above, &partitions.table, row))?;
-                self.index_of(i64::from(partitions.leaf(row)?.oid))
+                self.index_of(i64::from(partitions.leaf_for_row(row)?.oid))
             }
         }
     }
 
     /// Whether the target is an inheritance parent, in which case rows never move between tables.
-    pub fn is_inherited(&self) -> bool {
+    pub fn is_inheritance_parent(&self) -> bool {
         self.partitions.as_ref().is_some_and(|partitions| partitions.inherited)
     }
 
     /// Whether a row that a trigger has modified still belongs to the partition at index `at`.
-    pub fn still_belongs(&self, at: usize, own: &[Datum]) -> SqlResult<bool> {
+    pub fn is_row_in_partition(&self, at: usize, own: &[Datum]) -> SqlResult<bool> {
         if !self.has_child_tables() {
             return self.all[at].rules.satisfies_partition_bounds(own);
         }
@@ -182,7 +183,7 @@ impl Leaves {
         cx: &mut Cx<'_>,
     ) -> SqlResult<(usize, Vec<Datum>)> {
         let (at, own) = match from {
-            Some((from, id)) if self.is_inherited() => {
+            Some((from, id)) if self.is_inheritance_parent() => {
                 (from, self.all[from].merge_with_stored(id, &row, cx).await?.into_owned())
             }
             _ => {

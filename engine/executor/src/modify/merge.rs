@@ -9,7 +9,7 @@ use sextant_catalog::{RowBatch, TableInfo, TriggerEventSet, relation};
 use sextant_query::bind::{MergeAction, MergeWhenClause, TargetRowSource, Triggers};
 use sextant_query::expr::Expr;
 use sextant_query::plan::Instrumentation;
-use sextant_query::session::debug_switches::Rewrites;
+use sextant_query::session::debug_switches::RewriteMode;
 use sextant_tables::table::RowId;
 use sextant_tables::txn::RowLock;
 use sextant_values::{Datum, SqlError, SqlResult, sqlstate};
@@ -45,7 +45,7 @@ impl Merge {
         table: &Arc<TableInfo>,
         found: TargetRowSource,
         whens: Vec<MergeWhenClause>,
-        rewrites: Rewrites,
+        rewrites: RewriteMode,
     ) -> Merge {
         let action = |action| match action {
             MergeAction::Insert(row) => Action::Insert(row),
@@ -88,7 +88,7 @@ impl Merge {
     async fn action(&self, matched: bool, row: &[Datum], cx: &mut Cx<'_>) -> SqlResult<&Action> {
         for (_, condition, action) in self.whens.iter().filter(|(of, ..)| *of == matched) {
             let applies = match condition {
-                Some(condition) => cx.compute(&mut |eval| condition.is_true(row, eval)).await?,
+                Some(condition) => cx.eval_with_retry(&mut |eval| condition.is_true(row, eval)).await?,
                 None => true,
             };
             if applies {
@@ -107,7 +107,7 @@ impl ModifyTable {
         watch: Option<&Instrumentation>,
         changed: &mut ModifyProgress,
     ) -> SqlResult<()> {
-        let mut finder = merge.rows.find(&self.table, watch);
+        let mut finder = merge.rows.open_reader(&self.table, watch);
         let mut ids = Vec::new();
         while let Some(found) = finder.next(&self.leaves, cx, &mut ids).await? {
             for (id, seen) in ids.iter().zip(found.rows()) {
@@ -188,8 +188,8 @@ impl ModifyTable {
                 }
             }
             match new {
-                Some(new) => self.replace(at, &row, new, cx, changed).await?,
-                None => self.remove(at, row, cx, changed).await?,
+                Some(new) => self.update_locked_row(at, &row, new, cx, changed).await?,
+                None => self.delete_locked_row(at, row, cx, changed).await?,
             }
             return Ok(true);
         }
@@ -221,7 +221,7 @@ impl ModifyTable {
         match action {
             Action::Update(sets) => {
                 if let Some(new) = self.triggered_row(triggers, at, sets, &row, cx).await? {
-                    self.replace(at, &row, new, cx, changed).await?;
+                    self.update_locked_row(at, &row, new, cx, changed).await?;
                 }
             }
             Action::Delete => {
@@ -231,7 +231,7 @@ impl ModifyTable {
                     .merge_with_stored(at.1, &row[..self.table.columns.len()], cx)
                     .await?;
                 if triggers.before_row(TriggerEventSet::DELETE, Some(&own), None, None, cx).await?.is_some() {
-                    self.remove(at, row, cx, changed).await?;
+                    self.delete_locked_row(at, row, cx, changed).await?;
                 }
             }
             Action::Insert(_) | Action::Nothing => {}
@@ -247,7 +247,7 @@ impl ModifyTable {
         changed: &mut ModifyProgress,
     ) -> SqlResult<()> {
         let row: Vec<Datum> = cx
-            .compute(&mut |eval| {
+            .eval_with_retry(&mut |eval| {
                 values.iter().map(|value| Ok(value.eval(beside, eval)?.into_owned())).collect()
             })
             .await?;

@@ -29,7 +29,7 @@ pub(crate) async fn move_row(
     {
         return Ok(None);
     }
-    from.store.move_out(cx.txn, id).await?;
+    from.store.delete_for_partition_move(cx.txn, id).await?;
     if let Some(triggers) = before(to, TriggerEventSet::INSERT) {
         let seen = triggers.before_row(TriggerEventSet::INSERT, None, Some(new), None, cx).await?;
         let Some(seen) = seen else { return Ok(None) };
@@ -49,7 +49,7 @@ pub(crate) async fn move_row(
 /// from the partitioned table, and a partition constraint violation otherwise.
 pub fn trigger_moved_row_error(triggers: &Triggers, table: &TableInfo, row: &[Datum]) -> SqlError {
     if triggers
-        .firing(TriggerFiringTime::Before, true, TriggerEventSet::INSERT, None)
+        .matching_triggers(TriggerFiringTime::Before, true, TriggerEventSet::INSERT, None)
         .all(|one| one.info.relation == table.oid)
     {
         return outside_bound(table, row);

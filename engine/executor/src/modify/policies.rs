@@ -25,7 +25,7 @@ pub(crate) async fn check_policies(
     cx: &mut Cx<'_>,
 ) -> SqlResult<()> {
     for check in checks {
-        if cx.compute(&mut |eval| check.condition.is_true(row, eval)).await? {
+        if cx.eval_with_retry(&mut |eval| check.condition.is_true(row, eval)).await? {
             continue;
         }
         let which = if asked == PolicyRowKind::Target { "target" } else { "new" };

@@ -7,7 +7,7 @@ use std::sync::Arc;
 use sextant_catalog::{IndexInfo, RowBatch, TableInfo, relation};
 use sextant_query::plan::Plan;
 use sextant_tables::table::{RowBatch as Stored, RowId, TableScan};
-use sextant_values::{Datum, Formatting, SqlError, SqlResult, SqlType, sqlstate, text_of};
+use sextant_values::{Datum, FormatContext, SqlError, SqlResult, SqlType, sqlstate, to_text};
 
 use super::bulk_insert;
 use super::returned::ReturnedRowsBuilder;
@@ -88,26 +88,26 @@ async fn same_row(
     if values.iter().any(Datum::is_null) {
         return Ok(None);
     }
-    let found = relation::find(cx.snapshot, table, key, &values).await?;
+    let found = relation::find_by_key(cx.snapshot, table, key, &values).await?;
     let types = || table.columns.iter().map(|column| column.ty);
     Ok(found.into_iter().find(|(_, there)| are_identical(there, row, types())).map(|(id, _)| id))
 }
 
 /// Whether two rows are equal and also written alike. `[1.0]` and `[1]` are equal in jsonb, but not identical.
 pub(super) fn are_identical(a: &[Datum], b: &[Datum], types: impl Iterator<Item = SqlType>) -> bool {
-    let plain = Formatting::default();
+    let plain = FormatContext::default();
     a == b
         && a.iter()
             .zip(b)
             .zip(types)
-            .all(|((a, b), ty)| a.is_null() || text_of(a, ty, &plain) == text_of(b, ty, &plain))
+            .all(|((a, b), ty)| a.is_null() || to_text(a, ty, &plain) == to_text(b, ty, &plain))
 }
 
 fn twice(table: &TableInfo, row: &[Datum]) -> SqlError {
-    let plain = Formatting::default();
+    let plain = FormatContext::default();
     let shown = |(value, column): (&Datum, &sextant_catalog::ColumnInfo)| match value {
         Datum::Null => String::new(),
-        value => text_of(value, column.ty, &plain),
+        value => to_text(value, column.ty, &plain),
     };
     let row: Vec<String> = row.iter().zip(&table.columns).map(shown).collect();
     let message = format!(

@@ -61,7 +61,7 @@ pub enum ReturnedRows {
 
 impl ReturnedRows {
     /// Returns an empty result, for a statement without RETURNING.
-    pub fn none() -> ReturnedRows {
+    pub fn empty() -> ReturnedRows {
         ReturnedRows::Memory { width: 0, rows: Vec::new().into_iter() }
     }
 

@@ -7,7 +7,7 @@ use sextant_query::plan::Instrumentation;
 use sextant_values::SqlResult;
 
 use super::deferred;
-use super::dml::{Conflict, ModifyKind, ModifyResult, ModifyTable};
+use super::dml::{ModifyKind, ModifyResult, ModifyTable, OnConflictPlan};
 use super::foreign_keys::AfterEventQueue;
 use super::returned::ReturnedRows;
 use super::triggers::{FireTriggers, TransitionTables};
@@ -71,7 +71,7 @@ impl ModifyTable {
     /// Returns the trigger events that this statement can cause.
     pub fn events(&self) -> &'static [TriggerEventSet] {
         match &self.kind {
-            ModifyKind::Insert(_, Some(Conflict { update: Some(_), .. })) => {
+            ModifyKind::Insert(_, Some(OnConflictPlan { update: Some(_), .. })) => {
                 &[TriggerEventSet::INSERT, TriggerEventSet::UPDATE]
             }
             ModifyKind::Insert(..) => &[TriggerEventSet::INSERT],

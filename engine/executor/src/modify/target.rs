@@ -7,12 +7,12 @@ use sextant_query::bind::TargetRowSource;
 use sextant_query::expr::Expr;
 use sextant_query::plan;
 use sextant_query::plan::{Instrumentation, NodeStatistics, Plan, Scan};
-use sextant_query::session::debug_switches::Rewrites;
+use sextant_query::session::debug_switches::RewriteMode;
 use sextant_tables::table::{LockOutcome, RowId};
 use sextant_tables::txn::{LockWait, RowLock};
 use sextant_values::{Datum, SqlError, SqlResult, sqlstate};
 
-use super::leaves::{LeafTable, Leaves};
+use super::leaves::{LeafTable, TargetLeafTables};
 use crate::Cx;
 use crate::instrument::measured;
 use crate::node::Node;
@@ -53,11 +53,11 @@ impl TargetRows {
         table: &Arc<TableInfo>,
         found: TargetRowSource,
         looked_at: Option<&[usize]>,
-        rewrites: Rewrites,
+        rewrites: RewriteMode,
     ) -> TargetRows {
         let scan = |alias, filter| {
             let all: Vec<usize> = (0..table.columns.len()).collect();
-            plan::plan_target(table.clone(), alias, filter, looked_at.unwrap_or(&all), rewrites)
+            plan::plan_target_scan(table.clone(), alias, filter, looked_at.unwrap_or(&all), rewrites)
         };
         match found {
             TargetRowSource::SingleTable { alias, filter } => TargetRows::Scan(scan(alias, filter)),
@@ -66,7 +66,7 @@ impl TargetRows {
             }
             TargetRowSource::Joined { rel, condition, divided } => {
                 let mut columns: Vec<usize> = looked_at.map(<[usize]>::to_vec).unwrap_or_default();
-                condition.iter().for_each(|condition| condition.columns(&mut columns));
+                condition.iter().for_each(|condition| condition.collect_columns(&mut columns));
                 let own = table.columns.len();
                 // The target's columns are followed by the row id and, with partitions or child tables, the table OID.
                 let last = own + usize::from(divided);
@@ -83,10 +83,10 @@ impl TargetRows {
         matches!(self, TargetRows::Joined(_, _, beside) if beside.others)
     }
 
-    pub fn find(&self, table: &TableInfo, watch: Option<&Instrumentation>) -> TargetRowReader {
+    pub fn open_reader(&self, table: &TableInfo, watch: Option<&Instrumentation>) -> TargetRowReader {
         match self {
             TargetRows::Scan(scan) => {
-                let seen = watch.map(|watch| watch.of(Arc::as_ptr(scan).addr()));
+                let seen = watch.map(|watch| watch.node_statistics(Arc::as_ptr(scan).addr()));
                 TargetRowReader::Scan(Box::new(Scanner::new(scan.clone())), seen)
             }
             TargetRows::Current(scan, cursor) => TargetRowReader::Current(scan.clone(), Some(cursor.clone())),
@@ -116,7 +116,7 @@ impl TargetRows {
         let mut row = leaf.to_target_layout(decode_newest(&leaf.table, id, bytes, cx).await?);
         row.extend_from_slice(&seen[row.len()..]);
         let is_meant = match condition {
-            Some(condition) => cx.compute(&mut |eval| condition.is_true(&row, eval)).await?,
+            Some(condition) => cx.eval_with_retry(&mut |eval| condition.is_true(&row, eval)).await?,
             None => true,
         };
         Ok(is_meant.then_some(row))
@@ -128,7 +128,7 @@ impl TargetRowReader {
     /// no target row.
     pub async fn next(
         &mut self,
-        leaves: &Leaves,
+        leaves: &TargetLeafTables,
         cx: &mut Cx<'_>,
         ids: &mut Vec<Option<(usize, RowId)>>,
     ) -> SqlResult<Option<RowBatch>> {
@@ -264,7 +264,7 @@ impl Target<'_> {
 
     /// Returns the row's current bytes, including changes by this statement's triggers, or `None` if it was deleted.
     pub(crate) async fn current_bytes(&self, cx: &mut Cx<'_>) -> SqlResult<Option<Vec<u8>>> {
-        let (mut newest, mut bytes) = (cx.txn.newest(), Vec::new());
+        let (mut newest, mut bytes) = (cx.txn.unbounded_snapshot(), Vec::new());
         newest.command = u32::MAX;
         Ok(self.leaf.table.store.get(&newest, self.id, &mut bytes).await?.then_some(bytes))
     }

@@ -63,7 +63,7 @@ pub trait FireTriggers {
 
 impl FireTriggers for Triggers {
     fn come_before(&self, event: TriggerEventSet, set: AssignedColumns<'_>) -> bool {
-        self.firing(TriggerFiringTime::Before, true, event, set).next().is_some()
+        self.matching_triggers(TriggerFiringTime::Before, true, event, set).next().is_some()
     }
 
     async fn before_row(
@@ -75,7 +75,7 @@ impl FireTriggers for Triggers {
         cx: &mut Cx<'_>,
     ) -> SqlResult<Option<Vec<Datum>>> {
         let mut row = new.or_else(|| old.map(<[Datum]>::to_vec)).unwrap_or_default();
-        for one in self.firing(TriggerFiringTime::Before, true, event, set) {
+        for one in self.matching_triggers(TriggerFiringTime::Before, true, event, set) {
             let new = (event != TriggerEventSet::DELETE).then_some(&row[..]);
             if !passes_when(self, one, old, new, cx).await? {
                 continue;
@@ -96,7 +96,7 @@ impl FireTriggers for Triggers {
         cx: &mut Cx<'_>,
     ) -> SqlResult<Option<Vec<Datum>>> {
         let mut row = new.or(old).map(<[Datum]>::to_vec).unwrap_or_default();
-        for one in self.firing(TriggerFiringTime::Instead, true, event, None) {
+        for one in self.matching_triggers(TriggerFiringTime::Instead, true, event, None) {
             let new = (event != TriggerEventSet::DELETE).then_some(&row[..]);
             let Some(given) = call(self, one, event, (old, new), None, cx).await? else { return Ok(None) };
             row = self.with_dropped_columns(given);
@@ -112,7 +112,7 @@ impl FireTriggers for Triggers {
         moved: Option<&TransitionTables>,
         cx: &mut Cx<'_>,
     ) -> SqlResult<()> {
-        for one in self.firing(time, false, event, set) {
+        for one in self.matching_triggers(time, false, event, set) {
             if passes_when(self, one, None, None, cx).await? {
                 call(self, one, event, (None, None), moved, cx).await?;
             }
@@ -137,7 +137,7 @@ async fn passes_when(
     let Some(condition) = &one.condition else { return Ok(true) };
     let nulls = vec![Datum::Null; triggers.width];
     let row = [old.unwrap_or(&nulls), new.unwrap_or(&nulls)].concat();
-    cx.compute(&mut |eval| condition.is_true(&row, eval)).await
+    cx.eval_with_retry(&mut |eval| condition.is_true(&row, eval)).await
 }
 
 async fn call(
@@ -155,7 +155,7 @@ async fn call(
         }
         (TriggerAction::CheckExclusion, None) => return Ok(None),
         (TriggerAction::Set(column, value), Some(new)) => {
-            let value = cx.compute(&mut |eval| value.eval(new, eval).map(Cow::into_owned)).await?;
+            let value = cx.eval_with_retry(&mut |eval| value.eval(new, eval).map(Cow::into_owned)).await?;
             let mut row = new.to_vec();
             row[*column] = value;
             return Ok(Some(triggers.without_dropped_columns(&row)));
@@ -199,7 +199,7 @@ async fn exclude(
     let Some(index) = table.indexes.iter().find(|one| one.oid == index) else { return Ok(()) };
     // The row's index entry may still be buffered.
     bulk_insert::flush_pending_keys(cx.txn).await?;
-    match old.is_some_and(|old| index.same_inputs(old, new)) {
+    match old.is_some_and(|old| index.has_same_inputs(old, new)) {
         true => Ok(()),
         false => Box::pin(check_exclusion(cx.txn, table, index, new, false)).await,
     }
@@ -265,7 +265,7 @@ fn is_deferred(one: &BoundTrigger, cx: &Cx<'_>) -> bool {
 
 /// A modified row that is queued for its AFTER ROW triggers.
 #[derive(Debug)]
-pub struct ChangedRow {
+pub struct AfterRowEvent {
     pub triggers: Arc<Triggers>,
     pub event: TriggerEventSet,
     pub old: Option<Vec<Datum>>,
@@ -274,17 +274,17 @@ pub struct ChangedRow {
     pub set: Option<Arc<[usize]>>,
 }
 
-impl ChangedRow {
+impl AfterRowEvent {
     /// Creates the event for a modified row, or returns `None` if no AFTER ROW trigger applies.
-    pub fn of(
+    pub fn new(
         triggers: &Arc<Triggers>,
         old: Option<&[Datum]>,
         new: Option<&[Datum]>,
         set: Option<&Arc<[usize]>>,
-    ) -> Option<ChangedRow> {
+    ) -> Option<AfterRowEvent> {
         let event = event_of(old, new);
-        triggers.firing(TriggerFiringTime::After, true, event, set.map(|set| &**set)).next()?;
-        Some(ChangedRow {
+        triggers.matching_triggers(TriggerFiringTime::After, true, event, set.map(|set| &**set)).next()?;
+        Some(AfterRowEvent {
             triggers: triggers.clone(),
             event,
             old: old.map(<[Datum]>::to_vec),
@@ -297,7 +297,9 @@ impl ChangedRow {
     /// those.
     pub async fn fire(self, moved: Option<&TransitionTables>, cx: &mut Cx<'_>) -> SqlResult<()> {
         let (rows, mut later) = ((self.old.as_deref(), self.new.as_deref()), Vec::new());
-        for one in self.triggers.firing(TriggerFiringTime::After, true, self.event, self.set.as_deref()) {
+        for one in
+            self.triggers.matching_triggers(TriggerFiringTime::After, true, self.event, self.set.as_deref())
+        {
             if !passes_when(&self.triggers, one, rows.0, rows.1, cx).await? {
                 continue;
             }
@@ -311,7 +313,8 @@ impl ChangedRow {
         if !later.is_empty() {
             let row = Arc::new(self);
             for (place, timing) in later {
-                DeferredChecks::of(cx.txn).enqueue(DeferredCheck::Trigger(row.clone(), place), timing);
+                DeferredChecks::for_transaction(cx.txn)
+                    .enqueue(DeferredCheck::Trigger(row.clone(), place), timing);
             }
         }
         Ok(())

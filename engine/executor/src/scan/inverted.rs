@@ -4,13 +4,13 @@
 //! The index is lossy: every candidate row is rechecked against all conditions.
 
 use sextant_catalog::{OVERSIZED_VALUE_KEY, RowBatch, inverted_key};
-use sextant_pages::btree::Near;
+use sextant_pages::btree::PositionHint;
 use sextant_query::expr::EvalCx;
 use sextant_query::plan::{InvertedAccess, InvertedQuery, Scan};
-use sextant_tables::table::{Posted, Postings, RowId};
+use sextant_tables::table::{PostingCursor, RowId, SeekResult};
 use sextant_values::SqlResult;
-use sextant_values::inverted::Search;
-use sextant_values::row::has_large;
+use sextant_values::inverted::KeyCondition;
+use sextant_values::row::has_large_values;
 
 use super::{DecodeRows, FETCH_MAX, FIRST_ROWS, ROWS_MAX};
 use crate::Cx;
@@ -26,7 +26,7 @@ pub(crate) struct InvertedScan {
     /// The row id at which the scan resumes.
     from: RowId,
     /// The position of the last row found, which speeds up the next lookup.
-    near: Near,
+    near: PositionHint,
     /// The maximum number of rows in the next batch.
     batch: usize,
 }
@@ -34,26 +34,26 @@ pub(crate) struct InvertedScan {
 /// A tree of posting lists, combined with AND and OR.
 enum PostingTree {
     None,
-    With(Postings),
+    With(PostingCursor),
     All(Vec<PostingTree>),
     Any(Vec<PostingTree>),
 }
 
 impl PostingTree {
-    fn new(search: Search<Vec<u8>>) -> PostingTree {
+    fn new(search: KeyCondition<Vec<u8>>) -> PostingTree {
         let each = |parts: Vec<_>| parts.into_iter().map(PostingTree::new).collect();
         match search {
-            Search::Everything | Search::Nothing => PostingTree::None,
-            Search::Key(key) => PostingTree::With(Postings::new(key)),
-            Search::All(parts) => PostingTree::All(each(parts)),
-            Search::Any(ways) => PostingTree::Any(each(ways)),
+            KeyCondition::Everything | KeyCondition::Nothing => PostingTree::None,
+            KeyCondition::Key(key) => PostingTree::With(PostingCursor::new(key)),
+            KeyCondition::All(parts) => PostingTree::All(each(parts)),
+            KeyCondition::Any(ways) => PostingTree::Any(each(ways)),
         }
     }
 
     /// Returns the first matching row id at or after `from`.
-    fn seek(&mut self, from: RowId) -> Posted {
+    fn seek(&mut self, from: RowId) -> SeekResult {
         match self {
-            PostingTree::None => Posted::End,
+            PostingTree::None => SeekResult::End,
             PostingTree::With(postings) => postings.seek(from),
             PostingTree::All(parts) => {
                 let mut row = from;
@@ -61,12 +61,12 @@ impl PostingTree {
                     let before = row;
                     for part in &mut *parts {
                         match part.seek(row) {
-                            Posted::Row(found) => row = found,
+                            SeekResult::Row(found) => row = found,
                             other => return other,
                         }
                     }
                     if row == before {
-                        return Posted::Row(row);
+                        return SeekResult::Row(row);
                     }
                 }
             }
@@ -74,25 +74,27 @@ impl PostingTree {
                 let (mut first, mut is_read) = (None, true);
                 for way in ways {
                     match way.seek(from) {
-                        Posted::Row(row) => first = Some(first.map_or(row, |first: RowId| first.min(row))),
-                        Posted::End => {}
-                        Posted::Unread => is_read = false,
+                        SeekResult::Row(row) => {
+                            first = Some(first.map_or(row, |first: RowId| first.min(row)))
+                        }
+                        SeekResult::End => {}
+                        SeekResult::Unread => is_read = false,
                     }
                 }
                 match first {
-                    _ if !is_read => Posted::Unread,
-                    Some(row) => Posted::Row(row),
-                    None => Posted::End,
+                    _ if !is_read => SeekResult::Unread,
+                    Some(row) => SeekResult::Row(row),
+                    None => SeekResult::End,
                 }
             }
         }
     }
 
     /// Collects the posting lists that need their next leaf read.
-    fn unread<'r>(&'r mut self, out: &mut Vec<&'r mut Postings>) {
+    fn unread<'r>(&'r mut self, out: &mut Vec<&'r mut PostingCursor>) {
         match self {
             PostingTree::None => {}
-            PostingTree::With(postings) if postings.is_wanted() => out.push(postings),
+            PostingTree::With(postings) if postings.needs_read() => out.push(postings),
             PostingTree::With(_) => {}
             PostingTree::All(parts) | PostingTree::Any(parts) => {
                 parts.iter_mut().for_each(|part| part.unread(out))
@@ -104,7 +106,7 @@ impl PostingTree {
     fn about(&self, ids: u64) -> u64 {
         match self {
             PostingTree::None => 0,
-            PostingTree::With(postings) => postings.about(ids),
+            PostingTree::With(postings) => postings.estimate_row_count(ids),
             PostingTree::All(parts) => parts.iter().map(|part| part.about(ids)).min().unwrap_or(0),
             PostingTree::Any(ways) => ways.iter().map(|way| way.about(ids)).sum(),
         }
@@ -127,20 +129,24 @@ impl PostingTree {
 }
 
 /// Evaluates the index conditions into a tree of search keys.
-fn search(access: &InvertedAccess, asked: &InvertedQuery, cx: &EvalCx<'_>) -> SqlResult<Search<Vec<u8>>> {
-    let each = |parts: &[InvertedQuery]| -> SqlResult<Vec<Search<Vec<u8>>>> {
+fn search(
+    access: &InvertedAccess,
+    asked: &InvertedQuery,
+    cx: &EvalCx<'_>,
+) -> SqlResult<KeyCondition<Vec<u8>>> {
+    let each = |parts: &[InvertedQuery]| -> SqlResult<Vec<KeyCondition<Vec<u8>>>> {
         parts.iter().map(|part| search(access, part, cx)).collect()
     };
     Ok(match asked {
         InvertedQuery::One(column, question, about) => match access.index.columns[*column].class {
             Some(class) => {
                 let about = about.eval(&[], cx)?;
-                class.search(*question, &about).map(&|hash| inverted_key(*column, hash))
+                class.extract_query(*question, &about).map(&|hash| inverted_key(*column, hash))
             }
-            None => Search::Everything,
+            None => KeyCondition::Everything,
         },
-        InvertedQuery::All(parts) => Search::all(each(parts)?),
-        InvertedQuery::Any(ways) => Search::any(each(ways)?),
+        InvertedQuery::All(parts) => KeyCondition::all(each(parts)?),
+        InvertedQuery::Any(ways) => KeyCondition::any(each(ways)?),
     })
 }
 
@@ -152,22 +158,22 @@ impl InvertedScan {
         cx: &Cx<'_>,
     ) -> SqlResult<Option<InvertedScan>> {
         let wanted = {
-            let eval = cx.eval();
+            let eval = cx.eval_context();
             let parts = access.conditions.iter().map(|(_, asked)| search(access, asked, &eval));
-            Search::all(parts.collect::<SqlResult<Vec<_>>>()?)
+            KeyCondition::all(parts.collect::<SqlResult<Vec<_>>>()?)
         };
         let wanted = match wanted {
-            Search::Everything => return Ok(None),
-            Search::Nothing => Search::Nothing,
-            wanted => Search::any([wanted, Search::Key(OVERSIZED_VALUE_KEY.to_vec())]),
+            KeyCondition::Everything => return Ok(None),
+            KeyCondition::Nothing => KeyCondition::Nothing,
+            wanted => KeyCondition::any([wanted, KeyCondition::Key(OVERSIZED_VALUE_KEY.to_vec())]),
         };
-        if wanted == Search::Everything {
+        if wanted == KeyCondition::Everything {
             return Ok(None);
         }
-        let (from, near) = (RowId(0), Near::default());
+        let (from, near) = (RowId(0), PositionHint::default());
         let mut finder = InvertedScan { rows: PostingTree::new(wanted), from, near, batch: FIRST_ROWS };
         finder.read(scan, access, cx).await?;
-        let ids = scan.table.store.rows_at_most().await?;
+        let ids = scan.table.store.row_count_upper_bound().await?;
         if ids > ALWAYS_FEW && finder.rows.about(ids) > ids / 3 {
             return Ok(None);
         }
@@ -197,18 +203,18 @@ impl InvertedScan {
         let mut fetched = 0;
         loop {
             let id = match self.rows.seek(self.from) {
-                Posted::Row(id) => id,
-                Posted::End => return Ok(false),
-                Posted::Unread => {
+                SeekResult::Row(id) => id,
+                SeekResult::End => return Ok(false),
+                SeekResult::Unread => {
                     self.read(scan, access, cx).await?;
                     continue;
                 }
             };
             self.from = RowId(id.0 + 1);
-            if !scan.table.store.get_near(cx.snapshot, id, &mut self.near, bytes).await? {
+            if !scan.table.store.get_with_hint(cx.snapshot, id, &mut self.near, bytes).await? {
                 continue;
             }
-            let passes = match has_large(bytes) {
+            let passes = match has_large_values(bytes) {
                 true => {
                     let len = scan.decode_large(id, bytes, cx, out).await?;
                     fetched += len.unwrap_or(0);

@@ -8,15 +8,15 @@ use std::sync::Arc;
 use inverted::InvertedScan;
 use range::{KeyRange, ranges};
 use sextant_catalog::{RowBatch, stored};
-use sextant_pages::btree::{Direction, Near};
+use sextant_pages::btree::{Direction, PositionHint};
 use sextant_query::bind::RowLocking;
 use sextant_query::expr::{EvalCx, Expr};
-use sextant_query::plan::{Access, IndexAccess, KeyValues, Scan};
-use sextant_query::session::debug_switches::Switch;
+use sextant_query::plan::{AccessPath, IndexAccess, KeyValues, Scan};
+use sextant_query::session::debug_switches::ExecutionPathSwitch;
 use sextant_tables::table::{IndexScan, RowId, Table, TableScan};
-use sextant_tables::yielding::Pace;
+use sextant_tables::yielding::YieldCheck;
 use sextant_tables::{table, yielding};
-use sextant_values::row::has_large;
+use sextant_values::row::has_large_values;
 use sextant_values::{Datum, SqlError, SqlResult, sqlstate};
 
 use super::lock::lock_row;
@@ -92,7 +92,7 @@ struct IndexState {
     by_row: Vec<u32>,
     at: usize,
     /// The position of the last row found, which speeds up the next lookup.
-    near: Near,
+    near: PositionHint,
     rows: usize,
 }
 
@@ -128,7 +128,7 @@ impl Scanner {
 
     /// Returns the scan's plan if it can feed a vectorized pipeline, which needs an unstarted sequential scan without row locking.
     pub(super) fn vectorizable_scan(&self, cx: &Cx<'_>) -> Option<Arc<Scan>> {
-        let is_whole = matches!((&self.state, &self.scan.access), (State::Start, Access::Table));
+        let is_whole = matches!((&self.state, &self.scan.access), (State::Start, AccessPath::Table));
         (is_whole && !self.scan.with_id && self.scan.locking.is_none() && cx.epq_rows.is_empty())
             .then(|| self.scan.clone())
     }
@@ -157,7 +157,7 @@ impl Scanner {
         self.state = match parts.next() {
             None => State::Done,
             Some((from, end)) => {
-                let scan = TableScan::part(cx.snapshot.clone(), from, end);
+                let scan = TableScan::for_range(cx.snapshot.clone(), from, end);
                 State::Table(Reading { parts, ..Reading::new(scan) })
             }
         };
@@ -220,7 +220,7 @@ impl Scanner {
                     }
                 }
                 State::Inverted(finder) => {
-                    let Access::Inverted(access) = &self.scan.access else { return Ok(None) };
+                    let AccessPath::Inverted(access) = &self.scan.access else { return Ok(None) };
                     let mut out = RowBatch::new(self.scan.width());
                     self.ids.clear();
                     let found = (&mut self.ids, &mut out);
@@ -262,7 +262,7 @@ async fn start(scan: &Scan, first_rows: usize, cx: &Cx<'_>) -> SqlResult<State> 
         return Err(SqlError::new(sqlstate::OBJECT_NOT_IN_STATE, message)
             .hint("Use the REFRESH MATERIALIZED VIEW command."));
     }
-    if let Access::Inverted(access) = &scan.access
+    if let AccessPath::Inverted(access) = &scan.access
         && let Some(finder) = Box::pin(InvertedScan::start(scan, access, cx)).await?
     {
         return Ok(State::Inverted(Box::new(finder)));
@@ -271,7 +271,7 @@ async fn start(scan: &Scan, first_rows: usize, cx: &Cx<'_>) -> SqlResult<State> 
     let Some(access) = index(scan, few) else {
         return Ok(State::Table(Reading::new(TableScan::new(cx.snapshot.clone()))));
     };
-    let ranges = match ranges(access, &cx.eval()) {
+    let ranges = match ranges(access, &cx.eval_context()) {
         Err(_) if is_ruled_out(scan, cx) => return Ok(State::Done),
         ranges => ranges?,
     };
@@ -282,7 +282,7 @@ async fn start(scan: &Scan, first_rows: usize, cx: &Cx<'_>) -> SqlResult<State> 
         entries: table::RowBatch::new(),
         by_row: Vec::new(),
         at: 0,
-        near: Near::default(),
+        near: PositionHint::default(),
         rows: first_rows,
     })))
 }
@@ -292,18 +292,20 @@ async fn start(scan: &Scan, first_rows: usize, cx: &Cx<'_>) -> SqlResult<State> 
 #[cold]
 fn is_ruled_out(scan: &Scan, cx: &Cx<'_>) -> bool {
     let mut conditions = Vec::new();
-    scan.filter.iter().for_each(|filter| filter.clone().conjuncts(&mut conditions));
-    conditions.iter().any(|one| one.is_stable() && matches!(one.is_true(&[], &cx.eval()), Ok(false)))
+    scan.filter.iter().for_each(|filter| filter.clone().collect_conjuncts(&mut conditions));
+    conditions.iter().any(|one| one.is_stable() && matches!(one.is_true(&[], &cx.eval_context()), Ok(false)))
 }
 
 /// Whether a list of lookup values is short enough for index lookups to beat the alternative access path.
 async fn prefers_lookups(scan: &Scan, cx: &Cx<'_>) -> SqlResult<bool> {
-    let Access::Adaptive(access, _) = &scan.access else { return Ok(false) };
+    let AccessPath::Adaptive(access, _) = &scan.access else { return Ok(false) };
     let few = match access.fixed.last() {
-        Some(KeyValues::Subquery(n)) => cx.eval().list(*n)?.retained_values().map(<[Datum]>::len),
+        Some(KeyValues::Subquery(n)) => {
+            cx.eval_context().subquery_values(*n)?.retained_values().map(<[Datum]>::len)
+        }
         Some(KeyValues::Values(values)) => Some(values.len()),
         Some(KeyValues::Elements(array)) => {
-            let count = array.eval(&[], &cx.eval())?.as_array().map_or(0, |array| array.items.len());
+            let count = array.eval(&[], &cx.eval_context())?.as_array().map_or(0, |array| array.items.len());
             if count <= ALWAYS_FEW {
                 return Ok(true);
             }
@@ -312,7 +314,7 @@ async fn prefers_lookups(scan: &Scan, cx: &Cx<'_>) -> SqlResult<bool> {
         None => None,
     };
     let Some(few) = few else { return Ok(false) };
-    let rows = scan.table.store.rows_at_most().await?;
+    let rows = scan.table.store.row_count_upper_bound().await?;
     Ok((few as u64).saturating_mul(ROWS_PER_LOOKUP) <= rows)
 }
 
@@ -345,14 +347,14 @@ pub(crate) trait DecodeRows {
 
 impl DecodeRows for Scan {
     async fn decode(&self, id: RowId, bytes: &[u8], cx: &Cx<'_>, out: &mut RowBatch) -> SqlResult<bool> {
-        if has_large(bytes) {
+        if has_large_values(bytes) {
             return Ok(Box::pin(self.decode_large(id, bytes, cx, out)).await?.is_some());
         }
         self.decode_whole(id, bytes, cx, out)
     }
 
     fn decode_whole(&self, id: RowId, bytes: &[u8], cx: &Cx<'_>, out: &mut RowBatch) -> SqlResult<bool> {
-        let eval = cx.eval();
+        let eval = cx.eval_context();
         out.push_with(|data| decode_to(self, id, bytes, &eval, data))
     }
 
@@ -366,15 +368,15 @@ impl DecodeRows for Scan {
         let table = &self.table.store;
         let mut asked = Vec::new();
         if let Some(filter) = &self.filter {
-            filter.columns(&mut asked);
+            filter.collect_columns(&mut asked);
         }
-        let row = table.with_values(id, bytes, |n| asked.contains(&n)).await?;
+        let row = table.inline_large_values(id, bytes, |n| asked.contains(&n)).await?;
         if !self.decode_whole(id, &row, cx, out)? {
             return Ok(None);
         }
         out.pop();
         let fetched = |n: usize| self.fetched.get(n).copied().unwrap_or(false);
-        let row = table.with_values(id, &row, fetched).await?;
+        let row = table.inline_large_values(id, &row, fetched).await?;
         self.decode_whole(id, &row, cx, out)?;
         Ok(Some(row.len()))
     }
@@ -392,7 +394,7 @@ impl DecodeRows for Scan {
         let mut row = stored::decode(&table, id, bytes, |_| true).await?;
         row.extend(self.with_id.then_some(Datum::Int8(id.0.cast_signed())));
         if let Some(filter) = &self.filter
-            && !filter.is_true(&row, &cx.eval())?
+            && !filter.is_true(&row, &cx.eval_context())?
         {
             return Ok(false);
         }
@@ -404,13 +406,13 @@ impl DecodeRows for Scan {
 /// Returns the index access to use, or `None` for a sequential scan.
 fn index(scan: &Scan, few: bool) -> Option<&IndexAccess> {
     match &scan.access {
-        Access::Index(access) => Some(access),
-        Access::Adaptive(access, _) if few => Some(access),
-        Access::Adaptive(_, otherwise) => match &**otherwise {
-            Access::Index(access) => Some(access),
-            Access::Table | Access::Adaptive(..) | Access::Inverted(_) => None,
+        AccessPath::Index(access) => Some(access),
+        AccessPath::Adaptive(access, _) if few => Some(access),
+        AccessPath::Adaptive(_, otherwise) => match &**otherwise {
+            AccessPath::Index(access) => Some(access),
+            AccessPath::Table | AccessPath::Adaptive(..) | AccessPath::Inverted(_) => None,
         },
-        Access::Table | Access::Inverted(_) => None,
+        AccessPath::Table | AccessPath::Inverted(_) => None,
     }
 }
 
@@ -488,7 +490,7 @@ fn take_sifted(
         return Ok(false);
     };
     // Out-of-line values need asynchronous fetches, which the row-at-a-time path performs.
-    if passing.iter().any(|n| has_large(reading.batch.get(*n as usize).1)) {
+    if passing.iter().any(|n| has_large_values(reading.batch.get(*n as usize).1)) {
         return Ok(false);
     }
     for n in passing {
@@ -509,13 +511,13 @@ fn take_whole(
     out: &mut RowBatch,
     cx: &Cx<'_>,
 ) -> SqlResult<bool> {
-    let (eval, mut pace) = (cx.eval(), Pace::default());
+    let (eval, mut pace) = (cx.eval_context(), YieldCheck::default());
     while *taken < batch.len() {
-        if pace.is_over() {
+        if pace.should_yield() {
             return Ok(true);
         }
         let (id, bytes) = batch.get(*taken);
-        if has_large(bytes) {
+        if has_large_values(bytes) {
             break;
         }
         *taken += 1;
@@ -550,27 +552,27 @@ impl Reading {
 
     /// Passes the table scan the filter and columns to push down to storage nodes.
     fn select(&mut self, scan: &Scan, cx: &Cx<'_>) {
-        let is_forced = cx.ctx.paths().storage_filters == Switch::Force;
-        self.scan.select_with(is_forced, || storage_pushdown(scan, cx));
+        let is_forced = cx.ctx.execution_paths().storage_filters == ExecutionPathSwitch::Force;
+        self.scan.offer_pushdown_with(is_forced, || storage_pushdown(scan, cx));
     }
 
     /// Buffers the next rows. The first call reads only one leaf, because a few rows may be enough.
     async fn next(&mut self, scan: &Scan, wanted: Option<&Expr>, cx: &Cx<'_>) -> SqlResult<bool> {
         self.taken = 0;
-        let is_worth_it = match cx.ctx.paths().vectorized {
-            Switch::Auto => !self.batch.is_empty(),
-            Switch::Force => true,
-            Switch::Off => false,
+        let is_worth_it = match cx.ctx.execution_paths().vectorized {
+            ExecutionPathSwitch::Auto => !self.batch.is_empty(),
+            ExecutionPathSwitch::Force => true,
+            ExecutionPathSwitch::Off => false,
         };
         if is_worth_it && matches!(self.sieve, VectorFilterState::Later) {
-            let sieve = VectorFilter::new(scan, wanted, &cx.eval());
+            let sieve = VectorFilter::new(scan, wanted, &cx.eval_context());
             self.sieve = sieve.map_or(VectorFilterState::No, |sieve| VectorFilterState::Yes(Box::new(sieve)));
         }
         self.select(scan, cx);
         let enough = if matches!(self.sieve, VectorFilterState::Yes(_)) { ROWS } else { 1 };
         while !self.scan.next_rows(&scan.table.store, &mut self.batch, enough).await? {
             let Some((from, end)) = self.parts.next() else { return Ok(false) };
-            self.scan = TableScan::part(cx.snapshot.clone(), from, end);
+            self.scan = TableScan::for_range(cx.snapshot.clone(), from, end);
         }
         Ok(true)
     }
@@ -593,15 +595,15 @@ impl IndexState {
                 let place = |at: usize| self.by_row.get(at).map_or(at, |n| *n as usize);
                 let (id, entry_key) = self.entries.get(place(self.at));
                 self.at += 1;
-                if self.near.is_apart() {
+                if self.near.is_scattered() {
                     let ahead = |rows: usize| self.entries.id(place(self.at + rows));
                     scan.table.store.prefetch(ahead(FAR), ahead(SOON));
                 }
-                if !scan.table.store.get_near(cx.snapshot, id, &mut self.near, bytes).await? {
+                if !scan.table.store.get_with_hint(cx.snapshot, id, &mut self.near, bytes).await? {
                     continue;
                 }
                 let start = out.len();
-                let passes = match has_large(bytes) {
+                let passes = match has_large_values(bytes) {
                     true => {
                         let len = Box::pin(scan.decode_large(id, bytes, cx, out)).await?;
                         fetched += len.unwrap_or(0);
@@ -660,6 +662,6 @@ impl IndexState {
 /// vacuumed.
 fn has_key(access: &IndexAccess, row: &[Datum], entry_key: &[u8], row_key: &mut Vec<u8>) -> SqlResult<bool> {
     row_key.clear();
-    let is_in = access.index.key(row, row_key)?.is_some();
+    let is_in = access.index.encode_key(row, row_key)?.is_some();
     Ok(is_in && row_key == entry_key)
 }

@@ -100,7 +100,7 @@ fn values<'c>(alternatives: &'c KeyValues, cx: &'c EvalCx<'_>) -> SqlResult<Vec<
             _ => Vec::new(),
         }),
         KeyValues::Subquery(n) => {
-            let few = cx.list(*n)?.retained_values().unwrap_or_default();
+            let few = cx.subquery_values(*n)?.retained_values().unwrap_or_default();
             Ok(few.iter().map(Cow::Borrowed).collect())
         }
     }
@@ -129,11 +129,11 @@ type Span = (Vec<u8>, Option<Vec<u8>>);
 fn span((lower, upper): KeyRange) -> Option<Span> {
     let start = match lower {
         Bound::Included(prefix) => prefix,
-        Bound::Excluded(prefix) => key::after_prefix(&prefix)?,
+        Bound::Excluded(prefix) => key::prefix_successor(&prefix)?,
         Bound::Unbounded => Vec::new(),
     };
     let end = match upper {
-        Bound::Included(prefix) => key::after_prefix(&prefix),
+        Bound::Included(prefix) => key::prefix_successor(&prefix),
         Bound::Excluded(prefix) => Some(prefix),
         Bound::Unbounded => None,
     };

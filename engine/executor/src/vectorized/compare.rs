@@ -11,7 +11,7 @@ pub(super) fn compare(op: Comparison, a: &Vector<'_>, b: &Vector<'_>) -> VectorR
     match (&a.values, &b.values) {
         (Values::Ints(a), Values::Ints(b)) => Ok(ordered(op, a, b)),
         (Values::Bools(a), Values::Bools(b)) => Ok(ordered(op, a, b)),
-        (Values::Floats(a), Values::Floats(b)) => Ok(zip(a, b, |a, b| op.holds(order_of(a, b)))),
+        (Values::Floats(a), Values::Floats(b)) => Ok(zip(a, b, |a, b| op.is_satisfied_by(order_of(a, b)))),
         (Values::Decimals(a), Values::Decimals(b)) if a.scale == b.scale => {
             Ok(ordered(op, &a.values, &b.values))
         }

@@ -125,8 +125,9 @@ impl Compiler<'_> {
             oids::FLOAT8 | oids::NUMERIC => operator != Operator::Remainder,
             _ => false,
         };
-        (ty.oid == other.oid && is_known)
-            .then(|| (VectorExpr::Calculate(operator, ty.plain(), Box::new((a, b))), ty.plain()))
+        (ty.oid == other.oid && is_known).then(|| {
+            (VectorExpr::Calculate(operator, ty.without_modifier(), Box::new((a, b))), ty.without_modifier())
+        })
     }
 
     fn comparison(&self, op: Comparison, ty: SqlType, pair: &(Expr, Expr)) -> Option<Compiled> {
@@ -209,7 +210,7 @@ impl Compiler<'_> {
         };
         let whens = whens.iter().map(|(when, then)| Some((self.condition(when)?, branch(then)?)));
         let whens = whens.collect::<Option<Vec<_>>>()?;
-        Some((VectorExpr::Case(whens, branch(otherwise)?.into()), ty.plain()))
+        Some((VectorExpr::Case(whens, branch(otherwise)?.into()), ty.without_modifier()))
     }
 
     fn cast(&self, cast: &Cast) -> Option<Compiled> {

@@ -141,7 +141,7 @@ impl Groups {
     }
 
     fn add(&mut self, values: Vec<Datum>, key: usize) -> u32 {
-        let strings: usize = values.iter().map(Datum::string_bytes).sum();
+        let strings: usize = values.iter().map(Datum::heap_bytes).sum();
         self.held += ENTRY + key + strings + size_of::<Vec<Datum>>() + size_of_val(&values[..]);
         self.values.push(values);
         self.values.len() as u32 - 1

@@ -111,7 +111,9 @@ impl Column {
             }
             Values::Texts(_) | Values::NullFlagOnly => {
                 match value {
-                    Datum::Text(text) => self.texts.extend_from_slice(bare(text, self.ty.is_loose_string())),
+                    Datum::Text(text) => {
+                        self.texts.extend_from_slice(bare(text, self.ty.is_bpchar_or_citext()))
+                    }
                     _ if is_null => {}
                     _ => return Err(RowFallback),
                 }

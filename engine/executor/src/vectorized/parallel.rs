@@ -7,7 +7,7 @@ use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering};
 use std::thread::available_parallelism;
 
 use sextant_query::plan::Scan;
-use sextant_query::session::debug_switches::Switch;
+use sextant_query::session::debug_switches::ExecutionPathSwitch;
 use sextant_tables::spill::Budget;
 use sextant_tables::table::excerpt::Selection;
 use sextant_tables::table::{RowBatch, RowId, Table, TableScan};
@@ -32,7 +32,7 @@ const ROWS_MIN: u64 = if cfg!(test) { 2 * ROWS as u64 } else { 128 * ROWS as u64
 const FORCED_WORKERS: usize = 2;
 
 /// The process-wide permits for additional workers.
-static WORKERS: std::sync::LazyLock<Semaphore> = std::sync::LazyLock::new(|| {
+static STARTED_WORKER_COUNT: std::sync::LazyLock<Semaphore> = std::sync::LazyLock::new(|| {
     let processors = available_parallelism().map_or(1, usize::from);
     Semaphore::new(if cfg!(test) { 2 } else { processors - 1 })
 });
@@ -91,11 +91,11 @@ pub(crate) async fn aggregate_in_parallel(
     budget: &Budget,
 ) -> SqlResult<Result<ParallelOutcome, VectorAggregation>> {
     let (table, snapshot) = (&scan.table.store, cx.snapshot);
-    let rows = table.rows_at_most().await?;
+    let rows = table.row_count_upper_bound().await?;
     if program.is_ordered() || snapshot.is_tracked() {
         return Ok(Err(program));
     }
-    let permits = permits(rows, cx.ctx.paths().parallel);
+    let permits = permits(rows, cx.ctx.execution_paths().parallel);
     if permits.is_empty() {
         return Ok(Err(program));
     }
@@ -110,7 +110,7 @@ pub(crate) async fn aggregate_in_parallel(
         table: table.clone(),
         snapshot: snapshot.clone(),
         selection: storage_pushdown(scan, cx),
-        forces_selection: cx.ctx.paths().storage_filters == Switch::Force,
+        forces_selection: cx.ctx.execution_paths().storage_filters == ExecutionPathSwitch::Force,
         next: AtomicU64::new(first_of(workers)),
         end: rows + 1,
         piece,
@@ -147,14 +147,14 @@ pub(crate) async fn aggregate_in_parallel(
 }
 
 /// Acquires permits for additional workers, and returns one entry per worker.
-fn permits(rows: u64, switch: Switch) -> Vec<Option<SemaphorePermit<'static>>> {
+fn permits(rows: u64, switch: ExecutionPathSwitch) -> Vec<Option<SemaphorePermit<'static>>> {
     let wanted = match switch {
-        Switch::Auto => usize::try_from(rows / ROWS_MIN).unwrap_or(usize::MAX),
-        Switch::Force => return std::iter::repeat_with(|| None).take(FORCED_WORKERS).collect(),
-        Switch::Off => 0,
+        ExecutionPathSwitch::Auto => usize::try_from(rows / ROWS_MIN).unwrap_or(usize::MAX),
+        ExecutionPathSwitch::Force => return std::iter::repeat_with(|| None).take(FORCED_WORKERS).collect(),
+        ExecutionPathSwitch::Off => 0,
     };
     let wanted = wanted.min(ALLOWED.load(Ordering::Relaxed));
-    (0..wanted).map_while(|_| WORKERS.try_acquire().ok()).map(Some).collect()
+    (0..wanted).map_while(|_| STARTED_WORKER_COUNT.try_acquire().ok()).map(Some).collect()
 }
 
 fn begin(
@@ -166,7 +166,7 @@ fn begin(
     let (shared, runtime) = (shared.clone(), Handle::current());
     let statement = statement::current();
     tokio::task::spawn_blocking(move || {
-        let done = runtime.block_on(statement::on_behalf_of(statement, work(&shared, first, budget)));
+        let done = runtime.block_on(statement::with_statement_id(statement, work(&shared, first, budget)));
         drop(permit);
         done
     })
@@ -182,9 +182,9 @@ async fn work(shared: &Shared, first: u64, budget: Budget) -> Result<Done, TxnEr
     });
     for from in std::iter::once(first).chain(later).take_while(|from| *from < shared.end) {
         let end = shared.end.min(from + shared.piece);
-        scan.go_to(RowId(from), RowId(end));
+        scan.set_range(RowId(from), RowId(end));
         while !shared.is_over.load(Ordering::Relaxed) {
-            scan.select_with(shared.forces_selection, || shared.selection.clone());
+            scan.offer_pushdown_with(shared.forces_selection, || shared.selection.clone());
             if !scan.next_rows(&shared.table, &mut batch, ROWS).await? {
                 break;
             }

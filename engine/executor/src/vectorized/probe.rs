@@ -68,7 +68,7 @@ impl VectorJoin {
                 // A NULL key matches nothing, so the row need not be stored.
                 Datum::Null => return Ok(()),
                 Datum::Text(text) => {
-                    Vector::new(Values::Texts(vec![bare(text, ty.is_loose_string())]), Vec::new())
+                    Vector::new(Values::Texts(vec![bare(text, ty.is_bpchar_or_citext())]), Vec::new())
                 }
                 other => constant(other).ok_or(UnsupportedRow)?.2,
             };

@@ -5,7 +5,7 @@ use std::ops::RangeInclusive;
 use std::sync::Arc;
 
 use sextant_query::plan::Scan;
-use sextant_query::session::debug_switches::Switch;
+use sextant_query::session::debug_switches::ExecutionPathSwitch;
 use sextant_tables::table::excerpt::{Column, Predicate, Selection};
 use sextant_values::Comparison;
 use sextant_values::row::fixed_len;
@@ -20,7 +20,7 @@ use crate::Cx;
 /// Returns the columns and filters to push down to storage. Returns `None` if storage must send whole pages, because nothing can
 /// be omitted or because rows will be locked or modified.
 pub(crate) fn storage_pushdown(scan: &Scan, cx: &Cx<'_>) -> Option<Arc<Selection>> {
-    let is_off = cx.ctx.paths().storage_filters == Switch::Off;
+    let is_off = cx.ctx.execution_paths().storage_filters == ExecutionPathSwitch::Off;
     if is_off || scan.is_target || scan.with_id || scan.locking.is_some() {
         return None;
     }
@@ -30,16 +30,16 @@ pub(crate) fn storage_pushdown(scan: &Scan, cx: &Cx<'_>) -> Option<Arc<Selection
     };
     let mut selection = Selection::new(types.zip(&scan.wanted).map(column).collect::<Option<_>>()?)?;
     let mut conditions = Vec::new();
-    scan.filter.iter().for_each(|filter| filter.clone().conjuncts(&mut conditions));
-    let compiler = Compiler { columns: &columns_of(scan), eval: &cx.eval() };
+    scan.filter.iter().for_each(|filter| filter.clone().collect_conjuncts(&mut conditions));
+    let compiler = Compiler { columns: &columns_of(scan), eval: &cx.eval_context() };
     for condition in conditions.iter().filter_map(|condition| compiler.condition(condition)) {
         let Some((column, tests)) = tests_of(condition) else { continue };
         // Storage compares only signed integers, and OIDs are unsigned.
         if !scan.table.columns[column].ty.is_oid() {
-            tests.into_iter().for_each(|test| _ = selection.require(column, test));
+            tests.into_iter().for_each(|test| _ = selection.add_predicate(column, test));
         }
     }
-    (!selection.is_all()).then(|| Arc::new(selection))
+    (!selection.is_unfiltered()).then(|| Arc::new(selection))
 }
 
 /// Converts a condition to a column and to storage tests that every matching row passes.
@@ -52,7 +52,7 @@ fn tests_of(condition: VectorExpr) -> Option<(usize, Vec<Predicate>)> {
         VectorExpr::IsNull(not, of) => (*of, vec![if not { Predicate::NotNull } else { Predicate::Null }]),
         VectorExpr::Compare(op, pair) => match *pair {
             (column, VectorExpr::Constant(value)) => (column, vec![within(op, &value)?]),
-            (VectorExpr::Constant(value), column) => (column, vec![within(op.mirrored(), &value)?]),
+            (VectorExpr::Constant(value), column) => (column, vec![within(op.commutator(), &value)?]),
             _ => return None,
         },
         VectorExpr::InInts(false, of, all) => {
@@ -88,6 +88,6 @@ fn within(op: Comparison, constant: &Vector<'_>) -> Option<Predicate> {
         value.checked_add(1).map(|more| more..=i64::MAX),
     ];
     Some(Predicate::Within(
-        sides.into_iter().flatten().filter(|side| op.holds(side.start().cmp(&value))).collect(),
+        sides.into_iter().flatten().filter(|side| op.is_satisfied_by(side.start().cmp(&value))).collect(),
     ))
 }

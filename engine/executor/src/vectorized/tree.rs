@@ -7,7 +7,7 @@ use std::sync::Arc;
 use sextant_catalog::{RowBatch, TableInfo};
 use sextant_query::expr::Expr;
 use sextant_query::plan::Scan;
-use sextant_query::session::debug_switches::Switch;
+use sextant_query::session::debug_switches::ExecutionPathSwitch;
 use sextant_tables::table;
 use sextant_tables::table::TableScan;
 use sextant_values::{Datum, SqlError, SqlResult, SqlType};
@@ -53,7 +53,7 @@ pub(crate) fn pipeline(node: &Node, cx: &Cx<'_>) -> Option<(Pipeline, Vec<Expr>)
     match node {
         Node::Scan(scanner) => {
             let scan = scanner.vectorizable_scan(cx)?;
-            let pipeline = Pipeline::new(&scan, &cx.eval())?;
+            let pipeline = Pipeline::new(&scan, &cx.eval_context())?;
             Some((pipeline, (0..scan.table.columns.len()).map(Expr::Column).collect()))
         }
         Node::Project(projection) => {
@@ -71,7 +71,7 @@ pub(crate) fn pipeline(node: &Node, cx: &Cx<'_>) -> Option<(Pipeline, Vec<Expr>)
             let (join, left, right) = join.unstarted_inputs()?;
             let right = types(right)?;
             let (mut pipeline, given) = pipeline(left, cx)?;
-            let given = pipeline.join(join, given, &right, &cx.eval())?;
+            let given = pipeline.join(join, given, &right, &cx.eval_context())?;
             Some((pipeline, given))
         }
         _ => None,
@@ -131,7 +131,7 @@ fn table_of(node: &Node) -> Option<Arc<TableInfo>> {
 /// Whether the tree's leftmost table is large enough for vectorization to pay off.
 pub(crate) async fn is_large(node: &mut Node) -> SqlResult<bool> {
     match table_of(node) {
-        Some(table) => Ok(table.store.rows_at_most().await? >= ROWS_MIN),
+        Some(table) => Ok(table.store.row_count_upper_bound().await? >= ROWS_MIN),
         None => Ok(false),
     }
 }
@@ -204,7 +204,7 @@ async fn read(
     let limit = hash_budget(cx).limit();
     while let Some(mut batch) = input.next_boxed(cx).await? {
         let Some(joining) = pipeline.next_unbuilt_join() else { return Ok((false, Some(batch))) };
-        let eval = cx.eval();
+        let eval = cx.eval_context();
         let held = batch.rows().take_while(|row| joining.push(row, &eval).is_ok()).count();
         if held < batch.len() {
             batch.skip(held);
@@ -228,12 +228,12 @@ async fn has_many(pipeline: &Pipeline, node: &mut Node, above: usize, cx: &mut C
     if lookup.always {
         return Ok(false);
     }
-    if cx.ctx.paths().vectorized == Switch::Force {
+    if cx.ctx.execution_paths().vectorized == ExecutionPathSwitch::Force {
         return Ok(true);
     }
     let few = crate::join::lookup_threshold(lookup).await?;
     let Some(table) = table_of(node) else { return Ok(false) };
-    if table.store.rows_at_most().await? <= few as u64 {
+    if table.store.row_count_upper_bound().await? <= few as u64 {
         return Ok(false);
     }
     // Count left rows with a separate scan, which stops as soon as the threshold is exceeded.

@@ -7,7 +7,7 @@ use std::borrow::Cow;
 use std::ops::Range;
 
 use sextant_parser::ast::FrameExclusion;
-use sextant_query::aggregates::{State, WindowFunction};
+use sextant_query::aggregates::{TransitionState, WindowFunction};
 use sextant_query::bind::{AggregateCall, Frame, FrameEdge, UserAggregate, WindowCall};
 use sextant_query::expr::Expr;
 use sextant_tables::yielding;
@@ -29,7 +29,7 @@ pub(crate) struct WindowCallState {
 
 /// The state of an aggregate over a range of rows, and its cached result.
 struct Running {
-    state: Box<dyn State>,
+    state: Box<dyn TransitionState>,
     rows: Range<usize>,
     result: Option<Datum>,
 }
@@ -54,7 +54,7 @@ impl Running {
         for n in taken {
             yielding::yield_if_due_amortized().await;
             let row = rows.row(n).await?;
-            let eval = cx.eval();
+            let eval = cx.eval_context();
             let done = with_args(call, row, &eval, |args| match is_back {
                 true => self.state.remove(args, &state_cx(call, &eval)),
                 false => self.state.add(args, &state_cx(call, &eval)).map(|_| true),
@@ -78,11 +78,11 @@ impl Running {
     ) -> SqlResult<bool> {
         let Some(folded) = self.state.folded() else { return Ok(false) };
         for n in taken {
-            let args = with_args(call, rows.row(n).await?, &cx.eval(), |args| Ok(args.to_vec()))?;
+            let args = with_args(call, rows.row(n).await?, &cx.eval_context(), |args| Ok(args.to_vec()))?;
             let Some(args) = args else { continue };
             if !is_back {
-                folded.take(made.steps(), &args, cx).await?;
-            } else if !folded.give_back(made.steps(), &args, cx).await? {
+                folded.take(made.active_functions(), &args, cx).await?;
+            } else if !folded.give_back(made.active_functions(), &args, cx).await? {
                 return Ok(false);
             }
         }
@@ -91,9 +91,9 @@ impl Running {
 
     async fn result(&mut self, call: &AggregateCall, cx: &mut Cx<'_>) -> SqlResult<Datum> {
         if let (Some(made), Some(folded)) = (&call.user_defined, self.state.folded()) {
-            return Box::pin(folded.outcome(made.steps(), (&[], call.types.len()), cx)).await;
+            return Box::pin(folded.outcome(made.active_functions(), (&[], call.types.len()), cx)).await;
         }
-        self.state.result(&state_cx(call, &cx.eval()))
+        self.state.result(&state_cx(call, &cx.eval_context()))
     }
 }
 
@@ -270,7 +270,7 @@ fn not_positive(function: &str, code: &'static str) -> SqlError {
 /// Evaluates an expression for a row of the partition.
 async fn value(expr: &Expr, row: usize, rows: &mut Partition, cx: &Cx<'_>) -> SqlResult<Datum> {
     let row = rows.row(row).await?;
-    expr.eval(row, &cx.eval()).map(Cow::into_owned)
+    expr.eval(row, &cx.eval_context()).map(Cow::into_owned)
 }
 
 /// Returns the position of the frame's `n`-th row, counting from 1.

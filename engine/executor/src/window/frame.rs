@@ -165,7 +165,7 @@ impl FrameBounds {
         let value = rows.current().await?[column].clone();
         let limit = {
             let pair = [value, offset.clone()];
-            let limit = match distance.limit.eval(&pair, &cx.eval()).map(Cow::into_owned) {
+            let limit = match distance.limit.eval(&pair, &cx.eval_context()).map(Cow::into_owned) {
                 Ok(limit) => Limit::At(limit),
                 // The bound overflowed, so it lies beyond all values of the type.
                 Err(error)
@@ -202,7 +202,7 @@ impl FrameBounds {
                     (true, true) => is_null || !current_is_null,
                     (true, false) => !is_null || current_is_null,
                 },
-                Limit::At(limit) => distance.within.is_true(&[value, limit.clone()], &cx.eval())?,
+                Limit::At(limit) => distance.within.is_true(&[value, limit.clone()], &cx.eval_context())?,
                 Limit::Beyond(_) if is_nan(&value) => is_nan_within,
                 Limit::Beyond(within) => *within,
                 Limit::Null => false,

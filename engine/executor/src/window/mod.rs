@@ -51,7 +51,7 @@ impl WindowNode {
 
     pub(super) async fn next(&mut self, cx: &mut Cx<'_>) -> SqlResult<Option<RowBatch>> {
         if self.offsets.is_none() {
-            let eval = cx.eval();
+            let eval = cx.eval_context();
             let offsets = self.plan.frames.iter().map(|frame| Offsets::of(frame, &eval));
             self.offsets = Some(offsets.collect::<SqlResult<_>>()?);
         }
@@ -63,7 +63,7 @@ impl WindowNode {
             }
             let results = self.results(cx).await?;
             let row = self.rows.current().await?;
-            bytes += results.iter().map(Datum::string_bytes).sum::<usize>();
+            bytes += results.iter().map(Datum::heap_bytes).sum::<usize>();
             let out = out.get_or_insert_with(|| RowBatch::new(row.len() + results.len()));
             out.push(row.iter().cloned().chain(results));
         }

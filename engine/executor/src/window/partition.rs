@@ -5,7 +5,7 @@ use std::sync::Arc;
 use sextant_query::bind::WindowGroup;
 use sextant_tables::yielding;
 use sextant_values::key::KeyOrder;
-use sextant_values::{Datum, SqlResult, SqlType, compare_or_null};
+use sextant_values::{Datum, SqlResult, SqlType, compare_nulls_last};
 
 use super::rows::PartitionBuffer;
 use crate::Cx;
@@ -41,7 +41,7 @@ fn values(row: &[Datum], columns: impl Iterator<Item = usize>) -> Vec<Datum> {
 }
 
 fn is_same(row: &[Datum], columns: impl Iterator<Item = (usize, SqlType)>, key: &[Datum]) -> bool {
-    columns.zip(key).all(|((n, ty), value)| compare_or_null(&row[n], value, ty).is_eq())
+    columns.zip(key).all(|((n, ty), value)| compare_nulls_last(&row[n], value, ty).is_eq())
 }
 
 impl Partition {

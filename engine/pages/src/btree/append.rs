@@ -24,7 +24,7 @@ const LEAF_LOG: usize = 256;
 
 /// Specifies which entries of a run are skipped.
 #[derive(Debug)]
-pub enum Admit<'r> {
+pub enum RunFilter<'r> {
     /// Skips entries whose key already exists. The old value remains.
     New,
     /// Also skips entries that have, or may have, a neighbour whose key differs only in the given number of trailing bytes. Their
@@ -32,17 +32,17 @@ pub enum Admit<'r> {
     Alone(usize, &'r mut Vec<usize>),
 }
 
-impl Admit<'_> {
+impl RunFilter<'_> {
     /// Returns the key prefix that an entry must not share with its neighbours.
     fn stem<'k>(&self, key: &'k [u8]) -> Option<&'k [u8]> {
         match self {
-            Admit::New => None,
-            Admit::Alone(tail, _) => Some(&key[..key.len().saturating_sub(*tail)]),
+            RunFilter::New => None,
+            RunFilter::Alone(tail, _) => Some(&key[..key.len().saturating_sub(*tail)]),
         }
     }
 
     fn refuse(&mut self, at: usize) {
-        if let Admit::Alone(_, refused) = self {
+        if let RunFilter::Alone(_, refused) = self {
             refused.push(at);
         }
     }
@@ -60,7 +60,7 @@ struct LeafInsertPlan {
 
 /// Returns an upper bound on the log bytes that one MTR needs to insert the start of a run.
 #[must_use]
-pub fn run_log(run: &[RunEntry<'_>]) -> u64 {
+pub fn max_run_log_bytes(run: &[RunEntry<'_>]) -> u64 {
     let most = LEAVES_AT_ONCE * CAPACITY;
     let mut bytes = 0;
     for (key, value) in run {
@@ -82,7 +82,7 @@ impl Tree {
         &self,
         mtr: &mut MiniTxn<'_>,
         run: &[RunEntry<'_>],
-        admit: &mut Admit<'_>,
+        admit: &mut RunFilter<'_>,
     ) -> Step<usize> {
         let Some((first, value)) = run.first() else {
             return Ok(0);
@@ -116,7 +116,7 @@ impl Tree {
         mtr: &mut MiniTxn<'_>,
         leaf: PageHandle,
         run: &[RunEntry<'_>],
-        admit: &Admit<'_>,
+        admit: &RunFilter<'_>,
     ) -> Step<usize> {
         mtr.track_staged(leaf);
         let node = Node(mtr.bytes(leaf));
@@ -192,7 +192,7 @@ fn holds(node: Node<'_>, key: &[u8]) -> bool {
 }
 
 /// Chooses the entries of a run that belong to a node, as long as they fit.
-fn take(node: Node<'_>, run: &[RunEntry<'_>], admit: &mut Admit<'_>) -> LeafInsertPlan {
+fn take(node: Node<'_>, run: &[RunEntry<'_>], admit: &mut RunFilter<'_>) -> LeafInsertPlan {
     let prefix = node.prefix_len();
     let mut taken = LeafInsertPlan { entries: Vec::new(), done: 0, is_full: false };
     let (mut used, mut from) = (0, 0);
@@ -275,7 +275,7 @@ fn separator<'k>(before: &[u8], key: &'k [u8]) -> &'k [u8] {
 }
 
 /// Divides the start of a run into leaves. Each keeps a tenth free, like other leaves that fill up at the end of the tree.
-fn cut<'r>(before: &[u8], run: &[RunEntry<'r>], admit: &Admit<'_>) -> Vec<NewLeaf<'r>> {
+fn cut<'r>(before: &[u8], run: &[RunEntry<'r>], admit: &RunFilter<'_>) -> Vec<NewLeaf<'r>> {
     let run = &run[..usable(run, admit)];
     let (mut leaves, mut from, mut low) = (Vec::new(), 0, separator(before, run[0].0));
     while from < run.len() && leaves.len() < LEAVES_AT_ONCE {
@@ -290,7 +290,7 @@ fn cut<'r>(before: &[u8], run: &[RunEntry<'r>], admit: &Admit<'_>) -> Vec<NewLea
 }
 
 /// Returns how many leading entries of a run can go into new leaves. They must ascend, be within the size limits, and be admitted.
-fn usable(run: &[RunEntry<'_>], admit: &Admit<'_>) -> usize {
+fn usable(run: &[RunEntry<'_>], admit: &RunFilter<'_>) -> usize {
     let (mut bytes, mut count) = (0, 1);
     while let Some(entry) = run.get(count)
         && bytes < LEAVES_AT_ONCE * CAPACITY

@@ -1,9 +1,11 @@
 //! Writes a whole B+tree node at once.
 
-use sextant_redo::{PAGE_HEADER, PAGE_SIZE, PageId};
+use sextant_redo::{PAGE_HEADER_SIZE, PAGE_SIZE, PageId};
 
 use super::node::{
-    CAPACITY, CELL_HEAD, COUNT, ENTRY, HEAP, HIGH, LEVEL, LOW, PREFIX, RIGHT, ROOT, SLOT, SLOTS,
+    CAPACITY, CELL_HEADER_SIZE, ENTRY, ENTRY_COUNT_OFFSET, HEAP_START_OFFSET, HIGH_FENCE_OFFSET,
+    LEVEL_OFFSET, LOW_FENCE_OFFSET, PREFIX_LEN_OFFSET, RIGHT_SIBLING_OFFSET, ROOT_PAGE_OFFSET, SLOT_SIZE,
+    SLOTS_OFFSET,
 };
 use crate::mtr::{MiniTxn, PageHandle};
 use crate::space::{PAGE_TYPE, page_type};
@@ -90,7 +92,7 @@ pub(super) fn build<'a>(
     cells.extend_from_slice(plan.low);
     cells.extend_from_slice(plan.high.unwrap_or(&[]));
     assert!(
-        cells.len() + SLOT * offsets.len() <= CAPACITY,
+        cells.len() + SLOT_SIZE * offsets.len() <= CAPACITY,
         "the caller has checked that the entries fit in the node"
     );
     let heap = PAGE_SIZE - cells.len();
@@ -98,32 +100,33 @@ pub(super) fn build<'a>(
         slots.extend_from_slice(&((heap + offset) as u16).to_le_bytes());
     }
     let head = head(plan, offsets.len(), heap, heap + fences);
-    let body = [&head[PAGE_HEADER..], &slots[..]].concat();
-    mtr.image(h, &body);
+    let body = [&head[PAGE_HEADER_SIZE..], &slots[..]].concat();
+    mtr.set_image(h, &body);
     if !cells.is_empty() {
         mtr.set(h, heap, &cells);
     }
 }
 
 /// Returns the node header, from the start of the page up to the slots.
-fn head(plan: &NodeHeaderPlan<'_>, count: usize, heap: usize, fences: usize) -> [u8; SLOTS] {
-    let mut head = [0; SLOTS];
+fn head(plan: &NodeHeaderPlan<'_>, count: usize, heap: usize, fences: usize) -> [u8; SLOTS_OFFSET] {
+    let mut head = [0; SLOTS_OFFSET];
     head[PAGE_TYPE] = page_type::TREE;
-    head[LEVEL] = plan.level;
+    head[LEVEL_OFFSET] = plan.level;
     let mut put = |at: usize, n: usize| head[at..at + 2].copy_from_slice(&(n as u16).to_le_bytes());
-    put(COUNT, count);
-    put(HEAP, heap);
-    put(PREFIX, plan.prefix_len());
+    put(ENTRY_COUNT_OFFSET, count);
+    put(HEAP_START_OFFSET, heap);
+    put(PREFIX_LEN_OFFSET, plan.prefix_len());
     if !plan.low.is_empty() {
-        put(LOW, fences);
-        put(LOW + 2, plan.low.len());
+        put(LOW_FENCE_OFFSET, fences);
+        put(LOW_FENCE_OFFSET + 2, plan.low.len());
     }
     if let Some(high) = plan.high {
-        put(HIGH, fences + plan.low.len());
-        put(HIGH + 2, high.len());
+        put(HIGH_FENCE_OFFSET, fences + plan.low.len());
+        put(HIGH_FENCE_OFFSET + 2, high.len());
     }
-    head[RIGHT..RIGHT + 8].copy_from_slice(&plan.right.map_or(0, |p| p.0).to_le_bytes());
-    head[ROOT..ROOT + 8].copy_from_slice(&plan.root.0.to_le_bytes());
-    debug_assert_eq!(CELL_HEAD, 4);
+    head[RIGHT_SIBLING_OFFSET..RIGHT_SIBLING_OFFSET + 8]
+        .copy_from_slice(&plan.right.map_or(0, |p| p.0).to_le_bytes());
+    head[ROOT_PAGE_OFFSET..ROOT_PAGE_OFFSET + 8].copy_from_slice(&plan.root.0.to_le_bytes());
+    debug_assert_eq!(CELL_HEADER_SIZE, 4);
     head
 }

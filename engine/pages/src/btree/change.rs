@@ -4,7 +4,10 @@
 //! first calls [`MiniTxn::track_staged`], so that it reads its own staged changes.
 
 use super::diff::{stage_bytes, stage_value};
-use super::node::{CELL_HEAD, COUNT, Cell, ENTRY, HIGH, LOW, Node, RIGHT, SLOT, SLOTS};
+use super::node::{
+    CELL_HEADER_SIZE, Cell, ENTRY, ENTRY_COUNT_OFFSET, HIGH_FENCE_OFFSET, LOW_FENCE_OFFSET, Node,
+    RIGHT_SIBLING_OFFSET, SLOT_SIZE, SLOTS_OFFSET,
+};
 use crate::mtr::{MiniTxn, PageHandle};
 use sextant_redo::{PAGE_SIZE, PageId};
 
@@ -17,7 +20,7 @@ fn u16_bytes(n: usize) -> [u8; 2] {
 }
 
 fn slot_at(n: usize) -> usize {
-    SLOTS + SLOT * n
+    SLOTS_OFFSET + SLOT_SIZE * n
 }
 
 fn put_cell(out: &mut Vec<u8>, suffix: &[u8], value: &[u8]) {
@@ -33,7 +36,7 @@ fn set_counts(mtr: &mut MiniTxn<'_>, h: PageHandle, count: usize, heap: usize, g
     for (slot, n) in new.chunks_exact_mut(2).zip([count, heap, garbage]) {
         slot.copy_from_slice(&u16_bytes(n));
     }
-    stage_bytes(mtr, h, COUNT, &new);
+    stage_bytes(mtr, h, ENTRY_COUNT_OFFSET, &new);
 }
 
 /// Inserts an entry before entry `n`. [`Node::free`] must be at least the entry's size.
@@ -52,14 +55,14 @@ pub(super) fn insert_all<'e>(
     let (mut added, mut cells) = (0, 0);
     for (suffix, value) in entries.clone() {
         added += 1;
-        cells += CELL_HEAD + suffix.len() + value.len();
+        cells += CELL_HEADER_SIZE + suffix.len() + value.len();
     }
-    if Node(mtr.bytes(h)).gap() < cells + SLOT * added {
+    if Node(mtr.bytes(h)).gap() < cells + SLOT_SIZE * added {
         compact(mtr, h);
     }
     let node = Node(mtr.bytes(h));
     let (count, garbage, heap) = (node.count(), node.garbage(), node.heap() - cells);
-    let (mut bytes, mut slots) = (mtr.take_scratch(), Vec::with_capacity(SLOT * added));
+    let (mut bytes, mut slots) = (mtr.take_scratch(), Vec::with_capacity(SLOT_SIZE * added));
     for (suffix, value) in entries {
         slots.extend_from_slice(&u16_bytes(heap + bytes.len()));
         put_cell(&mut bytes, suffix, value);
@@ -67,7 +70,7 @@ pub(super) fn insert_all<'e>(
     mtr.set(h, heap, &bytes);
     mtr.return_scratch(bytes);
     if n < count {
-        mtr.copy_within(h, slot_at(n), slot_at(n + added), SLOT * (count - n));
+        mtr.copy_within(h, slot_at(n), slot_at(n + added), SLOT_SIZE * (count - n));
     }
     mtr.set(h, slot_at(n), &slots);
     set_counts(mtr, h, count + added, heap, garbage);
@@ -81,9 +84,9 @@ pub(super) fn insert_at<'e>(
     entries: impl Iterator<Item = (usize, (&'e [u8], &'e [u8]))> + Clone,
 ) {
     let cells: usize =
-        entries.clone().map(|(_, (suffix, value))| CELL_HEAD + suffix.len() + value.len()).sum();
+        entries.clone().map(|(_, (suffix, value))| CELL_HEADER_SIZE + suffix.len() + value.len()).sum();
     let added = entries.clone().count();
-    if Node(mtr.bytes(h)).gap() < cells + SLOT * added {
+    if Node(mtr.bytes(h)).gap() < cells + SLOT_SIZE * added {
         compact(mtr, h);
     }
     let node = Node(mtr.bytes(h));
@@ -103,7 +106,7 @@ pub(super) fn insert_at<'e>(
     mtr.set(h, heap, &bytes);
     mtr.return_scratch(bytes);
     let first = groups.first().map_or(count, |(at, _)| *at);
-    if GROUP_COST * groups.len() < SLOT * (count - first) {
+    if GROUP_COST * groups.len() < SLOT_SIZE * (count - first) {
         move_slots(mtr, h, &groups, (count, added));
     } else {
         write_slots(mtr, h, &groups, (first, count));
@@ -121,9 +124,9 @@ fn move_slots(
     let (mut end, mut shift) = (count, added);
     for (at, slots) in groups.iter().rev() {
         if *at < end {
-            mtr.copy_within(h, slot_at(*at), slot_at(at + shift), SLOT * (end - at));
+            mtr.copy_within(h, slot_at(*at), slot_at(at + shift), SLOT_SIZE * (end - at));
         }
-        shift -= slots.len() / SLOT;
+        shift -= slots.len() / SLOT_SIZE;
         mtr.set(h, slot_at(at + shift), slots);
         end = *at;
     }
@@ -152,7 +155,7 @@ pub(super) fn remove(mtr: &mut MiniTxn<'_>, h: PageHandle, n: usize) {
     let node = Node(mtr.bytes(h));
     let (count, heap, garbage) = (node.count(), node.heap(), node.garbage() + node.cell(n).size());
     if n + 1 < count {
-        mtr.copy_within(h, slot_at(n + 1), slot_at(n), SLOT * (count - n - 1));
+        mtr.copy_within(h, slot_at(n + 1), slot_at(n), SLOT_SIZE * (count - n - 1));
     }
     set_counts(mtr, h, count - 1, heap, garbage);
 }
@@ -165,7 +168,7 @@ pub(super) fn replace(mtr: &mut MiniTxn<'_>, h: PageHandle, n: usize, value: &[u
         replace_in_place(mtr, h, old, value);
         return true;
     }
-    let new = CELL_HEAD + old.key + value.len();
+    let new = CELL_HEADER_SIZE + old.key + value.len();
     if node.gap() >= new {
         replace_elsewhere(mtr, h, n, old, value);
         return true;
@@ -182,7 +185,7 @@ pub(super) fn replace(mtr: &mut MiniTxn<'_>, h: PageHandle, n: usize, value: &[u
 }
 
 fn replace_in_place(mtr: &mut MiniTxn<'_>, h: PageHandle, old: Cell, value: &[u8]) {
-    stage_value(mtr, h, old.value_at(), old.value_at(), old.value, value);
+    stage_value(mtr, h, old.value_offset(), old.value_offset(), old.value, value);
     if value.len() < old.value {
         let node = Node(mtr.bytes(h));
         let (count, heap, garbage) = (node.count(), node.heap(), node.garbage());
@@ -195,9 +198,10 @@ fn replace_in_place(mtr: &mut MiniTxn<'_>, h: PageHandle, old: Cell, value: &[u8
 fn replace_elsewhere(mtr: &mut MiniTxn<'_>, h: PageHandle, n: usize, old: Cell, value: &[u8]) {
     let node = Node(mtr.bytes(h));
     let (count, garbage) = (node.count(), node.garbage());
-    let new = Cell { at: node.heap() - (CELL_HEAD + old.key + value.len()), value: value.len(), ..old };
-    mtr.copy_within(h, old.at, new.at, CELL_HEAD + old.key);
-    stage_value(mtr, h, new.value_at(), old.value_at(), old.value, value);
+    let new =
+        Cell { at: node.heap() - (CELL_HEADER_SIZE + old.key + value.len()), value: value.len(), ..old };
+    mtr.copy_within(h, old.at, new.at, CELL_HEADER_SIZE + old.key);
+    stage_value(mtr, h, new.value_offset(), old.value_offset(), old.value, value);
     mtr.set(h, new.at + 2, &u16_bytes(value.len()));
     mtr.set(h, slot_at(n), &u16_bytes(new.at));
     set_counts(mtr, h, count, new.at, garbage + old.size());
@@ -218,7 +222,12 @@ pub(super) fn compact(mtr: &mut MiniTxn<'_>, h: PageHandle) {
     pieces.extend((high.0 != 0).then_some((high.0, high.1, count + 1)));
     pieces.sort_unstable_by(|a, b| b.cmp(a));
     let mut slots = node.0[slot_at(0)..slot_at(count)].to_vec();
-    let mut fences = [node.0[LOW], node.0[LOW + 1], node.0[HIGH], node.0[HIGH + 1]];
+    let mut fences = [
+        node.0[LOW_FENCE_OFFSET],
+        node.0[LOW_FENCE_OFFSET + 1],
+        node.0[HIGH_FENCE_OFFSET],
+        node.0[HIGH_FENCE_OFFSET + 1],
+    ];
     let mut to = PAGE_SIZE;
     // The current run of adjacent pieces that move by the same distance: its offset, its length and the distance.
     let mut run = (PAGE_SIZE, 0, 0);
@@ -231,15 +240,15 @@ pub(super) fn compact(mtr: &mut MiniTxn<'_>, h: PageHandle) {
             run = (at, len, to - at);
         }
         let place = match index.checked_sub(count) {
-            None => &mut slots[SLOT * index..SLOT * index + 2],
+            None => &mut slots[SLOT_SIZE * index..SLOT_SIZE * index + 2],
             Some(fence) => &mut fences[2 * fence..2 * fence + 2],
         };
         place.copy_from_slice(&u16_bytes(to));
     }
     move_run(mtr, h, run);
     stage_bytes(mtr, h, slot_at(0), &slots);
-    stage_bytes(mtr, h, LOW, &fences[..2]);
-    stage_bytes(mtr, h, HIGH, &fences[2..]);
+    stage_bytes(mtr, h, LOW_FENCE_OFFSET, &fences[..2]);
+    stage_bytes(mtr, h, HIGH_FENCE_OFFSET, &fences[2..]);
     set_counts(mtr, h, count, to, 0);
 }
 
@@ -263,9 +272,9 @@ pub(super) fn set_right(mtr: &mut MiniTxn<'_>, h: PageHandle, right: PageId, hig
     let node = Node(mtr.bytes(h));
     let (count, heap) = (node.count(), node.heap());
     let garbage = node.garbage() + node.high().map_or(0, <[u8]>::len);
-    stage_bytes(mtr, h, RIGHT, &right.0.to_le_bytes());
+    stage_bytes(mtr, h, RIGHT_SIBLING_OFFSET, &right.0.to_le_bytes());
     // Clear the fence first, so that a compaction drops the old one.
-    stage_bytes(mtr, h, HIGH, &[0; 4]);
+    stage_bytes(mtr, h, HIGH_FENCE_OFFSET, &[0; 4]);
     set_counts(mtr, h, count, heap, garbage);
     if Node(mtr.bytes(h)).gap() < high.len() {
         compact(mtr, h);
@@ -276,7 +285,7 @@ pub(super) fn set_right(mtr: &mut MiniTxn<'_>, h: PageHandle, right: PageId, hig
     let mut fence = [0; 4];
     fence[..2].copy_from_slice(&u16_bytes(at));
     fence[2..].copy_from_slice(&u16_bytes(high.len()));
-    stage_bytes(mtr, h, HIGH, &fence);
+    stage_bytes(mtr, h, HIGH_FENCE_OFFSET, &fence);
     set_counts(mtr, h, count, at, garbage);
 }
 

@@ -4,14 +4,14 @@
 //! - If it was removed, it is marked dead, belongs to another tree or level, or starts after the target. The search then restarts
 //!   at the root, which never moves. The stale parent entry is gone by then, because parent and child change in one MTR.
 //!
-//! Every node is validated this way, so a search may start at any page: where the previous search ended ([`Near`]), or where a
+//! Every node is validated this way, so a search may start at any page: where the previous search ended ([`PositionHint`]), or where a
 //! search for the same or a neighbouring key ended ([`hint`]).
 
 use sextant_redo::PageId;
 
 use super::Tree;
 use super::node::Node;
-use crate::buffer::{BufferPool, FrameLocation, ReadGuard, Step, Stop, StorageError};
+use crate::buffer::{BufferPool, FrameLocation, ReadGuard, Step, StepInterruption, StorageError};
 use crate::mtr::{MiniTxn, PageHandle};
 
 /// The number of restarts after which a search reports the tree as damaged.
@@ -20,7 +20,7 @@ const MAX_RESTARTS: usize = 1000;
 /// A cursor that remembers where the previous key was found. Rows that are consecutive in an index are often adjacent in the
 /// table.
 #[derive(Clone, Copy, Debug, Default)]
-pub struct Near {
+pub struct PositionHint {
     leaf: Option<FrameLocation>,
     /// The position of the entry after the last one found.
     next: usize,
@@ -28,10 +28,10 @@ pub struct Near {
     apart: bool,
 }
 
-impl Near {
+impl PositionHint {
     /// Whether the last key was far from the one before it, which suggests that the next one will be too.
     #[must_use]
-    pub fn is_apart(&self) -> bool {
+    pub fn is_scattered(&self) -> bool {
         self.apart
     }
 }
@@ -130,7 +130,7 @@ impl Tree {
         &self,
         pool: &'p BufferPool,
         key: &[u8],
-        near: &mut Near,
+        near: &mut PositionHint,
     ) -> Step<(ReadGuard<'p>, Result<usize, usize>)> {
         let beside = self.search_near(pool, key, *near);
         let apart = beside.is_none();
@@ -142,7 +142,8 @@ impl Tree {
                 (page, leaf, at)
             }
         };
-        *near = Near { leaf: Some(leaf.location(page)), next: at.map_or_else(|n| n, |n| n + 1), apart };
+        *near =
+            PositionHint { leaf: Some(leaf.location(page)), next: at.map_or_else(|n| n, |n| n + 1), apart };
         Ok((leaf, at))
     }
 
@@ -153,7 +154,7 @@ impl Tree {
         &self,
         pool: &'p BufferPool,
         key: &[u8],
-        near: Near,
+        near: PositionHint,
     ) -> Option<(PageId, ReadGuard<'p>, Result<usize, usize>)> {
         let (spot, mut next) = (near.leaf?, near.next);
         let (mut page, mut leaf) = (spot.page, pool.read_at(spot)?);
@@ -243,7 +244,7 @@ impl Tree {
             && let Some(leaf) = self.hint(target).and_then(|hint| mtr.pool().hinted(hint))
         {
             match self.try_find_to_change(mtr, target, level, wait, (leaf, Some(0))) {
-                Ok(None) | Err(Stop::Missing(_)) => {}
+                Ok(None) | Err(StepInterruption::Missing(_)) => {}
                 Ok(Some(found)) => return Ok(found),
                 Err(stop) => return Err(stop),
             }
@@ -298,7 +299,7 @@ impl Tree {
 
 #[cfg(test)]
 mod tests {
-    use super::super::node::{LEVEL, RIGHT, ROOT};
+    use super::super::node::{LEVEL_OFFSET, RIGHT_SIBLING_OFFSET, ROOT_PAGE_OFFSET};
     use super::*;
     use crate::btree::tests::{fresh, put};
     use crate::space::{PAGE_TYPE, page_type};
@@ -323,9 +324,12 @@ mod tests {
             |page: &[u8; PAGE_SIZE], expected| way(tree, Node(page), Target::At(&key), 0, Some(expected));
         assert_eq!(to(&leaf, 0), Way::Here);
         assert_eq!(to(&leaf, 1), Way::Restart, "another level");
-        for (at, byte) in
-            [(PAGE_TYPE, page_type::DEAD), (PAGE_TYPE, page_type::TRUNK), (ROOT, 77), (LEVEL, 3)]
-        {
+        for (at, byte) in [
+            (PAGE_TYPE, page_type::DEAD),
+            (PAGE_TYPE, page_type::TRUNK),
+            (ROOT_PAGE_OFFSET, 77),
+            (LEVEL_OFFSET, 3),
+        ] {
             let mut other = leaf.clone();
             other[at] = byte;
             assert_eq!(to(&other, 0), Way::Restart, "byte {at} is {byte}");
@@ -339,7 +343,7 @@ mod tests {
         for n in 0..1000u64 {
             put(pool, tree, &n.to_be_bytes(), &[1; 100]).await;
         }
-        let mut near = Near::default();
+        let mut near = PositionHint::default();
         let mut find = |n: u64| {
             let key = n.to_be_bytes();
             let Ok((leaf, at)) = tree.find_near(pool, &key, &mut near) else { panic!("{n} is not resident") };
@@ -360,9 +364,9 @@ mod tests {
         let Ok(root) = pool.read(tree.root) else { panic!("the root is not resident") };
         let root = root.location(tree.root);
         for wrong in [
-            Near { leaf: Some(root), ..Near::default() },
-            Near { next: 3, ..near },
-            Near { next: 9999, ..near },
+            PositionHint { leaf: Some(root), ..PositionHint::default() },
+            PositionHint { next: 3, ..near },
+            PositionHint { next: 9999, ..near },
         ] {
             let key = 7u64.to_be_bytes();
             let Ok((leaf, at)) = tree.find_near(pool, &key, &mut { wrong }) else {
@@ -386,7 +390,7 @@ mod tests {
         // Simulate a page that was freed and reused further right in the same tree.
         assert_eq!(to(Target::At(&low[..low.len() - 1])), Way::Restart);
         let mut last = leaf.clone();
-        last[RIGHT..RIGHT + 8].fill(0);
+        last[RIGHT_SIBLING_OFFSET..RIGHT_SIBLING_OFFSET + 8].fill(0);
         assert_eq!(way(tree, Node(&last), Target::Last, 0, None), Way::Here);
     }
 }

@@ -10,11 +10,11 @@ use crate::space::{PAGE_TYPE, page_type};
 
 /// The number of leaves freed in one MTR. This logs under two kilobytes, and latches the control page, which every split needs,
 /// for only microseconds.
-pub const FREED_AT_ONCE: usize = 32;
+pub const LEAVES_FREED_PER_MTR: usize = 32;
 
-/// The result of one call of [`Tree::free_some`].
+/// The result of one call of [`Tree::free_page_batch`].
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Freed {
+pub struct FreeProgress {
     /// The number of pages freed.
     pub pages: usize,
     /// Whether the root was freed, so that the tree no longer exists.
@@ -27,7 +27,7 @@ impl Tree {
     ///
     /// # Errors
     /// [`crate::buffer::StorageError::Corrupt`] if the root page is not the root of a tree.
-    pub fn free_some(&self, mtr: &mut MiniTxn<'_>) -> Step<Freed> {
+    pub fn free_page_batch(&self, mtr: &mut MiniTxn<'_>) -> Step<FreeProgress> {
         let mut h = mtr.latch(self.root)?;
         if !Node(mtr.bytes(h)).is_of(self.root) {
             return Err(self.damaged().into());
@@ -41,13 +41,13 @@ impl Tree {
             }
             let last = node.child(count - 1).ok_or_else(|| self.damaged())?;
             if level == 1 {
-                let keep = count.saturating_sub(FREED_AT_ONCE);
+                let keep = count.saturating_sub(LEAVES_FREED_PER_MTR);
                 let leaves: Vec<_> = (keep..count).filter_map(|n| node.child(n)).collect();
                 truncate(mtr, h, keep);
                 for leaf in &leaves {
                     mtr.free(*leaf)?;
                 }
-                return Ok(Freed { pages: leaves.len(), root: false });
+                return Ok(FreeProgress { pages: leaves.len(), root: false });
             }
             parent = Some((h, count - 1));
             h = mtr.latch(last)?;
@@ -55,12 +55,12 @@ impl Tree {
         mtr.set(h, PAGE_TYPE, &[page_type::DEAD]);
         if parent.is_none() {
             // The freed leaves still carry this root's page number, and the page may become the root of another tree.
-            mtr.pool().forget_hints();
+            mtr.pool().clear_leaf_hints();
         }
         mtr.free(mtr.page(h))?;
         if let Some((parent, at)) = parent {
             remove(mtr, parent, at);
         }
-        Ok(Freed { pages: 1, root: parent.is_none() })
+        Ok(FreeProgress { pages: 1, root: parent.is_none() })
     }
 }

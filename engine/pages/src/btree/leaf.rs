@@ -35,7 +35,7 @@ impl<'a> Leaf<'a> {
         let node = self.node;
         (self.first..node.count()).map(move |n| {
             let cell = node.cell(n);
-            let start = cell.value_at();
+            let start = cell.value_offset();
             // In a damaged page, a value that would extend beyond the page is treated as empty.
             let value = if start + cell.value <= PAGE_SIZE { start..start + cell.value } else { 0..0 };
             (node.suffix(n), value)
@@ -44,19 +44,19 @@ impl<'a> Leaf<'a> {
 }
 
 /// The result of [`Tree::copy_leaf`].
-pub struct Copied {
+pub struct CopiedLeaf {
     /// The position of the first entry at or after the bound.
     pub first: usize,
     /// The point at which the scan continues after this leaf.
     pub next: Resume,
-    /// The leaf's cache location if it is a bulk-read page. The scan passes it to [`BufferPool::let_go`] when it is done with the
+    /// The leaf's cache location if it is a bulk-read page. The scan passes it to [`BufferPool::release_bulk_read_frame`] when it is done with the
     /// leaf.
     pub guest: Option<FrameLocation>,
 }
 
 /// The next leaves that a scan will read, for prefetching.
 #[derive(Debug, Default)]
-pub struct Leaves {
+pub struct UpcomingLeaves {
     /// The page numbers of the leaves.
     pub pages: Vec<PageId>,
     /// The estimated number of leaves in the whole tree.
@@ -67,10 +67,10 @@ pub struct Leaves {
 
 impl Tree {
     /// Appends to `out` a copy of the leaf page that holds the first key at or after the bound.
-    pub fn copy_leaf(&self, pool: &BufferPool, from: Bound<&[u8]>, out: &mut Vec<u8>) -> Step<Copied> {
+    pub fn copy_leaf(&self, pool: &BufferPool, from: Bound<&[u8]>, out: &mut Vec<u8>) -> Step<CopiedLeaf> {
         let (leaf, first) = self.leaf_from(pool, from)?;
         out.extend_from_slice(&leaf[..]);
-        Ok(Copied { first, next: resume_after(Node(&leaf)), guest: leaf.bulk_read_location() })
+        Ok(CopiedLeaf { first, next: resume_after(Node(&leaf)), guest: leaf.bulk_read_location() })
     }
 
     /// Returns up to `most` leaves from `key` on, and up to `end` if given, that are children of a single parent node.
@@ -79,13 +79,13 @@ impl Tree {
         pool: &BufferPool,
         (key, end): (&[u8], Option<&[u8]>),
         most: usize,
-    ) -> Step<Leaves> {
+    ) -> Step<UpcomingLeaves> {
         let (mut page, mut in_all) = (self.root, 1);
         loop {
             let guard = pool.read(page)?;
             let node = Node(&guard);
             if !node.is_of(self.root) || node.level() == 0 {
-                return Ok(Leaves::default());
+                return Ok(UpcomingLeaves::default());
             }
             if let (Some(high), Some(right)) = (node.high(), node.right())
                 && key >= high
@@ -105,9 +105,9 @@ impl Tree {
                     true => Some([node.prefix(), node.suffix(end)].concat()),
                     false => node.high().map(<[u8]>::to_vec),
                 };
-                return Ok(Leaves { pages, in_all, behind });
+                return Ok(UpcomingLeaves { pages, in_all, behind });
             }
-            let Some(child) = node.child(first) else { return Ok(Leaves::default()) };
+            let Some(child) = node.child(first) else { return Ok(UpcomingLeaves::default()) };
             page = child;
         }
     }

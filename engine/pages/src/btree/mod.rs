@@ -28,7 +28,7 @@ mod change;
 mod descend;
 mod diff;
 mod edit;
-mod free;
+pub(crate) mod free;
 mod hint;
 mod leaf;
 pub(crate) mod node;
@@ -43,10 +43,10 @@ use std::ops::{Bound, ControlFlow};
 
 use sextant_redo::PageId;
 
-pub use append::{Admit, RunEntry, run_log};
-pub use descend::Near;
-pub use free::FREED_AT_ONCE;
-pub use leaf::{Copied, Leaf, Leaves};
+pub use append::{RunEntry, RunFilter, max_run_log_bytes};
+pub use descend::PositionHint;
+pub use free::LEAVES_FREED_PER_MTR;
+pub use leaf::{CopiedLeaf, Leaf, UpcomingLeaves};
 pub(crate) use verify::verify;
 
 /// The maximum key length in bytes.
@@ -102,3 +102,17 @@ pub enum Resume {
     /// The callback stopped the scan. To resume, call again with `Excluded` of the last key that it consumed.
     Stopped,
 }
+
+// Names that release 0.2.0 exported.
+#[deprecated(since = "0.3.0", note = "renamed to `CopiedLeaf`")]
+pub use self::CopiedLeaf as Copied;
+#[deprecated(since = "0.3.0", note = "renamed to `LEAVES_FREED_PER_MTR`")]
+pub use self::LEAVES_FREED_PER_MTR as FREED_AT_ONCE;
+#[deprecated(since = "0.3.0", note = "renamed to `PositionHint`")]
+pub use self::PositionHint as Near;
+#[deprecated(since = "0.3.0", note = "renamed to `RunFilter`")]
+pub use self::RunFilter as Admit;
+#[deprecated(since = "0.3.0", note = "renamed to `UpcomingLeaves`")]
+pub use self::UpcomingLeaves as Leaves;
+#[deprecated(since = "0.3.0", note = "renamed to `max_run_log_bytes`")]
+pub use self::max_run_log_bytes as run_log;

@@ -6,20 +6,22 @@
 use std::cmp::Ordering;
 
 pub(crate) use sextant_layout::node::{
-    CELL_HEAD, COUNT, Cell, GARBAGE, HEAP, HIGH, LEVEL, LOW, PREFIX, RIGHT, ROOT, SLOT, SLOTS,
+    CELL_HEADER_SIZE, Cell, ENTRY_COUNT_OFFSET, GARBAGE_BYTES_OFFSET, HEAP_START_OFFSET, HIGH_FENCE_OFFSET,
+    LEVEL_OFFSET, LOW_FENCE_OFFSET, PREFIX_LEN_OFFSET, RIGHT_SIBLING_OFFSET, ROOT_PAGE_OFFSET, SLOT_SIZE,
+    SLOTS_OFFSET,
 };
-use sextant_layout::node::{fence, u16_at};
+use sextant_layout::node::{fence_key, u16_at};
 use sextant_redo::{PAGE_SIZE, PageId};
 
 use crate::space::{PAGE_TYPE, page_type};
 
 /// The bytes available in a node for slots, cells and fences.
-pub(crate) const CAPACITY: usize = PAGE_SIZE - SLOTS;
+pub(crate) const CAPACITY: usize = PAGE_SIZE - SLOTS_OFFSET;
 /// The bytes that bulk loading leaves free in a node: a tenth, as in PostgreSQL's B-trees. Otherwise later changes would split
 /// nearly every node, and each split logs half a page.
 pub(crate) const SLACK: usize = CAPACITY / 10;
 /// The per-entry overhead in bytes, in addition to the key and value.
-pub(crate) const ENTRY: usize = SLOT + CELL_HEAD;
+pub(crate) const ENTRY: usize = SLOT_SIZE + CELL_HEADER_SIZE;
 
 /// A read-only view of a page as a B+tree node.
 #[derive(Clone, Copy)]
@@ -42,27 +44,27 @@ impl<'a> Node<'a> {
 
     /// Whether this page is a node of the tree rooted at `root`.
     pub(crate) fn is_of(&self, root: PageId) -> bool {
-        self.0[PAGE_TYPE] == page_type::TREE && self.u64_at(ROOT) == root.0
+        self.0[PAGE_TYPE] == page_type::TREE && self.u64_at(ROOT_PAGE_OFFSET) == root.0
     }
 
     pub(crate) fn level(&self) -> u8 {
-        self.0[LEVEL]
+        self.0[LEVEL_OFFSET]
     }
 
     pub(crate) fn count(&self) -> usize {
-        self.u16_at(COUNT)
+        self.u16_at(ENTRY_COUNT_OFFSET)
     }
 
     pub(crate) fn heap(&self) -> usize {
-        self.u16_at(HEAP)
+        self.u16_at(HEAP_START_OFFSET)
     }
 
     pub(crate) fn garbage(&self) -> usize {
-        self.u16_at(GARBAGE)
+        self.u16_at(GARBAGE_BYTES_OFFSET)
     }
 
     pub(crate) fn prefix_len(&self) -> usize {
-        self.u16_at(PREFIX)
+        self.u16_at(PREFIX_LEN_OFFSET)
     }
 
     /// Returns the prefix shared by all keys in the node.
@@ -71,24 +73,24 @@ impl<'a> Node<'a> {
     }
 
     pub(crate) fn low(&self) -> &'a [u8] {
-        fence(self.0, LOW).unwrap_or_default()
+        fence_key(self.0, LOW_FENCE_OFFSET).unwrap_or_default()
     }
 
     pub(crate) fn high(&self) -> Option<&'a [u8]> {
-        match self.u16_at(HIGH) {
+        match self.u16_at(HIGH_FENCE_OFFSET) {
             0 => None,
-            _ => Some(fence(self.0, HIGH).unwrap_or_default()),
+            _ => Some(fence_key(self.0, HIGH_FENCE_OFFSET).unwrap_or_default()),
         }
     }
 
     /// Returns the offset and length of the low and high fences. Both are 0 for a missing fence.
     pub(crate) fn fences(&self) -> ((usize, usize), (usize, usize)) {
         let fence = |at: usize| (self.u16_at(at), self.u16_at(at + 2));
-        (fence(LOW), fence(HIGH))
+        (fence(LOW_FENCE_OFFSET), fence(HIGH_FENCE_OFFSET))
     }
 
     pub(crate) fn right(&self) -> Option<PageId> {
-        match self.u64_at(RIGHT) {
+        match self.u64_at(RIGHT_SIBLING_OFFSET) {
             0 => None,
             page => Some(PageId(page)),
         }
@@ -96,7 +98,7 @@ impl<'a> Node<'a> {
 
     /// Returns the contiguous free bytes between the slots and the heap.
     pub(crate) fn gap(&self) -> usize {
-        self.heap().saturating_sub(SLOTS + SLOT * self.count())
+        self.heap().saturating_sub(SLOTS_OFFSET + SLOT_SIZE * self.count())
     }
 
     /// Returns the free bytes that the node would have after compaction.
@@ -112,18 +114,18 @@ impl<'a> Node<'a> {
     }
 
     pub(crate) fn cell(&self, n: usize) -> Cell {
-        Cell::of(self.0, n)
+        Cell::locate(self.0, n)
     }
 
     /// Returns the key of entry `n` without the common prefix.
     pub(crate) fn suffix(&self, n: usize) -> &'a [u8] {
         let cell = self.cell(n);
-        self.bytes(cell.key_at(), cell.key)
+        self.bytes(cell.key_offset(), cell.key)
     }
 
     pub(crate) fn value(&self, n: usize) -> &'a [u8] {
         let cell = self.cell(n);
-        self.bytes(cell.value_at(), cell.value)
+        self.bytes(cell.value_offset(), cell.value)
     }
 
     /// Returns the child page of entry `n` in an inner node, or `None` if the node is damaged.

@@ -2,7 +2,7 @@
 
 use std::ops::{Bound, ControlFlow};
 
-use super::descend::{Near, Target};
+use super::descend::{PositionHint, Target};
 use super::node::Node;
 use super::{Direction, OnEntry, Resume, Tree};
 use crate::buffer::{BufferPool, ReadGuard, Step};
@@ -11,7 +11,7 @@ use sextant_redo::PageId;
 impl Tree {
     /// Looks up a key. `f` receives the value under the leaf's shared latch, so it must not access the pool.
     pub fn lookup<R>(&self, pool: &BufferPool, key: &[u8], f: impl FnOnce(Option<&[u8]>) -> R) -> Step<R> {
-        self.lookup_near(pool, key, &mut Near::default(), f)
+        self.lookup_near(pool, key, &mut PositionHint::default(), f)
     }
 
     /// Like [`Tree::lookup`], but starts at the position of the previous lookup, which is faster for nearby keys.
@@ -19,7 +19,7 @@ impl Tree {
         &self,
         pool: &BufferPool,
         key: &[u8],
-        near: &mut Near,
+        near: &mut PositionHint,
         f: impl FnOnce(Option<&[u8]>) -> R,
     ) -> Step<R> {
         let (leaf, at) = self.find_near(pool, key, near)?;

@@ -13,7 +13,7 @@ use super::build::{Entry, NodeHeaderPlan, SplitKey, build, size};
 use super::change::remove;
 use super::descend::Target;
 use super::node::{CAPACITY, Node};
-use crate::buffer::{Step, Stop};
+use crate::buffer::{Step, StepInterruption};
 use crate::mtr::{MiniTxn, PageHandle};
 use crate::space::{PAGE_TYPE, page_type};
 
@@ -26,7 +26,7 @@ impl Tree {
         }
         let (parent, at, left) = match self.latch_neighbours(mtr, leaf, &low) {
             Ok(Some(latched)) => latched,
-            Ok(None) | Err(Stop::Contended(_)) => return Ok(false),
+            Ok(None) | Err(StepInterruption::Contended(_)) => return Ok(false),
             Err(stop) => return Err(stop),
         };
         let (left_copy, leaf_copy) = (*mtr.bytes(left), *mtr.bytes(leaf));

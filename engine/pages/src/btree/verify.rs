@@ -3,7 +3,7 @@
 
 use sextant_redo::PAGE_SIZE;
 
-use super::node::{CAPACITY, Node, SLOT, SLOTS};
+use super::node::{CAPACITY, Node, SLOT_SIZE, SLOTS_OFFSET};
 use crate::space::{PAGE_TYPE, page_type};
 
 /// Checks a page that is marked as a tree node, and returns a description of any damage. Other page types always pass.
@@ -13,7 +13,10 @@ pub(crate) fn verify(page: &[u8; PAGE_SIZE]) -> Result<(), &'static str> {
     }
     let node = Node(page);
     let count = node.count();
-    if SLOT * count > CAPACITY || node.heap() < SLOTS + SLOT * count || node.heap() > PAGE_SIZE {
+    if SLOT_SIZE * count > CAPACITY
+        || node.heap() < SLOTS_OFFSET + SLOT_SIZE * count
+        || node.heap() > PAGE_SIZE
+    {
         return Err("a tree node's slots overlap its cells");
     }
     let inside = |at: usize, len: usize| at >= node.heap() && at + len <= PAGE_SIZE;

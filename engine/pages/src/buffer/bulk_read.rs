@@ -65,7 +65,7 @@ impl BufferPool {
     }
 
     /// Reports that a scan is done with a page. If it is a bulk-read page, its frame is freed for the next one.
-    pub fn let_go(&self, spot: FrameLocation) {
+    pub fn release_bulk_read_frame(&self, spot: FrameLocation) {
         if self.arena.page_of(spot.frame) == Some(spot.page)
             && self.arena.is_bulk_read(spot.frame)
             && let Ok(Some(freed)) = self.try_evict(spot.frame, self.store.storable())

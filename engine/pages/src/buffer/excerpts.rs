@@ -8,22 +8,22 @@ use std::sync::Arc;
 
 use sextant_redo::excerpt::{FilteredPage, Selection};
 use sextant_redo::{Lsn, PageId};
-use sextant_volume::Excerpts;
+use sextant_volume::FilteredPagesFuture;
 
 use super::BufferPool;
-use crate::sync::Wait;
+use crate::sync::WaitTimer;
 
 /// A pending request to storage for filtered leaves.
 pub struct PendingFilteredPages {
     /// Each requested page, with the minimum LSN that its filtered form must have.
     pages: Vec<(PageId, Lsn)>,
-    answer: Excerpts,
+    answer: FilteredPagesFuture,
 }
 
 impl BufferPool {
     /// Requests filtered forms of the non-resident leaves that would not stay in the cache, and prefetches those that would.
-    /// `in_all` is as for [`BufferPool::read_ahead`].
-    pub fn order_excerpts(
+    /// `in_all` is as for [`BufferPool::prefetch`].
+    pub fn request_filtered_pages(
         self: &Arc<Self>,
         leaves: &[PageId],
         in_all: usize,
@@ -33,7 +33,7 @@ impl BufferPool {
         let mut pages: Vec<PageId> = leaves.iter().copied().filter(is_missing).collect();
         let staying = self.room_for_scan(pages.len());
         if staying > 0 {
-            self.read_ahead(&pages[..staying], in_all);
+            self.prefetch(&pages[..staying], in_all);
             pages.retain(is_missing);
         }
         let answer = self.store.read_excerpts(&pages, selection);
@@ -42,7 +42,11 @@ impl BufferPool {
 
     /// Requests filtered forms of all these leaves, so that tests can reach this path with small tables. The result for a resident
     /// leaf is discarded if it is older than the leaf.
-    pub fn order_all_excerpts(&self, leaves: &[PageId], selection: &Arc<Selection>) -> PendingFilteredPages {
+    pub fn request_all_filtered_pages(
+        &self,
+        leaves: &[PageId],
+        selection: &Arc<Selection>,
+    ) -> PendingFilteredPages {
         let least = |page: PageId| {
             self.read_resident(page).map_or(Lsn::ZERO, |resident| sextant_redo::page::lsn(&resident))
         };
@@ -53,8 +57,8 @@ impl BufferPool {
 
 impl PendingFilteredPages {
     /// Waits for the response and returns each requested page with its filtered form, or `None` if the page must be read in full.
-    pub async fn arrive(self, pool: &BufferPool) -> Vec<(PageId, Option<FilteredPage>)> {
-        let _waits = Wait::for_page();
+    pub async fn wait(self, pool: &BufferPool) -> Vec<(PageId, Option<FilteredPage>)> {
+        let _waits = WaitTimer::for_page();
         let excerpts = self.answer.await.into_iter();
         let replayed = pool.store.replayed();
         let in_time = |((page, least), excerpt): ((PageId, Lsn), Option<FilteredPage>)| {

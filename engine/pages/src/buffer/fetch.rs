@@ -24,7 +24,7 @@ use super::replay::Fetched;
 use super::table::{Load, Outcome};
 use super::{BufferPool, StorageError};
 use crate::btree;
-use crate::sync::{Instant, Wait, sleep, timeout, yield_now};
+use crate::sync::{Instant, WaitTimer, sleep, timeout, yield_now};
 
 /// The time that a fetch waits for a frame before it reports a full cache.
 const FRAME_WAIT: Duration = Duration::from_millis(if cfg!(test) { 3_000 } else { 10_000 });
@@ -84,7 +84,7 @@ impl BufferPool {
     }
 
     async fn fetch_patiently(&self, page: PageId, patience: Duration) -> Result<Pin<'_>, StorageError> {
-        let _waits = Wait::for_page();
+        let _waits = WaitTimer::for_page();
         loop {
             match self.turn(page) {
                 Turn::Resident(pinned) => return Ok(Pin::new(pinned)),
@@ -136,7 +136,7 @@ impl BufferPool {
     }
 
     /// Returns each frame's page and its cumulative hit count.
-    pub fn uses(&self) -> impl Iterator<Item = (Option<PageId>, u64)> {
+    pub fn page_hit_counts(&self) -> impl Iterator<Item = (Option<PageId>, u64)> {
         self.arena.uses()
     }
 

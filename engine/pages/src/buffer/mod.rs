@@ -42,10 +42,12 @@ pub use metrics::PoolStats;
 pub(crate) use pool::Wait;
 pub use pool::{BufferPool, FrameLocation, Pin, ReadGuard};
 pub(crate) use run::LogSpace;
-pub use step::{Step, Stop};
+pub use step::{Step, StepInterruption};
 
 // Names that release 0.2.0 exported.
 #[deprecated(since = "0.3.0", note = "renamed to `FrameLocation`")]
 pub use self::FrameLocation as Spot;
 #[deprecated(since = "0.3.0", note = "renamed to `PendingFilteredPages`")]
 pub use self::PendingFilteredPages as Ordered;
+#[deprecated(since = "0.3.0", note = "renamed to `StepInterruption`")]
+pub use self::StepInterruption as Stop;

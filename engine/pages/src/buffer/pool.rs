@@ -16,7 +16,7 @@ use super::ghost_list::GhostList;
 use super::hints::FrameHints;
 use super::size::Size;
 use super::table::PageTable;
-use super::{PoolStats, Step, Stop, StorageError, frame, metrics};
+use super::{PoolStats, Step, StepInterruption, StorageError, frame, metrics};
 use crate::sync::{AtomicU64, AtomicUsize, Mutex, Ordering};
 
 /// The minimum number of frames: enough for a mini-transaction that splits a tree up to its root, plus a margin.
@@ -34,7 +34,7 @@ pub struct BufferPool {
     /// The progress of a resize. See [`BufferPool::resize`].
     pub(super) size: Mutex<Size>,
     pub(super) left: GhostList,
-    /// The number of pages with a prefetch in flight. See [`BufferPool::read_ahead`].
+    /// The number of pages with a prefetch in flight. See [`BufferPool::prefetch`].
     pub(super) prefetches_in_flight: AtomicUsize,
     /// The number of free frames returned by bulk reads (see `guests`). `bulk_read_pages` counts the pages read by scans that are too
     /// large for the cache.
@@ -89,7 +89,7 @@ impl ReadGuard<'_> {
         FrameLocation { page, frame: self.shared.frame() }
     }
 
-    /// Returns the page's location if it is a bulk-read page, for passing to [`BufferPool::let_go`].
+    /// Returns the page's location if it is a bulk-read page, for passing to [`BufferPool::release_bulk_read_frame`].
     pub(crate) fn bulk_read_location(&self) -> Option<FrameLocation> {
         self.shared.guest().map(|page| self.location(page))
     }
@@ -166,7 +166,7 @@ impl BufferPool {
     /// Moves the cache to another store with identical pages, when a replica is promoted to writer. The cache is taken by value,
     /// so no fetch can be in flight.
     #[must_use]
-    pub fn moved_to(self, store: Arc<dyn LogStore>) -> Arc<BufferPool> {
+    pub fn rebind_store(self, store: Arc<dyn LogStore>) -> Arc<BufferPool> {
         let hints = FrameHints::new(self.arena.max_frames());
         let (begins, ensured) = (store.begins(), AtomicU64::new(0));
         let pool = Arc::new(BufferPool { store, begins, hints, ensured, ..self });
@@ -204,7 +204,7 @@ impl BufferPool {
         }
     }
 
-    /// Returns the page under a shared latch, or [`Stop::Missing`] if it is not resident.
+    /// Returns the page under a shared latch, or [`StepInterruption::Missing`] if it is not resident.
     pub fn read(&self, page: PageId) -> Step<ReadGuard<'_>> {
         let shared = self.pin(page)?.read();
         Ok(ReadGuard { shared })
@@ -240,7 +240,7 @@ impl BufferPool {
     }
 
     /// Clears all leaf hints. Call it when a tree's root is about to be freed or may have been freed.
-    pub fn forget_hints(&self) {
+    pub fn clear_leaf_hints(&self) {
         self.hints.clear();
     }
 
@@ -297,13 +297,13 @@ impl BufferPool {
         Duration::from_micros(2000 + 700 * (n * 5 % 16))
     }
 
-    fn contended(&self, page: PageId) -> Stop {
+    fn contended(&self, page: PageId) -> StepInterruption {
         Counters::add(&self.counters.contended, 1);
-        Stop::Contended(page)
+        StepInterruption::Contended(page)
     }
 
     fn pin(&self, page: PageId) -> Step<Pinned<'_>> {
-        self.pin_resident(page).ok_or(Stop::Missing(page))
+        self.pin_resident(page).ok_or(StepInterruption::Missing(page))
     }
 
     fn pin_resident(&self, page: PageId) -> Option<Pinned<'_>> {
@@ -315,12 +315,12 @@ impl BufferPool {
     /// so that the caller waits in a fetch.
     fn pin_zero(&self, page: PageId) -> Step<Pinned<'_>> {
         let Sweep::Found(mut claimed) = self.sweep() else {
-            return Err(Stop::Missing(page));
+            return Err(StepInterruption::Missing(page));
         };
         claimed.bytes_mut().fill(0);
         let mut shard = self.table.shard(page);
         if shard.knows(page) {
-            return Err(Stop::Missing(page));
+            return Err(StepInterruption::Missing(page));
         }
         shard.frames.insert(page, claimed.number());
         Ok(claimed.holds(page))
@@ -390,9 +390,13 @@ impl BufferPool {
         Ok(Some(claimed))
     }
 
-    /// Fails with [`Stop::NeedPages`] unless `page` is known to have a protection group.
+    /// Fails with [`StepInterruption::NeedPages`] unless `page` is known to have a protection group.
     pub(crate) fn check_ensured(&self, page: PageId) -> Step<()> {
-        if page.0 < self.ensured.load(Ordering::Relaxed) { Ok(()) } else { Err(Stop::NeedPages(page)) }
+        if page.0 < self.ensured.load(Ordering::Relaxed) {
+            Ok(())
+        } else {
+            Err(StepInterruption::NeedPages(page))
+        }
     }
 
     /// Records that every page up to `last` has a protection group.

@@ -48,7 +48,7 @@ impl BufferPool {
     /// Starts prefetching the non-resident pages without waiting for them. Errors surface when a page is actually fetched.
     /// `in_all` is the total number of pages that the scan will read. If that is too many for the cache, most are treated as
     /// bulk-read pages.
-    pub fn read_ahead(self: &Arc<Self>, pages: &[PageId], in_all: usize) {
+    pub fn prefetch(self: &Arc<Self>, pages: &[PageId], in_all: usize) {
         let most = (self.arena.len() / SHARE).min(MOST);
         let coming =
             self.begin(pages, most.saturating_sub(self.prefetches_in_flight.load(Ordering::Relaxed)));
@@ -57,10 +57,10 @@ impl BufferPool {
         }
         let passes_by = self.is_too_small_for(in_all);
         let (pool, asker) = (Arc::clone(self), statement::current());
-        tokio::spawn(statement::on_behalf_of(asker, async move {
+        tokio::spawn(statement::with_statement_id(asker, async move {
             // Storage nodes of older builds serve only one page per request.
             for page in pool.read_together(coming, passes_by).await {
-                tokio::spawn(statement::on_behalf_of(asker, async move {
+                tokio::spawn(statement::with_statement_id(asker, async move {
                     if let Err(error) = page.read().await {
                         tracing::debug!(%error, "page prefetch failed");
                     }
@@ -74,7 +74,7 @@ impl BufferPool {
     ///
     /// # Errors
     /// As [`BufferPool::fetch`]. Tasks that were waiting for one of the pages then request it themselves.
-    pub async fn fetch_ahead(self: &Arc<Self>, pages: &[PageId]) -> Result<usize, StorageError> {
+    pub async fn prewarm(self: &Arc<Self>, pages: &[PageId]) -> Result<usize, StorageError> {
         self.fetch_together(pages, self.arena.free()).await
     }
 
@@ -94,7 +94,7 @@ impl BufferPool {
 
     /// Whether the cache has a free frame, so that a page can be loaded without eviction.
     #[must_use]
-    pub fn has_room(&self) -> bool {
+    pub fn has_free_frame(&self) -> bool {
         self.arena.free() > 0
     }
 

@@ -9,11 +9,11 @@
 
 use sextant_redo::{ApplyError, Lsn, PAGE_SIZE, PageId, Record, RecordLinks, apply, page};
 use sextant_volume::VolumeError;
-use sextant_volume::follow::{Located, Order, ReplicaStore};
+use sextant_volume::follow::{EncodedRecord, ReorderBuffer, ReplicaStore};
 
 use super::frame::Exclusive;
 use super::pool::Wait;
-use super::{BufferPool, Stop, StorageError};
+use super::{BufferPool, StepInterruption, StorageError};
 
 /// The maximum log bytes buffered for one fetch. Beyond that, the fetch restarts at a later read point.
 const BUFFERED_BYTES_MAX: usize = 64 * 1024;
@@ -104,13 +104,19 @@ impl BufferPool {
     ///
     /// # Errors
     /// Log is missing or does not match a page. The cache can then no longer be trusted.
-    pub fn replay(&self, store: &ReplicaStore, order: &mut Order, vdl: Lsn) -> Result<(), StorageError> {
+    pub fn replay(
+        &self,
+        store: &ReplicaStore,
+        order: &mut ReorderBuffer,
+        vdl: Lsn,
+    ) -> Result<(), StorageError> {
         let mut mtr = Vec::new();
-        while order.next(vdl, &mut mtr).map_err(unfit)? {
-            let records = mtr.iter().map(Located::record).collect::<Result<Vec<_>, _>>().map_err(unfit)?;
-            store.begin(&mtr);
+        while order.next_mtr(vdl, &mut mtr).map_err(unfit)? {
+            let records =
+                mtr.iter().map(EncodedRecord::record).collect::<Result<Vec<_>, _>>().map_err(unfit)?;
+            store.begin_apply(&mtr);
             self.replay_mtr(&records)?;
-            store.applied_to(order.last());
+            store.mark_applied(order.last_returned_lsn());
         }
         Ok(())
     }
@@ -120,7 +126,7 @@ impl BufferPool {
             // The retries are brief, because readers hold a latch for microseconds, and never while they wait for anything else.
             match self.latch_for_replay(records) {
                 Ok(latched) => break latched,
-                Err(Stop::Failed(error)) => return Err(error),
+                Err(StepInterruption::Failed(error)) => return Err(error),
                 Err(_) => {}
             }
         };
@@ -132,7 +138,7 @@ impl BufferPool {
     fn latch_for_replay<'a, 'r>(
         &'a self,
         records: &'r [Record<'r>],
-    ) -> Result<Vec<(&'r Record<'r>, Exclusive<'a>)>, Stop> {
+    ) -> Result<Vec<(&'r Record<'r>, Exclusive<'a>)>, StepInterruption> {
         let mut latched = Vec::with_capacity(records.len());
         for record in records {
             let pinned = {
@@ -154,7 +160,7 @@ impl BufferPool {
 
     /// Disables or enables leaf hints. They must be disabled while a statement has an outdated view, because a hint could lead
     /// into a dropped tree.
-    pub fn pause_hints(&self, paused: bool) {
+    pub fn set_leaf_hints_paused(&self, paused: bool) {
         self.hints.pause(paused);
     }
 }

@@ -10,7 +10,7 @@ use sextant_redo::{Lsn, PageId};
 use sextant_volume::{LogStore, Reservation};
 
 use super::pool::Pin;
-use super::{BufferPool, Step, Stop, StorageError};
+use super::{BufferPool, Step, StepInterruption, StorageError};
 use crate::mtr::MiniTxn;
 use crate::sync::yield_now;
 
@@ -80,7 +80,7 @@ impl BufferPool {
     }
 
     /// Like [`BufferPool::write`], but reserves `bytes` of log first, so that a large step need not run twice.
-    pub fn write_much<T>(
+    pub fn write_with_reservation<T>(
         &self,
         bytes: u64,
         step: impl FnMut(&mut MiniTxn<'_>) -> Step<T> + Send,
@@ -105,7 +105,7 @@ impl BufferPool {
                 Err(stop) => stop,
             };
             match stop {
-                Stop::NeedLog(needed) => bytes = needed,
+                StepInterruption::NeedLog(needed) => bytes = needed,
                 stop => Box::pin(self.resolve_stop(stop, &mut pins)).await?,
             }
         }
@@ -125,21 +125,25 @@ impl BufferPool {
     }
 
     /// Resolves the condition that stopped a step, so that it can be retried.
-    async fn resolve_stop<'a>(&'a self, stop: Stop, pins: &mut Vec<Pin<'a>>) -> Result<(), StorageError> {
+    async fn resolve_stop<'a>(
+        &'a self,
+        stop: StepInterruption,
+        pins: &mut Vec<Pin<'a>>,
+    ) -> Result<(), StorageError> {
         match stop {
-            Stop::Missing(page) => self.fetch_for(page, pins).await,
-            Stop::Contended(_) => {
+            StepInterruption::Missing(page) => self.fetch_for(page, pins).await,
+            StepInterruption::Contended(_) => {
                 yield_now().await;
                 Ok(())
             }
-            Stop::NeedPages(page) => {
+            StepInterruption::NeedPages(page) => {
                 let last = PageId(page.0 + PAGES_AHEAD);
                 self.store.ensure_pages(last).await?;
                 self.set_ensured(last);
                 Ok(())
             }
-            Stop::NeedLog(_) => Ok(()),
-            Stop::Failed(error) => Err(error),
+            StepInterruption::NeedLog(_) => Ok(()),
+            StepInterruption::Failed(error) => Err(error),
         }
     }
 

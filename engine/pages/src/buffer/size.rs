@@ -60,7 +60,7 @@ impl BufferPool {
     }
 
     /// Returns the number of pages used since the last call, and clears their reference bits.
-    pub fn take_references(&self) -> usize {
+    pub fn take_referenced_page_count(&self) -> usize {
         self.arena.take_references()
     }
 

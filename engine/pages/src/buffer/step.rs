@@ -8,7 +8,7 @@ use super::StorageError;
 /// [`super::BufferPool::run`] and [`super::BufferPool::write`] handle this, so a step only propagates it with `?`.
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[non_exhaustive]
-pub enum Stop {
+pub enum StepInterruption {
     /// This page is not in the cache and must be fetched.
     Missing(PageId),
     /// This page's latch was not available in time while other latches were held. All must be released before a retry.
@@ -21,11 +21,11 @@ pub enum Stop {
     Failed(StorageError),
 }
 
-impl From<StorageError> for Stop {
-    fn from(error: StorageError) -> Stop {
-        Stop::Failed(error)
+impl From<StorageError> for StepInterruption {
+    fn from(error: StorageError) -> StepInterruption {
+        StepInterruption::Failed(error)
     }
 }
 
 /// The result of a step.
-pub type Step<T> = Result<T, Stop>;
+pub type Step<T> = Result<T, StepInterruption>;

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use sextant_redo::{PAGE_SIZE, PageId};
 
-use crate::btree::node::{Node, SLOTS};
+use crate::btree::node::{Node, SLOTS_OFFSET};
 use crate::btree::{Tree, verify};
 use crate::buffer::BufferPool;
 use crate::space::{
@@ -20,7 +20,7 @@ pub async fn page(pool: &BufferPool, page: PageId) -> Image {
 
 /// The contents of a tree that passed the invariant checks.
 #[derive(Default)]
-pub struct Sound {
+pub struct CheckedTree {
     /// All keys and values in the tree.
     pub entries: BTreeMap<Vec<u8>, Vec<u8>>,
     /// The pages of all the tree's nodes.
@@ -30,8 +30,8 @@ pub struct Sound {
 }
 
 /// Checks all invariants of a tree and returns its contents. Panics on a violation.
-pub async fn check(pool: &BufferPool, tree: Tree) -> Sound {
-    let mut sound = Sound { entries: BTreeMap::new(), pages: BTreeSet::new(), leaf_fill: Vec::new() };
+pub async fn check(pool: &BufferPool, tree: Tree) -> CheckedTree {
+    let mut sound = CheckedTree { entries: BTreeMap::new(), pages: BTreeSet::new(), leaf_fill: Vec::new() };
     let root = page(pool, tree.root).await;
     // Walk level by level. Each item is (page, low fence, high fence) as the parent level specifies them.
     let mut level = vec![(tree.root, Vec::new(), None)];
@@ -48,7 +48,7 @@ pub async fn check(pool: &BufferPool, tree: Tree) -> Sound {
             assert_eq!(node.right(), level.get(at + 1).map(|(right, ..)| *right), "{id:?}");
             check_keys(*id, node);
             if expected == 0 {
-                sound.leaf_fill.push(PAGE_SIZE - SLOTS - node.free());
+                sound.leaf_fill.push(PAGE_SIZE - SLOTS_OFFSET - node.free());
                 sound.entries.extend((0..node.count()).map(|n| (key(node, n), node.value(n).to_vec())));
                 continue;
             }
@@ -97,7 +97,7 @@ pub async fn free_pages(pool: &BufferPool) -> Vec<PageId> {
 }
 
 /// Asserts that every page of the volume is in one of the trees, is free, or is the control page.
-pub async fn check_space(pool: &BufferPool, trees: &[&Sound]) {
+pub async fn check_space(pool: &BufferPool, trees: &[&CheckedTree]) {
     let usage = pool.run(|| space::usage(pool)).await.unwrap();
     let mut seen: BTreeSet<PageId> = BTreeSet::from([PageId(0)]);
     for id in trees.iter().flat_map(|t| &t.pages) {

@@ -4,5 +4,5 @@
 mod check;
 mod store;
 
-pub use check::{Sound, check, check_cache, check_space, free_pages, page};
-pub use store::{Failing, TestStore};
+pub use check::{CheckedTree, check, check_cache, check_space, free_pages, page};
+pub use store::{ReadFailureMode, TestStore};

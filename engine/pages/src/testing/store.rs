@@ -24,7 +24,7 @@ pub struct TestStore {
     /// Whether the store supports multi-page reads. Pages whose read fails are omitted from the result.
     pub gives_several: AtomicBool,
     /// Selects the reads that fail as if no storage copy responded.
-    pub failing: Mutex<Failing>,
+    pub failing: Mutex<ReadFailureMode>,
     /// The number of injected read failures so far.
     pub failed: AtomicU64,
     /// The log bytes that are reserved and neither released nor used.
@@ -37,7 +37,7 @@ pub struct TestStore {
 
 /// Selects the reads that fail.
 #[derive(Debug, Clone, Copy)]
-pub enum Failing {
+pub enum ReadFailureMode {
     /// No read fails.
     Never,
     /// One read fails, after this many have succeeded.
@@ -46,21 +46,23 @@ pub enum Failing {
     OneIn(u64),
 }
 
-impl Failing {
+impl ReadFailureMode {
     /// Whether read number `n` fails.
     fn strikes(&mut self, n: u64) -> bool {
         match self {
-            Failing::Never => false,
-            Failing::After(0) => {
-                *self = Failing::Never;
+            ReadFailureMode::Never => false,
+            ReadFailureMode::After(0) => {
+                *self = ReadFailureMode::Never;
                 true
             }
-            Failing::After(left) => {
+            ReadFailureMode::After(left) => {
                 *left -= 1;
                 false
             }
             // Fibonacci hashing keeps a periodically repeated read from always failing.
-            Failing::OneIn(many) => (n.wrapping_mul(0x9e37_79b9_7f4a_7c15) >> 32).is_multiple_of(*many),
+            ReadFailureMode::OneIn(many) => {
+                (n.wrapping_mul(0x9e37_79b9_7f4a_7c15) >> 32).is_multiple_of(*many)
+            }
         }
     }
 }
@@ -68,11 +70,11 @@ impl Failing {
 impl TestStore {
     /// Creates a test store for a new volume.
     pub fn new() -> Arc<TestStore> {
-        TestStore::over(MemoryStore::new())
+        TestStore::from_memory_store(MemoryStore::new())
     }
 
     /// Creates a test store for an existing in-memory volume.
-    pub fn over(memory: Arc<MemoryStore>) -> Arc<TestStore> {
+    pub fn from_memory_store(memory: Arc<MemoryStore>) -> Arc<TestStore> {
         Arc::new(TestStore {
             memory,
             reads: AtomicU64::new(0),
@@ -80,7 +82,7 @@ impl TestStore {
             next_read: Mutex::new(None),
             reads_of_several: AtomicU64::new(0),
             gives_several: AtomicBool::new(true),
-            failing: Mutex::new(Failing::Never),
+            failing: Mutex::new(ReadFailureMode::Never),
             failed: AtomicU64::new(0),
             reserved: AtomicI64::new(0),
             ensured: AtomicU64::new(0),

@@ -14,7 +14,7 @@ impl Expr {
     /// Returns the position of the expression's first token, ignoring opening parentheses. PostgreSQL uses this position for
     /// errors about the whole expression.
     #[must_use]
-    pub fn leftmost(&self) -> SourcePosition {
+    pub fn start_position(&self) -> SourcePosition {
         let mut expr = self;
         let mut at = self.at;
         loop {
@@ -74,7 +74,7 @@ pub enum ExprKind {
         /// The leftmost operand, which is never itself an `Infix` node.
         first: Box<Expr>,
         /// Each operator with its right operand. There is at least one.
-        rest: Vec<Operation>,
+        rest: Vec<InfixOperation>,
     },
     /// AND of two or more conditions: `a AND b AND c` is one node.
     And(Vec<Expr>),
@@ -118,7 +118,7 @@ pub enum ExprKind {
         negated: bool,
     },
     /// `x op ANY (...)` or `x op ALL (...)`. SOME is parsed as ANY.
-    Quantified(Box<Quantified>),
+    Quantified(Box<QuantifiedComparison>),
     /// `x [NOT] BETWEEN [SYMMETRIC] a AND b`.
     Between {
         arg: Box<Expr>,
@@ -134,7 +134,7 @@ pub enum ExprKind {
     /// LIKE, ILIKE and SIMILAR TO.
     Like {
         /// The pattern-matching operator.
-        matching: Matching,
+        matching: PatternOperator,
         arg: Box<Expr>,
         pattern: Box<Expr>,
         /// The ESCAPE character.
@@ -221,7 +221,7 @@ pub enum Literal {
 
 /// An infix operator and its right operand.
 #[derive(Debug, Clone, PartialEq)]
-pub struct Operation {
+pub struct InfixOperation {
     pub op: Operator,
     /// The operator's source position.
     pub at: SourcePosition,
@@ -230,18 +230,18 @@ pub struct Operation {
 
 /// A comparison with ANY or ALL.
 #[derive(Debug, Clone, PartialEq)]
-pub struct Quantified {
+pub struct QuantifiedComparison {
     pub left: Expr,
     /// The operator applied to each element. LIKE is `~~`, NOT LIKE `!~~`, ILIKE `~~*`, and NOT ILIKE `!~~*`.
     pub op: Operator,
     /// True for ALL, false for ANY.
     pub all: bool,
-    pub right: Elements,
+    pub right: QuantifiedOperand,
 }
 
 /// The right side of ANY and ALL.
 #[derive(Debug, Clone, PartialEq)]
-pub enum Elements {
+pub enum QuantifiedOperand {
     Array(Box<Expr>),
     /// The rows of a query.
     Query(Box<Query>),
@@ -249,7 +249,7 @@ pub enum Elements {
 
 /// A pattern-matching operator.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Matching {
+pub enum PatternOperator {
     Like,
     ILike,
     /// SIMILAR TO.

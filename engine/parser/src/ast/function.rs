@@ -21,9 +21,9 @@ pub struct FunctionCall {
     /// `FILTER (WHERE x)`.
     pub filter: Option<Expr>,
     /// The OVER clause of a window function.
-    pub over: Option<Over>,
+    pub over: Option<OverClause>,
     /// The special SQL syntax that the call was written in, or `None` for plain `f(x)`.
-    pub spelled: Option<Spelling>,
+    pub spelled: Option<SpecialCallSyntax>,
 }
 
 /// An argument of a function call.
@@ -39,7 +39,7 @@ pub struct Argument {
 /// The special SQL syntax in which a function call was written (PostgreSQL's COERCE_SQL_SYNTAX).
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[expect(missing_docs, reason = "each variant is named after its keyword")]
-pub enum Spelling {
+pub enum SpecialCallSyntax {
     AtTimeZone,
     CollationFor,
     Extract,
@@ -60,7 +60,7 @@ pub enum Spelling {
 
 /// The OVER clause of a window function call.
 #[derive(Debug, Clone, PartialEq)]
-pub enum Over {
+pub enum OverClause {
     /// `OVER w`.
     Name(String),
     /// `OVER (...)`.

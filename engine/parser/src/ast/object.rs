@@ -115,7 +115,7 @@ impl ObjectKind {
 
     /// Returns the kind's SQL keywords, such as `MATERIALIZED VIEW`.
     #[must_use]
-    pub fn words(self) -> &'static str {
+    pub fn sql_keywords(self) -> &'static str {
         KINDS.iter().find(|&&(kind, _)| kind == self).map_or("", |&(_, words)| words)
     }
 }

@@ -180,14 +180,14 @@ pub enum LockWait {
 pub struct With {
     /// Whether RECURSIVE is specified.
     pub recursive: bool,
-    pub queries: Vec<CommonTable>,
+    pub queries: Vec<CommonTableExpr>,
     /// The source position of the first token.
     pub at: SourcePosition,
 }
 
 /// A common table expression (CTE): one query of a WITH clause.
 #[derive(Debug, Clone, PartialEq)]
-pub struct CommonTable {
+pub struct CommonTableExpr {
     pub name: String,
     /// The explicit column names, if any.
     pub columns: Vec<String>,
@@ -196,16 +196,16 @@ pub struct CommonTable {
     /// A query, INSERT, UPDATE or DELETE.
     pub statement: Box<Statement>,
     /// The SEARCH clause.
-    pub search: Option<Search>,
+    pub search: Option<CteSearchClause>,
     /// The CYCLE clause.
-    pub cycle: Option<Cycle>,
+    pub cycle: Option<CteCycleClause>,
     /// The source position of the name.
     pub at: SourcePosition,
 }
 
 /// The clause `SEARCH {BREADTH | DEPTH} FIRST BY columns SET column` of a recursive CTE.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Search {
+pub struct CteSearchClause {
     /// True for BREADTH FIRST, false for DEPTH FIRST.
     pub breadth: bool,
     /// The columns listed after BY.
@@ -218,7 +218,7 @@ pub struct Search {
 
 /// CYCLE columns SET mark [TO value DEFAULT value] USING path.
 #[derive(Debug, Clone, PartialEq)]
-pub struct Cycle {
+pub struct CteCycleClause {
     /// The columns compared to detect a cycle.
     pub columns: Vec<String>,
     /// The name of the cycle mark column, given after SET.

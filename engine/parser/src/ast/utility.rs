@@ -186,7 +186,7 @@ pub struct Explain {
 impl Explain {
     /// Whether ANALYZE is among the options.
     #[must_use]
-    pub fn runs(&self) -> bool {
+    pub fn has_analyze(&self) -> bool {
         self.options.iter().any(|option| option.name == "analyze")
     }
 }

@@ -1,7 +1,9 @@
 //! Parses PL/pgSQL blocks: declarations, body and exception handlers.
 
 use super::fragment::Reader;
-use super::{Block, Condition, Conflict, DataType, Declaration, Declared, Function, Handler, Statement};
+use super::{
+    Block, Condition, DataType, Declaration, DeclarationKind, Function, Handler, Statement, VariableConflict,
+};
 use crate::error::SyntaxError;
 use crate::grammar::cursor::{Parse, Sign, TokenKind};
 
@@ -18,15 +20,15 @@ impl Reader<'_> {
     }
 
     /// Parses compiler options such as `#variable_conflict use_column`.
-    fn options(&mut self) -> Parse<Conflict> {
-        let mut conflict = Conflict::default();
+    fn options(&mut self) -> Parse<VariableConflict> {
+        let mut conflict = VariableConflict::default();
         while self.is_text(0, "#") {
             self.p.advance();
             let (option, value) = (self.word(), self.word_at(1));
             match (option.as_str(), value.as_str()) {
-                ("variable_conflict", "error") => conflict = Conflict::Error,
-                ("variable_conflict", "use_variable") => conflict = Conflict::Variable,
-                ("variable_conflict", "use_column") => conflict = Conflict::Column,
+                ("variable_conflict", "error") => conflict = VariableConflict::Error,
+                ("variable_conflict", "use_variable") => conflict = VariableConflict::Variable,
+                ("variable_conflict", "use_column") => conflict = VariableConflict::Column,
                 ("option", "dump") | ("print_strict_params", "on" | "off") => {}
                 _ => return Err(self.p.unexpected()),
             }
@@ -75,7 +77,7 @@ impl Reader<'_> {
                 if declarations.iter().any(|other: &Declaration| other.name == one.name) {
                     return Err(SyntaxError::near("duplicate declaration", &one.name, 0, one.name.len()));
                 }
-                if let Declared::Cursor { parameters, .. } = &one.what {
+                if let DeclarationKind::Cursor { parameters, .. } = &one.what {
                     self.cursors
                         .push((one.name.clone(), parameters.iter().map(|(name, _)| name.clone()).collect()));
                 }
@@ -146,7 +148,7 @@ impl Reader<'_> {
                 }
                 _ => self.name()?,
             };
-            Declared::Alias(of)
+            DeclarationKind::Alias(of)
         } else if self.is("cursor") || self.is("scroll") || self.is("no") && self.is_at(1, "scroll") {
             self.cursor()?
         } else {
@@ -156,7 +158,7 @@ impl Reader<'_> {
         Ok(Declaration { name, line, id: self.numbered(String::new()).id, what })
     }
 
-    fn variable(&mut self) -> Parse<Declared> {
+    fn variable(&mut self) -> Parse<DeclarationKind> {
         let constant = self.eat("constant");
         let mut ty = self.data_type(|r| r.p.is_sign(Sign::Semicolon))?;
         if self.eat("collate") {
@@ -169,7 +171,7 @@ impl Reader<'_> {
         let has_default =
             self.eat("default") || self.p.eat_sign(Sign::ColonEquals) || self.p.eat_sign(Sign::Equal);
         let default = if has_default { Some(self.expression_to_end()?) } else { None };
-        Ok(Declared::Variable { constant, ty, not_null, default })
+        Ok(DeclarationKind::Variable { constant, ty, not_null, default })
     }
 
     /// Parses SCROLL (true) or NO SCROLL (false), if present.
@@ -182,7 +184,7 @@ impl Reader<'_> {
         Ok(self.eat("scroll").then_some(true))
     }
 
-    fn cursor(&mut self) -> Parse<Declared> {
+    fn cursor(&mut self) -> Parse<DeclarationKind> {
         let scroll = self.scroll()?;
         self.expect("cursor")?;
         let mut parameters = Vec::new();
@@ -201,7 +203,7 @@ impl Reader<'_> {
             self.expect("is")?;
         }
         let query = self.text_until(|r| r.p.is_sign(Sign::Semicolon))?.to_owned();
-        Ok(Declared::Cursor { scroll, parameters, query: self.statement_text(query)? })
+        Ok(DeclarationKind::Cursor { scroll, parameters, query: self.statement_text(query)? })
     }
 
     /// Parses a variable's type, which ends at a default value, NOT NULL, COLLATE, or a token that `ends` accepts.

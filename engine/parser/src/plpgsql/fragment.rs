@@ -1,6 +1,6 @@
 //! Token helpers for PL/pgSQL, and extraction of embedded SQL fragments.
 
-use super::Fragment;
+use super::SqlFragment;
 use crate::ast::ColumnTarget;
 use crate::error::{BoxedSyntaxError, SyntaxError};
 use crate::grammar::cursor::{Parse, Parser, Sign, TokenKind};
@@ -75,9 +75,9 @@ impl<'a> Reader<'a> {
     }
 
     /// Creates a fragment for `text` with the next unused ID.
-    pub(super) fn numbered(&mut self, text: String) -> Fragment {
+    pub(super) fn numbered(&mut self, text: String) -> SqlFragment {
         self.fragments += 1;
-        Fragment { text, id: self.fragments - 1 }
+        SqlFragment { text, id: self.fragments - 1 }
     }
 
     /// Advances to the first token outside parentheses that `ends` accepts, and returns the text skipped.
@@ -103,7 +103,7 @@ impl<'a> Reader<'a> {
     }
 
     /// Parses an expression terminated by the word `end`, such as `THEN` or `LOOP`, and consumes that word.
-    pub(super) fn expression_before(&mut self, end: &str) -> Parse<Fragment> {
+    pub(super) fn expression_before(&mut self, end: &str) -> Parse<SqlFragment> {
         let at = self.p.next_token_position();
         let mut closed = true;
         let text = self.text_until(|r| {
@@ -120,13 +120,13 @@ impl<'a> Reader<'a> {
     }
 
     /// Parses an expression up to, but not including, a semicolon.
-    pub(super) fn expression_to_end(&mut self) -> Parse<Fragment> {
+    pub(super) fn expression_to_end(&mut self) -> Parse<SqlFragment> {
         let text = self.text_until(|r| r.p.is_sign(Sign::Semicolon))?;
         self.expression(text)
     }
 
     /// Parses comma-separated expressions up to a token that `ends` accepts.
-    pub(super) fn expressions(&mut self, ends: impl Fn(&Self) -> bool) -> Parse<Vec<Fragment>> {
+    pub(super) fn expressions(&mut self, ends: impl Fn(&Self) -> bool) -> Parse<Vec<SqlFragment>> {
         let mut all = Vec::new();
         loop {
             let text = self.text_until(|r| r.p.is_sign(Sign::Comma) || ends(r))?;
@@ -138,7 +138,7 @@ impl<'a> Reader<'a> {
     }
 
     /// Checks the syntax of an extracted expression and returns it as a fragment. It may have query clauses, as in `x FROM t`.
-    pub(super) fn expression(&mut self, text: &str) -> Parse<Fragment> {
+    pub(super) fn expression(&mut self, text: &str) -> Parse<SqlFragment> {
         if text.trim().is_empty() {
             return Err(self.p.unexpected());
         }
@@ -147,7 +147,7 @@ impl<'a> Reader<'a> {
     }
 
     /// Checks the syntax of an extracted SQL statement and returns it as a fragment.
-    pub(super) fn statement_text(&mut self, text: String) -> Parse<Fragment> {
+    pub(super) fn statement_text(&mut self, text: String) -> Parse<SqlFragment> {
         crate::parse(&text).map_err(unplaced)?;
         Ok(self.numbered(text))
     }

@@ -1,6 +1,6 @@
 //! Parses the body of a PL/pgSQL function into a syntax tree.
 //!
-//! Embedded SQL is kept as text ([`Fragment`]), because its names can only be resolved at run time. Each fragment is parsed once,
+//! Embedded SQL is kept as text ([`SqlFragment`]), because its names can only be resolved at run time. Each fragment is parsed once,
 //! so that syntax errors are reported when the function is created.
 //!
 //! | module | parses |
@@ -46,7 +46,8 @@ mod tests {
         assert_eq!(names, ["a", "b"]);
         let lines: Vec<u32> = function.block.body.iter().map(|one| one.line).collect();
         assert_eq!(lines, [6, 7]);
-        let Declared::Variable { constant, not_null, default, .. } = &function.block.declarations[1].what
+        let DeclarationKind::Variable { constant, not_null, default, .. } =
+            &function.block.declarations[1].what
         else {
             panic!("it is a variable");
         };

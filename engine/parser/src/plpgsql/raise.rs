@@ -53,7 +53,7 @@ impl Reader<'_> {
         Ok(StatementKind::Raise(Box::new(raise)))
     }
 
-    fn options_of_raise(&mut self) -> Parse<Vec<(RaiseOption, super::Fragment)>> {
+    fn options_of_raise(&mut self) -> Parse<Vec<(RaiseOption, super::SqlFragment)>> {
         let mut options = Vec::new();
         loop {
             let option = match self.word().as_str() {
@@ -150,7 +150,7 @@ fn places(format: &str) -> usize {
 impl Condition {
     /// Interprets `text` as a SQLSTATE if it has that form, and otherwise as a condition name.
     #[must_use]
-    pub fn of_text(text: &str) -> Condition {
+    pub fn from_text(text: &str) -> Condition {
         let is_code = text.len() == 5 && text.bytes().all(|b| b.is_ascii_digit() || b.is_ascii_uppercase());
         if is_code { Condition::Code(text.to_owned()) } else { Condition::Name(text.to_owned()) }
     }

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use super::fragment::Reader;
-use super::{Direction, Fragment, Into, Opened, Statement, StatementKind};
+use super::{CursorSource, Direction, Into, SqlFragment, Statement, StatementKind};
 use crate::error::{SyntaxError, SyntaxErrorCode};
 use crate::grammar::cursor::{Parse, Sign, TokenKind};
 
@@ -205,7 +205,7 @@ impl Reader<'_> {
     }
 
     /// Parses the command string of a dynamic EXECUTE and its USING arguments.
-    fn dynamic(&mut self, ends: impl Fn(&Self) -> bool) -> Parse<(Fragment, Vec<Fragment>)> {
+    fn dynamic(&mut self, ends: impl Fn(&Self) -> bool) -> Parse<(SqlFragment, Vec<SqlFragment>)> {
         let text = self.text_until(|r| r.is("using") || r.is("into") || ends(r))?;
         let query = self.expression(text)?;
         let using =
@@ -352,7 +352,7 @@ impl Reader<'_> {
     }
 
     /// Parses `text`, such as `c` or `c(1, b => 2)`, into a cursor name and its arguments.
-    fn cursor_call(&mut self, text: &str) -> Parse<(String, Vec<Fragment>)> {
+    fn cursor_call(&mut self, text: &str) -> Parse<(String, Vec<SqlFragment>)> {
         let mut inner = Reader::new(text);
         let cursor = inner.name().map_err(|_| self.p.unexpected())?;
         let args = match inner.p.eat_sign(Sign::LeftParen) {
@@ -367,7 +367,7 @@ impl Reader<'_> {
     }
 
     /// Parses a cursor's arguments, each with its name if it has one, and the closing parenthesis.
-    fn cursor_args(&mut self) -> Parse<Vec<(Option<String>, Fragment)>> {
+    fn cursor_args(&mut self) -> Parse<Vec<(Option<String>, SqlFragment)>> {
         let mut args = Vec::new();
         while !self.p.eat_sign(Sign::RightParen) {
             let mut name = None;
@@ -386,8 +386,8 @@ impl Reader<'_> {
     fn in_parameter_order(
         &self,
         cursor: &str,
-        args: Vec<(Option<String>, Fragment)>,
-    ) -> Parse<Vec<Fragment>> {
+        args: Vec<(Option<String>, SqlFragment)>,
+    ) -> Parse<Vec<SqlFragment>> {
         let parameters =
             self.cursors.iter().rfind(|(name, _)| name == cursor).map_or(&[][..], |(_, names)| names);
         let error = |message: String| SyntaxError::at(message, self.p.next_token_position().0 as usize);
@@ -415,16 +415,16 @@ impl Reader<'_> {
         let query = if self.eat("for") {
             if self.eat("execute") {
                 let (query, using) = self.dynamic(|r| r.p.is_sign(Sign::Semicolon))?;
-                Opened::Dynamic(query, using)
+                CursorSource::Dynamic(query, using)
             } else {
                 let text = self.text_until(|r| r.p.is_sign(Sign::Semicolon))?.to_owned();
-                Opened::Query(self.statement_text(text)?)
+                CursorSource::Query(self.statement_text(text)?)
             }
         } else if self.p.eat_sign(Sign::LeftParen) {
             let args = self.cursor_args()?;
-            Opened::Bound(self.in_parameter_order(&cursor, args)?)
+            CursorSource::Bound(self.in_parameter_order(&cursor, args)?)
         } else {
-            Opened::Bound(Vec::new())
+            CursorSource::Bound(Vec::new())
         };
         self.semicolon()?;
         Ok(StatementKind::Open { cursor, scroll, query })
@@ -463,7 +463,7 @@ impl Reader<'_> {
     }
 
     /// Parses the row count before FROM or IN.
-    fn row_count(&mut self) -> Parse<Fragment> {
+    fn row_count(&mut self) -> Parse<SqlFragment> {
         let text = self.text_until(Self::is_from)?;
         self.expression(text)
     }

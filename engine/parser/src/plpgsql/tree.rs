@@ -8,14 +8,14 @@ pub struct Function {
     /// The outermost block.
     pub block: Block,
     /// How a name that is both a variable and a column is resolved (`#variable_conflict`).
-    pub conflict: Conflict,
+    pub conflict: VariableConflict,
     /// The number of IDs assigned. All fragment and declaration IDs are below this.
     pub fragments: u32,
 }
 
 /// The `#variable_conflict` option: how to resolve a name that is both a variable and a column.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
-pub enum Conflict {
+pub enum VariableConflict {
     /// An ambiguous name is an error.
     #[default]
     Error,
@@ -27,7 +27,7 @@ pub enum Conflict {
 
 /// An SQL expression or statement embedded in PL/pgSQL, kept as text.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Fragment {
+pub struct SqlFragment {
     /// The source text.
     pub text: String,
     /// An ID that is unique within the function.
@@ -54,12 +54,12 @@ pub struct Declaration {
     /// A unique ID, from the same sequence as the fragment IDs.
     pub id: u32,
     /// The variable, alias or cursor being declared.
-    pub what: Declared,
+    pub what: DeclarationKind,
 }
 
 /// The kind of a declaration: a variable, an alias or a cursor.
 #[derive(Debug, Clone, PartialEq)]
-pub enum Declared {
+pub enum DeclarationKind {
     Variable {
         /// Whether the variable is declared CONSTANT.
         constant: bool,
@@ -67,7 +67,7 @@ pub enum Declared {
         /// Whether the variable is declared NOT NULL.
         not_null: bool,
         /// The initial value, given after DEFAULT or `:=`.
-        default: Option<Fragment>,
+        default: Option<SqlFragment>,
     },
     /// ALIAS FOR another variable, or for a parameter such as `$1`.
     Alias(String),
@@ -77,7 +77,7 @@ pub enum Declared {
         scroll: Option<bool>,
         /// The cursor's parameters with their types.
         parameters: Vec<(String, DataType)>,
-        query: Fragment,
+        query: SqlFragment,
     },
 }
 
@@ -137,15 +137,15 @@ pub enum StatementKind {
     Block(Box<Block>),
     Assign {
         target: ColumnTarget,
-        value: Fragment,
+        value: SqlFragment,
     },
     If {
-        branches: Vec<(Fragment, Vec<Statement>)>,
+        branches: Vec<(SqlFragment, Vec<Statement>)>,
         otherwise: Vec<Statement>,
     },
     Case {
-        operand: Option<Fragment>,
-        whens: Vec<(Fragment, Vec<Statement>)>,
+        operand: Option<SqlFragment>,
+        whens: Vec<(SqlFragment, Vec<Statement>)>,
         otherwise: Option<Vec<Statement>>,
     },
     Loop {
@@ -154,29 +154,29 @@ pub enum StatementKind {
     },
     While {
         label: Option<String>,
-        condition: Fragment,
+        condition: SqlFragment,
         body: Vec<Statement>,
     },
     ForRange {
         label: Option<String>,
         variable: String,
         reverse: bool,
-        from: Fragment,
-        to: Fragment,
-        by: Option<Fragment>,
+        from: SqlFragment,
+        to: SqlFragment,
+        by: Option<SqlFragment>,
         body: Vec<Statement>,
     },
     ForQuery {
         label: Option<String>,
         targets: Vec<ColumnTarget>,
-        query: Fragment,
+        query: SqlFragment,
         body: Vec<Statement>,
     },
     ForDynamic {
         label: Option<String>,
         targets: Vec<ColumnTarget>,
-        query: Fragment,
-        using: Vec<Fragment>,
+        query: SqlFragment,
+        using: Vec<SqlFragment>,
         body: Vec<Statement>,
     },
     /// `FOR r IN cursor(arguments)` over a bound cursor.
@@ -184,45 +184,45 @@ pub enum StatementKind {
         label: Option<String>,
         variable: String,
         cursor: String,
-        args: Vec<Fragment>,
+        args: Vec<SqlFragment>,
         body: Vec<Statement>,
     },
     ForEach {
         label: Option<String>,
         targets: Vec<ColumnTarget>,
         slice: u32,
-        array: Fragment,
+        array: SqlFragment,
         body: Vec<Statement>,
     },
     Exit {
         label: Option<String>,
-        condition: Option<Fragment>,
+        condition: Option<SqlFragment>,
     },
     Continue {
         label: Option<String>,
-        condition: Option<Fragment>,
+        condition: Option<SqlFragment>,
     },
-    Return(Option<Fragment>),
-    ReturnNext(Option<Fragment>),
-    ReturnQuery(Fragment),
+    Return(Option<SqlFragment>),
+    ReturnNext(Option<SqlFragment>),
+    ReturnQuery(SqlFragment),
     ReturnDynamic {
-        query: Fragment,
-        using: Vec<Fragment>,
+        query: SqlFragment,
+        using: Vec<SqlFragment>,
     },
     Raise(Box<Raise>),
     Assert {
-        condition: Fragment,
-        message: Option<Fragment>,
+        condition: SqlFragment,
+        message: Option<SqlFragment>,
     },
     Sql {
-        text: Fragment,
+        text: SqlFragment,
         into: Option<Into>,
     },
-    Perform(Fragment),
+    Perform(SqlFragment),
     Execute {
-        query: Fragment,
+        query: SqlFragment,
         into: Option<Into>,
-        using: Vec<Fragment>,
+        using: Vec<SqlFragment>,
     },
     Diagnostics {
         stacked: bool,
@@ -232,7 +232,7 @@ pub enum StatementKind {
         cursor: String,
         /// SCROLL (true) or NO SCROLL (false), if specified.
         scroll: Option<bool>,
-        query: Opened,
+        query: CursorSource,
     },
     Fetch {
         cursor: String,
@@ -252,13 +252,13 @@ pub enum StatementKind {
 
 /// The source of the query in an OPEN statement.
 #[derive(Debug, Clone, PartialEq)]
-pub enum Opened {
+pub enum CursorSource {
     /// A bound cursor, with its arguments.
-    Bound(Vec<Fragment>),
+    Bound(Vec<SqlFragment>),
     /// `OPEN ... FOR query`.
-    Query(Fragment),
+    Query(SqlFragment),
     /// `OPEN ... FOR EXECUTE`, with the command string and the USING arguments.
-    Dynamic(Fragment, Vec<Fragment>),
+    Dynamic(SqlFragment, Vec<SqlFragment>),
 }
 
 /// The direction of FETCH or MOVE.
@@ -269,13 +269,13 @@ pub enum Direction {
     First,
     Last,
     /// An absolute row number.
-    Absolute(Fragment),
+    Absolute(SqlFragment),
     /// A row offset from the current position.
-    Relative(Fragment),
+    Relative(SqlFragment),
     /// Forward by this many rows, or `None` for ALL. Only MOVE allows this.
-    Forward(Option<Fragment>),
+    Forward(Option<SqlFragment>),
     /// Backward by this many rows, or `None` for ALL. Only MOVE allows this.
-    Backward(Option<Fragment>),
+    Backward(Option<SqlFragment>),
 }
 
 /// A RAISE statement.
@@ -286,9 +286,9 @@ pub struct Raise {
     pub condition: Option<Condition>,
     /// The message format, with a `%` placeholder for each argument.
     pub format: Option<String>,
-    pub args: Vec<Fragment>,
+    pub args: Vec<SqlFragment>,
     /// The options of the USING clause.
-    pub options: Vec<(RaiseOption, Fragment)>,
+    pub options: Vec<(RaiseOption, SqlFragment)>,
 }
 
 /// The severity level of RAISE.

@@ -5,8 +5,8 @@ use std::fmt::{Display, Formatter, Result};
 use super::expr::{Operand, PrimaryExpr, Restricted};
 use super::{Clause, Joined, Name, quote_identifier, when};
 use crate::ast::{
-    Argument, Expr, ExprKind, Frame, FrameBound, FrameExclusion, FrameUnits, FunctionCall, Literal, Over,
-    Spelling, Window,
+    Argument, Expr, ExprKind, Frame, FrameBound, FrameExclusion, FrameUnits, FunctionCall, Literal,
+    OverClause, SpecialCallSyntax, Window,
 };
 use crate::grammar::expr::Precedence;
 use crate::lexer::keywords::Keyword;
@@ -38,55 +38,60 @@ pub(super) fn plain(f: &mut Formatter<'_>, call: &FunctionCall) -> Result {
     Clause(" OVER ", &call.over).fmt(f)
 }
 
-/// Writes a call in its original special syntax; see [`Spelling`].
-pub(super) fn spelled(f: &mut Formatter<'_>, call: &FunctionCall, spelling: Spelling) -> Result {
+/// Writes a call in its original special syntax; see [`SpecialCallSyntax`].
+pub(super) fn spelled(f: &mut Formatter<'_>, call: &FunctionCall, spelling: SpecialCallSyntax) -> Result {
     let args: Vec<&Expr> = call.args.iter().map(|argument| &argument.value).collect();
     match (spelling, args.as_slice()) {
-        (Spelling::AtTimeZone, [zone, time]) => {
+        (SpecialCallSyntax::AtTimeZone, [zone, time]) => {
             write!(f, "{} AT TIME ZONE ", Operand(time, Precedence::TimeZone))?;
             Operand(zone, Precedence::Collation).fmt(f)
         }
-        (Spelling::CollationFor, [arg]) => write!(f, "COLLATION FOR ({arg})"),
-        (Spelling::Extract, [field, source]) => write!(f, "EXTRACT({} FROM {source})", Field(field)),
-        (Spelling::IsDocument, [arg]) => write!(f, "{} IS DOCUMENT", Operand(arg, Precedence::Comparison)),
-        (Spelling::IsNotDocument, [arg]) => {
+        (SpecialCallSyntax::CollationFor, [arg]) => write!(f, "COLLATION FOR ({arg})"),
+        (SpecialCallSyntax::Extract, [field, source]) => write!(f, "EXTRACT({} FROM {source})", Field(field)),
+        (SpecialCallSyntax::IsDocument, [arg]) => {
+            write!(f, "{} IS DOCUMENT", Operand(arg, Precedence::Comparison))
+        }
+        (SpecialCallSyntax::IsNotDocument, [arg]) => {
             write!(f, "{} IS NOT DOCUMENT", Operand(arg, Precedence::Comparison))
         }
-        (Spelling::IsNormalized | Spelling::IsNotNormalized, [arg, form @ ..]) => {
-            let not = when(spelling == Spelling::IsNotNormalized, "NOT ");
+        (SpecialCallSyntax::IsNormalized | SpecialCallSyntax::IsNotNormalized, [arg, form @ ..]) => {
+            let not = when(spelling == SpecialCallSyntax::IsNotNormalized, "NOT ");
             write!(f, "{} IS {not}", Operand(arg, Precedence::Comparison))?;
             form.iter().try_for_each(|form| write!(f, "{} ", Word(form)))?;
             f.write_str("NORMALIZED")
         }
-        (Spelling::Normalize, [text]) => write!(f, "NORMALIZE({text})"),
-        (Spelling::Normalize, [text, form]) => write!(f, "NORMALIZE({text}, {})", Word(form)),
-        (Spelling::Overlaps, [a, b, c, d]) => write!(f, "({a}, {b}) OVERLAPS ({c}, {d})"),
-        (Spelling::Overlay, [text, by, from, length @ ..]) => {
+        (SpecialCallSyntax::Normalize, [text]) => write!(f, "NORMALIZE({text})"),
+        (SpecialCallSyntax::Normalize, [text, form]) => write!(f, "NORMALIZE({text}, {})", Word(form)),
+        (SpecialCallSyntax::Overlaps, [a, b, c, d]) => write!(f, "({a}, {b}) OVERLAPS ({c}, {d})"),
+        (SpecialCallSyntax::Overlay, [text, by, from, length @ ..]) => {
             write!(f, "OVERLAY({text} PLACING {by} FROM {from}")?;
             length.iter().try_for_each(|length| write!(f, " FOR {length}"))?;
             f.write_str(")")
         }
-        (Spelling::Position, [text, part]) => {
+        (SpecialCallSyntax::Position, [text, part]) => {
             write!(f, "POSITION({} IN {})", Restricted(part), Restricted(text))
         }
-        (Spelling::Substring, [text, from, length @ ..]) => {
+        (SpecialCallSyntax::Substring, [text, from, length @ ..]) => {
             write!(f, "SUBSTRING({text} FROM {from}")?;
             length.iter().try_for_each(|length| write!(f, " FOR {length}"))?;
             f.write_str(")")
         }
-        (Spelling::TrimBoth | Spelling::TrimLeading | Spelling::TrimTrailing, [texts @ .., last]) => {
+        (
+            SpecialCallSyntax::TrimBoth | SpecialCallSyntax::TrimLeading | SpecialCallSyntax::TrimTrailing,
+            [texts @ .., last],
+        ) => {
             let side = match spelling {
-                Spelling::TrimLeading => "LEADING",
-                Spelling::TrimTrailing => "TRAILING",
+                SpecialCallSyntax::TrimLeading => "LEADING",
+                SpecialCallSyntax::TrimTrailing => "TRAILING",
                 _ => "BOTH",
             };
             match texts {
-                [] if spelling == Spelling::TrimBoth => write!(f, "TRIM({last})"),
+                [] if spelling == SpecialCallSyntax::TrimBoth => write!(f, "TRIM({last})"),
                 [] => write!(f, "TRIM({side} FROM {last})"),
                 texts => write!(f, "TRIM({side} {last} FROM {})", Joined(texts, ", ")),
             }
         }
-        (Spelling::XmlExists, [path, document]) => {
+        (SpecialCallSyntax::XmlExists, [path, document]) => {
             write!(f, "XMLEXISTS({} PASSING {})", PrimaryExpr(path), PrimaryExpr(document))
         }
         _ => plain(f, call),
@@ -138,11 +143,11 @@ impl Display for Argument {
     }
 }
 
-impl Display for Over {
+impl Display for OverClause {
     fn fmt(&self, f: &mut Formatter<'_>) -> Result {
         match self {
-            Over::Name(name) => Name(name).fmt(f),
-            Over::Window(window) => window.fmt(f),
+            OverClause::Name(name) => Name(name).fmt(f),
+            OverClause::Window(window) => window.fmt(f),
         }
     }
 }

@@ -5,8 +5,8 @@ use std::fmt::{Display, Formatter, Result, Write};
 
 use super::{Clause, Joined, Name, Text, when};
 use crate::ast::{
-    Elements, Expr, ExprKind, FunctionCall, KeywordValue, Literal, Matching, Operation, Operator, Quantified,
-    Spelling, Subscript,
+    Expr, ExprKind, FunctionCall, InfixOperation, KeywordValue, Literal, Operator, PatternOperator,
+    QuantifiedComparison, QuantifiedOperand, SpecialCallSyntax, Subscript,
 };
 use crate::grammar::expr::Precedence;
 
@@ -85,13 +85,13 @@ fn binding(expr: &Expr) -> Precedence {
         ExprKind::Literal(Literal::Number(number)) if number.starts_with('-') => Precedence::Sign,
         ExprKind::Collate { .. } => Precedence::Collation,
         ExprKind::Call(call) => match call.spelled {
-            Some(Spelling::AtTimeZone) => Precedence::TimeZone,
-            Some(Spelling::Overlaps) => Precedence::Nothing,
+            Some(SpecialCallSyntax::AtTimeZone) => Precedence::TimeZone,
+            Some(SpecialCallSyntax::Overlaps) => Precedence::Nothing,
             Some(
-                Spelling::IsDocument
-                | Spelling::IsNotDocument
-                | Spelling::IsNormalized
-                | Spelling::IsNotNormalized,
+                SpecialCallSyntax::IsDocument
+                | SpecialCallSyntax::IsNotDocument
+                | SpecialCallSyntax::IsNormalized
+                | SpecialCallSyntax::IsNotNormalized,
             ) => Precedence::Is,
             _ => Precedence::Cast,
         },
@@ -243,21 +243,21 @@ fn condition(f: &mut Formatter<'_>, kind: &ExprKind) -> Result {
         }
         ExprKind::Like { matching, arg, pattern, escape, negated } => {
             let word = match matching {
-                Matching::Like => "LIKE",
-                Matching::ILike => "ILIKE",
-                Matching::Similar => "SIMILAR TO",
+                PatternOperator::Like => "LIKE",
+                PatternOperator::ILike => "ILIKE",
+                PatternOperator::Similar => "SIMILAR TO",
             };
             let (arg, pattern) = (Operand(arg, Precedence::Operator), Operand(pattern, Precedence::Operator));
             let escape = escape.as_ref().map(|escape| Operand(escape, Precedence::Operator));
             write!(f, "{arg} {}{word} {pattern}{}", not(negated), Clause(" ESCAPE ", &escape))
         }
         ExprKind::Quantified(comparison) => {
-            let Quantified { left, op, all, right } = comparison.as_ref();
+            let QuantifiedComparison { left, op, all, right } = comparison.as_ref();
             let operand = Operand(left, above(operator_binding(op)));
             write!(f, "{operand} {op} {} (", if *all { "ALL" } else { "ANY" })?;
             match right {
-                Elements::Array(array) => write!(f, "{array})"),
-                Elements::Query(query) => write!(f, "{query})"),
+                QuantifiedOperand::Array(array) => write!(f, "{array})"),
+                QuantifiedOperand::Query(query) => write!(f, "{query})"),
             }
         }
         _ => Ok(()),
@@ -265,7 +265,7 @@ fn condition(f: &mut Formatter<'_>, kind: &ExprKind) -> Result {
 }
 
 /// Writes a left-to-right chain of operators. The part before a higher-precedence operator is parenthesized.
-fn infix(f: &mut Formatter<'_>, first: &Expr, rest: &[Operation]) -> Result {
+fn infix(f: &mut Formatter<'_>, first: &Expr, rest: &[InfixOperation]) -> Result {
     let bindings: Vec<Precedence> = rest.iter().map(|operation| operator_binding(&operation.op)).collect();
     let closes = |place: usize| {
         let (before, binding) = (bindings[place - 1], bindings[place]);

@@ -5,9 +5,9 @@ use std::fmt::{Display, Formatter, Result, Write};
 use super::expr::PrimaryExpr;
 use super::{Clause, Joined, Name, NameClause, Names, when};
 use crate::ast::{
-    CommonTable, Cycle, Distinct, Expr, ExprKind, GroupBy, GroupingItem, Limit, Literal, LockStrength,
-    LockWait, LockingClause, Query, QueryBody, Search, Select, SetOperation, SetOperator, SortBy, Target,
-    With,
+    CommonTableExpr, CteCycleClause, CteSearchClause, Distinct, Expr, ExprKind, GroupBy, GroupingItem, Limit,
+    Literal, LockStrength, LockWait, LockingClause, Query, QueryBody, Select, SetOperation, SetOperator,
+    SortBy, Target, With,
 };
 
 impl Display for Query {
@@ -178,7 +178,7 @@ impl Display for With {
     }
 }
 
-impl Display for CommonTable {
+impl Display for CommonTableExpr {
     fn fmt(&self, f: &mut Formatter<'_>) -> Result {
         let materialized =
             self.materialized.map_or("", |yes| if yes { "MATERIALIZED " } else { "NOT MATERIALIZED " });
@@ -188,14 +188,14 @@ impl Display for CommonTable {
     }
 }
 
-impl Display for Search {
+impl Display for CteSearchClause {
     fn fmt(&self, f: &mut Formatter<'_>) -> Result {
         let order = if self.breadth { "BREADTH" } else { "DEPTH" };
         write!(f, "SEARCH {order} FIRST BY {} SET {}", Names(&self.columns), Name(&self.sequence))
     }
 }
 
-impl Display for Cycle {
+impl Display for CteCycleClause {
     fn fmt(&self, f: &mut Formatter<'_>) -> Result {
         write!(f, "CYCLE {} SET {}", Names(&self.columns), Name(&self.mark))?;
         if let Some((marked, unmarked)) = self.values.as_deref() {

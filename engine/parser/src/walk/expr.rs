@@ -3,7 +3,8 @@
 use super::query::{from_columns, query, sort_by};
 use super::{Node, Visit};
 use crate::ast::{
-    Elements, Expr, ExprKind, FrameBound, FunctionCall, Over, Subscript, TypeName, Window, XmlFunction,
+    Expr, ExprKind, FrameBound, FunctionCall, OverClause, QuantifiedOperand, Subscript, TypeName, Window,
+    XmlFunction,
 };
 
 /// Visits an expression and then its children.
@@ -55,8 +56,8 @@ pub(super) fn expression(expr: &mut Expr, visit: &mut Visit<'_>) {
         ExprKind::Quantified(comparison) => {
             expression(&mut comparison.left, visit);
             match &mut comparison.right {
-                Elements::Array(array) => expression(array, visit),
-                Elements::Query(inner) => query(inner, visit),
+                QuantifiedOperand::Array(array) => expression(array, visit),
+                QuantifiedOperand::Query(inner) => query(inner, visit),
             }
         }
         ExprKind::ArrayQuery(inner) | ExprKind::Exists(inner) | ExprKind::Subquery(inner) => {
@@ -127,7 +128,7 @@ pub(super) fn call(call: &mut FunctionCall, visit: &mut Visit<'_>) {
     sort_by(&mut call.order_by, visit);
     sort_by(&mut call.within_group, visit);
     optional(call.filter.as_mut(), visit);
-    if let Some(Over::Window(inner)) = &mut call.over {
+    if let Some(OverClause::Window(inner)) = &mut call.over {
         window(inner, visit);
     }
 }

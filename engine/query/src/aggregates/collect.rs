@@ -2,7 +2,7 @@
 
 use sextant_values::{Array, Datum, Dimension, SqlError, SqlResult, function, oids, sqlstate};
 
-use super::{Aggregate, State, StateCx, in_order};
+use super::{Aggregate, StateCx, TransitionState, in_order};
 
 pub(super) const ALL: &[Aggregate] = &[
     function!(nullable "array_agg", [ANYNONARRAY] -> ANYARRAY, in_order(|| Box::new(Items(Vec::new())))),
@@ -12,12 +12,12 @@ pub(super) const ALL: &[Aggregate] = &[
 ];
 
 fn retained_bytes(value: &Datum) -> usize {
-    size_of::<Datum>() + value.string_bytes()
+    size_of::<Datum>() + value.heap_bytes()
 }
 
 struct Items(Vec<Datum>);
 
-impl State for Items {
+impl TransitionState for Items {
     fn add(&mut self, args: &[Datum], _: &StateCx<'_>) -> SqlResult<usize> {
         self.0.extend_from_slice(args);
         Ok(args.iter().map(retained_bytes).sum())
@@ -33,7 +33,7 @@ impl State for Items {
 /// The state of `array_agg` over arrays, which must all have the same dimensions.
 struct Arrays(Vec<Datum>);
 
-impl State for Arrays {
+impl TransitionState for Arrays {
     fn add(&mut self, args: &[Datum], _: &StateCx<'_>) -> SqlResult<usize> {
         let Some(value) = args.first() else { return Ok(0) };
         let refuse = |code, what| Err(SqlError::new(code, format!("cannot accumulate {what}")));
@@ -51,7 +51,7 @@ impl State for Arrays {
 
     fn result(&self, cx: &StateCx<'_>) -> SqlResult<Datum> {
         match cx.result.element() {
-            Some(element) if !self.0.is_empty() => Array::of_arrays(element, &self.0).map(Datum::array),
+            Some(element) if !self.0.is_empty() => Array::from_subarrays(element, &self.0).map(Datum::array),
             _ => Ok(Datum::Null),
         }
     }
@@ -68,7 +68,7 @@ fn bytes(value: &Datum) -> &[u8] {
     }
 }
 
-impl State for Joined {
+impl TransitionState for Joined {
     fn add(&mut self, args: &[Datum], _: &StateCx<'_>) -> SqlResult<usize> {
         let [value, between] = args else { return Ok(0) };
         if value.is_null() {

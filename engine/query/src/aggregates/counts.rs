@@ -3,7 +3,7 @@
 use sextant_values::operators::{BIT_AND, BIT_OR, BIT_XOR, Binary};
 use sextant_values::{Datum, SqlResult, function};
 
-use super::{Aggregate, PartialAggregate, State, StateCx, any_order};
+use super::{Aggregate, PartialAggregate, StateCx, TransitionState, any_order};
 
 pub(super) const ALL: &[Aggregate] = &[
     function!("count", [] -> INT8, any_order(|| Box::new(Count(0)))),
@@ -25,7 +25,7 @@ pub(super) const ALL: &[Aggregate] = &[
 
 struct Count(i64);
 
-impl State for Count {
+impl TransitionState for Count {
     fn add(&mut self, _: &[Datum], _: &StateCx<'_>) -> SqlResult<usize> {
         self.0 += 1;
         Ok(0)
@@ -56,7 +56,7 @@ struct Booleans {
 }
 
 impl Booleans {
-    fn start(all: bool) -> Box<dyn State> {
+    fn start(all: bool) -> Box<dyn TransitionState> {
         Box::new(Booleans { all, yes: 0, no: 0 })
     }
 
@@ -65,7 +65,7 @@ impl Booleans {
     }
 }
 
-impl State for Booleans {
+impl TransitionState for Booleans {
     fn add(&mut self, args: &[Datum], _: &StateCx<'_>) -> SqlResult<usize> {
         *self.of(args) += 1;
         Ok(0)
@@ -91,12 +91,12 @@ pub(super) struct Fold {
 }
 
 impl Fold {
-    pub(super) fn start(operator: &'static Binary) -> Box<dyn State> {
+    pub(super) fn start(operator: &'static Binary) -> Box<dyn TransitionState> {
         Box::new(Fold { operator, value: Datum::Null })
     }
 }
 
-impl State for Fold {
+impl TransitionState for Fold {
     fn add(&mut self, args: &[Datum], _: &StateCx<'_>) -> SqlResult<usize> {
         if let Some(value) = args.first() {
             self.value = match &self.value {

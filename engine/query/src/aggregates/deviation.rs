@@ -4,7 +4,7 @@
 use sextant_values::{Datum, Numeric, SqlError, SqlResult, function, sqlstate};
 
 use super::sums::Total;
-use super::{Aggregate, PartialAggregate, State, StateCx, any_order, in_order};
+use super::{Aggregate, PartialAggregate, StateCx, TransitionState, any_order, in_order};
 
 macro_rules! deviations {
     ($($name:literal $sample:literal $root:literal;)*) => {
@@ -38,7 +38,7 @@ struct Exact {
 }
 
 impl Exact {
-    fn start(sample: bool, root: bool) -> Box<dyn State> {
+    fn start(sample: bool, root: bool) -> Box<dyn TransitionState> {
         Box::new(Exact { sample, root, values: Total::new(), squares: Total::new() })
     }
 }
@@ -51,7 +51,7 @@ fn with_numeric<T>(args: &[Datum], f: impl FnOnce(&Numeric) -> SqlResult<T>) -> 
     }
 }
 
-impl State for Exact {
+impl TransitionState for Exact {
     fn add(&mut self, args: &[Datum], _: &StateCx<'_>) -> SqlResult<usize> {
         with_numeric(args, |value| {
             self.values.add(value);
@@ -117,7 +117,7 @@ pub(super) struct Floats {
 }
 
 impl Floats {
-    pub(super) fn start(result: fn(&Floats) -> Option<f64>) -> Box<dyn State> {
+    pub(super) fn start(result: fn(&Floats) -> Option<f64>) -> Box<dyn TransitionState> {
         Box::new(Floats { count: 0.0, sum: 0.0, squares: 0.0, result })
     }
 
@@ -145,7 +145,7 @@ pub(super) fn overflow() -> SqlError {
     SqlError::new(sqlstate::NUMERIC_OUT_OF_RANGE, "value out of range: overflow")
 }
 
-impl State for Floats {
+impl TransitionState for Floats {
     fn add(&mut self, args: &[Datum], _: &StateCx<'_>) -> SqlResult<usize> {
         let (value, before) = (float(args.first()), self.clone());
         self.count += 1.0;

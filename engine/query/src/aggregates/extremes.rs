@@ -2,7 +2,7 @@
 
 use sextant_values::{Datum, SqlResult, compare, function};
 
-use super::{Aggregate, State, StateCx, any_order};
+use super::{Aggregate, StateCx, TransitionState, any_order};
 
 macro_rules! extremes {
     ($($ty:ident)*) => {
@@ -33,12 +33,12 @@ struct Best {
 }
 
 impl Best {
-    fn start(greatest: bool) -> Box<dyn State> {
+    fn start(greatest: bool) -> Box<dyn TransitionState> {
         Box::new(Best { greatest, value: Datum::Null })
     }
 }
 
-impl State for Best {
+impl TransitionState for Best {
     fn add(&mut self, args: &[Datum], cx: &StateCx<'_>) -> SqlResult<usize> {
         let (Some(value), Some(ty)) = (args.first(), cx.types.first()) else { return Ok(0) };
         // Among equal values the last one wins. This is visible for numerics such as 1.0 and 1.00.
@@ -47,7 +47,7 @@ impl State for Best {
         if !is_better {
             return Ok(0);
         }
-        let kept = value.string_bytes().saturating_sub(self.value.string_bytes());
+        let kept = value.heap_bytes().saturating_sub(self.value.heap_bytes());
         self.value = value.clone();
         Ok(kept)
     }

@@ -4,7 +4,7 @@ use std::cmp::Ordering;
 
 use sextant_values::{Datum, SqlResult, function, key};
 
-use super::{Aggregate, AggregateImpl, InputOrder, Start, State, StateCx};
+use super::{Aggregate, AggregateImpl, InputOrder, Start, StateCx, TransitionState};
 
 const fn hypothetical(start: Start) -> AggregateImpl {
     AggregateImpl { input_order: InputOrder::Hypothetical, start }
@@ -44,7 +44,7 @@ struct HypotheticalRank {
 }
 
 impl HypotheticalRank {
-    fn start(result: fn(&HypotheticalRank) -> Datum) -> Box<dyn State> {
+    fn start(result: fn(&HypotheticalRank) -> Datum) -> Box<dyn TransitionState> {
         let (row, last) = (Vec::new(), Vec::new());
         Box::new(HypotheticalRank { row, last, before: 0, different_before: 0, equal: 0, rows: 0, result })
     }
@@ -58,7 +58,7 @@ fn key_of(values: &[Datum], cx: &StateCx<'_>) -> Vec<u8> {
     bytes
 }
 
-impl State for HypotheticalRank {
+impl TransitionState for HypotheticalRank {
     fn expect(&mut self, direct: &[Datum], _: u64, cx: &StateCx<'_>) -> SqlResult<()> {
         self.row = key_of(direct, cx);
         Ok(())

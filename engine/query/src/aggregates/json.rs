@@ -3,7 +3,7 @@
 use sextant_values::json::{append_json, json_key};
 use sextant_values::{Datum, Jsonb, SqlError, SqlResult, SqlType, function, sqlstate};
 
-use super::{Aggregate, State, StateCx, in_order};
+use super::{Aggregate, StateCx, TransitionState, in_order};
 
 pub(super) const ALL: &[Aggregate] = &[
     function!(nullable "json_agg", [ANYELEMENT] -> JSON, in_order(|| Box::new(Text(String::new())))),
@@ -19,7 +19,7 @@ fn type_of(cx: &StateCx<'_>, n: usize) -> SqlType {
 /// The state of `json_agg`: the array's text without the closing bracket.
 struct Text(String);
 
-impl State for Text {
+impl TransitionState for Text {
     fn add(&mut self, args: &[Datum], cx: &StateCx<'_>) -> SqlResult<usize> {
         let (Some(value), before) = (args.first(), self.0.len()) else { return Ok(0) };
         self.0.push_str(if before == 0 { "[" } else { ", " });
@@ -38,11 +38,11 @@ impl State for Text {
 /// The state of `jsonb_agg`.
 struct Items(Vec<Jsonb>);
 
-impl State for Items {
+impl TransitionState for Items {
     fn add(&mut self, args: &[Datum], cx: &StateCx<'_>) -> SqlResult<usize> {
         let Some(value) = args.first() else { return Ok(0) };
-        self.0.push(Jsonb::of(value, type_of(cx, 0), cx)?);
-        Ok(size_of::<Jsonb>() + value.string_bytes())
+        self.0.push(Jsonb::from_datum(value, type_of(cx, 0), cx)?);
+        Ok(size_of::<Jsonb>() + value.heap_bytes())
     }
 
     fn result(&self, _: &StateCx<'_>) -> SqlResult<Datum> {
@@ -62,7 +62,7 @@ fn key(args: &[Datum], cx: &StateCx<'_>) -> SqlResult<String> {
 /// The state of `json_object_agg`: the object's text without the closing brace.
 struct ObjectText(String);
 
-impl State for ObjectText {
+impl TransitionState for ObjectText {
     fn add(&mut self, args: &[Datum], cx: &StateCx<'_>) -> SqlResult<usize> {
         let before = self.0.len();
         self.0.push_str(if before == 0 { "{ " } else { ", " });
@@ -80,11 +80,11 @@ impl State for ObjectText {
 /// The state of `jsonb_object_agg`. Among duplicate keys the last one wins.
 struct Members(Vec<(String, Jsonb)>);
 
-impl State for Members {
+impl TransitionState for Members {
     fn add(&mut self, args: &[Datum], cx: &StateCx<'_>) -> SqlResult<usize> {
         let (key, value) = (key(args, cx)?, args.get(1).unwrap_or(&Datum::Null));
-        let kept = size_of::<(String, Jsonb)>() + key.len() + value.string_bytes();
-        self.0.push((key, Jsonb::of(value, type_of(cx, 1), cx)?));
+        let kept = size_of::<(String, Jsonb)>() + key.len() + value.heap_bytes();
+        self.0.push((key, Jsonb::from_datum(value, type_of(cx, 1), cx)?));
         Ok(kept)
     }
 

@@ -38,8 +38,8 @@ use std::ops::Deref;
 use std::sync::LazyLock;
 
 pub(crate) use extremes::is_greatest;
-use sextant_values::functions::resolve::{Resolved, Unresolved, resolve};
-use sextant_values::functions::{Call, Function};
+use sextant_values::functions::resolve::{ResolvedBuiltin, Unresolved, resolve};
+use sextant_values::functions::{CallContext, Function};
 use sextant_values::{Datum, Numeric, SqlError, SqlResult, SqlType};
 pub(crate) use user_defined::USER_DEFINED_AGGREGATE;
 pub use user_defined::UserAggregateState;
@@ -50,7 +50,7 @@ use crate::functions;
 use crate::functions::FunctionImpl;
 
 /// The transition state of an aggregate.
-pub trait State: Send + Sync {
+pub trait TransitionState: Send + Sync {
     /// Adds one row's arguments. Returns the number of additional bytes that the state retains.
     fn add(&mut self, args: &[Datum], cx: &StateCx<'_>) -> SqlResult<usize>;
 
@@ -82,7 +82,7 @@ pub trait State: Send + Sync {
     fn result(&self, cx: &StateCx<'_>) -> SqlResult<Datum>;
 }
 
-/// The partial result of an aggregate over a batch of rows, to be merged into a [`State`].
+/// The partial result of an aggregate over a batch of rows, to be merged into a [`TransitionState`].
 #[derive(Debug, Clone)]
 pub enum PartialAggregate {
     /// A row count.
@@ -98,15 +98,15 @@ pub enum PartialAggregate {
 /// The context of an aggregate's state: the types of the call and the output format settings.
 #[derive(Clone, Copy)]
 pub struct StateCx<'a> {
-    pub call: Call<'a>,
+    pub call: CallContext<'a>,
     /// The sort order of the aggregate's input.
     pub order: &'a [SortKey],
 }
 
 impl<'a> Deref for StateCx<'a> {
-    type Target = Call<'a>;
+    type Target = CallContext<'a>;
 
-    fn deref(&self) -> &Call<'a> {
+    fn deref(&self) -> &CallContext<'a> {
         &self.call
     }
 }
@@ -132,7 +132,7 @@ pub struct AggregateImpl {
     pub start: Start,
 }
 
-type Start = fn() -> Box<dyn State>;
+type Start = fn() -> Box<dyn TransitionState>;
 
 const fn any_order(start: Start) -> AggregateImpl {
     AggregateImpl { input_order: InputOrder::AnyOrder, start }
@@ -179,15 +179,15 @@ pub(crate) fn overloads(name: &str) -> &'static [Aggregate] {
 }
 
 /// Resolves a call to a built-in aggregate by name and argument types.
-pub fn find(name: &str, given: &[SqlType]) -> Result<Resolved<'static, AggregateImpl>, Unresolved> {
+pub fn find(name: &str, given: &[SqlType]) -> Result<ResolvedBuiltin<'static, AggregateImpl>, Unresolved> {
     resolve(overloads(name), given)
 }
 
 /// Applies the built-in binary operator `symbol` to `args`.
 fn operate(symbol: &str, args: [Datum; 2], types: [SqlType; 2], cx: &StateCx<'_>) -> SqlResult<Datum> {
     match functions::find(symbol, &types) {
-        Ok(Resolved { function, types, result }) => match function.run {
-            FunctionImpl::Values(body) => body(&Call { types: &types, result, ..cx.call }, &args),
+        Ok(ResolvedBuiltin { function, types, result }) => match function.run {
+            FunctionImpl::Values(body) => body(&CallContext { types: &types, result, ..cx.call }, &args),
             FunctionImpl::Session(_) => {
                 Err(SqlError::internal("an aggregate's operator depends on session state"))
             }

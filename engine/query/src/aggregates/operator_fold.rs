@@ -3,7 +3,7 @@
 
 use sextant_values::{Datum, SqlResult, SqlType, function};
 
-use super::{Aggregate, State, StateCx, any_order, operate};
+use super::{Aggregate, StateCx, TransitionState, any_order, operate};
 
 pub(super) const ALL: &[Aggregate] = &[
     function!("sum", [INTERVAL] -> INTERVAL, any_order(|| OperatorFold::start("+", false))),
@@ -22,17 +22,17 @@ struct OperatorFold {
 }
 
 impl OperatorFold {
-    fn start(operator: &'static str, average: bool) -> Box<dyn State> {
+    fn start(operator: &'static str, average: bool) -> Box<dyn TransitionState> {
         Box::new(OperatorFold { operator, average, value: Datum::Null, count: 0 })
     }
 }
 
-impl State for OperatorFold {
+impl TransitionState for OperatorFold {
     fn add(&mut self, args: &[Datum], cx: &StateCx<'_>) -> SqlResult<usize> {
         let (Some(value), Some(ty)) = (args.first(), cx.types.first()) else { return Ok(0) };
         self.value = match std::mem::take(&mut self.value) {
             Datum::Null => value.clone(),
-            so_far => operate(self.operator, [so_far, value.clone()], [ty.plain(); 2], cx)?,
+            so_far => operate(self.operator, [so_far, value.clone()], [ty.without_modifier(); 2], cx)?,
         };
         self.count += 1;
         Ok(0)

@@ -5,10 +5,10 @@ use std::collections::BTreeMap;
 
 use sextant_values::{Array, Datum, SqlError, SqlResult, SqlType, compare, function, sqlstate};
 
-use super::{Aggregate, State, StateCx, operate, sorted};
+use super::{Aggregate, StateCx, TransitionState, operate, sorted};
 
-const FLOATS: SqlType = SqlType::of(1022);
-const INTERVALS: SqlType = SqlType::of(1187);
+const FLOATS: SqlType = SqlType::from_oid_unchecked(1022);
+const INTERVALS: SqlType = SqlType::from_oid_unchecked(1187);
 
 pub(super) const ALL: &[Aggregate] = &[
     function!("percentile_cont", [FLOAT8, FLOAT8] -> FLOAT8, sorted(1, || Percentile::start(true))),
@@ -44,7 +44,7 @@ struct Percentile {
 }
 
 impl Percentile {
-    fn start(continuous: bool) -> Box<dyn State> {
+    fn start(continuous: bool) -> Box<dyn TransitionState> {
         let (fractions, picked) = (Datum::Null, BTreeMap::new());
         Box::new(Percentile { continuous, fractions, rows: 0, taken: 0, picked })
     }
@@ -68,7 +68,7 @@ impl Percentile {
                 Ok(Datum::Float8(low + part * (high - low)))
             }
             (low, high) if first != second => {
-                let ty = cx.types.last().map_or(SqlType::INTERVAL, |ty| ty.plain());
+                let ty = cx.types.last().map_or(SqlType::INTERVAL, |ty| ty.without_modifier());
                 let distance = operate("-", [high, low.clone()], [ty; 2], cx)?;
                 let distance = operate("*", [distance, Datum::Float8(part)], [ty, SqlType::FLOAT8], cx)?;
                 operate("+", [low, distance], [ty; 2], cx)
@@ -78,7 +78,7 @@ impl Percentile {
     }
 }
 
-impl State for Percentile {
+impl TransitionState for Percentile {
     fn expect(&mut self, direct: &[Datum], rows: u64, _: &StateCx<'_>) -> SqlResult<()> {
         self.rows = rows;
         self.fractions = direct.first().cloned().unwrap_or_default();
@@ -129,7 +129,7 @@ struct Mode {
     most_count: u64,
 }
 
-impl State for Mode {
+impl TransitionState for Mode {
     fn add(&mut self, args: &[Datum], cx: &StateCx<'_>) -> SqlResult<usize> {
         let (Some(value), Some(ty)) = (args.first(), cx.types.first()) else { return Ok(0) };
         if compare(value, &self.value, *ty).is_none_or(|order| order.is_ne()) {

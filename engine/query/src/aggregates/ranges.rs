@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use sextant_values::{Datum, Multirange, Range, SqlResult, function};
 
-use super::{Aggregate, State, StateCx, any_order, operate};
+use super::{Aggregate, StateCx, TransitionState, any_order, operate};
 
 pub(super) const ALL: &[Aggregate] = &[
     function!("range_agg", [ANYRANGE] -> ANYMULTIRANGE, any_order(|| Box::new(Union(None)))),
@@ -16,7 +16,7 @@ pub(super) const ALL: &[Aggregate] = &[
 /// The state of `range_agg`: the ranges whose union is the result.
 struct Union(Option<Vec<Range>>);
 
-impl State for Union {
+impl TransitionState for Union {
     fn add(&mut self, args: &[Datum], _: &StateCx<'_>) -> SqlResult<usize> {
         let ranges = self.0.get_or_insert_default();
         let before = ranges.len();
@@ -39,12 +39,12 @@ impl State for Union {
 /// The state of `range_intersect_agg`: the intersection so far.
 struct Common(Datum);
 
-impl State for Common {
+impl TransitionState for Common {
     fn add(&mut self, args: &[Datum], cx: &StateCx<'_>) -> SqlResult<usize> {
         let (Some(value), Some(ty)) = (args.first(), cx.types.first()) else { return Ok(0) };
         self.0 = match std::mem::take(&mut self.0) {
             Datum::Null => value.clone(),
-            so_far => operate("*", [so_far, value.clone()], [ty.plain(); 2], cx)?,
+            so_far => operate("*", [so_far, value.clone()], [ty.without_modifier(); 2], cx)?,
         };
         Ok(0)
     }

@@ -4,7 +4,7 @@
 use sextant_values::{Datum, SqlResult, function};
 
 use super::deviation::{float, overflow};
-use super::{Aggregate, State, StateCx, in_order};
+use super::{Aggregate, StateCx, TransitionState, in_order};
 
 macro_rules! regressions {
     ($($name:literal $result:expr;)*) => {
@@ -40,7 +40,7 @@ struct Pairs {
 }
 
 impl Pairs {
-    fn start(result: fn(&Pairs) -> Option<f64>) -> Box<dyn State> {
+    fn start(result: fn(&Pairs) -> Option<f64>) -> Box<dyn TransitionState> {
         Box::new(Pairs { count: 0.0, x: 0.0, y: 0.0, xx: 0.0, yy: 0.0, xy: 0.0, result })
     }
 
@@ -63,7 +63,7 @@ impl Pairs {
     }
 }
 
-impl State for Pairs {
+impl TransitionState for Pairs {
     fn add(&mut self, args: &[Datum], _: &StateCx<'_>) -> SqlResult<usize> {
         let (y, x, before) = (float(args.first()), float(args.get(1)), self.clone());
         self.count += 1.0;

@@ -5,7 +5,7 @@ use sextant_values::{Datum, Numeric, SqlError, SqlResult, function, oids};
 
 use super::counts::Fold;
 use super::deviation::Floats;
-use super::{Aggregate, PartialAggregate, State, StateCx, any_order, in_order};
+use super::{Aggregate, PartialAggregate, StateCx, TransitionState, any_order, in_order};
 
 pub(super) const ALL: &[Aggregate] = &[
     function!("sum", [INT2] -> INT8, any_order(|| Integers::start(false))),
@@ -30,7 +30,7 @@ struct Integers {
 }
 
 impl Integers {
-    fn start(average: bool) -> Box<dyn State> {
+    fn start(average: bool) -> Box<dyn TransitionState> {
         Box::new(Integers { average, sum: 0, count: 0 })
     }
 }
@@ -39,7 +39,7 @@ fn integer(args: &[Datum]) -> i128 {
     args.first().and_then(Datum::as_i64).unwrap_or_default().into()
 }
 
-impl State for Integers {
+impl TransitionState for Integers {
     fn add(&mut self, args: &[Datum], _: &StateCx<'_>) -> SqlResult<usize> {
         self.sum += integer(args);
         self.count += 1;
@@ -120,12 +120,12 @@ struct Numerics {
 }
 
 impl Numerics {
-    fn start(average: bool) -> Box<dyn State> {
+    fn start(average: bool) -> Box<dyn TransitionState> {
         Box::new(Numerics { average, total: Total::new() })
     }
 }
 
-impl State for Numerics {
+impl TransitionState for Numerics {
     fn add(&mut self, args: &[Datum], _: &StateCx<'_>) -> SqlResult<usize> {
         if let Some(Datum::Numeric(value)) = args.first() {
             self.total.add(value);

@@ -1,9 +1,9 @@
 //! The state of user-defined aggregates. Their support functions may be user-defined routines, which run asynchronously, so the
-//! executor updates this state directly instead of calling [`State::add`].
+//! executor updates this state directly instead of calling [`TransitionState::add`].
 
 use sextant_values::{Datum, SqlError, SqlResult, function};
 
-use super::{Aggregate, State, StateCx, in_order};
+use super::{Aggregate, StateCx, TransitionState, in_order};
 
 /// The placeholder for any user-defined aggregate in code that expects a built-in one.
 pub(crate) static USER_DEFINED_AGGREGATE: Aggregate =
@@ -19,7 +19,7 @@ pub struct UserAggregateState {
     pub result: Option<Datum>,
 }
 
-impl State for UserAggregateState {
+impl TransitionState for UserAggregateState {
     fn add(&mut self, _: &[Datum], _: &StateCx<'_>) -> SqlResult<usize> {
         Err(SqlError::internal("a user-defined aggregate was advanced synchronously"))
     }

@@ -1,7 +1,7 @@
 //! Built-in window functions that are not aggregates.
 
 use sextant_values::functions::Function;
-use sextant_values::functions::resolve::{Resolved, Unresolved, resolve};
+use sextant_values::functions::resolve::{ResolvedBuiltin, Unresolved, resolve};
 use sextant_values::{SqlType, function};
 
 /// A built-in window function.
@@ -52,7 +52,10 @@ impl WindowFunction {
     }
 
     /// Resolves a call to a window function by name and argument types.
-    pub fn find(name: &str, given: &[SqlType]) -> Result<Resolved<'static, WindowFunction>, Unresolved> {
+    pub fn find(
+        name: &str,
+        given: &[SqlType],
+    ) -> Result<ResolvedBuiltin<'static, WindowFunction>, Unresolved> {
         resolve(ALL.iter().filter(|of| of.name == name), given)
     }
 

@@ -4,7 +4,7 @@
 use std::sync::Arc;
 
 use sextant_parser::ast::{Argument, FunctionCall};
-use sextant_values::functions::resolve::Resolved;
+use sextant_values::functions::resolve::ResolvedBuiltin;
 use sextant_values::key::KeyOrder;
 use sextant_values::{SqlError, SqlResult, SqlType, sqlstate};
 
@@ -173,7 +173,7 @@ impl Binder<'_> {
             return Err(needs_star(name));
         }
         let call = aggregates::find(name, &given).map_err(|why| self.unresolved(name, &given, why))?;
-        let Resolved { function: aggregate, mut types, mut result } = call;
+        let ResolvedBuiltin { function: aggregate, mut types, mut result } = call;
         let collation = self.common_collation(&args)?.collation;
         let compares = function.distinct || aggregates::is_greatest(aggregate).is_some();
         for ty in &mut types {
@@ -315,7 +315,7 @@ impl Binder<'_> {
         }
         let (given, count) = (types(&direct, &keys), direct.len());
         let call = aggregates::find(name, &given).map_err(|why| self.unresolved(name, &given, why))?;
-        let Resolved { function: aggregate, mut types, result } = call;
+        let ResolvedBuiltin { function: aggregate, mut types, result } = call;
         let collation = self.common_collation(direct.iter().chain(&keys))?.collation;
         for ty in &mut types {
             *ty = self.comparison_type(ty.with_collation(collation))?;

@@ -24,7 +24,7 @@ impl Binder<'_> {
         let ResolvedType { ty: to, user } = to;
         let to = *to;
         let column = &table.columns[n];
-        let scope = Scope::of_table(table, &table.name);
+        let scope = Scope::for_table(table, &table.name);
         let subqueries = self.subqueries.len();
         self.no_aggregate = "aggregate functions are not allowed in transform expressions";
         let value = match using {
@@ -33,7 +33,7 @@ impl Binder<'_> {
         };
         self.reject_subqueries_and_params(subqueries, &value.expr, "transform expression")?;
         let shown = self.type_display_name(to);
-        let spelled = if to.is_enum() { shown.clone() } else { to.spelled() };
+        let spelled = if to.is_enum() { shown.clone() } else { to.name_with_modifier() };
         let cannot = |_| {
             let name = &column.name;
             match using {
@@ -71,6 +71,6 @@ impl Binder<'_> {
             _ => return Err(cannot()),
         }
         let new = ColumnInfo { ty: to.ty, declared: to.user.clone(), ..column.clone() };
-        self.default_of(&new).map(|_| ()).map_err(|_| cannot())
+        self.bind_column_default(&new).map(|_| ()).map_err(|_| cannot())
     }
 }

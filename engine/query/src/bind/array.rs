@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use sextant_parser::ast;
 use sextant_parser::ast::{ExprKind, Subscript};
-use sextant_values::functions::resolve::Resolved;
+use sextant_values::functions::resolve::ResolvedBuiltin;
 use sextant_values::{Datum, RowField, RowShape, SqlError, SqlResult, SqlType, oids, sqlstate};
 
 use super::operator::placeholder_call;
@@ -83,7 +83,7 @@ impl Binder<'_> {
         let place = self.binary("+", index, one())?;
         let text = self.coerce(name, SqlType::TEXT, Context::Explicit)?;
         let letter = self.call("substr", vec![text, place, one()])?;
-        self.coerce(letter, SqlType::of(oids::CHAR), Context::Explicit)
+        self.coerce(letter, SqlType::from_oid_unchecked(oids::CHAR), Context::Explicit)
     }
 
     /// Binds subscripts and slices: `a[1][2]`, `a[1:2]`.
@@ -147,7 +147,7 @@ impl Binder<'_> {
         }
         let (function, result) =
             if is_slice { (&*functions::SLICE, ty) } else { (&*functions::SUBSCRIPT, element) };
-        self.build_call(Resolved { function, types, result }, args, false)
+        self.build_call(ResolvedBuiltin { function, types, result }, args, false)
     }
 
     /// Binds jsonb subscripts, `j['a'][0]`, as a path extraction.

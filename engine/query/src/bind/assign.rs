@@ -115,7 +115,7 @@ impl Binder<'_> {
                     let message =
                         "source for a multiple-column UPDATE item must be a sub-SELECT or ROW() expression";
                     let error = SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message);
-                    return Err(self.with_position(error, value.leftmost()));
+                    return Err(self.with_position(error, value.start_position()));
                 }
             };
             if values.len() != columns.len() {
@@ -164,7 +164,7 @@ impl Binder<'_> {
         match column.path.first() {
             // A view's column has no default of its own.
             None if target.is_view() => Ok(Expr::Const(Datum::Null)),
-            None => self.default_of(info),
+            None => self.bind_column_default(info),
             Some(step) => Err(partial_default_error(step)),
         }
     }

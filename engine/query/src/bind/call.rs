@@ -1,11 +1,11 @@
 //! Binds function calls.
 
 use sextant_catalog::Relation;
-use sextant_parser::ast::{FunctionCall, Spelling};
+use sextant_parser::ast::{FunctionCall, SpecialCallSyntax};
 use sextant_tables::txn::TableLock;
-use sextant_values::functions::is_of_extension;
-use sextant_values::functions::resolve::{Resolved, Unresolved};
-use sextant_values::{Datum, SqlError, SqlResult, SqlType, TypeClass, oids, sqlstate};
+use sextant_values::functions::is_extension_function;
+use sextant_values::functions::resolve::{ResolvedBuiltin, Unresolved};
+use sextant_values::{Datum, SqlError, SqlResult, SqlType, TypeCategory, oids, sqlstate};
 
 use super::coerce::convert;
 use super::operator::is_integer;
@@ -14,7 +14,7 @@ use super::set_returning::{ARRAY_BACKED_FUNCTIONS, wrap_in_unnest};
 use super::{Binder, Scope, TypedExpr};
 use crate::aggregates::WindowFunction;
 use crate::expr::cast::Context;
-use crate::expr::{Arm, Call, Expr, Switch, cast};
+use crate::expr::{Arm, Call, Expr, SimpleCase, cast};
 use crate::functions::FunctionImpl;
 use crate::{aggregates, functions};
 
@@ -46,10 +46,13 @@ impl Binder<'_> {
             _ if *schema == "pg_catalog" => true,
             // Extension functions are accepted in any existing schema, because dumps qualify them with the schema in which the
             // extension was created.
-            _ => is_of_extension(name) && self.view.namespace(self.ctx.schema(schema)).is_some(),
+            _ => {
+                is_extension_function(name)
+                    && self.view.namespace(self.ctx.resolve_schema_alias(schema)).is_some()
+            }
         };
         if let Some(schema) = schema.filter(|schema| !is_there(schema)) {
-            if self.view.namespace(self.ctx.schema(schema)).is_none() {
+            if self.view.namespace(self.ctx.resolve_schema_alias(schema)).is_none() {
                 let message = format!("schema \"{schema}\" does not exist");
                 return Err(SqlError::new(sqlstate::INVALID_SCHEMA, message));
             }
@@ -111,7 +114,7 @@ impl Binder<'_> {
         let types: Vec<SqlType> = args.iter().map(|a| a.ty).collect();
         // `typename('literal')` is a cast. Function resolution would first give the literal some other type.
         if types[..] == [SqlType::UNKNOWN]
-            && let Some(ty) = SqlType::from_name(name).filter(|ty| ty.class() != TypeClass::Pseudo)
+            && let Some(ty) = SqlType::from_name(name).filter(|ty| ty.category() != TypeCategory::Pseudo)
             && let Ok([arg]) = <[TypedExpr; 1]>::try_from(args.clone())
         {
             return self.coerce(arg, ty, Context::Explicit);
@@ -158,11 +161,11 @@ impl Binder<'_> {
     /// Builds the call of a resolved function, coercing the arguments and applying their collation.
     pub(super) fn build_call(
         &mut self,
-        call: Resolved<'static, FunctionImpl>,
+        call: ResolvedBuiltin<'static, FunctionImpl>,
         args: Vec<TypedExpr>,
         spread: bool,
     ) -> SqlResult<TypedExpr> {
-        let Resolved { function, mut types, result } = call;
+        let ResolvedBuiltin { function, mut types, result } = call;
         let collated = self.common_collation(&args)?;
         let collation = self.collation_of_call(function.name, collated)?;
         types.iter_mut().for_each(|ty| *ty = ty.with_collation(collation));
@@ -223,7 +226,7 @@ impl Binder<'_> {
         let expr = if compared.is_volatile() {
             let converted = convert(TypedExpr::new(Expr::Column(0), value.ty), ty, false).expr;
             let arms = vec![Arm { converted, ty, when: b, then: null }];
-            Expr::Switch(Box::new(Switch { operand: value.expr, arms, otherwise: None }))
+            Expr::Switch(Box::new(SimpleCase { operand: value.expr, arms, otherwise: None }))
         } else {
             let equal = Expr::Compare(crate::expr::Comparison::Eq, ty, Box::new((compared, b)));
             Expr::Case(vec![(equal, null)], Box::new(value.expr))
@@ -304,19 +307,21 @@ pub(super) fn undetermined_polymorphic_type() -> SqlError {
 }
 
 /// Returns the keywords of a function that has special SQL syntax.
-fn words(spelling: Spelling) -> &'static str {
+fn words(spelling: SpecialCallSyntax) -> &'static str {
     match spelling {
-        Spelling::AtTimeZone => "AT TIME ZONE",
-        Spelling::CollationFor => "COLLATION FOR",
-        Spelling::Extract => "EXTRACT",
-        Spelling::IsDocument | Spelling::IsNotDocument => "IS DOCUMENT",
-        Spelling::IsNormalized | Spelling::IsNotNormalized => "IS NORMALIZED",
-        Spelling::Normalize => "NORMALIZE",
-        Spelling::Overlaps => "OVERLAPS",
-        Spelling::Overlay => "OVERLAY",
-        Spelling::Position => "POSITION",
-        Spelling::Substring => "SUBSTRING",
-        Spelling::TrimBoth | Spelling::TrimLeading | Spelling::TrimTrailing => "TRIM",
-        Spelling::XmlExists => "XMLEXISTS",
+        SpecialCallSyntax::AtTimeZone => "AT TIME ZONE",
+        SpecialCallSyntax::CollationFor => "COLLATION FOR",
+        SpecialCallSyntax::Extract => "EXTRACT",
+        SpecialCallSyntax::IsDocument | SpecialCallSyntax::IsNotDocument => "IS DOCUMENT",
+        SpecialCallSyntax::IsNormalized | SpecialCallSyntax::IsNotNormalized => "IS NORMALIZED",
+        SpecialCallSyntax::Normalize => "NORMALIZE",
+        SpecialCallSyntax::Overlaps => "OVERLAPS",
+        SpecialCallSyntax::Overlay => "OVERLAY",
+        SpecialCallSyntax::Position => "POSITION",
+        SpecialCallSyntax::Substring => "SUBSTRING",
+        SpecialCallSyntax::TrimBoth | SpecialCallSyntax::TrimLeading | SpecialCallSyntax::TrimTrailing => {
+            "TRIM"
+        }
+        SpecialCallSyntax::XmlExists => "XMLEXISTS",
     }
 }

@@ -1,7 +1,7 @@
 //! Type coercion: assigns types to untyped literals and parameters, and casts values to the type that their context requires.
 
 use sextant_catalog::{NameResolver, identifiers, row_shape};
-use sextant_values::types::ROW_OF;
+use sextant_values::types::ROW_TYPE_OID_OFFSET;
 use sextant_values::{
     Collation, Datum, RowField, RowShape, SqlError, SqlResult, SqlType, TypeCatalog, decode_text, oids,
     sqlstate,
@@ -52,7 +52,9 @@ impl Binder<'_> {
 
     /// Converts a table's row to the row type of one of its inheritance or partition ancestors.
     fn to_ancestor_row(&self, row: &TypedExpr, to: SqlType) -> Option<TypedExpr> {
-        let table = |ty: SqlType| self.view.table(ty.oid.checked_sub(ROW_OF).filter(|_| ty.is_composite())?);
+        let table = |ty: SqlType| {
+            self.view.table(ty.oid.checked_sub(ROW_TYPE_OID_OFFSET).filter(|_| ty.is_composite())?)
+        };
         let (own, wanted) = (table(row.ty)?, table(to)?);
         let mut above = self.view.parents_of(own);
         loop {
@@ -94,12 +96,13 @@ impl Binder<'_> {
             return Err(refused(self).detail(format!("Input has too {which} columns.")));
         }
         let mut fields = Vec::with_capacity(values.len());
-        for ((value, from), wanted) in values.into_iter().zip(&given.fields).zip(self.composite_fields(to)) {
+        let mut declared = self.composite_fields(to).into_iter().map(|field| field.declared);
+        for ((value, from), wanted) in values.into_iter().zip(&given.fields).zip(&shape.fields) {
             // A literal is parsed as the field's type.
             let is_literal = matches!(value, Expr::Const(Datum::Text(_) | Datum::Null));
             let from = if is_literal { SqlType::UNKNOWN } else { from.ty };
             let value = self.coerce(TypedExpr::new(value, from), wanted.ty, context)?;
-            fields.push(self.coerce_to_domain(value, wanted.declared.as_deref())?.expr);
+            fields.push(self.coerce_to_domain(value, declared.next().flatten().as_deref())?.expr);
         }
         Ok(TypedExpr::new(Expr::Row(shape, fields), to))
     }
@@ -130,7 +133,7 @@ impl Binder<'_> {
                 let read_as = if to.oid == oids::INTERVAL { to } else { to_kind };
                 let value = self.literal(&text, read_as)?;
                 if let (Some(spellings), Some(at), Some(_)) = (&self.spellings, typed.at, self.source) {
-                    spellings.note_literal(at, &text, &value, read_as);
+                    spellings.record_literal(at, &text, &value, read_as);
                 }
                 Expr::Const(value)
             }
@@ -192,10 +195,10 @@ impl Binder<'_> {
             Err(_) => {
                 // Resolve the name like a table name in a query, so that a view depends on the relation and still finds it after a
                 // rename.
-                let parts = identifiers::split(text).unwrap_or_default();
+                let parts = identifiers::split_qualified_name(text).unwrap_or_default();
                 let found = match &parts[..] {
-                    [name] => self.find_parts(None, name)?,
-                    [schema, name] => self.find_parts(Some(schema), name)?,
+                    [name] => self.find_relation_in_schema(None, name)?,
+                    [schema, name] => self.find_relation_in_schema(Some(schema), name)?,
                     _ => None,
                 };
                 let path = &self.ctx.session().search_path;

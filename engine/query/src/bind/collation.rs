@@ -52,11 +52,11 @@ pub fn find_collation(
                 SqlError::new(sqlstate::INVALID_SCHEMA, format!("schema \"{schema}\" does not exist"))
             })?]
         }
-        None => std::iter::once(PG_CATALOG).chain(ctx.path(view)).collect(),
+        None => std::iter::once(PG_CATALOG).chain(ctx.effective_search_path(view)).collect(),
     };
     for namespace in namespaces {
         if namespace == PG_CATALOG
-            && let Some(found) = known::named(bare)
+            && let Some(found) = known::by_name(bare)
         {
             return known(found.oid);
         }
@@ -87,7 +87,7 @@ impl Binder<'_> {
         let typed = self.expr(arg, scope)?;
         let typed = self.unknown_to_text(typed)?;
         if !typed.ty.is_collatable() {
-            return Err(self.with_position(self.not_collatable(typed.ty), at));
+            return Err(self.with_position(self.not_collatable_error(typed.ty), at));
         }
         let collation = self.collation_named(name).map_err(|error| self.with_position(error, at))?;
         Ok(TypedExpr { ty: typed.ty.with_collation(collation), explicit: Some(at), ..typed })
@@ -105,7 +105,7 @@ impl Binder<'_> {
         Ok(found)
     }
 
-    pub fn not_collatable(&self, ty: SqlType) -> SqlError {
+    pub fn not_collatable_error(&self, ty: SqlType) -> SqlError {
         let message = format!("collations are not supported by type {}", self.type_display_name(ty));
         SqlError::new(sqlstate::DATATYPE_MISMATCH, message)
     }
@@ -120,7 +120,7 @@ impl Binder<'_> {
             return Ok(constant(Datum::Null, SqlType::TEXT));
         }
         if !ty.is_collatable() {
-            return Err(self.not_collatable(ty));
+            return Err(self.not_collatable_error(ty));
         }
         let name = match ty.collation {
             Collation::INDETERMINATE => Datum::Null,
@@ -174,7 +174,7 @@ impl Binder<'_> {
     ///
     /// Index expressions and partition keys, which are bound without a database, keep the order in which their keys were written.
     pub(super) fn implicit_collation(&self, ty: SqlType) -> Collation {
-        let is_linguistic = || self.db.is_some() && !self.view.default_collation().order.is_bytes();
+        let is_linguistic = || self.db.is_some() && !self.view.default_collation().order.is_byte_order();
         if ty.collation.oid == 0 && is_name_type(ty) && is_linguistic() { Collation::C } else { ty.collation }
     }
 
@@ -197,7 +197,7 @@ impl Binder<'_> {
     pub(crate) fn with_default_collation(&self, ty: SqlType) -> SqlResult<SqlType> {
         if ty.collation.oid == 0 {
             let default = self.view.default_collation();
-            let is_its = !default.order.is_bytes() && ty.is_collatable() && !is_name_type(ty);
+            let is_its = !default.order.is_byte_order() && ty.is_collatable() && !is_name_type(ty);
             return Ok(if is_its { ty.with_collation(default) } else { ty });
         }
         if ty.collation == Collation::INDETERMINATE {
@@ -226,12 +226,12 @@ impl Binder<'_> {
 
     /// Returns the type in which values are compared for equality.
     pub(super) fn equality_type(&self, ty: SqlType) -> SqlResult<SqlType> {
-        self.comparison_type(ty).map(SqlType::told_apart)
+        self.comparison_type(ty).map(SqlType::for_equality)
     }
 
     /// Returns the types in which grouping or DISTINCT columns are compared for equality.
     pub(super) fn equality_types(&self, types: &[SqlType]) -> SqlResult<Vec<SqlType>> {
-        types.iter().map(|ty| self.sort_key_type(*ty).map(SqlType::told_apart)).collect()
+        types.iter().map(|ty| self.sort_key_type(*ty).map(SqlType::for_equality)).collect()
     }
 
     /// Returns the collation that a function is called with, or an error if the function cannot use it.

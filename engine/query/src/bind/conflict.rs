@@ -11,7 +11,7 @@ use super::Binder;
 use super::assign::{DmlScope, NewValues};
 use super::view::DmlTarget;
 use crate::expr::Expr;
-use crate::expr::immutable::tree_of;
+use crate::expr::immutable::index_expr_tree;
 use crate::plan::implies;
 
 /// A bound ON CONFLICT clause.
@@ -27,14 +27,14 @@ pub struct OnConflict {
 
 /// Returns the error (55000) for a deferrable arbiter. Such an index may temporarily hold duplicates, so it cannot decide a
 /// conflict.
-pub fn deferrable_arbiter() -> SqlError {
+pub fn deferrable_arbiter_error() -> SqlError {
     let message =
         "ON CONFLICT does not support deferrable unique constraints/exclusion constraints as arbiters";
     SqlError::new(sqlstate::OBJECT_NOT_IN_STATE, message)
 }
 
 /// Returns the error (42P10) for a conflict target that matches no index.
-pub fn no_arbiter() -> SqlError {
+pub fn no_arbiter_error() -> SqlError {
     let message = "there is no unique or exclusion constraint matching the ON CONFLICT specification";
     SqlError::new(sqlstate::INVALID_COLUMN_REFERENCE, message)
 }
@@ -52,7 +52,7 @@ impl Binder<'_> {
         }
         let arbiters = self.arbiters(conflict.target.as_ref(), target)?;
         if arbiters.iter().any(|index| index.timing.is_deferrable()) {
-            return Err(deferrable_arbiter());
+            return Err(deferrable_arbiter_error());
         }
         if conflict.update.is_some() && arbiters.iter().any(|index| index.exclusion.is_some()) {
             let message = "ON CONFLICT DO UPDATE not supported with exclusion constraints";
@@ -90,7 +90,7 @@ impl Binder<'_> {
             Some(ConflictTarget::Constraint(name)) => {
                 let index = table.indexes.iter().find(|index| index.constraint && index.name == *name);
                 return match index {
-                    Some(index) if !index.valid => Err(no_arbiter()),
+                    Some(index) if !index.valid => Err(no_arbiter_error()),
                     Some(index) => {
                         let own =
                             index.columns.iter().filter_map(|part| target.scope.columns.get(part.column()?));
@@ -113,20 +113,23 @@ impl Binder<'_> {
         }
         let mut given = Vec::new();
         if let Some(condition) = self.filter(predicate.as_ref(), &target.scope)? {
-            target.over_table(condition).conjuncts(&mut given);
+            target.over_table(condition).collect_conjuncts(&mut given);
         }
         let is_part = |expr: &Expr, part: &IndexColumn| match &part.source {
             KeySource::Column(n) => *expr == Expr::Column(*n),
-            KeySource::Expr(formula) => tree_of(formula) == expr,
+            KeySource::Expr(formula) => index_expr_tree(formula) == expr,
         };
         let fits = |index: &&Arc<IndexInfo>| {
             index.columns.iter().all(|part| wanted.iter().any(|expr| is_part(expr, part)))
                 && wanted.iter().all(|expr| index.columns.iter().any(|part| is_part(expr, part)))
-                && index.predicate.as_ref().is_none_or(|predicate| implies(&given, tree_of(predicate)))
+                && index
+                    .predicate
+                    .as_ref()
+                    .is_none_or(|predicate| implies(&given, index_expr_tree(predicate)))
         };
         let found: Vec<Arc<IndexInfo>> = unique.filter(fits).cloned().collect();
         if found.is_empty() {
-            return Err(no_arbiter());
+            return Err(no_arbiter_error());
         }
         Ok(found)
     }

@@ -9,8 +9,8 @@ use sextant_parser::ast;
 use sextant_values::{SqlError, SqlResult, SqlType, sqlstate};
 
 use super::{Binder, Scope, TypedExpr};
-use crate::expr::immutable::tree_of;
-use crate::expr::{DomainRules, Expr};
+use crate::expr::immutable::index_expr_tree;
+use crate::expr::{DomainConstraints, Expr};
 
 /// The generated columns and constraints that apply to every new row of a table.
 #[derive(Debug, Default)]
@@ -22,18 +22,18 @@ pub struct RowConstraints {
     /// The partition constraint, if the table is a partition.
     pub partition: Option<PartitionConstraint>,
     /// The domain columns and their constraints, for values that no bound expression has checked.
-    pub domains: Vec<(usize, Arc<DomainRules>)>,
+    pub domains: Vec<(usize, Arc<DomainConstraints>)>,
     /// The error for every new row, if a definition that the row needs could not be loaded.
     pub broken: Option<SqlError>,
 }
 
 impl RowConstraints {
     /// Returns the columns that the generation expressions and CHECK constraints reference.
-    pub fn columns(&self) -> Vec<usize> {
+    pub fn referenced_columns(&self) -> Vec<usize> {
         let generated = self.generated.iter().map(|(_, value)| value);
         let mut columns = Vec::new();
         let all = generated.chain(self.checks.iter().map(|check| &check.condition));
-        all.for_each(|expr| expr.columns(&mut columns));
+        all.for_each(|expr| expr.collect_columns(&mut columns));
         columns
     }
 }
@@ -60,7 +60,7 @@ impl Binder<'_> {
     }
 
     /// Returns the columns whose values must satisfy domain constraints, each with these constraints.
-    fn column_domains(&mut self, table: &TableInfo) -> SqlResult<Vec<(usize, Arc<DomainRules>)>> {
+    fn column_domains(&mut self, table: &TableInfo) -> SqlResult<Vec<(usize, Arc<DomainConstraints>)>> {
         let mut domains = Vec::new();
         for (n, column) in table.live_columns() {
             domains.extend(self.input_rules(column.ty, column.declared.as_deref())?.map(|rules| (n, rules)));
@@ -73,33 +73,42 @@ impl Binder<'_> {
         let mut rules =
             RowConstraints { broken: self.view.require_writable(table).err(), ..RowConstraints::default() };
         for (n, column) in table.live_columns().filter(|(_, column)| column.generated) {
-            rules.generated.push((n, self.stored_generation(table, column)?));
+            rules.generated.push((n, self.bind_stored_generation_expr(table, column)?));
         }
         rules.domains = self.column_domains(table)?;
         for check in &table.checks {
-            rules
-                .checks
-                .push(BoundCheck { name: check.name.clone(), condition: self.stored_check(table, check)? });
+            rules.checks.push(BoundCheck {
+                name: check.name.clone(),
+                condition: self.bind_stored_check(table, check)?,
+            });
         }
         Ok(rules)
     }
 
     /// Binds the stored expression of a generated column.
-    pub fn stored_generation(&mut self, table: &TableInfo, column: &ColumnInfo) -> SqlResult<Expr> {
+    pub fn bind_stored_generation_expr(&mut self, table: &TableInfo, column: &ColumnInfo) -> SqlResult<Expr> {
         let text = column.default.as_deref().unwrap_or("NULL");
-        let bound = self
-            .bind_stored(|binder| binder.generation(table, column, &stored_expr::expression(text)?, false));
+        let bound = self.bind_stored(|binder| {
+            binder.bind_generation_expr(table, column, &stored_expr::parse_stored_expression(text)?, false)
+        });
         bound.map_err(|error| {
-            error.within(format!("generated column \"{}\" of relation \"{}\"", column.name, table.name))
+            error.with_context_line(format!(
+                "generated column \"{}\" of relation \"{}\"",
+                column.name, table.name
+            ))
         })
     }
 
     /// Binds the stored condition of a CHECK constraint.
-    pub fn stored_check(&mut self, table: &TableInfo, check: &CheckInfo) -> SqlResult<Expr> {
-        let bound =
-            self.bind_stored(|binder| binder.check(table, &stored_expr::expression(&check.condition)?));
+    pub fn bind_stored_check(&mut self, table: &TableInfo, check: &CheckInfo) -> SqlResult<Expr> {
+        let bound = self.bind_stored(|binder| {
+            binder.bind_check_condition(table, &stored_expr::parse_stored_expression(&check.condition)?)
+        });
         bound.map_err(|error| {
-            error.within(format!("check constraint \"{}\" of relation \"{}\"", check.name, table.name))
+            error.with_context_line(format!(
+                "check constraint \"{}\" of relation \"{}\"",
+                check.name, table.name
+            ))
         })
     }
 
@@ -109,7 +118,7 @@ impl Binder<'_> {
         let (mut child, mut of) = (table.oid, table.partition_of.clone());
         while let Some(up) = of {
             let parent = self.view.table(up.parent)?;
-            let places = parent.columns.iter().map(|column| table.column(&column.name)).collect();
+            let places = parent.columns.iter().map(|column| table.column_position(&column.name)).collect();
             levels.push((self.view.partitions(parent)?, child, places));
             (child, of) = (parent.oid, parent.partition_of.clone());
         }
@@ -117,9 +126,9 @@ impl Binder<'_> {
     }
 
     /// Binds the condition of a CHECK constraint.
-    pub fn check(&mut self, table: &TableInfo, condition: &ast::Expr) -> SqlResult<Expr> {
+    pub fn bind_check_condition(&mut self, table: &TableInfo, condition: &ast::Expr) -> SqlResult<Expr> {
         let subqueries = self.subqueries.len();
-        let typed = self.expr(condition, &Scope::of_table(table, &table.name))?;
+        let typed = self.expr(condition, &Scope::for_table(table, &table.name))?;
         let condition = self.condition(typed, "CHECK")?;
         self.reject_subqueries_and_params(subqueries, &condition, "check constraint")?;
         Ok(condition)
@@ -127,7 +136,7 @@ impl Binder<'_> {
 
     /// Binds the expression of a generated column. If `is_new` is set, the expression must be immutable, although the checks of
     /// its domain need not be.
-    pub fn generation(
+    pub fn bind_generation_expr(
         &mut self,
         table: &TableInfo,
         column: &ColumnInfo,
@@ -150,11 +159,11 @@ impl Binder<'_> {
         value: &ast::Expr,
     ) -> SqlResult<TypedExpr> {
         let subqueries = self.subqueries.len();
-        let typed = self.expr(value, &Scope::of_table(table, &table.name))?;
+        let typed = self.expr(value, &Scope::for_table(table, &table.name))?;
         self.reject_subqueries_and_params(subqueries, &typed.expr, "column generation expression")?;
         let value = self.assign_base(typed, column)?;
         let mut columns = Vec::new();
-        value.expr.columns(&mut columns);
+        value.expr.collect_columns(&mut columns);
         if let Some(other) = columns.iter().map(|n| &table.columns[*n]).find(|c| c.generated) {
             let message =
                 format!("cannot use generated column \"{}\" in column generation expression", other.name);
@@ -175,7 +184,7 @@ impl Binder<'_> {
     pub fn index_expression(&mut self, table: &TableInfo, expr: &ast::Expr) -> SqlResult<IndexExpr> {
         self.no_aggregate = "aggregate functions are not allowed in index expressions";
         let subqueries = self.subqueries.len();
-        let (bound, _) = self.row_expression(expr, &Scope::of_table(table, &table.name))?;
+        let (bound, _) = self.row_expression(expr, &Scope::for_table(table, &table.name))?;
         self.reject_subqueries_and_params(subqueries, &bound, "index expression")?;
         refuse_mutable(&bound, "index expression")?;
         formula(&self.view, table, &self.stored_expr_text(expr)?, &bound)
@@ -185,7 +194,7 @@ impl Binder<'_> {
     pub fn index_predicate(&mut self, table: &TableInfo, expr: &ast::Expr) -> SqlResult<IndexExpr> {
         self.no_aggregate = "aggregate functions are not allowed in index predicates";
         let subqueries = self.subqueries.len();
-        let typed = self.expr(expr, &Scope::of_table(table, &table.name))?;
+        let typed = self.expr(expr, &Scope::for_table(table, &table.name))?;
         let bound = self.condition(typed, "WHERE")?;
         self.reject_subqueries_and_params(subqueries, &bound, "index predicate")?;
         refuse_mutable(&bound, "index predicate")?;
@@ -231,7 +240,7 @@ fn refuse_mutable(expr: &Expr, place: &str) -> SqlResult<()> {
 
 /// Builds the stored form of an index expression, and checks that it has the same meaning in every session.
 fn formula(view: &Arc<CatalogSnapshot>, table: &TableInfo, text: &str, bound: &Expr) -> SqlResult<IndexExpr> {
-    limits::check(
+    limits::check_limit(
         bound.depth(),
         limits::INDEX_EXPRESSION_DEPTH_MAX,
         "index expression is nested too deeply",
@@ -243,7 +252,7 @@ fn formula(view: &Arc<CatalogSnapshot>, table: &TableInfo, text: &str, bound: &E
             ));
     }
     let formula = IndexExpr::from_text(text, &table.name, &table.columns, view)?;
-    if tree_of(&formula) != bound {
+    if index_expr_tree(&formula) != bound {
         return Err(SqlError::unsupported("an index on a literal whose value depends on the time zone")
             .hint("Write the literal with its offset from UTC."));
     }

@@ -6,7 +6,7 @@ use std::sync::{Arc, OnceLock};
 use super::{Rel, WorkingTable};
 use crate::plan;
 use crate::plan::{Estimate, Plan, estimate};
-use crate::session::debug_switches::Rewrites;
+use crate::session::debug_switches::RewriteMode;
 
 /// A bound CTE. A CTE with a single reader is inlined, unless that would change the result or MATERIALIZED forbids it. A CTE that
 /// is not inlined runs once for all its readers.
@@ -24,7 +24,7 @@ pub struct Cte {
     /// Whether this is a data-modifying CTE, whose rows come from RETURNING.
     pub(super) changes_rows: bool,
     readers: AtomicUsize,
-    rewrites: Rewrites,
+    rewrites: RewriteMode,
     plan: OnceLock<Plan>,
     estimate: OnceLock<Estimate>,
 }
@@ -35,7 +35,7 @@ impl Cte {
         rel: Rel,
         materialized: Option<bool>,
         runs_once: bool,
-        rewrites: Rewrites,
+        rewrites: RewriteMode,
     ) -> Cte {
         let runs_once = runs_once || rel.is_volatile() || rel.locks_rows();
         Cte {

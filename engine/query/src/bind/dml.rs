@@ -90,7 +90,7 @@ impl Binder<'_> {
             let returning = binder.returning(&update.returning, &target, &sight)?;
             let guards = binder.apply_target_policies(&mut target, Command::Update)?;
             let found = binder.found(wanted, &target, others);
-            let leaves = binder.leaves(&target.table, target.parts.clone())?;
+            let leaves = binder.bind_leaf_tables(&target.table, target.parts.clone())?;
             let referential = binder.foreign_key_graph(&target.table, target.parts.as_deref())?;
             let table = target.table;
             Ok(BoundUpdate { table, leaves, referential, found, sets, returning, view_checks, guards })
@@ -108,7 +108,7 @@ impl Binder<'_> {
             let returning = binder.returning(&delete.returning, &target, &sight)?;
             binder.apply_target_policies(&mut target, Command::Delete)?;
             let found = binder.found(wanted, &target, others);
-            let leaves = binder.leaves(&target.table, target.parts.clone())?;
+            let leaves = binder.bind_leaf_tables(&target.table, target.parts.clone())?;
             let referential = binder.foreign_key_graph(&target.table, target.parts.as_deref())?;
             Ok(BoundDelete { table: target.table, leaves, referential, found, returning })
         })

@@ -2,13 +2,13 @@
 
 use std::sync::Arc;
 
-use sextant_catalog::{ColumnInfo, Definition, DomainInfo, TypeInfo, stored_expr};
+use sextant_catalog::{ColumnInfo, DefinitionId, DomainInfo, TypeInfo, stored_expr};
 use sextant_parser::ast;
-use sextant_values::types::ROW_OF;
+use sextant_values::types::ROW_TYPE_OID_OFFSET;
 use sextant_values::{Collation, Datum, SqlResult, SqlType};
 
 use super::{Binder, Scope, ScopeColumn, TypedExpr};
-use crate::expr::{DomainRules, Expr};
+use crate::expr::{DomainConstraints, Expr};
 
 impl Scope {
     /// Returns the scope of a domain's CHECK constraints, whose only column is VALUE.
@@ -28,14 +28,14 @@ impl Scope {
 
 impl Binder<'_> {
     /// Collects the constraints of a domain and of its base domains, base domains first.
-    pub(crate) fn domain_rules(&mut self, info: &TypeInfo) -> SqlResult<Option<Arc<DomainRules>>> {
+    pub(crate) fn domain_rules(&mut self, info: &TypeInfo) -> SqlResult<Option<Arc<DomainConstraints>>> {
         let Some(own) = info.domain() else { return Ok(None) };
-        let mut rules = DomainRules {
+        let mut rules = DomainConstraints {
             oid: info.oid,
             schema: info.schema.clone(),
             name: info.name.clone(),
             display_name: self.user_type_display_name(info),
-            ..DomainRules::default()
+            ..DomainConstraints::default()
         };
         let mut next = Some(own);
         while let Some(domain) = next {
@@ -43,10 +43,13 @@ impl Binder<'_> {
             let mut checks = Vec::with_capacity(domain.checks.len());
             for check in &domain.checks {
                 let bound = self.bind_stored(|binder| {
-                    binder.domain_check(domain.base, &stored_expr::expression(&check.condition)?)
+                    binder.bind_domain_check(
+                        domain.base,
+                        &stored_expr::parse_stored_expression(&check.condition)?,
+                    )
                 });
                 let place = || format!("check constraint \"{}\" of domain \"{}\"", check.name, info.name);
-                let condition = bound.map_err(|error| error.within(place()))?;
+                let condition = bound.map_err(|error| error.with_context_line(place()))?;
                 checks.push((check.name.clone(), condition));
             }
             rules.checks.splice(0..0, checks);
@@ -66,7 +69,7 @@ impl Binder<'_> {
         &mut self,
         ty: SqlType,
         declared: Option<&TypeInfo>,
-    ) -> SqlResult<Option<Arc<DomainRules>>> {
+    ) -> SqlResult<Option<Arc<DomainConstraints>>> {
         let Some(declared) = declared else { return Ok(None) };
         // The fields of a composite type may hold an older definition of the domain.
         let current = self.view.type_info(declared.oid).cloned();
@@ -81,7 +84,7 @@ impl Binder<'_> {
         &mut self,
         ty: SqlType,
         declared: Option<&TypeInfo>,
-    ) -> SqlResult<Option<Arc<DomainRules>>> {
+    ) -> SqlResult<Option<Arc<DomainConstraints>>> {
         let own = self.declared_rules(ty, declared)?;
         let mut fields = Vec::new();
         for (n, field) in self.composite_fields(ty.element().unwrap_or(ty)).iter().enumerate() {
@@ -101,7 +104,7 @@ impl Binder<'_> {
 
     /// Returns the fields of a named composite type or row type. Other types have none.
     pub(super) fn composite_fields(&self, ty: SqlType) -> Vec<ColumnInfo> {
-        let oid = ty.oid.checked_sub(ROW_OF).filter(|_| ty.is_composite());
+        let oid = ty.oid.checked_sub(ROW_TYPE_OID_OFFSET).filter(|_| ty.is_composite());
         let columns = oid.and_then(|oid| self.columns_of_rows(oid)).unwrap_or_default();
         columns.iter().filter(|column| !column.dropped).cloned().collect()
     }
@@ -116,7 +119,7 @@ impl Binder<'_> {
     }
 
     /// Binds a domain's CHECK condition over VALUE.
-    pub fn domain_check(&mut self, base: SqlType, condition: &ast::Expr) -> SqlResult<Expr> {
+    pub fn bind_domain_check(&mut self, base: SqlType, condition: &ast::Expr) -> SqlResult<Expr> {
         let subqueries = self.subqueries.len();
         let outer = self.aggregates.take();
         let typed = self.expr(condition, &Scope::for_domain_check(base));
@@ -133,7 +136,7 @@ impl Binder<'_> {
         declared: Option<&TypeInfo>,
     ) -> SqlResult<TypedExpr> {
         let Some(info) = declared else { return Ok(typed) };
-        self.view.require(Definition::Type(info.oid))?;
+        self.view.require_loaded(DefinitionId::Type(info.oid))?;
         let rules = self.declared_rules(typed.ty, declared)?;
         // A domain with a COLLATE clause passes that collation to its values.
         let own = info.domain().filter(|_| !info.is_element_of(typed.ty)).map(|domain| domain.base.collation);
@@ -145,14 +148,19 @@ impl Binder<'_> {
     }
 
     /// Validates the DEFAULT expression of a domain that is being defined.
-    pub fn domain_default(&mut self, name: &str, domain: &DomainInfo, value: &ast::Expr) -> SqlResult<()> {
+    pub fn check_domain_default(
+        &mut self,
+        name: &str,
+        domain: &DomainInfo,
+        value: &ast::Expr,
+    ) -> SqlResult<()> {
         let typed = self.expr(value, &Scope::default())?;
-        self.assign(typed, &ColumnInfo::of_type(name, domain.base)).map(|_| ())
+        self.assign(typed, &ColumnInfo::new(name, domain.base)).map(|_| ())
     }
 }
 
 /// Wraps an expression in a check of `rules`.
-fn checked(typed: TypedExpr, rules: Option<Arc<DomainRules>>) -> TypedExpr {
+fn checked(typed: TypedExpr, rules: Option<Arc<DomainConstraints>>) -> TypedExpr {
     match rules {
         Some(rules) => TypedExpr { expr: Expr::Domain(Box::new(typed.expr), rules), ..typed },
         None => typed,
@@ -160,7 +168,7 @@ fn checked(typed: TypedExpr, rules: Option<Arc<DomainRules>>) -> TypedExpr {
 }
 
 /// Returns the constraints of an array whose elements have the constraints `element`.
-fn array_rules(element: Arc<DomainRules>) -> Arc<DomainRules> {
+fn array_rules(element: Arc<DomainConstraints>) -> Arc<DomainConstraints> {
     let display_name = format!("{}[]", element.display_name);
-    Arc::new(DomainRules { display_name, elements: Some(element), ..DomainRules::default() })
+    Arc::new(DomainConstraints { display_name, elements: Some(element), ..DomainConstraints::default() })
 }

@@ -8,7 +8,7 @@ use sextant_values::{Bits, Datum, Numeric, SqlError, SqlResult, SqlType, sqlstat
 use super::rel::Rel;
 use super::{Binder, Scope, Subquery, SubqueryKind, TypedExpr};
 use crate::expr::cast::Context;
-use crate::expr::{Arm, Comparison, Expr, Switch};
+use crate::expr::{Arm, Comparison, Expr, SimpleCase};
 
 impl Binder<'_> {
     /// Binds an expression over the columns of `scope`.
@@ -18,7 +18,7 @@ impl Binder<'_> {
                 self.note_in(|notes| {
                     notes.types.insert(expr.at.0, typed.ty);
                 });
-                Ok(TypedExpr { at: Some(expr.leftmost()), ..typed })
+                Ok(TypedExpr { at: Some(expr.start_position()), ..typed })
             }
             Err(error) => Err(self.with_position(error, expr.at)),
         }
@@ -119,7 +119,7 @@ impl Binder<'_> {
         match scope.find(table, column) {
             Ok(n) => {
                 self.note_column(&scope.columns[n]);
-                Ok(scope.typed(n))
+                Ok(scope.column_ref(n))
             }
             Err(error) => match self.system_column((table, column), scope) {
                 Some(found) => found,
@@ -186,7 +186,7 @@ impl Binder<'_> {
     }
 
     fn cast(&mut self, arg: &ast::Expr, ty: &ast::TypeName, scope: &Scope) -> SqlResult<TypedExpr> {
-        let of = self.type_or_row(ty)?;
+        let of = self.resolve_type_or_row_type(ty)?;
         self.note_in(|notes| {
             notes.declared.insert(ty.name.at.0, of.clone());
         });
@@ -220,7 +220,7 @@ impl Binder<'_> {
             | K::LocalTimestamp(Some(digits))
             | K::CurrentTime(Some(digits))
             | K::LocalTime(Some(digits)) => {
-                let ty = typed.ty.with_second_digits(u64::try_from(digits).unwrap_or(0));
+                let ty = typed.ty.with_time_precision(u64::try_from(digits).unwrap_or(0));
                 self.coerce(typed, ty, Context::Explicit)
             }
             _ => Ok(typed),
@@ -264,7 +264,8 @@ impl Binder<'_> {
                 when,
                 then,
             });
-            let switch = Switch { operand: operand.expr, arms: arms.collect(), otherwise: Some(otherwise) };
+            let switch =
+                SimpleCase { operand: operand.expr, arms: arms.collect(), otherwise: Some(otherwise) };
             return Ok(TypedExpr::new(Expr::Switch(Box::new(switch)), ty).collated(collated));
         }
         let whens = whens.into_iter().zip(results).collect();

@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use sextant_catalog::{ForeignAction, ForeignKeyInfo, IndexInfo, Partitions, TableInfo};
 use sextant_tables::txn::TableLock;
-use sextant_values::{Datum, Formatting, SqlError, SqlResult, SqlType, TextOrder, oids};
+use sextant_values::{Datum, FormatContext, SqlError, SqlResult, SqlType, TextOrder, oids};
 
 use super::{Binder, RowConstraints, Triggers};
 use crate::expr::Expr;
@@ -61,7 +61,7 @@ struct ReferencedPartitions {
 
 impl ForeignKeyLink {
     /// Extracts the key from a referencing row, converted to the types of the referenced columns.
-    pub fn parent_key(&self, row: &[Datum]) -> SqlResult<Vec<Datum>> {
+    pub fn key_from_referencing_row(&self, row: &[Datum]) -> SqlResult<Vec<Datum>> {
         let pairs = self.key.columns.iter().zip(&self.key.parent_columns);
         pairs
             .map(|(own, other)| {
@@ -79,7 +79,7 @@ impl ForeignKeyLink {
     }
 
     /// Extracts the key from a row of the referenced table.
-    pub fn key_of(&self, row: &[Datum]) -> Vec<Datum> {
+    pub fn key_from_referenced_row(&self, row: &[Datum]) -> Vec<Datum> {
         self.key.parent_columns.iter().map(|n| row[*n].clone()).collect()
     }
 
@@ -91,7 +91,7 @@ impl ForeignKeyLink {
             row[*n] = value.clone();
         }
         // If no partition accepts the key, the referenced row cannot exist.
-        let leaf = below.partitions.leaf(&row).ok()?;
+        let leaf = below.partitions.leaf_for_row(&row).ok()?;
         below.links.get(&leaf.oid).map(|link| &**link)
     }
 
@@ -111,13 +111,13 @@ fn as_key(value: &Datum, from: SqlType, to: SqlType) -> SqlResult<Datum> {
     if value.is_null() || are_key_compatible(from, to) {
         return Ok(value.clone());
     }
-    cast(value, from, to.plain(), false, &Formatting::default())
+    cast(value, from, to.without_modifier(), false, &FormatContext::default())
 }
 
 /// Whether values of two types compare without conversion, so that an index on one type can be searched with the other.
 pub fn are_key_compatible(a: SqlType, b: SqlType) -> bool {
     let integer = |ty: SqlType| matches!(ty.oid, oids::INT2 | oids::INT4 | oids::INT8);
-    let string = |ty: SqlType| ty.is_string() && !ty.is_loose_string();
+    let string = |ty: SqlType| ty.is_string() && !ty.is_bpchar_or_citext();
     a.oid == b.oid || (integer(a) && integer(b)) || (string(a) && string(b))
 }
 
@@ -127,9 +127,9 @@ fn index_over(table: &TableInfo, columns: &[usize], orders: &[TextOrder]) -> Opt
         let leading = index.columns.get(..columns.len());
         let has = |(n, order): (&usize, &TextOrder)| {
             let mut parts = leading.into_iter().flatten();
-            parts.any(|part| part.column() == Some(*n) && part.ty.collation.order.has_equality_of(*order))
+            parts.any(|part| part.column() == Some(*n) && part.ty.collation.order.has_same_equality(*order))
         };
-        index.is_read() && index.predicate.is_none() && columns.iter().zip(orders).all(has)
+        index.supports_key_lookup() && index.predicate.is_none() && columns.iter().zip(orders).all(has)
     };
     table.indexes.iter().find(leads).cloned()
 }
@@ -142,7 +142,7 @@ impl Binder<'_> {
         parts: Option<&Partitions>,
     ) -> SqlResult<ForeignKeyGraph> {
         self.filtered_foreign_key_graph(table, parts, |binder, key, table| {
-            binder.fires(binder.view.foreign_key_state(key, table))
+            binder.should_fire(binder.view.foreign_key_state(key, table))
         })
     }
 
@@ -163,7 +163,9 @@ impl Binder<'_> {
         if !parts.is_some_and(|parts| parts.inherited) {
             changed.push(table.clone());
         }
-        todo.retain(|table| !table.foreign_keys.is_empty() || !self.view.referring(table.oid).is_empty());
+        todo.retain(|table| {
+            !table.foreign_keys.is_empty() || !self.view.referencing_foreign_keys(table.oid).is_empty()
+        });
         while let Some(table) = todo.pop() {
             if referential.tables.contains_key(&table.oid) {
                 continue;
@@ -181,7 +183,7 @@ impl Binder<'_> {
                 linked.outgoing.push(self.bind_foreign_key(table.clone(), key)?);
                 self.tables.push((key.parent, TableLock::RowShare));
             }
-            for (child, key) in self.view.referring(table.oid) {
+            for (child, key) in self.view.referencing_foreign_keys(table.oid) {
                 if !counts(self, &key, table.oid) {
                     continue;
                 }
@@ -189,7 +191,7 @@ impl Binder<'_> {
                 if let Some(own) = link.below.as_ref().and_then(|below| below.links.get(&table.oid)) {
                     link = own.clone();
                 }
-                let changes = link.actions().into_iter().any(ForeignAction::changes);
+                let changes = link.actions().into_iter().any(ForeignAction::modifies_referencing_rows);
                 let lock = if changes { TableLock::RowExclusive } else { TableLock::RowShare };
                 self.tables.push((child.oid, lock));
                 if changes {
@@ -201,7 +203,7 @@ impl Binder<'_> {
         }
         changed.extend(referential.tables.values().map(|linked| linked.table.clone()));
         for table in changed {
-            if let Some(triggers) = self.triggers(&table)? {
+            if let Some(triggers) = self.bind_triggers(&table)? {
                 referential.triggers.insert(table.oid, triggers);
             }
         }
@@ -228,8 +230,8 @@ impl Binder<'_> {
         let owner = self.declaring_table(&child, key);
         let default = |n: &usize| {
             let own = child.columns.get(*n).ok_or_else(missing)?;
-            let there = owner.column(&own.name).and_then(|n| owner.columns.get(n));
-            self.default_of(there.unwrap_or(own))
+            let there = owner.column_position(&own.name).and_then(|n| owner.columns.get(n));
+            self.bind_column_default(there.unwrap_or(own))
         };
         let defaults = key.columns.iter().map(default).collect::<SqlResult<Vec<_>>>()?;
         let pairs = key.columns.iter().zip(&key.parent_columns);
@@ -295,7 +297,10 @@ impl Binder<'_> {
             let parent_columns = columns.collect::<Option<Vec<usize>>>().ok_or_else(missing)?;
             let fits = |index: &&Arc<IndexInfo>| {
                 let has_all = parent_columns.iter().all(|column| index.has_column(*column));
-                index.is_key() && index.valid && index.columns.len() == parent_columns.len() && has_all
+                index.can_be_referenced()
+                    && index.valid
+                    && index.columns.len() == parent_columns.len()
+                    && has_all
             };
             let index = leaf.indexes.iter().find(fits).ok_or_else(missing)?.oid;
             self.tables.push((leaf.oid, TableLock::RowShare));

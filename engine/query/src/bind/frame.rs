@@ -144,7 +144,7 @@ impl Binder<'_> {
     ) -> SqlResult<FrameOffset> {
         let ty = self.offset_type(by.ty, offset.ty)?;
         let offset = self.coerce(offset, ty, Context::Implicit)?;
-        let side = |n, ty: SqlType| TypedExpr::new(Expr::Column(n), ty.plain());
+        let side = |n, ty: SqlType| TypedExpr::new(Expr::Column(n), ty.without_modifier());
         let descending = by.order.descending;
         let symbol = if preceding != descending { "-" } else { "+" };
         let limit = self.binary(symbol, side(0, by.ty), side(1, ty))?;

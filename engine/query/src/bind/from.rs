@@ -40,7 +40,7 @@ impl Binder<'_> {
     /// Binds a FROM clause, and returns its relation and columns.
     pub(super) fn from(&mut self, from: &[FromItem], locks: &Locks<'_>) -> SqlResult<(Rel, Scope)> {
         let count = from.iter().map(relations).sum();
-        limits::check(count, limits::RELATIONS_MAX, "too many relations in one FROM clause")?;
+        limits::check_limit(count, limits::RELATIONS_MAX, "too many relations in one FROM clause")?;
         let base = std::mem::replace(&mut self.from_base, self.around.len());
         let mut result: Option<(Rel, Scope)> = None;
         for item in from {
@@ -309,7 +309,7 @@ impl Binder<'_> {
         for name in names {
             let a = side_column(scope, 0..left, &name, "left")?;
             let b = side_column(scope, left..scope.columns.len() - merged.len(), &name, "right")?;
-            let (left_column, right_column) = (scope.typed(a), scope.typed(b));
+            let (left_column, right_column) = (scope.column_ref(a), scope.column_ref(b));
             let equal = self.compare(Comparison::Eq, left_column.clone(), right_column.clone())?;
             parts.push(equal.expr);
             [a, b].into_iter().for_each(|n| self.note_column(&scope.columns[n]));
@@ -325,7 +325,7 @@ impl Binder<'_> {
             }
             let value = match kind {
                 JoinKind::Full => either,
-                _ => self.coerce(scope.typed(kept), either.ty.plain(), Context::Implicit)?,
+                _ => self.coerce(scope.column_ref(kept), either.ty.without_modifier(), Context::Implicit)?,
             };
             [a, b].into_iter().for_each(|n| scope.columns[n].merged = true);
             first.push(scope.columns.len());
@@ -372,7 +372,8 @@ impl Binder<'_> {
             };
             return aliased(locks.with_row_copy(read, shown), alias);
         }
-        let found = self.find(name)?.ok_or_else(|| self.with_position(undefined_table(name), name.at))?;
+        let found =
+            self.find_relation(name)?.ok_or_else(|| self.with_position(undefined_table(name), name.at))?;
         let shown = shown.to_owned();
         if let Relation::View(view) = &found {
             let (rel, mut scope) = self.read_view(view, shown, locks)?;
@@ -396,11 +397,11 @@ impl Binder<'_> {
         table: Arc<TableInfo>,
         shown: &str,
     ) -> SqlResult<(Rel, Scope)> {
-        let scope = Scope::of_table(&table, "");
+        let scope = Scope::for_table(&table, "");
         let rows = Rel::Table { table, alias: shown.to_owned(), locking: None, with_id: false };
         let mut values = Vec::with_capacity(relation.columns.len());
         for (n, (_, ty)) in relation.columns.iter().enumerate() {
-            let value = scope.typed(n);
+            let value = scope.column_ref(n);
             // ACLs are stored with role OIDs and must be converted for display.
             values.push(if value.ty.oid == ty.oid {
                 value.expr
@@ -421,7 +422,7 @@ impl Binder<'_> {
     ) -> SqlResult<(Rel, Scope)> {
         let is_locked = locks.lock_for(shown).is_some();
         let lock = if is_locked { TableLock::RowShare } else { TableLock::AccessShare };
-        let table = self.table(name, lock)?;
+        let table = self.resolve_table(name, lock)?;
         self.use_relation(table.oid, read_privileges(is_locked));
         let secured = table.clone();
         let parts = if only { self.view.partitions(&table) } else { self.view.expand_hierarchy(&table) };
@@ -433,7 +434,7 @@ impl Binder<'_> {
                     let alias = shown.to_owned();
                     Rel::Table { table: leaf, alias, locking: locks.scan_lock(shown), with_id: marks }
                 };
-                let mut scope = Scope::of_table(&table, shown);
+                let mut scope = Scope::for_table(&table, shown);
                 if marks {
                     scope.columns.extend([id_column(&table, shown), table_column(&table, shown)]);
                 }
@@ -460,7 +461,7 @@ fn of_system(relation: &'static SystemRelation, table: &str) -> (Rel, Scope) {
 /// Binds the arguments of the right side of a RIGHT or FULL join. They may reference enclosing queries, but not the left side.
 fn without_left(right: Box<Rel>, args: Vec<Expr>, left: &[ScopeColumn]) -> SqlResult<Box<Rel>> {
     let mut columns = Vec::new();
-    args.iter().for_each(|arg| arg.columns(&mut columns));
+    args.iter().for_each(|arg| arg.collect_columns(&mut columns));
     if let Some(first) = columns.iter().min() {
         let message = format!("invalid reference to FROM-clause entry for table \"{}\"", left[*first].table);
         return Err(SqlError::new(sqlstate::INVALID_COLUMN_REFERENCE, message)

@@ -121,8 +121,8 @@ impl Binder<'_> {
         let mut places = Vec::with_capacity(exprs.len());
         for expr in exprs {
             let TypedExpr { expr, ty, .. } = self.group_key(expr, outputs, scope)?;
-            let ty = self.sort_key_type(ty)?.told_apart();
-            let is_same = |(key, of): &(Expr, SqlType)| *key == expr && of.tells_apart_as(ty);
+            let ty = self.sort_key_type(ty)?.for_equality();
+            let is_same = |(key, of): &(Expr, SqlType)| *key == expr && of.has_same_equality(ty);
             places.push(keys.iter().position(is_same).unwrap_or_else(|| {
                 keys.push((expr, ty));
                 keys.len() - 1
@@ -159,7 +159,11 @@ impl Binder<'_> {
         scope: &Scope,
     ) -> SqlResult<Rel> {
         let mut looked_at = Vec::new();
-        exprs.iter().map(|expr| &**expr).chain(sets.args()).for_each(|expr| expr.columns(&mut looked_at));
+        exprs
+            .iter()
+            .map(|expr| &**expr)
+            .chain(sets.args())
+            .for_each(|expr| expr.collect_columns(&mut looked_at));
         self.add_dependent(&mut grouping, &looked_at, scope);
         // Set-returning functions in the grouping keys are evaluated before grouping.
         let width = rel.width();
@@ -201,7 +205,7 @@ impl Binder<'_> {
             let is_there = grouping.keys.iter().any(|(e, _)| *e == Expr::Column(n));
             if !is_there && key.columns.iter().all(is_grouped) {
                 // The column has one value per group, so its collation does not matter.
-                grouping.keys.push((Expr::Column(n), column.ty.told_apart()));
+                grouping.keys.push((Expr::Column(n), column.ty.for_equality()));
                 let at = grouping.keys.len() - 1;
                 grouping.sets.iter_mut().for_each(|set| set.push(at));
             }
@@ -303,7 +307,7 @@ impl Grouping {
             return Ok(Expr::Const(of_sets.remove(0)));
         }
         let ty = SqlType::INT4.array().unwrap_or(SqlType::ANYARRAY);
-        let of_sets = Expr::Const(Datum::array(Array::of(SqlType::INT4, of_sets)));
+        let of_sets = Expr::Const(Datum::array(Array::from_items(SqlType::INT4, of_sets)));
         Ok(Expr::Call(Box::new(Call {
             function: &functions::SUBSCRIPT,
             args: vec![of_sets, Expr::Column(self.keys.len())],

@@ -60,7 +60,8 @@ impl<'a> InsertColumns<'a> {
         columns: &'a [ast::ColumnTarget],
         overriding_system: Option<bool>,
     ) -> SqlResult<InsertColumns<'a>> {
-        let mut defaults = binder.without_recording_calls(|binder| binder.defaults(&target.table))?;
+        let mut defaults =
+            binder.without_recording_calls(|binder| binder.bind_column_defaults(&target.table))?;
         for (n, value) in target.defaults() {
             // A view's column default counts as an explicit value, which a generated column does not accept.
             if target.table.columns[*n].generated {
@@ -127,7 +128,7 @@ impl<'a> InsertColumns<'a> {
         (values, given): (&[ast::Expr], Vec<ValueOrDefault>),
         sight: &DmlScope,
     ) -> SqlResult<Vec<Expr>> {
-        let at = values.get(self.columns.len()).map(ast::Expr::leftmost);
+        let at = values.get(self.columns.len()).map(ast::Expr::start_position);
         self.check_width(given.len()).map_err(|error| binder.with_position(error, at))?;
         let mut row = self.defaults.clone();
         for (at, value) in given.into_iter().enumerate() {
@@ -203,7 +204,7 @@ impl Binder<'_> {
         let guards = self.with_privileges_of(target.whose, |binder| {
             binder.insert_policy_checks(&table, &target.write_path, updates)
         })?;
-        let leaves = self.leaves(&table, target.parts.clone())?;
+        let leaves = self.bind_leaf_tables(&table, target.parts.clone())?;
         let referential = self.foreign_key_graph(&table, target.parts.as_deref())?;
         Ok(BoundInsert { table, leaves, referential, source, conflict, returning, view_checks, guards })
     }
@@ -287,20 +288,24 @@ impl Binder<'_> {
     }
 
     /// Binds the default expression of every column.
-    pub fn defaults(&mut self, table: &TableInfo) -> SqlResult<Vec<Expr>> {
-        table.columns.iter().map(|column| self.default_of(column)).collect()
+    pub fn bind_column_defaults(&mut self, table: &TableInfo) -> SqlResult<Vec<Expr>> {
+        table.columns.iter().map(|column| self.bind_column_default(column)).collect()
     }
 
     /// Binds the defaults of the columns that COPY FROM omits, and requires the INSERT privilege on the `given` columns.
-    pub fn copy_defaults(&mut self, table: &TableInfo, given: &[usize]) -> SqlResult<Vec<(usize, Expr)>> {
+    pub fn bind_copy_defaults(
+        &mut self,
+        table: &TableInfo,
+        given: &[usize],
+    ) -> SqlResult<Vec<(usize, Expr)>> {
         let way = WritePath(vec![(self.use_relation(table.oid, PrivilegeSet::INSERT), None)]);
         given.iter().for_each(|n| self.use_written(&way, *n, PrivilegeSet::INSERT));
         let others = table.columns.iter().enumerate().filter(|(n, _)| !given.contains(n));
-        others.map(|(n, column)| Ok((n, self.default_of(column)?))).collect()
+        others.map(|(n, column)| Ok((n, self.bind_column_default(column)?))).collect()
     }
 
     /// Binds a column's DEFAULT and coerces it to the column's type.
-    pub fn default_of(&mut self, column: &ColumnInfo) -> SqlResult<Expr> {
+    pub fn bind_column_default(&mut self, column: &ColumnInfo) -> SqlResult<Expr> {
         if column.dropped || column.generated {
             return Ok(Expr::Const(Datum::Null));
         }
@@ -308,9 +313,8 @@ impl Binder<'_> {
         let text = column.default.as_deref().or_else(of_domain);
         let bind = |binder: &mut Self| {
             let typed = match text {
-                Some(text) => {
-                    binder.expr(&sextant_catalog::stored_expr::expression(text)?, &Scope::default())?
-                }
+                Some(text) => binder
+                    .expr(&sextant_catalog::stored_expr::parse_stored_expression(text)?, &Scope::default())?,
                 // NULL is coerced too, because a domain may reject it.
                 None => TypedExpr::new(Expr::Const(Datum::Null), column.ty),
             };
@@ -319,7 +323,7 @@ impl Binder<'_> {
         // An identity column needs no privileges on its sequence.
         let expr =
             self.without_recording_calls(|binder| binder.bind_stored(bind)).map_err(|error| match text {
-                Some(_) => error.within(format!("default value of column \"{}\"", column.name)),
+                Some(_) => error.with_context_line(format!("default value of column \"{}\"", column.name)),
                 None => error,
             })?;
         self.use_calls(&expr);
@@ -327,7 +331,7 @@ impl Binder<'_> {
     }
 
     /// Binds a new DEFAULT expression that a DDL statement specifies for a column.
-    pub fn new_default(&mut self, column: &ColumnInfo, value: &ast::Expr) -> SqlResult<Expr> {
+    pub fn bind_new_default(&mut self, column: &ColumnInfo, value: &ast::Expr) -> SqlResult<Expr> {
         let subqueries = self.subqueries.len();
         self.no_aggregate = "aggregate functions are not allowed in DEFAULT expressions";
         let typed = self.expr(value, &Scope::default())?;
@@ -357,10 +361,10 @@ impl Binder<'_> {
 }
 
 /// Resolves column names to positions, in the order given. An empty list means all columns.
-pub fn columns_named(table: &TableInfo, named: &[String]) -> SqlResult<Vec<usize>> {
+pub fn resolve_column_positions(table: &TableInfo, named: &[String]) -> SqlResult<Vec<usize>> {
     let names: Vec<&str> = named.iter().map(String::as_str).collect();
     let all = table.live_columns().map(|(n, _)| n);
-    chosen(all, |name| table.column(name), &table.name, &names).map_err(|(_, error)| error)
+    chosen(all, |name| table.column_position(name), &table.name, &names).map_err(|(_, error)| error)
 }
 
 /// Resolves column names and rejects duplicates. An error includes the index of the offending name in `named`.

@@ -43,9 +43,9 @@ impl Binder<'_> {
         if !self.view.has_triggers() {
             return Ok(None);
         }
-        let Some(Relation::View(view)) = self.find(name)? else { return Ok(None) };
+        let Some(Relation::View(view)) = self.find_relation(name)? else { return Ok(None) };
         let Some(triggers) = self.triggers_of_view(&view)? else { return Ok(None) };
-        if triggers.firing(TriggerFiringTime::Instead, true, event, None).next().is_none() {
+        if triggers.matching_triggers(TriggerFiringTime::Instead, true, event, None).next().is_none() {
             return Ok(None);
         }
         self.tables.push((view.oid, TableLock::RowExclusive));
@@ -59,13 +59,13 @@ impl Binder<'_> {
     }
 
     /// Binds an INSERT into a view with an INSTEAD OF trigger. Returns `None` for any other target.
-    pub fn insert_instead(&mut self, insert: &ast::Insert) -> SqlResult<Option<BoundInsteadOf>> {
+    pub fn bind_instead_of_insert(&mut self, insert: &ast::Insert) -> SqlResult<Option<BoundInsteadOf>> {
         let Some((view, triggers, way)) = self.instead_of_target(&insert.table, TriggerEventSet::INSERT)?
         else {
             return Ok(None);
         };
         self.with(insert.with.as_ref(), |binder| {
-            let defaults = view.columns.iter().map(|column| binder.default_of(column));
+            let defaults = view.columns.iter().map(|column| binder.bind_column_default(column));
             let (mut row, mut rel) = (defaults.collect::<SqlResult<Vec<Expr>>>()?, Rel::SingleRow);
             if let Some(source) = &insert.source {
                 let places: Vec<usize> = match insert.columns.is_empty() {
@@ -97,7 +97,7 @@ impl Binder<'_> {
     }
 
     /// Binds an UPDATE of a view with an INSTEAD OF trigger. Returns `None` for any other target.
-    pub fn update_instead(&mut self, update: &ast::Update) -> SqlResult<Option<BoundInsteadOf>> {
+    pub fn bind_instead_of_update(&mut self, update: &ast::Update) -> SqlResult<Option<BoundInsteadOf>> {
         let Some((view, triggers, way)) =
             self.instead_of_target(&update.table.name, TriggerEventSet::UPDATE)?
         else {
@@ -158,7 +158,7 @@ impl Binder<'_> {
     }
 
     /// Binds a DELETE from a view with an INSTEAD OF trigger. Returns `None` for any other target.
-    pub fn delete_instead(&mut self, delete: &ast::Delete) -> SqlResult<Option<BoundInsteadOf>> {
+    pub fn bind_instead_of_delete(&mut self, delete: &ast::Delete) -> SqlResult<Option<BoundInsteadOf>> {
         let Some((view, triggers, _)) =
             self.instead_of_target(&delete.table.name, TriggerEventSet::DELETE)?
         else {
@@ -210,7 +210,7 @@ fn with_defaults(source: &ast::Query, view: &ViewInfo, places: &[usize]) -> SqlR
     for (value, place) in rows.iter_mut().flat_map(|row| row.iter_mut().zip(places)) {
         if matches!(value.kind, ExprKind::Default) {
             value.kind = match &view.columns[*place].default {
-                Some(text) => stored_expr::expression(text)?.kind,
+                Some(text) => stored_expr::parse_stored_expression(text)?.kind,
                 None => ExprKind::Literal(Literal::Null),
             };
         }

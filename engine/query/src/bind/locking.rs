@@ -135,7 +135,7 @@ impl<'a> Locks<'a> {
 
     /// Builds the scan and the scope of a table in FROM, with locking and row IDs as required.
     pub(super) fn table(&self, table: std::sync::Arc<TableInfo>, alias: String) -> (Rel, Scope) {
-        let mut scope = Scope::of_table(&table, &alias);
+        let mut scope = Scope::for_table(&table, &alias);
         let with_id = self.above || self.places || self.named;
         if with_id {
             scope.columns.push(id_column(&table, &alias));

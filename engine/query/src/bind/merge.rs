@@ -96,7 +96,7 @@ impl Binder<'_> {
             condition: target.filter(Some(on)),
             divided: target.parts.is_some(),
         };
-        let leaves = self.leaves(&target.table, target.parts.clone())?;
+        let leaves = self.bind_leaf_tables(&target.table, target.parts.clone())?;
         let referential = self.foreign_key_graph(&target.table, target.parts.as_deref())?;
         Ok(BoundMerge { table: target.table, leaves, referential, found, whens, guards })
     }

@@ -94,21 +94,21 @@ use std::sync::Arc;
 pub use aggregate::AggregateCall;
 pub use collation::find_collation;
 pub use column_names::implied_column_name;
-pub use conflict::{OnConflict, deferrable_arbiter, no_arbiter};
+pub use conflict::{OnConflict, deferrable_arbiter_error, no_arbiter_error};
 pub use constraints::{BoundCheck, PartitionAncestor, PartitionConstraint, RowConstraints};
 pub use cte::Cte;
 pub(crate) use deparse_notes::{DeparseNotes, from_item_position};
 pub use dml::{BoundDelete, BoundUpdate, TargetRowSource};
 pub use foreign_keys::{ForeignKeyGraph, ForeignKeyLink, TableForeignKeys, are_key_compatible};
 pub use frame::{Frame, FrameEdge, FrameOffset, RangeOffsetExprs};
-pub use insert::{BoundInsert, InsertSource, columns_named};
+pub use insert::{BoundInsert, InsertSource, resolve_column_positions};
 pub use instead_of::BoundInsteadOf;
 pub(crate) use locking::spelled as spelled_lock;
 pub use merge::{BoundMerge, MergeAction, MergeWhenClause};
 pub use partition::LeafTables;
 pub use policy::{PolicyCheck, RowSecurityChecks};
 pub use rel::{JoinKind, LockMark, LockMarkKind, Rel, RowLocking, SetOperation, SortKey, WorkingTable};
-pub use routine::{is_polymorphic, not_a_variable, resolve_assignment_target};
+pub use routine::{is_polymorphic, resolve_assignment_target, unknown_variable_error};
 pub use rule::rule_variables;
 use sextant_catalog::{
     CatalogSnapshot, ColumnInfo, ObjectAddress, PG_CATALOG, Relation, TableInfo, TypeInfo, ViewInfo,
@@ -117,7 +117,7 @@ use sextant_catalog::{
 use sextant_parser::ast;
 use sextant_parser::ast::SourcePosition;
 use sextant_tables::txn::TableLock;
-use sextant_values::types::ARRAY_OF;
+use sextant_values::types::ARRAY_TYPE_OID_OFFSET;
 use sextant_values::{RowShape, SqlError, SqlResult, SqlType, sqlstate};
 pub use system_columns::is_system_column;
 pub(crate) use system_trigger::ALL as SYSTEM_TRIGGERS;
@@ -126,7 +126,8 @@ pub use trigger::{BoundTrigger, TriggerAction, Triggers};
 pub use types::{ResolvedType, find_type, undefined_type};
 pub use user_aggregate::{AggregateSupportCall, UserAggregate, UserAggregateFunctions};
 pub use variables::{
-    Names as VariableNames, TransitionTable, VariableType, VariableUse, Variables, unassigned_record_error,
+    TransitionTable, VariableScope as VariableNames, VariableType, VariableUse, Variables,
+    unassigned_record_error,
 };
 pub use view_rows::view_columns;
 pub use window::{WindowCall, WindowGroup};
@@ -289,7 +290,7 @@ impl<'a> Binder<'a> {
         declared: &[u32],
     ) -> SqlResult<Binder<'a>> {
         let of_user = |oid: u32| view.type_info(oid).map(|info| info.value_type());
-        let of_array = |oid: u32| of_user(oid.checked_sub(ARRAY_OF)?)?.array();
+        let of_array = |oid: u32| of_user(oid.checked_sub(ARRAY_TYPE_OID_OFFSET)?)?.array();
         let known = |oid: &u32| match *oid {
             0 | sextant_values::oids::UNKNOWN => Ok(None),
             oid => of_array(oid)
@@ -360,7 +361,7 @@ impl<'a> Binder<'a> {
     /// Adds a position to an error, unless it already has one.
     fn with_position(&self, error: SqlError, at: impl Into<Option<SourcePosition>>) -> SqlError {
         let place = self.source.zip(at.into()).filter(|_| error.position.is_none());
-        match place.and_then(|(source, at)| position(source, at.0 as usize)) {
+        match place.and_then(|(source, at)| char_position(source, at.0 as usize)) {
             Some(position) => error.position(position),
             None => error,
         }
@@ -399,8 +400,8 @@ impl<'a> Binder<'a> {
     }
 
     /// Looks up a relation in the named schema, or else in pg_catalog and then along the search path.
-    pub fn find(&self, name: &ast::ObjectName) -> SqlResult<Option<Relation>> {
-        let found = self.find_parts(name.schema(), name.name())?;
+    pub fn find_relation(&self, name: &ast::ObjectName) -> SqlResult<Option<Relation>> {
+        let found = self.find_relation_in_schema(name.schema(), name.name())?;
         if let Some(found) = &found {
             self.note_in(|notes| {
                 notes.relations.insert(name.at.0, found.oid());
@@ -409,8 +410,8 @@ impl<'a> Binder<'a> {
         Ok(found)
     }
 
-    /// Like [`Binder::find`], with the schema and the name passed separately.
-    pub fn find_parts(&self, schema: Option<&str>, name: &str) -> SqlResult<Option<Relation>> {
+    /// Like [`Binder::find_relation`], with the schema and the name passed separately.
+    pub fn find_relation_in_schema(&self, schema: Option<&str>, name: &str) -> SqlResult<Option<Relation>> {
         if let Some(meant) = self.recorded_relation(schema, name) {
             return Ok(Some(meant));
         }
@@ -425,8 +426,8 @@ impl<'a> Binder<'a> {
     }
 
     /// Looks up a table that must exist, and records the lock to take on it.
-    pub fn table(&mut self, name: &ast::ObjectName, lock: TableLock) -> SqlResult<Arc<TableInfo>> {
-        let table = match self.find(name)? {
+    pub fn resolve_table(&mut self, name: &ast::ObjectName, lock: TableLock) -> SqlResult<Arc<TableInfo>> {
+        let table = match self.find_relation(name)? {
             Some(Relation::Table(table)) => table,
             Some(other) => return Err(self.with_position(wrong_kind(&other), name.at)),
             None => return Err(self.with_position(undefined_table(name), name.at)),
@@ -451,7 +452,7 @@ impl<'a> Binder<'a> {
     }
 
     fn nested<T>(&mut self, f: impl FnOnce(&mut Self) -> SqlResult<T>) -> SqlResult<T> {
-        limits::check(self.depth, limits::QUERY_DEPTH_MAX, "subqueries are nested too deeply")?;
+        limits::check_limit(self.depth, limits::QUERY_DEPTH_MAX, "subqueries are nested too deeply")?;
         self.depth += 1;
         let sets = self.sets.take();
         let result = self.without_windows("", f);
@@ -469,13 +470,13 @@ pub fn find_relation(
     name: &str,
 ) -> SqlResult<Option<Relation>> {
     if let Some(schema) = schema {
-        return Ok(ctx.schema_named(view, schema)?.and_then(|n| view.find(n, name)).cloned());
+        return Ok(ctx.schema_named(view, schema)?.and_then(|n| view.find_relation(n, name)).cloned());
     }
-    if let Some(found) = view.find(PG_CATALOG, name) {
+    if let Some(found) = view.find_relation(PG_CATALOG, name) {
         return Ok(Some(found.clone()));
     }
-    for namespace in ctx.path(view) {
-        if let Some(found) = view.find(namespace, name) {
+    for namespace in ctx.effective_search_path(view) {
+        if let Some(found) = view.find_relation(namespace, name) {
             return Ok(Some(found.clone()));
         }
     }
@@ -483,7 +484,7 @@ pub fn find_relation(
 }
 
 /// Converts a byte offset to a 1-based character position.
-pub fn position(source: &str, at: usize) -> Option<usize> {
+pub fn char_position(source: &str, at: usize) -> Option<usize> {
     source.get(..at).map(|before| before.chars().count() + 1)
 }
 
@@ -496,7 +497,7 @@ fn wrong_kind(relation: &Relation) -> SqlError {
     let (_, name) = relation.name();
     let article = if matches!(relation, Relation::Index(_)) { "an" } else { "a" };
     SqlError::new(sqlstate::WRONG_OBJECT_TYPE, format!("\"{name}\" is not a table"))
-        .detail(format!("It is {article} {}.", relation.word()))
+        .detail(format!("It is {article} {}.", relation.kind_name()))
 }
 
 pub fn undefined_column(name: &str) -> SqlError {
@@ -512,7 +513,7 @@ impl ScopeColumn {
 
 impl Scope {
     /// Returns the scope of a table's columns under an alias.
-    pub fn of_table(table: &TableInfo, alias: &str) -> Scope {
+    pub fn for_table(table: &TableInfo, alias: &str) -> Scope {
         Scope::of_columns(&table.columns, alias, table.oid)
     }
 
@@ -600,7 +601,7 @@ impl Scope {
     }
 
     /// Returns a typed reference to column `n`.
-    pub fn typed(&self, n: usize) -> TypedExpr {
+    pub fn column_ref(&self, n: usize) -> TypedExpr {
         TypedExpr::new(Expr::Column(n), self.columns[n].ty)
     }
 }

@@ -2,9 +2,9 @@
 
 use sextant_catalog::{RoutineInfo, limits, operators};
 use sextant_parser::ast;
-use sextant_parser::ast::{ExprKind, Operation, Operator};
+use sextant_parser::ast::{ExprKind, InfixOperation, Operator};
 use sextant_values::functions::resolve::Unresolved;
-use sextant_values::{SqlError, SqlResult, SqlType, TypeClass, oids, sqlstate};
+use sextant_values::{SqlError, SqlResult, SqlType, TypeCategory, oids, sqlstate};
 
 use super::call::undetermined_polymorphic_type;
 use super::coerce::convert;
@@ -19,16 +19,16 @@ impl Binder<'_> {
     pub(super) fn infix(
         &mut self,
         first: &ast::Expr,
-        rest: &[Operation],
+        rest: &[InfixOperation],
         scope: &Scope,
     ) -> SqlResult<TypedExpr> {
-        limits::check(rest.len(), limits::CHAIN_MAX, "too many operators in one chain")?;
+        limits::check_limit(rest.len(), limits::OPERATOR_CHAIN_MAX, "too many operators in one chain")?;
         if let Some(compared) = self.infix_rows(first, rest, scope)? {
             return Ok(compared);
         }
         let mut left = self.expr(first, scope)?;
         let at = left.at;
-        for Operation { op, at: op_at, right } in rest {
+        for InfixOperation { op, at: op_at, right } in rest {
             let right = self.expr(right, scope)?;
             let result = self.infix_of_two(op, left, right);
             left = TypedExpr { at, ..result.map_err(|error| self.with_position(error, *op_at))? };
@@ -43,15 +43,15 @@ impl Binder<'_> {
     fn infix_rows(
         &mut self,
         first: &ast::Expr,
-        rest: &[Operation],
+        rest: &[InfixOperation],
         scope: &Scope,
     ) -> SqlResult<Option<TypedExpr>> {
         let is_row = |expr: &ast::Expr| matches!(expr.kind, ExprKind::Row { .. });
-        let [Operation { op, at, right }] = rest else { return Ok(None) };
+        let [InfixOperation { op, at, right }] = rest else { return Ok(None) };
         if !is_row(first) && !is_row(right) {
             return Ok(None);
         }
-        let Some(op) = Comparison::of_symbol(symbol_of(op)?) else { return Ok(None) };
+        let Some(op) = Comparison::from_symbol(symbol_of(op)?) else { return Ok(None) };
         let can_be = |expr: &ast::Expr| is_row(expr) || matches!(expr.kind, ExprKind::Subquery(_));
         if !can_be(first) || !can_be(right) {
             return Ok(None);
@@ -98,7 +98,7 @@ impl Binder<'_> {
             routine.inputs().map(|input| input.of.ty.oid).eq(given.iter().map(|ty| ty.oid))
         };
         if op.qualifier.is_empty() && !made.is_empty() {
-            if operators::exact(&op.symbol, &given).is_some() {
+            if operators::find_exact(&op.symbol, &given).is_some() {
                 return Ok(Err(sides));
             }
             if !made.iter().any(is_exact)
@@ -133,7 +133,7 @@ impl Binder<'_> {
 
     /// Binds the built-in binary operator `left symbol right`.
     pub(super) fn binary(&mut self, symbol: &str, left: TypedExpr, right: TypedExpr) -> SqlResult<TypedExpr> {
-        if let Some(op) = Comparison::of_symbol(symbol) {
+        if let Some(op) = Comparison::from_symbol(symbol) {
             return self.compare(op, left, right);
         }
         match symbol {
@@ -211,7 +211,7 @@ impl Binder<'_> {
         left: TypedExpr,
         right: TypedExpr,
     ) -> SqlResult<TypedExpr> {
-        if [left.ty, right.ty].iter().any(|ty| ty.class() == TypeClass::Geometric) {
+        if [left.ty, right.ty].iter().any(|ty| ty.category() == TypeCategory::Geometric) {
             // Geometric types have operators of their own, which compare by size if they exist at all.
             return self.operator(op.symbol(), vec![left, right]);
         }
@@ -245,24 +245,24 @@ impl Binder<'_> {
         let ty = if (is_padded(a) && may_be_padded(b)) || (may_be_padded(a) && is_padded(b)) {
             SqlType::BPCHAR
         } else if a.oid == b.oid && matches!(a.oid, oids::CITEXT | oids::CHAR) {
-            SqlType::of(a.oid)
+            SqlType::from_oid_unchecked(a.oid)
         } else if a.is_string() && b.is_string() {
             SqlType::TEXT
         } else {
             number_type(a, b)
                 .or_else(|| {
-                    functions::common_type(&[a, b]).filter(|_| a.class() == b.class() && !a.is_array())
+                    functions::common_type(&[a, b]).filter(|_| a.category() == b.category() && !a.is_array())
                 })
                 .or_else(|| oid_and_integer(a, b))
                 .or((a.oid == b.oid).then_some(a))
                 .or((a.is_row() && b.is_row()).then_some(SqlType::RECORD))
                 .ok_or_else(|| self.no_operator(symbol, a, b))?
         };
-        let ty = self.comparison_type(ty.plain().with_collation(collated.collation))?;
+        let ty = self.comparison_type(ty.without_modifier().with_collation(collated.collation))?;
         let (left, right) = (convert(left, ty, false).expr, convert(right, ty, false).expr);
         // Equality can often compare bytes, which is faster than comparing by collation order.
-        let is_equality = !matches!(Comparison::of_symbol(symbol), Some(op) if !matches!(op, Comparison::Eq | Comparison::Ne));
-        Ok((left, right, if is_equality { ty.told_apart() } else { ty }))
+        let is_equality = !matches!(Comparison::from_symbol(symbol), Some(op) if !matches!(op, Comparison::Eq | Comparison::Ne));
+        Ok((left, right, if is_equality { ty.for_equality() } else { ty }))
     }
 
     /// Gives an operand of type unknown the other operand's type. If both are unknown, they become text.
@@ -274,10 +274,10 @@ impl Binder<'_> {
         match (left.ty.oid == oids::UNKNOWN, right.ty.oid == oids::UNKNOWN) {
             (true, true) => Ok((self.unknown_to_text(left)?, self.unknown_to_text(right)?)),
             (true, false) => {
-                Ok((self.coerce(left, literal_type(right.ty.plain()), Context::Implicit)?, right))
+                Ok((self.coerce(left, literal_type(right.ty.without_modifier()), Context::Implicit)?, right))
             }
             (false, true) => {
-                let ty = literal_type(left.ty.plain());
+                let ty = literal_type(left.ty.without_modifier());
                 Ok((left, self.coerce(right, ty, Context::Implicit)?))
             }
             (false, false) => Ok((left, right)),

@@ -152,7 +152,7 @@ impl Binder<'_> {
             match self.around[level].scope.find(table, name) {
                 Ok(n) => {
                     self.note_column(&self.around[level].scope.columns[n]);
-                    let typed = self.around[level].scope.typed(n);
+                    let typed = self.around[level].scope.column_ref(n);
                     return Ok(TypedExpr { expr: self.outer_reference(level, typed.expr), ..typed });
                 }
                 Err(error) if is_open(&error) => {}

@@ -61,7 +61,7 @@ impl Binder<'_> {
 
     /// Collects the leaf tables that a write may modify. A row routed through a partitioned table needs no check of the leaf's
     /// bounds.
-    pub fn leaves(
+    pub fn bind_leaf_tables(
         &mut self,
         table: &Arc<TableInfo>,
         parts: Option<Arc<Partitions>>,
@@ -88,7 +88,7 @@ impl Binder<'_> {
     }
 
     /// Evaluates one value of a partition bound.
-    pub fn bound_value(&mut self, value: &ast::Expr, ty: SqlType) -> SqlResult<Datum> {
+    pub fn eval_partition_bound_value(&mut self, value: &ast::Expr, ty: SqlType) -> SqlResult<Datum> {
         let subqueries = self.subqueries.len();
         let typed = self.expr(value, &Scope::default())?;
         self.reject_subqueries_and_params(subqueries, &typed.expr, "partition bound")?;
@@ -101,7 +101,7 @@ impl Binder<'_> {
 impl RowConstraints {
     /// Whether a row satisfies the table's partition constraint. Always true if the table is not a partition.
     pub fn satisfies_partition_bounds(&self, row: &[Datum]) -> SqlResult<bool> {
-        self.partition.as_ref().map_or(Ok(true), |membership| membership.admits(row))
+        self.partition.as_ref().map_or(Ok(true), |membership| membership.is_satisfied_by(row))
     }
 
     /// Returns the topmost partitioned ancestor that `counts` accepts.
@@ -119,7 +119,7 @@ impl RowConstraints {
     ) -> SqlResult<Option<(u32, Vec<Datum>)>> {
         let Some((top, _, places)) = self.topmost_ancestor(counts) else { return Ok(None) };
         let shared = above(places, row);
-        let leaf = top.leaf(&shared)?;
+        let leaf = top.leaf_for_row(&shared)?;
         let columns = top.leaves().into_iter().find(|(table, _)| table.oid == leaf.oid);
         let mut own = vec![Datum::Null; leaf.columns.len()];
         for (value, at) in shared.into_iter().zip(columns.iter().flat_map(|(_, columns)| columns.iter())) {
@@ -133,7 +133,7 @@ impl RowConstraints {
 
 impl PartitionConstraint {
     /// Whether a row is within the partition bounds at every level.
-    pub fn admits(&self, row: &[Datum]) -> SqlResult<bool> {
+    pub fn is_satisfied_by(&self, row: &[Datum]) -> SqlResult<bool> {
         for (partitions, own, places) in &self.0 {
             let (part, _) = partitions.route(&above(places, row))?;
             if part.is_none_or(|part| part.table.oid != *own) {

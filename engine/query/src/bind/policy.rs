@@ -41,9 +41,9 @@ pub struct RowSecurityChecks {
 
 impl RowSecurityChecks {
     /// Appends the columns that the checks reference to `columns`.
-    pub fn columns(&self, columns: &mut Vec<usize>) {
+    pub fn collect_columns(&self, columns: &mut Vec<usize>) {
         let all = [&self.inserted, &self.updated, &self.to_update, &self.to_delete];
-        all.into_iter().flatten().for_each(|check| check.condition.columns(columns));
+        all.into_iter().flatten().for_each(|check| check.condition.collect_columns(columns));
     }
 }
 
@@ -171,7 +171,7 @@ impl Binder<'_> {
                 false => error,
             });
         }
-        let is_for = |to: &u32| *to == 0 || self.view.inherits(role, *to);
+        let is_for = |to: &u32| *to == 0 || self.view.inherits_privileges(role, *to);
         let all = self.view.policies_on(table.oid).iter().filter(|policy| policy.roles.iter().any(is_for));
         Ok(Some(Policies { table: table.clone(), all: all.cloned().collect(), bound: Vec::new() }))
     }
@@ -303,7 +303,7 @@ impl Binder<'_> {
         }
         let (expr, shown) = condition.definition.condition()?;
         self.with_recorded_names(condition, |binder| {
-            let mut scope = Scope::of_table(table, shown);
+            let mut scope = Scope::for_table(table, shown);
             binder.apply_recorded_column_names(table.oid, &mut scope);
             // A policy needs no column privileges on its own table.
             scope.columns.iter_mut().for_each(|column| column.attnum = 0);
@@ -319,7 +319,7 @@ impl Binder<'_> {
         condition: &PolicyCondition,
         expr: &ast::Expr,
     ) -> SqlResult<(DeparseNotes, Vec<(String, SqlType)>)> {
-        let mut scope = Scope::of_table(table, condition.definition.condition()?.1);
+        let mut scope = Scope::for_table(table, condition.definition.condition()?.1);
         let notes = self.with_privileges_of(None, |binder| {
             binder.with_recorded_names(condition, |binder| {
                 binder.apply_recorded_column_names(table.oid, &mut scope);
@@ -335,7 +335,7 @@ impl Binder<'_> {
         table: &Arc<TableInfo>,
         expr: &ast::Expr,
     ) -> SqlResult<ViewDefinition> {
-        let scope = Scope::of_table(table, &table.name);
+        let scope = Scope::for_table(table, &table.name);
         self.no_aggregate = "aggregate functions are not allowed in policy expressions";
         self.no_sets = "set-returning functions are not allowed in policy expressions";
         let (_, meant) = self.recording_dependencies(|binder| {

@@ -1,7 +1,7 @@
 //! Binds predicates with special syntax: IS, IN, BETWEEN, LIKE, ANY and ALL, and regular expression matches.
 
 use sextant_parser::ast;
-use sextant_parser::ast::{Elements, ExprKind, Matching, Quantified};
+use sextant_parser::ast::{ExprKind, PatternOperator, QuantifiedComparison, QuantifiedOperand};
 use sextant_values::{SqlError, SqlResult, SqlType, oids, sqlstate};
 
 use super::operator::{is_integer, symbol_of};
@@ -43,12 +43,12 @@ impl Binder<'_> {
             ExprKind::Like { matching, arg, pattern, escape, negated } => {
                 let (text, pattern) = (self.expr(arg, scope)?, self.expr(pattern, scope)?);
                 let escape = escape.as_ref().map(|escape| self.expr(escape, scope)).transpose()?;
-                if *matching == Matching::Similar {
+                if *matching == PatternOperator::Similar {
                     let args = [Some(pattern), escape].into_iter().flatten().collect();
                     let regular = self.call("similar_to_escape", args)?;
                     return self.regex_call(text, regular, *negated, false);
                 }
-                self.like_call(text, pattern, escape, *negated, *matching == Matching::ILike)
+                self.like_call(text, pattern, escape, *negated, *matching == PatternOperator::ILike)
             }
             ExprKind::Default => Err(SqlError::syntax("DEFAULT is not allowed in this context")),
             other => Err(SqlError::unsupported(unsupported_expression_name(other))),
@@ -117,7 +117,7 @@ impl Binder<'_> {
         if !simple
             && items.len() > 1
             && (needle.expr.is_volatile() || items.iter().all(|item| item.expr.is_stable()))
-            && let Some(ty) = common_type(&all_types).map(SqlType::plain)
+            && let Some(ty) = common_type(&all_types).map(SqlType::without_modifier)
             && ty.is_comparable()
         {
             // As in PostgreSQL, the items are coerced to their common type, and the left operand is compared with that type.
@@ -151,8 +151,8 @@ impl Binder<'_> {
 
     /// Binds `left op ANY (...)` and `left op ALL (...)`. `= ANY` and `<> ALL` become IN and NOT IN, and an array constructor is
     /// expanded into its elements.
-    fn quantified(&mut self, comparison: &Quantified, scope: &Scope) -> SqlResult<TypedExpr> {
-        let Quantified { left, op, all, right } = comparison;
+    fn quantified(&mut self, comparison: &QuantifiedComparison, scope: &Scope) -> SqlResult<TypedExpr> {
+        let QuantifiedComparison { left, op, all, right } = comparison;
         let symbol = symbol_of(op)?;
         let is_in = match (symbol, all) {
             ("=", false) => Some(false),
@@ -161,9 +161,11 @@ impl Binder<'_> {
         };
         let quantifier = if *all { "ALL" } else { "ANY" };
         match (right, is_in) {
-            (Elements::Query(query), Some(not)) => self.in_subquery(left, query, not, scope),
-            (Elements::Query(query), None) => self.quantified_subquery((symbol, *all), left, query, scope),
-            (Elements::Array(array), _) => {
+            (QuantifiedOperand::Query(query), Some(not)) => self.in_subquery(left, query, not, scope),
+            (QuantifiedOperand::Query(query), None) => {
+                self.quantified_subquery((symbol, *all), left, query, scope)
+            }
+            (QuantifiedOperand::Array(array), _) => {
                 let left = self.expr(left, scope)?;
                 let items = match Self::is_written_out(array) {
                     true => self.elements(array, scope)?.filter(|items| !items.is_empty()),
@@ -196,7 +198,8 @@ impl Binder<'_> {
     ) -> SqlResult<TypedExpr> {
         let mut array = self.expr(array, scope)?;
         if array.ty.oid == oids::UNKNOWN {
-            let element = if left.ty.oid == oids::UNKNOWN { SqlType::TEXT } else { left.ty.plain() };
+            let element =
+                if left.ty.oid == oids::UNKNOWN { SqlType::TEXT } else { left.ty.without_modifier() };
             array = self.coerce(array, element.array().unwrap_or(SqlType::ANYARRAY), Context::Implicit)?;
         }
         let Some(element) = array.ty.element() else {
@@ -204,11 +207,11 @@ impl Binder<'_> {
             return Err(SqlError::new(sqlstate::WRONG_OBJECT_TYPE, message));
         };
         let left = match left.ty.oid {
-            oids::UNKNOWN => self.coerce(left, element.plain(), Context::Implicit)?,
+            oids::UNKNOWN => self.coerce(left, element.without_modifier(), Context::Implicit)?,
             _ => left,
         };
         let one = TypedExpr { expr: Expr::Column(0), ..left.clone() };
-        let other = TypedExpr { expr: Expr::Column(1), ty: element.plain(), ..array.clone() };
+        let other = TypedExpr { expr: Expr::Column(1), ty: element.without_modifier(), ..array.clone() };
         let test = self.binary(symbol, one, other)?;
         let test = self.condition(test, "ANY/ALL")?;
         let of = QuantifiedExpr { id: ListId::generate(), all, left: left.expr, array: array.expr, test };
@@ -232,7 +235,7 @@ impl Binder<'_> {
             ExprKind::Cast { arg, ty } if ty.array_bounds.len() == 1 => {
                 let Some(items) = self.elements(arg, scope)? else { return Ok(None) };
                 let element = ast::TypeName { array_bounds: Vec::new(), ..(**ty).clone() };
-                let of = self.type_named(&element)?;
+                let of = self.resolve_type_name(&element)?;
                 let cast = |item| {
                     let typed = self.coerce(item, of.ty, Context::Explicit)?;
                     self.coerce_to_domain(typed, of.user.as_deref())

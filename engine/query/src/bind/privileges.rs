@@ -125,9 +125,10 @@ impl RelationUse {
             (PrivilegeSet::UPDATE, ColumnUse::Update),
         ];
         let is_given = |right: PrivilegeSet, column: i16| {
-            view.privileges_on(self.role, ObjectAddress::Relation(self.oid, i32::from(column))).has(right)
+            view.privileges_on(self.role, ObjectAddress::Relation(self.oid, i32::from(column)))
+                .contains(right)
         };
-        lacking.each().all(|right| {
+        lacking.iter().all(|right| {
             let Some((_, how)) = of_columns.iter().find(|(of, _)| *of == right) else { return false };
             let mut wanted = self.columns.iter().filter(|(_, other)| other == how).peekable();
             match wanted.peek() {
@@ -172,7 +173,8 @@ impl Binder<'_> {
     /// Whether a statement reads the relation that it modifies. Assumed true if privileges are not checked.
     pub(super) fn reads_target(&self, way: &WritePath) -> bool {
         let relations = &self.uses.borrow().relations;
-        let is_read = |used: Option<usize>| used.is_none_or(|n| relations[n].needs.has(PrivilegeSet::SELECT));
+        let is_read =
+            |used: Option<usize>| used.is_none_or(|n| relations[n].needs.contains(PrivilegeSet::SELECT));
         way.0.iter().any(|(used, _)| is_read(*used))
     }
 
@@ -256,7 +258,7 @@ impl Binder<'_> {
         view: &Arc<ViewInfo>,
         f: impl FnOnce(&mut Self) -> SqlResult<T>,
     ) -> SqlResult<T> {
-        let whose = match view.is_invoker() {
+        let whose = match view.is_security_invoker() {
             true => self.session,
             false => privilege_role(&self.view, self.view.owner_of(ObjectAddress::Relation(view.oid, 0))),
         };

@@ -5,8 +5,8 @@
 
 use std::sync::Arc;
 
-use sextant_catalog::quoted;
-use sextant_parser::ast::{CommonTable, ExprKind, FromItem, QueryBody, SetOperator, Target};
+use sextant_catalog::quote_if_needed;
+use sextant_parser::ast::{CommonTableExpr, ExprKind, FromItem, QueryBody, SetOperator, Target};
 use sextant_parser::{ast, parse_query};
 use sextant_values::{SqlError, SqlResult, SqlType, sqlstate};
 
@@ -25,7 +25,7 @@ struct RecursiveTerms {
 }
 
 impl Binder<'_> {
-    pub(super) fn recursive(&mut self, table: &CommonTable, query: &ast::Query) -> SqlResult<BoundQuery> {
+    pub(super) fn recursive(&mut self, table: &CommonTableExpr, query: &ast::Query) -> SqlResult<BoundQuery> {
         refuse_clauses(query)?;
         self.with(query.with.as_ref(), |binder| {
             let parts = parts(&table.name, query)?;
@@ -38,7 +38,7 @@ impl Binder<'_> {
 
     fn recursive_parts(
         &mut self,
-        table: &CommonTable,
+        table: &CommonTableExpr,
         names: &[String],
         parts: &RecursiveTerms,
     ) -> SqlResult<BoundQuery> {
@@ -91,7 +91,7 @@ impl Binder<'_> {
     }
 
     /// Binds a recursive query that has a SEARCH or CYCLE clause.
-    fn searched(&mut self, table: &CommonTable, parts: RecursiveTerms) -> SqlResult<BoundQuery> {
+    fn searched(&mut self, table: &CommonTableExpr, parts: RecursiveTerms) -> SqlResult<BoundQuery> {
         let subqueries = self.subqueries.len();
         let columns = self.nested(|binder| binder.query(&parts.base))?.columns;
         // The non-recursive term was bound only for its column names, so discard its subqueries.
@@ -128,7 +128,7 @@ struct Cycle {
 const DEPTH: &str = "depth of the row";
 
 impl SearchCycleColumns {
-    fn of(table: &CommonTable, names: &[String]) -> SqlResult<SearchCycleColumns> {
+    fn of(table: &CommonTableExpr, names: &[String]) -> SqlResult<SearchCycleColumns> {
         let check = |columns: &[String], clause: &str| match columns.iter().find(|c| !names.contains(c)) {
             Some(missing) => {
                 let message = format!("{clause} column \"{missing}\" not in WITH query column list");
@@ -170,36 +170,37 @@ impl SearchCycleColumns {
     fn put(&self, table: &str, names: &[String], parts: RecursiveTerms) -> SqlResult<RecursiveTerms> {
         let RecursiveTerms { base, mut step, all } = parts;
         let row = |columns: &[String]| {
-            let columns: Vec<String> = columns.iter().map(|name| format!("x.{}", quoted(name))).collect();
+            let columns: Vec<String> =
+                columns.iter().map(|name| format!("x.{}", quote_if_needed(name))).collect();
             columns.join(", ")
         };
         let (mut first, mut next) = (String::new(), String::new());
         if let Some((name, breadth, by)) = &self.search {
-            let (by, name) = (row(by), quoted(name));
+            let (by, name) = (row(by), quote_if_needed(name));
             if *breadth {
                 first += &format!(", ROW(0, {by})");
-                next += &format!(", ROW(x.{} + 1, {by})", quoted(DEPTH));
+                next += &format!(", ROW(x.{} + 1, {by})", quote_if_needed(DEPTH));
             } else {
                 first += &format!(", ARRAY[ROW({by})]");
                 next += &format!(", x.{name} || ROW({by})");
             }
         }
         if let Some(Cycle { path, columns, values: (yes, no), .. }) = &self.cycle {
-            let (row, path) = (row(columns), quoted(path));
+            let (row, path) = (row(columns), quote_if_needed(path));
             first += &format!(", {no}, ARRAY[ROW({row})]");
             next += &format!(
                 ", CASE WHEN ROW({row}) = ANY (x.{path}) THEN {yes} ELSE {no} END, x.{path} || ROW({row})"
             );
         }
         let all_names = |more: &[String]| {
-            names.iter().chain(more).map(|name| quoted(name)).collect::<Vec<String>>().join(", ")
+            names.iter().chain(more).map(|name| quote_if_needed(name)).collect::<Vec<String>>().join(", ")
         };
         let shown = row(names);
         let base = format!("SELECT {shown}{first}, 0 FROM ({base}) AS x({})", all_names(&[]));
         self.look_back(table, &mut step)?;
         let next = format!(
             "SELECT {shown}{next}, x.{} + 1 FROM ({step}) AS x({})",
-            quoted(DEPTH),
+            quote_if_needed(DEPTH),
             all_names(&self.names())
         );
         let parse = |text: &str| parse_query(text).map_err(|error| SqlError::syntax(error.to_string()));
@@ -219,7 +220,8 @@ impl SearchCycleColumns {
             |name: &str| ast::Expr { kind: ExprKind::Column(vec![alias.clone(), name.to_owned()]), at };
         select.targets.extend(self.names().iter().map(|name| Target { value: column(name), alias: None }));
         if let Some(cycle) = &self.cycle {
-            let text = format!("{}.{} <> {}", quoted(&alias), quoted(&cycle.mark), cycle.values.0);
+            let text =
+                format!("{}.{} <> {}", quote_if_needed(&alias), quote_if_needed(&cycle.mark), cycle.values.0);
             let open = sextant_parser::parse_expression(&text)
                 .map_err(|error| SqlError::syntax(error.to_string()))?;
             select.filter = Some(match select.filter.take() {

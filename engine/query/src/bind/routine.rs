@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use sextant_catalog::{
-    Definition, NameResolver, PG_CATALOG, RoutineInfo, TEMP_SCHEMA_PREFIX, signature, stored_expr,
+    DefinitionId, NameResolver, PG_CATALOG, RoutineInfo, TEMP_SCHEMA_PREFIX, signature, stored_expr,
 };
 use sextant_parser::ast;
 use sextant_parser::ast::{ColumnTarget, FunctionCall, ObjectName, PathStep, QueryBody};
@@ -16,7 +16,9 @@ use super::types::ResolvedType;
 use super::variables::{VariableType, VariableUse, Variables, find};
 use super::{Binder, Scope, TypedExpr, UserAggregate};
 use crate::expr::cast::Context;
-use crate::expr::{Callee, ColumnMapping, DomainRules, Expr, FunctionScanItem, RoutineCall, RowsSource};
+use crate::expr::{
+    Callee, ColumnMapping, DomainConstraints, Expr, FunctionScanItem, RoutineCall, RowsSource,
+};
 use crate::routine_body::body_as_query;
 use crate::{aggregates, functions};
 
@@ -125,8 +127,8 @@ impl Binder<'_> {
             self.view.namespace_name(*one).is_some_and(|schema| schema.starts_with(TEMP_SCHEMA_PREFIX))
         };
         let namespaces: Vec<u32> = match name.schema() {
-            Some(schema) => self.view.namespace(self.ctx.schema(schema)).into_iter().collect(),
-            None => self.ctx.path(&self.view).filter(|one| !is_temporary(one)).collect(),
+            Some(schema) => self.view.namespace(self.ctx.resolve_schema_alias(schema)).into_iter().collect(),
+            None => self.ctx.effective_search_path(&self.view).filter(|one| !is_temporary(one)).collect(),
         };
         let mut found: Vec<Arc<RoutineInfo>> = Vec::new();
         for namespace in namespaces.into_iter().filter(|namespace| *namespace != PG_CATALOG) {
@@ -229,7 +231,7 @@ impl Binder<'_> {
             return Err(SqlError::new(sqlstate::WRONG_OBJECT_TYPE, message).hint(hint));
         }
         let (args, input_types) = self.placed_arguments(candidate, &types, args)?;
-        let callee = self.callee(&candidate.routine, input_types, result)?;
+        let callee = self.bind_callee(&candidate.routine, input_types, result)?;
         if !candidate.routine.is_builtin() {
             self.use_routine(&candidate.routine);
             self.note_routine(&call.name, &candidate.routine);
@@ -319,7 +321,7 @@ impl Binder<'_> {
                 Some(typed) => typed,
                 None => {
                     let text = input.default.as_deref().unwrap_or("NULL");
-                    let tree = stored_expr::expression(text)?;
+                    let tree = stored_expr::parse_stored_expression(text)?;
                     self.bind_stored(|binder| {
                         let typed = binder.expr(&tree, &Scope::default())?;
                         match is_polymorphic(input.of.ty) {
@@ -342,16 +344,16 @@ impl Binder<'_> {
     }
 
     /// Builds the call target for a routine with the given argument and result types.
-    pub fn callee(
+    pub fn bind_callee(
         &mut self,
         routine: &Arc<RoutineInfo>,
         types: Vec<SqlType>,
         result: SqlType,
     ) -> SqlResult<Arc<Callee>> {
-        self.view.require(Definition::Routine(routine.oid))?;
+        self.view.require_loaded(DefinitionId::Routine(routine.oid))?;
         // A result that is declared as a domain has the domain's length or precision.
         let result = SqlType { typmod: result.typmod.max(routine.result.ty.typmod), ..result };
-        let shape = routine.columns().map(|shape| {
+        let shape = routine.result_columns().map(|shape| {
             let settled = |field: &RowField| RowField {
                 name: field.name.clone(),
                 ty: resolve_polymorphic(field.ty, routine, &types),
@@ -380,7 +382,7 @@ impl Binder<'_> {
             return None;
         }
         let query = body_as_query(routine)?;
-        let variables = Variables::of_arguments(routine, types, &NameResolver::new(Some(&self.view), &[]));
+        let variables = Variables::from_arguments(routine, types, &NameResolver::new(Some(&self.view), &[]));
         let mut inner = Binder::detached(self.ctx, self.view.clone());
         inner.db = self.db;
         inner.variables = Some(Arc::new(variables));
@@ -424,7 +426,7 @@ impl Binder<'_> {
         args: Vec<Expr>,
     ) -> SqlResult<TypedExpr> {
         let routine = &callee.routine;
-        if routine.is_of_triggers() || routine.is_of_events() {
+        if routine.is_trigger_function() || routine.is_event_trigger_function() {
             let message = "trigger functions can only be called as triggers";
             return Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message));
         }
@@ -516,7 +518,7 @@ impl Binder<'_> {
     }
 
     /// Validates the default expression of a parameter.
-    pub fn parameter_default(&mut self, value: &ast::Expr, ty: SqlType) -> SqlResult<()> {
+    pub fn check_parameter_default(&mut self, value: &ast::Expr, ty: SqlType) -> SqlResult<()> {
         let subqueries = self.subqueries.len();
         let typed = self.expr(value, &Scope::default())?;
         self.reject_subqueries_and_params(subqueries, &typed.expr, "DEFAULT expression")?;
@@ -527,7 +529,7 @@ impl Binder<'_> {
     }
 
     /// Resolves the procedure of a CALL statement and binds its arguments.
-    pub fn procedure(&mut self, call: &FunctionCall) -> SqlResult<RoutineCall> {
+    pub fn bind_procedure_call(&mut self, call: &FunctionCall) -> SqlResult<RoutineCall> {
         let name = ast_name(&call.name);
         let routines = self.routines_by_name(&call.name);
         // CALL lists arguments for OUT parameters too, but their values are ignored.
@@ -591,15 +593,19 @@ impl Binder<'_> {
     }
 
     /// Resolves a type name, also accepting the row type of a relation.
-    pub fn type_or_row(&self, name: &ast::TypeName) -> SqlResult<ResolvedType> {
-        let error = match self.type_named(name) {
+    pub fn resolve_type_or_row_type(&self, name: &ast::TypeName) -> SqlResult<ResolvedType> {
+        let error = match self.resolve_type_name(name) {
             Ok(declared) => return Ok(declared),
             Err(error) => error,
         };
-        match self.find(&name.name) {
-            Ok(Some(relation)) if error.sqlstate == sqlstate::UNDEFINED_OBJECT && relation.has_rows() => {
-                let row = SqlType::of(relation.oid() + sextant_values::types::ROW_OF);
-                Ok(ResolvedType { ty: sextant_catalog::identifiers::array_of(row, name)?, user: None })
+        match self.find_relation(&name.name) {
+            Ok(Some(relation)) if error.sqlstate == sqlstate::UNDEFINED_OBJECT && relation.has_row_type() => {
+                let row =
+                    SqlType::from_oid_unchecked(relation.oid() + sextant_values::types::ROW_TYPE_OID_OFFSET);
+                Ok(ResolvedType {
+                    ty: sextant_catalog::identifiers::apply_array_bounds(row, name)?,
+                    user: None,
+                })
             }
             _ => Err(error),
         }
@@ -617,22 +623,22 @@ impl Binder<'_> {
     }
 
     /// Resolves the declared type of a PL/pgSQL variable, and returns its domain constraints if it has any.
-    pub fn variable_type(&mut self, ty: &DataType) -> SqlResult<(SqlType, Option<Arc<DomainRules>>)> {
+    pub fn variable_type(&mut self, ty: &DataType) -> SqlResult<(SqlType, Option<Arc<DomainConstraints>>)> {
         let relation = |binder: &Self, names: &[String]| {
             let name = ObjectName { parts: names.to_vec(), at: ast::SourcePosition(0) };
-            let found = binder.find(&name)?.filter(|found| found.has_rows());
+            let found = binder.find_relation(&name)?.filter(|found| found.has_row_type());
             found.ok_or_else(|| super::undefined_table(&name))
         };
         let declared = match ty {
             DataType::Record => return Ok((SqlType::RECORD, None)),
             DataType::Collated(ty, collation) => {
                 let (ty, rules) = self.variable_type(ty)?;
-                return Ok((self.collated_variable(ty, collation)?, rules));
+                return Ok((self.apply_variable_collation(ty, collation)?, rules));
             }
-            DataType::Named(name) => self.type_or_row(name)?,
+            DataType::Named(name) => self.resolve_type_or_row_type(name)?,
             DataType::RowOf(names) => {
-                let row = relation(self, names)?.oid() + sextant_values::types::ROW_OF;
-                return Ok((SqlType::of(row), None));
+                let row = relation(self, names)?.oid() + sextant_values::types::ROW_TYPE_OID_OFFSET;
+                return Ok((SqlType::from_oid_unchecked(row), None));
             }
             DataType::Of(names) => {
                 let Some((column, of)) = names.split_last().filter(|(_, of)| !of.is_empty()) else {
@@ -653,9 +659,9 @@ impl Binder<'_> {
     }
 
     /// Applies the COLLATE clause of a variable declaration to its type.
-    pub fn collated_variable(&self, ty: SqlType, collation: &ObjectName) -> SqlResult<SqlType> {
+    pub fn apply_variable_collation(&self, ty: SqlType, collation: &ObjectName) -> SqlResult<SqlType> {
         if !ty.is_collatable() {
-            return Err(self.not_collatable(ty));
+            return Err(self.not_collatable_error(ty));
         }
         Ok(ty.with_collation(super::collation::find_collation(&self.view, self.ctx, collation)?))
     }
@@ -668,7 +674,7 @@ impl Binder<'_> {
         value: TypedExpr,
     ) -> SqlResult<Expr> {
         let name = variable.last().cloned().unwrap_or_default();
-        let base = self.variable(variable).unwrap_or_else(|| Err(not_a_variable(&name)))?;
+        let base = self.variable(variable).unwrap_or_else(|| Err(unknown_variable_error(&name)))?;
         self.assign_at_path(base, path, value, &name, None)
     }
 }
@@ -678,7 +684,7 @@ const AT_TOP: &str = "set-returning functions must appear at top level of FROM";
 const ONLY_QUERY: &str = "this expression can only be evaluated as part of a query";
 
 /// Returns the error `"x" is not a known variable`.
-pub fn not_a_variable(name: &str) -> SqlError {
+pub fn unknown_variable_error(name: &str) -> SqlError {
     SqlError::syntax(format!("\"{name}\" is not a known variable"))
 }
 
@@ -714,8 +720,8 @@ pub(super) fn resolve_polymorphic(ty: SqlType, routine: &RoutineInfo, types: &[S
         return ty;
     }
     let declared: Vec<SqlType> = routine.inputs().map(|input| input.of.ty).collect();
-    let meaning = PolymorphicTypes::of(&declared, types);
-    meaning.and_then(|meaning| meaning.of_type(ty)).unwrap_or(SqlType::TEXT)
+    let meaning = PolymorphicTypes::infer(&declared, types);
+    meaning.and_then(|meaning| meaning.actual_type(ty)).unwrap_or(SqlType::TEXT)
 }
 
 /// Replaces each parameter reference with the corresponding column of the argument row.
@@ -729,19 +735,20 @@ pub(super) fn params_to_columns(expr: &mut Expr, used: &[VariableUse]) {
 
 impl Variables {
     /// Returns a routine's arguments as variables, accessible by name and by number.
-    pub fn of_arguments(routine: &RoutineInfo, types: &[SqlType], names: &NameResolver<'_>) -> Variables {
+    pub fn from_arguments(routine: &RoutineInfo, types: &[SqlType], names: &NameResolver<'_>) -> Variables {
         use sextant_values::TypeCatalog;
         let of = |ty: &SqlType| match names.row_shape(ty.oid).filter(|_| ty.is_composite()) {
             Some(shape) => VariableType::Row(shape),
             None => VariableType::Value(*ty),
         };
         let named = routine.inputs().enumerate().filter_map(|(n, input)| Some((input.name.clone()?, n)));
-        let scope = super::variables::Names { label: Some(routine.name.clone()), all: named.collect() };
+        let scope =
+            super::variables::VariableScope { label: Some(routine.name.clone()), all: named.collect() };
         Variables {
             scopes: vec![scope],
             types: types.iter().map(of).collect(),
             arguments: (0..types.len()).collect(),
-            conflict: sextant_parser::plpgsql::Conflict::Column,
+            conflict: sextant_parser::plpgsql::VariableConflict::Column,
             tables: Vec::new(),
         }
     }
@@ -750,7 +757,7 @@ impl Variables {
 /// Resolves an assignment target, which may be qualified by a block label. Returns the variable's index, its name parts and the
 /// remaining subscripts and fields.
 pub fn resolve_assignment_target<'t>(
-    scopes: &[super::variables::Names],
+    scopes: &[super::variables::VariableScope],
     target: &'t ColumnTarget,
 ) -> SqlResult<(usize, Vec<String>, &'t [PathStep])> {
     let mut names = vec![target.name.clone()];
@@ -763,5 +770,5 @@ pub fn resolve_assignment_target<'t>(
             return Ok((place, names, &target.path[1..]));
         }
     }
-    Err(not_a_variable(&target.name))
+    Err(unknown_variable_error(&target.name))
 }

@@ -2,7 +2,7 @@
 //! that they had then.
 
 use sextant_catalog::{ColumnInfo, Relation, TypeKind};
-use sextant_values::types::ROW_OF;
+use sextant_values::types::ROW_TYPE_OID_OFFSET;
 use sextant_values::{RowShape, SqlType};
 
 use super::view::FunctionColumnOrigin;
@@ -21,9 +21,9 @@ impl Binder<'_> {
     /// Returns the fields of a composite value in order. Returns `None` if its type is not a named composite type, or if the field
     /// counts differ.
     pub(super) fn known_fields(&self, ty: SqlType, shape: &RowShape) -> Option<Vec<VisibleField>> {
-        let oid = ty.oid.checked_sub(ROW_OF).filter(|_| ty.is_composite())?;
+        let oid = ty.oid.checked_sub(ROW_TYPE_OID_OFFSET).filter(|_| ty.is_composite())?;
         let columns = self.columns_of_rows(oid)?;
-        let within = self.within.last().map(|view| view.definition.meant());
+        let within = self.within.last().map(|view| view.definition.references());
         let then = within.and_then(|meant| meant.iter().find(|m| m.oid == oid && !m.columns.is_empty()));
         let field = |(n, column): (usize, &ColumnInfo)| {
             let name = match then {
@@ -42,10 +42,13 @@ impl Binder<'_> {
         match self.view.relation(oid) {
             Some(Relation::Table(table)) => Some(&table.columns),
             Some(Relation::View(view)) => Some(&view.columns),
-            _ => match &self.view.type_of_values(SqlType::of(oid + ROW_OF))?.kind {
-                TypeKind::Composite(fields) => Some(fields),
-                _ => None,
-            },
+            _ => {
+                match &self.view.user_type_info(SqlType::from_oid_unchecked(oid + ROW_TYPE_OID_OFFSET))?.kind
+                {
+                    TypeKind::Composite(fields) => Some(fields),
+                    _ => None,
+                }
+            }
         }
     }
 

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use sextant_catalog::{CatalogSnapshot, ObjectAddress, Relation, RuleInfo};
 use sextant_parser::ast;
 use sextant_parser::ast::{ColumnTarget, ExprKind, FromItem, QueryBody, SourcePosition, Statement, Target};
-use sextant_values::types::ROW_OF;
+use sextant_values::types::ROW_TYPE_OID_OFFSET;
 use sextant_values::{RowField, RowShape, SqlResult, SqlType, sqlstate};
 
 use super::locking::Locks;
@@ -18,15 +18,15 @@ impl Binder<'_> {
     pub(super) fn action(&mut self, action: &Statement) -> SqlResult<()> {
         let bound = match action {
             Statement::Query(query) => self.query(query).map(drop),
-            Statement::Insert(insert) => match self.insert_instead(insert)? {
+            Statement::Insert(insert) => match self.bind_instead_of_insert(insert)? {
                 Some(_) => Ok(()),
                 None => self.insert(insert).map(drop),
             },
-            Statement::Update(update) => match self.update_instead(update)? {
+            Statement::Update(update) => match self.bind_instead_of_update(update)? {
                 Some(_) => Ok(()),
                 None => self.update(update).map(drop),
             },
-            Statement::Delete(delete) => match self.delete_instead(delete)? {
+            Statement::Delete(delete) => match self.bind_instead_of_delete(delete)? {
                 Some(_) => Ok(()),
                 None => self.delete(delete).map(drop),
             },
@@ -70,8 +70,8 @@ impl Binder<'_> {
             return Ok(returning.clone());
         }
         let alias = alias.unwrap_or(table.name());
-        let own = match self.find(table)?.ok_or_else(|| undefined_table(table))? {
-            Relation::Table(table) => Scope::of_table(&table, alias),
+        let own = match self.find_relation(table)?.ok_or_else(|| undefined_table(table))? {
+            Relation::Table(table) => Scope::for_table(&table, alias),
             Relation::View(view) => Scope::of_columns(&view.columns, alias, view.oid),
             _ => Scope::default(),
         };
@@ -110,7 +110,7 @@ impl Binder<'_> {
                 self.width_of(source, insert.with.as_ref())?
             }
         };
-        let Some(relation) = self.find(&insert.table)? else { return Ok(()) };
+        let Some(relation) = self.find_relation(&insert.table)? else { return Ok(()) };
         let live = relation.columns().iter().filter(|column| !column.dropped).take(width);
         let target =
             |name: &String| ColumnTarget { name: name.clone(), path: Vec::new(), at: SourcePosition(0) };
@@ -151,7 +151,8 @@ impl Binder<'_> {
 pub fn rule_variables(rule: &RuleInfo, view: &CatalogSnapshot) -> Arc<Variables> {
     let field = |(name, _, ty): (String, usize, SqlType)| RowField { name, ty };
     let fields = rule.columns(view).into_iter().map(field).collect();
-    let shape = Arc::new(RowShape { ty: SqlType::of(rule.relation + ROW_OF), fields });
+    let shape =
+        Arc::new(RowShape { ty: SqlType::from_oid_unchecked(rule.relation + ROW_TYPE_OID_OFFSET), fields });
     let names = VariableNames { label: None, all: vec![("old".to_owned(), 0), ("new".to_owned(), 1)] };
     let types = vec![VariableType::Row(shape.clone()), VariableType::Row(shape)];
     Arc::new(Variables { scopes: vec![names], types, ..Variables::default() })

@@ -160,7 +160,7 @@ impl Binder<'_> {
             |id: &ScopeColumn| if scope.has_table_oid_column(&id.table) { 0 } else { id.table_oid };
         let places = locks.needs_cursor_row_ids().then(|| ids.clone().map(|(_, id)| table_of(id)).collect());
         let hidden = ids.map(|(n, _)| n).chain(behind);
-        outputs.extend(hidden.map(|n| Output { typed: scope.typed(n), name: String::new() }));
+        outputs.extend(hidden.map(|n| Output { typed: scope.column_ref(n), name: String::new() }));
         let types: Vec<SqlType> = outputs.iter().map(|o| o.typed.ty).collect();
         rel = Rel::Project(Box::new(rel), outputs.into_iter().map(|o| o.typed.expr).collect());
         if is_distinct {
@@ -168,7 +168,7 @@ impl Binder<'_> {
         }
         // Rows with equal DISTINCT ON keys must be adjacent. The remaining ORDER BY keys decide which of them is kept.
         let sorts = |key: &SortKey, (n, ty): &(usize, SqlType)| {
-            key.expr == Expr::Column(*n) && key.ty.tells_apart_as(*ty)
+            key.expr == Expr::Column(*n) && key.ty.has_same_equality(*ty)
         };
         let mut leading = order.iter().take_while(|key| on.iter().any(|one| sorts(key, one))).count();
         for one in &on {
@@ -181,7 +181,7 @@ impl Binder<'_> {
             rel = Rel::Sort(Box::new(rel), order);
         }
         if !on.is_empty() {
-            let keys = on.iter().map(|(n, ty)| (Expr::Column(*n), ty.told_apart())).collect();
+            let keys = on.iter().map(|(n, ty)| (Expr::Column(*n), ty.for_equality())).collect();
             rel = Rel::DistinctOn(Box::new(rel), keys);
         }
         if !marks.is_empty() {
@@ -436,7 +436,7 @@ pub(super) fn all_columns(scope: &Scope, table: Option<&str>, outputs: &mut Vec<
         (0..scope.columns.len()).filter(|n| is_its(&scope.columns[*n])).collect()
     };
     for n in table.map_or_else(|| scope.star_columns(), of_table) {
-        outputs.push(Output { typed: scope.typed(n), name: scope.columns[n].name.clone() });
+        outputs.push(Output { typed: scope.column_ref(n), name: scope.columns[n].name.clone() });
     }
 }
 

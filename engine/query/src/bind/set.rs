@@ -27,7 +27,11 @@ impl Binder<'_> {
             QueryBody::Values(rows) => self.values(rows),
             QueryBody::SetOperations { first, rest } => {
                 let count = rest.len();
-                limits::check(count, limits::SET_OPERATIONS_MAX, "too many set operations in one query")?;
+                limits::check_limit(
+                    count,
+                    limits::SET_OPERATIONS_MAX,
+                    "too many set operations in one query",
+                )?;
                 let mut bound = self.set_operation_branch(first)?;
                 for operation in rest {
                     let right = self.set_operation_branch(&operation.right)?;
@@ -73,7 +77,7 @@ impl Binder<'_> {
     pub(super) fn values_length_error(&self, row: &[ast::Expr]) -> SqlError {
         self.with_position(
             SqlError::syntax("VALUES lists must all be the same length"),
-            row.first().map(ast::Expr::leftmost),
+            row.first().map(ast::Expr::start_position),
         )
     }
 

@@ -10,8 +10,8 @@ use foldhash::fast::FixedState;
 use sextant_catalog::{EXPANDARRAY_ROW_TYPE, NameResolver};
 use sextant_parser::ast;
 use sextant_parser::ast::{Alias, ColumnDeclaration, ExprKind, FunctionCall};
-use sextant_values::functions::RowsFunction;
-use sextant_values::functions::resolve::Resolved;
+use sextant_values::functions::SetReturningFunction;
+use sextant_values::functions::resolve::ResolvedBuiltin;
 use sextant_values::{RowField, RowShape, SqlError, SqlResult, SqlType, TypeCatalog, oids, sqlstate};
 
 use super::call::refuse_clauses_of_aggregates;
@@ -146,7 +146,7 @@ impl Binder<'_> {
             return Ok(None);
         }
         let field = |column: &ColumnDeclaration| {
-            Ok(RowField { name: column.name.clone(), ty: self.type_named(&column.ty)?.ty })
+            Ok(RowField { name: column.name.clone(), ty: self.resolve_type_name(&column.ty)?.ty })
         };
         let fields = columns.iter().map(field).collect::<SqlResult<_>>()?;
         Ok(Some(Arc::new(RowShape { ty: SqlType::RECORD, fields })))
@@ -208,7 +208,10 @@ impl Binder<'_> {
         }
         let found =
             functions::find_set_returning(name, &given).map_err(|why| self.unresolved(name, &given, why))?;
-        let Resolved { function, types, result }: Resolved<'static, &'static RowsFunction> = found;
+        let ResolvedBuiltin { function, types, result }: ResolvedBuiltin<
+            'static,
+            &'static SetReturningFunction,
+        > = found;
         let args = args.into_iter().zip(&types);
         let args = args.map(|(arg, ty)| self.coerce(arg, *ty, Context::Implicit).map(|typed| typed.expr));
         let args = args.collect::<SqlResult<_>>()?;
@@ -227,7 +230,7 @@ impl Binder<'_> {
         let call = self.rows_call(call, args)?;
         let (form, ty) = match self.multi_column_result(&call)? {
             Some(_) if call.function.function.name == "_pg_expandarray" => {
-                let ty = SqlType::of(EXPANDARRAY_ROW_TYPE);
+                let ty = SqlType::from_oid_unchecked(EXPANDARRAY_ROW_TYPE);
                 let shape = NameResolver::new(Some(&self.view), &[]).row_shape(ty.oid);
                 (ColumnMapping::Record(shape.ok_or_else(no_definition)?), ty)
             }

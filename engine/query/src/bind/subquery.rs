@@ -34,7 +34,7 @@ impl Binder<'_> {
             self.subqueries.push(subquery);
             return Expr::Subquery(self.subqueries.len() - 1);
         }
-        let query = Arc::new(CorrelatedSubquery::new(subquery, self.ctx.paths().rewrites));
+        let query = Arc::new(CorrelatedSubquery::new(subquery, self.ctx.execution_paths().rewrites));
         Expr::SubPlan(Box::new(SubPlan { query, args }))
     }
 
@@ -64,7 +64,7 @@ impl Binder<'_> {
             return Err(SqlError::syntax("subquery must return only one column"));
         };
         let ty = column.ty;
-        let result = if ty.is_array() { Some(ty) } else { ty.plain().array() };
+        let result = if ty.is_array() { Some(ty) } else { ty.without_modifier().array() };
         let result = result.ok_or_else(|| {
             let message = format!("could not find array type for data type {}", self.type_display_name(ty));
             SqlError::new(sqlstate::UNDEFINED_OBJECT, message)
@@ -134,7 +134,7 @@ impl Binder<'_> {
         query: &ast::Query,
         scope: &Scope,
     ) -> SqlResult<TypedExpr> {
-        if let (ExprKind::Row { fields, .. }, Some(op)) = (&left.kind, Comparison::of_symbol(symbol)) {
+        if let (ExprKind::Row { fields, .. }, Some(op)) = (&left.kind, Comparison::from_symbol(symbol)) {
             return self.row_quantified(fields, op, all, query, scope);
         }
         let left = self.expr(left, scope)?;
@@ -144,7 +144,7 @@ impl Binder<'_> {
         };
         let ty = column.ty;
         let left = match left.ty.oid {
-            oids::UNKNOWN => self.coerce(left, ty.plain(), Context::Implicit)?,
+            oids::UNKNOWN => self.coerce(left, ty.without_modifier(), Context::Implicit)?,
             _ => left,
         };
         let test = self.binary(
@@ -182,7 +182,7 @@ impl Binder<'_> {
         }
         let types: Vec<SqlType> = bound.columns.iter().map(|column| column.ty).collect();
         let settle = |(value, ty): (TypedExpr, &SqlType)| match value.ty.oid {
-            oids::UNKNOWN => self.coerce(value, ty.plain(), Context::Implicit),
+            oids::UNKNOWN => self.coerce(value, ty.without_modifier(), Context::Implicit),
             _ => Ok(value),
         };
         let left = left.into_iter().zip(&types).map(settle).collect::<SqlResult<Vec<TypedExpr>>>()?;
@@ -193,7 +193,7 @@ impl Binder<'_> {
             fields_of(&Expr::Column(1), &types),
         )?;
         let elements = Subquery { rel: as_rows(bound), kind: SubqueryKind::Elements, ty: SqlType::RECORD };
-        let query = Arc::new(CorrelatedSubquery::new(elements, self.ctx.paths().rewrites));
+        let query = Arc::new(CorrelatedSubquery::new(elements, self.ctx.execution_paths().rewrites));
         let left = Expr::Row(
             Arc::new(RowShape::anonymous(&left_types)),
             left.into_iter().map(|value| value.expr).collect(),
@@ -256,7 +256,7 @@ impl Binder<'_> {
                     let first = self.compare(strict, a.clone(), b.clone())?.expr;
                     let same = self.compare(Comparison::Eq, a, b)?.expr;
                     let mut both = vec![same];
-                    rest.conjuncts(&mut both);
+                    rest.collect_conjuncts(&mut both);
                     Expr::Or(vec![first, Expr::And(both)])
                 }
             });

@@ -50,14 +50,14 @@ impl Binder<'_> {
         }
         if name == "tableoid" {
             return match (scope.hidden(table, is_table), owner) {
-                (Some(n), _) => Some(self.coerce(scope.typed(n), SqlType::OID, Context::Explicit)),
+                (Some(n), _) => Some(self.coerce(scope.column_ref(n), SqlType::OID, Context::Explicit)),
                 (None, Some(oid)) => constant(Datum::Oid(oid), SqlType::OID),
                 (None, None) => None,
             };
         }
         let place = scope.hidden(table, is_id)?;
         let of = match scope.hidden(table, is_table) {
-            Some(n) => match self.coerce(scope.typed(n), SqlType::OID, Context::Explicit) {
+            Some(n) => match self.coerce(scope.column_ref(n), SqlType::OID, Context::Explicit) {
                 Ok(typed) => typed,
                 Err(error) => return Some(Err(error)),
             },
@@ -65,8 +65,8 @@ impl Binder<'_> {
         };
         match name {
             "ctid" => Some(Ok(TypedExpr::new(Expr::Column(place), SqlType::TID))),
-            "xmin" => Some(self.call("_xmin_of_row", vec![of, scope.typed(place)])),
-            "cmin" | "cmax" => Some(self.call("_cmin_of_row", vec![of, scope.typed(place)])),
+            "xmin" => Some(self.call("_xmin_of_row", vec![of, scope.column_ref(place)])),
+            "cmin" | "cmax" => Some(self.call("_cmin_of_row", vec![of, scope.column_ref(place)])),
             _ => constant(Datum::Oid(0), SqlType::XID),
         }
     }

@@ -1,6 +1,6 @@
 //! Built-in trigger functions, with PostgreSQL's OIDs. `tsvector_update_trigger` in particular is common in dumps.
 
-use sextant_catalog::{TableInfo, TriggerFiringTime, TriggerInfo, quoted, stored_expr};
+use sextant_catalog::{TableInfo, TriggerFiringTime, TriggerInfo, quote_if_needed, stored_expr};
 use sextant_parser::ast;
 use sextant_values::{SqlError, SqlResult, SqlType, oids, sqlstate};
 
@@ -38,7 +38,7 @@ impl SystemTrigger {
     }
 
     /// Returns the name of the built-in trigger function with this OID.
-    pub fn name_of(oid: u32) -> Option<&'static str> {
+    pub fn name_by_oid(oid: u32) -> Option<&'static str> {
         ALL.iter().find(|(_, known, _)| *known == oid).map(|(.., name)| *name)
     }
 }
@@ -64,7 +64,7 @@ impl Binder<'_> {
                 "tsvector_update_trigger: arguments must be tsvector_field, ts_config, text_field1, ...)";
             return refused(sqlstate::FEATURE_NOT_SUPPORTED, message.to_owned());
         };
-        let Some(n) = table.column(vector) else {
+        let Some(n) = table.column_position(vector) else {
             return refused(
                 sqlstate::UNDEFINED_COLUMN,
                 format!("tsvector column \"{vector}\" does not exist"),
@@ -75,7 +75,7 @@ impl Binder<'_> {
             return refused(sqlstate::DATATYPE_MISMATCH, message);
         }
         for text in texts {
-            match table.column(text).map(|n| table.columns[n].ty) {
+            match table.column_position(text).map(|n| table.columns[n].ty) {
                 None => {
                     return refused(sqlstate::UNDEFINED_COLUMN, format!("column \"{text}\" does not exist"));
                 }
@@ -87,13 +87,13 @@ impl Binder<'_> {
             }
         }
         let configuration = match of {
-            SystemTrigger::TsvectorUpdateColumn => quoted(configuration),
+            SystemTrigger::TsvectorUpdateColumn => quote_if_needed(configuration),
             _ => format!("'{}'::regconfig", configuration.replace('\'', "''")),
         };
-        let texts: Vec<String> = texts.iter().map(|text| quoted(text)).collect();
+        let texts: Vec<String> = texts.iter().map(|text| quote_if_needed(text)).collect();
         let made = format!("to_tsvector({configuration}, concat_ws(' ', {}))", texts.join(", "));
-        let tree = stored_expr::expression(&made)?;
-        let scope = Scope::of_table(table, &table.name);
+        let tree = stored_expr::parse_stored_expression(&made)?;
+        let scope = Scope::for_table(table, &table.name);
         let value = self.bind_stored(|binder| {
             let typed = binder.expr(&tree, &scope)?;
             binder.coerce(typed, SqlType::TSVECTOR, Context::Assignment)

@@ -4,10 +4,10 @@ use std::sync::Arc;
 
 use sextant_catalog::{
     CatalogSnapshot, ColumnInfo, IndexInfo, NameResolver, RoutineInfo, TableInfo, TriggerEventSet,
-    TriggerFiringTime, TriggerInfo, ViewInfo, fires, stored_expr,
+    TriggerFiringTime, TriggerInfo, ViewInfo, should_fire, stored_expr,
 };
 use sextant_parser::ast;
-use sextant_values::types::ROW_OF;
+use sextant_values::types::ROW_TYPE_OID_OFFSET;
 use sextant_values::{Datum, RowShape, SqlError, SqlResult, TypeCatalog, sqlstate};
 
 use super::{Binder, Scope, SystemTrigger};
@@ -84,7 +84,7 @@ pub struct BoundTrigger {
 impl Triggers {
     /// Returns the row-level or statement-level triggers that fire at `time` for `event`. `set` lists the columns that an UPDATE
     /// assigns.
-    pub fn firing<'t>(
+    pub fn matching_triggers<'t>(
         &'t self,
         time: TriggerFiringTime,
         each_row: bool,
@@ -95,7 +95,10 @@ impl Triggers {
             let is_meant = one.columns.is_empty()
                 || event != TriggerEventSet::UPDATE
                 || set.is_none_or(|set| one.columns.iter().any(|n| set.contains(n)));
-            one.info.time == time && one.info.each_row == each_row && one.info.events.has(event) && is_meant
+            one.info.time == time
+                && one.info.each_row == each_row
+                && one.info.events.contains(event)
+                && is_meant
         })
     }
 
@@ -125,12 +128,12 @@ impl Triggers {
 impl Binder<'_> {
     /// Whether a trigger, rule or foreign key with this enabled state fires. Calling this makes the plan depend on
     /// `session_replication_role`.
-    pub fn fires(&self, state: &str) -> bool {
-        fires(state, *self.is_replica.get_or_init(|| self.ctx.is_replica()))
+    pub fn should_fire(&self, state: &str) -> bool {
+        should_fire(state, *self.is_replica.get_or_init(|| self.ctx.has_replica_replication_role()))
     }
 
     /// Collects the enabled triggers of a table, including the row-level triggers of its partitioned ancestors.
-    pub fn triggers(&mut self, table: &Arc<TableInfo>) -> SqlResult<Option<Arc<Triggers>>> {
+    pub fn bind_triggers(&mut self, table: &Arc<TableInfo>) -> SqlResult<Option<Arc<Triggers>>> {
         let exclusions = table.indexes.iter().filter(|index| index.exclusion.is_some());
         let mut asking: Vec<BoundTrigger> = exclusions.map(|index| exclusion_trigger(table, index)).collect();
         if !self.view.has_triggers() && asking.is_empty() {
@@ -140,7 +143,7 @@ impl Binder<'_> {
         let (mut all, mut of, mut is_own) = (Vec::new(), Some(table.clone()), true);
         while let Some(from) = of {
             for info in view.triggers_on(from.oid) {
-                if !self.fires(view.trigger_state(info, table.oid)) {
+                if !self.should_fire(view.trigger_state(info, table.oid)) {
                     continue;
                 }
                 if !is_own && !info.each_row || is_own && table.partitioning.is_some() && info.each_row {
@@ -150,10 +153,10 @@ impl Binder<'_> {
                     Some(of) => self.system_trigger(of, info, table)?,
                     None => TriggerAction::Call(function_of(info, &view)?),
                 };
-                let named = |n: &usize| table.column(&from.columns.get(*n)?.name);
+                let named = |n: &usize| table.column_position(&from.columns.get(*n)?.name);
                 let condition = match &info.condition {
                     Some(text) => {
-                        let tree = stored_expr::expression(text)?;
+                        let tree = stored_expr::parse_stored_expression(text)?;
                         Some(self.bind_stored(|binder| binder.trigger_condition(&table.columns, &tree))?)
                     }
                     None => None,
@@ -183,14 +186,14 @@ impl Binder<'_> {
     pub(crate) fn triggers_of_view(&mut self, of: &ViewInfo) -> SqlResult<Option<Arc<Triggers>>> {
         let view = self.view.clone();
         let mut all = Vec::new();
-        for info in view.triggers_on(of.oid).iter().filter(|info| self.fires(&info.state)) {
+        for info in view.triggers_on(of.oid).iter().filter(|info| self.should_fire(&info.state)) {
             let does = TriggerAction::Call(function_of(info, &view)?);
             all.push(BoundTrigger { info: info.clone(), does, condition: None, columns: Vec::new() });
         }
         if all.is_empty() {
             return Ok(None);
         }
-        let shape = self.names().row_shape(of.oid + ROW_OF);
+        let shape = self.name_resolver().row_shape(of.oid + ROW_TYPE_OID_OFFSET);
         let shape = shape.ok_or_else(|| SqlError::internal("a view without columns"))?;
         Ok(Some(Arc::new(Triggers {
             relation: (of.schema.clone(), of.name.clone(), of.oid),
@@ -215,13 +218,13 @@ impl Binder<'_> {
     }
 
     /// Resolves the function of a new trigger, and checks that it returns `trigger`.
-    pub fn trigger_function(&self, name: &ast::ObjectName) -> SqlResult<Arc<RoutineInfo>> {
+    pub fn resolve_trigger_function(&self, name: &ast::ObjectName) -> SqlResult<Arc<RoutineInfo>> {
         let found = self.routines_by_name(name).into_iter().find(|routine| routine.inputs().count() == 0);
         let shown = sextant_catalog::identifiers::display_name(name);
         let routine = found.ok_or_else(|| {
             SqlError::new(sqlstate::UNDEFINED_FUNCTION, format!("function {shown}() does not exist"))
         })?;
-        if !routine.is_of_triggers() {
+        if !routine.is_trigger_function() {
             let message = format!("function {shown} must return type trigger");
             return Err(SqlError::new(sqlstate::INVALID_OBJECT_DEFINITION, message));
         }
@@ -229,13 +232,13 @@ impl Binder<'_> {
     }
 
     /// Resolves the function of a new event trigger, and checks that it returns `event_trigger`.
-    pub fn event_function(&self, name: &ast::ObjectName) -> SqlResult<Arc<RoutineInfo>> {
+    pub fn resolve_event_trigger_function(&self, name: &ast::ObjectName) -> SqlResult<Arc<RoutineInfo>> {
         let found = self.routines_by_name(name).into_iter().find(|routine| routine.inputs().count() == 0);
         let shown = sextant_catalog::identifiers::display_name(name);
         let routine = found.ok_or_else(|| {
             SqlError::new(sqlstate::UNDEFINED_FUNCTION, format!("function {shown}() does not exist"))
         })?;
-        if !routine.is_of_events() {
+        if !routine.is_event_trigger_function() {
             let message = format!("function {shown} must return type event_trigger");
             return Err(SqlError::new(sqlstate::INVALID_OBJECT_DEFINITION, message));
         }
@@ -243,7 +246,7 @@ impl Binder<'_> {
     }
 
     /// Returns a resolver for catalog object names that uses the session's search path.
-    pub fn names(&self) -> NameResolver<'_> {
+    pub fn name_resolver(&self) -> NameResolver<'_> {
         NameResolver::new(Some(&self.view), &self.ctx.session().search_path)
     }
 }

@@ -7,7 +7,7 @@ use sextant_catalog::{
     CatalogSnapshot, ColumnInfo, FIRST_USER_OID, NameResolver, PG_CATALOG, TypeInfo, identifiers, stored_expr,
 };
 use sextant_parser::ast::{Expr as Tree, ObjectName, Query, Statement, TypeName, With};
-use sextant_values::types::ROW_OF;
+use sextant_values::types::ROW_TYPE_OID_OFFSET;
 use sextant_values::{Array, Datum, EnumType, TypeCatalog, sqlstate};
 
 use super::collation::find_collation;
@@ -37,7 +37,7 @@ pub fn find_type(
         })?;
         return Ok(view.find_type(namespace, name).cloned());
     }
-    let mut path = std::iter::once(PG_CATALOG).chain(ctx.path(view));
+    let mut path = std::iter::once(PG_CATALOG).chain(ctx.effective_search_path(view));
     Ok(path.find_map(|namespace| view.find_type(namespace, name)).cloned())
 }
 
@@ -48,7 +48,7 @@ pub fn undefined_type(schema: Option<&str>, name: &str) -> SqlError {
 
 impl Binder<'_> {
     /// Resolves a type name in the statement. Errors carry the name's position.
-    pub fn type_named(&self, name: &TypeName) -> SqlResult<ResolvedType> {
+    pub fn resolve_type_name(&self, name: &TypeName) -> SqlResult<ResolvedType> {
         self.declared_type(name).map_err(|error| self.with_position(error, name.name.at))
     }
 
@@ -57,7 +57,7 @@ impl Binder<'_> {
         if let Some(oid) = type_oid_in_name(&name.name) {
             if let Some(info) = self.row_type(oid) {
                 return Ok(ResolvedType {
-                    ty: identifiers::array_of(info.value_type(), name)?,
+                    ty: identifiers::apply_array_bounds(info.value_type(), name)?,
                     user: Some(info),
                 });
             }
@@ -66,23 +66,23 @@ impl Binder<'_> {
                 SqlError::corrupt("a stored definition references a type that no longer exists")
             })?;
             return Ok(ResolvedType {
-                ty: identifiers::array_of(user.value_type(), name)?,
+                ty: identifiers::apply_array_bounds(user.value_type(), name)?,
                 user: Some(user),
             });
         }
-        if let Some(ty) = identifiers::system_type(name)? {
+        if let Some(ty) = identifiers::resolve_builtin_type(name)? {
             return Ok(ResolvedType { ty, user: None });
         }
         let (schema, bare) = (name.name.schema(), name.name.name());
         if let Some(schema) = schema
             && matches!(bare, "citext" | "_citext" | "hstore" | "_hstore")
-            && self.view.namespace(self.ctx.schema(schema)).is_some()
+            && self.view.namespace(self.ctx.resolve_schema_alias(schema)).is_some()
         {
             // These types belong to extensions, which may have been created in any schema.
             let mut own = name.clone();
             own.name.parts.drain(..own.name.parts.len() - 1);
             return Ok(ResolvedType {
-                ty: identifiers::system_type(&own)?.unwrap_or(SqlType::CITEXT),
+                ty: identifiers::resolve_builtin_type(&own)?.unwrap_or(SqlType::CITEXT),
                 user: None,
             });
         }
@@ -90,7 +90,7 @@ impl Binder<'_> {
         if let Some(info) = self.row_type_named(schema, bare)? {
             self.note_type(schema, bare, info.oid);
             return Ok(ResolvedType {
-                ty: identifiers::array_of(info.value_type(), name)?,
+                ty: identifiers::apply_array_bounds(info.value_type(), name)?,
                 user: Some(info),
             });
         }
@@ -118,12 +118,12 @@ impl Binder<'_> {
             return Err(identifiers::modifier_not_allowed_error(bare));
         }
         self.note_type(schema, bare, user.oid);
-        Ok(ResolvedType { ty: identifiers::array_of(user.value_type(), name)?, user: Some(user) })
+        Ok(ResolvedType { ty: identifiers::apply_array_bounds(user.value_type(), name)?, user: Some(user) })
     }
 
     /// Returns a relation's row type, given the OID of that type.
     fn row_type(&self, oid: u32) -> Option<Arc<TypeInfo>> {
-        self.view.row_type(oid.checked_sub(ROW_OF)?)
+        self.view.row_type(oid.checked_sub(ROW_TYPE_OID_OFFSET)?)
     }
 
     /// Looks up a relation's row type by name, unless another type has that name.
@@ -137,7 +137,7 @@ impl Binder<'_> {
             return Ok(None);
         }
         let found = super::find_relation(&self.view, self.ctx, schema, name)?;
-        Ok(found.and_then(|of| self.row_type(of.oid() + ROW_OF)))
+        Ok(found.and_then(|of| self.row_type(of.oid() + ROW_TYPE_OID_OFFSET)))
     }
 
     /// Returns a type's name as error messages spell it.
@@ -145,9 +145,13 @@ impl Binder<'_> {
         let of_user = |ty: &SqlType| ty.is_enum() || ty.is_composite();
         let of = ty.element().filter(of_user).unwrap_or(ty);
         let brackets = if of == ty { "" } else { "[]" };
-        match self.view.type_of_values(of) {
+        match self.view.user_type_info(of) {
             Some(info) => self.user_type_display_name(info) + brackets,
-            None => match of.oid.checked_sub(ROW_OF).and_then(|relation| self.view.row_type(relation)) {
+            None => match of
+                .oid
+                .checked_sub(ROW_TYPE_OID_OFFSET)
+                .and_then(|relation| self.view.row_type(relation))
+            {
                 Some(info) => self.user_type_display_name(&info) + brackets,
                 None => ty.name().to_owned(),
             },
@@ -158,7 +162,7 @@ impl Binder<'_> {
     pub(super) fn user_type_display_name(&self, info: &TypeInfo) -> String {
         let names = NameResolver::new(Some(&self.view), &self.ctx.session().search_path);
         let name = names.object_name(SqlType::REGTYPE, info.oid);
-        name.unwrap_or_else(|| TypeInfo::spelled(&info.schema, &info.name))
+        name.unwrap_or_else(|| TypeInfo::format_name(&info.schema, &info.name))
     }
 
     /// Returns the name of a column's declared type as error messages spell it.
@@ -180,13 +184,13 @@ impl Binder<'_> {
 
     /// Returns an expression as the SQL text that the catalog stores, in which user-defined objects are named by OID.
     pub fn stored_expr_text(&self, expr: &Tree) -> SqlResult<String> {
-        self.with_meanings(&|_| None, |meanings| stored_expr::text_of(expr, meanings))
+        self.with_meanings(&|_| None, |meanings| stored_expr::expr_to_stored_text(expr, meanings))
     }
 
     /// Returns a query as the SQL text that the catalog stores, in which relations are also named by OID.
     pub fn stored_query_text(&self, query: &Query) -> SqlResult<String> {
         let relation = |name: &ObjectName| self.stored_relation_oid(name, query.with.as_ref());
-        self.with_meanings(&relation, |meanings| stored_expr::query_text_of(query, meanings))
+        self.with_meanings(&relation, |meanings| stored_expr::query_to_stored_text(query, meanings))
     }
 
     /// Returns a data-modifying statement as the SQL text that the catalog stores.
@@ -199,14 +203,14 @@ impl Binder<'_> {
             _ => None,
         };
         let relation = |name: &ObjectName| self.stored_relation_oid(name, with);
-        self.with_meanings(&relation, |meanings| stored_expr::statement_text_of(statement, meanings))
+        self.with_meanings(&relation, |meanings| stored_expr::statement_to_stored_text(statement, meanings))
     }
 
     /// Returns the OID of the user-defined relation that a name refers to, unless a CTE shadows it.
     fn stored_relation_oid(&self, name: &ObjectName, with: Option<&With>) -> Option<u32> {
         let mut common = with.into_iter().flat_map(|with| &with.queries);
         let is_common = name.schema().is_none() && common.any(|one| one.name == name.name());
-        let found = self.find(name).ok().flatten().filter(|found| found.oid() >= FIRST_USER_OID)?;
+        let found = self.find_relation(name).ok().flatten().filter(|found| found.oid() >= FIRST_USER_OID)?;
         (!is_common).then(|| found.oid())
     }
 
@@ -215,13 +219,13 @@ impl Binder<'_> {
         relation: &dyn Fn(&ObjectName) -> Option<u32>,
         f: impl FnOnce(&OidResolvers<'_>) -> T,
     ) -> T {
-        let literal = |name: &str| match &identifiers::split(name)?[..] {
-            [name] => self.find_parts(None, name).ok()?.map(|found| found.oid()),
-            [schema, name] => self.find_parts(Some(schema), name).ok()?.map(|found| found.oid()),
+        let literal = |name: &str| match &identifiers::split_qualified_name(name)?[..] {
+            [name] => self.find_relation_in_schema(None, name).ok()?.map(|found| found.oid()),
+            [schema, name] => self.find_relation_in_schema(Some(schema), name).ok()?.map(|found| found.oid()),
             _ => None,
         };
         f(&OidResolvers {
-            ty: &|name| Ok(self.type_or_row(name)?.user.map(|user| user.oid)),
+            ty: &|name| Ok(self.resolve_type_or_row_type(name)?.user.map(|user| user.oid)),
             literal: &literal,
             routine: &|call| self.stored_routine_oid(call),
             relation,
@@ -246,7 +250,7 @@ impl Binder<'_> {
             let message = format!("enum {} contains no values", of.name());
             SqlError::new(sqlstate::OBJECT_NOT_IN_STATE, message)
         })?;
-        Ok(TypedExpr::new(Expr::Const(of.usable(label)?), ty))
+        Ok(TypedExpr::new(Expr::Const(of.checked_value(label)?), ty))
     }
 
     /// Binds `enum_range(e)` or `enum_range(from, to)` to a constant array of labels. The bounds must be literals.
@@ -274,8 +278,8 @@ impl Binder<'_> {
             _ => (0, of.labels().len()),
         };
         let labels = of.labels().get(first..last).unwrap_or_default();
-        let labels = labels.iter().map(|label| of.usable(label)).collect::<SqlResult<Vec<Datum>>>()?;
+        let labels = labels.iter().map(|label| of.checked_value(label)).collect::<SqlResult<Vec<Datum>>>()?;
         let array = ty.array().ok_or_else(|| self.undefined_function("enum_range", &types))?;
-        Ok(TypedExpr::new(Expr::Const(Datum::array(Array::of(ty, labels))), array))
+        Ok(TypedExpr::new(Expr::Const(Datum::array(Array::from_items(ty, labels))), array))
     }
 }

@@ -39,7 +39,7 @@ pub struct UserAggregateFunctions {
 pub struct UserAggregate {
     pub oid: u32,
     plain: UserAggregateFunctions,
-    moving: Option<UserAggregateFunctions>,
+    with_moving_mode: Option<UserAggregateFunctions>,
     /// Whether rows leave the window frame, so that moving-aggregate mode is used if available.
     moves: bool,
     /// The number of direct arguments, if this is an ordered-set aggregate.
@@ -47,12 +47,12 @@ pub struct UserAggregate {
 }
 
 impl UserAggregate {
-    pub fn steps(&self) -> &UserAggregateFunctions {
-        self.moving.as_ref().filter(|_| self.moves).unwrap_or(&self.plain)
+    pub fn active_functions(&self) -> &UserAggregateFunctions {
+        self.with_moving_mode.as_ref().filter(|_| self.moves).unwrap_or(&self.plain)
     }
 
     /// Returns a copy that uses moving-aggregate mode, if the aggregate has one.
-    pub(super) fn moving(&self) -> UserAggregate {
+    pub(super) fn with_moving_mode(&self) -> UserAggregate {
         UserAggregate { moves: true, ..self.clone() }
     }
 }
@@ -112,7 +112,7 @@ impl Binder<'_> {
         };
         let plain = bound(&of.plain)?;
         let moving = of.moving.as_ref().map(bound).transpose()?;
-        Ok(UserAggregate { oid: routine.oid, plain, moving, moves: false, direct })
+        Ok(UserAggregate { oid: routine.oid, plain, with_moving_mode: moving, moves: false, direct })
     }
 
     fn user_aggregate_functions(
@@ -125,7 +125,8 @@ impl Binder<'_> {
         let all: Vec<SqlType> = std::iter::once(state).chain(types.iter().copied()).collect();
         let of_rows = [&all[..1], &all[1 + direct..]].concat();
         let mut bound = |text: &String, types: &[SqlType]| {
-            self.aggregate_support_call(&stored_expr::expression(text)?, types).map(|(step, _)| step)
+            self.aggregate_support_call(&stored_expr::parse_stored_expression(text)?, types)
+                .map(|(step, _)| step)
         };
         let transition = bound(&steps.transition, &of_rows)?;
         let inverse = steps.inverse.as_ref().map(|text| bound(text, &of_rows)).transpose()?;

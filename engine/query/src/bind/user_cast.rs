@@ -1,6 +1,6 @@
 //! Applies user-defined casts (CREATE CAST).
 
-use sextant_values::{Datum, SqlResult, SqlType, TypeClass};
+use sextant_values::{Datum, SqlResult, SqlType, TypeCategory};
 
 use super::{Binder, TypedExpr};
 use crate::expr::cast::Context;
@@ -17,10 +17,11 @@ impl Binder<'_> {
         let Some(routine) = self.view.cast(typed.ty.oid, to.oid).cloned() else { return Ok(None) };
         let Some(of) = routine.cast().filter(|of| of.coercion_context() <= context) else { return Ok(None) };
         if of.call.is_some() {
-            let callee = self.callee(&routine, vec![typed.ty, to.plain()], to.plain())?;
+            let callee =
+                self.bind_callee(&routine, vec![typed.ty, to.without_modifier()], to.without_modifier())?;
             let args = vec![typed.expr.clone(), Expr::Const(Datum::Null)];
             let call = Expr::Routine(Box::new(RoutineCall { callee, args }));
-            return Ok(Some(TypedExpr { expr: call, ty: to.plain(), ..typed.clone() }));
+            return Ok(Some(TypedExpr { expr: call, ty: to.without_modifier(), ..typed.clone() }));
         }
         let text = match typed.ty.is_string() {
             true => typed.clone(),
@@ -42,7 +43,9 @@ impl Binder<'_> {
         }
         // The operators of these types are polymorphic, so no implicit cast to them is considered.
         let is_of_any = |ty: SqlType| {
-            ty.is_enum() || ty.is_array() || matches!(ty.class(), TypeClass::Range | TypeClass::Composite)
+            ty.is_enum()
+                || ty.is_array()
+                || matches!(ty.category(), TypeCategory::Range | TypeCategory::Composite)
         };
         if !is_of_any(right.ty)
             && let Some(left) = self.apply_user_cast(&left, right.ty, Context::Implicit)?

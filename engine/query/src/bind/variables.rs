@@ -5,7 +5,7 @@
 
 use std::sync::Arc;
 
-use sextant_parser::plpgsql::Conflict;
+use sextant_parser::plpgsql::VariableConflict;
 use sextant_values::{Datum, RowShape, SqlError, SqlResult, SqlType, sqlstate};
 
 use super::rel::Rel;
@@ -16,13 +16,13 @@ use crate::expr::Expr;
 #[derive(Debug, Clone, Default)]
 pub struct Variables {
     /// The nested scopes, innermost last.
-    pub scopes: Vec<Names>,
+    pub scopes: Vec<VariableScope>,
     /// The type of each variable, by the indexes that `scopes` holds.
     pub types: Vec<VariableType>,
     /// The variable indexes of `$1`, `$2` and so on.
     pub arguments: Vec<usize>,
     /// How to resolve a name that is both a variable and a column.
-    pub conflict: Conflict,
+    pub conflict: VariableConflict,
     /// The transition tables that are visible.
     pub tables: Vec<TransitionTable>,
 }
@@ -37,7 +37,7 @@ pub struct TransitionTable {
 
 /// The variables that a block, a loop or a routine declares.
 #[derive(Debug, Clone, Default)]
-pub struct Names {
+pub struct VariableScope {
     pub label: Option<String>,
     /// Each variable's name and its index among all variables.
     pub all: Vec<(String, usize)>,
@@ -67,10 +67,11 @@ impl Variables {
 }
 
 /// Resolves a dotted name, which may start with a block label, to a variable's index and the remaining name parts.
-pub(crate) fn find<'n>(scopes: &[Names], names: &'n [String]) -> Option<(usize, &'n [String])> {
+pub(crate) fn find<'n>(scopes: &[VariableScope], names: &'n [String]) -> Option<(usize, &'n [String])> {
     let (first, rest) = names.split_first()?;
-    let named =
-        |scope: &Names, name: &String| scope.all.iter().rfind(|(own, _)| own == name).map(|one| one.1);
+    let named = |scope: &VariableScope, name: &String| {
+        scope.all.iter().rfind(|(own, _)| own == name).map(|one| one.1)
+    };
     for scope in scopes.iter().rev() {
         if let Some(place) = named(scope, first) {
             return Some((place, rest));
@@ -94,7 +95,9 @@ impl Binder<'_> {
     /// Rejects a column reference that also matches a variable, unless the conflict setting chooses between them.
     pub(super) fn refuse_ambiguous(&self, names: &[String]) -> SqlResult<()> {
         match self.variables_here() {
-            Some(variables) if variables.conflict == Conflict::Error && variables.find(names).is_some() => {
+            Some(variables)
+                if variables.conflict == VariableConflict::Error && variables.find(names).is_some() =>
+            {
                 let message = format!("column reference \"{}\" is ambiguous", names.join("."));
                 Err(SqlError::new(sqlstate::AMBIGUOUS_COLUMN, message)
                     .detail("It could refer to either a PL/pgSQL variable or a table column."))
@@ -105,7 +108,7 @@ impl Binder<'_> {
 
     /// Resolves a name as a variable if variables take precedence over columns.
     pub(super) fn variable_first(&mut self, names: &[String]) -> Option<SqlResult<TypedExpr>> {
-        self.variables_here().filter(|variables| variables.conflict == Conflict::Variable)?;
+        self.variables_here().filter(|variables| variables.conflict == VariableConflict::Variable)?;
         self.variable(names)
     }
 

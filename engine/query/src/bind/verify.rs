@@ -13,19 +13,21 @@ use super::{Binder, BoundCheck, RowConstraints, Scope, is_polymorphic};
 impl Binder<'_> {
     /// Returns the constraints that every stored row of a table must satisfy. Skips NOT VALID constraints, and those that cannot
     /// be bound, which the definition check reports.
-    pub fn rules_to_verify(&mut self, table: &TableInfo) -> RowConstraints {
+    pub fn constraints_to_verify(&mut self, table: &TableInfo) -> RowConstraints {
         let mut rules =
             RowConstraints { partition: self.partition_constraint(table), ..RowConstraints::default() };
         for (n, column) in table.live_columns() {
             if column.generated {
-                rules.generated.extend(self.stored_generation(table, column).ok().map(|value| (n, value)));
+                rules
+                    .generated
+                    .extend(self.bind_stored_generation_expr(table, column).ok().map(|value| (n, value)));
             }
             let declared = column.declared.as_ref().filter(|declared| !declared.is_element_of(column.ty));
             let domain = declared.and_then(|declared| self.domain_rules(&validated(declared)).ok()?);
             rules.domains.extend(domain.map(|domain| (n, domain)));
         }
         for check in table.checks.iter().filter(|check| check.valid) {
-            let condition = self.stored_check(table, check).ok();
+            let condition = self.bind_stored_check(table, check).ok();
             rules
                 .checks
                 .extend(condition.map(|condition| BoundCheck { name: check.name.clone(), condition }));
@@ -40,7 +42,7 @@ impl Binder<'_> {
         }
         match &trigger.condition {
             Some(condition) => {
-                self.trigger_condition(columns, &stored_expr::expression(condition)?).map(drop)
+                self.trigger_condition(columns, &stored_expr::parse_stored_expression(condition)?).map(drop)
             }
             None => Ok(()),
         }
@@ -49,7 +51,7 @@ impl Binder<'_> {
     /// Binds the defaults of a routine's parameters, and the functions that implement an aggregate, an operator or a cast.
     pub fn check_stored_routine(&mut self, routine: &Arc<RoutineInfo>) -> SqlResult<()> {
         for default in routine.parameters.iter().filter_map(|parameter| parameter.default.as_deref()) {
-            self.expr(&stored_expr::expression(default)?, &Scope::default())?;
+            self.expr(&stored_expr::parse_stored_expression(default)?, &Scope::default())?;
         }
         let types: Vec<SqlType> = routine.inputs().map(|input| input.of.ty).collect();
         let call = match &routine.body {
@@ -61,7 +63,7 @@ impl Binder<'_> {
             _ => None,
         };
         call.map_or(Ok(()), |call| {
-            self.aggregate_support_call(&stored_expr::expression(call)?, &types).map(drop)
+            self.aggregate_support_call(&stored_expr::parse_stored_expression(call)?, &types).map(drop)
         })
     }
 }

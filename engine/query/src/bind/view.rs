@@ -6,12 +6,12 @@ use std::sync::Arc;
 
 use sextant_catalog::{
     FIRST_USER_OID, Partitions, PrivilegeSet, Relation, RoutineInfo, TableInfo, TypeInfo, ViewInfo,
-    ViewReference, quoted,
+    ViewReference, quote_if_needed,
 };
 use sextant_parser::ast;
 use sextant_parser::ast::{Alias, FromItem, QueryBody};
 use sextant_tables::txn::TableLock;
-use sextant_values::types::ROW_OF;
+use sextant_values::types::ROW_TYPE_OID_OFFSET;
 use sextant_values::{SqlError, SqlResult, sqlstate};
 
 use super::locking::{id_column, table_column};
@@ -101,8 +101,8 @@ struct ViewStack {
 
 fn written(schema: Option<&str>, name: &str) -> String {
     match schema {
-        Some(schema) => format!("{}.{}", quoted(schema), quoted(name)),
-        None => quoted(name),
+        Some(schema) => format!("{}.{}", quote_if_needed(schema), quote_if_needed(name)),
+        None => quote_if_needed(name),
     }
 }
 
@@ -202,7 +202,7 @@ impl Binder<'_> {
     pub(super) fn recorded_relation(&self, schema: Option<&str>, name: &str) -> Option<Relation> {
         let view = self.within.last()?;
         let written = written(schema, name);
-        let mut meant = view.definition.meant().iter().filter(|m| m.written == written);
+        let mut meant = view.definition.references().iter().filter(|m| m.written == written);
         meant.find_map(|meant| self.view.relation(meant.oid)).cloned()
     }
 
@@ -210,22 +210,22 @@ impl Binder<'_> {
     pub(super) fn recorded_type(&self, schema: Option<&str>, name: &str) -> Option<Arc<TypeInfo>> {
         let view = self.within.last()?;
         let written = written(schema, name);
-        let mut meant = view.definition.meant().iter().filter(|m| m.written == written);
+        let mut meant = view.definition.references().iter().filter(|m| m.written == written);
         meant.find_map(|meant| self.view.type_info(meant.oid)).cloned()
     }
 
     /// Returns the OID of the row type that a name referred to when the current view was created.
     pub(super) fn recorded_row_type(&self, schema: Option<&str>, name: &str) -> Option<u32> {
         let written = written(schema, name);
-        let mut meant = self.within.last()?.definition.meant().iter().filter(|m| m.written == written);
-        meant.find(|meant| meant.oid >= ROW_OF).map(|meant| meant.oid)
+        let mut meant = self.within.last()?.definition.references().iter().filter(|m| m.written == written);
+        meant.find(|meant| meant.oid >= ROW_TYPE_OID_OFFSET).map(|meant| meant.oid)
     }
 
     /// Returns the collation that a name referred to when the current view was created.
     pub(super) fn recorded_collation(&self, name: &ast::ObjectName) -> Option<u32> {
         let view = self.within.last()?;
         let written = written(name.schema(), name.name());
-        let mut meant = view.definition.meant().iter().filter(|m| m.written == written).map(|m| m.oid);
+        let mut meant = view.definition.references().iter().filter(|m| m.written == written).map(|m| m.oid);
         meant.find(|oid| *oid >= FIRST_USER_OID && self.view.collation_name(*oid).is_some())
     }
 
@@ -233,7 +233,7 @@ impl Binder<'_> {
     pub(super) fn recorded_routines(&self, name: &ast::ObjectName) -> Option<Vec<Arc<RoutineInfo>>> {
         let view = self.within.last()?;
         let written = written(name.schema(), name.name()) + "()";
-        let meant = view.definition.meant().iter().filter(|m| m.written == written);
+        let meant = view.definition.references().iter().filter(|m| m.written == written);
         let found: Vec<_> = meant.filter_map(|meant| self.view.routine(meant.oid)).cloned().collect();
         (!found.is_empty()).then_some(found)
     }
@@ -244,7 +244,7 @@ impl Binder<'_> {
             notes.routines.insert(name.at.0, routine.oid);
         });
         if let (Some(spellings), Some(_)) = (&self.spellings, self.source) {
-            spellings.note_call(name, routine.oid);
+            spellings.record_call(name, routine.oid);
         }
         self.note(written(name.schema(), name.name()) + "()", routine.oid);
     }
@@ -334,7 +334,7 @@ impl Binder<'_> {
     /// Renames a relation's columns to the names that they had when the current view was created, and hides columns added since.
     pub(super) fn apply_recorded_column_names(&self, oid: u32, scope: &mut Scope) {
         let Some(view) = self.within.last() else { return };
-        let Some(meant) = view.definition.meant().iter().find(|m| m.oid == oid) else { return };
+        let Some(meant) = view.definition.references().iter().find(|m| m.oid == oid) else { return };
         for column in scope.columns.iter_mut().filter(|c| c.table_oid == oid && c.attnum > 0) {
             match meant.columns.get(column.attnum as usize - 1) {
                 Some(name) if !column.merged => column.name.clone_from(name),
@@ -395,7 +395,7 @@ impl Binder<'_> {
         needs: PrivilegeSet,
     ) -> SqlResult<DmlTarget> {
         let shown = |name: &str| alias.unwrap_or(name).to_owned();
-        if let Some(Relation::View(view)) = self.find(name)? {
+        if let Some(Relation::View(view)) = self.find_relation(name)? {
             let used = self.use_relation(view.oid, needs);
             let (table, mut through) = self.unfold(&view, verb, false, (used, needs))?;
             let mut way = WritePath(vec![(used, None)]);
@@ -417,10 +417,10 @@ impl Binder<'_> {
                 verb,
             });
         }
-        let table = self.table(name, TableLock::RowExclusive)?;
+        let table = self.resolve_table(name, TableLock::RowExclusive)?;
         let way = WritePath(vec![(self.use_relation(table.oid, needs), None)]);
         let alias = shown(&table.name);
-        let scope = Scope::of_table(&table, &alias);
+        let scope = Scope::for_table(&table, &alias);
         let (name, whose, seen) = (table.name.clone(), self.whose, Vec::new());
         let parts = self.parts_for(&table, verb);
         Ok(DmlTarget {
@@ -477,7 +477,7 @@ impl Binder<'_> {
         let cascaded = cascaded || view.check_option() == Some("cascaded");
         let is_checked = cascaded || view.check_option().is_some();
         let (table, through) = self.inside_view(view, |binder| {
-            let found = binder.find(name)?.ok_or_else(|| undefined_table(name))?;
+            let found = binder.find_relation(name)?.ok_or_else(|| undefined_table(name))?;
             let shown = alias.map_or(name.name(), |alias| &alias.name).to_owned();
             let base = binder.use_base_relation(found.oid(), used.1, used.0);
             let (table, mut below, mut scope) = match &found {
@@ -486,8 +486,8 @@ impl Binder<'_> {
                     (table, Some(through), Scope::of_columns(&inner.columns, &shown, inner.oid))
                 }
                 _ => {
-                    let table = binder.table(name, TableLock::RowExclusive)?;
-                    let mut scope = Scope::of_table(&table, &shown);
+                    let table = binder.resolve_table(name, TableLock::RowExclusive)?;
+                    let mut scope = Scope::for_table(&table, &shown);
                     if binder.uses_system_columns && verb != DmlKind::Insert {
                         scope.columns.push(id_column(&table, &shown));
                         if binder.parts_for(&table, verb).is_some() {
@@ -557,9 +557,10 @@ impl Binder<'_> {
             {
                 let Expr::Column(n) = expr else { continue };
                 defaults.retain(|(known, _)| known != n);
-                defaults.push((*n, binder.without_recording_calls(|binder| binder.default_of(column))?));
+                defaults
+                    .push((*n, binder.without_recording_calls(|binder| binder.bind_column_default(column))?));
             }
-            let is_barrier = view.is_barrier() || target.is_behind_barrier();
+            let is_barrier = view.is_security_barrier() || target.is_behind_barrier();
             Ok((target.table, ViewStack { exprs, filter, is_barrier, checks, way, whose, defaults }))
         })?;
         if verb != DmlKind::Delete && !through.exprs.iter().any(|expr| is_own_column(expr, &table)) {

@@ -46,7 +46,7 @@ impl Binder<'_> {
         }
         let rel = self.with_column_types(rel, &found, &scope);
         let shown = Expr::Const(Datum::Bool(true));
-        Ok((if view.is_barrier() { Rel::SecurityBarrier(Box::new(rel), shown) } else { rel }, scope))
+        Ok((if view.is_security_barrier() { Rel::SecurityBarrier(Box::new(rel), shown) } else { rel }, scope))
     }
 
     /// Converts a view's rows to the types that its columns were created with. An earlier release may have inferred other types.
@@ -58,14 +58,14 @@ impl Binder<'_> {
         }
         let column = |n: usize| {
             let converted = differs(n)
-                .then(|| self.coerce(found.typed(n), declared.columns[n].ty, Context::Assignment).ok());
+                .then(|| self.coerce(found.column_ref(n), declared.columns[n].ty, Context::Assignment).ok());
             converted.flatten().map_or(Expr::Column(n), |typed| typed.expr)
         };
         Rel::Project(Box::new(rel), (0..declared.columns.len()).map(column).collect())
     }
 
     /// Binds a query that returns all rows of a view.
-    pub fn rows_of_view(&mut self, view: &Arc<ViewInfo>) -> SqlResult<BoundQuery> {
+    pub fn bind_view_scan(&mut self, view: &Arc<ViewInfo>) -> SqlResult<BoundQuery> {
         let (rel, _) = self.read_view(view, view.name.clone(), &Locks::none())?;
         let column = |column: &sextant_catalog::ColumnInfo| Column::new(&*column.name, column.ty);
         Ok(BoundQuery { rel, columns: view.columns.iter().map(column).collect() })
@@ -113,7 +113,7 @@ impl Binder<'_> {
         alias: &str,
         locks: &Locks<'_>,
     ) -> SqlResult<Option<(Rel, Scope)>> {
-        let found = self.find(name)?;
+        let found = self.find_relation(name)?;
         let common = name.schema().is_none() && self.is_cte(name.name());
         let is_system = self.recorded_relation(name.schema(), name.name()).is_none()
             && crate::system::find(name.schema(), name.name()).is_some();
@@ -170,7 +170,7 @@ pub fn view_columns(bound: &[Column], named: &[String]) -> SqlResult<Vec<ColumnI
             return Err(SqlError::new("42P22", message)
                 .hint("Use the COLLATE clause to set the collation explicitly."));
         }
-        columns.push(ColumnInfo::of_type(&name, column.ty));
+        columns.push(ColumnInfo::new(&name, column.ty));
     }
     Ok(columns)
 }

@@ -5,8 +5,8 @@ use std::cmp::Ordering;
 use std::sync::Arc;
 
 use sextant_parser::ast;
-use sextant_parser::ast::{FunctionCall, Over};
-use sextant_values::functions::resolve::Resolved;
+use sextant_parser::ast::{FunctionCall, OverClause};
+use sextant_values::functions::resolve::ResolvedBuiltin;
 use sextant_values::{SqlError, SqlResult, SqlType, sqlstate};
 
 use super::frame::{Frame, FrameEdge};
@@ -41,7 +41,7 @@ impl WindowCall {
     fn moving(self) -> WindowCall {
         match self {
             WindowCall::Aggregate(call) if !call.exprs().any(Expr::is_volatile) => {
-                let made = call.user_defined.as_ref().map(|made| Arc::new(made.moving()));
+                let made = call.user_defined.as_ref().map(|made| Arc::new(made.with_moving_mode()));
                 WindowCall::Aggregate(AggregateCall { user_defined: made, ..call })
             }
             other => other,
@@ -141,7 +141,7 @@ impl Binder<'_> {
     pub(super) fn call_with_over(
         &mut self,
         call: &FunctionCall,
-        over: &Over,
+        over: &OverClause,
         scope: &Scope,
     ) -> SqlResult<TypedExpr> {
         let Some(mut windows) = self.windows.take() else { return Err(self.no_window_here()) };
@@ -149,8 +149,8 @@ impl Binder<'_> {
             let why = "window function calls cannot contain set-returning function calls";
             let (windowed, result) = binder.without_sets(why, |binder| binder.window_call(call, scope))?;
             let window = match over {
-                Over::Name(name) => find(&windows.named, name)?.clone(),
-                Over::Window(window) => binder.window(window, &windows.named, true, scope)?,
+                OverClause::Name(name) => find(&windows.named, name)?.clone(),
+                OverClause::Window(window) => binder.window(window, &windows.named, true, scope)?,
             };
             let windowed =
                 if window.frame.start == FrameEdge::Unbounded { windowed } else { windowed.moving() };
@@ -202,7 +202,7 @@ impl Binder<'_> {
         }
         let given: Vec<SqlType> = args.iter().map(|arg| arg.ty).collect();
         let found = WindowFunction::find(name, &given).map_err(|why| self.unresolved(name, &given, why))?;
-        let Resolved { function, types, result } = found;
+        let ResolvedBuiltin { function, types, result } = found;
         let result = result.with_collation(self.common_collation(&args)?.collation);
         Ok((WindowCall::Function(function.run, self.coerce_all(args, &types)?), result))
     }

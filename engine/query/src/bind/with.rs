@@ -4,7 +4,7 @@
 use std::ops::Range;
 use std::sync::Arc;
 
-use sextant_parser::ast::{CommonTable, Statement, With};
+use sextant_parser::ast::{CommonTableExpr, Statement, With};
 use sextant_parser::{Node, walk_query};
 use sextant_values::{SqlError, SqlResult, sqlstate};
 
@@ -96,7 +96,7 @@ impl Binder<'_> {
         Ok(())
     }
 
-    fn common_table(&mut self, table: &CommonTable, is_recursive: bool) -> SqlResult<CteBinding> {
+    fn common_table(&mut self, table: &CommonTableExpr, is_recursive: bool) -> SqlResult<CteBinding> {
         if !is_recursive && (table.search.is_some() || table.cycle.is_some()) {
             return Err(SqlError::syntax("WITH query is not recursive"));
         }
@@ -117,7 +117,8 @@ impl Binder<'_> {
         let scope = scope_from_columns(&columns, &table.name);
         let (rel, scope) = renamed((rel, scope), &table.name, &table.columns)?;
         let subqueries = first..self.subqueries.len();
-        let mut query = Cte::new(&table.name, rel, table.materialized, runs_once, self.ctx.paths().rewrites);
+        let mut query =
+            Cte::new(&table.name, rel, table.materialized, runs_once, self.ctx.execution_paths().rewrites);
         query.changes_rows = change.is_some();
         let query = Arc::new(query);
         let is_silent = change.is_some() && columns.is_empty();
@@ -225,7 +226,7 @@ impl Binder<'_> {
 pub(super) const INVALID_RECURSION: &str = "42P19";
 
 /// Returns the indexes of the CTEs in `with` that `table` references.
-fn names_of(table: &CommonTable, with: &With) -> Vec<usize> {
+fn names_of(table: &CommonTableExpr, with: &With) -> Vec<usize> {
     let mut named = Vec::new();
     if let Statement::Query(query) = &*table.statement {
         walk_query(&mut query.clone(), &mut |node| {

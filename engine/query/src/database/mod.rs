@@ -14,14 +14,14 @@ use sextant_pages::buffer::BufferPool;
 use sextant_pages::space;
 use sextant_redo::Lsn;
 use sextant_tables::spill::Spill;
-use sextant_tables::table::Cleanable;
+use sextant_tables::table::CleanupTarget;
 use sextant_tables::txn::{TransactionSystem, TxnError};
 use sextant_values::{SqlError, SqlResult, now_micros, sqlstate};
 use sextant_volume::BoxFuture;
 
 use crate::bound_catalog::BoundCatalog;
 use crate::database::sessions::{Connections, DatabaseSiblings, Databases};
-use crate::database::statement_stats::Statements;
+use crate::database::statement_stats::StatementStatsTable;
 
 /// A callback from the SQL layer that runs when a writer opens a database, before any session uses it.
 pub type OnOpen = for<'a> fn(&'a Arc<OpenDatabase>) -> BoxFuture<'a, SqlResult<()>>;
@@ -33,7 +33,7 @@ pub struct OpenDatabase {
     /// Temporary file storage for data that does not fit in a statement's memory.
     pub spill: Arc<Spill>,
     /// The statistics for `pg_stat_statements`.
-    pub statements: Statements,
+    pub statements: StatementStatsTable,
     /// The time at which the database was opened, in microseconds since 2000-01-01 UTC.
     pub(crate) started: i64,
     /// The name stored in the volume's properties, which is used while the volume has only one database.
@@ -47,7 +47,7 @@ pub struct OpenDatabase {
 
 impl OpenDatabase {
     /// Opens the database of a writer, and formats a new volume.
-    pub async fn start(
+    pub async fn open_writer(
         pool: Arc<BufferPool>,
         temp_dir: PathBuf,
         on_open: OnOpen,
@@ -64,7 +64,7 @@ impl OpenDatabase {
             txns,
             catalog,
             spill,
-            statements: Statements::default(),
+            statements: StatementStatsTable::default(),
             started: now_micros(),
             name: RwLock::new(name),
             replication: OnceLock::new(),
@@ -73,7 +73,7 @@ impl OpenDatabase {
             on_open,
         });
         database.clean_up().await?;
-        if database.catalog.view(None).has_several_databases() {
+        if database.catalog.view(None).has_database_list() {
             tokio::spawn(OpenDatabase::open_all(Arc::downgrade(&database)));
         }
         Ok(database)
@@ -84,7 +84,7 @@ impl OpenDatabase {
         first: &Arc<OpenDatabase>,
         database: &DatabaseInfo,
     ) -> SqlResult<Arc<OpenDatabase>> {
-        let txns = first.txns.beside(database.oid).ok_or_else(|| {
+        let txns = first.txns.for_database(database.oid).ok_or_else(|| {
             SqlError::new(sqlstate::PROGRAM_LIMIT, "too many databases are open")
                 .hint("Restart the engine. It reopens only the databases that still exist.")
         })?;
@@ -98,7 +98,7 @@ impl OpenDatabase {
             txns,
             catalog,
             spill: first.spill.clone(),
-            statements: Statements::default(),
+            statements: StatementStatsTable::default(),
             started: first.started,
             name: RwLock::new(None),
             replication,
@@ -131,7 +131,7 @@ impl OpenDatabase {
         let name_of = |oid: u32| match view.database(oid) {
             Some(listed) => Some(listed.name.as_str().into()),
             // The database has been dropped.
-            None if view.has_several_databases() => None,
+            None if view.has_database_list() => None,
             None => Some(self.name().unwrap_or_else(|| name::DEFAULT.into())),
         };
         let all = self.catalog.broken_in_all_databases().into_iter();
@@ -159,7 +159,7 @@ impl OpenDatabase {
         let database = self.name().unwrap_or_default();
         for relation in view.relations() {
             if let Relation::Index(index) = relation
-                && index.has_other_rules()
+                && index.has_collation_version_mismatch()
             {
                 let version = index.version.as_deref().unwrap_or_default();
                 tracing::warn!(
@@ -173,7 +173,7 @@ impl OpenDatabase {
     }
 
     /// Opens the database of a replica. `pool` has applied the writer's log up to `at` and continues to receive it.
-    pub fn follow(
+    pub fn open_replica(
         pool: Arc<BufferPool>,
         temp_dir: PathBuf,
         at: Lsn,
@@ -182,9 +182,9 @@ impl OpenDatabase {
         Box::pin(async move {
             let name = name::read(&pool).await?.map(Arc::from);
             let spill = Spill::new(temp_dir);
-            let txns = TransactionSystem::follow(pool, spill.clone()).await?;
-            let catalog = BoundCatalog::follow(txns.clone(), at).await?;
-            let statements = Statements::default();
+            let txns = TransactionSystem::open_replica(pool, spill.clone()).await?;
+            let catalog = BoundCatalog::open_replica(txns.clone(), at).await?;
+            let statements = StatementStatsTable::default();
             let (name, replication, started) = (RwLock::new(name), OnceLock::new(), now_micros());
             let (around, users) = (DatabaseSiblings::First(Databases::default()), Connections::default());
             Ok(Arc::new(OpenDatabase {
@@ -204,21 +204,21 @@ impl OpenDatabase {
 
     /// Reloads a replica's catalog as of `at`, after the writer has changed it. `show` runs when the new catalog becomes visible
     /// to statements.
-    pub fn read_catalog<'a>(
+    pub fn reload_catalog_at<'a>(
         &'a self,
         at: Lsn,
         show: impl FnOnce() + Send + 'a,
     ) -> BoxFuture<'a, SqlResult<()>> {
         Box::pin(async move {
             let name = name::read(self.txns.pool()).await?.map(Arc::from);
-            let mut others = self.others().await;
+            let mut others = self.lock_sibling_databases().await;
             let catalogs: Vec<&Catalog> =
                 others.iter().flat_map(|all| all.values()).map(|other| &*other.catalog).collect();
             self.catalog.reload_at(&catalogs, at, show).await?;
             *self.name.write() = name;
             let view = self.catalog.view(None);
-            let is_gone = |oid: u32| view.has_several_databases() && view.database(oid).is_none();
-            self.users.set_gone(is_gone(view.own_database()));
+            let is_gone = |oid: u32| view.has_database_list() && view.database(oid).is_none();
+            self.users.set_gone(is_gone(view.current_database_oid()));
             if let Some(others) = &mut others {
                 others.retain(|oid, other| {
                     other.users.set_gone(is_gone(*oid));
@@ -256,7 +256,7 @@ impl OpenDatabase {
     #[must_use]
     pub fn name(&self) -> Option<Arc<str>> {
         let view = self.catalog.view(None);
-        match view.database(view.own_database()) {
+        match view.database(view.current_database_oid()) {
             Some(listed) => Some(listed.name.as_str().into()),
             None => self.name.read().clone(),
         }
@@ -272,7 +272,7 @@ impl OpenDatabase {
     }
 
     /// Returns every committed table with its indexes, for vacuum.
-    fn cleanable(&self) -> Vec<Cleanable> {
+    fn cleanable(&self) -> Vec<CleanupTarget> {
         if self.is_dropped() {
             return Vec::new();
         }
@@ -282,7 +282,7 @@ impl OpenDatabase {
             _ => None,
         });
         tables
-            .map(|table| Cleanable { table: table.store.clone(), indexes: table.indexes_to_vacuum() })
+            .map(|table| CleanupTarget { table: table.store.clone(), indexes: table.indexes_to_vacuum() })
             .collect()
     }
 }

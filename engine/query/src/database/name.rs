@@ -6,7 +6,7 @@
 use sextant_pages::btree::{Edit, Tree};
 use sextant_pages::buffer::{BufferPool, Step};
 use sextant_pages::mtr::MiniTxn;
-use sextant_pages::space::Roots;
+use sextant_pages::space::RootSlots;
 use sextant_redo::PageId;
 use sextant_tables::txn::TxnError;
 use sextant_values::SqlResult;
@@ -22,7 +22,7 @@ fn properties(root: u64) -> Option<Tree> {
 
 /// Reads the stored name, if there is one.
 pub(crate) async fn read(pool: &BufferPool) -> SqlResult<Option<String>> {
-    let step = || match properties(Roots::get(pool, Roots::PROPERTIES)?) {
+    let step = || match properties(RootSlots::get(pool, RootSlots::PROPERTIES)?) {
         Some(tree) => tree.lookup(pool, KEY, |value| value.map(<[u8]>::to_vec)),
         None => Ok(None),
     };
@@ -33,11 +33,11 @@ pub(crate) async fn read(pool: &BufferPool) -> SqlResult<Option<String>> {
 /// Stores the name and waits until the write is durable.
 pub(crate) async fn write(pool: &BufferPool, name: &str) -> SqlResult<()> {
     let step = |mtr: &mut MiniTxn<'_>| -> Step<()> {
-        let tree = match properties(Roots::get(mtr.pool(), Roots::PROPERTIES)?) {
+        let tree = match properties(RootSlots::get(mtr.pool(), RootSlots::PROPERTIES)?) {
             Some(tree) => tree,
             None => {
                 let tree = Tree::create(mtr)?;
-                Roots::set(mtr, Roots::PROPERTIES, tree.root.0)?;
+                RootSlots::set(mtr, RootSlots::PROPERTIES, tree.root.0)?;
                 tree
             }
         };
@@ -50,5 +50,5 @@ pub(crate) async fn write(pool: &BufferPool, name: &str) -> SqlResult<()> {
 
 /// Whether the volume is new, meaning that it has no catalog yet. The catalog is created last.
 pub(crate) async fn is_new(pool: &BufferPool) -> SqlResult<bool> {
-    Ok(pool.run(|| Roots::get(pool, Roots::CATALOG)).await.map_err(TxnError::from)? == 0)
+    Ok(pool.run(|| RootSlots::get(pool, RootSlots::CATALOG)).await.map_err(TxnError::from)? == 0)
 }

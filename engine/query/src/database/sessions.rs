@@ -84,7 +84,7 @@ impl Drop for SessionSlot {
 
 impl SessionSlot {
     /// Completes when the database is dropped. On a replica, the writer may drop it while sessions are connected.
-    pub async fn dropped(&self) {
+    pub async fn wait_for_database_drop(&self) {
         self.0.users.until(|| self.0.is_dropped()).await;
     }
 }
@@ -116,13 +116,13 @@ impl DropDatabaseGuard {
 
 impl Drop for DropDatabaseGuard {
     fn drop(&mut self) {
-        let own = self.database.catalog.view(None).own_database();
+        let own = self.database.catalog.view(None).current_database_oid();
         if self.by.catalog.view(None).database(own).is_some() {
             self.database.users.set_gone(false);
             return;
         }
         // If the registry is locked right now, the next lookup removes the entry.
-        if let Ok(first) = self.by.first()
+        if let Ok(first) = self.by.first_opened_database()
             && let DatabaseSiblings::First(databases) = &first.siblings
             && let Ok(mut open) = databases.open.try_lock()
         {
@@ -153,7 +153,7 @@ impl Connections {
 
 impl OpenDatabase {
     /// Returns the database that the engine opened first.
-    pub fn first(self: &Arc<OpenDatabase>) -> SqlResult<Arc<OpenDatabase>> {
+    pub fn first_opened_database(self: &Arc<OpenDatabase>) -> SqlResult<Arc<OpenDatabase>> {
         match &self.siblings {
             DatabaseSiblings::First(_) => Ok(self.clone()),
             DatabaseSiblings::Secondary(first) => {
@@ -169,7 +169,7 @@ impl OpenDatabase {
     }
 
     /// Returns the number of connected sessions.
-    pub fn sessions(&self) -> usize {
+    pub fn session_count(&self) -> usize {
         self.users.count.lock().sessions
     }
 
@@ -179,8 +179,8 @@ impl OpenDatabase {
         database: &'a DatabaseInfo,
     ) -> BoxFuture<'a, SqlResult<Arc<OpenDatabase>>> {
         Box::pin(async move {
-            let first = self.first()?;
-            if first.catalog.view(None).own_database() == database.oid {
+            let first = self.first_opened_database()?;
+            if first.catalog.view(None).current_database_oid() == database.oid {
                 return Ok(first);
             }
             let DatabaseSiblings::First(databases) = &first.siblings else { return Ok(first) };
@@ -225,7 +225,7 @@ impl OpenDatabase {
         Box::pin(async move {
             loop {
                 let view = self.catalog.view(None);
-                let (found, limit) = if view.has_several_databases() {
+                let (found, limit) = if view.has_database_list() {
                     let info = view.database_named(name).ok_or_else(|| undefined_database(name))?;
                     if !info.allows_connections {
                         let message = format!("database \"{name}\" is not currently accepting connections");
@@ -279,14 +279,14 @@ impl OpenDatabase {
     }
 
     /// Returns the size of a database's pages in bytes. A volume's only database is charged with all pages in use.
-    pub async fn size_of(self: &Arc<OpenDatabase>, database: u32) -> SqlResult<u64> {
+    pub async fn database_size(self: &Arc<OpenDatabase>, database: u32) -> SqlResult<u64> {
         let Some(listed) = self.catalog.view(None).database(database).cloned() else {
             return Ok(self.txns.bytes_in_use().await?);
         };
         let measured = self.open_sibling(&listed).await?;
         let mut bytes = 0;
-        for tree in measured.catalog.own_trees() {
-            bytes += self.txns.bytes_of(tree).await?;
+        for tree in measured.catalog.database_local_trees() {
+            bytes += self.txns.tree_size_bytes(tree).await?;
         }
         Ok(bytes)
     }
@@ -295,16 +295,18 @@ impl OpenDatabase {
     pub async fn block_connections(self: &Arc<OpenDatabase>, own: usize) -> Result<ConnectionBlock, usize> {
         self.users.count.lock().kept_out += 1;
         let kept = ConnectionBlock(self.clone());
-        let left = self.users.until(|| self.sessions() <= own);
+        let left = self.users.until(|| self.session_count() <= own);
         match tokio::time::timeout(SESSION_EXIT_TIMEOUT, left).await {
             Ok(()) => Ok(kept),
-            Err(_) => Err(self.sessions() - own.min(self.sessions())),
+            Err(_) => Err(self.session_count() - own.min(self.session_count())),
         }
     }
 
     /// Locks and returns the other open databases, for a replica's catalog reload. Returns `None` unless this is the first
     /// database.
-    pub async fn others(&self) -> Option<tokio::sync::MutexGuard<'_, BTreeMap<u32, Arc<OpenDatabase>>>> {
+    pub async fn lock_sibling_databases(
+        &self,
+    ) -> Option<tokio::sync::MutexGuard<'_, BTreeMap<u32, Arc<OpenDatabase>>>> {
         match &self.siblings {
             DatabaseSiblings::First(databases) => Some(databases.open.lock().await),
             DatabaseSiblings::Secondary(_) => None,

@@ -17,12 +17,12 @@ const TEXT_BYTES_MAX: usize = 4096;
 pub struct StatementStatsEntry {
     pub id: i64,
     pub text: String,
-    counts: Mutex<Counts>,
+    counters: Mutex<StatementCounters>,
 }
 
 /// The counters of one statement. Times are in milliseconds.
 #[derive(Debug, Clone, Copy, Default)]
-pub struct Counts {
+pub struct StatementCounters {
     pub calls: u64,
     pub rows: u64,
     pub total: f64,
@@ -32,7 +32,7 @@ pub struct Counts {
     squares: f64,
 }
 
-impl Counts {
+impl StatementCounters {
     fn add(&mut self, time: f64, rows: u64) {
         let before = self.mean();
         self.min_time = if self.calls == 0 { time } else { self.min_time.min(time) };
@@ -54,22 +54,22 @@ impl Counts {
 
 impl StatementStatsEntry {
     /// Records one execution.
-    pub fn add(&self, time: Duration, rows: u64) {
-        self.counts.lock().add(time.as_secs_f64() * 1e3, rows);
+    pub fn record_execution(&self, time: Duration, rows: u64) {
+        self.counters.lock().add(time.as_secs_f64() * 1e3, rows);
     }
 
-    pub fn counts(&self) -> Counts {
-        *self.counts.lock()
+    pub fn counters(&self) -> StatementCounters {
+        *self.counters.lock()
     }
 }
 
 /// The statement statistics of one database, by query ID.
 #[derive(Debug, Default)]
-pub struct Statements(Mutex<HashMap<i64, Arc<StatementStatsEntry>>>);
+pub struct StatementStatsTable(Mutex<HashMap<i64, Arc<StatementStatsEntry>>>);
 
-impl Statements {
+impl StatementStatsTable {
     /// Returns the entry for a statement's text, creating it if necessary.
-    pub fn of(&self, text: &str) -> Arc<StatementStatsEntry> {
+    pub fn get_or_create(&self, text: &str) -> Arc<StatementStatsEntry> {
         let mut text = without_constants(text);
         let mut hasher = DefaultHasher::new();
         text.hash(&mut hasher);
@@ -79,21 +79,21 @@ impl Statements {
             return known.clone();
         }
         if all.len() >= TEXTS_MAX {
-            let mut calls: Vec<u64> = all.values().map(|tally| tally.counts().calls).collect();
+            let mut calls: Vec<u64> = all.values().map(|tally| tally.counters().calls).collect();
             let (_, least, _) = calls.select_nth_unstable(TEXTS_MAX / 20);
             let least = *least;
-            all.retain(|_, tally| tally.counts().calls > least);
+            all.retain(|_, tally| tally.counters().calls > least);
         }
         let end = (0..=TEXT_BYTES_MAX.min(text.len())).rev().find(|at| text.is_char_boundary(*at));
         text.truncate(end.unwrap_or_default());
-        let tally = Arc::new(StatementStatsEntry { id, text, counts: Mutex::default() });
+        let tally = Arc::new(StatementStatsEntry { id, text, counters: Mutex::default() });
         all.insert(id, tally.clone());
         tally
     }
 
     /// Returns the entries of all statements that have run at least once.
     pub fn all(&self) -> Vec<Arc<StatementStatsEntry>> {
-        self.0.lock().values().filter(|tally| tally.counts().calls > 0).cloned().collect()
+        self.0.lock().values().filter(|tally| tally.counters().calls > 0).cloned().collect()
     }
 
     /// Resets all counters. The entries stay, because existing plans hold references to them.
@@ -101,7 +101,7 @@ impl Statements {
         let all = std::mem::take(&mut *self.0.lock());
         let mut again = self.0.lock();
         for (id, tally) in all {
-            *tally.counts.lock() = Counts::default();
+            *tally.counters.lock() = StatementCounters::default();
             again.insert(id, tally);
         }
     }
@@ -212,14 +212,14 @@ mod tests {
 
     #[test]
     fn texts_are_bounded_and_the_frequent_stay() {
-        let all = Statements::default();
-        let often = all.of("select often");
-        (1..=3).for_each(|time| often.add(Duration::from_millis(time), 2));
+        let all = StatementStatsTable::default();
+        let often = all.get_or_create("select often");
+        (1..=3).for_each(|time| often.record_execution(Duration::from_millis(time), 2));
         for n in 0..2 * TEXTS_MAX {
-            all.of(&format!("select a{n}")).add(Duration::ZERO, 0);
+            all.get_or_create(&format!("select a{n}")).record_execution(Duration::ZERO, 0);
         }
         assert!(all.all().len() <= TEXTS_MAX);
-        let counts = all.of("select often").counts();
+        let counts = all.get_or_create("select often").counters();
         assert_eq!(
             (counts.calls, counts.rows, counts.min_time, counts.max_time, counts.mean()),
             (3, 6, 1.0, 3.0, 2.0)

@@ -1,6 +1,6 @@
 //! Deparses function calls: resolves the function and adds the implicit casts of its arguments.
 
-use sextant_catalog::quoted;
+use sextant_catalog::quote_if_needed;
 use sextant_parser::ast::{FunctionCall, ObjectName};
 use sextant_values::{SqlType, TypeCatalog};
 
@@ -30,7 +30,7 @@ impl Deparser<'_> {
             Some(routine) => self.cx.names.object_name(SqlType::REGPROC, routine.oid),
             None => None,
         };
-        let name = name.unwrap_or_else(|| quoted(call.name.name()));
+        let name = name.unwrap_or_else(|| quote_if_needed(call.name.name()));
         Term::new(Kind::Call(Box::new(Call { name, args, variadic: call.variadic, source: call })), ty)
     }
 
@@ -52,6 +52,6 @@ impl Deparser<'_> {
     pub(super) fn collation(&self, name: &ObjectName) -> String {
         let oid = sextant_catalog::stored_expr::collation_oid_in_name(name);
         let shown = oid.and_then(|oid| self.cx.names.collation_display_name(oid));
-        shown.unwrap_or_else(|| quoted(name.name()))
+        shown.unwrap_or_else(|| quote_if_needed(name.name()))
     }
 }

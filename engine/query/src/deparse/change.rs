@@ -1,6 +1,6 @@
 //! Deparses data-modifying statements, which occur in rule actions and CTEs.
 
-use sextant_catalog::quoted;
+use sextant_catalog::quote_if_needed;
 use sextant_parser::ast::{
     Alias, Assignment, ColumnTarget, ConflictTarget, Delete, ExprKind, FromItem, Insert, ObjectName,
     OnConflict, PathStep, QueryBody, Statement, Subscript, Target, Update,
@@ -19,7 +19,7 @@ impl Deparser<'_> {
             }
             Statement::Notify(notify) => {
                 self.line("", 0, CLAUSE_INDENT, 1);
-                self.text.push_str(&format!("NOTIFY {}", quoted(&notify.channel)));
+                self.text.push_str(&format!("NOTIFY {}", quote_if_needed(&notify.channel)));
                 if let Some(payload) = &notify.payload {
                     self.text.push_str(&format!(", '{}'", payload.replace('\'', "''")));
                 }
@@ -73,7 +73,7 @@ impl Deparser<'_> {
         self.text.push_str(&name);
         if let (Some(_), Some(level)) = (alias, self.levels.last()) {
             let alias = level.entries[place].name.as_deref().unwrap_or_default();
-            self.text.push_str(&format!("{word}{}", quoted(alias)));
+            self.text.push_str(&format!("{word}{}", quote_if_needed(alias)));
         }
     }
 
@@ -125,7 +125,7 @@ impl Deparser<'_> {
         if insert.columns.is_empty() {
             let relation = table.and_then(|oid| self.view.relation(oid));
             let all = relation.and_then(columns_now).unwrap_or_default().into_iter().flatten();
-            let all: Vec<String> = all.map(|name| quoted(&name)).collect();
+            let all: Vec<String> = all.map(|name| quote_if_needed(&name)).collect();
             let count = count.unwrap_or(all.len()).min(all.len());
             self.text.push_str(&all[..count].join(", "));
         }
@@ -137,7 +137,7 @@ impl Deparser<'_> {
     }
 
     fn column_target(&mut self, column: &ColumnTarget) {
-        self.text.push_str(&quoted(&column.name));
+        self.text.push_str(&quote_if_needed(&column.name));
         for step in &column.path {
             match step {
                 PathStep::Subscript(Subscript::Index(index)) => {
@@ -147,7 +147,7 @@ impl Deparser<'_> {
                     self.text.push(']');
                 }
                 PathStep::Subscript(slice) => self.text.push_str(&slice.to_string()),
-                PathStep::Field(field) => self.text.push_str(&format!(".{}", quoted(field))),
+                PathStep::Field(field) => self.text.push_str(&format!(".{}", quote_if_needed(field))),
                 PathStep::AllFields => self.text.push_str(".*"),
             }
         }
@@ -171,7 +171,7 @@ impl Deparser<'_> {
                 self.is_qualified = outer;
             }
             Some(ConflictTarget::Constraint(name)) => {
-                self.text.push_str(&format!(" ON CONSTRAINT {}", quoted(name)));
+                self.text.push_str(&format!(" ON CONSTRAINT {}", quote_if_needed(name)));
             }
             None => {}
         }

@@ -1,6 +1,6 @@
 //! Converts conditions (IS, IN, BETWEEN, LIKE, ANY) to the form in which PostgreSQL deparses them.
 
-use sextant_parser::ast::{Elements, Expr, ExprKind, Matching};
+use sextant_parser::ast::{Expr, ExprKind, PatternOperator, QuantifiedOperand};
 use sextant_values::SqlType;
 
 use super::Deparser;
@@ -43,12 +43,12 @@ impl Deparser<'_> {
             ExprKind::Quantified(of) => {
                 let (symbol, quantifier) = (of.op.symbol.to_string(), if of.all { "ALL" } else { "ANY" });
                 match &of.right {
-                    Elements::Query(query) => {
+                    QuantifiedOperand::Query(query) => {
                         let asked =
                             SubLinkKind::Compared(self.compared_with(&of.left), symbol, Some(quantifier));
                         Term::condition(Kind::Query(asked, query))
                     }
-                    Elements::Array(array) => {
+                    QuantifiedOperand::Array(array) => {
                         let (left, array) = (self.term(&of.left), self.term(array));
                         let element = array.ty.element().unwrap_or(array.ty);
                         let beside = Term::new(Kind::Word(String::new()), element);
@@ -80,16 +80,16 @@ impl Deparser<'_> {
             }
             ExprKind::Like { matching, arg, pattern, escape, negated } => {
                 let (symbol, function) = match (matching, negated) {
-                    (Matching::Like, false) => ("~~", "like_escape"),
-                    (Matching::Like, true) => ("!~~", "like_escape"),
-                    (Matching::ILike, false) => ("~~*", "like_escape"),
-                    (Matching::ILike, true) => ("!~~*", "like_escape"),
-                    (Matching::Similar, false) => ("~", "similar_to_escape"),
-                    (Matching::Similar, true) => ("!~", "similar_to_escape"),
+                    (PatternOperator::Like, false) => ("~~", "like_escape"),
+                    (PatternOperator::Like, true) => ("!~~", "like_escape"),
+                    (PatternOperator::ILike, false) => ("~~*", "like_escape"),
+                    (PatternOperator::ILike, true) => ("!~~*", "like_escape"),
+                    (PatternOperator::Similar, false) => ("~", "similar_to_escape"),
+                    (PatternOperator::Similar, true) => ("!~", "similar_to_escape"),
                 };
                 let text = |expr: &'q Expr| self.converted(self.term(expr), SqlType::TEXT);
                 let pattern = match (escape, matching) {
-                    (None, Matching::Like | Matching::ILike) => self.term(pattern),
+                    (None, PatternOperator::Like | PatternOperator::ILike) => self.term(pattern),
                     (escape, _) => {
                         let args = std::iter::once(text(pattern)).chain(escape.as_ref().map(|one| text(one)));
                         Term::new(Kind::List(function, args.collect()), SqlType::TEXT)

@@ -1,6 +1,6 @@
 //! Deparses literals and type names.
 
-use sextant_values::{Datum, SqlType, TypeCatalog, decode_text, oids, text_of};
+use sextant_values::{Datum, SqlType, TypeCatalog, decode_text, oids, to_text};
 
 use super::Deparser;
 use crate::bind::ResolvedType;
@@ -22,11 +22,11 @@ impl Deparser<'_> {
     }
 
     pub(super) fn value_text(&self, value: &Datum, ty: SqlType) -> String {
-        text_of(value, ty, &self.cx.formatting())
+        to_text(value, ty, &self.cx.formatting())
     }
 
     pub(super) fn constant(&mut self, value: &Datum, ty: SqlType, label: LiteralCast) {
-        self.constant_with_typmod(value, ty.plain(), label);
+        self.constant_with_typmod(value, ty.without_modifier(), label);
     }
 
     /// Writes a literal, including the type modifier (such as a length) in its cast.
@@ -56,8 +56,10 @@ impl Deparser<'_> {
         match ty.oid {
             oids::BPCHAR if ty.typmod < 0 => "bpchar".to_owned(),
             oids::BIT if ty.typmod < 0 => "\"bit\"".to_owned(),
-            _ if SqlType::from_oid(ty.oid).is_some() => ty.spelled(),
-            _ => self.cx.names.object_name(SqlType::REGTYPE, ty.oid).unwrap_or_else(|| ty.spelled()),
+            _ if SqlType::from_oid(ty.oid).is_some() => ty.name_with_modifier(),
+            _ => {
+                self.cx.names.object_name(SqlType::REGTYPE, ty.oid).unwrap_or_else(|| ty.name_with_modifier())
+            }
         }
     }
 

@@ -1,9 +1,9 @@
 //! Writes expressions as SQL text. Every operator is parenthesized, except in pretty mode, which writes only the necessary
 //! parentheses.
 
-use sextant_catalog::quoted;
+use sextant_catalog::quote_if_needed;
 use sextant_parser::ast::{
-    Frame, FrameBound, FrameExclusion, FrameUnits, Over, SortBy, Spelling, Subscript, Window,
+    Frame, FrameBound, FrameExclusion, FrameUnits, OverClause, SortBy, SpecialCallSyntax, Subscript, Window,
 };
 use sextant_values::{Datum, SqlType};
 
@@ -147,7 +147,7 @@ impl Deparser<'_> {
             Kind::Field(arg, field) => {
                 let is_plain = matches!(arg.kind, Kind::Field(..) | Kind::Subscript(..));
                 self.in_parentheses(!is_plain, |this| this.write(arg, true));
-                self.text.push_str(&format!(".{}", quoted(field)));
+                self.text.push_str(&format!(".{}", quote_if_needed(field)));
             }
             Kind::Query(asked, query) => self.write_sublink(asked, query),
         }
@@ -230,15 +230,15 @@ impl Deparser<'_> {
         | ResolvedName::System(level, entry, _)) = named;
         let of = &self.levels[*level].entries[*entry];
         let column = self.column_name(named);
-        let table = of.name.as_deref().filter(|_| self.is_qualified || column.is_none()).map(quoted);
+        let table = of.name.as_deref().filter(|_| self.is_qualified || column.is_none()).map(quote_if_needed);
         let row = matches!(named, ResolvedName::Row(..)).then(|| match of.source {
             Source::Relation(oid) => {
                 let shown = self.cx.names.relation_is_visible(oid).unwrap_or(true);
-                let name = quoted(&self.bare_name(oid));
+                let name = quote_if_needed(&self.bare_name(oid));
                 match self.view.relation(oid).filter(|_| !shown) {
                     Some(relation) => {
                         let schema = self.view.namespace_name(relation.name().0).unwrap_or_default();
-                        format!("{}.{name}", quoted(schema))
+                        format!("{}.{name}", quote_if_needed(schema))
                     }
                     None => name,
                 }
@@ -249,7 +249,7 @@ impl Deparser<'_> {
             self.text.push_str(&format!("{table}."));
         }
         match (column, row) {
-            (Some(column), _) => self.text.push_str(&quoted(&column)),
+            (Some(column), _) => self.text.push_str(&quote_if_needed(&column)),
             (None, Some(ty)) if at_top => self.text.push_str(&format!("*::{ty}")),
             (None, Some(_)) => self.text.push('*'),
             // The column was dropped, so only a placeholder can be printed.
@@ -319,7 +319,7 @@ impl Deparser<'_> {
                 self.text.push_str("VARIADIC ");
             }
             if let Some(name) = name {
-                self.text.push_str(&format!("{} => ", quoted(name)));
+                self.text.push_str(&format!("{} => ", quote_if_needed(name)));
             }
             self.write(arg, true);
         }
@@ -338,8 +338,8 @@ impl Deparser<'_> {
         }
         self.text.push(')');
         match &source.over {
-            Some(Over::Name(name)) => self.text.push_str(&format!(" OVER {}", quoted(name))),
-            Some(Over::Window(window)) => {
+            Some(OverClause::Name(name)) => self.text.push_str(&format!(" OVER {}", quote_if_needed(name))),
+            Some(OverClause::Window(window)) => {
                 self.text.push_str(" OVER ");
                 self.window(window);
             }
@@ -403,7 +403,7 @@ impl Deparser<'_> {
             }
         };
         if let Some(base) = &window.base {
-            self.text.push_str(&quoted(base));
+            self.text.push_str(&quote_if_needed(base));
         }
         if !window.partition_by.is_empty() {
             blank(self);
@@ -468,14 +468,14 @@ impl Deparser<'_> {
         }
     }
 
-    fn spelled(&mut self, spelling: Spelling, args: &[Term<'_>]) {
+    fn spelled(&mut self, spelling: SpecialCallSyntax, args: &[Term<'_>]) {
         let word = |term: Option<&Term<'_>>| match term.map(|term| &term.kind) {
             Some(Kind::Constant(Datum::Text(text), _)) => text.to_string(),
             _ => String::new(),
         };
         let arg = |n: usize| args.get(n);
         match spelling {
-            Spelling::AtTimeZone => {
+            SpecialCallSyntax::AtTimeZone => {
                 self.text.push('(');
                 for (n, arg) in args.iter().rev().enumerate() {
                     self.text.push_str(if n > 0 { " AT TIME ZONE " } else { "" });
@@ -483,16 +483,17 @@ impl Deparser<'_> {
                 }
                 self.text.push(')');
             }
-            Spelling::CollationFor => self.with_words(&[("COLLATION FOR (", arg(0))]),
-            Spelling::Extract => {
-                let field = quoted(&word(arg(0)));
+            SpecialCallSyntax::CollationFor => self.with_words(&[("COLLATION FOR (", arg(0))]),
+            SpecialCallSyntax::Extract => {
+                let field = quote_if_needed(&word(arg(0)));
                 self.with_words(&[(&format!("EXTRACT({field} FROM "), arg(1))]);
             }
-            Spelling::IsNormalized
-            | Spelling::IsNotNormalized
-            | Spelling::IsDocument
-            | Spelling::IsNotDocument => {
-                let is_not = matches!(spelling, Spelling::IsNotNormalized | Spelling::IsNotDocument);
+            SpecialCallSyntax::IsNormalized
+            | SpecialCallSyntax::IsNotNormalized
+            | SpecialCallSyntax::IsDocument
+            | SpecialCallSyntax::IsNotDocument => {
+                let is_not =
+                    matches!(spelling, SpecialCallSyntax::IsNotNormalized | SpecialCallSyntax::IsNotDocument);
                 self.text.push_str(if is_not { "(NOT " } else { "" });
                 self.with_words(&[("((", arg(0))]);
                 let form = word(arg(1));
@@ -500,39 +501,41 @@ impl Deparser<'_> {
                 self.text.push_str(&format!(") IS{form} NORMALIZED"));
                 self.text.push_str(if is_not { ")" } else { "" });
             }
-            Spelling::Normalize => {
+            SpecialCallSyntax::Normalize => {
                 self.with_words(&[("NORMALIZE(", arg(0))]);
                 let form = word(arg(1));
                 self.text.push_str(&if form.is_empty() { form } else { format!(", {form}") });
             }
-            Spelling::Overlaps => {
+            SpecialCallSyntax::Overlaps => {
                 self.with_words(&[("((", arg(0)), (", ", arg(1)), (") OVERLAPS (", arg(2)), (", ", arg(3))]);
                 self.text.push(')');
             }
-            Spelling::Overlay => self.with_words(&[
+            SpecialCallSyntax::Overlay => self.with_words(&[
                 ("OVERLAY(", arg(0)),
                 (" PLACING ", arg(1)),
                 (" FROM ", arg(2)),
                 (" FOR ", arg(3)),
             ]),
-            Spelling::Position => {
+            SpecialCallSyntax::Position => {
                 self.with_words(&[("POSITION((", arg(1)), (") IN (", arg(0))]);
                 self.text.push(')');
             }
-            Spelling::Substring => {
+            SpecialCallSyntax::Substring => {
                 self.with_words(&[("SUBSTRING(", arg(0)), (" FROM ", arg(1)), (" FOR ", arg(2))]);
             }
-            Spelling::TrimBoth | Spelling::TrimLeading | Spelling::TrimTrailing => {
+            SpecialCallSyntax::TrimBoth
+            | SpecialCallSyntax::TrimLeading
+            | SpecialCallSyntax::TrimTrailing => {
                 self.text.push_str(match spelling {
-                    Spelling::TrimLeading => "TRIM(LEADING",
-                    Spelling::TrimTrailing => "TRIM(TRAILING",
+                    SpecialCallSyntax::TrimLeading => "TRIM(LEADING",
+                    SpecialCallSyntax::TrimTrailing => "TRIM(TRAILING",
                     _ => "TRIM(BOTH",
                 });
                 self.with_words(&[(" ", arg(1)), (" FROM ", arg(0))]);
             }
-            Spelling::XmlExists => self.with_words(&[("XMLEXISTS(", arg(0)), (" PASSING ", arg(1))]),
+            SpecialCallSyntax::XmlExists => self.with_words(&[("XMLEXISTS(", arg(0)), (" PASSING ", arg(1))]),
         }
-        if spelling != Spelling::AtTimeZone {
+        if spelling != SpecialCallSyntax::AtTimeZone {
             self.text.push(')');
         }
     }

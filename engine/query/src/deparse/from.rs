@@ -1,6 +1,6 @@
 //! Deparses FROM clauses.
 
-use sextant_catalog::quoted;
+use sextant_catalog::quote_if_needed;
 use sextant_parser::ast::{
     ColumnDeclaration, Expr, ExprKind, FromItem, JoinCondition, JoinKind, TableSample,
 };
@@ -72,10 +72,10 @@ impl Deparser<'_> {
     fn joined_by(&mut self, condition: &JoinCondition, kind: JoinKind, entry: usize) {
         let using = self.levels.last().map_or(Vec::new(), |level| level.entries[entry].shown.using.clone());
         if !using.is_empty() {
-            let using: Vec<String> = using.iter().map(|name| quoted(name)).collect();
+            let using: Vec<String> = using.iter().map(|name| quote_if_needed(name)).collect();
             self.text.push_str(&format!(" USING ({})", using.join(", ")));
             if let JoinCondition::Using(_, Some(alias)) = condition {
-                self.text.push_str(&format!(" AS {}", quoted(alias)));
+                self.text.push_str(&format!(" AS {}", quote_if_needed(alias)));
             }
             return;
         }
@@ -122,7 +122,7 @@ impl Deparser<'_> {
                     self.alias(entry);
                 } else {
                     let name = self.levels.last().and_then(|level| level.entries[entry].name.clone());
-                    self.text.push_str(&format!(" {}", quoted(&name.unwrap_or_default())));
+                    self.text.push_str(&format!(" {}", quote_if_needed(&name.unwrap_or_default())));
                     self.declared(declared);
                 }
             }
@@ -135,7 +135,7 @@ impl Deparser<'_> {
         let source = self.levels.last().map(|level| &level.entries[entry].source);
         match source {
             Some(Source::Relation(oid)) => self.relation_shown(*oid),
-            Some(Source::Cte(name)) => quoted(name),
+            Some(Source::Cte(name)) => quote_if_needed(name),
             _ => String::new(),
         }
     }
@@ -144,10 +144,10 @@ impl Deparser<'_> {
         let shown = self.cx.names.object_name(SqlType::REGCLASS, oid).unwrap_or_default();
         let bare = self.bare_name(oid);
         let is_hidden = self.levels.iter().any(|level| level.cte_names.contains(&bare));
-        match self.view.relation(oid).filter(|_| is_hidden && shown == quoted(&bare)) {
+        match self.view.relation(oid).filter(|_| is_hidden && shown == quote_if_needed(&bare)) {
             Some(relation) => {
                 let schema = self.view.namespace_name(relation.name().0).unwrap_or_default();
-                format!("{}.{shown}", quoted(schema))
+                format!("{}.{shown}", quote_if_needed(schema))
             }
             None => shown,
         }
@@ -164,9 +164,10 @@ impl Deparser<'_> {
         if !of.has_alias && !of.shown.needs_alias_list && own.is_some() && own == of.name {
             return;
         }
-        let mut text = format!(" {}", quoted(of.name.as_deref().unwrap_or_default()));
+        let mut text = format!(" {}", quote_if_needed(of.name.as_deref().unwrap_or_default()));
         if of.shown.needs_alias_list && !of.shown.current.is_empty() {
-            let columns: Vec<String> = of.shown.current.iter().map(|(name, _)| quoted(name)).collect();
+            let columns: Vec<String> =
+                of.shown.current.iter().map(|(name, _)| quote_if_needed(name)).collect();
             text.push_str(&format!("({})", columns.join(", ")));
         }
         self.text.push_str(&text);
@@ -246,13 +247,13 @@ impl Deparser<'_> {
                 None => column.ty.to_string(),
             };
             self.text.push_str(if n > 0 { ", " } else { "" });
-            self.text.push_str(&format!("{} {ty}", quoted(&column.name)));
+            self.text.push_str(&format!("{} {ty}", quote_if_needed(&column.name)));
         }
         self.text.push(')');
     }
 
     fn sample(&mut self, sample: &TableSample) {
-        self.text.push_str(&format!(" TABLESAMPLE {} (", quoted(sample.method.name.name())));
+        self.text.push_str(&format!(" TABLESAMPLE {} (", quote_if_needed(sample.method.name.name())));
         let args: Vec<Term<'_>> = sample.method.args.iter().map(|arg| self.term(&arg.value)).collect();
         self.all(&args, ", ", false);
         self.text.push(')');

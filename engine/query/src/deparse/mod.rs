@@ -36,7 +36,7 @@ use std::sync::Arc;
 use relations::{QueryLevel, RangeEntry};
 use routine::Arguments;
 pub(crate) use routine::body;
-use sextant_catalog::{CatalogSnapshot, Relation, RuleInfo, ViewInfo, quoted, stored_expr};
+use sextant_catalog::{CatalogSnapshot, Relation, RuleInfo, ViewInfo, quote_if_needed, stored_expr};
 use sextant_values::{SqlResult, SqlType, TypeCatalog};
 pub(crate) use standalone::{DeparseScope, constant, expression, index_key, policy};
 
@@ -122,7 +122,7 @@ pub(crate) fn view_query(
         _ => return Ok(None),
     };
     // Parse the query again to obtain source positions.
-    let query = stored_expr::query(view.definition.text())?;
+    let query = stored_expr::parse_stored_query(view.definition.text())?;
     let mut binder = Binder::new(cx.db()?, cx.ctx, state.clone(), &[])?;
     let notes = binder.notes_of_view(&view, &query)?;
     let columns: Vec<String> = view.columns.iter().filter(|c| !c.dropped).map(|c| c.name.clone()).collect();
@@ -143,7 +143,7 @@ pub(crate) fn rule(
     let style = Style { pretty, wrap: 0 };
     let mut text = String::new();
     if let Some(condition) = &of.condition {
-        let condition = stored_expr::expression(condition)?;
+        let condition = stored_expr::parse_stored_expression(condition)?;
         let binder = Binder::new(cx.db()?, cx.ctx, state.clone(), &[])?;
         let notes = binder.notes_of_condition(&condition, rule_variables(of, state));
         let mut deparser = Deparser::new(cx, state, notes, style);
@@ -154,7 +154,7 @@ pub(crate) fn rule(
     }
     let mut actions = Vec::with_capacity(of.actions.len());
     for action in &of.actions {
-        let action = stored_expr::statement(action)?;
+        let action = stored_expr::parse_stored_statement(action)?;
         let binder = Binder::new(cx.db()?, cx.ctx, state.clone(), &[])?;
         let notes = binder.notes_of_action(&action, rule_variables(of, state));
         let mut deparser = Deparser::new(cx, state, notes, style);
@@ -164,11 +164,12 @@ pub(crate) fn rule(
     let shown = match (pretty, state.relation(of.relation)) {
         (false, Some(relation)) => {
             let schema = state.namespace_name(relation.name().0).unwrap_or_default();
-            format!("{}.{}", quoted(schema), quoted(relation.name().1))
+            format!("{}.{}", quote_if_needed(schema), quote_if_needed(relation.name().1))
         }
         _ => cx.names.object_name(SqlType::REGCLASS, of.relation).unwrap_or_default(),
     };
-    let mut whole = format!("CREATE RULE {} AS\n    ON {} TO {shown}", quoted(name), of.event.name());
+    let mut whole =
+        format!("CREATE RULE {} AS\n    ON {} TO {shown}", quote_if_needed(name), of.event.name());
     if !text.is_empty() {
         whole.push_str(&format!("\n   WHERE {text}"));
     }

@@ -1,8 +1,8 @@
 //! Deparses queries.
 
-use sextant_catalog::quoted;
+use sextant_catalog::quote_if_needed;
 use sextant_parser::ast::{
-    CommonTable, Distinct, Expr, ExprKind, GroupBy, GroupingItem, Literal, LockStrength, LockWait, Query,
+    CommonTableExpr, Distinct, Expr, ExprKind, GroupBy, GroupingItem, Literal, LockStrength, LockWait, Query,
     QueryBody, Select, SetOperation, SetOperator, Statement, Target, With,
 };
 use sextant_values::SqlType;
@@ -89,9 +89,10 @@ impl Deparser<'_> {
         self.line("", -CLAUSE_INDENT, 0, 0);
     }
 
-    fn common(&mut self, table: &CommonTable) {
-        let names = |names: &[String]| names.iter().map(|name| quoted(name)).collect::<Vec<_>>().join(", ");
-        self.text.push_str(&quoted(&table.name));
+    fn common(&mut self, table: &CommonTableExpr) {
+        let names =
+            |names: &[String]| names.iter().map(|name| quote_if_needed(name)).collect::<Vec<_>>().join(", ");
+        self.text.push_str(&quote_if_needed(&table.name));
         if !table.columns.is_empty() {
             self.text.push_str(&format!("({})", names(&table.columns)));
         }
@@ -111,11 +112,15 @@ impl Deparser<'_> {
         self.text.push(')');
         if let Some(search) = &table.search {
             let order = if search.breadth { "BREADTH" } else { "DEPTH" };
-            let (by, set) = (names(&search.columns), quoted(&search.sequence));
+            let (by, set) = (names(&search.columns), quote_if_needed(&search.sequence));
             self.text.push_str(&format!(" SEARCH {order} FIRST BY {by} SET {set}"));
         }
         if let Some(cycle) = &table.cycle {
-            self.text.push_str(&format!(" CYCLE {} SET {}", names(&cycle.columns), quoted(&cycle.mark)));
+            self.text.push_str(&format!(
+                " CYCLE {} SET {}",
+                names(&cycle.columns),
+                quote_if_needed(&cycle.mark)
+            ));
             if let Some((mark, unmarked)) = cycle.values.as_deref() {
                 for (word, value) in [(" TO ", mark), (" DEFAULT ", unmarked)] {
                     self.text.push_str(word);
@@ -123,7 +128,7 @@ impl Deparser<'_> {
                     self.write(&value, false);
                 }
             }
-            self.text.push_str(&format!(" USING {}", quoted(&cycle.path)));
+            self.text.push_str(&format!(" USING {}", quote_if_needed(&cycle.path)));
         }
     }
 
@@ -162,7 +167,7 @@ impl Deparser<'_> {
             } else {
                 self.text.push_str(", ")
             }
-            self.text.push_str(&format!("{} AS ", quoted(name)));
+            self.text.push_str(&format!("{} AS ", quote_if_needed(name)));
             self.window(window);
         }
         outputs
@@ -215,7 +220,7 @@ impl Deparser<'_> {
                 };
                 let name = columns.and_then(|columns| columns.get(n)).unwrap_or(&output.name);
                 if own.as_ref() != Some(name) && !hides_names {
-                    this.text.push_str(&format!(" AS {}", quoted(name)));
+                    this.text.push_str(&format!(" AS {}", quote_if_needed(name)));
                 }
             });
             match n {
@@ -375,7 +380,7 @@ impl Deparser<'_> {
             };
             for table in tables {
                 self.clause(word, 0);
-                self.text.push_str(&format!(" OF {}", quoted(&table)));
+                self.text.push_str(&format!(" OF {}", quote_if_needed(&table)));
                 self.text.push_str(match clause.wait {
                     LockWait::Block => "",
                     LockWait::Skip => " SKIP LOCKED",
@@ -410,7 +415,7 @@ impl Deparser<'_> {
         self.clause(" FROM ", 2);
         self.text.push('(');
         self.values(rows);
-        self.text.push_str(&format!(") {}", quoted(VALUES)));
+        self.text.push_str(&format!(") {}", quote_if_needed(VALUES)));
         outputs
     }
 

@@ -2,9 +2,9 @@
 
 use std::sync::Arc;
 
-use sextant_catalog::{CatalogSnapshot, RoutineBody, RoutineInfo, quoted, stored_expr};
+use sextant_catalog::{CatalogSnapshot, RoutineBody, RoutineInfo, quote_if_needed, stored_expr};
 use sextant_parser::ast::{QueryBody, Statement};
-use sextant_parser::plpgsql::Conflict;
+use sextant_parser::plpgsql::VariableConflict;
 use sextant_values::SqlResult;
 
 use super::{Deparser, Style};
@@ -31,7 +31,7 @@ impl Arguments {
         let types: Vec<VariableType> =
             routine.inputs().map(|parameter| VariableType::Value(parameter.of.ty)).collect();
         let arguments = (0..types.len()).collect();
-        let conflict = Conflict::Column;
+        let conflict = VariableConflict::Column;
         Arc::new(Variables { scopes: vec![scope], types, arguments, conflict, ..Variables::default() })
     }
 }
@@ -47,11 +47,15 @@ impl Deparser<'_> {
             _ => return None,
         };
         let is_near = self.levels.iter().any(|level| !level.entries.is_empty());
-        Some(if is_near { format!("{}.{}", quoted(&of.routine), quoted(name)) } else { quoted(name) })
+        Some(if is_near {
+            format!("{}.{}", quote_if_needed(&of.routine), quote_if_needed(name))
+        } else {
+            quote_if_needed(name)
+        })
     }
 }
 
-/// Returns a function's `RETURN` or `BEGIN ATOMIC` body, or `None` if the body is stored as a string.
+/// Returns a function's `NEXT_POLL_TIMEOUT` or `BEGIN ATOMIC` body, or `None` if the body is stored as a string.
 pub(crate) fn body(
     cx: &EvalCx<'_>,
     state: &Arc<CatalogSnapshot>,
@@ -61,7 +65,7 @@ pub(crate) fn body(
     let variables = Arguments::of(routine).variables(routine);
     let mut text = String::new();
     for one in texts {
-        let statement = stored_expr::statement(one)?;
+        let statement = stored_expr::parse_stored_statement(one)?;
         let binder = Binder::new(cx.db()?, cx.ctx, state.clone(), &[])?;
         let notes = binder.notes_of_action(&statement, variables.clone());
         let mut deparser = Deparser::new(cx, state, notes, Style { pretty: false, wrap: 0 });

@@ -76,7 +76,7 @@ pub(crate) fn policy(
 ) -> SqlResult<String> {
     let (expr, name) = condition.definition.condition()?;
     // Parse the expression again to obtain source positions.
-    let expr = stored_expr::expression(&expr.to_string())?;
+    let expr = stored_expr::parse_stored_expression(&expr.to_string())?;
     let (notes, columns) = binder(cx, state)?.notes_of_policy(table, condition, &expr)?;
     let row = RangeEntry::row(name, table.oid, columns);
     Ok(over_row(cx, state, notes, (row, &expr), pretty).0)
@@ -96,7 +96,7 @@ fn deparse_standalone(
     text: &str,
     pretty: bool,
 ) -> SqlResult<(String, bool)> {
-    let expr = stored_expr::expression(text)?;
+    let expr = stored_expr::parse_stored_expression(text)?;
     let notes = binder(cx, state)?.notes_of_expression(&expr, &over.scope())?;
     if let DeparseScope::Columns(oid, name, columns) = over {
         let row = RangeEntry::table_row(name, oid, columns);

@@ -3,7 +3,8 @@
 
 use sextant_catalog::operators;
 use sextant_parser::ast::{
-    Expr, ExprKind, FunctionCall, Literal, Operation, Operator, Query, Spelling, Subscript, TypeName,
+    Expr, ExprKind, FunctionCall, InfixOperation, Literal, Operator, Query, SpecialCallSyntax, Subscript,
+    TypeName,
 };
 use sextant_values::functions::resolve::{Callable, resolve};
 use sextant_values::{Bits, Datum, SqlType, TypeCatalog, oids};
@@ -30,7 +31,7 @@ pub(super) enum Kind<'q> {
     Word(String),
     Call(Box<Call<'q>>),
     /// A function call with special SQL syntax, such as `EXTRACT(... FROM ...)`.
-    SpecialSyntax(Spelling, Vec<Term<'q>>),
+    SpecialSyntax(SpecialCallSyntax, Vec<Term<'q>>),
     /// A keyword with an argument list, such as COALESCE or GREATEST.
     List(&'static str, Vec<Term<'q>>),
     Operator(String, Vec<Term<'q>>),
@@ -153,8 +154,13 @@ impl Deparser<'_> {
         match &expr.kind {
             ExprKind::Column(_) if self.is_of_domain => Term::new(Kind::Word("VALUE".to_owned()), known),
             ExprKind::Column(names) | ExprKind::Star(names) => {
-                let plain =
-                    || names.iter().map(|name| sextant_catalog::quoted(name)).collect::<Vec<_>>().join(".");
+                let plain = || {
+                    names
+                        .iter()
+                        .map(|name| sextant_catalog::quote_if_needed(name))
+                        .collect::<Vec<_>>()
+                        .join(".")
+                };
                 let word = || self.argument(names, None).unwrap_or_else(plain);
                 let kind = self.named(names).map_or_else(|| Kind::Word(word()), Kind::Named);
                 Term::new(kind, known)
@@ -300,12 +306,12 @@ impl Deparser<'_> {
         if let (ExprKind::Array(items), Some(of)) = (&arg.kind, to.element()) {
             let items = items.iter().map(|item| match self.term(item) {
                 item if item.ty.is_array() => item,
-                item => self.converted(item, of.plain()),
+                item => self.converted(item, of.without_modifier()),
             });
             term = Term::new(Kind::Array(items.collect()), to);
         }
         if matches!(term.kind, Kind::Constant(_, true)) {
-            term = self.converted(term, to.plain());
+            term = self.converted(term, to.without_modifier());
             if let Kind::Constant(_, open) = &mut term.kind {
                 *open = false;
             }
@@ -334,7 +340,7 @@ impl Deparser<'_> {
         // A domain value needs a cast even to its own base type.
         let is_own = term.ty.oid == to.oid;
         if is_own && !self.is_of_domain_type(&term)
-            || to.class() == sextant_values::TypeClass::Pseudo
+            || to.category() == sextant_values::TypeCategory::Pseudo
             || to.oid == oids::UNKNOWN
         {
             return term;
@@ -344,16 +350,16 @@ impl Deparser<'_> {
                 Datum::Null => Datum::Null,
                 value => self.value_of_text(&self.value_text(value, term.ty), to),
             };
-            return Term::new(Kind::Constant(value, true), to.plain());
+            return Term::new(Kind::Constant(value, true), to.without_modifier());
         }
         let by_function = !is_own && has_function(term.ty, to);
-        let to_text = self.type_shown(to.plain());
+        let to_text = self.type_shown(to.without_modifier());
         Term::new(Kind::Cast(Box::new(term), CastTarget { ty: to_text, implicit: true, by_function }), to)
     }
 
-    fn infix<'q>(&self, first: &'q Expr, rest: &'q [Operation]) -> Term<'q> {
+    fn infix<'q>(&self, first: &'q Expr, rest: &'q [InfixOperation]) -> Term<'q> {
         let mut left = self.term(first);
-        for Operation { op, at, right } in rest {
+        for InfixOperation { op, at, right } in rest {
             let ty = self.notes.types.get(&at.0).copied().unwrap_or(SqlType::BOOL);
             left = match (&left.kind, &right.kind) {
                 (Kind::Row(fields), ExprKind::Row { fields: others, .. }) => {
@@ -390,7 +396,7 @@ impl Deparser<'_> {
         let made = self.view.routines_named(&op.symbol).iter().find(|one| {
             one.operator().is_some() && one.inputs().map(|input| input.of.ty.oid).eq(given.iter().copied())
         });
-        let Some(made) = made.filter(|_| operators::exact(&op.symbol, &types(&sides)).is_none()) else {
+        let Some(made) = made.filter(|_| operators::find_exact(&op.symbol, &types(&sides)).is_none()) else {
             return Term::new(
                 Kind::Operator(op.symbol.to_string(), self.coerce_operands(&op.symbol, sides)),
                 ty,
@@ -417,7 +423,7 @@ impl Deparser<'_> {
 
     /// Returns the common type of several terms.
     pub(super) fn common_type_of(&self, terms: &[Term<'_>]) -> Option<SqlType> {
-        common_type(&types(terms)).map(SqlType::plain)
+        common_type(&types(terms)).map(SqlType::without_modifier)
     }
 }
 

@@ -8,7 +8,7 @@ use super::{EvalCx, Expr};
 
 /// The domain constraints that a value must satisfy: those of its own type, and those of its elements or fields.
 #[derive(Debug, Clone, Default)]
-pub struct DomainRules {
+pub struct DomainConstraints {
     pub oid: u32,
     pub schema: String,
     pub name: String,
@@ -18,12 +18,12 @@ pub struct DomainRules {
     /// The CHECK constraints by name. Each is evaluated with the value as its only input column.
     pub checks: Vec<(String, Expr)>,
     /// The constraints of each element, if the value is an array.
-    pub(crate) elements: Option<Arc<DomainRules>>,
+    pub(crate) elements: Option<Arc<DomainConstraints>>,
     /// The constraints of the fields by position, if the value is composite.
-    pub fields: Vec<(usize, Arc<DomainRules>)>,
+    pub fields: Vec<(usize, Arc<DomainConstraints>)>,
 }
 
-impl DomainRules {
+impl DomainConstraints {
     /// Whether there is nothing to check.
     pub fn is_empty(&self) -> bool {
         !self.not_null && self.checks.is_empty() && self.elements.is_none() && self.fields.is_empty()

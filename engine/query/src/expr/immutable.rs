@@ -18,12 +18,12 @@ pub(crate) fn constant(expr: &Expr) -> Option<Datum> {
     match expr {
         Expr::Const(value) => Some(value.clone()),
         _ if !expr.is_immutable() || !expr.is_stable() => None,
-        _ => value(expr, &[]),
+        _ => eval_immutable(expr, &[]),
     }
 }
 
 /// Evaluates an immutable expression over a row. Returns `None` if evaluation fails.
-pub fn value(expr: &Expr, row: &[Datum]) -> Option<Datum> {
+pub fn eval_immutable(expr: &Expr, row: &[Datum]) -> Option<Datum> {
     expr.eval(row, &EvalCx::detached(&DETACHED_SESSION)).ok().map(std::borrow::Cow::into_owned)
 }
 
@@ -39,7 +39,7 @@ impl RowExpr for Expr {
 }
 
 /// Returns the tree of an index expression. An expression that could not be bound counts as NULL.
-pub fn tree_of(index_expr: &IndexExpr) -> &Expr {
+pub fn index_expr_tree(index_expr: &IndexExpr) -> &Expr {
     static NULL: Expr = Expr::Const(Datum::Null);
-    index_expr.bound().and_then(|expr| (expr as &dyn Any).downcast_ref()).unwrap_or(&NULL)
+    index_expr.bound_expr().and_then(|expr| (expr as &dyn Any).downcast_ref()).unwrap_or(&NULL)
 }

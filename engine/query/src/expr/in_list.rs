@@ -112,7 +112,7 @@ impl ValueSet {
             return;
         }
         let mut bytes = Vec::new();
-        key::encode_equal(value, ty, &mut bytes);
+        key::encode_for_equality(value, ty, &mut bytes);
         self.keys.insert(bytes);
     }
 
@@ -122,7 +122,7 @@ impl ValueSet {
             return None;
         }
         let mut bytes = Vec::with_capacity(16);
-        key::encode_equal(value, ty, &mut bytes);
+        key::encode_for_equality(value, ty, &mut bytes);
         match self.keys.contains(&bytes) {
             true => Some(true),
             false => (!self.has_null).then_some(false),

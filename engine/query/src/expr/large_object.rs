@@ -31,7 +31,7 @@ impl LargeObjectOp {
         hasher.finish().to_le_bytes().to_vec()
     }
 
-    pub fn writes(&self) -> bool {
+    pub fn is_write(&self) -> bool {
         use LargeObjectOp as W;
         matches!(
             self,

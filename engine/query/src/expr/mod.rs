@@ -20,23 +20,23 @@ use std::cmp::Ordering;
 use std::sync::Arc;
 use std::time::Duration;
 
-pub use domain::DomainRules;
+pub use domain::DomainConstraints;
 pub use in_list::{InListItems, ListId, ValueSets};
 pub use large_object::LargeObjectOp;
 pub use routine::{Callee, RoutineCall};
-pub use row_codec::bytes_of;
+pub use row_codec::encode_values;
 pub(crate) use set_returning::ColumnMapping;
 pub use set_returning::{FunctionScanItem, RowsSource, SetReturningCall};
 use sextant_catalog::{CatalogSnapshot, NameResolver, SequenceInfo, TableInfo};
 use sextant_pages::btree::Tree;
-use sextant_tables::txn::Advisory;
+use sextant_tables::txn::AdvisoryLockRequest;
 pub(crate) use sextant_values::operators as arith;
 use sextant_values::operators::{Binary, Unary};
 pub use sextant_values::{Comparison, cast};
-use sextant_values::{Datum, EnumType, Formatting, RowShape, SqlError, SqlResult, SqlType, compare};
-pub use subquery_result::{ListBuilder, SubqueryResult, ValueList};
+use sextant_values::{Datum, EnumType, FormatContext, RowShape, SqlError, SqlResult, SqlType, compare};
+pub use subquery_result::{SubqueryResult, ValueList, ValueListBuilder};
 pub(crate) use switch::Arm;
-pub use switch::Switch;
+pub use switch::SimpleCase;
 pub use volatile_memo::{
     ASSIGNED_XID_MEMO_KEY, CURRENT_SNAPSHOT_MEMO_KEY, EXPORT_SNAPSHOT_MEMO_KEY, VolatileMemo, crypt_memo_key,
     large_object_memo_key, sequence_position,
@@ -88,7 +88,7 @@ pub enum Expr {
     InSubquery(Box<Expr>, usize, SqlType, bool),
     Case(Vec<(Expr, Expr)>, Box<Expr>),
     /// A CASE whose operand must be evaluated only once.
-    Switch(Box<Switch>),
+    Switch(Box<SimpleCase>),
     Coalesce(Vec<Expr>),
     /// GREATEST if the flag is true, otherwise LEAST.
     MinMax(bool, SqlType, Vec<Expr>),
@@ -104,7 +104,7 @@ pub enum Expr {
     Field(Box<Expr>, usize),
     NextVal(Arc<SequenceInfo>),
     /// A coercion to a domain, which checks the domain's constraints.
-    Domain(Box<Expr>, Arc<DomainRules>),
+    Domain(Box<Expr>, Arc<DomainConstraints>),
 }
 
 /// A call of a built-in function or operator.
@@ -182,7 +182,7 @@ pub enum PendingCall {
     /// Run `setval` with this value and `is_called` flag.
     SetVal(Arc<SequenceInfo>, i64, bool),
     /// Wait for an advisory lock that another session holds.
-    Lock(Advisory),
+    Lock(AdvisoryLockRequest),
     /// Sleep for `pg_sleep`.
     Sleep(Duration),
     /// Measure the size of a relation's B+trees. See [`volatile_memo::size`].
@@ -225,7 +225,7 @@ impl<'a> EvalCx<'a> {
             subqueries: &[],
             outer: &[],
             subplan_cache: None,
-            names: ctx.names(),
+            names: ctx.name_resolver(),
             pending_call: RefCell::new(None),
             volatile_memo: RefCell::default(),
         }
@@ -237,22 +237,22 @@ impl<'a> EvalCx<'a> {
     }
 
     /// Ends the evaluation of a row and discards its memoized volatile results.
-    pub fn row_done(&self) {
+    pub fn finish_row(&self) {
         self.volatile_memo.borrow_mut().clear();
-        self.ctx.row_done();
+        self.ctx.finish_row();
         if let Some(remembered) = self.subplan_cache {
             remembered.row_done();
         }
     }
 
     /// Returns the settings for converting values to and from text.
-    pub fn formatting(&self) -> Formatting<'_> {
+    pub fn formatting(&self) -> FormatContext<'_> {
         self.ctx.formatting(&self.names)
     }
 
     /// Returns the statement's catalog snapshot.
-    pub fn view(&self) -> SqlResult<Arc<CatalogSnapshot>> {
-        match self.ctx.view() {
+    pub fn catalog_snapshot(&self) -> SqlResult<Arc<CatalogSnapshot>> {
+        match self.ctx.catalog_snapshot() {
             Some(view) => Ok(view.clone()),
             None => Ok(self.db()?.catalog.view(None)),
         }
@@ -265,7 +265,7 @@ impl<'a> EvalCx<'a> {
     }
 
     /// Returns the value set of the uncorrelated IN subquery number `n`.
-    pub fn list(&self, n: usize) -> SqlResult<&'a ValueList> {
+    pub fn subquery_values(&self, n: usize) -> SqlResult<&'a ValueList> {
         match self.subqueries.get(n) {
             Some(SubqueryResult::List(list)) => Ok(list),
             Some(SubqueryResult::Failed(error)) => Err(SqlError::clone(error)),
@@ -322,7 +322,7 @@ impl Expr {
             }
             Expr::Compare(op, ty, args) => {
                 let (a, b) = (args.0.eval(row, cx)?, args.1.eval(row, cx)?);
-                boolean(compare(&a, &b, *ty).map(|order| op.holds(order)))
+                boolean(compare(&a, &b, *ty).map(|order| op.is_satisfied_by(order)))
             }
             Expr::Cast(cast) => cast.eval(row, cx),
             Expr::And(parts) => boolean(all(parts, row, cx)?),
@@ -364,7 +364,7 @@ impl Expr {
             }
             Expr::InSubquery(needle, n, ty, not) => {
                 let needle = needle.eval(row, cx)?;
-                boolean(cx.list(*n)?.contains(&needle, *ty)?.map(|found| found != *not))
+                boolean(cx.subquery_values(*n)?.contains(&needle, *ty)?.map(|found| found != *not))
             }
             Expr::Case(whens, otherwise) => {
                 for (when, then) in whens {
@@ -528,7 +528,7 @@ impl SubPlan {
 
 impl Quantified {
     /// Returns the comparison type if this is a membership test, that is `= ANY` or `<> ALL`.
-    pub fn membership(&self) -> Option<SqlType> {
+    pub fn membership_test_type(&self) -> Option<SqlType> {
         let Expr::Compare(op, ty, pair) = &self.test else { return None };
         let wanted = if self.all { Comparison::Ne } else { Comparison::Eq };
         let is_plain = matches!(**pair, (Expr::Column(0), Expr::Column(1)));
@@ -538,7 +538,7 @@ impl Quantified {
     fn eval(&self, row: &[Datum], cx: &EvalCx<'_>) -> SqlResult<Option<bool>> {
         let array = self.array.eval(row, cx)?;
         let Some(array) = array.as_array() else { return Ok(None) };
-        if let Some(ty) = self.membership()
+        if let Some(ty) = self.membership_test_type()
             && let Some(set) = in_list::set_of_array(self.id, (&self.array, &array.items), ty, cx)?
         {
             let found = set.contains(&*self.left.eval(row, cx)?, ty);
@@ -565,7 +565,7 @@ impl Cast {
             return Ok(value);
         }
         if let Some(of) = &self.enum_type {
-            return of.read(value.as_str().unwrap_or_default()).map(Cow::Owned);
+            return of.parse_value(value.as_str().unwrap_or_default()).map(Cow::Owned);
         }
         cast::cast(value.as_ref(), self.from, self.to, self.explicit, &cx.formatting()).map(Cow::Owned)
     }

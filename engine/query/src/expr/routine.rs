@@ -10,7 +10,7 @@ use sextant_catalog::RoutineInfo;
 use sextant_values::functions::Volatility;
 use sextant_values::{Datum, RowShape, SqlResult, SqlType};
 
-use super::{EvalCx, Expr, PendingCall, bytes_of, missing_subquery_result};
+use super::{EvalCx, Expr, PendingCall, encode_values, missing_subquery_result};
 
 /// A user-defined routine with its types resolved for one call site.
 #[derive(Debug)]
@@ -52,7 +52,7 @@ impl RoutineCall {
         if let Some(direct) = &callee.inlined_body {
             return direct.eval(&args, cx).map(Cow::into_owned);
         }
-        let call = (callee.routine.oid, bytes_of(&args));
+        let call = (callee.routine.oid, encode_values(&args));
         if let Some(value) = cx.volatile_memo.borrow_mut().replay_call(&call) {
             return Ok(value);
         }

@@ -5,16 +5,16 @@ use std::sync::Arc;
 use bytes::BytesMut;
 use sextant_values::collation::{Collation, TextOrder};
 use sextant_values::large::LargeRef;
-use sextant_values::row::{from_stored, stored};
+use sextant_values::row::{decode_value, encode_value};
 use sextant_values::{
-    Array, Bits, Datum, Dimension, EnumLabel, Formatting, Interval, Numeric, RowField, RowShape, SqlError,
+    Array, Bits, Datum, Dimension, EnumLabel, FormatContext, Interval, Numeric, RowField, RowShape, SqlError,
     SqlResult, SqlType, TimeTz, UserTypes, decode_binary, encode_binary,
 };
 
 /// Encodes values as bytes. Two encodings are equal only if the values are equal.
-pub fn bytes_of(values: &[Datum]) -> Vec<u8> {
+pub fn encode_values(values: &[Datum]) -> Vec<u8> {
     let mut bytes = Vec::with_capacity(16 * values.len());
-    put_row(values, &mut bytes);
+    encode_row(values, &mut bytes);
     bytes
 }
 
@@ -23,7 +23,7 @@ fn damaged() -> SqlError {
 }
 
 /// Appends an encoded row. Each column is a tag byte followed by the value, and strings are prefixed with their length.
-pub fn put_row(row: &[Datum], out: &mut Vec<u8>) {
+pub fn encode_row(row: &[Datum], out: &mut Vec<u8>) {
     for datum in row {
         put(datum, out);
     }
@@ -48,7 +48,7 @@ fn put(datum: &Datum, out: &mut Vec<u8>) {
         Datum::TimestampTz(n) => fixed(10, &n.to_le_bytes()),
         Datum::Text(s) => put_string(11, s.as_bytes(), out),
         Datum::Bytea(b) => put_string(12, b, out),
-        Datum::Numeric(n) if let Some((unscaled, scale)) = n.small_parts() => {
+        Datum::Numeric(n) if let Some((unscaled, scale)) = n.to_i64_parts() => {
             fixed(40, &unscaled.to_le_bytes());
             out.extend_from_slice(&scale.to_le_bytes());
         }
@@ -65,26 +65,26 @@ fn put(datum: &Datum, out: &mut Vec<u8>) {
             }
         }
         Datum::Uuid(id) => fixed(16, id),
-        Datum::Jsonb(_) => put_string(30, &stored(datum, SqlType::JSONB), out),
-        Datum::JsonPath(_) => put_string(31, &stored(datum, SqlType::JSONPATH), out),
+        Datum::Jsonb(_) => put_string(30, &encode_value(datum, SqlType::JSONB), out),
+        Datum::JsonPath(_) => put_string(31, &encode_value(datum, SqlType::JSONPATH), out),
         Datum::Shape(shape) => {
             let ty = shape.ty();
             out.push(39);
             out.extend_from_slice(&ty.oid.to_le_bytes());
-            put_bytes(&stored(datum, ty), out);
+            put_bytes(&encode_value(datum, ty), out);
         }
-        Datum::TsVector(_) => put_string(37, &stored(datum, SqlType::TSVECTOR), out),
-        Datum::TsQuery(_) => put_string(38, &stored(datum, SqlType::TSQUERY), out),
-        Datum::Inet(_) => put_string(32, &stored(datum, SqlType::INET), out),
+        Datum::TsVector(_) => put_string(37, &encode_value(datum, SqlType::TSVECTOR), out),
+        Datum::TsQuery(_) => put_string(38, &encode_value(datum, SqlType::TSQUERY), out),
+        Datum::Inet(_) => put_string(32, &encode_value(datum, SqlType::INET), out),
         Datum::MacAddr(address) => fixed(33, address),
         Datum::MacAddr8(address) => fixed(34, address),
         Datum::Range(range) => {
             fixed(35, &range.element.oid.to_le_bytes());
-            put_bytes(&stored(datum, SqlType::ANYRANGE), out);
+            put_bytes(&encode_value(datum, SqlType::ANYRANGE), out);
         }
         Datum::Multirange(of) => {
             fixed(36, &of.element.oid.to_le_bytes());
-            put_bytes(&stored(datum, SqlType::ANYMULTIRANGE), out);
+            put_bytes(&encode_value(datum, SqlType::ANYMULTIRANGE), out);
         }
         Datum::Time(n) => fixed(24, &n.to_le_bytes()),
         Datum::Money(n) => fixed(25, &n.to_le_bytes()),
@@ -180,7 +180,7 @@ impl<'b> Rest<'b> {
             11 => Datum::text(self.text()?),
             12 => Datum::Bytea(self.string()?.into()),
             13 => {
-                let plain = Formatting::default();
+                let plain = FormatContext::default();
                 decode_binary(self.string()?, SqlType::NUMERIC, &plain).map_err(|_| damaged())?
             }
             40 => {
@@ -220,21 +220,21 @@ impl<'b> Rest<'b> {
             }
             17 => self.array()?,
             18 => self.record()?,
-            30 => from_stored(self.string()?, SqlType::JSONB, &UserTypes::default())?,
-            31 => from_stored(self.string()?, SqlType::JSONPATH, &UserTypes::default())?,
-            37 => from_stored(self.string()?, SqlType::TSVECTOR, &UserTypes::default())?,
-            38 => from_stored(self.string()?, SqlType::TSQUERY, &UserTypes::default())?,
+            30 => decode_value(self.string()?, SqlType::JSONB, &UserTypes::default())?,
+            31 => decode_value(self.string()?, SqlType::JSONPATH, &UserTypes::default())?,
+            37 => decode_value(self.string()?, SqlType::TSVECTOR, &UserTypes::default())?,
+            38 => decode_value(self.string()?, SqlType::TSQUERY, &UserTypes::default())?,
             39 => {
-                let ty = SqlType::of(u32::from_le_bytes(self.fixed()?));
-                from_stored(self.string()?, ty, &UserTypes::default())?
+                let ty = SqlType::from_oid_unchecked(u32::from_le_bytes(self.fixed()?));
+                decode_value(self.string()?, ty, &UserTypes::default())?
             }
-            32 => from_stored(self.string()?, SqlType::INET, &UserTypes::default())?,
+            32 => decode_value(self.string()?, SqlType::INET, &UserTypes::default())?,
             33 => Datum::MacAddr(self.fixed()?),
             34 => Datum::MacAddr8(self.fixed()?),
             kind @ (35 | 36) => {
-                let element = SqlType::of(u32::from_le_bytes(self.fixed()?));
-                let ty = if kind == 35 { element.range() } else { element.multirange() };
-                from_stored(self.string()?, ty.ok_or_else(damaged)?, &UserTypes::default())?
+                let element = SqlType::from_oid_unchecked(u32::from_le_bytes(self.fixed()?));
+                let ty = if kind == 35 { element.range_type() } else { element.multirange_type() };
+                decode_value(self.string()?, ty.ok_or_else(damaged)?, &UserTypes::default())?
             }
             _ => return Err(damaged()),
         })
@@ -279,12 +279,12 @@ impl<'b> Rest<'b> {
     }
 }
 
-pub fn take_row(bytes: &[u8]) -> SqlResult<Vec<Datum>> {
+pub fn decode_row(bytes: &[u8]) -> SqlResult<Vec<Datum>> {
     let mut row = Vec::new();
-    take_into(bytes, &mut row).map(|()| row)
+    decode_row_into(bytes, &mut row).map(|()| row)
 }
 
-pub fn take_into(bytes: &[u8], out: &mut Vec<Datum>) -> SqlResult<()> {
+pub fn decode_row_into(bytes: &[u8], out: &mut Vec<Datum>) -> SqlResult<()> {
     let mut rest = Rest(bytes);
     while !rest.0.is_empty() {
         out.push(rest.datum()?);

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use sextant_values::functions::{Rows, RowsFunction, Volatility};
+use sextant_values::functions::{Rows, SetReturningFunction, Volatility};
 use sextant_values::{Datum, RowShape, SqlError, SqlResult, SqlType, functions};
 
 use super::{EvalCx, Expr, RoutineCall};
@@ -10,7 +10,7 @@ use super::{EvalCx, Expr, RoutineCall};
 /// A call of a built-in set-returning function.
 #[derive(Debug, Clone)]
 pub struct SetReturningCall {
-    pub function: &'static RowsFunction,
+    pub function: &'static SetReturningFunction,
     pub args: Vec<Expr>,
     /// The types of the arguments.
     pub types: Vec<SqlType>,
@@ -60,7 +60,7 @@ impl SetReturningCall {
         if function.strict && values.iter().any(Datum::is_null) {
             return Ok(Box::new(std::iter::empty()));
         }
-        let call = functions::Call {
+        let call = functions::CallContext {
             formatting: cx.formatting(),
             types: &self.types,
             result: self.result,
@@ -154,14 +154,14 @@ impl FunctionScanItem {
     }
 
     /// Maps one row of the source to output columns and appends them to `out`.
-    pub fn put(&self, values: Vec<Datum>, out: &mut Vec<Datum>) -> SqlResult<()> {
+    pub fn append_output_columns(&self, values: Vec<Datum>, out: &mut Vec<Datum>) -> SqlResult<()> {
         match &self.form {
             ColumnMapping::Values(_) => out.extend(values),
             ColumnMapping::Record(shape) => out.push(Datum::record(shape.clone(), values)),
             ColumnMapping::Fields(_) | ColumnMapping::Declared(_) => {
                 let record = values.first().and_then(Datum::as_record);
                 if let (ColumnMapping::Declared(declared), Some(record)) = (&self.form, record) {
-                    record.shape.must_be(declared)?;
+                    record.shape.check_matches(declared)?;
                 }
                 let fields = record.into_iter().flat_map(|record| record.values.iter().cloned());
                 out.extend(fields.chain(std::iter::repeat(Datum::Null)).take(self.width()));

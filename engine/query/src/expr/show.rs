@@ -2,15 +2,15 @@
 
 use std::fmt::Write;
 
-use sextant_values::{Datum, Formatting, SqlType, text_of};
+use sextant_values::{Datum, FormatContext, SqlType, to_text};
 
 use super::Expr;
 
 impl Expr {
     /// Formats the expression as text, using `names` to name its columns.
-    pub fn show(&self, names: &dyn Fn(usize) -> String) -> String {
+    pub fn to_text(&self, names: &dyn Fn(usize) -> String) -> String {
         let list =
-            |parts: &[Expr], by: &str| parts.iter().map(|p| p.show(names)).collect::<Vec<_>>().join(by);
+            |parts: &[Expr], by: &str| parts.iter().map(|p| p.to_text(names)).collect::<Vec<_>>().join(by);
         match self {
             Expr::Const(datum) => constant(datum),
             Expr::Column(n) => names(*n),
@@ -23,61 +23,66 @@ impl Expr {
             Expr::Routine(call) => format!("{}({})", call.callee.routine.name, list(&call.args, ", ")),
             Expr::SubPlan(plan) => format!("SubPlan({})", list(&plan.args, ", ")),
             Expr::Subquery(n) => format!("${}sub", n),
-            Expr::Unary(f, a) => format!("({}{})", f.name, a.show(names)),
-            Expr::Binary(f, ab) => format!("({} {} {})", ab.0.show(names), f.name, ab.1.show(names)),
+            Expr::Unary(f, a) => format!("({}{})", f.name, a.to_text(names)),
+            Expr::Binary(f, ab) => format!("({} {} {})", ab.0.to_text(names), f.name, ab.1.to_text(names)),
             Expr::Compare(op, _, ab) => {
-                format!("({} {} {})", ab.0.show(names), op.symbol(), ab.1.show(names))
+                format!("({} {} {})", ab.0.to_text(names), op.symbol(), ab.1.to_text(names))
             }
             Expr::Distinct(not, _, ab) => {
                 let not = if *not { "NOT " } else { "" };
-                format!("({} IS {not}DISTINCT FROM {})", ab.0.show(names), ab.1.show(names))
+                format!("({} IS {not}DISTINCT FROM {})", ab.0.to_text(names), ab.1.to_text(names))
             }
             Expr::And(parts) => format!("({})", list(parts, " AND ")),
             Expr::Or(parts) => format!("({})", list(parts, " OR ")),
-            Expr::Not(a) => format!("(NOT {})", a.show(names)),
-            Expr::IsNull(not, a) => format!("({} IS {}NULL)", a.show(names), if *not { "NOT " } else { "" }),
+            Expr::Not(a) => format!("(NOT {})", a.to_text(names)),
+            Expr::IsNull(not, a) => {
+                format!("({} IS {}NULL)", a.to_text(names), if *not { "NOT " } else { "" })
+            }
             Expr::IsBool(wanted, not, a) => {
                 let not = if *not { "NOT " } else { "" };
-                format!("({} IS {not}{})", a.show(names), if *wanted { "TRUE" } else { "FALSE" })
+                format!("({} IS {not}{})", a.to_text(names), if *wanted { "TRUE" } else { "FALSE" })
             }
             Expr::In(a, items, _, not) => {
                 let not = if *not { "NOT " } else { "" };
-                format!("({} {not}IN ({}))", a.show(names), list(items, ", "))
+                format!("({} {not}IN ({}))", a.to_text(names), list(items, ", "))
             }
             Expr::InSubquery(a, n, _, not) => {
                 let not = if *not { "NOT " } else { "" };
-                format!("({} {not}IN (SubPlan {n}))", a.show(names))
+                format!("({} {not}IN (SubPlan {n}))", a.to_text(names))
             }
             Expr::Case(whens, otherwise) => {
                 let mut text = "CASE".to_owned();
                 for (when, then) in whens {
                     // Writing to a String cannot fail.
-                    let _ = write!(text, " WHEN {} THEN {}", when.show(names), then.show(names));
+                    let _ = write!(text, " WHEN {} THEN {}", when.to_text(names), then.to_text(names));
                 }
-                format!("{text} ELSE {} END", otherwise.show(names))
+                format!("{text} ELSE {} END", otherwise.to_text(names))
             }
             Expr::Switch(switch) => {
                 let arm = |arm: &super::Arm| {
-                    format!(" WHEN {} THEN {}", arm.when.show(names), arm.then.show(names))
+                    format!(" WHEN {} THEN {}", arm.when.to_text(names), arm.then.to_text(names))
                 };
                 let arms: String = switch.arms.iter().map(arm).collect();
                 let otherwise = switch.otherwise.as_ref().unwrap_or(&switch.operand);
-                format!("CASE {}{arms} ELSE {} END", switch.operand.show(names), otherwise.show(names))
+                format!("CASE {}{arms} ELSE {} END", switch.operand.to_text(names), otherwise.to_text(names))
             }
             Expr::Coalesce(args) => format!("COALESCE({})", list(args, ", ")),
             Expr::MinMax(greatest, _, args) => {
                 format!("{}({})", if *greatest { "GREATEST" } else { "LEAST" }, list(args, ", "))
             }
             Expr::Cast(cast) => {
-                let to = cast.enum_type.as_ref().map_or_else(|| cast.to.spelled(), |of| of.name().to_owned());
-                format!("({})::{to}", cast.expr.show(names))
+                let to = cast
+                    .enum_type
+                    .as_ref()
+                    .map_or_else(|| cast.to.name_with_modifier(), |of| of.name().to_owned());
+                format!("({})::{to}", cast.expr.to_text(names))
             }
-            Expr::Domain(a, rules) if rules.display_name.is_empty() => a.show(names),
-            Expr::Domain(a, rules) => format!("({})::{}", a.show(names), rules.display_name),
+            Expr::Domain(a, rules) if rules.display_name.is_empty() => a.to_text(names),
+            Expr::Domain(a, rules) => format!("({})::{}", a.to_text(names), rules.display_name),
             Expr::Call(call) => match (call.function.name, &call.args[..]) {
                 ("array", items) => format!("ARRAY[{}]", list(items, ", ")),
-                ("subscript", [of, at @ ..]) => format!("({})[{}]", of.show(names), list(at, "][")),
-                (name, [one]) if call.function.is_operator() => format!("({name} {})", one.show(names)),
+                ("subscript", [of, at @ ..]) => format!("({})[{}]", of.to_text(names), list(at, "][")),
+                (name, [one]) if call.function.is_operator() => format!("({name} {})", one.to_text(names)),
                 (name, args) if call.function.is_operator() => {
                     format!("({})", list(args, &format!(" {name} ")))
                 }
@@ -85,13 +90,13 @@ impl Expr {
             },
             Expr::Quantified(of) => {
                 let quantifier = if of.all { "ALL" } else { "ANY" };
-                let side = |n: usize| if n == 0 { of.left.show(names) } else { String::new() };
-                let test = of.test.show(&side);
+                let side = |n: usize| if n == 0 { of.left.to_text(names) } else { String::new() };
+                let test = of.test.to_text(&side);
                 let test = test.trim_matches(['(', ')']).trim_end();
-                format!("({test} {quantifier} ({}))", of.array.show(names))
+                format!("({test} {quantifier} ({}))", of.array.to_text(names))
             }
             Expr::Row(_, fields) => format!("ROW({})", list(fields, ", ")),
-            Expr::Field(of, n) => format!("({}).f{}", of.show(names), n + 1),
+            Expr::Field(of, n) => format!("({}).f{}", of.to_text(names), n + 1),
             Expr::NextVal(sequence) => format!("nextval('{}')", sequence.name),
         }
     }
@@ -110,5 +115,5 @@ fn constant(datum: &Datum) -> String {
 }
 
 fn text(datum: &Datum) -> String {
-    text_of(datum, SqlType::TEXT, &Formatting::default())
+    to_text(datum, SqlType::TEXT, &FormatContext::default())
 }

@@ -1,6 +1,6 @@
 //! The results of uncorrelated subqueries, which run once before their statement.
 
-use sextant_tables::spill::{Budget, Inserted, KeySet, SetBuilder};
+use sextant_tables::spill::{Budget, InsertOutcome, KeySet, SetBuilder};
 use sextant_values::{Datum, SqlError, SqlResult, SqlType, key};
 
 /// The maximum number of distinct values that are also retained as datums, for index lookups.
@@ -20,7 +20,7 @@ pub enum SubqueryResult {
 }
 
 /// A builder that collects the values of `IN (SELECT ...)`.
-pub struct ListBuilder {
+pub struct ValueListBuilder {
     keys: SetBuilder,
     has_null: bool,
     few: RetainedValues,
@@ -57,10 +57,10 @@ impl RetainedValues {
     }
 }
 
-impl ListBuilder {
-    pub fn new(budget: Budget) -> ListBuilder {
+impl ValueListBuilder {
+    pub fn new(budget: Budget) -> ValueListBuilder {
         let few = RetainedValues { values: Some(Vec::new()), budget: budget.part(FEW_PART) };
-        ListBuilder { keys: SetBuilder::new(budget), has_null: false, few }
+        ValueListBuilder { keys: SetBuilder::new(budget), has_null: false, few }
     }
 
     /// Adds a value, which must have the subquery's result type.
@@ -71,9 +71,9 @@ impl ListBuilder {
                 let key = bytes(value, ty);
                 let len = key.len();
                 match self.keys.insert(key).await? {
-                    Inserted::New => self.few.add(value, len),
-                    Inserted::Known => {}
-                    Inserted::Unknown => self.few.forget(),
+                    InsertOutcome::New => self.few.add(value, len),
+                    InsertOutcome::Known => {}
+                    InsertOutcome::Unknown => self.few.forget(),
                 }
             }
         }
@@ -112,7 +112,7 @@ impl ValueList {
 
 fn bytes(value: &Datum, ty: SqlType) -> Vec<u8> {
     let mut bytes = Vec::with_capacity(16);
-    key::encode_equal(value, ty, &mut bytes);
+    key::encode_for_equality(value, ty, &mut bytes);
     bytes
 }
 
@@ -124,7 +124,7 @@ mod tests {
     use super::*;
 
     async fn list(values: &[Datum], ty: SqlType) -> ValueList {
-        let mut list = ListBuilder::new(Budget::new(&Spill::new(std::env::temp_dir()), 1 << 20));
+        let mut list = ValueListBuilder::new(Budget::new(&Spill::new(std::env::temp_dir()), 1 << 20));
         for value in values {
             list.add(value, ty).await.unwrap();
         }

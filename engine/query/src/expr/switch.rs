@@ -9,7 +9,7 @@ use super::{EvalCx, Expr};
 
 /// A CASE or NULLIF expression that evaluates its operand exactly once.
 #[derive(Debug, Clone, PartialEq)]
-pub struct Switch {
+pub struct SimpleCase {
     pub operand: Expr,
     pub(crate) arms: Vec<Arm>,
     /// The ELSE result. `None` returns the operand itself, as NULLIF does.
@@ -26,7 +26,7 @@ pub(crate) struct Arm {
     pub(crate) then: Expr,
 }
 
-impl Switch {
+impl SimpleCase {
     pub(super) fn eval<'a>(&'a self, row: &'a [Datum], cx: &'a EvalCx<'_>) -> SqlResult<Cow<'a, Datum>> {
         let operand = self.operand.eval(row, cx)?;
         for arm in &self.arms {

@@ -149,7 +149,8 @@ impl VolatileMemo {
 
 /// Checks that the sequence may be changed. A read-only transaction may change only temporary sequences.
 fn check_sequence_writable(cx: &EvalCx<'_>, sequence: &SequenceInfo, function: &str) -> SqlResult<()> {
-    match cx.ctx.session().read_only && !sextant_catalog::is_temporary(&*cx.view()?, sequence.oid) {
+    match cx.ctx.session().read_only && !sextant_catalog::is_temporary(&*cx.catalog_snapshot()?, sequence.oid)
+    {
         true => cx.ctx.refuse_if_read_only(function),
         false => Ok(()),
     }
@@ -163,7 +164,7 @@ pub(crate) fn next_value(cx: &EvalCx<'_>, sequence: &Arc<SequenceInfo>) -> SqlRe
     if let Some(value) = drawn.all().sequences.again(&call) {
         return Ok(value);
     }
-    match cx.db()?.catalog.sequences.take(sequence) {
+    match cx.db()?.catalog.sequences.take_next_value(sequence) {
         Some((value, logged)) => {
             cx.ctx.record_nextval(sequence.oid, value, logged);
             drawn.all().sequences.taken.push((call, value));

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use sextant_values::functions::Volatility;
-use sextant_values::{Datum, SqlType, TypeClass, oids};
+use sextant_values::{Datum, SqlType, TypeCategory, oids};
 
 use super::Expr;
 
@@ -138,11 +138,11 @@ impl Expr {
     }
 
     /// Appends the input columns that the expression reads to `out`.
-    pub fn columns(&self, out: &mut Vec<usize>) {
+    pub fn collect_columns(&self, out: &mut Vec<usize>) {
         if let Expr::Column(n) = self {
             out.push(*n);
         }
-        self.for_each_child(&mut |part| part.columns(out));
+        self.for_each_child(&mut |part| part.collect_columns(out));
     }
 
     /// Renumbers the column references: column `n` becomes column `to(n)`.
@@ -208,18 +208,18 @@ impl Expr {
 
     /// Whether the expression may call a volatile routine that runs statements. Such a routine sees the statement's changes to
     /// earlier rows, so each row must be finished before the expression is evaluated for the next.
-    pub fn sees_earlier_rows(&self) -> bool {
+    pub fn can_see_earlier_row_changes(&self) -> bool {
         self.any(&mut |part| match part {
             Expr::Routine(call) => call.callee.waits && call.volatility() == Volatility::Volatile,
             Expr::SubPlan(plan) => plan.query.is_volatile,
-            Expr::Domain(_, rules) => rules.has_check(&Expr::sees_earlier_rows),
+            Expr::Domain(_, rules) => rules.has_check(&Expr::can_see_earlier_row_changes),
             _ => false,
         })
     }
 
     /// Whether the expression may have side effects, such as taking a lock, advancing a sequence or writing. If so, the number of
     /// rows it is evaluated for matters.
-    pub fn has_effect(&self) -> bool {
+    pub fn has_side_effects(&self) -> bool {
         self.is_volatile_except(VOLATILE_WITHOUT_EFFECTS)
     }
 
@@ -278,9 +278,9 @@ impl Expr {
     }
 
     /// Splits a condition into its conjuncts and appends them to `out`.
-    pub fn conjuncts(self, out: &mut Vec<Expr>) {
+    pub fn collect_conjuncts(self, out: &mut Vec<Expr>) {
         match self {
-            Expr::And(parts) => parts.into_iter().for_each(|p| p.conjuncts(out)),
+            Expr::And(parts) => parts.into_iter().for_each(|p| p.collect_conjuncts(out)),
             Expr::Const(Datum::Bool(true)) => {}
             other => out.push(other),
         }
@@ -344,13 +344,13 @@ fn depends_on_session(from: SqlType, to: SqlType) -> bool {
         return depends_on_session(from, to);
     }
     let is_styled = |ty: SqlType| {
-        use TypeClass as C;
+        use TypeCategory as C;
         let ty = ty.element().unwrap_or(ty);
-        matches!(ty.class(), C::DateTime | C::Timespan | C::Range)
+        matches!(ty.category(), C::DateTime | C::Timespan | C::Range)
             || ty.is_row()
             || matches!(ty.oid, oids::MONEY | oids::REGCLASS | oids::REGTYPE)
     };
-    let written = |a: SqlType, b: SqlType| is_styled(a) && b.class() == TypeClass::String;
+    let written = |a: SqlType, b: SqlType| is_styled(a) && b.category() == TypeCategory::String;
     let zoned = |ty: SqlType| ty.oid == oids::TIMESTAMPTZ;
     let gets_zone = zoned(from) != zoned(to) || to.oid == oids::TIMETZ && from.oid != to.oid;
     // An enum label can be renamed.

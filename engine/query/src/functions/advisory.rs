@@ -3,25 +3,25 @@
 //! Evaluation is synchronous, so a function cannot block. If the lock is held, the function records a pending call and fails. The
 //! executor (`sextant_executor`) then waits for the lock and evaluates the row again.
 
-use sextant_tables::txn::{Advisory, Scope, SessionLocks};
+use sextant_tables::txn::{AdvisoryLockRequest, Scope, SessionLocks};
 use sextant_values::{Datum, SqlError, SqlResult, function};
 
 use super::SessionFunction;
 use crate::expr::{EvalCx, PendingCall};
 
 fn locks<'a>(cx: &'a EvalCx<'_>) -> SqlResult<&'a SessionLocks> {
-    cx.ctx.locks().ok_or_else(|| SqlError::internal("cannot use advisory locks outside a session"))
+    cx.ctx.advisory_locks().ok_or_else(|| SqlError::internal("cannot use advisory locks outside a session"))
 }
 
 /// Builds a lock request from the arguments: either one `bigint` or two `integer`s.
-fn lock_request(args: &[Datum], shared: bool, scope: Scope) -> Advisory {
+fn lock_request(args: &[Datum], shared: bool, scope: Scope) -> AdvisoryLockRequest {
     let n = |at: usize| args.get(at).and_then(Datum::as_i64).unwrap_or_default() as u64;
     let is_pair = args.len() > 1;
     let number = if is_pair { n(0) << 32 | (n(1) & 0xffff_ffff) } else { n(0) };
-    Advisory { number, is_pair, shared, scope }
+    AdvisoryLockRequest { number, is_pair, shared, scope }
 }
 
-fn lock(cx: &EvalCx<'_>, wish: Advisory) -> SqlResult<Datum> {
+fn lock(cx: &EvalCx<'_>, wish: AdvisoryLockRequest) -> SqlResult<Datum> {
     if locks(cx)?.try_lock(wish) {
         return Ok(Datum::text(""));
     }
@@ -29,11 +29,11 @@ fn lock(cx: &EvalCx<'_>, wish: Advisory) -> SqlResult<Datum> {
     Err(SqlError::unsupported("waiting for an advisory lock in this context"))
 }
 
-fn try_lock(cx: &EvalCx<'_>, wish: Advisory) -> SqlResult<Datum> {
+fn try_lock(cx: &EvalCx<'_>, wish: AdvisoryLockRequest) -> SqlResult<Datum> {
     Ok(Datum::Bool(locks(cx)?.try_lock(wish)))
 }
 
-fn unlock(cx: &EvalCx<'_>, wish: Advisory) -> SqlResult<Datum> {
+fn unlock(cx: &EvalCx<'_>, wish: AdvisoryLockRequest) -> SqlResult<Datum> {
     Ok(Datum::Bool(locks(cx)?.unlock(wish)))
 }
 

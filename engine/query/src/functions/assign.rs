@@ -1,6 +1,6 @@
 //! Subscripted assignment to arrays and jsonb: `SET a[1] = x`, `SET a[1:2] = x` and `SET j['x'] = y`.
 
-use sextant_values::functions::Call;
+use sextant_values::functions::CallContext;
 use sextant_values::{Array, Datum, Dimension, SqlError, SqlResult, SqlType, function, json, sqlstate};
 
 use super::{Function, FunctionImpl};
@@ -18,7 +18,7 @@ pub(crate) static ASSIGN_SLICE: Function =
 pub(crate) static ASSIGN_MEMBER: Function =
     function!("jsonb_set_element", variadic [JSONB, ANY] -> JSONB, FunctionImpl::Values(set_member));
 
-fn set_member(cx: &Call<'_>, a: &[Datum]) -> SqlResult<Datum> {
+fn set_member(cx: &CallContext<'_>, a: &[Datum]) -> SqlResult<Datum> {
     let step =
         |step: &Datum| step.as_i64().map(|n| n.to_string()).or_else(|| step.as_str().map(str::to_owned));
     let path: Vec<Option<String>> = a[2..].iter().map(step).collect();
@@ -37,9 +37,9 @@ fn number(datum: &Datum) -> SqlResult<i32> {
 }
 
 /// Returns the array being assigned to, treating NULL as an empty array.
-fn array(cx: &Call<'_>, datum: &Datum) -> Array {
+fn array(cx: &CallContext<'_>, datum: &Datum) -> Array {
     let element = cx.result.element().unwrap_or(SqlType::TEXT);
-    datum.as_array().cloned().unwrap_or_else(|| Array::of(element, Vec::new()))
+    datum.as_array().cloned().unwrap_or_else(|| Array::from_items(element, Vec::new()))
 }
 
 /// Extends a one-dimensional array with NULLs so that it covers `low..=high`.
@@ -62,7 +62,7 @@ fn grown(array: Array, low: i32, high: i32) -> SqlResult<Array> {
     Array::with_dims(array.element, vec![Dimension { len, lower: first }], items)
 }
 
-fn set_element(cx: &Call<'_>, a: &[Datum]) -> SqlResult<Datum> {
+fn set_element(cx: &CallContext<'_>, a: &[Datum]) -> SqlResult<Datum> {
     let mut array = array(cx, &a[0]);
     let at = a[2..].iter().map(number).collect::<SqlResult<Vec<i32>>>()?;
     if array.dims.is_empty() {
@@ -88,7 +88,7 @@ fn place(array: &Array, at: &[i32]) -> Option<usize> {
     })
 }
 
-fn set_slice(cx: &Call<'_>, a: &[Datum]) -> SqlResult<Datum> {
+fn set_slice(cx: &CallContext<'_>, a: &[Datum]) -> SqlResult<Datum> {
     let mut array = array(cx, &a[0]);
     let Some(source) = a[1].as_array() else { return Ok(Datum::array(array)) };
     let mut bounds = Vec::with_capacity(a.len() / 2);

@@ -43,7 +43,7 @@ fn encrypted(cx: &crate::expr::EvalCx<'_>, a: &[Datum]) -> SqlResult<Datum> {
 fn salt(kind: &Datum, rounds: Option<i64>) -> SqlResult<Datum> {
     let mut bytes = [0; 16];
     random(&mut bytes)?;
-    crypt::salt(kind.as_str().unwrap_or_default(), rounds, &bytes).map(Datum::text)
+    crypt::gen_salt(kind.as_str().unwrap_or_default(), rounds, &bytes).map(Datum::text)
 }
 
 /// Generates a version 1 UUID from the current time, with random bytes in place of a MAC address.

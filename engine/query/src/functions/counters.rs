@@ -17,8 +17,8 @@ fn done(_: &EvalCx<'_>, _: &[Datum]) -> SqlResult<Datum> {
 
 pub(super) static ALL: &[SessionFunction] = &[
     function!(stable "pg_stat_get_live_tuples", [OID] -> INT8, |cx, a| {
-        let (view, table) = (cx.view()?, a[0].as_i64().unwrap_or_default() as u32);
-        Ok(Datum::Int8(view.table(table).map_or(0, |table| table.rows_about() as i64)))
+        let (view, table) = (cx.catalog_snapshot()?, a[0].as_i64().unwrap_or_default() as u32);
+        Ok(Datum::Int8(view.table(table).map_or(0, |table| table.estimated_row_count() as i64)))
     }),
     function!(stable "pg_stat_get_dead_tuples", [OID] -> INT8, uncounted),
     function!(stable "pg_stat_get_numscans", [OID] -> INT8, uncounted),

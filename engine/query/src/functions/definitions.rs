@@ -5,7 +5,7 @@ use std::sync::Arc;
 use sextant_catalog::{
     CatalogSnapshot, CheckInfo, ConstraintTiming, Exclusion, ExtendedStatistics, ForeignAction,
     ForeignKeyInfo, IndexColumn, IndexExpr, IndexInfo, Relation, TableInfo, TriggerEventSet,
-    TriggerFiringTime, ViewInfo, parse_policy_condition, quoted, stored_expr,
+    TriggerFiringTime, ViewInfo, parse_policy_condition, quote_if_needed, stored_expr,
 };
 use sextant_values::{Datum, SqlResult, SqlType, TypeCatalog, function};
 
@@ -20,17 +20,17 @@ fn oid(d: &Datum) -> u32 {
 }
 
 fn names(table: &TableInfo, columns: &[usize]) -> String {
-    let names: Vec<String> = columns.iter().map(|n| quoted(&table.columns[*n].name)).collect();
+    let names: Vec<String> = columns.iter().map(|n| quote_if_needed(&table.columns[*n].name)).collect();
     names.join(", ")
 }
 
 /// Returns a table's name, qualified with its schema unless the search path finds it.
 fn shown_table(cx: &EvalCx<'_>, table: &TableInfo) -> String {
-    cx.names.object_name(SqlType::REGCLASS, table.oid).unwrap_or_else(|| quoted(&table.name))
+    cx.names.object_name(SqlType::REGCLASS, table.oid).unwrap_or_else(|| quote_if_needed(&table.name))
 }
 
 fn of_index(cx: &EvalCx<'_>, index: u32, column: i64, pretty: bool) -> SqlResult<Datum> {
-    let view = cx.view()?;
+    let view = cx.catalog_snapshot()?;
     let Some(Relation::Index(index)) = view.relation(index) else { return Ok(Datum::Null) };
     let Some(table) = view.table(index.table) else { return Ok(Datum::Null) };
     if column > 0 {
@@ -40,7 +40,7 @@ fn of_index(cx: &EvalCx<'_>, index: u32, column: i64, pretty: bool) -> SqlResult
     }
     let on = match pretty {
         true => shown_table(cx, table),
-        false => format!("{}.{}", quoted(&table.schema), quoted(&table.name)),
+        false => format!("{}.{}", quote_if_needed(&table.schema), quote_if_needed(&table.name)),
     };
     // Each partition has its own index, which is printed separately.
     let only = if table.partitioning.is_some() { "ONLY " } else { "" };
@@ -55,9 +55,9 @@ pub(super) fn key(
     part: &IndexColumn,
     pretty: bool,
 ) -> SqlResult<String> {
-    match part.formula() {
+    match part.expression() {
         Some(formula) => deparse::index_key(cx, view, DeparseScope::table(table), formula.text(), pretty),
-        None => Ok(part.shown(&table.columns)),
+        None => Ok(part.display_text(&table.columns)),
     }
 }
 
@@ -88,7 +88,7 @@ fn definition(
             (true, true) => " DESC",
             (true, false) => " DESC NULLS LAST",
         };
-        let class = part.own_class().map_or_else(String::new, |class| format!(" {class}"));
+        let class = part.non_default_opclass().map_or_else(String::new, |class| format!(" {class}"));
         let own = part.recollated.then(|| cx.names.collation_display_name(part.ty.collation.oid)).flatten();
         let collation = own.map_or_else(String::new, |name| format!(" COLLATE {name}"));
         Ok(format!("{}{collation}{class}{order}", key(cx, view, table, part, pretty)?))
@@ -102,8 +102,8 @@ fn definition(
     let predicate = predicate.map(|condition| format!(" WHERE {condition}"));
     Ok(format!(
         "CREATE {unique}INDEX {} ON {on} USING {} ({}){}{}{}",
-        quoted(&index.name),
-        index.shown_method().name(),
+        quote_if_needed(&index.name),
+        index.display_method().name(),
         parts.join(", "),
         included(index, table),
         if index.nulls_equal { " NULLS NOT DISTINCT" } else { "" },
@@ -121,7 +121,7 @@ fn included(index: &IndexInfo, table: &TableInfo) -> String {
 
 /// Implements `pg_get_constraintdef`. A constraint backed by an index has the index's OID.
 fn of_constraint(cx: &EvalCx<'_>, constraint: u32, pretty: bool) -> SqlResult<Datum> {
-    let view = cx.view()?;
+    let view = cx.catalog_snapshot()?;
     if let Some(Relation::Index(index)) = view.relation(constraint)
         && let Some(table) = view.table(index.table)
         && index.constraint
@@ -246,7 +246,7 @@ fn shown_timing(timing: ConstraintTiming) -> &'static str {
 
 /// Implements `pg_get_expr` for the expressions in `pg_attrdef` and `pg_constraint`, and for partition bounds in `pg_class`.
 fn of_expression(cx: &EvalCx<'_>, text: &Datum, table: u32, pretty: bool) -> SqlResult<Datum> {
-    let view = cx.view()?;
+    let view = cx.catalog_snapshot()?;
     // The default of a view column cannot refer to any column.
     if let (Some(text), Some(Relation::View(of))) = (text.as_str(), view.relation(table)) {
         let over = DeparseScope::Columns(of.oid, &of.name, &[]);
@@ -266,7 +266,7 @@ fn of_expression(cx: &EvalCx<'_>, text: &Datum, table: u32, pretty: bool) -> Sql
 
 /// Whether row security applies to a table for the current role.
 fn is_secured(cx: &EvalCx<'_>, table: u32) -> SqlResult<Datum> {
-    let view = cx.view()?;
+    let view = cx.catalog_snapshot()?;
     let table = view.table(table);
     Ok(table
         .map_or(Datum::Null, |table| Datum::Bool(view.row_security_applies(table, cx.ctx.role()).is_some())))
@@ -274,9 +274,9 @@ fn is_secured(cx: &EvalCx<'_>, table: u32) -> SqlResult<Datum> {
 
 /// Implements `pg_get_viewdef`. A query that can no longer be bound is returned as it is stored.
 fn of_view(cx: &EvalCx<'_>, view: u32, style: Style) -> SqlResult<Datum> {
-    let state = cx.view()?;
+    let state = cx.catalog_snapshot()?;
     let Some(relation) = state.relation(view) else { return Ok(Datum::Null) };
-    let Some(definition) = relation.definition() else { return Ok(Datum::Null) };
+    let Some(definition) = relation.view_definition() else { return Ok(Datum::Null) };
     let shown = match definition.query() {
         Ok(_) => deparse::view_query(cx, &state, relation, style)?,
         Err(_) => Some(format!(" {};", definition.text())),
@@ -299,9 +299,11 @@ fn wrapped(at: &Datum) -> Style {
 /// Formats an extended statistics object: the full CREATE STATISTICS statement if `whole`, otherwise only its columns and
 /// expressions.
 fn of_statistics(cx: &EvalCx<'_>, oid: u32, whole: bool) -> SqlResult<Datum> {
-    let view = cx.view()?;
-    let Some(of) = view.statistics().into_iter().find(|one| one.oid == oid) else { return Ok(Datum::Null) };
-    let column = |n: &i16| quoted(&of.table.columns[*n as usize - 1].name);
+    let view = cx.catalog_snapshot()?;
+    let Some(of) = view.extended_statistics().into_iter().find(|one| one.oid == oid) else {
+        return Ok(Datum::Null);
+    };
+    let column = |n: &i16| quote_if_needed(&of.table.columns[*n as usize - 1].name);
     let mut on: Vec<String> = of.columns.iter().map(column).collect();
     on.extend(shown_expressions(cx, &view, &of)?);
     let on = on.join(", ");
@@ -314,9 +316,12 @@ fn of_statistics(cx: &EvalCx<'_>, oid: u32, whole: bool) -> SqlResult<Datum> {
         .map(|(_, name)| name)
         .collect();
     let kinds = if matches!(kinds.len(), 0 | 3) { String::new() } else { format!(" ({})", kinds.join(", ")) };
-    let schema = quoted(view.namespace_name(of.namespace).unwrap_or_default());
+    let schema = quote_if_needed(view.namespace_name(of.namespace).unwrap_or_default());
     let table = cx.names.object_name(SqlType::REGCLASS, of.table.oid).unwrap_or_default();
-    Ok(Datum::text(format!("CREATE STATISTICS {schema}.{}{kinds} ON {on} FROM {table}", quoted(&of.name))))
+    Ok(Datum::text(format!(
+        "CREATE STATISTICS {schema}.{}{kinds} ON {on} FROM {table}",
+        quote_if_needed(&of.name)
+    )))
 }
 
 fn shown_expressions(
@@ -339,7 +344,7 @@ fn updatable_events(cx: &EvalCx<'_>, relation: u32, triggers: bool) -> SqlResult
         TriggerEventSet::INSERT => 8,
         _ => 16,
     };
-    let view = cx.view()?;
+    let view = cx.catalog_snapshot()?;
     let mut changes = match view.relation(relation) {
         Some(Relation::Table(table)) if table.materialized.is_none() && !table.is_system() => 4 | 8 | 16,
         Some(Relation::View(of)) => match &updatable_columns(cx, of)?[..] {
@@ -357,7 +362,9 @@ fn updatable_events(cx: &EvalCx<'_>, relation: u32, triggers: bool) -> SqlResult
         for trigger in view.triggers_on(relation).iter().filter(|one| one.time == TriggerFiringTime::Instead)
         {
             let all = [TriggerEventSet::INSERT, TriggerEventSet::UPDATE, TriggerEventSet::DELETE];
-            all.iter().filter(|event| trigger.events.has(**event)).for_each(|event| changes |= bit(*event));
+            all.iter()
+                .filter(|event| trigger.events.contains(**event))
+                .for_each(|event| changes |= bit(*event));
         }
     }
     Ok(changes)
@@ -365,7 +372,7 @@ fn updatable_events(cx: &EvalCx<'_>, relation: u32, triggers: bool) -> SqlResult
 
 /// Returns whether each column of a view is automatically updatable.
 fn updatable_columns(cx: &EvalCx<'_>, of: &Arc<ViewInfo>) -> SqlResult<Vec<bool>> {
-    Ok(Binder::new(cx.db()?, cx.ctx, cx.view()?.clone(), &[])?.updatable_columns(of))
+    Ok(Binder::new(cx.db()?, cx.ctx, cx.catalog_snapshot()?.clone(), &[])?.updatable_columns(of))
 }
 
 /// Implements `pg_column_is_updatable`. A view's column is updatable if the view is automatically updatable or rules make it so.
@@ -374,7 +381,7 @@ fn column_is_updatable(cx: &EvalCx<'_>, relation: u32, column: i64, triggers: bo
     if column <= 0 {
         return Ok(Datum::Bool(false));
     }
-    let can = match cx.view()?.relation(relation) {
+    let can = match cx.catalog_snapshot()?.relation(relation) {
         Some(Relation::View(of)) => {
             let own = updatable_columns(cx, of)?;
             let of_rules = own.is_empty() && updatable_events(cx, relation, triggers)? & NEEDED == NEEDED;

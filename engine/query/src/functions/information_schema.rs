@@ -74,7 +74,7 @@ fn second_digits(ty: u32, modifier: Option<i32>) -> Option<i32> {
 /// Returns the field qualifier of an interval type, such as `DAY TO SECOND(3)`, if it has one.
 fn interval_fields(a: &[Datum]) -> Option<Datum> {
     let typmod = a[1].as_i64().filter(|_| a[0].as_i64() == Some(oids::INTERVAL.into()))? as i32;
-    let spelled = SqlType { typmod, ..SqlType::INTERVAL }.spelled();
+    let spelled = SqlType { typmod, ..SqlType::INTERVAL }.name_with_modifier();
     Some(Datum::text(spelled.strip_prefix("interval ")?.to_ascii_uppercase()))
 }
 

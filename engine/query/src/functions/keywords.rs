@@ -1,7 +1,7 @@
 //! `pg_get_keywords`, which client tools use for completion and quoting.
 
 use sextant_parser::{KeywordCategory, keywords};
-use sextant_values::functions::RowsFunction;
+use sextant_values::functions::SetReturningFunction;
 use sextant_values::{Datum, SqlType, function};
 
 fn row((word, category, is_bare_label): (&str, KeywordCategory, bool)) -> Vec<Datum> {
@@ -21,7 +21,7 @@ fn row((word, category, is_bare_label): (&str, KeywordCategory, bool)) -> Vec<Da
     ]
 }
 
-pub(super) static ROWS: &[RowsFunction] = &[RowsFunction {
+pub(super) static ROWS: &[SetReturningFunction] = &[SetReturningFunction {
     function: function!("pg_get_keywords", [] -> RECORD, |_, _| Ok(Box::new(keywords().map(|one| Ok(row(one)))))),
     columns: &[
         ("word", SqlType::TEXT),

@@ -44,7 +44,9 @@ fn refuse_file<T>() -> SqlResult<T> {
 /// Formats a large object's stored ACL with role names.
 fn shown(cx: &EvalCx<'_>, acl: &Datum) -> SqlResult<Datum> {
     let acl = acl.as_str().and_then(Acl::from_stored);
-    Ok(acl.map_or(Datum::Null, |acl| cx.view().map_or(Datum::Null, |view| shown_acl(cx, &view, &acl))))
+    Ok(acl.map_or(Datum::Null, |acl| {
+        cx.catalog_snapshot().map_or(Datum::Null, |view| shown_acl(cx, &view, &acl))
+    }))
 }
 
 pub(super) static ALL: &[SessionFunction] = &[

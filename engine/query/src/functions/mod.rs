@@ -28,11 +28,11 @@ pub(crate) use assign::{ASSIGN_ELEMENT, ASSIGN_MEMBER, ASSIGN_SLICE};
 pub(crate) use information_schema::is_information_schema_function;
 pub use privileges::check_may_signal_session;
 pub(crate) use privileges::format_acl as shown_acl;
-pub use routines::body as routine_body;
+pub use routines::format_sql_body as routine_body;
 pub(crate) use sequences::{IS_CALLED, LAST_VALUE};
 pub(crate) use sextant_values::cast::common_type;
-use sextant_values::functions::resolve::{Resolved, Unresolved, resolve};
-use sextant_values::functions::{Body, RowsFunction};
+use sextant_values::functions::resolve::{ResolvedBuiltin, Unresolved, resolve};
+use sextant_values::functions::{ScalarBody, SetReturningFunction};
 use sextant_values::{
     Datum, SqlError, SqlResult, SqlType, function, functions, like, matches, oids, sqlstate,
 };
@@ -47,7 +47,7 @@ type SessionFunction = functions::Function<SessionBody>;
 /// The implementation of a built-in function: either pure or dependent on the session.
 #[derive(Debug, Clone, Copy)]
 pub enum FunctionImpl {
-    Values(Body),
+    Values(ScalarBody),
     Session(SessionBody),
 }
 
@@ -60,9 +60,10 @@ impl FunctionImpl {
         args: &[Datum],
     ) -> SqlResult<Datum> {
         match self {
-            FunctionImpl::Values(run) => {
-                run(&functions::Call { formatting: cx.formatting(), types, result, declared: None }, args)
-            }
+            FunctionImpl::Values(run) => run(
+                &functions::CallContext { formatting: cx.formatting(), types, result, declared: None },
+                args,
+            ),
             FunctionImpl::Session(run) => run(cx, args),
         }
     }
@@ -100,7 +101,7 @@ static BY_NAME: LazyLock<HashMap<&'static str, Vec<Function>>> = LazyLock::new(|
 });
 
 /// Resolves a call to a built-in function or operator by name and argument types.
-pub fn find(name: &str, given: &[SqlType]) -> Result<Resolved<'static, FunctionImpl>, Unresolved> {
+pub fn find(name: &str, given: &[SqlType]) -> Result<ResolvedBuiltin<'static, FunctionImpl>, Unresolved> {
     let named = || BY_NAME.get(name).into_iter().flatten();
     match resolve(named(), given) {
         // An untyped literal is never resolved to `hstore` or `xid` if that makes the call ambiguous.
@@ -113,20 +114,21 @@ pub fn find(name: &str, given: &[SqlType]) -> Result<Resolved<'static, FunctionI
 }
 
 /// The overloads of each built-in set-returning function, by name.
-static ROWS_BY_NAME: LazyLock<HashMap<&'static str, Vec<functions::Function<&'static RowsFunction>>>> =
-    LazyLock::new(|| {
-        let mut by_name: HashMap<_, Vec<_>> = HashMap::new();
-        for rows in functions::all_rows().chain(keywords::ROWS) {
-            by_name.entry(rows.function.name).or_default().push(rows.function.with_body(rows));
-        }
-        by_name
-    });
+static ROWS_BY_NAME: LazyLock<
+    HashMap<&'static str, Vec<functions::Function<&'static SetReturningFunction>>>,
+> = LazyLock::new(|| {
+    let mut by_name: HashMap<_, Vec<_>> = HashMap::new();
+    for rows in functions::all_set_returning().chain(keywords::ROWS) {
+        by_name.entry(rows.function.name).or_default().push(rows.function.with_body(rows));
+    }
+    by_name
+});
 
 /// Resolves a call to a built-in set-returning function.
 pub(crate) fn find_set_returning(
     name: &str,
     given: &[SqlType],
-) -> Result<Resolved<'static, &'static RowsFunction>, Unresolved> {
+) -> Result<ResolvedBuiltin<'static, &'static SetReturningFunction>, Unresolved> {
     resolve(ROWS_BY_NAME.get(name).into_iter().flatten(), given)
 }
 
@@ -158,7 +160,7 @@ pub(crate) static SUBSCRIPT: LazyLock<Function> = LazyLock::new(|| of_values(&fu
 /// Array slicing, as in `a[1:2]`.
 pub(crate) static SLICE: LazyLock<Function> = LazyLock::new(|| of_values(&functions::SLICE));
 
-fn of_values(function: &functions::Function<Body>) -> Function {
+fn of_values(function: &functions::Function<ScalarBody>) -> Function {
     function.with_body(FunctionImpl::Values(function.run))
 }
 

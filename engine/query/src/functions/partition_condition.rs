@@ -34,7 +34,7 @@ fn conditions(
     let names = by.keys.iter().map(|part| key(cx, view, parent, part, false));
     let names: Vec<String> = names.collect::<SqlResult<_>>()?;
     let (Some(mut all), [first, ..]) = (above, &names[..]) else { return Ok(None) };
-    let parts = view.parts_of(parent.oid);
+    let parts = view.direct_partitions(parent.oid);
     let key = Key { cx, view, name: first, ty: by.keys[0].ty };
     let own = match &of.bound {
         PartitionBound::Hash { modulus, remainder } => {

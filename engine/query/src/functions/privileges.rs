@@ -1,8 +1,8 @@
 //! Privilege inquiry functions, such as `has_table_privilege`, and the functions of `aclitem`, which Sextant represents as text.
 
 use sextant_catalog::{
-    Acl, AclItem, AclObjectKind, CatalogSnapshot, Language, ObjectAddress, PUBLIC_GRANTEE, PrivilegeSet,
-    Relation, SUPERUSER,
+    Acl, AclItem, AclObjectKind, BOOTSTRAP_SUPERUSER_OID, CatalogSnapshot, Language, ObjectAddress,
+    PUBLIC_GRANTEE, PrivilegeSet, Relation,
 };
 use sextant_values::functions::Function;
 use sextant_values::{Array, Datum, SqlError, SqlResult, SqlType, function, sqlstate};
@@ -12,7 +12,7 @@ use crate::database::sessions::undefined_database;
 use crate::expr::EvalCx;
 use crate::{SessionContext, SessionState};
 
-const TEXT_ARRAY: SqlType = SqlType::of(1009);
+const TEXT_ARRAY: SqlType = SqlType::from_oid_unchecked(1009);
 
 fn text(datum: &Datum) -> &str {
     datum.as_str().unwrap_or_default()
@@ -45,10 +45,11 @@ fn parse_privilege_list(list: &str, all: PrivilegeSet) -> SqlResult<(PrivilegeSe
             Some(name) => (name, true),
             None => (upper.as_str(), false),
         };
-        let right = PrivilegeSet::named(name).filter(|right| all.has(*right)).ok_or_else(|| {
-            let message = format!("unrecognized privilege type: \"{word}\"");
-            SqlError::new(sqlstate::INVALID_PARAMETER_VALUE, message)
-        })?;
+        let right =
+            PrivilegeSet::from_keyword(name).filter(|right| all.contains(*right)).ok_or_else(|| {
+                let message = format!("unrecognized privilege type: \"{word}\"");
+                SqlError::new(sqlstate::INVALID_PARAMETER_VALUE, message)
+            })?;
         match option {
             true => options = options | right,
             false => plain = plain | right,
@@ -77,7 +78,7 @@ fn has_privilege(
     object: &Datum,
     rights: &Datum,
 ) -> SqlResult<Datum> {
-    let view = cx.view()?;
+    let view = cx.catalog_snapshot()?;
     let role = role(cx, &view, of)?;
     let found = find(cx, &view, object)?;
     let wanted = parse_privilege_list(text(rights), kind.all_privileges())?;
@@ -110,7 +111,7 @@ fn sequence(cx: &EvalCx<'_>, view: &CatalogSnapshot, object: &Datum) -> SqlResul
 
 fn schema(cx: &EvalCx<'_>, view: &CatalogSnapshot, object: &Datum) -> SqlResult<Option<ObjectAddress>> {
     let oid = match object {
-        Datum::Text(name) => view.namespace(cx.ctx.schema(name)).ok_or_else(|| {
+        Datum::Text(name) => view.namespace(cx.ctx.resolve_schema_alias(name)).ok_or_else(|| {
             SqlError::new(sqlstate::INVALID_SCHEMA, format!("schema \"{name}\" does not exist"))
         })?,
         number => oid(number),
@@ -134,10 +135,10 @@ fn language(_: &EvalCx<'_>, _: &CatalogSnapshot, object: &Datum) -> SqlResult<Op
     const INTERNAL: u32 = 12;
     let oid = match object {
         Datum::Text(name) if &**name == "internal" => INTERNAL,
-        Datum::Text(name) => Language::named(name).ok_or_else(|| undefined("language", name))?.oid(),
+        Datum::Text(name) => Language::from_name(name).ok_or_else(|| undefined("language", name))?.oid(),
         number => oid(number),
     };
-    let is_there = oid == INTERNAL || Language::of_oid(oid).is_some();
+    let is_there = oid == INTERNAL || Language::from_oid(oid).is_some();
     Ok(is_there.then_some(ObjectAddress::Language(oid)))
 }
 
@@ -149,7 +150,7 @@ fn database(cx: &EvalCx<'_>, view: &CatalogSnapshot, object: &Datum) -> SqlResul
         }
         number => {
             let number = oid(number);
-            let is_there = number == view.own_database() || view.database(number).is_some();
+            let is_there = number == view.current_database_oid() || view.database(number).is_some();
             Ok(is_there.then_some(ObjectAddress::Database(number)))
         }
     }
@@ -162,7 +163,7 @@ fn has_on_tablespace(
     object: &Datum,
     rights: &Datum,
 ) -> SqlResult<Datum> {
-    let view = cx.view()?;
+    let view = cx.catalog_snapshot()?;
     let role = role(cx, &view, of)?;
     let is_there = match object {
         Datum::Text(name) if !matches!(&**name, "pg_default" | "pg_global") => {
@@ -172,7 +173,11 @@ fn has_on_tablespace(
         number => matches!(oid(number), 1663 | 1664),
     };
     parse_privilege_list(text(rights), PrivilegeSet::CREATE)?;
-    Ok(if is_there { Datum::Bool(view.inherits(role, SUPERUSER)) } else { Datum::Null })
+    Ok(if is_there {
+        Datum::Bool(view.inherits_privileges(role, BOOTSTRAP_SUPERUSER_OID))
+    } else {
+        Datum::Null
+    })
 }
 
 /// The lookup for object kinds that Sextant does not have, which never finds anything.
@@ -190,7 +195,7 @@ fn has_on_column(
     (table, column): (&Datum, &Datum),
     rights: &Datum,
 ) -> SqlResult<Datum> {
-    let view = cx.view()?;
+    let view = cx.catalog_snapshot()?;
     let role = role(cx, &view, of)?;
     let Some(on) = relation(cx, &view, table)? else { return Ok(Datum::Null) };
     let oid = on.object_key().1;
@@ -215,7 +220,7 @@ fn has_on_column(
 
 /// Whether a role has a privilege on a table or on any of its columns.
 fn has_on_any(cx: &EvalCx<'_>, of: Option<&Datum>, table: &Datum, rights: &Datum) -> SqlResult<Datum> {
-    let view = cx.view()?;
+    let view = cx.catalog_snapshot()?;
     let role = role(cx, &view, of)?;
     let found = relation(cx, &view, table)?;
     let wanted = parse_privilege_list(text(rights), AclObjectKind::Column.all_privileges())?;
@@ -227,7 +232,7 @@ fn has_on_any(cx: &EvalCx<'_>, of: Option<&Datum>, table: &Datum, rights: &Datum
 
 /// Implements `has_parameter_privilege`, which is true only for superusers.
 fn has_on_setting(cx: &EvalCx<'_>, of: Option<&Datum>, rights: &Datum) -> SqlResult<Datum> {
-    let view = cx.view()?;
+    let view = cx.catalog_snapshot()?;
     let role = role(cx, &view, of)?;
     for word in text(rights).split(',').map(str::trim) {
         let upper = word.to_ascii_uppercase();
@@ -242,17 +247,17 @@ fn has_on_setting(cx: &EvalCx<'_>, of: Option<&Datum>, rights: &Datum) -> SqlRes
 /// Implements `pg_has_role`. MEMBER means that the role may SET ROLE to the other, and USAGE that it inherits the other's
 /// privileges.
 fn has_role(cx: &EvalCx<'_>, of: Option<&Datum>, other: &Datum, how: &Datum) -> SqlResult<Datum> {
-    let view = cx.view()?;
+    let view = cx.catalog_snapshot()?;
     let (role, other) = (role(cx, &view, of)?, role_of(cx, &view, other)?);
     let mut is_any = false;
     for word in text(how).split(',').map(str::trim) {
         is_any |= match word.to_ascii_uppercase().as_str() {
-            "USAGE" => view.inherits(role, other),
+            "USAGE" => view.inherits_privileges(role, other),
             "MEMBER" => view.is_member(role, other),
             "USAGE WITH GRANT OPTION"
             | "USAGE WITH ADMIN OPTION"
             | "MEMBER WITH GRANT OPTION"
-            | "MEMBER WITH ADMIN OPTION" => view.is_superuser(role) || view.gives_role(role, other),
+            | "MEMBER WITH ADMIN OPTION" => view.is_superuser(role) || view.has_admin_option(role, other),
             _ => {
                 let message = format!("unrecognized privilege type: \"{word}\"");
                 return Err(SqlError::new(sqlstate::INVALID_PARAMETER_VALUE, message));
@@ -274,7 +279,7 @@ fn role_of(cx: &EvalCx<'_>, view: &CatalogSnapshot, given: &Datum) -> SqlResult<
 pub(super) fn may_signal(cx: &EvalCx<'_>, pid: i32, verb: &str) -> SqlResult<()> {
     let sessions = cx.ctx.sessions().map(|sessions| sessions.all()).unwrap_or_default();
     match sessions.iter().find(|session| session.pid == pid) {
-        Some(session) => check_may_signal_session(cx.ctx, &*cx.view()?, session, verb),
+        Some(session) => check_may_signal_session(cx.ctx, &*cx.catalog_snapshot()?, session, verb),
         None => Ok(()),
     }
 }
@@ -291,11 +296,13 @@ pub fn check_may_signal_session(
     if view.is_superuser(own) {
         return Ok(());
     }
-    let other = view.role_named(&session.user).map_or(SUPERUSER, |role| role.oid);
+    let other = view.role_named(&session.user).map_or(BOOTSTRAP_SUPERUSER_OID, |role| role.oid);
     let (what, done) = if verb == "cancel" { ("query", "canceled") } else { ("process", "terminated") };
     let message = match () {
         () if view.is_superuser(other) => format!("must be a superuser to {verb} superuser {what}"),
-        () if view.inherits(own, other) || view.inherits(own, SIGNAL_BACKEND) => return Ok(()),
+        () if view.inherits_privileges(own, other) || view.inherits_privileges(own, SIGNAL_BACKEND) => {
+            return Ok(());
+        }
         () => format!(
             "must be a member of the role whose {what} is being {done} or member of pg_signal_backend"
         ),
@@ -310,12 +317,12 @@ pub(crate) fn format_acl(cx: &EvalCx<'_>, view: &CatalogSnapshot, acl: &Acl) -> 
         false => role.to_string(),
     };
     let items = acl.0.iter().map(|given| Datum::text(given.to_text(name))).collect();
-    Datum::array(Array::of(SqlType::TEXT, items))
+    Datum::array(Array::from_items(SqlType::TEXT, items))
 }
 
 fn acl_default(cx: &EvalCx<'_>, kind: &Datum, owner: &Datum) -> SqlResult<Datum> {
     let kind = text(kind);
-    let view = cx.view()?;
+    let view = cx.catalog_snapshot()?;
     match (AclObjectKind::from_letter(kind), kind) {
         (Some(kind), _) => Ok(format_acl(cx, &view, &Acl::default_for(kind, oid(owner)))),
         // Tablespaces, foreign-data wrappers and parameters have no ACLs in Sextant.
@@ -329,7 +336,7 @@ fn make_item(cx: &EvalCx<'_>, a: &[Datum]) -> SqlResult<Datum> {
     let options = if a[3].is_true() { rights } else { PrivilegeSet::NONE };
     let given =
         AclItem { grantee: oid(&a[0]), grantor: oid(&a[1]), privileges: rights, grant_options: options };
-    let view = cx.view()?;
+    let view = cx.catalog_snapshot()?;
     Ok(Datum::text(given.to_text(|role| cx.ctx.role_display_name(&view, role).into_owned())))
 }
 

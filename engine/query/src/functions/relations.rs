@@ -1,6 +1,6 @@
 //! Catalog information functions that psql and drivers call: partitions, rules, index properties and encodings.
 
-use sextant_catalog::{AccessMethod, IndexInfo, Relation, quoted};
+use sextant_catalog::{AccessMethod, IndexInfo, Relation, quote_if_needed};
 use sextant_values::{Datum, SqlResult, SqlType, TypeCatalog, function};
 
 use super::SessionFunction;
@@ -15,12 +15,16 @@ fn oid(d: &Datum) -> u32 {
 
 /// Implements `pg_partition_root`, which returns the topmost ancestor of a partition.
 fn partition_root(cx: &EvalCx<'_>, relation: u32) -> SqlResult<Datum> {
-    Ok(cx.view()?.partition_ancestors(relation).last().map_or(Datum::Null, |root| Datum::Oid(*root)))
+    Ok(cx
+        .catalog_snapshot()?
+        .partition_ancestors(relation)
+        .last()
+        .map_or(Datum::Null, |root| Datum::Oid(*root)))
 }
 
 /// Implements `pg_get_ruledef`. A view's `_RETURN` rule has the view's OID.
 fn rule(cx: &EvalCx<'_>, rule: u32, pretty: bool) -> SqlResult<Datum> {
-    let view = cx.view()?;
+    let view = cx.catalog_snapshot()?;
     if let Some(routine) = view.routine(rule)
         && let Some(of) = routine.rule()
     {
@@ -33,7 +37,7 @@ fn rule(cx: &EvalCx<'_>, rule: u32, pretty: bool) -> SqlResult<Datum> {
     let schema = view.namespace_name(of.namespace).unwrap_or_default();
     let name = match pretty {
         true => cx.names.object_name(SqlType::REGCLASS, of.oid).unwrap_or_default(),
-        false => format!("{}.{}", quoted(schema), quoted(&of.name)),
+        false => format!("{}.{}", quote_if_needed(schema), quote_if_needed(&of.name)),
     };
     Ok(Datum::text(format!("CREATE RULE \"_RETURN\" AS\n    ON SELECT TO {name} DO INSTEAD {query}")))
 }
@@ -41,7 +45,7 @@ fn rule(cx: &EvalCx<'_>, rule: u32, pretty: bool) -> SqlResult<Datum> {
 /// Implements `pg_index_column_has_property` for a 1-based column. Returns `None` if the property is unknown or does not apply.
 fn column_property(index: &IndexInfo, column: i64, property: &str) -> Option<bool> {
     let n = usize::try_from(column - 1).ok().filter(|n| *n < index.columns.len() + index.include.len())?;
-    let (method, order) = (index.shown_method(), index.columns.get(n).map(|part| part.order));
+    let (method, order) = (index.display_method(), index.columns.get(n).map(|part| part.order));
     let is_btree = method == AccessMethod::Btree;
     match property.to_ascii_lowercase().as_str() {
         "asc" => order.map(|order| is_btree && !order.descending),
@@ -90,20 +94,20 @@ pub(super) static ALL: &[SessionFunction] = &[
         rule(cx, oid(&a[0]), a[1].is_true())
     }),
     function!(stable "pg_get_partition_constraintdef", [OID] -> TEXT, |cx, a| {
-        let view = cx.view()?;
+        let view = cx.catalog_snapshot()?;
         let Some(table) = view.table(oid(&a[0])) else { return Ok(Datum::Null) };
         Ok(partition_constraint(cx, &view, table)?.map_or(Datum::Null, Datum::text))
     }),
     function!(stable "pg_index_column_has_property", [REGCLASS, INT4, TEXT] -> BOOL, |cx, a| {
-        let view = cx.view()?;
+        let view = cx.catalog_snapshot()?;
         let Some(Relation::Index(index)) = view.relation(oid(&a[0])) else { return Ok(Datum::Null) };
         let has = column_property(index, a[1].as_i64().unwrap_or_default(), a[2].as_str().unwrap_or_default());
         Ok(has.map_or(Datum::Null, Datum::Bool))
     }),
     function!(stable "pg_index_has_property", [REGCLASS, TEXT] -> BOOL, |cx, a| {
-        let view = cx.view()?;
+        let view = cx.catalog_snapshot()?;
         let Some(Relation::Index(index)) = view.relation(oid(&a[0])) else { return Ok(Datum::Null) };
-        Ok(property(index.shown_method(), a[1].as_str().unwrap_or_default(), false).map_or(Datum::Null, Datum::Bool))
+        Ok(property(index.display_method(), a[1].as_str().unwrap_or_default(), false).map_or(Datum::Null, Datum::Bool))
     }),
     function!(stable "pg_indexam_has_property", [OID, TEXT] -> BOOL, |_, a| {
         let method = AccessMethod::ALL.into_iter().find(|method| method.oid() == oid(&a[0]));

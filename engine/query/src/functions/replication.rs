@@ -1,7 +1,7 @@
 //! Functions that report WAL positions and replica progress.
 
 use sextant_redo::Lsn;
-use sextant_values::lsn::lsn;
+use sextant_values::lsn::lsn_to_datum;
 use sextant_values::{Datum, SqlError, SqlResult, function, sqlstate, unix_to_pg_micros};
 
 use super::SessionFunction;
@@ -16,7 +16,7 @@ fn end(cx: &EvalCx<'_>, of_replica: bool) -> SqlResult<Datum> {
             .hint("WAL control functions cannot be executed during recovery."));
     }
     let end = cx.db()?.replication().filter(|_| is_replica == of_replica).map(|others| others.end());
-    Ok(end.map_or(Datum::Null, |end| lsn(end.0)))
+    Ok(end.map_or(Datum::Null, |end| lsn_to_datum(end.0)))
 }
 
 /// Implements `pg_is_wal_replay_paused`. Replay on a replica cannot be paused.
@@ -36,7 +36,7 @@ fn shown_at(cx: &EvalCx<'_>) -> SqlResult<Datum> {
 
 pub(super) static ALL: &[SessionFunction] = &[
     function!(volatile "sextant_commit_lsn", [] -> INT8, |cx, _| {
-        let lsn = cx.ctx.last_commit();
+        let lsn = cx.ctx.last_commit_lsn();
         Ok(if lsn == Lsn::ZERO { Datum::Null } else { Datum::Int8(lsn.0.cast_signed()) })
     }),
     function!(volatile "pg_current_wal_lsn", [] -> PG_LSN, |cx, _| end(cx, false)),

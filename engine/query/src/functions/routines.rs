@@ -2,7 +2,7 @@
 
 use sextant_catalog::{
     DeclaredType, NameResolver, ParameterMode, RoutineBody, RoutineInfo, TriggerEventSet, TriggerFiringTime,
-    TriggerInfo, quoted, stored_expr,
+    TriggerInfo, quote_if_needed, stored_expr,
 };
 use sextant_values::functions::Volatility;
 use sextant_values::{Datum, SqlError, SqlResult, SqlType, TypeCatalog, function, sqlstate};
@@ -32,7 +32,7 @@ pub(crate) fn arguments(names: &NameResolver<'_>, routine: &RoutineInfo, default
             ParameterMode::Both => "INOUT ",
             ParameterMode::Variadic => "VARIADIC ",
         };
-        let name = parameter.name.as_ref().map(|name| quoted(name) + " ").unwrap_or_default();
+        let name = parameter.name.as_ref().map(|name| quote_if_needed(name) + " ").unwrap_or_default();
         let default = parameter.default.as_ref().filter(|_| defaults);
         let default = default.map(|text| format!(" DEFAULT {}", shown_text(names, text)));
         format!("{way}{name}{}{}", type_name(names, parameter.of), default.unwrap_or_default())
@@ -48,8 +48,8 @@ pub(crate) fn arguments(names: &NameResolver<'_>, routine: &RoutineInfo, default
 
 /// Formats a stored expression with the current names of the objects that it references.
 fn shown_text(names: &NameResolver<'_>, text: &str) -> String {
-    let Ok(mut expr) = stored_expr::expression(text) else { return text.to_owned() };
-    stored_expr::with_names(&mut expr, names);
+    let Ok(mut expr) = stored_expr::parse_stored_expression(text) else { return text.to_owned() };
+    stored_expr::restore_expr_names(&mut expr, names);
     expr.to_string()
 }
 
@@ -61,7 +61,7 @@ pub(crate) fn result(names: &NameResolver<'_>, routine: &RoutineInfo) -> Option<
     if !table.is_empty() {
         let column = |one: &&sextant_catalog::Parameter| {
             let name = one.name.as_deref().unwrap_or_default();
-            format!("{} {}", quoted(name), type_name(names, one.of))
+            format!("{} {}", quote_if_needed(name), type_name(names, one.of))
         };
         return Some(format!("TABLE({})", table.iter().map(column).collect::<Vec<_>>().join(", ")));
     }
@@ -71,9 +71,9 @@ pub(crate) fn result(names: &NameResolver<'_>, routine: &RoutineInfo) -> Option<
 
 /// Returns a routine's schema-qualified name.
 fn qualified(cx: &EvalCx<'_>, routine: &RoutineInfo) -> SqlResult<String> {
-    let view = cx.view()?;
+    let view = cx.catalog_snapshot()?;
     let schema = view.namespace_name(routine.namespace).unwrap_or_default();
-    Ok(format!("{}.{}", quoted(schema), quoted(&routine.name)))
+    Ok(format!("{}.{}", quote_if_needed(schema), quote_if_needed(&routine.name)))
 }
 
 fn definition(cx: &EvalCx<'_>, routine: &RoutineInfo) -> SqlResult<String> {
@@ -114,12 +114,14 @@ fn definition(cx: &EvalCx<'_>, routine: &RoutineInfo) -> SqlResult<String> {
         let (name, value) = setting.split_once('=').unwrap_or((setting, ""));
         let value = match name {
             "search_path" => {
-                let names = sextant_catalog::identifiers::list(value).into_iter().map(|name| literal(&name));
+                let names = sextant_catalog::identifiers::split_identifier_list(value)
+                    .into_iter()
+                    .map(|name| literal(&name));
                 names.collect::<Vec<_>>().join(", ")
             }
             _ => literal(value),
         };
-        text += &format!(" SET {} TO {value}\n", quoted(name));
+        text += &format!(" SET {} TO {value}\n", quote_if_needed(name));
     }
     match &routine.body {
         RoutineBody::Text(source) => {
@@ -130,7 +132,7 @@ fn definition(cx: &EvalCx<'_>, routine: &RoutineInfo) -> SqlResult<String> {
             text += &format!("AS ${tag}${source}${tag}$\n");
         }
         RoutineBody::Statements(..) => {
-            text += &(crate::deparse::body(cx, &cx.view()?, routine)?.unwrap_or_default() + "\n");
+            text += &(crate::deparse::body(cx, &cx.catalog_snapshot()?, routine)?.unwrap_or_default() + "\n");
         }
         RoutineBody::Aggregate(_)
         | RoutineBody::Operator(_)
@@ -143,12 +145,12 @@ fn definition(cx: &EvalCx<'_>, routine: &RoutineInfo) -> SqlResult<String> {
     Ok(text)
 }
 
-/// Formats a SQL-standard function body (`RETURN` or `BEGIN ATOMIC`). Returns `None` for any other body.
-pub fn body(names: &NameResolver<'_>, routine: &RoutineInfo) -> Option<String> {
+/// Formats a SQL-standard function body (`NEXT_POLL_TIMEOUT` or `BEGIN ATOMIC`). Returns `None` for any other body.
+pub fn format_sql_body(names: &NameResolver<'_>, routine: &RoutineInfo) -> Option<String> {
     let RoutineBody::Statements(statements, is_return) = &routine.body else { return None };
-    let shown = |text: &String| match stored_expr::query(text) {
+    let shown = |text: &String| match stored_expr::parse_stored_query(text) {
         Ok(mut query) => {
-            stored_expr::query_with_names(&mut query, names);
+            stored_expr::restore_query_names(&mut query, names);
             query.to_string()
         }
         Err(_) => text.clone(),
@@ -166,7 +168,7 @@ fn of_routine(
     a: &[Datum],
     f: impl FnOnce(&RoutineInfo) -> SqlResult<Option<String>>,
 ) -> SqlResult<Datum> {
-    let view = cx.view()?;
+    let view = cx.catalog_snapshot()?;
     match view.routine(oid(&a[0])) {
         Some(routine) => Ok(f(routine)?.map_or(Datum::Null, Datum::text)),
         None => Ok(Datum::Null),
@@ -174,7 +176,7 @@ fn of_routine(
 }
 
 fn trigger_definition(cx: &EvalCx<'_>, trigger: &TriggerInfo, pretty: bool) -> SqlResult<String> {
-    let view = cx.view()?;
+    let view = cx.catalog_snapshot()?;
     let constraint = if trigger.constraint.is_some() { "CONSTRAINT " } else { "" };
     let time = match trigger.time {
         TriggerFiringTime::Before => "BEFORE",
@@ -183,8 +185,12 @@ fn trigger_definition(cx: &EvalCx<'_>, trigger: &TriggerInfo, pretty: bool) -> S
     };
     let relation = view.relation(trigger.relation);
     let columns = relation.map_or(&[][..], sextant_catalog::Relation::columns);
-    let set: Vec<String> =
-        trigger.columns.iter().filter_map(|n| columns.get(*n)).map(|column| quoted(&column.name)).collect();
+    let set: Vec<String> = trigger
+        .columns
+        .iter()
+        .filter_map(|n| columns.get(*n))
+        .map(|column| quote_if_needed(&column.name))
+        .collect();
     let events = [
         TriggerEventSet::INSERT,
         TriggerEventSet::DELETE,
@@ -195,11 +201,15 @@ fn trigger_definition(cx: &EvalCx<'_>, trigger: &TriggerInfo, pretty: bool) -> S
         (TriggerEventSet::UPDATE, false) => format!("UPDATE OF {}", set.join(", ")),
         (event, _) => event.name().to_owned(),
     };
-    let events: Vec<String> = events.iter().filter(|one| trigger.events.has(**one)).map(event).collect();
+    let events: Vec<String> = events.iter().filter(|one| trigger.events.contains(**one)).map(event).collect();
     let (namespace, name) = relation.map_or((0, ""), |relation| relation.name());
     let on = match cx.names.relation_is_visible(trigger.relation) {
-        Some(true) if pretty => quoted(name),
-        _ => format!("{}.{}", quoted(view.namespace_name(namespace).unwrap_or_default()), quoted(name)),
+        Some(true) if pretty => quote_if_needed(name),
+        _ => format!(
+            "{}.{}",
+            quote_if_needed(view.namespace_name(namespace).unwrap_or_default()),
+            quote_if_needed(name)
+        ),
     };
     let timing = match trigger.constraint {
         None => String::new(),
@@ -218,7 +228,7 @@ fn trigger_definition(cx: &EvalCx<'_>, trigger: &TriggerInfo, pretty: bool) -> S
     let args: Vec<String> = trigger.args.iter().map(|arg| literal(arg)).collect();
     Ok(format!(
         "CREATE {constraint}TRIGGER {} {time} {} ON {on} {timing}FOR EACH {each} {}EXECUTE FUNCTION {function}({})",
-        quoted(&trigger.name),
+        quote_if_needed(&trigger.name),
         events.join(" OR "),
         condition.unwrap_or_default(),
         args.join(", ")
@@ -228,7 +238,7 @@ fn trigger_definition(cx: &EvalCx<'_>, trigger: &TriggerInfo, pretty: bool) -> S
 /// Whether a stored expression is an operator expression, rather than a name, constant or call.
 fn is_operation(text: &str) -> bool {
     use sextant_parser::ast::ExprKind as K;
-    stored_expr::expression(text).is_ok_and(|expr| {
+    stored_expr::parse_stored_expression(text).is_ok_and(|expr| {
         matches!(
             expr.kind,
             K::Unary { .. }
@@ -244,7 +254,7 @@ fn is_operation(text: &str) -> bool {
 }
 
 fn of_trigger(cx: &EvalCx<'_>, wanted: u32, pretty: bool) -> SqlResult<Datum> {
-    let view = cx.view()?;
+    let view = cx.catalog_snapshot()?;
     match view.triggers().find(|trigger| trigger.oid == wanted) {
         Some(trigger) => trigger_definition(cx, trigger, pretty).map(Datum::text),
         None => Ok(Datum::Null),
@@ -253,7 +263,7 @@ fn of_trigger(cx: &EvalCx<'_>, wanted: u32, pretty: bool) -> SqlResult<Datum> {
 
 /// Whether the search path finds a function by its unqualified name.
 fn is_visible(cx: &EvalCx<'_>, wanted: u32) -> SqlResult<Datum> {
-    let view = cx.view()?;
+    let view = cx.catalog_snapshot()?;
     let Some(routine) = view.routine(wanted) else {
         return Ok(Datum::Bool(crate::system::procedures::by_oid(wanted).is_some()));
     };
@@ -295,7 +305,7 @@ pub(super) static ALL: &[SessionFunction] = &[
     }),
     function!(stable "pg_get_function_arg_default", [OID, INT4] -> TEXT, argument_default),
     function!(stable "pg_get_function_sqlbody", [OID] -> TEXT, |cx, a| {
-        of_routine(cx, a, |routine| crate::deparse::body(cx, &cx.view()?, routine))
+        of_routine(cx, a, |routine| crate::deparse::body(cx, &cx.catalog_snapshot()?, routine))
     }),
     function!(stable "pg_get_triggerdef", [OID] -> TEXT, |cx, a| of_trigger(cx, oid(&a[0]), false)),
     function!(stable "pg_get_triggerdef", [OID, BOOL] -> TEXT, |cx, a| of_trigger(cx, oid(&a[0]), a[1].is_true())),

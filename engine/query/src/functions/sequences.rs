@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use sextant_catalog::{ObjectAddress, PrivilegeSet, Relation, SequenceInfo, quoted};
+use sextant_catalog::{ObjectAddress, PrivilegeSet, Relation, SequenceInfo, quote_if_needed};
 use sextant_values::{Datum, SqlError, SqlResult, function, sqlstate};
 
 use super::{Function, FunctionImpl, SessionFunction};
@@ -13,7 +13,7 @@ fn oid(d: &Datum) -> u32 {
 }
 
 fn sequence(cx: &EvalCx<'_>, oid: u32) -> SqlResult<Arc<SequenceInfo>> {
-    match cx.view()?.relation(oid) {
+    match cx.catalog_snapshot()?.relation(oid) {
         Some(Relation::Sequence(sequence)) => Ok(sequence.clone()),
         Some(other) => {
             let message = format!("\"{}\" is not a sequence", other.name().1);
@@ -28,7 +28,7 @@ fn sequence(cx: &EvalCx<'_>, oid: u32) -> SqlResult<Arc<SequenceInfo>> {
 
 /// Looks up a sequence and checks that the current role has any of these privileges on it. Fails with 42501 otherwise.
 fn allowed(cx: &EvalCx<'_>, oid: u32, any_of: PrivilegeSet) -> SqlResult<Arc<SequenceInfo>> {
-    let (found, view) = (sequence(cx, oid)?, cx.view()?);
+    let (found, view) = (sequence(cx, oid)?, cx.catalog_snapshot()?);
     let on = ObjectAddress::Relation(oid, 0);
     match (view.privileges_on(cx.ctx.role(), on) & any_of).is_empty() {
         true => Err(view.permission_denied(on)),
@@ -49,7 +49,7 @@ fn set(cx: &EvalCx<'_>, of: &Datum, value: &Datum, is_called: bool) -> SqlResult
 }
 
 fn last_value(cx: &EvalCx<'_>, sequence: Option<u32>) -> SqlResult<Datum> {
-    let view = cx.view()?;
+    let view = cx.catalog_snapshot()?;
     let name = |oid| view.relation(oid).map_or_else(|| oid.to_string(), |r| r.name().1.to_owned());
     cx.ctx.last_sequence_value(sequence).map(Datum::Int8).ok_or_else(|| {
         let message = match sequence {
@@ -63,10 +63,10 @@ fn last_value(cx: &EvalCx<'_>, sequence: Option<u32>) -> SqlResult<Datum> {
 /// Implements `pg_get_serial_sequence`: returns the qualified name of the sequence that a column owns.
 fn of_column(cx: &EvalCx<'_>, a: &[Datum]) -> SqlResult<Datum> {
     let (table, column) = (a[0].as_str().unwrap_or_default(), a[1].as_str().unwrap_or_default());
-    let view = cx.view()?;
+    let view = cx.catalog_snapshot()?;
     let oid = cx.formatting().catalog.object_named(sextant_values::SqlType::REGCLASS, table)?;
     let n = match view.relation(oid) {
-        Some(Relation::Table(table)) => table.column(column).ok_or_else(|| {
+        Some(Relation::Table(table)) => table.column_position(column).ok_or_else(|| {
             let message = format!("column \"{column}\" of relation \"{}\" does not exist", table.name);
             SqlError::new(sqlstate::UNDEFINED_COLUMN, message)
         })?,
@@ -79,7 +79,7 @@ fn of_column(cx: &EvalCx<'_>, a: &[Datum]) -> SqlResult<Datum> {
     });
     Ok(found.map_or(Datum::Null, |sequence| {
         let schema = view.namespace_name(sequence.namespace).unwrap_or_default();
-        Datum::text(format!("{}.{}", quoted(schema), quoted(&sequence.name)))
+        Datum::text(format!("{}.{}", quote_if_needed(schema), quote_if_needed(&sequence.name)))
     }))
 }
 

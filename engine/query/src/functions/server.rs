@@ -3,7 +3,7 @@
 use std::net::SocketAddr;
 
 use sextant_values::functions::Function;
-use sextant_values::{Datum, Formatting, SqlResult, SqlType, decode_text, function};
+use sextant_values::{Datum, FormatContext, SqlResult, SqlType, decode_text, function};
 
 use super::SessionFunction;
 use crate::expr::EvalCx;
@@ -17,7 +17,7 @@ fn own(cx: &EvalCx<'_>) -> Option<SessionState> {
 
 fn address(of: Option<SocketAddr>) -> SqlResult<Datum> {
     let Some(of) = of else { return Ok(Datum::Null) };
-    decode_text(&of.ip().to_canonical().to_string(), SqlType::INET, &Formatting::default())
+    decode_text(&of.ip().to_canonical().to_string(), SqlType::INET, &FormatContext::default())
 }
 
 fn port(of: Option<SocketAddr>) -> SqlResult<Datum> {

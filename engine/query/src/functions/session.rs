@@ -6,7 +6,7 @@ use sextant_catalog::{
     FIRST_USER_OID, ObjectAddress, PrivilegeSet, Relation, fold_int8_for_hash, hash_seeded,
 };
 use sextant_pages::btree::Tree;
-use sextant_tables::txn::Owner;
+use sextant_tables::txn::LockOwner;
 use sextant_values::functions::Function;
 use sextant_values::{Array, Datum, SqlError, SqlResult, SqlType, function, now_micros, sqlstate};
 
@@ -70,7 +70,7 @@ enum Part {
 }
 
 fn size(cx: &EvalCx<'_>, relation: u32, part: Part) -> SqlResult<Datum> {
-    let view = cx.view()?;
+    let view = cx.catalog_snapshot()?;
     let trees: Vec<Tree> = match view.relation(relation) {
         None if relation >= FIRST_USER_OID => return Ok(Datum::Null),
         Some(Relation::Table(table)) => {
@@ -89,7 +89,7 @@ fn size(cx: &EvalCx<'_>, relation: u32, part: Part) -> SqlResult<Datum> {
 }
 
 fn writer(cx: &EvalCx<'_>, a: &[Datum]) -> SqlResult<(u32, u32)> {
-    match cx.view()?.table(oid(&a[0])) {
+    match cx.catalog_snapshot()?.table(oid(&a[0])) {
         Some(table) => volatile_memo::row_writer(cx, table, a[1].as_i64().unwrap_or_default()),
         None => Ok((0, 0)),
     }
@@ -97,18 +97,19 @@ fn writer(cx: &EvalCx<'_>, a: &[Datum]) -> SqlResult<(u32, u32)> {
 
 /// Returns the OID of the leaf partition that a row belongs to.
 fn table_of_row(cx: &EvalCx<'_>, a: &[Datum]) -> SqlResult<Datum> {
-    let view = cx.view()?;
+    let view = cx.catalog_snapshot()?;
     let partitions = view.table(oid(&a[0])).and_then(|table| view.partitions(table));
-    partitions.map_or(Ok(Datum::Null), |partitions| Ok(Datum::Oid(partitions.leaf(&a[1..])?.oid)))
+    partitions.map_or(Ok(Datum::Null), |partitions| Ok(Datum::Oid(partitions.leaf_for_row(&a[1..])?.oid)))
 }
 
 /// Implements `pg_database_size`. Fails with 42501 unless the role has CONNECT on the database or is in `pg_read_all_stats`.
 fn database_size(cx: &EvalCx<'_>, database: u32) -> SqlResult<Datum> {
     const READ_ALL_STATS: u32 = 3375;
-    let (view, role) = (cx.view()?, cx.ctx.role());
-    let may_look = view.privileges_on(role, ObjectAddress::Database(database)).has(PrivilegeSet::CONNECT);
-    if !may_look && !view.inherits(role, READ_ALL_STATS) {
-        return Err(cx.ctx.denied_on_database(&view, database));
+    let (view, role) = (cx.catalog_snapshot()?, cx.ctx.role());
+    let may_look =
+        view.privileges_on(role, ObjectAddress::Database(database)).contains(PrivilegeSet::CONNECT);
+    if !may_look && !view.inherits_privileges(role, READ_ALL_STATS) {
+        return Err(cx.ctx.database_permission_error(&view, database));
     }
     volatile_memo::database_size(cx, database).map(Datum::Int8)
 }
@@ -117,24 +118,24 @@ fn database_size(cx: &EvalCx<'_>, database: u32) -> SqlResult<Datum> {
 fn blocking(cx: &EvalCx<'_>, pid: i64) -> SqlResult<Datum> {
     let sessions = cx.ctx.sessions().map(|sessions| sessions.all()).unwrap_or_default();
     let owner = sessions.iter().find(|session| i64::from(session.pid) == pid).and_then(|of| of.owner);
-    let blocking: Vec<Owner> = match owner {
-        Some(owner) => cx.db()?.txns.blocking(owner),
+    let blocking: Vec<LockOwner> = match owner {
+        Some(owner) => cx.db()?.txns.blocking_owners(owner),
         None => Vec::new(),
     };
     let in_the_way =
         sessions.iter().filter(|session| session.owner.is_some_and(|own| blocking.contains(&own)));
     let pids = in_the_way.map(|session| Datum::Int4(session.pid)).collect();
-    Ok(Datum::array(Array::of(SqlType::INT4, pids)))
+    Ok(Datum::array(Array::from_items(SqlType::INT4, pids)))
 }
 
 fn listening(cx: &EvalCx<'_>) -> SqlResult<Datum> {
     let channels = cx.ctx.channels().map(|channels| channels.listening()).unwrap_or_default();
     let channels = channels.into_iter().map(Datum::text).collect();
-    Ok(Datum::array(Array::of(SqlType::TEXT, channels)))
+    Ok(Datum::array(Array::from_items(SqlType::TEXT, channels)))
 }
 
-const INT4_ARRAY: SqlType = SqlType::of(1007);
-const TEXT_ARRAY: SqlType = SqlType::of(1009);
+const INT4_ARRAY: SqlType = SqlType::from_oid_unchecked(1007);
+const TEXT_ARRAY: SqlType = SqlType::from_oid_unchecked(1009);
 
 pub(super) static ALL: &[SessionFunction] = &[
     Function {
@@ -201,7 +202,7 @@ pub(super) static ALL: &[SessionFunction] = &[
     function!(volatile "_xmax_of_new_row", [] -> XID, |_, _| Ok(Datum::Oid(0))),
     function!(volatile "pg_export_snapshot", [] -> TEXT, |cx, _| volatile_memo::export_snapshot(cx)),
     function!(stable "pg_relation_filenode", [REGCLASS] -> OID, |cx, a| {
-        let there = cx.view()?.relation(oid(&a[0])).is_some();
+        let there = cx.catalog_snapshot()?.relation(oid(&a[0])).is_some();
         Ok(if there { Datum::Oid(oid(&a[0])) } else { Datum::Null })
     }),
     function!(volatile "pg_relation_size", [REGCLASS] -> INT8, |cx, a| size(cx, oid(&a[0]), Part::Own)),
@@ -215,14 +216,14 @@ pub(super) static ALL: &[SessionFunction] = &[
     function!(volatile "pg_indexes_size", [REGCLASS] -> INT8, |cx, a| size(cx, oid(&a[0]), Part::Indexes)),
     function!(volatile "pg_total_relation_size", [REGCLASS] -> INT8, |cx, a| size(cx, oid(&a[0]), Part::All)),
     function!(volatile "pg_database_size", [OID] -> INT8, |cx, a| {
-        let (view, database) = (cx.view()?, oid(&a[0]));
-        match database == view.own_database() || view.database(database).is_some() {
+        let (view, database) = (cx.catalog_snapshot()?, oid(&a[0]));
+        match database == view.current_database_oid() || view.database(database).is_some() {
             true => database_size(cx, database),
             false => Ok(Datum::Null),
         }
     }),
     function!(volatile "pg_database_size", [NAME] -> INT8, |cx, a| {
-        let found = cx.ctx.database_named(&*cx.view()?, text(&a[0]));
+        let found = cx.ctx.database_named(&*cx.catalog_snapshot()?, text(&a[0]));
         database_size(cx, found.ok_or_else(|| undefined_database(text(&a[0])))?)
     }),
     Function {
@@ -230,7 +231,7 @@ pub(super) static ALL: &[SessionFunction] = &[
         ..function!(volatile "pg_blocking_pids", [INT4] -> INT4, |cx, a| blocking(cx, a[0].as_i64().unwrap_or_default()))
     },
     function!(volatile "pg_stat_statements_reset", [] -> VOID, |cx, _| {
-        if !cx.view()?.is_superuser(cx.ctx.role()) {
+        if !cx.catalog_snapshot()?.is_superuser(cx.ctx.role()) {
             let message = "permission denied for function pg_stat_statements_reset";
             return Err(SqlError::new(sqlstate::INSUFFICIENT_PRIVILEGE, message));
         }

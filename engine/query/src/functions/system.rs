@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use sextant_catalog::{
-    CatalogSnapshot, EXTENSIONS, Extension, ObjectAddress, Strategy, TEMP_SCHEMA_PREFIX, quoted,
+    CatalogSnapshot, EXTENSIONS, Extension, ObjectAddress, Strategy, TEMP_SCHEMA_PREFIX, quote_if_needed,
 };
 use sextant_values::functions::Function;
 use sextant_values::{Array, Datum, SqlError, SqlResult, SqlType, function, oids, sqlstate};
@@ -25,7 +25,7 @@ fn oid(d: &Datum) -> u32 {
 }
 
 fn view(cx: &EvalCx<'_>) -> SqlResult<Arc<CatalogSnapshot>> {
-    cx.view()
+    cx.catalog_snapshot()
 }
 
 fn setting(cx: &EvalCx<'_>, name: &str, missing_ok: bool) -> SqlResult<Datum> {
@@ -124,20 +124,20 @@ fn format_type(cx: &EvalCx<'_>, ty: &Datum, typmod: &Datum) -> SqlResult<Datum> 
     };
     let typmod = typmod.as_i64().map_or(-1, |n| n as i32);
     if matches!(known.element().unwrap_or(known).oid, oids::CITEXT | oids::HSTORE) {
-        return Ok(Datum::text(of_extension(cx, known.spelled())?));
+        return Ok(Datum::text(of_extension(cx, known.name_with_modifier())?));
     }
-    Ok(Datum::text(SqlType { typmod, ..known }.spelled()))
+    Ok(Datum::text(SqlType { typmod, ..known }.name_with_modifier()))
 }
 
 /// Qualifies an extension type's name with the extension's schema if that schema is not in the search path. Dumps need this
 /// because they are restored with an empty path.
 fn of_extension(cx: &EvalCx<'_>, name: String) -> SqlResult<String> {
     let view = view(cx)?;
-    let schema =
-        Extension::named(name.trim_end_matches("[]")).and_then(|extension| view.extension_schema(extension));
+    let schema = Extension::by_name(name.trim_end_matches("[]"))
+        .and_then(|extension| view.extension_schema(extension));
     let schema = schema.and_then(|schema| view.namespace_name(schema));
     Ok(match schema.filter(|schema| !cx.ctx.session().search_path.iter().any(|one| one == schema)) {
-        Some(schema) => format!("{}.{name}", quoted(schema)),
+        Some(schema) => format!("{}.{name}", quote_if_needed(schema)),
         None => name,
     })
 }
@@ -157,7 +157,7 @@ fn current_schemas(cx: &EvalCx<'_>, implicit: bool) -> SqlResult<Datum> {
     let path = cx.ctx.session().search_path.iter().filter(|name| view.namespace(name).is_some());
     let path = path.map(|name| Datum::text(name.as_str()));
     let system = implicit.then(|| Datum::text("pg_catalog"));
-    Ok(Datum::array(Array::of(SqlType::NAME, system.into_iter().chain(path).collect())))
+    Ok(Datum::array(Array::from_items(SqlType::NAME, system.into_iter().chain(path).collect())))
 }
 
 fn pid(datum: &Datum) -> i32 {
@@ -172,7 +172,7 @@ pub(super) static ALL: &[SessionFunction] = &[
     function!(stable "to_regprocedure", [TEXT] -> REGPROCEDURE, |cx, a| to_oid(cx, SqlType::REGPROCEDURE, &a[0])),
     function!(stable "to_regnamespace", [TEXT] -> REGNAMESPACE, |cx, a| to_oid(cx, SqlType::REGNAMESPACE, &a[0])),
     Function {
-        result: SqlType::of(1003),
+        result: SqlType::from_oid_unchecked(1003),
         ..function!(stable "current_schemas", [BOOL] -> ANYARRAY, |cx, a| current_schemas(cx, a[0].is_true()))
     },
     function!(stable "pg_my_temp_schema", [] -> OID, |cx, _| {

@@ -1,7 +1,7 @@
 //! Transaction ID and snapshot functions.
 
 use sextant_tables::txn::Outcome;
-use sextant_values::xid::{number, xid8};
+use sextant_values::xid::{xid8_from_stored, xid8_to_datum};
 use sextant_values::{Datum, SqlError, SqlResult, function, sqlstate};
 
 use super::SessionFunction;
@@ -26,7 +26,7 @@ fn age(id: &Datum, first: u32, newest: u32) -> Datum {
 
 /// Converts an `xid8` transaction ID to `bigint`.
 fn as_integer(id: &Datum) -> Datum {
-    id.as_i64().map_or(Datum::Null, |id| Datum::Int8(number(id) as i64))
+    id.as_i64().map_or(Datum::Null, |id| Datum::Int8(xid8_from_stored(id) as i64))
 }
 
 fn running(cx: &EvalCx<'_>) -> SqlResult<Datum> {
@@ -54,12 +54,12 @@ fn status(cx: &EvalCx<'_>, id: u64) -> SqlResult<Datum> {
 
 pub(super) static ALL: &[SessionFunction] = &[
     function!(stable "pg_current_xact_id", [] -> XID8, |cx, _| {
-        volatile_memo::transaction_id(cx).map(|id| xid8(id as u64))
+        volatile_memo::transaction_id(cx).map(|id| xid8_to_datum(id as u64))
     }),
     function!(stable "pg_current_xact_id_if_assigned", [] -> XID8, |cx, _| volatile_memo::transaction_id_if_assigned(cx)),
     function!(stable "pg_current_snapshot", [] -> PG_SNAPSHOT, |cx, _| running(cx)),
     function!(volatile "pg_xact_status", [XID8] -> TEXT, |cx, a| {
-        status(cx, number(a[0].as_i64().unwrap_or_default()))
+        status(cx, xid8_from_stored(a[0].as_i64().unwrap_or_default()))
     }),
     function!(stable "age", [XID] -> INT4, |cx, a| Ok(age(&a[0], FIRST_ID, frozen_id(cx)?))),
     function!(stable "mxid_age", [XID] -> INT4, |_, a| Ok(age(&a[0], FIRST_MULTIXACT_ID, FIRST_MULTIXACT_ID))),

@@ -1,6 +1,6 @@
 //! The `pg_trgm` operators that compare similarity with a session's threshold setting.
 
-use sextant_values::trigrams::{similarity, similarity_to_part};
+use sextant_values::trigrams::{similarity, word_similarity};
 use sextant_values::{Datum, SqlError, SqlResult, function, sqlstate};
 
 use super::SessionFunction;
@@ -36,14 +36,14 @@ fn reaches(cx: &EvalCx<'_>, likeness: f32, least: Threshold) -> SqlResult<Datum>
 }
 
 fn is_in(cx: &EvalCx<'_>, part: &Datum, whole: &Datum, by_words: bool) -> SqlResult<Datum> {
-    reaches(cx, similarity_to_part(text(part), text(whole), by_words), if by_words { WORDS } else { PART })
+    reaches(cx, word_similarity(text(part), text(whole), by_words), if by_words { WORDS } else { PART })
 }
 
 fn set_limit(cx: &EvalCx<'_>, least: &Datum) -> SqlResult<Datum> {
     if let Datum::Float4(least) = least {
         let value = least.to_string();
         read(WHOLE.0, &value)?;
-        cx.ctx.set_for_next_statement(&*cx.view()?, WHOLE.0, Some(&value), false)?;
+        cx.ctx.set_for_next_statement(&*cx.catalog_snapshot()?, WHOLE.0, Some(&value), false)?;
     }
     Ok(least.clone())
 }

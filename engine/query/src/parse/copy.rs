@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use sextant_catalog::identifiers::qualified;
+use sextant_catalog::identifiers::to_qualified_name;
 use sextant_parser::ast::{
     Copy, CopySource, DefinitionOption, Expr, ExprKind, FromItem, ObjectName, OptionValue, RelationName,
     Select, SourcePosition, Statement, Target,
@@ -10,7 +10,7 @@ use sextant_parser::ast::{
 use sextant_values::{SqlError, SqlResult, sqlstate};
 
 use super::kind::{boolean_option, selecting};
-use crate::bind::position;
+use crate::bind::char_position;
 use crate::encoding::CopyEncoding;
 use crate::statement::{CopyFilter, CopyFormat, CopySpec, StatementKind};
 
@@ -49,7 +49,7 @@ pub(super) fn classify_copy(source: &str, copy: Copy) -> SqlResult<(StatementKin
     }
     let mut options = Options::default();
     for (n, option) in copy.options.iter().enumerate() {
-        let placed = |error: SqlError| match position(source, option.at.0 as usize) {
+        let placed = |error: SqlError| match char_position(source, option.at.0 as usize) {
             Some(at) => error.position(at),
             None => error,
         };
@@ -61,13 +61,13 @@ pub(super) fn classify_copy(source: &str, copy: Copy) -> SqlResult<(StatementKin
     let mut spec = finish(options, copy.from)?;
     match copy.source {
         CopySource::Table(name, columns) if copy.from => {
-            spec.table = Some(qualified(&name));
+            spec.table = Some(to_qualified_name(&name));
             spec.columns = columns;
             spec.filter = copy.filter.map(|filter| CopyFilter(Arc::new(filter)));
             Ok((StatementKind::CopyFrom(spec), None))
         }
         CopySource::Table(name, columns) => {
-            spec.table = Some(qualified(&name));
+            spec.table = Some(to_qualified_name(&name));
             spec.columns.clone_from(&columns);
             Ok((StatementKind::CopyTo(spec), Some(select_from_table(name, columns))))
         }

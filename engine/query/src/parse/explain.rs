@@ -20,7 +20,7 @@ pub struct ExplainOptions {
 
 impl ExplainOptions {
     /// Parses and validates the option list of EXPLAIN.
-    pub fn of(options: &[DefinitionOption]) -> SqlResult<ExplainOptions> {
+    pub fn parse(options: &[DefinitionOption]) -> SqlResult<ExplainOptions> {
         let (mut analyze, mut timing, mut summary, mut format) = (false, None, None, None);
         let mut costs = true;
         for DefinitionOption { name, value, .. } in options {
@@ -49,7 +49,7 @@ impl ExplainOptions {
     }
 
     /// Returns the description of the result column.
-    pub fn column(&self) -> Column {
+    pub fn result_column(&self) -> Column {
         let ty = if self.format == Some(Format::Json) { SqlType::JSON } else { SqlType::TEXT };
         Column::new("QUERY PLAN", ty)
     }

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use sextant_catalog::identifiers::{qualified, quoted};
+use sextant_catalog::identifiers::{quote_if_needed, to_qualified_name};
 use sextant_parser::ast;
 use sextant_parser::ast::{
     DiscardTarget, ObjectKind, OptionValue, Query, QueryBody, Select, SetValue, Statement, Target,
@@ -10,12 +10,12 @@ use sextant_parser::ast::{
 use sextant_values::{SqlError, SqlResult, sqlstate};
 
 use super::explain::ExplainOptions;
-use super::{ExecutedWithin, copy, nested_execute, statement, tag};
+use super::{NestedExecute, copy, nested_execute, statement, tag};
 use crate::bind::spelled_lock;
 use crate::session::transaction_modes::{IsolationLevel, TransactionModes};
 use crate::statement::{
-    ConstraintSettings, CursorOptions, ParsedStatement, ReindexSpec, Reindexed, StatementKind as Kind,
-    VacuumSpec,
+    ConstraintSettings, CursorOptions, ParsedStatement, ReindexObjectKind, ReindexSpec,
+    StatementKind as Kind, VacuumSpec,
 };
 
 /// A statement's kind, and its syntax tree if the planner or DDL needs it.
@@ -25,7 +25,7 @@ type ClassifiedStatement = (Kind, Option<Statement>);
 pub(super) fn of(source: &Arc<str>, tree: Statement) -> SqlResult<ClassifiedStatement> {
     let tree = explaining(selecting_into(tree));
     if let Some(ast::Execute { name, args }) = nested_execute::named(&tree) {
-        let within = ExecutedWithin::of(tree);
+        let within = NestedExecute::of(tree);
         return Ok((Kind::Execute { name, parameters: parameters(source, args)?, within }, None));
     }
     if let Some(kind) = planned(&tree)? {
@@ -80,7 +80,7 @@ fn explaining(mut tree: Statement) -> Statement {
         let query = match &explain.statement {
             Statement::DeclareCursor(declare) => Some(declare.query.clone()),
             Statement::CreateTableAs(create) => match &create.source {
-                ast::CreateTableSource::Query(query, _) if !explain.runs() => Some(query.clone()),
+                ast::CreateTableSource::Query(query, _) if !explain.has_analyze() => Some(query.clone()),
                 _ => None,
             },
             _ => None,
@@ -138,7 +138,7 @@ fn planned(tree: &Statement) -> SqlResult<Option<Kind>> {
                 Statement::Merge(_) => Kind::Merge,
                 other => return Err(SqlError::unsupported(format!("EXPLAIN {}", tag::of(other)))),
             };
-            let runs = ExplainOptions::of(&explain.options)?.analyze;
+            let runs = ExplainOptions::parse(&explain.options)?.analyze;
             Kind::Explain(if runs { Some(Box::new(kind)) } else { None })
         }
         Statement::LockTable(_) => Kind::Lock,
@@ -217,7 +217,7 @@ fn is_known(kind: ObjectKind) -> bool {
 /// Returns the kind of a transaction control, session control or maintenance statement.
 fn utility_kind(tree: &Statement) -> SqlResult<Kind> {
     let constraints = |set: &ast::SetConstraints| ConstraintSettings {
-        names: set.names.iter().map(qualified).collect(),
+        names: set.names.iter().map(to_qualified_name).collect(),
         deferred: set.deferred,
     };
     Ok(match tree {
@@ -322,7 +322,7 @@ pub fn setting_value(name: &str, value: &SetValue) -> SqlResult<Option<String>> 
     match value {
         SetValue::Default => Ok(None),
         SetValue::Values(values) if LISTS_OF_NAMES.contains(&name) => {
-            Ok(Some(values.iter().map(|value| quoted(value)).collect::<Vec<_>>().join(", ")))
+            Ok(Some(values.iter().map(|value| quote_if_needed(value)).collect::<Vec<_>>().join(", ")))
         }
         SetValue::Values(values) if values.len() == 1 || LISTS.contains(&name) => Ok(Some(values.join(", "))),
         SetValue::Values(_) => {
@@ -375,7 +375,7 @@ fn vacuumed(given: &ast::Vacuum, vacuum: bool) -> SqlResult<VacuumSpec> {
             .ok_or_else(|| SqlError::syntax("analyze requires a Boolean value"))?,
         None => !vacuum,
     };
-    let tables = given.tables.iter().map(|(name, _)| qualified(name)).collect();
+    let tables = given.tables.iter().map(|(name, _)| to_qualified_name(name)).collect();
     Ok(VacuumSpec { vacuum, analyze, tables })
 }
 
@@ -391,13 +391,17 @@ fn reindexed(given: &ast::Reindex) -> SqlResult<ReindexSpec> {
         }
     }
     let of = match given.kind {
-        Some(ObjectKind::Index) => Reindexed::Index,
-        Some(ObjectKind::Table) => Reindexed::Table,
-        Some(ObjectKind::Schema) => Reindexed::Schema,
-        Some(ObjectKind::Database) => Reindexed::Database,
-        _ => Reindexed::System,
+        Some(ObjectKind::Index) => ReindexObjectKind::Index,
+        Some(ObjectKind::Table) => ReindexObjectKind::Table,
+        Some(ObjectKind::Schema) => ReindexObjectKind::Schema,
+        Some(ObjectKind::Database) => ReindexObjectKind::Database,
+        _ => ReindexObjectKind::System,
     };
-    Ok(ReindexSpec { of, concurrently, name: given.name.as_ref().map_or_else(Default::default, qualified) })
+    Ok(ReindexSpec {
+        of,
+        concurrently,
+        name: given.name.as_ref().map_or_else(Default::default, to_qualified_name),
+    })
 }
 
 /// Parses an option's value as a boolean. An option without a value is true.

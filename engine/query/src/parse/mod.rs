@@ -18,11 +18,11 @@ use std::sync::Arc;
 
 pub use copy::select_from_table;
 pub use kind::{boolean_option, setting_value};
-pub use nested_execute::ExecutedWithin;
+pub use nested_execute::NestedExecute;
 use sextant_parser::{SyntaxError, ast};
 use sextant_values::{SqlError, SqlResult};
 
-use crate::bind::position;
+use crate::bind::char_position;
 use crate::statement::ParsedStatement;
 
 /// Parses a query string into its statements, in order. An empty string has none. As in PostgreSQL, an error in any statement
@@ -41,11 +41,11 @@ pub fn parse_with_backslashes(sql: &str) -> SqlResult<Vec<ParsedStatement>> {
 
 fn classify_all(
     sql: &str,
-    parsed: Result<Vec<sextant_parser::Parsed>, SyntaxError>,
+    parsed: Result<Vec<sextant_parser::SpannedStatement>, SyntaxError>,
 ) -> SqlResult<Vec<ParsedStatement>> {
     let parsed = parsed.map_err(|error| refused(sql, error))?;
     let source: Arc<str> = sql.into();
-    let one = |one: sextant_parser::Parsed| {
+    let one = |one: sextant_parser::SpannedStatement| {
         let is_all = one.text.len() == source.len();
         let text = if is_all { source.clone() } else { source[one.text.clone()].into() };
         statement(&source, text, one.statement)
@@ -70,7 +70,7 @@ fn statement(source: &Arc<str>, text: Arc<str>, statement: ast::Statement) -> Sq
 
 fn refused(sql: &str, error: SyntaxError) -> SqlError {
     let refused = SqlError::new(error.code.sqlstate(), error.message);
-    let refused = match error.at.and_then(|at| position(sql, at)) {
+    let refused = match error.at.and_then(|at| char_position(sql, at)) {
         Some(position) => refused.position(position),
         None => refused,
     };

@@ -12,7 +12,7 @@ use crate::statement::{Column, ParsedStatement};
 
 /// An EXPLAIN or CREATE TABLE AS statement that contains an EXECUTE.
 #[derive(Debug, Clone)]
-pub struct ExecutedWithin(Arc<Statement>);
+pub struct NestedExecute(Arc<Statement>);
 
 /// Returns the EXECUTE that a statement is or contains.
 pub(super) fn named(tree: &Statement) -> Option<Execute> {
@@ -30,16 +30,16 @@ pub(super) fn named(tree: &Statement) -> Option<Execute> {
     }
 }
 
-impl ExecutedWithin {
-    pub(super) fn of(tree: Statement) -> Option<ExecutedWithin> {
-        (!matches!(tree, Statement::Execute(_))).then(|| ExecutedWithin(Arc::new(tree)))
+impl NestedExecute {
+    pub(super) fn of(tree: Statement) -> Option<NestedExecute> {
+        (!matches!(tree, Statement::Execute(_))).then(|| NestedExecute(Arc::new(tree)))
     }
 
     /// Returns the enclosing statement with the EXECUTE replaced by `prepared`.
     ///
     /// # Errors
     /// 42809 if CREATE TABLE AS is given a statement that is not a query, and any error of the resulting statement.
-    pub fn with(&self, prepared: &ParsedStatement) -> SqlResult<ParsedStatement> {
+    pub fn substitute_prepared(&self, prepared: &ParsedStatement) -> SqlResult<ParsedStatement> {
         let inner =
             prepared.tree.as_deref().ok_or_else(|| SqlError::unsupported("EXECUTE of this statement"))?;
         let mut tree = Statement::clone(&self.0);
@@ -60,6 +60,6 @@ impl ExecutedWithin {
     #[must_use]
     pub fn columns(&self) -> Option<Vec<Column>> {
         let Statement::Explain(explain) = &*self.0 else { return None };
-        ExplainOptions::of(&explain.options).ok().map(|options| vec![options.column()])
+        ExplainOptions::parse(&explain.options).ok().map(|options| vec![options.result_column()])
     }
 }

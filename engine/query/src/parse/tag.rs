@@ -45,11 +45,11 @@ pub fn ddl_command_tag(statement: &Statement) -> Option<String> {
         S::AlterRole(_) | S::AlterRoleSet(_) => "ALTER ROLE",
         S::DropRole(_) => "DROP ROLE",
         S::DropOwned(_) => "DROP OWNED",
-        S::AlterTable(alter) => return Some(format!("ALTER {}", alter.kind.words())),
-        S::Rename(rename) => return Some(format!("ALTER {}", rename.of.words())),
-        S::SetSchema(set) => return Some(format!("ALTER {}", set.kind.words())),
-        S::SetOwner(set) => return Some(format!("ALTER {}", set.kind.words())),
-        S::Drop(drop) => return Some(format!("DROP {}", drop.kind.words())),
+        S::AlterTable(alter) => return Some(format!("ALTER {}", alter.kind.sql_keywords())),
+        S::Rename(rename) => return Some(format!("ALTER {}", rename.of.sql_keywords())),
+        S::SetSchema(set) => return Some(format!("ALTER {}", set.kind.sql_keywords())),
+        S::SetOwner(set) => return Some(format!("ALTER {}", set.kind.sql_keywords())),
+        S::Drop(drop) => return Some(format!("DROP {}", drop.kind.sql_keywords())),
         _ => return None,
     };
     Some(words.to_owned())
@@ -59,9 +59,9 @@ pub fn ddl_command_tag(statement: &Statement) -> Option<String> {
 pub(super) fn of(statement: &Statement) -> String {
     use Statement as S;
     let words = match statement {
-        S::Rename(rename) => return format!("ALTER {} RENAME", rename.of.words()),
-        S::SetSchema(set) => return format!("ALTER {} SET SCHEMA", set.kind.words()),
-        S::SetOwner(set) => return format!("ALTER {} OWNER TO", set.kind.words()),
+        S::Rename(rename) => return format!("ALTER {} RENAME", rename.of.sql_keywords()),
+        S::SetSchema(set) => return format!("ALTER {} SET SCHEMA", set.kind.sql_keywords()),
+        S::SetOwner(set) => return format!("ALTER {} OWNER TO", set.kind.sql_keywords()),
         S::Other(other) => other.tag,
         S::Merge(_) => "MERGE",
         S::AlterBaseType(_) => "ALTER TYPE of a base type",

@@ -10,54 +10,54 @@ use super::implies::implies;
 use super::inverted::InvertedAccess;
 use super::term::{Term, TermKind, terms};
 use super::{OrderedBy, Ordering, estimate, inverted};
-use crate::expr::immutable::tree_of;
+use crate::expr::immutable::index_expr_tree;
 use crate::expr::{Comparison, Expr};
 
 /// An access path.
 #[derive(Debug)]
-pub enum Access {
+pub enum AccessPath {
     /// A sequential scan.
     Table,
     /// A scan of index ranges.
     Index(IndexAccess),
     /// An adaptive choice made at run time: the index scan if there are few values to look up, otherwise the fallback path.
-    Adaptive(IndexAccess, Box<Access>),
+    Adaptive(IndexAccess, Box<AccessPath>),
     /// An inverted (GIN) index scan. It falls back to a sequential scan if too many rows match.
     Inverted(InvertedAccess),
 }
 
-impl Access {
+impl AccessPath {
     /// Returns the B-tree index scan, which for an adaptive path is the one used for few values.
     pub(super) fn index(&self) -> Option<&IndexAccess> {
         match self {
-            Access::Table | Access::Inverted(_) => None,
-            Access::Index(access) | Access::Adaptive(access, _) => Some(access),
+            AccessPath::Table | AccessPath::Inverted(_) => None,
+            AccessPath::Index(access) | AccessPath::Adaptive(access, _) => Some(access),
         }
     }
 
     /// Returns all B-tree index scans that the path may use.
     pub(super) fn indexes(&self) -> Vec<&IndexAccess> {
         match self {
-            Access::Table | Access::Inverted(_) => Vec::new(),
-            Access::Index(access) => vec![access],
-            Access::Adaptive(access, otherwise) => [vec![access], otherwise.indexes()].concat(),
+            AccessPath::Table | AccessPath::Inverted(_) => Vec::new(),
+            AccessPath::Index(access) => vec![access],
+            AccessPath::Adaptive(access, otherwise) => [vec![access], otherwise.indexes()].concat(),
         }
     }
 
     /// Whether the index keys alone enforce all of `filters`, so that no recheck is needed.
     pub(super) fn enforces_all(&self, filters: &[Expr]) -> bool {
         match self {
-            Access::Index(access) => filters.iter().all(|filter| access.enforces(filter)),
-            Access::Table | Access::Adaptive(..) | Access::Inverted(_) => false,
+            AccessPath::Index(access) => filters.iter().all(|filter| access.enforces(filter)),
+            AccessPath::Table | AccessPath::Adaptive(..) | AccessPath::Inverted(_) => false,
         }
     }
 
     /// Returns the order in which the path produces rows.
     pub(super) fn ordering(&self) -> Ordering {
         match self {
-            Access::Table | Access::Inverted(_) => Vec::new(),
-            Access::Index(access) => access.ordering(),
-            Access::Adaptive(access, otherwise) => {
+            AccessPath::Table | AccessPath::Inverted(_) => Vec::new(),
+            AccessPath::Index(access) => access.ordering(),
+            AccessPath::Adaptive(access, otherwise) => {
                 let both = access.ordering().into_iter().zip(otherwise.ordering());
                 both.map_while(|(a, b)| (a == b).then_some(a)).collect()
             }
@@ -131,7 +131,7 @@ impl IndexAccess {
         let looked_up = self.fixed.len() + usize::from(!self.bounds.is_empty());
         let parts = || self.index.columns.iter().take(looked_up).filter_map(|part| part.column());
         let mut asked = Vec::new();
-        filter.columns(&mut asked);
+        filter.collect_columns(&mut asked);
         !asked.is_empty() && asked.iter().all(|n| parts().any(|column| column == *n))
     }
 
@@ -209,22 +209,24 @@ impl KeyValues {
 }
 
 /// Chooses the access path for `filters`, preferring one that produces `order`.
-pub(super) fn choose(table: &TableInfo, filters: &[Expr], order: &[OrderedBy]) -> Access {
+pub(super) fn choose(table: &TableInfo, filters: &[Expr], order: &[OrderedBy]) -> AccessPath {
     let ordered = match choose_ordered(table, filters, order) {
-        Access::Index(access) if order.is_empty() && is_unselective(table, filters, &access) => Access::Table,
+        AccessPath::Index(access) if order.is_empty() && is_unselective(table, filters, &access) => {
+            AccessPath::Table
+        }
         access => access,
     };
     // An equality is assumed to be more selective than a containment test. A range or ordered scan may return every row.
     match ordered.index() {
         Some(access) if !access.fixed.is_empty() => ordered,
-        _ => inverted::choose(table, filters).map_or(ordered, Access::Inverted),
+        _ => inverted::choose(table, filters).map_or(ordered, AccessPath::Inverted),
     }
 }
 
 /// Whether the index ranges cover so many rows that a sequential scan is cheaper. This applies only to constants, because a
 /// parameter's value may be selective.
 fn is_unselective(table: &TableInfo, filters: &[Expr], access: &IndexAccess) -> bool {
-    if access.is_point() || access.index.predicate.is_some() || table.analyzed().is_none() {
+    if access.is_point() || access.index.predicate.is_some() || table.table_statistics().is_none() {
         return false;
     }
     let is_open = |part: &Expr| match part {
@@ -238,28 +240,28 @@ fn is_unselective(table: &TableInfo, filters: &[Expr], access: &IndexAccess) -> 
         && estimate::index_scan_cost(table, filters, access) > estimate::rows_of(table) * estimate::ROW
 }
 
-fn choose_ordered(table: &TableInfo, filters: &[Expr], order: &[OrderedBy]) -> Access {
+fn choose_ordered(table: &TableInfo, filters: &[Expr], order: &[OrderedBy]) -> AccessPath {
     let mut terms: Vec<Term<'_>> = filters.iter().flat_map(terms).collect();
     let best = best(table, filters, order, &terms);
     let may_be_many = |access: &IndexAccess| access.fixed.last().is_some_and(KeyValues::may_be_many);
     if !best.as_ref().is_some_and(may_be_many) {
-        return best.map_or(Access::Table, Access::Index);
+        return best.map_or(AccessPath::Table, AccessPath::Index);
     }
     terms.retain(|term| match term.kind {
         TermKind::InSubquery(_) | TermKind::AnyOf(_) => false,
         TermKind::In(list) => list.len() <= VALUES_FEW,
         _ => true,
     });
-    let otherwise = self::best(table, filters, order, &terms).map_or(Access::Table, Access::Index);
-    best.map_or(Access::Table, |few| Access::Adaptive(few, Box::new(otherwise)))
+    let otherwise = self::best(table, filters, order, &terms).map_or(AccessPath::Table, AccessPath::Index);
+    best.map_or(AccessPath::Table, |few| AccessPath::Adaptive(few, Box::new(otherwise)))
 }
 
 fn best(table: &TableInfo, filters: &[Expr], order: &[OrderedBy], terms: &[Term<'_>]) -> Option<IndexAccess> {
     let mut best: Option<(u32, IndexAccess)> = None;
-    for index in table.indexes.iter().filter(|index| index.is_read()) {
+    for index in table.indexes.iter().filter(|index| index.supports_key_lookup()) {
         let has_all = match &index.predicate {
             None => true,
-            Some(predicate) if implies(filters, tree_of(predicate)) => false,
+            Some(predicate) if implies(filters, index_expr_tree(predicate)) => false,
             Some(_) => continue,
         };
         let mut access = fit(index, terms);
@@ -269,7 +271,7 @@ fn best(table: &TableInfo, filters: &[Expr], order: &[OrderedBy], terms: &[Term<
         let is_better = |(other, found): &(u32, IndexAccess)| {
             // Between two indexes with equality keys, prefer the more selective one if statistics are available.
             let are_alike = score.max(*other) < POINT && !access.fixed.is_empty() && !found.fixed.is_empty();
-            if are_alike && !gives_order && table.analyzed().is_some() {
+            if are_alike && !gives_order && table.table_statistics().is_some() {
                 let left = |of: &IndexAccess| estimate::index_selectivity(table, filters, of);
                 return left(&access) < left(found);
             }

@@ -25,7 +25,7 @@ pub(super) fn build(lateral: Lateral, request: Request) -> Plan {
         Request { needed: Some(request.needed.unwrap_or_else(|| vec![true; width])), ..Request::default() };
     let (mut to_left, mut to_right, mut above) = (Vec::new(), Vec::new(), Vec::new());
     if let Some(on) = on {
-        on.conjuncts(&mut to_right);
+        on.collect_conjuncts(&mut to_right);
     }
     for filter in request.filters {
         match side(&filter, left_width) {

@@ -59,7 +59,7 @@ pub(super) fn as_grouped_join(condition: &Expr, width: usize) -> Option<GroupedJ
     }
     let (mut rows, mut conditions) = (&**input, Vec::new());
     while let Rel::Filter(input, condition) = rows {
-        condition.clone().conjuncts(&mut conditions);
+        condition.clone().collect_conjuncts(&mut conditions);
         rows = input;
     }
     if rows.locks_rows()

@@ -4,7 +4,7 @@
 use sextant_catalog::TableInfo;
 
 use super::selectivity::TableColumn;
-use super::{Access, Aggregation, IndexAccess, Join, KeyValues, Plan, Scan, selectivity};
+use super::{AccessPath, Aggregation, IndexAccess, Join, KeyValues, Plan, Scan, selectivity};
 use crate::bind::{JoinKind, SetOperation};
 use crate::expr::{Expr, immutable};
 
@@ -54,8 +54,8 @@ impl Estimate {
 
 /// Returns the estimated row count of a table. A table that was never analyzed gets a default minimum, because most tables grow.
 pub(super) fn rows_of(table: &TableInfo) -> f64 {
-    let least = if table.analyzed().is_some() { 1.0 } else { UNKNOWN };
-    table.rows_about().max(least)
+    let least = if table.table_statistics().is_some() { 1.0 } else { UNKNOWN };
+    table.estimated_row_count().max(least)
 }
 
 pub(crate) fn estimate(plan: &Plan) -> Estimate {
@@ -188,14 +188,14 @@ fn of_scan(scan: &Scan) -> Estimate {
     let table = &*scan.table;
     let all = rows_of(table);
     let mut filters = Vec::new();
-    scan.filter.iter().for_each(|filter| filter.clone().conjuncts(&mut filters));
+    scan.filter.iter().for_each(|filter| filter.clone().collect_conjuncts(&mut filters));
     let rows =
         all * selectivity::combined_selectivity(&filters, &|column| Some(TableColumn { table, column }));
     match &scan.access {
-        Access::Table => Estimate::new(rows, 0.0, all * ROW),
-        Access::Inverted(_) => Estimate::new(rows, LOOKUP, LOOKUP + rows * LOOKUP),
-        Access::Index(access) => Estimate::new(rows, LOOKUP, index_scan_cost(table, &filters, access)),
-        Access::Adaptive(access, _) => {
+        AccessPath::Table => Estimate::new(rows, 0.0, all * ROW),
+        AccessPath::Inverted(_) => Estimate::new(rows, LOOKUP, LOOKUP + rows * LOOKUP),
+        AccessPath::Index(access) => Estimate::new(rows, LOOKUP, index_scan_cost(table, &filters, access)),
+        AccessPath::Adaptive(access, _) => {
             Estimate::new(rows, LOOKUP, index_scan_cost(table, &filters, access).min(all * ROW))
         }
     }
@@ -293,7 +293,7 @@ pub(crate) fn width(plan: &Plan) -> f64 {
         Some(TableColumn { table, column }) => {
             let ty = table.columns[column].ty;
             let known = table.column_statistics(column).map(|known| known.width);
-            known.unwrap_or(if ty.is_fixed() { f64::from(ty.len()) } else { 32.0 })
+            known.unwrap_or(if ty.is_fixed_length() { f64::from(ty.len()) } else { 32.0 })
         }
         None => COMPUTED,
     };

@@ -57,7 +57,7 @@ fn against(condition: &Expr) -> Option<ConstComparison<'_>> {
     let Expr::Compare(op, ty, pair) = condition else { return None };
     match (&pair.0, &pair.1) {
         (_, Expr::Const(_)) => Some((&pair.0, *op, &pair.1, *ty)),
-        (Expr::Const(_), _) => Some((&pair.1, op.mirrored(), &pair.0, *ty)),
+        (Expr::Const(_), _) => Some((&pair.1, op.commutator(), &pair.0, *ty)),
         _ => None,
     }
 }
@@ -67,13 +67,14 @@ fn compare_implies(given: ConstComparison<'_>, wanted: ConstComparison<'_>) -> b
     let ((what, op, value, ty), (other, other_op, bound, other_ty)) = (given, wanted);
     let (Expr::Const(value), Expr::Const(bound)) = (value, bound) else { return false };
     // An equality carries over to any collation that has the same notion of equality.
-    let is_alike = ty.text_order() == other_ty.text_order() || (op == C::Eq && ty.tells_apart_as(other_ty));
+    let is_alike =
+        ty.text_order() == other_ty.text_order() || (op == C::Eq && ty.has_same_equality(other_ty));
     if what != other || !is_alike || !same_kind(value, bound, ty, other_ty) {
         return false;
     }
     let Some(order) = compare(value, bound, other_ty) else { return false };
     match (op, other_op) {
-        (C::Eq, wanted) => wanted.holds(order),
+        (C::Eq, wanted) => wanted.is_satisfied_by(order),
         (C::Ne, C::Ne) => order == Ordering::Equal,
         (C::Lt, C::Lt | C::Ne) | (C::Le, C::Le) | (C::Lt, C::Le) => order != Ordering::Greater,
         (C::Le, C::Lt | C::Ne) => order == Ordering::Less,
@@ -99,7 +100,7 @@ mod tests {
     fn what_compares_is_right_for_every_value() {
         use Comparison as C;
         let all = [C::Eq, C::Ne, C::Lt, C::Le, C::Gt, C::Ge];
-        let holds = |op: C, n: i32, bound: i32| op.holds(n.cmp(&bound));
+        let holds = |op: C, n: i32, bound: i32| op.is_satisfied_by(n.cmp(&bound));
         for (op, other) in all.iter().flat_map(|op| all.iter().map(move |other| (*op, *other))) {
             for bound in -2..=2 {
                 let said = implies(&[condition(op, 0)], &condition(other, bound));

@@ -37,7 +37,7 @@ impl Instrumentation {
     }
 
     /// Returns the statistics of the node `place`, creating them on first use.
-    pub fn of(&self, place: usize) -> Arc<NodeStatistics> {
+    pub fn node_statistics(&self, place: usize) -> Arc<NodeStatistics> {
         let new = || {
             Arc::new(NodeStatistics {
                 timing: self.timing,
@@ -58,13 +58,13 @@ impl NodeStatistics {
     }
 
     /// Records the start of a call that fetches rows from the node.
-    pub fn begin(&self) -> Option<Instant> {
+    pub fn begin_call(&self) -> Option<Instant> {
         self.began.store(true, Ordering::Relaxed);
         self.timing.then(Instant::now)
     }
 
     /// Records the end of a call that returned `rows` rows.
-    pub fn end(&self, began: Option<Instant>, rows: usize) {
+    pub fn end_call(&self, began: Option<Instant>, rows: usize) {
         let before = self.rows.fetch_add(rows as u64, Ordering::Relaxed);
         let Some(took) = began.map(|began| began.elapsed().as_nanos() as u64) else { return };
         let all = self.all.fetch_add(took, Ordering::Relaxed) + took;
@@ -80,7 +80,7 @@ impl NodeStatistics {
         }
         let mut text = String::from(" (actual ");
         if self.timing {
-            let of = |nanos: &AtomicU64| millis(Duration::from_nanos(nanos.load(Ordering::Relaxed)));
+            let of = |nanos: &AtomicU64| format_millis(Duration::from_nanos(nanos.load(Ordering::Relaxed)));
             // Writing to a String cannot fail.
             let _ = write!(text, "time={}..{} ", of(&self.first), of(&self.all));
         }
@@ -118,7 +118,7 @@ impl NodeStatistics {
     pub(super) fn fields(&self) -> Vec<Field> {
         let mut fields = Vec::new();
         if self.timing {
-            let of = |nanos: &AtomicU64| millis(Duration::from_nanos(nanos.load(Ordering::Relaxed)));
+            let of = |nanos: &AtomicU64| format_millis(Duration::from_nanos(nanos.load(Ordering::Relaxed)));
             fields.push(("Actual Startup Time", Value::Unquoted(of(&self.first))));
             fields.push(("Actual Total Time", Value::Unquoted(of(&self.all))));
         }
@@ -131,6 +131,6 @@ impl NodeStatistics {
 }
 
 /// Formats a duration in milliseconds with three decimals, as PostgreSQL does.
-pub fn millis(time: Duration) -> String {
+pub fn format_millis(time: Duration) -> String {
     format!("{:.3}", time.as_secs_f64() * 1000.0)
 }

@@ -7,7 +7,7 @@ use sextant_values::inverted::GinStrategy;
 
 use super::implies::implies;
 use super::term::is_value_of;
-use crate::expr::immutable::tree_of;
+use crate::expr::immutable::index_expr_tree;
 use crate::expr::{Comparison, Expr};
 
 /// A scan of an inverted index.
@@ -31,7 +31,7 @@ pub enum InvertedQuery {
 pub(super) fn choose(table: &TableInfo, filters: &[Expr]) -> Option<InvertedAccess> {
     let mut best: Option<InvertedAccess> = None;
     for index in table.indexes.iter().filter(|index| index.is_inverted()) {
-        if index.predicate.as_ref().is_some_and(|predicate| !implies(filters, tree_of(predicate))) {
+        if index.predicate.as_ref().is_some_and(|predicate| !implies(filters, index_expr_tree(predicate))) {
             continue;
         }
         let asked = filters.iter().filter_map(|filter| Some((filter.clone(), index_query(index, filter)?)));
@@ -54,7 +54,7 @@ fn index_query(index: &IndexInfo, filter: &Expr) -> Option<InvertedQuery> {
             ways.iter().map(|way| index_query(index, way)).collect::<Option<_>>().map(InvertedQuery::Any)
         }
         Expr::Call(call) => match &call.args[..] {
-            [left, right] => one(index, GinStrategy::of_symbol(call.function.name)?, left, right),
+            [left, right] => one(index, GinStrategy::from_symbol(call.function.name)?, left, right),
             _ => None,
         },
         Expr::Compare(Comparison::Eq, ty, pair) if ty.is_array() => {
@@ -67,11 +67,11 @@ fn index_query(index: &IndexInfo, filter: &Expr) -> Option<InvertedQuery> {
 fn one(index: &IndexInfo, question: GinStrategy, left: &Expr, right: &Expr) -> Option<InvertedQuery> {
     let (of, question, about) = match (left.is_stable(), right.is_stable()) {
         (false, true) => (left, question, right),
-        (true, false) => (right, question.mirrored()?, left),
+        (true, false) => (right, question.commutator()?, left),
         _ => return None,
     };
     let helps = |part: &sextant_catalog::IndexColumn| {
-        part.class.is_some_and(|class| class.helps(question)) && is_value_of(part, of)
+        part.class.is_some_and(|class| class.supports(question)) && is_value_of(part, of)
     };
     let column = index.columns.iter().position(helps)?;
     Some(InvertedQuery::One(column, question, about.clone()))

@@ -22,7 +22,7 @@ pub(super) enum Side {
 
 pub(super) fn side(expr: &Expr, left_width: usize) -> Side {
     let mut columns = Vec::new();
-    expr.columns(&mut columns);
+    expr.collect_columns(&mut columns);
     let (left, right) = (columns.iter().any(|n| *n < left_width), columns.iter().any(|n| *n >= left_width));
     match (left, right) {
         (false, false) => Side::Neither,
@@ -62,7 +62,7 @@ pub(super) fn build(
     let mut needed = Request { needed, ..Request::default() };
     let mut conditions = Vec::new();
     if let Some(on) = on {
-        on.conjuncts(&mut conditions);
+        on.collect_conjuncts(&mut conditions);
     }
     let mut above = Vec::new();
     let (mut to_left, mut to_right, mut here) = (Vec::new(), Vec::new(), Vec::new());

@@ -8,7 +8,7 @@ use std::sync::Arc;
 
 use sextant_catalog::TableInfo;
 
-use super::access::Access;
+use super::access::AccessPath;
 use super::apply::parameterize_condition;
 use super::{Apply, Plan, Request, access, remapped};
 use crate::bind::{JoinKind, Rel};
@@ -16,7 +16,7 @@ use crate::expr::{Comparison, Expr};
 
 /// The index nested-loop strategy of a join: the right side, planned for one left row at a time.
 #[derive(Debug)]
-pub struct Lookup {
+pub struct IndexLookupJoin {
     pub right: Arc<Plan>,
     pub apply: Arc<Apply>,
     /// The table that is looked up.
@@ -33,7 +33,7 @@ pub(super) fn build(
     conditions: &[Expr],
     (left_width, needed): (usize, &[bool]),
     has_keys: bool,
-) -> Option<Lookup> {
+) -> Option<IndexLookupJoin> {
     let rows = match right {
         Rel::SecurityBarrier(rows, _) => rows.as_ref(),
         rows => rows,
@@ -54,7 +54,7 @@ pub(super) fn build(
         filters.push(condition);
     }
     let is_equal =
-        matches!(access::choose(table, &equal, &[]), Access::Index(found) if !found.fixed.is_empty());
+        matches!(access::choose(table, &equal, &[]), AccessPath::Index(found) if !found.fixed.is_empty());
     if !is_equal && (has_keys || !has_both_ends(&access::choose(table, &ranges, &[]))) {
         return None;
     }
@@ -64,7 +64,7 @@ pub(super) fn build(
         Some(kept) => (remapped::with_columns(plan, &kept), kept.len()),
         None => (plan, right.width()),
     };
-    Some(Lookup {
+    Some(IndexLookupJoin {
         right: Arc::new(plan),
         apply: Arc::new(Apply { kind, args, left_width, right_width }),
         table: table.clone(),
@@ -73,7 +73,7 @@ pub(super) fn build(
 }
 
 /// Whether every range of the index scan is bounded on both sides. An open range returns too many rows for lookups to pay off.
-fn has_both_ends(access: &Access) -> bool {
-    let Access::Index(found) = access else { return false };
+fn has_both_ends(access: &AccessPath) -> bool {
+    let AccessPath::Index(found) = access else { return false };
     found.fixed.is_empty() && !found.bounds.is_empty() && found.bounds.iter().all(|bounds| bounds.ends() == 2)
 }

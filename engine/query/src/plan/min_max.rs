@@ -46,7 +46,7 @@ fn is_decided_by_index(plan: &Plan) -> bool {
     let Plan::Scan(scan) = plan else { return false };
     let Some(access) = scan.access.index() else { return false };
     let mut columns = Vec::new();
-    scan.filter.iter().for_each(|filter| filter.columns(&mut columns));
+    scan.filter.iter().for_each(|filter| filter.collect_columns(&mut columns));
     columns.iter().all(|n| access.index.inputs.contains(n))
 }
 

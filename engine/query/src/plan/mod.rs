@@ -30,13 +30,13 @@ mod window;
 
 use std::sync::Arc;
 
-pub use access::{Access, Bounds, IndexAccess, KeyValues};
+pub use access::{AccessPath, Bounds, IndexAccess, KeyValues};
 pub(crate) use estimate::{Estimate, estimate};
 pub use explain::{ExplainOutput, Format, Value};
 pub(crate) use implies::implies;
-pub use instrumentation::{Instrumentation, NodeStatistics, millis};
+pub use instrumentation::{Instrumentation, NodeStatistics, format_millis};
 pub use inverted::{InvertedAccess, InvertedQuery};
-pub use lookup::Lookup;
+pub use lookup::IndexLookupJoin;
 pub use prune::Pruning;
 use sextant_catalog::{Partitions, TableInfo};
 use sextant_values::key::KeyOrder;
@@ -50,7 +50,7 @@ use super::bind::{
 };
 use super::expr::{Expr, FunctionScanItem};
 use crate::expr::immutable;
-use crate::session::debug_switches::Rewrites;
+use crate::session::debug_switches::RewriteMode;
 use crate::system::SystemRelation;
 
 /// A table scan.
@@ -58,7 +58,7 @@ use crate::system::SystemRelation;
 pub struct Scan {
     pub table: Arc<TableInfo>,
     pub alias: String,
-    pub access: Access,
+    pub access: AccessPath,
     /// All conditions on the table, including those that the access path enforces, because a concurrently updated row is rechecked
     /// against them.
     pub filter: Option<Expr>,
@@ -88,7 +88,7 @@ pub struct Join {
     pub left_width: usize,
     pub right_width: usize,
     /// The index lookup strategy, used when there are few left rows.
-    pub lookup: Option<Lookup>,
+    pub lookup: Option<IndexLookupJoin>,
 }
 
 /// A nested-loop join whose right side is run once for each left row.
@@ -103,7 +103,7 @@ pub struct Apply {
 
 /// The parameters of `FETCH FIRST ... WITH TIES`.
 #[derive(Debug)]
-pub struct Ties {
+pub struct WithTiesParams {
     pub keys: Vec<SortKey>,
     pub limit: Expr,
     pub offset: Option<Expr>,
@@ -111,7 +111,7 @@ pub struct Ties {
 
 /// The parameters of a recursive CTE.
 #[derive(Debug)]
-pub struct Recursion {
+pub struct RecursiveUnion {
     pub working: Arc<WorkingTable>,
     /// The column types for removing duplicates under UNION, or `None` for UNION ALL.
     pub distinct: Option<Vec<SqlType>>,
@@ -145,7 +145,7 @@ pub enum Plan {
     /// A scan of a materialized CTE, with its outer references.
     CteScan(Arc<Cte>, Arc<Vec<Expr>>),
     /// A recursive union of a non-recursive term and a recursive term.
-    Recursive(Box<Plan>, Arc<Plan>, Arc<Recursion>),
+    Recursive(Box<Plan>, Arc<Plan>, Arc<RecursiveUnion>),
     WorkTableScan(Arc<WorkingTable>),
     Aggregate(Box<Plan>, Arc<Aggregation>),
     Window(Box<Plan>, Arc<WindowGroup>),
@@ -157,7 +157,7 @@ pub enum Plan {
     /// The input, the LIMIT count and the OFFSET count.
     Limit(Box<Plan>, Option<Arc<Expr>>, Option<Arc<Expr>>),
     /// A limit that also returns the rows that tie with the last one.
-    Ties(Box<Plan>, Arc<Ties>),
+    Ties(Box<Plan>, Arc<WithTiesParams>),
     /// INTERSECT or EXCEPT. The flag is true for ALL.
     SetOp(Box<Plan>, Box<Plan>, SetOperation, bool, Arc<Vec<SqlType>>),
     Distinct(Box<Plan>, Arc<Vec<SqlType>>),
@@ -223,7 +223,7 @@ impl Request {
         let Some(needed) = &mut self.needed else { return };
         needed.resize(width, false);
         let mut columns = Vec::new();
-        expr.columns(&mut columns);
+        expr.collect_columns(&mut columns);
         for n in columns {
             needed[n] = true;
         }
@@ -231,10 +231,10 @@ impl Request {
 }
 
 /// Plans a query.
-pub fn plan(rel: Rel, rewrites: Rewrites) -> Plan {
+pub fn plan(rel: Rel, rewrites: RewriteMode) -> Plan {
     match rewrites {
-        Rewrites::On => whole(rel),
-        Rewrites::Off => unoptimized::build(rel),
+        RewriteMode::On => whole(rel),
+        RewriteMode::Off => unoptimized::build(rel),
     }
 }
 
@@ -244,29 +244,29 @@ fn whole(rel: Rel) -> Plan {
 }
 
 /// Plans a query of which only the `needed` columns are used.
-pub fn plan_columns(rel: Rel, needed: Vec<bool>, rewrites: Rewrites) -> Plan {
+pub fn plan_columns(rel: Rel, needed: Vec<bool>, rewrites: RewriteMode) -> Plan {
     match rewrites {
-        Rewrites::On => build(rel, Request { needed: Some(needed), ..Request::default() }),
-        Rewrites::Off => unoptimized::build(rel),
+        RewriteMode::On => build(rel, Request { needed: Some(needed), ..Request::default() }),
+        RewriteMode::Off => unoptimized::build(rel),
     }
 }
 
 /// Plans the scan of a table whose rows will be modified. It reads all columns, but fetches out-of-line values only for those in
 /// `looked_at`.
-pub fn plan_target(
+pub fn plan_target_scan(
     table: Arc<TableInfo>,
     alias: String,
     filter: Option<Expr>,
     looked_at: &[usize],
-    rewrites: Rewrites,
+    rewrites: RewriteMode,
 ) -> Arc<Scan> {
     let mut filters = Vec::new();
     if let Some(filter) = filter {
-        filter.conjuncts(&mut filters);
+        filter.collect_conjuncts(&mut filters);
     }
     let access = match rewrites {
-        Rewrites::On => access::choose(&table, &filters, &[]),
-        Rewrites::Off => Access::Table,
+        RewriteMode::On => access::choose(&table, &filters, &[]),
+        RewriteMode::Off => AccessPath::Table,
     };
     Arc::new(Scan {
         wanted: vec![true; table.columns.len()],
@@ -320,7 +320,7 @@ fn build(rel: Rel, mut request: Request) -> Plan {
         }
         Rel::CteScan(query, args) => common(query, args, request),
         Rel::Recursive { base, step, working, distinct } => {
-            let recursion = Arc::new(Recursion { working, distinct });
+            let recursion = Arc::new(RecursiveUnion { working, distinct });
             let plan = Plan::Recursive(Box::new(whole(*base)), Arc::new(whole(*step)), recursion);
             filtered(plan, request.filters)
         }
@@ -341,7 +341,10 @@ fn build(rel: Rel, mut request: Request) -> Plan {
         Rel::LimitWithTies { input, keys, limit, offset } => {
             let filters = request.keep_filters(input.width());
             keys.iter().for_each(|key| request.mark(input.width(), &key.expr));
-            let plan = Plan::Ties(Box::new(build(*input, request)), Arc::new(Ties { keys, limit, offset }));
+            let plan = Plan::Ties(
+                Box::new(build(*input, request)),
+                Arc::new(WithTiesParams { keys, limit, offset }),
+            );
             filtered(plan, filters)
         }
         Rel::Distinct(input, types) => {
@@ -394,12 +397,12 @@ fn filter(input: Rel, condition: Expr, mut request: Request) -> RemappedPlan {
     // The filter's own conditions come first, because they may guard the outer ones against errors.
     let outer = std::mem::take(&mut request.filters);
     if !condition.has_subplan() {
-        condition.conjuncts(&mut request.filters);
+        condition.collect_conjuncts(&mut request.filters);
         request.filters.extend(outer);
         return build_remapped(input, request);
     }
     let (mut conditions, mut plain, mut rel) = (Vec::new(), Vec::new(), input);
-    condition.conjuncts(&mut conditions);
+    condition.collect_conjuncts(&mut conditions);
     for condition in conditions {
         match subplan::as_join(&condition, width) {
             Some(AsJoin { kind, right, on }) => {
@@ -434,7 +437,7 @@ fn secured(input: Rel, condition: Expr, mut request: Request) -> Plan {
     let is_table = matches!(input, Rel::Table { .. } | Rel::Partitions { .. });
     let is_barrier = !is_table && condition == Expr::Const(Datum::Bool(true));
     if !is_barrier {
-        condition.conjuncts(&mut request.filters);
+        condition.collect_conjuncts(&mut request.filters);
     }
     // A policy with a subquery is evaluated above the scan, so other conditions must be too. Only plain comparisons, which leak
     // nothing, are pushed down.
@@ -498,8 +501,9 @@ fn scan(
     };
     // The scan's filter runs before the row ID is appended, so conditions on the ID stay above.
     let names_id = |filter: &Expr| with_id && filter.any(&mut |part| *part == Expr::Column(width));
-    let is_above =
-        |filter: &Expr| filter.has_subplan() || names_id(filter) || locking.is_none() && filter.has_effect();
+    let is_above = |filter: &Expr| {
+        filter.has_subplan() || names_id(filter) || locking.is_none() && filter.has_side_effects()
+    };
     let (above, filters): (Vec<Expr>, Vec<Expr>) = request.filters.into_iter().partition(is_above);
     let access = access::choose(&table, &filters, &request.order);
     // The key columns are needed to check each index entry against its row.
@@ -564,7 +568,7 @@ fn project_set(input: Rel, sets: Vec<FunctionScanItem>, request: Request) -> Pla
     let width = input.width();
     let is_below = |filter: &Expr| {
         let mut columns = Vec::new();
-        filter.columns(&mut columns);
+        filter.collect_columns(&mut columns);
         !filter.is_volatile() && columns.iter().all(|n| *n < width)
     };
     let (filters, above): (Vec<Expr>, Vec<Expr>) = request.filters.into_iter().partition(is_below);

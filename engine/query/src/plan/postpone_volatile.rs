@@ -13,12 +13,12 @@ pub(super) fn above_sort(input: Rel, keys: Vec<SortKey>) -> Rel {
         Err(inner) => inner,
     };
     let mut sorted_by = Vec::new();
-    keys.iter().for_each(|key| key.expr.columns(&mut sorted_by));
+    keys.iter().for_each(|key| key.expr.collect_columns(&mut sorted_by));
     let width = exprs.len();
     let (mut late, mut looked_at) = (Vec::new(), Vec::new());
     for (n, expr) in exprs.iter_mut().enumerate() {
         if expr.is_volatile() && !sorted_by.contains(&n) {
-            expr.columns(&mut looked_at);
+            expr.collect_columns(&mut looked_at);
             late.push((n, std::mem::replace(expr, Expr::Const(Datum::Null))));
         }
     }
@@ -44,7 +44,7 @@ fn sort_below(inner: Box<Rel>, exprs: &[Expr], keys: &[SortKey]) -> Result<Box<R
     below.iter_mut().for_each(|key| key.expr.substitute(exprs));
     let is_below = |key: &SortKey| {
         let mut columns = Vec::new();
-        key.expr.columns(&mut columns);
+        key.expr.collect_columns(&mut columns);
         columns.iter().all(|n| *n < width) && !key.expr.is_volatile() && !key.expr.has_subplan()
     };
     match below.iter().all(is_below) {

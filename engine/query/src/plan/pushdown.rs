@@ -8,7 +8,7 @@ use crate::expr::{Comparison, Expr};
 /// gives the type by which a column is grouped, or `None` for a column that is no key.
 pub(super) fn keeps_groups_whole(filter: &Expr, key_type: &dyn Fn(usize) -> Option<SqlType>) -> bool {
     let mut columns = Vec::new();
-    filter.columns(&mut columns);
+    filter.collect_columns(&mut columns);
     !columns.is_empty() && !filter.is_volatile() && treats_equals_alike(filter, key_type)
 }
 
@@ -16,7 +16,7 @@ pub(super) fn keeps_groups_whole(filter: &Expr, key_type: &dyn Fn(usize) -> Opti
 /// compared, and only by the grouping's equality.
 fn treats_equals_alike(expr: &Expr, key_type: &dyn Fn(usize) -> Option<SqlType>) -> bool {
     let compared = |side: &Expr, ty: SqlType| match side {
-        Expr::Column(n) if key_type(*n).is_some_and(|key| key.oid == ty.oid && key.tells_apart_as(ty)) => {
+        Expr::Column(n) if key_type(*n).is_some_and(|key| key.oid == ty.oid && key.has_same_equality(ty)) => {
             true
         }
         _ => treats_equals_alike(side, key_type),
@@ -54,7 +54,7 @@ pub(super) fn implied(condition: &Expr, (from, to): (usize, usize), ty: SqlType)
         _ => return None,
     };
     let is_integer = |ty: SqlType| matches!(ty.oid, oids::INT2 | oids::INT4 | oids::INT8);
-    let is_same = compared.oid == ty.oid && compared.tells_apart_as(ty);
+    let is_same = compared.oid == ty.oid && compared.has_same_equality(ty);
     let are_integers = is_integer(*compared) && is_integer(ty);
     let ty = if are_integers && compared.len() > ty.len() { *compared } else { ty };
     (is_same || are_integers)

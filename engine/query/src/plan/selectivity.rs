@@ -44,7 +44,7 @@ impl<'a> TableColumn<'a> {
         });
         match self.statistics() {
             _ if is_unique => rows,
-            Some(known) if known.distinct != 0.0 => known.values_among(rows),
+            Some(known) if known.distinct != 0.0 => known.estimated_distinct_count(rows),
             _ => VALUES.min(rows),
         }
     }
@@ -111,7 +111,7 @@ impl Value {
         match &self.cast {
             None => compare(other, &self.value, self.ty),
             Some(cast) => {
-                compare(&immutable::value(cast, std::slice::from_ref(other))?, &self.value, self.ty)
+                compare(&immutable::eval_immutable(cast, std::slice::from_ref(other))?, &self.value, self.ty)
             }
         }
     }
@@ -123,7 +123,7 @@ fn against_value(filter: &Expr) -> Option<(usize, Comparison, Option<Value>)> {
     let Expr::Compare(op, ty, pair) = filter else { return None };
     let (n, op, of, value) = match (column_of(&pair.0), column_of(&pair.1)) {
         (Some(n), None) if pair.1.is_stable() => (n, *op, &pair.0, &pair.1),
-        (None, Some(n)) if pair.0.is_stable() => (n, op.mirrored(), &pair.1, &pair.0),
+        (None, Some(n)) if pair.0.is_stable() => (n, op.commutator(), &pair.1, &pair.0),
         _ => return None,
     };
     Some((n, op, immutable::constant(value).map(|value| Value { value, ty: *ty, cast: cast_of(of) })))
@@ -279,7 +279,7 @@ fn scalar(value: &Datum) -> Option<f64> {
 /// and histogram bounds.
 fn sampled_selectivity(filter: &Expr, columns: Columns<'_, '_>) -> Option<f64> {
     let mut asked = Vec::new();
-    filter.columns(&mut asked);
+    filter.collect_columns(&mut asked);
     asked.sort_unstable();
     asked.dedup();
     let [n] = asked[..] else { return None };

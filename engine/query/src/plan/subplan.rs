@@ -50,7 +50,7 @@ pub(super) fn as_join(condition: &Expr, width: usize) -> Option<AsJoin> {
         let mut test = test.clone();
         test.substitute(&[left.clone(), element]);
         take_fields(&mut test);
-        test.conjuncts(&mut conditions);
+        test.collect_conjuncts(&mut conditions);
     }
     Some(AsJoin { kind, right, on: Expr::and(conditions)? })
 }
@@ -82,7 +82,7 @@ fn stripped(rel: Rel, wants_column: bool) -> Option<(Rel, Option<Expr>)> {
 fn without_outer(mut rel: Rel) -> Option<(Rel, Vec<Expr>)> {
     let mut conditions = Vec::new();
     while let Rel::Filter(input, condition) = rel {
-        condition.conjuncts(&mut conditions);
+        condition.collect_conjuncts(&mut conditions);
         rel = *input;
     }
     let mut looks_out = |expr: &Expr| expr.any(&mut |part| matches!(part, Expr::Outer(_)));
@@ -101,7 +101,7 @@ fn is_join_with_indexed_correlation(rel: &Rel, conditions: &[Expr]) -> bool {
 /// Whether `expr` has outer references and no references to the subquery's own columns.
 pub(super) fn is_outer(expr: &Expr) -> bool {
     let mut columns = Vec::new();
-    expr.columns(&mut columns);
+    expr.collect_columns(&mut columns);
     columns.is_empty() && expr.any(&mut |part| matches!(part, Expr::Outer(_)))
 }
 
@@ -121,7 +121,9 @@ pub(super) fn has_indexed_correlation(rel: &Rel, conditions: &[Expr]) -> bool {
 fn has_index(rel: &Rel, column: usize) -> bool {
     match rel {
         Rel::Table { table, .. } => table.indexes.iter().any(|index| {
-            index.is_read() && index.predicate.is_none() && index.columns[0].column() == Some(column)
+            index.supports_key_lookup()
+                && index.predicate.is_none()
+                && index.columns[0].column() == Some(column)
         }),
         Rel::Filter(input, _) => has_index(input, column),
         Rel::Join { left, .. } if column < left.width() => has_index(left, column),

@@ -4,7 +4,7 @@ use sextant_catalog::{IndexColumn, KeySource};
 use sextant_values::{Datum, SqlType};
 
 use super::access::Bounds;
-use crate::expr::immutable::tree_of;
+use crate::expr::immutable::index_expr_tree;
 use crate::expr::{Comparison, Expr};
 use crate::functions::LIKE;
 
@@ -53,7 +53,7 @@ fn term(filter: &Expr) -> Option<Term<'_>> {
             compared: Some(*ty),
         }),
         Expr::Quantified(of) if !of.all => {
-            let ty = of.membership()?;
+            let ty = of.membership_test_type()?;
             let answerable = !of.left.is_stable() && of.array.is_stable();
             answerable.then_some(Term { of: &of.left, kind: TermKind::AnyOf(&of.array), compared: Some(ty) })
         }
@@ -115,7 +115,7 @@ fn comparison(filter: &Expr) -> Option<Compared<'_>> {
     let (of, op, value) = match (pair.0.is_stable(), pair.1.is_stable()) {
         _ if *op == Comparison::Ne => return None,
         (false, true) => (&pair.0, *op, &pair.1),
-        (true, false) => (&pair.1, op.mirrored(), &pair.0),
+        (true, false) => (&pair.1, op.commutator(), &pair.0),
         _ => return None,
     };
     Some(Compared { of, op, value, ty: *ty })
@@ -158,7 +158,7 @@ impl Term<'_> {
         };
         let is_ordered_as = |compared: SqlType| {
             let by_order = part.ty.text_order() == compared.text_order();
-            by_order || (is_equality && part.ty.tells_apart_as(compared))
+            by_order || (is_equality && part.ty.has_same_equality(compared))
         };
         let fits = |compared| comparable_as(part.ty, compared) && is_ordered_as(compared);
         is_value_of(part, self.of) && self.compared.is_none_or(fits)
@@ -174,7 +174,7 @@ impl Term<'_> {
 pub(super) fn is_value_of(part: &IndexColumn, expr: &Expr) -> bool {
     match (&part.source, expr) {
         (KeySource::Column(n), Expr::Column(m)) => n == m,
-        (KeySource::Expr(formula), of) => tree_of(formula) == of,
+        (KeySource::Expr(formula), of) => index_expr_tree(formula) == of,
         (KeySource::Column(_), _) => false,
     }
 }
@@ -190,10 +190,10 @@ fn comparable_as(column: SqlType, compared: SqlType) -> bool {
         || (is_integer(column) && is_integer(compared))
         || (column.is_string()
             && compared.is_string()
-            && !column.is_loose_string()
-            && !compared.is_loose_string())
+            && !column.is_bpchar_or_citext()
+            && !compared.is_bpchar_or_citext())
         || (compared.oid == SqlType::OID.oid
-            && column.class() == compared.class()
+            && column.category() == compared.category()
             && column.len() == 4
             && !is_integer(column))
 }

@@ -4,8 +4,8 @@
 use std::sync::Arc;
 
 use super::{
-    Aggregation, Apply, Join, Plan, Recursion, Request, Ties, apply, filtered, is_never_true, join,
-    postpone_volatile, precompute_in_projection,
+    Aggregation, Apply, Join, Plan, RecursiveUnion, Request, WithTiesParams, apply, filtered, is_never_true,
+    join, postpone_volatile, precompute_in_projection,
 };
 use crate::bind::{AggregateCall, JoinKind, Rel, WindowGroup};
 use crate::expr::Expr;
@@ -34,9 +34,11 @@ pub(super) fn build(rel: Rel) -> Plan {
         Rel::Join { kind, left, right, on } => joined(kind, *left, *right, on),
         Rel::Apply { kind, left, right, args, on } => lateral(kind, *left, *right, args, on),
         Rel::CteScan(query, args) => Plan::CteScan(query, Arc::new(args)),
-        Rel::Recursive { base, step, working, distinct } => {
-            Plan::Recursive(boxed(base), Arc::new(build(*step)), Arc::new(Recursion { working, distinct }))
-        }
+        Rel::Recursive { base, step, working, distinct } => Plan::Recursive(
+            boxed(base),
+            Arc::new(build(*step)),
+            Arc::new(RecursiveUnion { working, distinct }),
+        ),
         Rel::Aggregate { input, mut keys, mut calls, always } => {
             let of_calls = calls.iter_mut().flat_map(AggregateCall::exprs_mut);
             let input = precompute_in_projection(*input, keys.iter_mut().map(|(key, _)| key).chain(of_calls));
@@ -58,7 +60,7 @@ pub(super) fn build(rel: Rel) -> Plan {
             rel => build(rel),
         },
         Rel::LimitWithTies { input, keys, limit, offset } => {
-            Plan::Ties(boxed(input), Arc::new(Ties { keys, limit, offset }))
+            Plan::Ties(boxed(input), Arc::new(WithTiesParams { keys, limit, offset }))
         }
         Rel::Distinct(input, types) => Plan::Distinct(boxed(input), Arc::new(types)),
         Rel::DistinctOn(input, keys) => Plan::DistinctOn(boxed(input), Arc::new(keys)),
@@ -82,7 +84,7 @@ fn joined(kind: JoinKind, left: Rel, right: Rel, on: Option<Expr>) -> Plan {
     }
     let (left_width, right_width) = (left.width(), right.width());
     let mut conditions = Vec::new();
-    on.into_iter().for_each(|on| on.conjuncts(&mut conditions));
+    on.into_iter().for_each(|on| on.collect_conjuncts(&mut conditions));
     let (keys, rest) = join::keys(conditions, left_width);
     let join = Join { kind, keys, filter: Expr::and(rest), left_width, right_width, lookup: None };
     Plan::Join(Box::new(build(left)), Box::new(build(right)), Arc::new(join))

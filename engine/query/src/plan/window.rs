@@ -31,7 +31,7 @@ pub(super) fn build(input: Rel, mut windowing: WindowGroup, request: Request) ->
     windowing.calls.iter().flat_map(|(call, _)| call.exprs()).for_each(|expr| inner.mark(width, expr));
     for filter in &above {
         let mut columns = Vec::new();
-        filter.columns(&mut columns);
+        filter.collect_columns(&mut columns);
         columns.into_iter().filter(|n| *n < width).for_each(|n| inner.mark(width, &Expr::Column(n)));
     }
     filtered(Plan::Window(Box::new(super::build(input, inner)), Arc::new(windowing)), above)

@@ -43,15 +43,16 @@ impl RuleTargetStatement<'_> {
         action: &str,
         returning: &[Target],
     ) -> SqlResult<(Statement, bool)> {
-        let mut action = stored_expr::statement(action)?;
+        let mut action = stored_expr::parse_stored_statement(action)?;
         if let Statement::Notify(notify) = &action {
             let text = |text: &str| expr(ExprKind::Literal(Literal::String(text.to_owned())));
             let args =
                 [&notify.channel, notify.payload.as_ref().unwrap_or(&String::new())].map(|one| text(one));
-            let call = stored_expr::query(&format!("SELECT pg_notify({}, {})", args[0], args[1]))?;
+            let call =
+                stored_expr::parse_stored_query(&format!("SELECT pg_notify({}, {})", args[0], args[1]))?;
             return Ok((Statement::Query(Box::new(call)), false));
         }
-        let condition = rule.condition.as_deref().map(stored_expr::expression).transpose()?;
+        let condition = rule.condition.as_deref().map(stored_expr::parse_stored_expression).transpose()?;
         let mut sides = named_by(rule, self.view, &action);
         sides.extend(condition.iter().flat_map(|condition| named_in(rule, self.view, condition)));
         walk_statement(&mut action, &mut |node| substitute(rule, self.view, node));

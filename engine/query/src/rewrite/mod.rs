@@ -42,7 +42,7 @@ pub struct RuleExpansion {
 
 /// The statements that rule rewriting produces from one statement.
 #[derive(Debug, Default)]
-pub struct Rewritten {
+pub struct RewrittenStatements {
     /// The statements in execution order.
     pub steps: Vec<(Statement, Arc<RuleExpansion>)>,
     /// The index of the statement whose row count is reported.
@@ -55,7 +55,7 @@ pub struct Rewritten {
     pub(crate) unsupported_rule_kind: Option<&'static str>,
 }
 
-impl Rewritten {
+impl RewrittenStatements {
     /// Returns the single rewritten statement. Fails with 0A000 if the rules produce several or none.
     pub fn into_single_statement(self, place: &str) -> SqlResult<Statement> {
         if let Some(what) = self.unsupported_rule_kind {
@@ -91,12 +91,12 @@ pub fn rewrite(
     binder: &Binder<'_>,
     statement: &Statement,
     fired: Option<&Arc<RuleExpansion>>,
-) -> SqlResult<Option<Rewritten>> {
+) -> SqlResult<Option<RewrittenStatements>> {
     if !binder.view.has_rules() {
         return Ok(None);
     }
     if let Statement::Merge(merge) = statement {
-        let found = binder.find(&merge.table.name)?;
+        let found = binder.find_relation(&merge.table.name)?;
         return match found.filter(|found| !binder.view.rules_on(found.oid()).is_empty()) {
             Some(found) => {
                 let message = format!("cannot execute MERGE on relation \"{}\"", found.name().1);
@@ -107,10 +107,10 @@ pub fn rewrite(
         };
     }
     let Some((name, event, returning)) = change_of(statement) else { return Ok(None) };
-    let Some(relation) = binder.find(name)? else { return Ok(None) };
+    let Some(relation) = binder.find_relation(name)? else { return Ok(None) };
     let view = binder.view.clone();
     let all = view.rules_on(relation.oid()).iter().filter_map(|routine| routine.rule());
-    let all: Vec<&RuleInfo> = all.filter(|rule| binder.fires(&rule.state)).collect();
+    let all: Vec<&RuleInfo> = all.filter(|rule| binder.should_fire(&rule.state)).collect();
     if let Statement::Insert(insert) = statement
         && insert.on_conflict.is_some()
         && all.iter().any(|rule| rule.event != TriggerEventSet::DELETE)
@@ -153,8 +153,8 @@ fn put_together(
     rules: &[&RuleInfo],
     returning: &[Target],
     of: &dyn Fn(bool) -> Arc<RuleExpansion>,
-) -> SqlResult<Rewritten> {
-    let mut made = Rewritten { parameter_query: change.whole()?, ..Rewritten::default() };
+) -> SqlResult<RewrittenStatements> {
+    let mut made = RewrittenStatements { parameter_query: change.whole()?, ..RewrittenStatements::default() };
     let (mut instead, mut conditions) = (false, Vec::new());
     for rule in rules {
         instead |= rule.instead && rule.condition.is_none();

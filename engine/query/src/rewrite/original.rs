@@ -19,7 +19,7 @@ impl RuleTargetStatement<'_> {
         let is_insert = matches!(own, Statement::Insert(_));
         let (mut unmet, mut sides) = (None, BTreeSet::new());
         for (rule, text) in conditions {
-            let mut condition = stored_expr::expression(text)?;
+            let mut condition = stored_expr::parse_stored_expression(text)?;
             sides.extend(named_in(rule, self.view, &condition));
             let mut failed = None;
             walk_expression(&mut condition, &mut |node| {

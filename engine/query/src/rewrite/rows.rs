@@ -169,7 +169,7 @@ impl<'a> RuleTargetStatement<'a> {
             let domain = column.declared.as_ref()?.domain()?;
             domain.default.as_deref()
         };
-        own.or_else(of_domain).map_or_else(|| Ok(null()), stored_expr::expression)
+        own.or_else(of_domain).map_or_else(|| Ok(null()), stored_expr::parse_stored_expression)
     }
 
     /// Returns the expression for a column of `old` or `new`, over the relations that the original statement reads.

@@ -70,7 +70,9 @@ fn type_of(column: &ColumnInfo) -> Option<TypeName> {
             (oids::BPCHAR, true) => "bpchar[]".to_owned(),
             (oids::BIT, false) => "pg_catalog.\"bit\"".to_owned(),
             (oids::BIT, true) => "pg_catalog.\"bit\"[]".to_owned(),
-            _ if SqlType::from_oid(column.ty.oid).is_some() => column.ty.plain().spelled(),
+            _ if SqlType::from_oid(column.ty.oid).is_some() => {
+                column.ty.without_modifier().name_with_modifier()
+            }
             _ => return None,
         },
     };

@@ -18,22 +18,22 @@ use crate::parse::parse;
 pub struct ParsedBody {
     /// A unique ID, under which the plans of the body's statements are cached.
     pub number: u64,
-    pub kind: Kind,
+    pub kind: BodyKind,
     /// Whether the body may end a transaction, because its text contains COMMIT, ROLLBACK or CALL.
     pub may_end_transaction: bool,
 }
 
-pub enum Kind {
+pub enum BodyKind {
     Sql(Vec<ParsedStatement>),
     Block(plpgsql::Function),
 }
 
-static NUMBERS: AtomicU64 = AtomicU64::new(0);
+static NEXT_BODY_NUMBER: AtomicU64 = AtomicU64::new(0);
 
 impl ParsedBody {
-    fn new(kind: Kind, may_end: bool) -> Arc<ParsedBody> {
+    fn new(kind: BodyKind, may_end: bool) -> Arc<ParsedBody> {
         Arc::new(ParsedBody {
-            number: NUMBERS.fetch_add(1, Ordering::Relaxed),
+            number: NEXT_BODY_NUMBER.fetch_add(1, Ordering::Relaxed),
             kind,
             may_end_transaction: may_end,
         })
@@ -48,16 +48,16 @@ pub fn parsed_body(routine: &RoutineInfo) -> SqlResult<Arc<ParsedBody>> {
 /// Returns a function's body as a single query, if it is one SQL query or an immutable PL/pgSQL block of only IF and RETURN.
 pub(crate) fn body_as_query(routine: &RoutineInfo) -> Option<Query> {
     match &parsed_body(routine).ok()?.kind {
-        Kind::Sql(_) if routine.language != Language::Sql => None,
-        Kind::Sql(statements) => match &statements[..] {
+        BodyKind::Sql(_) if routine.language != Language::Sql => None,
+        BodyKind::Sql(statements) => match &statements[..] {
             [ParsedStatement { tree: Some(tree), .. }] => match &**tree {
                 Statement::Query(query) => Some((**query).clone()),
                 _ => None,
             },
             _ => None,
         },
-        Kind::Block(_) if routine.volatility != Volatility::Immutable => None,
-        Kind::Block(function) => {
+        BodyKind::Block(_) if routine.volatility != Volatility::Immutable => None,
+        BodyKind::Block(function) => {
             // A recursive function would be expanded repeatedly.
             let own_call = format!("{}(", routine.name);
             let text = case_expr::as_query(&function.block, routine.result.ty)
@@ -70,24 +70,24 @@ pub(crate) fn body_as_query(routine: &RoutineInfo) -> Option<Query> {
 pub fn parse_body(routine: &RoutineInfo) -> SqlResult<Arc<ParsedBody>> {
     match (&routine.body, routine.language) {
         (RoutineBody::Aggregate(_) | RoutineBody::Rule(_), _) => {
-            let what = routine.word();
+            let what = routine.kind_name();
             Err(SqlError::internal(format!("{what} \"{}\" was called as a function", routine.name)))
         }
         (RoutineBody::Operator(of), _) => {
-            parse(&format!("SELECT {}", of.call)).map(|all| ParsedBody::new(Kind::Sql(all), false))
+            parse(&format!("SELECT {}", of.call)).map(|all| ParsedBody::new(BodyKind::Sql(all), false))
         }
         (RoutineBody::Cast(of), _) => {
             let call = of.call.as_deref().unwrap_or("$1");
-            parse(&format!("SELECT {call}")).map(|all| ParsedBody::new(Kind::Sql(all), false))
+            parse(&format!("SELECT {call}")).map(|all| ParsedBody::new(BodyKind::Sql(all), false))
         }
         (RoutineBody::Text(text), Language::PlPgSql) => parse_plpgsql_block(text),
         (RoutineBody::Text(text), Language::Sql) => {
-            parse(text).map(|all| ParsedBody::new(Kind::Sql(all), false))
+            parse(text).map(|all| ParsedBody::new(BodyKind::Sql(all), false))
         }
         (RoutineBody::Statements(texts, _), _) => {
             let one = |text: &String| Ok(parse(text)?.into_iter().next());
             let all = texts.iter().filter_map(|text| one(text).transpose()).collect::<SqlResult<_>>()?;
-            Ok(ParsedBody::new(Kind::Sql(all), false))
+            Ok(ParsedBody::new(BodyKind::Sql(all), false))
         }
     }
 }
@@ -97,5 +97,5 @@ pub fn parse_plpgsql_block(text: &str) -> SqlResult<Arc<ParsedBody>> {
     let refused = |error: sextant_parser::SyntaxError| SqlError::new(error.code.sqlstate(), error.message);
     let lower = text.to_ascii_lowercase();
     let may_end = ["commit", "rollback", "call"].iter().any(|word| lower.contains(word));
-    plpgsql::parse(text).map(|function| ParsedBody::new(Kind::Block(function), may_end)).map_err(refused)
+    plpgsql::parse(text).map(|function| ParsedBody::new(BodyKind::Block(function), may_end)).map_err(refused)
 }

@@ -8,7 +8,7 @@ use std::sync::Arc;
 
 use sextant_parser::ast::{AlterTableAction, DatabaseChange, ObjectKind, RoleOption, Statement};
 use sextant_redo::Lsn;
-use sextant_tables::txn::{Attached, Transaction};
+use sextant_tables::txn::{Transaction, TransactionAttachment};
 use sextant_values::{SqlError, SqlResult};
 
 use crate::{OpenDatabase, SessionContext};
@@ -69,7 +69,7 @@ impl Changes {
     }
 }
 
-impl Attached for Changes {
+impl TransactionAttachment for Changes {
     fn committed(&mut self, _: Lsn) {
         self.report_from(0, "committed");
     }
@@ -96,7 +96,7 @@ pub fn begin(
     txn: &mut Transaction,
     statement: &Statement,
 ) -> Option<u64> {
-    let trail = ctx.audit()?;
+    let trail = ctx.audit_trail()?;
     let class = class(statement).filter(|class| trail.wants(*class))?;
     let session = ctx.session();
     let role = (session.role != session.login_role)
@@ -122,13 +122,13 @@ pub fn end<T>(txn: &mut Transaction, number: u64, done: &SqlResult<T>) {
         && let Some(changes) = txn.attached_mut::<Changes>()
         && let Some((_, change)) = changes.pending.iter_mut().find(|(pending, _)| *pending == number)
     {
-        change.outcome = failed(error);
+        change.outcome = failure_outcome(error);
     }
 }
 
 /// Formats an error as an audit outcome.
 #[must_use]
-pub fn failed(error: &SqlError) -> String {
+pub fn failure_outcome(error: &SqlError) -> String {
     format!("{}: {}", error.sqlstate, error.message)
 }
 

@@ -8,7 +8,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 
 use parking_lot::Mutex;
 use sextant_catalog::{CatalogSnapshot, RoutineInfo};
-use sextant_values::{SqlResult, Styles};
+use sextant_values::{FormatSettings, SqlResult};
 
 use crate::SessionContext;
 use crate::session::transaction_modes::READ_ONLY;
@@ -18,7 +18,7 @@ const ROLE: &str = "role";
 
 /// Returns the names of the settings whose changes running routines must apply.
 pub fn tracked_settings() -> impl Iterator<Item = &'static str> {
-    Styles::SETTINGS.into_iter().chain([PATH, ROLE, READ_ONLY])
+    FormatSettings::SETTINGS.into_iter().chain([PATH, ROLE, READ_ONLY])
 }
 
 /// The log of a session's changes to the settings that running routines must apply.
@@ -36,7 +36,7 @@ impl ChangedSettings {
     }
 
     /// Logs a new value, if the setting is one that running routines must apply.
-    pub fn note(&self, name: &str, value: &str) {
+    pub fn record_change(&self, name: &str, value: &str) {
         if let Some(name) = tracked_settings().find(|known| known.eq_ignore_ascii_case(name)) {
             let n = self.count.fetch_add(1, Ordering::Relaxed) + 1;
             self.last.lock().insert(name, (n, value.to_owned()));
@@ -60,8 +60,8 @@ pub fn apply_setting_changes(ctx: &mut SessionContext, view: &CatalogSnapshot) -
         match name {
             PATH => set_path(ctx, &value),
             ROLE => ctx.apply_role_change(view, &value)?,
-            READ_ONLY => ctx.change(|session| session.read_only = value == "on"),
-            style => ctx.change(|session| session.styles.set(style, &value)),
+            READ_ONLY => ctx.update_session_info(|session| session.read_only = value == "on"),
+            style => ctx.update_session_info(|session| session.styles.set(style, &value)),
         }
     }
     Ok(())
@@ -74,13 +74,13 @@ pub struct SettingsUndoLog(Mutex<BTreeMap<String, (SavedValue, bool)>>);
 
 impl SettingsUndoLog {
     /// Saves a setting's current value before it is changed.
-    pub fn note(&self, ctx: &SessionContext, name: &str, local: bool) {
+    pub fn save_old_value(&self, ctx: &SessionContext, name: &str, local: bool) {
         let mut all = self.0.lock();
         all.entry(name.to_ascii_lowercase()).or_insert_with(|| (SavedValue::of(ctx, name), true)).1 &= local;
     }
 
     /// Ends the block. Its changes are undone if it has failed, and otherwise pass to the enclosing block of `ctx`.
-    pub fn release(&self, ctx: &SessionContext, has_failed: bool) {
+    pub fn end_block(&self, ctx: &SessionContext, has_failed: bool) {
         for (name, (old, local)) in std::mem::take(&mut *self.0.lock()) {
             match &ctx.settings_undo_log {
                 _ if has_failed => old.restore(ctx, &name, local),
@@ -106,20 +106,20 @@ impl SavedValue {
             // The setting had this value before, so it is valid.
             let _ = settings.set(name, Some(&self.0), local);
         }
-        ctx.changed_settings().note(name, self.1.as_ref().unwrap_or(&self.0));
+        ctx.changed_settings().record_change(name, self.1.as_ref().unwrap_or(&self.0));
     }
 }
 
 /// Overrides the search path for a routine without changing the session's setting.
 fn set_path(ctx: &mut SessionContext, value: &str) {
     let path = sextant_catalog::search_path(value, &ctx.session().user);
-    ctx.change(|session| session.search_path = path);
+    ctx.update_session_info(|session| session.search_path = path);
     ctx.routine_path = Some((ctx.changes_seen, value.into()));
 }
 
 /// Applies a routine's own search path, for validating the routine without running it.
 pub fn apply_routine_search_path(ctx: &mut SessionContext, routine: &RoutineInfo) {
-    routine.own_settings().filter(|(name, _)| *name == PATH).for_each(|(_, value)| set_path(ctx, value));
+    routine.set_clauses().filter(|(name, _)| *name == PATH).for_each(|(_, value)| set_path(ctx, value));
 }
 
 /// Returns the running routine's own `search_path`, if `setting` names it and the override is still in effect.
@@ -140,12 +140,12 @@ pub fn apply_routine_settings(
     view: &CatalogSnapshot,
 ) -> SqlResult<SavedSettings> {
     let mut before = SavedSettings(Vec::new(), ctx.changed_settings().count());
-    for (name, value) in routine.own_settings() {
+    for (name, value) in routine.set_clauses() {
         let old = SavedValue::of(ctx, name);
         if name == PATH {
             // Most routines set only the search path, which needs no change to the session's settings.
             set_path(ctx, value);
-        } else if let Err(error) = ctx.set(view, name, Some(value), true) {
+        } else if let Err(error) = ctx.apply_set(view, name, Some(value), true) {
             before.restore(ctx);
             return Err(error);
         }

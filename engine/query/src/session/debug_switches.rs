@@ -4,11 +4,11 @@
 use std::collections::BTreeMap;
 
 /// The name of the setting that disables planner rewrites. Prepared plans depend on it.
-pub const REWRITES: &str = "sextant.debug_rewrites";
+pub const REWRITES_SETTING: &str = "sextant.debug_rewrites";
 
 /// Whether the executor uses an optional execution path.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-pub enum Switch {
+pub enum ExecutionPathSwitch {
     /// The executor decides by the size of the data.
     #[default]
     Auto,
@@ -20,7 +20,7 @@ pub enum Switch {
 
 /// Whether the planner may rewrite a query.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-pub enum Rewrites {
+pub enum RewriteMode {
     #[default]
     On,
     /// The plan follows the query as it is written.
@@ -31,35 +31,41 @@ pub enum Rewrites {
 /// field.
 #[derive(Debug, Clone, Copy, Default)]
 pub struct ExecutionPaths {
-    pub vectorized: Switch,
-    pub parallel: Switch,
-    pub spill: Switch,
-    pub storage_filters: Switch,
-    pub rewrites: Rewrites,
+    pub vectorized: ExecutionPathSwitch,
+    pub parallel: ExecutionPathSwitch,
+    pub spill: ExecutionPathSwitch,
+    pub storage_filters: ExecutionPathSwitch,
+    pub rewrites: RewriteMode,
 }
 
 impl ExecutionPaths {
     /// Parses a session's settings. A missing setting has its default.
-    pub fn of(settings: &BTreeMap<String, String>) -> ExecutionPaths {
+    pub fn from_settings(settings: &BTreeMap<String, String>) -> ExecutionPaths {
         let switch = |name: &str| match settings.get(name).map(String::as_str) {
-            Some("force") => Switch::Force,
-            Some("off") => Switch::Off,
-            _ => Switch::Auto,
+            Some("force") => ExecutionPathSwitch::Force,
+            Some("off") => ExecutionPathSwitch::Off,
+            _ => ExecutionPathSwitch::Auto,
         };
         let parallel = switch("sextant.debug_parallel");
         ExecutionPaths {
             // Only the vectorized executor has parallel workers.
             vectorized: match switch("sextant.debug_vectorized") {
-                Switch::Auto if parallel == Switch::Force => Switch::Force,
+                ExecutionPathSwitch::Auto if parallel == ExecutionPathSwitch::Force => {
+                    ExecutionPathSwitch::Force
+                }
                 given => given,
             },
             parallel,
             spill: switch("sextant.debug_spill"),
             storage_filters: match switch("sextant.storage_filters") {
-                Switch::Off => Switch::Off,
+                ExecutionPathSwitch::Off => ExecutionPathSwitch::Off,
                 _ => switch("sextant.debug_storage_filters"),
             },
-            rewrites: if switch(REWRITES) == Switch::Off { Rewrites::Off } else { Rewrites::On },
+            rewrites: if switch(REWRITES_SETTING) == ExecutionPathSwitch::Off {
+                RewriteMode::Off
+            } else {
+                RewriteMode::On
+            },
         }
     }
 }

@@ -16,13 +16,15 @@ use std::sync::{Arc, OnceLock};
 use parking_lot::Mutex;
 use sextant_catalog::limits::CALL_DEPTH_MAX;
 use sextant_catalog::{
-    CacheSlot, CatalogEvent, CatalogSnapshot, NameResolver, SUPERUSER, TEMP_SCHEMA_PREFIX, limits,
+    BOOTSTRAP_SUPERUSER_OID, CacheSlot, CatalogEvent, CatalogSnapshot, NameResolver, TEMP_SCHEMA_PREFIX,
+    limits,
 };
 use sextant_parser::ast::OnCommit;
 use sextant_redo::Lsn;
-use sextant_tables::txn::{Owner, SessionLocks};
+use sextant_tables::txn::{LockOwner, SessionLocks};
 use sextant_values::{
-    EnumType, Formatting, RowShape, SqlError, SqlResult, SqlType, Styles, TypeCatalog, now_micros, sqlstate,
+    EnumType, FormatContext, FormatSettings, RowShape, SqlError, SqlResult, SqlType, TypeCatalog, now_micros,
+    sqlstate,
 };
 use sextant_volume::BoxFuture;
 
@@ -126,7 +128,7 @@ pub struct SessionState {
     /// The `client_addr` and `client_port` columns.
     pub client: Option<SocketAddr>,
     /// The TLS parameters, if the connection is encrypted.
-    pub encryption: Option<Arc<Encryption>>,
+    pub encryption: Option<Arc<TlsInfo>>,
     /// Seconds since the session connected (`backend_start`).
     pub connected_s: f64,
     /// Seconds since the current transaction started (`xact_start`).
@@ -136,12 +138,12 @@ pub struct SessionState {
     pub state_s: f64,
     pub query: Option<String>,
     /// The session's identity in the lock table.
-    pub owner: Option<Owner>,
+    pub owner: Option<LockOwner>,
 }
 
 /// The TLS parameters of a connection, as shown in `pg_stat_ssl`.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Encryption {
+pub struct TlsInfo {
     /// The protocol version, such as `TLSv1.3`.
     pub version: String,
     /// The IANA name of the cipher suite.
@@ -153,7 +155,7 @@ pub struct Encryption {
 }
 
 /// A session's interface to LISTEN and NOTIFY.
-pub trait Channels: std::fmt::Debug + Send + Sync {
+pub trait NotifyChannels: std::fmt::Debug + Send + Sync {
     /// Returns the channels that the session listens on.
     fn listening(&self) -> Vec<String>;
 
@@ -194,7 +196,7 @@ pub struct CursorInfo {
     /// The `creation_time` column, in microseconds since 2000-01-01 UTC.
     pub created: i64,
     /// The location of the current row in each source table, or `None` if the cursor is not on a row.
-    pub at: Option<Vec<RowPlace>>,
+    pub at: Option<Vec<RowLocation>>,
     /// Whether a routine opened the cursor, and so may have moved it during the current statement.
     pub of_routine: bool,
 }
@@ -236,7 +238,7 @@ impl PreparedStatements {
 
 /// The table row that a cursor's current row is built from.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct RowPlace {
+pub struct RowLocation {
     /// The table's OID.
     pub table: u32,
     /// The row ID, or `None` if an outer join found no row.
@@ -261,9 +263,9 @@ pub struct SessionContext {
     session: Arc<SessionInfo>,
     own: Arc<SharedSessionState>,
     /// The catalog snapshot of the running statement.
-    view: Option<Arc<CatalogSnapshot>>,
+    catalog_snapshot: Option<Arc<CatalogSnapshot>>,
     /// The execution paths, parsed from the session's settings.
-    paths: ExecutionPaths,
+    execution_paths: ExecutionPaths,
     cursors: Arc<[CursorInfo]>,
     /// Whether the running statement may end its transaction and continue in a new one.
     may_end_transaction: bool,
@@ -297,7 +299,7 @@ struct SharedSessionState {
     /// The generator state of `random()`.
     random: Mutex<Random>,
     /// The LISTEN and NOTIFY interface. Unset outside a client session.
-    channels: OnceLock<Arc<dyn Channels>>,
+    channels: OnceLock<Arc<dyn NotifyChannels>>,
     /// The destination of audit records for catalog changes.
     audit: OnceLock<Arc<dyn AuditTrail>>,
     /// The LSN of the session's last commit.
@@ -341,7 +343,7 @@ pub struct SessionInfo {
     /// The `search_path` setting without pg_catalog, and with `"$user"` resolved.
     pub search_path: Vec<String>,
     /// The settings that control the text format of values.
-    pub styles: Styles,
+    pub styles: FormatSettings,
     /// The settings that affect statement execution, by lower-case name. [`SessionContext::settings`] has all settings.
     pub settings: BTreeMap<String, String>,
     /// The value of `pg_backend_pid()`.
@@ -356,7 +358,7 @@ pub struct SessionInfo {
 
 impl SessionInfo {
     /// Returns a memory setting in kilobytes.
-    pub fn memory(&self, name: &str) -> Option<usize> {
+    pub fn memory_setting_kb(&self, name: &str) -> Option<usize> {
         let value = self.settings.get(name)?;
         let digits = value.find(|c: char| !c.is_ascii_digit()).unwrap_or(value.len());
         let factor = match &value[digits..] {
@@ -369,7 +371,7 @@ impl SessionInfo {
     }
 
     /// Returns a numeric setting.
-    pub fn number(&self, name: &str) -> Option<f64> {
+    pub fn numeric_setting(&self, name: &str) -> Option<f64> {
         self.settings.get(name)?.parse().ok()
     }
 }
@@ -384,13 +386,13 @@ impl SessionContext {
             session: Arc::new(SessionInfo {
                 user: user.to_owned(),
                 is_unlisted: true,
-                login_role: SUPERUSER,
-                session_role: SUPERUSER,
-                role: SUPERUSER,
+                login_role: BOOTSTRAP_SUPERUSER_OID,
+                session_role: BOOTSTRAP_SUPERUSER_OID,
+                role: BOOTSTRAP_SUPERUSER_OID,
                 lends_rights: false,
                 database: database.to_owned(),
                 search_path: vec![schema.clone(), "public".to_owned()],
-                styles: Styles::default(),
+                styles: FormatSettings::default(),
                 settings: BTreeMap::new(),
                 backend_pid: 0,
                 server: None,
@@ -413,8 +415,8 @@ impl SessionContext {
                 prepared: Arc::default(),
                 unnamed_cursors: AtomicU32::default(),
             }),
-            paths: ExecutionPaths::default(),
-            view: None,
+            execution_paths: ExecutionPaths::default(),
+            catalog_snapshot: None,
             cursors: Arc::default(),
             may_end_transaction: false,
             calls: 0,
@@ -429,23 +431,23 @@ impl SessionContext {
     }
 
     /// Sets the catalog snapshot of the running statement.
-    pub fn set_view(&mut self, view: Arc<CatalogSnapshot>) {
-        self.view = Some(view);
+    pub fn set_catalog_snapshot(&mut self, view: Arc<CatalogSnapshot>) {
+        self.catalog_snapshot = Some(view);
     }
 
     /// Returns a copy of this context that uses the given catalog snapshot.
     pub fn with_catalog(&self, view: Arc<CatalogSnapshot>) -> SessionContext {
-        SessionContext { view: Some(view), ..self.clone() }
+        SessionContext { catalog_snapshot: Some(view), ..self.clone() }
     }
 
-    pub fn view(&self) -> Option<&Arc<CatalogSnapshot>> {
-        self.view.as_ref()
+    pub fn catalog_snapshot(&self) -> Option<&Arc<CatalogSnapshot>> {
+        self.catalog_snapshot.as_ref()
     }
 
     /// Returns a resolver for catalog object names that uses the session's search path.
     #[must_use]
-    pub fn names(&self) -> NameResolver<'_> {
-        NameResolver::new(self.view.as_deref(), &self.session.search_path)
+    pub fn name_resolver(&self) -> NameResolver<'_> {
+        NameResolver::new(self.catalog_snapshot.as_deref(), &self.session.search_path)
     }
 
     /// Fails with 25006 in a read-only transaction. `what` names the rejected operation.
@@ -458,8 +460,8 @@ impl SessionContext {
     }
 
     /// Returns the context for converting values to and from text, with `catalog` for resolving types and names.
-    pub fn formatting<'a>(&'a self, catalog: &'a dyn TypeCatalog) -> Formatting<'a> {
-        Formatting { styles: &self.session.styles, catalog, began: Some(self.transaction_start) }
+    pub fn formatting<'a>(&'a self, catalog: &'a dyn TypeCatalog) -> FormatContext<'a> {
+        FormatContext { styles: &self.session.styles, catalog, began: Some(self.transaction_start) }
     }
 
     /// Attaches the session's settings.
@@ -494,34 +496,34 @@ impl SessionContext {
     }
 
     /// Attaches the session's LISTEN and NOTIFY interface.
-    pub fn set_channels(&mut self, channels: Arc<dyn Channels>) {
+    pub fn set_channels(&mut self, channels: Arc<dyn NotifyChannels>) {
         let _ = self.own.channels.set(channels);
     }
 
     /// Sets the destination of audit records for the session's catalog changes.
-    pub fn set_audit(&mut self, trail: Arc<dyn AuditTrail>) {
+    pub fn set_audit_trail(&mut self, trail: Arc<dyn AuditTrail>) {
         let _ = self.own.audit.set(trail);
     }
 
     /// Returns the destination of audit records, if one is set.
     #[must_use]
-    pub fn audit(&self) -> Option<&Arc<dyn AuditTrail>> {
+    pub fn audit_trail(&self) -> Option<&Arc<dyn AuditTrail>> {
         self.own.audit.get()
     }
 
     /// Returns the session's LISTEN and NOTIFY interface.
-    pub fn channels(&self) -> Option<&dyn Channels> {
+    pub fn channels(&self) -> Option<&dyn NotifyChannels> {
         self.own.channels.get().map(|channels| &**channels)
     }
 
     /// Records a commit at `lsn`, which is zero if the transaction wrote nothing.
-    pub fn committed(&self, lsn: Lsn) {
+    pub fn record_commit(&self, lsn: Lsn) {
         self.own.last_commit.fetch_max(lsn.0, Ordering::Relaxed);
     }
 
     /// Returns the LSN of the session's last commit, or zero before the first.
     #[must_use]
-    pub fn last_commit(&self) -> Lsn {
+    pub fn last_commit_lsn(&self) -> Lsn {
         Lsn(self.own.last_commit.load(Ordering::Relaxed))
     }
 
@@ -550,44 +552,44 @@ impl SessionContext {
 
     /// Returns the session's list of named prepared statements.
     #[must_use]
-    pub fn prepared(&self) -> &Arc<PreparedStatements> {
+    pub fn prepared_statements(&self) -> &Arc<PreparedStatements> {
         &self.own.prepared
     }
 
     /// Attaches the session's advisory locks.
-    pub fn set_locks(&mut self, locks: Arc<SessionLocks>) {
+    pub fn set_advisory_locks(&mut self, locks: Arc<SessionLocks>) {
         let _ = self.own.locks.set(locks);
     }
 
     /// Returns the session's advisory locks, to pass to a new transaction.
     #[must_use]
-    pub fn shared_locks(&self) -> Option<&Arc<SessionLocks>> {
+    pub fn advisory_locks_arc(&self) -> Option<&Arc<SessionLocks>> {
         self.own.locks.get()
     }
 
-    pub fn locks(&self) -> Option<&SessionLocks> {
+    pub fn advisory_locks(&self) -> Option<&SessionLocks> {
         self.own.locks.get().map(|locks| &**locks)
     }
 
     /// Returns the context for a nested routine call. Fails with 54001 if calls are nested too deeply.
-    pub fn in_nested_call(&self) -> SqlResult<SessionContext> {
+    pub fn for_nested_call(&self) -> SqlResult<SessionContext> {
         let calls = self.calls + 1;
-        limits::check(calls as usize, CALL_DEPTH_MAX as usize, "function calls are nested too deeply")?;
+        limits::check_limit(calls as usize, CALL_DEPTH_MAX as usize, "function calls are nested too deeply")?;
         Ok(SessionContext { calls, changes_seen: self.own.changed_settings.count(), ..self.clone() })
     }
 
     /// Returns the context for a nested trigger call.
-    pub fn in_trigger(&self) -> SqlResult<SessionContext> {
+    pub fn for_trigger(&self) -> SqlResult<SessionContext> {
         Ok(SessionContext {
             triggers: self.triggers + 1,
             may_end_transaction: false,
-            ..self.in_nested_call()?
+            ..self.for_nested_call()?
         })
     }
 
     /// Returns the context for an event trigger call.
-    pub fn in_event(&self, event: Arc<CatalogEvent>) -> SqlResult<SessionContext> {
-        Ok(SessionContext { event: Some(event), ..self.in_trigger()? })
+    pub fn for_event_trigger(&self, event: Arc<CatalogEvent>) -> SqlResult<SessionContext> {
+        Ok(SessionContext { event: Some(event), ..self.for_trigger()? })
     }
 
     /// Returns the event that fired the running event trigger.
@@ -596,7 +598,7 @@ impl SessionContext {
     }
 
     /// Sets whether procedures may COMMIT, which requires a lone statement outside a transaction block.
-    pub fn let_end(&mut self, may_end: bool) {
+    pub fn set_may_end_transaction(&mut self, may_end: bool) {
         self.may_end_transaction = may_end;
     }
 
@@ -616,7 +618,7 @@ impl SessionContext {
 
     /// Removes and returns the queued notices.
     #[must_use]
-    pub fn take_told(&self) -> Vec<Notice> {
+    pub fn take_notices(&self) -> Vec<Notice> {
         std::mem::take(&mut *self.own.notices.lock())
     }
 
@@ -625,7 +627,7 @@ impl SessionContext {
     }
 
     /// Returns the slot in which the routine interpreter caches its plans.
-    pub fn plans(&self) -> &CacheSlot {
+    pub fn routine_plan_cache(&self) -> &CacheSlot {
         &self.own.plans
     }
 
@@ -634,9 +636,9 @@ impl SessionContext {
     }
 
     /// Notifies the advisory locks that the evaluation of the current row has finished.
-    pub fn row_done(&self) {
-        if let Some(locks) = self.locks() {
-            locks.row_done();
+    pub fn finish_row(&self) {
+        if let Some(locks) = self.advisory_locks() {
+            locks.finish_row();
         }
     }
 
@@ -646,21 +648,21 @@ impl SessionContext {
     }
 
     /// Returns the execution paths that the session's settings select.
-    pub fn paths(&self) -> ExecutionPaths {
-        self.paths
+    pub fn execution_paths(&self) -> ExecutionPaths {
+        self.execution_paths
     }
 
     /// Returns `maintenance_work_mem` in bytes, the memory limit for building an index.
     pub fn maintenance_memory(&self) -> usize {
-        let kilobytes = self.session.memory("maintenance_work_mem");
+        let kilobytes = self.session.memory_setting_kb("maintenance_work_mem");
         kilobytes.map_or(MAINTENANCE_WORK_MEM, |kb| kb.saturating_mul(1024))
     }
 
     /// Modifies the session attributes, and updates the values derived from them.
-    pub fn change(&mut self, change: impl FnOnce(&mut SessionInfo)) {
+    pub fn update_session_info(&mut self, change: impl FnOnce(&mut SessionInfo)) {
         let session = Arc::make_mut(&mut self.session);
         change(session);
-        self.paths = ExecutionPaths::of(&session.settings);
+        self.execution_paths = ExecutionPaths::from_settings(&session.settings);
         // The temporary schema is searched first, unless the path lists it explicitly.
         let own = &self.own.temporary.schema;
         session
@@ -679,7 +681,7 @@ impl SessionContext {
     }
 
     /// Resolves `pg_temp` to the session's temporary schema. Other schema names are returned unchanged.
-    pub fn schema<'a>(&'a self, name: &'a str) -> &'a str {
+    pub fn resolve_schema_alias<'a>(&'a self, name: &'a str) -> &'a str {
         if name == "pg_temp" { &self.own.temporary.schema } else { name }
     }
 
@@ -689,17 +691,17 @@ impl SessionContext {
     }
 
     /// Registers the ON COMMIT action of a temporary table.
-    pub fn note_on_commit(&self, table: u32, action: OnCommit) {
+    pub fn register_on_commit_action(&self, table: u32, action: OnCommit) {
         self.own.temporary.on_commit.lock().push((table, action));
     }
 
     /// Returns the registered ON COMMIT actions.
-    pub fn on_commit(&self) -> Vec<(u32, OnCommit)> {
+    pub fn on_commit_actions(&self) -> Vec<(u32, OnCommit)> {
         self.own.temporary.on_commit.lock().clone()
     }
 
     /// Removes the ON COMMIT actions of dropped tables.
-    pub fn forget_on_commit(&self, is_gone: impl Fn(u32) -> bool) {
+    pub fn remove_on_commit_actions(&self, is_gone: impl Fn(u32) -> bool) {
         self.own.temporary.on_commit.lock().retain(|(table, _)| !is_gone(*table));
     }
 
@@ -712,7 +714,7 @@ impl SessionContext {
     }
 
     /// Clears the values of `currval` and `lastval`, for DISCARD SEQUENCES.
-    pub fn forget_values(&self) {
+    pub fn discard_sequence_values(&self) {
         let mut values = self.own.sequences.lock();
         *values = LastValues { logged: values.logged, ..LastValues::default() };
     }
@@ -753,18 +755,18 @@ impl SessionContext {
 
 impl TypeCatalog for SessionContext {
     fn enum_type(&self, oid: u32) -> Option<Arc<EnumType>> {
-        self.names().enum_type(oid)
+        self.name_resolver().enum_type(oid)
     }
 
     fn row_shape(&self, oid: u32) -> Option<Arc<RowShape>> {
-        self.names().row_shape(oid)
+        self.name_resolver().row_shape(oid)
     }
 
     fn object_name(&self, ty: SqlType, oid: u32) -> Option<String> {
-        self.names().object_name(ty, oid)
+        self.name_resolver().object_name(ty, oid)
     }
 
     fn object_named(&self, ty: SqlType, name: &str) -> SqlResult<u32> {
-        self.names().object_named(ty, name)
+        self.name_resolver().object_named(ty, name)
     }
 }

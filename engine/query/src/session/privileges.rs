@@ -1,6 +1,6 @@
 //! Checks a session's privileges on schemas and databases.
 
-use sextant_catalog::{CHECKPOINT, CatalogSnapshot, ObjectAddress, PG_CATALOG, PrivilegeSet};
+use sextant_catalog::{CatalogSnapshot, ObjectAddress, PG_CATALOG, PrivilegeSet, ROLE_PG_CHECKPOINT};
 use sextant_values::{SqlError, SqlResult, sqlstate};
 
 use crate::{OpenDatabase, SessionContext};
@@ -9,9 +9,9 @@ use crate::{OpenDatabase, SessionContext};
 ///
 /// # Errors
 /// 42501 if the privilege is missing.
-pub fn may_connect(db: &OpenDatabase, role: u32) -> SqlResult<()> {
+pub fn check_connect_privilege(db: &OpenDatabase, role: u32) -> SqlResult<()> {
     let view = db.catalog.view(None);
-    if view.privileges_on(role, view.this_database()).has(PrivilegeSet::CONNECT) {
+    if view.privileges_on(role, view.current_database_address()).contains(PrivilegeSet::CONNECT) {
         return Ok(());
     }
     let name = db.name().unwrap_or_default();
@@ -25,7 +25,7 @@ pub fn may_connect(db: &OpenDatabase, role: u32) -> SqlResult<()> {
 /// # Errors
 /// 42501 if the role lacks the privileges of `pg_checkpoint`.
 pub fn checkpoint(db: &OpenDatabase, context: &SessionContext) -> SqlResult<()> {
-    match db.catalog.view(None).has_privs_of(context.role(), CHECKPOINT) {
+    match db.catalog.view(None).has_privs_of(context.role(), ROLE_PG_CHECKPOINT) {
         true => Ok(()),
         false => {
             let message = "must be superuser or have privileges of pg_checkpoint";
@@ -45,7 +45,10 @@ impl SessionContext {
         if own != Some(schema) || view.is_superuser(self.role()) {
             return view.privileges_on(self.role(), ObjectAddress::Schema(schema));
         }
-        match view.privileges_on(self.role(), view.this_database()).has(PrivilegeSet::TEMPORARY) {
+        match view
+            .privileges_on(self.role(), view.current_database_address())
+            .contains(PrivilegeSet::TEMPORARY)
+        {
             true => PrivilegeSet::USAGE | PrivilegeSet::CREATE,
             false => PrivilegeSet::USAGE,
         }
@@ -53,23 +56,29 @@ impl SessionContext {
 
     /// Looks up a schema by name. Fails with 42501 if the current role lacks USAGE on it.
     pub fn schema_named(&self, view: &CatalogSnapshot, name: &str) -> SqlResult<Option<u32>> {
-        let Some(schema) = view.namespace(self.schema(name)) else { return Ok(None) };
-        if view.is_superuser(self.role()) || self.schema_privileges(view, schema).has(PrivilegeSet::USAGE) {
+        let Some(schema) = view.namespace(self.resolve_schema_alias(name)) else { return Ok(None) };
+        if view.is_superuser(self.role())
+            || self.schema_privileges(view, schema).contains(PrivilegeSet::USAGE)
+        {
             return Ok(Some(schema));
         }
         Err(view.permission_denied(ObjectAddress::Schema(schema)))
     }
 
     /// Returns the schemas in the search path that exist and on which the current role has USAGE.
-    pub fn path<'a>(&'a self, view: &'a CatalogSnapshot) -> impl Iterator<Item = u32> + 'a {
+    pub fn effective_search_path<'a>(&'a self, view: &'a CatalogSnapshot) -> impl Iterator<Item = u32> + 'a {
         let is_free = view.is_superuser(self.role());
         let path = self.session().search_path.iter().filter_map(|schema| view.namespace(schema));
-        path.filter(move |schema| is_free || self.schema_privileges(view, *schema).has(PrivilegeSet::USAGE))
+        path.filter(move |schema| {
+            is_free || self.schema_privileges(view, *schema).contains(PrivilegeSet::USAGE)
+        })
     }
 
     /// Fails with 42501 if the current role lacks CREATE on a schema.
-    pub fn may_create_in(&self, view: &CatalogSnapshot, schema: u32) -> SqlResult<()> {
-        if view.is_superuser(self.role()) || self.schema_privileges(view, schema).has(PrivilegeSet::CREATE) {
+    pub fn check_create_privilege(&self, view: &CatalogSnapshot, schema: u32) -> SqlResult<()> {
+        if view.is_superuser(self.role())
+            || self.schema_privileges(view, schema).contains(PrivilegeSet::CREATE)
+        {
             return Ok(());
         }
         Err(view.permission_denied(ObjectAddress::Schema(schema)))
@@ -77,9 +86,9 @@ impl SessionContext {
 
     /// Returns the OID of a database, given its name as this session sees it.
     pub fn database_named(&self, view: &CatalogSnapshot, name: &str) -> Option<u32> {
-        match view.has_several_databases() {
+        match view.has_database_list() {
             true => view.database_named(name).map(|database| database.oid),
-            false => (self.session().database == name).then_some(view.own_database()),
+            false => (self.session().database == name).then_some(view.current_database_oid()),
         }
     }
 
@@ -89,7 +98,7 @@ impl SessionContext {
     }
 
     /// Returns the error `permission denied for database d`.
-    pub fn denied_on_database(&self, view: &CatalogSnapshot, oid: u32) -> SqlError {
+    pub fn database_permission_error(&self, view: &CatalogSnapshot, oid: u32) -> SqlError {
         let message = format!("permission denied for database {}", self.database_name(view, oid));
         SqlError::new(sqlstate::INSUFFICIENT_PRIVILEGE, message)
     }

@@ -2,7 +2,7 @@
 
 use std::borrow::Cow;
 
-use sextant_catalog::{CatalogSnapshot, RoleSettingsKey, SUPERUSER};
+use sextant_catalog::{BOOTSTRAP_SUPERUSER_OID, CatalogSnapshot, RoleSettingsKey};
 use sextant_parser::ast::RoleName;
 use sextant_tables::txn::Transaction;
 use sextant_values::{SqlError, SqlResult, sqlstate};
@@ -14,7 +14,7 @@ const REPLICATION_ROLE: &str = "session_replication_role";
 
 /// The role attributes that authentication needs for a client's user name.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Login {
+pub struct LoginInfo {
     /// The role's OID, or that of the bootstrap superuser if no role has this name.
     pub role: u32,
     /// The user name that the client sent.
@@ -36,19 +36,19 @@ pub struct Login {
 }
 
 /// Looks up the role and initial settings for a connection request. The caller must authenticate the client, and then call
-/// [`Login::admit`].
+/// [`LoginInfo::check_can_login`].
 ///
 /// # Errors
 /// None at present. The result type allows for a catalog that cannot be read.
-pub fn login(db: &OpenDatabase, name: &str, database: &str) -> SqlResult<Login> {
+pub fn lookup_login(db: &OpenDatabase, name: &str, database: &str) -> SqlResult<LoginInfo> {
     let view = db.catalog.view(None);
-    let database = view.database_named(database).map_or(view.own_database(), |database| database.oid);
+    let database = view.database_named(database).map_or(view.current_database_oid(), |database| database.oid);
     let role = view.role_named(name);
-    let oid = role.map_or(SUPERUSER, |role| role.oid);
+    let oid = role.map_or(BOOTSTRAP_SUPERUSER_OID, |role| role.oid);
     let places = settings_places(database, oid).into_iter().filter(|(_, of)| *of == 0 || role.is_some());
     let settings = places.flat_map(|place| view.role_settings(place));
     let settings = settings.filter_map(|setting| setting.split_once('='));
-    Ok(Login {
+    Ok(LoginInfo {
         role: oid,
         name: name.to_owned(),
         is_role: role.is_some(),
@@ -80,7 +80,7 @@ pub struct Identity {
 ///
 /// # Errors
 /// 22023 if the role does not exist. 42501 if the session may not switch to it, or if the setting is restricted to superusers.
-pub fn identity(
+pub fn resolve_identity(
     db: &OpenDatabase,
     ctx: &SessionContext,
     txn: Option<&mut Transaction>,
@@ -101,7 +101,7 @@ fn is_for_superusers(setting: &str) -> bool {
     setting.eq_ignore_ascii_case(REPLICATION_ROLE)
 }
 
-impl Login {
+impl LoginInfo {
     /// Returns the initial identity of the session.
     #[must_use]
     pub fn identity(&self) -> Identity {
@@ -112,7 +112,7 @@ impl Login {
     ///
     /// # Errors
     /// 28000 if the role lacks the LOGIN attribute.
-    pub fn admit(&self) -> SqlResult<()> {
+    pub fn check_can_login(&self) -> SqlResult<()> {
         if self.can_login {
             return Ok(());
         }
@@ -123,8 +123,8 @@ impl Login {
 
 impl SessionContext {
     /// Sets the session's user and roles from a successful login.
-    pub fn belong_to(&mut self, login: &Login) {
-        self.change(|session| {
+    pub fn apply_login(&mut self, login: &LoginInfo) {
+        self.update_session_info(|session| {
             session.user.clone_from(&login.name);
             session.is_unlisted = !login.is_role;
             session.login_role = login.role;
@@ -133,10 +133,10 @@ impl SessionContext {
         });
     }
 
-    /// Implements [`identity`] for a given catalog snapshot.
+    /// Implements [`resolve_identity`] for a given catalog snapshot.
     fn identity(&self, view: &CatalogSnapshot, setting: &str, name: &str) -> SqlResult<Option<Identity>> {
         if !self.begins_with(view, setting, name) {
-            self.may_set(view, setting)?;
+            self.check_set_privilege(view, setting)?;
         }
         let is_role = setting.eq_ignore_ascii_case("role");
         if is_role && name == "none" || !is_identity_setting(setting) {
@@ -163,7 +163,7 @@ impl SessionContext {
 
     /// Fails with 42501 if a non-superuser changes a superuser-only setting. Only settings that affect statements in this engine
     /// are checked.
-    pub fn may_set(&self, view: &CatalogSnapshot, setting: &str) -> SqlResult<()> {
+    pub fn check_set_privilege(&self, view: &CatalogSnapshot, setting: &str) -> SqlResult<()> {
         if !is_for_superusers(setting) || view.is_superuser(self.role()) {
             return Ok(());
         }
@@ -173,7 +173,7 @@ impl SessionContext {
 
     /// Whether this is the session's initial value from ALTER ROLE or ALTER DATABASE.
     fn begins_with(&self, view: &CatalogSnapshot, setting: &str, value: &str) -> bool {
-        let places = settings_places(view.own_database(), self.session().login_role);
+        let places = settings_places(view.current_database_oid(), self.session().login_role);
         let all = places.into_iter().flat_map(|place| view.role_settings(place));
         let own =
             all.filter_map(|one| one.split_once('=')).rfind(|(name, _)| name.eq_ignore_ascii_case(setting));
@@ -189,7 +189,7 @@ impl SessionContext {
     }
 
     /// Whether `session_replication_role` is `replica`.
-    pub fn is_replica(&self) -> bool {
+    pub fn has_replica_replication_role(&self) -> bool {
         self.setting(REPLICATION_ROLE).is_some_and(|role| role == "replica")
     }
 
@@ -199,13 +199,15 @@ impl SessionContext {
             return Ok(());
         }
         let identity = if name.is_empty() { None } else { self.identity(view, "role", name)? };
-        self.change(|session| session.role = identity.map_or(session.session_role, |identity| identity.role));
+        self.update_session_info(|session| {
+            session.role = identity.map_or(session.session_role, |identity| identity.role)
+        });
         Ok(())
     }
 
     /// Runs SET within a statement and returns the new value. A role change takes effect immediately. A `value` of `None` means
     /// the default.
-    pub fn set(
+    pub fn apply_set(
         &mut self,
         view: &CatalogSnapshot,
         name: &str,
@@ -215,7 +217,7 @@ impl SessionContext {
         let (new, identity) = self.set_known(view, name, value, local)?;
         if is_identity_setting(name) {
             let is_role = name.eq_ignore_ascii_case("role");
-            self.change(|session| {
+            self.update_session_info(|session| {
                 if !is_role {
                     session.session_role = identity.map_or(session.login_role, |identity| identity.role);
                 }
@@ -254,7 +256,7 @@ impl SessionContext {
             settings.know_role(value, identity);
         }
         if let Some(undone) = &self.settings_undo_log {
-            undone.note(self, name, local);
+            undone.save_old_value(self, name, local);
         }
         let new = match self.settings() {
             Some(settings) => {
@@ -270,7 +272,7 @@ impl SessionContext {
             }
             None => value.unwrap_or_default().to_owned(),
         };
-        self.changed_settings().note(name, &new);
+        self.changed_settings().record_change(name, &new);
         Ok((new, identity))
     }
 
@@ -289,7 +291,7 @@ impl SessionContext {
     /// under that name.
     pub(crate) fn role_name<'a>(&'a self, view: &'a CatalogSnapshot, oid: u32) -> Option<&'a str> {
         let session = self.session();
-        if oid == SUPERUSER && session.is_unlisted && view.role_named(&session.user).is_none() {
+        if oid == BOOTSTRAP_SUPERUSER_OID && session.is_unlisted && view.role_named(&session.user).is_none() {
             return Some(&session.user);
         }
         view.role(oid).map(|role| role.name.as_str())
@@ -306,7 +308,7 @@ impl SessionContext {
         let session = self.session();
         match view.role_named(name) {
             Some(role) => Ok(role.oid),
-            None if session.is_unlisted && session.user == name => Ok(SUPERUSER),
+            None if session.is_unlisted && session.user == name => Ok(BOOTSTRAP_SUPERUSER_OID),
             None => {
                 let message = format!("role \"{name}\" does not exist");
                 Err(SqlError::new(sqlstate::UNDEFINED_OBJECT, message))

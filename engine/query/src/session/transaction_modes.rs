@@ -32,10 +32,10 @@ pub enum IsolationLevel {
 
 impl TransactionModes {
     /// Reads the modes from settings. `value` looks up a setting by name, such as `transaction_isolation`.
-    pub fn of_settings<T: AsRef<str>>(value: impl Fn(&str) -> Option<T>) -> TransactionModes {
+    pub fn from_settings<T: AsRef<str>>(value: impl Fn(&str) -> Option<T>) -> TransactionModes {
         let is_on = |name| value(name).map(|value| value.as_ref() == "on");
         TransactionModes {
-            isolation: value(ISOLATION).and_then(|name| IsolationLevel::named(name.as_ref())),
+            isolation: value(ISOLATION).and_then(|name| IsolationLevel::from_name(name.as_ref())),
             read_only: is_on(READ_ONLY),
             deferrable: is_on(DEFERRABLE),
         }
@@ -92,7 +92,7 @@ impl IsolationLevel {
 
     /// Parses the value of an isolation level setting.
     #[must_use]
-    pub fn named(name: &str) -> Option<IsolationLevel> {
+    pub fn from_name(name: &str) -> Option<IsolationLevel> {
         use IsolationLevel as L;
         let all = [L::ReadUncommitted, L::ReadCommitted, L::RepeatableRead, L::Serializable];
         all.into_iter().find(|level| level.name().eq_ignore_ascii_case(name.trim()))

@@ -32,7 +32,7 @@ pub(super) const ALL: &[Definition] = &[
 
 /// Returns the function OID and the argument count of a stored call expression.
 pub(super) fn stored_call_target(text: &str) -> (u32, usize) {
-    let Ok(tree) = stored_expr::expression(text) else { return (0, 0) };
+    let Ok(tree) = stored_expr::parse_stored_expression(text) else { return (0, 0) };
     let ExprKind::Call(call) = &tree.kind else { return (0, 0) };
     let systems = || procedures::named(call.name.name()).first().map_or(0, |known| known.oid);
     (stored_expr::routine_oid_in_name(&call.name).unwrap_or_else(systems), call.args.len())
@@ -72,7 +72,7 @@ fn made_row(relation: &SystemRelation, routine: &RoutineInfo, of: &AggregateInfo
     };
     let sort_operator = of.sort_operator.as_ref().and_then(|symbol| {
         let side = routine.inputs().next()?.of.ty;
-        operators::exact(symbol, &[side, side]).map(|operator| operator.oid)
+        operators::find_exact(symbol, &[side, side]).map(|operator| operator.oid)
     });
     let mut row = vec![
         ("aggfnoid", Datum::Oid(routine.oid)),

@@ -1,7 +1,7 @@
 //! The `pg_cast` catalog. Built-in casts are not implemented as SQL functions, so they have no `castfunc`.
 
 use sextant_catalog::CAST_ROUTINE_NAME;
-use sextant_values::{Datum, SqlResult, SqlType, TypeClass, oids};
+use sextant_values::{Datum, SqlResult, SqlType, TypeCategory, oids};
 
 use super::aggregates::stored_call_target;
 use super::{Definition, SystemRelation, SystemScanContext, char};
@@ -33,7 +33,7 @@ const OF_LENGTH: [u32; 9] = [
 
 /// Whether `pg_cast` lists this pair. As in PostgreSQL, casts that only use text input and output are not listed.
 fn is_listed(from: SqlType, to: SqlType) -> bool {
-    let is_string = |ty: SqlType| ty.class() == TypeClass::String;
+    let is_string = |ty: SqlType| ty.category() == TypeCategory::String;
     let pair = (from.oid, to.oid);
     match (is_string(from), is_string(to)) {
         _ if from.oid == to.oid => OF_LENGTH.contains(&from.oid),
@@ -75,7 +75,7 @@ fn casts(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult<V
     let types = || {
         let all = SqlType::all().map(|(ty, _)| ty);
         let all = all.filter(|ty| !ty.is_array() && has_casts(*ty, seen));
-        all.filter(|ty| !matches!(ty.class(), TypeClass::Pseudo | TypeClass::Unknown))
+        all.filter(|ty| !matches!(ty.category(), TypeCategory::Pseudo | TypeCategory::Unknown))
     };
     let pairs = types().flat_map(|from| types().map(move |to| (from, to)));
     let known = pairs.filter(|(from, to)| is_listed(*from, *to));

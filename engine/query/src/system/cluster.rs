@@ -3,7 +3,7 @@
 use sextant_catalog::rows::BOOTSTRAP_OWNER;
 use sextant_catalog::{AccessMethod, DatabaseInfo, ObjectAddress};
 use sextant_values::{
-    Array, Datum, Formatting, Interval, SqlResult, SqlType, TimeZone, decode_text, now_micros,
+    Array, Datum, FormatContext, Interval, SqlResult, SqlType, TimeZone, decode_text, now_micros,
 };
 
 use super::{Definition, SystemRelation, SystemScanContext, char};
@@ -100,11 +100,11 @@ pub(super) const ALL: &[Definition] = &[
                     ("name", Datum::text(&*name)),
                     ("statement", Datum::text(&*of.statement)),
                     ("prepare_time", Datum::TimestampTz(of.created)),
-                    ("parameter_types", Datum::array(Array::of(SqlType::REGTYPE, types))),
+                    ("parameter_types", Datum::array(Array::from_items(SqlType::REGTYPE, types))),
                     ("from_sql", Datum::Bool(of.from_sql)),
                 ])
             };
-            Ok(seen.cx.ctx.prepared().all().into_iter().map(row).collect())
+            Ok(seen.cx.ctx.prepared_statements().all().into_iter().map(row).collect())
         },
     ),
     (12_126, "pg_timezone_names", "name text, abbrev text, utc_offset interval, is_dst bool", |_, _| {
@@ -114,7 +114,7 @@ pub(super) const ALL: &[Definition] = &[
                 Datum::text(zone.name()),
                 Datum::text(zone.abbreviation_at(now)),
                 seconds(zone.offset_at(now)),
-                Datum::Bool(zone.is_summer_at(now)),
+                Datum::Bool(zone.is_dst_at(now)),
             ]
         };
         Ok(TimeZone::all().map(row).collect())
@@ -122,7 +122,7 @@ pub(super) const ALL: &[Definition] = &[
     (12_122, "pg_timezone_abbrevs", "abbrev text, utc_offset interval, is_dst bool", |_, _| {
         let now = now_micros();
         let row = |zone: TimeZone| {
-            vec![Datum::text(zone.name()), seconds(zone.offset_at(now)), Datum::Bool(zone.is_summer_at(now))]
+            vec![Datum::text(zone.name()), seconds(zone.offset_at(now)), Datum::Bool(zone.is_dst_at(now))]
         };
         Ok(TimeZone::abbreviations().map(row).collect())
     }),
@@ -147,7 +147,7 @@ fn databases(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResu
     let frozen = frozen_id(seen.cx)?;
     let row = |oid: u32, listed: Option<&DatabaseInfo>| {
         let on = ObjectAddress::Database(oid);
-        let locale = seen.view.locale_of(oid);
+        let locale = seen.view.database_locale(oid);
         let text = |text: Option<String>| text.map_or(Datum::Null, Datum::text);
         relation.row(&[
             ("oid", Datum::Oid(oid)),
@@ -168,9 +168,9 @@ fn databases(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResu
             ("datcollversion", text(locale.version)),
         ])
     };
-    match seen.view.has_several_databases() {
+    match seen.view.has_database_list() {
         true => Ok(seen.view.databases().map(|database| row(database.oid, Some(database))).collect()),
-        false => Ok(vec![row(seen.view.own_database(), None)]),
+        false => Ok(vec![row(seen.view.current_database_oid(), None)]),
     }
 }
 
@@ -182,7 +182,7 @@ fn sessions(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResul
         let (address, port) = match session.client {
             Some(addr) => {
                 let ip = addr.ip().to_canonical().to_string();
-                (decode_text(&ip, SqlType::INET, &Formatting::default())?, i32::from(addr.port()))
+                (decode_text(&ip, SqlType::INET, &FormatContext::default())?, i32::from(addr.port()))
             }
             None => (Datum::Null, -1),
         };
@@ -247,7 +247,7 @@ fn settings(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResul
                 if info.words.is_empty() {
                     Datum::Null
                 } else {
-                    Datum::array(Array::of(SqlType::TEXT, words))
+                    Datum::array(Array::from_items(SqlType::TEXT, words))
                 },
             ),
             ("boot_val", Datum::text(info.default.as_str())),

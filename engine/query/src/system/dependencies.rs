@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use sextant_catalog::{ColumnInfo, FIRST_USER_OID, PG_CATALOG, Relation, TableInfo, TypeKind, stored_expr};
-use sextant_values::types::{ARRAY_OF, ROW_OF};
+use sextant_values::types::{ARRAY_TYPE_OID_OFFSET, ROW_TYPE_OID_OFFSET};
 use sextant_values::{Datum, SqlResult};
 
 use super::aggregates::stored_call_target;
@@ -64,7 +64,7 @@ fn dependencies(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlR
                 if index.constraint {
                     depends((CLASS, index.oid), (CONSTRAINT, index.oid, 0), "i");
                 }
-                if let Some(parent) = seen.view.parent_of(index.oid) {
+                if let Some(parent) = seen.view.partition_parent(index.oid) {
                     let classes: &[u32] = if index.constraint { &[CLASS, CONSTRAINT] } else { &[CLASS] };
                     for class in classes {
                         depends((*class, index.oid), (*class, parent, 0), "P");
@@ -79,11 +79,13 @@ fn dependencies(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlR
                 });
             }
         }
-        if let Some(definition) = of.definition() {
+        if let Some(definition) = of.view_definition() {
             let rule = (2618, of.oid());
             depends((CLASS, of.oid()), (2615, of.name().0, 0), "n");
             depends(rule, (CLASS, of.oid(), 0), "i");
-            for meant in definition.meant().iter().filter(|meant| seen.view.relation(meant.oid).is_some()) {
+            for meant in
+                definition.references().iter().filter(|meant| seen.view.relation(meant.oid).is_some())
+            {
                 meant.used.iter().for_each(|n| depends(rule, (CLASS, meant.oid, n + 1), "n"));
                 if meant.used.is_empty() {
                     depends(rule, (CLASS, meant.oid, 0), "n");
@@ -104,12 +106,12 @@ type Depends<'a> = dyn FnMut((u32, u32), (u32, u32, usize), &str) + 'a;
 fn of_types(seen: &SystemScanContext<'_>, depends: &mut Depends<'_>) {
     let is_users = |oid: u32| oid >= FIRST_USER_OID;
     let declared = |column: &ColumnInfo| match &column.declared {
-        Some(info) if info.is_element_of(column.ty) => info.oid + ARRAY_OF,
+        Some(info) if info.is_element_of(column.ty) => info.oid + ARRAY_TYPE_OID_OFFSET,
         Some(info) => info.oid,
         None => column.ty.oid,
     };
     for info in seen.view.types() {
-        depends((TYPE, info.oid + ARRAY_OF), (TYPE, info.oid, 0), "i");
+        depends((TYPE, info.oid + ARRAY_TYPE_OID_OFFSET), (TYPE, info.oid, 0), "i");
         match &info.kind {
             TypeKind::Enum(_) => {}
             TypeKind::Domain(domain) => {
@@ -127,7 +129,7 @@ fn of_types(seen: &SystemScanContext<'_>, depends: &mut Depends<'_>) {
     }
     for of in seen.view.relations().filter(|of| of.name().0 != PG_CATALOG) {
         if let Relation::Table(_) | Relation::View(_) = of {
-            depends((TYPE, of.oid() + ROW_OF), (CLASS, of.oid(), 0), "i");
+            depends((TYPE, of.oid() + ROW_TYPE_OID_OFFSET), (CLASS, of.oid(), 0), "i");
         }
         if let Relation::Table(table) = of {
             let types = table.live_columns().map(|(_, column)| declared(column)).filter(|ty| is_users(*ty));
@@ -147,7 +149,7 @@ fn of_routines(seen: &SystemScanContext<'_>, depends: &mut Depends<'_>) {
             let types = routine.input_oids().into_iter().filter(|ty| *ty >= FIRST_USER_OID);
             types.for_each(|ty| depends((CAST, routine.oid), (TYPE, ty, 0), "n"));
         }
-        if routine.is_called() {
+        if routine.is_callable() {
             let types = routine.parameters.iter().map(|one| one.of.oid).chain([routine.result.oid]);
             let types: BTreeSet<u32> = types.filter(|ty| *ty >= FIRST_USER_OID).collect();
             types.into_iter().for_each(|ty| depends((ROUTINE, routine.oid), (TYPE, ty, 0), "n"));
@@ -161,8 +163,10 @@ fn sequences_of(column: &ColumnInfo, table: &TableInfo, seen: &SystemScanContext
         return Ok(Vec::new());
     };
     let mut binder = Binder::new(seen.cx.db()?, seen.cx.ctx, seen.view.clone(), &[])?;
-    let (default, _) =
-        binder.row_expression(&stored_expr::expression(text)?, &Scope::of_table(table, &table.name))?;
+    let (default, _) = binder.row_expression(
+        &stored_expr::parse_stored_expression(text)?,
+        &Scope::for_table(table, &table.name),
+    )?;
     let mut sequences = Vec::new();
     default.any(&mut |part| {
         if let Expr::NextVal(sequence) = part {

@@ -72,7 +72,7 @@ pub(super) const ALL: &[Definition] = &[
 ];
 
 fn texts(all: &[String]) -> Datum {
-    Datum::array(Array::of(SqlType::TEXT, all.iter().map(|one| Datum::text(one.as_str())).collect()))
+    Datum::array(Array::from_items(SqlType::TEXT, all.iter().map(|one| Datum::text(one.as_str())).collect()))
 }
 
 /// Returns the event that the running event trigger was fired for. Fails with 39P03 outside a trigger for the event `name`.

@@ -50,7 +50,7 @@ fn rules(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult<V
     let text = |text: Option<String>| text.map_or(Datum::Null, Datum::text);
     let list = |words: Vec<String>| match words.is_empty() {
         true => Datum::Null,
-        false => Datum::array(Array::of(SqlType::TEXT, words.into_iter().map(Datum::text).collect())),
+        false => Datum::array(Array::from_items(SqlType::TEXT, words.into_iter().map(Datum::text).collect())),
     };
     let row = |HostRule { line, rule, error }| {
         let columns = rule.unwrap_or_default();

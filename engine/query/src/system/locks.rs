@@ -3,7 +3,7 @@
 use std::collections::HashMap;
 
 use sextant_catalog::rows::BOOTSTRAP_OWNER;
-use sextant_tables::txn::{LockEntry, Locked};
+use sextant_tables::txn::{LockEntry, LockTarget};
 use sextant_values::{Datum, SqlResult};
 
 use super::cluster::INSUFFICIENT_PRIVILEGE_TEXT;
@@ -38,13 +38,13 @@ fn locks(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult<V
     let row = |lock: LockEntry| {
         let number = |n: u64| Datum::Oid(n as u32);
         let (kind, on) = match lock.on {
-            Locked::Table(oid) => ("relation", vec![("relation", Datum::Oid(oid))]),
-            Locked::Row(oid, row) => {
+            LockTarget::Table(oid) => ("relation", vec![("relation", Datum::Oid(oid))]),
+            LockTarget::Row(oid, row) => {
                 let place =
                     [("page", Datum::Int4((row / ROWS) as i32)), ("tuple", Datum::Int2((row % ROWS) as i16))];
                 ("tuple", [("relation", Datum::Oid(oid))].into_iter().chain(place).collect())
             }
-            Locked::Advisory(is_pair, n) => {
+            LockTarget::Advisory(is_pair, n) => {
                 let parts = [("classid", number(n >> 32)), ("objid", number(n & 0xffff_ffff))];
                 let sub = Datum::Int2(if is_pair { 2 } else { 1 });
                 ("advisory", parts.into_iter().chain([("objsubid", sub)]).collect())
@@ -67,17 +67,17 @@ fn locks(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult<V
         ]);
         relation.row(&set)
     };
-    Ok(seen.cx.db()?.txns.locks_now().into_iter().map(row).collect())
+    Ok(seen.cx.db()?.txns.lock_entries().into_iter().map(row).collect())
 }
 
 fn statements(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult<Vec<Vec<Datum>>> {
     let all = seen.cx.db()?.statements.all();
     let may_watch = seen.may_see_activity_of(BOOTSTRAP_OWNER);
     let row = |tally: &std::sync::Arc<crate::database::statement_stats::StatementStatsEntry>| {
-        let counts = tally.counts();
+        let counts = tally.counters();
         relation.row(&[
             ("userid", Datum::Oid(BOOTSTRAP_OWNER)),
-            ("dbid", Datum::Oid(seen.view.own_database())),
+            ("dbid", Datum::Oid(seen.view.current_database_oid())),
             ("toplevel", Datum::Bool(true)),
             ("queryid", Datum::Int8(tally.id)),
             ("query", Datum::text(if may_watch { tally.text.as_str() } else { INSUFFICIENT_PRIVILEGE_TEXT })),

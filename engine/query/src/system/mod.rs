@@ -54,7 +54,7 @@ use std::sync::{Arc, LazyLock};
 
 pub use host_rules::{HostRule, HostRuleColumns};
 use sextant_catalog::CatalogSnapshot;
-use sextant_values::{Datum, Formatting, SqlResult, SqlType, decode_text, oids};
+use sextant_values::{Datum, FormatContext, SqlResult, SqlType, decode_text, oids};
 
 use crate::expr::EvalCx;
 
@@ -113,7 +113,9 @@ static ALL: LazyLock<BTreeMap<&'static str, SystemRelation>> = LazyLock::new(|| 
 fn column(text: &'static str) -> (&'static str, SqlType) {
     let (name, ty) = text.split_once(' ').unwrap_or((text, "text"));
     // Types that occur only in system columns are shown as text.
-    let array = || if ty == "_regtype" { SqlType::of(2211) } else { SqlType::of(1009) };
+    let array = || {
+        if ty == "_regtype" { SqlType::from_oid_unchecked(2211) } else { SqlType::from_oid_unchecked(1009) }
+    };
     let other = || if ty.starts_with('_') { array() } else { SqlType::TEXT };
     (name, SqlType::from_name(ty).unwrap_or_else(other))
 }
@@ -152,8 +154,8 @@ impl std::fmt::Debug for SystemRelation {
 
 impl SystemRelation {
     /// Computes the current rows of the relation.
-    pub fn read(&self, cx: &EvalCx<'_>) -> SqlResult<Vec<Vec<Datum>>> {
-        (self.rows)(self, &SystemScanContext { view: cx.view()?, cx })
+    pub fn compute_rows(&self, cx: &EvalCx<'_>) -> SqlResult<Vec<Vec<Datum>>> {
+        (self.rows)(self, &SystemScanContext { view: cx.catalog_snapshot()?, cx })
     }
 
     /// Builds a row from the given columns. The others get their type's neutral value: false, zero, an empty `"char"` or NULL.
@@ -196,9 +198,9 @@ fn converted(datum: &Datum, ty: SqlType) -> SqlResult<Datum> {
     match datum {
         Datum::Text(text) if ty.is_array() && !text.starts_with('{') && ty.oid != oids::INT2VECTOR => {
             let array = format!("{{{}}}", text.replace(' ', ","));
-            decode_text(&array, ty, &Formatting::default())
+            decode_text(&array, ty, &FormatContext::default())
         }
-        Datum::Text(text) if ty.is_array() => decode_text(text, ty, &Formatting::default()),
+        Datum::Text(text) if ty.is_array() => decode_text(text, ty, &FormatContext::default()),
         other => Ok(other.clone()),
     }
 }

@@ -1,6 +1,6 @@
 //! The catalogs of ownership and privileges: `pg_shdepend`, `pg_default_acl` and `pg_init_privs`.
 
-use sextant_catalog::{AclObjectKind, ObjectAddress, SUPERUSER};
+use sextant_catalog::{AclObjectKind, BOOTSTRAP_SUPERUSER_OID, ObjectAddress};
 use sextant_values::{Datum, SqlResult};
 
 use super::{Definition, SystemRelation, SystemScanContext, char};
@@ -37,7 +37,7 @@ impl SystemScanContext<'_> {
     pub(super) fn may_see_activity_of(&self, role: u32) -> bool {
         const READ_ALL_STATS: u32 = 3375;
         let own = self.cx.ctx.role();
-        self.view.inherits(own, role) || self.view.inherits(own, READ_ALL_STATS)
+        self.view.inherits_privileges(own, role) || self.view.inherits_privileges(own, READ_ALL_STATS)
     }
 
     /// Returns an object's ACL, or NULL if it has only the default privileges.
@@ -51,7 +51,7 @@ impl SystemScanContext<'_> {
 fn dependencies(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult<Vec<Vec<Datum>>> {
     let row = |(class, oid, part): (u32, u32, i32), role: u32, kind: &str| {
         // Shared objects belong to no database.
-        let database = if class == DATABASES { 0 } else { seen.view.own_database() };
+        let database = if class == DATABASES { 0 } else { seen.view.current_database_oid() };
         relation.row(&[
             ("dbid", Datum::Oid(database)),
             ("classid", Datum::Oid(class)),
@@ -62,13 +62,13 @@ fn dependencies(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlR
             ("deptype", char(kind)),
         ])
     };
-    let owners = seen.view.owners().filter(|(_, owner)| *owner != SUPERUSER);
+    let owners = seen.view.owners().filter(|(_, owner)| *owner != BOOTSTRAP_SUPERUSER_OID);
     let mut rows: Vec<Vec<Datum>> =
         owners.map(|((class, oid), owner)| row((class, oid, 0), owner, "o")).collect();
     for (place, acl) in seen.view.acls() {
         let owner = ObjectAddress::from_object_key(*place).map(|on| seen.view.owner_of(on));
         let mut roles: Vec<u32> = acl.0.iter().flat_map(|given| [given.grantee, given.grantor]).collect();
-        roles.retain(|role| *role != 0 && *role != SUPERUSER && Some(*role) != owner);
+        roles.retain(|role| *role != 0 && *role != BOOTSTRAP_SUPERUSER_OID && Some(*role) != owner);
         roles.sort_unstable();
         roles.dedup();
         rows.extend(roles.into_iter().map(|role| row(*place, role, "a")));

@@ -21,7 +21,7 @@ pub(super) const ALL: &[Definition] = &[(
                 ("polrelid", Datum::Oid(policy.table)),
                 ("polcmd", Datum::text(policy.command.letter())),
                 ("polpermissive", Datum::Bool(policy.permissive)),
-                ("polroles", Datum::array(Array::of(SqlType::OID, roles))),
+                ("polroles", Datum::array(Array::from_items(SqlType::OID, roles))),
                 ("polqual", condition_text(policy.using.as_ref())),
                 ("polwithcheck", condition_text(policy.check.as_ref())),
             ])

@@ -8,7 +8,7 @@ use sextant_catalog::{
     ObjectAddress, PG_CATALOG, ParameterMode, RoutineInfo, TriggerInfo, operators, routines, rows,
 };
 use sextant_values::functions::Volatility;
-use sextant_values::{Array, Datum, SqlResult, SqlType, TypeClass, oids};
+use sextant_values::{Array, Datum, SqlResult, SqlType, TypeCategory, oids};
 
 use super::{Definition, SystemRelation, SystemScanContext, char};
 use crate::aggregates::WindowFunction;
@@ -43,7 +43,7 @@ const INTERNAL: u32 = 12;
 const FIRST: u32 = 10_000;
 
 /// A built-in function as `pg_proc` shows it.
-pub struct Procedure {
+pub struct BuiltinProc {
     pub oid: u32,
     pub name: String,
     /// The value of `prokind`.
@@ -66,8 +66,8 @@ pub(super) enum Direction {
 
 const DIRECTIONS: [Direction; 4] = [Direction::In, Direction::Out, Direction::Receive, Direction::Send];
 
-static KNOWN: LazyLock<Vec<Procedure>> = LazyLock::new(|| {
-    let called = functions::all().filter(|f| !f.is_operator()).map(|f| Procedure {
+static KNOWN: LazyLock<Vec<BuiltinProc>> = LazyLock::new(|| {
+    let called = functions::all().filter(|f| !f.is_operator()).map(|f| BuiltinProc {
         oid: 0,
         name: f.name.to_owned(),
         kind: "f",
@@ -77,7 +77,7 @@ static KNOWN: LazyLock<Vec<Procedure>> = LazyLock::new(|| {
         gives_rows: false,
         volatility: f.volatility,
     });
-    let rows = sextant_values::functions::all_rows().map(|rows| Procedure {
+    let rows = sextant_values::functions::all_set_returning().map(|rows| BuiltinProc {
         oid: 0,
         name: rows.function.name.to_owned(),
         kind: "f",
@@ -93,7 +93,7 @@ static KNOWN: LazyLock<Vec<Procedure>> = LazyLock::new(|| {
         kinds.flat_map(|(ty, kind)| DIRECTIONS.map(|direction| io_name(ty, kind, direction))).collect();
     io.sort_unstable();
     io.dedup();
-    let io = io.into_iter().map(|name| Procedure {
+    let io = io.into_iter().map(|name| BuiltinProc {
         oid: 0,
         name,
         kind: "f",
@@ -107,7 +107,7 @@ static KNOWN: LazyLock<Vec<Procedure>> = LazyLock::new(|| {
         operators::all().iter().filter(|operator| !functions::exists(operator.function)).collect();
     of_operators.sort_by_key(|operator| operator.function);
     of_operators.dedup_by_key(|operator| operator.function);
-    let of_operators = of_operators.into_iter().map(|operator| Procedure {
+    let of_operators = of_operators.into_iter().map(|operator| BuiltinProc {
         oid: 0,
         name: operator.function.to_owned(),
         kind: "f",
@@ -119,7 +119,7 @@ static KNOWN: LazyLock<Vec<Procedure>> = LazyLock::new(|| {
     });
     let over_many = aggregates::all().map(|of| (of.name, "a", of.args, of.result, of.strict));
     let windowed = WindowFunction::all().map(|of| (of.name, "w", of.args, of.result, of.strict));
-    let over_many = over_many.chain(windowed).map(|(name, kind, args, result, is_strict)| Procedure {
+    let over_many = over_many.chain(windowed).map(|(name, kind, args, result, is_strict)| BuiltinProc {
         oid: 0,
         name: name.to_owned(),
         kind,
@@ -129,8 +129,9 @@ static KNOWN: LazyLock<Vec<Procedure>> = LazyLock::new(|| {
         gives_rows: false,
         volatility: Volatility::Immutable,
     });
-    let mut all: Vec<Procedure> = called.chain(rows).chain(io).chain(of_operators).chain(over_many).collect();
-    let order = |procedure: &Procedure| {
+    let mut all: Vec<BuiltinProc> =
+        called.chain(rows).chain(io).chain(of_operators).chain(over_many).collect();
+    let order = |procedure: &BuiltinProc| {
         (procedure.name.clone(), procedure.args.iter().map(|ty| ty.oid).collect::<Vec<_>>())
     };
     all.sort_by_cached_key(order);
@@ -138,30 +139,30 @@ static KNOWN: LazyLock<Vec<Procedure>> = LazyLock::new(|| {
     all
 });
 
-impl Procedure {
+impl BuiltinProc {
     pub fn args(&self) -> &[SqlType] {
         &self.args
     }
 }
 
-static BY_NAME: LazyLock<HashMap<&'static str, Vec<&'static Procedure>>> = LazyLock::new(|| {
+static BY_NAME: LazyLock<HashMap<&'static str, Vec<&'static BuiltinProc>>> = LazyLock::new(|| {
     let mut by_name: HashMap<_, Vec<_>> = HashMap::new();
     KNOWN.iter().for_each(|procedure| by_name.entry(procedure.name.as_str()).or_default().push(procedure));
     by_name
 });
 
 /// Returns the built-in functions with this name.
-pub(crate) fn named(name: &str) -> &'static [&'static Procedure] {
+pub(crate) fn named(name: &str) -> &'static [&'static BuiltinProc] {
     BY_NAME.get(name).map_or(&[], Vec::as_slice)
 }
 
 /// Looks up a built-in function by OID.
-pub fn by_oid(oid: u32) -> Option<&'static Procedure> {
+pub fn by_oid(oid: u32) -> Option<&'static BuiltinProc> {
     KNOWN.get(oid.checked_sub(FIRST)? as usize)
 }
 
 /// Returns all built-in functions.
-pub(super) fn all() -> impl Iterator<Item = &'static Procedure> {
+pub(super) fn all() -> impl Iterator<Item = &'static BuiltinProc> {
     KNOWN.iter()
 }
 
@@ -172,7 +173,7 @@ pub(super) fn of_operator(operator: &operators::Operator) -> u32 {
     exact.or(named.first()).map_or(0, |known| known.oid)
 }
 
-impl Procedure {
+impl BuiltinProc {
     /// Returns the name with the argument types, as `regprocedure` prints it.
     pub fn signature(&self) -> String {
         let args: Vec<&str> = self.args.iter().map(|ty| ty.name()).collect();
@@ -193,12 +194,12 @@ fn io_name(ty: SqlType, kind: &str, direction: Direction) -> String {
         Direction::Receive => "recv",
         Direction::Send => "send",
     };
-    let stem = match (kind, ty.class()) {
-        (_, TypeClass::Array) if !matches!(ty.oid, oids::INT2VECTOR) => "array",
+    let stem = match (kind, ty.category()) {
+        (_, TypeCategory::Array) if !matches!(ty.oid, oids::INT2VECTOR) => "array",
         ("e", _) => "enum",
         ("d", _) => "domain",
         ("c", _) => "record",
-        (_, TypeClass::Range) => "range",
+        (_, TypeCategory::Range) => "range",
         _ => ty.catalog_name(),
     };
     const APART: &[&str] = &[
@@ -243,7 +244,7 @@ fn of_user(
     // These lists are stored in another format, so they are rebuilt below.
     for list in ["proargtypes", "proallargtypes", "proargmodes", "proargnames", "proargdefaults", "proconfig"]
     {
-        stored[table.column(list)] = Datum::Null;
+        stored[table.column_position(list)] = Datum::Null;
     }
     let mut row = relation.shown(table.columns, &stored)?;
     let mut put = |name: &str, value: Datum| {
@@ -252,12 +253,12 @@ fn of_user(
         }
     };
     let vector = |oids: Vec<u32>| {
-        let mut all = Array::of(SqlType::OID, oids.into_iter().map(Datum::Oid).collect());
+        let mut all = Array::from_items(SqlType::OID, oids.into_iter().map(Datum::Oid).collect());
         all.dims.iter_mut().for_each(|dim| dim.lower = 0);
         Datum::array(all)
     };
     put("proargtypes", vector(routine.input_oids()));
-    let list = |ty: SqlType, all: Vec<Datum>| Datum::array(Array::of(ty, all));
+    let list = |ty: SqlType, all: Vec<Datum>| Datum::array(Array::from_items(ty, all));
     let every = &routine.parameters;
     let has_ways = every.iter().any(|one| one.way != ParameterMode::In);
     let (mut types, mut ways) = (Datum::Null, Datum::Null);
@@ -295,15 +296,16 @@ fn triggers(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResul
         let (table, mut stored) = routines::pg_trigger_row(trigger);
         // In `tgargs`, each argument is terminated by a zero byte.
         let args: Vec<u8> = trigger.args.iter().flat_map(|arg| arg.bytes().chain([0])).collect();
-        stored[table.column("tgargs")] = Datum::Bytea(args.into());
+        stored[table.column_position("tgargs")] = Datum::Bytea(args.into());
         relation.shown(table.columns, &stored)
     };
     seen.view.triggers().map(one).collect()
 }
 
 fn procedures(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult<Vec<Vec<Datum>>> {
-    let row = |procedure: &Procedure| {
-        let mut args = Array::of(SqlType::OID, procedure.args.iter().map(|ty| Datum::Oid(ty.oid)).collect());
+    let row = |procedure: &BuiltinProc| {
+        let mut args =
+            Array::from_items(SqlType::OID, procedure.args.iter().map(|ty| Datum::Oid(ty.oid)).collect());
         args.dims.iter_mut().for_each(|dim| dim.lower = 0);
         let volatile = match procedure.volatility {
             Volatility::Immutable => "i",
@@ -344,7 +346,7 @@ fn procedures(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlRes
             ("prosrc", Datum::text(name)),
         ]));
     }
-    for routine in seen.view.routines().filter(|routine| routine.is_called()) {
+    for routine in seen.view.routines().filter(|routine| routine.is_callable()) {
         rows.push(of_user(relation, seen, routine)?);
     }
     Ok(rows)

@@ -5,16 +5,17 @@ use std::collections::btree_map::Entry;
 use std::sync::Arc;
 
 use parking_lot::Mutex;
-use sextant_catalog::rows::Row;
+use sextant_catalog::rows::CatalogRow;
 use sextant_catalog::stored_expr::to_stored;
 use sextant_catalog::{
     AccessMethod, FIRST_USER_OID, IndexColumn, IndexInfo, ObjectAddress, ObjectKey, PG_CATALOG, PG_EXTENSION,
-    PG_STATISTIC_EXT, PLPGSQL, PUBLIC, PartitionBound, Relation, TEMP_SCHEMA_PREFIX, TableInfo, ViewInfo,
-    from_stored_type, is_enabled_state_entry, is_shared, is_stored_definition, operators, rows, stored_expr,
+    PG_STATISTIC_EXT, PLPGSQL, PUBLIC_NAMESPACE, PartitionBound, Relation, TEMP_SCHEMA_PREFIX, TableInfo,
+    ViewInfo, from_stored_type, is_enabled_state_entry, is_shared, is_stored_definition, operators, rows,
+    stored_expr,
 };
 use sextant_parser::ast::{ExprKind, Literal};
-use sextant_values::types::ROW_OF;
-use sextant_values::{Array, Datum, SqlResult, SqlType, text_of};
+use sextant_values::types::ROW_TYPE_OID_OFFSET;
+use sextant_values::{Array, Datum, SqlResult, SqlType, to_text};
 
 use super::types::collation_of;
 use super::{Definition, SystemRelation, SystemScanContext, all, char};
@@ -94,7 +95,7 @@ pub(super) const ALL: &[Definition] = &[
 ];
 
 /// Returns the stored catalog rows of all user-defined relations and types.
-fn described(seen: &SystemScanContext<'_>) -> impl Iterator<Item = Row> {
+fn described(seen: &SystemScanContext<'_>) -> impl Iterator<Item = CatalogRow> {
     let of = |relation: &Relation| match relation {
         Relation::Table(table) => {
             let mut all = rows::table_rows(table);
@@ -114,7 +115,7 @@ fn described(seen: &SystemScanContext<'_>) -> impl Iterator<Item = Row> {
     };
     let relations = seen.view.relations().filter(is_own).flat_map(of);
     let types = seen.view.types().flat_map(|info| rows::type_rows(info));
-    relations.chain(types).collect::<Vec<Row>>().into_iter()
+    relations.chain(types).collect::<Vec<CatalogRow>>().into_iter()
 }
 
 fn stored(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult<Vec<Vec<Datum>>> {
@@ -131,7 +132,7 @@ fn stored(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult<
 }
 
 /// Selects the stored rows that belong to `relation` and converts them to its columns.
-fn among(relation: &SystemRelation, rows: impl Iterator<Item = Row>) -> SqlResult<Vec<Vec<Datum>>> {
+fn among(relation: &SystemRelation, rows: impl Iterator<Item = CatalogRow>) -> SqlResult<Vec<Vec<Datum>>> {
     rows.filter(|(table, _)| table.oid == relation.oid)
         .map(|(table, row)| relation.shown(table.columns, &row))
         .collect()
@@ -167,7 +168,7 @@ fn rules(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult<V
             ("oid", Datum::Oid(routine.oid)),
             ("rulename", Datum::text(routine.rule_name())),
             ("ev_class", Datum::Oid(rule.relation)),
-            ("ev_type", char(rule.letter())),
+            ("ev_type", char(rule.ev_type())),
             ("ev_enabled", char(&rule.state)),
             ("is_instead", Datum::Bool(rule.instead)),
         ]));
@@ -181,13 +182,13 @@ fn classes(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult
         let Datum::Oid(oid) = row[0] else { continue };
         match seen.view.relation(oid) {
             Some(Relation::Table(table)) => {
-                put(relation, row, "reltype", Datum::Oid(oid + ROW_OF));
-                if let Some(known) = table.analyzed() {
+                put(relation, row, "reltype", Datum::Oid(oid + ROW_TYPE_OID_OFFSET));
+                if let Some(known) = table.table_statistics() {
                     put(relation, row, "reltuples", Datum::Float4(known.rows as f32));
-                    put(relation, row, "relpages", Datum::Int4(known.pages() as i32));
+                    put(relation, row, "relpages", Datum::Int4(known.estimated_page_count() as i32));
                 }
                 let has_triggers = !table.foreign_keys.is_empty()
-                    || !seen.view.referring(oid).is_empty()
+                    || !seen.view.referencing_foreign_keys(oid).is_empty()
                     || !seen.view.triggers_on(oid).is_empty();
                 put(relation, row, "relhastriggers", Datum::Bool(has_triggers));
                 let has_rules = table.materialized.is_some() || !seen.view.rules_on(oid).is_empty();
@@ -197,17 +198,22 @@ fn classes(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult
                 let of = table.partition_of.as_ref();
                 let parent = of.and_then(|of| seen.view.table(of.parent)?.partitioning.clone());
                 if let (Some(of), Some(by)) = (of, parent) {
-                    put(relation, row, "relpartbound", Datum::text(to_stored(&of.bound.shown(&by))));
+                    put(relation, row, "relpartbound", Datum::text(to_stored(&of.bound.to_sql(&by))));
                 }
             }
-            Some(Relation::View(_)) => put(relation, row, "reltype", Datum::Oid(oid + ROW_OF)),
+            Some(Relation::View(_)) => put(relation, row, "reltype", Datum::Oid(oid + ROW_TYPE_OID_OFFSET)),
             Some(Relation::Index(index)) => {
-                put(relation, row, "relam", Datum::Oid(index.shown_method().oid()));
+                put(relation, row, "relam", Datum::Oid(index.display_method().oid()));
                 put(relation, row, "relreplident", char("n"));
-                put(relation, row, "relispartition", Datum::Bool(seen.view.parent_of(oid).is_some()));
+                put(relation, row, "relispartition", Datum::Bool(seen.view.partition_parent(oid).is_some()));
                 if seen.view.is_partitioned(oid) {
                     put(relation, row, "relkind", char("I"));
-                    put(relation, row, "relhassubclass", Datum::Bool(!seen.view.children_of(oid).is_empty()));
+                    put(
+                        relation,
+                        row,
+                        "relhassubclass",
+                        Datum::Bool(!seen.view.partition_children(oid).is_empty()),
+                    );
                 }
             }
             _ => put(relation, row, "relreplident", char("n")),
@@ -279,15 +285,15 @@ fn attributes(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlRes
             let column =
                 seen.view.table(oid).and_then(|table| table.columns.get(usize::try_from(n - 1).ok()?));
             if let Some(column) = column.filter(|column| !column.missing.is_null()) {
-                let text = text_of(&column.missing, column.ty, &seen.cx.formatting());
-                row[missing] = Datum::array(Array::of(SqlType::TEXT, vec![Datum::text(text)]));
+                let text = to_text(&column.missing, column.ty, &seen.cx.formatting());
+                row[missing] = Datum::array(Array::from_items(SqlType::TEXT, vec![Datum::text(text)]));
             }
             if let Some(table) = seen.view.table(oid)
                 && (table.partition_of.is_some() || !table.inherits.is_empty())
                 && let Some(name) = row[name].as_str()
             {
                 let parents = seen.view.parents_of(table);
-                let from = parents.iter().filter(|parent| parent.column(name).is_some()).count();
+                let from = parents.iter().filter(|parent| parent.column_position(name).is_some()).count();
                 let is_local = seen.view.is_local_column(table, name);
                 (row[times], row[local]) = (Datum::Int4(from as i32), Datum::Bool(is_local));
             }
@@ -322,7 +328,7 @@ fn attributes(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlRes
                 ("attlen", Datum::Int2(ty.len())),
                 ("attnum", Datum::Int2(n as i16 + 1)),
                 ("attcollation", collation_of(ty)),
-                ("attstorage", char(rows::storage(ty))),
+                ("attstorage", char(rows::toast_strategy(ty))),
                 ("attstattarget", Datum::Int4(-1)),
                 ("attislocal", Datum::Bool(true)),
             ]));
@@ -338,7 +344,7 @@ fn attributes(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlRes
                 ("attlen", Datum::Int2(ty.len())),
                 ("attnum", Datum::Int2(n as i16 + 1)),
                 ("attcollation", collation_of(*ty)),
-                ("attstorage", char(rows::storage(*ty))),
+                ("attstorage", char(rows::toast_strategy(*ty))),
                 ("attstattarget", Datum::Int4(-1)),
                 ("attislocal", Datum::Bool(true)),
             ])
@@ -351,10 +357,10 @@ fn attributes(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlRes
 fn index_columns(table: &TableInfo, index: &IndexInfo) -> Vec<(String, SqlType)> {
     let mut columns: Vec<(String, SqlType)> = Vec::new();
     for part in &index.columns {
-        let name = match part.formula() {
-            Some(formula) => {
-                stored_expr::expression(formula.text()).ok().and_then(|tree| implied_column_name(&tree))
-            }
+        let name = match part.expression() {
+            Some(formula) => stored_expr::parse_stored_expression(formula.text())
+                .ok()
+                .and_then(|tree| implied_column_name(&tree)),
             None => part.column().map(|n| table.columns[n].name.clone()),
         };
         let name = name.unwrap_or_else(|| "expr".to_owned());
@@ -429,7 +435,7 @@ fn constraints(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlRe
             // For a foreign key, the stored `conbin` holds the columns that ON DELETE sets.
             if let Some(set) = std::mem::replace(&mut row[expression], Datum::Null).as_str() {
                 let numbers = set.split(' ').filter_map(|n| n.parse().ok()).map(Datum::Int2).collect();
-                put(relation, row, "confdelsetcols", Datum::array(Array::of(SqlType::INT2, numbers)));
+                put(relation, row, "confdelsetcols", Datum::array(Array::from_items(SqlType::INT2, numbers)));
             }
             // Mark a foreign key that a partition inherits from its parent, so that dumps omit it.
             if let Datum::Oid(table) = row[on]
@@ -446,11 +452,11 @@ fn constraints(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlRe
         {
             let operator = |n: &usize| {
                 let ty = index.columns[*n].ty;
-                let known = operators::exact(&of.operators[*n], &[ty, ty]);
+                let known = operators::find_exact(&of.operators[*n], &[ty, ty]);
                 Datum::Oid(known.map_or(0, |operator| operator.oid))
             };
             let all = of.written.iter().map(operator).collect();
-            put(relation, row, "conexclop", Datum::array(Array::of(SqlType::OID, all)));
+            put(relation, row, "conexclop", Datum::array(Array::from_items(SqlType::OID, all)));
             put(relation, row, "conbin", Datum::Null);
             continue;
         }
@@ -458,10 +464,10 @@ fn constraints(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlRe
         let Some(table) = seen.view.table(of) else { continue };
         let Some(columns) = checked_columns(table, oid, seen)? else { continue };
         let name = table.checks.iter().find(|check| check.oid == oid).map_or("", |check| &check.name);
-        put(relation, row, "coninhcount", Datum::Int4(seen.view.parents_with_check(table, name) as i32));
+        put(relation, row, "coninhcount", Datum::Int4(seen.view.check_inheritance_count(table, name) as i32));
         put(relation, row, "conislocal", Datum::Bool(seen.view.is_local_check(table, name)));
         let numbers = columns.into_iter().map(|n| Datum::Int2(n as i16 + 1)).collect();
-        put(relation, row, "conkey", Datum::array(Array::of(SqlType::INT2, numbers)));
+        put(relation, row, "conkey", Datum::array(Array::from_items(SqlType::INT2, numbers)));
     }
     Ok(rows)
 }
@@ -474,10 +480,11 @@ fn checked_columns(
 ) -> SqlResult<Option<Vec<usize>>> {
     let Some(check) = table.checks.iter().find(|check| check.oid == oid) else { return Ok(None) };
     let mut binder = Binder::detached(seen.cx.ctx, seen.view.clone());
-    let scope = Scope::of_table(table, &table.name);
-    let (condition, _) = binder.row_expression(&stored_expr::expression(&check.condition)?, &scope)?;
+    let scope = Scope::for_table(table, &table.name);
+    let (condition, _) =
+        binder.row_expression(&stored_expr::parse_stored_expression(&check.condition)?, &scope)?;
     let mut columns = Vec::new();
-    condition.columns(&mut columns);
+    condition.collect_columns(&mut columns);
     columns.sort_unstable();
     columns.dedup();
     Ok(Some(columns))
@@ -489,7 +496,7 @@ fn indexes(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult
         let Datum::Oid(oid) = row[0] else { continue };
         let Some(Relation::Index(index)) = seen.view.relation(oid) else { continue };
         let vector = |element: SqlType, of: &dyn Fn(&IndexColumn) -> Datum| {
-            let mut array = Array::of(element, index.columns.iter().map(of).collect());
+            let mut array = Array::from_items(element, index.columns.iter().map(of).collect());
             array.dims.iter_mut().for_each(|dim| dim.lower = 0);
             Datum::array(array)
         };
@@ -512,7 +519,7 @@ fn indexes(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult
 fn inheritance(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult<Vec<Vec<Datum>>> {
     let mut rows = stored(relation, seen)?;
     for of in seen.view.relations() {
-        if let (Relation::Index(index), Some(parent)) = (of, seen.view.parent_of(of.oid())) {
+        if let (Relation::Index(index), Some(parent)) = (of, seen.view.partition_parent(of.oid())) {
             rows.push(relation.row(&[
                 ("inhrelid", Datum::Oid(index.oid)),
                 ("inhparent", Datum::Oid(parent)),
@@ -531,7 +538,7 @@ fn partitioned_tables(relation: &SystemRelation, seen: &SystemScanContext<'_>) -
         let is_default = |part: &TableInfo| {
             part.partition_of.as_ref().is_some_and(|of| matches!(of.bound, PartitionBound::Default))
         };
-        if let Some(part) = seen.view.parts_of(oid).iter().find(|part| is_default(part)) {
+        if let Some(part) = seen.view.direct_partitions(oid).iter().find(|part| is_default(part)) {
             put(relation, row, "partdefid", Datum::Oid(part.oid));
         }
     }
@@ -559,7 +566,7 @@ fn commented(
 }
 
 fn comments(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult<Vec<Vec<Datum>>> {
-    let table_of = |oid: u32| match seen.view.routine(oid).map(|routine| routine.kind()) {
+    let table_of = |oid: u32| match seen.view.routine(oid).map(|routine| routine.prokind()) {
         Some("o") => OPERATORS,
         Some("c") => CASTS,
         Some("r") => RULES,
@@ -576,8 +583,8 @@ fn comments(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResul
     });
     let mut rows: Vec<Vec<Datum>> = own.map(row).collect();
     let public: (ObjectKey, Arc<str>) =
-        (ObjectAddress::Schema(PUBLIC).object_key(), "standard public schema".into());
-    if seen.view.namespace_name(PUBLIC).is_some() && seen.view.comment(public.0).is_none() {
+        (ObjectAddress::Schema(PUBLIC_NAMESPACE).object_key(), "standard public schema".into());
+    if seen.view.namespace_name(PUBLIC_NAMESPACE).is_some() && seen.view.comment(public.0).is_none() {
         rows.push(row((&public.0, &public.1)));
     }
     rows.push(row((&(PG_EXTENSION, PLPGSQL.oid, 0), &PLPGSQL.description.into())));

@@ -3,7 +3,7 @@
 use sextant_catalog::replication::{FollowerState, ReceiverState};
 use sextant_catalog::rows::BOOTSTRAP_OWNER;
 use sextant_redo::Lsn;
-use sextant_values::{Datum, Formatting, SqlResult, SqlType, decode_text, now_micros, unix_to_pg_micros};
+use sextant_values::{Datum, FormatContext, SqlResult, SqlType, decode_text, now_micros, unix_to_pg_micros};
 
 use super::{Definition, SystemRelation, SystemScanContext};
 
@@ -28,7 +28,7 @@ pub(super) const ALL: &[Definition] = &[
 ];
 
 fn lsn(lsn: Lsn) -> Datum {
-    sextant_values::lsn::lsn(lsn.0)
+    sextant_values::lsn::lsn_to_datum(lsn.0)
 }
 
 /// Computes `pg_stat_replication`. Replicas are always asynchronous, because the storage nodes make the log durable.
@@ -39,7 +39,7 @@ fn followers(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResu
         let lag = decode_text(
             &format!("{} seconds", follower.lag_ms / 1000.0),
             SqlType::INTERVAL,
-            &Formatting::default(),
+            &FormatContext::default(),
         )?;
         let address = follower.peer.ip().to_canonical().to_string();
         Ok(relation.row(&[
@@ -47,7 +47,7 @@ fn followers(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResu
             ("usesysid", Datum::Oid(BOOTSTRAP_OWNER)),
             ("usename", Datum::text(seen.cx.ctx.session().user.as_str())),
             ("application_name", Datum::text(follower.instance)),
-            ("client_addr", decode_text(&address, SqlType::INET, &Formatting::default())?),
+            ("client_addr", decode_text(&address, SqlType::INET, &FormatContext::default())?),
             ("client_hostname", Datum::Null),
             ("client_port", Datum::Int4(i32::from(follower.peer.port()))),
             ("backend_start", Datum::TimestampTz(now - (follower.since_s * 1e6) as i64)),

@@ -14,7 +14,7 @@ pub(super) const ALL: &[Definition] = &[
         roles,
     ),
     (1261, "pg_auth_members", "roleid oid, member oid, grantor oid, admin_option bool", |relation, seen| {
-        Ok(seen.view.memberships().map(|one| relation.row(&one.columns())).collect())
+        Ok(seen.view.memberships().map(|one| relation.row(&one.catalog_values())).collect())
     }),
     (2964, "pg_db_role_setting", "setdatabase oid, setrole oid, setconfig _text", |relation, seen| {
         let row = |((database, role), settings): ((u32, u32), &[String])| {
@@ -22,7 +22,7 @@ pub(super) const ALL: &[Definition] = &[
             relation.row(&[
                 ("setdatabase", Datum::Oid(database)),
                 ("setrole", Datum::Oid(role)),
-                ("setconfig", Datum::array(Array::of(SqlType::TEXT, settings))),
+                ("setconfig", Datum::array(Array::from_items(SqlType::TEXT, settings))),
             ])
         };
         Ok(seen.view.all_role_settings().map(row).collect())
@@ -31,7 +31,7 @@ pub(super) const ALL: &[Definition] = &[
 
 fn roles(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult<Vec<Vec<Datum>>> {
     let row = |role: &std::sync::Arc<RoleInfo>| {
-        let mut columns = role.columns();
+        let mut columns = role.catalog_values();
         // This session may know the bootstrap superuser under another name.
         if let Some(name) = seen.cx.ctx.role_name(&seen.view, role.oid) {
             columns[1].1 = Datum::text(name);

@@ -4,7 +4,7 @@
 use sextant_catalog::{
     ExtendedStatistics, ObjectAddress, PG_CATALOG, PG_STATISTIC_EXT, PrivilegeSet, Relation,
 };
-use sextant_values::{Array, Datum, Formatting, SqlResult, SqlType, decode_text, text_of};
+use sextant_values::{Array, Datum, FormatContext, SqlResult, SqlType, decode_text, to_text};
 
 use super::{Definition, SystemRelation, SystemScanContext};
 
@@ -76,8 +76,8 @@ pub(super) const ALL: &[Definition] = &[
                 null_padded_row(relation, vec![Datum::Oid(oid), Datum::text(name), Datum::Int4(there as i32)])
             };
             let all = seen.view.databases().map(|database| (database.oid, database.name.as_str()));
-            let only = (seen.view.own_database(), seen.cx.ctx.session().database.as_str());
-            let only = (!seen.view.has_several_databases()).then_some(only);
+            let only = (seen.view.current_database_oid(), seen.cx.ctx.session().database.as_str());
+            let only = (!seen.view.has_database_list()).then_some(only);
             Ok(only.into_iter().chain(all).map(row).collect())
         },
     ),
@@ -109,7 +109,7 @@ pub(super) const ALL: &[Definition] = &[
 fn extended(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult<Vec<Vec<Datum>>> {
     let row = |of: ExtendedStatistics| {
         let keys = of.columns.iter().map(i16::to_string).collect::<Vec<_>>().join(" ");
-        let keys = decode_text(&keys, SqlType::INT2VECTOR, &Formatting::default())?;
+        let keys = decode_text(&keys, SqlType::INT2VECTOR, &FormatContext::default())?;
         let kinds = of.kinds.chars().map(|kind| Datum::text(kind.to_string())).collect();
         let expressions = (!of.expressions.is_empty()).then(|| Datum::text(of.expressions.join(", ")));
         Ok(relation.row(&[
@@ -120,11 +120,11 @@ fn extended(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResul
             ("stxowner", Datum::Oid(seen.view.owner_of(ObjectAddress::Relation(of.table.oid, 0)))),
             ("stxstattarget", Datum::Int4(-1)),
             ("stxkeys", keys),
-            ("stxkind", Datum::array(Array::of(SqlType::CHAR, kinds))),
+            ("stxkind", Datum::array(Array::from_items(SqlType::CHAR, kinds))),
             ("stxexprs", expressions.unwrap_or_default()),
         ]))
     };
-    seen.view.statistics().into_iter().map(row).collect()
+    seen.view.extended_statistics().into_iter().map(row).collect()
 }
 
 /// Returns a single row of NULLs.
@@ -145,18 +145,18 @@ pub(super) fn null_padded_row(relation: &SystemRelation, values: Vec<Datum>) -> 
 /// Computes `pg_stats`: the ANALYZE statistics of the columns that the role may read.
 fn columns(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult<Vec<Vec<Datum>>> {
     let tables = seen.view.relations().filter_map(|of| match of {
-        Relation::Table(table) => Some((table, table.analyzed()?)),
+        Relation::Table(table) => Some((table, table.table_statistics()?)),
         _ => None,
     });
     let role = seen.cx.ctx.role();
     let may_read = |table: u32, column: usize| {
         [0, column as i32 + 1].into_iter().any(|part| {
-            seen.view.privileges_on(role, ObjectAddress::Relation(table, part)).has(PrivilegeSet::SELECT)
+            seen.view.privileges_on(role, ObjectAddress::Relation(table, part)).contains(PrivilegeSet::SELECT)
         })
     };
     let mut rows = Vec::new();
     for (table, known) in tables.filter(|(table, _)| {
-        !table.security.enabled || seen.view.owns(role, ObjectAddress::Relation(table.oid, 0))
+        !table.security.enabled || seen.view.has_ownership(role, ObjectAddress::Relation(table.oid, 0))
     }) {
         for of in known
             .columns
@@ -165,16 +165,20 @@ fn columns(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult
         {
             // Values of any type are shown as text.
             let list = |values: Vec<&Datum>| {
-                let text = |value: &Datum| Datum::text(text_of(value, of.ty, &Formatting::default()));
+                let text = |value: &Datum| Datum::text(to_text(value, of.ty, &FormatContext::default()));
                 let texts: Vec<Datum> = values.into_iter().map(text).collect();
-                if texts.is_empty() { Datum::Null } else { Datum::array(Array::of(SqlType::TEXT, texts)) }
+                if texts.is_empty() {
+                    Datum::Null
+                } else {
+                    Datum::array(Array::from_items(SqlType::TEXT, texts))
+                }
             };
             let shares: Vec<Datum> =
                 of.common.iter().map(|(_, share)| Datum::Float4(*share as f32)).collect();
             let shares = if shares.is_empty() {
                 Datum::Null
             } else {
-                Datum::array(Array::of(SqlType::FLOAT4, shares))
+                Datum::array(Array::from_items(SqlType::FLOAT4, shares))
             };
             let values = [
                 Datum::text(table.schema.as_str()),
@@ -205,9 +209,10 @@ fn tables(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult<
                     row[n] = value;
                 }
             };
-            put("n_live_tup", Datum::Int8(table.rows_about() as i64));
-            if let Some(known) = table.analyzed() {
-                let since = table.store.rows_known().saturating_sub(known.ids) + table.activity.changes();
+            put("n_live_tup", Datum::Int8(table.estimated_row_count() as i64));
+            if let Some(known) = table.table_statistics() {
+                let since = table.store.allocated_row_id_count().saturating_sub(known.ids)
+                    + table.activity.change_count();
                 put("n_mod_since_analyze", Datum::Int8(since as i64));
                 let at = if known.by_itself { "last_autoanalyze" } else { "last_analyze" };
                 put(at, Datum::TimestampTz(known.at));

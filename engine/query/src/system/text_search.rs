@@ -3,7 +3,7 @@
 use sextant_catalog::PG_CATALOG;
 use sextant_catalog::rows::BOOTSTRAP_OWNER;
 use sextant_values::Datum;
-use sextant_values::textsearch::{Configuration, Kind};
+use sextant_values::textsearch::{Configuration, TokenKind};
 
 use super::{Definition, SystemRelation};
 
@@ -30,7 +30,7 @@ pub(super) const ALL: &[Definition] = &[
         },
     ),
     (3603, "pg_ts_config_map", "mapcfg oid, maptokentype int4, mapseqno int4, mapdict oid", |relation, _| {
-        let row = |(of, kind, dictionary): (&Configuration, Kind, u32)| {
+        let row = |(of, kind, dictionary): (&Configuration, TokenKind, u32)| {
             relation.row(&[
                 ("mapcfg", Datum::Oid(of.oid)),
                 ("maptokentype", Datum::Int4(kind as i32)),
@@ -39,7 +39,9 @@ pub(super) const ALL: &[Definition] = &[
             ])
         };
         let of_one = |of: &'static Configuration| {
-            Kind::ALL.into_iter().filter_map(move |(kind, ..)| Some((of, kind, of.dictionary_of(kind)?)))
+            TokenKind::ALL
+                .into_iter()
+                .filter_map(move |(kind, ..)| Some((of, kind, of.dictionary_for_token(kind)?)))
         };
         Ok(Configuration::all().flat_map(of_one).map(row).collect())
     }),

@@ -3,9 +3,9 @@
 use sextant_catalog::stored_expr::to_stored;
 use sextant_catalog::{AccessMethod, ObjectAddress, PG_CATALOG, Relation, is_name_type, rows};
 use sextant_values::collation::{C_COLLATION, DEFAULT_COLLATION, ICU_VERSION, known};
-use sextant_values::inverted::InvertedClass;
-use sextant_values::types::{ARRAY_OF, ROW_OF};
-use sextant_values::{Datum, SqlResult, SqlType, TypeClass, oids};
+use sextant_values::inverted::GinOperatorClass;
+use sextant_values::types::{ARRAY_TYPE_OID_OFFSET, ROW_TYPE_OID_OFFSET};
+use sextant_values::{Datum, SqlResult, SqlType, TypeCategory, oids};
 
 use super::procedures::Direction;
 use super::{Definition, SystemRelation, SystemScanContext, char, procedures};
@@ -67,13 +67,13 @@ fn types(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult<V
         rows.push(relation.row(&set));
     };
     for (ty, name) in SqlType::all() {
-        let kind = if ty.class() == TypeClass::Pseudo || ty.oid == oids::UNKNOWN { "p" } else { "b" };
+        let kind = if ty.category() == TypeCategory::Pseudo || ty.oid == oids::UNKNOWN { "p" } else { "b" };
         let array = ty.array().map_or(0, |array| array.oid);
         show(&TypeDescription { ty, name: name.to_owned(), namespace: PG_CATALOG, kind, array }, &[]);
     }
     for info in seen.view.types() {
-        let ty = SqlType::of(info.oid);
-        let array = SqlType::of(info.oid + ARRAY_OF);
+        let ty = SqlType::from_oid_unchecked(info.oid);
+        let array = SqlType::from_oid_unchecked(info.oid + ARRAY_TYPE_OID_OFFSET);
         let name = |prefix: &str| format!("{prefix}{}", info.name);
         let own =
             |ty, name, kind, array| TypeDescription { ty, name, namespace: info.namespace, kind, array };
@@ -89,14 +89,14 @@ fn types(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult<V
                     &own(ty, name(""), "d", array.oid),
                     &[
                         ("typlen", Datum::Int2(base.len())),
-                        ("typcategory", char(base.class().letter())),
+                        ("typcategory", char(base.category().letter())),
                         ("typbasetype", Datum::Oid(below)),
                         ("typtypmod", Datum::Int4(if domain.below.is_some() { -1 } else { base.typmod })),
                         ("typnotnull", Datum::Bool(domain.not_null)),
                         ("typcollation", collation_of(base)),
                         ("typoutput", Datum::Oid(procedures::io_function_oid(base, "b", Direction::Out))),
                         ("typsend", Datum::Oid(procedures::io_function_oid(base, "b", Direction::Send))),
-                        ("typstorage", char(rows::storage(base))),
+                        ("typstorage", char(rows::toast_strategy(base))),
                         (
                             "typdefaultbin",
                             domain
@@ -117,11 +117,11 @@ fn types(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult<V
         if namespace == PG_CATALOG {
             continue;
         }
-        let row = SqlType::of(of.oid() + ROW_OF);
+        let row = SqlType::from_oid_unchecked(of.oid() + ROW_TYPE_OID_OFFSET);
         let array = row.array().map_or(0, |array| array.oid);
         let own = |ty, name, kind, array| TypeDescription { ty, name, namespace, kind, array };
         show(&own(row, name.to_owned(), "c", array), &[("typrelid", Datum::Oid(of.oid()))]);
-        show(&own(SqlType::of(array), format!("_{name}"), "b", 0), &[]);
+        show(&own(SqlType::from_oid_unchecked(array), format!("_{name}"), "b", 0), &[]);
     }
     Ok(rows)
 }
@@ -142,7 +142,7 @@ fn described(shown: &TypeDescription) -> Vec<(&'static str, Datum)> {
         ("typlen", Datum::Int2(ty.len())),
         ("typbyval", Datum::Bool((1..=8).contains(&ty.len()))),
         ("typtype", char(shown.kind)),
-        ("typcategory", char(ty.class().letter())),
+        ("typcategory", char(ty.category().letter())),
         ("typispreferred", Datum::Bool(ty.is_preferred())),
         ("typisdefined", Datum::Bool(true)),
         ("typdelim", char(",")),
@@ -153,7 +153,7 @@ fn described(shown: &TypeDescription) -> Vec<(&'static str, Datum)> {
         ("typreceive", io(Direction::Receive)),
         ("typsend", io(Direction::Send)),
         ("typalign", char(align)),
-        ("typstorage", char(if shown.kind == "c" { "x" } else { rows::storage(ty) })),
+        ("typstorage", char(if shown.kind == "c" { "x" } else { rows::toast_strategy(ty) })),
         ("typtypmod", Datum::Int4(-1)),
         ("typcollation", collation_of(ty)),
     ]
@@ -181,7 +181,7 @@ pub(super) fn operator_class(ty: SqlType) -> u32 {
         _ if ty.is_enum() => SqlType::ANYENUM,
         _ if ty.is_array() => SqlType::ANYARRAY,
         _ if ty.is_row() => SqlType::RECORD,
-        _ => ty.plain(),
+        _ => ty.without_modifier(),
     };
     match of.oid {
         oids::INT4 => 1978,
@@ -199,23 +199,24 @@ pub(super) fn operator_class(ty: SqlType) -> u32 {
 }
 
 /// The GIN operator classes with their input types.
-const INVERTED: [(InvertedClass, SqlType); 3] = [
-    (InvertedClass::Array, SqlType::ANYARRAY),
-    (InvertedClass::Document, SqlType::JSONB),
-    (InvertedClass::Paths, SqlType::JSONB),
+const INVERTED: [(GinOperatorClass, SqlType); 3] = [
+    (GinOperatorClass::Array, SqlType::ANYARRAY),
+    (GinOperatorClass::Document, SqlType::JSONB),
+    (GinOperatorClass::Paths, SqlType::JSONB),
 ];
 
 /// Returns the OID of a GIN operator class.
-pub(super) fn inverted_class(class: InvertedClass) -> u32 {
+pub(super) fn inverted_class(class: GinOperatorClass) -> u32 {
     const FIRST: u32 = 9990;
     FIRST + INVERTED.iter().position(|(known, _)| *known == class).unwrap_or(0) as u32
 }
 
 fn operator_classes(relation: &SystemRelation, _: &SystemScanContext<'_>) -> SqlResult<Vec<Vec<Datum>>> {
-    let has_own = |ty: &SqlType| ty.is_comparable() && operator_class(*ty) == operator_class(ty.plain());
+    let has_own =
+        |ty: &SqlType| ty.is_comparable() && operator_class(*ty) == operator_class(ty.without_modifier());
     let named = SqlType::all().filter(|(ty, _)| !ty.is_array() && has_own(ty));
     let row = |(ty, name): (SqlType, &str)| {
-        let stem = name.strip_prefix("any").filter(|_| ty.class() == TypeClass::Pseudo).unwrap_or(name);
+        let stem = name.strip_prefix("any").filter(|_| ty.category() == TypeCategory::Pseudo).unwrap_or(name);
         relation.row(&[
             ("oid", Datum::Oid(operator_class(ty))),
             ("opcmethod", Datum::Oid(403)),
@@ -236,7 +237,7 @@ fn operator_classes(relation: &SystemRelation, _: &SystemScanContext<'_>) -> Sql
             ("opcowner", Datum::Oid(rows::BOOTSTRAP_OWNER)),
             ("opcfamily", Datum::Oid(inverted_class(*class))),
             ("opcintype", Datum::Oid(ty.oid)),
-            ("opcdefault", Datum::Bool(*class != InvertedClass::Paths)),
+            ("opcdefault", Datum::Bool(*class != GinOperatorClass::Paths)),
         ])
     });
     let ordered = named.filter(|(ty, _)| !matches!(ty.oid, oids::VARCHAR | oids::NAME)).map(row);

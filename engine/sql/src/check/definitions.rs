@@ -3,8 +3,8 @@
 use std::sync::Arc;
 
 use sextant_catalog::{
-    CatalogSnapshot, Definition, FIRST_USER_OID, NameResolver, Relation, RoutineBody, RoutineInfo, TableInfo,
-    TypeInfo, quoted, signature, stored_expr,
+    CatalogSnapshot, DefinitionId, FIRST_USER_OID, NameResolver, Relation, RoutineBody, RoutineInfo,
+    TableInfo, TypeInfo, quote_if_needed, signature, stored_expr,
 };
 use sextant_executor::Cx;
 use sextant_query::bind::{Binder, rule_variables};
@@ -70,18 +70,18 @@ impl Checker<'_> {
     }
 
     fn relation(&mut self, relation: &Relation) {
-        let (word, name) = (relation.word(), self.view.qualified_name(relation.name()));
+        let (word, name) = (relation.kind_name(), self.view.qualified_name(relation.name()));
         let drop = format!("DROP {} {name};", word.to_uppercase());
-        let is_readable = !self.view.is_broken(Definition::View(relation.oid()));
+        let is_readable = !self.view.is_broken(DefinitionId::View(relation.oid()));
         match relation {
             Relation::View(view) if is_readable => {
-                self.bind(format!("view {name}"), drop, |mut binder| binder.rows_of_view(view));
+                self.bind(format!("view {name}"), drop, |mut binder| binder.bind_view_scan(view));
             }
             // What depends on a broken column is not reported a second time.
             Relation::Table(table) if self.view.require_readable(table).is_err() => return,
             Relation::Table(table) => {
                 if let Some(view) = table.as_view().filter(|_| is_readable) {
-                    self.bind(format!("{word} {name}"), drop, |mut binder| binder.rows_of_view(&view));
+                    self.bind(format!("{word} {name}"), drop, |mut binder| binder.bind_view_scan(&view));
                 }
                 self.table(table, &name);
             }
@@ -92,24 +92,24 @@ impl Checker<'_> {
         for (n, column) in
             relation.columns().iter().enumerate().filter(|(_, column)| column.default.is_some())
         {
-            let own = quoted(&column.name);
+            let own = quote_if_needed(&column.name);
             let object = format!("the default of column {own} of {word} {name}");
             match relation {
                 Relation::Table(table) if column.generated => {
                     let repair = format!("ALTER TABLE {name} ALTER COLUMN {own} DROP EXPRESSION;");
                     let object = format!("generated column {own} of table {name}");
                     self.bind(object, repair, |mut binder| {
-                        binder.stored_generation(table, &table.columns[n])
+                        binder.bind_stored_generation_expr(table, &table.columns[n])
                     });
                 }
                 _ => {
                     let repair = format!("ALTER TABLE {name} ALTER COLUMN {own} DROP DEFAULT;");
-                    self.bind(object, repair, |mut binder| binder.default_of(column));
+                    self.bind(object, repair, |mut binder| binder.bind_column_default(column));
                 }
             }
         }
         for trigger in view.triggers_on(relation.oid()) {
-            let on = format!("{} ON {name}", quoted(&trigger.name));
+            let on = format!("{} ON {name}", quote_if_needed(&trigger.name));
             self.bind(format!("trigger {on}"), format!("DROP TRIGGER {on};"), |mut binder| {
                 binder.check_stored_trigger(relation.columns(), trigger)
             });
@@ -119,7 +119,7 @@ impl Checker<'_> {
     fn table(&mut self, table: &Arc<TableInfo>, name: &str) {
         self.checked += 1;
         let constraint = |own: &str| {
-            let own = quoted(own);
+            let own = quote_if_needed(own);
             (
                 format!("constraint {own} on table {name}"),
                 format!("ALTER TABLE {name} DROP CONSTRAINT {own};"),
@@ -127,7 +127,7 @@ impl Checker<'_> {
         };
         for check in &table.checks {
             let (object, repair) = constraint(&check.name);
-            self.bind(object, repair, |mut binder| binder.stored_check(table, check));
+            self.bind(object, repair, |mut binder| binder.bind_stored_check(table, check));
         }
         for key in &table.foreign_keys {
             let (object, repair) = constraint(&key.name);
@@ -135,7 +135,7 @@ impl Checker<'_> {
         }
         let view = self.view.clone();
         // Release 0.2.0 marked an index as valid although ON ONLY had left the partitions without it.
-        let partitions = view.parts_of(table.oid);
+        let partitions = view.direct_partitions(table.oid);
         for index in table.indexes.iter().filter(|index| index.valid) {
             let Some(partition) = partitions.iter().find(|one| one.matching_index(table, index).is_none())
             else {
@@ -153,13 +153,13 @@ impl Checker<'_> {
                 row: None,
                 problem: format!(
                     "is marked valid, but partition {} has no such index.{effect}",
-                    quoted(&partition.name)
+                    quote_if_needed(&partition.name)
                 ),
                 repair: format!("REINDEX INDEX {index_name};"),
             });
         }
         for policy in view.policies_on(table.oid) {
-            let on = format!("{} ON {name}", quoted(&policy.name));
+            let on = format!("{} ON {name}", quote_if_needed(&policy.name));
             self.bind(format!("policy {on}"), format!("DROP POLICY {on};"), |mut binder| {
                 policy
                     .conditions()
@@ -169,7 +169,8 @@ impl Checker<'_> {
     }
 
     fn domain(&mut self, info: &TypeInfo) {
-        let Some(domain) = info.domain().filter(|_| !self.view.is_broken(Definition::Type(info.oid))) else {
+        let Some(domain) = info.domain().filter(|_| !self.view.is_broken(DefinitionId::Type(info.oid)))
+        else {
             self.checked += 1;
             return;
         };
@@ -178,17 +179,22 @@ impl Checker<'_> {
             let (object, repair) =
                 (format!("the default of domain {name}"), format!("ALTER DOMAIN {name} DROP DEFAULT;"));
             self.bind(object, repair, |mut binder| {
-                binder.domain_default(&info.name, domain, &stored_expr::expression(default)?)
+                binder.check_domain_default(
+                    &info.name,
+                    domain,
+                    &stored_expr::parse_stored_expression(default)?,
+                )
             });
         }
         for check in &domain.checks {
-            let own = quoted(&check.name);
+            let own = quote_if_needed(&check.name);
             let (object, repair) = (
                 format!("constraint {own} on domain {name}"),
                 format!("ALTER DOMAIN {name} DROP CONSTRAINT {own};"),
             );
             self.bind(object, repair, |mut binder| {
-                binder.domain_check(domain.base, &stored_expr::expression(&check.condition)?)
+                binder
+                    .bind_domain_check(domain.base, &stored_expr::parse_stored_expression(&check.condition)?)
             });
         }
     }
@@ -198,25 +204,34 @@ impl Checker<'_> {
         let view = self.view.clone();
         if let Some(rule) = routine.rule() {
             let Some(relation) = view.relation(rule.relation) else { return };
-            let on = format!("{} ON {}", quoted(routine.rule_name()), view.qualified_name(relation.name()));
+            let on = format!(
+                "{} ON {}",
+                quote_if_needed(routine.rule_name()),
+                view.qualified_name(relation.name())
+            );
             let (db, ctx) = (self.db, self.ctx);
             let binder = || Binder::new(db, ctx, view.clone(), &[]);
             return self.bind(format!("rule {on}"), format!("DROP RULE {on};"), |_| {
                 if let Some(condition) = &rule.condition {
                     binder()?.check_rule_condition(
-                        &stored_expr::expression(condition)?,
+                        &stored_expr::parse_stored_expression(condition)?,
                         rule_variables(rule, &view),
                     )?;
                 }
                 let mut actions = rule.actions.iter();
                 actions.try_for_each(|action| {
-                    binder()?.check_rule_action(&stored_expr::statement(action)?, rule_variables(rule, &view))
+                    binder()?.check_rule_action(
+                        &stored_expr::parse_stored_statement(action)?,
+                        rule_variables(rule, &view),
+                    )
                 })
             });
         }
         let name = signature(&NameResolver::new(Some(&view), &[]), routine);
-        let (object, repair) =
-            (format!("{} {name}", routine.word()), format!("DROP {} {name};", routine.word().to_uppercase()));
+        let (object, repair) = (
+            format!("{} {name}", routine.kind_name()),
+            format!("DROP {} {name};", routine.kind_name().to_uppercase()),
+        );
         self.bind(object, repair, |mut binder| {
             body?;
             binder.check_stored_routine(routine)

@@ -4,7 +4,7 @@
 
 use std::ops::Bound;
 
-use sextant_catalog::{IndexInfo, TableInfo, is_excluded_by_earlier_row, quoted, relation, stored};
+use sextant_catalog::{IndexInfo, TableInfo, is_excluded_by_earlier_row, quote_if_needed, relation, stored};
 use sextant_executor::Cx;
 use sextant_pages::btree::Direction;
 use sextant_tables::table::{IndexScan, RowBatch, RowId};
@@ -22,11 +22,11 @@ pub(super) async fn check(
     cx: &mut Cx<'_>,
 ) -> SqlResult<()> {
     let table = &of.table;
-    for index in table.indexes.iter().filter(|index| index.valid && !index.has_other_rules()) {
-        let name = || format!("{}.{}", quoted(&table.schema), quoted(&index.name));
+    for index in table.indexes.iter().filter(|index| index.valid && !index.has_collation_version_mismatch()) {
+        let name = || format!("{}.{}", quote_if_needed(&table.schema), quote_if_needed(&index.name));
         let mut key = Vec::new();
         let keys = index
-            .key(row.values, &mut key)
+            .encode_key(row.values, &mut key)
             .and_then(|has_null| Ok((has_null, index.inverted_keys(table, row.values)?)));
         let (has_null, mut keys) = match violation(keys)? {
             Ok(keys) => keys,
@@ -62,7 +62,7 @@ pub(super) async fn check(
         if is_excluded_by_earlier_row((table, index), (row.id, row.values), cx.snapshot).await? {
             let problem = format!(
                 "row conflicts with an earlier row under exclusion constraint {}",
-                quoted(&index.name)
+                quote_if_needed(&index.name)
             );
             findings.push(of.bad_row("exclusion_violation", row.id, problem));
         }
@@ -78,14 +78,14 @@ pub(super) async fn would_duplicate<'t>(
 ) -> SqlResult<Option<&'t str>> {
     lock_tables(cx.txn, &[(table.oid, TableLock::AccessShare)]).await?;
     let now = cx.db.catalog.view(Some(cx.txn));
-    for index in table.indexes.iter().filter(|index| index.unique && index.is_read()) {
+    for index in table.indexes.iter().filter(|index| index.unique && index.supports_key_lookup()) {
         // DDL may have replaced the index before the lock was granted.
         let is_current = |now: &IndexInfo| now.store.tree.root == index.store.tree.root;
         let is_current =
             now.table(table.oid).is_some_and(|now| now.indexes.iter().any(|one| is_current(one)));
         let mut key = Vec::new();
         if is_current
-            && index.key(row, &mut key) == Ok(Some(false))
+            && index.encode_key(row, &mut key) == Ok(Some(false))
             && !rows_with_key(table, index, &key, cx.snapshot).await?.is_empty()
         {
             return Ok(Some(&index.name));
@@ -133,7 +133,7 @@ async fn rows_with_key(
         if table.store.get(snapshot, id, &mut bytes).await? {
             let row = stored::decode(table, id, &bytes, |n| index.store.reads.contains(&n)).await?;
             let mut own = Vec::new();
-            if index.key(&row, &mut own).is_ok_and(|has_null| has_null.is_some()) && own == key {
+            if index.encode_key(&row, &mut own).is_ok_and(|has_null| has_null.is_some()) && own == key {
                 found.push(id);
             }
         }

@@ -15,7 +15,7 @@ mod indexes;
 mod rows;
 
 use serde_json::{Value, json};
-use sextant_catalog::{CHECK_DEFINITIONS, CHECK_ROWS, RoutineInfo, RowBatch};
+use sextant_catalog::{CHECK_DEFINITIONS_OID, CHECK_ROWS_OID, RoutineInfo, RowBatch};
 use sextant_executor::{Cx, ReturnedRows, ReturnedRowsBuilder};
 use sextant_values::{Datum, SqlError, SqlResult, sqlstate};
 
@@ -39,7 +39,7 @@ fn as_json(findings: Vec<Finding>) -> Datum {
 
 /// Whether a routine is one of the functions of this module.
 pub(crate) fn implements(routine: &RoutineInfo) -> bool {
-    matches!(routine.oid, CHECK_DEFINITIONS | CHECK_ROWS)
+    matches!(routine.oid, CHECK_DEFINITIONS_OID | CHECK_ROWS_OID)
 }
 
 /// Runs one of the check functions and returns its single result row.

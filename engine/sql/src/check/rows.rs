@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use sextant_catalog::{CatalogSnapshot, ColumnInfo, ObjectAddress, TableInfo, quoted, stored};
+use sextant_catalog::{CatalogSnapshot, ColumnInfo, ObjectAddress, TableInfo, quote_if_needed, stored};
 use sextant_executor::{
     Cx, EnforceConstraints, check_key_visible, check_not_null, check_row, referenced_key,
 };
@@ -11,7 +11,7 @@ use sextant_query::bind::{Binder, ForeignKeyLink, RowConstraints};
 use sextant_tables::table::{RowBatch, RowId, TableScan};
 use sextant_tables::txn::{Snapshot, TableLock};
 use sextant_tables::yielding;
-use sextant_values::{Datum, Formatting, SqlError, SqlResult, SqlType, sqlstate, text_of};
+use sextant_values::{Datum, FormatContext, SqlError, SqlResult, SqlType, sqlstate, to_text};
 
 use super::{Finding, as_json, describe, indexes};
 use crate::prepare::lock_tables;
@@ -33,7 +33,7 @@ pub(super) struct Row<'a> {
 }
 
 pub(super) fn ctid(id: RowId) -> String {
-    text_of(&Datum::Int8(id.0 as i64), SqlType::TID, &Formatting::default())
+    to_text(&Datum::Int8(id.0 as i64), SqlType::TID, &FormatContext::default())
 }
 
 /// Checks at most `limit` rows, starting at row ID `first`. Returns the number checked, the ID to continue at or NULL, and the
@@ -47,7 +47,7 @@ pub(super) async fn check(table: u32, first: i64, limit: i64, cx: &mut Cx<'_>) -
     let owner = checked.as_owner(cx.ctx)?;
     let mut cx = plain_cx(cx.db, &owner, cx.txn, &snapshot);
     let table = &checked.table;
-    let mut scan = TableScan::part(snapshot.clone(), RowId(first), RowId(u64::MAX));
+    let mut scan = TableScan::for_range(snapshot.clone(), RowId(first), RowId(u64::MAX));
     let (mut batch, mut count, mut findings) = (RowBatch::new(), 0, Vec::new());
     while scan.next_batch(&table.store, &mut batch).await? {
         for (id, bytes) in batch.iter() {
@@ -82,7 +82,7 @@ impl CheckedTable {
         loop {
             let view = match cx.db.is_replica() {
                 // On a replica, only the calling statement has a catalog snapshot and a data snapshot from the same moment.
-                true => cx.ctx.view().cloned().unwrap_or_else(|| cx.db.catalog.view(None)),
+                true => cx.ctx.catalog_snapshot().cloned().unwrap_or_else(|| cx.db.catalog.view(None)),
                 false => cx.db.catalog.view(Some(cx.txn)),
             };
             let missing =
@@ -90,7 +90,7 @@ impl CheckedTable {
             let table = view.table(oid).cloned().ok_or_else(missing)?;
             view.require_readable(&table)?;
             let mut binder = Binder::new(cx.db, cx.ctx, view.clone(), &[])?;
-            let rules = binder.rules_to_verify(&table);
+            let rules = binder.constraints_to_verify(&table);
             let keys =
                 table.foreign_keys.iter().filter(|key| key.valid && view.require_referenced(key).is_ok());
             let foreign_keys: Vec<Arc<ForeignKeyLink>> =
@@ -114,10 +114,10 @@ impl CheckedTable {
 
     /// Returns a session context that runs as the table's owner and cannot switch back to the caller's role.
     fn as_owner(&self, ctx: &SessionContext) -> SqlResult<SessionContext> {
-        let mut owner = ctx.in_nested_call()?;
-        owner.let_end(false);
-        owner.set_view(self.view.clone());
-        owner.change(|session| {
+        let mut owner = ctx.for_nested_call()?;
+        owner.set_may_end_transaction(false);
+        owner.set_catalog_snapshot(self.view.clone());
+        owner.update_session_info(|session| {
             session.role = self.view.owner_of(ObjectAddress::Relation(self.table.oid, 0));
             session.lends_rights = true;
         });
@@ -140,7 +140,7 @@ impl CheckedTable {
         let delete = format!("DELETE FROM ONLY {name} WHERE ctid = '{}';", ctid(id));
         let repair = match self.table.materialized {
             Some(_) => format!("REFRESH MATERIALIZED VIEW {name};"),
-            None if self.view.referring(self.table.oid).is_empty() => delete,
+            None if self.view.referencing_foreign_keys(self.table.oid).is_empty() => delete,
             // Disable ON DELETE actions, which would also affect rows that reference another row with the same key.
             None => without_triggers(&delete),
         };
@@ -189,8 +189,9 @@ impl CheckedTable {
     ) -> SqlResult<()> {
         for (n, expr) in &self.rules.generated {
             let (column, stored) = (&self.table.columns[*n], &row.values[*n]);
-            let (name, text) = (quoted(&column.name), |value: &Datum| shown(value, column));
-            let computed = cx.compute(&mut |eval| Ok(expr.eval(row.values, eval)?.into_owned())).await;
+            let (name, text) = (quote_if_needed(&column.name), |value: &Datum| shown(value, column));
+            let computed =
+                cx.eval_with_retry(&mut |eval| Ok(expr.eval(row.values, eval)?.into_owned())).await;
             match violation(computed)? {
                 Ok(computed) if text(&computed) == text(stored) => {}
                 Ok(computed) => {
@@ -240,7 +241,10 @@ impl CheckedTable {
             return Ok(Some(self.bad_row(
                 KIND,
                 row.id,
-                format!("{problem}, which already has a row with the same key in index {}", quoted(index)),
+                format!(
+                    "{problem}, which already has a row with the same key in index {}",
+                    quote_if_needed(index)
+                ),
             )));
         }
         let rules = Binder::new(cx.db, cx.ctx, self.view.clone(), &[])?.row_constraints(target);
@@ -257,8 +261,10 @@ impl CheckedTable {
         let mut settable =
             root.table.live_columns().filter(|(_, column)| !column.generated && column.identity != Some('a'));
         let is_key = |n: usize| root.partitioning.keys.iter().any(|key| key.column() == Some(n));
-        let column =
-            settable.by_ref().max_by_key(|(n, _)| is_key(*n)).map(|(_, column)| quoted(&column.name));
+        let column = settable
+            .by_ref()
+            .max_by_key(|(n, _)| is_key(*n))
+            .map(|(_, column)| quote_if_needed(&column.name));
         let Some(column) = column else { return Ok(Some(self.bad_row(KIND, row.id, problem))) };
         let (root, own, ctid) = (root.table.qualified_name(), self.table.oid, ctid(row.id));
         let repair =
@@ -278,6 +284,6 @@ fn without_triggers(statement: &str) -> String {
 fn shown(value: &Datum, column: &ColumnInfo) -> String {
     match value {
         Datum::Null => "null".to_owned(),
-        value => text_of(value, column.ty, &Formatting::default()),
+        value => to_text(value, column.ty, &FormatContext::default()),
     }
 }

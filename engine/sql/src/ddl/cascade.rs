@@ -24,9 +24,9 @@ impl Ddl<'_> {
     pub(super) fn note_cascade(&mut self, objects: &[String]) {
         match objects {
             [] => {}
-            [one] => self.notices.push(Notice::note(format!("drop cascades to {one}"))),
+            [one] => self.notices.push(Notice::new(format!("drop cascades to {one}"))),
             several => {
-                let mut notice = Notice::note(format!("drop cascades to {} other objects", several.len()));
+                let mut notice = Notice::new(format!("drop cascades to {} other objects", several.len()));
                 let lines: Vec<String> =
                     several.iter().map(|one| format!("drop cascades to {one}")).collect();
                 notice.fields = notice.fields.detail(lines.join("\n"));

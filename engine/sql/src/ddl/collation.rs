@@ -12,7 +12,7 @@ use sextant_parser::ast::{
     CreateCollation, DefinitionOption, Drop, ObjectName, ObjectReference, SourcePosition,
 };
 use sextant_query::Notice;
-use sextant_query::bind::{find_collation, position};
+use sextant_query::bind::{char_position, find_collation};
 use sextant_query::parse::boolean_option;
 use sextant_tables::txn::TableLock;
 use sextant_values::collation::{DEFAULT_COLLATION, ICU_VERSION, known};
@@ -39,7 +39,7 @@ impl<'a> Options<'a> {
         let mut seen: Vec<&str> = Vec::new();
         for option in given {
             let name = option.name.as_str();
-            let placed = |error: SqlError| match position(source, option.at.0 as usize) {
+            let placed = |error: SqlError| match char_position(source, option.at.0 as usize) {
                 Some(at) => error.position(at),
                 None => error,
             };
@@ -121,7 +121,7 @@ impl Ddl<'_> {
             if !create.if_not_exists {
                 return Err(SqlError::new(sqlstate::DUPLICATE_OBJECT, message));
             }
-            self.notices.push(Notice::skipping(format!("{message}, skipping")));
+            self.notices.push(Notice::already_exists(format!("{message}, skipping")));
             return Ok(());
         }
         let version = version.or_else(|| locale.is_some().then(|| ICU_VERSION.to_owned()));
@@ -185,7 +185,7 @@ impl Ddl<'_> {
             }
             None => old.namespace,
         };
-        self.ctx.may_create_in(&view, namespace)?;
+        self.ctx.check_create_privilege(&view, namespace)?;
         let new = CollationInfo { namespace, name: to.unwrap_or(&old.name).to_owned(), ..old.clone() };
         if view.find_collation(namespace, &new.name).is_some() {
             let schema = view.namespace_name(namespace).unwrap_or_default();
@@ -201,12 +201,12 @@ impl Ddl<'_> {
         match &old.version {
             Some(version) if version != ICU_VERSION => {
                 let message = format!("changing version from {version} to {ICU_VERSION}");
-                self.notices.push(Notice::note(message));
+                self.notices.push(Notice::new(message));
                 let new = CollationInfo { version: Some(ICU_VERSION.to_owned()), ..old.clone() };
                 self.db.catalog.alter_collation(self.txn, &old, &new).await
             }
             _ => {
-                self.notices.push(Notice::note("version has not changed"));
+                self.notices.push(Notice::new("version has not changed"));
                 Ok(())
             }
         }
@@ -232,7 +232,7 @@ impl Ddl<'_> {
         let types = types_using_collation(&view, made.oid);
         let needs = collation_dependents(&view, made.oid);
         let of_types =
-            types.iter().map(|info| format!("type {}", TypeInfo::spelled(&info.schema, &info.name)));
+            types.iter().map(|info| format!("type {}", TypeInfo::format_name(&info.schema, &info.name)));
         let depend: Vec<String> =
             of_types.chain(needs.iter().map(|(table, need)| need.shown(table))).collect();
         if !depend.is_empty() {
@@ -258,14 +258,14 @@ impl Ddl<'_> {
     /// Returns `ty` with the collation of the column's COLLATE clause, or else the database's collation.
     pub(super) fn with_collation(&mut self, ty: SqlType, given: Option<&ObjectName>) -> SqlResult<SqlType> {
         let view = self.view();
-        let Some(name) = given else { return view.collated(ty, ty.collation.oid) };
+        let Some(name) = given else { return view.apply_collation(ty, ty.collation.oid) };
         let source = self.source;
-        let placed = |error: SqlError| match position(source, name.at.0 as usize) {
+        let placed = |error: SqlError| match char_position(source, name.at.0 as usize) {
             Some(at) => error.position(at),
             None => error,
         };
         if !ty.is_collatable() {
-            let error = self.binder()?.not_collatable(ty);
+            let error = self.binder()?.not_collatable_error(ty);
             return Err(placed(error));
         }
         let found = find_collation(&view, self.ctx, name).map_err(placed)?;

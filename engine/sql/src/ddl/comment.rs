@@ -58,7 +58,7 @@ impl Ddl<'_> {
                 self.type_commented(name)?
             }
             (ObjectReference::Name(name), kind) => self.named_commented(name, kind)?,
-            (_, kind) => return Err(SqlError::unsupported(format!("COMMENT ON {}", kind.words()))),
+            (_, kind) => return Err(SqlError::unsupported(format!("COMMENT ON {}", kind.sql_keywords()))),
         };
         // Roles have no owner, and the ownership of a large object was checked above.
         if !matches!(
@@ -69,7 +69,7 @@ impl Ddl<'_> {
         }
         // An empty string removes the comment.
         let text = comment.text.as_deref().filter(|text| !text.is_empty());
-        self.db.catalog.comment(self.txn, on, text).await
+        self.db.catalog.set_comment(self.txn, on, text).await
     }
 
     fn named_commented(&mut self, name: &ObjectName, kind: ObjectKind) -> SqlResult<ObjectAddress> {
@@ -83,8 +83,8 @@ impl Ddl<'_> {
             }
             ObjectKind::Database => self.database_named(name.name()).map(ObjectAddress::Database),
             ObjectKind::Extension => {
-                let made =
-                    Extension::named(name.name()).and_then(|of| self.view().installed_extension_address(of));
+                let made = Extension::by_name(name.name())
+                    .and_then(|of| self.view().installed_extension_address(of));
                 made.ok_or_else(|| {
                     let message = format!("extension \"{}\" does not exist", name.name());
                     SqlError::new(sqlstate::UNDEFINED_OBJECT, message)
@@ -102,12 +102,12 @@ impl Ddl<'_> {
             | ObjectKind::View
             | ObjectKind::MaterializedView => {
                 let found = self.find(name)?.ok_or_else(|| undefined_table(name))?;
-                if found.word() != kind.words().to_lowercase() {
+                if found.kind_name() != kind.sql_keywords().to_lowercase() {
                     return Err(super::object::wrong_kind_error(&found, kind));
                 }
                 Ok(ObjectAddress::Relation(found.oid(), 0))
             }
-            other => Err(SqlError::unsupported(format!("COMMENT ON {}", other.words()))),
+            other => Err(SqlError::unsupported(format!("COMMENT ON {}", other.sql_keywords()))),
         }
     }
 

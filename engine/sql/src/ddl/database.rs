@@ -8,7 +8,7 @@ use sextant_parser::ast::{
     AlterDatabase, CreateDatabase, DatabaseChange, DefinitionOption, DropDatabase, RoleName, SourcePosition,
     Statement,
 };
-use sextant_query::bind::position;
+use sextant_query::bind::char_position;
 use sextant_query::database::sessions::{
     ConnectionBlock, DropDatabaseGuard, database_in_use, undefined_database,
 };
@@ -29,7 +29,7 @@ const TEMPLATE: &str = "template1";
 
 /// Attaches a position in the statement text to an error.
 fn with_position(error: SqlError, source: &str, at: SourcePosition) -> SqlError {
-    match position(source, at.0 as usize) {
+    match char_position(source, at.0 as usize) {
         Some(at) => error.position(at),
         None => error,
     }
@@ -127,7 +127,7 @@ impl<'a> Options<'a> {
         };
         let (collate, ctype) = (or(self.collate, &template.collate), or(self.ctype, &template.ctype));
         let new = DatabaseLocale { provider, collate, ctype, icu, version: None };
-        let version = new.locale().map(|_| self.version.unwrap_or(ICU_VERSION).to_owned());
+        let version = new.icu_locale().map(|_| self.version.unwrap_or(ICU_VERSION).to_owned());
         Ok(DatabaseLocale { version, ..new })
     }
 
@@ -221,9 +221,9 @@ pub(crate) async fn rename_database(
     txn.begin_statement();
     let mut notices = Vec::new();
     let mut ddl = Ddl::new(db, ctx, &mut txn, &mut notices);
-    if !ddl.view().has_several_databases() {
+    if !ddl.view().has_database_list() {
         ddl.database_named(from)?;
-        ddl.check_owner_with_createdb("rename", ddl.db.catalog.view(None).own_database())?;
+        ddl.check_owner_with_createdb("rename", ddl.db.catalog.view(None).current_database_oid())?;
         return db.rename(to).await;
     }
     let _kept_out = ddl.rename_listed(from, to).await?;
@@ -234,7 +234,7 @@ pub(crate) async fn rename_database(
 impl Ddl<'_> {
     /// Locks the volume's list of databases, creating the list if it does not exist yet.
     async fn lock_databases(&mut self) -> SqlResult<()> {
-        if !self.view().has_several_databases() {
+        if !self.view().has_database_list() {
             self.db.check_multiple_databases_supported().await?;
         }
         let name =
@@ -275,7 +275,7 @@ impl Ddl<'_> {
             return Err(denied("permission denied to create database"));
         }
         self.must_be_member(owner)?;
-        if !self.view().has_several_databases() {
+        if !self.view().has_database_list() {
             // Create the templates in a separate transaction first, because this one could not read templates that it had created
             // itself.
             self.db.create_database_list(&self.ctx.session().database).await?;
@@ -287,14 +287,14 @@ impl Ddl<'_> {
             let message = format!("template database \"{template}\" does not exist");
             SqlError::new("3D000", message)
         })?;
-        if !from.is_template && !view.owns(self.ctx.role(), ObjectAddress::Database(from.oid)) {
+        if !from.is_template && !view.has_ownership(self.ctx.role(), ObjectAddress::Database(from.oid)) {
             return Err(denied(format!("permission denied to copy database \"{template}\"")));
         }
         self.refuse_known_database(&create.name)?;
-        let of_template = view.locale_of(from.oid);
+        let of_template = view.database_locale(from.oid);
         let locale = options.locale_after(&of_template)?;
-        let (order, old) = (locale.order()?, of_template.order()?);
-        if !locale.is_known() {
+        let (order, old) = (locale.sort_order()?, of_template.sort_order()?);
+        if !locale.is_supported() {
             let message = format!("locale \"{}\" is not known: text is ordered by its bytes", locale.collate);
             let told = SqlError::new("01000", message)
                 .hint("Use a name such as \"en_US\", or LOCALE_PROVIDER icu and ICU_LOCALE.");
@@ -320,7 +320,7 @@ impl Ddl<'_> {
             )
         })?;
         source.catalog.settled().await?;
-        let copied = source.catalog.copy(self.txn, self.ctx.maintenance_memory()).await?;
+        let copied = source.catalog.copy_database(self.txn, self.ctx.maintenance_memory()).await?;
         let mut new = DatabaseInfo {
             oid: 0,
             name: create.name.clone(),
@@ -341,13 +341,13 @@ impl Ddl<'_> {
         drop: &DropDatabase,
     ) -> SqlResult<Option<(Arc<OpenDatabase>, ConnectionBlock)>> {
         let name = &drop.name;
-        if self.view().has_several_databases() {
+        if self.view().has_database_list() {
             self.lock_databases().await?;
         }
         let view = self.view();
         let Some(database) = view.database_named(name).cloned() else {
-            if !view.has_several_databases() && self.database_named(name).is_ok() {
-                self.must_own(view.this_database())?;
+            if !view.has_database_list() && self.database_named(name).is_ok() {
+                self.must_own(view.current_database_address())?;
                 return Err(SqlError::new(
                     sqlstate::OBJECT_IN_USE,
                     "cannot drop the currently open database",
@@ -357,7 +357,7 @@ impl Ddl<'_> {
             return Ok(None);
         };
         self.must_own(ObjectAddress::Database(database.oid))?;
-        if database.oid == view.own_database() {
+        if database.oid == view.current_database_oid() {
             return Err(SqlError::new(sqlstate::OBJECT_IN_USE, "cannot drop the currently open database"));
         }
         if database.is_template {
@@ -395,7 +395,7 @@ impl Ddl<'_> {
         let database = view.database_named(from).ok_or_else(|| undefined_database(from))?;
         self.check_owner_with_createdb("rename", database.oid)?;
         self.refuse_known_database(to)?;
-        if database.oid == view.own_database() {
+        if database.oid == view.current_database_oid() {
             let message = "current database cannot be renamed";
             return Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message));
         }
@@ -416,7 +416,7 @@ impl Ddl<'_> {
             DatabaseChange::ResetAll => self.change_settings((oid, 0), None).await,
             DatabaseChange::Options(given) => {
                 let options = Options::of(given, self, false)?;
-                if options.allows_connections == Some(false) && oid == self.view().own_database() {
+                if options.allows_connections == Some(false) && oid == self.view().current_database_oid() {
                     let message = "cannot disallow connections for current database";
                     return Err(SqlError::new(sqlstate::INVALID_PARAMETER_VALUE, message));
                 }
@@ -428,16 +428,16 @@ impl Ddl<'_> {
                 self.db.catalog.alter_database(self.txn, changed).await
             }
             DatabaseChange::RefreshCollationVersion => {
-                let locale = self.view().locale_of(oid);
+                let locale = self.view().database_locale(oid);
                 match &locale.version {
                     Some(version) if version != ICU_VERSION => {
                         let message = format!("changing version from {version} to {ICU_VERSION}");
-                        self.notices.push(Notice::note(message));
+                        self.notices.push(Notice::new(message));
                         let new = DatabaseLocale { version: Some(ICU_VERSION.to_owned()), ..locale.clone() };
                         self.db.catalog.set_locale(self.txn, oid, &new).await
                     }
                     _ => {
-                        self.notices.push(Notice::note("version has not changed"));
+                        self.notices.push(Notice::new("version has not changed"));
                         Ok(())
                     }
                 }

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use sextant_catalog::{
     CatalogSnapshot, DependencyTarget, IndexInfo, ObjectAddress, PG_CATALOG, Relation, SequenceInfo,
-    TableInfo, identifiers, quoted,
+    TableInfo, identifiers, quote_if_needed,
 };
 use sextant_parser::ast::{Drop, ObjectKind, ObjectName, ObjectReference, SourcePosition};
 use sextant_query::bind::find_relation;
@@ -59,7 +59,7 @@ impl Ddl<'_> {
         let (view, named) = (self.view(), along.len());
         let mut next = 0;
         while let Some(oid) = along.get(next).copied().filter(|_| drop.kind == ObjectKind::Table) {
-            let parts = view.children_of(oid).into_iter().filter(|part| !along.contains(part));
+            let parts = view.partition_children(oid).into_iter().filter(|part| !along.contains(part));
             let parts: Vec<u32> = parts.collect();
             along.extend(parts);
             next += 1;
@@ -188,7 +188,7 @@ impl Ddl<'_> {
             match self.find(name)? {
                 Some(Relation::Table(table)) if table.oid == found.oid() => {
                     refuse_pending("DROP TABLE", &table, self.txn)?;
-                    let what = format!("{} {}", table.word(), table.name);
+                    let what = format!("{} {}", table.kind_name(), table.name);
                     self.drop_dependent_views(table.oid, None, &what, along, cascade).await?;
                     self.drop_referencing_keys(table.oid, None, along, (&what, &what), cascade).await?;
                     self.drop_partitions(table.oid, along, cascade).await?;
@@ -333,11 +333,14 @@ impl Ddl<'_> {
         let collations: Vec<_> = view.collations().filter(|one| one.namespace == oid).collect();
         let is_empty = objects.is_empty() && types.is_empty() && routines.is_empty();
         if !(cascade || is_empty && collations.is_empty()) {
-            let of_types = types.iter().map(|info| format!("type {}.{}", quoted(name), quoted(&info.name)));
+            let of_types = types
+                .iter()
+                .map(|info| format!("type {}.{}", quote_if_needed(name), quote_if_needed(&info.name)));
             let of_routines =
                 routines.iter().map(|one| self.describe_routine(one)).collect::<SqlResult<Vec<String>>>()?;
-            let of_collations =
-                collations.iter().map(|one| format!("collation {}.{}", quoted(name), quoted(&one.name)));
+            let of_collations = collations
+                .iter()
+                .map(|one| format!("collation {}.{}", quote_if_needed(name), quote_if_needed(&one.name)));
             let depend = objects.iter().map(|(_, one)| one.clone()).chain(of_types).chain(of_routines);
             let depend = depend.chain(of_collations);
             let depend = depend.map(|one| format!("{one} depends on schema {name}"));
@@ -369,10 +372,10 @@ fn objects_in(view: &CatalogSnapshot, namespace: u32, schema: &str) -> Vec<(Rela
     let inside = view.relations().filter(|relation| relation.name().0 == namespace);
     let mut objects: Vec<(Relation, String)> = inside
         .filter_map(|relation| {
-            let shown = format!("{}.{}", quoted(schema), quoted(relation.name().1));
+            let shown = format!("{}.{}", quote_if_needed(schema), quote_if_needed(relation.name().1));
             match relation {
                 Relation::Table(_) | Relation::View(_) => {
-                    Some((relation.clone(), format!("{} {shown}", relation.word())))
+                    Some((relation.clone(), format!("{} {shown}", relation.kind_name())))
                 }
                 Relation::Sequence(s) if s.owner.is_none() => {
                     Some((relation.clone(), format!("sequence {shown}")))
@@ -392,7 +395,7 @@ fn stored_kind(table: &TableInfo) -> ObjectKind {
 
 fn wrong_kind(relation: &Relation, wanted: ObjectKind) -> SqlError {
     let article = if wanted == ObjectKind::Index { "an" } else { "a" };
-    let word = wanted.words().to_lowercase();
+    let word = wanted.sql_keywords().to_lowercase();
     let message = format!("\"{}\" is not {article} {word}", relation.name().1);
     let hint = match relation {
         Relation::Table(table) if table.materialized.is_some() => {

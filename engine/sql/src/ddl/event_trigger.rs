@@ -59,8 +59,8 @@ impl Ddl<'_> {
             let message = format!("event trigger \"{name}\" already exists");
             return Err(SqlError::new(sqlstate::DUPLICATE_OBJECT, message));
         }
-        let function = self.binder()?.event_function(&create.function)?;
-        self.db.catalog.allow_large_objects().await?;
+        let function = self.binder()?.resolve_event_trigger_function(&create.function)?;
+        self.db.catalog.enable_large_objects().await?;
         let new = EventTrigger {
             oid: self.db.catalog.fresh_oid(),
             name: name.clone(),
@@ -69,7 +69,7 @@ impl Ddl<'_> {
             function: function.oid,
             state: "O".to_owned(),
         };
-        self.db.catalog.comment(self.txn, new.storage_address(), Some(&new.text())).await?;
+        self.db.catalog.set_comment(self.txn, new.storage_address(), Some(&new.to_json())).await?;
         let (on, owner) = (ObjectAddress::EventTrigger(new.oid), self.ctx.role());
         self.db.catalog.set_owner(self.txn, on, owner).await
     }
@@ -82,7 +82,7 @@ impl Ddl<'_> {
     }
 
     async fn put_event_trigger(&mut self, changed: &EventTrigger) -> SqlResult<()> {
-        self.db.catalog.comment(self.txn, changed.storage_address(), Some(&changed.text())).await
+        self.db.catalog.set_comment(self.txn, changed.storage_address(), Some(&changed.to_json())).await
     }
 
     /// Executes ALTER EVENT TRIGGER ... ENABLE and DISABLE.
@@ -181,7 +181,7 @@ pub(super) async fn begin(
 ) -> SqlResult<Option<EventTriggerState>> {
     let before = db.catalog.view(Some(txn));
     let mut triggers = before.event_triggers();
-    triggers.retain(|one| sextant_catalog::fires(&one.state, ctx.is_replica()));
+    triggers.retain(|one| sextant_catalog::should_fire(&one.state, ctx.has_replica_replication_role()));
     let Some(tag) = watched_tag(statement).filter(|_| !triggers.is_empty()) else { return Ok(None) };
     let watched = EventTriggerState { triggers, tag, before };
     let event = CatalogEvent { name: START.to_owned(), tag: watched.tag.clone(), ..CatalogEvent::default() };
@@ -270,7 +270,7 @@ fn watched_tag(statement: &Statement) -> Option<String> {
 /// Whether `tag` is a command tag that WHEN TAG IN recognizes.
 fn is_known(tag: &str) -> bool {
     let of_kind = match tag.split_once(' ') {
-        Some(("CREATE" | "ALTER" | "DROP", kind)) => ObjectKind::all().any(|of| of.words() == kind),
+        Some(("CREATE" | "ALTER" | "DROP", kind)) => ObjectKind::all().any(|of| of.sql_keywords() == kind),
         _ => false,
     };
     of_kind || OTHER_SUPPORTED_TAGS.contains(&tag)

@@ -21,10 +21,10 @@ impl Ddl<'_> {
             if !create.if_not_exists {
                 return Err(SqlError::new(sqlstate::DUPLICATE_OBJECT, message));
             }
-            self.notices.push(Notice::skipping(format!("{message}, skipping")));
+            self.notices.push(Notice::already_exists(format!("{message}, skipping")));
             return Ok(());
         }
-        let Some(extension) = Extension::named(name) else {
+        let Some(extension) = Extension::by_name(name) else {
             let message = format!("extension \"{name}\" is not available");
             return Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message)
                 .hint("pg_available_extensions lists those that are."));
@@ -39,14 +39,14 @@ impl Ddl<'_> {
                 .0
             }
         };
-        self.ctx.may_create_in(&self.db.catalog.view(Some(self.txn)), namespace)?;
+        self.ctx.check_create_privilege(&self.db.catalog.view(Some(self.txn)), namespace)?;
         let on = ObjectAddress::Extension(extension.oid, namespace);
-        self.db.catalog.comment(self.txn, on, Some(extension.description)).await
+        self.db.catalog.set_comment(self.txn, on, Some(extension.description)).await
     }
 
     /// Executes ALTER EXTENSION, which changes nothing: each extension has one version, and its contents are built in.
     pub(super) fn alter_extension(&mut self, alter: &AlterExtension) -> SqlResult<()> {
-        let version = match Extension::named(&alter.name) {
+        let version = match Extension::by_name(&alter.name) {
             Some(extension) if self.view().extension_schema(extension).is_some() => extension.version,
             _ => return Err(missing(&alter.name)),
         };
@@ -54,7 +54,7 @@ impl Ddl<'_> {
             ExtensionChange::Update(wanted) if wanted.as_deref().is_none_or(|wanted| wanted == version) => {
                 let message =
                     format!("version \"{version}\" of extension \"{}\" is already installed", alter.name);
-                self.notices.push(Notice::note(message));
+                self.notices.push(Notice::new(message));
                 Ok(())
             }
             ExtensionChange::Update(wanted) => {
@@ -72,9 +72,9 @@ impl Ddl<'_> {
         for object in &drop.objects {
             let ObjectReference::Name(name) = object else { continue };
             let made =
-                Extension::named(name.name()).and_then(|of| self.view().installed_extension_address(of));
+                Extension::by_name(name.name()).and_then(|of| self.view().installed_extension_address(of));
             match made {
-                Some(on) => self.db.catalog.comment(self.txn, on, None).await?,
+                Some(on) => self.db.catalog.set_comment(self.txn, on, None).await?,
                 None => self.skip_or_fail(missing(name.name()), drop.if_exists)?,
             }
         }

@@ -14,8 +14,8 @@ impl Ddl<'_> {
         let ObjectReference::LargeObject(oid) = object else {
             return Err(SqlError::internal("expected a large object OID"));
         };
-        let (view, newest) = (self.view(), self.txn.newest());
-        large_objects::find(&view, &newest, *oid).await
+        let (view, newest) = (self.view(), self.txn.unbounded_snapshot());
+        large_objects::find_metadata(&view, &newest, *oid).await
     }
 
     pub(super) async fn alter_large_object_owner(&mut self, set: &SetOwner) -> SqlResult<()> {
@@ -33,7 +33,8 @@ impl Ddl<'_> {
         owner: u32,
     ) -> SqlResult<()> {
         let acl = object.acl.as_ref().map(|acl| acl.with_new_owner(object.owner, owner));
-        large_objects::put(&self.view(), self.txn, &LargeObjectMetadata { owner, acl, ..object }).await
+        large_objects::put_metadata(&self.view(), self.txn, &LargeObjectMetadata { owner, acl, ..object })
+            .await
     }
 
     /// Executes GRANT or REVOKE on large objects.
@@ -47,11 +48,11 @@ impl Ddl<'_> {
         for object in objects {
             let object = self.large_object(object).await?;
             let view = self.view();
-            let inherits = |role: u32, of: u32| view.inherits(role, of);
+            let inherits = |role: u32, of: u32| view.inherits_privileges(role, of);
             let acl = object.effective_acl();
             let roles = view.roles().map(|role| role.oid);
             let whose = (self.ctx.role(), object.owner);
-            let (by, may) = acl.grantor(whose, wanted, roles, &inherits);
+            let (by, may) = acl.select_best_grantor(whose, wanted, roles, &inherits);
             if may.is_empty() {
                 large_objects::check_owner(&view, self.ctx, &object)?;
             }
@@ -68,8 +69,12 @@ impl Ddl<'_> {
             let usual =
                 after == Acl::default_for(AclObjectKind::LargeObject, object.owner) && object.acl.is_none();
             if !usual {
-                large_objects::put(&view, self.txn, &LargeObjectMetadata { acl: Some(after), ..object })
-                    .await?;
+                large_objects::put_metadata(
+                    &view,
+                    self.txn,
+                    &LargeObjectMetadata { acl: Some(after), ..object },
+                )
+                .await?;
             }
         }
         Ok(())
@@ -82,7 +87,7 @@ impl Ddl<'_> {
     ) -> SqlResult<ObjectAddress> {
         let object = self.large_object(object).await?;
         large_objects::check_owner(&self.view(), self.ctx, &object)?;
-        self.db.catalog.allow_large_objects().await?;
+        self.db.catalog.enable_large_objects().await?;
         Ok(ObjectAddress::LargeObject(object.oid))
     }
 }

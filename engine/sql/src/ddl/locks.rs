@@ -12,7 +12,7 @@ use std::borrow::Cow;
 use std::sync::Arc;
 
 use sextant_catalog::{
-    CatalogSnapshot, DependencyTarget, PartitionBound, TableInfo, concurrent_ddl, is_concurrent_ddl,
+    CatalogSnapshot, DependencyTarget, PartitionBound, TableInfo, concurrent_ddl_error, is_concurrent_ddl,
     system_tables,
 };
 use sextant_query::{Notice, OpenDatabase, SessionContext};
@@ -45,7 +45,7 @@ pub(super) async fn run_attempts(
     let (savepoint, told) = (txn.set_savepoint(), notices.len());
     loop {
         let attempt =
-            DdlAttempt { version: db.catalog.committed_version(), changes: db.catalog.changes_made(txn) };
+            DdlAttempt { version: db.catalog.committed_version(), changes: db.catalog.change_count(txn) };
         let before = db.catalog.view(Some(txn));
         let DdlInput { statement, source, params } = given;
         let mut ddl = Ddl { source, params, attempt: Some(attempt), ..Ddl::new(db, ctx, txn, notices) };
@@ -75,7 +75,7 @@ impl Ddl<'_> {
 
     /// Locks a relation, or another object of the database, until the transaction ends.
     pub(super) async fn lock_oid(&mut self, oid: u32, lock: TableLock) -> SqlResult<()> {
-        let held = self.txn.locks_taken();
+        let held = self.txn.lock_mark();
         let has_waited = match self.txn.lock_table(oid, lock, LockWait::NoWait).await {
             Err(TxnError::LockNotAvailable) => {
                 self.txn.lock_table(oid, lock, LockWait::Block).await.map(|()| true)
@@ -84,9 +84,9 @@ impl Ddl<'_> {
         }?;
         // Do not discard completed work because of concurrent DDL that held no conflicting lock.
         let is_unchanged =
-            self.attempt.is_some_and(|at| at.changes == self.db.catalog.changes_made(self.txn));
-        if self.txn.locks_taken() > held && (has_waited || is_unchanged) && self.has_concurrent_ddl() {
-            return Err(concurrent_ddl());
+            self.attempt.is_some_and(|at| at.changes == self.db.catalog.change_count(self.txn));
+        if self.txn.lock_mark() > held && (has_waited || is_unchanged) && self.has_concurrent_ddl() {
+            return Err(concurrent_ddl_error());
         }
         self.txn.begin_statement();
         Ok(())
@@ -98,7 +98,7 @@ impl Ddl<'_> {
         self.lock_oid(table, lock).await?;
         let mut locked = vec![table];
         loop {
-            let tree = self.view().with_descendants(table);
+            let tree = self.view().table_and_descendants(table);
             if tree == locked {
                 return Ok(());
             }
@@ -123,7 +123,9 @@ impl Ddl<'_> {
         let is_default = |part: &Arc<TableInfo>| {
             part.partition_of.as_ref().is_some_and(|of| of.bound == PartitionBound::Default)
         };
-        let Some(part) = self.view().parts_of(table).into_iter().find(is_default) else { return Ok(None) };
+        let Some(part) = self.view().direct_partitions(table).into_iter().find(is_default) else {
+            return Ok(None);
+        };
         self.lock_tree(part.oid, TableLock::AccessExclusive).await?;
         Ok(self.view().table(part.oid).cloned())
     }
@@ -143,10 +145,10 @@ impl Ddl<'_> {
 
     /// Locks an object that is about to be removed. Call this before searching for its dependents.
     pub(super) async fn lock_to_remove(&mut self, object: DependencyTarget) -> SqlResult<()> {
-        let held = self.txn.locks_taken();
+        let held = self.txn.lock_mark();
         self.lock_object(object, true).await?;
-        if self.txn.locks_taken() > held && self.has_concurrent_ddl() {
-            Err(concurrent_ddl())
+        if self.txn.lock_mark() > held && self.has_concurrent_ddl() {
+            Err(concurrent_ddl_error())
         } else {
             Ok(())
         }
@@ -159,18 +161,18 @@ impl Ddl<'_> {
         before: &CatalogSnapshot,
     ) -> SqlResult<()> {
         let concerned = self.db.catalog.ddl_dependencies(self.txn, attempt.changes, before);
-        let held = self.txn.locks_taken();
-        for object in concerned.removed.iter().filter(|object| before.has(**object)) {
+        let held = self.txn.lock_mark();
+        for object in concerned.removed.iter().filter(|object| before.contains_object(**object)) {
             self.lock_object(*object, true).await?;
         }
-        let may_have_dependents = self.txn.locks_taken() > held;
+        let may_have_dependents = self.txn.lock_mark() > held;
         for object in &concerned.needed {
             self.lock_object(*object, false).await?;
         }
         let view = self.view();
-        let lacks_needed = concerned.needed.iter().any(|object| !view.has(*object));
+        let lacks_needed = concerned.needed.iter().any(|object| !view.contains_object(*object));
         if (may_have_dependents || lacks_needed) && self.has_concurrent_ddl() {
-            Err(concurrent_ddl())
+            Err(concurrent_ddl_error())
         } else {
             Ok(())
         }

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use sextant_catalog::{
-    IndexInfo, Materialized, ObjectAddress, Relation, TableInfo, ViewDefinition, system_tables,
+    IndexInfo, MaterializedViewState, ObjectAddress, Relation, TableInfo, ViewDefinition, system_tables,
 };
 use sextant_executor::{Cx, SubplanCache, refresh_concurrently};
 use sextant_parser::ast::{CreateTableAs, Persistence, Query, RefreshMaterializedView};
@@ -28,7 +28,7 @@ impl Ddl<'_> {
         &mut self,
         create: &CreateTableAs,
         query: &Query,
-    ) -> SqlResult<(BoundSource, Materialized)> {
+    ) -> SqlResult<(BoundSource, MaterializedViewState)> {
         if create.persistence == Persistence::Unlogged {
             return Err(unsupported("materialized views cannot be unlogged"));
         }
@@ -45,7 +45,7 @@ impl Ddl<'_> {
             &self.spellings.with_normalized_literals(query),
             std::mem::take(&mut source.resolved_names),
         )?;
-        Ok((source, Materialized { definition: Arc::new(definition), populated: create.with_data }))
+        Ok((source, MaterializedViewState { definition: Arc::new(definition), populated: create.with_data }))
     }
 
     /// Executes REFRESH MATERIALIZED VIEW. With CONCURRENTLY, readers are not blocked and unchanged rows are not rewritten.
@@ -67,7 +67,7 @@ impl Ddl<'_> {
         // Run as the view's owner, so that functions called by its query get only the owner's privileges.
         let mut ctx = self.ctx.clone();
         let owner = self.view().owner_of(ObjectAddress::Relation(table.oid, 0));
-        ctx.change(|session| session.role = owner);
+        ctx.update_session_info(|session| session.role = owner);
         let (db, source, params, alone) = (self.db, self.source, self.params, self.only);
         let (txn, notices, attempt) = (&mut *self.txn, &mut *self.notices, self.attempt);
         Ddl { source, params, only: alone, attempt, ..Ddl::new(db, &ctx, txn, notices) }
@@ -89,13 +89,13 @@ impl Ddl<'_> {
             return self.refresh_concurrently(&table, &key, source).await;
         }
         let mut changed = TableInfo::clone(&table);
-        changed.materialized = Some(Materialized { populated: refresh.with_data, ..of });
-        let changed = self.db.catalog.empty_copy(self.txn, &table, changed).await?;
+        changed.materialized = Some(MaterializedViewState { populated: refresh.with_data, ..of });
+        let changed = self.db.catalog.create_empty_copy(self.txn, &table, changed).await?;
         if refresh.with_data {
             let source = self.source(SourceQuery::View(&view)).await?;
             // As in PostgreSQL, older snapshots see the new rows.
             let classes = self.view().table(system_tables::PG_CLASS.oid).map(|classes| classes.store.clone());
-            let store = changed.store.frozen(classes.as_ref().unwrap_or(&table.store)).await?;
+            let store = changed.store.with_frozen_inserts(classes.as_ref().unwrap_or(&table.store)).await?;
             self.fill(&TableInfo { store, ..changed.clone() }, source).await?;
             self.txn.begin_statement();
             self.db.catalog.fill_indexes(self.txn, &changed, self.ctx.maintenance_memory()).await?;
@@ -109,7 +109,7 @@ impl Ddl<'_> {
         key: &IndexInfo,
         source: BoundSource,
     ) -> SqlResult<()> {
-        let plan = plan::plan(source.rel, self.ctx.paths().rewrites);
+        let plan = plan::plan(source.rel, self.ctx.execution_paths().rewrites);
         let snapshot = self.txn.snapshot();
         let remembered = SubplanCache::default();
         let plain = plain_cx(self.db, self.ctx, self.txn, &snapshot);
@@ -129,8 +129,11 @@ fn key_to_refresh_by(table: &TableInfo, populated: bool) -> SqlResult<Arc<IndexI
         index.unique && index.valid && index.predicate.is_none() && index.plain_columns().is_some()
     };
     table.indexes.iter().find(fits).cloned().ok_or_else(|| {
-        let name =
-            format!("{}.{}", sextant_catalog::quoted(&table.schema), sextant_catalog::quoted(&table.name));
+        let name = format!(
+            "{}.{}",
+            sextant_catalog::quote_if_needed(&table.schema),
+            sextant_catalog::quote_if_needed(&table.name)
+        );
         let message = format!("cannot refresh materialized view \"{name}\" concurrently");
         SqlError::new(sqlstate::OBJECT_NOT_IN_STATE, message).hint(
             "Create a unique index with no WHERE clause on one or more columns of the materialized view.",

@@ -14,7 +14,7 @@ fn word(kind: ObjectKind) -> String {
     match kind {
         ObjectKind::ForeignDataWrapper => "foreign-data wrapper".to_owned(),
         ObjectKind::Statistics => "statistics object".to_owned(),
-        other => other.words().to_lowercase(),
+        other => other.sql_keywords().to_lowercase(),
     }
 }
 
@@ -33,7 +33,7 @@ impl Ddl<'_> {
         if !skip {
             return Err(error);
         }
-        self.notices.push(Notice::note(format!("{}, skipping", error.message)));
+        self.notices.push(Notice::new(format!("{}, skipping", error.message)));
         Ok(())
     }
 
@@ -73,7 +73,7 @@ impl Ddl<'_> {
                 let (from, to) = (self.type_shown(from)?, self.type_shown(to)?);
                 undefined(format!("cast from type {from} to type {to} does not exist"))
             }
-            _ => return Err(SqlError::unsupported(format!("DROP {}", kind.words()))),
+            _ => return Err(SqlError::unsupported(format!("DROP {}", kind.sql_keywords()))),
         })
     }
 
@@ -107,7 +107,7 @@ impl Ddl<'_> {
 
     fn type_shown(&mut self, name: &TypeName) -> SqlResult<String> {
         let binder = self.binder()?;
-        Ok(binder.type_display_name(binder.type_named(name)?.ty))
+        Ok(binder.type_display_name(binder.resolve_type_name(name)?.ty))
     }
 }
 

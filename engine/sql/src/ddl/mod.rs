@@ -66,7 +66,7 @@ use sextant_tables::txn::{TableLock, Transaction};
 use sextant_values::{Datum, SqlError, SqlResult, SqlType, sqlstate};
 use sextant_volume::BoxFuture;
 pub(crate) use table::temporary::{before_commit, drop_orphaned_temp_schemas};
-pub use table::temporary::{drop_temporary, has_temporary};
+pub use table::temporary::{drop_temporary_tables, has_temporary_relations};
 
 use self::locks::{DdlAttempt, run_attempts};
 
@@ -298,13 +298,13 @@ impl Ddl<'_> {
             })?,
             None => {
                 let own = view.namespace(self.ctx.temporary_schema());
-                let first = self.ctx.path(&view).find(|schema| Some(*schema) != own);
+                let first = self.ctx.effective_search_path(&view).find(|schema| Some(*schema) != own);
                 first.ok_or_else(|| {
                     SqlError::new(sqlstate::INVALID_SCHEMA, "no schema has been selected to create in")
                 })?
             }
         };
-        self.ctx.may_create_in(&view, namespace)?;
+        self.ctx.check_create_privilege(&view, namespace)?;
         if namespace == sextant_catalog::PG_CATALOG {
             let message = format!("permission denied to create \"pg_catalog.{name}\"");
             return Err(SqlError::new(sqlstate::INSUFFICIENT_PRIVILEGE, message)
@@ -316,14 +316,14 @@ impl Ddl<'_> {
     /// Checks whether a relation name is in use. If so, emits a notice and returns true with `if_not_exists`, or else fails with
     /// 42P07.
     fn is_taken(&mut self, namespace: u32, name: &str, if_not_exists: bool) -> SqlResult<bool> {
-        if self.view().find(namespace, name).is_none() {
+        if self.view().find_relation(namespace, name).is_none() {
             return Ok(false);
         }
         let message = format!("relation \"{name}\" already exists");
         if !if_not_exists {
             return Err(SqlError::new(sqlstate::DUPLICATE_TABLE, message));
         }
-        self.notices.push(Notice::skipping(format!("{message}, skipping")));
+        self.notices.push(Notice::already_exists(format!("{message}, skipping")));
         Ok(true)
     }
 
@@ -367,14 +367,15 @@ impl Ddl<'_> {
     fn free_name(&mut self, namespace: u32, table: &str, columns: &str, label: &str) -> String {
         let view = self.view();
         let mut names = identifiers::generated_names(table, columns, label);
-        names.find(|name| view.find(namespace, name).is_none()).unwrap_or_default()
+        names.find(|name| view.find_relation(namespace, name).is_none()).unwrap_or_default()
     }
 
     /// Like `free_name`, but also avoids the table's constraint names, because a constraint shares the name of its index.
     fn free_key_name(&mut self, table: &TableInfo, columns: &str, label: &str) -> String {
         let view = self.view();
-        let is_free =
-            |name: &String| !table.has_constraint(name) && view.find(table.namespace, name).is_none();
+        let is_free = |name: &String| {
+            !table.has_constraint(name) && view.find_relation(table.namespace, name).is_none()
+        };
         identifiers::generated_names(&table.name, columns, label).find(is_free).unwrap_or_default()
     }
 }

@@ -30,7 +30,7 @@ pub(super) fn tag(kind: ObjectKind) -> SqlResult<&'static str> {
         ObjectKind::Role => "ALTER ROLE",
         ObjectKind::Policy => "ALTER POLICY",
         ObjectKind::Collation => "ALTER COLLATION",
-        other => return Err(SqlError::unsupported(format!("ALTER {}", other.words()))),
+        other => return Err(SqlError::unsupported(format!("ALTER {}", other.sql_keywords()))),
     })
 }
 
@@ -46,7 +46,8 @@ pub(super) fn name_of(object: &ObjectReference) -> SqlResult<&ObjectName> {
 /// Returns a wrong-object-type error such as `"t" is not an index`.
 pub(super) fn wrong_kind_error(relation: &Relation, kind: ObjectKind) -> SqlError {
     let article = if kind == ObjectKind::Index { "an" } else { "a" };
-    let message = format!("\"{}\" is not {article} {}", relation.name().1, kind.words().to_lowercase());
+    let message =
+        format!("\"{}\" is not {article} {}", relation.name().1, kind.sql_keywords().to_lowercase());
     SqlError::new(sqlstate::WRONG_OBJECT_TYPE, message)
 }
 
@@ -169,7 +170,7 @@ impl Ddl<'_> {
             let view = self.view();
             let namespace = self.ctx.schema_named(&view, &set.schema)?;
             let namespace = namespace.ok_or_else(|| undefined_schema(&set.schema))?;
-            self.ctx.may_create_in(&view, namespace)?;
+            self.ctx.check_create_privilege(&view, namespace)?;
             self.move_routine(&routine, namespace, &routine.name).await?;
             return Ok(tag);
         }
@@ -192,7 +193,7 @@ impl Ddl<'_> {
         let info = self.lock_own_type(name, TableLock::ShareUpdateExclusive).await?;
         let info = info.ok_or_else(|| undefined_type(name.schema(), name.name()))?;
         self.refuse_type_name(info.namespace, to)?;
-        let changed = info.moved((info.namespace, &info.schema), to);
+        let changed = info.with_qualified_name((info.namespace, &info.schema), to);
         self.db.catalog.alter_type(self.txn, &info, changed).await
     }
 }

@@ -55,7 +55,7 @@ impl Ddl<'_> {
     }
 
     pub(super) async fn create_policy(&mut self, create: &CreatePolicy) -> SqlResult<()> {
-        let command = Command::named(&create.command);
+        let command = Command::from_keyword(&create.command);
         match command {
             Command::Select | Command::Delete if create.check.is_some() => {
                 return Err(SqlError::syntax("WITH CHECK cannot be applied to SELECT or DELETE"));
@@ -171,8 +171,11 @@ impl Ddl<'_> {
         let view = self.view();
         let goes =
             |policy: &PolicyInfo| column.is_none() && policy.table == oid || along.contains(&policy.table);
-        let mut found: Vec<_> =
-            view.policies().filter(|policy| policy.looks_at(oid, column) && !goes(policy)).cloned().collect();
+        let mut found: Vec<_> = view
+            .policies()
+            .filter(|policy| policy.depends_on(oid, column) && !goes(policy))
+            .cloned()
+            .collect();
         if found.is_empty() {
             return Ok(());
         }

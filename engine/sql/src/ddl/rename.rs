@@ -12,7 +12,7 @@ use sextant_catalog::{
 };
 use sextant_parser::ast::ObjectName;
 use sextant_query::bind::{Scope, undefined_table};
-use sextant_query::expr::immutable::tree_of;
+use sextant_query::expr::immutable::index_expr_tree;
 use sextant_tables::txn::TableLock;
 use sextant_values::{SqlError, SqlResult, sqlstate};
 
@@ -27,7 +27,7 @@ impl Ddl<'_> {
         only: bool,
     ) -> SqlResult<()> {
         let table = self.lock(table, TableLock::AccessExclusive).await?;
-        if table.column(from).is_none() {
+        if table.column_position(from).is_none() {
             let message = format!("column \"{from}\" does not exist");
             return Err(SqlError::new(sqlstate::UNDEFINED_COLUMN, message));
         }
@@ -56,8 +56,8 @@ impl Ddl<'_> {
     }
 
     async fn rename_own_column(&mut self, table: &Arc<TableInfo>, from: &str, to: &str) -> SqlResult<()> {
-        let Some(n) = table.column(from) else { return Ok(()) };
-        if table.column(to).is_some() {
+        let Some(n) = table.column_position(from) else { return Ok(()) };
+        if table.column_position(to).is_some() {
             let message = format!("column \"{to}\" of relation \"{}\" already exists", table.name);
             return Err(SqlError::new(sqlstate::DUPLICATE_COLUMN, message));
         }
@@ -122,8 +122,8 @@ impl Ddl<'_> {
             return Err(SqlError::new(sqlstate::INSUFFICIENT_PRIVILEGE, message));
         }
         self.must_own_relation(relation)?;
-        self.ctx.may_create_in(&view, to)?;
-        let free = |ddl: &mut Self, name: &str| match ddl.view().find(to, name) {
+        self.ctx.check_create_privilege(&view, to)?;
+        let free = |ddl: &mut Self, name: &str| match ddl.view().find_relation(to, name) {
             None => Ok(()),
             Some(_) => {
                 let message = format!("relation \"{name}\" already exists in schema \"{schema}\"");
@@ -234,14 +234,15 @@ impl Ddl<'_> {
         changed: &mut TableInfo,
         what: Renaming<'_>,
     ) -> SqlResult<()> {
-        let (before, after) = (Scope::of_table(old, &old.name), Scope::of_table(changed, &changed.name));
+        let (before, after) = (Scope::for_table(old, &old.name), Scope::for_table(changed, &changed.name));
         let view = self.view();
         let mut binder = self.binder()?;
         let mut write = |text: &mut String| {
             let new = rename(text, what)?;
-            let was = binder.row_expression(&stored_expr::expression(text)?, &before)?;
+            let was = binder.row_expression(&stored_expr::parse_stored_expression(text)?, &before)?;
             if new != *text
-                && binder.row_expression(&stored_expr::expression(&new)?, &after).ok() != Some(was)
+                && binder.row_expression(&stored_expr::parse_stored_expression(&new)?, &after).ok()
+                    != Some(was)
             {
                 return Err(SqlError::unsupported(format!(
                     "renaming an object used in the expression {text}"
@@ -264,7 +265,7 @@ impl Ddl<'_> {
             }
         }
         for index in &mut changed.indexes {
-            let again = index.rebound(&changed.name, &changed.columns, &view, &|text| rename(text, what))?;
+            let again = index.rebind(&changed.name, &changed.columns, &view, &|text| rename(text, what))?;
             if !same_expressions(index, &again) {
                 let message = format!("renaming an object used in an expression of index \"{}\"", index.name);
                 return Err(SqlError::unsupported(message));
@@ -277,8 +278,8 @@ impl Ddl<'_> {
 
 fn same_expressions(a: &IndexInfo, b: &IndexInfo) -> bool {
     let exprs = |index: &IndexInfo| -> Vec<sextant_query::expr::Expr> {
-        let of_columns = index.columns.iter().filter_map(|part| part.formula());
-        of_columns.chain(index.predicate.as_ref()).map(|formula| tree_of(formula).clone()).collect()
+        let of_columns = index.columns.iter().filter_map(|part| part.expression());
+        of_columns.chain(index.predicate.as_ref()).map(|formula| index_expr_tree(formula).clone()).collect()
     };
     exprs(a) == exprs(b)
 }

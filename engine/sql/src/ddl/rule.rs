@@ -107,7 +107,7 @@ impl Ddl<'_> {
             let Some(rule) = routine.rule() else { continue };
             let mut actions = rule.actions.clone();
             for text in actions.iter_mut().filter(|action| stored_expr::references_relation(action, table)) {
-                let action = stored_expr::statement(text)?;
+                let action = stored_expr::parse_stored_statement(text)?;
                 if self.binder()?.check_rule_action(&action, rule_variables(rule, &view)).is_ok() {
                     continue;
                 }

@@ -25,19 +25,19 @@ impl Ddl<'_> {
             if !create.if_not_exists {
                 return Err(SqlError::new(sqlstate::DUPLICATE_SCHEMA, message));
             }
-            self.notices.push(Notice::note(format!("{message}, skipping")));
+            self.notices.push(Notice::new(format!("{message}, skipping")));
             return Ok(());
         }
         // The schema and its elements are created as the schema's owner.
         let mut ctx = self.ctx.clone();
-        ctx.change(|session| session.role = owner);
+        ctx.update_session_info(|session| session.role = owner);
         self.db.catalog.set_creating_role(self.txn, owner);
         self.db.catalog.create_namespace(self.txn, &name).await?;
         if create.elements.is_empty() {
             return Ok(());
         }
         // Names in the schema elements resolve to the new schema first.
-        ctx.change(|session| session.search_path.insert(0, name.clone()));
+        ctx.update_session_info(|session| session.search_path.insert(0, name.clone()));
         for element in &create.elements {
             if let Some(other) = made(element).and_then(ObjectName::schema).filter(|other| *other != name) {
                 let message = format!(

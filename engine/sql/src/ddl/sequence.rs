@@ -48,7 +48,7 @@ impl<'a> Options<'a> {
         for option in options {
             match option {
                 SequenceOption::As(ty) => {
-                    let known = identifiers::system_type(ty)?.filter(|ty| range(*ty).is_some());
+                    let known = identifiers::resolve_builtin_type(ty)?.filter(|ty| range(*ty).is_some());
                     let refusal = || refused("sequence type must be smallint, integer, or bigint");
                     once(&mut given.ty, known.ok_or_else(refusal)?)?;
                 }
@@ -179,10 +179,10 @@ impl Ddl<'_> {
         let sequence = self.db.catalog.create_sequence(self.txn, new).await?;
         if let Some(restart) = options.restart.flatten() {
             refuse_outside("RESTART", restart, (sequence.min, sequence.max))?;
-            self.db.catalog.sequences.set(&sequence, Some(restart)).await?;
+            self.db.catalog.sequences.restart_at(&sequence, Some(restart)).await?;
         }
         if let Some((table, n)) = owner {
-            self.db.catalog.own_sequence(self.txn, &sequence, table, n).await?;
+            self.db.catalog.set_sequence_owned_by(self.txn, &sequence, table, n).await?;
         }
         Ok(())
     }
@@ -220,10 +220,10 @@ impl Ddl<'_> {
         }
         let at = match options.restart {
             Some(restart) => (restart.unwrap_or(start), false),
-            None => self.db.catalog.position_of(sequence).await?,
+            None => self.db.catalog.sequence_position(sequence).await?,
         };
         refuse_outside("RESTART", at.0, (min, max))?;
-        self.db.catalog.alter_values(self.txn, sequence, changed, at).await
+        self.db.catalog.alter_sequence_with_position(self.txn, sequence, changed, at).await
     }
 
     /// Locks a sequence and returns its current definition, or `None` if it does not exist.
@@ -276,7 +276,7 @@ impl Ddl<'_> {
             let message = "sequence must be in same schema as table it is linked to";
             return Err(SqlError::new(sqlstate::OBJECT_NOT_IN_STATE, message));
         }
-        match table.column(name) {
+        match table.column_position(name) {
             Some(n) => Ok(Some((table.oid, n))),
             None => {
                 let message = format!("column \"{name}\" of relation \"{}\" does not exist", table.name);
@@ -318,7 +318,7 @@ impl Ddl<'_> {
             let draws = |default: &String| default.contains("nextval");
             for (n, column) in table.live_columns().filter(|(_, c)| c.default.as_ref().is_some_and(draws)) {
                 // A default that no longer binds is treated as using no sequence.
-                let Ok(default) = binder.default_of(column) else { continue };
+                let Ok(default) = binder.bind_column_default(column) else { continue };
                 if default.any(&mut |part| matches!(part, Expr::NextVal(of) if of.oid == sequence)) {
                     found.push((table.clone(), n));
                 }
@@ -332,7 +332,7 @@ impl Ddl<'_> {
     pub(super) async fn reference_sequence_by_oid(&mut self, sequence: u32) -> SqlResult<()> {
         for (table, n) in self.columns_using_sequence(sequence)? {
             let Some(text) = table.columns[n].default.clone() else { continue };
-            let by_number = self.binder()?.stored_expr_text(&stored_expr::expression(&text)?)?;
+            let by_number = self.binder()?.stored_expr_text(&stored_expr::parse_stored_expression(&text)?)?;
             // Look the table up again, because an earlier iteration may have changed it.
             let Some(table) = self.view().table(table.oid).cloned() else { continue };
             if by_number != text {

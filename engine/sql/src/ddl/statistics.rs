@@ -21,23 +21,24 @@ impl Ddl<'_> {
         };
         let table = self.lock(&relation.name, TableLock::ShareUpdateExclusive).await?;
         let (namespace, name) = self.creation_namespace(&create.name)?;
-        if self.view().statistics().iter().any(|one| one.namespace == namespace && one.name == name) {
+        if self.view().extended_statistics().iter().any(|one| one.namespace == namespace && one.name == name)
+        {
             let message = format!("statistics object \"{name}\" already exists");
             if !create.if_not_exists {
                 return Err(SqlError::new(sqlstate::DUPLICATE_OBJECT, message));
             }
-            self.notices.push(Notice::skipping(format!("{message}, skipping")));
+            self.notices.push(Notice::already_exists(format!("{message}, skipping")));
             return Ok(());
         }
         let (mut columns, mut expressions) = (Vec::new(), Vec::new());
         for one in &create.columns {
             let ExprKind::Column(names) = &one.kind else {
-                self.binder()?.row_expression(one, &Scope::of_table(&table, &table.name))?;
+                self.binder()?.row_expression(one, &Scope::for_table(&table, &table.name))?;
                 expressions.push(self.binder()?.stored_expr_text(one)?);
                 continue;
             };
             let column = names.last().map(String::as_str).unwrap_or_default();
-            let n = table.column(column).ok_or_else(|| undefined_column(column))? as i16 + 1;
+            let n = table.column_position(column).ok_or_else(|| undefined_column(column))? as i16 + 1;
             if columns.contains(&n) {
                 let message = "duplicate column name in statistics definition";
                 return Err(SqlError::new(sqlstate::DUPLICATE_COLUMN, message));
@@ -69,16 +70,16 @@ impl Ddl<'_> {
         }
         let oid = self.db.catalog.fresh_oid();
         let made = ExtendedStatistics { oid, table, namespace, name, kinds, columns, expressions };
-        self.db.catalog.comment(self.txn, made.storage_address(), Some(&made.text())).await
+        self.db.catalog.set_comment(self.txn, made.storage_address(), Some(&made.to_json())).await
     }
 
     pub(super) fn statistics_named(&mut self, name: &ObjectName) -> SqlResult<Option<ExtendedStatistics>> {
         let view = self.view();
         let namespaces: Vec<u32> = match name.schema() {
             Some(schema) => self.ctx.schema_named(&view, schema)?.into_iter().collect(),
-            None => self.ctx.path(&view).collect(),
+            None => self.ctx.effective_search_path(&view).collect(),
         };
-        let all = view.statistics();
+        let all = view.extended_statistics();
         let find = |namespace: &u32| {
             all.iter().find(|one| one.namespace == *namespace && one.name == name.name()).cloned()
         };
@@ -99,7 +100,7 @@ impl Ddl<'_> {
             match self.statistics_named(name)? {
                 Some(one) => {
                     self.must_own(sextant_catalog::ObjectAddress::Relation(one.table.oid, 0))?;
-                    self.db.catalog.comment(self.txn, one.storage_address(), None).await?;
+                    self.db.catalog.set_comment(self.txn, one.storage_address(), None).await?;
                 }
                 None => self.skip_or_fail(missing(name), drop.if_exists)?,
             }

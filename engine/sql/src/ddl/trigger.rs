@@ -35,7 +35,7 @@ impl Ddl<'_> {
             if let Relation::Table(table) = &found {
                 super::refuse_system(table)?;
             }
-            if !found.has_rows() {
+            if !found.has_row_type() {
                 let message = format!("\"{}\" is not a table or view", found.name().1);
                 return Err(SqlError::new(sqlstate::WRONG_OBJECT_TYPE, message));
             }
@@ -98,13 +98,13 @@ impl Ddl<'_> {
         };
         let function = match made {
             Some(_) => None,
-            None => Some(binder.trigger_function(&create.function)?),
+            None => Some(binder.resolve_trigger_function(&create.function)?),
         };
         let condition = match &create.condition {
             Some(condition) => {
                 let bound = binder.trigger_condition(&columns, condition)?;
                 let (mut used, width) = (Vec::new(), columns.len());
-                bound.columns(&mut used);
+                bound.collect_columns(&mut used);
                 check_condition(create, events, &used, width)?;
                 Some(binder.stored_expr_text(condition)?)
             }
@@ -188,7 +188,7 @@ impl Ddl<'_> {
         for trigger in view.triggers_on(table.oid) {
             let mut is_named = trigger.columns.iter().any(|n| columns.contains(n));
             if let Some(condition) = &trigger.condition {
-                walk_expression(&mut stored_expr::expression(condition)?, &mut |node| {
+                walk_expression(&mut stored_expr::parse_stored_expression(condition)?, &mut |node| {
                     if let Node::Expr(Expr { kind: ExprKind::Column(names), .. }) = node {
                         is_named |= columns.iter().any(|n| names.last() == Some(&table.columns[*n].name));
                     }
@@ -355,10 +355,10 @@ fn check_condition(
     if !create.each_row && !used.is_empty() {
         return Err(invalid("statement trigger's WHEN condition cannot reference column values"));
     }
-    if events.has(TriggerEventSet::INSERT) && used.iter().any(|n| *n < width) {
+    if events.contains(TriggerEventSet::INSERT) && used.iter().any(|n| *n < width) {
         return Err(invalid("INSERT trigger's WHEN condition cannot reference OLD values"));
     }
-    if events.has(TriggerEventSet::DELETE) && used.iter().any(|n| *n >= width) {
+    if events.contains(TriggerEventSet::DELETE) && used.iter().any(|n| *n >= width) {
         return Err(invalid("DELETE trigger's WHEN condition cannot reference NEW values"));
     }
     Ok(())

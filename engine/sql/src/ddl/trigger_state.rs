@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use sextant_catalog::{ENABLED, ForeignKeyInfo, ObjectAddress, TableInfo, TriggerInfo};
+use sextant_catalog::{ForeignKeyInfo, ObjectAddress, TRIGGER_FIRES_ON_ORIGIN, TableInfo, TriggerInfo};
 use sextant_parser::ast::{FiringState, ObjectName, TriggerSelection};
 use sextant_tables::txn::TableLock;
 use sextant_values::{SqlError, SqlResult, sqlstate};
@@ -44,7 +44,7 @@ impl Ddl<'_> {
     async fn lock_partitions(&mut self, table: u32) -> SqlResult<Vec<u32>> {
         let (mut all, mut next) = (vec![table], 0);
         while let Some(above) = all.get(next).copied() {
-            for part in self.view().parts_of(above) {
+            for part in self.view().direct_partitions(above) {
                 self.lock_oid(part.oid, TableLock::ShareRowExclusive).await?;
                 all.push(part.oid);
             }
@@ -83,7 +83,8 @@ impl Ddl<'_> {
     /// Sets the firing state of the foreign keys from and to a table, for the table and its partitions.
     async fn set_keys(&mut self, table: &Arc<TableInfo>, below: &[u32], state: &str) -> SqlResult<()> {
         let view = self.view();
-        let referring: Vec<_> = view.referring(table.oid).into_iter().map(|(_, key)| key).collect();
+        let referring: Vec<_> =
+            view.referencing_foreign_keys(table.oid).into_iter().map(|(_, key)| key).collect();
         let first =
             referring.first().map(|key| ('a', key)).or(table.foreign_keys.first().map(|key| ('c', key)));
         if let Some((end, key)) = first.filter(|_| !self.is_superuser()) {
@@ -108,7 +109,7 @@ impl Ddl<'_> {
                         self.txn,
                         ObjectAddress::ForeignKeyState(key, part.oid),
                         state,
-                        ENABLED,
+                        TRIGGER_FIRES_ON_ORIGIN,
                     )
                     .await?;
             }

@@ -8,12 +8,12 @@ use sextant_catalog::{
     CatalogSnapshot, ColumnInfo, FIRST_USER_OID, ObjectAddress, Relation, ViewDefinition, ViewInfo,
 };
 use sextant_parser::ast::{
-    CommonTable, CreateView, Expr, ExprKind, FromItem, ObjectName, Query, QueryBody, RelationName, Select,
-    Statement, Target, With,
+    CommonTableExpr, CreateView, Expr, ExprKind, FromItem, ObjectName, Query, QueryBody, RelationName,
+    Select, Statement, Target, With,
 };
 use sextant_query::bind::view_columns;
 use sextant_tables::txn::TableLock;
-use sextant_values::types::ROW_OF;
+use sextant_values::types::ROW_TYPE_OID_OFFSET;
 use sextant_values::{SqlError, SqlResult, SqlType, sqlstate};
 
 use super::Ddl;
@@ -40,7 +40,7 @@ impl Ddl<'_> {
             let bound = binder.view_query(&query);
             let tables: Vec<(u32, TableLock)> =
                 binder.tables.iter().filter(|(oid, _)| *oid >= FIRST_USER_OID).copied().collect();
-            let old = view.find(namespace, &name).cloned();
+            let old = view.find_relation(namespace, &name).cloned();
             lock_tables(self.txn, &tables).await?;
             if let Some(old) = old.as_ref().filter(|_| create.or_replace) {
                 self.must_own_relation(old)?;
@@ -62,7 +62,7 @@ impl Ddl<'_> {
                     let binder = self.binder()?;
                     refuse_change(&old.columns, &columns, &|ty| match ty.is_enum() {
                         true => binder.type_display_name(ty),
-                        false => ty.spelled(),
+                        false => ty.name_with_modifier(),
                     })?;
                     let definition = Arc::new(definition);
                     let mut columns = columns;
@@ -137,7 +137,7 @@ impl Ddl<'_> {
     ) -> SqlResult<()> {
         let view = self.view();
         if let (None, Some(relation)) = (column, view.relation(oid)) {
-            let (row, of) = (oid + ROW_OF, format!("type {}", relation.name().1));
+            let (row, of) = (oid + ROW_TYPE_OID_OFFSET, format!("type {}", relation.name().1));
             self.drop_dependent_routines(&[row], (what, &of), cascade).await?;
             if let Relation::Table(table) = relation {
                 Box::pin(self.drop_row_type_dependents(table, what, along, cascade)).await?;
@@ -149,7 +149,7 @@ impl Ddl<'_> {
         dependents(&view, oid, column, what, &mut seen, &mut found);
         if column.is_none() {
             // Also find the views that use the relation's row type.
-            dependents(&view, oid.wrapping_add(ROW_OF), None, what, &mut seen, &mut found);
+            dependents(&view, oid.wrapping_add(ROW_TYPE_OID_OFFSET), None, what, &mut seen, &mut found);
         }
         found.reverse();
         if found.is_empty() {
@@ -176,12 +176,12 @@ impl Ddl<'_> {
     /// Fails with 0A000 if a view or policy uses the column.
     pub(super) fn refuse_column_used_by_view(&mut self, oid: u32, n: usize, name: &str) -> SqlResult<()> {
         let catalog = self.view();
-        if let Some(policy) = catalog.policies().find(|policy| policy.looks_at(oid, Some(n))) {
+        if let Some(policy) = catalog.policies().find(|policy| policy.depends_on(oid, Some(n))) {
             let message = "cannot alter type of a column used in a policy definition";
             return Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message)
                 .detail(format!("{} depends on column \"{name}\"", catalog.describe_policy(policy))));
         }
-        let Some(view) = catalog.views_on(oid, Some(n)).into_iter().next() else { return Ok(()) };
+        let Some(view) = catalog.dependent_views(oid, Some(n)).into_iter().next() else { return Ok(()) };
         let message = "cannot alter type of a column used by a view or rule";
         Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message)
             .detail(format!("rule _RETURN on {} depends on column \"{name}\"", called(&view))))
@@ -206,7 +206,7 @@ fn dependents(
     seen: &mut HashSet<u32>,
     found: &mut Vec<(Relation, String)>,
 ) {
-    for view in catalog.views_on(oid, column).into_iter().rev() {
+    for view in catalog.dependent_views(oid, column).into_iter().rev() {
         if seen.insert(view.oid()) {
             dependents(catalog, view.oid(), None, &called(&view), seen, found);
             found.push((view, on.to_owned()));
@@ -244,7 +244,7 @@ fn refuse_change(
 
 /// Describes a view for messages, such as `view v`.
 fn called(view: &Relation) -> String {
-    format!("{} {}", view.word(), view.name().1)
+    format!("{} {}", view.kind_name(), view.name().1)
 }
 
 pub(super) fn refuse_locking(query: &Query) -> SqlResult<()> {
@@ -264,7 +264,7 @@ fn recursive(create: &CreateView) -> SqlResult<Query> {
         value: Expr { kind: ExprKind::Column(vec![column.clone()]), at },
         alias: None,
     };
-    let own = CommonTable {
+    let own = CommonTableExpr {
         name: name.clone(),
         columns: create.columns.clone(),
         materialized: None,

@@ -17,8 +17,9 @@ pub(super) fn query_without_generated_columns(
     let Some((schema, name)) = &spec.table else { return Ok(None) };
     let parts = schema.iter().chain([name]).cloned().collect();
     let name = ast::ObjectName { parts, at: ast::SourcePosition(0) };
-    let Some(Relation::Table(table)) = binder.find(&name)? else { return Ok(None) };
-    let generated = |wanted: &&String| table.column(wanted).is_some_and(|n| table.columns[n].generated);
+    let Some(Relation::Table(table)) = binder.find_relation(&name)? else { return Ok(None) };
+    let generated =
+        |wanted: &&String| table.column_position(wanted).is_some_and(|n| table.columns[n].generated);
     if let Some(column) = spec.columns.iter().find(generated) {
         let message = format!("column \"{column}\" is a generated column");
         return Err(SqlError::new(sqlstate::INVALID_COLUMN_REFERENCE, message)

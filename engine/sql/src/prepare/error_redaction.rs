@@ -4,13 +4,13 @@
 use sextant_catalog::{ObjectAddress, PrivilegeSet, Relation, TableInfo};
 use sextant_values::{SqlError, sqlstate};
 
-use super::Prepared;
+use super::PreparedPlan;
 use super::task::Task;
 
 /// The SQLSTATE class of integrity constraint violations.
 const INTEGRITY: &str = "23";
 
-impl Prepared {
+impl PreparedPlan {
     /// Removes the detail from an error if it shows values that the statement's role may not read.
     #[cold]
     pub(super) fn redact_error(&self, error: SqlError) -> SqlError {
@@ -23,7 +23,7 @@ impl Prepared {
         let own = if let Task::Change(change) = &self.task { Some(&*change.table) } else { None };
         let named = || match self
             .view
-            .find(self.view.namespace(error.schema.as_deref()?)?, error.table.as_deref()?)?
+            .find_relation(self.view.namespace(error.schema.as_deref()?)?, error.table.as_deref()?)?
         {
             Relation::Table(table) => Some(&**table),
             _ => None,
@@ -42,7 +42,7 @@ impl Prepared {
         let reads = |on: u32, part: usize| {
             self.view
                 .privileges_on(self.role, ObjectAddress::Relation(on, part as i32))
-                .has(PrivilegeSet::SELECT)
+                .contains(PrivilegeSet::SELECT)
         };
         let sees = |table: &TableInfo| {
             self.view.row_security_applies(table, self.role).is_none()

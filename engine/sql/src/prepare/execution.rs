@@ -8,13 +8,13 @@ use sextant_catalog::{RowBatch, recovery_conflict};
 use sextant_executor::{Cx, Node, PendingCteEvents, ReturnedRows, SubplanCache};
 use sextant_query::expr::SubqueryResult;
 use sextant_query::{Notice, OpenDatabase, SessionContext, StatementKind};
-use sextant_tables::txn::{LockWait, Snapshot, Suspended, TableLock, Transaction, TxnError};
-use sextant_values::{Datum, Formatting, SqlError, SqlResult, sqlstate};
+use sextant_tables::txn::{LockWait, Snapshot, SuspendedStatement, TableLock, Transaction, TxnError};
+use sextant_values::{Datum, FormatContext, SqlError, SqlResult, sqlstate};
 use sextant_volume::BoxFuture;
 
 use super::lock::lock_tables;
 use super::task::Task;
-use super::{Prepared, prepare};
+use super::{PreparedPlan, prepare};
 use crate::ddl::{DdlInput, Params, run as run_ddl};
 use crate::routines::{plain_cx, run_block};
 
@@ -22,7 +22,7 @@ use crate::routines::{plain_cx, run_block};
 pub struct Execution {
     db: Arc<OpenDatabase>,
     ctx: SessionContext,
-    prepared: Arc<Prepared>,
+    prepared: Arc<PreparedPlan>,
     params: Vec<Datum>,
     snapshot: Option<Snapshot>,
     subqueries: Vec<SubqueryResult>,
@@ -37,7 +37,7 @@ pub struct Execution {
     /// The calling statement's snapshot, if this statement runs inside a non-volatile function.
     seen: Option<Snapshot>,
     /// The statement in which a query with a locking clause began. A cursor's later fetches lock rows as of that statement.
-    opened_in: Option<Suspended>,
+    opened_in: Option<SuspendedStatement>,
 }
 
 enum State {
@@ -47,7 +47,7 @@ enum State {
     Done,
 }
 
-/// Creates an execution of a prepared statement. `params` must have the types of [`Prepared::parameters`] or be NULL.
+/// Creates an execution of a prepared statement. `params` must have the types of [`PreparedPlan::parameters`] or be NULL.
 ///
 /// Nothing runs until the first [`Execution::next_batch`], which locks the tables and then takes the snapshot by calling
 /// [`Transaction::begin_statement`]. A snapshot that lasts for the whole transaction is taken before the locks.
@@ -56,7 +56,7 @@ pub fn execute(
     db: &Arc<OpenDatabase>,
     ctx: &SessionContext,
     _txn: &mut Transaction,
-    prepared: &Arc<Prepared>,
+    prepared: &Arc<PreparedPlan>,
     params: Vec<Datum>,
 ) -> Execution {
     Execution {
@@ -89,7 +89,7 @@ impl Execution {
 
     /// Whether [`Execution::next_batch`] is known to have no more rows. May be false until that call has returned `None`.
     #[must_use]
-    pub fn is_over(&self) -> bool {
+    pub fn is_exhausted(&self) -> bool {
         matches!(self.state, State::Done)
     }
 
@@ -98,11 +98,11 @@ impl Execution {
         let began = Instant::now();
         let batch = self.work(txn).await;
         let worked = self.worked.map(|before| before + began.elapsed());
-        self.worked = worked.filter(|_| batch.is_ok() && !self.is_over());
+        self.worked = worked.filter(|_| batch.is_ok() && !self.is_exhausted());
         if let (true, Some(time), Some(tally)) =
-            (batch.is_ok() && self.is_over(), worked, &self.prepared.tally)
+            (batch.is_ok() && self.is_exhausted(), worked, &self.prepared.tally)
         {
-            tally.add(time, self.rows);
+            tally.record_execution(time, self.rows);
         }
         batch
     }
@@ -113,8 +113,8 @@ impl Execution {
         }
         let before = self.snapshot.as_ref().map(|snapshot| snapshot.lsn);
         let batch = self.advance(txn).await;
-        match before.or(txn.sees()) {
-            Some(snapshot) if self.db.txns.is_void(snapshot) => Err(recovery_conflict()),
+        match before.or(txn.current_snapshot_lsn()) {
+            Some(snapshot) if self.db.txns.is_snapshot_invalidated(snapshot) => Err(recovery_conflict()),
             _ => batch,
         }
     }
@@ -152,7 +152,7 @@ impl Execution {
             txn.resume(current);
         }
         let batch = batch?;
-        txn.observe(self.ctx.sequence_lsn());
+        txn.record_read_dependency(self.ctx.sequence_lsn());
         self.rows += batch.as_ref().map_or(0, RowBatch::len) as u64;
         if batch.is_none() || node.is_exhausted() {
             self.state = State::Done;
@@ -174,7 +174,7 @@ impl Execution {
 
     /// Starts the statement. Simple queries start inline, and everything else in a boxed future, to keep this future small.
     async fn begin(&mut self, txn: &mut Transaction) -> SqlResult<Option<RowBatch>> {
-        self.db.txns.ensure_newest().await?;
+        self.db.txns.ensure_current_writer().await?;
         match self.db.is_replica() {
             true => Box::pin(self.begin_on_replica(txn)).await?,
             false => self.begin_on_writer(txn).await?,
@@ -183,7 +183,7 @@ impl Execution {
         if let Some(denied) = &prepared.denied {
             return Err(denied.clone());
         }
-        self.ctx.set_view(prepared.view.clone());
+        self.ctx.set_catalog_snapshot(prepared.view.clone());
         self.opened_in = prepared.locks_rows().then(|| txn.suspend());
         match &prepared.task {
             Task::Query(plan) if prepared.before.is_empty() => {
@@ -195,7 +195,7 @@ impl Execution {
                 let batch = Box::pin(self.run_task(&prepared, txn))
                     .await
                     .map_err(|error| prepared.redact_error(error))?;
-                if matches!(task, Task::Change(_)) || prepared.changes_rows() {
+                if matches!(task, Task::Change(_)) || prepared.has_modifying_cte() {
                     let written = prepared.tables.iter().filter(|(_, lock)| *lock >= TableLock::RowExclusive);
                     self.db.catalog.check_not_altered_in_use(
                         txn,
@@ -208,7 +208,11 @@ impl Execution {
         }
     }
 
-    async fn run_task(&mut self, prepared: &Prepared, txn: &mut Transaction) -> SqlResult<Option<RowBatch>> {
+    async fn run_task(
+        &mut self,
+        prepared: &PreparedPlan,
+        txn: &mut Transaction,
+    ) -> SqlResult<Option<RowBatch>> {
         if let (Task::Ddl, Some(tree)) = (&prepared.task, &prepared.statement.tree) {
             let params = Params {
                 types: &prepared.parameters,
@@ -232,14 +236,14 @@ impl Execution {
         }
         let snapshot = self.seen.take().unwrap_or_else(|| txn.snapshot());
         let mut cx = Cx { params: &self.params, ..plain_cx(&self.db, &self.ctx, txn, &snapshot) };
-        cx.has_modifying_cte = prepared.changes_rows();
+        cx.has_modifying_cte = prepared.has_modifying_cte();
         if let Task::Explain(explain) = &prepared.task {
-            return Box::pin(explain.rows(&prepared.before, &mut cx)).await.map(Some);
+            return Box::pin(explain.output_rows(&prepared.before, &mut cx)).await.map(Some);
         }
         cx.subplan_cache = Some(&self.remembered);
         let mut made = PendingCteEvents::default();
         if !prepared.before.is_empty() {
-            (self.subqueries, made) = Box::pin(prepared.before.begin(&mut cx, None)).await?;
+            (self.subqueries, made) = Box::pin(prepared.before.run_deferring_events(&mut cx, None)).await?;
         }
         match &prepared.task {
             Task::Query(plan) => {
@@ -266,7 +270,7 @@ impl Execution {
             Task::Call(call) => {
                 let mut cx = Cx { subqueries: &self.subqueries, ..cx.reborrow() };
                 Box::pin(async {
-                    let args = cx.compute(&mut |eval| call.arguments(&[], eval)).await?;
+                    let args = cx.eval_with_retry(&mut |eval| call.arguments(&[], eval)).await?;
                     let mut rows = cx.routines.rows(&call.callee, args, None, &mut cx).await?;
                     if call.callee.shape.is_some() { rows.next().await } else { Ok(None) }
                 })
@@ -289,7 +293,7 @@ impl Execution {
                 | Task::Instead(_)
                 | Task::Rules(_)
         ) {
-            txn.keep_snapshot().await?;
+            txn.ensure_transaction_snapshot().await?;
         }
         self.lock_tables(txn).await?;
         // The catalog may have changed during a lock wait.
@@ -320,7 +324,7 @@ impl Execution {
     /// triggers.
     fn is_planned_for_other_role(&self) -> bool {
         (self.prepared.role, self.prepared.secured) != (self.ctx.role(), self.ctx.row_security_enabled())
-            || self.prepared.is_replica.is_some_and(|was| was != self.ctx.is_replica())
+            || self.prepared.is_replica.is_some_and(|was| was != self.ctx.has_replica_replication_role())
     }
 
     /// Makes the statement use its caller's snapshot, as statements in non-volatile functions do.
@@ -361,7 +365,7 @@ impl Execution {
         let declared: Vec<u32> = self.prepared.parameters.iter().map(|ty| ty.oid).collect();
         let statement = &self.prepared.statement;
         let again = Box::pin(prepare(&self.db, &self.ctx, Some(txn), statement, &declared)).await?;
-        self.prepared.check_successor(&again)?;
+        self.prepared.check_same_result_columns(&again)?;
         self.prepared = again;
         Ok(())
     }
@@ -387,13 +391,13 @@ impl Execution {
 
     /// Returns the settings for formatting result values.
     #[must_use]
-    pub fn formatting(&self) -> Formatting<'_> {
+    pub fn formatting(&self) -> FormatContext<'_> {
         self.ctx.formatting(&self.ctx)
     }
 
     /// Returns the notices raised since the previous call.
     pub fn take_notices(&mut self) -> Vec<Notice> {
-        let mut all = self.ctx.take_told();
+        let mut all = self.ctx.take_notices();
         all.append(&mut self.notices);
         all
     }

@@ -34,9 +34,10 @@ pub(super) fn lock_targets(binder: &Binder<'_>, lock: &ast::LockTable) -> SqlRes
             false => Ok(()),
         }
     };
-    let one = |target: &ast::RelationName| match binder.find(&target.name)? {
-        Some(Relation::Table(table)) if table.materialized.is_none() => may(table.oid)
-            .map(|()| if target.only { vec![table.oid] } else { binder.view.with_descendants(table.oid) }),
+    let one = |target: &ast::RelationName| match binder.find_relation(&target.name)? {
+        Some(Relation::Table(table)) if table.materialized.is_none() => may(table.oid).map(|()| {
+            if target.only { vec![table.oid] } else { binder.view.table_and_descendants(table.oid) }
+        }),
         Some(Relation::View(view)) => {
             may(view.oid)?;
             let mut found = vec![view.oid];
@@ -55,13 +56,13 @@ pub(super) fn lock_targets(binder: &Binder<'_>, lock: &ast::LockTable) -> SqlRes
 
 /// Collects the tables and views that a view reads, recursively.
 fn read_by(catalog: &CatalogSnapshot, view: &ViewInfo, found: &mut Vec<u32>) {
-    for meant in view.definition.meant() {
+    for meant in view.definition.references() {
         if found.contains(&meant.oid) {
             continue;
         }
         match catalog.relation(meant.oid) {
             Some(Relation::Table(table)) if table.materialized.is_none() => {
-                found.extend(catalog.with_descendants(table.oid))
+                found.extend(catalog.table_and_descendants(table.oid))
             }
             Some(Relation::View(inner)) => {
                 found.push(inner.oid);
@@ -93,9 +94,9 @@ pub(super) async fn lock_for_planning(
         return Ok(true);
     }
     // As in PostgreSQL, a transaction-level snapshot is taken before waiting for locks.
-    if txn.isolation().keeps_snapshot() {
-        db.txns.ensure_newest().await?;
-        txn.keep_snapshot().await?;
+    if txn.isolation().uses_transaction_snapshot() {
+        db.txns.ensure_current_writer().await?;
+        txn.ensure_transaction_snapshot().await?;
     }
     lock_tables(txn, tables).await?;
     Ok(db.catalog.version(Some(txn)) == version)

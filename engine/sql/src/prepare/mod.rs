@@ -23,15 +23,17 @@ use std::sync::Arc;
 pub use execution::{Execution, execute};
 use lock::lock_for_planning;
 pub(crate) use lock::lock_tables;
-pub use own_transaction::{change_databases, create_database, index_concurrently, rename_database};
+pub use own_transaction::{
+    create_database, create_or_drop_database, rename_database, run_concurrent_index_ddl,
+};
 use sextant_catalog::{CatalogSnapshot, NameResolver, RoutineInfo, is_temporary};
 use sextant_executor::subquery::InitPlans;
 use sextant_parser::ast;
 use sextant_query::bind::{Binder, VariableUse};
 use sextant_query::database::statement_stats::StatementStatsEntry;
-use sextant_query::session::debug_switches::REWRITES;
+use sextant_query::session::debug_switches::REWRITES_SETTING;
 use sextant_query::{
-    Column, OpenDatabase, ParsedStatement, RowPlace, SessionContext, SessionInfo, StatementKind, plan,
+    Column, OpenDatabase, ParsedStatement, RowLocation, SessionContext, SessionInfo, StatementKind, plan,
 };
 use sextant_tables::txn::{LockWait, TableLock, Transaction};
 use sextant_values::{Datum, SqlError, SqlResult, SqlType, sqlstate};
@@ -41,7 +43,7 @@ pub(crate) use task::{check_language_usage, undefined_language};
 use self::rule_steps::{RuleParameters, RuleSteps};
 
 /// A planned statement that can be executed any number of times.
-pub struct Prepared {
+pub struct PreparedPlan {
     /// The types of the parameters `$1`, `$2` and so on.
     pub parameters: Vec<SqlType>,
     /// The result columns. Empty for statements that return no rows.
@@ -51,7 +53,7 @@ pub struct Prepared {
     task: Task,
     before: InitPlans,
     /// For a cursor query, the tables whose row IDs follow the result columns in each row.
-    places: Vec<u32>,
+    source_row_locations: Vec<u32>,
     /// The table locks to take before anything is read.
     tables: Vec<(u32, TableLock)>,
     /// Whether to wait for locks. Only LOCK TABLE ... NOWAIT does not.
@@ -74,7 +76,7 @@ pub struct Prepared {
     denied: Option<SqlError>,
 }
 
-impl Prepared {
+impl PreparedPlan {
     /// Whether this is a query that may lock rows.
     pub(crate) fn locks_rows(&self) -> bool {
         matches!(self.task, Task::Query(_))
@@ -93,7 +95,7 @@ impl Prepared {
 
     /// Returns the name resolver for parsing parameter values that name catalog objects, using the search path `path`.
     #[must_use]
-    pub fn names<'a>(&'a self, path: &'a [String]) -> NameResolver<'a> {
+    pub fn name_resolver<'a>(&'a self, path: &'a [String]) -> NameResolver<'a> {
         NameResolver::new(Some(&self.view), path)
     }
 
@@ -105,15 +107,19 @@ impl Prepared {
 
     /// Returns the OIDs of the tables that the rows of a cursor's query can be traced to.
     #[must_use]
-    pub fn tables_told(&self) -> &[u32] {
-        &self.places
+    pub fn cursor_source_tables(&self) -> &[u32] {
+        &self.source_row_locations
     }
 
     /// Returns the table rows that a result row of a cursor's query came from.
     #[must_use]
-    pub fn places(&self, row: &[Datum]) -> Vec<RowPlace> {
+    pub fn source_row_locations(&self, row: &[Datum]) -> Vec<RowLocation> {
         let ids = row.iter().skip(self.columns.len()).map(Datum::as_i64);
-        self.places.iter().zip(ids).map(|(table, row)| RowPlace { table: *table, row }).collect()
+        self.source_row_locations
+            .iter()
+            .zip(ids)
+            .map(|(table, row)| RowLocation { table: *table, row })
+            .collect()
     }
 
     /// Returns the `pg_type` OIDs of the parameter types.
@@ -123,13 +129,13 @@ impl Prepared {
 
     /// Whether the statement has a data-modifying CTE.
     #[must_use]
-    pub fn changes_rows(&self) -> bool {
+    pub fn has_modifying_cte(&self) -> bool {
         !self.before.modifying_ctes.is_empty()
     }
 
     /// Whether the statement modifies only the session's temporary tables, which is allowed in a read-only transaction.
     #[must_use]
-    pub fn changes_own_tables(&self) -> bool {
+    pub fn modifies_only_temporary_tables(&self) -> bool {
         let mut changed = self.tables.iter().filter(|(_, lock)| *lock >= TableLock::RowExclusive).peekable();
         changed.peek().is_some() && changed.all(|(oid, _)| is_temporary(&self.view, *oid))
     }
@@ -137,15 +143,15 @@ impl Prepared {
     /// Returns the statement's name for read-only errors, such as `CREATE TABLE` or `SELECT FOR UPDATE`, or `None` if it only
     /// reads.
     #[must_use]
-    pub fn writing(&self) -> Option<String> {
+    pub fn write_command_name(&self) -> Option<String> {
         let tag = match self.kind {
             StatementKind::Ddl => {
                 self.statement.tree.as_deref().and_then(sextant_query::parse::tag::ddl_command_tag)
             }
             _ => None,
         };
-        let of_query = || self.changes_rows().then_some("SELECT").or(self.locking_clause());
-        tag.or_else(|| self.kind.writing().or_else(of_query).map(str::to_owned))
+        let of_query = || self.has_modifying_cte().then_some("SELECT").or(self.locking_clause());
+        tag.or_else(|| self.kind.write_command_name().or_else(of_query).map(str::to_owned))
     }
 
     /// Returns a name such as `SELECT FOR UPDATE` if executing the query locks rows at any query level.
@@ -197,20 +203,21 @@ impl Prepared {
 
     /// Whether settings that affect planning have changed, so that names may resolve to other tables or literals to other times.
     #[must_use]
-    pub fn is_of_other_settings(&self, ctx: &SessionContext) -> bool {
+    pub fn has_stale_settings(&self, ctx: &SessionContext) -> bool {
         let (then, now) = (&self.session, ctx.shared_session());
         !Arc::ptr_eq(then, now)
             && (then.search_path != now.search_path
                 || then.styles != now.styles
-                || then.settings.get(REWRITES) != now.settings.get(REWRITES))
+                || then.settings.get(REWRITES_SETTING) != now.settings.get(REWRITES_SETTING))
     }
 
     /// Checks that a newer plan of the same statement has the column names and types that were already described to the client.
     ///
     /// # Errors
     /// 0A000, with the routine name `RevalidateCachedQuery`, which tells drivers to prepare the statement again.
-    pub fn check_successor(&self, newer: &Prepared) -> SqlResult<()> {
-        let told = |plan: &Prepared| plan.columns.iter().map(|c| (c.name.clone(), c.ty)).collect::<Vec<_>>();
+    pub fn check_same_result_columns(&self, newer: &PreparedPlan) -> SqlResult<()> {
+        let told =
+            |plan: &PreparedPlan| plan.columns.iter().map(|c| (c.name.clone(), c.ty)).collect::<Vec<_>>();
         if told(self) == told(newer) && self.parameters == newer.parameters && self.used == newer.used {
             return Ok(());
         }
@@ -225,14 +232,14 @@ impl Prepared {
         statement: &ParsedStatement,
         steps: RuleSteps,
         parameters: RuleParameters,
-    ) -> Prepared {
-        Prepared {
+    ) -> PreparedPlan {
+        PreparedPlan {
             parameters: parameters.types,
             columns: steps.columns(),
             kind: statement.kind.clone(),
             task: Task::Rules(steps),
             before: InitPlans { subqueries: Vec::new(), modifying_ctes: Vec::new() },
-            places: Vec::new(),
+            source_row_locations: Vec::new(),
             tables: Vec::new(),
             wait: LockWait::Block,
             tally: None,
@@ -242,13 +249,13 @@ impl Prepared {
             used: parameters.used,
             role: ctx.role(),
             secured: ctx.row_security_enabled(),
-            is_replica: Some(ctx.is_replica()),
+            is_replica: Some(ctx.has_replica_replication_role()),
             denied: None,
         }
     }
 }
 
-/// Binds and plans a statement for which [`StatementKind::is_executed`] is true. `declared` holds parameter type OIDs, with 0 to
+/// Binds and plans a statement for which [`StatementKind::needs_executor`] is true. `declared` holds parameter type OIDs, with 0 to
 /// infer a type, and may be shorter than the parameter list. `txn` is the session's transaction, if any; its catalog changes are
 /// visible.
 ///
@@ -260,7 +267,7 @@ pub async fn prepare(
     mut txn: Option<&mut Transaction>,
     statement: &ParsedStatement,
     declared: &[u32],
-) -> SqlResult<Arc<Prepared>> {
+) -> SqlResult<Arc<PreparedPlan>> {
     loop {
         let view = db.catalog.view(txn.as_deref_mut());
         let (version, mut named) = (view.version, Vec::new());
@@ -280,7 +287,7 @@ async fn bind(
     (txn, view): (Option<&mut Transaction>, Arc<CatalogSnapshot>),
     (statement, declared): (&ParsedStatement, &[u32]),
     named: &mut Vec<(u32, TableLock)>,
-) -> SqlResult<Arc<Prepared>> {
+) -> SqlResult<Arc<PreparedPlan>> {
     // A statement inside a routine gets its parameter types from the routine's variables.
     let has_own = statement.variables.as_ref().is_some_and(|variables| !variables.types.is_empty());
     let declared = if has_own { &[][..] } else { declared };
@@ -304,7 +311,7 @@ async fn bind(
     let bound = match tree {
         ast::Statement::Query(query) if statement.returns_row_ids => binder
             .cursor_query(query)
-            .map(|bound| (Task::Query(plan::plan(bound.rel, ctx.paths().rewrites)), bound.columns)),
+            .map(|bound| (Task::Query(plan::plan(bound.rel, ctx.execution_paths().rewrites)), bound.columns)),
         tree => task::task(&mut binder, tree),
     };
     named.extend(binder.tables.iter().filter(|(oid, _)| *oid >= sextant_catalog::FIRST_USER_OID));
@@ -319,20 +326,25 @@ async fn bind(
     let parameters = binder.finish_params()?;
     let denied = binder.check_privileges().err();
     // A rule that did not fire may fire under the other `session_replication_role`.
-    let is_replica = binder.is_replica.get().copied().or_else(|| view.has_rules().then(|| ctx.is_replica()));
+    let is_replica = binder
+        .is_replica
+        .get()
+        .copied()
+        .or_else(|| view.has_rules().then(|| ctx.has_replica_replication_role()));
     let places = std::mem::take(&mut binder.cursor_tables);
     let used = std::mem::take(&mut binder.used_variables);
     columns.iter_mut().for_each(|column| column.type_oid = view.type_oid(column.ty));
-    let before = InitPlans::new(binder.subqueries, binder.modifying_ctes, ctx.paths().rewrites);
-    let tally = matches!(task, Task::Query(_) | Task::Change(_)).then(|| db.statements.of(&statement.text));
-    Ok(Arc::new(Prepared {
+    let before = InitPlans::new(binder.subqueries, binder.modifying_ctes, ctx.execution_paths().rewrites);
+    let tally = matches!(task, Task::Query(_) | Task::Change(_))
+        .then(|| db.statements.get_or_create(&statement.text));
+    Ok(Arc::new(PreparedPlan {
         tally,
         parameters,
         columns,
         kind: statement.kind.clone(),
         task,
         before,
-        places,
+        source_row_locations: places,
         tables,
         wait,
         view,
@@ -354,6 +366,6 @@ pub fn type_oids(
     types: &[ast::TypeName],
 ) -> SqlResult<Vec<u32>> {
     let binder = Binder::new(db, ctx, db.catalog.view(txn), &[])?;
-    let oid = |ty| binder.type_named(ty).map(|of| of.user.map_or(of.ty.oid, |user| user.oid));
+    let oid = |ty| binder.resolve_type_name(ty).map(|of| of.user.map_or(of.ty.oid, |user| user.oid));
     types.iter().map(oid).collect()
 }

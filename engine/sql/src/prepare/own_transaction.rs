@@ -13,7 +13,7 @@ use crate::ddl::{create_concurrently, drop_concurrently};
 
 /// Runs CREATE or DROP INDEX CONCURRENTLY and returns its notices. Must be called outside a transaction. `lock_timeout` limits
 /// each lock wait.
-pub fn index_concurrently<'a>(
+pub fn run_concurrent_index_ddl<'a>(
     db: &'a Arc<OpenDatabase>,
     ctx: &'a SessionContext,
     statement: &'a ParsedStatement,
@@ -26,7 +26,7 @@ pub fn index_concurrently<'a>(
 ///
 /// # Errors
 /// The same errors as in PostgreSQL.
-pub fn change_databases<'a>(
+pub fn create_or_drop_database<'a>(
     db: &'a Arc<OpenDatabase>,
     ctx: &'a SessionContext,
     statement: &'a ParsedStatement,

@@ -5,16 +5,16 @@ use std::sync::Arc;
 use sextant_catalog::CatalogSnapshot;
 use sextant_executor::{ReturnedRows, ReturnedRowsBuilder};
 use sextant_parser::ast::Statement;
-use sextant_parser::plpgsql::Conflict;
+use sextant_parser::plpgsql::VariableConflict;
 use sextant_query::bind::{Binder, VariableUse};
 use sextant_query::parse::parse;
-use sextant_query::rewrite::{Rewritten, RuleExpansion, rewrite};
+use sextant_query::rewrite::{RewrittenStatements, RuleExpansion, rewrite};
 use sextant_query::statement::{Column, ParsedStatement, StatementKind};
 use sextant_query::{OpenDatabase, SessionContext};
 use sextant_tables::txn::Transaction;
 use sextant_values::{Datum, SqlError, SqlResult, SqlType, sqlstate};
 
-use crate::prepare::{Prepared, execute, prepare};
+use crate::prepare::{PreparedPlan, execute, prepare};
 use crate::routines::plain_cx;
 
 /// The statements produced by rule rewriting, in execution order.
@@ -25,7 +25,7 @@ pub(crate) struct RuleSteps {
 }
 
 struct Step {
-    prepared: Arc<Prepared>,
+    prepared: Arc<PreparedPlan>,
     /// For each parameter of this step, its index among the original statement's parameters.
     params: Vec<usize>,
 }
@@ -40,7 +40,7 @@ pub(crate) struct RuleParameters {
 
 impl RuleParameters {
     /// Merges a step's parameters into the list and returns their indexes.
-    fn take(&mut self, step: &Prepared) -> Vec<usize> {
+    fn take(&mut self, step: &PreparedPlan) -> Vec<usize> {
         if step.used.is_empty() {
             let known = self.types.len().min(step.parameters.len());
             self.types.extend_from_slice(&step.parameters[known..]);
@@ -65,14 +65,14 @@ pub(crate) async fn prepare_with_rules(
     txn: Option<&mut Transaction>,
     view: &Arc<CatalogSnapshot>,
     (statement, declared): (&ParsedStatement, &[u32]),
-) -> SqlResult<Option<Arc<Prepared>>> {
+) -> SqlResult<Option<Arc<PreparedPlan>>> {
     let Some((made, types)) = rewritten(db, ctx, view, statement, declared)? else { return Ok(None) };
     if matches!(statement.kind, StatementKind::CopyTo(_)) {
         let copied = copied(statement, made)?;
         return Box::pin(prepare(db, ctx, txn, &copied, &types)).await.map(Some);
     }
     let (steps, parameters) = RuleSteps::prepare(db, ctx, txn, statement, (made, types)).await?;
-    Ok(Some(Arc::new(Prepared::from_rule_steps(ctx, view.clone(), statement, steps, parameters))))
+    Ok(Some(Arc::new(PreparedPlan::from_rule_steps(ctx, view.clone(), statement, steps, parameters))))
 }
 
 /// Applies rules to a statement. Returns the result and the parameter types known so far.
@@ -82,7 +82,7 @@ fn rewritten(
     view: &Arc<CatalogSnapshot>,
     statement: &ParsedStatement,
     declared: &[u32],
-) -> SqlResult<Option<(Rewritten, Vec<u32>)>> {
+) -> SqlResult<Option<(RewrittenStatements, Vec<u32>)>> {
     let Some(tree) = statement.tree.as_deref() else { return Ok(None) };
     let mut binder = Binder::new(db, ctx, view.clone(), declared)?.with_source(&statement.source);
     binder.variables = statement.variables.clone();
@@ -103,7 +103,7 @@ fn rewritten(
     if let (true, Some(whole)) =
         (statement.source.contains('$') && statement.variables.is_none(), &made.parameter_query)
     {
-        binder.query(whole).map_err(SqlError::unplaced)?;
+        binder.query(whole).map_err(SqlError::without_position)?;
         types = binder.params.iter().map(|ty| ty.map_or(0, |ty| ty.oid)).collect();
     }
     Ok(Some((made, types)))
@@ -115,13 +115,13 @@ fn parsed(tree: &Statement, fired: Arc<RuleExpansion>, of: &ParsedStatement) -> 
     let text = tree.to_string();
     let unread = || SqlError::internal(format!("a rule's statement cannot be read: {text}"));
     let read = parse(&text).map_err(|error| match error.sqlstate {
-        sqlstate::STATEMENT_TOO_COMPLEX => error.unplaced(),
+        sqlstate::STATEMENT_TOO_COMPLEX => error.without_position(),
         _ => unread(),
     });
     let mut step = read?.into_iter().next().ok_or_else(unread)?;
     step.rule_expansion = Some(fired);
     step.variables = of.variables.clone().map(|mut variables| {
-        Arc::make_mut(&mut variables).conflict = Conflict::Column;
+        Arc::make_mut(&mut variables).conflict = VariableConflict::Column;
         variables
     });
     Ok(step)
@@ -133,14 +133,14 @@ impl RuleSteps {
         ctx: &SessionContext,
         mut txn: Option<&mut Transaction>,
         statement: &ParsedStatement,
-        (made, types): (Rewritten, Vec<u32>),
+        (made, types): (RewrittenStatements, Vec<u32>),
     ) -> SqlResult<(RuleSteps, RuleParameters)> {
         let (counted, returned) = (made.counted, made.returned);
         let (mut steps, mut all) = (Vec::with_capacity(made.steps.len()), RuleParameters::default());
         for (tree, fired) in made.steps {
             let step = parsed(&tree, fired, statement)?;
             let prepared = Box::pin(prepare(db, ctx, txn.as_deref_mut(), &step, &types)).await;
-            let prepared = prepared.map_err(SqlError::unplaced)?;
+            let prepared = prepared.map_err(SqlError::without_position)?;
             steps.push(Step { params: all.take(&prepared), prepared });
         }
         Ok((RuleSteps { steps, counted, returned }, all))
@@ -159,12 +159,12 @@ impl RuleSteps {
         txn: &mut Transaction,
         params: &[Datum],
     ) -> SqlResult<(u64, ReturnedRows)> {
-        let (mut count, mut answer) = (0, ReturnedRows::none());
+        let (mut count, mut answer) = (0, ReturnedRows::empty());
         for (n, step) in self.steps.iter().enumerate() {
             let own = step.params.iter().map(|n| params[*n].clone()).collect();
             let mut execution = execute(db, ctx, txn, &step.prepared, own);
             let mut rows = ReturnedRowsBuilder::new(step.prepared.columns.len());
-            while let Some(batch) = execution.next_batch(txn).await.map_err(SqlError::unplaced)? {
+            while let Some(batch) = execution.next_batch(txn).await.map_err(SqlError::without_position)? {
                 if self.returned == Some(n) {
                     let snapshot = txn.snapshot();
                     rows.add(batch, &plain_cx(db, ctx, txn, &snapshot)).await?;
@@ -183,7 +183,7 @@ impl RuleSteps {
 }
 
 /// Returns the single rewritten statement for COPY of a data-modifying statement.
-fn copied(of: &ParsedStatement, made: Rewritten) -> SqlResult<ParsedStatement> {
+fn copied(of: &ParsedStatement, made: RewrittenStatements) -> SqlResult<ParsedStatement> {
     let fired = made.steps.first().map(|(_, fired)| fired.clone());
     let tree = made.into_single_statement("COPY")?;
     let fired = fired.ok_or_else(|| SqlError::internal("a change without a statement"))?;

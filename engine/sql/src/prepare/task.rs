@@ -5,14 +5,14 @@ use std::time::Instant;
 
 use sextant_catalog::{CatalogSnapshot, Language, ObjectAddress, PrivilegeSet};
 use sextant_executor::explain::{Explain, ExplainTarget};
-use sextant_executor::{InsteadOf, ModifyTable};
+use sextant_executor::{InsteadOfPlan, ModifyTable};
 use sextant_parser::ast;
 use sextant_query::bind::{Binder, BoundInsteadOf};
 use sextant_query::expr::RoutineCall;
 use sextant_query::parse::explain::ExplainOptions;
 use sextant_query::plan::Plan;
 use sextant_query::routine_body::ParsedBody;
-use sextant_query::session::debug_switches::Rewrites;
+use sextant_query::session::debug_switches::RewriteMode;
 use sextant_query::{Column, SessionContext, plan};
 use sextant_values::{SqlError, SqlResult, sqlstate};
 
@@ -23,7 +23,7 @@ use crate::routines::checked_block;
 pub(super) enum Task {
     Query(Plan),
     Change(Box<ModifyTable>),
-    Instead(Box<InsteadOf>),
+    Instead(Box<InsteadOfPlan>),
     /// A data-modifying statement that rules have rewritten into several.
     Rules(RuleSteps),
     Explain(Box<Explain>),
@@ -34,21 +34,21 @@ pub(super) enum Task {
 }
 
 /// Builds the task for a change to a view that INSTEAD OF triggers carry out.
-fn instead(mut bound: BoundInsteadOf, rewrites: Rewrites) -> (Task, Vec<Column>) {
+fn instead(mut bound: BoundInsteadOf, rewrites: RewriteMode) -> (Task, Vec<Column>) {
     let columns = std::mem::take(&mut bound.returning.columns);
-    (Task::Instead(Box::new(InsteadOf::new(bound, rewrites))), columns)
+    (Task::Instead(Box::new(InsteadOfPlan::new(bound, rewrites))), columns)
 }
 
 /// Binds and plans a statement. Returns the task and the result columns.
 pub(super) fn task(binder: &mut Binder<'_>, tree: &ast::Statement) -> SqlResult<(Task, Vec<Column>)> {
-    let rewrites = binder.ctx.paths().rewrites;
+    let rewrites = binder.ctx.execution_paths().rewrites;
     Ok(match tree {
         ast::Statement::Query(query) => {
             let bound = binder.query(query)?;
             (Task::Query(plan::plan(bound.rel, rewrites)), bound.columns)
         }
         ast::Statement::Insert(insert) => {
-            if let Some(bound) = binder.insert_instead(insert)? {
+            if let Some(bound) = binder.bind_instead_of_insert(insert)? {
                 return Ok(instead(bound, rewrites));
             }
             let mut bound = binder.insert(insert)?;
@@ -56,7 +56,7 @@ pub(super) fn task(binder: &mut Binder<'_>, tree: &ast::Statement) -> SqlResult<
             (Task::Change(Box::new(ModifyTable::insert(bound, rewrites))), columns)
         }
         ast::Statement::Update(update) => {
-            if let Some(bound) = binder.update_instead(update)? {
+            if let Some(bound) = binder.bind_instead_of_update(update)? {
                 return Ok(instead(bound, rewrites));
             }
             let mut bound = binder.update(update)?;
@@ -64,7 +64,7 @@ pub(super) fn task(binder: &mut Binder<'_>, tree: &ast::Statement) -> SqlResult<
             (Task::Change(Box::new(ModifyTable::update(bound, rewrites))), columns)
         }
         ast::Statement::Delete(delete) => {
-            if let Some(bound) = binder.delete_instead(delete)? {
+            if let Some(bound) = binder.bind_instead_of_delete(delete)? {
                 return Ok(instead(bound, rewrites));
             }
             let mut bound = binder.delete(delete)?;
@@ -75,7 +75,7 @@ pub(super) fn task(binder: &mut Binder<'_>, tree: &ast::Statement) -> SqlResult<
             (Task::Change(Box::new(ModifyTable::merge(binder.merge(merge)?, rewrites))), Vec::new())
         }
         ast::Statement::Explain(explain) => {
-            let options = ExplainOptions::of(&explain.options)?;
+            let options = ExplainOptions::parse(&explain.options)?;
             let began = Instant::now();
             let (task, _) = task(binder, &explain.statement)?;
             let explained = match task {
@@ -83,13 +83,13 @@ pub(super) fn task(binder: &mut Binder<'_>, tree: &ast::Statement) -> SqlResult<
                 Task::Change(change) => ExplainTarget::Change(change),
                 _ => return Err(SqlError::unsupported("EXPLAIN of this statement")),
             };
-            let column = options.column();
+            let column = options.result_column();
             let explain = Explain { explained, options, planning: began.elapsed() };
             (Task::Explain(Box::new(explain)), vec![column])
         }
         ast::Statement::LockTable(_) => (Task::Lock, Vec::new()),
         ast::Statement::Call(call) => {
-            let call = binder.procedure(call)?;
+            let call = binder.bind_procedure_call(call)?;
             let columns = call
                 .callee
                 .shape
@@ -101,7 +101,7 @@ pub(super) fn task(binder: &mut Binder<'_>, tree: &ast::Statement) -> SqlResult<
         }
         ast::Statement::Do(block) => {
             let language = block.language.as_deref().unwrap_or("plpgsql");
-            match Language::named(language) {
+            match Language::from_name(language) {
                 Some(Language::PlPgSql) => {
                     check_language_usage(&binder.view, binder.ctx, Language::PlPgSql)?;
                     (Task::Do(checked_block(&block.body)?), Vec::new())
@@ -138,7 +138,7 @@ pub(crate) fn check_language_usage(
     language: Language,
 ) -> SqlResult<()> {
     let on = ObjectAddress::Language(language.oid());
-    if view.privileges_on(ctx.role(), on).has(PrivilegeSet::USAGE) {
+    if view.privileges_on(ctx.role(), on).contains(PrivilegeSet::USAGE) {
         Ok(())
     } else {
         Err(view.permission_denied(on))

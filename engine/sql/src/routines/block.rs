@@ -2,8 +2,8 @@
 //!
 //! A block with an EXCEPTION clause sets a savepoint, and its changes are rolled back before a handler runs.
 
-use sextant_parser::plpgsql::{Block, Declaration, Declared, Handler, Statement};
-use sextant_query::Channels;
+use sextant_parser::plpgsql::{Block, Declaration, DeclarationKind, Handler, Statement};
+use sextant_query::NotifyChannels;
 use sextant_values::{Datum, SqlError, SqlResult, SqlType, sqlstate};
 use sextant_volume::BoxFuture;
 
@@ -40,7 +40,7 @@ impl Runner<'_> {
         let here = (self.frame.scopes.len(), self.frame.slots.len());
         let savepoint = self.txn.set_savepoint();
         let around = self.mark_settings();
-        let wishes = self.ctx.channels().map_or(0, Channels::mark);
+        let wishes = self.ctx.channels().map_or(0, NotifyChannels::mark);
         let result = self.statements(&block.body).await;
         self.release_settings(around, result.is_err());
         let error = match result {
@@ -77,7 +77,7 @@ impl Runner<'_> {
 
     async fn declare(&mut self, one: &Declaration) -> SqlResult<()> {
         match &one.what {
-            Declared::Variable { constant, ty, not_null, default } => {
+            DeclarationKind::Variable { constant, ty, not_null, default } => {
                 let holds = self.declared(one.id, ty)?;
                 let slot = Slot { not_null: *not_null, ..Slot::new(&one.name, holds, Datum::Null) };
                 let place = self.frame.slots.len();
@@ -112,7 +112,7 @@ impl Runner<'_> {
                 (made.constant, made.not_null) = (*constant, *not_null);
                 self.frame.name(&one.name, place);
             }
-            Declared::Alias(of) => {
+            DeclarationKind::Alias(of) => {
                 let argument = of.strip_prefix('$').and_then(|number| number.parse::<usize>().ok());
                 let place = match argument {
                     Some(number) => self.frame.arguments.get(number.wrapping_sub(1)).copied(),
@@ -124,7 +124,7 @@ impl Runner<'_> {
                 };
                 self.frame.name(&one.name, place.ok_or_else(undefined)?);
             }
-            Declared::Cursor { .. } => {
+            DeclarationKind::Cursor { .. } => {
                 let holds = SlotType::Value(SqlType::REFCURSOR, None);
                 self.frame.declare(Slot::new(&one.name, holds, Datum::text(&*one.name)));
                 self.cursors.bind(&one.name, &one.what);

@@ -5,9 +5,9 @@ use std::sync::Arc;
 
 use sextant_catalog::RoutineInfo;
 use sextant_parser::ast::{ColumnTarget, PathStep};
-use sextant_parser::plpgsql::{Block, Declared, Function, Statement, StatementKind as K};
-use sextant_query::bind::not_a_variable;
-use sextant_query::routine_body::{Kind, ParsedBody, parse_body, parse_plpgsql_block};
+use sextant_parser::plpgsql::{Block, DeclarationKind, Function, Statement, StatementKind as K};
+use sextant_query::bind::unknown_variable_error;
+use sextant_query::routine_body::{BodyKind, ParsedBody, parse_body, parse_plpgsql_block};
 use sextant_values::{SqlError, SqlResult, oids, sqlstate};
 
 /// The variable names in one scope, each with a flag that is true for constants.
@@ -116,10 +116,10 @@ pub(super) fn check(function: &Function, routine: Option<&RoutineInfo>) -> SqlRe
     if let Some(routine) = routine {
         outer.names.extend(routine.parameters.iter().filter_map(|one| Some((one.name.clone()?, false))));
         outer.names.extend((1..=routine.parameters.len()).map(|n| (format!("${n}"), false)));
-        if routine.is_of_triggers() {
+        if routine.is_trigger_function() {
             outer.names.extend(OF_TRIGGERS.map(|name| (name.to_owned(), false)));
         }
-        if routine.is_of_events() {
+        if routine.is_event_trigger_function() {
             outer.names.extend(["tg_event", "tg_tag"].map(|name| (name.to_owned(), false)));
         }
     }
@@ -135,7 +135,8 @@ impl Checker {
     }
 
     fn block(&mut self, block: &Block) -> SqlResult<()> {
-        let constant = |declared: &Declared| matches!(declared, Declared::Variable { constant: true, .. });
+        let constant =
+            |declared: &DeclarationKind| matches!(declared, DeclarationKind::Variable { constant: true, .. });
         let names = block.declarations.iter().map(|one| (one.name.clone(), constant(&one.what)));
         let scope = Scope { label: block.label.clone(), names: names.collect(), is_loop: false };
         self.within(scope, |checker| {
@@ -173,7 +174,7 @@ impl Checker {
                 let message = format!("variable \"{}\" is declared CONSTANT", target.name);
                 Err(SqlError::new("22005", message))
             }
-            None => Err(not_a_variable(&target.name)),
+            None => Err(unknown_variable_error(&target.name)),
         }
     }
 
@@ -254,7 +255,7 @@ impl Checker {
 /// Parses and statically checks the block of a DO statement.
 pub(crate) fn checked_block(text: &str) -> SqlResult<Arc<ParsedBody>> {
     let code = parse_plpgsql_block(text)?;
-    if let Kind::Block(function) = &code.kind {
+    if let BodyKind::Block(function) = &code.kind {
         check(function, None)?;
     }
     Ok(code)
@@ -263,7 +264,7 @@ pub(crate) fn checked_block(text: &str) -> SqlResult<Arc<ParsedBody>> {
 /// Statically checks the body of a new routine.
 pub(crate) fn check_body(routine: &RoutineInfo) -> SqlResult<()> {
     match &parse_body(routine)?.kind {
-        Kind::Block(function) => check(function, Some(routine)),
-        Kind::Sql(_) => Ok(()),
+        BodyKind::Block(function) => check(function, Some(routine)),
+        BodyKind::Sql(_) => Ok(()),
     }
 }

@@ -4,7 +4,7 @@ use std::collections::HashMap;
 use std::sync::Arc;
 
 use sextant_parser::ast::{ColumnTarget, FetchDirection, SourcePosition};
-use sextant_parser::plpgsql::{DataType, Declared, Direction, Fragment, Opened, Statement};
+use sextant_parser::plpgsql::{CursorSource, DataType, DeclarationKind, Direction, SqlFragment, Statement};
 use sextant_values::{Datum, SqlError, SqlResult, SqlType, sqlstate};
 
 use super::frame::{Slot, SlotType};
@@ -14,7 +14,7 @@ use super::queries::{shape_of, within_statement};
 use super::runner::Runner;
 use super::statement::Flow;
 use crate::cursors::RoutineCursor;
-use crate::{Prepared, cursors, has_cursor, take_cursor};
+use crate::{PreparedPlan, cursors, has_cursor, take_cursor};
 
 /// The bound cursors (those declared with a query) of one call, by variable name.
 #[derive(Default)]
@@ -24,12 +24,12 @@ pub(super) struct Cursors(HashMap<String, Bound>);
 struct Bound {
     scroll: Option<bool>,
     parameters: Vec<(String, DataType)>,
-    query: Fragment,
+    query: SqlFragment,
 }
 
 impl Cursors {
-    pub(super) fn bind(&mut self, name: &str, declared: &Declared) {
-        if let Declared::Cursor { scroll, parameters, query } = declared {
+    pub(super) fn bind(&mut self, name: &str, declared: &DeclarationKind) {
+        if let DeclarationKind::Cursor { scroll, parameters, query } = declared {
             let bound = Bound { scroll: *scroll, parameters: parameters.clone(), query: query.clone() };
             self.0.insert(name.to_owned(), bound);
         }
@@ -45,8 +45,8 @@ impl Runner<'_> {
     pub(super) async fn bound_query(
         &mut self,
         name: &str,
-        args: &[Fragment],
-    ) -> SqlResult<(Arc<Prepared>, Vec<Datum>, String)> {
+        args: &[SqlFragment],
+    ) -> SqlResult<(Arc<PreparedPlan>, Vec<Datum>, String)> {
         let unbound = || SqlError::syntax("cursor FOR loop must use a bound cursor variable");
         let bound = self.cursors.0.get(name).cloned().ok_or_else(unbound)?;
         if args.len() != bound.parameters.len() {
@@ -79,15 +79,15 @@ impl Runner<'_> {
         &mut self,
         variable: &str,
         scroll: Option<bool>,
-        query: &Opened,
+        query: &CursorSource,
     ) -> SqlResult<()> {
         let name = self.free_name(variable)?;
         let (prepared, params) = match query {
-            Opened::Bound(args) => {
+            CursorSource::Bound(args) => {
                 let (prepared, params, _) = self.bound_query(variable, args).await?;
                 (prepared, params)
             }
-            Opened::Query(query) => {
+            CursorSource::Query(query) => {
                 let planned = self.cursor_planned(query).await;
                 let planned = planned.map_err(|error| within_statement(error, &query.text))?;
                 let Ok(planned) = planned else { return Err(SqlError::syntax("OPEN without a query")) };
@@ -96,7 +96,7 @@ impl Runner<'_> {
                 };
                 (prepared.clone(), self.frame.values(&planned.used))
             }
-            Opened::Dynamic(query, using) => {
+            CursorSource::Dynamic(query, using) => {
                 let text = self.dynamic_text(query).await?;
                 let (values, types) = self.arguments(using).await?;
                 let prepared = self.prepared_text(&text, &types).await;
@@ -111,7 +111,7 @@ impl Runner<'_> {
         &mut self,
         (variable, name): (&str, &str),
         scroll: Option<bool>,
-        prepared: Arc<Prepared>,
+        prepared: Arc<PreparedPlan>,
         params: Vec<Datum>,
     ) -> SqlResult<()> {
         let mut execution = self.execution(&prepared, params)?;
@@ -189,7 +189,7 @@ impl Runner<'_> {
         Ok(())
     }
 
-    async fn row_count(&mut self, count: &Fragment) -> SqlResult<i64> {
+    async fn row_count(&mut self, count: &SqlFragment) -> SqlResult<i64> {
         self.value_as(count, SqlType::INT8).await?.as_i64().ok_or_else(|| {
             SqlError::new(sqlstate::NULL_NOT_ALLOWED, "relative or absolute cursor position is null")
         })
@@ -200,7 +200,7 @@ impl Runner<'_> {
     pub(super) async fn over_cursor(
         &mut self,
         label: Option<&String>,
-        (variable, cursor, args): (&str, &str, &[Fragment]),
+        (variable, cursor, args): (&str, &str, &[SqlFragment]),
         body: &[Statement],
     ) -> SqlResult<Flow> {
         let name = self.free_name(cursor)?;

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use sextant_catalog::{DeclaredType, FIRST_USER_OID};
 use sextant_query::Column;
-use sextant_query::expr::DomainRules;
+use sextant_query::expr::DomainConstraints;
 use sextant_values::{Datum, SqlResult, SqlType};
 
 use super::frame::SlotType;
@@ -16,11 +16,11 @@ use crate::routines::plain_cx;
 const TYPE_RULES_ID: u32 = 1 << 31;
 
 /// Constraints by the position of the field or result column that must satisfy them.
-pub(super) type FieldRules = Vec<(usize, Arc<DomainRules>)>;
+pub(super) type FieldRules = Vec<(usize, Arc<DomainConstraints>)>;
 
 impl Runner<'_> {
     /// Returns the constraints of a type, including those of its fields, from the plan cache if possible.
-    pub(super) fn type_rules(&mut self, of: DeclaredType) -> SqlResult<Option<Arc<DomainRules>>> {
+    pub(super) fn type_rules(&mut self, of: DeclaredType) -> SqlResult<Option<Arc<DomainConstraints>>> {
         if of.oid < FIRST_USER_OID {
             return Ok(None);
         }
@@ -83,7 +83,7 @@ impl Runner<'_> {
     /// Checks the values of a row against the constraints for their positions.
     pub(super) async fn check_fields(
         &mut self,
-        rules: &[(usize, Arc<DomainRules>)],
+        rules: &[(usize, Arc<DomainConstraints>)],
         row: &[Datum],
     ) -> SqlResult<()> {
         for (n, rules) in rules {
@@ -100,9 +100,9 @@ impl Runner<'_> {
         self.check_fields(&rules, row).await
     }
 
-    pub(super) async fn check_value(&mut self, rules: &DomainRules, value: &Datum) -> SqlResult<()> {
+    pub(super) async fn check_value(&mut self, rules: &DomainConstraints, value: &Datum) -> SqlResult<()> {
         let snapshot = self.txn.snapshot();
         let mut cx = plain_cx(self.db, &self.ctx, self.txn, &snapshot);
-        Box::pin(cx.compute(&mut |eval| rules.check(value, eval))).await
+        Box::pin(cx.eval_with_retry(&mut |eval| rules.check(value, eval))).await
     }
 }

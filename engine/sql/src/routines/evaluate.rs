@@ -8,7 +8,7 @@ use std::sync::Arc;
 use sextant_catalog::RowBatch;
 use sextant_executor::Cx;
 use sextant_parser::ast::{ColumnTarget, PathStep, Statement};
-use sextant_parser::plpgsql::{DataType, Fragment};
+use sextant_parser::plpgsql::{DataType, SqlFragment};
 use sextant_query::bind::{
     Binder, TypedExpr, VariableUse, Variables, resolve_assignment_target, unassigned_record_error,
 };
@@ -18,13 +18,13 @@ use sextant_query::{SessionContext, SessionInfo};
 use sextant_values::cast::Context;
 use sextant_values::functions::Volatility;
 use sextant_values::{
-    Datum, RowShape, SqlError, SqlResult, SqlType, cast, coerce_length, decode_text, oids, sqlstate, text_of,
+    Datum, RowShape, SqlError, SqlResult, SqlType, cast, coerce_length, decode_text, oids, sqlstate, to_text,
 };
 
 use super::frame::{Slot, SlotType};
 use super::plans::{CachedFragment, FragmentPlan, Plans};
 use super::runner::Runner;
-use crate::Prepared;
+use crate::PreparedPlan;
 use crate::prepare::prepare;
 use crate::routines::plain_cx;
 
@@ -42,7 +42,7 @@ pub(super) fn coerce_value(
     if value.is_null() || is_same && (to.typmod < 0 || to.typmod == from.typmod) {
         return Ok(value);
     }
-    let names = ctx.names();
+    let names = ctx.name_resolver();
     let formatting = ctx.formatting(&names);
     let by_assignment = cast::context(from, to).is_some_and(|needed| needed <= Context::Assignment);
     if by_assignment && !is_same {
@@ -51,7 +51,7 @@ pub(super) fn coerce_value(
     if is_same {
         return coerce_length(value, to, false);
     }
-    let text = text_of(&value, from, &formatting);
+    let text = to_text(&value, from, &formatting);
     coerce_length(decode_text(&text, to, &formatting)?, to, false)
 }
 
@@ -80,7 +80,7 @@ impl Runner<'_> {
             None => self.txn.snapshot(),
         };
         let mut cx = Cx { params: &params, ..plain_cx(self.db, &self.ctx, self.txn, &snapshot) };
-        cx.compute(&mut |eval| expr.eval(row, eval).map(Cow::into_owned)).await
+        cx.eval_with_retry(&mut |eval| expr.eval(row, eval).map(Cow::into_owned)).await
     }
 
     /// Returns the cached plan of a code fragment, if it is still valid.
@@ -122,21 +122,26 @@ impl Runner<'_> {
 
     pub(super) fn binder(&mut self, variables: Arc<Variables>) -> SqlResult<Binder<'_>> {
         let view = self.db.catalog.view(Some(self.txn));
-        self.ctx.set_view(view.clone());
+        self.ctx.set_catalog_snapshot(view.clone());
         let mut binder = Binder::new(self.db, &self.ctx, view, &[])?;
         binder.variables = Some(variables);
         Ok(binder)
     }
 
     /// Returns the plan of an expression, from the cache if possible. `finish` converts the bound expression to the required form.
-    async fn planned(&mut self, fragment: &Fragment, finish: &Finish<'_>) -> SqlResult<Arc<CachedFragment>> {
+    async fn planned(
+        &mut self,
+        fragment: &SqlFragment,
+        finish: &Finish<'_>,
+    ) -> SqlResult<Arc<CachedFragment>> {
         if let Some(kept) = self.locked_cached_plan(fragment.id).await? {
             return Ok(kept);
         }
         let text = format!("SELECT {}", fragment.text);
         let planned = self.plan_expression(fragment.id, &text, finish).await;
-        planned
-            .map_err(|error| error.unplaced().within(format!("SQL expression \"{}\"", fragment.text.trim())))
+        planned.map_err(|error| {
+            error.without_position().with_context_line(format!("SQL expression \"{}\"", fragment.text.trim()))
+        })
     }
 
     async fn plan_expression(
@@ -171,7 +176,7 @@ impl Runner<'_> {
     }
 
     /// Evaluates an expression and returns its value and type.
-    pub(super) async fn value(&mut self, fragment: &Fragment) -> SqlResult<(Datum, SqlType)> {
+    pub(super) async fn value(&mut self, fragment: &SqlFragment) -> SqlResult<(Datum, SqlType)> {
         let planned = self.planned(fragment, &|_, typed| Ok((typed.expr, typed.ty))).await?;
         self.value_of(&planned).await
     }
@@ -189,7 +194,7 @@ impl Runner<'_> {
     /// Runs a single-column query and returns its one value, or NULL if it returns no row.
     pub(super) async fn one_value(
         &mut self,
-        prepared: &Arc<Prepared>,
+        prepared: &Arc<PreparedPlan>,
         used: &[VariableUse],
     ) -> SqlResult<(Datum, SqlType)> {
         let ty = prepared.columns[0].ty;
@@ -207,7 +212,7 @@ impl Runner<'_> {
     }
 
     /// Evaluates an expression and converts the result to `ty`.
-    pub(super) async fn value_as(&mut self, fragment: &Fragment, ty: SqlType) -> SqlResult<Datum> {
+    pub(super) async fn value_as(&mut self, fragment: &SqlFragment, ty: SqlType) -> SqlResult<Datum> {
         let finish = |binder: &mut Binder<'_>, typed| Ok((binder.coerce_for_variable(typed, ty)?, ty));
         let planned = self.planned(fragment, &finish).await?;
         let (value, from) = self.value_of(&planned).await?;
@@ -215,23 +220,23 @@ impl Runner<'_> {
     }
 
     /// Evaluates a condition. NULL counts as false.
-    pub(super) async fn condition(&mut self, fragment: &Fragment) -> SqlResult<bool> {
+    pub(super) async fn condition(&mut self, fragment: &SqlFragment) -> SqlResult<bool> {
         Ok(self.value_as(fragment, SqlType::BOOL).await?.is_true())
     }
 
     /// Evaluates an expression as text, or `None` for NULL.
-    pub(super) async fn text(&mut self, fragment: &Fragment) -> SqlResult<Option<String>> {
+    pub(super) async fn text(&mut self, fragment: &SqlFragment) -> SqlResult<Option<String>> {
         let (value, ty) = self.value(fragment).await?;
         Ok((!value.is_null()).then(|| self.shown(&value, ty)))
     }
 
     pub(super) fn shown(&self, value: &Datum, ty: SqlType) -> String {
-        let names = self.ctx.names();
-        text_of(value, ty, &self.ctx.formatting(&names))
+        let names = self.ctx.name_resolver();
+        to_text(value, ty, &self.ctx.formatting(&names))
     }
 
     /// Executes `target := value`.
-    pub(super) async fn assign(&mut self, target: &ColumnTarget, value: &Fragment) -> SqlResult<()> {
+    pub(super) async fn assign(&mut self, target: &ColumnTarget, value: &SqlFragment) -> SqlResult<()> {
         let (place, names, path) = resolve_assignment_target(&self.frame.scopes, target)?;
         let scalar = match &self.frame.slots[place].holds {
             SlotType::Value(ty, _) => Some(*ty),
@@ -417,7 +422,7 @@ impl Runner<'_> {
             && let SlotType::Value(ty, rules) = self.declared(id, of)?
         {
             let binder = self.binder(Arc::new(self.frame.variables()))?;
-            return Ok(SlotType::Value(binder.collated_variable(ty, collation)?, rules));
+            return Ok(SlotType::Value(binder.apply_variable_collation(ty, collation)?, rules));
         }
         let variables = self.frame.variables();
         if let DataType::Of(names) = ty

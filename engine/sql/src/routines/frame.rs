@@ -2,16 +2,16 @@
 
 use std::sync::Arc;
 
-use sextant_parser::plpgsql::Conflict;
+use sextant_parser::plpgsql::VariableConflict;
 use sextant_query::bind::{TransitionTable, VariableNames, VariableType, VariableUse, Variables};
-use sextant_query::expr::DomainRules;
+use sextant_query::expr::DomainConstraints;
 use sextant_values::{Datum, RowShape, SqlError, SqlResult, SqlType, sqlstate};
 
 /// The declared type of a PL/pgSQL variable.
 #[derive(Debug, Clone)]
 pub(super) enum SlotType {
     /// A scalar type, with its constraints if it is a domain.
-    Value(SqlType, Option<Arc<DomainRules>>),
+    Value(SqlType, Option<Arc<DomainConstraints>>),
     /// A row type with fixed columns.
     Row(Arc<RowShape>),
     /// A `record`, which takes the type of the row assigned to it.
@@ -37,7 +37,7 @@ pub(super) struct Frame {
     pub(super) slots: Vec<Slot>,
     pub(super) scopes: Vec<VariableNames>,
     pub(super) arguments: Vec<usize>,
-    pub(super) conflict: Conflict,
+    pub(super) conflict: VariableConflict,
     /// The transition tables of a trigger.
     pub(super) tables: Vec<TransitionTable>,
 }

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use sextant_catalog::RowBatch;
 use sextant_executor::{ReturnedRows, ReturnedRowsBuilder};
 use sextant_parser::ast::ColumnTarget;
-use sextant_parser::plpgsql::{Fragment, Statement, StatementKind as K};
+use sextant_parser::plpgsql::{SqlFragment, Statement, StatementKind as K};
 use sextant_query::parse::parse;
 use sextant_tables::yielding;
 use sextant_values::{Array, Datum, SqlError, SqlResult, SqlType, sqlstate};
@@ -15,7 +15,7 @@ use super::plans::FragmentPlan;
 use super::queries::{shape_of, within_statement};
 use super::runner::Runner;
 use super::statement::Flow;
-use crate::Prepared;
+use crate::PreparedPlan;
 use crate::prepare::{Execution, prepare};
 use crate::routines::plain_cx;
 
@@ -80,9 +80,9 @@ impl Runner<'_> {
         }
     }
 
-    pub(super) async fn prepared_text(&mut self, text: &str, types: &[u32]) -> SqlResult<Arc<Prepared>> {
+    pub(super) async fn prepared_text(&mut self, text: &str, types: &[u32]) -> SqlResult<Arc<PreparedPlan>> {
         let mut statements = parse(text)?;
-        if statements.len() != 1 || !statements[0].kind.is_executed() {
+        if statements.len() != 1 || !statements[0].kind.needs_executor() {
             let message = "cannot open multi-query plan as cursor";
             return Err(SqlError::new(sqlstate::INVALID_CURSOR_STATE, message));
         }
@@ -94,7 +94,7 @@ impl Runner<'_> {
     async fn forever(
         &mut self,
         label: Option<&String>,
-        condition: Option<&Fragment>,
+        condition: Option<&SqlFragment>,
         body: &[Statement],
     ) -> SqlResult<Flow> {
         loop {
@@ -113,7 +113,7 @@ impl Runner<'_> {
         }
     }
 
-    async fn bound(&mut self, fragment: &Fragment, what: &str) -> SqlResult<i32> {
+    async fn bound(&mut self, fragment: &SqlFragment, what: &str) -> SqlResult<i32> {
         match self.value_as(fragment, SqlType::INT4).await? {
             Datum::Int4(number) => Ok(number),
             _ => {
@@ -127,7 +127,7 @@ impl Runner<'_> {
         &mut self,
         label: Option<&String>,
         variable: &str,
-        (from, to, by, reverse): (&Fragment, &Fragment, Option<&Fragment>, bool),
+        (from, to, by, reverse): (&SqlFragment, &SqlFragment, Option<&SqlFragment>, bool),
         body: &[Statement],
     ) -> SqlResult<Flow> {
         let mut number = self.bound(from, "lower bound").await?;
@@ -169,7 +169,7 @@ impl Runner<'_> {
         &mut self,
         label: Option<&String>,
         targets: &[ColumnTarget],
-        (prepared, params, text): (&Arc<Prepared>, Vec<Datum>, &str),
+        (prepared, params, text): (&Arc<PreparedPlan>, Vec<Datum>, &str),
         body: &[Statement],
     ) -> SqlResult<Flow> {
         if prepared.columns.is_empty() {
@@ -245,7 +245,7 @@ impl Runner<'_> {
         &mut self,
         label: Option<&String>,
         targets: &[ColumnTarget],
-        (slice, array): (u32, &Fragment),
+        (slice, array): (u32, &SqlFragment),
         body: &[Statement],
     ) -> SqlResult<Flow> {
         let (value, ty) = self.value(array).await?;

@@ -11,7 +11,7 @@ use sextant_query::{SessionContext, SessionInfo};
 use sextant_values::SqlType;
 
 use super::frame::SlotType;
-use crate::Prepared;
+use crate::PreparedPlan;
 
 /// The maximum number of cached plans. The cache is cleared when it is full.
 const PLANS_MAX: usize = 4000;
@@ -37,7 +37,7 @@ pub(super) struct CachedFragment {
 pub(super) enum FragmentPlan {
     /// An expression that references only variables.
     Value(Expr, SqlType),
-    Query(Arc<Prepared>),
+    Query(Arc<PreparedPlan>),
     /// The resolved type of a declared variable.
     Declared(SlotType),
 }
@@ -45,7 +45,7 @@ pub(super) enum FragmentPlan {
 impl Plans {
     /// Returns the plan cache of a session.
     pub(super) fn of(ctx: &SessionContext) -> &Plans {
-        ctx.plans().get_or_init(Plans::default)
+        ctx.routine_plan_cache().get_or_init(Plans::default)
     }
 
     pub(super) fn get(&self, place: PlanKey) -> Option<Arc<CachedFragment>> {

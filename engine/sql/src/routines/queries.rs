@@ -3,17 +3,17 @@
 use std::sync::Arc;
 
 use crate::set_constraints;
-use sextant_parser::plpgsql::{Fragment, Into};
+use sextant_parser::plpgsql::{Into, SqlFragment};
 use sextant_query::bind::VariableUse;
 use sextant_query::parse::parse;
-use sextant_query::{Column, ParsedStatement, Reindexed, StatementKind, checkpoint};
+use sextant_query::{Column, ParsedStatement, ReindexObjectKind, StatementKind, checkpoint};
 use sextant_values::{Datum, RowField, RowShape, SqlError, SqlResult, sqlstate};
 
 use super::plans::{CachedFragment, FragmentPlan};
 use super::runner::Runner;
 use super::{procedure, refused};
 use crate::prepare::{Execution, execute, prepare};
-use crate::{Prepared, reindex, vacuum};
+use crate::{PreparedPlan, reindex, vacuum};
 
 /// Returns the record type of a result with these columns.
 pub(super) fn shape_of(columns: &[Column]) -> Arc<RowShape> {
@@ -50,16 +50,20 @@ pub(super) fn disallowed_statement_error(kind: &StatementKind) -> Option<SqlErro
 
 impl Runner<'_> {
     /// Starts a planned statement. Rejects writes in a non-volatile function or a read-only transaction.
-    pub(super) fn execution(&mut self, prepared: &Arc<Prepared>, params: Vec<Datum>) -> SqlResult<Execution> {
+    pub(super) fn execution(
+        &mut self,
+        prepared: &Arc<PreparedPlan>,
+        params: Vec<Datum>,
+    ) -> SqlResult<Execution> {
         self.has_just_begun = false;
         if self.caller_snapshot.is_some()
-            && let Some(what) = prepared.writing()
+            && let Some(what) = prepared.write_command_name()
         {
             let message = format!("{what} is not allowed in a non-volatile function");
             return Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message));
         }
-        if self.ctx.session().read_only && !prepared.changes_own_tables() {
-            prepared.writing().map_or(Ok(()), |what| self.ctx.refuse_if_read_only(&what))?;
+        if self.ctx.session().read_only && !prepared.modifies_only_temporary_tables() {
+            prepared.write_command_name().map_or(Ok(()), |what| self.ctx.refuse_if_read_only(&what))?;
         }
         let execution = execute(self.db, &self.ctx, self.txn, prepared, params);
         Ok(execution.with_snapshot(self.caller_snapshot.clone()))
@@ -68,7 +72,7 @@ impl Runner<'_> {
     /// Plans a statement. A utility statement, which has no plan, is returned parsed in the inner `Err`.
     pub(super) async fn statement_planned(
         &mut self,
-        fragment: &Fragment,
+        fragment: &SqlFragment,
     ) -> SqlResult<Result<Arc<CachedFragment>, ParsedStatement>> {
         self.planned_with(fragment, false).await
     }
@@ -76,14 +80,14 @@ impl Runner<'_> {
     /// Plans a cursor's query, whose rows also carry their row IDs for WHERE CURRENT OF.
     pub(super) async fn cursor_planned(
         &mut self,
-        fragment: &Fragment,
+        fragment: &SqlFragment,
     ) -> SqlResult<Result<Arc<CachedFragment>, ParsedStatement>> {
         self.planned_with(fragment, true).await
     }
 
     async fn planned_with(
         &mut self,
-        fragment: &Fragment,
+        fragment: &SqlFragment,
         with_places: bool,
     ) -> SqlResult<Result<Arc<CachedFragment>, ParsedStatement>> {
         if let Some(kept) = self.locked_cached_plan(fragment.id).await? {
@@ -93,7 +97,7 @@ impl Runner<'_> {
         if let Some(error) = disallowed_statement_error(&statement.kind) {
             return Err(error);
         }
-        if !statement.kind.is_executed() {
+        if !statement.kind.needs_executor() {
             return Ok(Err(statement));
         }
         statement.returns_row_ids = with_places;
@@ -104,12 +108,12 @@ impl Runner<'_> {
     }
 
     /// Runs a static SQL statement.
-    pub(super) async fn sql(&mut self, fragment: &Fragment, into: Option<&Into>) -> SqlResult<()> {
+    pub(super) async fn sql(&mut self, fragment: &SqlFragment, into: Option<&Into>) -> SqlResult<()> {
         let result = self.run_sql(fragment, into).await;
         result.map_err(|error| within_statement(error, &fragment.text))
     }
 
-    async fn run_sql(&mut self, fragment: &Fragment, into: Option<&Into>) -> SqlResult<()> {
+    async fn run_sql(&mut self, fragment: &SqlFragment, into: Option<&Into>) -> SqlResult<()> {
         match self.statement_planned(fragment).await? {
             Ok(planned) => {
                 let FragmentPlan::Query(prepared) = &planned.what else {
@@ -123,7 +127,7 @@ impl Runner<'_> {
 
     async fn run_prepared(
         &mut self,
-        prepared: &Arc<Prepared>,
+        prepared: &Arc<PreparedPlan>,
         used: &[VariableUse],
         into: Option<&Into>,
     ) -> SqlResult<()> {
@@ -140,7 +144,7 @@ impl Runner<'_> {
     /// Runs a statement and assigns its first row to `into`. Without INTO, result rows are an error unless `discards` is set.
     pub(super) async fn run_with(
         &mut self,
-        prepared: &Arc<Prepared>,
+        prepared: &Arc<PreparedPlan>,
         params: Vec<Datum>,
         into: Option<&Into>,
         discards: bool,
@@ -210,12 +214,12 @@ impl Runner<'_> {
     }
 
     /// Executes PERFORM.
-    pub(super) async fn perform(&mut self, fragment: &Fragment) -> SqlResult<()> {
+    pub(super) async fn perform(&mut self, fragment: &SqlFragment) -> SqlResult<()> {
         let text = format!("SELECT {}", fragment.text.trim());
         let planned = match self.locked_cached_plan(fragment.id).await? {
             Some(kept) => kept,
             None => {
-                let query = Fragment { text: text.clone(), id: fragment.id };
+                let query = SqlFragment { text: text.clone(), id: fragment.id };
                 match self.statement_planned(&query).await.map_err(|error| within_statement(error, &text))? {
                     Ok(planned) => planned,
                     Err(_) => return Err(SqlError::internal("the argument of PERFORM is not a query")),
@@ -231,7 +235,7 @@ impl Runner<'_> {
     }
 
     /// Evaluates the USING arguments and returns their values and type OIDs.
-    pub(super) async fn arguments(&mut self, using: &[Fragment]) -> SqlResult<(Vec<Datum>, Vec<u32>)> {
+    pub(super) async fn arguments(&mut self, using: &[SqlFragment]) -> SqlResult<(Vec<Datum>, Vec<u32>)> {
         let (mut values, mut types) = (Vec::new(), Vec::new());
         for one in using {
             let (value, ty) = self.value(one).await?;
@@ -242,7 +246,7 @@ impl Runner<'_> {
     }
 
     /// Evaluates the command string of EXECUTE.
-    pub(super) async fn dynamic_text(&mut self, query: &Fragment) -> SqlResult<String> {
+    pub(super) async fn dynamic_text(&mut self, query: &SqlFragment) -> SqlResult<String> {
         self.text(query).await?.ok_or_else(|| {
             let message = "query string argument of EXECUTE is null";
             SqlError::new(sqlstate::NULL_NOT_ALLOWED, message)
@@ -252,9 +256,9 @@ impl Runner<'_> {
     /// Runs the dynamic SQL of an EXECUTE statement.
     pub(super) async fn dynamic(
         &mut self,
-        query: &Fragment,
+        query: &SqlFragment,
         into: Option<&Into>,
-        using: &[Fragment],
+        using: &[SqlFragment],
     ) -> SqlResult<()> {
         let text = self.dynamic_text(query).await?;
         let (values, types) = self.arguments(using).await?;
@@ -275,7 +279,7 @@ impl Runner<'_> {
             if let Some(error) = disallowed_statement_error(&statement.kind) {
                 return Err(error);
             }
-            if !statement.kind.is_executed() {
+            if !statement.kind.needs_executor() {
                 self.run_utility(&statement).await?;
                 continue;
             }
@@ -296,11 +300,11 @@ impl Runner<'_> {
             StatementKind::SetTransaction { session, modes } => self.set_transaction(*session, *modes),
             StatementKind::Set { name, value, local } => {
                 let view = self.db.catalog.view(Some(self.txn));
-                self.ctx.set(&view, name, value.as_deref(), *local).map(|_| ())
+                self.ctx.apply_set(&view, name, value.as_deref(), *local).map(|_| ())
             }
             StatementKind::Reset(Some(name)) => {
                 let view = self.db.catalog.view(Some(self.txn));
-                self.ctx.set(&view, name, None, false).map(|_| ())
+                self.ctx.apply_set(&view, name, None, false).map(|_| ())
             }
             StatementKind::SetConstraints(settings) => {
                 set_constraints(self.db, &self.ctx, self.txn, settings).await
@@ -324,14 +328,15 @@ impl Runner<'_> {
                 vacuum(self.db, &self.ctx, Some(self.txn), spec).await.map(drop)
             }
             StatementKind::Reindex(spec)
-                if matches!(spec.of, Reindexed::Index | Reindexed::Table) && !spec.concurrently =>
+                if matches!(spec.of, ReindexObjectKind::Index | ReindexObjectKind::Table)
+                    && !spec.concurrently =>
             {
                 let notices = reindex(self.db, &self.ctx, self.txn, spec).await?;
                 notices.into_iter().for_each(|notice| self.ctx.queue_notice(notice));
                 Ok(())
             }
             StatementKind::Checkpoint => checkpoint(self.db, &self.ctx),
-            kind => Err(match kind.own_transactions() {
+            kind => Err(match kind.non_transactional_command_name() {
                 Some(what) => {
                     let message = format!("{what} cannot be executed from a function");
                     SqlError::new(sqlstate::ACTIVE_TRANSACTION, message)
@@ -347,5 +352,5 @@ impl Runner<'_> {
 
 /// Adds the `SQL statement "..."` context to an error and removes its position, because the client did not send that text.
 pub(super) fn within_statement(error: SqlError, text: &str) -> SqlError {
-    error.unplaced().within(format!("SQL statement \"{}\"", text.trim()))
+    error.without_position().with_context_line(format!("SQL statement \"{}\"", text.trim()))
 }

@@ -34,7 +34,7 @@ impl Runner<'_> {
             let twice = |name: &str| SqlError::syntax(format!("RAISE option already specified: {name}"));
             match option {
                 RaiseOption::ErrCode if code.is_some() => return Err(twice("ERRCODE")),
-                RaiseOption::ErrCode => code = Some(code_of(&Condition::of_text(&text))?),
+                RaiseOption::ErrCode => code = Some(code_of(&Condition::from_text(&text))?),
                 RaiseOption::Message if message.is_some() => return Err(twice("MESSAGE")),
                 RaiseOption::Message => message = Some(text),
                 other => fields.push((*other, text)),

@@ -5,9 +5,9 @@ use std::sync::Arc;
 use sextant_catalog::{DeclaredType, NameResolver, ObjectAddress, RoutineInfo, RowBatch, signature};
 use sextant_executor::modify::bulk_insert;
 use sextant_executor::{Cx, ReturnedRows, ReturnedRowsBuilder};
-use sextant_parser::plpgsql::Conflict;
+use sextant_parser::plpgsql::VariableConflict;
 use sextant_query::expr::Callee;
-use sextant_query::routine_body::{Kind, ParsedBody, parsed_body};
+use sextant_query::routine_body::{BodyKind, ParsedBody, parsed_body};
 use sextant_query::session::changed_settings::{SavedSettings, apply_routine_settings};
 use sextant_query::{OpenDatabase, SessionContext};
 use sextant_tables::txn::{Snapshot, Transaction};
@@ -118,25 +118,25 @@ pub(super) async fn run(
         return Ok(Outcome { value: Datum::Null, rows: Some(rows) });
     }
     let code = parsed_body(routine)?;
-    let mut ctx = cx.ctx.in_nested_call()?;
+    let mut ctx = cx.ctx.for_nested_call()?;
     if !routine.is_procedure || routine.definer || !routine.settings.is_empty() {
-        ctx.let_end(false);
+        ctx.set_may_end_transaction(false);
     }
     let before = apply_role_and_settings(&mut ctx, routine, cx)?;
     let seen = (routine.volatility != Volatility::Volatile).then(|| cx.snapshot.clone());
     let suspended = cx.txn.suspend();
-    let wanted = ResultSpec::of(callee, rows.flatten(), &cx.ctx.names());
+    let wanted = ResultSpec::of(callee, rows.flatten(), &cx.ctx.name_resolver());
     let width = wanted.width();
     let outcome = {
         let mut runner = Runner::new(cx.db, ctx, cx.txn, code.clone(), wanted);
         runner.caller_snapshot = seen;
-        runner.name = signature(&cx.ctx.names(), routine);
+        runner.name = signature(&cx.ctx.name_resolver(), routine);
         if callee.routine.gives_rows || rows.is_some() {
             runner.rows = Some(ReturnedRowsBuilder::new(width));
         }
         let result = match &code.kind {
-            Kind::Sql(statements) => Box::pin(runner.run_statements(statements, callee, args)).await,
-            Kind::Block(function) => {
+            BodyKind::Sql(statements) => Box::pin(runner.run_statements(statements, callee, args)).await,
+            BodyKind::Block(function) => {
                 runner.frame.conflict = function.conflict;
                 match runner.enter(callee, args) {
                     Ok(()) => Box::pin(runner.run_function(function)).await,
@@ -151,7 +151,7 @@ pub(super) async fn run(
     };
     cx.txn.resume(suspended);
     before.restore(cx.ctx);
-    outcome.map_err(SqlError::unplaced)
+    outcome.map_err(SqlError::without_position)
 }
 
 /// Runs a DO block.
@@ -162,13 +162,13 @@ pub(super) async fn run_block(
     code: &Arc<ParsedBody>,
 ) -> SqlResult<()> {
     let wanted = ResultSpec::untyped(SqlType::VOID, false);
-    let mut runner = Runner::new(db, ctx.in_nested_call()?, txn, code.clone(), wanted);
+    let mut runner = Runner::new(db, ctx.for_nested_call()?, txn, code.clone(), wanted);
     runner.name = "inline_code_block".to_owned();
-    let Kind::Block(function) = &code.kind else { return Err(SqlError::internal("DO without a block")) };
+    let BodyKind::Block(function) = &code.kind else { return Err(SqlError::internal("DO without a block")) };
     runner.frame.conflict = function.conflict;
     runner.frame.open(None);
     runner.declare_found();
-    Box::pin(runner.run_function(function)).await.map_err(SqlError::unplaced)
+    Box::pin(runner.run_function(function)).await.map_err(SqlError::without_position)
 }
 
 impl<'a> Runner<'a> {
@@ -185,7 +185,7 @@ impl<'a> Runner<'a> {
             txn,
             caller_snapshot: None,
             code,
-            frame: Frame { conflict: Conflict::Error, ..Frame::default() },
+            frame: Frame { conflict: VariableConflict::Error, ..Frame::default() },
             result_spec: wanted,
             value: Datum::Null,
             rows: None,
@@ -242,7 +242,7 @@ impl<'a> Runner<'a> {
             oids::RECORD => SlotType::Record,
             _ if ty.is_composite() => {
                 let view = self.db.catalog.view(None);
-                let shape = self.ctx.names().row_shape(ty.oid);
+                let shape = self.ctx.name_resolver().row_shape(ty.oid);
                 let shape = shape.or_else(|| NameResolver::new(Some(&view), &[]).row_shape(ty.oid));
                 shape.map_or(SlotType::Value(ty, None), SlotType::Row)
             }
@@ -275,7 +275,7 @@ impl<'a> Runner<'a> {
         if std::mem::replace(&mut self.has_error_context, true) {
             return error;
         }
-        error.within(format!("PL/pgSQL function {}{place}", self.name))
+        error.with_context_line(format!("PL/pgSQL function {}{place}", self.name))
     }
 
     /// Returns the current values of the OUT parameters as a result row.
@@ -294,7 +294,7 @@ impl<'a> Runner<'a> {
 
     /// Builds the result of the call.
     async fn finish(mut self, as_rows: bool) -> SqlResult<Outcome> {
-        if self.result_spec.ty.oid == oids::VOID && matches!(self.code.kind, Kind::Block(_)) {
+        if self.result_spec.ty.oid == oids::VOID && matches!(self.code.kind, BodyKind::Block(_)) {
             // A void result is an empty string, not NULL.
             self.value = Datum::text("");
         }
@@ -370,7 +370,7 @@ fn become_owner(ctx: &mut SessionContext, routine: &RoutineInfo, cx: &mut Cx<'_>
         return;
     }
     let owner = cx.db.catalog.view(Some(cx.txn)).owner_of(ObjectAddress::Routine(routine.oid));
-    ctx.change(|session| {
+    ctx.update_session_info(|session| {
         session.role = owner;
         session.lends_rights = true;
     });

@@ -25,7 +25,7 @@ impl Runner<'_> {
         settings.end_transaction(committed);
         for ((name, before), now) in tracked_settings().zip(before).zip(values()) {
             if now != before {
-                self.ctx.changed_settings().note(name, &now);
+                self.ctx.changed_settings().record_change(name, &now);
             }
         }
     }
@@ -38,6 +38,6 @@ impl Runner<'_> {
     /// Ends the recording. The block's changes are undone now if it failed, or otherwise if the enclosing block fails.
     pub(super) fn release_settings(&mut self, around: Option<Arc<SettingsUndoLog>>, has_failed: bool) {
         let Some(own) = std::mem::replace(&mut self.ctx.settings_undo_log, around) else { return };
-        own.release(&self.ctx, has_failed);
+        own.end_block(&self.ctx, has_failed);
     }
 }

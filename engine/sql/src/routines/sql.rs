@@ -29,13 +29,13 @@ impl Runner<'_> {
             let place = self.frame.declare(Slot::new(&name, holds, value));
             self.frame.arguments.push(place);
         }
-        let names = self.ctx.names();
-        let variables = Arc::new(Variables::of_arguments(&callee.routine, &callee.types, &names));
+        let names = self.ctx.name_resolver();
+        let variables = Arc::new(Variables::from_arguments(&callee.routine, &callee.types, &names));
         for (n, statement) in statements.iter().enumerate() {
             let is_last = n + 1 == statements.len();
             let run = self.run_statement(n as u32, statement, &variables, is_last).await;
             run.map_err(|error| {
-                error.unplaced().within(format!(
+                error.without_position().with_context_line(format!(
                     "SQL function \"{}\" statement {}",
                     callee.routine.name,
                     n + 1
@@ -59,7 +59,7 @@ impl Runner<'_> {
         };
         match &statement.kind {
             kind if disallowed_statement_error(kind).is_some() => return refused("an SQL function"),
-            kind if kind.is_executed() => {}
+            kind if kind.needs_executor() => {}
             _ if self.caller_snapshot.is_some() => return refused("a non-volatile function"),
             _ => return self.run_utility(statement).await,
         }
@@ -184,10 +184,10 @@ pub(crate) fn check_result(
         let detail = "Function's final statement must be SELECT or INSERT/UPDATE/DELETE RETURNING.";
         return Err(mismatch(detail.to_owned()));
     };
-    let polymorphic = |ty: SqlType| ty.class() == sextant_values::TypeClass::Pseudo;
+    let polymorphic = |ty: SqlType| ty.category() == sextant_values::TypeCategory::Pseudo;
     let of_type =
         || if routine.result.ty.is_composite() { names.row_shape(routine.result.ty.oid) } else { None };
-    let wanted: Vec<SqlType> = match routine.columns().or_else(of_type) {
+    let wanted: Vec<SqlType> = match routine.result_columns().or_else(of_type) {
         Some(shape) => shape.fields.iter().map(|field| field.ty).collect(),
         None if polymorphic(routine.result.ty) => return Ok(()),
         None => vec![routine.result.ty],

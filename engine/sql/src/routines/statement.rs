@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use sextant_parser::plpgsql::{Fragment, Statement, StatementKind as K};
+use sextant_parser::plpgsql::{SqlFragment, Statement, StatementKind as K};
 use sextant_query::parse::parse;
 use sextant_tables::yielding;
 use sextant_values::{Datum, Record, RowShape, SqlError, SqlResult, SqlType, oids, sqlstate};
@@ -120,8 +120,8 @@ impl Runner<'_> {
 
     async fn case(
         &mut self,
-        operand: Option<&Fragment>,
-        whens: &[(Fragment, Vec<Statement>)],
+        operand: Option<&SqlFragment>,
+        whens: &[(SqlFragment, Vec<Statement>)],
         otherwise: &Option<Vec<Statement>>,
     ) -> SqlResult<Flow> {
         let before = self.frame.open(None);
@@ -137,7 +137,7 @@ impl Runner<'_> {
                 None => self.condition(condition).await?,
                 Some(_) => {
                     let text = format!("\"{OPERAND}\" IN {}", condition.text);
-                    self.condition(&Fragment { text, id: condition.id }).await?
+                    self.condition(&SqlFragment { text, id: condition.id }).await?
                 }
             };
             if holds {
@@ -154,7 +154,7 @@ impl Runner<'_> {
         }
     }
 
-    async fn returned(&mut self, value: Option<&Fragment>) -> SqlResult<()> {
+    async fn returned(&mut self, value: Option<&SqlFragment>) -> SqlResult<()> {
         let Some(value) = value else { return Ok(()) };
         if self.result_spec.gives_rows {
             let message = "RETURN cannot have a parameter in function returning set";
@@ -218,7 +218,7 @@ impl Runner<'_> {
         Err(SqlError::new(sqlstate::DATATYPE_MISMATCH, message))
     }
 
-    async fn return_next(&mut self, value: Option<&Fragment>) -> SqlResult<()> {
+    async fn return_next(&mut self, value: Option<&SqlFragment>) -> SqlResult<()> {
         self.must_give_rows("RETURN NEXT")?;
         let Some(value) = value else {
             let row = self.output_row();
@@ -243,12 +243,12 @@ impl Runner<'_> {
         self.append_result_row(row).await
     }
 
-    async fn return_query(&mut self, query: &Fragment) -> SqlResult<()> {
+    async fn return_query(&mut self, query: &SqlFragment) -> SqlResult<()> {
         let run = self.run_query(query).await;
         run.map_err(|error| within_statement(error, &query.text))
     }
 
-    async fn run_query(&mut self, query: &Fragment) -> SqlResult<()> {
+    async fn run_query(&mut self, query: &SqlFragment) -> SqlResult<()> {
         self.must_give_rows("RETURN QUERY")?;
         let planned = self.statement_planned(query).await?;
         let Ok(planned) = planned else { return Err(SqlError::syntax("RETURN QUERY without a query")) };
@@ -262,7 +262,7 @@ impl Runner<'_> {
     async fn return_text(&mut self, text: &str, values: Vec<Datum>, types: &[u32]) -> SqlResult<()> {
         self.must_give_rows("RETURN QUERY")?;
         let mut statements = parse(text)?;
-        if statements.len() != 1 || !statements[0].kind.is_executed() {
+        if statements.len() != 1 || !statements[0].kind.needs_executor() {
             return Err(SqlError::syntax("RETURN QUERY without a query"));
         }
         let prepared = prepare(self.db, &self.ctx, Some(self.txn), &statements.remove(0), types).await?;
@@ -271,7 +271,7 @@ impl Runner<'_> {
 
     async fn append_query_rows(
         &mut self,
-        prepared: &Arc<crate::Prepared>,
+        prepared: &Arc<crate::PreparedPlan>,
         params: Vec<Datum>,
     ) -> SqlResult<()> {
         let from = shape_of(&prepared.columns);

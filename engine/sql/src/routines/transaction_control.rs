@@ -33,7 +33,7 @@ impl Runner<'_> {
                 Some(channels) => channels.with_commit(committed).await?,
                 None => committed.await?,
             };
-            self.ctx.committed(lsn);
+            self.ctx.record_commit(lsn);
         } else {
             ended.rollback();
             self.ctx.channels().inspect(|channels| channels.rollback_to(0));
@@ -50,14 +50,15 @@ impl Runner<'_> {
         }
         let view = self.db.catalog.view(Some(self.txn));
         let prefix = if session { "default_" } else { "" };
-        let set =
-            |(name, value)| self.ctx.set(&view, &format!("{prefix}{name}"), Some(value), false).map(drop);
+        let set = |(name, value)| {
+            self.ctx.apply_set(&view, &format!("{prefix}{name}"), Some(value), false).map(drop)
+        };
         modes.settings().try_for_each(set)
     }
 
     /// Reads the transaction modes from the settings whose names start with `prefix`.
     fn modes(&self, prefix: &str) -> TransactionModes {
-        TransactionModes::of_settings(|name| self.ctx.setting(&format!("{prefix}{name}")))
+        TransactionModes::from_settings(|name| self.ctx.setting(&format!("{prefix}{name}")))
     }
 
     /// Replaces the current transaction, which must not have done anything yet, with one that has these modes.
@@ -69,7 +70,7 @@ impl Runner<'_> {
         std::mem::replace(self.txn, next).rollback();
         for (name, value) in modes.settings() {
             self.ctx.settings().map(|settings| settings.set(name, Some(value), true)).transpose()?;
-            self.ctx.changed_settings().note(name, value);
+            self.ctx.changed_settings().record_change(name, value);
         }
         self.has_just_begun = true;
         self.txn.begin_statement();

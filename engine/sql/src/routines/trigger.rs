@@ -6,7 +6,7 @@ use sextant_catalog::{CatalogEvent, RoutineInfo, TriggerFiringTime, signature};
 use sextant_executor::Cx;
 use sextant_executor::modify::bulk_insert;
 use sextant_executor::routines::TriggerCall;
-use sextant_query::routine_body::{Kind, parsed_body};
+use sextant_query::routine_body::{BodyKind, parsed_body};
 use sextant_values::{Array, Datum, SqlError, SqlResult, SqlType, sqlstate};
 use sextant_volume::BoxFuture;
 
@@ -18,16 +18,16 @@ pub(super) async fn run(fired: TriggerCall<'_>, cx: &mut Cx<'_>) -> SqlResult<Op
     // Finish any pending bulk load, because the trigger may read rows that the statement has inserted.
     bulk_insert::flush_pending_keys(cx.txn).await?;
     let code = parsed_body(fired.routine)?;
-    let Kind::Block(function) = &code.kind else {
+    let BodyKind::Block(function) = &code.kind else {
         return Err(SqlError::internal("the trigger function is not written in PL/pgSQL"));
     };
-    let mut ctx = cx.ctx.in_trigger()?;
+    let mut ctx = cx.ctx.for_trigger()?;
     let before = apply_role_and_settings(&mut ctx, fired.routine, cx)?;
     let suspended = cx.txn.suspend();
     let wanted = ResultSpec::untyped(SqlType::TRIGGER, true);
     let result = {
         let mut runner = Runner::new(cx.db, ctx, cx.txn, code.clone(), wanted);
-        runner.name = signature(&cx.ctx.names(), fired.routine);
+        runner.name = signature(&cx.ctx.name_resolver(), fired.routine);
         runner.frame.conflict = function.conflict;
         runner.frame.open(Some(&fired.routine.name));
         runner.declare_found();
@@ -43,7 +43,7 @@ pub(super) async fn run(fired: TriggerCall<'_>, cx: &mut Cx<'_>) -> SqlResult<Op
     };
     cx.txn.resume(suspended);
     before.restore(cx.ctx);
-    result.map_err(SqlError::unplaced)
+    result.map_err(SqlError::without_position)
 }
 
 /// Calls the function of an event trigger.
@@ -57,16 +57,16 @@ pub(crate) fn fire_event<'a>(
 
 async fn run_event(routine: &Arc<RoutineInfo>, event: Arc<CatalogEvent>, cx: &mut Cx<'_>) -> SqlResult<()> {
     let code = parsed_body(routine)?;
-    let Kind::Block(function) = &code.kind else {
+    let BodyKind::Block(function) = &code.kind else {
         return Err(SqlError::internal("the trigger function is not written in PL/pgSQL"));
     };
-    let mut ctx = cx.ctx.in_event(event.clone())?;
+    let mut ctx = cx.ctx.for_event_trigger(event.clone())?;
     let before = apply_role_and_settings(&mut ctx, routine, cx)?;
     let suspended = cx.txn.suspend();
     let wanted = ResultSpec::untyped(SqlType::VOID, true);
     let result = {
         let mut runner = Runner::new(cx.db, ctx, cx.txn, code.clone(), wanted);
-        runner.name = signature(&cx.ctx.names(), routine);
+        runner.name = signature(&cx.ctx.name_resolver(), routine);
         runner.frame.conflict = function.conflict;
         runner.frame.open(Some(&routine.name));
         runner.declare_found();
@@ -78,7 +78,7 @@ async fn run_event(routine: &Arc<RoutineInfo>, event: Arc<CatalogEvent>, cx: &mu
     };
     cx.txn.resume(suspended);
     before.restore(cx.ctx);
-    result.map_err(SqlError::unplaced)
+    result.map_err(SqlError::without_position)
 }
 
 impl Runner<'_> {
@@ -119,8 +119,10 @@ impl Runner<'_> {
         self.frame.declare(Slot::new("tg_relid", SlotType::Value(SqlType::OID, None), Datum::Oid(*oid)));
         let count = Datum::Int4(trigger.args.len() as i32);
         self.frame.declare(Slot::new("tg_nargs", SlotType::Value(SqlType::INT4, None), count));
-        let mut args =
-            Array::of(SqlType::TEXT, trigger.args.iter().map(|arg| Datum::text(arg.as_str())).collect());
+        let mut args = Array::from_items(
+            SqlType::TEXT,
+            trigger.args.iter().map(|arg| Datum::text(arg.as_str())).collect(),
+        );
         args.dims.iter_mut().for_each(|dim| dim.lower = 0);
         let holds = SlotType::Value(SqlType::TEXT_ARRAY, None);
         self.frame.declare(Slot::new("tg_argv", holds, Datum::array(args)));

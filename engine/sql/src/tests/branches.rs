@@ -55,7 +55,7 @@ async fn a_branch_of_which_every_page_was_brought_needs_no_origin() {
         rounds += 1;
     }
     assert!(rounds > 3, "{rounds}");
-    twin.forget_origin();
+    twin.discard_origin();
     let mut test = open(&twin.crash()).await;
     assert_eq!(test.sql(SUMS).await, before);
     test.check(&[("select id from t where note = repeat('x', 49) order by id limit 2", "49\n99")]).await;

@@ -8,7 +8,7 @@ use super::*;
 impl Client {
     fn table(&self, name: &str) -> Arc<TableInfo> {
         let view = self.db.catalog.view(None);
-        view.table(view.find(catalog::PUBLIC, name).unwrap().oid()).unwrap().clone()
+        view.table(view.find_relation(catalog::PUBLIC_NAMESPACE, name).unwrap().oid()).unwrap().clone()
     }
 
     /// Stores a row without checking constraints, and with index entries only if `is_indexed` is set.
@@ -162,7 +162,7 @@ async fn definitions_that_lost_their_function_or_type_fail_alone_and_can_be_drop
     let mut txn = c.db.txns.begin(Isolation::ReadCommitted);
     txn.begin_statement();
     catalog.drop_routine(&mut txn, view.routines_named("f")[0].oid).await.unwrap();
-    catalog.drop_type(&mut txn, view.find_type(catalog::PUBLIC, "mood").unwrap()).await.unwrap();
+    catalog.drop_type(&mut txn, view.find_type(catalog::PUBLIC_NAMESPACE, "mood").unwrap()).await.unwrap();
     catalog.drop_namespace(&mut txn, "gone").await.unwrap();
     txn.commit().await.unwrap();
     c.db.reload_catalog().await.unwrap();

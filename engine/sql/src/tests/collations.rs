@@ -11,7 +11,7 @@ use super::*;
 async fn connect(client: &Client, name: &str) -> (Client, DatabaseConnection) {
     let entered = client.db.connect(name, true).await.unwrap();
     let mut other = Client::new(&entered);
-    other.ctx.change(|session| session.database = name.to_owned());
+    other.ctx.update_session_info(|session| session.database = name.to_owned());
     (other, entered)
 }
 
@@ -159,7 +159,7 @@ async fn an_index_of_other_rules_is_left_alone_until_it_is_built_anew() {
     let mut txn = client.db.txns.begin(Isolation::ReadCommitted);
     txn.begin_statement();
     let (on, text) = (ObjectAddress::IndexCollations(index), "[\"icu4x-1.0\",[null]]");
-    client.db.catalog.comment(&mut txn, on, Some(text)).await.unwrap();
+    client.db.catalog.set_comment(&mut txn, on, Some(text)).await.unwrap();
     txn.commit().await.unwrap();
     drop(client);
     let store = store.crash();

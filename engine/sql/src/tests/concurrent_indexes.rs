@@ -2,7 +2,7 @@
 
 use sextant_catalog::Relation;
 use sextant_pages::btree::Tree;
-use sextant_tables::testing::account;
+use sextant_tables::testing::check_page_accounting;
 
 use super::*;
 
@@ -28,7 +28,7 @@ async fn nothing_is_lost(c: &Client) {
             trees.extend(table.indexes.iter().map(|index| index.store.tree));
         }
     }
-    assert_eq!(account(c.db.txns.pool(), &trees).await, 0);
+    assert_eq!(check_page_accounting(c.db.txns.pool(), &trees).await, 0);
 }
 
 /// Runs a statement, then simulates a crash after each of its mini-transactions. Returns the index's flags in order. At every

@@ -8,7 +8,7 @@ use super::*;
 async fn connect(client: &Client, name: &str) -> (Client, DatabaseConnection) {
     let entered = client.db.connect(name, true).await.unwrap();
     let mut other = Client::new(&entered);
-    other.ctx.change(|session| session.database = name.to_owned());
+    other.ctx.update_session_info(|session| session.database = name.to_owned());
     (other, entered)
 }
 
@@ -27,7 +27,7 @@ async fn each_has_its_own_tables_and_all_have_the_same_roles() {
     // A lock in one database does not block sessions in the other.
     one.begin(Isolation::ReadCommitted);
     for client in [&mut one, &mut two] {
-        client.ctx.set_locks(client.db.txns.session());
+        client.ctx.set_advisory_locks(client.db.txns.new_session_locks());
     }
     assert_eq!(one.sql("select pg_try_advisory_lock(7)").await, "t");
     one.run(&["lock table t"]).await;
@@ -92,7 +92,7 @@ async fn a_crash_in_the_midst_leaves_no_database_and_takes_none() {
     one.run(&["create database kept template postgres"]).await;
     let before = in_use(&one).await;
     let parsed = parse("create database lost template postgres").unwrap().remove(0);
-    let mut made = Box::pin(change_databases(&one.db, &one.ctx, &parsed, None));
+    let mut made = Box::pin(create_or_drop_database(&one.db, &one.ctx, &parsed, None));
     // Let the copy make some progress.
     for _ in 0..40 {
         let turn = tokio::time::timeout(std::time::Duration::from_millis(1), &mut made).await;
@@ -187,7 +187,7 @@ async fn sessions_come_in_when_the_last_who_keeps_them_out_is_done() {
         assert!(kept.pop().flatten().is_some(), "nobody else is there");
     }
     let entered = one.db.connect("postgres", true).await.unwrap();
-    assert_eq!(one.db.sessions(), 1);
+    assert_eq!(one.db.session_count(), 1);
     drop(entered);
-    assert_eq!(one.db.sessions(), 0);
+    assert_eq!(one.db.session_count(), 0);
 }

@@ -240,7 +240,7 @@ async fn an_engine_that_was_replaced_shows_nothing_stale() {
     let mut c = open(&store).await;
     c.run(&["create table t (a int)", "insert into t values (1)"]).await;
     c.check(&[("select a from t", "1")]).await;
-    store.hand_over();
+    store.simulate_takeover();
     for sql in ["select a from t", "select 1", "insert into t values (2)", "explain select 1"] {
         assert_eq!(c.err(sql).await.sqlstate, "58030", "{sql}");
     }

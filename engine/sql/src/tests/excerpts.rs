@@ -40,12 +40,12 @@ async fn both(store: &MemoryStore, c: &mut Client, query: &str) -> (Option<Strin
     let mut answers = Vec::new();
     let mut asked = Vec::new();
     for setting in ["off", "on"] {
-        c.ctx.change(|session| {
+        c.ctx.update_session_info(|session| {
             drop(session.settings.insert("sextant.storage_filters".into(), setting.into()))
         });
-        let before = store.excerpts();
+        let before = store.filtered_page_count();
         answers.push(c.try_sql(query).await.ok());
-        asked.push(store.excerpts() - before);
+        asked.push(store.filtered_page_count() - before);
     }
     assert_eq!(asked[0], 0, "{query}");
     // A row that storage filters out cannot cause an error, so only the unfiltered run may fail.
@@ -142,7 +142,7 @@ async fn where_excerpts_are_of_no_use_a_scan_goes_back_to_pages() {
     c.begin(Isolation::ReadCommitted);
     c.run(&["update v set k = 77"]).await;
     assert_eq!(both(&store, &mut c, "select count(*) from v where k = 77").await.0, rows);
-    let before = store.excerpts();
+    let before = store.filtered_page_count();
     c.run(&["delete from v where k = 78", "select a from v where k = 78 for update"]).await;
-    assert_eq!(store.excerpts(), before, "who changes rows or locks them needs their pages");
+    assert_eq!(store.filtered_page_count(), before, "who changes rows or locks them needs their pages");
 }

@@ -83,7 +83,7 @@ async fn it_says_what_each_part_gave() {
 #[tokio::test]
 async fn it_says_what_went_to_the_disk() {
     let mut c = tables().await;
-    c.ctx.change(|session| {
+    c.ctx.update_session_info(|session| {
         session.settings.insert("work_mem".to_owned(), "64kB".to_owned());
         session.settings.insert("hash_mem_multiplier".to_owned(), "1".to_owned());
     });

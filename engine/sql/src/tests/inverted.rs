@@ -2,7 +2,7 @@
 
 use std::sync::atomic::{AtomicUsize, Ordering};
 
-use sextant_catalog::{IndexEntryKind, IndexInfo, PUBLIC, Relation, TableInfo};
+use sextant_catalog::{IndexEntryKind, IndexInfo, PUBLIC_NAMESPACE, Relation, TableInfo};
 use sextant_tables::table::{IndexScan, RowBatch as Stored};
 
 use super::*;
@@ -97,7 +97,7 @@ async fn write(mut c: Client, seed: u64) {
 }
 
 fn table(db: &Arc<Database>) -> Arc<TableInfo> {
-    match db.catalog.view(None).find(PUBLIC, "d") {
+    match db.catalog.view(None).find_relation(PUBLIC_NAMESPACE, "d") {
         Some(Relation::Table(table)) => table.clone(),
         _ => panic!("d is gone"),
     }
@@ -106,7 +106,7 @@ fn table(db: &Arc<Database>) -> Arc<TableInfo> {
 /// Returns the number of entries in each index.
 async fn entries(db: &Arc<Database>) -> Vec<usize> {
     let table = table(db);
-    let snapshot = db.txns.begin(Isolation::RepeatableRead).newest();
+    let snapshot = db.txns.begin(Isolation::RepeatableRead).unbounded_snapshot();
     let mut counts = Vec::new();
     for index in &table.indexes {
         let all = std::ops::Bound::Unbounded;
@@ -217,7 +217,7 @@ async fn forget(db: &Arc<Database>) {
     for index in changed.indexes.iter_mut().filter(|index| index.entries == IndexEntryKind::Inverted) {
         let tree = txn.create_tree().await.unwrap();
         let older = IndexInfo { entries: IndexEntryKind::None, ..IndexInfo::clone(index) };
-        *index = older.over(tree.root, &table.columns);
+        *index = older.with_root_and_columns(tree.root, &table.columns);
     }
     db.catalog.alter_table(&mut txn, &table, changed).await.unwrap();
     txn.commit().await.unwrap();

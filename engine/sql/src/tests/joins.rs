@@ -17,7 +17,7 @@ const FILTER: usize = TINY / 32;
 
 fn with_memory(db: &Arc<Database>, kilobytes: usize) -> Client {
     let mut client = Client::new(db);
-    client.ctx.change(|session| {
+    client.ctx.update_session_info(|session| {
         session.settings.insert("work_mem".to_owned(), format!("{kilobytes}kB"));
         session.settings.insert("hash_mem_multiplier".to_owned(), "1".to_owned());
     });

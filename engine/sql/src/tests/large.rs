@@ -19,9 +19,9 @@ async fn documents() -> Client {
 async fn pages_read(store: &Arc<MemoryStore>, warm: &str, sql: &str) -> (u64, String) {
     let mut c = open(store).await;
     c.sql(warm).await;
-    let before = store.page_reads();
+    let before = store.page_read_count();
     let result = c.sql(sql).await;
-    (store.page_reads() - before, result)
+    (store.page_read_count() - before, result)
 }
 
 #[tokio::test]

@@ -161,7 +161,9 @@ async fn copy_tells_the_line_of_a_key_that_is_there() {
     let mut result = Ok(());
     for (line, number) in lines.iter().zip(1..) {
         sink.begin_row(number);
-        result = sink.add_text(line.iter().copied()).map(|is_added| assert!(is_added, "nothing is asked"));
+        result = sink
+            .try_push_text_row(line.iter().copied())
+            .map(|is_added| assert!(is_added, "nothing is asked"));
         if result.is_err() {
             break;
         }
@@ -171,9 +173,9 @@ async fn copy_tells_the_line_of_a_key_that_is_there() {
     }
     assert_eq!(result.as_ref().unwrap_err().sqlstate, sqlstate::INVALID_TEXT);
     // Line 1235 was written before the last one was read.
-    let error = sink.close(&mut txn, result).await.unwrap_err();
+    let error = sink.resolve_outcome(&mut txn, result).await.unwrap_err();
     assert_eq!(error.detail.as_deref(), Some("Key (id)=(1234) already exists."));
-    assert_eq!(sink.place(), CopyErrorLocation::Written(1235));
+    assert_eq!(sink.error_location(), CopyErrorLocation::Written(1235));
     txn.rollback();
     assert_eq!(c.sql("select * from t").await, "1234|0");
 }

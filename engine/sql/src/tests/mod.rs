@@ -92,7 +92,7 @@ impl Client {
         self.txn.take().unwrap().rollback();
     }
 
-    pub(super) async fn prepare(&mut self, sql: &str, declared: &[u32]) -> SqlResult<Arc<Prepared>> {
+    pub(super) async fn prepare(&mut self, sql: &str, declared: &[u32]) -> SqlResult<Arc<PreparedPlan>> {
         let parsed = parse(sql)?.remove(0);
         prepare(&self.db, &self.ctx, self.txn.as_mut(), &parsed, declared).await
     }
@@ -100,14 +100,14 @@ impl Client {
     /// Runs a prepared statement and returns its rows and command tag.
     pub(super) async fn execute(
         &mut self,
-        prepared: &Arc<Prepared>,
+        prepared: &Arc<PreparedPlan>,
         params: Vec<Datum>,
     ) -> SqlResult<(Vec<Vec<Datum>>, String)> {
         let implicit = self.txn.is_none();
         if implicit {
             self.begin(Isolation::ReadCommitted);
         }
-        self.ctx.let_end(implicit);
+        self.ctx.set_may_end_transaction(implicit);
         let result = self.pull(prepared, params).await;
         if implicit {
             match &result {
@@ -120,7 +120,7 @@ impl Client {
 
     async fn pull(
         &mut self,
-        prepared: &Arc<Prepared>,
+        prepared: &Arc<PreparedPlan>,
         params: Vec<Datum>,
     ) -> SqlResult<(Vec<Vec<Datum>>, String)> {
         self.ctx.start_statement();
@@ -154,11 +154,11 @@ impl Client {
         match &parsed.kind {
             StatementKind::Set { name, value, local } => {
                 let view = self.db.catalog.view(self.txn.as_mut());
-                let new = self.ctx.set(&view, name, value.as_deref(), *local)?;
-                let style = sextant_values::Styles::SETTINGS
+                let new = self.ctx.apply_set(&view, name, value.as_deref(), *local)?;
+                let style = sextant_values::FormatSettings::SETTINGS
                     .into_iter()
                     .find(|style| style.eq_ignore_ascii_case(name));
-                self.ctx.change(|session| {
+                self.ctx.update_session_info(|session| {
                     style.inspect(|style| session.styles.set(style, &new));
                     session.settings.insert(name.clone(), new);
                 });
@@ -166,19 +166,19 @@ impl Client {
             }
             StatementKind::Reset(Some(name)) => {
                 let view = self.db.catalog.view(self.txn.as_mut());
-                return self.ctx.set(&view, name, None, false).map(|_| "RESET".to_owned());
+                return self.ctx.apply_set(&view, name, None, false).map(|_| "RESET".to_owned());
             }
             StatementKind::Vacuum(spec) => {
                 return vacuum(&self.db, &self.ctx, self.txn.as_mut(), spec).await.map(str::to_owned);
             }
             StatementKind::CreateIndexConcurrently | StatementKind::DropIndexConcurrently => {
-                let told = index_concurrently(&self.db, &self.ctx, &parsed, None).await?;
+                let told = run_concurrent_index_ddl(&self.db, &self.ctx, &parsed, None).await?;
                 self.notices.extend(told.into_iter().map(|n| n.fields.message.clone()));
                 let tag = &sql[..sql.find(" concurrently").unwrap_or(sql.len())];
                 return Ok(tag.to_uppercase().replace("UNIQUE ", ""));
             }
             StatementKind::CreateDatabase | StatementKind::DropDatabase => {
-                let told = change_databases(&self.db, &self.ctx, &parsed, None).await?;
+                let told = create_or_drop_database(&self.db, &self.ctx, &parsed, None).await?;
                 self.notices.extend(told.into_iter().map(|n| n.fields.message.clone()));
                 let is_new = matches!(parsed.kind, StatementKind::CreateDatabase);
                 return Ok(if is_new { "CREATE DATABASE" } else { "DROP DATABASE" }.to_owned());
@@ -205,7 +205,7 @@ impl Client {
         if prepared.columns.is_empty() {
             return Ok(tag);
         }
-        self.ctx.set_view(self.db.catalog.view(self.txn.as_mut()));
+        self.ctx.set_catalog_snapshot(self.db.catalog.view(self.txn.as_mut()));
         let formatting = self.ctx.formatting(&self.ctx);
         let lines = rows.iter().map(|row| {
             let fields = row.iter().zip(&prepared.columns).map(|(datum, column)| {
@@ -249,7 +249,7 @@ impl Client {
         txn.begin_statement();
         let mut sink = CopyIn::start(&self.db, &self.ctx, &mut txn, spec).await?;
         for line in lines {
-            let row = sink.read_text(line.iter().copied())?;
+            let row = sink.parse_text_row(line.iter().copied())?;
             sink.push_row(&mut txn, row).await?;
         }
         let count = sink.finish(&mut txn).await?;

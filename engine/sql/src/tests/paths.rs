@@ -89,7 +89,7 @@ async fn storage_filters_can_be_forced() {
         let mut c = filled(&store, rows).await;
         let settings = ["debug_storage_filters = force", "debug_storage_filters = auto"];
         for query in ["select id from t where k = 1", "select count(*) from t where s like 'row 1%'"] {
-            switches(&c, settings, query, || store.excerpts()).await;
+            switches(&c, settings, query, || store.filtered_page_count()).await;
         }
         // Storage drops the rows for which the first condition would fail, so success proves that the scan used filtered pages.
         let guarded = "select count(*) from t where 1 / (k - 1) = 7 and k = 9";

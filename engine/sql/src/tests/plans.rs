@@ -243,7 +243,9 @@ async fn entries_of_rows_that_left_a_partial_index_are_cleaned_up() {
     .await;
     let cleaned = async || {
         let view = c.db.catalog.view(None);
-        let Some(sextant_catalog::Relation::Index(index)) = view.find(sextant_catalog::PUBLIC, "t_n") else {
+        let Some(sextant_catalog::Relation::Index(index)) =
+            view.find_relation(sextant_catalog::PUBLIC_NAMESPACE, "t_n")
+        else {
             panic!("t_n is gone")
         };
         let Some(table) = view.table(index.table) else { panic!("t is gone") };
@@ -324,9 +326,9 @@ async fn few_values_of_a_sub_query_are_looked_up() {
     ] {
         // Start with an empty cache and no cached row count.
         let mut next = open(&store).await;
-        let before = store.page_reads();
+        let before = store.page_read_count();
         assert_eq!(next.sql(sql).await, wanted, "{sql}");
-        let read = store.page_reads() - before;
+        let read = store.page_read_count() - before;
         assert_eq!(read < 100, few, "{sql} read {read} pages");
     }
 }

@@ -161,7 +161,8 @@ async fn result_columns_are_described() {
     assert_ne!(p.columns[0].table_oid, 0);
     assert_eq!((p.columns[0].attnum, p.columns[1].attnum), (1, 3));
     let p = c.prepare("select 1::numeric(5,2), 'x'::varchar(3), now(), case when true then 1 end, exists (select 1), 2::int8", &[]).await.unwrap();
-    let shown: Vec<String> = p.columns.iter().map(|c| format!("{} {}", c.name, c.ty.spelled())).collect();
+    let shown: Vec<String> =
+        p.columns.iter().map(|c| format!("{} {}", c.name, c.ty.name_with_modifier())).collect();
     assert_eq!(
         shown,
         [

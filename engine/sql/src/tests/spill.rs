@@ -23,7 +23,7 @@ fn with_memory(c: &Client, kilobytes: &str) -> Client {
 
 fn with(c: &Client, setting: &str, value: &str) -> Client {
     let mut other = Client::new(&c.db);
-    other.ctx.change(|session| {
+    other.ctx.update_session_info(|session| {
         session.settings.insert(setting.to_owned(), value.to_owned());
         session.settings.insert("hash_mem_multiplier".to_owned(), "1".to_owned());
     });
@@ -97,7 +97,7 @@ async fn an_index_is_built_within_its_memory() {
 #[tokio::test]
 async fn a_disk_that_cannot_be_had_is_an_error_of_the_statement_alone() {
     let store = MemoryStore::new();
-    let db = Database::open_with(store, 32 << 20, "/does/not/exist".into()).await.unwrap();
+    let db = Database::open_with_temp_dir(store, 32 << 20, "/does/not/exist".into()).await.unwrap();
     let mut c = with_memory(&Client::new(&db), "64kB");
     c.sql("create table t (n int)").await;
     c.sql("insert into t select n from generate_series(1, 10000) n").await;

@@ -31,7 +31,7 @@ async fn fill(c: &mut Client, table: &str, rows: impl Iterator<Item = impl Displ
     for row in rows {
         let row = row.to_string();
         let fields: Vec<Option<&str>> = row.trim_end_matches('|').split('|').map(Some).collect();
-        let row = sink.read_text(fields.into_iter()).unwrap();
+        let row = sink.parse_text_row(fields.into_iter()).unwrap();
         sink.push_row(&mut txn, row).await.unwrap();
     }
     sink.finish(&mut txn).await.unwrap();

@@ -138,7 +138,7 @@ async fn a_crash_keeps_enums() {
 #[tokio::test]
 async fn enums_are_sorted_and_grouped_on_disk_too() {
     let mut c = fresh().await;
-    c.ctx.change(|session| {
+    c.ctx.update_session_info(|session| {
         session.settings.insert("work_mem".to_owned(), "64kB".to_owned());
     });
     c.run(&[
@@ -164,7 +164,9 @@ async fn rows_of_a_label_that_is_newer_than_the_plan_are_read() {
     let mut c = fresh().await;
     c.run(&["create type mood as enum ('sad')", "create table t (a int primary key, m mood)"]).await;
     let old = c.db.catalog.view(None);
-    let Some(sextant_catalog::Relation::Table(old)) = old.find(sextant_catalog::PUBLIC, "t").cloned() else {
+    let Some(sextant_catalog::Relation::Table(old)) =
+        old.find_relation(sextant_catalog::PUBLIC_NAMESPACE, "t").cloned()
+    else {
         panic!("t is there");
     };
     c.run(&["alter type mood add value 'new' before 'sad'", "insert into t values (1, 'new')"]).await;

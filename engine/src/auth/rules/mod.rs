@@ -20,12 +20,12 @@ mod words;
 use std::net::IpAddr;
 
 pub use network::Network;
-pub use parse::{Mistake, parse};
+pub use parse::{HbaParseError, parse};
 use words::Field;
 
 /// The connection types that a rule matches.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Connections {
+pub enum ConnectionType {
     /// Unix-domain sockets or GSSAPI encryption. Neither is supported, so the rule never matches.
     None,
     /// `host`: all TCP connections.
@@ -38,7 +38,7 @@ pub enum Connections {
 
 /// The client addresses that a rule matches.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Addresses {
+pub enum AddressPattern {
     /// `all`: any address.
     All,
     /// `samehost`: the server's own addresses.
@@ -85,11 +85,11 @@ pub struct Rule {
     /// The line number in the file.
     pub line: usize,
     /// The connection types that the rule matches.
-    pub connections: Connections,
+    pub connections: ConnectionType,
     databases: Field,
     users: Field,
     /// The client addresses that the rule matches.
-    pub addresses: Addresses,
+    pub addresses: AddressPattern,
     /// The authentication method.
     pub method: Method,
     /// The required client certificate.
@@ -98,7 +98,7 @@ pub struct Rule {
 
 /// A connection attempt to match against the rules.
 #[derive(Debug, Clone, Copy)]
-pub struct Caller<'a> {
+pub struct ConnectionAttempt<'a> {
     /// The requested role.
     pub user: &'a str,
     /// The requested database.
@@ -110,7 +110,7 @@ pub struct Caller<'a> {
 }
 
 /// The server state that rule matching needs: role memberships and network interfaces.
-pub trait Surroundings {
+pub trait MatchContext {
     /// Whether the caller's role is a direct or indirect member of role `of`.
     fn is_member(&self, of: &str) -> bool;
     /// Returns the server's own addresses with their netmasks.
@@ -124,7 +124,7 @@ pub struct Rules(Vec<Rule>);
 impl Rules {
     /// Returns the first rule that matches `caller`.
     #[must_use]
-    pub fn find(&self, caller: &Caller<'_>, surroundings: &dyn Surroundings) -> Option<&Rule> {
+    pub fn find(&self, caller: &ConnectionAttempt<'_>, surroundings: &dyn MatchContext) -> Option<&Rule> {
         self.0.iter().find(|rule| rule.fits(caller, surroundings))
     }
 
@@ -135,33 +135,35 @@ impl Rules {
 
     /// Returns the line number of the first rule that accepts clients from any address without authentication.
     #[must_use]
-    pub fn open_line(&self) -> Option<usize> {
+    pub fn first_open_access_line(&self) -> Option<usize> {
         let is_open = |rule: &&Rule| {
             let everywhere = match rule.addresses {
-                Addresses::All => true,
-                Addresses::Network(network) => network.is_everywhere(),
-                Addresses::SameHost | Addresses::SameNet => false,
+                AddressPattern::All => true,
+                AddressPattern::Network(network) => network.contains_all_addresses(),
+                AddressPattern::SameHost | AddressPattern::SameNet => false,
             };
             let asks_nothing = rule.method == Method::Trust && rule.certificate == ClientCertificate::Any;
-            asks_nothing && everywhere && rule.connections != Connections::None
+            asks_nothing && everywhere && rule.connections != ConnectionType::None
         };
         self.0.iter().find(is_open).map(|rule| rule.line)
     }
 }
 
 impl Rule {
-    fn fits(&self, caller: &Caller<'_>, surroundings: &dyn Surroundings) -> bool {
+    fn fits(&self, caller: &ConnectionAttempt<'_>, surroundings: &dyn MatchContext) -> bool {
         let connection = match self.connections {
-            Connections::None => false,
-            Connections::All => true,
-            Connections::Encrypted => caller.encrypted,
-            Connections::Plain => !caller.encrypted,
+            ConnectionType::None => false,
+            ConnectionType::All => true,
+            ConnectionType::Encrypted => caller.encrypted,
+            ConnectionType::Plain => !caller.encrypted,
         };
         let address = || match self.addresses {
-            Addresses::All => true,
-            Addresses::Network(network) => network.contains(caller.address),
-            Addresses::SameHost => surroundings.networks().iter().any(|own| own.is_at(caller.address)),
-            Addresses::SameNet => surroundings.networks().iter().any(|own| own.contains(caller.address)),
+            AddressPattern::All => true,
+            AddressPattern::Network(network) => network.contains(caller.address),
+            AddressPattern::SameHost => {
+                surroundings.networks().iter().any(|own| own.has_address(caller.address))
+            }
+            AddressPattern::SameNet => surroundings.networks().iter().any(|own| own.contains(caller.address)),
         };
         connection
             && address()
@@ -169,7 +171,7 @@ impl Rule {
             && self.is_of_user(caller, surroundings)
     }
 
-    fn is_of_database(&self, caller: &Caller<'_>, surroundings: &dyn Surroundings) -> bool {
+    fn is_of_database(&self, caller: &ConnectionAttempt<'_>, surroundings: &dyn MatchContext) -> bool {
         self.databases.iter().any(|word| {
             if word.is("all") {
                 true
@@ -184,13 +186,25 @@ impl Rule {
         })
     }
 
-    fn is_of_user(&self, caller: &Caller<'_>, surroundings: &dyn Surroundings) -> bool {
+    fn is_of_user(&self, caller: &ConnectionAttempt<'_>, surroundings: &dyn MatchContext) -> bool {
         self.users.iter().any(|word| match word.strip_unquoted_prefix('+') {
             Some(role) => surroundings.is_member(role),
             None => word.is("all") || word.text == caller.user,
         })
     }
 }
+
+// Names that release 0.2.0 exported.
+#[deprecated(since = "0.3.0", note = "renamed to `AddressPattern`")]
+pub use self::AddressPattern as Addresses;
+#[deprecated(since = "0.3.0", note = "renamed to `ConnectionAttempt`")]
+pub use self::ConnectionAttempt as Caller;
+#[deprecated(since = "0.3.0", note = "renamed to `ConnectionType`")]
+pub use self::ConnectionType as Connections;
+#[deprecated(since = "0.3.0", note = "renamed to `HbaParseError`")]
+pub use self::HbaParseError as Mistake;
+#[deprecated(since = "0.3.0", note = "renamed to `MatchContext`")]
+pub use self::MatchContext as Surroundings;
 
 #[cfg(test)]
 mod tests {
@@ -199,21 +213,21 @@ mod tests {
     /// A test environment with a role `ann` in `staff`, on a host with the address 10.0.0.1 in 10.0.0.0/24.
     struct World;
 
-    impl Surroundings for World {
+    impl MatchContext for World {
         fn is_member(&self, of: &str) -> bool {
             ["ann", "staff"].contains(&of)
         }
 
         fn networks(&self) -> Vec<Network> {
             let ip = |text: &str| text.parse().expect("an address");
-            vec![Network::around(ip("10.0.0.1"), ip("255.255.255.0"))]
+            vec![Network::from_interface(ip("10.0.0.1"), ip("255.255.255.0"))]
         }
     }
 
     fn decides(rules: &str, database: &str, from: &str, encrypted: bool) -> Option<usize> {
         let rules = parse(rules).expect("good rules");
         let address = from.parse().expect("an address");
-        let caller = Caller { user: "ann", database, address, encrypted };
+        let caller = ConnectionAttempt { user: "ann", database, address, encrypted };
         rules.find(&caller, &World).map(|rule| rule.line)
     }
 
@@ -241,7 +255,7 @@ hostnossl \"replication\" all all              trust
 
     #[test]
     fn an_open_door_is_seen() {
-        let line = |rules: &str| parse(rules).expect("good rules").open_line();
+        let line = |rules: &str| parse(rules).expect("good rules").first_open_access_line();
         assert_eq!(line("host all all 127.0.0.1/32 trust\nhost all all 0.0.0.0/0 scram-sha-256"), None);
         assert_eq!(line("local all all trust\nhost all all ::/0 trust"), Some(2));
         assert_eq!(line("hostssl all all all trust clientcert=verify-ca"), None);

@@ -57,7 +57,7 @@ impl Network {
     ///
     /// # Errors
     /// PostgreSQL's message for the invalid input.
-    pub fn masked(address: &str, mask: &str) -> Result<Network, String> {
+    pub fn parse_with_mask(address: &str, mask: &str) -> Result<Network, String> {
         let (address, mask) = (parse_address(address, "address")?, parse_address(mask, "mask")?);
         match address.is_ipv4() == mask.is_ipv4() {
             true => Ok(Network { address, mask }),
@@ -67,13 +67,13 @@ impl Network {
 
     /// Returns the address and the netmask.
     #[must_use]
-    pub fn parts(&self) -> (IpAddr, IpAddr) {
+    pub fn address_and_mask(&self) -> (IpAddr, IpAddr) {
         (self.address, self.mask)
     }
 
     /// Creates a network from an interface's address and netmask.
     #[must_use]
-    pub fn around(address: IpAddr, mask: IpAddr) -> Network {
+    pub fn from_interface(address: IpAddr, mask: IpAddr) -> Network {
         Network { address, mask }
     }
 
@@ -93,13 +93,13 @@ impl Network {
 
     /// Whether the network's address equals `address`, ignoring the netmask.
     #[must_use]
-    pub fn is_at(&self, address: IpAddr) -> bool {
+    pub fn has_address(&self, address: IpAddr) -> bool {
         self.address == address
     }
 
     /// Whether the network contains every address.
     #[must_use]
-    pub fn is_everywhere(&self) -> bool {
+    pub fn contains_all_addresses(&self) -> bool {
         self.mask.is_unspecified()
     }
 }
@@ -121,13 +121,13 @@ mod tests {
     #[test]
     fn bits_and_masks_say_the_same() {
         let by_bits = Network::parse("10.1.0.0/16").expect("a network");
-        assert_eq!(Network::masked("10.1.0.0", "255.255.0.0"), Ok(by_bits));
+        assert_eq!(Network::parse_with_mask("10.1.0.0", "255.255.0.0"), Ok(by_bits));
         assert!(by_bits.contains(ip("10.1.200.3")) && !by_bits.contains(ip("10.2.0.1")));
         let everywhere = Network::parse("0.0.0.0/0").expect("a network");
-        assert!(everywhere.contains(ip("1.2.3.4")) && everywhere.is_everywhere());
+        assert!(everywhere.contains(ip("1.2.3.4")) && everywhere.contains_all_addresses());
         assert!(!everywhere.contains(ip("::1")), "the other kind of address has its own");
         let one: Network = "::1".parse().expect("a network");
-        assert!(one.contains(ip("::1")) && !one.contains(ip("::2")) && !one.is_everywhere());
+        assert!(one.contains(ip("::1")) && !one.contains(ip("::2")) && !one.contains_all_addresses());
     }
 
     #[test]
@@ -142,7 +142,7 @@ mod tests {
             let error = Network::parse(text).expect_err(text);
             assert!(error.contains(says), "{error}");
         }
-        assert!(Network::masked("10.0.0.1", "ffff::").expect_err("mixed").contains("do not match"));
+        assert!(Network::parse_with_mask("10.0.0.1", "ffff::").expect_err("mixed").contains("do not match"));
     }
 
     proptest! {

@@ -4,18 +4,18 @@ use std::fmt;
 use std::fmt::{Display, Formatter};
 
 use super::words::{Field, Word, lines};
-use super::{Addresses, ClientCertificate, Connections, Method, Network, Rule, Rules};
+use super::{AddressPattern, ClientCertificate, ConnectionType, Method, Network, Rule, Rules};
 
 /// An invalid line of pg_hba.conf.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Mistake {
+pub struct HbaParseError {
     /// The line number.
     pub line: usize,
     /// The error message.
     pub cause: String,
 }
 
-impl Display for Mistake {
+impl Display for HbaParseError {
     fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
         write!(f, "line {}: {}", self.line, self.cause)
     }
@@ -25,16 +25,16 @@ impl Display for Mistake {
 ///
 /// # Errors
 /// One entry for each invalid line. A file without rules is also an error, because it would reject every client.
-pub fn parse(text: &str) -> Result<Rules, Vec<Mistake>> {
+pub fn parse(text: &str) -> Result<Rules, Vec<HbaParseError>> {
     let (mut rules, mut mistakes) = (Vec::new(), Vec::new());
     for (line, fields) in lines(text) {
         match rule(line, &fields) {
             Ok(rule) => rules.push(rule),
-            Err(cause) => mistakes.push(Mistake { line, cause }),
+            Err(cause) => mistakes.push(HbaParseError { line, cause }),
         }
     }
     if rules.is_empty() && mistakes.is_empty() {
-        mistakes.push(Mistake { line: 1, cause: "contains no entries".to_owned() });
+        mistakes.push(HbaParseError { line: 1, cause: "contains no entries".to_owned() });
     }
     if mistakes.is_empty() { Ok(Rules(rules)) } else { Err(mistakes) }
 }
@@ -50,25 +50,25 @@ pub(super) fn rule(line: usize, fields: &[Field]) -> Result<Rule, String> {
     let mut field = |missing: &str| fields.next().ok_or_else(|| format!("end-of-line before {missing}"));
     let kind = one(field("connection type")?, "connection type")?.text.as_str();
     let connections = match kind {
-        "local" | "hostgssenc" => Connections::None,
-        "host" | "hostnogssenc" => Connections::All,
-        "hostssl" => Connections::Encrypted,
-        "hostnossl" => Connections::Plain,
+        "local" | "hostgssenc" => ConnectionType::None,
+        "host" | "hostnogssenc" => ConnectionType::All,
+        "hostssl" => ConnectionType::Encrypted,
+        "hostnossl" => ConnectionType::Plain,
         other => return Err(format!("invalid connection type \"{other}\"")),
     };
     let (databases, users) = (field("database specification")?, field("role specification")?);
     let addresses = match kind {
-        "local" => Addresses::All,
+        "local" => AddressPattern::All,
         _ => {
             let word = one(field("IP address specification")?, "host address")?;
             match &*word.text {
-                _ if word.is("all") => Addresses::All,
-                _ if word.is("samehost") => Addresses::SameHost,
-                _ if word.is("samenet") => Addresses::SameNet,
-                text if text.contains('/') => Addresses::Network(Network::parse(text)?),
+                _ if word.is("all") => AddressPattern::All,
+                _ if word.is("samehost") => AddressPattern::SameHost,
+                _ if word.is("samenet") => AddressPattern::SameNet,
+                text if text.contains('/') => AddressPattern::Network(Network::parse(text)?),
                 text if text.parse::<std::net::IpAddr>().is_ok() => {
                     let mask = one(field("netmask specification")?, "netmask")?;
-                    Addresses::Network(Network::masked(text, &mask.text)?)
+                    AddressPattern::Network(Network::parse_with_mask(text, &mask.text)?)
                 }
                 name => {
                     return Err(format!("host names are not supported, and \"{name}\" is not an IP address"));

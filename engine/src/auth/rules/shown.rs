@@ -4,11 +4,11 @@ use sextant_sql::{HostRule, HostRuleColumns};
 
 use super::parse::rule;
 use super::words::{Field, lines};
-use super::{Addresses, ClientCertificate, Method, Rule};
+use super::{AddressPattern, ClientCertificate, Method, Rule};
 
 /// Returns the `pg_hba_file_rules` rows for the text of a file.
 #[must_use]
-pub fn shown(text: &str) -> Vec<HostRule> {
+pub fn hba_file_rules(text: &str) -> Vec<HostRule> {
     let show = |(line, fields): (usize, Vec<Field>)| match rule(line, &fields) {
         Ok(rule) => HostRule { line, rule: Some(columns(&rule, &fields)), error: None },
         Err(error) => HostRule { line, rule: None, error: Some(error) },
@@ -21,11 +21,11 @@ fn columns(rule: &Rule, fields: &[Field]) -> HostRuleColumns {
     let kind = fields[0].first().map(|word| word.text.clone()).unwrap_or_default();
     let (address, netmask) = match rule.addresses {
         _ if kind == "local" => (None, None),
-        Addresses::All => (Some("all".to_owned()), None),
-        Addresses::SameHost => (Some("samehost".to_owned()), None),
-        Addresses::SameNet => (Some("samenet".to_owned()), None),
-        Addresses::Network(network) => {
-            let (address, mask) = network.parts();
+        AddressPattern::All => (Some("all".to_owned()), None),
+        AddressPattern::SameHost => (Some("samehost".to_owned()), None),
+        AddressPattern::SameNet => (Some("samenet".to_owned()), None),
+        AddressPattern::Network(network) => {
+            let (address, mask) = network.address_and_mask();
             (Some(address.to_string()), Some(mask.to_string()))
         }
     };
@@ -54,6 +54,10 @@ fn columns(rule: &Rule, fields: &[Field]) -> HostRuleColumns {
     }
 }
 
+// Names that release 0.2.0 exported.
+#[deprecated(since = "0.3.0", note = "renamed to `hba_file_rules`")]
+pub use self::hba_file_rules as shown;
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -61,7 +65,7 @@ mod tests {
     #[test]
     fn good_lines_and_wrong_ones_are_shown() {
         let text = "# who\nlocal all all trust\nhostssl app,\"x y\" +staff 10.0.0.0/8 cert\nhost all all\nhost all all samenet md5";
-        let shown = shown(text);
+        let shown = hba_file_rules(text);
         let rule = |n: usize| shown[n].rule.clone().expect("a rule");
         assert_eq!((shown[0].line, rule(0).kind.as_str(), rule(0).address), (2, "local", None));
         let second = rule(1);

@@ -24,7 +24,9 @@ use std::time::Duration;
 
 use sextant_sql::{Identity, SettingInfo, TransactionModes};
 use sextant_values::textsearch::Configuration;
-use sextant_values::{DateOrder, DateStyle, IntervalStyle, SqlError, SqlResult, Styles, TimeZone, sqlstate};
+use sextant_values::{
+    DateOrder, DateStyle, FormatSettings, IntervalStyle, SqlError, SqlResult, TimeZone, sqlstate,
+};
 
 pub(super) use routed::Told;
 pub(super) use shared::SharedSettings;
@@ -392,10 +394,10 @@ impl Settings {
 
     /// Returns the settings that control input and output formats.
     #[must_use]
-    pub fn styles(&self) -> Styles {
+    pub fn styles(&self) -> FormatSettings {
         let date_style = self.get("DateStyle");
         let is = |part: &str| date_style.split(", ").any(|word| word == part);
-        Styles {
+        FormatSettings {
             timezone: TimeZone::parse(self.get("TimeZone")).unwrap_or_default(),
             date_style: match () {
                 () if is("SQL") => DateStyle::Sql,
@@ -419,7 +421,7 @@ impl Settings {
             search_configuration: {
                 let name = self.get("default_text_search_config");
                 let name = name.strip_prefix("pg_catalog.").unwrap_or(name);
-                Configuration::named(name).map_or(0, |configuration| configuration.oid)
+                Configuration::from_name(name).map_or(0, |configuration| configuration.oid)
             },
         }
     }

@@ -48,14 +48,14 @@ struct Block {
 #[derive(Debug, Clone, Default)]
 pub struct Run {
     blocks: Vec<Block>,
-    records: u64,
+    record_count: u64,
 }
 
 impl Run {
     /// Returns the number of records in the run.
     #[must_use]
-    pub fn records(&self) -> u64 {
-        self.records
+    pub fn record_count(&self) -> u64 {
+        self.record_count
     }
 }
 
@@ -182,7 +182,7 @@ impl RunWriter {
         f(&mut self.buffer);
         let len = (self.buffer.len() - start - 4) as u32;
         self.buffer[start..start + 4].copy_from_slice(&len.to_le_bytes());
-        self.run.records += 1;
+        self.run.record_count += 1;
         self.buffer.len() >= self.file.block
     }
 

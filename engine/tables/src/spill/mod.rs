@@ -27,8 +27,8 @@ use prometheus::{IntCounter, IntGauge, register_int_counter, register_int_gauge}
 use sextant_values::{SqlError, sqlstate};
 
 pub use file::{Run, RunReader, RunWriter, SpillFile};
-pub use set::{Inserted, KeySet, SetBuilder};
-pub use sorter::{Payload, Sorted, Sorter};
+pub use set::{InsertOutcome, KeySet, SetBuilder};
+pub use sorter::{Payload, SortedReader, Sorter};
 
 static BYTES: LazyLock<IntCounter> = LazyLock::new(|| {
     let help = "Bytes that sorts and hashes wrote to the local disk because they did not fit work_mem";
@@ -272,3 +272,9 @@ fn failed(what: &str, error: &io::Error) -> SqlError {
         false => said,
     }
 }
+
+// Names that release 0.2.0 exported.
+#[deprecated(since = "0.3.0", note = "renamed to `InsertOutcome`")]
+pub use self::InsertOutcome as Inserted;
+#[deprecated(since = "0.3.0", note = "renamed to `SortedReader`")]
+pub use self::SortedReader as Sorted;

@@ -28,7 +28,7 @@ pub struct SetBuilder {
 
 /// Whether an inserted key was already in the set.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Inserted {
+pub enum InsertOutcome {
     /// The key was not in the set.
     New,
     /// The key was already in the set.
@@ -98,14 +98,14 @@ impl SetBuilder {
     }
 
     /// Adds a key, and reports whether it was already present.
-    pub async fn insert(&mut self, key: Vec<u8>) -> SqlResult<Inserted> {
+    pub async fn insert(&mut self, key: Vec<u8>) -> SqlResult<InsertOutcome> {
         if self.sorter.is_some() {
             self.sort(&key).await?;
-            return Ok(Inserted::Unknown);
+            return Ok(InsertOutcome::Unknown);
         }
         let bytes = key.len() + OVERHEAD;
         if !self.keys.insert(key) {
-            return Ok(Inserted::Known);
+            return Ok(InsertOutcome::Known);
         }
         self.budget.take(bytes);
         if self.budget.is_full() {
@@ -114,16 +114,16 @@ impl SetBuilder {
                 self.budget.give(key.len() + OVERHEAD);
                 self.sort(&key).await?;
             }
-            return Ok(Inserted::Unknown);
+            return Ok(InsertOutcome::Unknown);
         }
-        Ok(Inserted::New)
+        Ok(InsertOutcome::New)
     }
 
     async fn sort(&mut self, key: &[u8]) -> SqlResult<()> {
         let Some(sorter) = &mut self.sorter else { return Ok(()) };
         self.bytes += key.len();
         if sorter.push(hashed(key), ()) {
-            sorter.make_room().await?;
+            sorter.prune_or_spill().await?;
         }
         Ok(())
     }

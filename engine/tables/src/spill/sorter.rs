@@ -55,7 +55,7 @@ impl<P: Payload> Sorter<P> {
         self.entries.is_empty() && self.runs.is_empty()
     }
 
-    /// Adds an entry. Returns true if [`Sorter::make_room`] must be called before the next one.
+    /// Adds an entry. Returns true if [`Sorter::prune_or_spill`] must be called before the next one.
     pub fn push(&mut self, key: Vec<u8>, payload: P) -> bool {
         if self.last.as_ref().is_some_and(|last| key >= *last) {
             return false;
@@ -69,13 +69,13 @@ impl<P: Payload> Sorter<P> {
 
     /// Returns the payload of the greatest retained entry, if exactly `keep` sorted entries are in memory.
     #[must_use]
-    pub fn last_kept(&self) -> Option<&P> {
+    pub fn top_n_cutoff(&self) -> Option<&P> {
         let is_known = self.last.is_some() && self.entries.len() == self.keep;
         self.entries.last().filter(|_| is_known).map(|(_, payload)| payload)
     }
 
     /// Frees memory by discarding entries beyond `keep` and, if that is not enough, by writing a sorted run to disk.
-    pub async fn make_room(&mut self) -> SqlResult<()> {
+    pub async fn prune_or_spill(&mut self) -> SqlResult<()> {
         self.sort().await?;
         if self.budget.is_full() {
             self.write_run().await?;
@@ -127,10 +127,10 @@ impl<P: Payload> Sorter<P> {
     }
 
     /// Ends the input and returns the entries in sorted order.
-    pub async fn finish(mut self) -> SqlResult<Sorted<P>> {
+    pub async fn finish(mut self) -> SqlResult<SortedReader<P>> {
         self.sort().await?;
         if self.runs.is_empty() {
-            return Ok(Sorted(Source::Memory(self.entries.into_iter())));
+            return Ok(SortedReader(Source::Memory(self.entries.into_iter())));
         }
         self.write_run().await?;
         let Some(file) = self.file.take() else {
@@ -156,7 +156,7 @@ impl<P: Payload> Sorter<P> {
             }
             runs = merged;
         }
-        Ok(Sorted(Source::Merge(Merge::new(&file, &runs, &self.budget).await?)))
+        Ok(SortedReader(Source::Merge(Merge::new(&file, &runs, &self.budget).await?)))
     }
 }
 
@@ -174,14 +174,14 @@ fn take<P: Payload>(record: &[u8]) -> SqlResult<Entry<P>> {
 }
 
 /// A reader of sorted entries.
-pub struct Sorted<P>(Source<P>);
+pub struct SortedReader<P>(Source<P>);
 
 enum Source<P> {
     Memory(std::vec::IntoIter<Entry<P>>),
     Merge(Merge<P>),
 }
 
-impl<P: Payload> Sorted<P> {
+impl<P: Payload> SortedReader<P> {
     /// Returns the next entry in key order, or `None` at the end.
     pub async fn next(&mut self) -> SqlResult<Option<(Vec<u8>, P)>> {
         match &mut self.0 {

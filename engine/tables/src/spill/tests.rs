@@ -28,7 +28,7 @@ async fn sorted(spill: &Arc<Spill>, limit: usize, keep: usize, keys: &[Vec<u8>],
     let mut sorter = Sorter::new(Budget::new(spill, limit), keep);
     for (n, key) in keys.iter().enumerate() {
         if sorter.push(key.clone(), Number(n as u64, size)) {
-            sorter.make_room().await.unwrap();
+            sorter.prune_or_spill().await.unwrap();
         }
     }
     let (mut sorted, mut found) = (sorter.finish().await.unwrap(), Vec::new());

@@ -4,7 +4,7 @@ use std::ops::{Bound, ControlFlow};
 
 use sextant_pages::btree::{Direction, MAX_KEY, Resume, RunEntry};
 use sextant_pages::buffer::StorageError;
-use sextant_values::row::has_large;
+use sextant_values::row::has_large_values;
 use sextant_values::{SqlError, SqlResult};
 
 use super::index::{entry_key, split_entry};
@@ -13,8 +13,8 @@ use super::prefetch::TreePrefetch;
 use super::run::put_run;
 use super::scan::row_of;
 use super::values::is_value;
-use super::{Index, KeyOf, NewKeys, RowBatch, RowId, Table, TableScan};
-use crate::spill::{Budget, Payload, Sorted, Sorter};
+use super::{Index, KeyBuffer, KeyExtractor, RowBatch, RowId, Table, TableScan};
+use crate::spill::{Budget, Payload, SortedReader, Sorter};
 use crate::txn::version::Header;
 use crate::txn::{Outcome, Transaction, TxId, TxnError};
 use crate::yielding;
@@ -27,12 +27,12 @@ struct Entry {
 }
 
 /// The number of entries written at a time.
-const AT_ONCE: usize = 4096;
+const WRITE_BATCH_ENTRIES: usize = 4096;
 
 /// The sort payload of an index entry: whether its key takes part in the uniqueness check.
-pub(super) struct Claims(bool);
+pub(super) struct NeedsUniqueCheck(bool);
 
-impl Payload for Claims {
+impl Payload for NeedsUniqueCheck {
     fn held(&self) -> usize {
         1
     }
@@ -41,8 +41,8 @@ impl Payload for Claims {
         out.push(u8::from(self.0));
     }
 
-    fn decode(bytes: &[u8]) -> SqlResult<Claims> {
-        Ok(Claims(bytes == [1]))
+    fn decode(bytes: &[u8]) -> SqlResult<NeedsUniqueCheck> {
+        Ok(NeedsUniqueCheck(bytes == [1]))
     }
 }
 
@@ -80,7 +80,7 @@ impl Index {
         if let Some(count) = self.build_in_memory(table, memory).await? {
             return Ok(count);
         }
-        let mut sorted = self.sorted(table, memory).await?;
+        let mut sorted = self.sorted_entries(table, memory).await?;
         let mut entries = Vec::new();
         let (mut count, mut last, mut claimed) = (0, Vec::new(), None);
         loop {
@@ -97,7 +97,11 @@ impl Index {
 
     /// Returns the sorted entries, possibly with duplicates, of every row version that may still be visible. The caller must hold
     /// a snapshot.
-    pub(super) async fn sorted(&self, table: &Table, memory: usize) -> Result<Sorted<Claims>, BuildError> {
+    pub(super) async fn sorted_entries(
+        &self,
+        table: &Table,
+        memory: usize,
+    ) -> Result<SortedReader<NeedsUniqueCheck>, BuildError> {
         let mut sorter = Sorter::new(Budget::new(&table.system.spill, memory), usize::MAX);
         let mut entries = Vec::new();
         let (mut from, mut ahead) = (Some(Bound::Unbounded), TreePrefetch::default());
@@ -109,8 +113,8 @@ impl Index {
                     self.keys_of(table, row, &value, &mut entries).await?;
                 }
                 for Entry { key, claims } in entries.drain(..) {
-                    if sorter.push(key, Claims(claims)) {
-                        sorter.make_room().await?;
+                    if sorter.push(key, NeedsUniqueCheck(claims)) {
+                        sorter.prune_or_spill().await?;
                     }
                 }
             }
@@ -121,7 +125,7 @@ impl Index {
 
     /// Inserts an entry for every row version that may still be visible, one at a time, while concurrent writers maintain the
     /// index.
-    pub async fn enter_all(&self, txn: &mut Transaction, table: &Table) -> Result<(), TxnError> {
+    pub async fn build_concurrently(&self, txn: &mut Transaction, table: &Table) -> Result<(), TxnError> {
         txn.pinned();
         let (mut from, mut ahead) = (Some(Bound::Unbounded), TreePrefetch::default());
         while let Some(start) = from {
@@ -142,14 +146,14 @@ impl Index {
     }
 
     /// Checks every row for a duplicate key in a unique index that already has entries for all rows.
-    pub async fn ask_all(&self, txn: &mut Transaction, table: &Table) -> Result<(), TxnError> {
-        let mut scan = TableScan::new(txn.newest());
+    pub async fn validate_uniqueness(&self, txn: &mut Transaction, table: &Table) -> Result<(), TxnError> {
+        let mut scan = TableScan::new(txn.unbounded_snapshot());
         let mut batch = RowBatch::new();
         while scan.next_batch(table, &mut batch).await? {
             for (row, bytes) in batch.iter() {
                 yielding::yield_if_due().await;
-                let KeyOf::One(key_of) = &self.key_of else { return Ok(()) };
-                let key = match has_large(bytes) {
+                let KeyExtractor::One(key_of) = &self.key_of else { return Ok(()) };
+                let key = match has_large_values(bytes) {
                     true => {
                         let step = || table.with_key_values(row, bytes, &self.reads);
                         key_of(&table.system.pool().run(step).await?)
@@ -157,7 +161,7 @@ impl Index {
                     false => key_of(bytes),
                 };
                 if let Some(key) = key.filter(|key| key.distinct) {
-                    self.ask(txn, table, &key.bytes, row).await?;
+                    self.check_unique(txn, table, &key.bytes, row).await?;
                 }
             }
         }
@@ -167,9 +171,10 @@ impl Index {
     /// Builds the index without temporary files. Returns `None` if that needs more memory, or if rows can have several keys.
     /// Entries already written may stay, because the fallback writes them again.
     async fn build_in_memory(&self, table: &Table, memory: usize) -> Result<Option<u64>, BuildError> {
-        let KeyOf::One(key_of) = &self.key_of else { return Ok(None) };
+        let KeyExtractor::One(key_of) = &self.key_of else { return Ok(None) };
         let (mut leaf, mut from) = (LeafRows::default(), Some(Bound::Unbounded));
-        let (mut keys, mut ordered, mut found) = (NewKeys::default(), Ordered::default(), Vec::new());
+        let (mut keys, mut ordered, mut found) =
+            (KeyBuffer::default(), OrderedWriteProgress::default(), Vec::new());
         // The transaction that wrote the previous row, which usually wrote the next one too.
         let mut writer = None;
         while let Some(start) = from {
@@ -194,7 +199,7 @@ impl Index {
                     keys.add_entry(&key, claims);
                 }
             }
-            if keys.held() >= memory.min(NewKeys::BYTES_MAX) {
+            if keys.memory_bytes() >= memory.min(KeyBuffer::BYTES_MAX) {
                 // Rows that were loaded in key order need no sorting, however many there are.
                 if !keys.is_sorted() || !ordered.precedes(&keys) {
                     return Ok(None);
@@ -214,25 +219,25 @@ impl Index {
     async fn put_ordered(
         &self,
         table: &Table,
-        keys: &NewKeys,
-        ordered: &mut Ordered,
+        keys: &KeyBuffer,
+        ordered: &mut OrderedWriteProgress,
     ) -> Result<(), BuildError> {
-        let mut run: Vec<RunEntry<'_>> = Vec::with_capacity(AT_ONCE);
+        let mut run: Vec<RunEntry<'_>> = Vec::with_capacity(WRITE_BATCH_ENTRIES);
         for (entry, claims) in keys.entries() {
             if self.unique && claims {
-                claim(self, entry, &mut ordered.claimed)?;
+                check_duplicate_key(self, entry, &mut ordered.claimed)?;
             }
             if run.last().is_some_and(|(last, _)| *last == entry) || ordered.last == entry {
                 continue;
             }
             run.push((entry, &[]));
-            if run.len() == AT_ONCE {
-                ordered.wrote(&run);
+            if run.len() == WRITE_BATCH_ENTRIES {
+                ordered.record_written_run(&run);
                 put_run(table.system.pool(), &self.tree, &run).await?;
                 run.clear();
             }
         }
-        ordered.wrote(&run);
+        ordered.record_written_run(&run);
         put_run(table.system.pool(), &self.tree, &run).await?;
         Ok(())
     }
@@ -281,19 +286,19 @@ fn check_length(len: usize) -> Result<(), TxnError> {
 
 /// The progress of writing index entries in key order.
 #[derive(Default)]
-struct Ordered {
+struct OrderedWriteProgress {
     count: u64,
     last: Vec<u8>,
     claimed: Option<Vec<u8>>,
 }
 
-impl Ordered {
+impl OrderedWriteProgress {
     /// Whether the entries written so far sort at or before the first of `keys`.
-    fn precedes(&self, keys: &NewKeys) -> bool {
+    fn precedes(&self, keys: &KeyBuffer) -> bool {
         keys.entries().next().is_none_or(|(first, _)| self.last.as_slice() <= first)
     }
 
-    fn wrote(&mut self, run: &[RunEntry<'_>]) {
+    fn record_written_run(&mut self, run: &[RunEntry<'_>]) {
         if let Some((last, _)) = run.last() {
             self.last.clear();
             self.last.extend_from_slice(last);
@@ -350,21 +355,21 @@ impl LeafRows {
 /// `claimed` is the last entry checked for uniqueness.
 async fn fill(
     index: &Index,
-    sorted: &mut Sorted<Claims>,
+    sorted: &mut SortedReader<NeedsUniqueCheck>,
     out: &mut Vec<Entry>,
     last: &mut Vec<u8>,
     claimed: &mut Option<Vec<u8>>,
 ) -> Result<bool, BuildError> {
-    while let Some((key, Claims(claims))) = sorted.next().await? {
+    while let Some((key, NeedsUniqueCheck(claims))) = sorted.next().await? {
         if index.unique && claims {
-            claim(index, &key, claimed)?;
+            check_duplicate_key(index, &key, claimed)?;
         }
         if *last == key {
             continue;
         }
         last.clone_from(&key);
         out.push(Entry { key, claims });
-        if out.len() >= AT_ONCE {
+        if out.len() >= WRITE_BATCH_ENTRIES {
             return Ok(true);
         }
     }
@@ -373,7 +378,7 @@ async fn fill(
 
 /// Fails with a unique violation if `entry` has the same key as `claimed` but a different row. Versions of one row may share a
 /// key.
-fn claim(index: &Index, entry: &[u8], claimed: &mut Option<Vec<u8>>) -> Result<(), TxnError> {
+fn check_duplicate_key(index: &Index, entry: &[u8], claimed: &mut Option<Vec<u8>>) -> Result<(), TxnError> {
     let Some((key, row)) = split_entry(entry) else {
         return Ok(());
     };

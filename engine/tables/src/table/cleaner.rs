@@ -20,21 +20,21 @@ const LOST_MIN: u64 = 1000;
 
 /// A table and all of its indexes, as input to the cleaner.
 #[derive(Debug, Clone)]
-pub struct Cleanable {
+pub struct CleanupTarget {
     pub table: Table,
     pub indexes: Vec<Index>,
 }
 
 /// A callback that lists the current tables according to the newest committed catalog.
-pub type Tables = Box<dyn Fn() -> Vec<Cleanable> + Send + Sync>;
+pub type ListTablesFn = Box<dyn Fn() -> Vec<CleanupTarget> + Send + Sync>;
 
 /// Starts the cleaner, which runs until the transaction system is dropped.
-pub(crate) fn spawn(system: &Arc<TransactionSystem>, tables: Tables) {
+pub(crate) fn spawn(system: &Arc<TransactionSystem>, tables: ListTablesFn) {
     let system = Arc::downgrade(system);
     tokio::spawn(passes(system, tables));
 }
 
-async fn passes(system: Weak<TransactionSystem>, tables: Tables) {
+async fn passes(system: Weak<TransactionSystem>, tables: ListTablesFn) {
     loop {
         tokio::time::sleep(INTERVAL).await;
         let Some(system) = system.upgrade() else {
@@ -51,14 +51,14 @@ async fn passes(system: Weak<TransactionSystem>, tables: Tables) {
 
 impl TransactionSystem {
     /// Starts background cleanup of the tables that `tables` lists. Call this only once.
-    pub fn clean_in_background(self: &Arc<Self>, tables: Tables) {
+    pub fn clean_in_background(self: &Arc<Self>, tables: ListTablesFn) {
         spawn(self, tables);
     }
 
     /// Runs one cleanup pass over all tables.
-    pub(crate) async fn clean(self: &Arc<Self>, tables: &Tables) -> Result<VacuumReport, TxnError> {
+    pub(crate) async fn clean(self: &Arc<Self>, tables: &ListTablesFn) -> Result<VacuumReport, TxnError> {
         let mut total = VacuumReport::default();
-        for Cleanable { table, .. } in tables() {
+        for CleanupTarget { table, .. } in tables() {
             let garbage = &table.shared.garbage;
             let lost = garbage.overflow_count();
             let whole = lost >= LOST_MIN && lost.saturating_mul(5) >= table.shared.row_ids.so_far();
@@ -74,7 +74,7 @@ impl TransactionSystem {
             // from now on is not freed while this snapshot is in use.
             txn.begin_statement();
             let now = tables().into_iter().find(|c| c.table.oid == table.oid && c.table.tree == table.tree);
-            let Some(Cleanable { table, indexes }) = now else {
+            let Some(CleanupTarget { table, indexes }) = now else {
                 continue;
             };
             if whole {

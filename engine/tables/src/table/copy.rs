@@ -24,7 +24,7 @@ impl Table {
     /// Returns a handle whose inserted rows are visible to every snapshot, for a tree that the caller's transaction has created.
     /// The rows borrow the id of an old committed transaction from the table `witness`. If it has no such row, rows are inserted
     /// normally.
-    pub async fn frozen(&self, witness: &Table) -> Result<Table, TxnError> {
+    pub async fn with_frozen_inserts(&self, witness: &Table) -> Result<Table, TxnError> {
         let (pool, horizon) = (self.system.pool(), self.system.horizon());
         let (rows, _) = copy_rows(pool, &witness.tree, Bound::Unbounded).await?;
         for (header, _) in rows.iter().filter_map(|(_, value)| Header::split(value)) {
@@ -101,11 +101,11 @@ impl Table {
         if histories.is_empty() {
             return Ok(());
         }
-        let RowId(first) = self.row_ids(histories.len() as u64).await?;
+        let RowId(first) = self.allocate_row_ids(histories.len() as u64).await?;
         let mut oldest = Vec::with_capacity(histories.len());
         for (id, (_, history)) in (first..).zip(&histories) {
             let (header, bytes) = &history[0];
-            oldest.push((row_key(id), Header { undo: None, ..*header }.join(bytes)));
+            oldest.push((row_key(id), Header { undo: None, ..*header }.encode_with_row(bytes)));
         }
         let run: Vec<RunEntry<'_>> = oldest.iter().map(|(key, value)| (&key[..], &value[..])).collect();
         put_run(self.system.pool(), &self.tree, &run).await?;
@@ -116,7 +116,7 @@ impl Table {
             for (header, bytes) in &history[1..] {
                 let new = (!header.deleted).then_some(RowBytes { bytes, large: header.large });
                 let change =
-                    Change { row, new, by: header.txid, own: txn.own().clone(), command: header.command };
+                    Change { row, new, by: header.txid, own: txn.own_ids().clone(), command: header.command };
                 self.apply(txn, change).await?;
             }
         }

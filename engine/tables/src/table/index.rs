@@ -29,12 +29,12 @@ pub struct IndexKey {
 type OneKey = Arc<dyn Fn(&[u8]) -> Option<IndexKey> + Send + Sync>;
 
 /// Computes any number of keys from a row's bytes, sorted and without duplicates. The argument is `None` for a row with a value
-/// longer than [`super::MAX_KEY_SOURCE`].
+/// longer than [`super::MAX_INDEXED_VALUE_BYTES`].
 type SeveralKeys = Arc<dyn Fn(Option<&[u8]>) -> Vec<Vec<u8>> + Send + Sync>;
 
 /// The function that computes index keys from a row's bytes.
 #[derive(Clone)]
-pub enum KeyOf {
+pub enum KeyExtractor {
     /// Each row has at most one key.
     One(OneKey),
     /// A row may have several keys, as in an inverted index. Such an index is never unique.
@@ -50,7 +50,7 @@ pub struct Index {
     /// Whether the index forbids two live rows with the same key.
     pub unique: bool,
     /// The function that computes a row's keys.
-    pub key_of: KeyOf,
+    pub key_of: KeyExtractor,
     /// The table columns that `key_of` reads.
     pub reads: Arc<[usize]>,
 }
@@ -88,7 +88,7 @@ impl Index {
         header: &Header,
         bytes: &[u8],
     ) -> Step<Option<IndexKey>> {
-        let KeyOf::One(key_of) = &self.key_of else { return Ok(None) };
+        let KeyExtractor::One(key_of) = &self.key_of else { return Ok(None) };
         if !header.large {
             return Ok(key_of(bytes));
         }
@@ -104,8 +104,8 @@ impl Index {
         bytes: &[u8],
     ) -> Step<Vec<IndexKey>> {
         match &self.key_of {
-            KeyOf::One(_) => Ok(self.key(table, row, header, bytes)?.into_iter().collect()),
-            KeyOf::Several(keys_of) => {
+            KeyExtractor::One(_) => Ok(self.key(table, row, header, bytes)?.into_iter().collect()),
+            KeyExtractor::Several(keys_of) => {
                 let keys = keys_of(self.whole(table, row, header, bytes)?.as_deref());
                 Ok(keys.into_iter().map(|bytes| IndexKey { bytes, distinct: false }).collect())
             }
@@ -125,25 +125,25 @@ impl Index {
         unique_check: bool,
     ) -> Result<(), TxnError> {
         let entry = entry_key(key, row);
-        if !txn.is_fresh(&table.tree, row.0) {
+        if !txn.is_newly_inserted(&table.tree, row.0) {
             self.note_obsolete(txn, table, key, row).await?;
         }
         if !(self.unique && unique_check) {
             self.put_entry(table, &entry).await?;
-            return txn.wrote(self.oid, || KeyRange::key(&entry));
+            return txn.record_write(self.oid, || KeyRange::key(&entry));
         }
-        let (gate, before) = self.free_key(txn, table, key, row).await?;
+        let (gate, before) = self.wait_for_free_key(txn, table, key, row).await?;
         self.put_entry(table, &entry).await?;
         drop(gate);
         if table.system.runs.entered_since(before) {
-            Box::pin(self.ask(txn, table, key, row)).await?;
+            Box::pin(self.check_unique(txn, table, key, row)).await?;
         }
-        txn.wrote(self.oid, || KeyRange::key(&entry))
+        txn.record_write(self.oid, || KeyRange::key(&entry))
     }
 
     /// Like [`Index::insert`], but defers the unique check. Returns true if another row has the key or may get it, in which case
-    /// the caller must later call [`Index::ask`]. Of two transactions that insert the same key, the second always gets true.
-    pub async fn insert_unasked(
+    /// the caller must later call [`Index::check_unique`]. Of two transactions that insert the same key, the second always gets true.
+    pub async fn insert_with_deferred_check(
         &self,
         txn: &mut Transaction,
         table: &Table,
@@ -151,7 +151,7 @@ impl Index {
         row: RowId,
     ) -> Result<bool, TxnError> {
         let entry = entry_key(key, row);
-        if !txn.is_fresh(&table.tree, row.0) {
+        if !txn.is_newly_inserted(&table.tree, row.0) {
             self.note_obsolete(txn, table, key, row).await?;
         }
         let _gate = table.system.lock_unique_key(self.oid, key).await;
@@ -161,13 +161,13 @@ impl Index {
         if conflict.is_none() && table.system.runs.entered_since(before) {
             conflict = self.unique_conflict(txn, table, key, row).await?;
         }
-        txn.wrote(self.oid, || KeyRange::key(&entry))?;
+        txn.record_write(self.oid, || KeyRange::key(&entry))?;
         Ok(conflict.is_some())
     }
 
     /// Returns the live row with this key, or `None` if the key is free. Waits for in-progress transactions that affect the
     /// answer. Do not use it for keys with NULLs, which never conflict.
-    pub async fn row_with(
+    pub async fn find_live_row(
         &self,
         txn: &mut Transaction,
         table: &Table,
@@ -185,7 +185,7 @@ impl Index {
 
     /// Like [`Index::insert`], but never waits for another transaction. Returns false if another row has the key or may get it.
     /// The caller must then delete its row, whose entry may already have been inserted.
-    pub async fn insert_if_free(
+    pub async fn insert_speculative(
         &self,
         txn: &mut Transaction,
         table: &Table,
@@ -204,25 +204,25 @@ impl Index {
         {
             return Ok(false);
         }
-        txn.wrote(self.oid, || KeyRange::key(&entry))?;
+        txn.record_write(self.oid, || KeyRange::key(&entry))?;
         Ok(true)
     }
 
     /// Runs the unique check for a row whose entry is already in the index. Waits for in-progress transactions that affect the
     /// answer.
-    pub async fn ask(
+    pub async fn check_unique(
         &self,
         txn: &mut Transaction,
         table: &Table,
         key: &[u8],
         row: RowId,
     ) -> Result<(), TxnError> {
-        self.free_key(txn, table, key, row).await.map(drop)
+        self.wait_for_free_key(txn, table, key, row).await.map(drop)
     }
 
     /// Waits until no other row has the key or may get it, or fails with a unique violation. Returns the key's mutex guard, and a
     /// marker for detecting bulk insertions that ran since the check.
-    async fn free_key<'t>(
+    async fn wait_for_free_key<'t>(
         &self,
         txn: &mut Transaction,
         table: &'t Table,
@@ -237,7 +237,7 @@ impl Index {
                 Some(Conflict::Live(other)) => {
                     // A serializable transaction that has already read this key fails with 40001 instead, so that its client
                     // retries.
-                    txn.wrote(self.oid, || KeyRange::key(&entry_key(key, row)))?;
+                    txn.record_write(self.oid, || KeyRange::key(&entry_key(key, row)))?;
                     return Err(TxnError::UniqueViolation { index: self.oid, row: other.0 });
                 }
                 Some(Conflict::Undecided(by)) => {
@@ -249,7 +249,12 @@ impl Index {
     }
 
     /// Records that an update removed the row from a partial index, so that its old entry is cleaned up later.
-    pub async fn leave(&self, txn: &mut Transaction, table: &Table, row: RowId) -> Result<(), TxnError> {
+    pub async fn mark_entry_obsolete(
+        &self,
+        txn: &mut Transaction,
+        table: &Table,
+        row: RowId,
+    ) -> Result<(), TxnError> {
         // No real key is empty, so the old key always counts as changed.
         self.note_obsolete(txn, table, &[], row).await
     }
@@ -265,7 +270,7 @@ impl Index {
         if txn.id().is_none() {
             return Ok(());
         }
-        let by = txn.write_id().await?;
+        let by = txn.id_for_write().await?;
         let Some(value) = table.stored(row).await? else {
             return Ok(());
         };

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use sextant_pages::btree::{Direction, Resume, Tree};
 use sextant_pages::buffer::BufferPool;
-use sextant_values::key::after_prefix;
+use sextant_values::key::prefix_successor;
 
 use super::index::split_entry;
 use super::{Index, RowBatch, Table};
@@ -27,7 +27,7 @@ pub struct IndexScan {
 
 /// Returns the bound just above all keys that start with `prefix`, or `Unbounded` if no key is greater.
 fn bound_after_prefix(prefix: &[u8], bound: fn(Vec<u8>) -> Bound<Vec<u8>>) -> Bound<Vec<u8>> {
-    after_prefix(prefix).map_or(Bound::Unbounded, bound)
+    prefix_successor(prefix).map_or(Bound::Unbounded, bound)
 }
 
 impl IndexScan {

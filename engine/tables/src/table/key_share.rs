@@ -10,7 +10,7 @@ impl Table {
     /// Like [`Table::lock_row`] with [`RowLock::KeyShare`]. If no version newer than the snapshot has changed the keys of the
     /// indexes `keys`, the snapshot's version is locked and returned. As in PostgreSQL, this holds at every isolation level,
     /// because nothing that a foreign key reads has changed.
-    pub async fn lock_keys(
+    pub async fn lock_row_key_share(
         &self,
         txn: &mut Transaction,
         row: RowId,
@@ -18,7 +18,7 @@ impl Table {
         wait: LockWait,
         out: &mut Vec<u8>,
     ) -> Result<LockOutcome, TxnError> {
-        let mark = txn.locks_taken();
+        let mark = txn.lock_mark();
         txn.lock_row_key(self.oid, row.0, RowLock::KeyShare, wait).await?;
         if self.keys_unchanged(txn, row, keys, out).await? {
             return Ok(LockOutcome::Locked);

@@ -42,27 +42,27 @@ use std::sync::Arc;
 
 pub use batch::RowBatch;
 pub use build::BuildError;
-pub use cleaner::{Cleanable, Tables};
+pub use cleaner::{CleanupTarget, ListTablesFn};
 pub(crate) use garbage::Shared;
-pub use index::{Index, IndexKey, KeyOf};
+pub use index::{Index, IndexKey, KeyExtractor};
 pub use index_scan::IndexScan;
 pub use modify::LockOutcome;
-pub use postings::{Posted, Postings};
+pub use postings::{PostingCursor, SeekResult};
 pub use row_id::RowId;
 pub(crate) use row_id::{RowIds, row_key};
-pub use run::NewKeys;
+pub use run::KeyBuffer;
 pub use scan::TableScan;
 use sextant_pages::btree::{Tree, max_value};
 pub use sextant_redo::excerpt;
 pub use vacuum::VacuumReport;
-pub use values::MAX_KEY_SOURCE;
+pub use values::MAX_INDEXED_VALUE_BYTES;
 
-use crate::txn::version::HEADER;
+use crate::txn::version::HEADER_SIZE;
 use crate::txn::{TransactionSystem, TxId};
 
 /// The maximum row size in bytes, chosen so that two rows fit in a page. A longer row must store its largest values out of line
-/// ([`Table::put_value`]).
-pub const MAX_ROW: usize = max_value(8) - HEADER;
+/// ([`Table::write_large_value`]).
+pub const MAX_ROW: usize = max_value(8) - HEADER_SIZE;
 
 /// An encoded row to be written.
 #[derive(Clone, Copy, Debug)]
@@ -88,7 +88,7 @@ pub struct Table {
     /// The transaction system of the table's database.
     pub(crate) system: Arc<TransactionSystem>,
     pub(crate) shared: Arc<Shared>,
-    /// If set, the transaction id stored in rows inserted through this handle. See [`Table::frozen`].
+    /// If set, the transaction id stored in rows inserted through this handle. See [`Table::with_frozen_inserts`].
     pub(crate) frozen_as: Option<TxId>,
 }
 
@@ -97,3 +97,19 @@ impl fmt::Debug for Table {
         f.debug_struct("Table").field("oid", &self.oid).field("tree", &self.tree).finish_non_exhaustive()
     }
 }
+
+// Names that release 0.2.0 exported.
+#[deprecated(since = "0.3.0", note = "renamed to `CleanupTarget`")]
+pub use self::CleanupTarget as Cleanable;
+#[deprecated(since = "0.3.0", note = "renamed to `KeyBuffer`")]
+pub use self::KeyBuffer as NewKeys;
+#[deprecated(since = "0.3.0", note = "renamed to `KeyExtractor`")]
+pub use self::KeyExtractor as KeyOf;
+#[deprecated(since = "0.3.0", note = "renamed to `ListTablesFn`")]
+pub use self::ListTablesFn as Tables;
+#[deprecated(since = "0.3.0", note = "renamed to `MAX_INDEXED_VALUE_BYTES`")]
+pub use self::MAX_INDEXED_VALUE_BYTES as MAX_KEY_SOURCE;
+#[deprecated(since = "0.3.0", note = "renamed to `PostingCursor`")]
+pub use self::PostingCursor as Postings;
+#[deprecated(since = "0.3.0", note = "renamed to `SeekResult`")]
+pub use self::SeekResult as Posted;

@@ -66,7 +66,7 @@ impl Table {
         wait: LockWait,
         out: &mut Vec<u8>,
     ) -> Result<LockOutcome, TxnError> {
-        let mark = txn.locks_taken();
+        let mark = txn.lock_mark();
         self.take_row_lock(txn, row, lock, wait).await?;
         self.lock_outcome(txn, row, (lock, wait), mark, out).await
     }
@@ -80,7 +80,7 @@ impl Table {
         lock: RowLock,
         wait: LockWait,
     ) -> Result<(), TxnError> {
-        if !txn.isolation().keeps_snapshot() {
+        if !txn.isolation().uses_transaction_snapshot() {
             return txn.lock_row_key(self.oid, row.0, lock, wait).await;
         }
         Box::pin(self.take_unchanged(txn, row, lock, wait)).await
@@ -140,13 +140,13 @@ impl Table {
                 Head::Own { deleted: true, .. } => LockOutcome::Gone,
                 Head::Own { .. } => LockOutcome::Locked,
                 Head::Committed { by, lsn, deleted } => {
-                    txn.observe(lsn);
+                    txn.record_read_dependency(lsn);
                     match (lsn > seen, deleted) {
-                        (true, _) if txn.isolation().keeps_snapshot() => {
+                        (true, _) if txn.isolation().uses_transaction_snapshot() => {
                             return Err(TxnError::Serialization);
                         }
                         (_, true) if self.system.moves.contains(by, self.oid, row.0) => {
-                            txn.unlock_to(mark);
+                            txn.release_locks_since(mark);
                             return Err(TxnError::RowMoved);
                         }
                         (_, true) => LockOutcome::Gone,
@@ -158,7 +158,7 @@ impl Table {
         };
         if outcome == LockOutcome::Gone {
             // Release the lock on a deleted row, so that no other transaction waits for it.
-            txn.unlock_to(mark);
+            txn.release_locks_since(mark);
         }
         Ok(outcome)
     }
@@ -170,7 +170,7 @@ impl Table {
         lock: RowLock,
         out: &mut Vec<u8>,
     ) -> Result<Head, TxnError> {
-        let own = txn.own();
+        let own = txn.own_ids();
         // An uncommitted change that coexists with FOR KEY SHARE cannot have changed the keys, so only committed versions matter.
         let passes_over = |txid| lock == RowLock::KeyShare && !own.contains(txid);
         let head = self.newest_version(row, |header, outcome, bytes| {
@@ -192,11 +192,11 @@ impl Table {
         row: RowId,
         mark: usize,
     ) -> Result<bool, TxnError> {
-        let own = txn.own();
+        let own = txn.own_ids();
         let head =
             self.newest_version(row, |header, outcome, _| Break(Head::of(header, outcome, own))).await?;
         let Some(Head::Busy(writer)) = head else { return Ok(false) };
-        txn.unlock_to(mark);
+        txn.release_locks_since(mark);
         txn.wait_for(writer, LockWait::Block).await?;
         Ok(true)
     }
@@ -244,8 +244,8 @@ impl Table {
     }
 
     /// Deletes a locked row that is about to be inserted into another partition.
-    pub async fn move_out(&self, txn: &mut Transaction, row: RowId) -> Result<(), TxnError> {
-        let by = txn.write_id().await?;
+    pub async fn delete_for_partition_move(&self, txn: &mut Transaction, row: RowId) -> Result<(), TxnError> {
+        let by = txn.id_for_write().await?;
         self.system.moves.add(by, self.oid, row.0);
         self.change(txn, row, None).await
     }
@@ -256,15 +256,15 @@ impl Table {
         row: RowId,
         new: Option<RowBytes<'_>>,
     ) -> Result<(), TxnError> {
-        let by = txn.write_id().await?;
-        let change = Change { row, new, by, own: txn.own().clone(), command: txn.command() };
+        let by = txn.id_for_write().await?;
+        let change = Change { row, new, by, own: txn.own_ids().clone(), command: txn.command() };
         self.apply(txn, change).await
     }
 
     /// Writes a new version of a row.
     pub(super) async fn apply(&self, txn: &mut Transaction, change: Change<'_>) -> Result<(), TxnError> {
         let Change { row, new, .. } = change;
-        txn.changed(&self.tree, row.0);
+        txn.on_row_change(&self.tree, row.0);
         yielding::yield_if_due_amortized().await;
         let mut undo = Vec::new();
         loop {
@@ -283,7 +283,7 @@ impl Table {
                     if let Some(what) = what {
                         self.shared.garbage.add(Candidate { by: change.by, row, what });
                     }
-                    return txn.wrote(self.oid, || KeyRange::numbers(row.0..row.0 + 1));
+                    return txn.record_write(self.oid, || KeyRange::numbers(row.0..row.0 + 1));
                 }
                 Changed::PageFull => txn.seal_undo(),
                 Changed::Busy(by) => {
@@ -336,7 +336,7 @@ impl Table {
                 undo: Some(at),
             };
             let done = Changed::Done { was_large: current.header.large };
-            Ok((Edit::Put(header.join(newer.bytes)), done))
+            Ok((Edit::Put(header.encode_with_row(newer.bytes)), done))
         })
     }
 }

@@ -7,9 +7,9 @@ use std::collections::BTreeSet;
 use std::ops::Bound;
 
 use sextant_pages::btree::RunEntry;
-use sextant_pages::buffer::{Step, Stop, StorageError};
+use sextant_pages::buffer::{Step, StepInterruption, StorageError};
 
-use super::build::{BuildError, Claims};
+use super::build::{BuildError, NeedsUniqueCheck};
 use super::garbage::{Candidate, GarbageKind};
 use super::index::{entry_key, split_entry};
 use super::leaves::copy_leaf;
@@ -17,7 +17,7 @@ use super::prefetch::TreePrefetch;
 use super::run::put_run;
 use super::sweep::{Sweep, SweepOutcome};
 use super::{Index, RowId, Table, VacuumReport};
-use crate::spill::Sorted;
+use crate::spill::SortedReader;
 use crate::txn::version::Header;
 use crate::txn::{KeyRange, Outcome, Transaction, TxnError};
 
@@ -37,13 +37,13 @@ impl Index {
             return Ok(Some(bytes.into()));
         }
         match table.with_key_values(row, bytes, &self.reads) {
-            Err(Stop::Failed(StorageError::KeySourceTooLarge { .. })) => Ok(None),
+            Err(StepInterruption::Failed(StorageError::KeySourceTooLarge { .. })) => Ok(None),
             whole => whole.map(Some),
         }
     }
 
     /// Inserts the keys of rows that were just inserted or updated. Existing entries are left unchanged.
-    pub async fn insert_several(
+    pub async fn insert_keys(
         &self,
         txn: &mut Transaction,
         table: &Table,
@@ -53,18 +53,18 @@ impl Index {
         entries.sort_unstable();
         let run: Vec<RunEntry<'_>> = entries.iter().map(|entry| (&entry[..], &[][..])).collect();
         put_run(table.system.pool(), &self.tree, &run).await?;
-        entries.iter().try_for_each(|entry| txn.wrote(self.oid, || KeyRange::key(entry)))
+        entries.iter().try_for_each(|entry| txn.record_write(self.oid, || KeyRange::key(entry)))
     }
 
     /// Records that an update removed these keys from a row, so that their entries are cleaned up later.
-    pub async fn leave_several(
+    pub async fn mark_keys_obsolete(
         &self,
         txn: &mut Transaction,
         table: &Table,
         row: RowId,
         keys: Vec<Vec<u8>>,
     ) -> Result<(), TxnError> {
-        let by = txn.write_id().await?;
+        let by = txn.id_for_write().await?;
         table.shared.garbage.add(Candidate { by, row, what: GarbageKind::Entries(self.oid, keys) });
         Ok(())
     }
@@ -121,7 +121,7 @@ impl Sweep<'_> {
         index: &Index,
         report: &mut VacuumReport,
     ) -> Result<(), TxnError> {
-        let mut wanted = RequiredEntries::new(index.sorted(self.table, MEMORY).await)?;
+        let mut wanted = RequiredEntries::new(index.sorted_entries(self.table, MEMORY).await)?;
         let (mut from, mut ahead) = (Some(Bound::Unbounded), TreePrefetch::default());
         while let Some(start) = from {
             ahead.next(&self.table.system, &index.tree, &start);
@@ -144,13 +144,13 @@ impl Sweep<'_> {
 /// The sorted entries that the table's rows require. If the local disk fails, the list is treated as empty, so every entry is
 /// checked individually.
 struct RequiredEntries {
-    rest: Option<Sorted<Claims>>,
+    rest: Option<SortedReader<NeedsUniqueCheck>>,
     /// The first required entry that has not been skipped yet.
     next: Vec<u8>,
 }
 
 impl RequiredEntries {
-    fn new(sorted: Result<Sorted<Claims>, BuildError>) -> Result<RequiredEntries, TxnError> {
+    fn new(sorted: Result<SortedReader<NeedsUniqueCheck>, BuildError>) -> Result<RequiredEntries, TxnError> {
         let rest = match sorted {
             Ok(sorted) => Some(sorted),
             Err(BuildError::Txn(error)) => return Err(error),

@@ -8,7 +8,7 @@ use super::{Index, IndexScan, RowBatch, RowId, Table};
 use crate::txn::{Snapshot, TxnError};
 
 /// A cursor over the posting list of one key, which reads one leaf at a time. As in [`IndexScan`], entries may be stale.
-pub struct Postings {
+pub struct PostingCursor {
     key: Vec<u8>,
     rows: RowBatch,
     /// The number of entries of `rows` already skipped.
@@ -16,29 +16,29 @@ pub struct Postings {
     /// The first row id that has not been read, or `None` if the whole list has been read.
     unread: Option<RowId>,
     /// Whether a seek has reached the unread part of the list.
-    is_wanted: bool,
+    needs_read: bool,
 }
 
-/// The result of [`Postings::seek`].
+/// The result of [`PostingCursor::seek`].
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Posted {
+pub enum SeekResult {
     /// The first row at or after the requested id.
     Row(RowId),
     /// The list has no further rows.
     End,
-    /// [`Postings::read`] must be called before the answer is known.
+    /// [`PostingCursor::read`] must be called before the answer is known.
     Unread,
 }
 
-impl Postings {
+impl PostingCursor {
     /// Creates a cursor over the rows that have `key`.
     #[must_use]
-    pub fn new(key: Vec<u8>) -> Postings {
-        Postings { key, rows: RowBatch::new(), at: 0, unread: Some(RowId(0)), is_wanted: true }
+    pub fn new(key: Vec<u8>) -> PostingCursor {
+        PostingCursor { key, rows: RowBatch::new(), at: 0, unread: Some(RowId(0)), needs_read: true }
     }
 
     /// Returns the first row at or after `from`. The cursor never moves backward.
-    pub fn seek(&mut self, from: RowId) -> Posted {
+    pub fn seek(&mut self, from: RowId) -> SeekResult {
         let is_before = |n: usize| self.rows.id(n).is_some_and(|row| row < from);
         // The target is usually among the next few entries, so try those before a binary search.
         let mut low = self.at;
@@ -54,19 +54,19 @@ impl Postings {
         }
         self.at = low;
         match (self.rows.id(low), self.unread) {
-            (Some(row), _) => Posted::Row(row),
-            (None, None) => Posted::End,
+            (Some(row), _) => SeekResult::Row(row),
+            (None, None) => SeekResult::End,
             (None, Some(unread)) => {
                 self.unread = Some(unread.max(from));
-                self.is_wanted = true;
-                Posted::Unread
+                self.needs_read = true;
+                SeekResult::Unread
             }
         }
     }
 
     /// Reads the next leaf that has entries for the key.
     pub async fn read(&mut self, snapshot: &Snapshot, index: &Index, table: &Table) -> Result<(), TxnError> {
-        self.is_wanted = false;
+        self.needs_read = false;
         let Some(unread) = self.unread.take() else { return Ok(()) };
         let mut start = self.key.clone();
         start.extend_from_slice(&unread.0.to_be_bytes());
@@ -82,16 +82,16 @@ impl Postings {
         Ok(())
     }
 
-    /// Whether [`Postings::read`] must be called before the cursor can advance.
+    /// Whether [`PostingCursor::read`] must be called before the cursor can advance.
     #[must_use]
-    pub fn is_wanted(&self) -> bool {
-        self.is_wanted
+    pub fn needs_read(&self) -> bool {
+        self.needs_read
     }
 
-    /// Estimates the number of rows with the key, in a table with `ids` row ids. Call this after the first [`Postings::read`],
+    /// Estimates the number of rows with the key, in a table with `ids` row ids. Call this after the first [`PostingCursor::read`],
     /// which shows how dense the entries are.
     #[must_use]
-    pub fn about(&self, ids: u64) -> u64 {
+    pub fn estimate_row_count(&self, ids: u64) -> u64 {
         let read = self.rows.len() as u64;
         match self.unread {
             None => read,

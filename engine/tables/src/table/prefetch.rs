@@ -4,7 +4,7 @@
 use std::collections::VecDeque;
 use std::ops::Bound;
 
-use sextant_pages::btree::{Leaves, Tree};
+use sextant_pages::btree::{Tree, UpcomingLeaves};
 use sextant_pages::buffer::{BufferPool, FrameLocation, Step};
 
 use super::Table;
@@ -41,7 +41,7 @@ fn leaves_from(
     tree: &Tree,
     (from, end): (&Bound<Vec<u8>>, Option<&[u8]>),
     most: usize,
-) -> Leaves {
+) -> UpcomingLeaves {
     let key: &[u8] = match from {
         Bound::Included(key) | Bound::Excluded(key) => key,
         Bound::Unbounded => &[],
@@ -84,21 +84,21 @@ impl ReadAhead {
         if self.bulk_leaves.len() > BEHIND
             && let Some(first) = self.bulk_leaves.pop_front()
         {
-            pool.let_go(first);
+            pool.release_bulk_read_frame(first);
         }
     }
 
     /// Releases the remaining bulk-read leaves. Call this when the scan ends.
     pub(super) fn end(&mut self, pool: &BufferPool) {
-        self.bulk_leaves.drain(..).for_each(|guest| pool.let_go(guest));
+        self.bulk_leaves.drain(..).for_each(|guest| pool.release_bulk_read_frame(guest));
     }
 
     /// Requests the leaves that follow those already requested.
     fn ask(&mut self, table: &Table, from: &Bound<Vec<u8>>) {
         let keys = (from, self.end.as_ref().map(|end| &end[..]));
-        let Leaves { pages, in_all, .. } = leaves_from(&table.system, &table.tree, keys, self.leaves);
+        let UpcomingLeaves { pages, in_all, .. } = leaves_from(&table.system, &table.tree, keys, self.leaves);
         for some in pages[self.unread.min(pages.len())..].chunks(REQUEST) {
-            table.system.shared_pool().read_ahead(some, in_all);
+            table.system.shared_pool().prefetch(some, in_all);
         }
         (self.asked, self.unread) = (pages.len(), pages.len());
         self.is_bulk_read |= self.leaves >= REQUEST && table.system.pool().is_too_small_for(in_all);
@@ -118,7 +118,7 @@ impl TreePrefetch {
     pub(super) fn next(&mut self, system: &TransactionSystem, tree: &Tree, from: &Bound<Vec<u8>>) {
         if self.asked <= REQUEST / 2 {
             // These are not bulk reads, because the caller looks the rows up again and needs their leaf to stay cached.
-            system.shared_pool().read_ahead(&leaves_from(system, tree, (from, None), REQUEST).pages, 0);
+            system.shared_pool().prefetch(&leaves_from(system, tree, (from, None), REQUEST).pages, 0);
             self.asked = REQUEST;
         }
         self.asked -= 1;

@@ -7,7 +7,7 @@ use std::collections::VecDeque;
 use std::ops::Range;
 use std::sync::Arc;
 
-use sextant_pages::btree::Leaves;
+use sextant_pages::btree::UpcomingLeaves;
 use sextant_pages::buffer::PendingFilteredPages;
 use sextant_redo::PAGE_SIZE;
 use sextant_redo::excerpt::{FilteredPage, ROWS_END, Selection, row_from};
@@ -83,16 +83,16 @@ impl PushdownScan {
         let pool = &table.system.shared_pool();
         while self.coming.len() < REQUESTS && !self.unasked.is_empty() {
             let (from, end) = (row_key(self.unasked.start), row_key(self.unasked.end));
-            let Leaves { pages, in_all, behind } =
+            let UpcomingLeaves { pages, in_all, behind } =
                 pool.run(|| table.tree.leaves_from(pool, (&from, Some(&end)), REQUEST)).await?;
             let next = behind.map(|key| row_from(&key)).filter(|next| *next > self.unasked.start);
             let ids = self.unasked.start..next.unwrap_or(ROWS_END);
             self.unasked.start = ids.end;
             let excerpts = match (self.is_forced, pages.is_empty()) {
-                (false, _) => pool.order_excerpts(&pages, in_all, &self.selection),
-                (true, false) => pool.order_all_excerpts(&pages, &self.selection),
+                (false, _) => pool.request_filtered_pages(&pages, in_all, &self.selection),
+                (true, false) => pool.request_all_filtered_pages(&pages, &self.selection),
                 // The root of a small table is its only leaf.
-                (true, true) => pool.order_all_excerpts(&[table.tree.root], &self.selection),
+                (true, true) => pool.request_all_filtered_pages(&[table.tree.root], &self.selection),
             };
             self.coming.push_back(Stretch { ids, in_all, excerpts });
         }
@@ -106,7 +106,7 @@ impl PushdownScan {
         stretch: Stretch,
     ) -> Result<(), TxnError> {
         let (pool, mut whole) = (&table.system.shared_pool(), Vec::new());
-        for (page, excerpt) in stretch.excerpts.arrive(pool).await {
+        for (page, excerpt) in stretch.excerpts.wait(pool).await {
             // The leaf may have been removed since its parent was read, and its page reused.
             let is_ours = |excerpt: &FilteredPage| {
                 excerpt.root == table.tree.root && excerpt.ids.start < stretch.ids.end
@@ -122,7 +122,7 @@ impl PushdownScan {
                 }
             }
         }
-        pool.read_ahead(&whole, stretch.in_all);
+        pool.prefetch(&whole, stretch.in_all);
         Ok(())
     }
 

@@ -2,12 +2,12 @@
 
 use std::ops::ControlFlow::{Break, Continue};
 
-use sextant_pages::btree::{Edit, Near, RunEntry};
+use sextant_pages::btree::{Edit, PositionHint, RunEntry};
 use sextant_pages::mtr::MiniTxn;
 
 use super::run::put_run;
 use super::{RowBytes, RowId, Table, row_key};
-use crate::txn::version::{HEADER, Header};
+use crate::txn::version::{HEADER_SIZE, Header};
 use crate::txn::visibility::VisibilityResult;
 use crate::txn::{KeyRange, Outcome, Snapshot, Transaction, TxId, TxnError};
 use crate::yielding;
@@ -15,19 +15,19 @@ use crate::yielding;
 impl Table {
     /// Inserts a row. The caller must insert its index entries afterward ([`super::Index::insert`]).
     pub async fn insert(&self, txn: &mut Transaction, row: &[u8]) -> Result<RowId, TxnError> {
-        let id = self.row_ids(1).await?;
-        self.insert_as(txn, id, row.into()).await?;
+        let id = self.allocate_row_ids(1).await?;
+        self.insert_with_id(txn, id, row.into()).await?;
         Ok(id)
     }
 
     /// Allocates `count` consecutive row ids and returns the first. A row with large values needs its id in advance, because those
     /// values are written first.
-    pub async fn row_ids(&self, count: u64) -> Result<RowId, TxnError> {
+    pub async fn allocate_row_ids(&self, count: u64) -> Result<RowId, TxnError> {
         Ok(RowId(self.shared.row_ids.next(self.system.pool(), &self.tree, count).await?))
     }
 
     /// Returns an upper bound on the table's row count, based on its highest row id.
-    pub async fn rows_at_most(&self) -> Result<u64, TxnError> {
+    pub async fn row_count_upper_bound(&self) -> Result<u64, TxnError> {
         let ids = &self.shared.row_ids;
         ids.seed(self.system.pool(), &self.tree).await?;
         Ok(ids.so_far())
@@ -35,30 +35,30 @@ impl Table {
 
     /// Returns the number of row ids ever allocated, without reading any page. Returns 0 if the counter is not seeded yet.
     #[must_use]
-    pub fn rows_known(&self) -> u64 {
+    pub fn allocated_row_id_count(&self) -> u64 {
         self.shared.row_ids.so_far().saturating_sub(1)
     }
 
-    /// Inserts a row with an id from [`Table::row_ids`].
-    pub async fn insert_as(
+    /// Inserts a row with an id from [`Table::allocate_row_ids`].
+    pub async fn insert_with_id(
         &self,
         txn: &mut Transaction,
         RowId(id): RowId,
         row: RowBytes<'_>,
     ) -> Result<(), TxnError> {
         let header = self.first_version(txn, row).await?;
-        self.put_new(id, &header.join(row.bytes)).await?;
-        txn.wrote(self.oid, || KeyRange::numbers(id..id + 1))?;
-        txn.inserted(&self.tree, id..id + 1);
+        self.put_new(id, &header.encode_with_row(row.bytes)).await?;
+        txn.record_write(self.oid, || KeyRange::numbers(id..id + 1))?;
+        txn.record_inserted_rows(&self.tree, id..id + 1);
         Ok(())
     }
 
     async fn first_version(&self, txn: &mut Transaction, row: RowBytes<'_>) -> Result<Header, TxnError> {
-        let txid = self.frozen_as.unwrap_or(txn.write_id().await?);
+        let txid = self.frozen_as.unwrap_or(txn.id_for_write().await?);
         Ok(Header { deleted: false, large: row.large, command: txn.command(), txid, undo: None })
     }
 
-    /// Inserts rows with consecutive ids from [`Table::row_ids`]. This takes less time and log than inserting them individually.
+    /// Inserts rows with consecutive ids from [`Table::allocate_row_ids`]. This takes less time and log than inserting them individually.
     pub async fn insert_many(
         &self,
         txn: &mut Transaction,
@@ -70,21 +70,21 @@ impl Table {
         let Some(one) = rows.first() else { return Ok(()) };
         let header = self.first_version(txn, *one).await?;
         // Build all stored values in one buffer.
-        let mut values = Vec::with_capacity(rows.iter().map(|row| HEADER + row.bytes.len()).sum());
+        let mut values = Vec::with_capacity(rows.iter().map(|row| HEADER_SIZE + row.bytes.len()).sum());
         for row in rows {
-            Header { large: row.large, ..header }.put(&mut values);
+            Header { large: row.large, ..header }.encode(&mut values);
             values.extend_from_slice(row.bytes);
         }
         let mut left = &values[..];
         let mut run: Vec<RunEntry<'_>> = Vec::with_capacity(rows.len());
         for (key, row) in keys.iter().zip(rows) {
-            let (value, behind) = left.split_at(HEADER + row.bytes.len());
+            let (value, behind) = left.split_at(HEADER_SIZE + row.bytes.len());
             run.push((key, value));
             left = behind;
         }
         put_run(self.system.pool(), &self.tree, &run).await?;
-        txn.wrote(self.oid, || KeyRange::numbers(first..first + count))?;
-        txn.inserted(&self.tree, first..first + count);
+        txn.record_write(self.oid, || KeyRange::numbers(first..first + count))?;
+        txn.record_inserted_rows(&self.tree, first..first + count);
         Ok(())
     }
 
@@ -103,15 +103,15 @@ impl Table {
 
     /// Puts the version of a row that the snapshot sees in `out`. Returns false if no version is visible.
     pub async fn get(&self, snapshot: &Snapshot, row: RowId, out: &mut Vec<u8>) -> Result<bool, TxnError> {
-        self.get_near(snapshot, row, &mut Near::default(), out).await
+        self.get_with_hint(snapshot, row, &mut PositionHint::default(), out).await
     }
 
     /// Like [`Table::get`], but uses the position hint `near` to speed up lookups of nearby rows.
-    pub async fn get_near(
+    pub async fn get_with_hint(
         &self,
         snapshot: &Snapshot,
         row: RowId,
-        near: &mut Near,
+        near: &mut PositionHint,
         out: &mut Vec<u8>,
     ) -> Result<bool, TxnError> {
         yielding::yield_if_due_amortized().await;
@@ -133,7 +133,7 @@ impl Table {
                     match known {
                         Some((true, header)) => {
                             out.clear();
-                            out.extend_from_slice(&found[HEADER..]);
+                            out.extend_from_slice(&found[HEADER_SIZE..]);
                             Some(Some((!header.deleted).then_some(header)))
                         }
                         _ => {
@@ -157,13 +157,13 @@ impl Table {
 
     /// Returns the transaction and command that wrote the row version that a statement is working with. That is the transaction's
     /// own latest version, or the newest version if it has locked the row, or else the version that the snapshot sees.
-    pub async fn writer(
+    pub async fn version_writer(
         &self,
         txn: &Transaction,
         snapshot: &Snapshot,
         row: RowId,
     ) -> Result<Option<(TxId, u32)>, TxnError> {
-        let own = txn.own();
+        let own = txn.own_ids();
         let writer = self.newest_version(row, |header, outcome, _| {
             let is_it = match outcome {
                 Outcome::Committed(lsn) => lsn <= snapshot.lsn || txn.has_row_lock(self.oid, row.0),
@@ -175,7 +175,7 @@ impl Table {
     }
 
     /// Returns the bytes of a row's newest version that is not rolled back. The caller must hold the row's lock.
-    pub async fn newest_bytes(&self, row: RowId) -> Result<Option<Vec<u8>>, TxnError> {
+    pub async fn read_newest_version(&self, row: RowId) -> Result<Option<Vec<u8>>, TxnError> {
         let Some(value) = self.stored(row).await? else {
             return Ok(None);
         };
@@ -184,7 +184,7 @@ impl Table {
         Ok(self.system.pool().run(step).await?)
     }
 
-    /// Prefetches scattered rows into the CPU cache for [`Table::get_near`]. `far` will be read several rows from now; `soon`,
+    /// Prefetches scattered rows into the CPU cache for [`Table::get_with_hint`]. `far` will be read several rows from now; `soon`,
     /// which was passed as `far` earlier, within a few. This is cheap, and helps most on large tables.
     pub fn prefetch(&self, far: Option<RowId>, soon: Option<RowId>) {
         let [far, soon] = [far, soon].map(|row| row.map(|row| row_key(row.0)));

@@ -2,7 +2,7 @@
 
 use std::cmp::Ordering;
 
-use sextant_pages::btree::{Admit, RunEntry, Tree, run_log};
+use sextant_pages::btree::{RunEntry, RunFilter, Tree, max_run_log_bytes};
 use sextant_pages::buffer::BufferPool;
 use sextant_pages::mtr::MiniTxn;
 use sextant_pages::space;
@@ -27,12 +27,12 @@ pub(super) async fn put_run(pool: &BufferPool, tree: &Tree, run: &[RunEntry<'_>]
     let mut rest = run;
     while !rest.is_empty() {
         yielding::yield_if_due().await;
-        let log = run_log(rest);
+        let log = max_run_log_bytes(rest);
         if log > FEW_PAGES {
-            space::read_free(pool, (log / PAGE_SIZE as u64) as usize + 1).await?;
+            space::prefetch_free_pages(pool, (log / PAGE_SIZE as u64) as usize + 1).await?;
         }
-        let step = |mtr: &mut MiniTxn<'_>| tree.insert_run(mtr, rest, &mut Admit::New);
-        let done = pool.write_much(log, step).await?.0;
+        let step = |mtr: &mut MiniTxn<'_>| tree.insert_run(mtr, rest, &mut RunFilter::New);
+        let done = pool.write_with_reservation(log, step).await?.0;
         rest = &rest[done..];
     }
     Ok(())
@@ -52,9 +52,9 @@ async fn put_unique_run(
         let mut here = Vec::new();
         let step = |mtr: &mut MiniTxn<'_>| {
             here.clear();
-            tree.insert_run(mtr, rest, &mut Admit::Alone(ROW, &mut here))
+            tree.insert_run(mtr, rest, &mut RunFilter::Alone(ROW, &mut here))
         };
-        let done = pool.write_much(run_log(rest), step).await?.0;
+        let done = pool.write_with_reservation(max_run_log_bytes(rest), step).await?.0;
         refused.extend(here.iter().map(|n| at + n));
         at += done;
     }
@@ -84,13 +84,13 @@ impl Place {
 
 /// A buffer of new rows' keys, to be inserted into an index in bulk.
 #[derive(Debug, Default)]
-pub struct NewKeys {
+pub struct KeyBuffer {
     /// The concatenated entries.
     bytes: Vec<u8>,
     places: Vec<Place>,
 }
 
-impl NewKeys {
+impl KeyBuffer {
     /// The maximum size of the buffer, in bytes.
     pub const BYTES_MAX: usize = 1 << 30;
 
@@ -139,7 +139,7 @@ impl NewKeys {
 
     /// Returns the memory in use, in bytes.
     #[must_use]
-    pub fn held(&self) -> usize {
+    pub fn memory_bytes(&self) -> usize {
         self.bytes.len() + self.places.len() * size_of::<Place>()
     }
 
@@ -167,7 +167,7 @@ impl NewKeys {
         if self.is_sorted() {
             return;
         }
-        let NewKeys { bytes, places } = self;
+        let KeyBuffer { bytes, places } = self;
         let order = |a: &Place, b: &Place| a.order(b, bytes);
         let mut parts = vec![&mut places[..]];
         while let Some(part) = parts.pop() {
@@ -189,7 +189,7 @@ impl Index {
         &self,
         txn: &mut Transaction,
         table: &Table,
-        mut keys: NewKeys,
+        mut keys: KeyBuffer,
     ) -> Result<Vec<(RowId, Vec<u8>)>, TxnError> {
         keys.sort().await;
         let (pool, mut left) = (table.system.pool(), Vec::new());
@@ -212,7 +212,7 @@ impl Index {
             }
             if txn.is_tracked() {
                 for place in part {
-                    txn.wrote(self.oid, || KeyRange::key(keys.entry(place)))?;
+                    txn.record_write(self.oid, || KeyRange::key(keys.entry(place)))?;
                 }
             }
         }

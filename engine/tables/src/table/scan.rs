@@ -4,7 +4,7 @@
 use std::ops::Bound;
 use std::sync::Arc;
 
-use sextant_pages::btree::{Copied, Leaf, Resume};
+use sextant_pages::btree::{CopiedLeaf, Leaf, Resume};
 use sextant_pages::buffer::StorageError;
 use sextant_redo::PAGE_SIZE;
 use sextant_redo::excerpt::{ROWS_END, Selection, row_from};
@@ -74,14 +74,14 @@ impl TableScan {
     /// Starts a scan of the row ids in `from..end`, for one of several workers that share a table. The snapshot must not be
     /// serializable.
     #[must_use]
-    pub fn part(snapshot: Snapshot, from: RowId, end: RowId) -> TableScan {
+    pub fn for_range(snapshot: Snapshot, from: RowId, end: RowId) -> TableScan {
         let mut scan = TableScan::new(snapshot);
-        scan.go_to(from, end);
+        scan.set_range(from, end);
         scan
     }
 
     /// Moves the scan to another row id range. The prefetch distance carries over from the previous range.
-    pub fn go_to(&mut self, from: RowId, end: RowId) {
+    pub fn set_range(&mut self, from: RowId, end: RowId) {
         (self.from, self.end) = (Some(Bound::Included(row_key(from.0).to_vec())), end.0);
         self.ahead.end = Some(row_key(end.0));
         if let Some(selecting) = &mut self.selecting {
@@ -91,13 +91,13 @@ impl TableScan {
 
     /// Offers filter and column pushdown; call this before each batch. `wanted` is called once the table has proved too large for
     /// the cache. From then on, rows that fail the selection's tests may be omitted, and unselected columns may be NULL.
-    pub fn select(&mut self, wanted: impl FnOnce() -> Option<Arc<Selection>>) {
-        self.select_with(false, wanted);
+    pub fn offer_pushdown(&mut self, wanted: impl FnOnce() -> Option<Arc<Selection>>) {
+        self.offer_pushdown_with(false, wanted);
     }
 
-    /// Like [`TableScan::select`]. With `is_forced`, which is for tests, `wanted` is called at once, and storage also filters
+    /// Like [`TableScan::offer_pushdown`]. With `is_forced`, which is for tests, `wanted` is called at once, and storage also filters
     /// leaves that are in the cache.
-    pub fn select_with(&mut self, is_forced: bool, wanted: impl FnOnce() -> Option<Arc<Selection>>) {
+    pub fn offer_pushdown_with(&mut self, is_forced: bool, wanted: impl FnOnce() -> Option<Arc<Selection>>) {
         if let (true, false, Some(from)) = (self.ahead.is_bulk_read || is_forced, self.is_told, &self.from) {
             self.is_told = true;
             self.selecting = wanted()
@@ -131,7 +131,7 @@ impl TableScan {
             if self.from.is_none() {
                 self.ahead.end(table.system.pool());
             }
-            if out.len() >= enough || yielding::is_over() {
+            if out.len() >= enough || yielding::should_yield() {
                 break;
             }
         }
@@ -181,7 +181,7 @@ impl TableScan {
             let from = from.as_ref().map(Vec::as_slice);
             table.tree.copy_leaf(system.pool(), from, out.arena())
         };
-        let Copied { first, next, guest } = match copy(out) {
+        let CopiedLeaf { first, next, guest } = match copy(out) {
             Ok(copied) => copied,
             Err(_) if self.selecting.is_some() => Box::pin(system.pool().run(|| copy(out))).await?,
             // On a cache miss, read the leaf and prefetch the following ones.

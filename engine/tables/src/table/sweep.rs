@@ -6,7 +6,7 @@
 use std::collections::BTreeSet;
 
 use sextant_pages::btree::{Edit, Tree};
-use sextant_pages::buffer::{BufferPool, Step, Stop, StorageError};
+use sextant_pages::buffer::{BufferPool, Step, StepInterruption, StorageError};
 use sextant_pages::mtr::MiniTxn;
 use sextant_redo::Lsn;
 use sextant_values::large;
@@ -16,7 +16,7 @@ use super::values::damaged_list;
 use super::{Index, RowId, Table, VacuumReport, row_key};
 use crate::txn::version::Header;
 use crate::txn::visibility::split;
-use crate::txn::{LockKey, LockWait, Outcome, Owner, RowLock, TxId, TxnError};
+use crate::txn::{LockKey, LockOwner, LockWait, Outcome, RowLock, TxId, TxnError};
 
 /// The result of trying to remove a cleanup candidate.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -32,7 +32,7 @@ pub(super) enum SweepOutcome {
 /// The context for removing dead items from a table. Its user must hold a snapshot, and nothing newer than `horizon` is removed.
 pub(super) struct Sweep<'a> {
     pub(super) table: &'a Table,
-    pub(super) owner: Owner,
+    pub(super) owner: LockOwner,
     pub(super) horizon: Lsn,
 }
 
@@ -106,7 +106,7 @@ impl Sweep<'_> {
         let (header, last) = split(&self.table.tree, value)?;
         match index.keys(self.table, row, &header, last) {
             // If the values are missing, a pass interrupted by a crash removed them, and it removed the entries first.
-            Err(Stop::Failed(StorageError::Corrupt { .. })) if header.large => Ok(Vec::new()),
+            Err(StepInterruption::Failed(StorageError::Corrupt { .. })) if header.large => Ok(Vec::new()),
             keys => keys,
         }
     }
@@ -157,7 +157,7 @@ impl Sweep<'_> {
             let mut needed = BTreeSet::new();
             self.table.system.each_version(&self.table.tree, row.0, &value, |header, outcome, bytes| {
                 if header.large {
-                    let refs = large::refs(bytes).ok_or_else(|| damaged_list(&self.table.tree))?;
+                    let refs = large::unfetched_refs(bytes).ok_or_else(|| damaged_list(&self.table.tree))?;
                     needed.extend(refs.iter().map(|at| (TxId(at.writer), at.number)));
                 }
                 Ok(!matches!(outcome, Outcome::Committed(lsn) if lsn <= self.horizon))

@@ -74,7 +74,7 @@ impl Index {
             let Some(value) = table.stored(other).await? else {
                 continue;
             };
-            let own = txn.own();
+            let own = txn.own_ids();
             let verdict = table
                 .system
                 .pool()

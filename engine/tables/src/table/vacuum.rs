@@ -10,7 +10,7 @@ use super::prefetch::TreePrefetch;
 use super::scan::row_of;
 use super::sweep::{Sweep, SweepOutcome};
 use super::values::{end_of_rows, last_of_row};
-use super::{Index, KeyOf, Table};
+use super::{Index, KeyExtractor, Table};
 use crate::txn::version::Header;
 use crate::txn::{Isolation, METRICS, Outcome, TxnError};
 
@@ -56,8 +56,8 @@ impl Table {
         let mut report = VacuumReport::default();
         for index in indexes {
             match &index.key_of {
-                KeyOf::One(_) => sweep.index(index, &mut report).await?,
-                KeyOf::Several(_) => sweep.index_of_several(index, &mut report).await?,
+                KeyExtractor::One(_) => sweep.index(index, &mut report).await?,
+                KeyExtractor::Several(_) => sweep.index_of_several(index, &mut report).await?,
             }
         }
         sweep.table(indexes, &mut report).await?;

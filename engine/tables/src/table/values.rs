@@ -19,7 +19,7 @@ use std::collections::HashSet;
 use std::ops::{Bound, ControlFlow};
 
 use sextant_pages::btree::{Direction, Resume, RunEntry, Tree};
-use sextant_pages::buffer::{BufferPool, Step, Stop, StorageError};
+use sextant_pages::buffer::{BufferPool, Step, StepInterruption, StorageError};
 use sextant_values::large;
 use sextant_values::large::{LargeRef, LargeValueInliner};
 
@@ -34,7 +34,7 @@ const CHUNK: usize = 3600;
 /// In a table's tree, all smaller keys belong to rows.
 const FIRST: u64 = sextant_redo::excerpt::ROWS_END;
 /// The maximum size, in bytes, of a value from which an index computes keys.
-pub const MAX_KEY_SOURCE: usize = 256 << 10;
+pub const MAX_INDEXED_VALUE_BYTES: usize = 256 << 10;
 /// The maximum number of bytes preallocated for a value before any of it is read.
 const SET_ASIDE: usize = 1 << 20;
 
@@ -135,7 +135,7 @@ impl<'v> Reading<'v> {
             }
             _ => {
                 let what = "a chunk of a large value is missing or has the wrong length";
-                Err(Stop::Failed(damaged(&self.tree, what)))
+                Err(StepInterruption::Failed(damaged(&self.tree, what)))
             }
         }
     }
@@ -146,19 +146,19 @@ impl Table {
     /// becomes garbage.
     ///
     /// # Errors
-    /// [`StorageError::ValueTooLarge`] if the value exceeds [`large::MAX_VALUE`].
-    pub async fn put_value(
+    /// [`StorageError::ValueTooLarge`] if the value exceeds [`large::MAX_VALUE_BYTES`].
+    pub async fn write_large_value(
         &self,
         txn: &mut Transaction,
         row: RowId,
         value: &[u8],
     ) -> Result<LargeRef, TxnError> {
-        if value.len() > large::MAX_VALUE {
-            let (len, limit) = (value.len(), large::MAX_VALUE);
+        if value.len() > large::MAX_VALUE_BYTES {
+            let (len, limit) = (value.len(), large::MAX_VALUE_BYTES);
             return Err(StorageError::ValueTooLarge { len, limit }.into());
         }
-        let by = txn.write_id().await?;
-        let at = LargeRef { writer: by.0, number: txn.next_value(), len: value.len() as u32 };
+        let by = txn.id_for_write().await?;
+        let at = LargeRef { writer: by.0, number: txn.next_large_value_number(), len: value.len() as u32 };
         self.shared.garbage.add(Candidate { by, row, what: GarbageKind::Values });
         self.put_chunks(row, at, value).await?;
         Ok(at)
@@ -186,7 +186,8 @@ impl Table {
     ) -> Result<(), TxnError> {
         let mut copied = HashSet::new();
         for bytes in versions {
-            for (_, at) in LargeValueInliner::new(bytes).ok_or_else(|| damaged_list(&source.tree))?.missing()
+            for (_, at) in
+                LargeValueInliner::new(bytes).ok_or_else(|| damaged_list(&source.tree))?.unfetched_columns()
             {
                 if copied.insert((at.writer, at.number)) {
                     let mut value = Vec::new();
@@ -199,18 +200,18 @@ impl Table {
     }
 
     /// Returns a copy of the row with the out-of-line values of the `wanted` columns appended.
-    pub async fn with_values(
+    pub async fn inline_large_values(
         &self,
         row: RowId,
         bytes: &[u8],
         wanted: impl Fn(usize) -> bool,
     ) -> Result<Vec<u8>, TxnError> {
         let mut filling = LargeValueInliner::new(bytes).ok_or_else(|| damaged_list(&self.tree))?;
-        for (column, at) in filling.missing() {
+        for (column, at) in filling.unfetched_columns() {
             if wanted(column) {
-                let start = filling.bytes().len();
-                self.read_value(row, at, filling.bytes()).await?;
-                filling.filled(column, start);
+                let start = filling.buffer_mut().len();
+                self.read_value(row, at, filling.buffer_mut()).await?;
+                filling.record_fetched(column, start);
             }
         }
         Ok(filling.finish())
@@ -231,7 +232,7 @@ impl Table {
         Ok(())
     }
 
-    /// The synchronous form of [`Table::with_values`], used inside a page step to compute index keys.
+    /// The synchronous form of [`Table::inline_large_values`], used inside a page step to compute index keys.
     pub(super) fn with_key_values<'b>(
         &self,
         row: RowId,
@@ -239,23 +240,23 @@ impl Table {
         wanted: &[usize],
     ) -> Step<Cow<'b, [u8]>> {
         let mut filling = LargeValueInliner::new(bytes).ok_or_else(|| damaged_list(&self.tree))?;
-        let mut missing = filling.missing();
+        let mut missing = filling.unfetched_columns();
         missing.retain(|(column, _)| wanted.contains(column));
         if missing.is_empty() {
             return Ok(bytes.into());
         }
         for (column, at) in missing {
-            if at.len as usize > MAX_KEY_SOURCE {
-                let (len, limit) = (at.len as usize, MAX_KEY_SOURCE);
+            if at.len as usize > MAX_INDEXED_VALUE_BYTES {
+                let (len, limit) = (at.len as usize, MAX_INDEXED_VALUE_BYTES);
                 return Err(StorageError::KeySourceTooLarge { len, limit }.into());
             }
-            let into = filling.bytes();
+            let into = filling.buffer_mut();
             let start = into.len();
             let mut reading = Reading::new(self.tree, row, at, into);
             while !reading.is_whole() {
                 reading.step(self.system.pool())?;
             }
-            filling.filled(column, start);
+            filling.record_fetched(column, start);
         }
         Ok(filling.finish().into())
     }

@@ -8,13 +8,13 @@ use parking_lot::Mutex;
 use sextant_redo::{Lsn, PageId};
 use tokio::sync::Notify;
 
-use super::{Outcome, Owner, TxId};
+use super::{LockOwner, Outcome, TxId};
 
 /// An in-progress transaction or subtransaction that has an id.
 #[derive(Debug)]
 pub(crate) struct ActiveTxn {
     pub(crate) id: TxId,
-    pub(crate) owner: Owner,
+    pub(crate) owner: LockOwner,
     /// The page and offset of the transaction's slot in the commit table.
     pub(crate) slot: (PageId, usize),
     /// The LSN of the commit record, or 0 until that is appended.
@@ -24,7 +24,7 @@ pub(crate) struct ActiveTxn {
 }
 
 impl ActiveTxn {
-    pub(crate) fn new(id: TxId, owner: Owner, slot: (PageId, usize)) -> Arc<ActiveTxn> {
+    pub(crate) fn new(id: TxId, owner: LockOwner, slot: (PageId, usize)) -> Arc<ActiveTxn> {
         Arc::new(ActiveTxn {
             id,
             owner,
@@ -59,9 +59,9 @@ impl ActiveTxn {
 }
 
 /// A handle for checking whether a transaction's commit record has been appended to the log.
-pub struct CommitSign(pub(super) Option<Arc<ActiveTxn>>);
+pub struct CommitLogStatus(pub(super) Option<Arc<ActiveTxn>>);
 
-impl CommitSign {
+impl CommitLogStatus {
     /// Whether the commit record has been appended. It may not be durable yet.
     #[must_use]
     pub fn is_logged(&self) -> bool {

@@ -13,7 +13,7 @@ use std::time::Duration;
 use parking_lot::Mutex;
 
 use super::lock::{AcquiredLock, Mode};
-use super::{DatabaseNumber, LockKey, LockWait, Owner, TransactionSystem, TxnError};
+use super::{DatabaseNumber, LockKey, LockOwner, LockWait, TransactionSystem, TxnError};
 
 /// How long an advisory lock is held.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -26,7 +26,7 @@ pub enum Scope {
 
 /// A request for an advisory lock.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub struct Advisory {
+pub struct AdvisoryLockRequest {
     /// The lock key. Pairs of 32-bit keys and single 64-bit keys are separate key spaces.
     pub number: u64,
     /// Whether the key was given as two 32-bit numbers.
@@ -37,7 +37,7 @@ pub struct Advisory {
     pub scope: Scope,
 }
 
-impl Advisory {
+impl AdvisoryLockRequest {
     fn key(&self, database: DatabaseNumber) -> LockKey {
         LockKey::Advisory(database, self.is_pair, self.number)
     }
@@ -50,17 +50,17 @@ impl Advisory {
 #[derive(Debug, Default)]
 struct Counts {
     /// One entry per acquisition, in acquisition order.
-    held: Vec<Advisory>,
+    held: Vec<AdvisoryLockRequest>,
     /// The locks acquired while evaluating the current row.
-    given: Vec<Advisory>,
+    given: Vec<AdvisoryLockRequest>,
     /// The locks that the current row acquired before its evaluation restarted.
-    credits: Vec<Advisory>,
+    credits: Vec<AdvisoryLockRequest>,
 }
 
 /// A session's advisory locks and its identity in the lock table. Dropping it releases all the locks.
 pub struct SessionLocks {
     system: Arc<TransactionSystem>,
-    owner: Owner,
+    owner: LockOwner,
     counts: Mutex<Counts>,
     /// False until the first advisory lock, so that sessions without any pay only an atomic load.
     used: AtomicBool,
@@ -73,13 +73,13 @@ impl std::fmt::Debug for SessionLocks {
 }
 
 impl SessionLocks {
-    pub(super) fn new(system: Arc<TransactionSystem>, owner: Owner) -> SessionLocks {
+    pub(super) fn new(system: Arc<TransactionSystem>, owner: LockOwner) -> SessionLocks {
         SessionLocks { system, owner, counts: Mutex::default(), used: AtomicBool::new(false) }
     }
 
     /// Returns the session's identity in the lock table.
     #[must_use]
-    pub fn owner(&self) -> Owner {
+    pub fn owner(&self) -> LockOwner {
         self.owner
     }
 
@@ -90,12 +90,12 @@ impl SessionLocks {
 
     /// Whether the session holds any session-level advisory lock.
     #[must_use]
-    pub fn holds_some(&self) -> bool {
+    pub fn has_session_locks(&self) -> bool {
         self.has_locked() && self.counts.lock().held.iter().any(|held| held.scope == Scope::Session)
     }
 
     /// Acquires the lock if that is possible without waiting, and returns whether it did.
-    pub fn try_lock(&self, wish: Advisory) -> bool {
+    pub fn try_lock(&self, wish: AdvisoryLockRequest) -> bool {
         self.used.store(true, Ordering::Relaxed);
         let mut counts = self.counts.lock();
         if let Some(at) = counts.credits.iter().position(|credit| *credit == wish) {
@@ -112,7 +112,7 @@ impl SessionLocks {
     }
 
     /// Waits for a lock that [`SessionLocks::try_lock`] could not acquire. The caller must then evaluate the current row again.
-    pub async fn wait(&self, wish: Advisory, timeout: Option<Duration>) -> Result<(), TxnError> {
+    pub async fn wait(&self, wish: AdvisoryLockRequest, timeout: Option<Duration>) -> Result<(), TxnError> {
         {
             let mut counts = self.counts.lock();
             let given = std::mem::take(&mut counts.given);
@@ -137,7 +137,7 @@ impl SessionLocks {
     }
 
     /// Marks the end of a row's evaluation, which clears its credits.
-    pub fn row_done(&self) {
+    pub fn finish_row(&self) {
         if self.used.load(Ordering::Relaxed) {
             let mut counts = self.counts.lock();
             counts.given.clear();
@@ -146,7 +146,7 @@ impl SessionLocks {
     }
 
     /// Releases one acquisition of a session-level lock. Returns false if the session does not hold it.
-    pub fn unlock(&self, wish: Advisory) -> bool {
+    pub fn unlock(&self, wish: AdvisoryLockRequest) -> bool {
         let mut counts = self.counts.lock();
         let Some(at) = counts.held.iter().rposition(|held| *held == wish) else {
             return false;
@@ -164,7 +164,7 @@ impl SessionLocks {
     /// Releases all transaction-level locks.
     pub(super) fn end_transaction(&self) {
         if self.used.load(Ordering::Relaxed) {
-            self.row_done();
+            self.finish_row();
             self.drop_where(|held| held.scope == Scope::Transaction);
         }
     }
@@ -181,7 +181,7 @@ impl SessionLocks {
     /// locks stay.
     pub(super) fn rollback_to(&self, mark: usize) {
         if self.used.load(Ordering::Relaxed) {
-            self.row_done();
+            self.finish_row();
             let mut seen = 0;
             self.drop_where(|held| {
                 seen += usize::from(held.scope == Scope::Transaction);
@@ -190,16 +190,17 @@ impl SessionLocks {
         }
     }
 
-    fn drop_where(&self, mut gone: impl FnMut(&Advisory) -> bool) {
+    fn drop_where(&self, mut gone: impl FnMut(&AdvisoryLockRequest) -> bool) {
         let mut counts = self.counts.lock();
         let held = std::mem::take(&mut counts.held);
-        let (dropped, kept): (Vec<Advisory>, Vec<Advisory>) = held.into_iter().partition(|held| gone(held));
+        let (dropped, kept): (Vec<AdvisoryLockRequest>, Vec<AdvisoryLockRequest>) =
+            held.into_iter().partition(|held| gone(held));
         counts.held = kept;
         self.settle(&counts.held, &dropped);
     }
 
     /// Updates the lock table after the locks in `gone` were released, leaving only the modes that are still in `held`.
-    fn settle(&self, held: &[Advisory], gone: &[Advisory]) {
+    fn settle(&self, held: &[AdvisoryLockRequest], gone: &[AdvisoryLockRequest]) {
         let left = gone.iter().map(|gone| {
             let key = gone.key(self.system.number);
             let same = held.iter().filter(|held| held.key(self.system.number) == key);

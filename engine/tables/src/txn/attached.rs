@@ -5,7 +5,7 @@ use std::any::Any;
 use sextant_redo::Lsn;
 
 /// State that [`super::Transaction::attach`] stores until the transaction ends.
-pub trait Attached: Any + Send + Sync {
+pub trait TransactionAttachment: Any + Send + Sync {
     /// Called when the commit record has been appended at `lsn`. It is not yet durable, and the transaction's locks are still
     /// held. On rollback, the state is dropped without this call.
     fn committed(&mut self, lsn: Lsn);
@@ -18,6 +18,6 @@ pub trait Attached: Any + Send + Sync {
     /// Returns a mark of the current state, for a savepoint.
     fn mark(&self) -> usize;
 
-    /// Undoes the changes made since [`Attached::mark`] returned `mark`.
+    /// Undoes the changes made since [`TransactionAttachment::mark`] returned `mark`.
     fn rollback_to(&mut self, mark: usize);
 }

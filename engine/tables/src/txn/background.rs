@@ -80,15 +80,15 @@ impl TransactionSystem {
         let mut before = self.tidying.lock().await;
         let horizon = self.horizon();
         let store = self.pool().store();
-        METRICS.oldest_snapshot_lag.set(i64::try_from(store.vdl().since(horizon)).unwrap_or(i64::MAX));
+        METRICS.oldest_snapshot_lag.set(i64::try_from(store.vdl().bytes_since(horizon)).unwrap_or(i64::MAX));
         self.note_ended();
         let (oldest, next) = self.snapshot_numbers();
         let age = self.ages.lock().observe(std::time::Instant::now(), oldest, next);
         METRICS.oldest_snapshot_age.set(age.as_secs_f64());
-        METRICS.waiting.set(i64::try_from(self.waiting()).unwrap_or(i64::MAX));
+        METRICS.waiting.set(i64::try_from(self.waiter_count()).unwrap_or(i64::MAX));
         // Pages are always read at the VDL, and old snapshots use undo records. Reads sent before the previous pass have been
         // answered by now, or are retried at a newer read point.
-        store.set_read_floor(self.followers().read_floor(*before));
+        store.set_read_floor(self.replica_registry().min_read_point(*before));
         *before = store.vdl();
         self.forget_moves().await?;
         self.reclaim_undo().await

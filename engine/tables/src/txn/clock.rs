@@ -3,7 +3,7 @@
 //! archive can map a time to an LSN.
 
 use sextant_pages::buffer::{BufferPool, StorageError};
-use sextant_pages::space::Roots;
+use sextant_pages::space::RootSlots;
 use sextant_redo::Lsn;
 
 /// The second that was last logged and the newest LSN at that time. The LSN stops the clock's own records from keeping an idle
@@ -25,7 +25,7 @@ pub(super) async fn log_current_second(
     if second == 0 || second == before.second || last == before.last {
         return Ok(());
     }
-    let (_, last) = pool.write(|mtr| Roots::set(mtr, Roots::CLOCK, second.into())).await?;
+    let (_, last) = pool.write(|mtr| RootSlots::set(mtr, RootSlots::CLOCK, second.into())).await?;
     *noted = Some(LoggedTime { second, last });
     Ok(())
 }
@@ -44,14 +44,16 @@ mod tests {
         let store = TestStore::new();
         let pool = BufferPool::new(store.clone(), 32 << 20).unwrap();
         format_if_new(&pool).await.unwrap();
-        let told = || pool.run(|| Roots::get(&pool, Roots::CLOCK));
+        let told = || pool.run(|| RootSlots::get(&pool, RootSlots::CLOCK));
         let (mut noted, mut seen) = (None, Vec::new());
         // Each pair is a second, and whether anything is logged before it.
         for (second, logs) in
             [(100, false), (101, false), (101, true), (102, false), (103, false), (0, true), (105, false)]
         {
             if logs {
-                pool.write(|mtr| Roots::set(mtr, Roots::CATALOG, u64::from(second) + 1)).await.unwrap();
+                pool.write(|mtr| RootSlots::set(mtr, RootSlots::CATALOG, u64::from(second) + 1))
+                    .await
+                    .unwrap();
             }
             store.second.store(second, Relaxed);
             log_current_second(&pool, &mut noted).await.unwrap();

@@ -2,12 +2,12 @@
 //! subtransaction id to its top-level transaction. Unwritten slots are 0.
 //!
 //! A page holds 1,020 ids, with a type marker at offset 24 and 8-byte slots from offset 32. The directory, a tree in root slot
-//! [`Roots::COMMIT_TABLE`], maps a block number (u64 BE) to its page (u64 LE). A commit record is a mini-transaction with one
+//! [`RootSlots::COMMIT_TABLE`], maps a block number (u64 BE) to its page (u64 LE). A commit record is a mini-transaction with one
 //! `stamp` patch, which writes the record's own LSN into the slot. A subtransaction's slot gets [`LINK`] and the id of its
 //! transaction, in the same mini-transaction or, if there are many, in earlier ones. A link to a transaction that never commits
 //! has no effect.
 //!
-//! Invariants: a block's page exists before any of its ids is assigned. [`Roots::TXID_HIGH_WATER`] is above every assigned id, so
+//! Invariants: a block's page exists before any of its ids is assigned. [`RootSlots::TXID_HIGH_WATER`] is above every assigned id, so
 //! ids restart above it after a crash and are never reused. A transaction that is not running and whose slot is 0 has aborted.
 
 use std::sync::Arc;
@@ -16,15 +16,15 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use foldhash::HashMap;
 use parking_lot::{Mutex, RwLock};
 use sextant_pages::btree::{Edit, Tree};
-use sextant_pages::buffer::{BufferPool, Step, Stop, StorageError};
+use sextant_pages::buffer::{BufferPool, Step, StepInterruption, StorageError};
 use sextant_pages::mtr::{MiniTxn, PageHandle};
-use sextant_pages::space::{PAGE_TYPE, Roots, page_type};
+use sextant_pages::space::{PAGE_TYPE, RootSlots, page_type};
 use sextant_redo::{Lsn, PAGE_SIZE, PageId};
 
 use super::active::{ActiveSet, ActiveTxn};
 use super::lookaside::Lookaside;
 use super::states::RecentOutcomes;
-use super::{Outcome, Owner, TxId};
+use super::{LockOwner, Outcome, TxId};
 
 /// The marker of a commit table page. Its first byte is the page type.
 const MARK: [u8; 8] = [page_type::FIRST_TXN, 0, 0, 0, b'C', b'M', b'T', b'B'];
@@ -77,13 +77,13 @@ fn slot_offset(id: TxId) -> usize {
 
 fn new_tree(mtr: &mut MiniTxn<'_>, root: usize) -> Step<Tree> {
     let tree = Tree::create(mtr)?;
-    Roots::set(mtr, root, tree.root.0)?;
+    RootSlots::set(mtr, root, tree.root.0)?;
     Ok(tree)
 }
 
 /// Returns the tree whose root page is stored in a root slot, and creates it on first use.
 pub(crate) async fn rooted_tree(pool: &BufferPool, slot: usize) -> Result<Tree, StorageError> {
-    let root = pool.run(|| Roots::get(pool, slot)).await?;
+    let root = pool.run(|| RootSlots::get(pool, slot)).await?;
     if root != 0 {
         return Ok(Tree { root: PageId(root) });
     }
@@ -101,8 +101,8 @@ impl CommitTable {
 
     /// Opens the commit table. New ids start above every id that an earlier engine may have assigned.
     pub(crate) async fn open(pool: &BufferPool) -> Result<CommitTable, StorageError> {
-        let directory = rooted_tree(pool, Roots::COMMIT_TABLE).await?;
-        let high_water = pool.run(|| Roots::get(pool, Roots::TXID_HIGH_WATER)).await?;
+        let directory = rooted_tree(pool, RootSlots::COMMIT_TABLE).await?;
+        let high_water = pool.run(|| RootSlots::get(pool, RootSlots::TXID_HIGH_WATER)).await?;
         let first = high_water.max(1);
         Ok(CommitTable {
             directory,
@@ -133,7 +133,7 @@ impl CommitTable {
     pub(crate) async fn start(
         &self,
         pool: &BufferPool,
-        owner: Owner,
+        owner: LockOwner,
     ) -> Result<Arc<ActiveTxn>, StorageError> {
         loop {
             let next = self.next.load(Ordering::Acquire);
@@ -174,13 +174,13 @@ impl CommitTable {
         let (page, _) = pool
             .write(|mtr| {
                 let handle = mtr.allocate()?;
-                mtr.image(handle, &MARK);
+                mtr.set_image(handle, &MARK);
                 let page = mtr.page(handle);
                 self.directory.edit(mtr, &block.to_be_bytes(), |_, _| {
                     Ok((Edit::Put(page.0.to_le_bytes().to_vec()), ()))
                 })?;
                 if raise {
-                    Roots::set(mtr, Roots::TXID_HIGH_WATER, new_high)?;
+                    RootSlots::set(mtr, RootSlots::TXID_HIGH_WATER, new_high)?;
                 }
                 Ok(page)
             })
@@ -200,7 +200,7 @@ impl CommitTable {
             value.and_then(|v| v.try_into().ok()).map(u64::from_le_bytes)
         })?;
         let Some(page) = found.map(PageId) else {
-            return Err(Stop::Failed(StorageError::Corrupt {
+            return Err(StepInterruption::Failed(StorageError::Corrupt {
                 page: self.directory.root,
                 what: "a row references a transaction id that was never assigned",
             }));
@@ -245,7 +245,7 @@ impl CommitTable {
         let bytes = pool.read(page)?;
         if bytes[PAGE_TYPE..SLOTS_AT] != MARK {
             let what = "not a page of the commit table";
-            return Err(Stop::Failed(StorageError::Corrupt { page, what }));
+            return Err(StepInterruption::Failed(StorageError::Corrupt { page, what }));
         }
         let mut raw = [0; 8];
         raw.copy_from_slice(&bytes[at..at + 8]);
@@ -253,7 +253,7 @@ impl CommitTable {
         // A link must point to a lower id. This check keeps a damaged page from causing an endless loop.
         if slot & LINK != 0 && slot & !LINK >= id.0 {
             let what = "a subtransaction is linked to a newer transaction id";
-            return Err(Stop::Failed(StorageError::Corrupt { page, what }));
+            return Err(StepInterruption::Failed(StorageError::Corrupt { page, what }));
         }
         Ok(slot)
     }

@@ -46,7 +46,7 @@ impl Transaction {
         };
         let Some((pin, behind)) = found else { return false };
         (self.pin, self.visible_lsn) = (Some(pin), behind);
-        self.observe(behind);
+        self.record_read_dependency(behind);
         true
     }
 }

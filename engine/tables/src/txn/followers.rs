@@ -2,7 +2,7 @@
 //! `hot_standby_feedback`.
 //!
 //! Invariant: a replica is registered atomically with learning the LSN up to which data may already have been reclaimed
-//! ([`Followers::join`]). For each of its snapshots, therefore, either the writer retains the data or the replica knows that the
+//! ([`ReplicaRegistry::register`]). For each of its snapshots, therefore, either the writer retains the data or the replica knows that the
 //! snapshot is invalid.
 
 use std::collections::BTreeMap;
@@ -14,22 +14,22 @@ use sextant_redo::Lsn;
 
 /// How long after its last report a replica still holds back the minimum read point. After that, it must retry reads at a later
 /// point.
-const PATIENCE: Duration = Duration::from_secs(1);
+const REPLICA_REPORT_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// The replicas registered with this writer, and the oldest LSNs that they need.
 #[derive(Debug, Default)]
-pub struct Followers(Mutex<State>);
+pub struct ReplicaRegistry(Mutex<State>);
 
 #[derive(Debug, Default)]
 struct State {
     next: u64,
-    joined: BTreeMap<u64, Needs>,
+    joined: BTreeMap<u64, ReplicaReport>,
     /// The highest reclamation horizon returned so far.
     given: Lsn,
 }
 
 #[derive(Debug)]
-struct Needs {
+struct ReplicaReport {
     floor: Lsn,
     reads: Lsn,
     heard: Instant,
@@ -37,22 +37,22 @@ struct Needs {
 
 /// A replica's registration with the writer. Dropping it unregisters the replica.
 #[derive(Debug)]
-pub struct Joined {
-    followers: Arc<Followers>,
+pub struct ReplicaRegistration {
+    followers: Arc<ReplicaRegistry>,
     number: u64,
 }
 
-impl Followers {
+impl ReplicaRegistry {
     /// Registers a replica whose oldest snapshot is at `floor`. Also returns the LSN below which the replica's snapshots are
     /// invalid.
     #[must_use]
-    pub fn join(self: &Arc<Self>, floor: Lsn) -> (Joined, Lsn) {
+    pub fn register(self: &Arc<Self>, floor: Lsn) -> (ReplicaRegistration, Lsn) {
         let mut state = self.0.lock();
         let (number, void) = (state.next, state.given);
         state.next += 1;
         let floor = floor.max(void);
-        state.joined.insert(number, Needs { floor, reads: floor, heard: Instant::now() });
-        (Joined { followers: Arc::clone(self), number }, void)
+        state.joined.insert(number, ReplicaReport { floor, reads: floor, heard: Instant::now() });
+        (ReplicaRegistration { followers: Arc::clone(self), number }, void)
     }
 
     /// Returns the number of registered replicas.
@@ -70,16 +70,16 @@ impl Followers {
     }
 
     /// Returns the minimum read point: the minimum of `own` and the read points of replicas that reported recently.
-    pub fn read_floor(&self, own: Lsn) -> Lsn {
+    pub fn min_read_point(&self, own: Lsn) -> Lsn {
         let state = self.0.lock();
-        let lately = state.joined.values().filter(|needs| needs.heard.elapsed() < PATIENCE);
+        let lately = state.joined.values().filter(|needs| needs.heard.elapsed() < REPLICA_REPORT_TIMEOUT);
         lately.map(|needs| needs.reads).fold(own, Lsn::min)
     }
 }
 
-impl Joined {
+impl ReplicaRegistration {
     /// Updates the replica's oldest snapshot (`floor`) and lowest page read point (`reads`).
-    pub fn report(&self, floor: Lsn, reads: Lsn) {
+    pub fn update_lsns(&self, floor: Lsn, reads: Lsn) {
         if let Some(needs) = self.followers.0.lock().joined.get_mut(&self.number) {
             needs.floor = needs.floor.max(floor);
             needs.reads = needs.reads.max(reads);
@@ -88,7 +88,7 @@ impl Joined {
     }
 }
 
-impl Drop for Joined {
+impl Drop for ReplicaRegistration {
     fn drop(&mut self) {
         self.followers.0.lock().joined.remove(&self.number);
     }
@@ -100,19 +100,19 @@ mod tests {
 
     #[test]
     fn a_replica_holds_back_what_it_needs_and_is_told_what_is_gone() {
-        let followers = Arc::new(Followers::default());
+        let followers = Arc::new(ReplicaRegistry::default());
         assert_eq!(followers.horizon(Lsn(50)), Lsn(50));
-        let (one, void) = followers.join(Lsn(30));
+        let (one, void) = followers.register(Lsn(30));
         assert_eq!(void, Lsn(50), "its snapshots below came too late");
         assert_eq!(followers.horizon(Lsn(90)), Lsn(50));
-        one.report(Lsn(70), Lsn(80));
-        let (two, void) = followers.join(Lsn(60));
+        one.update_lsns(Lsn(70), Lsn(80));
+        let (two, void) = followers.register(Lsn(60));
         assert_eq!(void, Lsn(50));
-        assert_eq!((followers.horizon(Lsn(90)), followers.read_floor(Lsn(90))), (Lsn(60), Lsn(60)));
-        two.report(Lsn(55), Lsn(100));
+        assert_eq!((followers.horizon(Lsn(90)), followers.min_read_point(Lsn(90))), (Lsn(60), Lsn(60)));
+        two.update_lsns(Lsn(55), Lsn(100));
         assert_eq!(followers.horizon(Lsn(90)), Lsn(60), "a late report takes nothing back");
         drop(two);
-        assert_eq!((followers.horizon(Lsn(90)), followers.read_floor(Lsn(90))), (Lsn(70), Lsn(80)));
+        assert_eq!((followers.horizon(Lsn(90)), followers.min_read_point(Lsn(90))), (Lsn(70), Lsn(80)));
         drop(one);
         assert_eq!((followers.horizon(Lsn(90)), followers.count()), (Lsn(90), 0));
     }

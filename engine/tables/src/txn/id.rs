@@ -39,7 +39,7 @@ pub enum Isolation {
 impl Isolation {
     /// Whether the whole transaction uses a single snapshot.
     #[must_use]
-    pub fn keeps_snapshot(self) -> bool {
+    pub fn uses_transaction_snapshot(self) -> bool {
         self != Isolation::ReadCommitted
     }
 }
@@ -47,4 +47,4 @@ impl Isolation {
 /// The identity of a lock holder or waiter. Every transaction has one from its start, even if it never writes. It exists only in
 /// memory.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
-pub struct Owner(pub u64);
+pub struct LockOwner(pub u64);

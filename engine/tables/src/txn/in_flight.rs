@@ -16,7 +16,7 @@ thread_local! {
 }
 
 /// Polls `work`. If it is pending in a commit whose record is in the log, also returns the LSN of that record.
-pub fn poll_noting_commit<F: Future>(
+pub fn poll_with_commit_lsn<F: Future>(
     work: Pin<&mut F>,
     context: &mut Context<'_>,
 ) -> (Poll<F::Output>, Option<Lsn>) {

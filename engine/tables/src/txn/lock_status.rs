@@ -1,11 +1,11 @@
 //! Reports the contents of the lock table, for views such as `pg_locks`.
 
 use super::lock::LockKey;
-use super::{Owner, TransactionSystem};
+use super::{LockOwner, TransactionSystem};
 
 /// The object of a lock.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Locked {
+pub enum LockTarget {
     /// A table, identified by its OID.
     Table(u32),
     /// A row, identified by its table's OID and its row id.
@@ -20,9 +20,9 @@ pub struct LockEntry {
     /// The OID of the lock's database, or 0 for a shared catalog.
     pub database: u32,
     /// The locked object.
-    pub on: Locked,
+    pub on: LockTarget,
     /// The session or transaction that holds or awaits the lock.
-    pub owner: Owner,
+    pub owner: LockOwner,
     /// PostgreSQL's name for the lock mode.
     pub mode: &'static str,
     /// True if the lock is held, and false if it is awaited.
@@ -46,15 +46,15 @@ const ADVISORY: [&str; 2] = ["ShareLock", "ExclusiveLock"];
 impl TransactionSystem {
     /// Returns all locks that are currently held or awaited, with one entry per mode.
     #[must_use]
-    pub fn locks_now(&self) -> Vec<LockEntry> {
+    pub fn lock_entries(&self) -> Vec<LockEntry> {
         let databases = self.databases.lock().clone();
         let mut entries = Vec::new();
         for (key, owner, modes, granted) in self.locks.all() {
             let (database, on, names) = match key {
-                LockKey::Table(database, oid) => (database, Locked::Table(oid), &OF_TABLES[..]),
-                LockKey::Row(database, oid, row) => (database, Locked::Row(oid, row), &OF_ROWS[..]),
+                LockKey::Table(database, oid) => (database, LockTarget::Table(oid), &OF_TABLES[..]),
+                LockKey::Row(database, oid, row) => (database, LockTarget::Row(oid, row), &OF_ROWS[..]),
                 LockKey::Advisory(database, is_pair, number) => {
-                    (database, Locked::Advisory(is_pair, number), &ADVISORY[..])
+                    (database, LockTarget::Advisory(is_pair, number), &ADVISORY[..])
                 }
             };
             let database = databases.get(&database).copied().unwrap_or_default();
@@ -66,7 +66,7 @@ impl TransactionSystem {
 
     /// Returns the owners that block `owner`, whether it waits for a lock or for a transaction to end.
     #[must_use]
-    pub fn blocking(&self, owner: Owner) -> Vec<Owner> {
+    pub fn blocking_owners(&self, owner: LockOwner) -> Vec<LockOwner> {
         self.locks.blocking(owner)
     }
 }

@@ -66,21 +66,41 @@ pub(crate) mod undo;
 pub mod version;
 pub(crate) mod visibility;
 
-pub use active::CommitSign;
-pub use advisory::{Advisory, Scope, SessionLocks};
-pub use attached::Attached;
+pub use active::CommitLogStatus;
+pub use advisory::{AdvisoryLockRequest, Scope, SessionLocks};
+pub use attached::TransactionAttachment;
 pub use error::TxnError;
-pub use followers::{Followers, Joined};
-pub use id::{FIRST_USER_OID, Isolation, Owner, TxId};
-pub use in_flight::poll_noting_commit;
+pub use followers::{ReplicaRegistration, ReplicaRegistry};
+pub use id::{FIRST_USER_OID, Isolation, LockOwner, TxId};
+pub use in_flight::poll_with_commit_lsn;
 pub(crate) use lock::{DatabaseNumber, LockKey};
 pub use lock::{LockWait, RowLock, TableLock};
-pub use lock_status::{LockEntry, Locked};
+pub use lock_status::{LockEntry, LockTarget};
 pub(crate) use metrics::METRICS;
 pub(crate) use own::OwnTxIds;
-pub use running::Running;
+pub use running::RunningTransactions;
 pub use snapshot::Snapshot;
 pub(crate) use ssi::{KeyRange, SsiHandle};
 pub use states::Outcome;
 pub use system::TransactionSystem;
-pub use transaction::{Suspended, Transaction};
+pub use transaction::{SuspendedStatement, Transaction};
+
+// Names that release 0.2.0 exported.
+#[deprecated(since = "0.3.0", note = "renamed to `AdvisoryLockRequest`")]
+pub use self::AdvisoryLockRequest as Advisory;
+#[deprecated(since = "0.3.0", note = "renamed to `CommitLogStatus`")]
+pub use self::CommitLogStatus as CommitSign;
+#[deprecated(since = "0.3.0", note = "renamed to `LockOwner`")]
+pub use self::LockOwner as Owner;
+#[deprecated(since = "0.3.0", note = "renamed to `LockTarget`")]
+pub use self::LockTarget as Locked;
+#[deprecated(since = "0.3.0", note = "renamed to `ReplicaRegistration`")]
+pub use self::ReplicaRegistration as Joined;
+#[deprecated(since = "0.3.0", note = "renamed to `ReplicaRegistry`")]
+pub use self::ReplicaRegistry as Followers;
+#[deprecated(since = "0.3.0", note = "renamed to `RunningTransactions`")]
+pub use self::RunningTransactions as Running;
+#[deprecated(since = "0.3.0", note = "renamed to `SuspendedStatement`")]
+pub use self::SuspendedStatement as Suspended;
+#[deprecated(since = "0.3.0", note = "renamed to `TransactionAttachment`")]
+pub use self::TransactionAttachment as Attached;

@@ -20,7 +20,7 @@ pub(super) struct XminHistory(VecDeque<(Lsn, u64)>);
 
 /// A snapshot in PostgreSQL's form: `xmin`, `xmax` and the ids in progress between them.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Running {
+pub struct RunningTransactions {
     /// All lower ids have ended, and are visible if they committed.
     pub xmin: u64,
     /// This and all higher ids had not ended as of the snapshot.
@@ -63,7 +63,7 @@ impl TransactionSystem {
     }
 
     /// Returns the transactions that a snapshot sees as in progress. Not for use on replicas, which assign no ids.
-    pub async fn running(&self, snapshot: &Snapshot) -> Result<Running, TxnError> {
+    pub async fn running_transactions(&self, snapshot: &Snapshot) -> Result<RunningTransactions, TxnError> {
         let begun = self.commits.next_id_synchronized();
         let first = {
             let ended = self.ended.lock();
@@ -92,7 +92,7 @@ impl TransactionSystem {
         }
         let xmin = others.first().copied().into_iter().chain(own).min().unwrap_or(xmax);
         others.retain(|id| *id < xmax);
-        Ok(Running { xmin: xmin.min(xmax), xmax, others })
+        Ok(RunningTransactions { xmin: xmin.min(xmax), xmax, others })
     }
 
     /// Returns the outcome of a transaction id, or `None` if it is no longer cached or was never assigned.

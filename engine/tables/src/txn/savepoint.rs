@@ -60,7 +60,7 @@ impl Transaction {
         to.id = None;
         // As at the end of a transaction, abort the subtransactions before releasing their locks.
         let void = self.subs.split_off(to.subs);
-        self.own.truncate(to.subs);
+        self.own_ids.truncate(to.subs);
         void.iter().rev().for_each(|active| self.system.commits.end(active));
         METRICS.savepoint_rollbacks.inc();
         self.attached.truncate(to.attached.len());

@@ -9,7 +9,7 @@ use crate::yielding;
 
 impl TransactionSystem {
     /// Returns the size of a tree in bytes. It reads only the inner nodes, which are one page in several hundred.
-    pub async fn bytes_of(&self, tree: Tree) -> Result<u64, TxnError> {
+    pub async fn tree_size_bytes(&self, tree: Tree) -> Result<u64, TxnError> {
         let (mut pages, mut next) = (0, None);
         loop {
             yielding::yield_if_due_amortized().await;

@@ -23,18 +23,18 @@ use super::running::XminHistory;
 use super::snapshot::{Pin, Snapshots};
 use super::ssi::{SsiHandle, SsiManager};
 use super::undo::UndoSpace;
-use super::{DatabaseNumber, Followers, Isolation, Owner, SessionLocks, Transaction, TxnError};
+use super::{DatabaseNumber, Isolation, LockOwner, ReplicaRegistry, SessionLocks, Transaction, TxnError};
 use crate::spill::Spill;
 use crate::table::{Shared, Table};
 
 /// The number of striped mutexes that serialize unique checks.
-const UNIQUE_GATES: usize = 256;
+const UNIQUE_CHECK_STRIPES: usize = 256;
 
 /// The transaction manager of one database. Rows are read and changed through a [`Table`], and index entries through an [`Index`].
 ///
 /// [`Index`]: crate::table::Index
 pub struct TransactionSystem {
-    common: Arc<Common>,
+    common: Arc<SharedTxnState>,
     /// The number that identifies this database in lock keys.
     pub(crate) number: DatabaseNumber,
     /// The SSI state. It is per database, because transactions in different databases never read each other's writes.
@@ -43,7 +43,7 @@ pub struct TransactionSystem {
 }
 
 /// The transaction state shared by all databases of a volume.
-pub struct Common {
+pub struct SharedTxnState {
     pool: Arc<BufferPool>,
     pub(crate) commits: CommitTable,
     pub(crate) locks: LockManager,
@@ -63,7 +63,7 @@ pub struct Common {
     pub(super) drops: PendingDrops,
     /// Serializes background passes, and holds the VDL that the previous pass observed.
     pub(super) tidying: tokio::sync::Mutex<Lsn>,
-    followers: Arc<Followers>,
+    followers: Arc<ReplicaRegistry>,
     /// On a replica, snapshots below this LSN are invalid, because the writer may have reclaimed their data.
     void: AtomicU64,
     /// The LSN of the newest commit whose locks have been released.
@@ -71,9 +71,9 @@ pub struct Common {
 }
 
 impl Deref for TransactionSystem {
-    type Target = Common;
+    type Target = SharedTxnState;
 
-    fn deref(&self) -> &Common {
+    fn deref(&self) -> &SharedTxnState {
         &self.common
     }
 }
@@ -104,7 +104,7 @@ impl TransactionSystem {
 
     /// Opens the transaction system of a replica, which reads another engine's writes. It never writes and starts no background
     /// tasks.
-    pub async fn follow(
+    pub async fn open_replica(
         pool: Arc<BufferPool>,
         spill: Arc<Spill>,
     ) -> Result<Arc<TransactionSystem>, TxnError> {
@@ -120,7 +120,7 @@ impl TransactionSystem {
         let ended = Mutex::new(XminHistory::before(commits.next_id()));
         let undo = UndoSpace::open(&pool).await?;
         let drops = PendingDrops::open(&pool).await?;
-        let common = Arc::new(Common {
+        let common = Arc::new(SharedTxnState {
             pool,
             commits,
             locks: LockManager::new(),
@@ -129,7 +129,7 @@ impl TransactionSystem {
             databases: Mutex::new(BTreeMap::from([(DatabaseNumber::FIRST, 0)])),
             ages: Mutex::default(),
             ended,
-            unique_gates: (0..UNIQUE_GATES).map(|_| tokio::sync::Mutex::new(())).collect(),
+            unique_gates: (0..UNIQUE_CHECK_STRIPES).map(|_| tokio::sync::Mutex::new(())).collect(),
             runs: BulkInserts::default(),
             moves: Moves::default(),
             hasher: RandomState::new(),
@@ -152,7 +152,7 @@ impl TransactionSystem {
 
     /// Creates the transaction system for another database of the same volume. Returns `None` if too many databases are open.
     #[must_use]
-    pub fn beside(&self, database: u32) -> Option<Arc<TransactionSystem>> {
+    pub fn for_database(&self, database: u32) -> Option<Arc<TransactionSystem>> {
         let mut databases = self.common.databases.lock();
         let number = DatabaseNumber::first_free(|number| databases.contains_key(&number))?;
         databases.insert(number, database);
@@ -163,7 +163,7 @@ impl TransactionSystem {
     }
 
     /// Sets the OID of the database that this system serves.
-    pub fn belongs_to(&self, database: u32) {
+    pub fn set_database_oid(&self, database: u32) {
         self.common.databases.lock().insert(self.number, database);
     }
 
@@ -183,20 +183,24 @@ impl TransactionSystem {
     /// Begins a transaction. It gets no snapshot or id until it reads or writes.
     #[must_use]
     pub fn begin(self: &Arc<Self>, isolation: Isolation) -> Transaction {
-        let owner = Owner(self.next_owner.fetch_add(1, Ordering::Relaxed));
+        let owner = LockOwner(self.next_owner.fetch_add(1, Ordering::Relaxed));
         Transaction::new(self.clone(), owner, isolation)
     }
 
     /// Creates a session's identity in the lock table, with which its transactions are begun.
     #[must_use]
-    pub fn session(self: &Arc<Self>) -> Arc<SessionLocks> {
-        let owner = Owner(self.next_owner.fetch_add(1, Ordering::Relaxed));
+    pub fn new_session_locks(self: &Arc<Self>) -> Arc<SessionLocks> {
+        let owner = LockOwner(self.next_owner.fetch_add(1, Ordering::Relaxed));
         Arc::new(SessionLocks::new(self.clone(), owner))
     }
 
     /// Like [`TransactionSystem::begin`], but the transaction shares the session's lock identity and advisory locks.
     #[must_use]
-    pub fn begin_in(self: &Arc<Self>, session: &Arc<SessionLocks>, isolation: Isolation) -> Transaction {
+    pub fn begin_in_session(
+        self: &Arc<Self>,
+        session: &Arc<SessionLocks>,
+        isolation: Isolation,
+    ) -> Transaction {
         let mut txn = Transaction::new(self.clone(), session.owner(), isolation);
         txn.session = Some(session.clone());
         txn
@@ -217,7 +221,7 @@ impl TransactionSystem {
 
     /// Ensures that later snapshots miss no commit that a newer writer of the volume has acknowledged. While this engine's lease
     /// is valid, that costs only a clock read.
-    pub async fn ensure_newest(&self) -> Result<(), TxnError> {
+    pub async fn ensure_current_writer(&self) -> Result<(), TxnError> {
         let store = self.pool.store();
         if store.holds_lease() {
             return Ok(());
@@ -266,7 +270,7 @@ impl TransactionSystem {
 
     /// Tells SSI that an index is being dropped, so that its reads count as reads of the table. The caller must hold an exclusive
     /// lock on the table.
-    pub fn index_goes(&self, index: u32, table: u32) {
+    pub fn on_index_drop(&self, index: u32, table: u32) {
         self.serializable.index_dropped(index, table);
     }
 
@@ -278,25 +282,25 @@ impl TransactionSystem {
 
     /// Returns the registry of this writer's replicas.
     #[must_use]
-    pub fn followers(&self) -> &Arc<Followers> {
+    pub fn replica_registry(&self) -> &Arc<ReplicaRegistry> {
         &self.followers
     }
 
     /// On a replica, invalidates snapshots below `mark`, whose data the writer no longer retains. Call this before applying the
     /// log that removes the data.
-    pub fn make_void(&self, mark: Lsn) {
+    pub fn invalidate_snapshots_below(&self, mark: Lsn) {
         self.void.fetch_max(mark.0, Ordering::AcqRel);
     }
 
     /// Whether a replica's snapshot has been invalidated, so that its results cannot be trusted. Check this after reading.
     #[must_use]
-    pub fn is_void(&self, snapshot: Lsn) -> bool {
+    pub fn is_snapshot_invalidated(&self, snapshot: Lsn) -> bool {
         snapshot.0 < self.void.load(Ordering::Acquire)
     }
 
     /// Returns the number of transactions waiting for a lock, for another transaction to end, or for a safe snapshot.
     #[must_use]
-    pub fn waiting(&self) -> usize {
+    pub fn waiter_count(&self) -> usize {
         self.locks.waiting(|id| self.commits.active.get(id).is_some()) + self.serializable.waiting()
     }
 
@@ -313,6 +317,6 @@ impl TransactionSystem {
     /// Locks the mutex that serializes unique checks of one key in one index. It is held only during the check.
     pub(crate) async fn lock_unique_key(&self, index: u32, key: &[u8]) -> MutexGuard<'_, ()> {
         let hash = self.hasher.hash_one((index, key));
-        self.unique_gates[(hash % UNIQUE_GATES as u64) as usize].lock().await
+        self.unique_gates[(hash % UNIQUE_CHECK_STRIPES as u64) as usize].lock().await
     }
 }

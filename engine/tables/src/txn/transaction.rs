@@ -9,15 +9,15 @@ use sextant_pages::btree::Tree;
 use sextant_redo::Lsn;
 use sextant_volume::OpenTransaction;
 
-use super::active::{ActiveTxn, CommitSign};
+use super::active::{ActiveTxn, CommitLogStatus};
 use super::in_flight;
 use super::lock::{AcquiredLock, Mode};
 use super::savepoint::Savepoint;
 use super::snapshot::Pin;
 use super::undo::UndoSlot;
 use super::{
-    Attached, Isolation, KeyRange, LockKey, LockWait, METRICS, OwnTxIds, Owner, RowLock, SessionLocks,
-    Snapshot, SsiHandle, TableLock, TransactionSystem, TxId, TxnError,
+    Isolation, KeyRange, LockKey, LockOwner, LockWait, METRICS, OwnTxIds, RowLock, SessionLocks, Snapshot,
+    SsiHandle, TableLock, TransactionAttachment, TransactionSystem, TxId, TxnError,
 };
 
 /// A transaction of one session. Dropping it rolls it back.
@@ -26,7 +26,7 @@ use super::{
 /// completely or to a savepoint set before that operation.
 pub struct Transaction {
     pub(super) system: Arc<TransactionSystem>,
-    pub(super) owner: Owner,
+    pub(super) owner: LockOwner,
     isolation: Isolation,
     pub(super) session: Option<Arc<SessionLocks>>,
     /// Tells the log that a transaction is open and may commit.
@@ -34,7 +34,7 @@ pub struct Transaction {
     active: Option<Arc<ActiveTxn>>,
     /// The subtransactions that have written and are not rolled back.
     pub(super) subs: Vec<Arc<ActiveTxn>>,
-    pub(super) own: OwnTxIds,
+    pub(super) own_ids: OwnTxIds,
     pub(super) savepoints: Vec<Savepoint>,
     command: u32,
     /// The command number at which the outermost statement began. Changes since then count as that statement's own.
@@ -61,7 +61,7 @@ pub struct Transaction {
     /// The most recently inserted range of rows, all in one table.
     pub(super) fresh: Option<(Tree, Range<u64>)>,
     /// The attached state in attachment order, with at most one value of each type.
-    pub(super) attached: Vec<Box<dyn Attached>>,
+    pub(super) attached: Vec<Box<dyn TransactionAttachment>>,
     /// The number of large values written so far.
     values: u32,
     /// The number of transactions that preceded this one within the current statement.
@@ -70,7 +70,7 @@ pub struct Transaction {
 
 /// The saved state of a statement while nested statements run.
 #[derive(Clone)]
-pub struct Suspended {
+pub struct SuspendedStatement {
     statement: u32,
     pin: Option<Arc<Pin>>,
     behind: Lsn,
@@ -78,7 +78,7 @@ pub struct Suspended {
 }
 
 impl Transaction {
-    pub(super) fn new(system: Arc<TransactionSystem>, owner: Owner, isolation: Isolation) -> Transaction {
+    pub(super) fn new(system: Arc<TransactionSystem>, owner: LockOwner, isolation: Isolation) -> Transaction {
         let open = system.pool().store().open_transaction();
         Transaction {
             system,
@@ -88,7 +88,7 @@ impl Transaction {
             open,
             active: None,
             subs: Vec::new(),
-            own: OwnTxIds::default(),
+            own_ids: OwnTxIds::default(),
             savepoints: Vec::new(),
             command: 0,
             statement: 0,
@@ -176,8 +176,8 @@ impl Transaction {
 
     /// Saves the current statement's state, so that nested statements, such as those of a function, can run.
     #[must_use]
-    pub fn suspend(&self) -> Suspended {
-        Suspended {
+    pub fn suspend(&self) -> SuspendedStatement {
+        SuspendedStatement {
             statement: self.statement,
             pin: self.pin.clone(),
             behind: self.visible_lsn,
@@ -186,7 +186,7 @@ impl Transaction {
     }
 
     /// Resumes a suspended statement. Changes by the nested statements count as its own, so it does not modify those rows again.
-    pub fn resume(&mut self, suspended: Suspended) {
+    pub fn resume(&mut self, suspended: SuspendedStatement) {
         if suspended.successions != self.successions {
             // The statement was suspended in an earlier transaction, which has ended.
             return;
@@ -206,7 +206,7 @@ impl Transaction {
 
     /// Returns the snapshot of the current statement.
     pub fn snapshot(&mut self) -> Snapshot {
-        let own = self.own.clone();
+        let own = self.own_ids.clone();
         let command = self.command;
         let pin = self.pinned().clone();
         Snapshot {
@@ -222,14 +222,14 @@ impl Transaction {
     /// use it after taking their locks. Locks are released when a commit is logged, so it also sees commits that are not yet
     /// durable; this transaction's commit follows them in the log. Its reads are not tracked for SERIALIZABLE, because the locks
     /// protect them.
-    pub fn newest(&mut self) -> Snapshot {
+    pub fn unbounded_snapshot(&mut self) -> Snapshot {
         let snapshot = self.snapshot();
         Snapshot { lsn: Lsn(u64::MAX), tracked: None, ..snapshot }
     }
 
-    /// Like [`Transaction::newest`], but later commits stay invisible. Used to validate a constraint while other transactions
+    /// Like [`Transaction::unbounded_snapshot`], but later commits stay invisible. Used to validate a constraint while other transactions
     /// write.
-    pub fn latest(&mut self) -> Snapshot {
+    pub fn latest_snapshot(&mut self) -> Snapshot {
         let snapshot = self.snapshot();
         let lsn = self.system.last_unlocked_commit().max(self.system.pool().store().vdl());
         Snapshot { lsn, tracked: None, ..snapshot }
@@ -237,7 +237,7 @@ impl Transaction {
 
     /// Takes the transaction's snapshot at REPEATABLE READ or above. Call this before any wait, so that the snapshot excludes the
     /// commits that were waited for.
-    pub async fn keep_snapshot(&mut self) -> Result<(), TxnError> {
+    pub async fn ensure_transaction_snapshot(&mut self) -> Result<(), TxnError> {
         if self.pin.is_none()
             && self.deferrable
             && self.read_only
@@ -245,7 +245,7 @@ impl Transaction {
         {
             self.pin = Some(self.system.pin_safe().await?);
         }
-        if self.isolation.keeps_snapshot() {
+        if self.isolation.uses_transaction_snapshot() {
             self.pinned();
         }
         Ok(())
@@ -253,7 +253,7 @@ impl Transaction {
 
     /// Returns the LSN of the transaction's current snapshot, if it has one.
     #[must_use]
-    pub fn sees(&self) -> Option<Lsn> {
+    pub fn current_snapshot_lsn(&self) -> Option<Lsn> {
         self.pin.as_ref().map(|pin| pin.lsn)
     }
 
@@ -277,7 +277,7 @@ impl Transaction {
         let pin = self.system.pin();
         let has_locked = self.has_locked || self.session.as_ref().is_some_and(|session| session.has_locked());
         self.visible_lsn = if has_locked { self.system.last_unlocked_commit() } else { Lsn::ZERO };
-        self.observe(self.visible_lsn);
+        self.record_read_dependency(self.visible_lsn);
         pin
     }
 
@@ -287,11 +287,11 @@ impl Transaction {
     }
 
     /// Returns the ids of this transaction and its live subtransactions.
-    pub(crate) fn own(&self) -> &OwnTxIds {
-        &self.own
+    pub(crate) fn own_ids(&self) -> &OwnTxIds {
+        &self.own_ids
     }
 
-    pub(crate) fn owner(&self) -> Owner {
+    pub(crate) fn owner(&self) -> LockOwner {
         self.owner
     }
 
@@ -316,7 +316,11 @@ impl Transaction {
     }
 
     /// Reports a write to a key range of a table or index to SSI. Call this after writing.
-    pub(crate) fn wrote(&self, relation: u32, range: impl FnOnce() -> KeyRange) -> Result<(), TxnError> {
+    pub(crate) fn record_write(
+        &self,
+        relation: u32,
+        range: impl FnOnce() -> KeyRange,
+    ) -> Result<(), TxnError> {
         match &self.tracked {
             None => Ok(()),
             Some(tracked) => tracked.wrote(relation, &range()),
@@ -325,23 +329,23 @@ impl Transaction {
 
     /// Reports to SSI that DROP or TRUNCATE removed all contents of these relations, which conflicts with every concurrent reader
     /// of them.
-    pub fn emptied(&self, relations: impl IntoIterator<Item = u32>) -> Result<(), TxnError> {
-        relations.into_iter().try_for_each(|relation| self.wrote(relation, KeyRange::all))
+    pub fn record_truncation(&self, relations: impl IntoIterator<Item = u32>) -> Result<(), TxnError> {
+        relations.into_iter().try_for_each(|relation| self.record_write(relation, KeyRange::all))
     }
 
     /// Records that the transaction has seen the log up to `commit`. It will not finish committing until that LSN is durable.
-    pub fn observe(&mut self, commit: Lsn) {
+    pub fn record_read_dependency(&mut self, commit: Lsn) {
         self.observed = self.observed.max(commit);
     }
 
     /// Returns the top-level transaction id, and assigns one if necessary.
     pub async fn assign_id(&mut self) -> Result<TxId, TxnError> {
-        let id = self.write_id().await?;
+        let id = self.id_for_write().await?;
         Ok(self.id().unwrap_or(id))
     }
 
     /// Returns the id with which to write, and assigns it on first use. Inside a savepoint, this is a subtransaction's id.
-    pub async fn write_id(&mut self) -> Result<TxId, TxnError> {
+    pub async fn id_for_write(&mut self) -> Result<TxId, TxnError> {
         self.pinned();
         let current = match self.savepoints.last() {
             None => &self.active,
@@ -357,7 +361,7 @@ impl Transaction {
         let commits = &self.system.commits;
         if self.active.is_none() {
             let top = commits.start(self.system.pool(), self.owner).await?;
-            self.own.begin(top.id);
+            self.own_ids.begin(top.id);
             self.writes_as(top.id);
             self.active = Some(top.clone());
             if self.savepoints.is_empty() {
@@ -365,7 +369,7 @@ impl Transaction {
             }
         }
         let sub = commits.start(self.system.pool(), self.owner).await?;
-        self.own.push(sub.id);
+        self.own_ids.push(sub.id);
         self.writes_as(sub.id);
         self.subs.push(sub.clone());
         let id = sub.id;
@@ -453,21 +457,21 @@ impl Transaction {
         self.locks.iter().rev().any(|taken| taken.key == key)
     }
 
-    /// Returns the number of lock acquisitions so far, as a mark for [`Transaction::unlock_to`].
+    /// Returns the number of lock acquisitions so far, as a mark for [`Transaction::release_locks_since`].
     #[must_use]
-    pub fn locks_taken(&self) -> usize {
+    pub fn lock_mark(&self) -> usize {
         self.locks.len()
     }
 
-    /// Releases the locks acquired since [`Transaction::locks_taken`] returned `mark`.
-    pub fn unlock_to(&mut self, mark: usize) {
+    /// Releases the locks acquired since [`Transaction::lock_mark`] returned `mark`.
+    pub fn release_locks_since(&mut self, mark: usize) {
         self.last_table = None;
         let since = self.locks.split_off(mark);
         self.system.locks.retract(self.owner, &since);
     }
 
     /// Remembers rows that this transaction has just inserted.
-    pub(crate) fn inserted(&mut self, tree: &Tree, rows: Range<u64>) {
+    pub(crate) fn record_inserted_rows(&mut self, tree: &Tree, rows: Range<u64>) {
         match &mut self.fresh {
             Some((fresh, before)) if fresh == tree && before.end == rows.start => before.end = rows.end,
             fresh => *fresh = Some((*tree, rows)),
@@ -475,31 +479,31 @@ impl Transaction {
     }
 
     /// Returns a number for a new large value that is unique within this transaction.
-    pub(crate) fn next_value(&mut self) -> u32 {
+    pub(crate) fn next_large_value_number(&mut self) -> u32 {
         self.values += 1;
         self.values
     }
 
     /// Forgets the range of recently inserted rows if `row`, which is being modified, is in it.
-    pub(crate) fn changed(&mut self, tree: &Tree, row: u64) {
-        if self.is_fresh(tree, row) {
+    pub(crate) fn on_row_change(&mut self, tree: &Tree, row: u64) {
+        if self.is_newly_inserted(tree, row) {
             self.fresh = None;
         }
     }
 
     /// Whether this transaction recently inserted the row and has not modified it, so that it has no obsolete index entries.
-    pub(crate) fn is_fresh(&self, tree: &Tree, row: u64) -> bool {
+    pub(crate) fn is_newly_inserted(&self, tree: &Tree, row: u64) -> bool {
         matches!(&self.fresh, Some((fresh, rows)) if fresh == tree && rows.contains(&row))
     }
 
     /// Attaches state to the transaction until it ends.
-    pub fn attach(&mut self, attached: Box<dyn Attached>) {
+    pub fn attach(&mut self, attached: Box<dyn TransactionAttachment>) {
         self.attached.push(attached);
     }
 
     /// Returns the attached state of type `T`, if any.
     #[must_use]
-    pub fn attached<T: Attached>(&self) -> Option<&T> {
+    pub fn attached<T: TransactionAttachment>(&self) -> Option<&T> {
         self.attached.iter().find_map(|one| {
             let any: &dyn Any = &**one;
             any.downcast_ref()
@@ -507,7 +511,7 @@ impl Transaction {
     }
 
     /// Returns the attached state of type `T` for modification, if any.
-    pub fn attached_mut<T: Attached>(&mut self) -> Option<&mut T> {
+    pub fn attached_mut<T: TransactionAttachment>(&mut self) -> Option<&mut T> {
         self.attached.iter_mut().find_map(|one| {
             let any: &mut dyn Any = &mut **one;
             any.downcast_mut()
@@ -517,8 +521,8 @@ impl Transaction {
     /// Returns a handle that later shows whether the commit record reached the log.
     #[deprecated(note = "`poll_noting_commit` also covers commits inside a statement")]
     #[must_use]
-    pub fn commit_sign(&self) -> CommitSign {
-        CommitSign(self.active.clone())
+    pub fn commit_sign(&self) -> CommitLogStatus {
+        CommitLogStatus(self.active.clone())
     }
 
     /// Commits and waits until the commit is durable. Returns the commit record's LSN, or `Lsn::ZERO` if nothing was written. Any
@@ -559,7 +563,7 @@ impl Transaction {
     /// Ends the transaction at once if committing would write nothing and wait for nothing. Otherwise returns it, and the caller
     /// must call [`Transaction::commit`].
     #[must_use]
-    pub fn end_unwritten(mut self) -> Option<Transaction> {
+    pub fn try_commit_read_only(mut self) -> Option<Transaction> {
         let is_unwritten = self.active.is_none() && self.tracked.is_none() && self.attached.is_empty();
         // Data that the client has seen must be durable, so that a crash cannot revoke it.
         if !is_unwritten || self.observed > self.system.pool().store().vdl() {

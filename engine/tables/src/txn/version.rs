@@ -1,7 +1,9 @@
 //! The header that precedes every row version in a table's tree. [`sextant_layout::version`] defines its layout.
 
-pub use sextant_layout::version::HEADER;
-use sextant_layout::version::{COMMAND, DELETED, LARGE, TRANSACTION, UNDO_OFFSET, UNDO_PAGE};
+pub use sextant_layout::version::HEADER_SIZE;
+use sextant_layout::version::{
+    COMMAND_ID_OFFSET, FLAG_DELETED, LARGE, TRANSACTION_ID_OFFSET, UNDO_PAGE_OFFSET, UNDO_RECORD_OFFSET,
+};
 use sextant_redo::PageId;
 
 use super::TxId;
@@ -39,19 +41,20 @@ impl Header {
     #[must_use]
     pub fn split(value: &[u8]) -> Option<(Header, &[u8])> {
         let flags = *value.first()?;
-        let offset = u16::from_le_bytes(take(value, UNDO_OFFSET)?);
-        let command = u32::from_le_bytes(take(value, COMMAND)?);
-        let txid = TxId(u64::from_le_bytes(take(value, TRANSACTION)?));
-        let page = PageId(u64::from_le_bytes(take(value, UNDO_PAGE)?));
+        let offset = u16::from_le_bytes(take(value, UNDO_RECORD_OFFSET)?);
+        let command = u32::from_le_bytes(take(value, COMMAND_ID_OFFSET)?);
+        let txid = TxId(u64::from_le_bytes(take(value, TRANSACTION_ID_OFFSET)?));
+        let page = PageId(u64::from_le_bytes(take(value, UNDO_PAGE_OFFSET)?));
         let undo = (page.0 != 0).then_some(UndoRef { page, offset });
-        let header = Header { deleted: flags & DELETED != 0, large: flags & LARGE != 0, command, txid, undo };
-        Some((header, &value[HEADER..]))
+        let header =
+            Header { deleted: flags & FLAG_DELETED != 0, large: flags & LARGE != 0, command, txid, undo };
+        Some((header, &value[HEADER_SIZE..]))
     }
 
     /// Appends the encoded header to `out`.
-    pub fn put(&self, out: &mut Vec<u8>) {
+    pub fn encode(&self, out: &mut Vec<u8>) {
         let (page, offset) = self.undo.map_or((0, 0), |u| (u.page.0, u.offset));
-        let deleted = if self.deleted { DELETED } else { 0 };
+        let deleted = if self.deleted { FLAG_DELETED } else { 0 };
         out.push(deleted | if self.large { LARGE } else { 0 });
         out.extend_from_slice(&offset.to_le_bytes());
         out.extend_from_slice(&self.command.to_le_bytes());
@@ -61,13 +64,17 @@ impl Header {
 
     /// Returns the stored form of a version: this header followed by `row`.
     #[must_use]
-    pub fn join(&self, row: &[u8]) -> Vec<u8> {
-        let mut out = Vec::with_capacity(HEADER + row.len());
-        self.put(&mut out);
+    pub fn encode_with_row(&self, row: &[u8]) -> Vec<u8> {
+        let mut out = Vec::with_capacity(HEADER_SIZE + row.len());
+        self.encode(&mut out);
         out.extend_from_slice(row);
         out
     }
 }
+
+// Names that release 0.2.0 exported.
+#[deprecated(since = "0.3.0", note = "renamed to `HEADER_SIZE`")]
+pub use self::HEADER_SIZE as HEADER;
 
 #[cfg(test)]
 mod tests {
@@ -80,14 +87,14 @@ mod tests {
         fn headers_round_trip(deleted: bool, large: bool, command: u32, txid: u64, page: u64, offset: u16, row: Vec<u8>) {
             let undo = (page != 0).then_some(UndoRef { page: PageId(page), offset });
             let header = Header { deleted, large, command, txid: TxId(txid), undo };
-            let stored = header.join(&row);
-            prop_assert_eq!(stored.len(), HEADER + row.len());
+            let stored = header.encode_with_row(&row);
+            prop_assert_eq!(stored.len(), HEADER_SIZE + row.len());
             prop_assert_eq!(Header::split(&stored), Some((header, row.as_slice())));
         }
 
         #[test]
         fn any_bytes_split_without_panic(bytes: Vec<u8>) {
-            prop_assert_eq!(Header::split(&bytes).is_some(), bytes.len() >= HEADER);
+            prop_assert_eq!(Header::split(&bytes).is_some(), bytes.len() >= HEADER_SIZE);
         }
     }
 }

@@ -6,7 +6,7 @@
 use std::borrow::Cow;
 
 use sextant_pages::btree::Tree;
-use sextant_pages::buffer::{Step, Stop, StorageError};
+use sextant_pages::buffer::{Step, StepInterruption, StorageError};
 
 use super::undo::read_record;
 use super::version::Header;
@@ -159,7 +159,7 @@ impl TransactionSystem {
 
 /// Splits a stored value into its version header and row bytes, or fails with a corruption error.
 pub(crate) fn split<'a>(tree: &Tree, value: &'a [u8]) -> Step<(Header, &'a [u8])> {
-    Header::split(value).ok_or(Stop::Failed(StorageError::Corrupt {
+    Header::split(value).ok_or(StepInterruption::Failed(StorageError::Corrupt {
         page: tree.root,
         what: "a row is shorter than its version header",
     }))

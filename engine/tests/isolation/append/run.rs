@@ -162,7 +162,7 @@ async fn all_ended(run: &Run, clients: &[JoinHandle<Vec<Txn>>]) {
         if now != heard {
             (heard, since) = (now, Instant::now());
         }
-        let waiting = run.stage.read().1.database.txns.waiting();
+        let waiting = run.stage.read().1.database.txns.waiter_count();
         assert!(
             since.elapsed() < SILENCE,
             "no client was answered for {SILENCE:?}; {waiting} wait for locks"

@@ -4,7 +4,7 @@ use bytes::{BufMut, BytesMut};
 
 use super::{Array, Dimension, check_dimensions};
 use crate::binary::Reader;
-use crate::{Datum, Formatting, SqlError, SqlResult, SqlType, decode_binary, encode_binary, sqlstate};
+use crate::{Datum, FormatContext, SqlError, SqlResult, SqlType, decode_binary, encode_binary, sqlstate};
 
 /// Appends an array in binary format, like `array_send`.
 pub(crate) fn encode(array: &Array, out: &mut BytesMut) {
@@ -32,7 +32,7 @@ pub(crate) fn put_length_prefixed(datum: &Datum, ty: SqlType, out: &mut BytesMut
 }
 
 /// Decodes an array with the given element type from binary format, like `array_recv`.
-pub(crate) fn decode(bytes: &[u8], element: SqlType, f: &Formatting<'_>) -> SqlResult<Array> {
+pub(crate) fn decode(bytes: &[u8], element: SqlType, f: &FormatContext<'_>) -> SqlResult<Array> {
     let array = element.array().unwrap_or(SqlType::ANYARRAY);
     let mut rest = Reader::new(bytes, array);
     let count = rest.count()?;

@@ -47,12 +47,12 @@ pub struct Array {
 impl Array {
     /// Creates a one-dimensional array with lower bound 1.
     #[must_use]
-    pub fn of(element: SqlType, items: Vec<Datum>) -> Array {
+    pub fn from_items(element: SqlType, items: Vec<Datum>) -> Array {
         let dims = match items.len() {
             0 => Vec::new(),
             len => vec![Dimension { len: len as i32, lower: 1 }],
         };
-        Array { element: SqlType::of(element.oid), dims, items }
+        Array { element: SqlType::from_oid_unchecked(element.oid), dims, items }
     }
 
     /// Creates an array with the given dimensions. The product of their lengths must equal the number of items.
@@ -66,25 +66,25 @@ impl Array {
             return Err(SqlError::new(sqlstate::PROGRAM_LIMIT, message));
         }
         if items.is_empty() {
-            return Ok(Array::of(element, items));
+            return Ok(Array::from_items(element, items));
         }
         if count != Some(items.len()) {
             return Err(SqlError::internal(
                 "the number of array elements does not match the array's dimensions",
             ));
         }
-        Ok(Array { element: SqlType::of(element.oid), dims, items })
+        Ok(Array { element: SqlType::from_oid_unchecked(element.oid), dims, items })
     }
 
     /// Stacks arrays of the same shape into an array with one more outer dimension.
-    pub fn of_arrays(element: SqlType, parts: &[Datum]) -> SqlResult<Array> {
+    pub fn from_subarrays(element: SqlType, parts: &[Datum]) -> SqlResult<Array> {
         let mismatch = || {
             let message = "multidimensional arrays must have array expressions with matching dimensions";
             SqlError::new(sqlstate::ARRAY_SUBSCRIPT_ERROR, message)
         };
         let arrays = parts.iter().map(|part| part.as_array().ok_or_else(mismatch));
         let arrays = arrays.collect::<SqlResult<Vec<&Array>>>()?;
-        let Some(first) = arrays.first() else { return Ok(Array::of(element, Vec::new())) };
+        let Some(first) = arrays.first() else { return Ok(Array::from_items(element, Vec::new())) };
         if arrays.iter().any(|array| array.dims != first.dims) {
             return Err(mismatch());
         }
@@ -112,7 +112,7 @@ impl Array {
     /// whole. The lower bounds of the result are 1.
     #[must_use]
     pub fn slice(&self, bounds: &[(Option<i32>, Option<i32>)]) -> Array {
-        let nothing = || Array::of(self.element, Vec::new());
+        let nothing = || Array::from_items(self.element, Vec::new());
         if bounds.len() > self.dims.len() {
             return nothing();
         }
@@ -150,7 +150,7 @@ impl Array {
     pub fn compare(&self, other: &Array, collation: Collation) -> Ordering {
         let element = SqlType { collation, ..self.element };
         let pairs = self.items.iter().zip(&other.items);
-        let by_items = pairs.map(|(a, b)| compare_or_null(a, b, element)).find(|order| order.is_ne());
+        let by_items = pairs.map(|(a, b)| compare_nulls_last(a, b, element)).find(|order| order.is_ne());
         by_items
             .unwrap_or(Ordering::Equal)
             .then_with(|| self.items.len().cmp(&other.items.len()))
@@ -161,7 +161,7 @@ impl Array {
 
 /// Compares two values, treating NULL as equal to NULL and greater than every other value.
 #[must_use]
-pub fn compare_or_null(a: &Datum, b: &Datum, ty: SqlType) -> Ordering {
+pub fn compare_nulls_last(a: &Datum, b: &Datum, ty: SqlType) -> Ordering {
     compare(a, b, ty).unwrap_or_else(|| a.is_null().cmp(&b.is_null()))
 }
 
@@ -194,16 +194,16 @@ impl Datum {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::{Formatting, decode_text, text_of};
+    use crate::{FormatContext, decode_text, to_text};
 
     fn numbers(text: &str) -> Array {
         let ty = SqlType::INT4.array().unwrap();
-        let datum = decode_text(text, ty, &Formatting::default()).unwrap();
+        let datum = decode_text(text, ty, &FormatContext::default()).unwrap();
         datum.as_array().unwrap().clone()
     }
 
     fn shown(array: Array) -> String {
-        text_of(&Datum::array(array), SqlType::INT4.array().unwrap(), &Formatting::default())
+        to_text(&Datum::array(array), SqlType::INT4.array().unwrap(), &FormatContext::default())
     }
 
     #[test]

@@ -1,10 +1,10 @@
 //! Arrays as text: `{1,2}`, `{{a,"b c"},{NULL,""}}`, `[0:1]={1,2}`.
 
 use super::{Array, DIMENSIONS_MAX, Dimension, check_dimensions};
-use crate::{Datum, Formatting, SqlError, SqlResult, SqlType, decode_text, sqlstate, text_of};
+use crate::{Datum, FormatContext, SqlError, SqlResult, SqlType, decode_text, sqlstate, to_text};
 
 /// Appends the text form of an array, like `array_out`.
-pub(crate) fn write(array: &Array, f: &Formatting<'_>, out: &mut String) {
+pub(crate) fn write(array: &Array, f: &FormatContext<'_>, out: &mut String) {
     if array.items.is_empty() {
         return out.push_str("{}");
     }
@@ -20,13 +20,13 @@ fn level(
     dims: &[Dimension],
     items: &mut std::slice::Iter<'_, Datum>,
     element: SqlType,
-    f: &Formatting<'_>,
+    f: &FormatContext<'_>,
     out: &mut String,
 ) {
     let Some((dim, inner)) = dims.split_first() else {
         return match items.next() {
             Some(Datum::Null) | None => out.push_str("NULL"),
-            Some(item) => quote(&text_of(item, element, f), out),
+            Some(item) => quote(&to_text(item, element, f), out),
         };
     };
     out.push('{');
@@ -59,21 +59,21 @@ fn is_blank(c: char) -> bool {
 }
 
 /// Writes an int2vector or oidvector.
-pub(crate) fn write_vector(array: &Array, f: &Formatting<'_>, out: &mut String) {
-    let items: Vec<String> = array.items.iter().map(|item| text_of(item, array.element, f)).collect();
+pub(crate) fn write_vector(array: &Array, f: &FormatContext<'_>, out: &mut String) {
+    let items: Vec<String> = array.items.iter().map(|item| to_text(item, array.element, f)).collect();
     out.push_str(&items.join(" "));
 }
 
 /// Reads an int2vector or oidvector.
-pub(crate) fn parse_vector(text: &str, element: SqlType, f: &Formatting<'_>) -> SqlResult<Array> {
+pub(crate) fn parse_vector(text: &str, element: SqlType, f: &FormatContext<'_>) -> SqlResult<Array> {
     let items = text.split_ascii_whitespace().map(|item| decode_text(item, element, f));
-    let mut array = Array::of(element, items.collect::<SqlResult<_>>()?);
+    let mut array = Array::from_items(element, items.collect::<SqlResult<_>>()?);
     array.dims.iter_mut().for_each(|dim| dim.lower = 0);
     Ok(array)
 }
 
 /// Parses an array literal with the given element type, like `array_in`.
-pub(crate) fn parse(text: &str, element: SqlType, f: &Formatting<'_>) -> SqlResult<Array> {
+pub(crate) fn parse(text: &str, element: SqlType, f: &FormatContext<'_>) -> SqlResult<Array> {
     let mut reader = Reader { text, rest: text, lens: Vec::new(), items: Vec::new() };
     let declared = reader.bounds()?;
     reader.skip_blanks();
@@ -94,7 +94,7 @@ pub(crate) fn parse(text: &str, element: SqlType, f: &Formatting<'_>) -> SqlResu
     };
     let items = reader.items.iter().map(read).collect::<SqlResult<Vec<_>>>()?;
     if items.is_empty() {
-        return Ok(Array::of(element, items));
+        return Ok(Array::from_items(element, items));
     }
     let lens = reader.lens.iter().map(|len| *len as i32);
     let dims: Vec<Dimension> = match declared.is_empty() {
@@ -255,8 +255,8 @@ mod tests {
     }
 
     fn again(text: &str) -> SqlResult<String> {
-        let f = Formatting::default();
-        decode_text(text, texts(), &f).map(|array| text_of(&array, texts(), &f))
+        let f = FormatContext::default();
+        decode_text(text, texts(), &f).map(|array| to_text(&array, texts(), &f))
     }
 
     #[test]
@@ -302,9 +302,9 @@ mod tests {
         #[test]
         fn any_strings_come_back(items in prop::collection::vec(prop::option::of(".{0,6}"), 0..6)) {
             let datum = |item: &Option<String>| item.as_deref().map_or(Datum::Null, Datum::text);
-            let array = Datum::array(Array::of(SqlType::TEXT, items.iter().map(datum).collect()));
-            let text = text_of(&array, texts(), &Formatting::default());
-            prop_assert_eq!(decode_text(&text, texts(), &Formatting::default()).unwrap(), array);
+            let array = Datum::array(Array::from_items(SqlType::TEXT, items.iter().map(datum).collect()));
+            let text = to_text(&array, texts(), &FormatContext::default());
+            prop_assert_eq!(decode_text(&text, texts(), &FormatContext::default()).unwrap(), array);
         }
 
         #[test]

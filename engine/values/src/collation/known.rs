@@ -16,7 +16,7 @@ const FIRST_OF_COUNTRIES: u32 = 15_000;
 
 /// A built-in collation.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct KnownCollation {
+pub struct BuiltinCollation {
     /// The OID in `pg_collation`.
     pub oid: u32,
     /// The name in `pg_collation`.
@@ -25,7 +25,7 @@ pub struct KnownCollation {
     pub locale: Option<&'static str>,
 }
 
-impl KnownCollation {
+impl BuiltinCollation {
     /// Returns the collation with its sort order. For the default collation, the database's order applies instead of the one
     /// returned.
     pub fn collation(&self) -> SqlResult<Collation> {
@@ -34,8 +34,8 @@ impl KnownCollation {
     }
 }
 
-static ALL: LazyLock<Vec<KnownCollation>> = LazyLock::new(|| {
-    let known = |oid, name: &str, locale| KnownCollation { oid, name: name.to_owned(), locale };
+static ALL: LazyLock<Vec<BuiltinCollation>> = LazyLock::new(|| {
+    let known = |oid, name: &str, locale| BuiltinCollation { oid, name: name.to_owned(), locale };
     let mut all = vec![
         known(DEFAULT_COLLATION, "default", None),
         known(C_COLLATION, "C", None),
@@ -59,25 +59,31 @@ static ALL: LazyLock<Vec<KnownCollation>> = LazyLock::new(|| {
     all
 });
 
-static BY_NAME: LazyLock<HashMap<&'static str, &'static KnownCollation>> =
+static BY_NAME: LazyLock<HashMap<&'static str, &'static BuiltinCollation>> =
     LazyLock::new(|| ALL.iter().map(|known| (known.name.as_str(), known)).collect());
 
 /// Iterates over all built-in collations.
-pub fn all() -> impl Iterator<Item = &'static KnownCollation> {
+pub fn all() -> impl Iterator<Item = &'static BuiltinCollation> {
     ALL.iter()
 }
 
 /// Looks up a built-in collation by name.
 #[must_use]
-pub fn named(name: &str) -> Option<&'static KnownCollation> {
+pub fn by_name(name: &str) -> Option<&'static BuiltinCollation> {
     BY_NAME.get(name).copied()
 }
 
 /// Looks up a built-in collation by OID.
 #[must_use]
-pub fn by_oid(oid: u32) -> Option<&'static KnownCollation> {
+pub fn by_oid(oid: u32) -> Option<&'static BuiltinCollation> {
     ALL.iter().find(|known| known.oid == oid)
 }
+
+// Names that release 0.2.0 exported.
+#[deprecated(since = "0.3.0", note = "renamed to `BuiltinCollation`")]
+pub use self::BuiltinCollation as KnownCollation;
+#[deprecated(since = "0.3.0", note = "renamed to `by_name`")]
+pub use self::by_name as named;
 
 #[cfg(test)]
 mod tests {
@@ -93,7 +99,7 @@ mod tests {
         assert_eq!((names.len(), oids.len()), (all().count(), all().count()));
         assert!(oids.iter().all(|oid| *oid < FIRST_USER_OID));
         // These OIDs are stored in column definitions, so they must not change.
-        let oid = |name| named(name).unwrap().oid;
+        let oid = |name| by_name(name).unwrap().oid;
         assert_eq!((oid("und-x-icu"), oid("de-x-icu"), oid("de_DE.utf8")), (14_000, 14_111, 15_141));
         assert_eq!((oid("en_US"), oid("zu-ZA-x-icu")), (15_360, 14_805));
     }
@@ -101,7 +107,12 @@ mod tests {
     #[test]
     fn every_one_has_an_order() {
         for known in all() {
-            assert_eq!(known.collation().unwrap().order.is_bytes(), known.locale.is_none(), "{}", known.name);
+            assert_eq!(
+                known.collation().unwrap().order.is_byte_order(),
+                known.locale.is_none(),
+                "{}",
+                known.name
+            );
         }
     }
 }

@@ -81,7 +81,7 @@ impl TextOrder {
     /// Whether text is ordered by its bytes.
     #[inline]
     #[must_use]
-    pub fn is_bytes(self) -> bool {
+    pub fn is_byte_order(self) -> bool {
         self.0 == 0
     }
 
@@ -94,7 +94,7 @@ impl TextOrder {
 
     /// Whether both orders have the same notion of equality.
     #[must_use]
-    pub fn has_equality_of(self, other: TextOrder) -> bool {
+    pub fn has_same_equality(self, other: TextOrder) -> bool {
         self == other || self.is_deterministic() && other.is_deterministic()
     }
 

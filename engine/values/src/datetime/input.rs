@@ -2,7 +2,7 @@
 
 use super::fields::{DateTimeParseError, Fields, SpecialValue, Zone};
 use super::{EPOCH_DAYS, TimeTz, TimeZone, USECS_PER_DAY, checked_timestamp, token};
-use crate::{Formatting, SqlError, SqlResult, sqlstate};
+use crate::{FormatContext, SqlError, SqlResult, sqlstate};
 
 /// The earliest date that PostgreSQL supports: Julian day 0, which is 4714-11-24 BC.
 pub(super) const FIRST_DAY: i64 = -2_451_545;
@@ -19,7 +19,7 @@ enum ParsedDateTime {
     Point { days: i64, time: i64, zone: Option<Zone> },
 }
 
-fn interpret(text: &str, type_name: &str, f: &Formatting<'_>) -> SqlResult<ParsedDateTime> {
+fn interpret(text: &str, type_name: &str, f: &FormatContext<'_>) -> SqlResult<ParsedDateTime> {
     let lower = text.trim().to_ascii_lowercase();
     let point = || {
         let fields = Fields::read(
@@ -43,7 +43,7 @@ fn interpret(text: &str, type_name: &str, f: &Formatting<'_>) -> SqlResult<Parse
     point().or_else(|fault: DateTimeParseError| fault.into_sql_error(text, type_name))
 }
 
-fn today(f: &Formatting<'_>) -> i64 {
+fn today(f: &FormatContext<'_>) -> i64 {
     f.timezone().to_local(f.now()).div_euclid(USECS_PER_DAY)
 }
 
@@ -51,7 +51,7 @@ fn out_of_range(kind: &str, text: &str) -> SqlError {
     SqlError::new(sqlstate::DATETIME_OVERFLOW, format!("{kind} out of range: \"{text}\""))
 }
 
-pub(crate) fn parse_date(text: &str, f: &Formatting<'_>) -> SqlResult<i32> {
+pub(crate) fn parse_date(text: &str, f: &FormatContext<'_>) -> SqlResult<i32> {
     let days = match interpret(text, "date", f)? {
         ParsedDateTime::Infinity(up) => return Ok(if up { i32::MAX } else { i32::MIN }),
         ParsedDateTime::Point { days, .. } => days,
@@ -67,7 +67,7 @@ fn instant(days: i64, time: i64) -> Option<i64> {
 }
 
 /// Parses a timestamp; a zone in the text is ignored, as PostgreSQL does.
-pub(crate) fn parse_timestamp(text: &str, f: &Formatting<'_>) -> SqlResult<i64> {
+pub(crate) fn parse_timestamp(text: &str, f: &FormatContext<'_>) -> SqlResult<i64> {
     match interpret(text, "timestamp", f)? {
         ParsedDateTime::Infinity(up) => Ok(if up { i64::MAX } else { i64::MIN }),
         ParsedDateTime::Point { days, time, .. } => instant(days, time)
@@ -79,7 +79,7 @@ pub(crate) fn parse_timestamp(text: &str, f: &Formatting<'_>) -> SqlResult<i64> 
 }
 
 /// Parses a timestamptz. Input without a zone uses the session's time zone.
-pub(crate) fn parse_timestamptz(text: &str, f: &Formatting<'_>) -> SqlResult<i64> {
+pub(crate) fn parse_timestamptz(text: &str, f: &FormatContext<'_>) -> SqlResult<i64> {
     match interpret(text, "timestamp with time zone", f)? {
         ParsedDateTime::Infinity(up) => Ok(if up { i64::MAX } else { i64::MIN }),
         ParsedDateTime::Point { days, time, zone: named } => {
@@ -97,16 +97,16 @@ pub(crate) fn parse_timestamptz(text: &str, f: &Formatting<'_>) -> SqlResult<i64
 }
 
 /// Parses a time of day. A leading date and a zone are ignored.
-pub(crate) fn parse_time(text: &str, f: &Formatting<'_>) -> SqlResult<i64> {
+pub(crate) fn parse_time(text: &str, f: &FormatContext<'_>) -> SqlResult<i64> {
     time_of_day(text, "time", f).map(|time| time.time)
 }
 
 /// Parses a timetz. Input without a zone uses today's offset of the session's time zone.
-pub(crate) fn parse_timetz(text: &str, f: &Formatting<'_>) -> SqlResult<TimeTz> {
+pub(crate) fn parse_timetz(text: &str, f: &FormatContext<'_>) -> SqlResult<TimeTz> {
     time_of_day(text, "time with time zone", f)
 }
 
-fn time_of_day(text: &str, type_name: &str, f: &Formatting<'_>) -> SqlResult<TimeTz> {
+fn time_of_day(text: &str, type_name: &str, f: &FormatContext<'_>) -> SqlResult<TimeTz> {
     let lower = text.trim().to_ascii_lowercase();
     let read = || {
         let fields = Fields::read(

@@ -4,7 +4,7 @@ use std::fmt::Write;
 
 use super::calendar::civil_from_days;
 use super::{EPOCH_DAYS, TimeTz, TimeZone, USECS_PER_DAY};
-use crate::{DateOrder, DateStyle, Styles};
+use crate::{DateOrder, DateStyle, FormatSettings};
 
 /// Names of the days of the week, from Sunday.
 pub(crate) const DAYS: [&str; 7] =
@@ -26,7 +26,7 @@ pub(crate) const MONTHS: [&str; 12] = [
 ];
 
 /// Writes a date in the session's `DateStyle`, for example `2026-11-22`. Appends ` BC` for years before 1.
-pub(crate) fn write_date(date: i32, styles: &Styles, out: &mut String) {
+pub(crate) fn write_date(date: i32, styles: &FormatSettings, out: &mut String) {
     match date {
         i32::MAX => out.push_str("infinity"),
         i32::MIN => out.push_str("-infinity"),
@@ -37,7 +37,7 @@ pub(crate) fn write_date(date: i32, styles: &Styles, out: &mut String) {
     }
 }
 
-fn write_day(date: i64, styles: &Styles, dashes: bool, out: &mut String) {
+fn write_day(date: i64, styles: &FormatSettings, dashes: bool, out: &mut String) {
     let (year, month, day) = civil_from_days(date + EPOCH_DAYS);
     let year = if year > 0 { year } else { 1 - year };
     let day_first = styles.date_order == DateOrder::Dmy;
@@ -58,7 +58,7 @@ fn write_era(date: i64, out: &mut String) {
 }
 
 /// Writes a timestamp in the session's `DateStyle`, for example `2026-11-22 21:34:00.5`, followed by the zone if one is given.
-pub(crate) fn write_timestamp(us: i64, zone: Option<&TimeZone>, styles: &Styles, out: &mut String) {
+pub(crate) fn write_timestamp(us: i64, zone: Option<&TimeZone>, styles: &FormatSettings, out: &mut String) {
     match us {
         i64::MAX => return out.push_str("infinity"),
         i64::MIN => return out.push_str("-infinity"),

@@ -1,29 +1,29 @@
 //! Date and time tests. The expected results come from PostgreSQL 15.
 
 use super::*;
-use crate::{DateOrder, DateStyle, Formatting, SqlResult, Styles, sqlstate};
+use crate::{DateOrder, DateStyle, FormatContext, FormatSettings, SqlResult, sqlstate};
 
 fn zone(name: &str) -> TimeZone {
     TimeZone::parse(name).unwrap()
 }
 
-fn in_zone(name: &str) -> Styles {
-    Styles { timezone: zone(name), ..Styles::default() }
+fn in_zone(name: &str) -> FormatSettings {
+    FormatSettings { timezone: zone(name), ..FormatSettings::default() }
 }
 
 fn shown(us: i64, zone: Option<&TimeZone>) -> String {
     let mut s = String::new();
-    write_timestamp(us, zone, &Styles::default(), &mut s);
+    write_timestamp(us, zone, &FormatSettings::default(), &mut s);
     s
 }
 
 fn timestamp(text: &str) -> SqlResult<String> {
-    parse_timestamp(text, &Formatting::default()).map(|us| shown(us, None))
+    parse_timestamp(text, &FormatContext::default()).map(|us| shown(us, None))
 }
 
 fn instant(text: &str, name: &str) -> String {
     let styles = in_zone(name);
-    shown(parse_timestamptz(text, &Formatting::of(&styles)).unwrap(), Some(&styles.timezone))
+    shown(parse_timestamptz(text, &FormatContext::from_settings(&styles)).unwrap(), Some(&styles.timezone))
 }
 
 #[test]
@@ -137,8 +137,8 @@ fn precision_rounds_halves_away_from_zero() {
 #[test]
 fn the_order_of_a_date_is_that_of_datestyle() {
     let read = |text, date_order| {
-        let styles = Styles { date_order, ..Styles::default() };
-        parse_date(text, &Formatting::of(&styles)).map(date_parts)
+        let styles = FormatSettings { date_order, ..FormatSettings::default() };
+        parse_date(text, &FormatContext::from_settings(&styles)).map(date_parts)
     };
     assert_eq!(read("01/02/03", DateOrder::Mdy), Ok((2003, 1, 2)));
     assert_eq!(read("01/02/03", DateOrder::Dmy), Ok((2003, 2, 1)));
@@ -149,7 +149,7 @@ fn the_order_of_a_date_is_that_of_datestyle() {
 
 #[test]
 fn every_datestyle_is_written_and_read() {
-    let us = parse_timestamp("2024-07-01 10:15:00.5", &Formatting::default()).unwrap();
+    let us = parse_timestamp("2024-07-01 10:15:00.5", &FormatContext::default()).unwrap();
     for (date_style, date_order, date, timestamp) in [
         (DateStyle::Sql, DateOrder::Mdy, "07/01/2024", "07/01/2024 12:15:00.5 CEST"),
         (DateStyle::Sql, DateOrder::Dmy, "01/07/2024", "01/07/2024 12:15:00.5 CEST"),
@@ -157,12 +157,12 @@ fn every_datestyle_is_written_and_read() {
         (DateStyle::Postgres, DateOrder::Mdy, "07-01-2024", "Mon Jul 01 12:15:00.5 2024 CEST"),
         (DateStyle::Postgres, DateOrder::Dmy, "01-07-2024", "Mon 01 Jul 12:15:00.5 2024 CEST"),
     ] {
-        let styles = Styles { date_style, date_order, ..in_zone("Europe/Berlin") };
+        let styles = FormatSettings { date_style, date_order, ..in_zone("Europe/Berlin") };
         let (mut day, mut time) = (String::new(), String::new());
         write_date(us.div_euclid(USECS_PER_DAY) as i32, &styles, &mut day);
         write_timestamp(us, Some(&styles.timezone), &styles, &mut time);
         assert_eq!((day.as_str(), time.as_str()), (date, timestamp));
-        assert_eq!(parse_timestamptz(&time, &Formatting::of(&styles)), Ok(us), "{time}");
+        assert_eq!(parse_timestamptz(&time, &FormatContext::from_settings(&styles)), Ok(us), "{time}");
     }
 }
 
@@ -171,7 +171,7 @@ fn times_may_have_a_date_and_a_zone() {
     let styles = in_zone("UTC");
     let time = |text| {
         let mut out = String::new();
-        parse_timetz(text, &Formatting::of(&styles)).map(|time| {
+        parse_timetz(text, &FormatContext::from_settings(&styles)).map(|time| {
             write_timetz(time, &mut out);
             out
         })
@@ -194,7 +194,7 @@ fn times_may_have_a_date_and_a_zone() {
 
 #[test]
 fn arithmetic_follows_the_calendar() {
-    let at = |text| parse_timestamp(text, &Formatting::default()).unwrap();
+    let at = |text| parse_timestamp(text, &FormatContext::default()).unwrap();
     let months = |months| Interval { months, ..Interval::default() };
     assert_eq!(timestamp_plus_interval(at("2024-01-31"), months(1)), Ok(at("2024-02-29")));
     assert_eq!(timestamp_plus_interval(at("2024-02-29"), months(-12)), Ok(at("2023-02-28")));

@@ -72,7 +72,7 @@ impl TimeZone {
     }
 
     /// Resolves the argument of `AT TIME ZONE`: an abbreviation such as `PST`, or anything that [`TimeZone::find`] accepts.
-    pub fn named(name: &str) -> SqlResult<TimeZone> {
+    pub fn from_name_or_abbreviation(name: &str) -> SqlResult<TimeZone> {
         let zone = TimeZone::abbreviated(name).or_else(|| TimeZone::find(name));
         zone.ok_or_else(|| TimeZone::unknown(name))
     }
@@ -146,7 +146,7 @@ impl TimeZone {
 
     /// Whether daylight saving time is in effect at a UTC instant.
     #[must_use]
-    pub fn is_summer_at(&self, utc: i64) -> bool {
+    pub fn is_dst_at(&self, utc: i64) -> bool {
         match self.rule {
             Rule::Fixed(_) => abbreviation::is_dst_abbreviation(&self.name),
             Rule::Named(tz) | Rule::Abbreviated(tz) => {

@@ -1,9 +1,9 @@
 //! `aclexplode`, which expands an ACL into one row per privilege.
 
-use super::{Call, Function, Rows, RowsFunction, one_column};
+use super::{CallContext, Function, Rows, SetReturningFunction, one_column};
 use crate::{Datum, SqlResult, SqlType, function};
 
-fn explode(cx: &Call<'_>, acl: &Datum) -> SqlResult<Rows> {
+fn explode(cx: &CallContext<'_>, acl: &Datum) -> SqlResult<Rows> {
     let items = acl.as_array().map(|array| &array.items[..]).unwrap_or_default();
     let mut rows = Vec::new();
     for item in items {
@@ -15,7 +15,7 @@ fn explode(cx: &Call<'_>, acl: &Datum) -> SqlResult<Rows> {
     Ok(Box::new(rows.into_iter()))
 }
 
-pub(super) static ROWS: &[RowsFunction] = &[RowsFunction {
+pub(super) static ROWS: &[SetReturningFunction] = &[SetReturningFunction {
     columns: &[
         ("grantor", SqlType::OID),
         ("grantee", SqlType::OID),
@@ -23,7 +23,7 @@ pub(super) static ROWS: &[RowsFunction] = &[RowsFunction {
         ("is_grantable", SqlType::BOOL),
     ],
     ..one_column(Function {
-        args: &[SqlType::of(1009)],
+        args: &[SqlType::from_oid_unchecked(1009)],
         ..function!(stable "aclexplode", [TEXT] -> RECORD, |cx, a| explode(cx, &a[0]))
     })
 }];

@@ -4,7 +4,7 @@ use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD as BASE64;
 
 use super::args::{bytes, text};
-use super::{Body, Function, RowsFunction, one_column};
+use super::{Function, ScalarBody, SetReturningFunction, one_column};
 use crate::cipher::pgcrypto_error;
 use crate::{Datum, SqlError, SqlResult, SqlType, function, sqlstate};
 
@@ -76,13 +76,13 @@ fn dearmor(text: &str) -> SqlResult<Datum> {
     Ok(Datum::Bytea(data.into()))
 }
 
-pub(super) static ALL: &[Function<Body>] = &[
+pub(super) static ALL: &[Function<ScalarBody>] = &[
     function!("armor", [BYTEA] -> TEXT, |_, a| armor(a)),
     function!("armor", [BYTEA, TEXT_ARRAY, TEXT_ARRAY] -> TEXT, |_, a| armor(a)),
     function!("dearmor", [TEXT] -> BYTEA, |_, a| dearmor(text(&a[0]))),
 ];
 
-pub(super) static ROWS: &[RowsFunction] = &[RowsFunction {
+pub(super) static ROWS: &[SetReturningFunction] = &[SetReturningFunction {
     columns: &[("key", SqlType::TEXT), ("value", SqlType::TEXT)],
     ..one_column(function!("pgp_armor_headers", [TEXT] -> RECORD, |_, a| {
         let row = |line: &str| {

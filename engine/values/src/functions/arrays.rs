@@ -1,22 +1,22 @@
 //! Arrays: constructors, subscripts, functions and operators.
 
-use super::{Body, Call, Function, Rows, RowsFunction, one_column};
+use super::{CallContext, Function, Rows, ScalarBody, SetReturningFunction, one_column};
 use crate::array::Dimension;
 use crate::{
-    Array, Datum, SqlError, SqlResult, SqlType, compare, compare_or_null, function, sqlstate, text_of,
+    Array, Datum, SqlError, SqlResult, SqlType, compare, compare_nulls_last, function, sqlstate, to_text,
 };
 
 /// The `ARRAY[a, b]` constructor. The arguments are scalars, or arrays of the same shape.
-pub static ARRAY: Function<Body> = function!("array", variadic [ANY] -> ANYARRAY, |cx, a| {
+pub static ARRAY: Function<ScalarBody> = function!("array", variadic [ANY] -> ANYARRAY, |cx, a| {
     let element = cx.result.element().unwrap_or(SqlType::TEXT);
     if cx.types.first().is_some_and(|ty| ty.is_array()) {
-        return Array::of_arrays(element, a).map(Datum::array);
+        return Array::from_subarrays(element, a).map(Datum::array);
     }
-    Ok(Datum::array(Array::of(element, a.to_vec())))
+    Ok(Datum::array(Array::from_items(element, a.to_vec())))
 });
 
 /// The subscript operation `a[1][2]`. The arguments are the array and then the subscripts. An out-of-bounds subscript yields NULL.
-pub static SUBSCRIPT: Function<Body> = function!("subscript", variadic [ANYARRAY, INT4] -> ANYELEMENT, |_, a| {
+pub static SUBSCRIPT: Function<ScalarBody> = function!("subscript", variadic [ANYARRAY, INT4] -> ANYELEMENT, |_, a| {
     let subscripts: Option<Vec<i32>> = a[1..].iter().map(number).collect();
     let found = a[0].as_array().zip(subscripts).and_then(|(array, at)| array.get(&at));
     Ok(found.cloned().unwrap_or_default())
@@ -24,7 +24,7 @@ pub static SUBSCRIPT: Function<Body> = function!("subscript", variadic [ANYARRAY
 
 /// The slice operation `a[1:2][:3]`. The arguments are the array and then two bounds per dimension. An omitted bound has type
 /// `void`.
-pub static SLICE: Function<Body> = function!("slice", variadic [ANYARRAY, ANY] -> ANYARRAY, |cx, a| {
+pub static SLICE: Function<ScalarBody> = function!("slice", variadic [ANYARRAY, ANY] -> ANYARRAY, |cx, a| {
     let Some(array) = a[0].as_array() else { return Ok(Datum::Null) };
     let mut bounds = Vec::with_capacity(a.len() / 2);
     for (pair, types) in a[1..].chunks_exact(2).zip(cx.types[1..].chunks_exact(2)) {
@@ -53,7 +53,7 @@ fn array(datum: &Datum) -> SqlResult<&Array> {
     datum.as_array().ok_or_else(|| SqlError::internal("array function called with a non-array argument"))
 }
 
-fn element_of(cx: &Call<'_>) -> SqlType {
+fn element_of(cx: &CallContext<'_>) -> SqlType {
     cx.result.element().unwrap_or(SqlType::TEXT)
 }
 
@@ -65,9 +65,9 @@ fn only_one_dimension(array: &Array, message: &str) -> SqlResult<()> {
 }
 
 /// Appends or prepends an element. The array keeps its lower bound.
-fn put(cx: &Call<'_>, to: &Datum, item: &Datum, in_front: bool) -> SqlResult<Datum> {
+fn put(cx: &CallContext<'_>, to: &Datum, item: &Datum, in_front: bool) -> SqlResult<Datum> {
     let Some(array) = to.as_array().filter(|array| !array.items.is_empty()) else {
-        return Ok(Datum::array(Array::of(element_of(cx), vec![item.clone()])));
+        return Ok(Datum::array(Array::from_items(element_of(cx), vec![item.clone()])));
     };
     let [dim] = array.dims[..] else {
         return Err(SqlError::new(
@@ -109,22 +109,22 @@ fn join(a: &Datum, b: &Datum) -> SqlResult<Datum> {
 }
 
 /// Returns the type for comparing the array's elements, with the collation of the first argument.
-fn compared(cx: &Call<'_>, array: &Array) -> SqlType {
+fn compared(cx: &CallContext<'_>, array: &Array) -> SqlType {
     SqlType { collation: cx.types.first().map(|ty| ty.collation).unwrap_or_default(), ..array.element }
 }
 
 fn same(a: &Datum, b: &Datum, ty: SqlType) -> bool {
-    compare_or_null(a, b, ty).is_eq()
+    compare_nulls_last(a, b, ty).is_eq()
 }
 
 /// Whether the array has an element equal to `item`.
-fn has(cx: &Call<'_>, whole: &Array, item: &Datum) -> bool {
+fn has(cx: &CallContext<'_>, whole: &Array, item: &Datum) -> bool {
     let element = compared(cx, whole);
     whole.items.iter().any(|other| compare(item, other, element).is_some_and(|o| o.is_eq()))
 }
 
 /// Whether every element of `part` is in `whole`. A NULL element never matches.
-fn contains(cx: &Call<'_>, whole: &Array, part: &Array) -> bool {
+fn contains(cx: &CallContext<'_>, whole: &Array, part: &Array) -> bool {
     let is_in = |item: &Datum| has(cx, whole, item);
     part.items.iter().all(is_in)
 }
@@ -145,7 +145,7 @@ fn of_dimension(a: &[Datum], what: fn(&Dimension) -> i32) -> SqlResult<Datum> {
     Ok(dimension(a)?.map_or(Datum::Null, |dim| Datum::Int4(what(dim))))
 }
 
-fn position(cx: &Call<'_>, a: &[Datum]) -> SqlResult<Datum> {
+fn position(cx: &CallContext<'_>, a: &[Datum]) -> SqlResult<Datum> {
     let Some(array) = a[0].as_array() else { return Ok(Datum::Null) };
     only_one_dimension(array, "searching for elements in multidimensional arrays is not supported")?;
     let start = match a.get(2) {
@@ -162,15 +162,18 @@ fn position(cx: &Call<'_>, a: &[Datum]) -> SqlResult<Datum> {
     Ok(found.map_or(Datum::Null, |n| Datum::Int4(array.dims[0].lower + n as i32)))
 }
 
-fn positions(cx: &Call<'_>, a: &[Datum]) -> SqlResult<Datum> {
+fn positions(cx: &CallContext<'_>, a: &[Datum]) -> SqlResult<Datum> {
     let Some(array) = a[0].as_array() else { return Ok(Datum::Null) };
     only_one_dimension(array, "searching for elements in multidimensional arrays is not supported")?;
     let lower = array.dims.first().map_or(1, |dim| dim.lower);
     let found = array.items.iter().enumerate().filter(|(_, item)| same(item, &a[1], compared(cx, array)));
-    Ok(Datum::array(Array::of(SqlType::INT4, found.map(|(n, _)| Datum::Int4(lower + n as i32)).collect())))
+    Ok(Datum::array(Array::from_items(
+        SqlType::INT4,
+        found.map(|(n, _)| Datum::Int4(lower + n as i32)).collect(),
+    )))
 }
 
-fn remove(cx: &Call<'_>, a: &[Datum]) -> SqlResult<Datum> {
+fn remove(cx: &CallContext<'_>, a: &[Datum]) -> SqlResult<Datum> {
     let Some(array) = a[0].as_array() else { return Ok(Datum::Null) };
     only_one_dimension(array, "removing elements from multidimensional arrays is not supported")?;
     let kept: Vec<Datum> =
@@ -182,13 +185,13 @@ fn remove(cx: &Call<'_>, a: &[Datum]) -> SqlResult<Datum> {
     Array::with_dims(array.element, dims, kept).map(Datum::array)
 }
 
-fn replace(cx: &Call<'_>, a: &[Datum]) -> SqlResult<Datum> {
+fn replace(cx: &CallContext<'_>, a: &[Datum]) -> SqlResult<Datum> {
     let Some(array) = a[0].as_array() else { return Ok(Datum::Null) };
     let by = |item: &Datum| if same(item, &a[1], compared(cx, array)) { a[2].clone() } else { item.clone() };
     Ok(Datum::array(Array { items: array.items.iter().map(by).collect(), ..array.clone() }))
 }
 
-fn fill(cx: &Call<'_>, a: &[Datum]) -> SqlResult<Datum> {
+fn fill(cx: &CallContext<'_>, a: &[Datum]) -> SqlResult<Datum> {
     let null = || {
         let message = "dimension array or low bound array cannot be null";
         SqlError::new(sqlstate::NULL_NOT_ALLOWED, message)
@@ -222,7 +225,7 @@ fn fill(cx: &Call<'_>, a: &[Datum]) -> SqlResult<Datum> {
         lens.iter().zip(lowers).map(|(len, lower)| Dimension { len: *len, lower }).collect();
     let size = lens.iter().fold(u64::from(!lens.is_empty()), |size, len| size.saturating_mul(*len as u64));
     if size == 0 {
-        return Ok(Datum::array(Array::of(element_of(cx), Vec::new())));
+        return Ok(Datum::array(Array::from_items(element_of(cx), Vec::new())));
     }
     if size > 1 << 26 {
         return Err(SqlError::new(
@@ -233,12 +236,12 @@ fn fill(cx: &Call<'_>, a: &[Datum]) -> SqlResult<Datum> {
     Array::with_dims(element_of(cx), dims, vec![a[0].clone(); size as usize]).map(Datum::array)
 }
 
-fn to_string(cx: &Call<'_>, a: &[Datum]) -> SqlResult<Datum> {
+fn to_string(cx: &CallContext<'_>, a: &[Datum]) -> SqlResult<Datum> {
     let (Some(array), Some(separator)) = (a[0].as_array(), a[1].as_str()) else { return Ok(Datum::Null) };
     let null = a.get(2).and_then(Datum::as_str);
     let shown = |item: &Datum| match item {
         Datum::Null => null.map(str::to_owned),
-        item => Some(text_of(item, array.element, cx)),
+        item => Some(to_text(item, array.element, cx)),
     };
     Ok(Datum::text(array.items.iter().filter_map(shown).collect::<Vec<_>>().join(separator)))
 }
@@ -257,7 +260,7 @@ fn split(a: &[Datum]) -> Option<Vec<Datum>> {
 }
 
 fn to_array(a: &[Datum]) -> SqlResult<Datum> {
-    Ok(split(a).map_or(Datum::Null, |parts| Datum::array(Array::of(SqlType::TEXT, parts))))
+    Ok(split(a).map_or(Datum::Null, |parts| Datum::array(Array::from_items(SqlType::TEXT, parts))))
 }
 
 fn trim(a: &[Datum]) -> SqlResult<Datum> {
@@ -271,7 +274,7 @@ fn trim(a: &[Datum]) -> SqlResult<Datum> {
     Ok(Datum::array(array.slice(&[(None, Some(upper - n))])))
 }
 
-pub(super) static ALL: &[Function<Body>] = &[
+pub(super) static ALL: &[Function<ScalarBody>] = &[
     function!(nullable "array_append", [ANYCOMPATIBLEARRAY, ANYCOMPATIBLE] -> ANYCOMPATIBLEARRAY, |cx, a| put(cx, &a[0], &a[1], false)),
     function!(nullable "array_prepend", [ANYCOMPATIBLE, ANYCOMPATIBLEARRAY] -> ANYCOMPATIBLEARRAY, |cx, a| put(cx, &a[1], &a[0], true)),
     function!(nullable "array_cat", [ANYCOMPATIBLEARRAY, ANYCOMPATIBLEARRAY] -> ANYCOMPATIBLEARRAY, |_, a| join(&a[0], &a[1])),
@@ -299,17 +302,17 @@ pub(super) static ALL: &[Function<Body>] = &[
     function!(nullable "array_position", [ANYCOMPATIBLEARRAY, ANYCOMPATIBLE] -> INT4, position),
     function!(nullable "array_position", [ANYCOMPATIBLEARRAY, ANYCOMPATIBLE, INT4] -> INT4, position),
     Function {
-        result: SqlType::of(1007),
+        result: SqlType::from_oid_unchecked(1007),
         ..function!(nullable "array_positions", [ANYCOMPATIBLEARRAY, ANYCOMPATIBLE] -> ANYARRAY, positions)
     },
     function!(nullable "array_remove", [ANYCOMPATIBLEARRAY, ANYCOMPATIBLE] -> ANYCOMPATIBLEARRAY, remove),
     function!(nullable "array_replace", [ANYCOMPATIBLEARRAY, ANYCOMPATIBLE, ANYCOMPATIBLE] -> ANYCOMPATIBLEARRAY, replace),
     Function {
-        args: &[SqlType::ANYELEMENT, SqlType::of(1007)],
+        args: &[SqlType::ANYELEMENT, SqlType::from_oid_unchecked(1007)],
         ..function!(nullable "array_fill", [] -> ANYARRAY, fill)
     },
     Function {
-        args: &[SqlType::ANYELEMENT, SqlType::of(1007), SqlType::of(1007)],
+        args: &[SqlType::ANYELEMENT, SqlType::from_oid_unchecked(1007), SqlType::from_oid_unchecked(1007)],
         ..function!(nullable "array_fill", [] -> ANYARRAY, fill)
     },
     function!(stable "array_to_string", [ANYARRAY, TEXT] -> TEXT, to_string),
@@ -318,11 +321,11 @@ pub(super) static ALL: &[Function<Body>] = &[
         ..function!(stable "array_to_string", [ANYARRAY, TEXT, TEXT] -> TEXT, to_string)
     },
     Function {
-        result: SqlType::of(1009),
+        result: SqlType::from_oid_unchecked(1009),
         ..function!(nullable "string_to_array", [TEXT, TEXT] -> ANYARRAY, |_, a| to_array(a))
     },
     Function {
-        result: SqlType::of(1009),
+        result: SqlType::from_oid_unchecked(1009),
         ..function!(nullable "string_to_array", [TEXT, TEXT, TEXT] -> ANYARRAY, |_, a| to_array(a))
     },
     function!("trim_array", [ANYARRAY, INT4] -> ANYARRAY, |_, a| trim(a)),
@@ -361,12 +364,12 @@ fn options(texts: &Array) -> Rows {
     Box::new(texts.items.iter().map(pair).collect::<Vec<_>>().into_iter())
 }
 
-pub(super) static ROWS: &[RowsFunction] = &[
-    RowsFunction {
+pub(super) static ROWS: &[SetReturningFunction] = &[
+    SetReturningFunction {
         columns: &[("x", SqlType::INT2), ("n", SqlType::INT4)],
         ..one_column(function!("_pg_expandarray", [ANYARRAY] -> RECORD, |_, a| Ok(numbered(array(&a[0])?))))
     },
-    RowsFunction {
+    SetReturningFunction {
         columns: &[("option_name", SqlType::TEXT), ("option_value", SqlType::TEXT)],
         ..one_column(
             function!("pg_options_to_table", [TEXT_ARRAY] -> RECORD, |_, a| Ok(options(array(&a[0])?))),

@@ -1,7 +1,7 @@
 //! Functions and operators for bit and varbit.
 
 use super::args::{int, int4_from_usize};
-use super::{Body, Function};
+use super::{Function, ScalarBody};
 use crate::{Bits, Datum, SqlError, SqlResult, function, sqlstate};
 
 static EMPTY: std::sync::LazyLock<Bits> = std::sync::LazyLock::new(|| Bits::from_bools([]));
@@ -77,7 +77,7 @@ pub(super) fn new_bit(d: &Datum) -> SqlResult<bool> {
     }
 }
 
-pub(super) static ALL: &[Function<Body>] = &[
+pub(super) static ALL: &[Function<ScalarBody>] = &[
     function!("||", [VARBIT, VARBIT] -> VARBIT, |_, a| {
         Ok(Datum::bits(Bits::from_bools(bits(&a[0]).iter().chain(bits(&a[1]).iter()).collect::<Vec<_>>())))
     }),

@@ -7,7 +7,7 @@ use sha2::{Sha224, Sha256, Sha384, Sha512};
 
 use super::args::{bytes, int, int4_from_usize, text};
 use super::bits::new_bit;
-use super::{Body, Function};
+use super::{Function, ScalarBody};
 use crate::binary::utf8;
 use crate::{Datum, SqlError, SqlResult, SqlType, decode_text, function, sqlstate};
 
@@ -109,7 +109,7 @@ fn encode(of: &[u8], format: &str) -> SqlResult<String> {
 
 fn decode(of: &str, format: &str) -> SqlResult<Datum> {
     match format.to_ascii_lowercase().as_str() {
-        "hex" => decode_text(&format!("\\x{of}"), SqlType::BYTEA, &crate::Formatting::default()),
+        "hex" => decode_text(&format!("\\x{of}"), SqlType::BYTEA, &crate::FormatContext::default()),
         "base64" => {
             let is_blank = |c: &char| matches!(c, ' ' | '\t' | '\n' | '\r');
             let digits: String = of.chars().filter(|c| !is_blank(c)).collect();
@@ -124,7 +124,9 @@ fn decode(of: &str, format: &str) -> SqlResult<Datum> {
             })
         }
         // bytea input would read a leading \x as the hex format, so such text is rejected.
-        "escape" if !of.starts_with("\\x") => decode_text(of, SqlType::BYTEA, &crate::Formatting::default()),
+        "escape" if !of.starts_with("\\x") => {
+            decode_text(of, SqlType::BYTEA, &crate::FormatContext::default())
+        }
         "escape" => Err(SqlError::invalid_text("bytea", of)),
         _ => Err(refused(format!("unrecognized encoding: \"{format}\""))),
     }
@@ -183,7 +185,7 @@ fn is_like(a: &[Datum]) -> SqlResult<Datum> {
     crate::like(&chars(&a[0]), &chars(&a[1]), escape, false).map(Datum::Bool)
 }
 
-pub(super) static ALL: &[Function<Body>] = &[
+pub(super) static ALL: &[Function<ScalarBody>] = &[
     function!("~~", [BYTEA, BYTEA] -> BOOL, |_, a| is_like(a)),
     function!("~~", [BYTEA, BYTEA, BYTEA] -> BOOL, |_, a| is_like(a)),
     function!("bit_length", [BYTEA] -> INT4, |_, a| int4_from_usize(8 * bytes(&a[0]).len())),

@@ -1,7 +1,7 @@
 //! pgcrypto's `encrypt` and `decrypt` with AES, and the `pgp_sym_...` functions that need no randomness.
 
 use super::args::{bytes, text};
-use super::{Body, Function};
+use super::{Function, ScalarBody};
 use crate::cipher::{Aes, BLOCK_BYTES, Block, pad_or_truncate, pgcrypto_error, xor_block};
 use crate::{Datum, SqlError, SqlResult, function, pgp, sqlstate};
 
@@ -85,7 +85,7 @@ fn opened(a: &[Datum], as_text: bool) -> SqlResult<Datum> {
     pgp::decrypt(bytes(&a[0]), text(&a[1]), a.get(2).map_or("", text), as_text)
 }
 
-pub(super) static ALL: &[Function<Body>] = &[
+pub(super) static ALL: &[Function<ScalarBody>] = &[
     function!("encrypt", [BYTEA, BYTEA, TEXT] -> BYTEA, |_, a| crypt("encrypt", a, true)),
     function!("decrypt", [BYTEA, BYTEA, TEXT] -> BYTEA, |_, a| crypt("decrypt", a, false)),
     function!("encrypt_iv", [BYTEA, BYTEA, BYTEA, TEXT] -> BYTEA, |_, a| crypt("encrypt_iv", a, true)),

@@ -3,7 +3,7 @@
 use super::args::{int, int4_from_usize, text};
 use super::regexp::{first_match, regexp_matches_rows, regexp_split_rows, replace_with_flags, split};
 use super::strings::{position, translate};
-use super::{Body, Function, RowsFunction, one_column};
+use super::{Function, ScalarBody, SetReturningFunction, one_column};
 use crate::{Array, Datum, SqlResult, SqlType, function};
 
 /// Returns the arguments with `i` prepended to the flags in argument `n`, so that an explicit case-sensitive flag still wins.
@@ -14,7 +14,7 @@ fn ignoring_case(a: &[Datum], n: usize) -> Vec<Datum> {
 
 fn parts(a: &[Datum]) -> SqlResult<Datum> {
     let parts = split(&ignoring_case(a, 2), "regexp_split_to_array")?;
-    Ok(Datum::array(Array::of(SqlType::TEXT, parts)))
+    Ok(Datum::array(Array::from_items(SqlType::TEXT, parts)))
 }
 
 fn split_part(a: &[Datum]) -> SqlResult<Datum> {
@@ -23,7 +23,7 @@ fn split_part(a: &[Datum]) -> SqlResult<Datum> {
     Ok(n.and_then(|n| parts.into_iter().nth(n)).unwrap_or_default())
 }
 
-pub(super) static ALL: &[Function<Body>] = &[
+pub(super) static ALL: &[Function<ScalarBody>] = &[
     function!("regexp_match", [CITEXT, CITEXT] -> TEXT_ARRAY, |_, a| first_match(&ignoring_case(a, 2))),
     function!("regexp_match", [CITEXT, CITEXT, TEXT] -> TEXT_ARRAY, |_, a| first_match(&ignoring_case(a, 2))),
     function!("regexp_replace", [CITEXT, CITEXT, TEXT] -> TEXT, |_, a| replace_with_flags(&ignoring_case(a, 3))),
@@ -42,7 +42,7 @@ pub(super) static ALL: &[Function<Body>] = &[
     }),
 ];
 
-pub(super) static ROWS: &[RowsFunction] = &[
+pub(super) static ROWS: &[SetReturningFunction] = &[
     one_column(
         function!("regexp_matches", [CITEXT, CITEXT] -> TEXT_ARRAY, |cx, a| regexp_matches_rows(cx, &ignoring_case(a, 2))),
     ),

@@ -1,7 +1,7 @@
 //! Functions and operators for dates, times, timestamps and intervals.
 
 use super::args::{float, int, interval, raw_integer, text};
-use super::{Body, Call, Function};
+use super::{CallContext, Function, ScalarBody};
 use crate::datetime::{self, ExtractedField, TimeTz, is_infinite};
 use crate::{Datum, Interval, Numeric, SqlError, SqlResult, TimeZone, age, function, sqlstate};
 
@@ -17,7 +17,7 @@ fn timetz(d: &Datum) -> TimeTz {
 }
 
 /// Adds an interval to a date/time value, with the result type that SQL specifies.
-fn plus(cx: &Call<'_>, to: &Datum, by: Interval) -> SqlResult<Datum> {
+fn plus(cx: &CallContext<'_>, to: &Datum, by: Interval) -> SqlResult<Datum> {
     match to {
         Datum::Date(date) => {
             datetime::timestamp_plus_interval(datetime::date_to_timestamp(*date)?, by).map(Datum::Timestamp)
@@ -34,14 +34,14 @@ fn plus(cx: &Call<'_>, to: &Datum, by: Interval) -> SqlResult<Datum> {
     }
 }
 
-fn later(cx: &Call<'_>, a: &[Datum]) -> SqlResult<Datum> {
+fn later(cx: &CallContext<'_>, a: &[Datum]) -> SqlResult<Datum> {
     match a {
         [Datum::Interval(by), to] => plus(cx, to, *by),
         _ => plus(cx, &a[0], interval(&a[1])),
     }
 }
 
-fn earlier(cx: &Call<'_>, a: &[Datum]) -> SqlResult<Datum> {
+fn earlier(cx: &CallContext<'_>, a: &[Datum]) -> SqlResult<Datum> {
     plus(cx, &a[0], interval(&a[1]).neg()?)
 }
 
@@ -65,12 +65,12 @@ fn joined(a: &[Datum]) -> SqlResult<Datum> {
     }
 }
 
-fn difference(_: &Call<'_>, a: &[Datum]) -> SqlResult<Datum> {
+fn difference(_: &CallContext<'_>, a: &[Datum]) -> SqlResult<Datum> {
     datetime::timestamp_difference(raw_integer(&a[0]), raw_integer(&a[1])).map(Datum::Interval)
 }
 
 /// Implements two-argument `age`. A timestamptz is first converted to the session's local time.
-fn age_of(cx: &Call<'_>, a: &[Datum]) -> SqlResult<Datum> {
+fn age_of(cx: &CallContext<'_>, a: &[Datum]) -> SqlResult<Datum> {
     let local = |d: &Datum| match d {
         Datum::TimestampTz(us) => cx.timezone().to_local(*us),
         d => raw_integer(d),
@@ -82,7 +82,7 @@ fn age_of(cx: &Call<'_>, a: &[Datum]) -> SqlResult<Datum> {
     Ok(Datum::Interval(age(a, b)))
 }
 
-fn part(cx: &Call<'_>, a: &[Datum]) -> SqlResult<ExtractedField> {
+fn part(cx: &CallContext<'_>, a: &[Datum]) -> SqlResult<ExtractedField> {
     let word = text(&a[0]);
     match &a[1] {
         Datum::Date(date) => datetime::date_part(word, *date),
@@ -94,7 +94,7 @@ fn part(cx: &Call<'_>, a: &[Datum]) -> SqlResult<ExtractedField> {
     }
 }
 
-fn extract(cx: &Call<'_>, a: &[Datum]) -> SqlResult<Datum> {
+fn extract(cx: &CallContext<'_>, a: &[Datum]) -> SqlResult<Datum> {
     Ok(Datum::numeric(match part(cx, a)? {
         ExtractedField::Number(value, scale) => Numeric::from_parts(value, scale),
         ExtractedField::Julian(day, 0) => Numeric::from(day),
@@ -108,7 +108,7 @@ fn extract(cx: &Call<'_>, a: &[Datum]) -> SqlResult<Datum> {
     }))
 }
 
-fn date_part(cx: &Call<'_>, a: &[Datum]) -> SqlResult<Datum> {
+fn date_part(cx: &CallContext<'_>, a: &[Datum]) -> SqlResult<Datum> {
     // `date_part` treats a date as a timestamp at midnight.
     let part = match &a[1] {
         Datum::Date(date) => {
@@ -127,7 +127,7 @@ fn date_part(cx: &Call<'_>, a: &[Datum]) -> SqlResult<Datum> {
 
 /// Resolves the zone argument of AT TIME ZONE, which is a name or an interval offset.
 fn zone_of(d: &Datum) -> SqlResult<TimeZone> {
-    let Datum::Interval(offset) = d else { return TimeZone::named(text(d)) };
+    let Datum::Interval(offset) = d else { return TimeZone::from_name_or_abbreviation(text(d)) };
     if offset.months != 0 || offset.days != 0 {
         let mut shown = String::new();
         datetime::write_interval(*offset, crate::IntervalStyle::Postgres, &mut shown);
@@ -137,7 +137,7 @@ fn zone_of(d: &Datum) -> SqlResult<TimeZone> {
     Ok(TimeZone::at_offset((offset.micros / 1_000_000) as i32))
 }
 
-fn at_zone(_: &Call<'_>, a: &[Datum]) -> SqlResult<Datum> {
+fn at_zone(_: &CallContext<'_>, a: &[Datum]) -> SqlResult<Datum> {
     let zone = zone_of(&a[0])?;
     Ok(match &a[1] {
         Datum::Timestamp(us) => Datum::TimestampTz(zone.to_utc(*us)),
@@ -151,7 +151,7 @@ fn at_zone(_: &Call<'_>, a: &[Datum]) -> SqlResult<Datum> {
 }
 
 /// Implements OVERLAPS. The end of a period may be given as an interval, and one endpoint of each period may be NULL.
-fn overlaps(cx: &Call<'_>, a: &[Datum]) -> SqlResult<Datum> {
+fn overlaps(cx: &CallContext<'_>, a: &[Datum]) -> SqlResult<Datum> {
     let stretch = |start: &Datum, end: &Datum| -> SqlResult<(Datum, Datum)> {
         let end = match end {
             Datum::Interval(_) if start.is_null() => Datum::Null,
@@ -177,7 +177,7 @@ fn overlaps(cx: &Call<'_>, a: &[Datum]) -> SqlResult<Datum> {
     })
 }
 
-fn is_finite(_: &Call<'_>, a: &[Datum]) -> SqlResult<Datum> {
+fn is_finite(_: &CallContext<'_>, a: &[Datum]) -> SqlResult<Datum> {
     Ok(Datum::Bool(match &a[0] {
         Datum::Date(date) => !matches!(*date, i32::MIN | i32::MAX),
         Datum::Interval(_) => true,
@@ -185,7 +185,7 @@ fn is_finite(_: &Call<'_>, a: &[Datum]) -> SqlResult<Datum> {
     }))
 }
 
-pub(super) static ALL: &[Function<Body>] = &[
+pub(super) static ALL: &[Function<ScalarBody>] = &[
     function!("+", [DATE, INT4] -> DATE, |_, a| days_later(&a[0], int(&a[1]))),
     function!("+", [INT4, DATE] -> DATE, |_, a| days_later(&a[1], int(&a[0]))),
     function!("-", [DATE, INT4] -> DATE, |_, a| days_later(&a[0], -int(&a[1]))),
@@ -267,7 +267,7 @@ pub(super) static ALL: &[Function<Body>] = &[
         datetime::truncate_in_zone(text(&a[0]), raw_integer(&a[1]), cx.timezone()).map(Datum::TimestampTz)
     }),
     function!(stable "date_trunc", [TEXT, TIMESTAMPTZ, TEXT] -> TIMESTAMPTZ, |_, a| {
-        let zone = TimeZone::named(text(&a[2]))?;
+        let zone = TimeZone::from_name_or_abbreviation(text(&a[2]))?;
         datetime::truncate_in_zone(text(&a[0]), raw_integer(&a[1]), &zone).map(Datum::TimestampTz)
     }),
     function!("date_trunc", [TEXT, INTERVAL] -> INTERVAL, |_, a| {

@@ -9,8 +9,8 @@ use unicode_normalization::UnicodeNormalization;
 use unicode_normalization::char::is_combining_mark;
 
 use super::args::{bytes, int, text};
-use super::{Body, Function, armor, ciphers, citext, hstore};
-use crate::trigrams::{self, similarity, similarity_to_part};
+use super::{Function, ScalarBody, armor, ciphers, citext, hstore};
+use crate::trigrams::{self, similarity, word_similarity};
 use crate::{Array, Datum, SqlError, SqlResult, SqlType, function, sqlstate};
 
 /// The OID of the `unaccent` dictionary, the only dictionary that unaccent() accepts.
@@ -192,7 +192,7 @@ fn likeness(n: f32) -> SqlResult<Datum> {
 
 /// Whether the function belongs to an extension, in which case any schema qualifier is accepted.
 #[must_use]
-pub fn is_of_extension(name: &str) -> bool {
+pub fn is_extension_function(name: &str) -> bool {
     // Functions that need randomness, the clock or a setting are declared in a higher-level crate.
     const OTHERS: [&str; 11] = [
         "pgp_sym_encrypt",
@@ -213,7 +213,7 @@ pub fn is_of_extension(name: &str) -> bool {
     values.chain(rows).chain(OTHERS).any(|known| known == name)
 }
 
-pub(super) static ALL: &[Function<Body>] = &[
+pub(super) static ALL: &[Function<ScalarBody>] = &[
     function!("digest", [TEXT, TEXT] -> BYTEA, |_, a| digest(a)),
     function!("digest", [BYTEA, TEXT] -> BYTEA, |_, a| digest(a)),
     function!("hmac", [TEXT, TEXT, TEXT] -> BYTEA, |_, a| keyed(a)),
@@ -243,20 +243,20 @@ pub(super) static ALL: &[Function<Body>] = &[
     }),
     function!("show_trgm", [TEXT] -> TEXT_ARRAY, |_, a| {
         let all = trigrams::distinct_trigrams(text(&a[0])).into_iter().map(Datum::text).collect();
-        Ok(Datum::array(Array::of(SqlType::TEXT, all)))
+        Ok(Datum::array(Array::from_items(SqlType::TEXT, all)))
     }),
     function!("similarity", [TEXT, TEXT] -> FLOAT4, |_, a| likeness(similarity(text(&a[0]), text(&a[1])))),
     function!("word_similarity", [TEXT, TEXT] -> FLOAT4, |_, a| {
-        likeness(similarity_to_part(text(&a[0]), text(&a[1]), false))
+        likeness(word_similarity(text(&a[0]), text(&a[1]), false))
     }),
     function!("strict_word_similarity", [TEXT, TEXT] -> FLOAT4, |_, a| {
-        likeness(similarity_to_part(text(&a[0]), text(&a[1]), true))
+        likeness(word_similarity(text(&a[0]), text(&a[1]), true))
     }),
     function!("<->", [TEXT, TEXT] -> FLOAT4, |_, a| likeness(1.0 - similarity(text(&a[0]), text(&a[1])))),
     function!("<<->", [TEXT, TEXT] -> FLOAT4, |_, a| {
-        likeness(1.0 - similarity_to_part(text(&a[0]), text(&a[1]), false))
+        likeness(1.0 - word_similarity(text(&a[0]), text(&a[1]), false))
     }),
     function!("<->>", [TEXT, TEXT] -> FLOAT4, |_, a| {
-        likeness(1.0 - similarity_to_part(text(&a[1]), text(&a[0]), false))
+        likeness(1.0 - word_similarity(text(&a[1]), text(&a[0]), false))
     }),
 ];

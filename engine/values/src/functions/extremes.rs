@@ -2,16 +2,16 @@
 
 use std::cmp::Ordering;
 
-use super::{Body, Call, Function};
+use super::{CallContext, Function, ScalarBody};
 use crate::{Datum, SqlResult, compare, function};
 
 /// Returns the larger argument, or the second if they are equal.
-fn larger(cx: &Call<'_>, a: &[Datum]) -> SqlResult<Datum> {
+fn larger(cx: &CallContext<'_>, a: &[Datum]) -> SqlResult<Datum> {
     let is_first = compare(&a[0], &a[1], cx.types[0]) == Some(Ordering::Greater);
     Ok(a[usize::from(!is_first)].clone())
 }
 
-fn smaller(cx: &Call<'_>, a: &[Datum]) -> SqlResult<Datum> {
+fn smaller(cx: &CallContext<'_>, a: &[Datum]) -> SqlResult<Datum> {
     let is_first = compare(&a[0], &a[1], cx.types[0]) == Some(Ordering::Less);
     Ok(a[usize::from(!is_first)].clone())
 }
@@ -25,7 +25,7 @@ macro_rules! extremes {
     };
 }
 
-pub(super) static ALL: &[Function<Body>] = extremes! {
+pub(super) static ALL: &[Function<ScalarBody>] = extremes! {
     "int2larger" "int2smaller" INT2;
     "int4larger" "int4smaller" INT4;
     "int8larger" "int8smaller" INT8;

@@ -1,8 +1,8 @@
 //! format(), parse_ident() and the quoting functions.
 
 use super::args::text;
-use super::{Body, Call, Function};
-use crate::{Array, Datum, SqlError, SqlResult, SqlType, function, sqlstate, text_of};
+use super::{CallContext, Function, ScalarBody};
+use crate::{Array, Datum, SqlError, SqlResult, SqlType, function, sqlstate, to_text};
 
 /// The keywords that must be quoted when used as identifiers, in at least some positions.
 const KEYWORDS: &str = "all analyse analyze and any array as asc asymmetric authorization between bigint binary bit boolean both case \
@@ -39,7 +39,7 @@ fn refused(message: &str) -> SqlError {
 
 /// The arguments of format(), which specifiers consume sequentially or by position.
 struct Arguments<'a, 'c> {
-    cx: &'a Call<'c>,
+    cx: &'a CallContext<'c>,
     values: &'a [Datum],
     /// The position of the most recently used argument.
     last: usize,
@@ -56,7 +56,7 @@ impl Arguments<'_, '_> {
         let cx = self.cx;
         let value = self.take(n)?.clone();
         let ty = cx.types.get(self.last).copied().unwrap_or(SqlType::TEXT);
-        Ok((!value.is_null()).then(|| text_of(&value, ty, cx)))
+        Ok((!value.is_null()).then(|| to_text(&value, ty, cx)))
     }
 }
 
@@ -84,7 +84,7 @@ fn place(rest: &mut &str) -> SqlResult<Option<usize>> {
     Ok(Some(n))
 }
 
-fn format(cx: &Call<'_>, a: &[Datum]) -> SqlResult<Datum> {
+fn format(cx: &CallContext<'_>, a: &[Datum]) -> SqlResult<Datum> {
     if a[0].is_null() {
         return Ok(Datum::Null);
     }
@@ -191,20 +191,20 @@ fn parse_identifiers(text: &str, strict: bool) -> SqlResult<Datum> {
             None => return Err(invalid(None)),
         }
     }
-    Ok(Datum::array(Array::of(SqlType::TEXT, names)))
+    Ok(Datum::array(Array::from_items(SqlType::TEXT, names)))
 }
 
-pub(super) static ALL: &[Function<Body>] = &[
+pub(super) static ALL: &[Function<ScalarBody>] = &[
     function!("quote_ident", [TEXT] -> TEXT, |_, a| Ok(Datum::text(identifier(text(&a[0]))))),
     function!("quote_literal", [TEXT] -> TEXT, |_, a| Ok(Datum::text(literal(text(&a[0]))))),
     function!(stable "quote_literal", [ANYELEMENT] -> TEXT, |cx, a| {
-        Ok(Datum::text(literal(&text_of(&a[0], cx.types[0], cx))))
+        Ok(Datum::text(literal(&to_text(&a[0], cx.types[0], cx))))
     }),
     function!(nullable "quote_nullable", [TEXT] -> TEXT, |_, a| {
         Ok(Datum::text(a[0].as_str().map_or_else(|| "NULL".to_owned(), literal)))
     }),
     function!(nullable "quote_nullable", [ANYELEMENT] -> TEXT, |cx, a| {
-        let shown = (!a[0].is_null()).then(|| literal(&text_of(&a[0], cx.types[0], cx)));
+        let shown = (!a[0].is_null()).then(|| literal(&to_text(&a[0], cx.types[0], cx)));
         Ok(Datum::text(shown.unwrap_or_else(|| "NULL".to_owned())))
     }),
     function!(stable "format", variadic [TEXT, ANY] -> TEXT, format),

@@ -1,7 +1,7 @@
 //! Functions and operators of geometric types.
 
 use super::args::{float, int};
-use super::{Body, Function};
+use super::{Function, ScalarBody};
 use crate::geometry::{Point, Shape, line_through, slope};
 use crate::{Datum, SqlError, SqlResult, function, sqlstate};
 
@@ -142,15 +142,15 @@ macro_rules! distances {
     };
 }
 
-pub(super) static POSITION_OPERATORS: &[&[Function<Body>]] =
+pub(super) static POSITION_OPERATORS: &[&[Function<ScalarBody>]] =
     beside!["<<", "&<", ">>", "&>", "<<|", "&<|", "|>>", "|&>"];
 
-pub(super) static SIZE_COMPARISONS: &[&[Function<Body>]] = sizes! {
+pub(super) static SIZE_COMPARISONS: &[&[Function<ScalarBody>]] = sizes! {
     "<" std::cmp::Ordering::is_lt, "<=" std::cmp::Ordering::is_le, ">" std::cmp::Ordering::is_gt,
     ">=" std::cmp::Ordering::is_ge
 };
 
-pub(super) static PREDICATES_AND_DISTANCES: &[&[Function<Body>]] = &[
+pub(super) static PREDICATES_AND_DISTANCES: &[&[Function<ScalarBody>]] = &[
     asks!("=", |a, b| a.compare_size(b).is_some_and(std::cmp::Ordering::is_eq); BOX BOX, PATH PATH, CIRCLE CIRCLE),
     asks!("=", |a, b| a.is_same(b); LSEG LSEG, LINE LINE),
     asks!("<>", |a, b| !a.is_same(b); POINT POINT, LSEG LSEG),
@@ -177,7 +177,7 @@ pub(super) static PREDICATES_AND_DISTANCES: &[&[Function<Body>]] = &[
         BOX LSEG, LSEG BOX, PATH PATH, POLYGON POLYGON, CIRCLE CIRCLE, CIRCLE POLYGON, POLYGON CIRCLE),
 ];
 
-pub(super) static ALL: &[Function<Body>] = &[
+pub(super) static ALL: &[Function<ScalarBody>] = &[
     // The binder generates this call for `point[0]`.
     function!("_coordinate", [POINT, INT4] -> FLOAT8, |_, a| {
         let point = point(&a[0])?;

@@ -3,10 +3,10 @@
 use std::sync::Arc;
 
 use super::args::text;
-use super::{Body, Call, Function, RowsFunction, one_column};
+use super::{CallContext, Function, ScalarBody, SetReturningFunction, one_column};
 use crate::hstore::{Pairs, from_text_array, json, key_value_pair, normalize_pairs, parse, text as written};
 use crate::{
-    Array, Datum, Dimension, RowField, SqlError, SqlResult, SqlType, decode_text, function, sqlstate, text_of,
+    Array, Datum, Dimension, RowField, SqlError, SqlResult, SqlType, decode_text, function, sqlstate, to_text,
 };
 
 fn pairs(datum: &Datum) -> SqlResult<Pairs> {
@@ -27,7 +27,7 @@ fn text_or_null(value: Option<&str>) -> Datum {
 }
 
 fn list(values: impl Iterator<Item = Datum>) -> SqlResult<Datum> {
-    Ok(Datum::array(Array::of(SqlType::TEXT, values.collect())))
+    Ok(Datum::array(Array::from_items(SqlType::TEXT, values.collect())))
 }
 
 fn get<'p>(pairs: &'p Pairs, name: &str) -> Option<&'p Option<String>> {
@@ -102,7 +102,7 @@ fn as_array(of: &Datum, is_matrix: bool) -> SqlResult<Datum> {
 }
 
 /// Implements `hstore(record)`, keyed by field name. A NULL record yields a NULL value for every field.
-fn of_row(cx: &Call<'_>, row: &Datum) -> SqlResult<Datum> {
+fn of_row(cx: &CallContext<'_>, row: &Datum) -> SqlResult<Datum> {
     let Some(row) = row.as_record() else {
         let shape = cx.row_shape(cx.types[0]);
         return shape.map_or(Ok(Datum::Null), |shape| {
@@ -110,13 +110,13 @@ fn of_row(cx: &Call<'_>, row: &Datum) -> SqlResult<Datum> {
         });
     };
     let pair = |(field, value): (&RowField, &Datum)| {
-        (field.name.clone(), (!value.is_null()).then(|| text_of(value, field.ty, cx)))
+        (field.name.clone(), (!value.is_null()).then(|| to_text(value, field.ty, cx)))
     };
     hstore_datum(row.shape.fields.iter().zip(&row.values).map(pair).collect())
 }
 
 /// Implements `populate_record`: replaces the fields of a record that match keys of the hstore.
-fn populated(cx: &Call<'_>, a: &[Datum]) -> SqlResult<Datum> {
+fn populated(cx: &CallContext<'_>, a: &[Datum]) -> SqlResult<Datum> {
     if !cx.result.is_row() {
         return Err(SqlError::new(sqlstate::DATATYPE_MISMATCH, "first argument must be a rowtype"));
     }
@@ -147,11 +147,11 @@ fn assigned(a: &[Datum]) -> SqlResult<Datum> {
     hstore_datum(all)
 }
 
-fn as_json(cx: &Call<'_>, of: &Datum, is_loose: bool) -> SqlResult<Datum> {
+fn as_json(cx: &CallContext<'_>, of: &Datum, is_loose: bool) -> SqlResult<Datum> {
     decode_text(&json(&pairs(of)?, is_loose), cx.result, cx)
 }
 
-pub(super) static ALL: &[Function<Body>] = &[
+pub(super) static ALL: &[Function<ScalarBody>] = &[
     function!("->", [HSTORE, TEXT] -> TEXT, |_, a| {
         Ok(text_or_null(get(&pairs(&a[0])?, text(&a[1])).and_then(|value| value.as_deref())))
     }),
@@ -200,14 +200,14 @@ pub(super) static ALL: &[Function<Body>] = &[
     function!("hstore_to_jsonb_loose", [HSTORE] -> JSONB, |cx, a| as_json(cx, &a[0], true)),
 ];
 
-pub(super) static ROWS: &[RowsFunction] = &[
+pub(super) static ROWS: &[SetReturningFunction] = &[
     one_column(function!("skeys", [HSTORE] -> TEXT, |_, a| {
         Ok(Box::new(pairs(&a[0])?.into_iter().map(|(name, _)| Ok(vec![Datum::text(name)]))))
     })),
     one_column(function!("svals", [HSTORE] -> TEXT, |_, a| {
         Ok(Box::new(pairs(&a[0])?.into_iter().map(|(_, value)| Ok(vec![text_or_null(value.as_deref())]))))
     })),
-    RowsFunction {
+    SetReturningFunction {
         columns: &[("key", SqlType::TEXT), ("value", SqlType::TEXT)],
         ..one_column(function!("each", [HSTORE] -> RECORD, |_, a| {
             let row = |(name, value): (String, Option<String>)| Ok(vec![Datum::text(name), text_or_null(value.as_deref())]);

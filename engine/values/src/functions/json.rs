@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use super::{Body, Call, Function, Rows, RowsBody, RowsFunction, one_column};
+use super::{CallContext, Function, Rows, ScalarBody, SetReturningBody, SetReturningFunction, one_column};
 use crate::json::{
     Document, Json, JsonContents, append_json_with_newlines, datum_to_node, populate_record, without_nulls,
 };
@@ -134,12 +134,12 @@ fn keys(a: &[Datum]) -> SqlResult<Rows> {
 }
 
 /// Builds one record from each JSON object, using the row type of the first argument.
-fn records(cx: &Call<'_>, a: &[Datum], name: &str, objects: &[Document<'_>]) -> SqlResult<Vec<Datum>> {
+fn records(cx: &CallContext<'_>, a: &[Datum], name: &str, objects: &[Document<'_>]) -> SqlResult<Vec<Datum>> {
     let base = a[0].as_record();
     let shape = match (base, cx.declared) {
         (Some(record), declared) => {
             // Check the row type even if there are no objects and thus no rows.
-            declared.map_or(Ok(()), |declared| record.shape.must_be(declared))?;
+            declared.map_or(Ok(()), |declared| record.shape.check_matches(declared))?;
             Arc::clone(&record.shape)
         }
         (None, Some(declared)) => Arc::clone(declared),
@@ -156,7 +156,7 @@ fn records(cx: &Call<'_>, a: &[Datum], name: &str, objects: &[Document<'_>]) -> 
     objects.iter().map(|object| populate_record(*object, &shape, base, cx)).collect()
 }
 
-fn record(cx: &Call<'_>, a: &[Datum]) -> SqlResult<Datum> {
+fn record(cx: &CallContext<'_>, a: &[Datum]) -> SqlResult<Datum> {
     let name = if matches!(a[1], Datum::Jsonb(_)) { "jsonb_populate_record" } else { "json_populate_record" };
     if a[1].is_null() {
         return Ok(a[0].clone());
@@ -165,7 +165,7 @@ fn record(cx: &Call<'_>, a: &[Datum]) -> SqlResult<Datum> {
     Ok(records.pop().unwrap_or_default())
 }
 
-fn record_set(cx: &Call<'_>, a: &[Datum]) -> SqlResult<Rows> {
+fn record_set(cx: &CallContext<'_>, a: &[Datum]) -> SqlResult<Rows> {
     let name =
         if matches!(a[1], Datum::Jsonb(_)) { "jsonb_populate_recordset" } else { "json_populate_recordset" };
     if a[1].is_null() {
@@ -175,7 +175,7 @@ fn record_set(cx: &Call<'_>, a: &[Datum]) -> SqlResult<Rows> {
 }
 
 /// Builds one row from each JSON object, using the column definition list of the query.
-fn declared(cx: &Call<'_>, name: &str, objects: &[Document<'_>]) -> SqlResult<Rows> {
+fn declared(cx: &CallContext<'_>, name: &str, objects: &[Document<'_>]) -> SqlResult<Rows> {
     let shape = cx.declared.ok_or_else(|| {
         let message = format!("could not determine row type for result of {name}");
         SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message).hint(NO_ROW_TYPE)
@@ -187,12 +187,12 @@ fn declared(cx: &Call<'_>, name: &str, objects: &[Document<'_>]) -> SqlResult<Ro
         .map(column)
 }
 
-fn to_record(cx: &Call<'_>, a: &[Datum]) -> SqlResult<Rows> {
+fn to_record(cx: &CallContext<'_>, a: &[Datum]) -> SqlResult<Rows> {
     let name = if is_jsonb(a) { "jsonb_to_record" } else { "json_to_record" };
     declared(cx, name, &[document(a)?])
 }
 
-fn to_record_set(cx: &Call<'_>, a: &[Datum]) -> SqlResult<Rows> {
+fn to_record_set(cx: &CallContext<'_>, a: &[Datum]) -> SqlResult<Rows> {
     let name = if is_jsonb(a) { "jsonb_to_recordset" } else { "json_to_recordset" };
     declared(cx, name, &objects(document(a)?, name)?)
 }
@@ -214,7 +214,7 @@ fn objects<'a>(array: Document<'a>, name: &str) -> SqlResult<Vec<Document<'a>>> 
     }
 }
 
-fn to_json(cx: &Call<'_>, a: &[Datum]) -> SqlResult<Datum> {
+fn to_json(cx: &CallContext<'_>, a: &[Datum]) -> SqlResult<Datum> {
     let (mut text, lines) = (String::new(), a.get(1).is_some_and(Datum::is_true));
     append_json_with_newlines(&a[0], cx.types[0], cx, lines, &mut text)?;
     Ok(Datum::text(text))
@@ -245,7 +245,7 @@ macro_rules! common {
     };
 }
 
-pub(super) static ALL: &[Function<Body>] = common! {
+pub(super) static ALL: &[Function<ScalarBody>] = common! {
     JSON "json_array_element" "json_array_element_text" "json_object_field" "json_object_field_text" "json_extract_path"
         "json_extract_path_text" "json_typeof" "json_array_length" "json_strip_nulls" "json_populate_record";
     JSONB "jsonb_array_element" "jsonb_array_element_text" "jsonb_object_field" "jsonb_object_field_text" "jsonb_extract_path"
@@ -253,7 +253,7 @@ pub(super) static ALL: &[Function<Body>] = common! {
 };
 
 /// The functions that convert any SQL value to JSON.
-pub(super) static TO_JSON_FUNCTIONS: &[Function<Body>] = &[
+pub(super) static TO_JSON_FUNCTIONS: &[Function<ScalarBody>] = &[
     function!(stable "to_json", [ANYELEMENT] -> JSON, to_json),
     function!(stable "array_to_json", [ANYARRAY] -> JSON, to_json),
     function!(stable "array_to_json", [ANYARRAY, BOOL] -> JSON, to_json),
@@ -264,8 +264,11 @@ pub(super) static TO_JSON_FUNCTIONS: &[Function<Body>] = &[
     }),
 ];
 
-const fn rows(function: Function<RowsBody>, columns: &'static [(&'static str, SqlType)]) -> RowsFunction {
-    RowsFunction { function, columns }
+const fn rows(
+    function: Function<SetReturningBody>,
+    columns: &'static [(&'static str, SqlType)],
+) -> SetReturningFunction {
+    SetReturningFunction { function, columns }
 }
 
 const TEXT_VALUE: &[(&str, SqlType)] = &[("value", SqlType::TEXT)];
@@ -273,7 +276,7 @@ const TEXT_PAIR: &[(&str, SqlType)] = &[("key", SqlType::TEXT), ("value", SqlTyp
 const JSON_PAIR: &[(&str, SqlType)] = &[("key", SqlType::TEXT), ("value", SqlType::JSON)];
 const JSONB_PAIR: &[(&str, SqlType)] = &[("key", SqlType::TEXT), ("value", SqlType::JSONB)];
 
-pub(super) static ROWS: &[RowsFunction] = &[
+pub(super) static ROWS: &[SetReturningFunction] = &[
     rows(
         function!("json_array_elements", [JSON] -> JSON, |_, a| elements(a, false)),
         &[("value", SqlType::JSON)],

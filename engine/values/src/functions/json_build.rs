@@ -1,6 +1,6 @@
 //! Functions that build JSON objects and arrays from their arguments.
 
-use super::{Body, Call, Function};
+use super::{CallContext, Function, ScalarBody};
 use crate::json::{Node, append_json, datum_to_node, json_key, quote};
 use crate::{Array, Datum, SqlError, SqlResult, SqlType, function, oids, sqlstate};
 
@@ -8,12 +8,12 @@ fn invalid(message: impl Into<String>) -> SqlError {
     SqlError::new(sqlstate::INVALID_PARAMETER_VALUE, message)
 }
 
-fn is_jsonb(cx: &Call<'_>) -> bool {
+fn is_jsonb(cx: &CallContext<'_>) -> bool {
     cx.result.oid == oids::JSONB
 }
 
 /// Implements json_build_array() and jsonb_build_array().
-fn build_array(cx: &Call<'_>, a: &[Datum]) -> SqlResult<Datum> {
+fn build_array(cx: &CallContext<'_>, a: &[Datum]) -> SqlResult<Datum> {
     let items = a.iter().enumerate().map(|(n, item)| (item, type_of(cx, n)));
     if is_jsonb(cx) {
         let nodes = items.map(|(item, ty)| datum_to_node(item, ty, cx)).collect::<SqlResult<_>>()?;
@@ -29,13 +29,13 @@ fn build_array(cx: &Call<'_>, a: &[Datum]) -> SqlResult<Datum> {
 }
 
 /// Returns the type of argument `n`. Arguments expanded from a VARIADIC array all have its element type.
-fn type_of(cx: &Call<'_>, n: usize) -> SqlType {
+fn type_of(cx: &CallContext<'_>, n: usize) -> SqlType {
     let last = cx.types.last().copied().unwrap_or(SqlType::TEXT);
     cx.types.get(n).copied().unwrap_or(last)
 }
 
 /// Implements json_build_object() and jsonb_build_object().
-fn build_object(cx: &Call<'_>, a: &[Datum]) -> SqlResult<Datum> {
+fn build_object(cx: &CallContext<'_>, a: &[Datum]) -> SqlResult<Datum> {
     let name = if is_jsonb(cx) { "jsonb_build_object" } else { "json_build_object" };
     if a.len() % 2 == 1 {
         let hint = format!("The arguments of {name}() must consist of alternating keys and values.");
@@ -74,7 +74,7 @@ fn array(datum: &Datum) -> SqlResult<&Array> {
 }
 
 /// Implements json_object() and jsonb_object(), with keys and values in one array or in two.
-fn object(cx: &Call<'_>, a: &[Datum]) -> SqlResult<Datum> {
+fn object(cx: &CallContext<'_>, a: &[Datum]) -> SqlResult<Datum> {
     let first = array(&a[0])?;
     let pairs: Vec<(&Datum, &Datum)> = match a.get(1) {
         Some(values) => {
@@ -124,11 +124,11 @@ fn object(cx: &Call<'_>, a: &[Datum]) -> SqlResult<Datum> {
 }
 
 /// Marks a builder function as stable, because its result depends on the session's time zone.
-const fn build(function: Function<Body>) -> Function<Body> {
+const fn build(function: Function<ScalarBody>) -> Function<ScalarBody> {
     Function { volatility: super::Volatility::Stable, ..function }
 }
 
-pub(super) static ALL: &[Function<Body>] = &[
+pub(super) static ALL: &[Function<ScalarBody>] = &[
     build(function!(nullable "json_build_array", [] -> JSON, build_array)),
     build(function!("json_build_array", variadic [ANY] -> JSON, build_array)),
     build(function!(nullable "jsonb_build_array", [] -> JSONB, build_array)),

@@ -1,6 +1,6 @@
 //! Functions and operators that exist for jsonb but not for json.
 
-use super::{Body, Function};
+use super::{Function, ScalarBody};
 use crate::json::{Change, Json, Jsonb, Node, Step, concatenated, contains, pretty, set_path};
 use crate::{Datum, SqlError, SqlResult, function, sqlstate};
 
@@ -116,7 +116,7 @@ fn truth(is_so: bool) -> SqlResult<Datum> {
     Ok(Datum::Bool(is_so))
 }
 
-pub(super) static ALL: &[Function<Body>] = &[
+pub(super) static ALL: &[Function<ScalarBody>] = &[
     function!("@>", [JSONB, JSONB] -> BOOL, |_, a| truth(contains(json(&a[0])?, json(&a[1])?))),
     function!("<@", [JSONB, JSONB] -> BOOL, |_, a| truth(contains(json(&a[1])?, json(&a[0])?))),
     function!("jsonb_contains", [JSONB, JSONB] -> BOOL, |_, a| truth(contains(json(&a[0])?, json(&a[1])?))),

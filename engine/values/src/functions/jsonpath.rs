@@ -1,13 +1,15 @@
 //! The `jsonb_path_*` functions and the `@?` and `@@` operators.
 
-use super::{Body, Call, Function, Rows, RowsBody, RowsFunction, Volatility, one_column};
+use super::{
+    CallContext, Function, Rows, ScalarBody, SetReturningBody, SetReturningFunction, Volatility, one_column,
+};
 use crate::json::{Json, Jsonb, Node};
 use crate::jsonpath::{PathEvaluation, ResultMode};
 use crate::{Datum, SqlError, SqlResult, function};
 
 /// Evaluates a jsonpath. The arguments are the target, the path, and optionally `vars` and `silent`.
 fn search(
-    cx: &Call<'_>,
+    cx: &CallContext<'_>,
     a: &[Datum],
     zoned: bool,
     wanted: ResultMode,
@@ -26,11 +28,11 @@ fn search(
     run.search(wanted)
 }
 
-fn exists(cx: &Call<'_>, a: &[Datum], zoned: bool) -> SqlResult<Datum> {
+fn exists(cx: &CallContext<'_>, a: &[Datum], zoned: bool) -> SqlResult<Datum> {
     Ok(search(cx, a, zoned, ResultMode::Any)?.0.map_or(Datum::Null, Datum::Bool))
 }
 
-fn matches(cx: &Call<'_>, a: &[Datum], zoned: bool) -> SqlResult<Datum> {
+fn matches(cx: &CallContext<'_>, a: &[Datum], zoned: bool) -> SqlResult<Datum> {
     let found = all(cx, a, zoned)?;
     let one = match &found[..] {
         [one] => Some(one.root()),
@@ -44,21 +46,21 @@ fn matches(cx: &Call<'_>, a: &[Datum], zoned: bool) -> SqlResult<Datum> {
     }
 }
 
-fn all(cx: &Call<'_>, a: &[Datum], zoned: bool) -> SqlResult<Vec<Jsonb>> {
+fn all(cx: &CallContext<'_>, a: &[Datum], zoned: bool) -> SqlResult<Vec<Jsonb>> {
     Ok(search(cx, a, zoned, ResultMode::All)?.1)
 }
 
-fn array(cx: &Call<'_>, a: &[Datum], zoned: bool) -> SqlResult<Datum> {
+fn array(cx: &CallContext<'_>, a: &[Datum], zoned: bool) -> SqlResult<Datum> {
     let found = all(cx, a, zoned)?;
     let items = found.iter().map(|json| Node::from(json.root())).collect();
     Node::Array(items).encode().map(Datum::Jsonb)
 }
 
-fn first(cx: &Call<'_>, a: &[Datum], zoned: bool) -> SqlResult<Datum> {
+fn first(cx: &CallContext<'_>, a: &[Datum], zoned: bool) -> SqlResult<Datum> {
     Ok(all(cx, a, zoned)?.into_iter().next().map_or(Datum::Null, Datum::Jsonb))
 }
 
-fn rows(cx: &Call<'_>, a: &[Datum], zoned: bool) -> SqlResult<Rows> {
+fn rows(cx: &CallContext<'_>, a: &[Datum], zoned: bool) -> SqlResult<Rows> {
     Ok(Box::new(all(cx, a, zoned)?.into_iter().map(|json| Ok(vec![Datum::Jsonb(json)]))))
 }
 
@@ -86,18 +88,18 @@ macro_rules! functions {
     };
 }
 
-pub(super) static ALL: &[Function<Body>] = functions! {
+pub(super) static ALL: &[Function<ScalarBody>] = functions! {
     "jsonb_path_exists" "jsonb_path_exists_tz" BOOL exists;
     "jsonb_path_match" "jsonb_path_match_tz" BOOL matches;
     "jsonb_path_query_array" "jsonb_path_query_array_tz" JSONB array;
     "jsonb_path_query_first" "jsonb_path_query_first_tz" JSONB first;
 };
 
-const fn zoned(function: Function<RowsBody>) -> RowsFunction {
+const fn zoned(function: Function<SetReturningBody>) -> SetReturningFunction {
     one_column(Function { volatility: Volatility::Stable, ..function })
 }
 
-pub(super) static ROWS: &[RowsFunction] = &[
+pub(super) static ROWS: &[SetReturningFunction] = &[
     one_column(function!("jsonb_path_query", [JSONB, JSONPATH] -> JSONB, |cx, a| rows(cx, a, false))),
     one_column(function!("jsonb_path_query", [JSONB, JSONPATH, JSONB] -> JSONB, |cx, a| rows(cx, a, false))),
     one_column(

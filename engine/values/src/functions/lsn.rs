@@ -1,15 +1,15 @@
 //! Arithmetic on `pg_lsn` values.
 
 use super::args::numeric;
-use super::{Body, Call, Function};
-use crate::lsn::{lsn, lsn_from_stored};
+use super::{CallContext, Function, ScalarBody};
+use crate::lsn::{lsn_from_stored, lsn_to_datum};
 use crate::{Datum, Numeric, SqlError, SqlResult, function, sqlstate};
 
 fn of(d: &Datum) -> u64 {
     lsn_from_stored(d.as_i64().unwrap_or_default())
 }
 
-fn distance(_: &Call<'_>, a: &[Datum]) -> SqlResult<Datum> {
+fn distance(_: &CallContext<'_>, a: &[Datum]) -> SqlResult<Datum> {
     let distance = i128::from(of(&a[0])) - i128::from(of(&a[1]));
     Ok(Datum::numeric(Numeric::from_parts(distance, 0)))
 }
@@ -33,10 +33,10 @@ fn at(number: &Numeric) -> SqlResult<Datum> {
         return Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message));
     }
     let outside = |_| SqlError::new(sqlstate::INVALID_PARAMETER_VALUE, "pg_lsn out of range");
-    number.round(0).to_string().parse().map(lsn).map_err(outside)
+    number.round(0).to_string().parse().map(lsn_to_datum).map_err(outside)
 }
 
-pub(super) static ALL: &[Function<Body>] = &[
+pub(super) static ALL: &[Function<ScalarBody>] = &[
     function!("-", [PG_LSN, PG_LSN] -> NUMERIC, distance),
     function!("pg_wal_lsn_diff", [PG_LSN, PG_LSN] -> NUMERIC, distance),
     function!("+", [PG_LSN, NUMERIC] -> PG_LSN, |_, a| moved(of(&a[0]), &a[1], false)),

@@ -1,7 +1,7 @@
 //! make_date(), make_time(), make_timestamp() and make_interval(), which build values from their fields.
 
 use super::args::{float, int, text};
-use super::{Body, Function};
+use super::{Function, ScalarBody};
 use crate::datetime;
 use crate::{
     Datum, Interval, SqlError, SqlResult, TimeZone, USECS_PER_DAY, function, make_date, sqlstate,
@@ -65,7 +65,7 @@ fn length(a: &[Datum]) -> SqlResult<Datum> {
     Ok(Datum::Interval(Interval { months, days, micros: micros.ok_or_else(out)? }))
 }
 
-pub(super) static ALL: &[Function<Body>] = &[
+pub(super) static ALL: &[Function<ScalarBody>] = &[
     function!("make_date", [INT4, INT4, INT4] -> DATE, |_, a| date(a).map(Datum::Date)),
     function!("make_time", [INT4, INT4, FLOAT8] -> TIME, |_, a| time(a).map(Datum::Time)),
     function!("make_timestamp", [INT4, INT4, INT4, INT4, INT4, FLOAT8] -> TIMESTAMP, |_, a| {
@@ -79,7 +79,7 @@ pub(super) static ALL: &[Function<Body>] = &[
         // A numeric offset counts east of Greenwich here, as in a timestamp literal.
         let zone = match name.starts_with(['+', '-']) || name.starts_with(|c: char| c.is_ascii_digit()) {
             true => TimeZone::from_offset(name)?,
-            false => TimeZone::named(name)?,
+            false => TimeZone::from_name_or_abbreviation(name)?,
         };
         in_zone(a, &zone)
     }),

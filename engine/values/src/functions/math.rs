@@ -1,7 +1,7 @@
 //! Floating-point math functions. An infinite input may yield an infinite result; any other overflow raises 22003.
 
 use super::args::{float, int};
-use super::{Body, Function};
+use super::{Function, ScalarBody};
 use crate::operators::checked_float8;
 use crate::{Datum, SqlError, SqlResult, function, sqlstate};
 
@@ -192,7 +192,7 @@ macro_rules! of_float {
     };
 }
 
-pub(super) static ALL: &[Function<Body>] = &[
+pub(super) static ALL: &[Function<ScalarBody>] = &[
     function!("abs", [FLOAT8] -> FLOAT8, |_, a| Ok(Datum::Float8(float(&a[0]).abs()))),
     function!("abs", [FLOAT4] -> FLOAT4, |_, a| Ok(Datum::Float4(float(&a[0]).abs() as f32))),
     of_float!("ceil", f64::ceil),

@@ -44,10 +44,10 @@ mod textsearch;
 use std::ops::Deref;
 use std::sync::Arc;
 
-use crate::{Datum, Formatting, RowShape, SqlResult, SqlType};
+use crate::{Datum, FormatContext, RowShape, SqlResult, SqlType};
 
 pub use arrays::{ARRAY, SLICE, SUBSCRIPT};
-pub use extensions::{UNACCENT_DICTIONARY, is_of_extension};
+pub use extensions::{UNACCENT_DICTIONARY, is_extension_function};
 
 /// The volatility category of a function (`pg_proc.provolatile`).
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -81,9 +81,9 @@ pub struct Function<Run> {
 
 /// The context of a function call, apart from the argument values.
 #[derive(Clone, Copy)]
-pub struct Call<'a> {
+pub struct CallContext<'a> {
     /// The session settings and catalog for value input and output.
-    pub formatting: Formatting<'a>,
+    pub formatting: FormatContext<'a>,
     /// The argument types after coercion.
     pub types: &'a [SqlType],
     /// The type of the result.
@@ -92,37 +92,37 @@ pub struct Call<'a> {
     pub declared: Option<&'a Arc<RowShape>>,
 }
 
-impl<'a> Deref for Call<'a> {
-    type Target = Formatting<'a>;
+impl<'a> Deref for CallContext<'a> {
+    type Target = FormatContext<'a>;
 
-    fn deref(&self) -> &Formatting<'a> {
+    fn deref(&self) -> &FormatContext<'a> {
         &self.formatting
     }
 }
 
 /// The implementation of a scalar function. It receives the call's arguments, coerced to the declared types.
-pub type Body = fn(&Call<'_>, &[Datum]) -> SqlResult<Datum>;
+pub type ScalarBody = fn(&CallContext<'_>, &[Datum]) -> SqlResult<Datum>;
 
 /// An iterator over the rows of a set-returning function.
 pub type Rows = Box<dyn Iterator<Item = SqlResult<Vec<Datum>>> + Send>;
 
 /// The implementation of a set-returning function.
-pub type RowsBody = fn(&Call<'_>, &[Datum]) -> SqlResult<Rows>;
+pub type SetReturningBody = fn(&CallContext<'_>, &[Datum]) -> SqlResult<Rows>;
 
 /// A set-returning function (`RETURNS SETOF`).
 #[derive(Debug, Clone, Copy)]
-pub struct RowsFunction {
+pub struct SetReturningFunction {
     /// The signature and body. The result type is the type of the single column, or `record` if there are several. A `record`
-    /// result with empty `columns` takes its columns from the query ([`Call::declared`]). Functions that return just one such row
+    /// result with empty `columns` takes its columns from the query ([`CallContext::declared`]). Functions that return just one such row
     /// also use this type.
-    pub function: Function<RowsBody>,
+    pub function: Function<SetReturningBody>,
     /// The names and types of the output columns. If empty, there is one column, named after the function.
     pub columns: &'static [(&'static str, SqlType)],
 }
 
 /// Declares a set-returning function with a single output column.
-const fn one_column(function: Function<RowsBody>) -> RowsFunction {
-    RowsFunction { function, columns: &[] }
+const fn one_column(function: Function<SetReturningBody>) -> SetReturningFunction {
+    SetReturningFunction { function, columns: &[] }
 }
 
 /// Declares a [`Function`] from its name, argument types, result type and body. The default is immutable and strict. A `stable` or
@@ -154,7 +154,7 @@ macro_rules! function {
 }
 
 /// Iterates over all built-in scalar functions and operators in this crate.
-pub fn all() -> impl Iterator<Item = &'static Function<Body>> {
+pub fn all() -> impl Iterator<Item = &'static Function<ScalarBody>> {
     [
         armor::ALL,
         arrays::ALL,
@@ -202,7 +202,7 @@ pub fn all() -> impl Iterator<Item = &'static Function<Body>> {
 }
 
 /// Iterates over all built-in set-returning functions in this crate.
-pub fn all_rows() -> impl Iterator<Item = &'static RowsFunction> {
+pub fn all_set_returning() -> impl Iterator<Item = &'static SetReturningFunction> {
     [
         acl::ROWS,
         armor::ROWS,
@@ -237,13 +237,27 @@ impl<Run> Function<Run> {
 
     /// Returns the declared type of argument `n` (0-based), repeating the last type for a variadic function.
     #[must_use]
-    pub fn arg(&self, n: usize) -> Option<SqlType> {
+    pub fn arg_type(&self, n: usize) -> Option<SqlType> {
         self.args.get(n).or(if self.variadic { self.args.last() } else { None }).copied()
     }
 
     /// Whether the function accepts `count` arguments.
     #[must_use]
-    pub fn takes_count(&self, count: usize) -> bool {
+    pub fn accepts_arg_count(&self, count: usize) -> bool {
         count == self.args.len() || (self.variadic && count >= self.args.len())
     }
 }
+
+// Names that release 0.2.0 exported.
+#[deprecated(since = "0.3.0", note = "renamed to `CallContext`")]
+pub use self::CallContext as Call;
+#[deprecated(since = "0.3.0", note = "renamed to `ScalarBody`")]
+pub use self::ScalarBody as Body;
+#[deprecated(since = "0.3.0", note = "renamed to `SetReturningBody`")]
+pub use self::SetReturningBody as RowsBody;
+#[deprecated(since = "0.3.0", note = "renamed to `SetReturningFunction`")]
+pub use self::SetReturningFunction as RowsFunction;
+#[deprecated(since = "0.3.0", note = "renamed to `all_set_returning`")]
+pub use self::all_set_returning as all_rows;
+#[deprecated(since = "0.3.0", note = "renamed to `is_extension_function`")]
+pub use self::is_extension_function as is_of_extension;

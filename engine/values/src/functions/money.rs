@@ -1,7 +1,7 @@
 //! Arithmetic operators for the money type.
 
 use super::args::{float, int, raw_integer};
-use super::{Body, Function};
+use super::{Function, ScalarBody};
 use crate::{Datum, SqlError, SqlResult, function};
 
 fn checked(cents: Option<i64>) -> SqlResult<Datum> {
@@ -34,7 +34,7 @@ fn quotient(a: &[Datum]) -> SqlResult<Datum> {
     }
 }
 
-pub(super) static ALL: &[Function<Body>] = &[
+pub(super) static ALL: &[Function<ScalarBody>] = &[
     function!("+", [MONEY, MONEY] -> MONEY, |_, a| checked(raw_integer(&a[0]).checked_add(raw_integer(&a[1])))),
     function!("-", [MONEY, MONEY] -> MONEY, |_, a| checked(raw_integer(&a[0]).checked_sub(raw_integer(&a[1])))),
     function!("/", [MONEY, MONEY] -> FLOAT8, |_, a| match raw_integer(&a[1]) {

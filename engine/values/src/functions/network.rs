@@ -1,6 +1,6 @@
 //! Functions and operators for inet, cidr, macaddr and macaddr8.
 
-use super::{Body, Function};
+use super::{Function, ScalarBody};
 use crate::network::{Inet, abbreviated, write};
 use crate::{Datum, SqlError, SqlResult, function};
 
@@ -55,7 +55,7 @@ fn maker(a: &[Datum]) -> SqlResult<Datum> {
     }
 }
 
-pub(super) static ALL: &[Function<Body>] = &[
+pub(super) static ALL: &[Function<ScalarBody>] = &[
     function!("host", [INET] -> TEXT, |_, a| shown(inet(&a[0])?.as_host(), false)),
     function!("text", [INET] -> TEXT, |_, a| shown(inet(&a[0])?, true)),
     function!("abbrev", [CIDR] -> TEXT, |_, a| Ok(Datum::text(abbreviated(inet(&a[0])?)))),

@@ -1,10 +1,11 @@
 //! Functions for numeric and the integer types, including bitwise operators.
 
 use super::args::{self, int, numeric};
-use super::{Body, Call, Function};
+use super::{CallContext, Function, ScalarBody};
 use crate::operators::REM;
 use crate::{
-    Datum, Formatting, Numeric, SqlError, SqlResult, SqlType, compare, function, oids, row, sqlstate, text_of,
+    Datum, FormatContext, Numeric, SqlError, SqlResult, SqlType, compare, function, oids, row, sqlstate,
+    to_text,
 };
 
 fn on_numeric(d: &Datum, f: impl FnOnce(&Numeric) -> Numeric) -> SqlResult<Datum> {
@@ -47,21 +48,21 @@ fn integer(n: i128, ty: SqlType) -> SqlResult<Datum> {
     }
 }
 
-fn absolute(cx: &Call<'_>, a: &[Datum]) -> SqlResult<Datum> {
+fn absolute(cx: &CallContext<'_>, a: &[Datum]) -> SqlResult<Datum> {
     integer(i128::from(int(&a[0])).abs(), cx.result)
 }
 
 /// Implements `pg_column_size`. A variable-length value counts a 1-byte header, or a 4-byte header if it is long.
 fn column_size(value: &Datum, ty: SqlType) -> SqlResult<Datum> {
-    if ty.is_fixed() {
+    if ty.is_fixed_length() {
         return Ok(Datum::Int4(i32::from(ty.len())));
     }
-    let len = row::stored(value, ty).len();
+    let len = row::encode_value(value, ty).len();
     args::int4_from_usize(len + if len < 127 { 1 } else { 4 })
 }
 
 /// The transition function `int2_sum` and `int4_sum`: adds a value to the running sum, skipping NULLs.
-fn summed(cx: &Call<'_>, a: &[Datum]) -> SqlResult<Datum> {
+fn summed(cx: &CallContext<'_>, a: &[Datum]) -> SqlResult<Datum> {
     match a {
         [before, Datum::Null] => Ok(before.clone()),
         [Datum::Null, first] => Ok(Datum::Int8(int(first))),
@@ -77,18 +78,18 @@ fn divisor(a: &[Datum]) -> i128 {
     a
 }
 
-fn gcd(cx: &Call<'_>, a: &[Datum]) -> SqlResult<Datum> {
+fn gcd(cx: &CallContext<'_>, a: &[Datum]) -> SqlResult<Datum> {
     integer(divisor(a), cx.result)
 }
 
-fn lcm(cx: &Call<'_>, a: &[Datum]) -> SqlResult<Datum> {
+fn lcm(cx: &CallContext<'_>, a: &[Datum]) -> SqlResult<Datum> {
     match divisor(a) {
         0 => integer(0, cx.result),
         common => integer((i128::from(int(&a[0])) / common * i128::from(int(&a[1]))).abs(), cx.result),
     }
 }
 
-fn invert(_: &Call<'_>, a: &[Datum]) -> SqlResult<Datum> {
+fn invert(_: &CallContext<'_>, a: &[Datum]) -> SqlResult<Datum> {
     Ok(match &a[0] {
         Datum::Int2(n) => Datum::Int2(!n),
         Datum::Int4(n) => Datum::Int4(!n),
@@ -133,14 +134,14 @@ fn width_bucket(a: &[Datum]) -> SqlResult<Datum> {
     } else if !is_before(value, high) {
         count + 1
     } else {
-        let part = value.sub(low).mul(&Numeric::from(count))?.div_whole(&high.sub(low))?;
+        let part = value.sub(low).mul(&Numeric::from(count))?.div_trunc(&high.sub(low))?;
         part.to_i64().unwrap_or(0) + 1
     };
     integer(bucket.into(), SqlType::INT4)
 }
 
 /// Implements `width_bucket` with a sorted array: returns the number of thresholds that are at most the value.
-fn bucket_of_thresholds(cx: &Call<'_>, a: &[Datum]) -> SqlResult<Datum> {
+fn bucket_of_thresholds(cx: &CallContext<'_>, a: &[Datum]) -> SqlResult<Datum> {
     let Datum::Array(thresholds) = &a[1] else { return Ok(Datum::Null) };
     if thresholds.dims.len() > 1 {
         let message = "thresholds must be one-dimensional array";
@@ -171,14 +172,14 @@ fn size(bytes: i64) -> String {
     format!("{} PB", half(twice))
 }
 
-pub(super) static ALL: &[Function<Body>] = &[
+pub(super) static ALL: &[Function<ScalarBody>] = &[
     function!("pg_size_bytes", [TEXT] -> INT8, |_, a| bytes_of_size(a[0].as_str().unwrap_or_default())),
     function!("pg_size_pretty", [INT8] -> TEXT, |_, a| Ok(Datum::text(size(a[0].as_i64().unwrap_or_default())))),
     function!("pg_size_pretty", [NUMERIC] -> TEXT, |_, a| {
         let Datum::Numeric(bytes) = &a[0] else { return Ok(Datum::Null) };
         let whole = bytes.to_i64().unwrap_or(i64::MAX);
         if whole.unsigned_abs() < 10 << 10 {
-            return Ok(Datum::text(text_of(&a[0], SqlType::NUMERIC, &Formatting::default()) + " bytes"));
+            return Ok(Datum::text(to_text(&a[0], SqlType::NUMERIC, &FormatContext::default()) + " bytes"));
         }
         Ok(Datum::text(size(whole)))
     }),
@@ -211,9 +212,9 @@ pub(super) static ALL: &[Function<Body>] = &[
     function!("min_scale", [NUMERIC] -> INT4, |_, a| {
         Ok(numeric(&a[0])?.min_scale().map_or(Datum::Null, |scale| Datum::Int4(scale as i32)))
     }),
-    function!("trim_scale", [NUMERIC] -> NUMERIC, |_, a| on_numeric(&a[0], |n| n.clone().trimmed())),
+    function!("trim_scale", [NUMERIC] -> NUMERIC, |_, a| on_numeric(&a[0], |n| n.clone().trim_scale())),
     function!("div", [NUMERIC, NUMERIC] -> NUMERIC, |_, a| {
-        numeric(&a[0])?.div_whole(numeric(&a[1])?).map(Datum::numeric)
+        numeric(&a[0])?.div_trunc(numeric(&a[1])?).map(Datum::numeric)
     }),
     function!("sqrt", [NUMERIC] -> NUMERIC, |_, a| numeric(&a[0])?.sqrt().map(Datum::numeric)),
     function!("exp", [NUMERIC] -> NUMERIC, |_, a| numeric(&a[0])?.exp().map(Datum::numeric)),

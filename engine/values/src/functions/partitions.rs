@@ -1,18 +1,18 @@
 //! The set-returning functions `pg_partition_tree` and `pg_partition_ancestors`.
 
-use super::{Call, Rows, RowsFunction, one_column};
+use super::{CallContext, Rows, SetReturningFunction, one_column};
 use crate::{Datum, SqlType, function};
 
 fn oid(datum: &Datum) -> u32 {
     datum.as_i64().and_then(|n| u32::try_from(n).ok()).unwrap_or_default()
 }
 
-fn ancestors(cx: &Call<'_>, a: &[Datum]) -> Rows {
+fn ancestors(cx: &CallContext<'_>, a: &[Datum]) -> Rows {
     let line = cx.catalog.partition_line(oid(&a[0]));
     Box::new(line.into_iter().map(|oid| Ok(vec![Datum::Oid(oid)])))
 }
 
-fn tree(cx: &Call<'_>, a: &[Datum]) -> Rows {
+fn tree(cx: &CallContext<'_>, a: &[Datum]) -> Rows {
     let members = cx.catalog.partition_tree(oid(&a[0]));
     Box::new(members.into_iter().map(|member| {
         Ok(vec![
@@ -24,14 +24,14 @@ fn tree(cx: &Call<'_>, a: &[Datum]) -> Rows {
     }))
 }
 
-pub(super) static ROWS: &[RowsFunction] = &[
-    RowsFunction {
+pub(super) static ROWS: &[SetReturningFunction] = &[
+    SetReturningFunction {
         columns: &[("relid", SqlType::REGCLASS)],
         ..one_column(
             function!(stable "pg_partition_ancestors", [REGCLASS] -> REGCLASS, |cx, a| Ok(ancestors(cx, a))),
         )
     },
-    RowsFunction {
+    SetReturningFunction {
         columns: &[
             ("relid", SqlType::REGCLASS),
             ("parentrelid", SqlType::REGCLASS),

@@ -1,7 +1,7 @@
 //! to_char(), to_date(), to_timestamp() and to_number().
 
 use super::args::{float, int, interval, numeric, raw_integer, text};
-use super::{Body, Call, Function};
+use super::{CallContext, Function, ScalarBody};
 use crate::datetime::{date_to_timestamp, is_infinite};
 use crate::patterns::{
     BrokenDownTime, NumberToFormat, parse_date_with_template, read_number, write_date, write_number,
@@ -27,7 +27,7 @@ fn of_number(figure: NumberToFormat, pattern: &Datum) -> SqlResult<Datum> {
     write_number(&figure, text(pattern)).map(Datum::text)
 }
 
-fn to_timestamp(cx: &Call<'_>, a: &[Datum]) -> SqlResult<Datum> {
+fn to_timestamp(cx: &CallContext<'_>, a: &[Datum]) -> SqlResult<Datum> {
     let parsed = parse_date_with_template(text(&a[0]), text(&a[1]))?;
     let local = crate::datetime::date_plus_time(parsed.date, parsed.time)?;
     Ok(Datum::TimestampTz(match parsed.offset {
@@ -36,12 +36,12 @@ fn to_timestamp(cx: &Call<'_>, a: &[Datum]) -> SqlResult<Datum> {
     }))
 }
 
-fn to_date(_: &Call<'_>, a: &[Datum]) -> SqlResult<Datum> {
+fn to_date(_: &CallContext<'_>, a: &[Datum]) -> SqlResult<Datum> {
     let date = parse_date_with_template(text(&a[0]), text(&a[1]))?.date;
     date_to_timestamp(date).map(|_| Datum::Date(date))
 }
 
-pub(super) static ALL: &[Function<Body>] = &[
+pub(super) static ALL: &[Function<ScalarBody>] = &[
     function!(stable "to_char", [TIMESTAMP, TEXT] -> TEXT, |_, a| of_timestamp(a, None)),
     function!(stable "to_char", [TIMESTAMPTZ, TEXT] -> TEXT, |cx, a| of_timestamp(a, Some(cx.timezone()))),
     function!(stable "to_char", [INTERVAL, TEXT] -> TEXT, |_, a| {

@@ -1,6 +1,6 @@
 //! Functions and operators for ranges and multiranges. Most operations treat both as a sorted list of ranges.
 
-use super::{Body, Call, Function, Rows, RowsFunction, one_column};
+use super::{CallContext, Function, Rows, ScalarBody, SetReturningFunction, one_column};
 use crate::range::{
     Bound, Multirange, Range, contains, difference, does_not_extend_left, does_not_extend_right,
     intersection, is_adjacent, is_before, overlaps,
@@ -47,7 +47,7 @@ fn all_of(element: SqlType, ranges: Vec<Range>) -> SqlResult<Datum> {
 }
 
 /// Implements the range constructors, such as `int4range(1, 5, '[]')`.
-fn construct(cx: &Call<'_>, a: &[Datum]) -> SqlResult<Datum> {
+fn construct(cx: &CallContext<'_>, a: &[Datum]) -> SqlResult<Datum> {
     let element = cx.result.range_element().ok_or_else(wrong)?;
     let (low, high) = match a.get(2) {
         None => (true, false),
@@ -70,7 +70,7 @@ fn construct(cx: &Call<'_>, a: &[Datum]) -> SqlResult<Datum> {
 }
 
 /// Implements the multirange constructors, such as `int4multirange(a, b)`.
-fn collect(cx: &Call<'_>, a: &[Datum]) -> SqlResult<Datum> {
+fn collect(cx: &CallContext<'_>, a: &[Datum]) -> SqlResult<Datum> {
     let element = cx.result.multirange_element().ok_or_else(wrong)?;
     if a.iter().any(Datum::is_null) {
         let message = "multirange values cannot contain null members";
@@ -128,7 +128,7 @@ macro_rules! tests {
     };
 }
 
-pub(super) static BOOLEAN_OPERATORS: &[Function<Body>] = tests! {
+pub(super) static BOOLEAN_OPERATORS: &[Function<ScalarBody>] = tests! {
     "@>" CONTAINS;
     "<@" IS_CONTAINED;
     "&&" overlaps;
@@ -151,7 +151,7 @@ macro_rules! constructors {
     };
 }
 
-pub(super) static CONSTRUCTORS: &[Function<Body>] = constructors! {
+pub(super) static CONSTRUCTORS: &[Function<ScalarBody>] = constructors! {
     "int4range" INT4RANGE "int4multirange" INT4MULTIRANGE INT4;
     "int8range" INT8RANGE "int8multirange" INT8MULTIRANGE INT8;
     "numrange" NUMRANGE "nummultirange" NUMMULTIRANGE NUMERIC;
@@ -170,7 +170,7 @@ macro_rules! questions {
     };
 }
 
-pub(super) static ACCESSORS: &[Function<Body>] = questions! {
+pub(super) static ACCESSORS: &[Function<ScalarBody>] = questions! {
     "lower" ANYELEMENT |_, a| lower(a);
     "upper" ANYELEMENT |_, a| upper(a);
     "isempty" BOOL |_, a| truth(parts(&a[0])?.is_empty());
@@ -180,7 +180,7 @@ pub(super) static ACCESSORS: &[Function<Body>] = questions! {
     "upper_inf" BOOL |_, a| truth(ends(&a[0])?.is_some_and(|(_, upper)| upper.value.is_none()));
 };
 
-pub(super) static ALL: &[Function<Body>] = &[
+pub(super) static ALL: &[Function<ScalarBody>] = &[
     function!("@>", [ANYRANGE, ANYELEMENT] -> BOOL, |_, a| has_value(&a[0], &a[1])),
     function!("@>", [ANYMULTIRANGE, ANYELEMENT] -> BOOL, |_, a| has_value(&a[0], &a[1])),
     function!("<@", [ANYELEMENT, ANYRANGE] -> BOOL, |_, a| has_value(&a[1], &a[0])),
@@ -211,5 +211,5 @@ fn each(a: &[Datum]) -> SqlResult<Rows> {
     Ok(Box::new(ranges.into_iter().map(|range| Ok(vec![Datum::Range(range.into())]))))
 }
 
-pub(super) static ROWS: &[RowsFunction] =
+pub(super) static ROWS: &[SetReturningFunction] =
     &[one_column(function!("unnest", [ANYMULTIRANGE] -> ANYRANGE, |_, a| each(a)))];

@@ -1,7 +1,7 @@
 //! Regular expression functions. Positions are 1-based and count characters.
 
 use super::args::{int, int4_from_usize, text};
-use super::{Body, Call, Function, Rows, RowsFunction, one_column};
+use super::{CallContext, Function, Rows, ScalarBody, SetReturningFunction, one_column};
 use crate::regular::{Flags, Regex, RegexMatch, compile, similar_to_regex};
 use crate::{Array, Datum, SqlError, SqlResult, SqlType, function, sqlstate};
 
@@ -61,7 +61,7 @@ fn groups(found: &RegexMatch<'_>) -> Datum {
     let part = |n: usize| found.group_text(n).map_or(Datum::Null, Datum::text);
     let items =
         if found.group_count() == 0 { vec![part(0)] } else { (1..=found.group_count()).map(part).collect() };
-    Datum::array(Array::of(SqlType::TEXT, items))
+    Datum::array(Array::from_items(SqlType::TEXT, items))
 }
 
 /// A piece of a replacement string: literal text or a back reference.
@@ -232,7 +232,7 @@ fn similar(a: &[Datum]) -> SqlResult<Datum> {
     similar_to_regex(text(&a[0]), a.get(1).map_or("\\", text)).map(Datum::text)
 }
 
-pub(super) static ALL: &[Function<Body>] = &[
+pub(super) static ALL: &[Function<ScalarBody>] = &[
     function!("regexp_replace", [TEXT, TEXT, TEXT] -> TEXT, |_, a| replace(a, Flags::default(), 1, 1)),
     function!("regexp_replace", [TEXT, TEXT, TEXT, TEXT] -> TEXT, |_, a| replace_with_flags(a)),
     function!("regexp_replace", [TEXT, TEXT, TEXT, INT4] -> TEXT, |_, a| replace_nth(a)),
@@ -257,10 +257,10 @@ pub(super) static ALL: &[Function<Body>] = &[
     function!("regexp_substr", [TEXT, TEXT, INT4, INT4, TEXT] -> TEXT, |_, a| substr(a)),
     function!("regexp_substr", [TEXT, TEXT, INT4, INT4, TEXT, INT4] -> TEXT, |_, a| substr(a)),
     function!("regexp_split_to_array", [TEXT, TEXT] -> TEXT_ARRAY, |_, a| {
-        split(a, "regexp_split_to_array").map(|parts| Datum::array(Array::of(SqlType::TEXT, parts)))
+        split(a, "regexp_split_to_array").map(|parts| Datum::array(Array::from_items(SqlType::TEXT, parts)))
     }),
     function!("regexp_split_to_array", [TEXT, TEXT, TEXT] -> TEXT_ARRAY, |_, a| {
-        split(a, "regexp_split_to_array").map(|parts| Datum::array(Array::of(SqlType::TEXT, parts)))
+        split(a, "regexp_split_to_array").map(|parts| Datum::array(Array::from_items(SqlType::TEXT, parts)))
     }),
     function!("substring", [TEXT, TEXT] -> TEXT, |_, a| substring(text(&a[0]), text(&a[1]))),
     function!("substring", [TEXT, TEXT, TEXT] -> TEXT, |_, a| {
@@ -270,7 +270,7 @@ pub(super) static ALL: &[Function<Body>] = &[
     function!("similar_to_escape", [TEXT, TEXT] -> TEXT, |_, a| similar(a)),
 ];
 
-pub(super) fn regexp_matches_rows(_: &Call<'_>, a: &[Datum]) -> SqlResult<Rows> {
+pub(super) fn regexp_matches_rows(_: &CallContext<'_>, a: &[Datum]) -> SqlResult<Rows> {
     let flags = flags(a, 2)?;
     let (regex, of) = (compile(text(&a[1]), flags)?, text(&a[0]));
     let found = all(&regex, of, Some(0)).take(if flags.global { usize::MAX } else { 1 });
@@ -278,12 +278,12 @@ pub(super) fn regexp_matches_rows(_: &Call<'_>, a: &[Datum]) -> SqlResult<Rows> 
     Ok(Box::new(rows.into_iter()))
 }
 
-pub(super) fn regexp_split_rows(_: &Call<'_>, a: &[Datum]) -> SqlResult<Rows> {
+pub(super) fn regexp_split_rows(_: &CallContext<'_>, a: &[Datum]) -> SqlResult<Rows> {
     let parts = split(a, "regexp_split_to_table")?;
     Ok(Box::new(parts.into_iter().map(|part| Ok(vec![part]))))
 }
 
-pub(super) static ROWS: &[RowsFunction] = &[
+pub(super) static ROWS: &[SetReturningFunction] = &[
     one_column(function!("regexp_matches", [TEXT, TEXT] -> TEXT_ARRAY, regexp_matches_rows)),
     one_column(function!("regexp_matches", [TEXT, TEXT, TEXT] -> TEXT_ARRAY, regexp_matches_rows)),
     one_column(function!("regexp_split_to_table", [TEXT, TEXT] -> TEXT, regexp_split_rows)),

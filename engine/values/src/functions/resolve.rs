@@ -3,7 +3,7 @@
 
 use super::Function;
 use crate::cast::{Context, common_type, context};
-use crate::{SqlType, TypeClass, oids};
+use crate::{SqlType, TypeCategory, oids};
 
 /// The signature of a candidate function or operator in overload resolution.
 pub trait Callable {
@@ -22,11 +22,11 @@ pub trait Callable {
 
 impl<Run> Callable for Function<Run> {
     fn arg(&self, n: usize) -> Option<SqlType> {
-        Function::arg(self, n)
+        Function::arg_type(self, n)
     }
 
     fn takes_count(&self, count: usize) -> bool {
-        Function::takes_count(self, count)
+        Function::accepts_arg_count(self, count)
     }
 
     fn is_operator(&self) -> bool {
@@ -68,7 +68,7 @@ pub struct ResolvedCall<'f, F> {
 }
 
 /// A resolved call of a built-in function.
-pub type Resolved<'f, Run> = ResolvedCall<'f, Function<Run>>;
+pub type ResolvedBuiltin<'f, Run> = ResolvedCall<'f, Function<Run>>;
 
 /// The reason why overload resolution failed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -155,7 +155,7 @@ fn select<'f, F: Callable>(mut left: Vec<&'f F>, given: &[SqlType]) -> Result<&'
     let exact = |f: &F, n: usize| declared(f, n).oid == given[n].oid;
     let preferred = |f: &F, n: usize| {
         let ty = declared(f, n);
-        ty.is_preferred() && ty.class() == given[n].class()
+        ty.is_preferred() && ty.category() == given[n].category()
     };
     keep_best(&mut left, |f| (0..given.len()).filter(|n| known(*n) && exact(f, *n)).count());
     keep_best(&mut left, |f| {
@@ -165,13 +165,13 @@ fn select<'f, F: Callable>(mut left: Vec<&'f F>, given: &[SqlType]) -> Result<&'
         return left.pop().ok_or(Unresolved::None);
     }
     for n in (0..given.len()).filter(|n| !known(*n)) {
-        let classes: Vec<TypeClass> = left.iter().map(|f| declared(f, n).class()).collect();
-        let class = match classes.contains(&TypeClass::String) {
-            true => TypeClass::String,
+        let classes: Vec<TypeCategory> = left.iter().map(|f| declared(f, n).category()).collect();
+        let class = match classes.contains(&TypeCategory::String) {
+            true => TypeCategory::String,
             false if classes.iter().all(|class| *class == classes[0]) => classes[0],
             false => continue,
         };
-        left.retain(|f| declared(f, n).class() == class);
+        left.retain(|f| declared(f, n).category() == class);
         if left.iter().any(|f| declared(f, n).is_preferred()) {
             left.retain(|f| declared(f, n).is_preferred());
         }
@@ -201,8 +201,8 @@ fn keep_best<T>(left: &mut Vec<T>, score: impl Fn(&T) -> usize) {
 /// Resolves the polymorphic types of a call. Returns `None` if the arguments conflict or do not determine them.
 fn typed<'f, F: Callable>(function: &'f F, given: &[SqlType]) -> Option<ResolvedCall<'f, F>> {
     let declared: Vec<SqlType> = (0..given.len()).map(|n| declared(function, n)).collect();
-    let meaning = PolymorphicTypes::of(&declared, given)?;
-    let stands_for = |ty| meaning.of_type(ty);
+    let meaning = PolymorphicTypes::infer(&declared, given)?;
+    let stands_for = |ty| meaning.actual_type(ty);
     let taken = |(declared, given): (&SqlType, &SqlType)| match declared.oid {
         oids::ANY if given.oid == oids::UNKNOWN => Some(SqlType::TEXT),
         oids::ANY | oids::RECORD => Some(*given),
@@ -222,23 +222,23 @@ pub struct PolymorphicTypes {
 impl PolymorphicTypes {
     /// Infers the actual types from the arguments. Returns `None` if the arguments conflict or do not determine them.
     #[must_use]
-    pub fn of(declared: &[SqlType], given: &[SqlType]) -> Option<PolymorphicTypes> {
+    pub fn infer(declared: &[SqlType], given: &[SqlType]) -> Option<PolymorphicTypes> {
         let exact = element(declared, given, Family::Same)?;
         Some(PolymorphicTypes { exact, compatible: element(declared, given, Family::Compatible)? })
     }
 
     /// Returns the actual type for a declared type. A non-polymorphic type is returned unchanged.
     #[must_use]
-    pub fn of_type(self, ty: SqlType) -> Option<SqlType> {
+    pub fn actual_type(self, ty: SqlType) -> Option<SqlType> {
         match ty.oid {
             oids::ANYELEMENT | oids::ANYNONARRAY | oids::ANYENUM => self.exact,
             oids::ANYARRAY => self.exact.and_then(SqlType::array),
-            oids::ANYRANGE => self.exact.and_then(SqlType::range),
-            oids::ANYMULTIRANGE => self.exact.and_then(SqlType::multirange),
+            oids::ANYRANGE => self.exact.and_then(SqlType::range_type),
+            oids::ANYMULTIRANGE => self.exact.and_then(SqlType::multirange_type),
             oids::ANYCOMPATIBLE | oids::ANYCOMPATIBLENONARRAY => self.compatible,
             oids::ANYCOMPATIBLEARRAY => self.compatible.and_then(SqlType::array),
-            oids::ANYCOMPATIBLERANGE => self.compatible.and_then(SqlType::range),
-            oids::ANYCOMPATIBLEMULTIRANGE => self.compatible.and_then(SqlType::multirange),
+            oids::ANYCOMPATIBLERANGE => self.compatible.and_then(SqlType::range_type),
+            oids::ANYCOMPATIBLEMULTIRANGE => self.compatible.and_then(SqlType::multirange_type),
             _ => Some(ty),
         }
     }
@@ -247,7 +247,7 @@ impl PolymorphicTypes {
 /// Whether the polymorphic type `ty` can be inferred from arguments of the `declared` types. A range type can be inferred only
 /// from a range or multirange.
 #[must_use]
-pub fn is_determined(ty: SqlType, declared: &[SqlType]) -> bool {
+pub fn can_infer_type(ty: SqlType, declared: &[SqlType]) -> bool {
     let has = |all: &[u32]| declared.iter().any(|input| all.contains(&input.oid));
     let (ranges, others) =
         ([oids::ANYRANGE, oids::ANYMULTIRANGE], [oids::ANYCOMPATIBLERANGE, oids::ANYCOMPATIBLEMULTIRANGE]);
@@ -303,7 +303,7 @@ fn element(declared: &[SqlType], given: &[SqlType], family: Family) -> Option<Op
         }
         is_used = true;
         if given.oid != oids::UNKNOWN {
-            found.push(element(*given)?.plain());
+            found.push(element(*given)?.without_modifier());
             if matches!(declared.oid, oids::ANYCOMPATIBLERANGE | oids::ANYCOMPATIBLEMULTIRANGE) {
                 fixed = found.last().copied();
             }
@@ -327,8 +327,12 @@ fn element(declared: &[SqlType], given: &[SqlType], family: Family) -> Option<Op
 // Names that release 0.2.0 exported.
 #[deprecated(since = "0.3.0", note = "renamed to `PolymorphicTypes`")]
 pub use self::PolymorphicTypes as Meaning;
+#[deprecated(since = "0.3.0", note = "renamed to `ResolvedBuiltin`")]
+pub use self::ResolvedBuiltin as Resolved;
 #[deprecated(since = "0.3.0", note = "renamed to `ResolvedCall`")]
 pub use self::ResolvedCall as Chosen;
+#[deprecated(since = "0.3.0", note = "renamed to `can_infer_type`")]
+pub use self::can_infer_type as is_determined;
 
 #[cfg(test)]
 mod tests {

@@ -3,16 +3,16 @@
 
 use bytes::BytesMut;
 
-use super::{Body, Call, Function};
+use super::{CallContext, Function, ScalarBody};
 use crate::{Datum, SqlResult, encode_binary, function};
 
-fn sent(cx: &Call<'_>, a: &[Datum]) -> SqlResult<Datum> {
+fn sent(cx: &CallContext<'_>, a: &[Datum]) -> SqlResult<Datum> {
     let mut out = BytesMut::new();
     encode_binary(&a[0], cx.types[0], &mut out);
     Ok(Datum::Bytea(out[..].into()))
 }
 
-pub(super) static ALL: &[Function<Body>] = &[
+pub(super) static ALL: &[Function<ScalarBody>] = &[
     function!("boolsend", [BOOL] -> BYTEA, sent),
     function!("int2send", [INT2] -> BYTEA, sent),
     function!("int4send", [INT4] -> BYTEA, sent),

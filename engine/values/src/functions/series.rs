@@ -1,7 +1,7 @@
 //! generate_series for numbers and timestamps. A numeric series ends when the next value would overflow its type.
 
 use super::args::{interval, raw_integer};
-use super::{Call, Rows, RowsFunction, one_column};
+use super::{CallContext, Rows, SetReturningFunction, one_column};
 use crate::datetime::{self, is_infinite};
 use crate::{Datum, Numeric, SqlError, SqlResult, compare, function, operators, sqlstate};
 
@@ -53,7 +53,7 @@ fn numeric(a: &[Datum]) -> SqlResult<Rows> {
 }
 
 /// Generates a timestamp series by repeatedly adding the step. For timestamptz, the addition uses the session's time zone.
-fn timestamps(cx: &Call<'_>, a: &[Datum]) -> SqlResult<Rows> {
+fn timestamps(cx: &CallContext<'_>, a: &[Datum]) -> SqlResult<Rows> {
     let (start, stop, step) = (raw_integer(&a[0]), raw_integer(&a[1]), interval(&a[2]));
     if step.total_micros() == 0 {
         return Err(zero());
@@ -77,7 +77,7 @@ fn timestamps(cx: &Call<'_>, a: &[Datum]) -> SqlResult<Rows> {
     })))
 }
 
-pub(super) static ROWS: &[RowsFunction] = &[
+pub(super) static ROWS: &[SetReturningFunction] = &[
     one_column(function!("generate_series", [INT4, INT4] -> INT4, |_, a| series(a, Datum::Int4(1)))),
     one_column(function!("generate_series", [INT4, INT4, INT4] -> INT4, |_, a| series(a, Datum::Int4(1)))),
     one_column(function!("generate_series", [INT8, INT8] -> INT8, |_, a| series(a, Datum::Int8(1)))),

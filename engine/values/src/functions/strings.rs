@@ -1,8 +1,8 @@
 //! String functions. Lengths and positions count characters.
 
 use super::args::{int, int4_from_usize, text};
-use super::{Body, Call, Function};
-use crate::{Datum, SqlError, SqlResult, function, sqlstate, text_of, trim_blanks};
+use super::{CallContext, Function, ScalarBody};
+use crate::{Datum, SqlError, SqlResult, function, sqlstate, to_text, trim_blanks};
 
 /// The maximum size of a string result in bytes, which is PostgreSQL's limit for a value.
 pub(super) const BYTES_MAX: usize = 1 << 30;
@@ -65,9 +65,9 @@ fn pad(s: &str, len: i64, fill: &str, at_left: bool) -> SqlResult<Datum> {
 }
 
 /// Formats the arguments from index `n` with their types' output functions, so a boolean becomes "t" or "f". NULLs are skipped.
-fn shown(cx: &Call<'_>, a: &[Datum], n: usize) -> Vec<String> {
+fn shown(cx: &CallContext<'_>, a: &[Datum], n: usize) -> Vec<String> {
     let there = a.iter().zip(cx.types).skip(n).filter(|(value, _)| !value.is_null());
-    there.map(|(value, ty)| text_of(value, *ty, cx)).collect()
+    there.map(|(value, ty)| to_text(value, *ty, cx)).collect()
 }
 
 fn initcap(s: &str) -> String {
@@ -172,7 +172,7 @@ fn split_part(s: &str, by: &str, n: i64) -> SqlResult<Datum> {
     Ok(Datum::text(part.copied().unwrap_or_default()))
 }
 
-pub(super) static ALL: &[Function<Body>] = &[
+pub(super) static ALL: &[Function<ScalarBody>] = &[
     function!("length", [TEXT] -> INT4, |_, a| int4_from_usize(text(&a[0]).chars().count())),
     function!("length", [BPCHAR] -> INT4, |_, a| int4_from_usize(trim_blanks(text(&a[0])).chars().count())),
     function!("char_length", [TEXT] -> INT4, |_, a| int4_from_usize(text(&a[0]).chars().count())),

@@ -1,18 +1,18 @@
 //! Full-text search functions and operators: tsvector, tsquery, ranking and headlines.
 
 use super::args::text;
-use super::{Body, Call, Function, Rows, RowsFunction, one_column};
+use super::{CallContext, Function, Rows, ScalarBody, SetReturningFunction, one_column};
 use crate::json::{Json, Node};
 use crate::textsearch::{
-    Configuration, Kind, Lexeme, LexemePosition, Node as Wanted, NormalizedToken, Options, Tokens, TsQuery,
-    TsVector, WEIGHTS, headline, rank, rank_by_covers,
+    Configuration, DEFAULT_WEIGHTS, Lexeme, LexemePosition, Node as Wanted, NormalizedToken, Options,
+    TokenKind, Tokens, TsQuery, TsVector, headline, rank, rank_cover_density,
 };
 use crate::{Array, Datum, SqlError, SqlResult, SqlType, function, sqlstate};
 
 const TEXTS: SqlType = SqlType::TEXT_ARRAY;
-const SMALL_INTEGERS: SqlType = SqlType::of(1005);
-const LETTERS: SqlType = SqlType::of(1002);
-const REALS: SqlType = SqlType::of(1021);
+const SMALL_INTEGERS: SqlType = SqlType::from_oid_unchecked(1005);
+const LETTERS: SqlType = SqlType::from_oid_unchecked(1002);
+const REALS: SqlType = SqlType::from_oid_unchecked(1021);
 
 fn wrong() -> SqlError {
     SqlError::internal("text search function called with an argument of the wrong type")
@@ -39,7 +39,7 @@ fn of_query(query: TsQuery) -> SqlResult<Datum> {
 }
 
 /// Returns the text search configuration from the first argument or from the session default, with the remaining arguments.
-fn configured<'a>(cx: &Call<'_>, a: &'a [Datum]) -> SqlResult<(&'static Configuration, &'a [Datum])> {
+fn configured<'a>(cx: &CallContext<'_>, a: &'a [Datum]) -> SqlResult<(&'static Configuration, &'a [Datum])> {
     let (oid, rest) = match a {
         [Datum::Oid(oid), rest @ ..] => (*oid, rest),
         all => (cx.styles.search_configuration, all),
@@ -48,13 +48,13 @@ fn configured<'a>(cx: &Call<'_>, a: &'a [Datum]) -> SqlResult<(&'static Configur
         let message = format!("cache lookup failed for text search configuration {oid}");
         SqlError::new(sqlstate::UNDEFINED_OBJECT, message)
     };
-    Ok((Configuration::of(oid).ok_or_else(missing)?, rest))
+    Ok((Configuration::from_oid(oid).ok_or_else(missing)?, rest))
 }
 
-fn to_vector(cx: &Call<'_>, a: &[Datum]) -> SqlResult<Datum> {
+fn to_vector(cx: &CallContext<'_>, a: &[Datum]) -> SqlResult<Datum> {
     let (configuration, rest) = configured(cx, a)?;
     let mut words = Vec::new();
-    TsVector::words_of(configuration, text(&rest[0]), &mut 0, &mut words);
+    TsVector::extract_lexemes(configuration, text(&rest[0]), &mut 0, &mut words);
     of_vector(TsVector::new(words)?)
 }
 
@@ -108,7 +108,7 @@ fn words_of_json(
 ) {
     let mut add = |text: &str| {
         let before = out.len();
-        TsVector::words_of(configuration, text, at, out);
+        TsVector::extract_lexemes(configuration, text, at, out);
         *at += usize::from(out.len() > before);
     };
     match json {
@@ -122,7 +122,7 @@ fn words_of_json(
             for (name, value) in members.iter() {
                 if parts.keys {
                     let before = out.len();
-                    TsVector::words_of(configuration, name, at, out);
+                    TsVector::extract_lexemes(configuration, name, at, out);
                     *at += usize::from(out.len() > before);
                 }
                 words_of_json(configuration, value, parts, (&mut *at, &mut *out));
@@ -132,7 +132,7 @@ fn words_of_json(
     }
 }
 
-fn json_to_vector(cx: &Call<'_>, a: &[Datum]) -> SqlResult<Datum> {
+fn json_to_vector(cx: &CallContext<'_>, a: &[Datum]) -> SqlResult<Datum> {
     let (configuration, rest) = configured(cx, a)?;
     let read;
     let json = match &rest[0] {
@@ -152,7 +152,11 @@ fn json_to_vector(cx: &Call<'_>, a: &[Datum]) -> SqlResult<Datum> {
 }
 
 /// Converts text to a tsquery with `how`, one of the four `*to_tsquery` parsers.
-fn read(cx: &Call<'_>, a: &[Datum], how: fn(&Configuration, &str) -> SqlResult<TsQuery>) -> SqlResult<Datum> {
+fn read(
+    cx: &CallContext<'_>,
+    a: &[Datum],
+    how: fn(&Configuration, &str) -> SqlResult<TsQuery>,
+) -> SqlResult<Datum> {
     let (configuration, rest) = configured(cx, a)?;
     of_query(how(configuration, text(&rest[0]))?)
 }
@@ -163,10 +167,10 @@ fn matches(vector: &Datum, query: &Datum) -> SqlResult<Datum> {
 }
 
 /// Implements `text @@ tsquery` and `text @@ text`.
-fn text_matches(cx: &Call<'_>, a: &[Datum]) -> SqlResult<Datum> {
+fn text_matches(cx: &CallContext<'_>, a: &[Datum]) -> SqlResult<Datum> {
     let vector = to_vector(cx, &a[..1])?;
     match &a[1] {
-        Datum::Text(_) => matches(&vector, &read(cx, &a[1..], TsQuery::plain)?),
+        Datum::Text(_) => matches(&vector, &read(cx, &a[1..], TsQuery::from_plain_text)?),
         query => matches(&vector, query),
     }
 }
@@ -192,7 +196,7 @@ fn contains(whole: &TsQuery, part: &TsQuery) -> Datum {
     let words = |of: &TsQuery| {
         let mut words = Vec::new();
         if let Some(root) = &of.root {
-            root.words(&mut |word| words.push(word.text.clone()));
+            root.for_each_operand(&mut |word| words.push(word.text.clone()));
         }
         words
     };
@@ -227,9 +231,9 @@ fn set_weight(a: &[Datum]) -> SqlResult<Datum> {
     let only = a.get(2).map(|only| array(only).and_then(texts)).transpose()?;
     let change = |lexeme: &Lexeme| match &only {
         Some(only) if !only.contains(&&*lexeme.word) => lexeme.places.clone(),
-        _ => lexeme.places.iter().map(|place| LexemePosition::new(place.at().into(), weight)).collect(),
+        _ => lexeme.places.iter().map(|place| LexemePosition::new(place.position().into(), weight)).collect(),
     };
-    of_vector(vector(&a[0])?.with_places(change))
+    of_vector(vector(&a[0])?.with_positions(change))
 }
 
 fn delete(a: &[Datum]) -> SqlResult<Datum> {
@@ -237,7 +241,7 @@ fn delete(a: &[Datum]) -> SqlResult<Datum> {
         Datum::Array(array) => texts(array)?,
         other => vec![text(other)],
     };
-    of_vector(vector(&a[0])?.keep(|lexeme| !gone.contains(&&*lexeme.word)))
+    of_vector(vector(&a[0])?.filter_lexemes(|lexeme| !gone.contains(&&*lexeme.word)))
 }
 
 fn filter(a: &[Datum]) -> SqlResult<Datum> {
@@ -245,7 +249,7 @@ fn filter(a: &[Datum]) -> SqlResult<Datum> {
     let kept = |lexeme: &Lexeme| {
         lexeme.places.iter().filter(|place| weights.contains(&place.weight())).copied().collect()
     };
-    of_vector(vector(&a[0])?.with_places(kept).keep(|lexeme| !lexeme.places.is_empty()))
+    of_vector(vector(&a[0])?.with_positions(kept).filter_lexemes(|lexeme| !lexeme.places.is_empty()))
 }
 
 fn from_array(words: &Array) -> SqlResult<Datum> {
@@ -258,7 +262,7 @@ fn from_array(words: &Array) -> SqlResult<Datum> {
 }
 
 fn strings<'a>(words: impl IntoIterator<Item = &'a str>) -> Datum {
-    Datum::array(Array::of(SqlType::TEXT, words.into_iter().map(Datum::text).collect()))
+    Datum::array(Array::from_items(SqlType::TEXT, words.into_iter().map(Datum::text).collect()))
 }
 
 /// Returns the indexable part of a query, for `querytree`.
@@ -295,7 +299,7 @@ fn ranked(a: &[Datum], by: fn(&[f32; 4], &TsVector, &TsQuery, i32) -> f32) -> Sq
     let bad = |code, message: &str| Err(SqlError::new(code, message));
     let (mut weights, rest) = match a {
         [Datum::Array(given), rest @ ..] => {
-            let mut weights = WEIGHTS;
+            let mut weights = DEFAULT_WEIGHTS;
             if given.dims.len() != 1 {
                 return bad("2202E", "array of weight must be one-dimensional");
             }
@@ -311,7 +315,7 @@ fn ranked(a: &[Datum], by: fn(&[f32; 4], &TsVector, &TsQuery, i32) -> f32) -> Sq
             }
             (weights, rest)
         }
-        all => (WEIGHTS, all),
+        all => (DEFAULT_WEIGHTS, all),
     };
     if weights.iter().any(|weight| *weight > 1.0) {
         return bad(sqlstate::INVALID_PARAMETER_VALUE, "weight out of range");
@@ -322,7 +326,7 @@ fn ranked(a: &[Datum], by: fn(&[f32; 4], &TsVector, &TsQuery, i32) -> f32) -> Sq
     Ok(Datum::Float4(by(&weights, vector(&rest[0])?, query(&rest[1])?, divided)))
 }
 
-fn shown(cx: &Call<'_>, a: &[Datum]) -> SqlResult<Datum> {
+fn shown(cx: &CallContext<'_>, a: &[Datum]) -> SqlResult<Datum> {
     let (configuration, rest) = configured(cx, a)?;
     let options = rest.get(2).map(|options| Options::parse(text(options))).transpose()?;
     let options = options.unwrap_or_default();
@@ -351,27 +355,27 @@ macro_rules! configured {
     };
 }
 
-pub(super) static WITH_REGCONFIG: &[Function<Body>] = configured! {
+pub(super) static WITH_REGCONFIG: &[Function<ScalarBody>] = configured! {
     "to_tsvector" [TEXT] TSVECTOR to_vector;
     "to_tsvector" [JSON] TSVECTOR json_to_vector;
     "to_tsvector" [JSONB] TSVECTOR json_to_vector;
     "json_to_tsvector" [JSON, JSONB] TSVECTOR json_to_vector;
     "jsonb_to_tsvector" [JSONB, JSONB] TSVECTOR json_to_vector;
-    "to_tsquery" [TEXT] TSQUERY |cx, a| read(cx, a, TsQuery::with_operators);
-    "plainto_tsquery" [TEXT] TSQUERY |cx, a| read(cx, a, TsQuery::plain);
-    "phraseto_tsquery" [TEXT] TSQUERY |cx, a| read(cx, a, TsQuery::phrase);
-    "websearch_to_tsquery" [TEXT] TSQUERY |cx, a| read(cx, a, TsQuery::web);
+    "to_tsquery" [TEXT] TSQUERY |cx, a| read(cx, a, TsQuery::from_operator_syntax);
+    "plainto_tsquery" [TEXT] TSQUERY |cx, a| read(cx, a, TsQuery::from_plain_text);
+    "phraseto_tsquery" [TEXT] TSQUERY |cx, a| read(cx, a, TsQuery::from_phrase);
+    "websearch_to_tsquery" [TEXT] TSQUERY |cx, a| read(cx, a, TsQuery::from_websearch);
     "ts_headline" [TEXT, TSQUERY] TEXT shown;
     "ts_headline" [TEXT, TSQUERY, TEXT] TEXT shown;
 };
 
-pub(super) static ALL: &[Function<Body>] = &[
+pub(super) static ALL: &[Function<ScalarBody>] = &[
     function!("@@", [TSVECTOR, TSQUERY] -> BOOL, |_, a| matches(&a[0], &a[1])),
     function!("@@", [TSQUERY, TSVECTOR] -> BOOL, |_, a| matches(&a[1], &a[0])),
     function!(stable "@@", [TEXT, TSQUERY] -> BOOL, text_matches),
     function!(stable "@@", [TEXT, TEXT] -> BOOL, text_matches),
     function!("||", [TSVECTOR, TSVECTOR] -> TSVECTOR, |_, a| {
-        of_vector(vector(&a[0])?.followed_by(vector(&a[1])?)?)
+        of_vector(vector(&a[0])?.concat(vector(&a[1])?)?)
     }),
     function!("&&", [TSQUERY, TSQUERY] -> TSQUERY, |_, a| join(a, Wanted::all)),
     function!("||", [TSQUERY, TSQUERY] -> TSQUERY, |_, a| join(a, Wanted::any)),
@@ -387,7 +391,7 @@ pub(super) static ALL: &[Function<Body>] = &[
     function!("@>", [TSQUERY, TSQUERY] -> BOOL, |_, a| Ok(contains(query(&a[0])?, query(&a[1])?))),
     function!("<@", [TSQUERY, TSQUERY] -> BOOL, |_, a| Ok(contains(query(&a[1])?, query(&a[0])?))),
     function!("length", [TSVECTOR] -> INT4, |_, a| Ok(Datum::Int4(vector(&a[0])?.lexemes().len() as i32))),
-    function!("strip", [TSVECTOR] -> TSVECTOR, |_, a| of_vector(vector(&a[0])?.with_places(|_| Vec::new()))),
+    function!("strip", [TSVECTOR] -> TSVECTOR, |_, a| of_vector(vector(&a[0])?.with_positions(|_| Vec::new()))),
     function!("setweight", [TSVECTOR, CHAR] -> TSVECTOR, |_, a| set_weight(a)),
     Function {
         args: &[SqlType::TSVECTOR, SqlType::CHAR, TEXTS],
@@ -408,7 +412,7 @@ pub(super) static ALL: &[Function<Body>] = &[
     }),
     function!("_ts_sorted", [TSQUERY] -> TSQUERY, |_, a| of_query(query(&a[0])?.sorted()?)),
     function!("numnode", [TSQUERY] -> INT4, |_, a| {
-        Ok(Datum::Int4(query(&a[0])?.root.as_ref().map_or(0, Wanted::count) as i32))
+        Ok(Datum::Int4(query(&a[0])?.root.as_ref().map_or(0, Wanted::node_count) as i32))
     }),
     function!("querytree", [TSQUERY] -> TEXT, |_, a| Ok(Datum::text(query_tree(query(&a[0])?)))),
     function!("ts_lexize", [REGDICTIONARY, TEXT] -> TEXT_ARRAY, |_, a| lexize(a)),
@@ -425,15 +429,15 @@ pub(super) static ALL: &[Function<Body>] = &[
         args: &[REALS, SqlType::TSVECTOR, SqlType::TSQUERY, SqlType::INT4],
         ..function!("ts_rank", [] -> FLOAT4, |_, a| ranked(a, rank))
     },
-    function!("ts_rank_cd", [TSVECTOR, TSQUERY] -> FLOAT4, |_, a| ranked(a, rank_by_covers)),
-    function!("ts_rank_cd", [TSVECTOR, TSQUERY, INT4] -> FLOAT4, |_, a| ranked(a, rank_by_covers)),
+    function!("ts_rank_cd", [TSVECTOR, TSQUERY] -> FLOAT4, |_, a| ranked(a, rank_cover_density)),
+    function!("ts_rank_cd", [TSVECTOR, TSQUERY, INT4] -> FLOAT4, |_, a| ranked(a, rank_cover_density)),
     Function {
         args: &[REALS, SqlType::TSVECTOR, SqlType::TSQUERY],
-        ..function!("ts_rank_cd", [] -> FLOAT4, |_, a| ranked(a, rank_by_covers))
+        ..function!("ts_rank_cd", [] -> FLOAT4, |_, a| ranked(a, rank_cover_density))
     },
     Function {
         args: &[REALS, SqlType::TSVECTOR, SqlType::TSQUERY, SqlType::INT4],
-        ..function!("ts_rank_cd", [] -> FLOAT4, |_, a| ranked(a, rank_by_covers))
+        ..function!("ts_rank_cd", [] -> FLOAT4, |_, a| ranked(a, rank_cover_density))
     },
 ];
 
@@ -443,12 +447,12 @@ fn lexemes(vector: &TsVector) -> Rows {
         let places = || lexeme.places.iter();
         let list = |of: SqlType, items: Vec<Datum>| match items.is_empty() {
             true => Datum::Null,
-            false => Datum::array(Array::of(of, items)),
+            false => Datum::array(Array::from_items(of, items)),
         };
         let letter = |place: &LexemePosition| Datum::text(["D", "C", "B", "A"][usize::from(place.weight())]);
         Ok(vec![
             Datum::text(&*lexeme.word),
-            list(SqlType::INT2, places().map(|place| Datum::Int2(place.at() as i16)).collect()),
+            list(SqlType::INT2, places().map(|place| Datum::Int2(place.position() as i16)).collect()),
             list(SqlType::TEXT, places().map(letter).collect()),
         ])
     };
@@ -466,12 +470,12 @@ fn only_default(parser: &Datum) -> SqlResult<()> {
     }
 }
 
-pub(super) static ROWS: &[RowsFunction] = &[
-    RowsFunction {
+pub(super) static ROWS: &[SetReturningFunction] = &[
+    SetReturningFunction {
         columns: &[("lexeme", SqlType::TEXT), ("positions", SMALL_INTEGERS), ("weights", TEXTS)],
         ..one_column(function!("unnest", [TSVECTOR] -> RECORD, |_, a| Ok(lexemes(vector(&a[0])?))))
     },
-    RowsFunction {
+    SetReturningFunction {
         columns: &[("tokid", SqlType::INT4), ("token", SqlType::TEXT)],
         ..one_column(function!("ts_parse", [TEXT, TEXT] -> RECORD, |_, a| {
             only_default(&a[0])?;
@@ -481,14 +485,14 @@ pub(super) static ROWS: &[RowsFunction] = &[
             Ok(Box::new(Tokens::new(text(&a[1])).map(row).collect::<Vec<_>>().into_iter()))
         }))
     },
-    RowsFunction {
+    SetReturningFunction {
         columns: &[("tokid", SqlType::INT4), ("alias", SqlType::TEXT), ("description", SqlType::TEXT)],
         ..one_column(function!("ts_token_type", [TEXT] -> RECORD, |_, a| {
             only_default(&a[0])?;
-            let row = |(kind, name, about): (Kind, &str, &str)| {
+            let row = |(kind, name, about): (TokenKind, &str, &str)| {
                 Ok(vec![Datum::Int4(kind as i32), Datum::text(name), Datum::text(about)])
             };
-            Ok(Box::new(Kind::ALL.into_iter().map(row)))
+            Ok(Box::new(TokenKind::ALL.into_iter().map(row)))
         }))
     },
 ];

@@ -120,7 +120,7 @@ impl Shape {
 
     /// Returns the approximate memory usage in bytes.
     #[must_use]
-    pub fn memory(&self) -> usize {
+    pub fn memory_bytes(&self) -> usize {
         size_of::<Shape>() + std::mem::size_of_val(self.points())
     }
 
@@ -180,10 +180,10 @@ impl Shape {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::{Datum, Formatting, decode_text, text_of};
+    use crate::{Datum, FormatContext, decode_text, to_text};
 
     fn read(text: &str, ty: SqlType) -> Datum {
-        decode_text(text, ty, &Formatting::default()).unwrap()
+        decode_text(text, ty, &FormatContext::default()).unwrap()
     }
 
     #[test]
@@ -206,7 +206,7 @@ mod tests {
             (SqlType::LINE, "[(2,0),(2,5)]", "{-1,0,2}"),
         ] {
             let value = read(text, ty);
-            assert_eq!(text_of(&value, ty, &Formatting::default()), shown, "{text}");
+            assert_eq!(to_text(&value, ty, &FormatContext::default()), shown, "{text}");
             let Datum::Shape(shape) = &value else { panic!("{value:?}") };
             let mut bytes = BytesMut::new();
             shape.encode(&mut bytes);
@@ -224,7 +224,7 @@ mod tests {
             (SqlType::LINE, "{0,0,1}"),
             (SqlType::LINE, "(1,1),(1,1)"),
         ] {
-            assert!(decode_text(text, ty, &Formatting::default()).is_err(), "{text}");
+            assert!(decode_text(text, ty, &FormatContext::default()).is_err(), "{text}");
         }
     }
 }

@@ -2,7 +2,7 @@
 
 use super::{Point, Shape, measures, same};
 use crate::text::parse_float8;
-use crate::{Datum, Formatting, SqlError, SqlResult, SqlType, oids, sqlstate, text_of};
+use crate::{Datum, FormatContext, SqlError, SqlResult, SqlType, oids, sqlstate, to_text};
 
 /// A cursor over the unparsed rest of a geometric literal.
 struct ShapeParser<'t> {
@@ -124,8 +124,8 @@ impl Shape {
     }
 
     /// Appends the text form of the shape.
-    pub fn write(&self, f: &Formatting<'_>, out: &mut String) {
-        let number = |n: f64| text_of(&Datum::Float8(n), SqlType::FLOAT8, f);
+    pub fn write(&self, f: &FormatContext<'_>, out: &mut String) {
+        let number = |n: f64| to_text(&Datum::Float8(n), SqlType::FLOAT8, f);
         let all = |points: &[Point]| {
             let shown = points.iter().map(|point| format!("({},{})", number(point.x), number(point.y)));
             shown.collect::<Vec<_>>().join(",")

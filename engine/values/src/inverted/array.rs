@@ -1,6 +1,6 @@
 //! GIN keys for array elements (`array_ops`).
 
-use super::{GinStrategy, KeyKind, Search, key};
+use super::{GinStrategy, KeyCondition, KeyKind, key};
 use crate::key::{KeyOrder, encode};
 use crate::{Array, Datum};
 
@@ -23,25 +23,25 @@ pub(super) fn keys(array: &Array, out: &mut Vec<u64>) {
     out.extend(array.items.iter().map(|item| item_key(item, array, &mut bytes)));
 }
 
-pub(super) fn search(question: GinStrategy, asked: &Array) -> Search {
+pub(super) fn search(question: GinStrategy, asked: &Array) -> KeyCondition {
     let mut bytes = Vec::new();
-    let mut keys = |items: &mut dyn Iterator<Item = &Datum>| -> Vec<Search> {
-        items.map(|item| Search::Key(item_key(item, asked, &mut bytes))).collect()
+    let mut keys = |items: &mut dyn Iterator<Item = &Datum>| -> Vec<KeyCondition> {
+        items.map(|item| KeyCondition::Key(item_key(item, asked, &mut bytes))).collect()
     };
     let is_known = |item: &&Datum| !item.is_null();
-    let empty = || Search::Key(key(0, KeyKind::Empty, &[]));
+    let empty = || KeyCondition::Key(key(0, KeyKind::Empty, &[]));
     match question {
         // NULL equals no element, so no array can contain it.
-        GinStrategy::Contains if asked.items.iter().any(Datum::is_null) => Search::Nothing,
-        GinStrategy::Contains => Search::all(keys(&mut asked.items.iter())),
+        GinStrategy::Contains if asked.items.iter().any(Datum::is_null) => KeyCondition::Nothing,
+        GinStrategy::Contains => KeyCondition::all(keys(&mut asked.items.iter())),
         GinStrategy::IsContained => {
             let mut ways = keys(&mut asked.items.iter().filter(is_known));
             ways.push(empty());
-            Search::any(ways)
+            KeyCondition::any(ways)
         }
-        GinStrategy::Overlaps => Search::any(keys(&mut asked.items.iter().filter(is_known))),
+        GinStrategy::Overlaps => KeyCondition::any(keys(&mut asked.items.iter().filter(is_known))),
         GinStrategy::Equals if asked.items.is_empty() => empty(),
-        GinStrategy::Equals => Search::all(keys(&mut asked.items.iter())),
-        _ => Search::Everything,
+        GinStrategy::Equals => KeyCondition::all(keys(&mut asked.items.iter())),
+        _ => KeyCondition::Everything,
     }
 }

@@ -1,6 +1,6 @@
 //! GIN keys for tsvector (`tsvector_ops`).
 
-use super::{KeyKind, Search, key};
+use super::{KeyCondition, KeyKind, key};
 use crate::textsearch::{Node, TsQuery, TsVector};
 
 fn lexeme_key(word: &str) -> u64 {
@@ -13,19 +13,19 @@ pub(super) fn keys(vector: &TsVector, out: &mut Vec<u64>) {
 }
 
 /// Returns the key condition for a tsquery. An empty query matches nothing.
-pub(super) fn search(query: &TsQuery) -> Search {
-    query.root.as_ref().map_or(Search::Nothing, of_node)
+pub(super) fn search(query: &TsQuery) -> KeyCondition {
+    query.root.as_ref().map_or(KeyCondition::Nothing, of_node)
 }
 
-fn of_node(node: &Node) -> Search {
+fn of_node(node: &Node) -> KeyCondition {
     match node {
         // Keys are hashes, so they cannot serve a prefix search.
-        Node::Word(word) if word.prefix => Search::Everything,
-        Node::Word(word) => Search::Key(lexeme_key(&word.text)),
-        Node::Not(_) => Search::Everything,
-        Node::All(parts) => Search::all(parts.iter().map(of_node)),
-        Node::Any(parts) => Search::any(parts.iter().map(of_node)),
-        Node::Phrase(parts) => Search::all(parts.iter().map(|(_, part)| of_node(part))),
+        Node::Word(word) if word.prefix => KeyCondition::Everything,
+        Node::Word(word) => KeyCondition::Key(lexeme_key(&word.text)),
+        Node::Not(_) => KeyCondition::Everything,
+        Node::All(parts) => KeyCondition::all(parts.iter().map(of_node)),
+        Node::Any(parts) => KeyCondition::any(parts.iter().map(of_node)),
+        Node::Phrase(parts) => KeyCondition::all(parts.iter().map(|(_, part)| of_node(part))),
     }
 }
 

@@ -1,7 +1,7 @@
 //! Key extraction for GIN (inverted) indexes, from array elements, jsonb members, lexemes and trigrams. The index has one entry
 //! per key, which leads from a search condition to candidate rows.
 //!
-//! A key is a hash and carries no information about the structure of the value. A [`Search`] therefore never misses a matching
+//! A key is a hash and carries no information about the structure of the value. A [`KeyCondition`] therefore never misses a matching
 //! value but may return false positives, so the scan must recheck every row.
 //!
 //! Invariants: equal components have equal keys in every build, because keys are stored on disk (docs/formats/engine-rows.md).
@@ -14,13 +14,13 @@ mod search;
 use siphasher::sip::SipHasher13;
 
 pub(crate) use document::{element_key, name_key, path_key, scalar_key};
-pub use search::Search;
+pub use search::KeyCondition;
 
 use crate::{Datum, SqlType, oids, trigrams};
 
 /// A GIN operator class, which defines how keys are extracted from values.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum InvertedClass {
+pub enum GinOperatorClass {
     /// `array_ops`: indexes the elements of an array.
     Array,
     /// `jsonb_ops`: indexes the object keys and scalars anywhere in a document.
@@ -63,7 +63,7 @@ pub enum GinStrategy {
 impl GinStrategy {
     /// Looks up an indexable operator by its symbol.
     #[must_use]
-    pub fn of_symbol(symbol: &str) -> Option<GinStrategy> {
+    pub fn from_symbol(symbol: &str) -> Option<GinStrategy> {
         Some(match symbol {
             "@>" => GinStrategy::Contains,
             "<@" => GinStrategy::IsContained,
@@ -82,7 +82,7 @@ impl GinStrategy {
 
     /// Returns the commutator, for a condition with the indexed column on the right.
     #[must_use]
-    pub fn mirrored(self) -> Option<GinStrategy> {
+    pub fn commutator(self) -> Option<GinStrategy> {
         match self {
             GinStrategy::Contains => Some(GinStrategy::IsContained),
             GinStrategy::IsContained => Some(GinStrategy::Contains),
@@ -95,67 +95,67 @@ impl GinStrategy {
     }
 }
 
-impl InvertedClass {
+impl GinOperatorClass {
     /// Returns the default GIN operator class of a type.
     #[must_use]
-    pub fn of_type(ty: SqlType) -> Option<InvertedClass> {
+    pub fn default_for_type(ty: SqlType) -> Option<GinOperatorClass> {
         match ty {
-            _ if ty.is_array() => Some(InvertedClass::Array),
-            _ if ty.oid == oids::JSONB => Some(InvertedClass::Document),
-            _ if ty.oid == oids::TSVECTOR => Some(InvertedClass::Lexemes),
+            _ if ty.is_array() => Some(GinOperatorClass::Array),
+            _ if ty.oid == oids::JSONB => Some(GinOperatorClass::Document),
+            _ if ty.oid == oids::TSVECTOR => Some(GinOperatorClass::Lexemes),
             _ => None,
         }
     }
 
     /// Looks up an operator class by name, and checks that it applies to `ty`.
     #[must_use]
-    pub fn named(name: &str, ty: SqlType) -> Option<InvertedClass> {
-        if name == InvertedClass::Trigrams.name() {
-            return ty.is_string().then_some(InvertedClass::Trigrams);
+    pub fn from_name(name: &str, ty: SqlType) -> Option<GinOperatorClass> {
+        if name == GinOperatorClass::Trigrams.name() {
+            return ty.is_string().then_some(GinOperatorClass::Trigrams);
         }
-        let own = InvertedClass::of_type(ty)?;
-        let is_paths = own == InvertedClass::Document && name == InvertedClass::Paths.name();
-        if is_paths { Some(InvertedClass::Paths) } else { Some(own).filter(|own| own.name() == name) }
+        let own = GinOperatorClass::default_for_type(ty)?;
+        let is_paths = own == GinOperatorClass::Document && name == GinOperatorClass::Paths.name();
+        if is_paths { Some(GinOperatorClass::Paths) } else { Some(own).filter(|own| own.name() == name) }
     }
 
     /// Returns the SQL name of the operator class.
     #[must_use]
     pub fn name(self) -> &'static str {
         match self {
-            InvertedClass::Array => "array_ops",
-            InvertedClass::Document => "jsonb_ops",
-            InvertedClass::Paths => "jsonb_path_ops",
-            InvertedClass::Lexemes => "tsvector_ops",
-            InvertedClass::Trigrams => "gin_trgm_ops",
+            GinOperatorClass::Array => "array_ops",
+            GinOperatorClass::Document => "jsonb_ops",
+            GinOperatorClass::Paths => "jsonb_path_ops",
+            GinOperatorClass::Lexemes => "tsvector_ops",
+            GinOperatorClass::Trigrams => "gin_trgm_ops",
         }
     }
 
     /// Whether the operator class supports the operator.
     #[must_use]
-    pub fn helps(self, question: GinStrategy) -> bool {
+    pub fn supports(self, question: GinStrategy) -> bool {
         use GinStrategy as Q;
         match self {
-            InvertedClass::Array => {
+            GinOperatorClass::Array => {
                 matches!(question, Q::Contains | Q::IsContained | Q::Overlaps | Q::Equals)
             }
-            InvertedClass::Document => matches!(
+            GinOperatorClass::Document => matches!(
                 question,
                 Q::Contains | Q::HasName | Q::HasAnyName | Q::HasAllNames | Q::FindsPath | Q::Matches
             ),
-            InvertedClass::Paths => matches!(question, Q::Contains | Q::FindsPath | Q::Matches),
-            InvertedClass::Lexemes => question == Q::Matches,
-            InvertedClass::Trigrams => matches!(question, Q::IsLike | Q::IsAlike),
+            GinOperatorClass::Paths => matches!(question, Q::Contains | Q::FindsPath | Q::Matches),
+            GinOperatorClass::Lexemes => question == Q::Matches,
+            GinOperatorClass::Trigrams => matches!(question, Q::IsLike | Q::IsAlike),
         }
     }
 
     /// Appends the index keys of a value, unordered and possibly with duplicates. NULL has no keys.
-    pub fn keys(self, value: &Datum, out: &mut Vec<u64>) {
+    pub fn extract_keys(self, value: &Datum, out: &mut Vec<u64>) {
         match (self, value) {
-            (InvertedClass::Array, Datum::Array(array)) => array::keys(array, out),
-            (InvertedClass::Document, Datum::Jsonb(json)) => document::keys(json.root(), out),
-            (InvertedClass::Paths, Datum::Jsonb(json)) => document::path_keys(json.root(), out),
-            (InvertedClass::Lexemes, Datum::TsVector(vector)) => lexemes::keys(vector, out),
-            (InvertedClass::Trigrams, Datum::Text(text)) => {
+            (GinOperatorClass::Array, Datum::Array(array)) => array::keys(array, out),
+            (GinOperatorClass::Document, Datum::Jsonb(json)) => document::keys(json.root(), out),
+            (GinOperatorClass::Paths, Datum::Jsonb(json)) => document::path_keys(json.root(), out),
+            (GinOperatorClass::Lexemes, Datum::TsVector(vector)) => lexemes::keys(vector, out),
+            (GinOperatorClass::Trigrams, Datum::Text(text)) => {
                 out.extend(trigrams::distinct_trigrams(text).iter().map(|one| trigram_key(one)));
             }
             _ => {}
@@ -164,33 +164,35 @@ impl InvertedClass {
 
     /// Returns the keys that a value must have to satisfy the operator with the operand `asked`.
     #[must_use]
-    pub fn search(self, question: GinStrategy, asked: &Datum) -> Search {
+    pub fn extract_query(self, question: GinStrategy, asked: &Datum) -> KeyCondition {
         if asked.is_null() {
-            return Search::Nothing;
+            return KeyCondition::Nothing;
         }
-        let name = |item: &Datum| item.as_str().map(|name| Search::Key(name_key(name)));
+        let name = |item: &Datum| item.as_str().map(|name| KeyCondition::Key(name_key(name)));
         let names = || asked.as_array().into_iter().flat_map(|array| &array.items).filter_map(name);
         match (question, asked) {
-            _ if !self.helps(question) => Search::Everything,
-            (_, Datum::Array(array)) if self == InvertedClass::Array => array::search(question, array),
+            _ if !self.supports(question) => KeyCondition::Everything,
+            (_, Datum::Array(array)) if self == GinOperatorClass::Array => array::search(question, array),
             (GinStrategy::Contains, Datum::Jsonb(_)) => {
                 let mut keys = Vec::new();
-                self.keys(asked, &mut keys);
-                Search::all(keys.into_iter().map(Search::Key))
+                self.extract_keys(asked, &mut keys);
+                KeyCondition::all(keys.into_iter().map(KeyCondition::Key))
             }
-            (GinStrategy::HasName, _) => name(asked).unwrap_or(Search::Everything),
-            (GinStrategy::HasAnyName, _) => Search::any(names()),
-            (GinStrategy::HasAllNames, _) => Search::all(names()),
+            (GinStrategy::HasName, _) => name(asked).unwrap_or(KeyCondition::Everything),
+            (GinStrategy::HasAnyName, _) => KeyCondition::any(names()),
+            (GinStrategy::HasAllNames, _) => KeyCondition::all(names()),
             (GinStrategy::FindsPath, Datum::JsonPath(path)) => path.exists_index_condition(self),
             (GinStrategy::Matches, Datum::JsonPath(path)) => path.match_index_condition(self),
             (GinStrategy::Matches, Datum::TsQuery(query)) => lexemes::search(query),
-            (GinStrategy::IsLike, Datum::Text(pattern)) => Search::all(
-                trigrams::like_pattern_trigrams(pattern).iter().map(|one| Search::Key(trigram_key(one))),
+            (GinStrategy::IsLike, Datum::Text(pattern)) => KeyCondition::all(
+                trigrams::like_pattern_trigrams(pattern)
+                    .iter()
+                    .map(|one| KeyCondition::Key(trigram_key(one))),
             ),
-            (GinStrategy::IsAlike, Datum::Text(text)) => {
-                Search::any(trigrams::distinct_trigrams(text).iter().map(|one| Search::Key(trigram_key(one))))
-            }
-            _ => Search::Everything,
+            (GinStrategy::IsAlike, Datum::Text(text)) => KeyCondition::any(
+                trigrams::distinct_trigrams(text).iter().map(|one| KeyCondition::Key(trigram_key(one))),
+            ),
+            _ => KeyCondition::Everything,
         }
     }
 }
@@ -223,8 +225,12 @@ fn trigram_key(trigram: &str) -> u64 {
 }
 
 // Names that release 0.2.0 exported.
+#[deprecated(since = "0.3.0", note = "renamed to `GinOperatorClass`")]
+pub use self::GinOperatorClass as InvertedClass;
 #[deprecated(since = "0.3.0", note = "renamed to `GinStrategy`")]
 pub use self::GinStrategy as Question;
+#[deprecated(since = "0.3.0", note = "renamed to `KeyCondition`")]
+pub use self::KeyCondition as Search;
 
 #[cfg(test)]
 mod tests {
@@ -237,32 +243,32 @@ mod tests {
     }
 
     /// Whether an index scan for the condition would return the value.
-    fn leads(class: InvertedClass, question: GinStrategy, asked: &Datum, value: &Datum) -> bool {
+    fn leads(class: GinOperatorClass, question: GinStrategy, asked: &Datum, value: &Datum) -> bool {
         let mut keys = Vec::new();
-        class.keys(value, &mut keys);
-        class.search(question, asked).fits(&|key| keys.contains(&key))
+        class.extract_keys(value, &mut keys);
+        class.extract_query(question, asked).fits(&|key| keys.contains(&key))
     }
 
     #[test]
     fn keys_are_what_earlier_builds_stored() {
-        let stored = |class: InvertedClass, value: &Datum| {
+        let stored = |class: GinOperatorClass, value: &Datum| {
             let mut keys = Vec::new();
-            class.keys(value, &mut keys);
+            class.extract_keys(value, &mut keys);
             keys
         };
         assert_eq!(
-            stored(InvertedClass::Document, &json(r#"{"a": "b"}"#)),
+            stored(GinOperatorClass::Document, &json(r#"{"a": "b"}"#)),
             [key(0, KeyKind::Name, b"a"), key(0, KeyKind::String, b"b")]
         );
         assert_eq!(key(0, KeyKind::Name, b"a"), SipHasher13::new_with_keys(0, 1).hash(b"a"));
-        let array = Datum::array(Array::of(SqlType::INT4, vec![Datum::Int4(1)]));
-        assert_eq!(stored(InvertedClass::Array, &array), [key(0, KeyKind::Element, &[1, 0x80, 0, 0, 1])]);
+        let array = Datum::array(Array::from_items(SqlType::INT4, vec![Datum::Int4(1)]));
+        assert_eq!(stored(GinOperatorClass::Array, &array), [key(0, KeyKind::Element, &[1, 0x80, 0, 0, 1])]);
     }
 
     #[test]
     fn documents_are_found_by_what_they_contain() {
         let document = json(r#"{"a": {"b": [1, "x", {"c": null}]}, "d": 2.50, "e": true, "f": []}"#);
-        for class in [InvertedClass::Document, InvertedClass::Paths] {
+        for class in [GinOperatorClass::Document, GinOperatorClass::Paths] {
             for part in [
                 "{}",
                 r#"{"a": {}}"#,
@@ -283,18 +289,18 @@ mod tests {
         }
         // Only `jsonb_path_ops` distinguishes where in the document a value is.
         let elsewhere = json(r#"{"e": 2.5, "d": true}"#);
-        assert!(leads(InvertedClass::Document, GinStrategy::Contains, &elsewhere, &document));
-        assert!(!leads(InvertedClass::Paths, GinStrategy::Contains, &elsewhere, &document));
+        assert!(leads(GinOperatorClass::Document, GinStrategy::Contains, &elsewhere, &document));
+        assert!(!leads(GinOperatorClass::Paths, GinStrategy::Contains, &elsewhere, &document));
     }
 
     #[test]
     fn arrays_are_found_by_their_elements() {
         let array = |items: &[Option<i32>]| {
             let item = |item: &Option<i32>| item.map_or(Datum::Null, Datum::Int4);
-            Datum::array(Array::of(SqlType::INT4, items.iter().map(item).collect()))
+            Datum::array(Array::from_items(SqlType::INT4, items.iter().map(item).collect()))
         };
         let leads = |question, asked: &[Option<i32>], value: &[Option<i32>]| {
-            leads(InvertedClass::Array, question, &array(asked), &array(value))
+            leads(GinOperatorClass::Array, question, &array(asked), &array(value))
         };
         use GinStrategy as Q;
         assert!(leads(Q::Contains, &[Some(1)], &[Some(2), Some(1)]) && leads(Q::Contains, &[], &[]));
@@ -310,7 +316,7 @@ mod tests {
     fn paths_are_found_by_what_they_ask_for() {
         let document = json(r#"{"a": [{"b": 1, "t": "x"}, {"b": 2}], "n": {"m": "2024-01-01"}, "ok": true}"#);
         let path = |text: &str| Datum::JsonPath(JsonPath::parse(text).unwrap().into());
-        for class in [InvertedClass::Document, InvertedClass::Paths] {
+        for class in [GinOperatorClass::Document, GinOperatorClass::Paths] {
             for text in [
                 "$.a[*] ? (@.b == 2)",
                 "$.a.b ? (@ == 1)",
@@ -330,6 +336,6 @@ mod tests {
             assert!(leads(class, GinStrategy::Matches, &path("$.ok"), &document));
             assert!(!leads(class, GinStrategy::Matches, &path("$.a.b == 5"), &document));
         }
-        assert!(!leads(InvertedClass::Document, GinStrategy::FindsPath, &path("$.z"), &document));
+        assert!(!leads(GinOperatorClass::Document, GinStrategy::FindsPath, &path("$.z"), &document));
     }
 }

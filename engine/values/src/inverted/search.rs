@@ -7,29 +7,29 @@ const ALTERNATIVES_MAX: usize = 1000;
 
 /// A boolean condition on the index keys that a matching value must have.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub enum Search<K = u64> {
+pub enum KeyCondition<K = u64> {
     /// Any value may match, so the keys cannot narrow the search.
     Everything,
     /// No value can match.
     Nothing,
     /// The value must have this key.
     Key(K),
-    /// A conjunction of two or more conditions, none of which is [`Search::Everything`] or [`Search::Nothing`].
-    All(Vec<Search<K>>),
-    /// A disjunction of two or more conditions, none of which is [`Search::Everything`] or [`Search::Nothing`].
-    Any(Vec<Search<K>>),
+    /// A conjunction of two or more conditions, none of which is [`KeyCondition::Everything`] or [`KeyCondition::Nothing`].
+    All(Vec<KeyCondition<K>>),
+    /// A disjunction of two or more conditions, none of which is [`KeyCondition::Everything`] or [`KeyCondition::Nothing`].
+    Any(Vec<KeyCondition<K>>),
 }
 
-impl<K: PartialEq> Search<K> {
+impl<K: PartialEq> KeyCondition<K> {
     /// Builds the simplified conjunction of `parts`.
     #[must_use]
-    pub fn all(parts: impl IntoIterator<Item = Search<K>>) -> Search<K> {
+    pub fn all(parts: impl IntoIterator<Item = KeyCondition<K>>) -> KeyCondition<K> {
         let mut all = Vec::new();
         for part in parts {
             match part {
-                Search::Everything => {}
-                Search::Nothing => return Search::Nothing,
-                Search::All(parts) => all.extend(parts),
+                KeyCondition::Everything => {}
+                KeyCondition::Nothing => return KeyCondition::Nothing,
+                KeyCondition::All(parts) => all.extend(parts),
                 part if !all.contains(&part) => all.push(part),
                 _ => {}
             }
@@ -38,79 +38,83 @@ impl<K: PartialEq> Search<K> {
             }
         }
         match all.len() {
-            0 => Search::Everything,
+            0 => KeyCondition::Everything,
             1 => all.swap_remove(0),
-            _ => Search::All(all),
+            _ => KeyCondition::All(all),
         }
     }
 
     /// Builds the simplified disjunction of `ways`.
     #[must_use]
-    pub fn any(ways: impl IntoIterator<Item = Search<K>>) -> Search<K> {
+    pub fn any(ways: impl IntoIterator<Item = KeyCondition<K>>) -> KeyCondition<K> {
         let mut any = Vec::new();
         for way in ways {
             match way {
-                Search::Everything => return Search::Everything,
-                Search::Nothing => {}
-                Search::Any(ways) => any.extend(ways),
+                KeyCondition::Everything => return KeyCondition::Everything,
+                KeyCondition::Nothing => {}
+                KeyCondition::Any(ways) => any.extend(ways),
                 way => any.push(way),
             }
             if any.len() > ALTERNATIVES_MAX {
-                return Search::Everything;
+                return KeyCondition::Everything;
             }
         }
         match any.len() {
-            0 => Search::Nothing,
+            0 => KeyCondition::Nothing,
             1 => any.swap_remove(0),
-            _ => Search::Any(any),
+            _ => KeyCondition::Any(any),
         }
     }
 
     /// Converts every key in the condition with `key`.
     #[must_use]
-    pub fn map<T>(self, key: &dyn Fn(K) -> T) -> Search<T> {
+    pub fn map<T>(self, key: &dyn Fn(K) -> T) -> KeyCondition<T> {
         match self {
-            Search::Everything => Search::Everything,
-            Search::Nothing => Search::Nothing,
-            Search::Key(old) => Search::Key(key(old)),
-            Search::All(parts) => Search::All(parts.into_iter().map(|part| part.map(key)).collect()),
-            Search::Any(ways) => Search::Any(ways.into_iter().map(|way| way.map(key)).collect()),
+            KeyCondition::Everything => KeyCondition::Everything,
+            KeyCondition::Nothing => KeyCondition::Nothing,
+            KeyCondition::Key(old) => KeyCondition::Key(key(old)),
+            KeyCondition::All(parts) => {
+                KeyCondition::All(parts.into_iter().map(|part| part.map(key)).collect())
+            }
+            KeyCondition::Any(ways) => KeyCondition::Any(ways.into_iter().map(|way| way.map(key)).collect()),
         }
     }
 }
 
 #[cfg(test)]
-impl Search {
+impl KeyCondition {
     /// Evaluates the condition, where `has` reports whether a key is present.
     pub(super) fn fits(&self, has: &dyn Fn(u64) -> bool) -> bool {
         match self {
-            Search::Everything => true,
-            Search::Nothing => false,
-            Search::Key(key) => has(*key),
-            Search::All(parts) => parts.iter().all(|part| part.fits(has)),
-            Search::Any(ways) => ways.iter().any(|way| way.fits(has)),
+            KeyCondition::Everything => true,
+            KeyCondition::Nothing => false,
+            KeyCondition::Key(key) => has(*key),
+            KeyCondition::All(parts) => parts.iter().all(|part| part.fits(has)),
+            KeyCondition::Any(ways) => ways.iter().any(|way| way.fits(has)),
         }
     }
 }
 
 #[cfg(test)]
 mod tests {
-    use super::Search::{Any, Everything, Key, Nothing};
+    use super::KeyCondition::{Any, Everything, Key, Nothing};
 
-    type Search = super::Search<u64>;
+    type KeyCondition = super::KeyCondition<u64>;
 
     #[test]
     fn what_decides_nothing_is_left_out() {
-        assert_eq!(Search::all([Everything, Key(1), Key(1)]), Key(1));
-        assert_eq!(Search::all([Key(1), Nothing]), Nothing);
-        assert_eq!(Search::all([]), Everything);
+        assert_eq!(KeyCondition::all([Everything, Key(1), Key(1)]), Key(1));
+        assert_eq!(KeyCondition::all([Key(1), Nothing]), Nothing);
+        assert_eq!(KeyCondition::all([]), Everything);
         assert_eq!(
-            Search::any([Nothing, Key(1), Any(vec![Key(2), Key(3)])]),
+            KeyCondition::any([Nothing, Key(1), Any(vec![Key(2), Key(3)])]),
             Any(vec![Key(1), Key(2), Key(3)])
         );
-        assert_eq!(Search::any([Key(1), Everything]), Everything);
-        assert_eq!(Search::any([]), Nothing);
-        assert_eq!(Search::any((0..2000).map(Key)), Everything);
-        assert!(matches!(Search::all((0..2000).map(Key)), Search::All(parts) if parts.len() == 32));
+        assert_eq!(KeyCondition::any([Key(1), Everything]), Everything);
+        assert_eq!(KeyCondition::any([]), Nothing);
+        assert_eq!(KeyCondition::any((0..2000).map(Key)), Everything);
+        assert!(
+            matches!(KeyCondition::all((0..2000).map(Key)), KeyCondition::All(parts) if parts.len() == 32)
+        );
     }
 }

@@ -114,13 +114,15 @@ fn pad_and_push<'a>(items: &mut Vec<Node<'a>>, place: usize, new: Node<'a>) -> S
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::{Formatting, SqlType, decode_text, oids};
+    use crate::{FormatContext, SqlType, decode_text, oids};
 
     /// The expected results come from PostgreSQL 15.
     #[test]
     fn what_is_missing_on_the_way_is_made() {
-        let json =
-            |text: &str| decode_text(text, SqlType::of(oids::JSONB), &Formatting::default()).expect("valid");
+        let json = |text: &str| {
+            decode_text(text, SqlType::from_oid_unchecked(oids::JSONB), &FormatContext::default())
+                .expect("valid")
+        };
         for (j, path, new, wanted) in [
             ("{}", &["a"][..], "1", r#"{"a": 1}"#),
             (r#"{"a": 1, "b": 2}"#, &["a"], "[]", r#"{"a": [], "b": 2}"#),

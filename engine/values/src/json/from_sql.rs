@@ -4,11 +4,12 @@ use std::borrow::Cow;
 
 use super::{Jsonb, Node, quote, write};
 use crate::{
-    Array, Datum, Formatting, Record, SqlError, SqlResult, SqlType, Styles, hstore, oids, sqlstate, text_of,
+    Array, Datum, FormatContext, FormatSettings, Record, SqlError, SqlResult, SqlType, hstore, oids,
+    sqlstate, to_text,
 };
 
 /// Appends a value as JSON text, like to_json(). SQL NULL becomes JSON null.
-pub fn append_json(datum: &Datum, ty: SqlType, f: &Formatting<'_>, out: &mut String) -> SqlResult<()> {
+pub fn append_json(datum: &Datum, ty: SqlType, f: &FormatContext<'_>, out: &mut String) -> SqlResult<()> {
     append_json_with_newlines(datum, ty, f, false, out)
 }
 
@@ -16,7 +17,7 @@ pub fn append_json(datum: &Datum, ty: SqlType, f: &Formatting<'_>, out: &mut Str
 pub(crate) fn append_json_with_newlines(
     datum: &Datum,
     ty: SqlType,
-    f: &Formatting<'_>,
+    f: &FormatContext<'_>,
     lines: bool,
     out: &mut String,
 ) -> SqlResult<()> {
@@ -44,7 +45,7 @@ fn append_array(
     array: &Array,
     items: &[Datum],
     dimension: usize,
-    f: &Formatting<'_>,
+    f: &FormatContext<'_>,
     comma: &str,
     out: &mut String,
 ) -> SqlResult<()> {
@@ -62,7 +63,7 @@ fn append_array(
     Ok(())
 }
 
-fn append_record(record: &Record, f: &Formatting<'_>, comma: &str, out: &mut String) -> SqlResult<()> {
+fn append_record(record: &Record, f: &FormatContext<'_>, comma: &str, out: &mut String) -> SqlResult<()> {
     out.push('{');
     for (n, (value, field)) in record.values.iter().zip(&record.shape.fields).enumerate() {
         out.push_str(if n > 0 { comma } else { "" });
@@ -90,12 +91,12 @@ fn is_number(datum: &Datum, text: &str) -> bool {
 }
 
 /// Returns the text of a scalar. Dates and timestamps use ISO 8601, regardless of `DateStyle`.
-fn scalar_text(datum: &Datum, ty: SqlType, f: &Formatting<'_>) -> String {
+fn scalar_text(datum: &Datum, ty: SqlType, f: &FormatContext<'_>) -> String {
     if !matches!(ty.oid, oids::DATE | oids::TIMESTAMP | oids::TIMESTAMPTZ) {
-        return text_of(datum, ty, f);
+        return to_text(datum, ty, f);
     }
-    let styles = Styles { timezone: f.timezone().clone(), ..Styles::default() };
-    let text = text_of(datum, ty, &Formatting { styles: &styles, ..*f });
+    let styles = FormatSettings { timezone: f.timezone().clone(), ..FormatSettings::default() };
+    let text = to_text(datum, ty, &FormatContext { styles: &styles, ..*f });
     let Some((date, time)) = text.split_once(' ').filter(|_| ty.oid != oids::DATE) else { return text };
     let (time, era) = time.split_once(' ').unwrap_or((time, ""));
     let zone = time.rfind(['+', '-']).filter(|_| ty.oid == oids::TIMESTAMPTZ);
@@ -105,7 +106,7 @@ fn scalar_text(datum: &Datum, ty: SqlType, f: &Formatting<'_>) -> String {
 }
 
 /// Converts a SQL value to a jsonb tree node, like to_jsonb().
-pub(crate) fn datum_to_node<'a>(datum: &'a Datum, ty: SqlType, f: &Formatting<'_>) -> SqlResult<Node<'a>> {
+pub(crate) fn datum_to_node<'a>(datum: &'a Datum, ty: SqlType, f: &FormatContext<'_>) -> SqlResult<Node<'a>> {
     Ok(match datum {
         Datum::Null => Node::Null,
         Datum::Bool(b) => Node::Bool(*b),
@@ -140,7 +141,7 @@ fn array_node<'a>(
     array: &'a Array,
     items: &'a [Datum],
     dimension: usize,
-    f: &Formatting<'_>,
+    f: &FormatContext<'_>,
 ) -> SqlResult<Node<'a>> {
     let is_last = dimension + 1 >= array.dims.len();
     let count = array.dims.get(dimension).map_or(1, |dim| dim.len.max(1) as usize);
@@ -154,7 +155,7 @@ fn array_node<'a>(
 
 impl Jsonb {
     /// Converts a SQL value to jsonb, like to_jsonb(). SQL NULL becomes JSON null.
-    pub fn of(datum: &Datum, ty: SqlType, f: &Formatting<'_>) -> SqlResult<Jsonb> {
+    pub fn from_datum(datum: &Datum, ty: SqlType, f: &FormatContext<'_>) -> SqlResult<Jsonb> {
         datum_to_node(datum, ty, f)?.encode()
     }
 
@@ -171,7 +172,7 @@ impl Jsonb {
 }
 
 /// Converts a SQL value to a JSON object key. Only scalars are allowed.
-pub fn json_key(datum: &Datum, ty: SqlType, f: &Formatting<'_>) -> SqlResult<String> {
+pub fn json_key(datum: &Datum, ty: SqlType, f: &FormatContext<'_>) -> SqlResult<String> {
     match datum {
         Datum::Array(_) | Datum::Record(_) | Datum::Jsonb(_) => Err(not_scalar()),
         Datum::Text(_) if ty.oid == oids::JSON => Err(not_scalar()),
@@ -192,7 +193,7 @@ mod tests {
 
     #[test]
     fn values_become_json_and_parts_a_whole() {
-        let f = Formatting::default();
+        let f = FormatContext::default();
         let field = |name: &str, ty| RowField { name: name.to_owned(), ty };
         let texts = SqlType::TEXT_ARRAY;
         let fields =
@@ -208,7 +209,7 @@ mod tests {
         let mut text = String::new();
         append_json(&row, SqlType::RECORD, &f, &mut text).unwrap();
         assert_eq!(text, r#"{"a b":"2024-05-28T12:22:35.5+00:00","c":[["x",null],["\"","z"]],"d":"NaN"}"#);
-        let json = Jsonb::of(&row, SqlType::RECORD, &f).unwrap();
+        let json = Jsonb::from_datum(&row, SqlType::RECORD, &f).unwrap();
         assert_eq!(json, Node::parse(&text).unwrap());
         let all = Jsonb::array(&[json.clone(), Jsonb::object(&[("k".to_owned(), json)]).unwrap()]).unwrap();
         assert_eq!(all, Node::parse(&format!("[{text}, {{\"k\": {text}}}]")).unwrap());

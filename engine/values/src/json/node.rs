@@ -178,8 +178,9 @@ fn put_head(kind: u8, len: usize, parts: usize, out: &mut Vec<u8>) -> usize {
 /// Records the current end of `out` as the end offset of entry `n`.
 fn end_part(start: usize, n: usize, parts: usize, out: &mut [u8]) -> SqlResult<()> {
     let end = out.len() - (start + CONTAINER_HEADER_BYTES + 4 * parts);
-    if out.len() > large::MAX_VALUE {
-        let message = format!("total size of jsonb values exceeds the maximum of {} bytes", large::MAX_VALUE);
+    if out.len() > large::MAX_VALUE_BYTES {
+        let message =
+            format!("total size of jsonb values exceeds the maximum of {} bytes", large::MAX_VALUE_BYTES);
         return Err(SqlError::new(sqlstate::PROGRAM_LIMIT, message));
     }
     let at = start + CONTAINER_HEADER_BYTES + 4 * n;

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use super::{Document, Json, JsonContents};
 use crate::array::Dimension;
 use crate::{
-    Array, Datum, Formatting, Record, RowShape, SqlError, SqlResult, SqlType, decode_text, oids, sqlstate,
+    Array, Datum, FormatContext, Record, RowShape, SqlError, SqlResult, SqlType, decode_text, oids, sqlstate,
 };
 
 /// Converts a JSON object to a record. A field without a matching key takes its value from `base`, or is NULL.
@@ -13,7 +13,7 @@ pub(crate) fn populate_record(
     document: Document<'_>,
     shape: &Arc<RowShape>,
     base: Option<&Record>,
-    f: &Formatting<'_>,
+    f: &FormatContext<'_>,
 ) -> SqlResult<Datum> {
     let mut members = match document.contents()? {
         JsonContents::Object(members) => members,
@@ -49,7 +49,7 @@ pub(crate) fn populate_record(
 pub(crate) fn json_to_datum(
     document: Document<'_>,
     ty: SqlType,
-    f: &Formatting<'_>,
+    f: &FormatContext<'_>,
     key: &str,
 ) -> SqlResult<Datum> {
     let Some(text) = document.to_sql_text()? else { return Ok(Datum::Null) };
@@ -65,7 +65,7 @@ pub(crate) fn json_to_datum(
     }
 }
 
-fn array_as(document: Document<'_>, element: SqlType, f: &Formatting<'_>, key: &str) -> SqlResult<Datum> {
+fn array_as(document: Document<'_>, element: SqlType, f: &FormatContext<'_>, key: &str) -> SqlResult<Datum> {
     let JsonContents::Array(items) = document.contents()? else {
         let error = SqlError::new(sqlstate::INVALID_TEXT, "expected JSON array");
         return Err(error.hint(format!("See the value of key \"{key}\".")));
@@ -79,7 +79,7 @@ fn array_as(document: Document<'_>, element: SqlType, f: &Formatting<'_>, key: &
     if is_json || !items.iter().any(is_inner) {
         let values =
             items.iter().map(|item| json_to_datum(*item, element, f, key)).collect::<SqlResult<_>>()?;
-        return Ok(Datum::array(Array::of(element, values)));
+        return Ok(Datum::array(Array::from_items(element, values)));
     }
     let malformed = || {
         let detail = "Multidimensional arrays must have sub-arrays with matching dimensions.";
@@ -106,19 +106,20 @@ fn array_as(document: Document<'_>, element: SqlType, f: &Formatting<'_>, key: &
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::{RowField, UserTypes, text_of, types::ROW_OF};
+    use crate::{RowField, UserTypes, to_text, types::ROW_TYPE_OID_OFFSET};
 
     #[test]
     fn objects_become_rows() {
         let field = |name: &str, ty| RowField { name: name.to_owned(), ty };
-        let (ty, numbers) = (SqlType::of(ROW_OF + 20_000), SqlType::INT4.array().unwrap());
+        let (ty, numbers) =
+            (SqlType::from_oid_unchecked(ROW_TYPE_OID_OFFSET + 20_000), SqlType::INT4.array().unwrap());
         let fields = vec![field("x", SqlType::INT4), field("y", numbers), field("j", SqlType::JSON)];
         let shape = Arc::new(RowShape { ty, fields });
         let types = UserTypes::new(Vec::new(), vec![shape.clone()]);
-        let f = Formatting { catalog: &types, ..Formatting::default() };
+        let f = FormatContext { catalog: &types, ..FormatContext::default() };
         let read =
             |text: &str, base: Option<&Record>| populate_record(Document::JsonText(text), &shape, base, &f);
-        let shown = |text: &str| text_of(&read(text, None).unwrap(), ty, &f);
+        let shown = |text: &str| to_text(&read(text, None).unwrap(), ty, &f);
         assert_eq!(
             shown(r#"{"x": "5", "y": [[1,"2"],[3,null]], "j": {"a" : 1}, "q": 1}"#),
             r#"(5,"{{1,2},{3,NULL}}","{""a"" : 1}")"#
@@ -126,7 +127,7 @@ mod tests {
         assert_eq!(shown(r#"{"x": 1, "y": "{7}", "x": null}"#), "(,{7},)");
         let base = read(r#"{"x": 9}"#, None).unwrap();
         let filled = read(r#"{"y": []}"#, base.as_record()).unwrap();
-        assert_eq!(text_of(&filled, ty, &f), "(9,{},)");
+        assert_eq!(to_text(&filled, ty, &f), "(9,{},)");
         for (text, message) in [
             ("[1]", "cannot call populate_composite on an array"),
             (r#"{"y": 1}"#, "expected JSON array"),

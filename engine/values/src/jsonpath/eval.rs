@@ -5,7 +5,7 @@ use super::arithmetic::Operand;
 use super::method::DateTimeItem;
 use super::{Accessor, Expr, JsonPath};
 use crate::json::{Json, Jsonb, Node, Number};
-use crate::{Formatting, Numeric, SqlError, SqlResult};
+use crate::{FormatContext, Numeric, SqlError, SqlResult};
 
 /// One evaluation of a jsonpath against a jsonb value.
 pub(crate) struct PathEvaluation<'a> {
@@ -17,7 +17,7 @@ pub(crate) struct PathEvaluation<'a> {
     pub(crate) silent: bool,
     /// Whether values with and without a time zone may be compared, using the session's zone (the `_tz` functions).
     pub(crate) zoned: bool,
-    pub(crate) formatting: Formatting<'a>,
+    pub(crate) formatting: FormatContext<'a>,
 }
 
 /// How much of the result the caller needs.

@@ -4,7 +4,7 @@
 
 use super::{Accessor, Expr, JsonPath};
 use crate::Comparison;
-use crate::inverted::{InvertedClass, Search, element_key, name_key, path_key, scalar_key};
+use crate::inverted::{GinOperatorClass, KeyCondition, element_key, name_key, path_key, scalar_key};
 
 /// What is statically known about the document location that a path expression selects.
 #[derive(Clone)]
@@ -14,17 +14,17 @@ struct Place {
     /// Whether the item is part of the document, rather than computed by a method.
     is_part: bool,
     /// The index conditions that must hold for the location to exist.
-    needed: Vec<Search>,
+    needed: Vec<KeyCondition>,
 }
 
 impl JsonPath {
     /// Returns the index condition for the `@?` operator.
-    pub(crate) fn exists_index_condition(&self, class: InvertedClass) -> Search {
+    pub(crate) fn exists_index_condition(&self, class: GinOperatorClass) -> KeyCondition {
         found(class, &self.root, &Place::root())
     }
 
     /// Returns the index condition for the `@@` operator.
-    pub(crate) fn match_index_condition(&self, class: InvertedClass) -> Search {
+    pub(crate) fn match_index_condition(&self, class: GinOperatorClass) -> KeyCondition {
         match self.root.is_condition() {
             true => holds(class, &self.root, &Place::root()),
             // A path that is not a predicate matches only if it finds the item `true`.
@@ -38,25 +38,26 @@ impl Place {
         Place { path: Some(0), is_part: true, needed: Vec::new() }
     }
 
-    fn is(&self, class: InvertedClass, literal: &Expr) -> Option<Search> {
+    fn is(&self, class: GinOperatorClass, literal: &Expr) -> Option<KeyCondition> {
         let Expr::Literal(value) = literal else { return None };
         let value = value.root();
         Some(match class {
-            _ if !self.is_part => Search::Everything,
-            InvertedClass::Paths => {
-                self.path.map_or(Search::Everything, |path| Search::Key(scalar_key(path, value)))
+            _ if !self.is_part => KeyCondition::Everything,
+            GinOperatorClass::Paths => {
+                self.path.map_or(KeyCondition::Everything, |path| KeyCondition::Key(scalar_key(path, value)))
             }
             // Lax mode unwraps arrays, so the value may also be indexed as an array element.
-            _ if element_key(value) != scalar_key(0, value) => {
-                Search::any([Search::Key(element_key(value)), Search::Key(scalar_key(0, value))])
-            }
-            _ => Search::Key(scalar_key(0, value)),
+            _ if element_key(value) != scalar_key(0, value) => KeyCondition::any([
+                KeyCondition::Key(element_key(value)),
+                KeyCondition::Key(scalar_key(0, value)),
+            ]),
+            _ => KeyCondition::Key(scalar_key(0, value)),
         })
     }
 }
 
 /// Returns the location that an expression selects, or `None` if it is not a path.
-fn place(class: InvertedClass, expr: &Expr, current: &Place) -> Option<Place> {
+fn place(class: GinOperatorClass, expr: &Expr, current: &Place) -> Option<Place> {
     let (base, accessors) = match expr {
         Expr::Root => return Some(Place::root()),
         Expr::Current => return Some(Place { needed: Vec::new(), ..current.clone() }),
@@ -69,8 +70,8 @@ fn place(class: InvertedClass, expr: &Expr, current: &Place) -> Option<Place> {
             // Accessors after a method apply to its result, not to the document.
             _ if !place.is_part => break,
             Accessor::Key(name) => {
-                if class == InvertedClass::Document {
-                    place.needed.push(Search::Key(name_key(name)));
+                if class == GinOperatorClass::Document {
+                    place.needed.push(KeyCondition::Key(name_key(name)));
                 }
                 place.path = place.path.map(|path| path_key(path, name));
             }
@@ -87,28 +88,28 @@ fn place(class: InvertedClass, expr: &Expr, current: &Place) -> Option<Place> {
 }
 
 /// Returns the index condition for an expression to yield any item.
-fn found(class: InvertedClass, expr: &Expr, current: &Place) -> Search {
-    place(class, expr, current).map_or(Search::Everything, |place| Search::all(place.needed))
+fn found(class: GinOperatorClass, expr: &Expr, current: &Place) -> KeyCondition {
+    place(class, expr, current).map_or(KeyCondition::Everything, |place| KeyCondition::all(place.needed))
 }
 
 /// Returns the index condition for a predicate to be true.
-fn holds(class: InvertedClass, condition: &Expr, current: &Place) -> Search {
+fn holds(class: GinOperatorClass, condition: &Expr, current: &Place) -> KeyCondition {
     match condition {
-        Expr::And(parts) => Search::all(parts.iter().map(|part| holds(class, part, current))),
-        Expr::Or(ways) => Search::any(ways.iter().map(|way| holds(class, way, current))),
+        Expr::And(parts) => KeyCondition::all(parts.iter().map(|part| holds(class, part, current))),
+        Expr::Or(ways) => KeyCondition::any(ways.iter().map(|way| holds(class, way, current))),
         Expr::Compare(op, pair) => {
             let (a, b) = (&pair.0, &pair.1);
             let equals = |of: &Expr, literal: &Expr| {
                 let place = place(class, of, current).filter(|_| *op == Comparison::Eq)?;
                 let is = place.is(class, literal)?;
-                Some(Search::all(place.needed.into_iter().chain([is])))
+                Some(KeyCondition::all(place.needed.into_iter().chain([is])))
             };
             equals(a, b)
                 .or_else(|| equals(b, a))
-                .unwrap_or_else(|| Search::all([found(class, a, current), found(class, b, current)]))
+                .unwrap_or_else(|| KeyCondition::all([found(class, a, current), found(class, b, current)]))
         }
         Expr::StartsWith(pair) => found(class, &pair.0, current),
         Expr::Exists(of) | Expr::LikeRegex(of, _) => found(class, of, current),
-        _ => Search::Everything,
+        _ => KeyCondition::Everything,
     }
 }

@@ -9,7 +9,7 @@ use crate::datetime::date_plus_time;
 use crate::json::{Json, Node, Number};
 use crate::patterns::parse_date_with_template;
 use crate::{
-    Datum, Numeric, SqlError, SqlResult, SqlType, TimeTz, compare, decode_text, oids, sqlstate, text_of,
+    Datum, Numeric, SqlError, SqlResult, SqlType, TimeTz, compare, decode_text, oids, sqlstate, to_text,
 };
 
 /// The OIDs of `time` and `time with time zone`.
@@ -160,7 +160,7 @@ fn double(json: Option<Json<'_>>, scope: Scope<'_, '_>) -> Outcome<Numeric> {
             return Err(scope.raise_or_suppress("22036", || message.to_owned()));
         }
     };
-    match decode_text(&text, SqlType::FLOAT8, &crate::Formatting::default()) {
+    match decode_text(&text, SqlType::FLOAT8, &crate::FormatContext::default()) {
         Ok(Datum::Float8(f)) if f.is_finite() => Ok(Numeric::from_f64(f)?),
         _ => Err(scope.raise_or_suppress("22036", || complaint.to_owned())),
     }
@@ -175,8 +175,8 @@ fn by_template(text: &str, template: &str) -> SqlResult<DateTimeItem> {
     let has_zone = has(&["TZ"]);
     let has_time = has(&["HH", "MI", "SS", "MS", "US", "FF"]);
     let has_date = has(&["Y", "MM", "DD", "MON", "DAY", "J", "W", "Q", "CC"]);
-    let plain = crate::Formatting::default();
-    let shown = |datum: &Datum, ty| text_of(datum, ty, &plain).replace(' ', "T");
+    let plain = crate::FormatContext::default();
+    let shown = |datum: &Datum, ty| to_text(datum, ty, &plain).replace(' ', "T");
     let offset = match parsed.offset {
         Some(offset) => offset,
         None if has_zone => {

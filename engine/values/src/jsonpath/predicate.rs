@@ -103,6 +103,6 @@ impl<'a> PathEvaluation<'a> {
                 _ => return Ok(None),
             },
         };
-        Ok(Some(op.holds(order)))
+        Ok(Some(op.is_satisfied_by(order)))
     }
 }

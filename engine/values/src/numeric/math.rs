@@ -60,7 +60,7 @@ impl Numeric {
     }
 
     /// Returns the quotient truncated to an integer, like SQL's `div`.
-    pub fn div_whole(&self, other: &Numeric) -> SqlResult<Numeric> {
+    pub fn div_trunc(&self, other: &Numeric) -> SqlResult<Numeric> {
         let (Some((a, s)), Some((b, t))) = (self.parts(), other.parts()) else { return self.div(other) };
         if b.sign() == Sign::NoSign {
             return Err(SqlError::division_by_zero());
@@ -338,7 +338,7 @@ impl Numeric {
     #[must_use]
     pub fn min_scale(&self) -> Option<u32> {
         self.parts()?;
-        Some(self.clone().trimmed().scale())
+        Some(self.clone().trim_scale().scale())
     }
 
     /// Returns the greatest common divisor.
@@ -361,7 +361,7 @@ impl Numeric {
         if self.is_zero() || other.is_zero() {
             return Ok(Numeric::finite(BigInt::from(0), self.scale().max(other.scale())));
         }
-        let multiple = self.div_whole(&self.gcd(other))?.mul(other)?.abs();
+        let multiple = self.div_trunc(&self.gcd(other))?.mul(other)?.abs();
         Ok(multiple.round(self.scale().max(other.scale()) as i32))
     }
 

@@ -34,8 +34,8 @@ fn halves_round_away_from_zero() {
     assert_eq!(n("1234").round(-2).to_string(), "1200");
     assert_eq!(n("-1.5").floor().to_string(), "-2");
     assert_eq!(n("1.5").ceil().to_string(), "2");
-    assert!(n("99.995").fit(4, 2).is_err());
-    assert_eq!(n("9.995").fit(4, 2).unwrap().to_string(), "10.00");
+    assert!(n("99.995").apply_typmod(4, 2).is_err());
+    assert_eq!(n("9.995").apply_typmod(4, 2).unwrap().to_string(), "10.00");
 }
 
 #[test]

@@ -50,7 +50,7 @@ pub(crate) fn read_number(text: &str, pattern: &str) -> SqlResult<Numeric> {
     let precision = picture.whole + picture.shifted + reader.decimals;
     let number = match precision {
         0 => number,
-        _ => number.fit(precision.min(1000) as u16, reader.decimals.min(1000) as i16)?,
+        _ => number.apply_typmod(precision.min(1000) as u16, reader.decimals.min(1000) as i16)?,
     };
     match picture.shifted {
         0 => Ok(number),

@@ -2,11 +2,11 @@
 
 use super::*;
 use crate::datetime::parse_timestamp;
-use crate::{Formatting, Interval, Numeric, sqlstate};
+use crate::{FormatContext, Interval, Numeric, sqlstate};
 
 #[test]
 fn dates_are_written_by_their_pattern() {
-    let us = parse_timestamp("2024-03-07 15:04:05.678901", &Formatting::default()).unwrap();
+    let us = parse_timestamp("2024-03-07 15:04:05.678901", &FormatContext::default()).unwrap();
     let at = BrokenDownTime::of_timestamp(us, None);
     for (pattern, expected) in [
         ("YYYY-MM-DD HH24:MI:SS.US", "2024-03-07 15:04:05.678901"),
@@ -113,7 +113,7 @@ fn dates_are_read_by_their_pattern() {
         let parsed = parse_date_with_template(text, pattern).unwrap();
         let local = i64::from(parsed.date) * crate::USECS_PER_DAY + parsed.time;
         let utc = local - i64::from(parsed.offset.unwrap_or(0)) * 1_000_000;
-        let wanted = parse_timestamp(expected, &Formatting::default()).unwrap();
+        let wanted = parse_timestamp(expected, &FormatContext::default()).unwrap();
         assert_eq!(utc, wanted, "{text} by {pattern}");
     }
     for (text, pattern, code) in [

@@ -14,7 +14,7 @@ use sha1::{Digest, Sha1};
 use subtle::ConstantTimeEq;
 
 use crate::cipher::{Aes, BLOCK_BYTES, pgcrypto_error};
-use crate::{Datum, Formatting, SqlError, SqlResult, SqlType, decode_binary, sqlstate};
+use crate::{Datum, FormatContext, SqlError, SqlResult, SqlType, decode_binary, sqlstate};
 
 /// The number of random bytes needed to encrypt a message: the salt and one prefix block.
 pub const RANDOM_BYTES: usize = key::SALT_BYTES + BLOCK_BYTES;
@@ -219,7 +219,7 @@ pub(crate) fn decrypt(message: &[u8], password: &str, options: &str, as_text: bo
     if !matches!(kind, b't' | b'u') {
         return Err(pgcrypto_error("Not text data"));
     }
-    let text = decode_binary(data, SqlType::TEXT, &Formatting::default())?;
+    let text = decode_binary(data, SqlType::TEXT, &FormatContext::default())?;
     Ok(text
         .as_str()
         .filter(|_| options.has_crlf)

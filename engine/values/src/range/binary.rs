@@ -6,7 +6,7 @@ use bytes::{BufMut, BytesMut};
 use super::{Bound, Multirange, Range};
 use crate::array::put_length_prefixed;
 use crate::binary::Reader;
-use crate::{Datum, Formatting, SqlResult, SqlType, decode_binary};
+use crate::{Datum, FormatContext, SqlResult, SqlType, decode_binary};
 
 const EMPTY: u8 = 1;
 const LOWER_INCLUSIVE: u8 = 2;
@@ -31,7 +31,7 @@ pub(crate) fn encode(range: &Range, out: &mut BytesMut) {
 }
 
 /// Decodes a range of type `ty` from binary format.
-pub(crate) fn decode(bytes: &[u8], ty: SqlType, element: SqlType, f: &Formatting<'_>) -> SqlResult<Range> {
+pub(crate) fn decode(bytes: &[u8], ty: SqlType, element: SqlType, f: &FormatContext<'_>) -> SqlResult<Range> {
     let mut rest = Reader::new(bytes.get(1..).unwrap_or_default(), ty);
     let Some(flags) = bytes.first() else { return Err(rest.bad()) };
     if flags & EMPTY != 0 {
@@ -69,7 +69,7 @@ impl Multirange {
         bytes: &[u8],
         ty: SqlType,
         element: SqlType,
-        f: &Formatting<'_>,
+        f: &FormatContext<'_>,
     ) -> SqlResult<Multirange> {
         let mut rest = Reader::new(bytes, ty);
         let mut ranges = Vec::new();

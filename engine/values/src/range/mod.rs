@@ -240,13 +240,13 @@ impl SqlType {
 
     /// Returns the range type that has this subtype.
     #[must_use]
-    pub fn range(self) -> Option<SqlType> {
+    pub fn range_type(self) -> Option<SqlType> {
         TYPES.iter().find(|(.., element)| element.oid == self.oid).map(|(range, ..)| *range)
     }
 
     /// Returns the multirange type that has this subtype.
     #[must_use]
-    pub fn multirange(self) -> Option<SqlType> {
+    pub fn multirange_type(self) -> Option<SqlType> {
         TYPES.iter().find(|(.., element)| element.oid == self.oid).map(|(_, multirange, _)| *multirange)
     }
 }

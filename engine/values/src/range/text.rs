@@ -1,10 +1,10 @@
 //! Text input and output for ranges, such as `[1,5)`, and multiranges, such as `{[1,5),[7,9)}`.
 
 use super::{Bound, Multirange, Range};
-use crate::{Datum, Formatting, SqlError, SqlResult, SqlType, decode_text, sqlstate, text_of};
+use crate::{Datum, FormatContext, SqlError, SqlResult, SqlType, decode_text, sqlstate, to_text};
 
 /// Appends the text form of a range.
-pub(crate) fn write(range: &Range, f: &Formatting<'_>, out: &mut String) {
+pub(crate) fn write(range: &Range, f: &FormatContext<'_>, out: &mut String) {
     let Some((lower, upper)) = &range.bounds else { return out.push_str("empty") };
     out.push(if lower.inclusive { '[' } else { '(' });
     for (n, bound) in [lower, upper].into_iter().enumerate() {
@@ -12,7 +12,7 @@ pub(crate) fn write(range: &Range, f: &Formatting<'_>, out: &mut String) {
             out.push(',');
         }
         if let Some(value) = &bound.value {
-            quote(&text_of(value, range.element, f), out);
+            quote(&to_text(value, range.element, f), out);
         }
     }
     out.push(if upper.inclusive { ']' } else { ')' });
@@ -34,7 +34,7 @@ fn quote(text: &str, out: &mut String) {
 }
 
 /// Parses a range literal.
-pub(crate) fn parse(text: &str, element: SqlType, f: &Formatting<'_>) -> SqlResult<Range> {
+pub(crate) fn parse(text: &str, element: SqlType, f: &FormatContext<'_>) -> SqlResult<Range> {
     let malformed = |detail: &str| {
         SqlError::new(sqlstate::INVALID_TEXT, format!("malformed range literal: \"{text}\"")).detail(detail)
     };
@@ -86,7 +86,7 @@ fn bound(text: &str) -> Option<(Option<String>, &str)> {
 
 impl Multirange {
     /// Appends the text form of the multirange.
-    pub(crate) fn write(&self, f: &Formatting<'_>, out: &mut String) {
+    pub(crate) fn write(&self, f: &FormatContext<'_>, out: &mut String) {
         out.push('{');
         for (n, range) in self.ranges().iter().enumerate() {
             out.push_str(if n > 0 { "," } else { "" });
@@ -96,7 +96,7 @@ impl Multirange {
     }
 
     /// Parses a multirange literal.
-    pub(crate) fn parse(text: &str, element: SqlType, f: &Formatting<'_>) -> SqlResult<Multirange> {
+    pub(crate) fn parse(text: &str, element: SqlType, f: &FormatContext<'_>) -> SqlResult<Multirange> {
         let malformed = |detail: &str| {
             SqlError::new(sqlstate::INVALID_TEXT, format!("malformed multirange literal: \"{text}\""))
                 .detail(detail)
@@ -159,7 +159,7 @@ mod tests {
 
     #[test]
     fn ranges_are_read_and_written_as_in_postgresql() {
-        let f = Formatting::default();
+        let f = FormatContext::default();
         for (text, ty, wanted) in [
             (" ( 1 , 5 ] ", SqlType::INT4RANGE, "[2,6)"),
             ("(1,2)", SqlType::INT4RANGE, "empty"),
@@ -173,7 +173,7 @@ mod tests {
             (" {} ", SqlType::INT4MULTIRANGE, "{}"),
         ] {
             let range = decode_text(text, ty, &f).unwrap();
-            assert_eq!(text_of(&range, ty, &f), wanted, "{text}");
+            assert_eq!(to_text(&range, ty, &f), wanted, "{text}");
         }
         for (text, ty, detail) in [
             ("(1", SqlType::INT4RANGE, "Unexpected end of input."),

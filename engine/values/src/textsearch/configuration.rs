@@ -8,7 +8,7 @@ use std::sync::OnceLock;
 
 use rust_stemmers::{Algorithm, Stemmer};
 
-use super::lexer::Kind;
+use super::lexer::TokenKind;
 
 /// The maximum length in bytes of a word that is stemmed. Longer words are indexed unchanged.
 const STEMMED_MAX: usize = 1000;
@@ -124,13 +124,13 @@ impl Configuration {
 
     /// Looks up a configuration by OID.
     #[must_use]
-    pub fn of(oid: u32) -> Option<&'static Configuration> {
+    pub fn from_oid(oid: u32) -> Option<&'static Configuration> {
         ALL.iter().find(|configuration| configuration.oid == oid)
     }
 
     /// Looks up a configuration by name.
     #[must_use]
-    pub fn named(name: &str) -> Option<&'static Configuration> {
+    pub fn from_name(name: &str) -> Option<&'static Configuration> {
         ALL.iter().find(|configuration| configuration.name == name)
     }
 
@@ -142,11 +142,19 @@ impl Configuration {
 
     /// Returns the OID of the dictionary for a token type, or `None` if such tokens are not indexed.
     #[must_use]
-    pub fn dictionary_of(&self, kind: Kind) -> Option<u32> {
-        let is_ascii = matches!(kind, Kind::AsciiWord | Kind::HyphenAsciiWord | Kind::HyphenAsciiPart);
-        let is_word = is_ascii || matches!(kind, Kind::Word | Kind::HyphenWord | Kind::HyphenPart);
+    pub fn dictionary_for_token(&self, kind: TokenKind) -> Option<u32> {
+        let is_ascii =
+            matches!(kind, TokenKind::AsciiWord | TokenKind::HyphenAsciiWord | TokenKind::HyphenAsciiPart);
+        let is_word =
+            is_ascii || matches!(kind, TokenKind::Word | TokenKind::HyphenWord | TokenKind::HyphenPart);
         match self.language {
-            _ if matches!(kind, Kind::Blank | Kind::Tag | Kind::Protocol | Kind::Entity) => None,
+            _ if matches!(
+                kind,
+                TokenKind::Blank | TokenKind::Tag | TokenKind::Protocol | TokenKind::Entity
+            ) =>
+            {
+                None
+            }
             Some(language) if is_ascii && language.has_own_letters => Some(Configuration::ENGLISH - 1),
             Some(_) if is_word => Some(self.dictionary()),
             _ => Some(3765),
@@ -171,17 +179,20 @@ impl Configuration {
 
     /// Normalizes a token into a lexeme, a stop word or nothing.
     #[must_use]
-    pub fn index(&self, kind: Kind, text: &str) -> NormalizedToken {
-        let is_ascii = matches!(kind, Kind::AsciiWord | Kind::HyphenAsciiWord | Kind::HyphenAsciiPart);
+    pub fn normalize_token(&self, kind: TokenKind, text: &str) -> NormalizedToken {
+        let is_ascii =
+            matches!(kind, TokenKind::AsciiWord | TokenKind::HyphenAsciiWord | TokenKind::HyphenAsciiPart);
         match (kind, self.language) {
-            (Kind::Blank | Kind::Tag | Kind::Protocol | Kind::Entity, _) => NormalizedToken::Nothing,
+            (TokenKind::Blank | TokenKind::Tag | TokenKind::Protocol | TokenKind::Entity, _) => {
+                NormalizedToken::Nothing
+            }
             (_, Some(language)) if is_ascii && language.has_own_letters => {
-                match Configuration::of(Configuration::ENGLISH).and_then(|english| english.language) {
+                match Configuration::from_oid(Configuration::ENGLISH).and_then(|english| english.language) {
                     Some(english) => english.lexeme(text.to_lowercase()),
                     None => NormalizedToken::Lexeme(text.to_lowercase()),
                 }
             }
-            (Kind::Word | Kind::HyphenWord | Kind::HyphenPart, Some(language)) => {
+            (TokenKind::Word | TokenKind::HyphenWord | TokenKind::HyphenPart, Some(language)) => {
                 language.lexeme(text.to_lowercase())
             }
             (_, Some(language)) if is_ascii => language.lexeme(text.to_lowercase()),
@@ -205,7 +216,7 @@ mod tests {
 
     #[test]
     fn words_lose_what_their_language_adds() {
-        let lexeme = |of: &str, word: &str| match Configuration::named(of).unwrap().lexize(word) {
+        let lexeme = |of: &str, word: &str| match Configuration::from_name(of).unwrap().lexize(word) {
             NormalizedToken::Lexeme(lexeme) => lexeme,
             other => format!("{other:?}"),
         };
@@ -220,8 +231,11 @@ mod tests {
         ] {
             assert_eq!(lexeme(language, word), expected, "{language} {word}");
         }
-        let russian = Configuration::named("russian").unwrap();
-        assert_eq!(russian.index(Kind::AsciiWord, "cats"), NormalizedToken::Lexeme("cat".into()));
-        assert_eq!(russian.index(Kind::Blank, " "), NormalizedToken::Nothing);
+        let russian = Configuration::from_name("russian").unwrap();
+        assert_eq!(
+            russian.normalize_token(TokenKind::AsciiWord, "cats"),
+            NormalizedToken::Lexeme("cat".into())
+        );
+        assert_eq!(russian.normalize_token(TokenKind::Blank, " "), NormalizedToken::Nothing);
     }
 }

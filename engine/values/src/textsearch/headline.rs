@@ -2,8 +2,8 @@
 //! PostgreSQL's algorithm.
 
 use super::configuration::{Configuration, NormalizedToken};
-use super::lexer::{Kind, Tokens};
-use super::query::{TsQuery, Word};
+use super::lexer::{TokenKind, Tokens};
+use super::query::{QueryOperand, TsQuery};
 use super::rank::{Occurrence, extend_until_match};
 use super::vector::LexemePosition;
 use crate::{SqlError, SqlResult, sqlstate};
@@ -96,7 +96,7 @@ impl Options {
 
 /// A token of the document.
 struct HeadlineToken<'t> {
-    kind: Kind,
+    kind: TokenKind,
     text: &'t str,
     /// The indexes of the query words that the token matches.
     answers: Vec<usize>,
@@ -108,12 +108,12 @@ struct HeadlineToken<'t> {
 impl HeadlineToken<'_> {
     /// Whether the token is a URL or a hyphenated word, which is printed through its component tokens.
     fn is_whole(&self) -> bool {
-        let hyphenated = [Kind::HyphenNumberWord, Kind::HyphenAsciiWord, Kind::HyphenWord];
-        self.kind == Kind::Url || hyphenated.contains(&self.kind)
+        let hyphenated = [TokenKind::HyphenNumberWord, TokenKind::HyphenAsciiWord, TokenKind::HyphenWord];
+        self.kind == TokenKind::Url || hyphenated.contains(&self.kind)
     }
 
     fn is_word(&self) -> bool {
-        !matches!(self.kind, Kind::Blank | Kind::Tag) && !self.is_whole()
+        !matches!(self.kind, TokenKind::Blank | TokenKind::Tag) && !self.is_whole()
     }
 
     fn is_wanted(&self) -> bool {
@@ -142,7 +142,7 @@ struct Fragment {
 pub fn headline(configuration: &Configuration, text: &str, query: &TsQuery, options: &Options) -> String {
     let mut words = Vec::new();
     if let Some(root) = &query.root {
-        root.words(&mut |word| words.push(word));
+        root.for_each_operand(&mut |word| words.push(word));
     }
     let mut document = Document { pieces: pieces(configuration, text, &words), options };
     if options.whole {
@@ -157,14 +157,18 @@ pub fn headline(configuration: &Configuration, text: &str, query: &TsQuery, opti
     document.write()
 }
 
-fn pieces<'t>(configuration: &Configuration, text: &'t str, words: &[&Word]) -> Vec<HeadlineToken<'t>> {
+fn pieces<'t>(
+    configuration: &Configuration,
+    text: &'t str,
+    words: &[&QueryOperand],
+) -> Vec<HeadlineToken<'t>> {
     let mut at = 0;
     let piece = |token: super::lexer::Token<'t>| {
-        let indexed = configuration.index(token.kind, token.text);
+        let indexed = configuration.normalize_token(token.kind, token.text);
         at += usize::from(indexed != NormalizedToken::Nothing);
         let answers = match &indexed {
             NormalizedToken::Lexeme(lexeme) => {
-                let is_it = |word: &Word| match word.prefix {
+                let is_it = |word: &QueryOperand| match word.prefix {
                     true => lexeme.starts_with(&*word.text),
                     false => **lexeme == *word.text,
                 };
@@ -189,14 +193,18 @@ impl Document<'_, '_> {
         let piece = &self.pieces[n];
         let is_number = matches!(
             piece.kind,
-            Kind::Scientific | Kind::Version | Kind::Float | Kind::Signed | Kind::Unsigned
+            TokenKind::Scientific
+                | TokenKind::Version
+                | TokenKind::Float
+                | TokenKind::Signed
+                | TokenKind::Unsigned
         );
         let is_short = piece.text.chars().count() <= self.options.short;
         (!piece.is_word() || is_number || is_short) && !piece.is_wanted()
     }
 
     /// Returns the covers: for each matching token, the shortest range starting there that satisfies the query.
-    fn covers(&self, query: &TsQuery, words: &[&Word]) -> Vec<(usize, usize)> {
+    fn covers(&self, query: &TsQuery, words: &[&QueryOperand]) -> Vec<(usize, usize)> {
         let Some(root) = &query.root else { return Vec::new() };
         let wanted = (0..self.pieces.len()).filter(|n| self.pieces[*n].is_wanted());
         let (at, spots): (Vec<usize>, Vec<Occurrence>) = wanted
@@ -389,7 +397,7 @@ impl Document<'_, '_> {
             is_within = piece.is_shown;
             match piece {
                 _ if !piece.is_shown || piece.is_whole() => {}
-                _ if piece.kind == Kind::Tag && !self.options.whole => out.push(' '),
+                _ if piece.kind == TokenKind::Tag && !self.options.whole => out.push(' '),
                 _ if piece.is_wanted() => {
                     out.extend([&*self.options.start, piece.text, &*self.options.stop]);
                 }
@@ -407,9 +415,9 @@ mod tests {
     /// The expected results come from PostgreSQL 15.
     #[test]
     fn headlines_are_those_of_postgresql() {
-        let english = Configuration::named("english").unwrap();
+        let english = Configuration::from_name("english").unwrap();
         let shown = |text: &str, query: &str, options: &str| {
-            let query = TsQuery::with_operators(english, query).unwrap();
+            let query = TsQuery::from_operator_syntax(english, query).unwrap();
             headline(english, text, &query, &Options::parse(options).unwrap())
         };
         let text = "The most common type of search\nis to find all documents containing given query terms\nand \

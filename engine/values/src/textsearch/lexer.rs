@@ -13,7 +13,7 @@ const TAG_MAX: usize = 4096;
 /// A token type of the default parser, numbered as in PostgreSQL.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[repr(u8)]
-pub enum Kind {
+pub enum TokenKind {
     /// A word of ASCII letters.
     AsciiWord = 1,
     /// A word that contains non-ASCII letters.
@@ -62,32 +62,32 @@ pub enum Kind {
     Entity,
 }
 
-impl Kind {
+impl TokenKind {
     /// All token types, with the alias and description that `ts_token_type` reports.
-    pub const ALL: [(Kind, &'static str, &'static str); 23] = [
-        (Kind::AsciiWord, "asciiword", "Word, all ASCII"),
-        (Kind::Word, "word", "Word, all letters"),
-        (Kind::NumberWord, "numword", "Word, letters and digits"),
-        (Kind::Email, "email", "Email address"),
-        (Kind::Url, "url", "URL"),
-        (Kind::Host, "host", "Host"),
-        (Kind::Scientific, "sfloat", "Scientific notation"),
-        (Kind::Version, "version", "Version number"),
-        (Kind::HyphenNumberPart, "hword_numpart", "Hyphenated word part, letters and digits"),
-        (Kind::HyphenPart, "hword_part", "Hyphenated word part, all letters"),
-        (Kind::HyphenAsciiPart, "hword_asciipart", "Hyphenated word part, all ASCII"),
-        (Kind::Blank, "blank", "Space symbols"),
-        (Kind::Tag, "tag", "XML tag"),
-        (Kind::Protocol, "protocol", "Protocol head"),
-        (Kind::HyphenNumberWord, "numhword", "Hyphenated word, letters and digits"),
-        (Kind::HyphenAsciiWord, "asciihword", "Hyphenated word, all ASCII"),
-        (Kind::HyphenWord, "hword", "Hyphenated word, all letters"),
-        (Kind::UrlPath, "url_path", "URL path"),
-        (Kind::File, "file", "File or path name"),
-        (Kind::Float, "float", "Decimal notation"),
-        (Kind::Signed, "int", "Signed integer"),
-        (Kind::Unsigned, "uint", "Unsigned integer"),
-        (Kind::Entity, "entity", "XML entity"),
+    pub const ALL: [(TokenKind, &'static str, &'static str); 23] = [
+        (TokenKind::AsciiWord, "asciiword", "Word, all ASCII"),
+        (TokenKind::Word, "word", "Word, all letters"),
+        (TokenKind::NumberWord, "numword", "Word, letters and digits"),
+        (TokenKind::Email, "email", "Email address"),
+        (TokenKind::Url, "url", "URL"),
+        (TokenKind::Host, "host", "Host"),
+        (TokenKind::Scientific, "sfloat", "Scientific notation"),
+        (TokenKind::Version, "version", "Version number"),
+        (TokenKind::HyphenNumberPart, "hword_numpart", "Hyphenated word part, letters and digits"),
+        (TokenKind::HyphenPart, "hword_part", "Hyphenated word part, all letters"),
+        (TokenKind::HyphenAsciiPart, "hword_asciipart", "Hyphenated word part, all ASCII"),
+        (TokenKind::Blank, "blank", "Space symbols"),
+        (TokenKind::Tag, "tag", "XML tag"),
+        (TokenKind::Protocol, "protocol", "Protocol head"),
+        (TokenKind::HyphenNumberWord, "numhword", "Hyphenated word, letters and digits"),
+        (TokenKind::HyphenAsciiWord, "asciihword", "Hyphenated word, all ASCII"),
+        (TokenKind::HyphenWord, "hword", "Hyphenated word, all letters"),
+        (TokenKind::UrlPath, "url_path", "URL path"),
+        (TokenKind::File, "file", "File or path name"),
+        (TokenKind::Float, "float", "Decimal notation"),
+        (TokenKind::Signed, "int", "Signed integer"),
+        (TokenKind::Unsigned, "uint", "Unsigned integer"),
+        (TokenKind::Entity, "entity", "XML entity"),
     ];
 }
 
@@ -95,7 +95,7 @@ impl Kind {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Token<'t> {
     /// The token type.
-    pub kind: Kind,
+    pub kind: TokenKind,
     /// The token's original text.
     pub text: &'t str,
 }
@@ -114,7 +114,7 @@ impl<'t> Tokens<'t> {
         Tokens { rest: text, within: VecDeque::new() }
     }
 
-    fn put(&mut self, kind: Kind, text: &'t str) {
+    fn put(&mut self, kind: TokenKind, text: &'t str) {
         self.within.push_back(Token { kind, text });
     }
 
@@ -122,13 +122,14 @@ impl<'t> Tokens<'t> {
     fn put_parts(&mut self, whole: &'t str, behind: &'t str) {
         for (n, part) in whole.split('-').enumerate() {
             if n > 0 {
-                self.put(Kind::Blank, "-");
+                self.put(TokenKind::Blank, "-");
             }
-            let kind = [Kind::HyphenAsciiPart, Kind::HyphenPart, Kind::HyphenNumberPart][class(part)];
+            let kind =
+                [TokenKind::HyphenAsciiPart, TokenKind::HyphenPart, TokenKind::HyphenNumberPart][class(part)];
             self.put(kind, part);
         }
         if let Some(rest) = behind.strip_prefix('-') {
-            self.put(Kind::Blank, "-");
+            self.put(TokenKind::Blank, "-");
             self.rest = rest;
         }
     }
@@ -145,11 +146,13 @@ impl<'t> Iterator for Tokens<'t> {
         let (text, behind) = self.rest.split_at(len);
         self.rest = behind;
         match kind {
-            Kind::HyphenNumberWord | Kind::HyphenAsciiWord | Kind::HyphenWord => self.put_parts(text, behind),
-            Kind::Url => {
+            TokenKind::HyphenNumberWord | TokenKind::HyphenAsciiWord | TokenKind::HyphenWord => {
+                self.put_parts(text, behind)
+            }
+            TokenKind::Url => {
                 let path = host(near(text, NAME_MAX)).unwrap_or_default();
-                self.put(Kind::Host, &text[..path]);
-                self.put(Kind::UrlPath, &text[path..]);
+                self.put(TokenKind::Host, &text[..path]);
+                self.put(TokenKind::UrlPath, &text[path..]);
             }
             _ => {}
         }
@@ -193,43 +196,43 @@ fn byte(text: &str, at: usize) -> u8 {
 }
 
 /// Returns the type and byte length of the first token in `text`.
-fn read(text: &str) -> Option<(Kind, usize)> {
+fn read(text: &str) -> Option<(TokenKind, usize)> {
     let first = text.chars().next()?;
     let found = match first {
-        '<' => tag(near(text, TAG_MAX)).map(|len| (Kind::Tag, len)),
-        '&' => entity(text).map(|len| (Kind::Entity, len)),
+        '<' => tag(near(text, TAG_MAX)).map(|len| (TokenKind::Tag, len)),
+        '&' => entity(text).map(|len| (TokenKind::Entity, len)),
         '+' | '-' => signed(text),
-        '/' | '~' | '.' => path(text, 0).map(|len| (Kind::File, len)),
+        '/' | '~' | '.' => path(text, 0).map(|len| (TokenKind::File, len)),
         c if is_part(c) => Some(word(text)),
         _ => None,
     };
     Some(found.unwrap_or_else(|| {
         let goes_on = |c: char| !is_part(c) && !matches!(c, '<' | '-' | '+' | '&' | '/');
         let len = first.len_utf8();
-        (Kind::Blank, len + run(&text[len..], goes_on))
+        (TokenKind::Blank, len + run(&text[len..], goes_on))
     }))
 }
 
 /// Scans a token that starts with a letter or digit.
-fn word(text: &str) -> (Kind, usize) {
+fn word(text: &str) -> (TokenKind, usize) {
     let len = run(text, is_part);
     let own = &text[..len];
     if own.bytes().all(|b| b.is_ascii_alphabetic()) && text[len..].starts_with("://") {
-        return (Kind::Protocol, len + 3);
+        return (TokenKind::Protocol, len + 3);
     }
     if text.as_bytes()[0].is_ascii() {
         if let Some(len) = email(near(text, NAME_MAX)) {
-            return (Kind::Email, len);
+            return (TokenKind::Email, len);
         }
         if let Some(len) = host(near(text, NAME_MAX)) {
             let path = run(&text[len..], is_of_url);
             let is_url = text[len..].starts_with('/') && path > 1;
-            return if is_url { (Kind::Url, len + path) } else { (Kind::Host, len) };
+            return if is_url { (TokenKind::Url, len + path) } else { (TokenKind::Host, len) };
         }
         if own.is_ascii()
             && let Some(len) = path(text, len)
         {
-            return (Kind::File, len);
+            return (TokenKind::File, len);
         }
     }
     if let Some(number) = number(text) {
@@ -237,14 +240,15 @@ fn word(text: &str) -> (Kind, usize) {
     }
     let parts = hyphenated(text, len);
     if parts > len {
-        let kind = [Kind::HyphenAsciiWord, Kind::HyphenWord, Kind::HyphenNumberWord][class(&text[..parts])];
+        let kind = [TokenKind::HyphenAsciiWord, TokenKind::HyphenWord, TokenKind::HyphenNumberWord]
+            [class(&text[..parts])];
         return (kind, parts);
     }
-    ([Kind::AsciiWord, Kind::Word, Kind::NumberWord][class(own)], len)
+    ([TokenKind::AsciiWord, TokenKind::Word, TokenKind::NumberWord][class(own)], len)
 }
 
 /// Scans an unsigned number. Returns `None` for a word that merely starts with digits.
-fn number(text: &str) -> Option<(Kind, usize)> {
+fn number(text: &str) -> Option<(TokenKind, usize)> {
     let whole = digits(text);
     let part = |at: usize| match byte(text, at) {
         b'.' => Some(digits(&text[at + 1..])).filter(|len| *len > 0).map(|len| at + 1 + len),
@@ -258,15 +262,15 @@ fn number(text: &str) -> Option<(Kind, usize)> {
         while let Some(next) = part(last) {
             last = next;
         }
-        return Some((Kind::Version, last));
+        return Some((TokenKind::Version, last));
     }
     if let Some(len) = exponent(text, end.unwrap_or(whole)) {
-        return Some((Kind::Scientific, len));
+        return Some((TokenKind::Scientific, len));
     }
     if end.is_none() && text[whole..].starts_with(is_letter) {
         return None;
     }
-    Some(end.take().map_or((Kind::Unsigned, whole), |end| (Kind::Float, end)))
+    Some(end.take().map_or((TokenKind::Unsigned, whole), |end| (TokenKind::Float, end)))
 }
 
 /// Returns the end of the exponent that starts at offset `at`, if there is one.
@@ -277,15 +281,15 @@ fn exponent(text: &str, at: usize) -> Option<usize> {
     (len > 0).then_some(first + len)
 }
 
-fn signed(text: &str) -> Option<(Kind, usize)> {
+fn signed(text: &str) -> Option<(TokenKind, usize)> {
     let (kind, len) = number(&text[1..]).or_else(|| match digits(&text[1..]) {
         0 => None,
         // Letters after a signed integer form a separate word.
-        len => Some((Kind::Unsigned, len)),
+        len => Some((TokenKind::Unsigned, len)),
     })?;
     match kind {
-        Kind::Version => None,
-        Kind::Unsigned => Some((Kind::Signed, len + 1)),
+        TokenKind::Version => None,
+        TokenKind::Unsigned => Some((TokenKind::Signed, len + 1)),
         kind => Some((kind, len + 1)),
     }
 }
@@ -459,7 +463,7 @@ mod tests {
         fn any_text_is_cut_whole(text in "[a-z0-9ü²<>&;:/.@~\"' +_#x-]{0,30}") {
             let own = |token: &Token<'_>| !matches!(
                 token.kind,
-                Kind::HyphenNumberWord | Kind::HyphenAsciiWord | Kind::HyphenWord | Kind::Url
+                TokenKind::HyphenNumberWord | TokenKind::HyphenAsciiWord | TokenKind::HyphenWord | TokenKind::Url
             );
             let joined: String = Tokens::new(&text).filter(own).map(|token| token.text).collect();
             proptest::prop_assert_eq!(joined, text);

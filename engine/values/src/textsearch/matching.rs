@@ -3,7 +3,7 @@
 //! Inside a phrase, word positions matter. There, each subquery evaluates to the positions where its matches end or, for a NOT, to
 //! the complement of those positions.
 
-use super::query::{Node, TsQuery, Word};
+use super::query::{Node, QueryOperand, TsQuery};
 use super::vector::{Lexeme, LexemePosition, TsVector};
 
 /// The result of looking up a query word in a document.
@@ -16,7 +16,7 @@ pub(super) enum WordLookup {
 }
 
 /// A function that looks up a query word. It returns positions only if the flag is true.
-pub(super) type LookUp<'d> = dyn Fn(&Word, bool) -> WordLookup + 'd;
+pub(super) type LookUp<'d> = dyn Fn(&QueryOperand, bool) -> WordLookup + 'd;
 
 /// The positions at which a subquery of a phrase matches, like PostgreSQL's `ExecPhraseData`.
 struct PhrasePositions {
@@ -44,14 +44,14 @@ impl TsQuery {
 
 impl TsVector {
     /// Returns the lexemes that match a query word, either exactly or by prefix.
-    pub(super) fn matching_lexemes(&self, word: &Word) -> &[Lexeme] {
+    pub(super) fn matching_lexemes(&self, word: &QueryOperand) -> &[Lexeme] {
         match word.prefix {
-            true => self.starting_with(&word.text),
+            true => self.lexemes_with_prefix(&word.text),
             false => self.find(&word.text).map_or(&[][..], std::slice::from_ref),
         }
     }
 
-    fn look_up(&self, word: &Word, wants_places: bool) -> WordLookup {
+    fn look_up(&self, word: &QueryOperand, wants_places: bool) -> WordLookup {
         let meant = self.matching_lexemes(word);
         let counts = |place: &&LexemePosition| word.weights == 0 || word.weights & 1 << place.weight() != 0;
         // A stripped lexeme has no weights, so it satisfies any weight restriction.
@@ -61,7 +61,7 @@ impl TsVector {
             return if is_bare || meant.iter().any(has) { WordLookup::Somewhere } else { WordLookup::No };
         }
         let places = meant.iter().flat_map(|lexeme| lexeme.places.iter().filter(counts));
-        let mut ends: Vec<u16> = places.map(|place| place.at()).collect();
+        let mut ends: Vec<u16> = places.map(|place| place.position()).collect();
         match ends.is_empty() {
             true if is_bare => WordLookup::Somewhere,
             true => WordLookup::No,

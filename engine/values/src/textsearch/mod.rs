@@ -21,13 +21,21 @@ mod vector;
 
 pub use configuration::{Configuration, NormalizedToken};
 pub use headline::{Options, headline};
-pub use lexer::{Kind, Token, Tokens};
-pub use query::{Node, TsQuery, Word};
-pub use rank::{WEIGHTS, rank, rank_by_covers};
+pub use lexer::{Token, TokenKind, Tokens};
+pub use query::{Node, QueryOperand, TsQuery};
+pub use rank::{DEFAULT_WEIGHTS, rank, rank_cover_density};
 pub use vector::{Lexeme, LexemePosition, TsVector};
 
 // Names that release 0.2.0 exported.
+#[deprecated(since = "0.3.0", note = "renamed to `DEFAULT_WEIGHTS`")]
+pub use self::DEFAULT_WEIGHTS as WEIGHTS;
 #[deprecated(since = "0.3.0", note = "renamed to `LexemePosition`")]
 pub use self::LexemePosition as Place;
 #[deprecated(since = "0.3.0", note = "renamed to `NormalizedToken`")]
 pub use self::NormalizedToken as Indexed;
+#[deprecated(since = "0.3.0", note = "renamed to `QueryOperand`")]
+pub use self::QueryOperand as Word;
+#[deprecated(since = "0.3.0", note = "renamed to `TokenKind`")]
+pub use self::TokenKind as Kind;
+#[deprecated(since = "0.3.0", note = "renamed to `rank_cover_density`")]
+pub use self::rank_cover_density as rank_by_covers;

@@ -13,7 +13,7 @@ pub(super) const DEPTH_MAX: usize = 1000;
 
 /// A tsquery operand: a lexeme with optional weight and prefix restrictions.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Word {
+pub struct QueryOperand {
     pub text: Box<str>,
     /// A bitmask of the accepted weights, with `D` as the lowest bit. Zero accepts any weight.
     pub weights: u8,
@@ -25,7 +25,7 @@ pub struct Word {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Node {
     /// A single lexeme.
-    Word(Word),
+    Word(QueryOperand),
     /// The NOT operator, `!`.
     Not(Box<Node>),
     /// The AND (`&`) of two or more nodes.
@@ -92,20 +92,20 @@ impl Node {
     }
 
     /// Calls `f` for each operand in the tree.
-    pub fn words<'n>(&'n self, f: &mut dyn FnMut(&'n Word)) {
+    pub fn for_each_operand<'n>(&'n self, f: &mut dyn FnMut(&'n QueryOperand)) {
         match self {
             Node::Word(word) => f(word),
-            other => other.parts().into_iter().for_each(|part| part.words(f)),
+            other => other.parts().into_iter().for_each(|part| part.for_each_operand(f)),
         }
     }
 
     /// Counts the operands and operators, like `numnode`.
     #[must_use]
-    pub fn count(&self) -> usize {
+    pub fn node_count(&self) -> usize {
         let parts = self.parts();
         let operators = if parts.len() == 1 { 1 } else { parts.len().saturating_sub(1) };
         let own = if parts.is_empty() { 1 } else { operators };
-        own + parts.into_iter().map(Node::count).sum::<usize>()
+        own + parts.into_iter().map(Node::node_count).sum::<usize>()
     }
 
     fn depth(&self) -> usize {
@@ -192,7 +192,7 @@ fn joined(left: Node, right: Node, open: fn(Node) -> Result<Vec<Node>, Node>) ->
     parts
 }
 
-impl Word {
+impl QueryOperand {
     fn write(&self, out: &mut String) {
         write_word(&self.text, out);
         if self.prefix || self.weights != 0 {
@@ -224,7 +224,7 @@ impl TsQuery {
     /// 42601 for invalid syntax.
     pub fn parse(text: &str) -> SqlResult<TsQuery> {
         reading::operators(text, &mut |word, weights, prefix| {
-            Ok(reading::Subquery::Node(Node::Word(Word { text: word.into(), weights, prefix })))
+            Ok(reading::Subquery::Node(Node::Word(QueryOperand { text: word.into(), weights, prefix })))
         })
     }
 
@@ -237,7 +237,7 @@ impl TsQuery {
 
     /// Appends PostgreSQL's binary form, which is also the storage format.
     pub fn encode(&self, out: &mut BytesMut) {
-        out.put_u32(self.root.as_ref().map_or(0, Node::count) as u32);
+        out.put_u32(self.root.as_ref().map_or(0, Node::node_count) as u32);
         if let Some(root) = &self.root {
             root.encode(out);
         }
@@ -279,7 +279,7 @@ impl TsQuery {
 
     /// Returns a sort key, in which queries with fewer nodes come first.
     #[must_use]
-    pub fn order(&self) -> Vec<u8> {
+    pub fn sort_key(&self) -> Vec<u8> {
         let mut out = BytesMut::new();
         self.encode(&mut out);
         out.to_vec()
@@ -288,13 +288,13 @@ impl TsQuery {
     /// Compares two queries by their sort keys.
     #[must_use]
     pub fn compare(&self, other: &TsQuery) -> Ordering {
-        self.order().cmp(&other.order())
+        self.sort_key().cmp(&other.sort_key())
     }
 }
 
 /// An operand or operator in the binary format.
 enum Item {
-    Word(Word),
+    Word(QueryOperand),
     Not,
     Pair(fn(Node, u16, Node) -> Node, u16),
 }
@@ -305,7 +305,7 @@ impl Item {
             [OPERAND, weights @ 0..16, prefix @ 0..2, ref word @ ..] => {
                 let end = memchr::memchr(0, word)?;
                 let text = std::str::from_utf8(&word[..end]).ok()?.into();
-                (Item::Word(Word { text, weights, prefix: prefix == 1 }), &word[end + 1..])
+                (Item::Word(QueryOperand { text, weights, prefix: prefix == 1 }), &word[end + 1..])
             }
             [OPERATOR, 1, ref behind @ ..] => (Item::Not, behind),
             [OPERATOR, 2, ref behind @ ..] => (Item::Pair(|a, _, b| Node::all(a, b), 0), behind),
@@ -354,7 +354,7 @@ mod tests {
             assert_eq!(shown(&query), expected, "{text}");
             assert_eq!(TsQuery::parse(expected).unwrap(), query);
         }
-        assert_eq!(TsQuery::parse("a & b | !c").unwrap().root.unwrap().count(), 6);
+        assert_eq!(TsQuery::parse("a & b | !c").unwrap().root.unwrap().node_count(), 6);
         for bad in ["a &", "& a", "a b", "(a", "a)", "()", "!", "a <> b", "a:x", ":a", "a <20000> b"] {
             assert!(TsQuery::parse(bad).is_err(), "{bad}");
         }
@@ -363,8 +363,9 @@ mod tests {
     }
 
     fn nodes() -> impl Strategy<Value = Node> {
-        let word = ("[a-c' ]{1,2}", 0..16u8, any::<bool>())
-            .prop_map(|(text, weights, prefix)| Node::Word(Word { text: text.into(), weights, prefix }));
+        let word = ("[a-c' ]{1,2}", 0..16u8, any::<bool>()).prop_map(|(text, weights, prefix)| {
+            Node::Word(QueryOperand { text: text.into(), weights, prefix })
+        });
         word.prop_recursive(4, 20, 3, |inner| {
             prop_oneof![
                 inner.clone().prop_map(|node| Node::Not(Box::new(node))),

@@ -1,11 +1,11 @@
 //! Relevance ranking (`ts_rank`, `ts_rank_cd`), using PostgreSQL's formulas.
 
 use super::matching::{WordLookup, holds};
-use super::query::{Node, TsQuery, Word};
+use super::query::{Node, QueryOperand, TsQuery};
 use super::vector::{Lexeme, LexemePosition, POSITION_MAX, TsVector};
 
 /// The default values of the weights D, C, B and A.
-pub const WEIGHTS: [f32; 4] = [0.1, 0.2, 0.4, 1.0];
+pub const DEFAULT_WEIGHTS: [f32; 4] = [0.1, 0.2, 0.4, 1.0];
 
 /// The tiny positive rank used when no pair of query words contributes a score.
 const MIN_RANK: f32 = 1e-20;
@@ -26,16 +26,16 @@ fn places(lexeme: &Lexeme, nowhere: LexemePosition) -> Vec<LexemePosition> {
 }
 
 /// Returns the distinct words of a query, sorted bytewise.
-fn words(root: &Node) -> Vec<&Word> {
+fn words(root: &Node) -> Vec<&QueryOperand> {
     let mut words = Vec::new();
-    root.words(&mut |word| words.push(word));
+    root.for_each_operand(&mut |word| words.push(word));
     words.sort_by(|a, b| a.text.as_bytes().cmp(b.text.as_bytes()));
     words.dedup_by(|a, b| a.text == b.text);
     words
 }
 
 /// Ranks by how often the query words occur, counting the highest-weighted position first (`calc_rank_or`).
-fn by_places(weights: &[f32; 4], vector: &TsVector, words: &[&Word]) -> f32 {
+fn by_places(weights: &[f32; 4], vector: &TsVector, words: &[&QueryOperand]) -> f32 {
     let mut rank = 0.0_f32;
     for lexeme in words.iter().flat_map(|word| vector.matching_lexemes(word)) {
         let (mut sum, mut best, mut best_at) = (0.0_f32, -1.0_f32, 0);
@@ -54,7 +54,7 @@ fn by_places(weights: &[f32; 4], vector: &TsVector, words: &[&Word]) -> f32 {
 }
 
 /// Ranks by how close the query words are to each other (`calc_rank_and`).
-fn by_nearness(weights: &[f32; 4], vector: &TsVector, words: &[&Word]) -> f32 {
+fn by_nearness(weights: &[f32; 4], vector: &TsVector, words: &[&QueryOperand]) -> f32 {
     if words.len() < 2 {
         return by_places(weights, vector, words);
     }
@@ -68,7 +68,7 @@ fn by_nearness(weights: &[f32; 4], vector: &TsVector, words: &[&Word]) -> f32 {
             let (here, is_bare) = (places(lexeme, nowhere), lexeme.places.is_empty());
             for (there, other_is_bare) in &before {
                 for (a, b) in here.iter().flat_map(|a| there.iter().map(move |b| (a, b))) {
-                    let distance = match a.at().abs_diff(b.at()) {
+                    let distance = match a.position().abs_diff(b.position()) {
                         0 if is_bare || *other_is_bare => POSITION_MAX + 1,
                         0 => continue,
                         distance => distance,
@@ -135,12 +135,17 @@ pub(super) struct Occurrence {
 
 /// Finds the next cover, a minimal range of occurrences that satisfies the query. Returns its first and last index, and where to
 /// resume the search.
-fn cover(root: &Node, words: &[&Word], spots: &[Occurrence], from: usize) -> Option<(usize, usize, usize)> {
+fn cover(
+    root: &Node,
+    words: &[&QueryOperand],
+    spots: &[Occurrence],
+    from: usize,
+) -> Option<(usize, usize, usize)> {
     let mut from = from;
     loop {
         let last = extend_until_match(root, words, spots, from..spots.len())?;
         let first = extend_until_match(root, words, spots, (from..last + 1).rev()).unwrap_or(from);
-        if spots[first].place.at() <= spots[last].place.at() {
+        if spots[first].place.position() <= spots[last].place.position() {
             return Some((first, last, first + 1));
         }
         from += 1;
@@ -150,16 +155,16 @@ fn cover(root: &Node, words: &[&Word], spots: &[Occurrence], from: usize) -> Opt
 /// Adds occurrences in the given order until they satisfy the query, and returns the index of the last one added.
 pub(super) fn extend_until_match(
     root: &Node,
-    words: &[&Word],
+    words: &[&QueryOperand],
     spots: &[Occurrence],
     order: impl Iterator<Item = usize>,
 ) -> Option<usize> {
     let mut seen: Vec<Vec<u16>> = vec![Vec::new(); words.len()];
     for n in order {
         for word in &spots[n].words {
-            seen[*word].push(spots[n].place.at());
+            seen[*word].push(spots[n].place.position());
         }
-        let look_up = |word: &Word, wants_places: bool| {
+        let look_up = |word: &QueryOperand, wants_places: bool| {
             let own = words.iter().position(|other| std::ptr::eq(*other, word)).unwrap_or_default();
             match seen[own].is_empty() {
                 true => WordLookup::No,
@@ -180,7 +185,7 @@ pub(super) fn extend_until_match(
 }
 
 /// Returns the occurrences of the query words, sorted by position.
-fn spots(vector: &TsVector, words: &[&Word]) -> Vec<Occurrence> {
+fn spots(vector: &TsVector, words: &[&QueryOperand]) -> Vec<Occurrence> {
     let mut spots: Vec<Occurrence> = Vec::new();
     for (n, word) in words.iter().enumerate() {
         for lexeme in vector.matching_lexemes(word) {
@@ -191,7 +196,7 @@ fn spots(vector: &TsVector, words: &[&Word]) -> Vec<Occurrence> {
             spots.extend(places.map(|place| Occurrence { place: *place, lexeme: own, words: vec![n] }));
         }
     }
-    spots.sort_by_key(|spot| (spot.place.at(), spot.place.weight(), spot.lexeme));
+    spots.sort_by_key(|spot| (spot.place.position(), spot.place.weight(), spot.lexeme));
     spots.dedup_by(|spot, before| {
         let is_same = (spot.place, spot.lexeme) == (before.place, before.lexeme);
         if is_same {
@@ -204,10 +209,10 @@ fn spots(vector: &TsVector, words: &[&Word]) -> Vec<Occurrence> {
 
 /// Implements `ts_rank_cd`, the cover density ranking, in which shorter covers score higher.
 #[must_use]
-pub fn rank_by_covers(weights: &[f32; 4], vector: &TsVector, query: &TsQuery, by: i32) -> f32 {
+pub fn rank_cover_density(weights: &[f32; 4], vector: &TsVector, query: &TsQuery, by: i32) -> f32 {
     let Some(root) = &query.root else { return 0.0 };
     let mut words = Vec::new();
-    root.words(&mut |word| words.push(word));
+    root.for_each_operand(&mut |word| words.push(word));
     let spots = spots(vector, &words);
     let (mut rank, mut from) = (0.0_f64, 0);
     let (mut covers, mut nearness, mut middle_before) = (0.0_f64, 0.0_f64, 0.0_f64);
@@ -215,7 +220,7 @@ pub fn rank_by_covers(weights: &[f32; 4], vector: &TsVector, query: &TsQuery, by
         let worth = |spot: &Occurrence| 1.0 / f64::from(weights[usize::from(spot.place.weight())]);
         let count = last - first;
         let sum: f64 = spots[first..=last].iter().map(worth).sum();
-        let (start, end) = (spots[first].place.at(), spots[last].place.at());
+        let (start, end) = (spots[first].place.position(), spots[last].place.position());
         // Positions are capped at the maximum, so beyond it the number of words in between is unknown.
         let between = usize::from(end - start).checked_sub(count).unwrap_or(count / 2);
         rank += (count + 1) as f64 / sum / (1 + between) as f64;
@@ -262,7 +267,10 @@ mod tests {
         ] {
             let (vector, query) = (TsVector::parse(vector).unwrap(), TsQuery::parse(query).unwrap());
             let close = |a: f32, b: f32| (a - b).abs() <= b.abs() * 1e-6;
-            let got = (rank(&WEIGHTS, &vector, &query, 0), rank_by_covers(&WEIGHTS, &vector, &query, 0));
+            let got = (
+                rank(&DEFAULT_WEIGHTS, &vector, &query, 0),
+                rank_cover_density(&DEFAULT_WEIGHTS, &vector, &query, 0),
+            );
             assert!(close(got.0, plain) && close(got.1, covers), "{query:?}: {got:?}");
         }
     }

@@ -3,7 +3,7 @@
 
 use super::configuration::{Configuration, NormalizedToken};
 use super::lexer::Tokens;
-use super::query::{Node, TsQuery, Word, too_deep};
+use super::query::{Node, QueryOperand, TsQuery, too_deep};
 use super::vector::{POSITION_MAX, WORD_MAX, read_word};
 use crate::{SqlError, SqlResult, sqlstate};
 
@@ -227,13 +227,13 @@ fn lexemes(
     };
     let mut is_first = true;
     for token in Tokens::new(text) {
-        match configuration.index(token.kind, token.text) {
+        match configuration.normalize_token(token.kind, token.text) {
             NormalizedToken::Nothing => {}
             NormalizedToken::StopWord => missing = missing.saturating_add(u16::from(!is_first)),
             NormalizedToken::Lexeme(word) if word.is_empty() || word.len() > WORD_MAX => {}
             NormalizedToken::Lexeme(word) => {
                 (0..std::mem::take(&mut missing)).for_each(|_| add(Subquery::StopWordsOnly(0)));
-                add(Subquery::Node(Node::Word(Word { text: word.into(), weights, prefix })));
+                add(Subquery::Node(Node::Word(QueryOperand { text: word.into(), weights, prefix })));
                 is_first = false;
             }
         }
@@ -246,7 +246,7 @@ impl TsQuery {
     ///
     /// # Errors
     /// 42601 for invalid syntax.
-    pub fn with_operators(configuration: &Configuration, text: &str) -> SqlResult<TsQuery> {
+    pub fn from_operator_syntax(configuration: &Configuration, text: &str) -> SqlResult<TsQuery> {
         operators(text, &mut |word, weights, prefix| {
             Ok(lexemes(configuration, word, JoinOperator::Phrase(1), (weights, prefix)))
         })
@@ -256,7 +256,7 @@ impl TsQuery {
     ///
     /// # Errors
     /// None. It returns a `Result` to have the same signature as the other parsers.
-    pub fn plain(configuration: &Configuration, text: &str) -> SqlResult<TsQuery> {
+    pub fn from_plain_text(configuration: &Configuration, text: &str) -> SqlResult<TsQuery> {
         lexemes(configuration, text, JoinOperator::All, (0, false)).finish()
     }
 
@@ -264,7 +264,7 @@ impl TsQuery {
     ///
     /// # Errors
     /// None. It returns a `Result` to have the same signature as the other parsers.
-    pub fn phrase(configuration: &Configuration, text: &str) -> SqlResult<TsQuery> {
+    pub fn from_phrase(configuration: &Configuration, text: &str) -> SqlResult<TsQuery> {
         lexemes(configuration, text, JoinOperator::Phrase(1), (0, false)).finish()
     }
 
@@ -272,7 +272,7 @@ impl TsQuery {
     ///
     /// # Errors
     /// 54001 for too many NOT operators.
-    pub fn web(configuration: &Configuration, text: &str) -> SqlResult<TsQuery> {
+    pub fn from_websearch(configuration: &Configuration, text: &str) -> SqlResult<TsQuery> {
         let (mut any, mut all): (Option<Subquery>, Option<Subquery>) = (None, None);
         let mut rest = text;
         let ignored = |c: char| c.is_whitespace() || matches!(c, '!' | '&' | '|' | '(' | ')');
@@ -333,11 +333,11 @@ mod tests {
     fn queries_are_read_as_postgresql_reads_them() {
         let shown = |read: Read, of: &str, text: &str| {
             let mut out = String::new();
-            read(Configuration::named(of).unwrap(), text).unwrap().write(&mut out);
+            read(Configuration::from_name(of).unwrap(), text).unwrap().write(&mut out);
             out
         };
-        let (to, plain): (Read, Read) = (TsQuery::with_operators, TsQuery::plain);
-        let (phrase, web): (Read, Read) = (TsQuery::phrase, TsQuery::web);
+        let (to, plain): (Read, Read) = (TsQuery::from_operator_syntax, TsQuery::from_plain_text);
+        let (phrase, web): (Read, Read) = (TsQuery::from_phrase, TsQuery::from_websearch);
         for (read, of, text, expected) in [
             (to, "english", "the", ""),
             (to, "english", "the & cat", "'cat'"),

@@ -6,7 +6,7 @@
 use std::cmp::Ordering;
 
 use super::query::{DEPTH_MAX, too_deep};
-use super::{Node, TsQuery, Word};
+use super::{Node, QueryOperand, TsQuery};
 use crate::{SqlError, SqlResult, sqlstate};
 
 /// The maximum number of operands and operators that a rewrite may add to a query.
@@ -23,7 +23,7 @@ enum Operator {
 /// A query node in sortable form, with its operands from right to left. A phrase has two operands and a distance.
 #[derive(Debug, Clone)]
 enum Tree {
-    Word(i32, Word),
+    Word(i32, QueryOperand),
     Operation(Operator, u16, Vec<Tree>),
     /// A substituted subquery, which is not searched again.
     Substituted(Node),
@@ -169,7 +169,7 @@ impl TsQuery {
         let mut rule = Rule {
             target: Tree::of(target, 0)?,
             substitute: substitute.map(|node| Tree::of(node, 0).map(|sorted| (node, sorted))).transpose()?,
-            times_left: ADDED_MAX / substitute.map_or(1, Node::count),
+            times_left: ADDED_MAX / substitute.map_or(1, Node::node_count),
         };
         TsQuery::new(rule.apply(Tree::of(root, 0)?)?.and_then(Tree::into_node))
     }

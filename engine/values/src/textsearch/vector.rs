@@ -30,7 +30,7 @@ impl LexemePosition {
 
     /// Returns the 1-based word position.
     #[must_use]
-    pub fn at(self) -> u16 {
+    pub fn position(self) -> u16 {
         self.0 & POSITION_MAX
     }
 
@@ -72,8 +72,8 @@ impl TsVector {
         let mut bytes = 0;
         for lexeme in &mut merged {
             // If a position occurs with several weights, the highest wins.
-            lexeme.places.sort_by_key(|place| (place.at(), 3 - place.weight()));
-            lexeme.places.dedup_by_key(|place| place.at());
+            lexeme.places.sort_by_key(|place| (place.position(), 3 - place.weight()));
+            lexeme.places.dedup_by_key(|place| place.position());
             lexeme.places.truncate(POSITIONS_PER_LEXEME_MAX);
             if lexeme.word.len() > WORD_MAX {
                 let (len, most) = (lexeme.word.len(), WORD_MAX);
@@ -89,14 +89,14 @@ impl TsVector {
     }
 
     /// Parses a document and appends its lexemes to `out`. Positions continue from `offset`, which is advanced.
-    pub fn words_of(
+    pub fn extract_lexemes(
         configuration: &Configuration,
         document: &str,
         offset: &mut usize,
         out: &mut Vec<Lexeme>,
     ) {
         for token in Tokens::new(document) {
-            match configuration.index(token.kind, token.text) {
+            match configuration.normalize_token(token.kind, token.text) {
                 NormalizedToken::Nothing => {}
                 NormalizedToken::StopWord => *offset += 1,
                 NormalizedToken::Lexeme(word) => {
@@ -111,7 +111,7 @@ impl TsVector {
 
     /// Returns the approximate memory usage in bytes.
     #[must_use]
-    pub fn memory(&self) -> usize {
+    pub fn memory_bytes(&self) -> usize {
         let of = |lexeme: &Lexeme| size_of::<Lexeme>() + lexeme.word.len() + 2 * lexeme.places.len();
         self.lexemes.iter().map(of).sum()
     }
@@ -131,7 +131,7 @@ impl TsVector {
 
     /// Returns the lexemes that have the prefix `start`.
     #[must_use]
-    pub fn starting_with(&self, start: &str) -> &[Lexeme] {
+    pub fn lexemes_with_prefix(&self, start: &str) -> &[Lexeme] {
         let from = self.lexemes.partition_point(|lexeme| lexeme.word.as_bytes() < start.as_bytes());
         let count = self.lexemes[from..].partition_point(|lexeme| lexeme.word.starts_with(start));
         &self.lexemes[from..from + count]
@@ -176,7 +176,7 @@ impl TsVector {
             write_word(&lexeme.word, out);
             for (n, place) in lexeme.places.iter().enumerate() {
                 out.push(if n == 0 { ':' } else { ',' });
-                out.push_str(&place.at().to_string());
+                out.push_str(&place.position().to_string());
                 out.push_str(["", "C", "B", "A"][usize::from(place.weight())]);
             }
         }
@@ -218,7 +218,7 @@ impl TsVector {
 
     /// Returns a sort key. As in PostgreSQL, vectors are compared by size first.
     #[must_use]
-    pub fn order(&self) -> Vec<u8> {
+    pub fn sort_key(&self) -> Vec<u8> {
         let words = self.lexemes.iter().fold(0, |sum, lexeme| sum + lexeme.bytes(sum));
         let mut out = Vec::with_capacity(words + 8);
         out.extend_from_slice(&((words + 4 * self.lexemes.len()) as u32).to_be_bytes());
@@ -229,7 +229,7 @@ impl TsVector {
             out.push(0);
             out.extend_from_slice(&(!(lexeme.places.len() as u16)).to_be_bytes());
             for place in &lexeme.places {
-                out.extend_from_slice(&(!place.at()).to_be_bytes());
+                out.extend_from_slice(&(!place.position()).to_be_bytes());
                 out.push(!place.weight());
             }
         }
@@ -239,17 +239,17 @@ impl TsVector {
     /// Compares two vectors by their sort keys.
     #[must_use]
     pub fn compare(&self, other: &TsVector) -> Ordering {
-        self.order().cmp(&other.order())
+        self.sort_key().cmp(&other.sort_key())
     }
 
     /// Returns a copy in which `places` supplies the positions of each lexeme.
-    pub fn with_places(&self, places: impl Fn(&Lexeme) -> Vec<LexemePosition>) -> TsVector {
+    pub fn with_positions(&self, places: impl Fn(&Lexeme) -> Vec<LexemePosition>) -> TsVector {
         let change = |lexeme: &Lexeme| Lexeme { word: lexeme.word.clone(), places: places(lexeme) };
         TsVector { lexemes: self.lexemes.iter().map(change).collect() }
     }
 
     /// Returns a copy with only the lexemes for which `keeps` is true.
-    pub fn keep(&self, keeps: impl Fn(&Lexeme) -> bool) -> TsVector {
+    pub fn filter_lexemes(&self, keeps: impl Fn(&Lexeme) -> bool) -> TsVector {
         TsVector { lexemes: self.lexemes.iter().filter(|lexeme| keeps(lexeme)).cloned().collect() }
     }
 
@@ -257,12 +257,14 @@ impl TsVector {
     ///
     /// # Errors
     /// 54000 if the result is too long.
-    pub fn followed_by(&self, next: &TsVector) -> SqlResult<TsVector> {
-        let last = self.lexemes.iter().flat_map(|lexeme| lexeme.places.last()).map(|place| place.at()).max();
+    pub fn concat(&self, next: &TsVector) -> SqlResult<TsVector> {
+        let last =
+            self.lexemes.iter().flat_map(|lexeme| lexeme.places.last()).map(|place| place.position()).max();
         let offset = usize::from(last.unwrap_or_default());
-        let moved =
-            |place: &LexemePosition| LexemePosition::new(usize::from(place.at()) + offset, place.weight());
-        let next = next.with_places(|lexeme| lexeme.places.iter().map(moved).collect());
+        let moved = |place: &LexemePosition| {
+            LexemePosition::new(usize::from(place.position()) + offset, place.weight())
+        };
+        let next = next.with_positions(|lexeme| lexeme.places.iter().map(moved).collect());
         TsVector::new(self.lexemes.iter().cloned().chain(next.lexemes).collect())
     }
 }
@@ -375,12 +377,12 @@ mod tests {
 
     #[test]
     fn documents_become_their_lexemes() {
-        let english = Configuration::named("english").unwrap();
+        let english = Configuration::from_name("english").unwrap();
         let mut words = Vec::new();
-        TsVector::words_of(english, "The Fat Rats, and a well-known cat", &mut 0, &mut words);
+        TsVector::extract_lexemes(english, "The Fat Rats, and a well-known cat", &mut 0, &mut words);
         let vector = TsVector::new(words).unwrap();
         assert_eq!(shown(&vector), "'cat':9 'fat':2 'known':8 'rat':3 'well':7 'well-known':6");
-        let twice = vector.followed_by(&vector).unwrap();
+        let twice = vector.concat(&vector).unwrap();
         assert!(shown(&twice).starts_with("'cat':9,18 'fat':2,11"));
     }
 

@@ -31,7 +31,7 @@ use crate::name::{volume_folder, volume_of};
 use cipher::{HEADER, ObjectCipher, ObjectEncryptor, piece_ranges};
 use upload::EncryptedUpload;
 use volume_key::VolumeKey;
-pub use volume_key::{ArchiveKey, change_key};
+pub use volume_key::{ArchiveKey, rotate_key};
 
 /// The maximum number of objects whose cipher is cached.
 const OBJECTS_MAX: usize = 8192;
@@ -63,7 +63,7 @@ impl EncryptedArchive {
     }
 
     /// Whether a volume is encrypted in this archive.
-    pub async fn protects(&self, volume: Volume) -> Result<bool, ArchiveError> {
+    pub async fn is_encrypted(&self, volume: Volume) -> Result<bool, ArchiveError> {
         Ok(self.look_up(volume).await?.is_some())
     }
 

@@ -2,8 +2,8 @@
 
 use super::*;
 use crate::archive::{Fault, MemoryArchive, Operation, PART};
-use crate::list::{List, newest, publish};
-use crate::retention::{keep, retention_marks};
+use crate::list::{RunList, publish, read_newest};
+use crate::retention::{create_retention_mark, retention_marks};
 use crate::survey::verify;
 use crate::testing::{Random, Volume as Model, archive_runs, block_on, group};
 
@@ -45,17 +45,17 @@ fn every_part_of_an_object_is_read_as_it_was_written_and_nothing_else_is() {
             }
             for _ in 0..20 {
                 let at = random.below(stored) as usize;
-                archive.spoil(&object, |bytes| bytes[at] ^= 4);
+                archive.corrupt(&object, |bytes| bytes[at] ^= 4);
                 let fresh = with(&archive, &[1]);
                 let read = fresh.whole(&object, stored).await;
                 assert!(read.is_err() || read == archive.read(&object, 0..stored).await, "byte {at}");
-                archive.spoil(&object, |bytes| bytes[at] ^= 4);
+                archive.corrupt(&object, |bytes| bytes[at] ^= 4);
             }
         }
         // Replace one object's bytes with those of another object.
         let (one, other) = (group().object("of-4096"), group().object("of-4097"));
         let taken = archive.read(&one, 0..8264).await.expect("read");
-        archive.spoil(&other, |bytes| *bytes = taken.to_vec());
+        archive.corrupt(&other, |bytes| *bytes = taken.to_vec());
         let exchanged = with(&archive, &[1]).read(&other, 0..100).await;
         assert!(matches!(exchanged, Err(ArchiveError::Damaged { .. })), "{exchanged:?}");
     });
@@ -88,7 +88,7 @@ fn a_volume_that_becomes_encrypted_keeps_its_past_and_is_never_plain_again() {
         let before = archive.names();
         keeper.protect(volume()).await.expect("a key");
         archive_runs(&keeper, &mut model, 3).await;
-        keep(&keeper, volume(), sextant_redo::Lsn(5), 1, "the marmot").await.expect("kept");
+        create_retention_mark(&keeper, volume(), sextant_redo::Lsn(5), 1, "the marmot").await.expect("kept");
         for name in archive.names().iter().filter(|name| !before.contains(name) && !name.contains("key-")) {
             let head = archive.read(name, 0..4).await.expect("read");
             assert_eq!(&head[..], b"SXA1", "{name} is plain");
@@ -101,7 +101,10 @@ fn a_volume_that_becomes_encrypted_keeps_its_past_and_is_never_plain_again() {
             assert_eq!(retention_marks(&reader, volume()).await.expect("readable")[0].why, "the marmot");
         }
         let refused = async |keys: &[u8]| {
-            newest::<List>(&with(&archive, keys), &group()).await.expect_err("it is encrypted").to_string()
+            read_newest::<RunList>(&with(&archive, keys), &group())
+                .await
+                .expect_err("it is encrypted")
+                .to_string()
         };
         let (without, wrong) = (refused(&[]).await, refused(&[2]).await);
         assert!(without.contains("archive_key_file") && without.contains("no key"), "{without}");
@@ -119,14 +122,14 @@ fn the_operators_key_is_changed_by_one_small_object() {
         encrypted.protect(volume()).await.expect("a key");
         archive_runs(&encrypted, &mut Model::new(), 2).await;
         let names = archive.names();
-        assert!(change_key(&*archive, volume(), &[key(3)], &key(2)).await.is_err(), "not its key");
-        assert_eq!(change_key(&*archive, volume(), &[key(1)], &key(2)).await, Ok(true));
+        assert!(rotate_key(&*archive, volume(), &[key(3)], &key(2)).await.is_err(), "not its key");
+        assert_eq!(rotate_key(&*archive, volume(), &[key(1)], &key(2)).await, Ok(true));
         assert_eq!(archive.names().iter().filter(|name| !names.contains(name)).count(), 1);
         assert!(verify(&with(&archive, &[1]), group()).await.is_err());
         let verified = verify(&with(&archive, &[2]), group()).await.expect("readable").expect("a list");
         assert!(verified.faults.is_empty(), "{verified:?}");
         let other = (volume().0, VolumeId(99));
-        assert_eq!(change_key(&*archive, other, &[key(1)], &key(2)).await, Ok(false), "it is plain");
+        assert_eq!(rotate_key(&*archive, other, &[key(1)], &key(2)).await, Ok(false), "it is plain");
     });
 }
 
@@ -135,8 +138,8 @@ fn of_two_keys_that_are_made_at_once_one_counts() {
     let archive = Rc::new(MemoryArchive::new());
     block_on(async {
         let (one, other) = (with(&archive, &[1]), with(&archive, &[1]));
-        assert_eq!(one.protects(volume()).await, Ok(false));
-        assert_eq!(other.protects(volume()).await, Ok(false));
+        assert_eq!(one.is_encrypted(volume()).await, Ok(false));
+        assert_eq!(other.is_encrypted(volume()).await, Ok(false));
         // The response to the first create request is lost.
         let mut lost = [Fault::LostAnswer].into_iter();
         archive.set_faults(move |operation| match operation {
@@ -146,9 +149,9 @@ fn of_two_keys_that_are_made_at_once_one_counts() {
         assert!(one.protect(volume()).await.is_err());
         other.protect(volume()).await.expect("the key that is there");
         one.protect(volume()).await.expect("the same");
-        let list = List::empty(sextant_redo::NodeId(1), sextant_redo::Lsn(7));
+        let list = RunList::empty(sextant_redo::NodeId(1), sextant_redo::Lsn(7));
         assert_eq!(publish(&one, &group(), 1, &list).await, Ok(true));
-        let found = newest::<List>(&other, &group()).await.expect("readable").expect("it is there");
+        let found = read_newest::<RunList>(&other, &group()).await.expect("readable").expect("it is there");
         assert_eq!(found.document, list);
     });
 }

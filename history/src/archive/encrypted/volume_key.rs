@@ -8,7 +8,7 @@ use zeroize::Zeroizing;
 
 use super::Volume;
 use crate::archive::{Archive, ArchiveError};
-use crate::list::{DocumentError, Newest, WrappedKey, newest, publish};
+use crate::list::{DocumentError, NewestVersion, WrappedKey, publish, read_newest};
 use crate::name::{ObjectName, volume_folder};
 
 const BYTES: usize = 32;
@@ -90,11 +90,11 @@ impl VolumeKey {
 async fn newest_key(
     archive: &dyn Archive,
     volume: Volume,
-) -> Result<Option<Newest<WrappedKey>>, ArchiveError> {
-    let found = match newest::<WrappedKey>(archive, &volume).await {
+) -> Result<Option<NewestVersion<WrappedKey>>, ArchiveError> {
+    let found = match read_newest::<WrappedKey>(archive, &volume).await {
         // The key was rotated after the folder was listed, so list it again.
         Err(DocumentError::Archive(ArchiveError::Missing { .. })) => {
-            newest::<WrappedKey>(archive, &volume).await
+            read_newest::<WrappedKey>(archive, &volume).await
         }
         found => found,
     };
@@ -123,14 +123,16 @@ fn to_archive_error(error: DocumentError) -> ArchiveError {
 
 /// Rotates the operator's key: unwraps the volume's key with one of `old` and rewraps it with `new`. `archive` must be the
 /// underlying store, without the encryption layer. Returns false if the volume is not encrypted.
-pub async fn change_key(
+pub async fn rotate_key(
     archive: &dyn Archive,
     volume: Volume,
     old: &[ArchiveKey],
     new: &ArchiveKey,
 ) -> Result<bool, ArchiveError> {
     loop {
-        let Some(Newest { number, document }) = newest_key(archive, volume).await? else { return Ok(false) };
+        let Some(NewestVersion { number, document }) = newest_key(archive, volume).await? else {
+            return Ok(false);
+        };
         let wrapped = new.wrap(&open(&document, volume, old)?);
         if publish(archive, &volume, number + 1, &wrapped).await.map_err(to_archive_error)? {
             let folder = volume_folder(volume.0, volume.1);

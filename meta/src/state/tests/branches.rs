@@ -1,13 +1,19 @@
 //! Tests branches and name swaps, and checks their invariants in random command sequences.
 
-use sextant_redo::{Copying, Lsn};
+use sextant_redo::{BranchCopyMode, Lsn};
 
 use super::*;
 use crate::Origin;
 
 fn origin(lsn: u64) -> Origin {
     let archive = "file:/archive".to_owned();
-    Origin { archive, cluster: ClusterId(7), volume: VolumeId(5), lsn: Lsn(lsn), copying: Copying::All }
+    Origin {
+        archive,
+        cluster: ClusterId(7),
+        volume: VolumeId(5),
+        lsn: Lsn(lsn),
+        copying: BranchCopyMode::All,
+    }
 }
 
 pub(super) fn command(name: &str, lsn: u64, alive: BTreeSet<NodeId>) -> Command {
@@ -15,7 +21,7 @@ pub(super) fn command(name: &str, lsn: u64, alive: BTreeSet<NodeId>) -> Command 
     Command::CreateBranch {
         name,
         geometry: GEOMETRY,
-        segments: Segments::Full,
+        segments: SegmentLayout::Full,
         origin,
         alive,
         encrypted: false,
@@ -44,11 +50,11 @@ pub(super) fn check_step(before: &MetaState, after: &MetaState, command: &Comman
         assert!(old.name == new.name || exchanged, "{id:?} renamed by {command}");
         if old.name != new.name {
             assert!(new.epoch > old.epoch && new.writer.is_none());
-            assert_eq!(new.holder(), old.holder(), "its lease may run still");
+            assert_eq!(new.lease_holder(), old.lease_holder(), "its lease may run still");
         }
         let forgotten =
             matches!(command, Command::ForgetOrigin { volume, epoch } if (volume, epoch) == (id, &old.epoch));
-        let done = old.origin.clone().map(|origin| Origin { copying: Copying::Done, ..origin });
+        let done = old.origin.clone().map(|origin| Origin { copying: BranchCopyMode::Done, ..origin });
         assert!(old.origin == new.origin || (forgotten && new.origin == done));
         // The epoch seen under a name never decreases while a volume has that name.
         let named = after.volume_named(&old.name).map(|id| after.volumes[&id].epoch);
@@ -81,7 +87,7 @@ fn a_branch_is_made_once_and_takes_no_name_from_another_volume() {
     let nowhere = Command::CreateBranch {
         name,
         geometry: GEOMETRY,
-        segments: Segments::Full,
+        segments: SegmentLayout::Full,
         origin: nameless,
         alive,
         encrypted: false,
@@ -100,7 +106,7 @@ fn only_the_newest_writer_says_that_it_has_all_pages() {
     assert_eq!(state.without_origin((volume, VolumeEpoch(1))), Ok(None));
     for _ in 0..2 {
         let Ok(Applied::Volume(told)) = state.apply(index + 3, &forget(1)).0 else { panic!("refused") };
-        assert_eq!(told.origin, Some(Origin { copying: Copying::Done, ..origin(500) }));
+        assert_eq!(told.origin, Some(Origin { copying: BranchCopyMode::Done, ..origin(500) }));
     }
     assert_eq!(branch(&mut state, index + 4, "new", 500).unwrap().id, volume, "still the same");
     assert!(state.without_origin((volume, VolumeEpoch(1))).unwrap().is_some());
@@ -139,7 +145,7 @@ fn names_are_exchanged_in_one_step_that_fences_both_writers() {
         let volume = state.volume(id).unwrap();
         assert_eq!((volume.epoch, &volume.writer), (VolumeEpoch(4), &None));
     }
-    assert_eq!((state.volumes[&main].holder(), state.volumes[&new].holder()), (Some("a"), None));
+    assert_eq!((state.volumes[&main].lease_holder(), state.volumes[&new].lease_holder()), (Some("a"), None));
     assert_eq!(state.apply(index + 7, &asked).0, Ok(Applied::Done), "the first answer may have been lost");
     assert_eq!(named(&state), [new, main]);
 
@@ -147,8 +153,8 @@ fn names_are_exchanged_in_one_step_that_fences_both_writers() {
     assert_eq!(state.apply(index + 9, &asked).0, Ok(Applied::Done), "even if somebody writes since");
     let release = Command::Release { volume: new, instance: "a".to_owned(), epoch: VolumeEpoch(5) };
     state.apply(index + 10, &release).0.unwrap();
-    assert_eq!(state.volumes[&new].holder(), None, "given back");
+    assert_eq!(state.volumes[&new].lease_holder(), None, "given back");
     state.apply(index + 11, &exchange((new, 5), (main, 4))).0.unwrap();
     assert_eq!(named(&state), [main, new], "and back");
-    assert_eq!(state.volumes[&main].holder(), Some("a"), "which has not given its lease back yet");
+    assert_eq!(state.volumes[&main].lease_holder(), Some("a"), "which has not given its lease back yet");
 }

@@ -13,7 +13,7 @@ fn first_in_zones(state: &MetaState, of: usize) -> BTreeSet<NodeId> {
 
 fn create_encrypted(state: &mut MetaState, index: u64, name: &str) -> Result<VolumeInfo> {
     let (name, alive) = (name.to_owned(), all(state));
-    let command = Command::CreateEncrypted { name, geometry: GEOMETRY, segments: Segments::Full, alive };
+    let command = Command::CreateEncrypted { name, geometry: GEOMETRY, segments: SegmentLayout::Full, alive };
     match state.apply(index, &command).0? {
         Applied::Volume(volume) => Ok(volume),
         other => panic!("{other:?}"),
@@ -55,11 +55,17 @@ fn copies_of_an_encrypted_volume_lie_on_nodes_that_encrypt() {
     // Replacement also uses only encrypting nodes: first one of the zone's three is free, then none, although an unencrypted node
     // is.
     let old = volume.pgs[0].members[0].node;
-    let new = state.successor((volume.id, PgId(0)), old, &all(&state)).unwrap();
+    let new = state.choose_replacement_node((volume.id, PgId(0)), old, &all(&state)).unwrap();
     assert!(three.contains(&new));
     let mut alive = all(&state);
     alive.remove(&new);
-    assert!(state.successor((volume.id, PgId(0)), old, &alive).unwrap_err().to_string().contains("encrypt"));
+    assert!(
+        state
+            .choose_replacement_node((volume.id, PgId(0)), old, &alive)
+            .unwrap_err()
+            .to_string()
+            .contains("encrypt")
+    );
     assert!(apply(&mut state, Command::NodeEncrypts { node: NodeId(999) }).is_err());
 }
 
@@ -82,7 +88,7 @@ fn a_branch_of_an_encrypted_volume_lies_on_nodes_that_encrypt_from_its_beginning
     let Applied::Volume(made) = state.apply(index + 50, &command).0.unwrap() else { panic!("no volume") };
     assert_eq!(members(&made), three);
     assert!(state.encryption.volumes.contains(&made.id));
-    assert!(command.level().knows(Feature::EncryptedBranches));
+    assert!(command.required_level().supports(Feature::EncryptedBranches));
     let text = serde_json::to_string(&branches::command("b", 100, BTreeSet::new())).unwrap();
     assert!(!text.contains("encrypted"), "older builds read the others: {text}");
 }
@@ -110,7 +116,7 @@ fn a_plain_volume_becomes_encrypted_when_its_copies_are() {
     let drop = Command::DropVolume { volume: volume.id, expected: VolumeEpoch(0) };
     state.apply(index + 6, &drop).0.unwrap();
     assert!(state.encryption.volumes.is_empty());
-    state.encryption = Encryption::default();
+    state.encryption = EncryptionState::default();
     assert!(
         !serde_json::to_string(&state).unwrap().contains("encryption"),
         "as it was before there were any"

@@ -15,7 +15,7 @@ fn a_draining_node_gets_no_copies_unless_nobody_else_can() {
     let old = volume.pgs[0].members[0].node;
     let az = state.nodes[&old].az;
     let spare = *state.nodes.iter().find(|(id, node)| node.az == az && !members.contains(id)).unwrap().0;
-    let succeeds = |state: &MetaState| state.successor((volume.id, PgId(0)), old, &all(state));
+    let succeeds = |state: &MetaState| state.choose_replacement_node((volume.id, PgId(0)), old, &all(state));
     assert_eq!(succeeds(&state), Ok(spare));
     state.apply(index + 2, &drain(spare, true)).0.unwrap();
     assert!(matches!(succeeds(&state), Err(MetaError::NotEnoughNodes { .. })));

@@ -22,7 +22,7 @@ fn follower(state: &mut MetaState, index: u64, name: &str, follows: Upstream) ->
     let command = Command::CreateFollower {
         name,
         geometry: GEOMETRY,
-        segments: Segments::Full,
+        segments: SegmentLayout::Full,
         follows,
         alive,
         encrypted: false,

@@ -237,12 +237,12 @@ fn a_node_that_held_a_copy_is_not_chosen_again() {
 fn only_a_living_node_of_the_zone_succeeds() {
     let cluster = Cluster::new();
     let old = cluster.last();
-    let new = cluster.state.successor((cluster.volume, AT), old, &all(&cluster.state)).unwrap();
+    let new = cluster.state.choose_replacement_node((cluster.volume, AT), old, &all(&cluster.state)).unwrap();
     let mut alive = all(&cluster.state);
     alive.remove(&new);
-    let nobody = cluster.state.successor((cluster.volume, AT), old, &alive);
+    let nobody = cluster.state.choose_replacement_node((cluster.volume, AT), old, &alive);
     assert!(matches!(nobody, Err(MetaError::NotEnoughNodes { .. })), "{nobody:?}");
-    assert!(refused(cluster.state.successor((cluster.volume, AT), new, &alive)), "no member");
+    assert!(refused(cluster.state.choose_replacement_node((cluster.volume, AT), new, &alive)), "no member");
 }
 
 /// Log entries and snapshots written before member replacement existed must still be readable.

@@ -5,10 +5,10 @@ use super::*;
 /// Checks that each zone has one full segment and one tail, in every combination of members and successors.
 pub(super) fn check(state: &MetaState, volume: &VolumeRecord, pg: &PgRecord) {
     let zone = |node: &NodeId| state.nodes[node].az;
-    for az in (0..AZS as u16).map(AzId) {
+    for az in (0..AZ_COUNT as u16).map(AzId) {
         let seats = pg.members[..6].iter().filter(|member| zone(&member.node) == az);
         let tails = seats.filter(|member| !member.kind.is_full()).count();
-        assert_eq!(tails, usize::from(volume.segments == Segments::FullTail), "tails in zone {az}");
+        assert_eq!(tails, usize::from(volume.segments == SegmentLayout::FullTail), "tails in zone {az}");
     }
     for Replacement { old, new, .. } in &pg.replacements {
         let kind = |node| pg.members.iter().find(|member| member.node == node).map(|member| member.kind);
@@ -24,7 +24,7 @@ fn full_nodes(volume: &VolumeInfo) -> Vec<NodeId> {
 #[test]
 fn full_segments_take_turns_with_tails() {
     let (mut state, index) = cluster(2);
-    let volume = create_of(&mut state, index, "v", Segments::FullTail).unwrap();
+    let volume = create_of(&mut state, index, "v", SegmentLayout::FullTail).unwrap();
     check(&state, &state.volumes[&volume.id], &state.volumes[&volume.id].pgs[0]);
     grant(&mut state, index + 1, volume.id, 0).unwrap();
     let alive = all(&state);
@@ -39,7 +39,7 @@ fn full_segments_take_turns_with_tails() {
 fn a_node_that_is_away_becomes_the_tail() {
     for away in 0..2 {
         let (mut state, index) = cluster(2);
-        let volume = create_of(&mut state, index, "v", Segments::FullTail).unwrap().id;
+        let volume = create_of(&mut state, index, "v", SegmentLayout::FullTail).unwrap().id;
         grant(&mut state, index + 1, volume, 0).unwrap();
         let lost: Vec<NodeId> = (0..3).map(|az| nodes_in(&state, az)[away]).take(2).collect();
         let alive = all(&state).into_iter().filter(|node| !lost.contains(node)).collect();
@@ -58,7 +58,7 @@ fn nodes_in(state: &MetaState, az: u16) -> Vec<NodeId> {
 #[test]
 fn a_tail_is_succeeded_by_a_tail() {
     let (mut state, index) = cluster(3);
-    let volume = create_of(&mut state, index, "v", Segments::FullTail).unwrap().id;
+    let volume = create_of(&mut state, index, "v", SegmentLayout::FullTail).unwrap().id;
     let members = state.volumes[&volume].pgs[0].members.clone();
     // Pick the members from different zones, because each zone has only one spare node.
     let of = |zone: usize, kind| {
@@ -79,14 +79,14 @@ fn a_tail_is_succeeded_by_a_tail() {
 fn six_full_segments_are_written_as_ever() {
     let old = r#"{"CreateVolume":{"name":"v","geometry":{"pages_per_pg":16},"alive":[1]}}"#;
     let command: Command = serde_json::from_str(old).unwrap();
-    assert!(matches!(&command, Command::CreateVolume { segments: Segments::Full, .. }));
+    assert!(matches!(&command, Command::CreateVolume { segments: SegmentLayout::Full, .. }));
     assert_eq!(serde_json::to_string(&command).unwrap(), old);
     let (mut state, index) = cluster(2);
     create(&mut state, index, "v").unwrap();
     let text = serde_json::to_string(&state).unwrap();
     assert!(!text.contains("kind") && !text.contains("segments"), "{text}");
     assert_eq!(serde_json::from_str::<MetaState>(&text).unwrap(), state);
-    let tails = create_of(&mut state, index + 1, "w", Segments::FullTail).unwrap();
+    let tails = create_of(&mut state, index + 1, "w", SegmentLayout::FullTail).unwrap();
     let text = serde_json::to_string(&tails).unwrap();
     assert!(text.contains(r#""segments":"full-tail""#) && text.contains(r#""kind":"tail""#), "{text}");
     assert_eq!(serde_json::from_str::<VolumeInfo>(&text).unwrap(), tails);

@@ -20,7 +20,7 @@ use std::time::Duration;
 use sextant_redo::wire::{Epochs, SegmentState};
 use sextant_redo::{Lsn, PageId, SegmentKind, TruncationRange, VolumeEpoch};
 
-use super::{Copying, Segment};
+use super::{PageCopyState, Segment};
 
 /// The gossip interval for a segment that is, or appears to be, missing data.
 pub const CATCH_UP_INTERVAL: Duration = Duration::from_millis(100);
@@ -46,7 +46,7 @@ pub struct LocalState {
     /// Whether the segment can distinguish live records from void ones under its current epoch.
     pub cleared: bool,
     /// The page copy in progress, if any.
-    pub copying: Option<Copying>,
+    pub copying: Option<PageCopyState>,
     /// The LSN up to which the log has no hole, starting from the SCL, or from the copy point during a page copy.
     pub reach: Lsn,
     /// The number of holes in the log below the highest LSN.
@@ -56,16 +56,24 @@ pub struct LocalState {
 impl LocalState {
     /// Captures the current state of `segment`.
     #[must_use]
-    pub fn of(segment: &Segment) -> LocalState {
-        let (state, copying) = (segment.state(), segment.copying());
-        let reach = copying.map_or(state.scl, |copying| segment.chain().coverage().reaches(copying.point));
-        let holes = segment.chain().coverage().holes();
-        LocalState { kind: segment.kind(), state, cleared: segment.is_cleared(), copying, reach, holes }
+    pub fn from_segment(segment: &Segment) -> LocalState {
+        let (state, copying) = (segment.state(), segment.copy_in_progress());
+        let reach =
+            copying.map_or(state.scl, |copying| segment.chain().coverage().contiguous_end(copying.point));
+        let holes = segment.chain().coverage().hole_count();
+        LocalState {
+            kind: segment.kind(),
+            state,
+            cleared: segment.has_current_truncations(),
+            copying,
+            reach,
+            holes,
+        }
     }
 
     /// Whether the segment is known to be missing log, pages or the current truncation range.
     #[must_use]
-    pub fn is_wanting(&self) -> bool {
+    pub fn is_missing_data(&self) -> bool {
         self.holes > 0 || self.copying.is_some() || !self.cleared
     }
 }
@@ -165,7 +173,7 @@ impl Gossip {
     /// Whether it is time to contact a peer. The interval is shorter while data is, or appears to be, missing.
     #[must_use]
     pub fn is_due(&self, now: Duration, mine: &LocalState) -> bool {
-        let wanting = mine.is_wanting() || self.ahead > mine.reach;
+        let wanting = mine.is_missing_data() || self.ahead > mine.reach;
         let well = if mine.kind.is_full() { HEALTHY_INTERVAL } else { TAIL_HEALTHY_INTERVAL };
         let interval = self.pause.max(if wanting { CATCH_UP_INTERVAL } else { well });
         self.asked.is_none_or(|asked| now >= asked + interval)
@@ -174,24 +182,24 @@ impl Gossip {
     /// Whether a due exchange can be postponed on a node with `copies` segments, because this segment has not changed since its
     /// peers agreed with it.
     #[must_use]
-    pub fn can_wait(&self, now: Duration, mine: &LocalState, copies: usize) -> bool {
+    pub fn can_postpone(&self, now: Duration, mine: &LocalState, copies: usize) -> bool {
         let (peers, epochs, scl) = self.agreed;
         let is_quiet = peers >= AGREEING_PEERS && (epochs, scl) == (mine.state.epochs, mine.state.scl);
         let interval = HEALTHY_INTERVAL * u32::try_from(copies / QUIET_COPIES).unwrap_or(u32::MAX);
         is_quiet
             && mine.kind.is_full()
-            && !mine.is_wanting()
+            && !mine.is_missing_data()
             && self.asked.is_some_and(|asked| now < asked + interval)
     }
 
     /// Returns the index of the next peer to contact, below `peers`.
     #[must_use]
-    pub fn peer(&self, peers: usize) -> usize {
+    pub fn next_peer(&self, peers: usize) -> usize {
         self.turn % peers.max(1)
     }
 
     /// Chooses the next step after a peer of kind `peer` reported the state `theirs`. `peers` is the number of peers.
-    pub fn on_state(
+    pub fn on_peer_state(
         &mut self,
         mine: &LocalState,
         theirs: &SegmentState,
@@ -263,7 +271,7 @@ impl Gossip {
     /// Returns the next step of the page copy in progress, or `otherwise` if log should be fetched next or the peer has no pages.
     fn copy_on(&self, mine: &LocalState, peer: SegmentKind, otherwise: Step) -> Step {
         match mine.copying.filter(|_| peer.is_full()) {
-            Some(Copying { point, next }) if self.pages_next || otherwise == Step::Rest => {
+            Some(PageCopyState { point, next }) if self.pages_next || otherwise == Step::Rest => {
                 Step::Copy { at: point, from: next }
             }
             _ => otherwise,
@@ -282,7 +290,7 @@ impl Gossip {
     }
 
     /// Records that the peer had nothing to offer or failed to deliver it, and moves on to the next peer.
-    pub fn on_rest(&mut self, now: Duration) {
+    pub fn on_no_progress(&mut self, now: Duration) {
         (self.asked, self.pause) = (Some(now), Duration::ZERO);
         self.turn = self.turn.wrapping_add(1);
     }

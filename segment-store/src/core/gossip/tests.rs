@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use proptest::prelude::*;
-use sextant_redo::batch::cut_after;
+use sextant_redo::batch::truncate_after;
 use sextant_redo::wire::{Append, Epochs, Reply, Request, SegmentError, SegmentState};
 use sextant_redo::{Batch, BatchHeader, Lsn, PageId, SegmentKind, TruncationRange, VolumeEpoch};
 
@@ -49,7 +49,7 @@ impl Copy {
                     }
                     self.store.on_durable(&entry, at, &mut |_, _, _| {}).expect("admitted entries apply");
                 }
-                self.store.answer(answer.expect("somebody waits").1)
+                self.store.build_reply(answer.expect("somebody waits").1)
             }
             Action::Reply(_, now) => now,
             Action::ReadLog(_, plan) => {
@@ -60,7 +60,7 @@ impl Copy {
                     let part = if last >= batch.header().last {
                         Some(batch.bytes().clone())
                     } else {
-                        cut_after(&batch, last)
+                        truncate_after(&batch, last)
                     };
                     batches.extend(part.into_iter().flatten());
                 }
@@ -177,11 +177,11 @@ impl World {
 
     /// Lets one segment gossip with one peer. Fetched log may be delayed. Returns true if there was something to do.
     fn gossip(&mut self, copy: usize, peer: usize, at_once: bool) -> bool {
-        let mine = LocalState::of(self.copies[copy].segment());
+        let mine = LocalState::from_segment(self.copies[copy].segment());
         let asked = mine.state.epochs;
         let step = match self.copies[peer].send(Request::Gossip { segment: SEGMENT, epochs: asked }) {
             Reply::State(theirs) => {
-                self.copies[copy].gossip.on_state(&mine, &theirs, SegmentKind::Full, COPIES - 1)
+                self.copies[copy].gossip.on_peer_state(&mine, &theirs, SegmentKind::Full, COPIES - 1)
             }
             Reply::Error(SegmentError::Fenced { current }) => {
                 Step::Record(Epochs { volume: current, ..asked })
@@ -377,9 +377,9 @@ fn an_older_list_is_not_taken_under_a_newer_epoch() {
     let ranges = vec![range(2, 0, 100)];
     copies[1].send(Request::Truncate { segment: SEGMENT, epochs: epochs(2), ranges: ranges.clone() });
     let ask = |copies: &mut [Copy; 2]| {
-        let mine = LocalState::of(copies[0].segment());
+        let mine = LocalState::from_segment(copies[0].segment());
         let theirs = copies[1].state();
-        copies[0].gossip.on_state(&mine, &theirs, SegmentKind::Full, 1)
+        copies[0].gossip.on_peer_state(&mine, &theirs, SegmentKind::Full, 1)
     };
     assert_eq!(ask(&mut copies), Step::TakeList(ranges));
     for copy in &mut copies {
@@ -410,13 +410,13 @@ fn a_peer_that_cannot_give_its_pages_is_not_the_only_one_asked() {
     };
     let (mut gossip, mut asked) = (Gossip::new(0), BTreeSet::new());
     for _ in 0..2 * COPIES {
-        let peer = gossip.peer(COPIES - 1);
+        let peer = gossip.next_peer(COPIES - 1);
         if let Step::Copy { at: Lsn::ZERO, .. } =
-            gossip.on_state(&mine, &state(90, 50), SegmentKind::Full, COPIES - 1)
+            gossip.on_peer_state(&mine, &state(90, 50), SegmentKind::Full, COPIES - 1)
         {
             asked.insert(peer);
         }
-        gossip.on_rest(Duration::ZERO);
+        gossip.on_no_progress(Duration::ZERO);
     }
     assert_eq!(asked.len(), COPIES - 1, "{asked:?}");
 }
@@ -444,7 +444,7 @@ fn standing(kind: SegmentKind, scl: u64) -> LocalState {
 fn peers_that_are_no_further_on_count_as_asked() {
     let (mut gossip, mine) = (Gossip::new(0), standing(SegmentKind::Full, 10));
     let peers = [told(90, 50), told(10, 0), told(10, 0), told(90, 60), told(10, 0)];
-    let mut step = |n: usize| gossip.on_state(&mine, &peers[n % 5], SegmentKind::Full, 5);
+    let mut step = |n: usize| gossip.on_peer_state(&mine, &peers[n % 5], SegmentKind::Full, 5);
     for n in 0..5 {
         assert_eq!(step(n), Step::Rest, "answer {n}");
     }
@@ -457,10 +457,10 @@ fn log_that_nobody_can_give_is_not_waited_for() {
     let (mut gossip, mine) = (Gossip::new(0), standing(SegmentKind::Full, 10));
     let peers = [told(90, 50), told(90, 60), told(90, 5), told(90, 70), told(90, 50)];
     let mut step = |n: usize, comes: bool| {
-        let step = gossip.on_state(&mine, &peers[n % 5], SegmentKind::Full, 5);
+        let step = gossip.on_peer_state(&mine, &peers[n % 5], SegmentKind::Full, 5);
         match step {
             Step::Fetch { .. } if comes => gossip.on_progress(Duration::ZERO, Duration::ZERO),
-            _ => gossip.on_rest(Duration::ZERO),
+            _ => gossip.on_no_progress(Duration::ZERO),
         }
         step
     };
@@ -479,19 +479,19 @@ fn log_that_nobody_can_give_is_not_waited_for() {
 fn whoever_got_a_part_goes_on_asking_soon() {
     let mut gossip = Gossip::new(0);
     let step = |gossip: &mut Gossip, scl, theirs: &SegmentState| {
-        gossip.on_state(&standing(SegmentKind::Full, scl), theirs, SegmentKind::Full, 5)
+        gossip.on_peer_state(&standing(SegmentKind::Full, scl), theirs, SegmentKind::Full, 5)
     };
     assert_eq!(step(&mut gossip, 10, &told(90, 50)), Step::Rest);
     assert_eq!(step(&mut gossip, 10, &told(20, 0)), Step::Fetch { after: Lsn(10), up_to: Lsn(20) });
     gossip.on_progress(Duration::ZERO, Duration::ZERO);
     assert_eq!(step(&mut gossip, 20, &told(20, 0)), Step::Rest);
-    gossip.on_rest(Duration::ZERO);
+    gossip.on_no_progress(Duration::ZERO);
     assert!(gossip.is_due(CATCH_UP_INTERVAL, &standing(SegmentKind::Full, 20)));
     // The peer that was ahead has left. After one round without it, the segment stops trying to catch up.
     for _ in 0..5 {
         assert_eq!(step(&mut gossip, 20, &told(20, 0)), Step::Rest);
     }
-    gossip.on_rest(Duration::ZERO);
+    gossip.on_no_progress(Duration::ZERO);
     assert!(!gossip.is_due(CATCH_UP_INTERVAL, &standing(SegmentKind::Full, 20)));
     assert!(gossip.is_due(HEALTHY_INTERVAL, &standing(SegmentKind::Full, 20)));
 }
@@ -504,7 +504,7 @@ fn pages_come_from_full_segments_only() {
         [SegmentKind::Tail, SegmentKind::Full, SegmentKind::Tail, SegmentKind::Full, SegmentKind::Tail];
     let steps = |mine: SegmentKind| {
         let (mut gossip, mine) = (Gossip::new(0), standing(mine, 10));
-        let mut step = |n: usize| (n, gossip.on_state(&mine, &ahead, kinds[n % 5], 5));
+        let mut step = |n: usize| (n, gossip.on_peer_state(&mine, &ahead, kinds[n % 5], 5));
         (0..10).map(&mut step).filter(|(_, step)| *step != Step::Rest).collect::<Vec<_>>()
     };
     let copies = steps(SegmentKind::Full);
@@ -518,22 +518,22 @@ fn pages_come_from_full_segments_only() {
 #[test]
 fn a_copy_that_its_peers_agree_with_asks_seldom_on_a_node_with_many() {
     let id = sextant_redo::SegmentId { volume: sextant_redo::VolumeId(1), pg: sextant_redo::PgId(0) };
-    let mine = LocalState::of(&Segment::create(id, Epochs::default(), SegmentKind::Full));
+    let mine = LocalState::from_segment(&Segment::create(id, Epochs::default(), SegmentKind::Full));
     let mut gossip = Gossip::new(0);
     let mut ask = |theirs: &SegmentState| {
-        gossip.on_state(&mine, theirs, SegmentKind::Full, 5);
-        gossip.on_rest(Duration::ZERO);
+        gossip.on_peer_state(&mine, theirs, SegmentKind::Full, 5);
+        gossip.on_no_progress(Duration::ZERO);
         gossip.clone()
     };
-    assert!(!ask(&mine.state).can_wait(HEALTHY_INTERVAL, &mine, 3200), "one peer may lack the same log");
+    assert!(!ask(&mine.state).can_postpone(HEALTHY_INTERVAL, &mine, 3200), "one peer may lack the same log");
     let agreed = ask(&mine.state);
-    assert!(agreed.can_wait(HEALTHY_INTERVAL, &mine, 3200));
+    assert!(agreed.can_postpone(HEALTHY_INTERVAL, &mine, 3200));
     assert!(
-        !agreed.can_wait(HEALTHY_INTERVAL, &mine, 10)
-            && !agreed.can_wait(HEALTHY_INTERVAL * 100, &mine, 3200)
+        !agreed.can_postpone(HEALTHY_INTERVAL, &mine, 10)
+            && !agreed.can_postpone(HEALTHY_INTERVAL * 100, &mine, 3200)
     );
-    assert!(!agreed.can_wait(HEALTHY_INTERVAL, &LocalState { holes: 1, ..mine.clone() }, 3200));
-    assert!(!ask(&SegmentState { scl: Lsn(9), ..mine.state.clone() }).can_wait(
+    assert!(!agreed.can_postpone(HEALTHY_INTERVAL, &LocalState { holes: 1, ..mine.clone() }, 3200));
+    assert!(!ask(&SegmentState { scl: Lsn(9), ..mine.state.clone() }).can_postpone(
         HEALTHY_INTERVAL,
         &mine,
         3200

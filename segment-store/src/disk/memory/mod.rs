@@ -7,7 +7,7 @@ use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
 use std::io;
 
-use super::{AlignedBuf, Disk, FileId, Flush, LocalFuture, Transfer};
+use super::{AlignedBuf, Disk, FileId, FlushMethod, LocalFuture, TransferResult};
 use trace::{Operation, Write};
 
 /// The contents of a folder's files, by name.
@@ -240,15 +240,21 @@ impl Disk for MemoryDisk {
         Ok(self.files.borrow().get(name).cloned())
     }
 
-    fn append(&self, file: FileId, offset: u64, bytes: AlignedBuf, _: Flush) -> LocalFuture<'_, Transfer> {
+    fn append(
+        &self,
+        file: FileId,
+        offset: u64,
+        bytes: AlignedBuf,
+        _: FlushMethod,
+    ) -> LocalFuture<'_, TransferResult> {
         ready((self.put(file, offset, &bytes, true), bytes))
     }
 
-    fn write(&self, file: FileId, offset: u64, bytes: AlignedBuf) -> LocalFuture<'_, Transfer> {
+    fn write(&self, file: FileId, offset: u64, bytes: AlignedBuf) -> LocalFuture<'_, TransferResult> {
         ready((self.put(file, offset, &bytes, false), bytes))
     }
 
-    fn read(&self, file: FileId, offset: u64, mut into: AlignedBuf) -> LocalFuture<'_, Transfer> {
+    fn read(&self, file: FileId, offset: u64, mut into: AlignedBuf) -> LocalFuture<'_, TransferResult> {
         let result = self.step("read").and_then(|()| {
             let name = self.name_of(file)?;
             let files = self.files.borrow();

@@ -76,7 +76,7 @@ fn a_tail_makes_no_pages_and_serves_none() {
             assert!(matches!(tail, Reply::Error(SegmentError::BadRequest { .. })), "{tail:?}");
         }
         let node = group.node(TAIL);
-        assert_eq!(node.segments.borrow().pending_records(), 0);
+        assert_eq!(node.segments.borrow().pending_record_count(), 0);
         assert_eq!(node.segments.borrow().segments()[&SEGMENT].pages.map().blocks().count(), 0);
     });
 }
@@ -118,7 +118,7 @@ fn a_full_segment_that_is_behind_gets_log_from_a_tail() {
         heal(&group, 2);
         until("copy 2 has everything", || group.scl(2) == writer.last).await;
         same_pages(&group, 2, &writer).await;
-        let copying = group.node(2).segments.borrow().segments()[&SEGMENT].segment.copying();
+        let copying = group.node(2).segments.borrow().segments()[&SEGMENT].segment.copy_in_progress();
         assert_eq!(copying, None);
     });
 }

@@ -22,7 +22,7 @@ use tokio::time::sleep;
 use tokio_postgres::Client;
 
 use crate::bank;
-use crate::process::Role;
+use crate::process::RoleProcess;
 use crate::report::Report;
 use ledger::{Moment, Rows};
 pub(crate) use tools::Tools;
@@ -72,7 +72,7 @@ const ACTIONS: [Action; 11] = {
 pub(crate) struct Operator {
     tools: Tools,
     rng: Rng,
-    engine: Role,
+    engine: RoleProcess,
     rows: Rows,
     /// The rows that undoing the last rewind would bring back.
     left: Option<Rows>,
@@ -174,9 +174,9 @@ impl Operator {
 
     /// Connects to the ledger's engine, starting it if necessary.
     async fn connect(&mut self) -> Result<Client, String> {
-        self.engine.ended();
+        self.engine.take_exit_status();
         self.engine.start().map_err(|error| error.to_string())?;
-        Ok(bank::connect_within(&[self.tools.ports[0].0], START_LIMIT)
+        Ok(bank::connect_to_writer(&[self.tools.ports[0].0], START_LIMIT)
             .await
             .ok_or("the ledger's engine does not answer")?)
     }
@@ -187,7 +187,7 @@ impl Operator {
         for _ in 0..self.rng.between(1, 4) {
             let time = query(&client, "select clock_timestamp()").await?.pop().ok_or("no time")?;
             self.moments.push(Moment { time, rows: self.rows.clone() });
-            if self.rng.percent(10) {
+            if self.rng.chance_percent(10) {
                 sleep(Duration::from_millis(1500)).await;
             }
             self.counter += 1;
@@ -229,7 +229,7 @@ impl Operator {
     async fn inspect(&mut self, name: &str, command: &[&str], wanted: &Rows) -> Result<(), String> {
         let mut engine = self.tools.engine(1, name);
         engine.start().map_err(|error| error.to_string())?;
-        let client = bank::connect_within(&[self.tools.ports[1].0], START_LIMIT).await;
+        let client = bank::connect_to_writer(&[self.tools.ports[1].0], START_LIMIT).await;
         let found = rows(&client.ok_or("the new volume's engine does not answer")?).await?;
         self.compare(&format!("{name}, made by {command:?}"), wanted, &found);
         engine.kill();

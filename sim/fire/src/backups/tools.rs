@@ -9,7 +9,7 @@ use sextant_meta::{MetaClient, VolumeInfo};
 use tokio::time::{sleep, timeout};
 use tokio_postgres::Client;
 
-use crate::process::Role;
+use crate::process::RoleProcess;
 
 /// Timeouts for a command and for a SQL statement.
 const COMMAND_LIMIT: Duration = Duration::from_secs(60);
@@ -58,7 +58,7 @@ impl Tools {
     }
 
     /// Returns an engine for `volume`, not yet started, on the port pair `place` (0 or 1).
-    pub(super) fn engine(&self, place: usize, volume: &str) -> Role {
+    pub(super) fn engine(&self, place: usize, volume: &str) -> RoleProcess {
         let (name, (sql, http)) = (format!("engine-{volume}"), self.ports[place]);
         let [sql, http] = [sql, http].map(|port| format!("127.0.0.1:{port}"));
         let archive = self.archive.display().to_string();
@@ -88,7 +88,7 @@ impl Tools {
             .chain(must_exist)
             .chain(self.flags.iter().cloned())
             .collect();
-        Role::new(name.clone(), &self.sextant, words, self.logs.join(format!("{name}.log")))
+        RoleProcess::new(name.clone(), &self.sextant, words, self.logs.join(format!("{name}.log")))
     }
 
     /// Looks up a volume by name, waiting for the metadata group to respond.

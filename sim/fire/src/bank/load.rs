@@ -9,8 +9,8 @@ use tokio::task::JoinHandle;
 use tokio_postgres::{Client, Error, Statement};
 
 use super::pace::CommitProgress;
-use super::reader::{Reader, Reads};
-use super::{ACCOUNTS, BRANCHES, TELLERS, try_connect_to};
+use super::reader::{Reader, SnapshotCheckResults};
+use super::{ACCOUNTS, BRANCHES, TELLERS, try_connect_to_writer};
 
 /// The pause after a failed connection attempt.
 const RECONNECT_PAUSE: Duration = Duration::from_millis(50);
@@ -39,7 +39,7 @@ impl Endpoints {
     /// Connects to the current endpoint. On failure, advances to the next endpoint, pauses and returns `None`.
     pub(super) async fn connect(&mut self) -> Option<(u16, Client)> {
         let port = self.ports[self.next % self.ports.len()];
-        match try_connect_to(port).await {
+        match try_connect_to_writer(port).await {
             Some(client) => Some((port, client)),
             None => {
                 self.next += 1;
@@ -64,27 +64,27 @@ pub struct LoadConfig {
 }
 
 /// A running bank workload.
-pub struct Load {
+pub struct BankWorkload {
     stop: Arc<AtomicBool>,
-    pace: Arc<CommitProgress>,
+    commit_progress: Arc<CommitProgress>,
     tellers: Vec<(i32, JoinHandle<Ledger>)>,
-    readers: Vec<JoinHandle<Reads>>,
+    readers: Vec<JoinHandle<SnapshotCheckResults>>,
 }
 
 /// The combined records of all clients after they have stopped.
 #[derive(Debug)]
-pub struct Outcome {
+pub struct WorkloadResult {
     pub(super) ledgers: BTreeMap<i32, Ledger>,
     /// The results of the read-only clients.
-    pub reads: Reads,
+    pub reads: SnapshotCheckResults,
     /// The number of failed statements, lost connections and timeouts.
     pub errors: u64,
 }
 
-impl Load {
+impl BankWorkload {
     /// Starts the clients against the engines at `ports`.
     #[must_use]
-    pub fn start(ports: &[u16], crew: LoadConfig) -> Load {
+    pub fn start(ports: &[u16], crew: LoadConfig) -> BankWorkload {
         let (stop, pace) = (Arc::new(AtomicBool::new(false)), Arc::new(CommitProgress::default()));
         let endpoints = Endpoints { ports: ports.into(), next: 0 };
         let teller = |number: i32| {
@@ -105,29 +105,29 @@ impl Load {
             tokio::spawn(reader.work())
         };
         let readers = (0..crew.readers).map(reader).collect();
-        Load { stop, pace, tellers, readers }
+        BankWorkload { stop, commit_progress: pace, tellers, readers }
     }
 
     /// Returns the live commit statistics.
     #[must_use]
-    pub fn pace(&self) -> &Arc<CommitProgress> {
-        &self.pace
+    pub fn commit_progress(&self) -> &Arc<CommitProgress> {
+        &self.commit_progress
     }
 
     /// Waits until `more` further transfers are acknowledged. Returns false if that takes longer than `patience`.
-    pub async fn wait_for(&self, more: u64, patience: Duration) -> bool {
-        let (target, deadline) = (self.pace.acks() + more, Instant::now() + patience);
-        while self.pace.acks() < target && Instant::now() < deadline {
+    pub async fn wait_for_acks(&self, more: u64, patience: Duration) -> bool {
+        let (target, deadline) = (self.commit_progress.ack_count() + more, Instant::now() + patience);
+        while self.commit_progress.ack_count() < target && Instant::now() < deadline {
             tokio::time::sleep(Duration::from_millis(10)).await;
         }
-        self.pace.acks() >= target
+        self.commit_progress.ack_count() >= target
     }
 
     /// Lets each client finish its current work and collects the clients' records.
     ///
     /// # Panics
     /// If a client hangs or has panicked, because the bank can then not be verified.
-    pub async fn stop(self) -> Outcome {
+    pub async fn stop(self) -> WorkloadResult {
         self.stop.store(true, Ordering::SeqCst);
         let mut ledgers = BTreeMap::new();
         let deadline = tokio::time::Instant::now() + STOP_LIMIT;
@@ -135,19 +135,19 @@ impl Load {
             let ledger = tokio::time::timeout_at(deadline, client).await;
             ledgers.insert(number, ledger.expect("a client hangs").expect("a client panicked"));
         }
-        let mut reads = Reads::default();
+        let mut reads = SnapshotCheckResults::default();
         for reader in self.readers {
             let seen = tokio::time::timeout_at(deadline, reader).await;
             reads.add(seen.expect("a reader hangs").expect("a reader panicked"));
         }
-        Outcome { ledgers, reads, errors: self.pace.errors() }
+        WorkloadResult { ledgers, reads, errors: self.commit_progress.error_count() }
     }
 }
 
-impl Outcome {
+impl WorkloadResult {
     /// Merges the outcome of another load, whose client numbers must be different.
     #[must_use]
-    pub fn and(mut self, other: Outcome) -> Outcome {
+    pub fn merge(mut self, other: WorkloadResult) -> WorkloadResult {
         self.ledgers.extend(other.ledgers);
         self.reads.add(other.reads);
         self.errors += other.errors;
@@ -157,7 +157,7 @@ impl Outcome {
     /// Returns the number of errors that engines returned to transfers, by SQLSTATE. Lost connections and timeouts are not
     /// included.
     #[must_use]
-    pub fn refused(&self) -> BTreeMap<String, u64> {
+    pub fn error_counts_by_sqlstate(&self) -> BTreeMap<String, u64> {
         let mut all = BTreeMap::new();
         for (code, times) in self.ledgers.values().flat_map(|ledger| &ledger.refused) {
             *all.entry(code.clone()).or_default() += times;
@@ -167,7 +167,7 @@ impl Outcome {
 
     /// Returns the number of acknowledged transfers.
     #[must_use]
-    pub fn acked(&self) -> usize {
+    pub fn ack_count(&self) -> usize {
         self.ledgers.values().map(|ledger| ledger.acked.len()).sum()
     }
 }

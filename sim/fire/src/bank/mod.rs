@@ -24,9 +24,9 @@ mod pace;
 mod reader;
 mod verdict;
 
-pub use load::{Load, LoadConfig, Outcome};
+pub use load::{BankWorkload, LoadConfig, WorkloadResult};
 pub use pace::CommitProgress;
-pub use reader::Reads;
+pub use reader::SnapshotCheckResults;
 pub use verdict::Verdict;
 
 const BRANCHES: i32 = 4;
@@ -38,7 +38,7 @@ const CLIENTS_MAX: i32 = 64;
 const CONNECT_LIMIT: Duration = Duration::from_secs(3);
 
 /// Connects to the writer on a local port. Returns `None` if there is no response or the engine is a replica.
-pub async fn try_connect_to(port: u16) -> Option<Client> {
+pub async fn try_connect_to_writer(port: u16) -> Option<Client> {
     attempt(port, "read-write").await
 }
 
@@ -52,12 +52,12 @@ async fn attempt(port: u16, wanted: &str) -> Option<Client> {
 }
 
 /// Connects to the first writer that responds on one of `ports`, waiting at most `patience`.
-pub async fn connect_within(ports: &[u16], patience: Duration) -> Option<Client> {
+pub async fn connect_to_writer(ports: &[u16], patience: Duration) -> Option<Client> {
     first_within(ports, "read-write", patience).await
 }
 
 /// Connects to the engine on `port`, whether writer or replica, waiting at most `patience`.
-pub async fn connect_to_any(port: u16, patience: Duration) -> Option<Client> {
+pub async fn connect_to_engine(port: u16, patience: Duration) -> Option<Client> {
     first_within(&[port], "any", patience).await
 }
 
@@ -75,7 +75,7 @@ async fn first_within(ports: &[u16], wanted: &str, patience: Duration) -> Option
 }
 
 /// Creates and fills the tables.
-pub async fn create(client: &Client) -> Result<(), Error> {
+pub async fn create_tables(client: &Client) -> Result<(), Error> {
     client
         .batch_execute(
             "CREATE TABLE bank_branches (bid int NOT NULL, bbalance int, filler char(88));
@@ -132,7 +132,21 @@ async fn sum(client: &Client, table: &str, column: &str) -> Result<i64, Error> {
 }
 
 // Names that release 0.2.0 exported.
+#[deprecated(since = "0.3.0", note = "renamed to `BankWorkload`")]
+pub use self::BankWorkload as Load;
 #[deprecated(since = "0.3.0", note = "renamed to `CommitProgress`")]
 pub use self::CommitProgress as Pace;
 #[deprecated(since = "0.3.0", note = "renamed to `LoadConfig`")]
 pub use self::LoadConfig as Crew;
+#[deprecated(since = "0.3.0", note = "renamed to `SnapshotCheckResults`")]
+pub use self::SnapshotCheckResults as Reads;
+#[deprecated(since = "0.3.0", note = "renamed to `WorkloadResult`")]
+pub use self::WorkloadResult as Outcome;
+#[deprecated(since = "0.3.0", note = "renamed to `connect_to_engine`")]
+pub use self::connect_to_engine as connect_to_any;
+#[deprecated(since = "0.3.0", note = "renamed to `connect_to_writer`")]
+pub use self::connect_to_writer as connect_within;
+#[deprecated(since = "0.3.0", note = "renamed to `create_tables`")]
+pub use self::create_tables as create;
+#[deprecated(since = "0.3.0", note = "renamed to `try_connect_to_writer`")]
+pub use self::try_connect_to_writer as try_connect_to;

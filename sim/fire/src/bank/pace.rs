@@ -9,8 +9,8 @@ use super::CLIENTS_MAX;
 /// Commit statistics, shared by all clients of a load and by the test driver.
 #[derive(Debug)]
 pub struct CommitProgress {
-    acks: AtomicU64,
-    errors: AtomicU64,
+    ack_count: AtomicU64,
+    error_count: AtomicU64,
     /// The last acknowledged sequence number of each client.
     latest: [AtomicI64; CLIENTS_MAX as usize],
     gaps: Mutex<Gaps>,
@@ -42,8 +42,8 @@ impl Default for CommitProgress {
         let gaps =
             Gaps { last: now, due_since: Some(now), longest: Duration::ZERO, longest_due: Duration::ZERO };
         CommitProgress {
-            acks: AtomicU64::new(0),
-            errors: AtomicU64::new(0),
+            ack_count: AtomicU64::new(0),
+            error_count: AtomicU64::new(0),
             latest: std::array::from_fn(|_| AtomicI64::new(0)),
             gaps: Mutex::new(gaps),
         }
@@ -53,14 +53,14 @@ impl Default for CommitProgress {
 impl CommitProgress {
     /// Returns the number of transfers acknowledged so far.
     #[must_use]
-    pub fn acks(&self) -> u64 {
-        self.acks.load(Ordering::SeqCst)
+    pub fn ack_count(&self) -> u64 {
+        self.ack_count.load(Ordering::SeqCst)
     }
 
     /// Returns the number of failed statements, lost connections and timeouts so far.
     #[must_use]
-    pub fn errors(&self) -> u64 {
-        self.errors.load(Ordering::SeqCst)
+    pub fn error_count(&self) -> u64 {
+        self.error_count.load(Ordering::SeqCst)
     }
 
     /// Sets whether commits are expected from now on. Only then does a gap count as overdue.
@@ -73,23 +73,23 @@ impl CommitProgress {
 
     /// Returns how long commits have currently been expected without one being acknowledged.
     #[must_use]
-    pub fn overdue(&self) -> Duration {
+    pub fn stall_duration(&self) -> Duration {
         self.gaps().due(Instant::now())
     }
 
     /// Returns the longest gap between commits, and the longest gap while commits were expected.
     #[must_use]
-    pub fn longest(&self) -> (Duration, Duration) {
+    pub fn longest_gaps(&self) -> (Duration, Duration) {
         let gaps = self.gaps();
         (gaps.longest, gaps.longest_due)
     }
 
     pub(super) fn failed(&self) {
-        self.errors.fetch_add(1, Ordering::SeqCst);
+        self.error_count.fetch_add(1, Ordering::SeqCst);
     }
 
     pub(super) fn acknowledged(&self, client: i32, seq: i64) {
-        self.acks.fetch_add(1, Ordering::SeqCst);
+        self.ack_count.fetch_add(1, Ordering::SeqCst);
         self.latest[client as usize].fetch_max(seq, Ordering::SeqCst);
         let mut gaps = self.gaps();
         let now = Instant::now();
@@ -117,15 +117,15 @@ mod tests {
         pace.acknowledged(3, 7);
         pace.expect_commits(false);
         std::thread::sleep(Duration::from_millis(60));
-        assert_eq!(pace.overdue(), Duration::ZERO);
+        assert_eq!(pace.stall_duration(), Duration::ZERO);
         pace.expect_commits(true);
         std::thread::sleep(Duration::from_millis(20));
-        assert!(pace.overdue() >= Duration::from_millis(20));
-        let overdue = pace.overdue();
+        assert!(pace.stall_duration() >= Duration::from_millis(20));
+        let overdue = pace.stall_duration();
         pace.acknowledged(3, 8);
-        let (longest, longest_due) = pace.longest();
+        let (longest, longest_due) = pace.longest_gaps();
         assert!(longest >= Duration::from_millis(80), "{longest:?}");
         assert!(longest_due >= overdue && longest_due < longest, "{longest_due:?}");
-        assert_eq!((pace.acks(), pace.latest()[3]), (2, 8));
+        assert_eq!((pace.ack_count(), pace.latest()[3]), (2, 8));
     }
 }

@@ -20,7 +20,7 @@ const EXAMPLES_MAX: usize = 5;
 
 /// The results of the readers' snapshot checks.
 #[derive(Debug, Default)]
-pub struct Reads {
+pub struct SnapshotCheckResults {
     /// The number of snapshots read completely.
     pub snapshots: u64,
     /// Snapshots whose sums did not agree.
@@ -31,8 +31,8 @@ pub struct Reads {
     pub examples: Vec<String>,
 }
 
-impl Reads {
-    pub(super) fn add(&mut self, other: Reads) {
+impl SnapshotCheckResults {
+    pub(super) fn add(&mut self, other: SnapshotCheckResults) {
         self.snapshots += other.snapshots;
         self.wrong_sums += other.wrong_sums;
         self.stale += other.stale;
@@ -56,8 +56,8 @@ pub(super) struct Reader {
 }
 
 impl Reader {
-    pub(super) async fn work(mut self) -> Reads {
-        let mut reads = Reads::default();
+    pub(super) async fn work(mut self) -> SnapshotCheckResults {
+        let mut reads = SnapshotCheckResults::default();
         let mut seen = vec![0; CLIENTS_MAX as usize];
         while !self.stop.load(Ordering::SeqCst) {
             let Some((port, client)) = self.endpoints.connect().await else { continue };
@@ -80,7 +80,7 @@ impl Reader {
         port: u16,
         client: &Client,
         seen: &mut [i64],
-        reads: &mut Reads,
+        reads: &mut SnapshotCheckResults,
     ) -> Result<(), Error> {
         let acknowledged = self.pace.latest();
         client.batch_execute("BEGIN ISOLATION LEVEL REPEATABLE READ").await?;

@@ -5,7 +5,7 @@ use std::fmt;
 
 use tokio_postgres::{Client, Error};
 
-use super::load::Outcome;
+use super::load::WorkloadResult;
 use super::{balances, sum};
 
 /// The result of comparing the bank's tables with the transfers that the clients sent.
@@ -38,12 +38,12 @@ impl Verdict {
             && self.duplicated.is_empty()
             && self.strange.is_empty()
             && self.torn.is_empty()
-            && self.sums_agree()
+            && self.has_matching_sums()
     }
 
     /// Whether all four sums agree.
     #[must_use]
-    pub fn sums_agree(&self) -> bool {
+    pub fn has_matching_sums(&self) -> bool {
         self.sums.iter().all(|sum| *sum == self.sums[0])
     }
 
@@ -69,14 +69,14 @@ impl fmt::Display for Verdict {
                 write!(f, " (first: client {client}, number {seq})")?;
             }
         }
-        let sums = if self.sums_agree() { "agree" } else { "DO NOT AGREE" };
+        let sums = if self.has_matching_sums() { "agree" } else { "DO NOT AGREE" };
         write!(f, ", half done {}, sums {sums} {:?}", self.torn.len(), self.sums)
     }
 }
 
-impl Outcome {
+impl WorkloadResult {
     /// Reads the bank's tables and compares them with the clients' records.
-    pub async fn verdict(&self, client: &Client) -> Result<Verdict, Error> {
+    pub async fn verify(&self, client: &Client) -> Result<Verdict, Error> {
         client.batch_execute("BEGIN ISOLATION LEVEL REPEATABLE READ").await?;
         let mut verdict = Verdict::default();
         let mut there: BTreeMap<i32, BTreeSet<i64>> = BTreeMap::new();

@@ -22,7 +22,7 @@ pub enum Fault {
         stall: Duration,
     },
     /// Connections are accepted and stay open, but data in the given directions is held until the fault ends.
-    HalfOpen(Silence),
+    HalfOpen(BlockedDirection),
     /// Limits the bandwidth.
     Slow {
         /// Bytes per second, for each direction of each connection.
@@ -39,7 +39,7 @@ pub enum Fault {
 
 /// The directions that a half-open link blocks.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Silence {
+pub enum BlockedDirection {
     /// Data sent to the proxied process.
     ToTarget,
     /// Data sent by the proxied process.
@@ -59,9 +59,9 @@ impl Fault {
     /// Whether this fault blocks data in the direction `way`.
     pub(super) fn silences(self, way: LinkDirection) -> bool {
         match self {
-            Fault::HalfOpen(Silence::Both) => true,
-            Fault::HalfOpen(Silence::ToTarget) => way == LinkDirection::ToTarget,
-            Fault::HalfOpen(Silence::FromTarget) => way == LinkDirection::FromTarget,
+            Fault::HalfOpen(BlockedDirection::Both) => true,
+            Fault::HalfOpen(BlockedDirection::ToTarget) => way == LinkDirection::ToTarget,
+            Fault::HalfOpen(BlockedDirection::FromTarget) => way == LinkDirection::FromTarget,
             _ => false,
         }
     }
@@ -73,7 +73,7 @@ impl Fault {
             Fault::None => "none",
             Fault::Delay { .. } => "delay",
             Fault::Loss { .. } => "loss",
-            Fault::HalfOpen(Silence::Both) => "silence",
+            Fault::HalfOpen(BlockedDirection::Both) => "silence",
             Fault::HalfOpen(_) => "half-open",
             Fault::Slow { .. } => "slow",
             Fault::Reset => "reset",
@@ -87,9 +87,9 @@ impl fmt::Display for Fault {
         match self {
             Fault::Delay { mean } => write!(f, "delay of {mean:?}"),
             Fault::Loss { percent, stall } => write!(f, "loss of {percent} %, stalling {stall:?}"),
-            Fault::HalfOpen(Silence::ToTarget) => f.write_str("silence towards it"),
-            Fault::HalfOpen(Silence::FromTarget) => f.write_str("silence from it"),
-            Fault::HalfOpen(Silence::Both) => f.write_str("silence both ways"),
+            Fault::HalfOpen(BlockedDirection::ToTarget) => f.write_str("silence towards it"),
+            Fault::HalfOpen(BlockedDirection::FromTarget) => f.write_str("silence from it"),
+            Fault::HalfOpen(BlockedDirection::Both) => f.write_str("silence both ways"),
             Fault::Slow { bytes_per_second } => write!(f, "{bytes_per_second} bytes per second"),
             Fault::Corrupt { every_bytes } => write!(f, "a flipped bit every {every_bytes} bytes"),
             Fault::None | Fault::Reset => f.write_str(self.kind()),

@@ -25,7 +25,7 @@ mod pump;
 #[cfg(test)]
 mod tests;
 
-pub use fault::{Fault, Silence};
+pub use fault::{BlockedDirection, Fault};
 
 /// A proxy's activity counters.
 #[derive(Debug, Default)]
@@ -117,3 +117,7 @@ fn reset(stream: &TcpStream) {
     // If setting the option fails, the socket is closed normally when dropped.
     let _ = stream.set_zero_linger();
 }
+
+// Names that release 0.2.0 exported.
+#[deprecated(since = "0.3.0", note = "renamed to `BlockedDirection`")]
+pub use self::BlockedDirection as Silence;

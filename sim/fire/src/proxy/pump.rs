@@ -65,7 +65,7 @@ impl Pump<'_> {
             Fault::Slow { bytes_per_second } => {
                 Ok(Duration::from_micros(bytes.len() as u64 * 1_000_000 / bytes_per_second.max(1)))
             }
-            Fault::Loss { percent, stall } if self.rng.percent(u64::from(percent)) => {
+            Fault::Loss { percent, stall } if self.rng.chance_percent(u64::from(percent)) => {
                 sleep(stall).await;
                 Err(Broken)
             }

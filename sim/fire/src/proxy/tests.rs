@@ -128,7 +128,7 @@ async fn loss_stalls_then_resets() {
 
 #[tokio::test]
 async fn half_open_accepts_keeps_silent_and_delivers_when_it_is_over() {
-    for silence in [Silence::ToTarget, Silence::FromTarget, Silence::Both] {
+    for silence in [BlockedDirection::ToTarget, BlockedDirection::FromTarget, BlockedDirection::Both] {
         let (proxy, listen, mut old) = echoing().await;
         proxy.set(Fault::HalfOpen(silence));
         let mut new = TcpStream::connect(listen).await.expect("accepted");
@@ -151,7 +151,7 @@ async fn half_open_one_way_passes_the_other() {
     let listen = free_port().await;
     let target = listener.local_addr().expect("address");
     let proxy = Proxy::start(listen, target, 1).await.expect("listens");
-    proxy.set(Fault::HalfOpen(Silence::FromTarget));
+    proxy.set(Fault::HalfOpen(BlockedDirection::FromTarget));
     let mut client = TcpStream::connect(listen).await.expect("accepted");
     let (mut server, _) = listener.accept().await.expect("connected");
     client.write_all(b"question").await.expect("sent");

@@ -17,8 +17,8 @@
 //! The operand of a unary `+` or `-` includes operators with a precedence above 90. That of `@` or `|/` includes those above 80.
 
 use sextant_parser::ast::{
-    Argument, Elements, Expr, ExprKind, FunctionCall, Literal, Matching, ObjectName, Operation, Operator,
-    Quantified, SourcePosition, Spelling, TypeName,
+    Argument, Expr, ExprKind, FunctionCall, InfixOperation, Literal, ObjectName, Operator, PatternOperator,
+    QuantifiedComparison, QuantifiedOperand, SourcePosition, SpecialCallSyntax, TypeName,
 };
 
 use super::tokens::Token;
@@ -41,7 +41,7 @@ fn operator(symbol: &str) -> Operator {
     Operator { qualifier: Vec::new(), symbol: symbol.to_owned().into() }
 }
 
-fn call(name: &[&str], args: Vec<Expr>, spelled: Option<Spelling>) -> FunctionCall {
+fn call(name: &[&str], args: Vec<Expr>, spelled: Option<SpecialCallSyntax>) -> FunctionCall {
     let parts = name.iter().map(|part| (*part).to_owned()).collect();
     FunctionCall {
         name: ObjectName { parts, at: SourcePosition(0) },
@@ -57,13 +57,13 @@ fn call(name: &[&str], args: Vec<Expr>, spelled: Option<Spelling>) -> FunctionCa
     }
 }
 
-fn spelled(name: &str, args: Vec<Expr>, spelling: Spelling) -> Expr {
+fn spelled(name: &str, args: Vec<Expr>, spelling: SpecialCallSyntax) -> Expr {
     node(ExprKind::Call(Box::new(call(&["pg_catalog", name], args, Some(spelling)))))
 }
 
 /// Appends an infix operation to the expression's chain of operations.
 fn infix(mut left: Expr, op: Operator, right: Expr) -> Expr {
-    let operation = Operation { op, at: SourcePosition(0), right };
+    let operation = InfixOperation { op, at: SourcePosition(0), right };
     if let ExprKind::Infix { rest, .. } = &mut left.kind {
         rest.push(operation);
         return left;
@@ -170,8 +170,8 @@ impl Reader {
             let high = Box::new(self.expression(60)?);
             return Some(node(ExprKind::Between { arg, low, high, symmetric: false, negated }));
         }
-        let matching = if self.eat("ILIKE") { Matching::ILike } else { Matching::Like };
-        if matching == Matching::Like {
+        let matching = if self.eat("ILIKE") { PatternOperator::ILike } else { PatternOperator::Like };
+        if matching == PatternOperator::Like {
             self.expect("LIKE")?;
         }
         let pattern = Box::new(self.expression(60)?);
@@ -186,8 +186,8 @@ impl Reader {
             return Some(infix(left, op, self.expression(binding)?));
         }
         self.next += 1;
-        let right = Elements::Query(Box::new(self.parenthesised(Self::query)?));
-        Some(node(ExprKind::Quantified(Box::new(Quantified { left, op, all, right }))))
+        let right = QuantifiedOperand::Query(Box::new(self.parenthesised(Self::query)?));
+        Some(node(ExprKind::Quantified(Box::new(QuantifiedComparison { left, op, all, right }))))
     }
 
     /// Parses the condition after IS.
@@ -279,12 +279,12 @@ impl Reader {
             "EXTRACT" => {
                 let field = node(ExprKind::Literal(Literal::String(self.name()?)));
                 self.expect("FROM")?;
-                Some(spelled("extract", vec![field, self.expression(0)?], Spelling::Extract))
+                Some(spelled("extract", vec![field, self.expression(0)?], SpecialCallSyntax::Extract))
             }
             "POSITION" => {
                 let sought = self.expression(60)?;
                 self.expect("IN")?;
-                Some(spelled("position", vec![self.expression(0)?, sought], Spelling::Position))
+                Some(spelled("position", vec![self.expression(0)?, sought], SpecialCallSyntax::Position))
             }
             "TRIM" => self.trim(),
             _ => {
@@ -306,11 +306,11 @@ impl Reader {
 
     fn trim(&mut self) -> Read<Expr> {
         let (name, spelling) = match () {
-            () if self.eat("LEADING") => ("ltrim", Spelling::TrimLeading),
-            () if self.eat("TRAILING") => ("rtrim", Spelling::TrimTrailing),
+            () if self.eat("LEADING") => ("ltrim", SpecialCallSyntax::TrimLeading),
+            () if self.eat("TRAILING") => ("rtrim", SpecialCallSyntax::TrimTrailing),
             () => {
                 self.eat("BOTH");
-                ("btrim", Spelling::TrimBoth)
+                ("btrim", SpecialCallSyntax::TrimBoth)
             }
         };
         let mut args = vec![self.expression(0)?];

@@ -1,9 +1,9 @@
 //! Parses queries stored in format 1.
 
 use sextant_parser::ast::{
-    Alias, CommonTable, Distinct, Expr, ExprKind, FromItem, GroupBy, GroupingItem, JoinCondition, JoinKind,
-    Limit, Literal, ObjectName, Query, QueryBody, RelationName, Select, SetOperation, SetOperator, SortBy,
-    SourcePosition, Statement, Target, With,
+    Alias, CommonTableExpr, Distinct, Expr, ExprKind, FromItem, GroupBy, GroupingItem, JoinCondition,
+    JoinKind, Limit, Literal, ObjectName, Query, QueryBody, RelationName, Select, SetOperation, SetOperator,
+    SortBy, SourcePosition, Statement, Target, With,
 };
 
 use super::tokens::Token;
@@ -111,7 +111,15 @@ impl Reader {
             };
             let statement = Box::new(Statement::Query(Box::new(r.parenthesised(Self::query)?)));
             let (search, cycle) = (None, None);
-            Some(CommonTable { name, columns, materialized, statement, search, cycle, at: SourcePosition(0) })
+            Some(CommonTableExpr {
+                name,
+                columns,
+                materialized,
+                statement,
+                search,
+                cycle,
+                at: SourcePosition(0),
+            })
         })?;
         Some(With { recursive: false, queries, at: SourcePosition(0) })
     }

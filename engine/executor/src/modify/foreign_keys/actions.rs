@@ -7,7 +7,7 @@ use sextant_query::bind::{ForeignKeyGraph, ForeignKeyLink, TableForeignKeys, are
 use sextant_query::expr::cast::cast;
 use sextant_tables::table::{LockOutcome, RowId};
 use sextant_tables::txn::{LockWait, RowLock, Snapshot};
-use sextant_values::{Datum, Formatting, SqlError, SqlResult, coerce_length, sqlstate};
+use sextant_values::{Datum, FormatContext, SqlError, SqlResult, coerce_length, sqlstate};
 
 use super::AfterEventQueue;
 use super::rows::{as_integer, child_rows, same_key};
@@ -30,7 +30,7 @@ pub(super) async fn apply_action(
     let Some(linked) = referential.tables.get(&link.child.oid) else { return Ok(()) };
     let child = &linked.table;
     let deletes = action == ForeignAction::Cascade && new.is_none();
-    let following = ActionContext { link, linked, new, action, newest: cx.txn.newest() };
+    let following = ActionContext { link, linked, new, action, newest: cx.txn.unbounded_snapshot() };
     for (id, _) in child_rows(link, old, &following.newest, usize::MAX).await? {
         if deletes {
             let Some(row) = following.lock(id, RowLock::Update, cx).await? else { continue };
@@ -41,7 +41,7 @@ pub(super) async fn apply_action(
             {
                 continue;
             }
-            if same_key(link, &link.parent_key(&row)?, old) {
+            if same_key(link, &link.key_from_referencing_row(&row)?, old) {
                 child.store.delete(cx.txn, id).await?;
                 made.record_row_change(referential, child.oid, Some(&row), None)?;
             }
@@ -114,7 +114,7 @@ impl ActionContext<'_> {
         };
         let lock = guess.as_ref().map_or(RowLock::NoKeyUpdate, |(new, seen)| lock_for(&keys, seen, new));
         let Some(row) = self.lock(id, lock, cx).await? else { return Ok(None) };
-        if !same_key(self.link, &self.link.parent_key(&row)?, old) {
+        if !same_key(self.link, &self.link.key_from_referencing_row(&row)?, old) {
             return Ok(None);
         }
         if let Some((new, seen)) = guess
@@ -133,7 +133,8 @@ impl ActionContext<'_> {
     /// Returns the columns of the referencing table's own unique keys that the action may change.
     fn keys(&self) -> Vec<usize> {
         let TableForeignKeys { table, rules, .. } = self.linked;
-        let of_key = |n: &usize| table.indexes.iter().any(|index| index.is_key() && index.has_column(*n));
+        let of_key =
+            |n: &usize| table.indexes.iter().any(|index| index.can_be_referenced() && index.has_column(*n));
         let generated = rules.generated.iter().map(|(column, _)| column);
         self.link.key.columns.iter().chain(generated).copied().filter(of_key).collect()
     }
@@ -212,7 +213,7 @@ async fn follow(
 ) -> SqlResult<()> {
     let key: Vec<Datum> = match (action, new) {
         (ForeignAction::SetDefault, _) => {
-            cx.compute(&mut |eval| {
+            cx.eval_with_retry(&mut |eval| {
                 link.defaults.iter().map(|value| Ok(value.eval(&[], eval)?.into_owned())).collect()
             })
             .await?
@@ -228,7 +229,7 @@ async fn follow(
         let ty = link.child.columns[*n].ty;
         let from = link.parent.columns[link.key.parent_columns[at]].ty;
         if action == ForeignAction::Cascade && !are_key_compatible(from, ty) && !value.is_null() {
-            row[*n] = cast(&value, from, ty, false, &Formatting::default())?;
+            row[*n] = cast(&value, from, ty, false, &FormatContext::default())?;
             continue;
         }
         let fitting = as_integer(&value, ty).ok_or_else(|| {

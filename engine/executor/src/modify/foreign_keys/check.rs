@@ -4,7 +4,7 @@ use sextant_catalog::{ForeignAction, TableInfo, stored};
 use sextant_query::bind::{ForeignKeyLink, RowLocking};
 use sextant_tables::table::RowId;
 use sextant_tables::txn::{LockWait, RowLock, Snapshot, TxnError};
-use sextant_values::{Datum, Formatting, SqlError, SqlResult, sqlstate, text_of};
+use sextant_values::{Datum, FormatContext, SqlError, SqlResult, sqlstate, to_text};
 
 use super::rows::{child_rows, parent_rows, same_key};
 use crate::Cx;
@@ -15,7 +15,7 @@ type Rows = Vec<(RowId, Vec<Datum>)>;
 /// Returns the key that a referencing row requires in the referenced table, or `None` if the key contains a NULL. Under MATCH
 /// FULL, a partly NULL key is an error.
 pub fn referenced_key(link: &ForeignKeyLink, row: &[Datum]) -> SqlResult<Option<Vec<Datum>>> {
-    let key = link.parent_key(row)?;
+    let key = link.key_from_referencing_row(row)?;
     let nulls = key.iter().filter(|value| value.is_null()).count();
     if link.key.full && nulls > 0 && nulls < key.len() {
         let mixed = "MATCH FULL does not allow mixing of null and nonnull key values.";
@@ -58,7 +58,11 @@ pub(super) async fn lock_referenced_row(
     cx: &mut Cx<'_>,
 ) -> SqlResult<()> {
     // As in PostgreSQL, a transaction at REPEATABLE READ or above can reference only rows that its snapshot sees.
-    let snapshot = if cx.txn.isolation().keeps_snapshot() { cx.txn.snapshot() } else { cx.txn.newest() };
+    let snapshot = if cx.txn.isolation().uses_transaction_snapshot() {
+        cx.txn.snapshot()
+    } else {
+        cx.txn.unbounded_snapshot()
+    };
     let Some((link, found)) = find_parent(of, key, &snapshot).await? else { return Err(not_there(of, key)) };
     let parent = &link.parent;
     let locking = RowLocking { lock: RowLock::KeyShare, wait: LockWait::Block, skip_locked: false };
@@ -67,7 +71,7 @@ pub(super) async fn lock_referenced_row(
         if lock_row(cx, parent, locking, id, &mut bytes).await?.is_some() {
             let wanted = |n| link.key.parent_columns.contains(&n);
             let row = stored::decode(parent, id, &bytes, wanted).await?;
-            if same_key(link, &link.key_of(&row), key) {
+            if same_key(link, &link.key_from_referenced_row(&row), key) {
                 return Ok(());
             }
         }
@@ -94,7 +98,7 @@ pub(crate) async fn lock_referenced_row_if_used(
 }
 
 async fn is_referenced(link: &ForeignKeyLink, key: &[Datum], cx: &mut Cx<'_>) -> SqlResult<bool> {
-    let newest = cx.txn.newest();
+    let newest = cx.txn.unbounded_snapshot();
     Ok(!child_rows(link, key, &newest, 1).await?.is_empty())
 }
 
@@ -105,28 +109,28 @@ pub async fn check_not_referenced(
     action: ForeignAction,
     cx: &mut Cx<'_>,
 ) -> SqlResult<()> {
-    let newest = cx.txn.newest();
+    let newest = cx.txn.unbounded_snapshot();
     if action == ForeignAction::NoAction && !parent_rows(link, key, &newest).await?.is_empty() {
         return Ok(());
     }
     let child = &link.child;
     let mut bytes = Vec::new();
     loop {
-        let newest = cx.txn.newest();
+        let newest = cx.txn.unbounded_snapshot();
         let Some((id, _)) = child_rows(link, key, &newest, 1).await?.pop() else { return Ok(()) };
         // Wait for any transaction that is deleting the referencing row.
-        let mark = cx.txn.locks_taken();
+        let mark = cx.txn.lock_mark();
         cx.txn.lock_row_key(child.oid, id.0, RowLock::KeyShare, LockWait::Block).await?;
         let refers = child.store.get(&newest, id, &mut bytes).await? && {
             let wanted = |n| link.key.columns.contains(&n);
             let row = stored::decode(child, id, &bytes, wanted).await?;
-            same_key(link, &link.parent_key(&row)?, key)
+            same_key(link, &link.key_from_referencing_row(&row)?, key)
         };
         if refers {
             return Err(still_needed(link, key));
         }
-        cx.txn.unlock_to(mark);
-        if cx.txn.isolation().keeps_snapshot() {
+        cx.txn.release_locks_since(mark);
+        if cx.txn.isolation().uses_transaction_snapshot() {
             return Err(TxnError::Serialization.into());
         }
     }
@@ -137,8 +141,8 @@ fn shown(link: &ForeignKeyLink, table: &TableInfo, key: &[Datum]) -> String {
     let own = std::ptr::eq(table, &*link.child);
     let columns = if own { &link.key.columns } else { &link.key.parent_columns };
     let names: Vec<&str> = columns.iter().map(|n| table.columns[*n].name.as_str()).collect();
-    let plain = Formatting::default();
-    let text = |(value, n): (&Datum, &usize)| text_of(value, table.columns[*n].ty, &plain);
+    let plain = FormatContext::default();
+    let text = |(value, n): (&Datum, &usize)| to_text(value, table.columns[*n].ty, &plain);
     let values: Vec<String> = key.iter().zip(columns).map(text).collect();
     format!("({})=({})", names.join(", "), values.join(", "))
 }

@@ -38,8 +38,8 @@ use sextant_values::{Datum, SqlResult};
 use statement_triggers::CascadedStatements;
 use trigger_spill::TriggerSpill;
 
-use super::leaves::Leaves;
-use super::triggers::{ChangedRow, TransitionTables};
+use super::leaves::TargetLeafTables;
+use super::triggers::{AfterRowEvent, TransitionTables};
 use crate::Cx;
 use crate::modify::deferred::DeferredCheck;
 use crate::modify::triggers::FireTriggers;
@@ -54,7 +54,7 @@ enum AfterEvent {
     /// this runs at once even for a deferred constraint: the rows' keys did not change, so no later check is queued.
     StillNeeded(Arc<ForeignKeyLink>, Vec<Datum>),
     /// The AFTER ROW triggers of a modified row.
-    Fire(Box<ChangedRow>),
+    Fire(Box<AfterRowEvent>),
     /// The AFTER ROW triggers of this many rows, which are next in the spill file.
     FireStored(u64),
 }
@@ -101,7 +101,7 @@ impl AfterEventQueue {
             if triggers.uses_transition_tables() && !self.has_child_tables {
                 triggers.note_moved(self.transition_tables.get_or_insert_default(), old, new);
             }
-            let fired = ChangedRow::of(triggers, old, new, self.assigned_columns.as_ref());
+            let fired = AfterRowEvent::new(triggers, old, new, self.assigned_columns.as_ref());
             self.waiting.count(fired.as_ref());
             self.todo.extend(fired.map(|fired| AfterEvent::Fire(Box::new(fired))));
         }
@@ -112,7 +112,7 @@ impl AfterEventQueue {
     pub fn record_transition_row(
         &mut self,
         triggers: Option<&Arc<Triggers>>,
-        leaves: &Leaves,
+        leaves: &TargetLeafTables,
         old: Option<(usize, &[Datum])>,
         new: Option<(usize, &[Datum])>,
     ) {
@@ -140,7 +140,7 @@ impl AfterEventQueue {
         };
         let of_owner = |(table, row): (u32, &[Datum])| -> Option<Vec<Datum>> {
             let partition = &referential.tables.get(&table)?.table;
-            let places = owner.columns.iter().map(|column| partition.column(&column.name));
+            let places = owner.columns.iter().map(|column| partition.column_position(&column.name));
             Some(places.map(|at| at.map_or(Datum::Null, |at| row[at].clone())).collect())
         };
         let (old, new) = (old.and_then(of_owner), new.and_then(of_owner));
@@ -159,10 +159,13 @@ impl AfterEventQueue {
         if let Some(linked) = referential.tables.get(&from) {
             let same =
                 |link: &ForeignKeyLink| there?.incoming.iter().find(|other| other.key.oid == link.key.oid);
-            self.note_keys_gone(linked, old, &|link| same(link).map(|there| there.key_of(new)));
+            self.note_keys_gone(linked, old, &|link| {
+                same(link).map(|there| there.key_from_referenced_row(new))
+            });
         }
         for (table, old, new) in [(from, Some(old), None), (to, None, Some(new))] {
-            let fired = referential.triggers.get(&table).and_then(|all| ChangedRow::of(all, old, new, None));
+            let fired =
+                referential.triggers.get(&table).and_then(|all| AfterRowEvent::new(all, old, new, None));
             self.waiting.count(fired.as_ref());
             self.todo.extend(fired.map(|fired| AfterEvent::Fire(Box::new(fired))));
         }
@@ -170,7 +173,7 @@ impl AfterEventQueue {
     }
 
     fn note_gone(&mut self, linked: &TableForeignKeys, old: &[Datum], new: Option<&[Datum]>) {
-        self.note_keys_gone(linked, old, &|link| new.map(|new| link.key_of(new)));
+        self.note_keys_gone(linked, old, &|link| new.map(|new| link.key_from_referenced_row(new)));
     }
 
     fn note_keys_gone(
@@ -180,7 +183,7 @@ impl AfterEventQueue {
         new_key: &dyn Fn(&ForeignKeyLink) -> Option<Vec<Datum>>,
     ) {
         for link in &linked.incoming {
-            let (before, after) = (link.key_of(old), new_key(link));
+            let (before, after) = (link.key_from_referenced_row(old), new_key(link));
             // Referential actions also run when the new key is equal but has a different text form, such as 1.0 and 1.00.
             let stays = after.as_ref().is_some_and(|after| {
                 same_key(link, &before, after)
@@ -198,7 +201,7 @@ impl AfterEventQueue {
         for link in &linked.outgoing {
             let Some(key) = referenced_key(link, new)? else { continue };
             if let Some(old) = old
-                && same_key(link, &link.parent_key(old)?, &key)
+                && same_key(link, &link.key_from_referencing_row(old)?, &key)
             {
                 continue;
             }
@@ -229,10 +232,11 @@ impl AfterEventQueue {
             match todo {
                 AfterEvent::Refers(link, key) if is_deferred(&link, cx) => {
                     let timing = link.key.timing;
-                    DeferredChecks::of(cx.txn).enqueue(DeferredCheck::KeyExists(link, key), timing);
+                    DeferredChecks::for_transaction(cx.txn)
+                        .enqueue(DeferredCheck::KeyExists(link, key), timing);
                 }
                 AfterEvent::Refers(link, key) => lock_referenced_row(&link, &key, cx).await?,
-                AfterEvent::Gone { link, old, new, action } if action.changes() => {
+                AfterEvent::Gone { link, old, new, action } if action.modifies_referencing_rows() => {
                     let deletes = action == ForeignAction::Cascade && new.is_none();
                     let moved = followers.begin(&link, deletes, referential, cx).await?;
                     let owner = (link.owner.oid != link.child.oid).then(|| link.owner.clone());
@@ -272,7 +276,8 @@ impl AfterEventQueue {
                     if is_deferred(&link, cx) =>
                 {
                     let timing = link.key.timing;
-                    DeferredChecks::of(cx.txn).enqueue(DeferredCheck::KeyUnreferenced(link, old), timing);
+                    DeferredChecks::for_transaction(cx.txn)
+                        .enqueue(DeferredCheck::KeyUnreferenced(link, old), timing);
                 }
                 AfterEvent::Gone { link, old, action, .. } => {
                     check_not_referenced(&link, &old, action, cx).await?

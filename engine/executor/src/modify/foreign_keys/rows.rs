@@ -4,7 +4,7 @@ use sextant_catalog::{IndexInfo, relation, stored};
 use sextant_query::bind::ForeignKeyLink;
 use sextant_tables::table::{RowBatch, RowId, TableScan};
 use sextant_tables::txn::Snapshot;
-use sextant_values::{Datum, Formatting, SqlResult, SqlType, compare, key, oids, text_of};
+use sextant_values::{Datum, FormatContext, SqlResult, SqlType, compare, key, oids, to_text};
 
 /// Returns the referenced row with this key, if there is one.
 pub(super) async fn parent_rows(
@@ -15,7 +15,7 @@ pub(super) async fn parent_rows(
     let Some(values) = in_order(&link.index, &link.key.parent_columns, key) else {
         return Ok(Vec::new());
     };
-    relation::find_keys(snapshot, &link.parent, &link.index, &values, usize::MAX).await
+    relation::find_by_key_limited(snapshot, &link.parent, &link.index, &values, usize::MAX).await
 }
 
 /// Returns up to `limit` rows that reference this key.
@@ -28,7 +28,7 @@ pub(super) async fn child_rows(
     let child = &link.child;
     if let Some(index) = &link.child_index {
         let Some(values) = in_order(index, &link.key.columns, key) else { return Ok(Vec::new()) };
-        return relation::find_keys(snapshot, child, index, &values, limit).await;
+        return relation::find_by_key_limited(snapshot, child, index, &values, limit).await;
     }
     let mut scan = TableScan::new(snapshot.clone());
     let (mut batch, mut found) = (RowBatch::new(), Vec::new());
@@ -36,7 +36,7 @@ pub(super) async fn child_rows(
         for (id, bytes) in batch.iter() {
             let wanted = |n| link.key.columns.contains(&n);
             let row = stored::decode(child, id, bytes, wanted).await?;
-            if same_key(link, &link.parent_key(&row)?, key) {
+            if same_key(link, &link.key_from_referencing_row(&row)?, key) {
                 found.push((id, row));
                 if found.len() >= limit {
                     return Ok(found);
@@ -78,7 +78,7 @@ pub(super) fn same_key(link: &ForeignKeyLink, a: &[Datum], b: &[Datum]) -> bool 
 
 /// Whether two equal keys also have the same text form.
 pub(super) fn same_text(link: &ForeignKeyLink, a: &[Datum], b: &[Datum]) -> bool {
-    let text = |value: &Datum, n: usize| text_of(value, link.parent.columns[n].ty, &Formatting::default());
+    let text = |value: &Datum, n: usize| to_text(value, link.parent.columns[n].ty, &FormatContext::default());
     let mut pairs = a.iter().zip(b).zip(&link.key.parent_columns);
     pairs.all(|((a, b), n)| a.as_i64().is_some() || text(a, *n) == text(b, *n))
 }

@@ -8,7 +8,7 @@ use sextant_query::bind::{ForeignKeyGraph, ForeignKeyLink, Triggers};
 use sextant_values::SqlResult;
 
 use crate::Cx;
-use crate::modify::triggers::{ChangedRow, FireTriggers, TransitionTables};
+use crate::modify::triggers::{AfterRowEvent, FireTriggers, TransitionTables};
 
 /// An implicit statement that a referential action has started on one table.
 struct CascadedStatement {
@@ -55,7 +55,7 @@ impl CascadedStatements {
         if let Some(begun) = self.find(table, event) {
             return Ok(Some(begun.moved.clone()));
         }
-        let of_owner = |n: &usize| link.owner.column(&link.child.columns[*n].name);
+        let of_owner = |n: &usize| link.owner.column_position(&link.child.columns[*n].name);
         let (set, moved) = (
             link.key.columns.iter().filter_map(of_owner).collect::<Vec<_>>(),
             Arc::<TransitionTables>::default(),
@@ -76,7 +76,7 @@ impl CascadedStatements {
     }
 
     /// Returns the transition tables of the implicit statement that modified this row.
-    pub(super) fn moved_with(&self, row: &ChangedRow) -> Option<&TransitionTables> {
+    pub(super) fn moved_with(&self, row: &AfterRowEvent) -> Option<&TransitionTables> {
         self.find(row.triggers.relation.2, row.event).map(|one| &*one.moved)
     }
 

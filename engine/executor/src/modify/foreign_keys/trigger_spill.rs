@@ -7,7 +7,7 @@ use sextant_query::{OpenDatabase, SessionContext};
 use sextant_values::{Array, Datum, SqlError, SqlResult, SqlType};
 
 use super::{AfterEvent, AfterEventQueue};
-use crate::modify::triggers::ChangedRow;
+use crate::modify::triggers::AfterRowEvent;
 use crate::spill::{SpilledRowReader, Spool, budget_of, row_size};
 
 /// The spill state of a statement's AFTER ROW trigger events.
@@ -21,9 +21,9 @@ pub(super) struct TriggerSpill {
 }
 
 impl TriggerSpill {
-    pub(super) fn count(&mut self, row: Option<&ChangedRow>) {
+    pub(super) fn count(&mut self, row: Option<&AfterRowEvent>) {
         let size = |row: &Option<Vec<Datum>>| row.as_deref().map_or(0, row_size);
-        self.held += row.map_or(0, |row| size_of::<ChangedRow>() + size(&row.old) + size(&row.new));
+        self.held += row.map_or(0, |row| size_of::<AfterRowEvent>() + size(&row.old) + size(&row.new));
     }
 
     pub(super) async fn read(self) -> SqlResult<TriggerSpillReader> {
@@ -39,7 +39,7 @@ impl AfterEventQueue {
     pub async fn spill_if_needed(&mut self, db: &OpenDatabase, ctx: &SessionContext) -> SqlResult<()> {
         // Less than 1 MiB of events is not worth a file, however small `work_mem` is.
         const LEAST: usize = 1 << 20;
-        let limit = ctx.session().memory("work_mem").map_or(4 << 20, |kb| kb << 10).max(LEAST);
+        let limit = ctx.session().memory_setting_kb("work_mem").map_or(4 << 20, |kb| kb << 10).max(LEAST);
         if self.waiting.held <= limit {
             return Ok(());
         }
@@ -65,10 +65,10 @@ impl AfterEventQueue {
 }
 
 /// Encodes a trigger event as one row: table OID, event, width of the old row, assigned columns, old values, new values.
-fn record(row: ChangedRow) -> Vec<Datum> {
+fn record(row: AfterRowEvent) -> Vec<Datum> {
     let old = row.old.as_ref().map_or(-1, |old| old.len() as i32);
     let set = |set: &[usize]| {
-        Datum::array(Array::of(SqlType::INT4, set.iter().map(|n| Datum::Int4(*n as i32)).collect()))
+        Datum::array(Array::from_items(SqlType::INT4, set.iter().map(|n| Datum::Int4(*n as i32)).collect()))
     };
     let set = row.set.as_deref().map_or(Datum::Null, set);
     let mut all = vec![Datum::Oid(row.triggers.relation.2), Datum::Int2(row.event.0), Datum::Int4(old), set];
@@ -81,7 +81,7 @@ fn record(row: ChangedRow) -> Vec<Datum> {
 pub(super) struct TriggerSpillReader(Option<SpilledRowReader>);
 
 impl TriggerSpillReader {
-    pub(super) async fn next(&mut self, referential: &ForeignKeyGraph) -> SqlResult<ChangedRow> {
+    pub(super) async fn next(&mut self, referential: &ForeignKeyGraph) -> SqlResult<AfterRowEvent> {
         let lost = || SqlError::internal("could not read a spilled AFTER trigger event");
         let mut row = match &mut self.0 {
             Some(rows) => rows.next_row().await?.ok_or_else(lost)?,
@@ -96,7 +96,7 @@ impl TriggerSpillReader {
         let mut values = row.split_off(4);
         let new = values.split_off(usize::try_from(old).unwrap_or(0));
         let event = TriggerEventSet(event);
-        Ok(ChangedRow {
+        Ok(AfterRowEvent {
             triggers,
             event,
             old: (old >= 0).then_some(values),

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use sextant_volume::memory::MemoryStore;
 
 use super::{fresh, put, random};
-use crate::btree::{Admit, RunEntry, run_log};
+use crate::btree::{RunEntry, RunFilter, max_run_log_bytes};
 use crate::mtr::MiniTxn;
 use crate::testing::check;
 
@@ -38,9 +38,9 @@ async fn no_two_entries_of_a_run_share_a_stem() {
             let (rest, mut refused) = (&run[at..], Vec::new());
             let step = |mtr: &mut MiniTxn<'_>| {
                 refused.clear();
-                tree.insert_run(mtr, rest, &mut Admit::Alone(TAIL, &mut refused))
+                tree.insert_run(mtr, rest, &mut RunFilter::Alone(TAIL, &mut refused))
             };
-            let (done, _) = pool.write_much(run_log(rest), step).await.unwrap();
+            let (done, _) = pool.write_with_reservation(max_run_log_bytes(rest), step).await.unwrap();
             assert!(done > 0 && refused.iter().all(|n| *n < done), "{done}: {refused:?}");
             for (n, (key, _)) in rest[..done].iter().enumerate() {
                 let (stem, row) = key.split_at(key.len() - TAIL);

@@ -10,7 +10,7 @@ use sextant_volume::VolumeError;
 
 use super::{Direction, Edit, Tree, fresh, get, random, scan};
 use crate::buffer::{BufferPool, StorageError};
-use crate::testing::{Failing, TestStore};
+use crate::testing::{ReadFailureMode, TestStore};
 use crate::testing::{check, check_cache, check_space};
 
 type Model = BTreeMap<Vec<u8>, Vec<u8>>;
@@ -116,7 +116,7 @@ async fn every_read_of_a_life_fails_once() {
     let mut refused = 0;
     for n in 0..reads {
         let mut life = Life::new().await;
-        *life.store.failing.lock() = Failing::After(n);
+        *life.store.failing.lock() = ReadFailureMode::After(n);
         life.go_on().await;
         assert_eq!(life.store.failed.load(Ordering::Relaxed), 1, "read {n}");
         refused += life.refused;

@@ -3,7 +3,7 @@
 use sextant_volume::memory::MemoryStore;
 
 use super::{fresh, put, random, remove};
-use crate::btree::{Admit, run_log};
+use crate::btree::{RunFilter, max_run_log_bytes};
 use crate::mtr::MiniTxn;
 use crate::testing::check;
 
@@ -100,8 +100,8 @@ async fn a_run_of_rows_logs_little_more_than_the_rows() {
     let payload: usize = run.iter().map(|(k, v)| k.len() + v.len()).sum();
     let mut rest = &run[..];
     while !rest.is_empty() {
-        let step = |mtr: &mut MiniTxn<'_>| tree.insert_run(mtr, rest, &mut Admit::New);
-        let (done, _) = pool.write_much(run_log(rest), step).await.unwrap();
+        let step = |mtr: &mut MiniTxn<'_>| tree.insert_run(mtr, rest, &mut RunFilter::New);
+        let (done, _) = pool.write_with_reservation(max_run_log_bytes(rest), step).await.unwrap();
         rest = &rest[done..];
     }
     let sound = check(&pool, tree).await;

@@ -99,6 +99,6 @@ pub(super) async fn scan(
 
 /// Frees a whole tree.
 pub(super) async fn free_all(pool: &BufferPool, tree: Tree) -> Result<(), crate::buffer::StorageError> {
-    while !pool.write(|mtr| tree.free_some(mtr)).await?.0.root {}
+    while !pool.write(|mtr| tree.free_page_batch(mtr)).await?.0.root {}
     Ok(())
 }

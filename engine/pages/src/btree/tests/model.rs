@@ -8,10 +8,10 @@ use proptest::prelude::*;
 use sextant_volume::memory::MemoryStore;
 
 use super::{Direction, Edit, Tree, answered, fresh, get, put, remove, scan};
-use crate::btree::{Admit, max_value, run_log};
+use crate::btree::{RunFilter, max_run_log_bytes, max_value};
 use crate::buffer::BufferPool;
 use crate::mtr::MiniTxn;
-use crate::testing::{Failing, TestStore};
+use crate::testing::{ReadFailureMode, TestStore};
 use crate::testing::{check, check_cache, check_space};
 
 #[derive(Debug, Clone)]
@@ -70,8 +70,8 @@ async fn put_run(
         keys.iter().map(|k| (&k[..], &value[..value.len().min(max_value(k.len()))])).collect();
     let mut rest = &entries[..];
     while !rest.is_empty() {
-        let step = |mtr: &mut MiniTxn<'_>| tree.insert_run(mtr, rest, &mut Admit::New);
-        let (done, _) = answered!(pool.write_much(run_log(rest), step));
+        let step = |mtr: &mut MiniTxn<'_>| tree.insert_run(mtr, rest, &mut RunFilter::New);
+        let (done, _) = answered!(pool.write_with_reservation(max_run_log_bytes(rest), step));
         assert!(done > 0, "a run comes to its end");
         rest = &rest[done..];
     }
@@ -80,7 +80,7 @@ async fn put_run(
     }
 }
 
-async fn run(ops: Vec<Op>, failing: Failing) {
+async fn run(ops: Vec<Op>, failing: ReadFailureMode) {
     let store = TestStore::new();
     let (pool, tree) = fresh(store.clone(), 1).await;
     *store.failing.lock() = failing;
@@ -126,7 +126,7 @@ async fn run(ops: Vec<Op>, failing: Failing) {
             }
         }
     }
-    *store.failing.lock() = Failing::Never;
+    *store.failing.lock() = ReadFailureMode::Never;
     let sound = check(&pool, tree).await;
     assert_eq!(sound.entries, model);
     check_space(&pool, &[&sound]).await;
@@ -142,7 +142,7 @@ proptest! {
     #![proptest_config(ProptestConfig { cases: 48, max_shrink_iters: 2000, ..ProptestConfig::default() })]
     #[test]
     fn a_tree_is_an_ordered_map(ops in proptest::collection::vec(op(), 1..1200)) {
-        block_on(run(ops, Failing::Never));
+        block_on(run(ops, ReadFailureMode::Never));
     }
 
     #[test]
@@ -150,7 +150,7 @@ proptest! {
         ops in proptest::collection::vec(op(), 1..1200),
         one_in in 2u64..20,
     ) {
-        block_on(run(ops, Failing::OneIn(one_in)));
+        block_on(run(ops, ReadFailureMode::OneIn(one_in)));
     }
 }
 

@@ -7,7 +7,7 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
 use sextant_redo::{Lsn, PAGE_SIZE};
 use sextant_volume::LogStore;
-use sextant_volume::follow::{Order, ReplicaStore};
+use sextant_volume::follow::{ReorderBuffer, ReplicaStore};
 use sextant_volume::memory::MemoryStore;
 
 use super::super::{Direction, Tree};
@@ -30,7 +30,7 @@ struct History {
 
 async fn write(steps: u64) -> History {
     let store = MemoryStore::new();
-    store.keep_versions();
+    store.retain_page_versions();
     let (pool, tree) = fresh(store.clone(), 512).await;
     let (mut seed, mut now) = (77, State::new());
     let mut states = vec![(pool.store().last(), now.clone())];
@@ -55,11 +55,11 @@ async fn write(steps: u64) -> History {
 }
 
 /// Creates a replica with an empty cache of `frames` frames.
-fn follow(history: &History, frames: usize) -> (Arc<BufferPool>, Arc<ReplicaStore>, Order) {
+fn follow(history: &History, frames: usize) -> (Arc<BufferPool>, Arc<ReplicaStore>, ReorderBuffer) {
     let begins = history.states[0].0;
     let store = ReplicaStore::new(history.store.clone(), begins, vec![begins]);
     let pool = BufferPool::new(store.clone(), frames * PAGE_SIZE).unwrap();
-    let mut order = Order::new(begins);
+    let mut order = ReorderBuffer::new(begins);
     history.store.batches().iter().for_each(|batch| order.push(batch).unwrap());
     (pool, store, order)
 }
@@ -76,7 +76,7 @@ async fn a_replica_has_each_state_of_the_writer() {
         let (pool, store, mut order) = follow(&history, frames);
         for (lsn, state) in history.states.iter() {
             pool.replay(&store, &mut order, *lsn).unwrap();
-            assert!(store.applied() >= *lsn);
+            assert!(store.applied_lsn() >= *lsn);
             assert!(entries(&pool, history.tree).await == *state, "at {lsn} with {frames} frames");
         }
         let evicted = pool.stats().evictions > 0;
@@ -143,7 +143,7 @@ async fn a_cache_that_moves_to_the_writers_store_keeps_its_pages() {
     pool.replay(&store, &mut order, history.store.vdl()).unwrap();
     assert!(entries(&pool, history.tree).await == state);
     let before = pool.stats();
-    let pool = Arc::into_inner(pool).unwrap().moved_to(history.store.clone());
+    let pool = Arc::into_inner(pool).unwrap().rebind_store(history.store.clone());
     assert!(entries(&pool, history.tree).await == state);
     let after = pool.stats();
     assert!(after.hits > before.hits && after.misses == before.misses, "{before:?} {after:?}");

@@ -10,7 +10,7 @@ use sextant_volume::memory::MemoryStore;
 
 use super::{Direction, Edit, Resume, Tree, answered, fresh, get, put, random, remove};
 use crate::buffer::BufferPool;
-use crate::testing::{Failing, TestStore};
+use crate::testing::{ReadFailureMode, TestStore};
 use crate::testing::{check, check_cache, check_space};
 
 /// Alternately holds back and releases the VDL until `stop` is set.
@@ -84,7 +84,7 @@ async fn scanner(pool: Arc<BufferPool>, tree: Tree, direction: Direction, stop: 
     }
 }
 
-async fn storm(frames: usize, ops: u64, failing: Failing) {
+async fn storm(frames: usize, ops: u64, failing: ReadFailureMode) {
     let slow = TestStore::new();
     let store = slow.memory.clone();
     let (pool, tree) = fresh(slow.clone(), frames).await;
@@ -109,7 +109,7 @@ async fn storm(frames: usize, ops: u64, failing: Failing) {
         scan.await.unwrap();
     }
     lag.join().unwrap();
-    *slow.failing.lock() = Failing::Never;
+    *slow.failing.lock() = ReadFailureMode::Never;
     let sound = check(&pool, tree).await;
     let entries: BTreeMap<_, _> = sound.entries.clone().into_iter().filter(|(k, _)| k.len() == 8).collect();
     assert!(entries == model, "the tree lost or kept what it should not");
@@ -118,7 +118,7 @@ async fn storm(frames: usize, ops: u64, failing: Failing) {
     let stats = pool.stats();
     let failed = slow.failed.load(Ordering::Relaxed);
     println!("{frames} frames, {} pages, {failed} reads failed: {stats:?}", sound.pages.len());
-    assert_eq!(failed > 100, matches!(failing, Failing::OneIn(_)), "{failed} reads failed");
+    assert_eq!(failed > 100, matches!(failing, ReadFailureMode::OneIn(_)), "{failed} reads failed");
     assert_eq!(slow.reserved.load(Ordering::Relaxed), 0);
     let after = BufferPool::new(store.crash(), 1 << 20).unwrap();
     assert_eq!(check(&after, tree).await.entries, sound.entries);
@@ -126,17 +126,17 @@ async fn storm(frames: usize, ops: u64, failing: Failing) {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
 async fn threads_do_not_disturb_each_other_in_a_large_cache() {
-    storm(4096, 30_000, Failing::Never).await;
+    storm(4096, 30_000, ReadFailureMode::Never).await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
 async fn threads_do_not_disturb_each_other_in_a_tiny_cache() {
-    storm(40, 8000, Failing::Never).await;
+    storm(40, 8000, ReadFailureMode::Never).await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
 async fn threads_do_not_disturb_each_other_when_reads_fail() {
-    storm(40, 8000, Failing::OneIn(10)).await;
+    storm(40, 8000, ReadFailureMode::OneIn(10)).await;
 }
 
 /// Constantly fills and empties small leaves, so that a leaf may be split, unlinked or reused while a search is on its way to it.

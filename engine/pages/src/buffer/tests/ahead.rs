@@ -10,7 +10,7 @@ use sextant_volume::VolumeError;
 use super::{byte, small, step};
 use crate::buffer::BufferPool;
 use crate::space;
-use crate::testing::{Failing, TestStore};
+use crate::testing::{ReadFailureMode, TestStore};
 
 fn pages(numbers: std::ops::Range<u64>) -> Vec<PageId> {
     numbers.map(PageId).collect()
@@ -40,15 +40,16 @@ async fn pages_are_fetched_ahead_while_there_is_room_and_push_nobody_out() {
     let (_, pool) = small().await;
     let before = pool.stats();
     let room = before.frames - before.frames_used;
-    assert_eq!(pool.fetch_ahead(&pages(100..103)).await, Ok(3));
-    assert!(pool.has_room());
-    assert_eq!(pool.fetch_ahead(&pages(101..500)).await, Ok(room as usize - 3));
-    assert!(!pool.has_room());
-    assert_eq!(pool.fetch_ahead(&pages(100..999)).await, Ok(0));
+    assert_eq!(pool.prewarm(&pages(100..103)).await, Ok(3));
+    assert!(pool.has_free_frame());
+    assert_eq!(pool.prewarm(&pages(101..500)).await, Ok(room as usize - 3));
+    assert!(!pool.has_free_frame());
+    assert_eq!(pool.prewarm(&pages(100..999)).await, Ok(0));
     assert!((100..100 + room).all(|page| pool.read(PageId(page)).is_ok()));
     let after = pool.stats();
     assert_eq!((after.misses, after.evictions, after.hits), (before.misses, 0, before.hits + room));
-    let uses: Vec<_> = pool.uses().filter(|(page, _)| page.is_some_and(|page| page.0 >= 100)).collect();
+    let uses: Vec<_> =
+        pool.page_hit_counts().filter(|(page, _)| page.is_some_and(|page| page.0 >= 100)).collect();
     assert!(uses.len() as u64 == room && uses.iter().all(|(_, found)| *found > 0), "{uses:?}");
 }
 
@@ -59,9 +60,9 @@ async fn who_waits_for_a_page_that_fails_to_come_ahead_asks_again() {
     let permits = store.gate.forget_permits(usize::MAX);
     *store.next_read.lock() = Some(Err(VolumeError::Closed));
     let (ahead, asked) = (pool.clone(), pool.clone());
-    let ahead = tokio::spawn(async move { ahead.fetch_ahead(&[PageId(7)]).await });
+    let ahead = tokio::spawn(async move { ahead.prewarm(&[PageId(7)]).await });
     tokio::time::sleep(Duration::from_millis(20)).await;
-    assert_eq!(pool.fetch_ahead(&[PageId(7)]).await, Ok(0));
+    assert_eq!(pool.prewarm(&[PageId(7)]).await, Ok(0));
     let asked = tokio::spawn(async move { asked.fetch(PageId(7)).await.map(drop) });
     tokio::time::sleep(Duration::from_millis(20)).await;
     store.gate.add_permits(permits);
@@ -74,7 +75,7 @@ async fn pages_read_ahead_come_by_one_request_and_who_wants_one_waits_for_it() {
     let (store, pool) = cache().await;
     pool.write(step(105, 5)).await.expect("written");
     let (single, together) = (store.reads.load(Relaxed), store.reads_of_several.load(Relaxed));
-    pool.read_ahead(&pages(100..106), 0);
+    pool.prefetch(&pages(100..106), 0);
     for page in 100..106 {
         assert_eq!(byte(&pool, page).await, if page == 105 { 5 } else { 0 });
     }
@@ -88,9 +89,9 @@ async fn no_more_than_a_share_of_the_cache_is_on_its_way() {
     let (store, pool) = cache().await;
     let permits = store.gate.forget_permits(usize::MAX);
     let before = store.reads_of_several.load(Relaxed);
-    pool.read_ahead(&pages(100..105), 0);
-    pool.read_ahead(&pages(100..200), 0);
-    pool.read_ahead(&pages(300..400), 0);
+    pool.prefetch(&pages(100..105), 0);
+    pool.prefetch(&pages(100..200), 0);
+    pool.prefetch(&pages(300..400), 0);
     assert_eq!(pool.prefetches_in_flight.load(Relaxed), 64 / crate::buffer::prefetch::SHARE);
     store.gate.add_permits(permits);
     settled(&pool).await;
@@ -103,9 +104,9 @@ async fn a_page_that_storage_does_not_give_with_others_comes_by_itself() {
     let (store, pool) = cache().await;
     for gives_several in [true, false] {
         store.gives_several.store(gives_several, Relaxed);
-        *store.failing.lock() = Failing::After(2);
+        *store.failing.lock() = ReadFailureMode::After(2);
         let first = if gives_several { 100 } else { 110 };
-        pool.read_ahead(&pages(first..first + 6), 0);
+        pool.prefetch(&pages(first..first + 6), 0);
         settled(&pool).await;
         let there = (first..first + 6).filter(|page| pool.read(PageId(*page)).is_ok()).count();
         assert_eq!(there, if gives_several { 6 } else { 5 }, "what fails by itself is left to who asks");
@@ -117,10 +118,10 @@ async fn scan(pool: &Arc<BufferPool>, table: std::ops::Range<u64>) {
     let in_all = (table.end - table.start) as usize;
     for page in table.clone() {
         if page % 4 == 0 {
-            pool.read_ahead(&pages(page..table.end.min(page + 4)), in_all);
+            pool.prefetch(&pages(page..table.end.min(page + 4)), in_all);
         }
         let guest = pool.run(|| Ok(pool.read(PageId(page))?.bulk_read_location())).await.expect("read");
-        guest.into_iter().for_each(|spot| pool.let_go(spot));
+        guest.into_iter().for_each(|spot| pool.release_bulk_read_frame(spot));
     }
     settled(pool).await;
 }
@@ -143,7 +144,7 @@ async fn a_scan_that_is_too_large_for_the_cache_leaves_in_it_what_is_there() {
 async fn a_guest_that_somebody_else_uses_stays() {
     let (_, pool) = cache().await;
     scan(&pool, 1000..1090).await;
-    pool.read_ahead(&pages(2000..2004), 90);
+    pool.prefetch(&pages(2000..2004), 90);
     settled(&pool).await;
     let guests = (2000..2004)
         .filter_map(|page| pool.read(PageId(page)).ok()?.bulk_read_location())
@@ -152,7 +153,7 @@ async fn a_guest_that_somebody_else_uses_stays() {
     for _ in 0..3 {
         assert!(pool.read(guests[0].page).is_ok());
     }
-    guests.iter().for_each(|guest| pool.let_go(*guest));
+    guests.iter().for_each(|guest| pool.release_bulk_read_frame(*guest));
     let there: Vec<bool> = guests.iter().map(|guest| pool.read(guest.page).is_ok()).collect();
     assert!(there[0] && !there[1..].contains(&true), "{there:?}");
 }

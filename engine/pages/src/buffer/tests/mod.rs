@@ -155,12 +155,12 @@ async fn a_page_that_is_used_outlives_those_that_are_not() {
 async fn what_storage_answers_is_checked() {
     let (store, pool) = small().await;
     let mut other = Page::zero();
-    page::stamp(&mut other.0, PageId(8), Lsn(1));
+    page::set_lsn_and_id(&mut other.0, PageId(8), Lsn(1));
     *store.next_read.lock() = Some(Ok(other));
     let wrong = pool.fetch(PageId(7)).await.err();
     assert!(matches!(wrong, Some(StorageError::Corrupt { page: PageId(7), .. })));
     let mut damaged = Page::zero();
-    page::stamp(&mut damaged.0, PageId(7), Lsn(1));
+    page::set_lsn_and_id(&mut damaged.0, PageId(7), Lsn(1));
     damaged.0[space::PAGE_TYPE] = space::page_type::TREE;
     damaged.0[26..30].fill(0xff);
     *store.next_read.lock() = Some(Ok(damaged));
@@ -196,7 +196,7 @@ async fn a_large_mtr_reserves_again_and_a_too_large_one_is_refused() {
         move |mtr: &mut MiniTxn<'_>| {
             let h = mtr.latch(PageId(5))?;
             for _ in 0..times {
-                mtr.image(h, &[9; 8000]);
+                mtr.set_image(h, &[9; 8000]);
             }
             Ok(())
         }

@@ -12,12 +12,12 @@ async fn a_smaller_cache_keeps_the_pages_that_are_used() {
     for n in 1..FRAMES as u64 {
         pool.write(step(n, n as u8)).await.unwrap();
     }
-    pool.take_references();
+    pool.take_referenced_page_count();
     // The last pages are in the frames that will be removed.
     for n in [3, 30, 31] {
         assert_eq!(byte(&pool, n).await, n as u8);
     }
-    assert_eq!(pool.take_references(), 3);
+    assert_eq!(pool.take_referenced_page_count(), 3);
     for n in [3, 30, 31] {
         assert_eq!(byte(&pool, n).await, n as u8);
     }

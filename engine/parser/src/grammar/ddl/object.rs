@@ -13,7 +13,7 @@ impl Parser<'_> {
         }
         let (mut found, mut fitting) = (None, 0);
         for kind in ObjectKind::all().filter(|&kind| allowed(kind)) {
-            let words = kind.words().split(' ');
+            let words = kind.sql_keywords().split(' ');
             let count = words.clone().count();
             let fit = words.enumerate().take_while(|&(ahead, word)| self.is_word(ahead, word)).count();
             // In `OPERATOR class.+`, `class` is the schema of an operator and not part of OPERATOR CLASS.

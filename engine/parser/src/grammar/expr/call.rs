@@ -2,8 +2,8 @@
 
 use super::Precedence;
 use crate::ast::{
-    Argument, Expr, ExprKind, Frame, FrameBound, FrameExclusion, FrameUnits, FunctionCall, ObjectName, Over,
-    SourcePosition, Spelling, Window,
+    Argument, Expr, ExprKind, Frame, FrameBound, FrameExclusion, FrameUnits, FunctionCall, ObjectName,
+    OverClause, SourcePosition, SpecialCallSyntax, Window,
 };
 use crate::grammar::cursor::{Keyword as K, Parse, Parser, Sign, TokenKind};
 use crate::grammar::types::system_name;
@@ -31,7 +31,7 @@ impl FunctionCall {
     pub(super) fn spelled(
         name: &str,
         args: Vec<Expr>,
-        spelling: Spelling,
+        spelling: SpecialCallSyntax,
         at: SourcePosition,
     ) -> Box<FunctionCall> {
         let mut call = FunctionCall::plain(system_name(name, at), args);
@@ -126,9 +126,9 @@ impl Parser<'_> {
         }
         if self.eat(K::Over) {
             call.over = Some(if self.is_sign(Sign::LeftParen) {
-                Over::Window(self.window()?)
+                OverClause::Window(self.window()?)
             } else {
-                Over::Name(self.identifier()?)
+                OverClause::Name(self.identifier()?)
             });
         }
         Ok(call.into_expr())

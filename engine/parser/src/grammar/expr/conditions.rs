@@ -1,7 +1,10 @@
 //! Parses operators that are keywords: AND, OR, IS, IN, BETWEEN, COLLATE and AT TIME ZONE.
 
 use super::Precedence;
-use crate::ast::{Elements, Expr, ExprKind, FunctionCall, Operator, Quantified, SourcePosition, Spelling};
+use crate::ast::{
+    Expr, ExprKind, FunctionCall, Operator, QuantifiedComparison, QuantifiedOperand, SourcePosition,
+    SpecialCallSyntax,
+};
 use crate::grammar::cursor::{Keyword as K, Parse, Parser, Sign, TokenKind};
 
 impl Parser<'_> {
@@ -64,7 +67,8 @@ impl Parser<'_> {
         }
         self.deepen_subtree()?;
         if word == K::Is && self.eat(K::Document) {
-            let spelling = if negated { Spelling::IsNotDocument } else { Spelling::IsDocument };
+            let spelling =
+                if negated { SpecialCallSyntax::IsNotDocument } else { SpecialCallSyntax::IsDocument };
             return Ok(FunctionCall::spelled("xml_is_document", vec![left], spelling, at).into_expr());
         }
         let null = word != K::Is || !restricted && self.eat(K::Null);
@@ -89,7 +93,8 @@ impl Parser<'_> {
         let mut args = vec![left];
         args.extend(self.normal_form());
         self.expect(K::Normalized)?;
-        let spelling = if negated { Spelling::IsNotNormalized } else { Spelling::IsNormalized };
+        let spelling =
+            if negated { SpecialCallSyntax::IsNotNormalized } else { SpecialCallSyntax::IsNormalized };
         Ok(FunctionCall::spelled("is_normalized", args, spelling, at).into_expr())
     }
 
@@ -100,7 +105,7 @@ impl Parser<'_> {
         self.expect_all(&[K::At, K::Time, K::Zone])?;
         let zone = self.operation(Precedence::TimeZone, false)?;
         self.deepen_subtree()?;
-        Ok(FunctionCall::spelled("timezone", vec![zone, left], Spelling::AtTimeZone, at).into_expr())
+        Ok(FunctionCall::spelled("timezone", vec![zone, left], SpecialCallSyntax::AtTimeZone, at).into_expr())
     }
 
     /// Parses `left COLLATE name`.
@@ -129,11 +134,11 @@ impl Parser<'_> {
         self.leave(beside);
         self.expect_sign(Sign::RightParen)?;
         let right = match first.kind {
-            ExprKind::Subquery(query) => Elements::Query(query),
-            _ => Elements::Array(Box::new(first)),
+            ExprKind::Subquery(query) => QuantifiedOperand::Query(query),
+            _ => QuantifiedOperand::Array(Box::new(first)),
         };
         self.deepen_subtree()?;
-        Ok(Expr { kind: ExprKind::Quantified(Box::new(Quantified { left, op, all, right })), at })
+        Ok(Expr { kind: ExprKind::Quantified(Box::new(QuantifiedComparison { left, op, all, right })), at })
     }
 
     /// Parses `IN (...)` after an operand.

@@ -14,7 +14,7 @@ mod special;
 mod xml;
 
 use super::cursor::{Keyword as K, Parse, Parser, Sign, TokenKind};
-use crate::ast::{Expr, ExprKind, Operation};
+use crate::ast::{Expr, ExprKind, InfixOperation};
 
 /// Operator precedence, lowest first, as declared at the top of PostgreSQL's grammar.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -154,7 +154,7 @@ impl Parser<'_> {
             self.deepen_subtree()?;
         }
         let right = self.operation(binding, restricted)?;
-        Ok(join_operation(left, Operation { op, at, right }))
+        Ok(join_operation(left, InfixOperation { op, at, right }))
     }
 
     /// Parses `left::type`.
@@ -169,7 +169,7 @@ impl Parser<'_> {
 }
 
 /// Appends an operation to the infix chain `left`, or starts a new chain.
-fn join_operation(mut left: Expr, operation: Operation) -> Expr {
+fn join_operation(mut left: Expr, operation: InfixOperation) -> Expr {
     let at = operation.at;
     if let ExprKind::Infix { rest, .. } = &mut left.kind {
         rest.push(operation);

@@ -1,7 +1,7 @@
 //! Parses operands that start with a parenthesis: expressions, row constructors and subqueries.
 
 use super::Precedence;
-use crate::ast::{Expr, ExprKind, FunctionCall, Query, SourcePosition, Spelling};
+use crate::ast::{Expr, ExprKind, FunctionCall, Query, SourcePosition, SpecialCallSyntax};
 use crate::grammar::cursor::{Keyword as K, Parse, Parser, Sign};
 
 impl Parser<'_> {
@@ -136,7 +136,7 @@ impl Parser<'_> {
             }
             args.extend(fields);
         }
-        let call = FunctionCall::spelled("overlaps", args, Spelling::Overlaps, at);
+        let call = FunctionCall::spelled("overlaps", args, SpecialCallSyntax::Overlaps, at);
         Ok(call.into_expr())
     }
 

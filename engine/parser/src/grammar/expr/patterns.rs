@@ -1,7 +1,7 @@
 //! Parses LIKE, ILIKE, SIMILAR TO, BETWEEN and IN, each with an optional NOT.
 
 use super::Precedence;
-use crate::ast::{Expr, ExprKind, Matching, Operator, SourcePosition};
+use crate::ast::{Expr, ExprKind, Operator, PatternOperator, SourcePosition};
 use crate::grammar::cursor::{Keyword as K, Parse, Parser};
 
 impl Parser<'_> {
@@ -13,9 +13,9 @@ impl Parser<'_> {
         match self.keyword() {
             Some(K::In) => self.in_condition(left, negated, at),
             Some(K::Between) => self.between(left, negated, at),
-            Some(K::Like) => self.like(left, Matching::Like, negated, at),
-            Some(K::Ilike) => self.like(left, Matching::ILike, negated, at),
-            Some(K::Similar) => self.like(left, Matching::Similar, negated, at),
+            Some(K::Like) => self.like(left, PatternOperator::Like, negated, at),
+            Some(K::Ilike) => self.like(left, PatternOperator::ILike, negated, at),
+            Some(K::Similar) => self.like(left, PatternOperator::Similar, negated, at),
             _ => Err(self.unexpected()),
         }
     }
@@ -35,14 +35,20 @@ impl Parser<'_> {
     }
 
     /// Parses `LIKE pattern [ESCAPE x]`, `LIKE ANY (...)`.
-    fn like(&mut self, left: Expr, matching: Matching, negated: bool, at: SourcePosition) -> Parse<Expr> {
+    fn like(
+        &mut self,
+        left: Expr,
+        matching: PatternOperator,
+        negated: bool,
+        at: SourcePosition,
+    ) -> Parse<Expr> {
         self.advance();
-        if matching == Matching::Similar {
+        if matching == PatternOperator::Similar {
             self.expect(K::To)?;
         } else if self.is_quantifier() {
             let symbol = match (matching, negated) {
-                (Matching::Like, false) => "~~",
-                (Matching::Like, true) => "!~~",
+                (PatternOperator::Like, false) => "~~",
+                (PatternOperator::Like, true) => "!~~",
                 (_, false) => "~~*",
                 (_, true) => "!~~*",
             };

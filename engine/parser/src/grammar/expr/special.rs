@@ -1,7 +1,9 @@
 //! Parses operands that start with a keyword: CASE, ARRAY, EXISTS, and functions with special syntax.
 
 use super::Precedence;
-use crate::ast::{Expr, ExprKind, FunctionCall, KeywordValue, Literal, SourcePosition, Spelling, TypeName};
+use crate::ast::{
+    Expr, ExprKind, FunctionCall, KeywordValue, Literal, SourcePosition, SpecialCallSyntax, TypeName,
+};
 use crate::grammar::cursor::{Keyword as K, Parse, Parser, Sign, TokenKind};
 use crate::grammar::types::{integer_literal, system_name, system_type};
 
@@ -151,7 +153,8 @@ impl Parser<'_> {
             self.advance();
             self.advance();
             let arg = self.parenthesised(Self::expression)?;
-            let call = FunctionCall::spelled("pg_collation_for", vec![arg], Spelling::CollationFor, at);
+            let call =
+                FunctionCall::spelled("pg_collation_for", vec![arg], SpecialCallSyntax::CollationFor, at);
             return Ok(Some(call.into_expr()));
         }
         if !opens && word != K::Cast {
@@ -250,7 +253,7 @@ impl Parser<'_> {
         self.expect(K::From)?;
         let field = Expr { kind: ExprKind::Literal(Literal::String(field)), at: field_at };
         let args = vec![field, self.expression()?];
-        Ok(FunctionCall::spelled("extract", args, Spelling::Extract, at).into_expr())
+        Ok(FunctionCall::spelled("extract", args, SpecialCallSyntax::Extract, at).into_expr())
     }
 
     /// Parses `a IN b` in POSITION.
@@ -258,7 +261,7 @@ impl Parser<'_> {
         let sought = self.restricted_expression()?;
         self.expect(K::In)?;
         let args = vec![self.restricted_expression()?, sought];
-        Ok(FunctionCall::spelled("position", args, Spelling::Position, at).into_expr())
+        Ok(FunctionCall::spelled("position", args, SpecialCallSyntax::Position, at).into_expr())
     }
 
     /// Parses `x FROM a FOR b` and its variants in SUBSTRING, or arguments separated by commas.
@@ -289,7 +292,7 @@ impl Parser<'_> {
                 args.extend([integer_literal(1, length_at), Expr { kind, at: length_at }]);
             }
         }
-        Ok(FunctionCall::spelled("substring", args, Spelling::Substring, at).into_expr())
+        Ok(FunctionCall::spelled("substring", args, SpecialCallSyntax::Substring, at).into_expr())
     }
 
     /// Parses `x PLACING y FROM a FOR b` in OVERLAY, or arguments separated by commas.
@@ -305,7 +308,7 @@ impl Parser<'_> {
         if self.eat(K::For) {
             args.push(self.expression()?);
         }
-        Ok(FunctionCall::spelled("overlay", args, Spelling::Overlay, at).into_expr())
+        Ok(FunctionCall::spelled("overlay", args, SpecialCallSyntax::Overlay, at).into_expr())
     }
 
     /// Parses the first argument of SUBSTRING or OVERLAY. If the call uses ordinary comma-separated arguments, returns the whole
@@ -329,11 +332,11 @@ impl Parser<'_> {
     /// Parses `BOTH x FROM y` and its variants in TRIM.
     fn trim(&mut self, at: SourcePosition) -> Parse<Expr> {
         let (name, spelling) = match self.keyword() {
-            Some(K::Leading) => ("ltrim", Spelling::TrimLeading),
-            Some(K::Trailing) => ("rtrim", Spelling::TrimTrailing),
-            _ => ("btrim", Spelling::TrimBoth),
+            Some(K::Leading) => ("ltrim", SpecialCallSyntax::TrimLeading),
+            Some(K::Trailing) => ("rtrim", SpecialCallSyntax::TrimTrailing),
+            _ => ("btrim", SpecialCallSyntax::TrimBoth),
         };
-        if spelling != Spelling::TrimBoth || self.is(K::Both) {
+        if spelling != SpecialCallSyntax::TrimBoth || self.is(K::Both) {
             self.advance();
         }
         let mut args = Vec::new();
@@ -358,7 +361,7 @@ impl Parser<'_> {
         if self.eat_sign(Sign::Comma) {
             args.push(self.normal_form().ok_or_else(|| self.unexpected())?);
         }
-        Ok(FunctionCall::spelled("normalize", args, Spelling::Normalize, at).into_expr())
+        Ok(FunctionCall::spelled("normalize", args, SpecialCallSyntax::Normalize, at).into_expr())
     }
 
     /// Parses NFC, NFD, NFKC or NFKD as a string literal, if present.

@@ -1,8 +1,8 @@
 //! Parses the SQL/XML functions and XMLTABLE.
 
 use crate::ast::{
-    Expr, ExprKind, FunctionCall, SourcePosition, Spelling, XmlAttribute, XmlFunction, XmlStandalone,
-    XmlTable, XmlTableColumn,
+    Expr, ExprKind, FunctionCall, SourcePosition, SpecialCallSyntax, XmlAttribute, XmlFunction,
+    XmlStandalone, XmlTable, XmlTableColumn,
 };
 use crate::grammar::cursor::{Keyword as K, Parse, Parser, Sign, TokenKind};
 
@@ -111,7 +111,7 @@ impl<'a> Parser<'a> {
     /// Parses `path PASSING document` in XMLEXISTS.
     fn xml_exists(&mut self, at: SourcePosition) -> Parse<Expr> {
         let args = vec![self.primary()?, self.xml_document()?];
-        Ok(FunctionCall::spelled("xmlexists", args, Spelling::XmlExists, at).into_expr())
+        Ok(FunctionCall::spelled("xmlexists", args, SpecialCallSyntax::XmlExists, at).into_expr())
     }
 
     /// Parses `PASSING [BY REF | BY VALUE] document [BY REF | BY VALUE]`. The passing mode is ignored.

@@ -31,14 +31,14 @@ impl Parser<'_> {
         let refuse = |what, at| Err(self.error_at(format!("multiple {what} clauses not allowed"), at));
         if let Some(first) = clauses.order_by.first() {
             if !query.order_by.is_empty() {
-                return refuse("ORDER BY", first.value.leftmost());
+                return refuse("ORDER BY", first.value.start_position());
             }
             query.order_by = clauses.order_by;
         }
         query.locking.extend(clauses.locking);
         if let Some(offset) = clauses.offset {
             if query.offset.is_some() {
-                return refuse("OFFSET", offset.leftmost());
+                return refuse("OFFSET", offset.start_position());
             }
             query.offset = Some(Box::new(offset));
         }

@@ -1,6 +1,6 @@
 //! Parses the WITH clause and its CTEs (with_clause).
 
-use crate::ast::{CommonTable, Cycle, Expr, ExprKind, Search, With};
+use crate::ast::{CommonTableExpr, CteCycleClause, CteSearchClause, Expr, ExprKind, With};
 use crate::grammar::cursor::{Keyword as K, Parse, Parser, Sign};
 
 impl Parser<'_> {
@@ -16,7 +16,7 @@ impl Parser<'_> {
     }
 
     /// Parses `name (columns) AS [NOT] MATERIALIZED (...) SEARCH ... CYCLE ...` (common_table_expr).
-    fn common_table(&mut self) -> Parse<CommonTable> {
+    fn common_table(&mut self) -> Parse<CommonTableExpr> {
         let at = self.next_token_position();
         let name = self.identifier()?;
         let columns = self.optional_column_names()?;
@@ -30,11 +30,11 @@ impl Parser<'_> {
         let statement = Box::new(self.parenthesised(Self::preparable)?);
         let search = self.search()?;
         let cycle = self.cycle()?;
-        Ok(CommonTable { name, columns, materialized, statement, search, cycle, at })
+        Ok(CommonTableExpr { name, columns, materialized, statement, search, cycle, at })
     }
 
     /// Parses `SEARCH DEPTH FIRST BY a, b SET c`, if present.
-    fn search(&mut self) -> Parse<Option<Search>> {
+    fn search(&mut self) -> Parse<Option<CteSearchClause>> {
         let at = self.next_token_position();
         if !self.eat(K::Search) {
             return Ok(None);
@@ -46,11 +46,11 @@ impl Parser<'_> {
         self.expect_all(&[K::First, K::By])?;
         let columns = self.comma_list(Self::identifier)?;
         self.expect(K::Set)?;
-        Ok(Some(Search { breadth, columns, sequence: self.identifier()?, at }))
+        Ok(Some(CteSearchClause { breadth, columns, sequence: self.identifier()?, at }))
     }
 
     /// Parses `CYCLE a, b SET c TO x DEFAULT y USING d`, if present.
-    fn cycle(&mut self) -> Parse<Option<Cycle>> {
+    fn cycle(&mut self) -> Parse<Option<CteCycleClause>> {
         let at = self.next_token_position();
         if !self.eat(K::Cycle) {
             return Ok(None);
@@ -66,7 +66,7 @@ impl Parser<'_> {
             None
         };
         self.expect(K::Using)?;
-        Ok(Some(Cycle { columns, mark, values, path: self.identifier()?, at }))
+        Ok(Some(CteCycleClause { columns, mark, values, path: self.identifier()?, at }))
     }
 
     /// Parses a constant, optionally preceded by its type (AexprConst).

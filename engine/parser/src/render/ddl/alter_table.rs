@@ -11,7 +11,7 @@ use crate::render::{Clause, Joined, Name, when};
 impl Display for AlterTable {
     fn fmt(&self, f: &mut Formatter<'_>) -> Result {
         let exists = when(self.if_exists, "IF EXISTS ");
-        write!(f, "ALTER {} {exists}{} {}", self.kind.words(), self.table, Joined(&self.actions, ", "))
+        write!(f, "ALTER {} {exists}{} {}", self.kind.sql_keywords(), self.table, Joined(&self.actions, ", "))
     }
 }
 

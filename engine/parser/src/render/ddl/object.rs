@@ -66,7 +66,7 @@ impl Display for Drop {
         let objects: Vec<Object<'_>> = self.objects.iter().map(|object| Object(self.kind, object)).collect();
         let concurrently = when(self.concurrently, "CONCURRENTLY ");
         let exists = when(self.if_exists, "IF EXISTS ");
-        write!(f, "DROP {} {concurrently}{exists}{}", self.kind.words(), Joined(&objects, ", "))?;
+        write!(f, "DROP {} {concurrently}{exists}{}", self.kind.sql_keywords(), Joined(&objects, ", "))?;
         f.write_str(when(self.cascade, " CASCADE"))
     }
 }
@@ -75,9 +75,14 @@ impl Display for Rename {
     fn fmt(&self, f: &mut Formatter<'_>) -> Result {
         let exists = when(self.if_exists, "IF EXISTS ");
         let only = when(self.only, "ONLY ");
-        write!(f, "ALTER {} {exists}{only}{} RENAME ", self.of.words(), Object(self.of, &self.object))?;
+        write!(
+            f,
+            "ALTER {} {exists}{only}{} RENAME ",
+            self.of.sql_keywords(),
+            Object(self.of, &self.object)
+        )?;
         if let Some(part) = &self.part {
-            write!(f, "{} {} ", self.kind.words(), Name(part))?;
+            write!(f, "{} {} ", self.kind.sql_keywords(), Name(part))?;
         }
         write!(f, "TO {}{}", Name(&self.new_name), when(self.cascade, " CASCADE"))
     }
@@ -87,7 +92,7 @@ impl Display for SetSchema {
     fn fmt(&self, f: &mut Formatter<'_>) -> Result {
         let exists = when(self.if_exists, "IF EXISTS ");
         let object = Object(self.kind, &self.object);
-        write!(f, "ALTER {} {exists}{object} SET SCHEMA {}", self.kind.words(), Name(&self.schema))
+        write!(f, "ALTER {} {exists}{object} SET SCHEMA {}", self.kind.sql_keywords(), Name(&self.schema))
     }
 }
 
@@ -95,7 +100,7 @@ impl Display for SetOwner {
     fn fmt(&self, f: &mut Formatter<'_>) -> Result {
         let exists = when(self.if_exists, "IF EXISTS ");
         let object = Object(self.kind, &self.object);
-        write!(f, "ALTER {} {exists}{object} OWNER TO {}", self.kind.words(), self.owner)
+        write!(f, "ALTER {} {exists}{object} OWNER TO {}", self.kind.sql_keywords(), self.owner)
     }
 }
 
@@ -103,14 +108,19 @@ impl Display for DependsOnExtension {
     fn fmt(&self, f: &mut Formatter<'_>) -> Result {
         let object = Object(self.kind, &self.object);
         let no = when(self.no, "NO ");
-        write!(f, "ALTER {} {object} {no}DEPENDS ON EXTENSION {}", self.kind.words(), Name(&self.extension))
+        write!(
+            f,
+            "ALTER {} {object} {no}DEPENDS ON EXTENSION {}",
+            self.kind.sql_keywords(),
+            Name(&self.extension)
+        )
     }
 }
 
 impl Display for Comment {
     fn fmt(&self, f: &mut Formatter<'_>) -> Result {
         let object = Object(self.kind, &self.object);
-        write!(f, "COMMENT ON {} {object} IS {}", self.kind.words(), TextOrNull(&self.text))
+        write!(f, "COMMENT ON {} {object} IS {}", self.kind.sql_keywords(), TextOrNull(&self.text))
     }
 }
 
@@ -118,7 +128,7 @@ impl Display for SecurityLabel {
     fn fmt(&self, f: &mut Formatter<'_>) -> Result {
         let object = Object(self.kind, &self.object);
         write!(f, "SECURITY LABEL{} ON ", NameClause(" FOR ", &self.provider))?;
-        write!(f, "{} {object} IS {}", self.kind.words(), TextOrNull(&self.label))
+        write!(f, "{} {object} IS {}", self.kind.sql_keywords(), TextOrNull(&self.label))
     }
 }
 

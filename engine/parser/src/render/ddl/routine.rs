@@ -100,7 +100,7 @@ impl Display for ForType<'_> {
 
 impl Display for AlterFunction {
     fn fmt(&self, f: &mut Formatter<'_>) -> Result {
-        write!(f, "ALTER {} {}", self.kind.words(), self.function)?;
+        write!(f, "ALTER {} {}", self.kind.sql_keywords(), self.function)?;
         self.options.iter().try_for_each(|option| write!(f, " {option}"))
     }
 }

@@ -121,9 +121,11 @@ impl Display for AlterExtension {
         match &self.change {
             ExtensionChange::Update(None) => f.write_str("UPDATE"),
             ExtensionChange::Update(Some(version)) => write!(f, "UPDATE TO {}", Text(version)),
-            ExtensionChange::Add(kind, object) => write!(f, "ADD {} {}", kind.words(), Object(*kind, object)),
+            ExtensionChange::Add(kind, object) => {
+                write!(f, "ADD {} {}", kind.sql_keywords(), Object(*kind, object))
+            }
             ExtensionChange::Drop(kind, object) => {
-                write!(f, "DROP {} {}", kind.words(), Object(*kind, object))
+                write!(f, "DROP {} {}", kind.sql_keywords(), Object(*kind, object))
             }
         }
     }

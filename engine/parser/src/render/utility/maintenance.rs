@@ -31,7 +31,7 @@ impl Display for Cluster {
 
 impl Display for Reindex {
     fn fmt(&self, f: &mut Formatter<'_>) -> Result {
-        let kind = self.kind.map_or("SYSTEM", |kind| kind.words());
+        let kind = self.kind.map_or("SYSTEM", |kind| kind.sql_keywords());
         write!(f, "REINDEX{} {kind}", Options(" ", &self.options, Command))?;
         write!(f, "{}{}", when(self.concurrently, " CONCURRENTLY"), Clause(" ", &self.name))
     }

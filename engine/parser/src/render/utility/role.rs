@@ -125,12 +125,12 @@ impl Display for GrantTarget {
             GrantTarget::Objects(kind, objects) => {
                 let objects: Vec<Object<'_>> = objects.iter().map(|object| Object(*kind, object)).collect();
                 let foreign = when(*kind == ObjectKind::Server, "FOREIGN ");
-                write!(f, "{foreign}{} {}", kind.words(), Joined(&objects, ", "))
+                write!(f, "{foreign}{} {}", kind.sql_keywords(), Joined(&objects, ", "))
             }
             GrantTarget::AllInSchemas(kind, schemas) => {
-                write!(f, "ALL {}S IN SCHEMA {}", kind.words(), Names(schemas))
+                write!(f, "ALL {}S IN SCHEMA {}", kind.sql_keywords(), Names(schemas))
             }
-            GrantTarget::Later(kind) => write!(f, "{}S", kind.words()),
+            GrantTarget::Later(kind) => write!(f, "{}S", kind.sql_keywords()),
         }
     }
 }

@@ -20,7 +20,7 @@ impl<'p> Columns<'p> {
     }
 
     pub(super) fn show(self, expr: &Expr) -> String {
-        expr.show(&|n| self.name(n))
+        expr.to_text(&|n| self.name(n))
     }
 
     pub(super) fn name(self, column: usize) -> String {
@@ -34,7 +34,7 @@ impl<'p> Columns<'p> {
             _ => {
                 let name =
                     |n: usize| self.find(input, n, computed + 1).unwrap_or_else(|| format!("#{}", n + 1));
-                Some(expr.show(&name))
+                Some(expr.to_text(&name))
             }
         };
         match plan {

@@ -11,11 +11,12 @@ pub use structured::{Field, Format, Value};
 use self::columns::{Columns, reads_several_relations};
 use super::estimate::{Estimate, estimate, width};
 use super::{
-    Access, Bounds, IndexAccess, Instrumentation, InvertedAccess, Join, KeyValues, NodeStatistics, Plan, Scan,
+    AccessPath, Bounds, IndexAccess, Instrumentation, InvertedAccess, Join, KeyValues, NodeStatistics, Plan,
+    Scan,
 };
 use crate::bind::{JoinKind, SetOperation, SortKey};
 use crate::expr::Expr;
-use crate::expr::immutable::tree_of;
+use crate::expr::immutable::index_expr_tree;
 
 /// A plan node's name, both as a line of the text format and as fields of the structured formats.
 struct Name {
@@ -76,13 +77,13 @@ impl<'w> ExplainOutput<'w> {
     }
 
     /// Adds the main plan of a query.
-    pub fn plan(&mut self, plan: &Plan) {
+    pub fn add_plan(&mut self, plan: &Plan) {
         self.by_table = reads_several_relations(plan);
         show(plan, 0, self);
     }
 
     /// Adds a ModifyTable node for `table`, with `below` as the plan that supplies its rows.
-    pub fn modify_table(&mut self, verb: &str, table: &str, place: usize, below: &Plan) {
+    pub fn add_modify_table(&mut self, verb: &str, table: &str, place: usize, below: &Plan) {
         self.by_table = reads_several_relations(below);
         self.expect(below);
         let name = Name::new("ModifyTable").spelled(format!("{verb} on {table}"));
@@ -91,8 +92,8 @@ impl<'w> ExplainOutput<'w> {
     }
 
     /// Adds the plan of an uncorrelated subquery, which runs before the main plan.
-    pub fn subquery(&mut self, n: usize, place: usize, plan: &Plan) {
-        let seen = self.watch.map(|watch| watch.of(place));
+    pub fn add_init_plan(&mut self, n: usize, place: usize, plan: &Plan) {
+        let seen = self.watch.map(|watch| watch.node_statistics(place));
         self.by_table = reads_several_relations(plan);
         self.parts.push(Part { subquery: Some((n, seen)), operators: Vec::new() });
         show(plan, 1, self);
@@ -109,7 +110,7 @@ impl<'w> ExplainOutput<'w> {
     }
 
     fn operator(&mut self, depth: usize, name: Name, place: usize) {
-        let seen = self.watch.map(|watch| watch.of(place));
+        let seen = self.watch.map(|watch| watch.node_statistics(place));
         let expected = self.expected.take();
         if let Some(part) = self.parts.last_mut() {
             part.operators.push(Operator { depth, name, details: Vec::new(), expected, seen });
@@ -131,7 +132,7 @@ impl<'w> ExplainOutput<'w> {
     }
 
     /// Renders the output as lines in the text format.
-    pub fn text(&self) -> Vec<String> {
+    pub fn render_text(&self) -> Vec<String> {
         let mut lines = Vec::new();
         for part in &self.parts {
             let mut lead = "";
@@ -148,7 +149,7 @@ impl<'w> ExplainOutput<'w> {
     }
 
     /// Renders the output as JSON, YAML or XML. `summary` holds the fields that describe the whole statement.
-    pub fn structured(&self, format: Format, summary: Vec<Field>) -> String {
+    pub fn render_structured(&self, format: Format, summary: Vec<Field>) -> String {
         let (whole, subqueries) = match self.parts.split_first() {
             Some((whole, subqueries)) => (tree(&whole.operators, None), subqueries),
             None => (Vec::new(), &[][..]),
@@ -274,13 +275,13 @@ fn explain_inverted(
     let text = format!("Bitmap Heap Scan on {}{alias}", scan.table.name);
     shown.operator(depth, name.with("Alias", &scan.alias).spelled(text), place);
     let asked = Expr::and(access.conditions.iter().map(|(condition, _)| condition.clone()).collect());
-    let asked = asked.map_or_else(String::new, |asked| asked.show(&names));
+    let asked = asked.map_or_else(String::new, |asked| asked.to_text(&names));
     shown.detail("Recheck Cond", Value::Text(asked.clone()));
     let mut others = Vec::new();
-    scan.filter.iter().for_each(|filter| filter.clone().conjuncts(&mut others));
+    scan.filter.iter().for_each(|filter| filter.clone().collect_conjuncts(&mut others));
     others.retain(|filter| access.conditions.iter().all(|(condition, _)| condition != filter));
     if let Some(others) = Expr::and(others) {
-        shown.detail("Filter", Value::Text(others.show(&names)));
+        shown.detail("Filter", Value::Text(others.to_text(&names)));
     }
     let index = &access.index.name;
     let name = Name::new("Bitmap Index Scan").with("Index Name", index);
@@ -290,7 +291,7 @@ fn explain_inverted(
 
 /// Adds the node of a table scan.
 fn explain_scan(scan: &Scan, place: usize, depth: usize, shown: &mut ExplainOutput<'_>) {
-    if let Access::Inverted(access) = &scan.access {
+    if let AccessPath::Inverted(access) = &scan.access {
         return explain_inverted(scan, access, place, depth, shown);
     }
     let table = &scan.table;
@@ -312,19 +313,19 @@ fn explain_scan(scan: &Scan, place: usize, depth: usize, shown: &mut ExplainOutp
             shown.detail("Index Cond", Value::Text(format!("({condition})")));
         }
     }
-    if let Access::Adaptive(_, otherwise) = &scan.access {
+    if let AccessPath::Adaptive(_, otherwise) = &scan.access {
         shown.detail("Fallback", Value::Text(self::way(otherwise)));
     }
     // A filter that the index enforces is not shown, because it is rechecked only for concurrently updated rows.
     if let Some(filter) = scan.filter.as_ref().filter(|_| !scan.index_enforces_filter) {
-        shown.detail("Filter", Value::Text(filter.show(&names)));
+        shown.detail("Filter", Value::Text(filter.to_text(&names)));
     }
 }
 
-fn way(access: &Access) -> String {
+fn way(access: &AccessPath) -> String {
     match access {
-        Access::Table | Access::Inverted(_) => "Seq Scan".to_owned(),
-        Access::Index(access) | Access::Adaptive(access, _) => {
+        AccessPath::Table | AccessPath::Inverted(_) => "Seq Scan".to_owned(),
+        AccessPath::Index(access) | AccessPath::Adaptive(access, _) => {
             let direction = if access.backward { " Backward" } else { "" };
             format!("Index Scan{direction} using {}", access.index.name)
         }
@@ -334,19 +335,19 @@ fn way(access: &Access) -> String {
 fn condition(access: &IndexAccess, names: &dyn Fn(usize) -> String) -> String {
     let column = |n: usize| match &access.index.columns[n].source {
         KeySource::Column(column) => names(*column),
-        KeySource::Expr(formula) => tree_of(formula).show(names),
+        KeySource::Expr(formula) => index_expr_tree(formula).to_text(names),
     };
     let mut parts: Vec<String> = Vec::new();
     for (n, alternatives) in access.fixed.iter().enumerate() {
         parts.push(match alternatives {
             KeyValues::Values(values) => {
-                let values: Vec<String> = values.iter().map(|v| v.show(names)).collect();
+                let values: Vec<String> = values.iter().map(|v| v.to_text(names)).collect();
                 match &values[..] {
                     [one] => format!("{} = {one}", column(n)),
                     many => format!("{} IN ({})", column(n), many.join(", ")),
                 }
             }
-            KeyValues::Elements(array) => format!("{} = ANY ({})", column(n), array.show(names)),
+            KeyValues::Elements(array) => format!("{} = ANY ({})", column(n), array.to_text(names)),
             KeyValues::Subquery(subquery) => format!("{} IN (SubPlan {subquery})", column(n)),
         });
     }
@@ -358,7 +359,7 @@ fn condition(access: &IndexAccess, names: &dyn Fn(usize) -> String) -> String {
         let shown = ends.filter_map(|(end, symbol)| {
             let (value, included) = end.as_ref()?;
             let equal = if *included { "=" } else { "" };
-            Some(format!("{} {symbol}{equal} {}", column(access.fixed.len()), value.show(names)))
+            Some(format!("{} {symbol}{equal} {}", column(access.fixed.len()), value.to_text(names)))
         });
         shown.collect::<Vec<_>>().join(" AND ")
     };
@@ -555,7 +556,7 @@ fn show_join(
             None => left.name(n),
             Some(n) => right.name(n),
         };
-        shown.detail("Join Filter", Value::Text(filter.show(&name)));
+        shown.detail("Join Filter", Value::Text(filter.to_text(&name)));
     }
     if join.lookup.is_some() {
         shown.detail("Adaptive", Value::Text("Nested Loop".to_owned()));

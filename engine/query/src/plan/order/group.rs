@@ -73,7 +73,7 @@ impl JoinGroup {
     fn add_condition(&mut self, condition: Option<Expr>, columns: &[Expr]) {
         if let Some(mut condition) = condition {
             condition.substitute(columns);
-            condition.conjuncts(&mut self.conditions);
+            condition.collect_conjuncts(&mut self.conditions);
         }
     }
 }

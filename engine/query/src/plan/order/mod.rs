@@ -56,7 +56,7 @@ pub(super) fn build(left: Rel, right: Rel, on: Option<Expr>, mut request: Reques
     let mut conditions = group.conditions;
     for mut filter in std::mem::take(&mut request.filters) {
         filter.substitute(&outputs);
-        filter.conjuncts(&mut conditions);
+        filter.collect_conjuncts(&mut conditions);
     }
     let shared: Vec<Expr> = conditions.iter().flat_map(shared).collect();
     conditions.extend(shared);
@@ -69,7 +69,7 @@ pub(super) fn build(left: Rel, right: Rel, on: Option<Expr>, mut request: Reques
     let leaf_of = |column: usize| group.leaves.partition_point(|(first, _)| *first <= column) - 1;
     let set_of = |expr: &Expr| {
         let mut columns = Vec::new();
-        expr.columns(&mut columns);
+        expr.collect_columns(&mut columns);
         columns.into_iter().fold(0, |set: Set, column| set | 1 << leaf_of(column))
     };
     let alternatives: Vec<Expr> = conditions.iter().flat_map(|of| alternatives(of, &set_of)).collect();
@@ -93,7 +93,7 @@ pub(super) fn build(left: Rel, right: Rel, on: Option<Expr>, mut request: Reques
     {
         let mut mark = |expr: &Expr| {
             let mut columns = Vec::new();
-            expr.columns(&mut columns);
+            expr.collect_columns(&mut columns);
             columns.into_iter().for_each(|n| needed[n] = true);
         };
         outputs.iter().flatten().chain(&above).chain(several.iter().map(|(_, on)| on)).for_each(&mut mark);
@@ -132,7 +132,7 @@ fn shared(condition: &Expr) -> Vec<Expr> {
     let Expr::Or(ways) = condition else { return Vec::new() };
     let mut parts = ways.iter().map(|way| {
         let mut parts = Vec::new();
-        way.clone().conjuncts(&mut parts);
+        way.clone().collect_conjuncts(&mut parts);
         parts
     });
     let mut shared = parts.next().unwrap_or_default();
@@ -152,7 +152,7 @@ fn alternatives(condition: &Expr, set_of: &dyn Fn(&Expr) -> Set) -> Vec<Expr> {
     let shared = shared(condition);
     let ways = ways.iter().map(|way| {
         let mut parts = Vec::new();
-        way.clone().conjuncts(&mut parts);
+        way.clone().collect_conjuncts(&mut parts);
         parts.retain(|part| !part.is_volatile() && !shared.contains(part));
         parts
     });
@@ -179,7 +179,7 @@ fn graph(leaves: &[Planned], classes: &EquivalenceClasses, several: &[(Set, Expr
     };
     let set = |expr: &Expr| {
         let mut columns = Vec::new();
-        expr.columns(&mut columns);
+        expr.collect_columns(&mut columns);
         let leaf = |column| leaves.partition_point(|leaf| leaf.first <= column) - 1;
         columns.into_iter().fold(0, |set: Set, column| set | 1 << leaf(column))
     };
@@ -240,7 +240,8 @@ fn keys_and_lookups(
             _ => false,
         })
     };
-    for index in table.indexes.iter().filter(|index| index.is_read() && index.predicate.is_none()) {
+    for index in table.indexes.iter().filter(|index| index.supports_key_lookup() && index.predicate.is_none())
+    {
         let class = |column: usize| classes.of(planned.first + column);
         let (mut key, mut shares) = (Vec::new(), 1.0);
         // The sets of relations that can supply the key values, with one relation for each column.
@@ -314,7 +315,7 @@ impl Assembly {
     }
 
     /// Plans the index lookup into the table `leaf`, used when there are few left rows.
-    fn lookup(&mut self, leaf: usize, here: &[Expr], left_width: usize) -> Option<super::Lookup> {
+    fn lookup(&mut self, leaf: usize, here: &[Expr], left_width: usize) -> Option<super::IndexLookupJoin> {
         let Planned { rel, first, filters, needed, .. } = self.leaves[leaf].take()?;
         (first..first + rel.width()).for_each(|n| self.places[n] = left_width + n - first);
         let mut conditions = here.to_vec();

@@ -38,7 +38,7 @@ pub(crate) async fn create_concurrently(
     let mut txn = begin(db);
     let mut ddl = Ddl { source, ..Ddl::new(db, ctx, &mut txn, notices) };
     let Some(new) = ddl.index_definition(&table, create)? else { return Ok(()) };
-    let index = db.catalog.declare_index(&mut txn, &table, new).await?;
+    let index = db.catalog.register_concurrent_index(&mut txn, &table, new).await?;
     txn.commit().await?;
     // Wait for transactions that locked the table earlier: they may write rows without maintaining the new index.
     guard.wait_for_table(table.oid, TableLock::Share).await?;
@@ -56,10 +56,10 @@ pub(crate) async fn complete_concurrent_build(
     let Some((table, index)) = current_table_and_index(db, table, index) else { return Ok(()) };
     let mut txn = begin(db);
     txn.set_lock_timeout(lock_timeout);
-    if let Err(error) = db.catalog.complete_index(&mut txn, &table, &index).await {
+    if let Err(error) = db.catalog.finish_concurrent_index(&mut txn, &table, &index).await {
         txn.rollback();
         let mut txn = begin(db);
-        db.catalog.give_up_index(&mut txn, &table, &index).await?;
+        db.catalog.mark_index_not_ready(&mut txn, &table, &index).await?;
         txn.commit().await?;
         return Err(error);
     }
@@ -102,15 +102,15 @@ pub(crate) async fn drop_index_concurrently(
     index: &IndexInfo,
 ) -> SqlResult<()> {
     let mut txn = begin(db);
-    db.catalog.hide_index(&mut txn, table, index).await?;
+    db.catalog.mark_index_invalid(&mut txn, table, index).await?;
     txn.commit().await?;
     guard.wait_for_table(table.oid, TableLock::AccessExclusive).await?;
     // The index has no readers left. Move its predicate locks to the table while writers still report conflicts on it.
-    db.txns.index_goes(index.oid, table.oid);
+    db.txns.on_index_drop(index.oid, table.oid);
 
     let Some((table, index)) = current_table_and_index(db, table.oid, index.oid) else { return Ok(()) };
     let mut txn = begin(db);
-    db.catalog.give_up_index(&mut txn, &table, &index).await?;
+    db.catalog.mark_index_not_ready(&mut txn, &table, &index).await?;
     txn.commit().await?;
     guard.wait_for_table(table.oid, TableLock::AccessExclusive).await?;
 

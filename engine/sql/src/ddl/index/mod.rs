@@ -128,7 +128,7 @@ impl KeySpec {
         timing: ConstraintTiming,
     ) -> SqlResult<KeySpec> {
         check_column_count(elements.len())?;
-        let method = method.map_or(Ok(AccessMethod::Btree), AccessMethod::named)?;
+        let method = method.map_or(Ok(AccessMethod::Btree), AccessMethod::from_name)?;
         if matches!(method, AccessMethod::Gin | AccessMethod::Brin) {
             let message =
                 format!("access method \"{}\" does not support exclusion constraints", method.name());
@@ -167,7 +167,7 @@ impl KeySpec {
         renamed: &dyn Fn(&str) -> SqlResult<String>,
     ) -> SqlResult<KeySpec> {
         let name = |n: &usize| table.columns[*n].name.clone();
-        let tree = |formula: &IndexExpr| stored_expr::expression(&renamed(formula.text())?);
+        let tree = |formula: &IndexExpr| stored_expr::parse_stored_expression(&renamed(formula.text())?);
         let collation =
             |part: &IndexColumn| part.recollated.then(|| collation_name_from_oid(part.ty.collation.oid));
         let columns = index.columns.iter().map(|part| match &part.source {
@@ -186,7 +186,7 @@ impl KeySpec {
             name: None,
             columns: columns.collect::<SqlResult<_>>()?,
             primary: index.primary,
-            method: index.shown_method(),
+            method: index.display_method(),
             unique: index.unique,
             nulls_equal: index.nulls_equal,
             constraint: index.constraint,
@@ -242,7 +242,7 @@ fn check_key_covers_partition_key(
     Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message).detail(format!(
         "{kind} constraint on table \"{}\" lacks column \"{}\" which is part of the partition key.",
         table.name,
-        missing.shown(&table.columns)
+        missing.display_text(&table.columns)
     )))
 }
 
@@ -294,7 +294,7 @@ impl Ddl<'_> {
             }
         };
         let include = key.include.iter().map(|name| {
-            table.column(name).ok_or_else(|| {
+            table.column_position(name).ok_or_else(|| {
                 let message = format!("column \"{name}\" does not exist");
                 SqlError::new(sqlstate::UNDEFINED_COLUMN, message)
             })
@@ -357,7 +357,7 @@ impl Ddl<'_> {
             let column = IndexColumn { source, ty, order: part.order, class, recollated: false };
             return self.apply_key_collation(column, part);
         }
-        let column = table.column(&part.name).ok_or_else(|| {
+        let column = table.column_position(&part.name).ok_or_else(|| {
             if constraint {
                 return no_key_column(&part.name);
             }
@@ -367,7 +367,8 @@ impl Ddl<'_> {
         let ty = table.columns[column].ty;
         self.refuse_class(method, part.class.as_ref(), ty)?;
         let class = inverted_class(method, part.class.as_ref(), ty);
-        let column = IndexColumn { class, ..IndexColumn::of(&table.columns, column, part.order) };
+        let column =
+            IndexColumn { class, ..IndexColumn::from_table_column(&table.columns, column, part.order) };
         self.apply_key_collation(column, part)
     }
 
@@ -384,7 +385,10 @@ impl Ddl<'_> {
             AccessMethod::Gin => "btree_gin",
             _ => return check_operator_class(method, class, ty),
         };
-        if ty.is_comparable() && class.is_none() && !method.takes(ty) && self.view().has_extension(extension)
+        if ty.is_comparable()
+            && class.is_none()
+            && !method.has_default_opclass(ty)
+            && self.view().has_extension(extension)
         {
             return Ok(());
         }
@@ -398,11 +402,11 @@ impl Ddl<'_> {
             _ => None,
         });
         let given = match part.collation.as_ref().or(of_expression) {
-            Some(name) => Some(self.with_collation(column.ty.plain(), Some(name))?.collation),
+            Some(name) => Some(self.with_collation(column.ty.without_modifier(), Some(name))?.collation),
             None => None,
         };
         Ok(match operator_class_collation(part.class.as_ref()).or(given) {
-            Some(collation) => column.collated(collation),
+            Some(collation) => column.with_collation(collation),
             None => column,
         })
     }
@@ -440,7 +444,8 @@ impl Ddl<'_> {
         table: &TableInfo,
         create: &ast::CreateIndex,
     ) -> SqlResult<Option<NewIndex>> {
-        let method = create.access_method.as_deref().map_or(Ok(AccessMethod::Btree), AccessMethod::named)?;
+        let method =
+            create.access_method.as_deref().map_or(Ok(AccessMethod::Btree), AccessMethod::from_name)?;
         refuse_for_method(method, create)?;
         refuse_tablespace(create.tablespace.as_ref())?;
         merge_storage_options(Vec::new(), &create.options, true)?;

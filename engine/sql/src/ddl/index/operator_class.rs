@@ -5,8 +5,8 @@
 
 use sextant_catalog::{AccessMethod, IndexColumn};
 use sextant_parser::ast::{ObjectName, SourcePosition};
-use sextant_values::inverted::InvertedClass;
-use sextant_values::{SqlError, SqlResult, SqlType, TypeClass, sqlstate};
+use sextant_values::inverted::GinOperatorClass;
+use sextant_values::{SqlError, SqlResult, SqlType, TypeCategory, sqlstate};
 
 /// The operator classes for strings. Each accepts any string type.
 const OF_STRINGS: [&str; 6] = [
@@ -51,10 +51,10 @@ pub(crate) fn check_operator_class(
     ty: SqlType,
 ) -> SqlResult<()> {
     let Some(class) = class else {
-        if method.takes(ty) {
+        if method.has_default_opclass(ty) {
             return Ok(());
         }
-        let (ty, method) = (ty.spelled(), method.name());
+        let (ty, method) = (ty.name_with_modifier(), method.name());
         let message = format!("data type {ty} has no default operator class for access method \"{method}\"");
         return Err(SqlError::new(sqlstate::UNDEFINED_OBJECT, message).hint(
             "You must specify an operator class for the index or define a default operator class for the data type.",
@@ -64,7 +64,7 @@ pub(crate) fn check_operator_class(
     let of_method = OF_OTHERS.iter().find(|(of, _)| *of == method).map_or(&[][..], |(_, names)| names);
     // BRIN class names include the kind of block summary, which is stripped here.
     let name = match method {
-        AccessMethod::Gin if of_method.contains(&name) && InvertedClass::named(name, ty).is_none() => {
+        AccessMethod::Gin if of_method.contains(&name) && GinOperatorClass::from_name(name, ty).is_none() => {
             return Err(not_for(name, ty));
         }
         _ if of_method.contains(&name) => return Ok(()),
@@ -77,11 +77,11 @@ pub(crate) fn check_operator_class(
     };
     let base = name.strip_suffix("_ops").unwrap_or_default();
     let accepts = match base {
-        _ if OF_STRINGS.contains(&name) => ty.class() == TypeClass::String,
+        _ if OF_STRINGS.contains(&name) => ty.category() == TypeCategory::String,
         "array" => ty.is_array(),
         "enum" => ty.is_enum(),
         "record" => ty.is_row(),
-        "range" => ty.class() == TypeClass::Range,
+        "range" => ty.category() == TypeCategory::Range,
         _ => match SqlType::from_name(base) {
             Some(of) => of.oid == ty.oid,
             None => return Err(unknown_class(name, method)),
@@ -103,17 +103,17 @@ pub(crate) fn inverted_class(
     method: AccessMethod,
     class: Option<&ObjectName>,
     ty: SqlType,
-) -> Option<InvertedClass> {
+) -> Option<GinOperatorClass> {
     let of_method = (method == AccessMethod::Gin).then_some(ty)?;
     match class {
-        Some(class) => InvertedClass::named(class.name(), of_method),
-        None => InvertedClass::of_type(of_method),
+        Some(class) => GinOperatorClass::from_name(class.name(), of_method),
+        None => GinOperatorClass::default_for_type(of_method),
     }
 }
 
 /// Returns the name of an index column's operator class, or `None` if it is the default for the type.
 pub(crate) fn explicit_class_name(part: &IndexColumn) -> Option<ObjectName> {
-    Some(ObjectName { parts: vec![part.own_class()?.to_owned()], at: SourcePosition(0) })
+    Some(ObjectName { parts: vec![part.non_default_opclass()?.to_owned()], at: SourcePosition(0) })
 }
 
 fn unknown_class(name: &str, method: AccessMethod) -> SqlError {

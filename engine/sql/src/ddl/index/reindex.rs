@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use sextant_catalog::{CatalogSnapshot, ObjectAddress, Relation, TableInfo};
 use sextant_query::bind::find_relation;
-use sextant_query::{Notice, OpenDatabase, ReindexSpec, Reindexed, SessionContext};
+use sextant_query::{Notice, OpenDatabase, ReindexObjectKind, ReindexSpec, SessionContext};
 use sextant_tables::txn::{TableLock, Transaction};
 use sextant_values::{SqlError, SqlResult, sqlstate};
 use sextant_volume::BoxFuture;
@@ -36,7 +36,7 @@ async fn run(
     for (table, indexes) in ddl.lock_reindex_targets(spec, TableLock::AccessExclusive).await? {
         if indexes.is_empty() {
             let message = format!("table \"{}\" has no indexes to reindex", table.name);
-            notices.push(Notice::note(message));
+            notices.push(Notice::new(message));
         } else {
             db.catalog.rebuild_indexes(txn, &table, &indexes, ctx.maintenance_memory()).await?;
         }
@@ -63,7 +63,7 @@ async fn run_all(
 ) -> SqlResult<Vec<Notice>> {
     let mut notices = Vec::new();
     for name in tables_of(&db.catalog.view(None), ctx, spec)? {
-        let one = ReindexSpec { of: Reindexed::Table, name, ..spec.clone() };
+        let one = ReindexSpec { of: ReindexObjectKind::Table, name, ..spec.clone() };
         let told = if spec.concurrently {
             reindex_concurrently(db, ctx, &one, lock_timeout).await
         } else {
@@ -92,21 +92,23 @@ fn tables_of(
 ) -> SqlResult<Vec<(Option<String>, String)>> {
     let (_, name) = &spec.name;
     let schema = match spec.of {
-        Reindexed::Schema => Some(ctx.schema_named(view, name)?.ok_or_else(|| undefined_schema(name))?),
-        Reindexed::Database if *name != ctx.session().database => {
+        ReindexObjectKind::Schema => {
+            Some(ctx.schema_named(view, name)?.ok_or_else(|| undefined_schema(name))?)
+        }
+        ReindexObjectKind::Database if *name != ctx.session().database => {
             let message = "can only reindex the currently open database";
             return Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message));
         }
         // System indexes share the storage of all other pages and are never corrupted on their own, so there is nothing to
         // rebuild.
-        Reindexed::System => return Ok(Vec::new()),
+        ReindexObjectKind::System => return Ok(Vec::new()),
         _ => None,
     };
     let (kind, on) = match schema {
         Some(schema) => ("schema", ObjectAddress::Schema(schema)),
-        None => ("database", view.this_database()),
+        None => ("database", view.current_database_address()),
     };
-    if !view.owns(ctx.role(), on) {
+    if !view.has_ownership(ctx.role(), on) {
         let message = format!("must be owner of {kind} {name}");
         return Err(SqlError::new(sqlstate::INSUFFICIENT_PRIVILEGE, message));
     }
@@ -117,7 +119,7 @@ fn tables_of(
     let is_meant = |table: &&Arc<TableInfo>| {
         table.partitioning.is_none()
             && schema.is_none_or(|schema| schema == table.namespace)
-            && view.owns(ctx.role(), ObjectAddress::Relation(table.oid, 0))
+            && view.has_ownership(ctx.role(), ObjectAddress::Relation(table.oid, 0))
     };
     Ok(tables.filter(is_meant).map(|table| (Some(table.schema.clone()), table.name.clone())).collect())
 }
@@ -134,7 +136,7 @@ impl Ddl<'_> {
         };
         let Some(table) = view.table(table) else { return Ok(()) };
         for index in indexes.iter().filter(|index| index.valid) {
-            for partition in self.view().parts_of(table.oid) {
+            for partition in self.view().direct_partitions(table.oid) {
                 self.copy_index_to_partition(table, index, partition).await?;
             }
         }
@@ -151,7 +153,7 @@ impl Ddl<'_> {
         let (schema, name) = &spec.name;
         loop {
             let found = find_relation(&self.view(), self.ctx, schema.as_deref(), name)?;
-            let is_table = spec.of == Reindexed::Table;
+            let is_table = spec.of == ReindexObjectKind::Table;
             let oid = match (&found, is_table) {
                 (Some(Relation::Table(table)), true) => table.oid,
                 (Some(Relation::Index(index)), false) => index.table,

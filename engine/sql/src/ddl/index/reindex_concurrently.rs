@@ -40,12 +40,12 @@ async fn run(
         if indexes.is_empty() {
             let message =
                 format!("table \"{}\" has no indexes that can be reindexed concurrently", table.name);
-            notices.push(Notice::note(message));
+            notices.push(Notice::new(message));
         }
         for old in indexes {
             let Some((table, index)) = current_table_and_index(db, table.oid, old) else { continue };
             let mut txn = begin(db);
-            let beside = db.catalog.declare_index(&mut txn, &table, like(&index)).await?;
+            let beside = db.catalog.register_concurrent_index(&mut txn, &table, like(&index)).await?;
             txn.commit().await?;
             // Wait for transactions that locked the table earlier: they may write rows without maintaining the new index.
             guard.wait_for_table(table.oid, TableLock::Share).await?;
@@ -56,7 +56,7 @@ async fn run(
                 continue;
             };
             let mut txn = begin(db);
-            db.catalog.exchange_entries(&mut txn, &table, &index, &new).await?;
+            db.catalog.swap_index_storage(&mut txn, &table, &index, &new).await?;
             txn.commit().await?;
             guard.wait_for_table(table.oid, TableLock::AccessExclusive).await?;
             if let Some((table, gone)) = current_table_and_index(db, table.oid, beside) {

@@ -27,7 +27,7 @@ impl Ddl<'_> {
         match on {
             // The caller has already checked the permission to alter roles.
             ObjectAddress::Role(_) => Ok(()),
-            _ if view.owns(self.ctx.role(), on) => Ok(()),
+            _ if view.has_ownership(self.ctx.role(), on) => Ok(()),
             ObjectAddress::Database(oid) => {
                 Err(denied(format!("must be owner of database {}", self.ctx.database_name(&view, oid))))
             }
@@ -38,7 +38,7 @@ impl Ddl<'_> {
                 "must be owner of relation {}",
                 view.kind_and_name(ObjectAddress::Relation(oid, 0)).1
             ))),
-            _ => Err(view.not_owner(on)),
+            _ => Err(view.not_owner_error(on)),
         }
     }
 
@@ -49,7 +49,7 @@ impl Ddl<'_> {
     /// Fails with 42501 unless the current role owns the object or its schema. Either is enough to drop the object.
     pub(crate) fn must_own_or_schema(&mut self, on: ObjectAddress, schema: u32) -> SqlResult<()> {
         match self.view_unless_superuser() {
-            Some(view) if view.owns(self.ctx.role(), ObjectAddress::Schema(schema)) => Ok(()),
+            Some(view) if view.has_ownership(self.ctx.role(), ObjectAddress::Schema(schema)) => Ok(()),
             Some(_) => self.must_own(on),
             None => Ok(()),
         }
@@ -59,7 +59,7 @@ impl Ddl<'_> {
     pub(crate) fn require_privilege(&mut self, on: ObjectAddress, any_of: PrivilegeSet) -> SqlResult<()> {
         match self.view_unless_superuser() {
             Some(view) if (view.privileges_on(self.ctx.role(), on) & any_of).is_empty() => Err(match on {
-                ObjectAddress::Database(oid) => self.ctx.denied_on_database(&view, oid),
+                ObjectAddress::Database(oid) => self.ctx.database_permission_error(&view, oid),
                 ObjectAddress::Type(oid) => {
                     denied(format!("permission denied for type {}", self.type_display_name(&view, oid)))
                 }
@@ -99,7 +99,8 @@ impl Ddl<'_> {
         let Some(view) = self.view_unless_superuser() else { return Ok(()) };
         let role = self.ctx.role();
         let has = |column: i32| {
-            view.privileges_on(role, ObjectAddress::Relation(table, column)).has(PrivilegeSet::REFERENCES)
+            view.privileges_on(role, ObjectAddress::Relation(table, column))
+                .contains(PrivilegeSet::REFERENCES)
         };
         if has(0) || !columns.is_empty() && columns.iter().all(|n| has(*n as i32 + 1)) {
             return Ok(());
@@ -121,7 +122,7 @@ impl Ddl<'_> {
         let Some(view) = self.view_unless_superuser() else { return Ok(()) };
         self.must_be_member(owner)?;
         let on = schema.map(ObjectAddress::Schema);
-        match on.filter(|on| !view.privileges_on(owner, *on).has(PrivilegeSet::CREATE)) {
+        match on.filter(|on| !view.privileges_on(owner, *on).contains(PrivilegeSet::CREATE)) {
             Some(on) => Err(view.permission_denied(on)),
             None => Ok(()),
         }
@@ -144,7 +145,7 @@ impl Ddl<'_> {
 
     /// Applies [`Ddl::must_own_or_schema`] to a routine. The error names the routine as the statement does.
     pub(crate) fn may_drop_routine(&mut self, routine: &RoutineInfo, name: &ObjectName) -> SqlResult<()> {
-        let word = routine.word();
+        let word = routine.kind_name();
         let owned = self.must_own_or_schema(ObjectAddress::Routine(routine.oid), routine.namespace);
         owned.map_err(|_| denied(format!("must be owner of {word} {}", identifiers::display_name(name))))
     }

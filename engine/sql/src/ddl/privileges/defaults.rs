@@ -40,7 +40,10 @@ impl Ddl<'_> {
                 let message = "cannot use IN SCHEMA clause when using GRANT/REVOKE ON SCHEMAS";
                 return Err(SqlError::new(INVALID_GRANT, message));
             }
-            schemas.push(view.namespace(self.ctx.schema(schema)).ok_or_else(|| undefined_schema(schema))?);
+            schemas.push(
+                view.namespace(self.ctx.resolve_schema_alias(schema))
+                    .ok_or_else(|| undefined_schema(schema))?,
+            );
         }
         if schemas.is_empty() {
             schemas.push(0);
@@ -61,7 +64,7 @@ impl Ddl<'_> {
                     privileges: rights,
                     grantor: owner,
                 };
-                let inherits = |role: u32, of: u32| view.inherits(role, of);
+                let inherits = |role: u32, of: u32| view.inherits_privileges(role, of);
                 let after = before.with_change(&what, owner, &inherits)?.sorted();
                 let after = Some(after).filter(|after| *after != usual.clone().sorted());
                 self.db.catalog.set_default_acl(self.txn, place, after).await?;

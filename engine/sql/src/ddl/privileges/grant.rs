@@ -45,9 +45,9 @@ fn invalid(message: String) -> SqlError {
 
 /// Parses a privilege name and checks that it is in `all`, the privileges valid for the object kind `what`.
 pub(crate) fn parse_privilege(name: &str, all: PrivilegeSet, what: &str) -> SqlResult<PrivilegeSet> {
-    let right = PrivilegeSet::named(name)
+    let right = PrivilegeSet::from_keyword(name)
         .ok_or_else(|| SqlError::syntax(format!("unrecognized privilege type \"{name}\"")))?;
-    match all.has(right) {
+    match all.contains(right) {
         true => Ok(right),
         false => {
             let word = if right == PrivilegeSet::TEMPORARY { "TEMP" } else { right.keyword() };
@@ -192,7 +192,8 @@ impl Ddl<'_> {
                 ObjectAddress::Database(self.database_named(name.name())?)
             }
             (ObjectReference::Name(name), ObjectKind::Language) => {
-                let language = Language::named(name.name()).ok_or_else(|| undefined_language(name.name()))?;
+                let language =
+                    Language::from_name(name.name()).ok_or_else(|| undefined_language(name.name()))?;
                 ObjectAddress::Language(language.oid())
             }
             (ObjectReference::Name(name), ObjectKind::Type | ObjectKind::Domain) => {
@@ -204,7 +205,7 @@ impl Ddl<'_> {
                 }
                 ObjectAddress::Type(info.oid)
             }
-            (_, kind) => return Err(SqlError::unsupported(format!("GRANT ON {}", kind.words()))),
+            (_, kind) => return Err(SqlError::unsupported(format!("GRANT ON {}", kind.sql_keywords()))),
         })
     }
 
@@ -281,10 +282,10 @@ impl Ddl<'_> {
             ObjectAddress::Database(oid) => self.ctx.database_name(&view, oid).to_owned(),
             on => view.kind_and_name(on).1,
         };
-        if of == AclObjectKind::Table && wanted.whole.has(PrivilegeSet::USAGE) {
+        if of == AclObjectKind::Table && wanted.whole.contains(PrivilegeSet::USAGE) {
             return Err(invalid("invalid privilege type USAGE for table".to_owned()));
         }
-        if said != of && !of.all_privileges().has(wanted.whole) {
+        if said != of && !of.all_privileges().contains(wanted.whole) {
             let message = format!("sequence \"{name}\" only supports USAGE, SELECT, and UPDATE privileges");
             self.warn(INVALID_GRANT, message);
             wanted.whole = wanted.whole & of.all_privileges();
@@ -329,7 +330,7 @@ impl Ddl<'_> {
         let view = self.view();
         let of = view.acl_object_kind(on);
         let (role, owner) = (self.ctx.role(), view.owner_of(on));
-        let inherits = |role: u32, of: u32| view.inherits(role, of);
+        let inherits = |role: u32, of: u32| view.inherits_privileges(role, of);
         let acl = view.acl_of(on, of).into_owned();
         // A grant option on a table also applies to its columns.
         let all = match on {
@@ -339,11 +340,11 @@ impl Ddl<'_> {
             _ => acl.clone(),
         };
         let roles = view.roles().map(|role| role.oid);
-        let (by, may) = all.grantor((role, owner), rights, roles, &inherits);
+        let (by, may) = all.select_best_grantor((role, owner), rights, roles, &inherits);
         let held = all.privileges_of(by, &inherits) | all.grant_options_of(by, owner, &inherits);
         if may.is_empty() && (held & of.all_privileges()).is_empty() {
             return Err(match on {
-                ObjectAddress::Database(oid) => self.ctx.denied_on_database(&view, oid),
+                ObjectAddress::Database(oid) => self.ctx.database_permission_error(&view, oid),
                 on => view.permission_denied(on),
             });
         }

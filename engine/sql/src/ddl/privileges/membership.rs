@@ -1,6 +1,6 @@
 //! GRANT and REVOKE of role membership.
 
-use sextant_catalog::{DATABASE_OWNER, INVALID_GRANT, Membership, RoleInfo};
+use sextant_catalog::{INVALID_GRANT, Membership, ROLE_PG_DATABASE_OWNER, RoleInfo};
 use sextant_parser::ast::{GrantRole, RoleName};
 use sextant_query::Notice;
 use sextant_values::{SqlError, SqlResult};
@@ -39,7 +39,7 @@ impl Ddl<'_> {
         if role.superuser {
             return Err(denied("must be superuser to alter superusers"));
         }
-        if self.has_createrole() || self.view().gives_role(own, role.oid) {
+        if self.has_createrole() || self.view().has_admin_option(own, role.oid) {
             return Ok(());
         }
         Err(denied(format!("must have admin option on role \"{}\"", role.name)))
@@ -57,7 +57,7 @@ impl Ddl<'_> {
             return Ok(());
         }
         self.check_role_admin(role)?;
-        if role.oid == DATABASE_OWNER {
+        if role.oid == ROLE_PG_DATABASE_OWNER {
             return Err(SqlError::internal(format!("role \"{}\" cannot have explicit members", role.name)));
         }
         let own = self.ctx.role();
@@ -68,20 +68,20 @@ impl Ddl<'_> {
         for member in members {
             let view = self.view();
             let shown = self.ctx.role_display_name(&view, *member);
-            if *member == DATABASE_OWNER {
+            if *member == ROLE_PG_DATABASE_OWNER {
                 return Err(SqlError::internal(format!("role \"{shown}\" cannot be a member of any role")));
             }
-            if view.was_granted(role.oid, *member) {
+            if view.is_member_ignoring_superuser(role.oid, *member) {
                 let message = format!("role \"{}\" is a member of role \"{shown}\"", role.name);
                 return Err(SqlError::new(INVALID_GRANT, message));
             }
             if view.membership(role.oid, *member).is_some_and(|known| known.admin || !admin) {
                 let message = format!("role \"{shown}\" is already a member of role \"{}\"", role.name);
-                self.notices.push(Notice::note(message));
+                self.notices.push(Notice::new(message));
                 continue;
             }
             let new = Membership { role: role.oid, member: *member, grantor, admin };
-            self.db.catalog.join_role(self.txn, new).await?;
+            self.db.catalog.grant_membership(self.txn, new).await?;
         }
         Ok(())
     }
@@ -107,9 +107,9 @@ impl Ddl<'_> {
             };
             match admin_only {
                 true => {
-                    self.db.catalog.join_role(self.txn, Membership { admin: false, ..*known }).await?;
+                    self.db.catalog.grant_membership(self.txn, Membership { admin: false, ..*known }).await?;
                 }
-                false => self.db.catalog.leave_role(self.txn, role.oid, *member).await?,
+                false => self.db.catalog.revoke_membership(self.txn, role.oid, *member).await?,
             }
         }
         Ok(())

@@ -4,7 +4,8 @@ use std::cmp::Reverse;
 use std::sync::Arc;
 
 use sextant_catalog::{
-    Acl, AclObjectKind, CatalogSnapshot, DefaultAclKey, NameResolver, ObjectAddress, Relation, SUPERUSER,
+    Acl, AclObjectKind, BOOTSTRAP_SUPERUSER_OID, CatalogSnapshot, DefaultAclKey, NameResolver, ObjectAddress,
+    Relation,
 };
 use sextant_executor::large_objects;
 use sextant_executor::large_objects::LargeObjectMetadata;
@@ -62,7 +63,7 @@ fn count_elsewhere(view: &CatalogSnapshot, role: u32) -> usize {
 async fn large_objects_of(db: &Arc<OpenDatabase>, role: u32) -> SqlResult<Vec<LargeObjectMetadata>> {
     let mut txn = db.txns.begin(Isolation::ReadCommitted);
     txn.begin_statement();
-    large_objects::referencing_role(&db.catalog.view(None), txn.snapshot(), role).await
+    large_objects::find_referencing_role(&db.catalog.view(None), txn.snapshot(), role).await
 }
 
 /// Fails with 2BP01 if the role owns objects or has privileges on objects in any database.
@@ -79,7 +80,7 @@ pub(crate) async fn refuse_role_in_use(
         let how = if object.owner == role { "owner of" } else { "privileges for" };
         format!("{how} large object {}", object.oid)
     }));
-    for other in view.databases().filter(|other| other.oid != view.own_database()) {
+    for other in view.databases().filter(|other| other.oid != view.current_database_oid()) {
         let other_db = db.open_sibling(other).await?;
         let there = other_db.catalog.view(None);
         match count_elsewhere(&there, role) + large_objects_of(&other_db, role).await?.len() {
@@ -157,7 +158,7 @@ impl Ddl<'_> {
     fn owners(&mut self, roles: &[RoleName], verb: &str) -> SqlResult<Vec<u32>> {
         let owners = self.resolve_roles(roles)?;
         let view = self.view();
-        if owners.iter().any(|owner| !view.inherits(self.ctx.role(), *owner)) {
+        if owners.iter().any(|owner| !view.inherits_privileges(self.ctx.role(), *owner)) {
             let message = format!("permission denied to {verb} objects");
             return Err(SqlError::new(sqlstate::INSUFFICIENT_PRIVILEGE, message));
         }
@@ -166,11 +167,11 @@ impl Ddl<'_> {
 
     /// Returns the large objects that a role owns.
     async fn objects_of(&mut self, owner: u32) -> SqlResult<Vec<LargeObjectMetadata>> {
-        let (view, newest) = (self.view(), self.txn.newest());
+        let (view, newest) = (self.view(), self.txn.unbounded_snapshot());
         let mut found = Vec::new();
-        for object in large_objects::referencing_role(&view, newest.clone(), owner).await? {
+        for object in large_objects::find_referencing_role(&view, newest.clone(), owner).await? {
             if object.owner == owner {
-                found.push(large_objects::find(&view, &newest, object.oid).await?);
+                found.push(large_objects::find_metadata(&view, &newest, object.oid).await?);
             }
         }
         Ok(found)
@@ -178,7 +179,7 @@ impl Ddl<'_> {
 
     /// Rejects the bootstrap superuser, which owns the system objects.
     fn refuse_system_owner(&mut self, owner: u32, doing: &str) -> SqlResult<()> {
-        if owner != SUPERUSER {
+        if owner != BOOTSTRAP_SUPERUSER_OID {
             return Ok(());
         }
         let view = self.view();
@@ -285,7 +286,7 @@ impl Ddl<'_> {
     async fn revoke_all_from_role(&mut self, role: u32) -> SqlResult<()> {
         self.remove_role_from_policies(role).await?;
         let view = self.view();
-        let inherits = |role: u32, of: u32| view.inherits(role, of);
+        let inherits = |role: u32, of: u32| view.inherits_privileges(role, of);
         for (place, acl) in view.acls().filter(|(_, acl)| acl.mentions_role(role)) {
             let Some(on) = ObjectAddress::from_object_key(*place) else { continue };
             let owner = view.owner_of(on);

@@ -53,7 +53,7 @@ fn refuse_twice(options: &[RoleOption]) -> SqlResult<()> {
 
 /// Whether a password is empty, or is the verifier of an empty password.
 fn is_empty(role: &str, text: &str) -> bool {
-    text.is_empty() || Verifier::parse(text).is_some_and(|verifier| verifier.admits(role, ""))
+    text.is_empty() || Verifier::parse(text).is_some_and(|verifier| verifier.verify_password(role, ""))
 }
 
 impl Ddl<'_> {
@@ -83,7 +83,7 @@ impl Ddl<'_> {
         let Some(text) = text else { return Ok(None) };
         if is_empty(role, text) {
             let message = "empty string is not a valid password, clearing password";
-            self.notices.push(Notice::note(message));
+            self.notices.push(Notice::new(message));
             return Ok(None);
         }
         if Verifier::parse(text).is_some() {
@@ -119,7 +119,7 @@ impl Ddl<'_> {
                 };
             }
             RoleOption::SystemId(_) => {
-                self.notices.push(Notice::note("SYSID can no longer be specified"));
+                self.notices.push(Notice::new("SYSID can no longer be specified"));
             }
             RoleOption::InRole(_)
             | RoleOption::Members(_)
@@ -291,7 +291,7 @@ impl Ddl<'_> {
         // An MD5 hash is salted with the role name, so renaming invalidates it.
         if matches!(new.password.as_deref().and_then(Verifier::parse), Some(Verifier::Md5(_))) {
             new.password = None;
-            self.notices.push(Notice::note("MD5 password cleared because of role rename"));
+            self.notices.push(Notice::new("MD5 password cleared because of role rename"));
         }
         self.db.catalog.alter_role(self.txn, new).await
     }

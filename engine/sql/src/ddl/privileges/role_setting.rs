@@ -13,8 +13,9 @@ impl Ddl<'_> {
     /// Returns the OID of the database with this name.
     pub(crate) fn database_named(&mut self, name: &str) -> SqlResult<u32> {
         let view = self.view();
-        let is_only = !view.has_several_databases() && self.db.name().is_some_and(|own| *own == *name);
-        let found = if is_only { Some(view.own_database()) } else { self.ctx.database_named(&view, name) };
+        let is_only = !view.has_database_list() && self.db.name().is_some_and(|own| *own == *name);
+        let found =
+            if is_only { Some(view.current_database_oid()) } else { self.ctx.database_named(&view, name) };
         found.ok_or_else(|| undefined_database(name))
     }
 
@@ -53,7 +54,7 @@ impl Ddl<'_> {
         match to {
             None => all.clear(),
             Some(SetVariable { name, value, .. }) => {
-                self.ctx.may_set(&self.db.catalog.view(Some(self.txn)), name)?;
+                self.ctx.check_set_privilege(&self.db.catalog.view(Some(self.txn)), name)?;
                 let settings = self.ctx.settings();
                 let value = match (value, settings) {
                     (SetValue::Current, Some(settings)) => Some(settings.show(name)?),

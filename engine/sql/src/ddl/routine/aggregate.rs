@@ -8,7 +8,7 @@ use sextant_parser::ast::{AggregateParameters, CreateAggregate, ObjectName, Opti
 use sextant_query::Notice;
 use sextant_query::bind::is_polymorphic;
 use sextant_values::functions::Volatility;
-use sextant_values::{SqlError, SqlResult, SqlType, TypeClass, sqlstate};
+use sextant_values::{SqlError, SqlResult, SqlType, TypeCategory, sqlstate};
 
 use super::definition::{SupportFunction, is_binary_coercible, name_of, representative_type, type_of};
 use super::invalid;
@@ -248,7 +248,7 @@ impl Ddl<'_> {
             Some(ty) => self.routine_type(&ty)?,
             None => return Err(invalid("aggregate stype must be specified")),
         };
-        if state.ty.class() == TypeClass::Pseudo && !is_polymorphic(state.ty) {
+        if state.ty.category() == TypeCategory::Pseudo && !is_polymorphic(state.ty) {
             let shown = self.declared_type_name(state)?;
             return Err(invalid(format!("aggregate transition data type cannot be {shown}")));
         }

@@ -6,7 +6,7 @@ use sextant_catalog::{RoutineBody, RoutineInfo};
 use sextant_query::bind::Variables;
 use sextant_query::{OpenDatabase, SessionContext, parse};
 use sextant_tables::txn::Transaction;
-use sextant_values::{SqlResult, SqlType, TypeClass};
+use sextant_values::{SqlResult, SqlType, TypeCategory};
 
 use crate::prepare;
 use crate::routines::{apply_routine_search_path, check_result};
@@ -32,19 +32,19 @@ pub(crate) async fn check_sql_body(
     };
     let types: Vec<SqlType> = routine.inputs().map(|input| input.of.ty).collect();
     // With pseudo-type parameters, the argument types are known only at call time.
-    if types.iter().any(|ty| ty.class() == TypeClass::Pseudo) {
+    if types.iter().any(|ty| ty.category() == TypeCategory::Pseudo) {
         return Ok(());
     }
     let view = db.catalog.view(Some(txn));
     let mut ctx = ctx.clone();
-    ctx.set_view(view);
+    ctx.set_catalog_snapshot(view);
     if matches!(body, RoutineBody::Text(_)) {
         apply_routine_search_path(&mut ctx, routine);
     }
-    let variables = Arc::new(Variables::of_arguments(routine, &types, &ctx.names()));
+    let variables = Arc::new(Variables::from_arguments(routine, &types, &ctx.name_resolver()));
     let mut last = None;
     for mut statement in statements {
-        if !statement.kind.is_executed() {
+        if !statement.kind.needs_executor() {
             last = None;
             continue;
         }
@@ -52,5 +52,5 @@ pub(crate) async fn check_sql_body(
         let prepared = prepare(db, &ctx, Some(txn), &statement, &[]).await?;
         last = Some(prepared);
     }
-    check_result(routine, last.as_ref().map(|prepared| &prepared.columns[..]), &ctx.names())
+    check_result(routine, last.as_ref().map(|prepared| &prepared.columns[..]), &ctx.name_resolver())
 }

@@ -9,7 +9,7 @@ use sextant_catalog::{
 use sextant_parser::ast::{CreateCast, Drop, ObjectReference, TypeName};
 use sextant_query::Notice;
 use sextant_values::functions::Volatility;
-use sextant_values::{SqlError, SqlResult, TypeClass, sqlstate};
+use sextant_values::{SqlError, SqlResult, TypeCategory, sqlstate};
 
 use super::definition::is_binary_coercible;
 use crate::ddl::Ddl;
@@ -24,7 +24,7 @@ impl Ddl<'_> {
         let (from, to) = (self.routine_type(&create.from)?, self.routine_type(&create.to)?);
         let (shown_from, shown_to) = (self.cast_side(from)?, self.cast_side(to)?);
         for (side, which, shown) in [(from, "source", &shown_from), (to, "target", &shown_to)] {
-            if side.ty.class() == TypeClass::Pseudo {
+            if side.ty.category() == TypeCategory::Pseudo {
                 let message = format!("{which} data type {shown} is a pseudo-type");
                 return Err(SqlError::new(sqlstate::WRONG_OBJECT_TYPE, message));
             }

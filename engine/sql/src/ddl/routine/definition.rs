@@ -53,8 +53,8 @@ pub(crate) fn type_of(value: &OptionValue) -> Option<TypeName> {
 pub(crate) fn representative_type(ty: SqlType) -> SqlType {
     match ty.oid {
         oids::ANYARRAY | oids::ANYCOMPATIBLEARRAY => SqlType::INT4.array().unwrap_or(ty),
-        oids::ANYRANGE | oids::ANYCOMPATIBLERANGE => SqlType::INT4.range().unwrap_or(ty),
-        oids::ANYMULTIRANGE | oids::ANYCOMPATIBLEMULTIRANGE => SqlType::INT4.multirange().unwrap_or(ty),
+        oids::ANYRANGE | oids::ANYCOMPATIBLERANGE => SqlType::INT4.range_type().unwrap_or(ty),
+        oids::ANYMULTIRANGE | oids::ANYCOMPATIBLEMULTIRANGE => SqlType::INT4.multirange_type().unwrap_or(ty),
         oids::ANY => SqlType::TEXT,
         _ if is_polymorphic(ty) => SqlType::INT4,
         _ => ty,

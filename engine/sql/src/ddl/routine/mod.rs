@@ -11,7 +11,7 @@ use std::sync::Arc;
 use body::check_sql_body;
 use sextant_catalog::{
     CacheSlot, DeclaredType, Language, ObjectAddress, Parameter, ParameterMode, RoutineBody, RoutineInfo,
-    quoted,
+    quote_if_needed,
 };
 use sextant_parser::ast;
 use sextant_parser::ast::{
@@ -22,8 +22,8 @@ use sextant_query::SessionContext;
 use sextant_query::parse::setting_value;
 use sextant_tables::txn::TableLock;
 use sextant_values::functions::Volatility;
-use sextant_values::functions::resolve::is_determined;
-use sextant_values::types::ROW_OF;
+use sextant_values::functions::resolve::can_infer_type;
+use sextant_values::types::ROW_TYPE_OID_OFFSET;
 use sextant_values::{SqlError, SqlResult, SqlType, oids, sqlstate};
 use sextant_volume::BoxFuture;
 
@@ -185,7 +185,7 @@ impl Ddl<'_> {
             return Ok(DeclaredType { ty, oid: domain.unwrap_or(ty.oid) });
         }
         let plain = TypeName { set_of: false, ..name.clone() };
-        let declared = binder.type_or_row(&plain)?;
+        let declared = binder.resolve_type_or_row_type(&plain)?;
         self.check_type_usage(declared.user.as_ref())?;
         let user = declared.user.filter(|user| !user.is_element_of(declared.ty));
         Ok(match user {
@@ -240,7 +240,7 @@ impl Ddl<'_> {
 
     fn parameter_default(&mut self, value: &ast::Expr, ty: SqlType) -> SqlResult<String> {
         let mut binder = self.binder()?;
-        binder.parameter_default(value, ty)?;
+        binder.check_parameter_default(value, ty)?;
         binder.stored_expr_text(value)
     }
 
@@ -298,7 +298,7 @@ impl Ddl<'_> {
         said: &FunctionOptions,
     ) -> SqlResult<(Language, RoutineBody)> {
         let language = match (&said.language, &create.body) {
-            (Some(name), _) => Language::named(name).ok_or_else(|| undefined_language(name))?,
+            (Some(name), _) => Language::from_name(name).ok_or_else(|| undefined_language(name))?,
             (None, Some(_)) => Language::Sql,
             (None, None) => return Err(invalid("no language specified")),
         };
@@ -339,7 +339,7 @@ impl Ddl<'_> {
         let declared: Vec<SqlType> =
             parameters.iter().filter(|one| one.way.is_input()).map(|one| one.of.ty).collect();
         let outputs = parameters.iter().filter(|one| one.way.is_output()).map(|one| one.of.ty);
-        if let Some(open) = outputs.chain([result.ty]).find(|ty| !is_determined(*ty, &declared)) {
+        if let Some(open) = outputs.chain([result.ty]).find(|ty| !can_infer_type(*ty, &declared)) {
             let (shown, needed) = (open.name(), needed_for(open));
             return Err(invalid("cannot determine result data type")
                 .detail(format!("A result of type {shown} requires at least one input of type {needed}.")));
@@ -355,7 +355,7 @@ impl Ddl<'_> {
                 return Err(invalid("event trigger functions cannot have declared arguments"));
             }
             // Raise the volume format: older builds do not know this type and could not read the catalog.
-            self.db.catalog.allow_large_objects().await?;
+            self.db.catalog.enable_large_objects().await?;
         }
         if matches!(result.oid, oids::TRIGGER | oids::EVENT_TRIGGER) && language == Language::Sql {
             let message = format!("SQL functions cannot return type {}", result.ty.name());
@@ -417,8 +417,8 @@ impl Ddl<'_> {
     /// Checks that CREATE OR REPLACE keeps what callers rely on: the kind, result type, parameter names and defaults.
     fn check_replaced(&mut self, old: &RoutineInfo, new: &RoutineInfo) -> SqlResult<()> {
         let shown = self.binder()?.signature(old);
-        if old.kind() != new.kind() {
-            let kind = match old.kind() {
+        if old.prokind() != new.prokind() {
+            let kind = match old.prokind() {
                 "a" => "an aggregate function",
                 "p" => "a procedure",
                 _ => "a function",
@@ -426,7 +426,7 @@ impl Ddl<'_> {
             return Err(SqlError::new(sqlstate::WRONG_OBJECT_TYPE, "cannot change routine kind")
                 .detail(format!("\"{}\" is {kind}.", old.name)));
         }
-        let hint = format!("Use DROP {} {shown} first.", old.word().to_uppercase());
+        let hint = format!("Use DROP {} {shown} first.", old.kind_name().to_uppercase());
         if (old.result.oid, old.gives_rows) != (new.result.oid, new.gives_rows) {
             return Err(invalid("cannot change return type of existing function").hint(hint));
         }
@@ -464,10 +464,12 @@ impl Ddl<'_> {
                 | RoutineBody::Rule(_),
                 _,
             ) => Ok(()),
-            (_, Language::PlPgSql) => check_body(&routine).map_err(|error| error.within(shown)),
+            (_, Language::PlPgSql) => check_body(&routine).map_err(|error| error.with_context_line(shown)),
             (_, Language::Sql) => {
                 let checked = check_sql_body(self.db, self.ctx, self.txn, &routine).await;
-                checked.map_err(|error| error.unplaced().within(format!("SQL function \"{}\"", routine.name)))
+                checked.map_err(|error| {
+                    error.without_position().with_context_line(format!("SQL function \"{}\"", routine.name))
+                })
             }
         }
     }
@@ -626,7 +628,7 @@ impl Ddl<'_> {
     /// Describes a routine for dependency messages, such as `function f(integer)`.
     pub(super) fn describe_routine(&mut self, routine: &RoutineInfo) -> SqlResult<String> {
         let signature = self.binder()?.signature(routine);
-        Ok(match routine.kind() {
+        Ok(match routine.prokind() {
             "o" => {
                 let types = signature.rsplit_once('(').map_or("", |(_, types)| types);
                 format!("operator {}({types}", routine.name)
@@ -641,8 +643,10 @@ impl Ddl<'_> {
             "r" => {
                 let view = self.view();
                 let on = routine.rule().and_then(|rule| view.relation(rule.relation));
-                let on = on.map_or(String::new(), |on| format!("{} {}", on.word(), quoted(on.name().1)));
-                format!("rule {} on {on}", quoted(routine.rule_name()))
+                let on = on.map_or(String::new(), |on| {
+                    format!("{} {}", on.kind_name(), quote_if_needed(on.name().1))
+                });
+                format!("rule {} on {on}", quote_if_needed(routine.rule_name()))
             }
             _ => format!("function {signature}"),
         })
@@ -685,9 +689,9 @@ impl Ddl<'_> {
         let mut shown = Vec::new();
         for trigger in &triggers {
             let on = view.relation(trigger.relation).map_or("", |relation| relation.name().1);
-            shown.push(format!("trigger {} on table {}", trigger.name, quoted(on)));
+            shown.push(format!("trigger {} on table {}", trigger.name, quote_if_needed(on)));
         }
-        shown.extend(events.iter().map(|one| format!("event trigger {}", quoted(&one.name))));
+        shown.extend(events.iter().map(|one| format!("event trigger {}", quote_if_needed(&one.name))));
         for other in &others {
             shown.push(self.describe_routine(other)?);
         }
@@ -735,7 +739,7 @@ impl Ddl<'_> {
         let view = self.view();
         // A relation has a row type, but stored SQL text refers to the relation itself.
         let names = |text: &str, oid: u32| {
-            oid.checked_sub(ROW_OF)
+            oid.checked_sub(ROW_TYPE_OID_OFFSET)
                 .is_some_and(|relation| sextant_catalog::stored_expr::references_relation(text, relation))
         };
         let uses = |routine: &&Arc<RoutineInfo>| {
@@ -745,7 +749,7 @@ impl Ddl<'_> {
         };
         // A dropped relation's own rules do not count as dependents.
         let is_own = |routine: &RoutineInfo| {
-            routine.rule().is_some_and(|rule| types.contains(&(rule.relation + ROW_OF)))
+            routine.rule().is_some_and(|rule| types.contains(&(rule.relation + ROW_TYPE_OID_OFFSET)))
         };
         let mut using: Vec<_> = view.routines().filter(uses).filter(|one| !is_own(one)).cloned().collect();
         using.sort_by_key(|routine| routine.oid);

@@ -28,7 +28,7 @@ impl Ddl<'_> {
             ObjectKind::MaterializedView => "ALTER MATERIALIZED VIEW",
             ObjectKind::Index => "ALTER INDEX",
             ObjectKind::Sequence => "ALTER SEQUENCE",
-            other => return Err(SqlError::unsupported(format!("ALTER {}", other.words()))),
+            other => return Err(SqlError::unsupported(format!("ALTER {}", other.sql_keywords()))),
         };
         let name = &alter.table.name;
         let found = self.find(name)?;
@@ -87,7 +87,7 @@ impl Ddl<'_> {
     /// Emits the IF EXISTS notice for a relation that does not exist.
     pub(crate) fn skip_missing(&mut self, name: &ObjectName) {
         let message = format!("relation \"{}\" does not exist, skipping", name.name());
-        self.notices.push(Notice::note(message));
+        self.notices.push(Notice::new(message));
     }
 
     /// Rejects a relation of the wrong kind. ALTER VIEW accepts only views, for example, while ALTER TABLE accepts every relation.
@@ -236,7 +236,7 @@ impl Ddl<'_> {
     ) -> SqlResult<Arc<TableInfo>> {
         let mut columns = Vec::new();
         for name in names {
-            let n = table.column(name).ok_or_else(|| no_key_column(name))?;
+            let n = table.column_position(name).ok_or_else(|| no_key_column(name))?;
             if !table.columns[n].not_null {
                 columns.push(n);
             }
@@ -244,7 +244,7 @@ impl Ddl<'_> {
         if columns.is_empty() {
             return Ok(table);
         }
-        let snapshot = self.txn.newest();
+        let snapshot = self.txn.unbounded_snapshot();
         let mut scan = TableScan::new(snapshot);
         let mut batch = RowBatch::new();
         while scan.next_batch(&table.store, &mut batch).await? {

@@ -57,9 +57,10 @@ impl Ddl<'_> {
 
     /// Rejects a primary key on ONLY a partitioned table if a partition allows NULL in one of its columns.
     fn refuse_nullable_partitions(&mut self, table: &TableInfo, columns: &[String]) -> SqlResult<()> {
-        for partition in self.view().parts_of(table.oid) {
-            let is_nullable =
-                |name: &&String| partition.column(name).is_some_and(|n| !partition.columns[n].not_null);
+        for partition in self.view().direct_partitions(table.oid) {
+            let is_nullable = |name: &&String| {
+                partition.column_position(name).is_some_and(|n| !partition.columns[n].not_null)
+            };
             if let Some(column) = columns.iter().find(is_nullable) {
                 let detail = format!(
                     "Column \"{column}\" of relation \"{}\" is not already NOT NULL.",
@@ -89,7 +90,7 @@ impl Ddl<'_> {
                 let above = self.view().parents_of(&table);
                 let is_kept = |parent: &Arc<TableInfo>| {
                     parent.partitioning.is_some()
-                        && parent.column(column).is_some_and(|n| parent.columns[n].not_null)
+                        && parent.column_position(column).is_some_and(|n| parent.columns[n].not_null)
                 };
                 match above.iter().any(is_kept) {
                     true => {
@@ -107,7 +108,7 @@ impl Ddl<'_> {
                 };
                 let above = self.view().parents_of(&table);
                 match table.checks.iter().any(|check| check.name == *name)
-                    && self.view().parents_with_check(&table, name) > 0
+                    && self.view().check_inheritance_count(&table, name) > 0
                     || above.iter().any(gives)
                     || table.indexes.iter().any(|index| {
                         index.constraint
@@ -145,14 +146,14 @@ impl Ddl<'_> {
                 Action::AddConstraint(constraint)
                     if matches!(constraint.kind, TableConstraintKind::ForeignKey { .. }) =>
                 {
-                    self.view().parts_of(table.oid)
+                    self.view().direct_partitions(table.oid)
                 }
                 Action::DropConstraint { name, .. }
                 | Action::ValidateConstraint { name }
                 | Action::AlterConstraint { name, .. }
                     if table.foreign_keys.iter().any(|key| key.name == *name) =>
                 {
-                    self.view().parts_of(table.oid)
+                    self.view().direct_partitions(table.oid)
                 }
                 Action::DropConstraint { name, .. } | Action::ValidateConstraint { name }
                     if !table.checks.iter().any(|check| check.name == *name) =>
@@ -169,7 +170,9 @@ impl Ddl<'_> {
                 {
                     Vec::new()
                 }
-                Action::AddColumn { column, .. } if table.column(&column.name).is_some() => Vec::new(),
+                Action::AddColumn { column, .. } if table.column_position(&column.name).is_some() => {
+                    Vec::new()
+                }
                 action if is_inherited(action) && !self.only => {
                     self.view().partitions_and_children(table.oid)
                 }
@@ -238,7 +241,8 @@ impl Ddl<'_> {
         let Some(integer) = serial(ty) else { return Ok(()) };
         ty.name.parts = vec!["pg_catalog".to_owned(), integer.catalog_name().to_owned()];
         let (table, n) = self.lock_column(name, &column.name).await?;
-        let default = stored_expr::expression(table.columns[n].default.as_deref().unwrap_or("NULL"))?;
+        let default =
+            stored_expr::parse_stored_expression(table.columns[n].default.as_deref().unwrap_or("NULL"))?;
         for kind in [ColumnConstraintKind::NotNull, ColumnConstraintKind::Default(default)] {
             let timing = ConstraintTiming::default();
             column.constraints.push(ColumnConstraint { name: None, kind, timing, at: column.at });
@@ -260,8 +264,9 @@ impl Ddl<'_> {
         let Some(below) = view.expand_hierarchy(table).filter(|below| below.inherited) else { return Ok(()) };
         for heir in below.parts.iter().skip(1).map(|part| &part.table) {
             let keeps = |is_own: bool| if is_dropped { heir.inherits.contains(&table.oid) } else { is_own };
-            let column =
-                column.filter(|name| heir.column(name).is_some() && keeps(view.is_local_column(heir, name)));
+            let column = column.filter(|name| {
+                heir.column_position(name).is_some() && keeps(view.is_local_column(heir, name))
+            });
             let check =
                 check.filter(|name| heir.has_constraint(name) && keeps(view.is_local_check(heir, name)));
             if column.or(check).is_some() {
@@ -276,7 +281,7 @@ impl Ddl<'_> {
     fn child_needs_no_change(&mut self, table: &TableInfo, action: &Action) -> SqlResult<bool> {
         match action {
             Action::AddColumn { column, .. } => {
-                let Some(own) = table.column(&column.name).map(|n| &table.columns[n]) else {
+                let Some(own) = table.column_position(&column.name).map(|n| &table.columns[n]) else {
                     return Ok(false);
                 };
                 let new = self.definition(column, &table.name)?.column;
@@ -286,28 +291,31 @@ impl Ddl<'_> {
                     return Err(SqlError::new(sqlstate::DATATYPE_MISMATCH, message));
                 }
                 let message = format!("merging definition of column \"{name}\" for child \"{of}\"");
-                self.notices.push(Notice::note(message));
+                self.notices.push(Notice::new(message));
                 Ok(true)
             }
             // The child keeps a column that it defines locally or also inherits from another parent.
             Action::DropColumn { name, .. } => {
                 let stays = |n: usize| table.columns[n].merged && table.partition_of.is_none();
-                Ok(table.column(name).is_none_or(stays) || self.view().is_inherited(table, name))
+                Ok(table.column_position(name).is_none_or(stays)
+                    || self.view().is_inherited_column(table, name))
             }
             Action::DropConstraint { name, .. } if table.partition_of.is_none() => {
                 let stays = table.checks.iter().any(|check| check.name == *name && check.merged);
-                Ok(stays || !table.has_constraint(name) || self.view().parents_with_check(table, name) > 0)
+                Ok(stays
+                    || !table.has_constraint(name)
+                    || self.view().check_inheritance_count(table, name) > 0)
             }
             Action::DropConstraint { name, .. }
             | Action::ValidateConstraint { name }
             | Action::AlterConstraint { name, .. } => Ok(!table.has_constraint(name)),
             Action::DropExpression { column, .. } => {
-                Ok(table.column(column).is_none_or(|n| !table.columns[n].generated))
+                Ok(table.column_position(column).is_none_or(|n| !table.columns[n].generated))
             }
             Action::AddConstraint(constraint) => match &constraint.name {
                 Some(name) if table.checks.iter().any(|check| check.name == *name) => {
                     let message = format!("merging constraint \"{name}\" with inherited definition");
-                    self.notices.push(Notice::note(message));
+                    self.notices.push(Notice::new(message));
                     Ok(true)
                 }
                 _ => Ok(false),

@@ -40,7 +40,7 @@ fn names_in(expr: &ast::Expr) -> Vec<String> {
 /// Assigns an action to a pass. An action on an object that this statement creates runs after the creation. `read` holds the names
 /// in all USING expressions.
 fn pass_of(action: &Action, table: &TableInfo, read: &[String]) -> Pass {
-    let is_there = |column: &str| table.column(column).is_some();
+    let is_there = |column: &str| table.column_position(column).is_some();
     match action {
         Action::DropColumn { name, .. } if read.contains(name) => Pass::LateDrops,
         Action::DropColumn { name, if_exists, .. } if is_there(name) || *if_exists => Pass::Drops,

@@ -29,10 +29,10 @@ impl Ddl<'_> {
             let message = format!("cannot add NO INHERIT constraint to partitioned table \"{}\"", table.name);
             return Err(SqlError::new(sqlstate::INVALID_TABLE_DEFINITION, message));
         }
-        let bound = self.binder()?.check(&table, condition)?;
+        let bound = self.binder()?.bind_check_condition(&table, condition)?;
         let name = name_of_constraint(&table, name, || {
             let mut columns = Vec::new();
-            bound.columns(&mut columns);
+            bound.collect_columns(&mut columns);
             (column_of_check(&table, &columns), "check")
         })?;
         let check = BoundCheck { name, condition: bound };
@@ -54,11 +54,11 @@ impl Ddl<'_> {
 
     /// Scans the table and fails with 23514 if a committed row violates `check`.
     pub(crate) async fn validate_check(&mut self, table: &TableInfo, check: &BoundCheck) -> SqlResult<()> {
-        let snapshot = self.txn.latest();
+        let snapshot = self.txn.latest_snapshot();
         let mut scan = TableScan::new(snapshot.clone());
         let mut cx = plain_cx(self.db, self.ctx, self.txn, &snapshot);
         let (mut batch, mut wanted) = (RowBatch::new(), Vec::new());
-        check.condition.columns(&mut wanted);
+        check.condition.collect_columns(&mut wanted);
         while scan.next_batch(&table.store, &mut batch).await? {
             for (id, bytes) in batch.iter() {
                 let row = stored::decode(table, id, bytes, |n| wanted.contains(&n)).await?;
@@ -92,7 +92,7 @@ impl Ddl<'_> {
             if !if_exists {
                 return Err(SqlError::new(sqlstate::UNDEFINED_OBJECT, message));
             }
-            self.notices.push(Notice::note(format!("{message}, skipping")));
+            self.notices.push(Notice::new(format!("{message}, skipping")));
         }
         Ok(())
     }

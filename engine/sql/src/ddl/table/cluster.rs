@@ -8,7 +8,7 @@ use sextant_executor::{Cx, Node, SubplanCache};
 use sextant_parser::ast::{Cluster, ObjectName, SourcePosition};
 use sextant_query::bind::{Rel, SortKey};
 use sextant_query::expr::Expr;
-use sextant_query::expr::immutable::tree_of;
+use sextant_query::expr::immutable::index_expr_tree;
 use sextant_query::plan;
 use sextant_tables::table::RowId;
 use sextant_tables::txn::TableLock;
@@ -25,7 +25,7 @@ impl Ddl<'_> {
         }
         let (view, role) = (self.view(), self.ctx.role());
         let is_meant = |table: &&Arc<TableInfo>| {
-            marked(table).is_some() && view.owns(role, ObjectAddress::Relation(table.oid, 0))
+            marked(table).is_some() && view.has_ownership(role, ObjectAddress::Relation(table.oid, 0))
         };
         let tables = view.relations().filter_map(|relation| match relation {
             Relation::Table(table) => Some(table),
@@ -49,7 +49,7 @@ impl Ddl<'_> {
             })?,
         };
         let changed = with_mark(&table, Some(index.oid));
-        let changed = self.db.catalog.empty_copy(self.txn, &table, changed).await?;
+        let changed = self.db.catalog.create_empty_copy(self.txn, &table, changed).await?;
         self.copy_in_order(&table, &index, &changed).await?;
         self.txn.begin_statement();
         self.db.catalog.fill_indexes(self.txn, &changed, self.ctx.maintenance_memory()).await?;
@@ -67,17 +67,17 @@ impl Ddl<'_> {
         let keys = index.columns.iter().map(|part| {
             let expr = match &part.source {
                 KeySource::Column(n) => Expr::Column(*n),
-                KeySource::Expr(formula) => tree_of(formula).clone(),
+                KeySource::Expr(formula) => index_expr_tree(formula).clone(),
             };
             SortKey { expr, ty: part.ty, order: part.order }
         });
         let sorted = Rel::Sort(Box::new(rows), keys.collect());
         let plan = plan::plan(
             Rel::Project(Box::new(sorted), vec![Expr::Column(table.columns.len())]),
-            self.ctx.paths().rewrites,
+            self.ctx.execution_paths().rewrites,
         );
         // Use a fresh snapshot: one taken before the lock would miss rows committed since.
-        let (snapshot, remembered) = (self.txn.newest(), SubplanCache::default());
+        let (snapshot, remembered) = (self.txn.unbounded_snapshot(), SubplanCache::default());
         let plain = plain_cx(self.db, self.ctx, self.txn, &snapshot);
         let mut cx = Cx { subplan_cache: Some(&remembered), ..plain };
         let mut node = Node::new(&plan);

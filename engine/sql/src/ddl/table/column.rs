@@ -32,10 +32,10 @@ impl Ddl<'_> {
         self.lock_used_type(definition.column.declared.as_ref()).await?;
         self.lock_collation(definition.column.ty).await?;
         let mut new = definition.column;
-        if table.column(&new.name).is_some() {
+        if table.column_position(&new.name).is_some() {
             let message = format!("column \"{}\" of relation \"{}\" already exists", new.name, table.name);
             if if_not_exists {
-                self.notices.push(Notice::skipping(format!("{message}, skipping")));
+                self.notices.push(Notice::already_exists(format!("{message}, skipping")));
                 return Ok(());
             }
             return Err(SqlError::new(sqlstate::DUPLICATE_COLUMN, message));
@@ -77,7 +77,7 @@ impl Ddl<'_> {
         table = self.with_column(table, column).await?;
         if let Some(sequence) = sequence {
             let last = table.columns.len() - 1;
-            self.db.catalog.own_sequence(self.txn, &sequence, table.oid, last).await?;
+            self.db.catalog.set_sequence_owned_by(self.txn, &sequence, table.oid, last).await?;
         }
         for key in definition.keys {
             table = self.add_index(&table, key).await?;
@@ -112,10 +112,10 @@ impl Ddl<'_> {
     /// Validates the generation expression of a new column and returns the text to store.
     fn generation_expression_text(&mut self, table: &TableInfo, column: &ColumnInfo) -> SqlResult<String> {
         let text = column.default.as_deref().unwrap_or("NULL");
-        let value = stored_expr::expression(text)?;
+        let value = stored_expr::parse_stored_expression(text)?;
         let mut binder = self.binder()?.with_source(text);
         binder.spellings = Some(BinderResolutions::default());
-        binder.generation(table, column, &value, true)?;
+        binder.bind_generation_expr(table, column, &value, true)?;
         binder.stored_expr_text(&value)
     }
 
@@ -126,7 +126,7 @@ impl Ddl<'_> {
         column: &str,
     ) -> SqlResult<(Arc<TableInfo>, usize)> {
         let table = self.lock(name, TableLock::AccessExclusive).await?;
-        match table.column(column) {
+        match table.column_position(column) {
             Some(n) => Ok((table, n)),
             None => {
                 let message = format!("column \"{column}\" of relation \"{}\" does not exist", table.name);
@@ -187,7 +187,7 @@ impl Ddl<'_> {
         mut column: ColumnInfo,
     ) -> SqlResult<Arc<TableInfo>> {
         let n = table.columns.len();
-        let value = self.binder()?.default_of(&column)?;
+        let value = self.binder()?.bind_column_default(&column)?;
         let has_rows = self.has_rows(&table).await?;
         if has_rows && (column.generated || !value.is_stable()) {
             let values = if column.generated { Vec::new() } else { vec![(n, value)] };
@@ -199,7 +199,7 @@ impl Ddl<'_> {
         if value.is_stable() && (has_rows || column.domain().is_none()) {
             let snapshot = self.txn.snapshot();
             let mut cx = plain_cx(self.db, self.ctx, self.txn, &snapshot);
-            column.missing = cx.compute(&mut |eval| Ok(value.eval(&[], eval)?.into_owned())).await?;
+            column.missing = cx.eval_with_retry(&mut |eval| Ok(value.eval(&[], eval)?.into_owned())).await?;
         }
         if column.not_null && column.missing.is_null() && has_rows {
             let mut changed = (*table).clone();
@@ -210,7 +210,7 @@ impl Ddl<'_> {
     }
 
     async fn has_rows(&mut self, table: &Arc<TableInfo>) -> SqlResult<bool> {
-        let mut scan = TableScan::new(self.txn.newest());
+        let mut scan = TableScan::new(self.txn.unbounded_snapshot());
         let mut batch = RowBatch::new();
         while scan.next_batch(&table.store, &mut batch).await? {
             if !batch.is_empty() {

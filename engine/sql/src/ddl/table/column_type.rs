@@ -52,10 +52,10 @@ impl Ddl<'_> {
             (changed.columns[n].ty, changed.columns[n].declared) = (to.ty, to.user);
             values.push((n, value));
         }
-        changed.layout = TableInfo::layout_of(&changed.columns);
+        changed.layout = TableInfo::row_layout_for(&changed.columns);
         let view = self.view();
         for index in &mut changed.indexes {
-            *index = index.rebound(&changed.name, &changed.columns, &view, &|text| Ok(text.to_owned()))?;
+            *index = index.rebind(&changed.name, &changed.columns, &view, &|text| Ok(text.to_owned()))?;
         }
         for new in all {
             self.refuse_key_types(&changed, new.n)?;
@@ -83,7 +83,7 @@ impl Ddl<'_> {
     async fn converted(&mut self, table: &TableInfo, new: &NewType<'_>) -> SqlResult<(ResolvedType, Expr)> {
         let NewType { n, ty, collation, using } = *new;
         refuse_partition_key_column(table, n, "alter")?;
-        let to = self.binder()?.type_named(ty)?;
+        let to = self.binder()?.resolve_type_name(ty)?;
         self.lock_used_type(to.user.as_ref()).await?;
         let to = ResolvedType { ty: self.with_collation(to.ty, collation)?, ..to };
         self.lock_collation(to.ty).await?;
@@ -100,7 +100,12 @@ impl Ddl<'_> {
             }
             Some(text) => {
                 let column = ColumnInfo { ty: to.ty, declared: to.user.clone(), ..column.clone() };
-                self.binder()?.generation(table, &column, &stored_expr::expression(text)?, true)?
+                self.binder()?.bind_generation_expr(
+                    table,
+                    &column,
+                    &stored_expr::parse_stored_expression(text)?,
+                    true,
+                )?
             }
             None => self.binder()?.column_type_conversion(table, n, &to, using)?,
         };
@@ -122,7 +127,7 @@ impl Ddl<'_> {
         let rules = self.binder()?.row_constraints(table)?;
         for (generated, value) in &rules.generated {
             let mut columns = Vec::new();
-            value.columns(&mut columns);
+            value.collect_columns(&mut columns);
             if columns.contains(&n) {
                 let message = "cannot alter type of a column used by a generated column";
                 let other = &table.columns[*generated].name;
@@ -144,8 +149,10 @@ impl Ddl<'_> {
             }
         }
         // Foreign keys that reference an ancestor of this partition were checked there, with the ancestor's column numbers.
-        for (child, key) in
-            view.referring(changed.oid).into_iter().filter(|(_, key)| key.parent == changed.oid)
+        for (child, key) in view
+            .referencing_foreign_keys(changed.oid)
+            .into_iter()
+            .filter(|(_, key)| key.parent == changed.oid)
         {
             let child = if child.oid == changed.oid { changed } else { &child };
             for (own, other) in key.columns.iter().zip(&key.parent_columns) {
@@ -162,8 +169,9 @@ impl Ddl<'_> {
             self.validate_foreign_key(table, key).await?;
         }
         let view = self.view();
-        for (child, key) in view.referring(table.oid) {
-            let referred = view.table(key.parent).and_then(|parent| parent.column(&table.columns[n].name));
+        for (child, key) in view.referencing_foreign_keys(table.oid) {
+            let referred =
+                view.table(key.parent).and_then(|parent| parent.column_position(&table.columns[n].name));
             if key.valid
                 && child.oid != table.oid
                 && referred.is_some_and(|n| key.parent_columns.contains(&n))

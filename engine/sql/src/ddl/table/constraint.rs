@@ -70,7 +70,7 @@ impl Ddl<'_> {
         }
         let name = constraint.name.clone().unwrap_or_else(|| own.name.clone());
         if name != own.name {
-            if self.view().find(own.namespace, &name).is_some() {
+            if self.view().find_relation(own.namespace, &name).is_some() {
                 let message = format!("relation \"{name}\" already exists");
                 return Err(SqlError::new(sqlstate::DUPLICATE_TABLE, message));
             }
@@ -78,7 +78,7 @@ impl Ddl<'_> {
                 "ALTER TABLE / ADD CONSTRAINT USING INDEX will rename index \"{}\" to \"{name}\"",
                 own.name
             );
-            self.notices.push(Notice::note(message));
+            self.notices.push(Notice::new(message));
         }
         let mut changed = (*table).clone();
         for known in changed.indexes.iter_mut().filter(|known| known.oid == own.oid) {

@@ -149,7 +149,7 @@ impl Ddl<'_> {
                 return Err(SqlError::new(sqlstate::DUPLICATE_OBJECT, message));
             }
             let message = format!("merging constraint \"{name}\" with inherited definition");
-            self.notices.push(Notice::note(message));
+            self.notices.push(Notice::new(message));
             names.push(name);
         }
         pieces.checks = merged;
@@ -180,7 +180,7 @@ impl Ddl<'_> {
             });
         }
         for check in &parent.checks {
-            let condition = stored_expr::expression(&renamed(&check.condition)?)?;
+            let condition = stored_expr::parse_stored_expression(&renamed(&check.condition)?)?;
             pieces.checks.push((Some(check.name.clone()), Cow::Owned(condition)));
         }
         Ok(())
@@ -335,11 +335,11 @@ impl Ddl<'_> {
             table = self.add_foreign_key(table, key, true).await?;
         }
         for (n, sequence) in pieces.sequences {
-            self.db.catalog.own_sequence(self.txn, &sequence, table.oid, n).await?;
+            self.db.catalog.set_sequence_owned_by(self.txn, &sequence, table.oid, n).await?;
         }
         for (n, text) in pieces.comments {
             let on = ObjectAddress::Relation(table.oid, n as i32 + 1);
-            self.db.catalog.comment(self.txn, on, Some(&text)).await?;
+            self.db.catalog.set_comment(self.txn, on, Some(&text)).await?;
         }
         Ok(table)
     }
@@ -362,7 +362,7 @@ impl Ddl<'_> {
         let serial = serial(ty);
         let declared = match serial {
             Some(ty) => ResolvedType { ty, user: None },
-            None => self.binder()?.type_named(ty)?,
+            None => self.binder()?.resolve_type_name(ty)?,
         };
         if declared.ty.oid == oids::UNKNOWN {
             let message = format!("column \"{name}\" has pseudo-type unknown");
@@ -485,8 +485,8 @@ impl Ddl<'_> {
     /// Validates a DEFAULT expression and returns the text to store in the catalog.
     pub(crate) fn default_expression_text(&mut self, column: &NewColumn, value: &Expr) -> SqlResult<String> {
         let info =
-            ColumnInfo { declared: column.declared.clone(), ..ColumnInfo::of_type(&column.name, column.ty) };
-        self.binder()?.new_default(&info, value).map_err(|e| match e.sqlstate {
+            ColumnInfo { declared: column.declared.clone(), ..ColumnInfo::new(&column.name, column.ty) };
+        self.binder()?.bind_new_default(&info, value).map_err(|e| match e.sqlstate {
             sqlstate::UNDEFINED_COLUMN => {
                 let error = SqlError::new(
                     sqlstate::FEATURE_NOT_SUPPORTED,
@@ -560,7 +560,7 @@ pub(crate) fn refuse_tablespace(name: Option<&String>) -> SqlResult<()> {
 
 /// Converts the DEFERRABLE and INITIALLY clauses to their catalog form.
 pub(crate) fn timing(given: ast::ConstraintTiming) -> ConstraintTiming {
-    ConstraintTiming::of_flags(given.deferrable, given.initially_deferred)
+    ConstraintTiming::from_flags(given.deferrable, given.initially_deferred)
 }
 
 pub(crate) fn several_primary_keys(table: &str) -> SqlError {

@@ -73,7 +73,7 @@ impl Ddl<'_> {
 
     pub(crate) async fn source(&mut self, asked: SourceQuery<'_>) -> SqlResult<BoundSource> {
         loop {
-            let (version, rewrites) = (self.view().version, self.ctx.paths().rewrites);
+            let (version, rewrites) = (self.view().version, self.ctx.execution_paths().rewrites);
             let (tables, source) = {
                 let params = self.params;
                 let mut binder = self.binder()?;
@@ -84,7 +84,7 @@ impl Ddl<'_> {
                         binder.query(query).map(|bound| (bound, Vec::new()))
                     }
                     SourceQuery::NewView(query) => binder.view_query(query),
-                    SourceQuery::View(view) => binder.rows_of_view(view).map(|bound| (bound, Vec::new())),
+                    SourceQuery::View(view) => binder.bind_view_scan(view).map(|bound| (bound, Vec::new())),
                 };
                 let bound = bound.and_then(|bound| binder.check_privileges().map(|()| bound));
                 let of_user = binder.tables.iter().filter(|(oid, _)| *oid >= FIRST_USER_OID);
@@ -130,8 +130,8 @@ impl Ddl<'_> {
             let element = column.ty.element().unwrap_or(column.ty);
             columns.push(NewColumn {
                 name,
-                ty: view.collated(column.ty, column.ty.collation.oid)?,
-                declared: view.type_of_values(element).cloned(),
+                ty: view.apply_collation(column.ty, column.ty.collation.oid)?,
+                declared: view.user_type_info(element).cloned(),
                 not_null: false,
                 default: None,
                 generated: false,
@@ -143,7 +143,7 @@ impl Ddl<'_> {
 
     /// Inserts the rows of a query into a table without maintaining its indexes. Returns the row count.
     pub(crate) async fn fill(&mut self, table: &TableInfo, source: BoundSource) -> SqlResult<u64> {
-        let plan = plan::plan(source.rel, self.ctx.paths().rewrites);
+        let plan = plan::plan(source.rel, self.ctx.execution_paths().rewrites);
         let snapshot = self.txn.snapshot();
         let remembered = SubplanCache::default();
         let plain = plain_cx(self.db, self.ctx, self.txn, &snapshot);

@@ -19,7 +19,7 @@ impl Ddl<'_> {
         cascade: bool,
     ) -> BoxFuture<'s, SqlResult<()>> {
         Box::pin(async move {
-            for part in self.view().parts_of(table) {
+            for part in self.view().direct_partitions(table) {
                 self.lock_oid(part.oid, TableLock::AccessExclusive).await?;
                 let Some(part) = self.view().table(part.oid).cloned() else { continue };
                 refuse_pending("DROP TABLE", &part, self.txn)?;
@@ -44,7 +44,7 @@ impl Ddl<'_> {
     ) -> BoxFuture<'s, SqlResult<()>> {
         Box::pin(async move {
             self.db.catalog.drop_index(self.txn, table, index).await?;
-            for part in self.view().parts_of(table.oid) {
+            for part in self.view().direct_partitions(table.oid) {
                 self.lock_oid(part.oid, TableLock::AccessExclusive).await?;
                 let view = self.view();
                 let Some(part) = view.table(part.oid) else { continue };

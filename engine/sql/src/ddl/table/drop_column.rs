@@ -20,7 +20,7 @@ use crate::ddl::cascade::dependent_objects_error;
 /// dropped.
 fn reads_any(bound: SqlResult<Expr>, columns: &[usize]) -> bool {
     let mut read = Vec::new();
-    bound.iter().for_each(|expr| expr.columns(&mut read));
+    bound.iter().for_each(|expr| expr.collect_columns(&mut read));
     read.iter().any(|n| columns.contains(n))
 }
 
@@ -33,12 +33,12 @@ impl Ddl<'_> {
         cascade: bool,
     ) -> SqlResult<()> {
         let mut table = self.lock(table, TableLock::AccessExclusive).await?;
-        let Some(n) = table.column(name) else {
+        let Some(n) = table.column_position(name) else {
             let message = format!("column \"{name}\" of relation \"{}\" does not exist", table.name);
             if !if_exists {
                 return Err(SqlError::new(sqlstate::UNDEFINED_COLUMN, message));
             }
-            self.notices.push(Notice::note(format!("{message}, skipping")));
+            self.notices.push(Notice::new(format!("{message}, skipping")));
             return Ok(());
         };
         refuse_partition_key_column(&table, n, "drop")?;
@@ -75,7 +75,7 @@ impl Ddl<'_> {
             return Err(dependent_objects_error(what, lines));
         }
         for (oid, trigger) in needed {
-            self.notices.push(Notice::note(format!("drop cascades to {trigger}")));
+            self.notices.push(Notice::new(format!("drop cascades to {trigger}")));
             self.db.catalog.drop_trigger(self.txn, oid).await?;
         }
         Ok(())
@@ -90,7 +90,7 @@ impl Ddl<'_> {
     ) -> SqlResult<Vec<usize>> {
         let mut computed = Vec::new();
         for (generated, column) in table.live_columns().filter(|(_, column)| column.generated) {
-            if reads_any(self.binder()?.stored_generation(table, column), &[n]) {
+            if reads_any(self.binder()?.bind_stored_generation_expr(table, column), &[n]) {
                 computed.push(generated);
             }
         }
@@ -101,7 +101,7 @@ impl Ddl<'_> {
             let lines = depend.iter().map(|one| format!("{one} depends on {own}"));
             return Err(dependent_objects_error(&own, lines));
         }
-        self.notices.extend(depend.iter().map(|one| Notice::note(format!("drop cascades to {one}"))));
+        self.notices.extend(depend.iter().map(|one| Notice::new(format!("drop cascades to {one}"))));
         Ok(computed)
     }
 
@@ -109,7 +109,7 @@ impl Ddl<'_> {
     fn without(&mut self, table: &TableInfo, gone: &[usize]) -> SqlResult<TableInfo> {
         let mut changed = table.clone();
         let mut binder = self.binder()?;
-        changed.checks.retain(|check| !reads_any(binder.stored_check(table, check), gone));
+        changed.checks.retain(|check| !reads_any(binder.bind_stored_check(table, check), gone));
         changed.foreign_keys.retain(|key| !key.columns.iter().any(|n| gone.contains(n)));
         changed.indexes.retain(|index| !index.inputs.iter().chain(&index.include).any(|n| gone.contains(n)));
         for n in gone {
@@ -118,9 +118,9 @@ impl Ddl<'_> {
             (column.dropped, column.not_null, column.generated) = (true, false, false);
             (column.default, column.identity, column.missing) = (None, None, Datum::Null);
         }
-        changed.layout = TableInfo::layout_of(&changed.columns);
+        changed.layout = TableInfo::row_layout_for(&changed.columns);
         for index in &mut changed.indexes {
-            *index = index.over(index.store.tree.root, &changed.columns);
+            *index = index.with_root_and_columns(index.store.tree.root, &changed.columns);
         }
         Ok(changed)
     }

@@ -107,7 +107,7 @@ impl Ddl<'_> {
         key: &Arc<ForeignKeyInfo>,
     ) -> SqlResult<()> {
         let link = self.binder()?.bind_foreign_key(table.clone(), key)?;
-        let latest = self.txn.latest();
+        let latest = self.txn.latest_snapshot();
         let mut scan = TableScan::new(latest.clone());
         let mut batch = RowBatch::new();
         // Adjacent rows often reference the same key, so skip repeated lookups.
@@ -132,16 +132,16 @@ impl Ddl<'_> {
         let referential =
             self.binder()?.filtered_foreign_key_graph(table, parts.as_deref(), |_, _, _| true)?;
         let view = self.view();
-        let detached = view.with_descendants(table.oid);
+        let detached = view.table_and_descendants(table.oid);
         for linked in referential.tables.values().filter(|linked| detached.contains(&linked.table.oid)) {
             // Foreign keys that reference the partition directly remain valid.
-            let keys = view.referring(linked.table.oid).into_iter();
+            let keys = view.referencing_foreign_keys(linked.table.oid).into_iter();
             let above = keys.filter(|(_, key)| !detached.contains(&key.parent));
             let above: Vec<u32> = above.map(|(_, key)| key.oid).collect();
             if above.is_empty() {
                 continue;
             }
-            let mut scan = TableScan::new(self.txn.newest());
+            let mut scan = TableScan::new(self.txn.unbounded_snapshot());
             let mut batch = RowBatch::new();
             while scan.next_batch(&linked.table.store, &mut batch).await? {
                 for (id, bytes) in batch.iter() {
@@ -149,8 +149,13 @@ impl Ddl<'_> {
                     for link in linked.incoming.iter().filter(|link| above.contains(&link.key.oid)) {
                         let snapshot = self.txn.snapshot();
                         let mut cx = plain_cx(self.db, self.ctx, self.txn, &snapshot);
-                        check_not_referenced(link, &link.key_of(&row), ForeignAction::Restrict, &mut cx)
-                            .await?;
+                        check_not_referenced(
+                            link,
+                            &link.key_from_referenced_row(&row),
+                            ForeignAction::Restrict,
+                            &mut cx,
+                        )
+                        .await?;
                     }
                 }
             }
@@ -169,7 +174,7 @@ impl Ddl<'_> {
         cascade: bool,
     ) -> SqlResult<()> {
         let concerns = |key: &sextant_catalog::ForeignKeyInfo| index.is_none_or(|index| key.index == index);
-        let keys = self.view().referring(parent);
+        let keys = self.view().referencing_foreign_keys(parent);
         let others: Vec<_> = keys
             .iter()
             .filter(|(child, key)| concerns(key) && (index.is_some() || child.oid != parent))
@@ -199,7 +204,7 @@ impl Ddl<'_> {
     pub(crate) fn refuse_truncate(&mut self, tables: &[u32]) -> SqlResult<()> {
         let view = self.view();
         for parent in tables {
-            let keys = view.referring(*parent);
+            let keys = view.referencing_foreign_keys(*parent);
             if let Some((child, _)) = keys.iter().find(|(child, _)| !tables.contains(&child.oid)) {
                 let name = view.table(*parent).map_or("", |table| table.name.as_str());
                 let message = "cannot truncate a table referenced in a foreign key constraint";
@@ -243,7 +248,7 @@ fn columns_set(table: &TableInfo, of_key: &[usize], action: &ForeignKeyAction) -
 
 fn columns_of(table: &TableInfo, names: &[String]) -> SqlResult<Vec<usize>> {
     let one = |name: &String| {
-        table.column(name).ok_or_else(|| {
+        table.column_position(name).ok_or_else(|| {
             let message = format!("column \"{name}\" referenced in foreign key constraint does not exist");
             SqlError::new(sqlstate::UNDEFINED_COLUMN, message)
         })
@@ -267,7 +272,7 @@ fn referred(parent: &TableInfo, named: &[String]) -> SqlResult<(Arc<IndexInfo>, 
         return Err(SqlError::new(sqlstate::INVALID_FOREIGN_KEY, message));
     }
     let fits = |index: &&Arc<IndexInfo>| {
-        index.is_key()
+        index.can_be_referenced()
             && index.valid
             && index.columns.len() == columns.len()
             && columns.iter().all(|column| index.has_column(*column))

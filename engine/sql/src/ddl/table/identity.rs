@@ -48,7 +48,7 @@ impl Ddl<'_> {
         changed.columns[n].default = Some(default);
         changed.columns[n].identity = Some(if always { 'a' } else { 'd' });
         let table = self.db.catalog.alter_table(self.txn, &table, changed).await?;
-        self.db.catalog.own_sequence(self.txn, &sequence, table.oid, n).await
+        self.db.catalog.set_sequence_owned_by(self.txn, &sequence, table.oid, n).await
     }
 
     /// Executes SET GENERATED, SET with sequence options, and RESTART on an identity column.

@@ -63,7 +63,10 @@ impl Ddl<'_> {
                     continue;
                 }
                 let text = rename(&check.condition, Renaming::Table { from: &table.name, to: name })?;
-                pieces.checks.push((Some(check.name.clone()), Cow::Owned(stored_expr::expression(&text)?)));
+                pieces.checks.push((
+                    Some(check.name.clone()),
+                    Cow::Owned(stored_expr::parse_stored_expression(&text)?),
+                ));
             }
             parents.push(table.oid);
         }
@@ -79,9 +82,9 @@ impl Ddl<'_> {
             return Ok(());
         };
         self.notices
-            .push(Notice::note(format!("merging multiple inherited definitions of column \"{name}\"")));
+            .push(Notice::new(format!("merging multiple inherited definitions of column \"{name}\"")));
         if known.ty != new.ty {
-            let detail = format!("{} versus {}", known.ty.spelled(), new.ty.spelled());
+            let detail = format!("{} versus {}", known.ty.name_with_modifier(), new.ty.name_with_modifier());
             return Err(mismatch(format!("inherited column \"{name}\" has a type conflict")).detail(detail));
         }
         known.not_null |= new.not_null;
@@ -106,10 +109,10 @@ impl Ddl<'_> {
         pieces.inherited.swap_remove(before);
         let at = pieces.columns.iter().position(|known| known.name == own.name).unwrap_or_default();
         let name = &own.name;
-        self.notices.push(Notice::note(format!("merging column \"{name}\" with inherited definition")));
+        self.notices.push(Notice::new(format!("merging column \"{name}\" with inherited definition")));
         let inherited = pieces.columns[at].ty;
         if inherited != own.ty {
-            let detail = format!("{} versus {}", inherited.spelled(), own.ty.spelled());
+            let detail = format!("{} versus {}", inherited.name_with_modifier(), own.ty.name_with_modifier());
             return Err(mismatch(format!("column \"{name}\" has a type conflict")).detail(detail));
         }
         Ok(Some(at))
@@ -209,7 +212,7 @@ impl Ddl<'_> {
 
     /// Fails with 42P16 if a column is inherited. `verb` names the attempted operation.
     pub(crate) fn refuse_inherited(&mut self, table: &TableInfo, column: &str, verb: &str) -> SqlResult<()> {
-        if !self.view().is_inherited(table, column) {
+        if !self.view().is_inherited_column(table, column) {
             return Ok(());
         }
         let message = format!("cannot {verb} inherited column \"{column}\"");
@@ -221,7 +224,7 @@ impl Ddl<'_> {
 pub(crate) fn check_child_columns(parent: &TableInfo, table: &TableInfo) -> SqlResult<()> {
     for (_, column) in parent.live_columns() {
         let name = &column.name;
-        let Some(own) = table.column(name).map(|n| &table.columns[n]) else {
+        let Some(own) = table.column_position(name).map(|n| &table.columns[n]) else {
             return Err(mismatch(format!("child table is missing column \"{name}\"")));
         };
         if own.ty != column.ty {

@@ -111,7 +111,7 @@ impl Ddl<'_> {
         }
         if including.constraints {
             for check in &table.checks {
-                let condition = stored_expr::expression(&renamed(&check.condition)?)?;
+                let condition = stored_expr::parse_stored_expression(&renamed(&check.condition)?)?;
                 pieces.checks.push((Some(check.name.clone()), Cow::Owned(condition)));
             }
         }

@@ -11,7 +11,7 @@ use sextant_catalog::{
 };
 use sextant_parser::ast;
 use sextant_parser::ast::{ExprKind, ObjectName, SourcePosition};
-use sextant_query::expr::immutable::tree_of;
+use sextant_query::expr::immutable::index_expr_tree;
 use sextant_tables::table::{RowBatch, TableScan};
 use sextant_tables::txn::TableLock;
 use sextant_values::{Datum, SqlError, SqlResult, SqlType, sqlstate};
@@ -40,8 +40,8 @@ fn refuse_other_checks(parent: &TableInfo, table: &TableInfo) -> SqlResult<()> {
             return wrong(format!("child table is missing constraint \"{name}\""));
         };
         let meant = rename(&check.condition, Renaming::Table { from: &parent.name, to: &table.name })?;
-        if stored_expr::expression(&own.condition)?.to_string()
-            != stored_expr::expression(&meant)?.to_string()
+        if stored_expr::parse_stored_expression(&own.condition)?.to_string()
+            != stored_expr::parse_stored_expression(&meant)?.to_string()
         {
             let of = &table.name;
             return wrong(format!(
@@ -107,7 +107,7 @@ impl Ddl<'_> {
         for key in &keys {
             let inputs = match &key.source {
                 KeySource::Column(n) => std::slice::from_ref(n),
-                KeySource::Expr(formula) => formula.inputs(),
+                KeySource::Expr(formula) => formula.input_columns(),
             };
             let message = match inputs {
                 [] => "cannot use constant expression as partition key",
@@ -161,7 +161,7 @@ impl Ddl<'_> {
             (ast::PartitionBound::Default, _) => Ok(PartitionBound::Default),
             (ast::PartitionBound::In(values), Strategy::List) => {
                 let ty = by.keys[0].ty;
-                let values = values.iter().map(|value| self.binder()?.bound_value(value, ty));
+                let values = values.iter().map(|value| self.binder()?.eval_partition_bound_value(value, ty));
                 let mut all: Vec<Datum> = Vec::new();
                 for value in values.collect::<SqlResult<Vec<Datum>>>()? {
                     if !all.contains(&value) {
@@ -202,7 +202,7 @@ impl Ddl<'_> {
                     _ => {}
                 }
             }
-            match self.binder()?.bound_value(value, key.ty)? {
+            match self.binder()?.eval_partition_bound_value(value, key.ty)? {
                 Datum::Null => {
                     let message = "cannot specify NULL in range bound";
                     Err(SqlError::new(sqlstate::INVALID_TABLE_DEFINITION, message))
@@ -221,13 +221,13 @@ impl Ddl<'_> {
         name: &str,
         bound: &PartitionBound,
     ) -> SqlResult<()> {
-        self.view().require(sextant_catalog::Definition::PartitionKey(parent.oid))?;
+        self.view().require_loaded(sextant_catalog::DefinitionId::PartitionKey(parent.oid))?;
         if let PartitionBound::Range(from, to) = bound
             && compare_limits(from, to, &by.keys).is_ge()
         {
             return Err(invalid(format!("empty range bound specified for partition \"{name}\"")));
         }
-        for other in self.view().parts_of(parent.oid) {
+        for other in self.view().direct_partitions(parent.oid) {
             let Some(of) = &other.partition_of else { continue };
             let meets = match (bound, &of.bound) {
                 (PartitionBound::Default, PartitionBound::Default) => {
@@ -237,7 +237,7 @@ impl Ddl<'_> {
                     )));
                 }
                 (PartitionBound::In(values), existing @ PartitionBound::In(_)) => {
-                    values.iter().any(|value| existing.has(std::slice::from_ref(value), by))
+                    values.iter().any(|value| existing.contains(std::slice::from_ref(value), by))
                 }
                 (PartitionBound::Range(from, to), PartitionBound::Range(start, end)) => {
                     compare_limits(from, end, &by.keys).is_lt() && compare_limits(start, to, &by.keys).is_lt()
@@ -299,7 +299,7 @@ impl Ddl<'_> {
     ) -> SqlResult<()> {
         let Some(part) = self.lock_default_partition(parent.oid).await? else { return Ok(()) };
         if let Some(part) =
-            self.find_leaf_with_row(parent, &part, &|row| Ok(bound.has(&by.key(row)?, by))).await?
+            self.find_leaf_with_row(parent, &part, &|row| Ok(bound.contains(&by.key(row)?, by))).await?
         {
             let message = format!(
                 "updated partition constraint for default partition \"{}\" would be violated by some row",
@@ -324,8 +324,8 @@ impl Ddl<'_> {
         };
         for leaf in leaves {
             let places: Vec<Option<usize>> =
-                parent.columns.iter().map(|column| leaf.column(&column.name)).collect();
-            let mut scan = TableScan::new(self.txn.newest());
+                parent.columns.iter().map(|column| leaf.column_position(&column.name)).collect();
+            let mut scan = TableScan::new(self.txn.unbounded_snapshot());
             let mut batch = RowBatch::new();
             while scan.next_batch(&leaf.store, &mut batch).await? {
                 for (id, bytes) in batch.iter() {
@@ -373,7 +373,7 @@ impl Ddl<'_> {
         if !is_checked {
             self.validate_foreign_key(&table, &own).await?;
         }
-        for part in self.view().parts_of(table.oid) {
+        for part in self.view().direct_partitions(table.oid) {
             Box::pin(self.foreign_key_like(&table, &own, part)).await?;
         }
         Ok(table)
@@ -390,7 +390,7 @@ impl Ddl<'_> {
                 let names: Vec<&str> = key.columns.iter().map(|n| parent.columns[*n].name.as_str()).collect();
                 (names.join("_"), "fkey")
             })?;
-        let place = |n: &usize| table.column(&parent.columns[*n].name);
+        let place = |n: &usize| table.column_position(&parent.columns[*n].name);
         let columns = key.columns.iter().map(place).collect::<Option<Vec<usize>>>();
         let new = NewForeignKey {
             name,
@@ -449,12 +449,13 @@ impl Ddl<'_> {
         let others = self.view().partitions(&parent);
         let fits = |key: &[Datum]| match (&meant, &others) {
             (PartitionBound::Default, Some(others)) => others.partition_for_key(key).is_none(),
-            (bound, _) => bound.has(key, &by),
+            (bound, _) => bound.contains(key, &by),
         };
         // The rows must also satisfy the partition bounds of all ancestors.
         let above = self.binder()?.partition_constraint(&parent);
         let is_outside = |row: &[Datum]| {
-            Ok(!fits(&by.key(row)?) || !above.as_ref().map_or(Ok(true), |above| above.admits(row))?)
+            Ok(!fits(&by.key(row)?)
+                || !above.as_ref().map_or(Ok(true), |above| above.is_satisfied_by(row))?)
         };
         if let Some(table) = self.find_leaf_with_row(&parent, &table, &is_outside).await? {
             let message =
@@ -508,7 +509,9 @@ impl Ddl<'_> {
 pub(crate) fn refuse_partition_key_column(table: &TableInfo, n: usize, verb: &str) -> SqlResult<()> {
     let is_of = |key: &IndexColumn| {
         let mut columns: Vec<usize> = key.column().into_iter().collect();
-        key.formula().into_iter().for_each(|formula| tree_of(formula).columns(&mut columns));
+        key.expression()
+            .into_iter()
+            .for_each(|formula| index_expr_tree(formula).collect_columns(&mut columns));
         columns.contains(&n)
     };
     match &table.partitioning {
@@ -526,7 +529,7 @@ pub(crate) fn refuse_partition_key_column(table: &TableInfo, n: usize, verb: &st
 fn refuse_other_columns(parent: &TableInfo, table: &TableInfo) -> SqlResult<()> {
     let refused = |message: String| SqlError::new(sqlstate::DATATYPE_MISMATCH, message);
     for (_, column) in table.live_columns() {
-        if parent.column(&column.name).is_none() {
+        if parent.column_position(&column.name).is_none() {
             let message = format!(
                 "table \"{}\" contains column \"{}\" not found in parent \"{}\"",
                 table.name, column.name, parent.name

@@ -25,14 +25,14 @@ impl Ddl<'_> {
         name: &str,
     ) -> SqlResult<Arc<TableInfo>> {
         let index = table.indexes.iter().find(|index| index.name == name);
-        let Some(index) = index.filter(|_| !self.view().parts_of(table.oid).is_empty()) else {
+        let Some(index) = index.filter(|_| !self.view().direct_partitions(table.oid).is_empty()) else {
             return Ok(table);
         };
         if self.only {
             return self.set_validity(&table, index.oid, false).await;
         }
         self.lock_tree(table.oid, TableLock::ShareRowExclusive).await?;
-        for part in self.view().parts_of(table.oid) {
+        for part in self.view().direct_partitions(table.oid) {
             self.copy_index_to_partition(&table, index, part).await?;
         }
         Ok(table)
@@ -84,7 +84,7 @@ impl Ddl<'_> {
         };
         let message =
             format!("cannot attach index \"{}\" as a partition of index \"{}\"", own.name, index.name);
-        if view.parent_of(table.oid) != Some(parent.oid) {
+        if view.partition_parent(table.oid) != Some(parent.oid) {
             let detail = format!(
                 "Index \"{}\" is not an index on any partition of table \"{}\".",
                 own.name, parent.name
@@ -114,7 +114,7 @@ impl Ddl<'_> {
                 let Some(table) = self.view().table(index.table).cloned() else { return Ok(()) };
                 if !self
                     .view()
-                    .parts_of(table.oid)
+                    .direct_partitions(table.oid)
                     .iter()
                     .all(|part| part.matching_index(&table, index).is_some())
                 {
@@ -122,7 +122,7 @@ impl Ddl<'_> {
                 }
                 self.set_validity(&table, oid, true).await?;
             }
-            let Some(above) = view.parent_of(oid) else { return Ok(()) };
+            let Some(above) = view.partition_parent(oid) else { return Ok(()) };
             oid = above;
         }
     }

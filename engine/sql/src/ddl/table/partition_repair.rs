@@ -30,9 +30,9 @@ impl Ddl<'_> {
         let bound = self.bound(by, bound)?;
         self.refuse_overlap(parent, by, &table.name, &bound)?;
         let mut is_misplaced = false;
-        for part in self.view().parts_of(parent.oid) {
+        for part in self.view().direct_partitions(parent.oid) {
             let is_own = part.oid == table.oid;
-            let is_wrong = |row: &[Datum]| Ok(bound.has(&by.key(row)?, by) != is_own);
+            let is_wrong = |row: &[Datum]| Ok(bound.contains(&by.key(row)?, by) != is_own);
             is_misplaced = is_misplaced || self.find_leaf_with_row(parent, &part, &is_wrong).await?.is_some();
         }
         if is_misplaced {

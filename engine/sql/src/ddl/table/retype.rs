@@ -69,11 +69,11 @@ impl Ddl<'_> {
         let missing: Vec<Datum> = table.columns.iter().map(|column| column.missing.clone()).collect();
         for (n, value) in values {
             changed.columns[*n].missing =
-                cx.compute(&mut |eval| Ok(value.eval(&missing, eval)?.into_owned())).await?;
+                cx.eval_with_retry(&mut |eval| Ok(value.eval(&missing, eval)?.into_owned())).await?;
         }
-        changed.layout = TableInfo::layout_of(&changed.columns);
+        changed.layout = TableInfo::row_layout_for(&changed.columns);
         for index in &mut changed.indexes {
-            *index = index.over(index.store.tree.root, &changed.columns);
+            *index = index.with_root_and_columns(index.store.tree.root, &changed.columns);
         }
         // Find the columns that may now compare differently: their constraints and indexes must be checked or rebuilt.
         let compares =
@@ -82,7 +82,7 @@ impl Ddl<'_> {
         let others: Vec<usize> = values.iter().map(|(n, _)| *n).filter(differs).collect();
         for check in self.binder()?.row_constraints(&changed)?.checks {
             let mut columns = Vec::new();
-            check.condition.columns(&mut columns);
+            check.condition.collect_columns(&mut columns);
             let is_valid = changed.checks.iter().any(|stored| stored.name == check.name && stored.valid);
             if is_valid && columns.iter().any(|n| others.contains(n)) {
                 self.validate_check(&changed, &check).await?;

@@ -31,19 +31,19 @@ impl Ddl<'_> {
     ) -> SqlResult<Arc<TableInfo>> {
         // Every rewritten row stores all columns, so no missing values are needed.
         changed.columns.iter_mut().for_each(|column| column.missing = Datum::Null);
-        changed.layout = TableInfo::layout_of(&changed.columns);
+        changed.layout = TableInfo::row_layout_for(&changed.columns);
         // Existing rows need not satisfy a NOT VALID constraint.
         let checks = changed.checks.iter().filter(|check| check.valid).cloned().collect();
         let rules = self.binder()?.row_constraints(&TableInfo { checks, ..changed.clone() })?;
-        let changed = self.db.catalog.empty_copy(self.txn, table, changed).await?;
-        let mut scan = TableScan::new(self.txn.newest());
+        let changed = self.db.catalog.create_empty_copy(self.txn, table, changed).await?;
+        let mut scan = TableScan::new(self.txn.unbounded_snapshot());
         let mut batch = RowBatch::new();
         while scan.next_batch(&table.store, &mut batch).await? {
             let (mut copies, mut strings) = (sextant_catalog::RowBatch::new(changed.columns.len()), 0);
             for (id, bytes) in batch.iter() {
                 let old = stored::decode(table, id, bytes, |_| true).await?;
                 let new = self.copied(&old, &changed, values, &rules).await?;
-                strings += new.iter().map(Datum::string_bytes).sum::<usize>();
+                strings += new.iter().map(Datum::heap_bytes).sum::<usize>();
                 copies.push(new);
                 if strings >= REWRITE_BATCH_BYTES {
                     relation::insert_unindexed(self.txn, &changed, &copies).await?;
@@ -71,7 +71,7 @@ impl Ddl<'_> {
         let mut cx = plain_cx(self.db, self.ctx, self.txn, &snapshot);
         let mut new = old.to_vec();
         new.resize(changed.columns.len(), Datum::Null);
-        cx.compute(&mut |eval| {
+        cx.eval_with_retry(&mut |eval| {
             for (n, value) in values {
                 new[*n] = value.eval(old, eval)?.into_owned();
             }

@@ -5,7 +5,7 @@
 
 use std::sync::Arc;
 
-use sextant_catalog::{PrivilegeSet, SUPERUSER, TEMP_SCHEMA_PREFIX, is_temporary};
+use sextant_catalog::{BOOTSTRAP_SUPERUSER_OID, PrivilegeSet, TEMP_SCHEMA_PREFIX, is_temporary};
 use sextant_parser::ast::{CreateView, ObjectKind, ObjectName, OnCommit, Persistence, Query};
 use sextant_query::{Notice, OpenDatabase, SessionContext};
 use sextant_tables::table::{RowBatch, TableScan};
@@ -24,7 +24,7 @@ impl Ddl<'_> {
         name: &ObjectName,
     ) -> SqlResult<(u32, String)> {
         let own = self.ctx.temporary_schema();
-        let in_own = name.schema().is_some_and(|schema| self.ctx.schema(schema) == own);
+        let in_own = name.schema().is_some_and(|schema| self.ctx.resolve_schema_alias(schema) == own);
         if persistence != Persistence::Temporary && !in_own {
             return self.creation_namespace(name);
         }
@@ -33,7 +33,9 @@ impl Ddl<'_> {
             return Err(SqlError::new(sqlstate::INVALID_TABLE_DEFINITION, message));
         }
         if let Some(view) = self.view_unless_superuser()
-            && !view.privileges_on(self.ctx.role(), view.this_database()).has(PrivilegeSet::TEMPORARY)
+            && !view
+                .privileges_on(self.ctx.role(), view.current_database_address())
+                .contains(PrivilegeSet::TEMPORARY)
         {
             let database = &self.ctx.session().database;
             let message = format!("permission denied to create temporary tables in database \"{database}\"");
@@ -41,7 +43,7 @@ impl Ddl<'_> {
         }
         if self.view().namespace(own).is_none() {
             // The bootstrap superuser owns the schema, because the session may later switch roles.
-            self.db.catalog.set_creating_role(self.txn, SUPERUSER);
+            self.db.catalog.set_creating_role(self.txn, BOOTSTRAP_SUPERUSER_OID);
             self.db.catalog.create_namespace(self.txn, own).await?;
             self.db.catalog.set_creating_role(self.txn, self.ctx.role());
         }
@@ -93,7 +95,7 @@ impl Ddl<'_> {
             return Ok(create.persistence);
         }
         let message = format!("view \"{}\" will be a temporary view", create.name.name());
-        self.notices.push(Notice::note(message));
+        self.notices.push(Notice::new(message));
         Ok(Persistence::Temporary)
     }
 
@@ -110,7 +112,7 @@ impl Ddl<'_> {
             return Err(SqlError::new(sqlstate::INVALID_TABLE_DEFINITION, message));
         }
         if action != OnCommit::PreserveRows {
-            self.ctx.note_on_commit(table, action);
+            self.ctx.register_on_commit_action(table, action);
         }
         Ok(())
     }
@@ -128,15 +130,16 @@ impl Ddl<'_> {
     async fn end_temporary(&mut self) -> SqlResult<()> {
         let (committed, own) = (self.db.catalog.view(None), self.view());
         // Forget tables whose drop has committed or whose creation was rolled back.
-        self.ctx.forget_on_commit(|table| committed.table(table).is_none() && own.table(table).is_none());
-        for (oid, action) in self.ctx.on_commit() {
+        self.ctx
+            .remove_on_commit_actions(|table| committed.table(table).is_none() && own.table(table).is_none());
+        for (oid, action) in self.ctx.on_commit_actions() {
             let Some(table) = self.view().table(oid).cloned() else { continue };
             if action == OnCommit::Drop {
                 // Cascade to partitions and dependent objects.
                 self.drop_relation(ObjectKind::Table, &name_of(&table), &[], true).await?;
                 continue;
             }
-            let mut scan = TableScan::new(self.txn.newest());
+            let mut scan = TableScan::new(self.txn.unbounded_snapshot());
             if scan.next_batch(&table.store, &mut RowBatch::new()).await? {
                 self.db.catalog.truncate(self.txn, &table).await?;
             }
@@ -151,7 +154,7 @@ pub(crate) async fn before_commit(
     ctx: &SessionContext,
     txn: &mut Transaction,
 ) -> SqlResult<()> {
-    if ctx.on_commit().is_empty() {
+    if ctx.on_commit_actions().is_empty() {
         return Ok(());
     }
     txn.begin_statement();
@@ -161,7 +164,7 @@ pub(crate) async fn before_commit(
 }
 
 /// Drops a session's temporary tables, at session end and for DISCARD. Must be called outside a transaction.
-pub fn drop_temporary<'a>(
+pub fn drop_temporary_tables<'a>(
     db: &'a Arc<OpenDatabase>,
     ctx: &'a SessionContext,
 ) -> BoxFuture<'a, SqlResult<()>> {
@@ -175,7 +178,7 @@ pub fn drop_temporary<'a>(
 
 /// Whether the session has temporary tables or views.
 #[must_use]
-pub fn has_temporary(db: &OpenDatabase, ctx: &SessionContext) -> bool {
+pub fn has_temporary_relations(db: &OpenDatabase, ctx: &SessionContext) -> bool {
     let view = db.catalog.view(None);
     let own = view.namespace(ctx.temporary_schema());
     own.is_some_and(|own| view.relations().any(|relation| relation.name().0 == own))

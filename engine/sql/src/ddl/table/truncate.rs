@@ -70,7 +70,7 @@ impl Ddl<'_> {
 
     async fn fire_truncate(&mut self, tables: &[Arc<TableInfo>], time: TriggerFiringTime) -> SqlResult<()> {
         for table in tables {
-            let Some(triggers) = self.binder()?.triggers(table)? else { continue };
+            let Some(triggers) = self.binder()?.bind_triggers(table)? else { continue };
             let snapshot = self.txn.snapshot();
             let mut cx = plain_cx(self.db, self.ctx, self.txn, &snapshot);
             triggers.statement(time, TriggerEventSet::TRUNCATE, None, None, &mut cx).await?;
@@ -82,11 +82,11 @@ impl Ddl<'_> {
     async fn add_referrers(&mut self, tables: &mut Vec<Arc<TableInfo>>) -> SqlResult<()> {
         let mut n = 0;
         while let Some(table) = tables.get(n) {
-            for (child, _) in self.view().referring(table.oid) {
+            for (child, _) in self.view().referencing_foreign_keys(table.oid) {
                 if tables.iter().any(|other| other.oid == child.oid) {
                     continue;
                 }
-                self.notices.push(Notice::note(format!("truncate cascades to table \"{}\"", child.name)));
+                self.notices.push(Notice::new(format!("truncate cascades to table \"{}\"", child.name)));
                 self.lock_oid(child.oid, TableLock::AccessExclusive).await?;
                 // Look the table up again now that the lock is held.
                 if let Some(child) = self.view().table(child.oid).cloned() {

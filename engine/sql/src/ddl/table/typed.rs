@@ -8,7 +8,7 @@ use sextant_parser::ast::{
     ExprKind, Literal, ObjectName, TypeName,
 };
 use sextant_tables::txn::TableLock;
-use sextant_values::types::{ARRAY_OF, ROW_OF};
+use sextant_values::types::{ARRAY_TYPE_OID_OFFSET, ROW_TYPE_OID_OFFSET};
 use sextant_values::{SqlError, SqlResult, sqlstate};
 
 use super::column_type::NewType;
@@ -37,13 +37,15 @@ fn mismatch(message: String) -> SqlError {
 
 /// Whether a column's type is, or contains, the row type of `table`.
 fn has_rows_of(column: &ColumnInfo, table: u32) -> bool {
-    let row = table + ROW_OF;
+    let row = table + ROW_TYPE_OID_OFFSET;
     let of_type = |info: &Arc<TypeInfo>| match &info.kind {
         TypeKind::Composite(fields) => fields.iter().any(|field| has_rows_of(field, table)),
-        TypeKind::Domain(domain) => domain.base.oid == row || domain.base.oid == row + ARRAY_OF,
+        TypeKind::Domain(domain) => domain.base.oid == row || domain.base.oid == row + ARRAY_TYPE_OID_OFFSET,
         TypeKind::Enum(_) => false,
     };
-    column.ty.oid == row || column.ty.oid == row + ARRAY_OF || column.declared.as_ref().is_some_and(of_type)
+    column.ty.oid == row
+        || column.ty.oid == row + ARRAY_TYPE_OID_OFFSET
+        || column.declared.as_ref().is_some_and(of_type)
 }
 
 /// Returns the typed tables of a composite type, oldest first.
@@ -71,8 +73,10 @@ impl Ddl<'_> {
             set_of: false,
             of_column: false,
         };
-        let declared = self.binder()?.type_named(&plain)?;
-        let is_own = |info: &Arc<TypeInfo>| matches!(info.kind, TypeKind::Composite(_)) && info.oid < ROW_OF;
+        let declared = self.binder()?.resolve_type_name(&plain)?;
+        let is_own = |info: &Arc<TypeInfo>| {
+            matches!(info.kind, TypeKind::Composite(_)) && info.oid < ROW_TYPE_OID_OFFSET
+        };
         let info = declared.user.filter(is_own);
         let info =
             info.ok_or_else(|| wrong_object(format!("type {} is not a composite type", name.name())))?;
@@ -145,11 +149,9 @@ impl Ddl<'_> {
         | Action::SetType { ty, .. } = action
         {
             // Ignore lookup errors, because `serial` is not a real type.
-            let declared = self.binder()?.type_named(ty).ok();
-            let column = declared.map(|declared| ColumnInfo {
-                declared: declared.user,
-                ..ColumnInfo::of_type("", declared.ty)
-            });
+            let declared = self.binder()?.resolve_type_name(ty).ok();
+            let column = declared
+                .map(|declared| ColumnInfo { declared: declared.user, ..ColumnInfo::new("", declared.ty) });
             if column.is_some_and(|column| has_rows_of(&column, table.oid)) {
                 let message = format!("composite type {} cannot be made a member of itself", table.name);
                 return Err(SqlError::new(sqlstate::INVALID_TABLE_DEFINITION, message));
@@ -157,8 +159,9 @@ impl Ddl<'_> {
         }
         // Stored composite values keep their old fields and read new ones as NULL, but index keys do not reflect that.
         let may_grow = |(other, n): &(Arc<TableInfo>, usize)| {
-            let row = table.oid + ROW_OF;
-            let is_direct = other.columns[*n].ty.oid == row || other.columns[*n].ty.oid == row + ARRAY_OF;
+            let row = table.oid + ROW_TYPE_OID_OFFSET;
+            let is_direct =
+                other.columns[*n].ty.oid == row || other.columns[*n].ty.oid == row + ARRAY_TYPE_OID_OFFSET;
             is_direct && !other.indexes.iter().any(|index| index.inputs.contains(n))
         };
         let adds_null = matches!(action, Action::AddColumn { column, .. } if is_null_at_first(column));
@@ -196,7 +199,7 @@ impl Ddl<'_> {
             found.extend(uses.map(|(n, _)| (other.clone(), n)));
         }
         // Sort array columns first, because PostgreSQL reports them first.
-        let row = table.oid + ROW_OF;
+        let row = table.oid + ROW_TYPE_OID_OFFSET;
         found.sort_by_key(|(other, n)| (other.columns[*n].ty.oid == row, other.oid, *n));
         found
     }

@@ -30,11 +30,11 @@ impl Ddl<'_> {
     }
 
     async fn attribute(&mut self, attribute: &ColumnDeclaration) -> SqlResult<ColumnInfo> {
-        let declared = self.binder()?.type_named(&attribute.ty)?;
+        let declared = self.binder()?.resolve_type_name(&attribute.ty)?;
         self.lock_used_type(declared.user.as_ref()).await?;
         let ty = self.with_collation(declared.ty, attribute.collation.as_ref())?;
         self.lock_collation(ty).await?;
-        Ok(ColumnInfo { declared: declared.user, ..ColumnInfo::of_type(&attribute.name, ty) })
+        Ok(ColumnInfo { declared: declared.user, ..ColumnInfo::new(&attribute.name, ty) })
     }
 
     /// Executes ADD, DROP and ALTER ATTRIBUTE.
@@ -74,7 +74,7 @@ impl Ddl<'_> {
                         Some(at) => _ = fields.remove(at),
                         None if *if_exists => {
                             let notice = format!("{}, skipping", missing(name).message);
-                            self.notices.push(Notice::note(notice));
+                            self.notices.push(Notice::new(notice));
                         }
                         None => return Err(missing(name)),
                     }
@@ -97,7 +97,7 @@ impl Ddl<'_> {
             let Relation::Table(table) = relation else { continue };
             for (_, column) in table.live_columns().filter(|(_, column)| !column.generated) {
                 if column.declared.as_ref().is_some_and(|declared| declared.oid == info.oid)
-                    && self.binder()?.default_of(column).is_err()
+                    && self.binder()?.bind_column_default(column).is_err()
                 {
                     let message = format!(
                         "cannot alter type \"{}\" because the default of column \"{}.{}\" would not fit it",
@@ -142,7 +142,7 @@ impl Ddl<'_> {
         for relation in self.view().relations() {
             let Relation::Table(table) = relation else { continue };
             let uses = |column: &ColumnInfo| {
-                column.declared.as_ref().is_some_and(|declared| declared.uses(info.oid))
+                column.declared.as_ref().is_some_and(|declared| declared.uses_type(info.oid))
             };
             if table.live_columns().any(|(_, column)| uses(column))
                 && let Some(text) =
@@ -175,7 +175,7 @@ impl Ddl<'_> {
         for relation in self.view().relations() {
             let Relation::Table(table) = relation else { continue };
             let uses = |(_, column): &(usize, &ColumnInfo)| {
-                column.declared.as_ref().is_some_and(|declared| declared.uses(info.oid))
+                column.declared.as_ref().is_some_and(|declared| declared.uses_type(info.oid))
             };
             let may_grow = |(n, column): &(usize, &ColumnInfo)| {
                 only_adds

@@ -14,7 +14,7 @@ use sextant_query::bind::undefined_type;
 use sextant_query::expr::Expr;
 use sextant_tables::table::{RowBatch, TableScan};
 use sextant_tables::txn::TableLock;
-use sextant_values::types::ROW_OF;
+use sextant_values::types::ROW_TYPE_OID_OFFSET;
 use sextant_values::{Datum, SqlError, SqlResult, sqlstate};
 
 use crate::ddl::Ddl;
@@ -24,12 +24,12 @@ impl Ddl<'_> {
     pub(crate) async fn create_domain(&mut self, create: &CreateDomain) -> SqlResult<()> {
         let (namespace, name) = self.creation_namespace(&create.name)?;
         self.refuse_type_name(namespace, &name)?;
-        let base = self.binder()?.type_named(&create.ty)?;
+        let base = self.binder()?.resolve_type_name(&create.ty)?;
         self.lock_used_type(base.user.as_ref()).await?;
         let ty = self.with_collation(base.ty, create.collation.as_ref())?;
         self.lock_collation(ty).await?;
         // The catalog loads domains before tables, so a domain cannot be based on a table's row type.
-        let row = ty.element().unwrap_or(ty).oid.checked_sub(ROW_OF);
+        let row = ty.element().unwrap_or(ty).oid.checked_sub(ROW_TYPE_OID_OFFSET);
         if row.is_some_and(|relation| self.view().relation(relation).is_some()) {
             return Err(SqlError::unsupported("a domain over the row type of a table"));
         }
@@ -68,7 +68,7 @@ impl Ddl<'_> {
     }
 
     fn domain_default(&mut self, name: &str, domain: &DomainInfo, value: &Tree) -> SqlResult<String> {
-        self.binder()?.domain_default(name, domain, value)?;
+        self.binder()?.check_domain_default(name, domain, value)?;
         self.binder()?.stored_expr_text(value)
     }
 
@@ -80,7 +80,7 @@ impl Ddl<'_> {
         condition: &Tree,
         valid: bool,
     ) -> SqlResult<DomainCheck> {
-        self.binder()?.domain_check(domain.base, condition)?;
+        self.binder()?.bind_domain_check(domain.base, condition)?;
         let taken = |one: &str| domain.checks.iter().any(|check| check.name == one);
         let name = match given {
             Some(given) if taken(&given) => {
@@ -93,7 +93,7 @@ impl Ddl<'_> {
             }
         };
         let condition = self.binder()?.stored_expr_text(condition)?;
-        Ok(DomainCheck { oid: self.db.catalog.part_oid(), name, condition, valid })
+        Ok(DomainCheck { oid: self.db.catalog.allocate_type_member_oid(), name, condition, valid })
     }
 
     /// Locks a domain. This waits for transactions that are creating tables with the domain, whose values must be validated too.
@@ -172,13 +172,14 @@ impl Ddl<'_> {
     async fn validate_domain_values(&mut self, info: &TypeInfo, condition: Option<&str>) -> SqlResult<()> {
         let condition = match condition {
             Some(text) => {
-                let parsed = stored_expr::expression(text)?;
-                Some(self.binder()?.domain_check(info.value_type(), &parsed)?)
+                let parsed = stored_expr::parse_stored_expression(text)?;
+                Some(self.binder()?.bind_domain_check(info.value_type(), &parsed)?)
             }
             None => None,
         };
         let is_of = |column: &ColumnInfo| {
-            !column.dropped && column.declared.as_ref().is_some_and(|declared| declared.is_over(info.oid))
+            !column.dropped
+                && column.declared.as_ref().is_some_and(|declared| declared.is_or_has_base_type(info.oid))
         };
         let mut tables: Vec<u32> = self
             .view()
@@ -222,7 +223,7 @@ impl Ddl<'_> {
         columns: &[usize],
         condition: Option<&Expr>,
     ) -> SqlResult<()> {
-        let snapshot = self.txn.newest();
+        let snapshot = self.txn.unbounded_snapshot();
         let mut scan = TableScan::new(snapshot.clone());
         let mut batch = RowBatch::new();
         while scan.next_batch(&table.store, &mut batch).await? {
@@ -230,7 +231,7 @@ impl Ddl<'_> {
                 let wanted = |n| condition.is_some() && columns.contains(&n);
                 let row = stored::decode(table, id, bytes, wanted).await?;
                 let cx = plain_cx(self.db, self.ctx, self.txn, &snapshot);
-                let eval = cx.eval();
+                let eval = cx.eval_context();
                 for n in columns {
                     let broken = match condition {
                         Some(condition) => {
@@ -267,7 +268,7 @@ fn no_constraint(info: &TypeInfo, name: &str) -> SqlError {
 }
 
 fn rename_check(info: &TypeInfo, domain: &mut DomainInfo, from: &str, to: &str) -> SqlResult<()> {
-    let shown = TypeInfo::spelled(&info.schema, &info.name);
+    let shown = TypeInfo::format_name(&info.schema, &info.name);
     if !domain.checks.iter().any(|check| check.name == from) {
         let message = format!("constraint \"{from}\" for domain {shown} does not exist");
         return Err(SqlError::new(sqlstate::UNDEFINED_OBJECT, message));

@@ -52,7 +52,7 @@ impl Ddl<'_> {
         let path = &self.ctx.session().search_path;
         let shown = |info: &TypeInfo| {
             let name = NameResolver::new(Some(&view), path).object_name(SqlType::REGTYPE, info.oid);
-            format!("type {}", name.unwrap_or_else(|| TypeInfo::spelled(&info.schema, &info.name)))
+            format!("type {}", name.unwrap_or_else(|| TypeInfo::format_name(&info.schema, &info.name)))
         };
         let what = shown(info);
         let over = domains_over(&view, info.oid);
@@ -138,7 +138,7 @@ fn name_of(table: &TableInfo) -> ObjectName {
 
 /// Returns the domains based on a type, newest first, so that each precedes its base type.
 fn domains_over(view: &CatalogSnapshot, oid: u32) -> Vec<Arc<TypeInfo>> {
-    let is_over = |info: &&Arc<TypeInfo>| info.oid != oid && info.is_over(oid);
+    let is_over = |info: &&Arc<TypeInfo>| info.oid != oid && info.is_or_has_base_type(oid);
     let mut domains: Vec<Arc<TypeInfo>> = view.types().filter(is_over).cloned().collect();
     domains.sort_by_key(|info| std::cmp::Reverse(info.oid));
     domains
@@ -148,7 +148,7 @@ fn domains_over(view: &CatalogSnapshot, oid: u32) -> Vec<Arc<TypeInfo>> {
 fn types_using(view: &CatalogSnapshot, types: &[u32]) -> Vec<Arc<TypeInfo>> {
     let names = |text: &str| types.iter().any(|oid| references_type(text, *oid));
     let is_naming = |info: &&Arc<TypeInfo>| {
-        let has_field = || types.iter().any(|oid| info.uses(*oid));
+        let has_field = || types.iter().any(|oid| info.uses_type(*oid));
         let names = || info.domain().is_some_and(|domain| domain.expression_texts().any(names));
         !types.contains(&info.oid) && (has_field() || names())
     };

@@ -7,7 +7,7 @@ use sextant_parser::ast::{AlterEnum, CreateType, EnumChange, ObjectName, TypeDef
 use sextant_query::Notice;
 use sextant_query::bind::{find_type, undefined_type};
 use sextant_tables::txn::TableLock;
-use sextant_values::types::ROW_OF;
+use sextant_values::types::ROW_TYPE_OID_OFFSET;
 use sextant_values::{EnumLabel, EnumType, SqlError, SqlResult, order_key, sqlstate};
 
 use crate::ddl::Ddl;
@@ -39,7 +39,7 @@ impl Ddl<'_> {
     pub(crate) fn refuse_type_name(&mut self, namespace: u32, name: &str) -> SqlResult<()> {
         use sextant_catalog::Relation;
         let view = self.view();
-        let relation = view.find(namespace, name);
+        let relation = view.find_relation(namespace, name);
         let is_row_type = matches!(relation, Some(Relation::Table(_) | Relation::View(_)));
         if view.find_type(namespace, name).is_none() && !is_row_type {
             return Ok(());
@@ -81,7 +81,7 @@ impl Ddl<'_> {
     /// Locks a type that a column will use, so that it cannot be dropped. Fails with 42704 if it no longer exists.
     pub(crate) async fn lock_used_type(&mut self, declared: Option<&Arc<TypeInfo>>) -> SqlResult<()> {
         let Some(declared) = declared else { return Ok(()) };
-        if let Some(relation) = declared.oid.checked_sub(ROW_OF) {
+        if let Some(relation) = declared.oid.checked_sub(ROW_TYPE_OID_OFFSET) {
             // For a row type, lock the relation so that its columns cannot change.
             self.lock_oid(relation, TableLock::AccessShare).await?;
             let is_there = self.view().relation(relation).is_some();
@@ -121,12 +121,12 @@ impl Ddl<'_> {
             let message = "cannot move objects into or out of the system schema";
             return Err(SqlError::new(sqlstate::INSUFFICIENT_PRIVILEGE, message));
         }
-        self.ctx.may_create_in(&view, namespace)?;
+        self.ctx.check_create_privilege(&view, namespace)?;
         if self.view().find_type(namespace, &info.name).is_some() {
             let message = format!("type \"{}\" already exists in schema \"{schema}\"", info.name);
             return Err(SqlError::new(sqlstate::DUPLICATE_OBJECT, message));
         }
-        let changed = info.moved((namespace, schema), &info.name);
+        let changed = info.with_qualified_name((namespace, schema), &info.name);
         self.db.catalog.alter_type(self.txn, &info, changed).await
     }
 
@@ -140,12 +140,12 @@ impl Ddl<'_> {
     ) -> SqlResult<()> {
         let of = enum_of(info)?;
         refuse_label(new)?;
-        if of.find(new).is_some() {
+        if of.label_by_name(new).is_some() {
             let message = format!("enum label \"{new}\" already exists");
             if !if_not_exists {
                 return Err(SqlError::new(sqlstate::DUPLICATE_OBJECT, message));
             }
-            self.notices.push(Notice::skipping(format!("{message}, skipping")));
+            self.notices.push(Notice::already_exists(format!("{message}, skipping")));
             return Ok(());
         }
         let at = match beside {
@@ -156,7 +156,7 @@ impl Ddl<'_> {
                 if *before { at } else { at + 1 }
             }
         };
-        let labels = with_label(of, at, self.db.catalog.part_oid(), new);
+        let labels = with_label(of, at, self.db.catalog.allocate_type_member_oid(), new);
         self.relabel(info, of, labels).await
     }
 
@@ -174,14 +174,14 @@ impl Ddl<'_> {
 
 /// Returns a copy of an enum type with these labels.
 pub(crate) fn with_labels(info: &TypeInfo, of: &EnumType, labels: Vec<EnumLabel>) -> TypeInfo {
-    TypeInfo { kind: TypeKind::Enum(Arc::new(of.with(of.name(), labels))), ..info.clone() }
+    TypeInfo { kind: TypeKind::Enum(Arc::new(of.with_name_and_labels(of.name(), labels))), ..info.clone() }
 }
 
 pub(crate) fn enum_of(info: &TypeInfo) -> SqlResult<&Arc<EnumType>> {
     match &info.kind {
         TypeKind::Enum(of) => Ok(of),
         TypeKind::Domain(_) | TypeKind::Composite(_) => {
-            let message = format!("{} is not an enum", TypeInfo::spelled(&info.schema, &info.name));
+            let message = format!("{} is not an enum", TypeInfo::format_name(&info.schema, &info.name));
             Err(SqlError::new(sqlstate::WRONG_OBJECT_TYPE, message))
         }
     }
@@ -229,7 +229,7 @@ mod tests {
         let mut of = EnumType::new(20_000, "mood", Vec::new());
         for n in 0..60 {
             let at = of.labels().len().min(1);
-            of = of.with("mood", with_label(&of, at, n, &format!("label {n}")));
+            of = of.with_name_and_labels("mood", with_label(&of, at, n, &format!("label {n}")));
             assert_eq!(of.labels()[at].oid, n);
             assert!(of.labels().is_sorted_by(|a, b| a.sort_order < b.sort_order && a.key < b.key));
         }

@@ -10,7 +10,7 @@ use sextant_catalog::{
 };
 use sextant_query::bind::Binder;
 use sextant_query::expr::Expr;
-use sextant_query::expr::immutable::tree_of;
+use sextant_query::expr::immutable::index_expr_tree;
 use sextant_tables::txn::TableLock;
 use sextant_values::{EnumLabel, SqlError, SqlResult, sqlstate};
 
@@ -30,10 +30,10 @@ impl Ddl<'_> {
     pub(crate) async fn rename_value(&mut self, info: &TypeInfo, from: &str, to: &str) -> SqlResult<()> {
         let of = enum_of(info)?;
         refuse_label(to)?;
-        if of.find(from).is_none() {
+        if of.label_by_name(from).is_none() {
             return Err(no_label(from));
         }
-        if of.find(to).is_some() {
+        if of.label_by_name(to).is_some() {
             let message = format!("enum label \"{to}\" already exists");
             return Err(SqlError::new(sqlstate::DUPLICATE_OBJECT, message));
         }
@@ -64,7 +64,7 @@ impl Ddl<'_> {
             let old = view.triggers_on(table).iter().find(|one| one.oid == oid);
             let (Some(old), Some(table)) = (old, before.table(table)) else { continue };
             let bind = |text: &str, binder: &mut Binder<'_>| {
-                binder.trigger_condition(&table.columns, &stored_expr::expression(text)?)
+                binder.trigger_condition(&table.columns, &stored_expr::parse_stored_expression(text)?)
             };
             let renamed = |text: &str| self.with_label(text, (&before, &after), (from, to), &bind);
             let condition = old.condition.as_deref().map(renamed).transpose()?;
@@ -77,7 +77,8 @@ impl Ddl<'_> {
     }
 
     fn refuse_elsewhere(&self, view: &CatalogSnapshot, info: &TypeInfo, label: &str) -> SqlResult<()> {
-        let mut domains = view.types().filter(|other| other.oid != info.oid && other.is_over(info.oid));
+        let mut domains =
+            view.types().filter(|other| other.oid != info.oid && other.is_or_has_base_type(info.oid));
         let named = |text: &str| has_literal(text, label);
         if let Some(over) =
             domains.find(|over| over.domain().is_some_and(|of| of.expression_texts().any(named)))
@@ -87,15 +88,15 @@ impl Ddl<'_> {
         }
         let has_it = |policy: &&Arc<PolicyInfo>| {
             let mut queries = policy.conditions().filter_map(|condition| condition.definition.query().ok());
-            policy.looks_at(info.oid, None) && queries.any(|query| query_has_literal(query, label))
+            policy.depends_on(info.oid, None) && queries.any(|query| query_has_literal(query, label))
         };
         if let Some(policy) = view.policies().find(has_it) {
             let message = format!("renaming an enum label used by {}", view.describe_policy(policy));
             return Err(SqlError::unsupported(message));
         }
-        let mut views = view.views_on(info.oid, None).into_iter();
+        let mut views = view.dependent_views(info.oid, None).into_iter();
         let names_it = |view: &Relation| {
-            let query = view.definition().and_then(|definition| definition.query().ok());
+            let query = view.view_definition().and_then(|definition| definition.query().ok());
             query.is_some_and(|query| query_has_literal(query, label))
         };
         match views.find(names_it) {
@@ -142,22 +143,31 @@ impl Ddl<'_> {
             let Some(text) = column.default.clone() else { continue };
             let of = column.clone();
             let bind = |text: &str, binder: &mut Binder<'_>| match of.generated {
-                true => binder.generation(table, &of, &stored_expr::expression(text)?, false),
-                false => binder.default_of(&ColumnInfo { default: Some(text.to_owned()), ..of.clone() }),
+                true => binder.bind_generation_expr(
+                    table,
+                    &of,
+                    &stored_expr::parse_stored_expression(text)?,
+                    false,
+                ),
+                false => {
+                    binder.bind_column_default(&ColumnInfo { default: Some(text.to_owned()), ..of.clone() })
+                }
             };
             column.default = Some(rename(&text, &bind)?);
         }
         for check in &mut changed.checks {
-            let bind =
-                |text: &str, binder: &mut Binder<'_>| binder.check(table, &stored_expr::expression(text)?);
+            let bind = |text: &str, binder: &mut Binder<'_>| {
+                binder.bind_check_condition(table, &stored_expr::parse_stored_expression(text)?)
+            };
             check.condition = rename(&check.condition, &bind)?;
         }
         for index in &mut changed.indexes {
             let bind = |text: &str, binder: &mut Binder<'_>| {
-                Ok(tree_of(&IndexExpr::from_text(text, &table.name, &table.columns, &binder.view)?).clone())
+                Ok(index_expr_tree(&IndexExpr::from_text(text, &table.name, &table.columns, &binder.view)?)
+                    .clone())
             };
             let text = |text: &str| rename(text, &bind);
-            *index = index.rebound(&table.name, &table.columns, after, &text)?;
+            *index = index.rebind(&table.name, &table.columns, after, &text)?;
         }
         if table.partition_key_texts().any(|text| has_literal(text, names.0)) {
             return Err(SqlError::unsupported(format!(

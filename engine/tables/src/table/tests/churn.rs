@@ -9,7 +9,7 @@ use sextant_pages::btree::Direction;
 
 use super::stress::Dice;
 use super::*;
-use crate::table::{Cleanable, IndexScan, Tables};
+use crate::table::{CleanupTarget, IndexScan, ListTablesFn};
 
 const KEYS: usize = 60;
 
@@ -63,8 +63,8 @@ async fn check(bed: &Bed, index: &Index) {
 async fn an_index_leads_to_every_live_row_however_keys_move() {
     let bed = Arc::new(Bed::new().await);
     let index = bed.index(true).await;
-    let cleanable = Cleanable { table: bed.table.clone(), indexes: vec![index.clone()] };
-    let tables: Tables = Box::new(move || vec![cleanable.clone()]);
+    let cleanable = CleanupTarget { table: bed.table.clone(), indexes: vec![index.clone()] };
+    let tables: ListTablesFn = Box::new(move || vec![cleanable.clone()]);
     let over = Arc::new(AtomicBool::new(false));
     let mut writers = Vec::new();
     for task in 0..6 {

@@ -114,7 +114,7 @@ async fn opening_reads_a_few_pages_however_much_was_written() {
         }
         let again = bed.store.crash();
         let bed = Bed::open(again.clone()).await;
-        counts.push(again.page_reads());
+        counts.push(again.page_read_count());
         drop(bed);
     }
     assert_eq!(counts[0], counts[1]);

@@ -119,7 +119,7 @@ async fn commits_go_on_while_a_large_table_is_freed() {
         alone += usize::from(others == 0);
         others = 0;
     }
-    assert!(pieces >= pages / sextant_pages::btree::FREED_AT_ONCE, "{pieces} pieces of {pages} pages");
+    assert!(pieces >= pages / sextant_pages::btree::LEAVES_FREED_PER_MTR, "{pieces} pieces of {pages} pages");
     // On an idle machine, few pieces directly follow another. Nearly all would if freeing never yielded.
     assert!(alone * 2 < pieces, "{alone} of {pieces} came right behind another");
 }

@@ -2,11 +2,11 @@
 
 use std::collections::BTreeSet;
 
-use sextant_pages::buffer::{Stop, StorageError};
+use sextant_pages::buffer::{StepInterruption, StorageError};
 use sextant_redo::PageId;
 
 use super::*;
-use crate::testing::account;
+use crate::testing::check_page_accounting;
 
 /// A row so wide that a leaf holds only two.
 const WIDE: [u8; 3500] = [7; 3500];
@@ -22,7 +22,7 @@ pub(super) async fn filled(bed: &Bed, rows: usize) -> Tree {
 
 async fn fill(bed: &Bed, txn: &mut Transaction, tree: Tree, rows: usize) {
     let table = bed.system.table(9, tree);
-    let first = table.row_ids(rows as u64).await.unwrap();
+    let first = table.allocate_row_ids(rows as u64).await.unwrap();
     let wide = [&WIDE[..]; 64];
     for at in (0..rows).step_by(wide.len()) {
         let bytes: Vec<RowBytes<'_>> = wide[..wide.len().min(rows - at)].iter().map(RowBytes::from).collect();
@@ -46,7 +46,7 @@ async fn usage(bed: &Bed) -> sextant_pages::space::Usage {
 /// number of pending drops.
 pub(super) async fn sound(bed: &Bed, trees: &[Tree]) -> usize {
     let all: Vec<Tree> = trees.iter().copied().chain([bed.table.tree]).collect();
-    account(bed.system.pool(), &all).await
+    check_page_accounting(bed.system.pool(), &all).await
 }
 
 #[tokio::test]
@@ -191,9 +191,9 @@ async fn a_kill_at_any_point_loses_no_page_and_frees_none_twice() {
 async fn a_volume_that_is_older_than_the_list_is_given_one() {
     let bed = Bed::new().await;
     let pool = bed.system.pool();
-    let list = pool.run(|| Roots::get(pool, Roots::PENDING_DROPS)).await.unwrap();
+    let list = pool.run(|| RootSlots::get(pool, RootSlots::PENDING_DROPS)).await.unwrap();
     pool.write(|mtr| {
-        Roots::set(mtr, Roots::PENDING_DROPS, 0)?;
+        RootSlots::set(mtr, RootSlots::PENDING_DROPS, 0)?;
         mtr.free(PageId(list))
     })
     .await
@@ -221,7 +221,7 @@ async fn a_tree_that_cannot_be_freed_stays_listed_and_stops_no_other() {
         let step = |mtr: &mut sextant_pages::mtr::MiniTxn<'_>| {
             let root = mtr.latch(broken.root)?;
             mtr.set(root, sextant_pages::space::PAGE_TYPE, &[value]);
-            Ok::<_, Stop>(())
+            Ok::<_, StepInterruption>(())
         };
         pool.write(step).await.unwrap();
     };
@@ -260,6 +260,6 @@ async fn a_creation_whose_future_is_dropped_leaves_nothing() {
         bed.system.free_dropped().await.unwrap();
         assert_eq!(sound(&bed, &[]).await, 0);
     }
-    let error = bed.system.pool().write(|mtr| Tree { root: PageId(0) }.free_some(mtr)).await;
+    let error = bed.system.pool().write(|mtr| Tree { root: PageId(0) }.free_page_batch(mtr)).await;
     assert!(matches!(error, Err(StorageError::Corrupt { .. })));
 }

@@ -284,8 +284,8 @@ async fn the_cleaner_removes_what_writers_leave() {
         ids.push(bed.insert_indexed(&mut txn, &index, &[key, 0]).await.unwrap());
         txn.commit().await.unwrap();
     }
-    let cleanable = crate::table::Cleanable { table: bed.table.clone(), indexes: vec![index.clone()] };
-    let tables: crate::table::Tables = Box::new(move || vec![cleanable.clone()]);
+    let cleanable = crate::table::CleanupTarget { table: bed.table.clone(), indexes: vec![index.clone()] };
+    let tables: crate::table::ListTablesFn = Box::new(move || vec![cleanable.clone()]);
     let reader = bed.now();
     for n in 0..30 {
         let mut txn = bed.begin();
@@ -316,13 +316,13 @@ async fn a_key_is_entered_only_if_it_is_free_at_once() {
     let (mut first, mut second) = (bed.begin(), bed.begin());
     let held = bed.insert_indexed(&mut first, &index, &[5, 1]).await.unwrap();
     let row = bed.insert(&mut second, &[5, 2]).await;
-    assert!(!index.insert_if_free(&mut second, &bed.table, &[5], row).await.unwrap());
+    assert!(!index.insert_speculative(&mut second, &bed.table, &[5], row).await.unwrap());
     bed.table.delete(&mut second, row).await.unwrap();
     first.commit().await.unwrap();
-    assert_eq!(index.row_with(&mut second, &bed.table, &[5]).await.unwrap(), Some(held));
-    assert_eq!(index.row_with(&mut second, &bed.table, &[6]).await.unwrap(), None);
+    assert_eq!(index.find_live_row(&mut second, &bed.table, &[5]).await.unwrap(), Some(held));
+    assert_eq!(index.find_live_row(&mut second, &bed.table, &[6]).await.unwrap(), None);
     let row = bed.insert(&mut second, &[6, 2]).await;
-    assert!(index.insert_if_free(&mut second, &bed.table, &[6], row).await.unwrap());
+    assert!(index.insert_speculative(&mut second, &bed.table, &[6], row).await.unwrap());
     second.commit().await.unwrap();
     let all: Vec<u8> = keys(&bed, &index, Direction::Forward).await.iter().map(|(key, _)| *key).collect();
     assert_eq!(all, [5, 6]);

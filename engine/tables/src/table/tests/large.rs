@@ -1,11 +1,11 @@
 //! Tests of out-of-line values. Each row has a number and a byte string, which is stored out of line if it is long.
 
 use sextant_pages::buffer::StorageError;
-use sextant_values::row::{RowLayout, has_large};
+use sextant_values::row::{RowLayout, has_large_values};
 use sextant_values::{Datum, SqlType, large};
 
 use super::*;
-use crate::table::Cleanable;
+use crate::table::CleanupTarget;
 
 /// Values longer than this many bytes are stored out of line.
 const INSIDE: usize = 100;
@@ -33,7 +33,7 @@ pub(super) async fn encode(
 ) -> Result<Vec<u8>, TxnError> {
     let rest = &value[8..];
     let datum = match rest.len() > INSIDE {
-        true => Datum::Large(bed.table.put_value(txn, id, rest).await?),
+        true => Datum::Large(bed.table.write_large_value(txn, id, rest).await?),
         false => Datum::Bytea(rest.into()),
     };
     Ok(bytes_of(number_of(value), datum))
@@ -46,19 +46,19 @@ pub(super) fn beside(row: &[u8], number: &[u8]) -> Vec<u8> {
 }
 
 pub(super) fn row(bytes: &[u8]) -> RowBytes<'_> {
-    RowBytes { bytes, large: has_large(bytes) }
+    RowBytes { bytes, large: has_large_values(bytes) }
 }
 
 pub(super) async fn insert(bed: &Bed, txn: &mut Transaction, value: &[u8]) -> RowId {
-    let id = bed.table.row_ids(1).await.unwrap();
+    let id = bed.table.allocate_row_ids(1).await.unwrap();
     let bytes = encode(bed, txn, id, value).await.unwrap();
-    bed.table.insert_as(txn, id, row(&bytes)).await.unwrap();
+    bed.table.insert_with_id(txn, id, row(&bytes)).await.unwrap();
     id
 }
 
 pub(super) async fn value_of(bed: &Bed, id: RowId, bytes: &[u8]) -> Vec<u8> {
-    let whole = match has_large(bytes) {
-        true => bed.table.with_values(id, bytes, |_| true).await.unwrap(),
+    let whole = match has_large_values(bytes) {
+        true => bed.table.inline_large_values(id, bytes, |_| true).await.unwrap(),
         false => bytes.to_vec(),
     };
     decoded(&whole)
@@ -101,8 +101,8 @@ pub(super) async fn nothing_is_left_over(bed: &Bed) {
     bed.table.vacuum(&[]).await.unwrap();
     let mut wanted = Vec::new();
     for (id, bytes) in bed.scan(&bed.now()).await {
-        if has_large(&bytes) {
-            wanted.push((id, large::refs(&bytes).unwrap().len()));
+        if has_large_values(&bytes) {
+            wanted.push((id, large::unfetched_refs(&bytes).unwrap().len()));
         }
     }
     assert_eq!(values(bed).await, wanted);
@@ -116,8 +116,8 @@ fn long(number: u64, len: usize) -> Vec<u8> {
 
 async fn clean(bed: &Bed) {
     let table = bed.table.clone();
-    let tables: crate::table::Tables =
-        Box::new(move || vec![Cleanable { table: table.clone(), indexes: Vec::new() }]);
+    let tables: crate::table::ListTablesFn =
+        Box::new(move || vec![CleanupTarget { table: table.clone(), indexes: Vec::new() }]);
     bed.system.clean(&tables).await.unwrap();
 }
 
@@ -236,6 +236,6 @@ async fn a_value_that_lacks_a_part_is_damage_and_no_shorter_value() {
         bed.table.tree.edit(mtr, &key, |_, _| Ok((sextant_pages::btree::Edit::Remove, ())))
     };
     bed.system.pool().write(remove).await.unwrap();
-    let read = bed.table.with_values(id, &bytes, |_| true).await;
+    let read = bed.table.inline_large_values(id, &bytes, |_| true).await;
     assert!(matches!(read, Err(TxnError::Storage(StorageError::Corrupt { .. }))), "{read:?}");
 }

@@ -1,7 +1,7 @@
 //! Tests of large values under page read failures. A failure must produce an error, never a truncated value or a partial change.
 
 use sextant_pages::buffer::StorageError;
-use sextant_pages::testing::{Failing, TestStore};
+use sextant_pages::testing::{ReadFailureMode, TestStore};
 use sextant_volume::VolumeError;
 
 use super::large::{decoded, encode, nothing_is_left_over, row, value_of};
@@ -22,9 +22,9 @@ fn is_planted(error: &TxnError) -> bool {
 
 /// Opens the volume with a cold cache, and makes the read that follows `n` successful reads fail.
 async fn cold(volume: &Arc<MemoryStore>, n: u64) -> (Arc<TestStore>, Bed) {
-    let failing = TestStore::over(volume.crash());
+    let failing = TestStore::from_memory_store(volume.crash());
     let bed = Bed::over(failing.memory.clone(), failing.clone(), 512 << 10).await;
-    *failing.failing.lock() = Failing::After(n);
+    *failing.failing.lock() = ReadFailureMode::After(n);
     (failing, bed)
 }
 
@@ -47,7 +47,7 @@ async fn filled() -> (Arc<MemoryStore>, Vec<(RowId, Vec<u8>)>) {
 async fn read(bed: &Bed, id: RowId) -> Result<Vec<u8>, TxnError> {
     let mut bytes = Vec::new();
     assert!(bed.table.get(&bed.now(), id, &mut bytes).await?, "the row is there");
-    bed.table.with_values(id, &bytes, |_| true).await
+    bed.table.inline_large_values(id, &bytes, |_| true).await
 }
 
 #[tokio::test]
@@ -109,7 +109,7 @@ async fn a_statement_that_meets_a_failing_read_leaves_every_value_with_its_row()
                 refused += 1;
             }
         }
-        *store.failing.lock() = Failing::Never;
+        *store.failing.lock() = ReadFailureMode::Never;
         nothing_is_left_over(&bed).await;
         for (id, value) in &rows[..3] {
             let now = value_of(&bed, *id, &bed.get(&bed.now(), *id).await.expect("it is there")).await;

@@ -20,11 +20,11 @@ use std::sync::Arc;
 
 use sextant_pages::btree::Tree;
 use sextant_pages::buffer::BufferPool;
-use sextant_pages::space::{Roots, format_if_new};
+use sextant_pages::space::{RootSlots, format_if_new};
 use sextant_volume::LogStore;
 use sextant_volume::memory::MemoryStore;
 
-use super::{Index, IndexKey, KeyOf, LockOutcome, RowBatch, RowBytes, RowId, Table, TableScan};
+use super::{Index, IndexKey, KeyExtractor, LockOutcome, RowBatch, RowBytes, RowId, Table, TableScan};
 use crate::txn::{Isolation, LockWait, RowLock, Snapshot, Transaction, TransactionSystem, TxnError};
 
 /// A test database with one table, whose root is stored in the catalog's root slot.
@@ -56,11 +56,11 @@ impl Bed {
         let system = TransactionSystem::open(pool.clone()).await.unwrap();
         let tree = if new {
             let tree = new_tree(&system).await;
-            let set = pool.write(|mtr| Roots::set(mtr, Roots::CATALOG, tree.root.0)).await;
+            let set = pool.write(|mtr| RootSlots::set(mtr, RootSlots::CATALOG, tree.root.0)).await;
             set.unwrap();
             tree
         } else {
-            let root = pool.run(|| Roots::get(&pool, Roots::CATALOG)).await.unwrap();
+            let root = pool.run(|| RootSlots::get(&pool, RootSlots::CATALOG)).await.unwrap();
             Tree { root: sextant_redo::PageId(root) }
         };
         let table = system.table(1, tree);
@@ -88,7 +88,7 @@ impl Bed {
 
     async fn index(&self, unique: bool) -> Index {
         let (tree, reads) = (new_tree(&self.system).await, Arc::new([]));
-        Index { oid: 2, tree, unique, key_of: KeyOf::One(Arc::new(key_of)), reads }
+        Index { oid: 2, tree, unique, key_of: KeyExtractor::One(Arc::new(key_of)), reads }
     }
 
     async fn insert(&self, txn: &mut Transaction, row: &[u8]) -> RowId {
@@ -96,7 +96,7 @@ impl Bed {
     }
 
     async fn insert_many(&self, txn: &mut Transaction, rows: &[impl AsRef<[u8]>]) -> Vec<RowId> {
-        let first = self.table.row_ids(rows.len() as u64).await.unwrap();
+        let first = self.table.allocate_row_ids(rows.len() as u64).await.unwrap();
         let bytes: Vec<RowBytes<'_>> = rows.iter().map(RowBytes::from).collect();
         self.table.insert_many(txn, first, &bytes).await.unwrap();
         (0..rows.len() as u64).map(|n| RowId(first.0 + n)).collect()

@@ -53,7 +53,7 @@ async fn killed_after(log_bytes: u64) -> Opened {
     // Locks of transactions lost in the crash do not block new ones.
     assert_eq!(again.update(&mut txn, held[7], b"goes on").await.unwrap(), LockOutcome::Locked);
     txn.commit().await.unwrap();
-    let opened = Opened { log_bytes, pages: store.page_reads(), time: start.elapsed() };
+    let opened = Opened { log_bytes, pages: store.page_read_count(), time: start.elapsed() };
     for row in held.iter().filter(|row| **row != held[7]).chain(&busy) {
         let expected = if busy.contains(row) { vec![rounds; LARGE] } else { b"as it was".to_vec() };
         assert_eq!(again.get(&again.now(), *row).await, Some(expected), "row {row:?}");

@@ -99,11 +99,11 @@ async fn the_outcome_of_a_subtransaction_follows_its_transaction() {
     let savepoint = txn.set_savepoint();
     let lost = {
         bed.insert(&mut txn, b"b").await;
-        txn.write_id().await.unwrap()
+        txn.id_for_write().await.unwrap()
     };
     txn.rollback_to_savepoint(savepoint);
     bed.insert(&mut txn, b"c").await;
-    let kept = txn.write_id().await.unwrap();
+    let kept = txn.id_for_write().await.unwrap();
     assert!(top < lost && lost < kept);
     assert_eq!(outcome(&bed, lost).await, Outcome::Aborted);
     assert_eq!(outcome(&bed, kept).await, Outcome::InProgress);

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use super::*;
-use crate::table::{Cleanable, Posted, Postings};
+use crate::table::{CleanupTarget, PostingCursor, SeekResult};
 
 /// Creates the test index. Key 255 represents a row that is too long to index.
 async fn index(bed: &Bed) -> Index {
@@ -15,35 +15,35 @@ async fn index(bed: &Bed) -> Index {
         keys
     };
     let (tree, reads) = (new_tree(&bed.system).await, Arc::new([]));
-    Index { oid: 3, tree, unique: false, key_of: KeyOf::Several(Arc::new(keys_of)), reads }
+    Index { oid: 3, tree, unique: false, key_of: KeyExtractor::Several(Arc::new(keys_of)), reads }
 }
 
 async fn insert(bed: &Bed, index: &Index, txn: &mut Transaction, row: &[u8]) -> RowId {
     let id = bed.insert(txn, row).await;
     let keys = row.iter().map(|byte| (id, vec![*byte]));
-    index.insert_several(txn, &bed.table, keys).await.unwrap();
+    index.insert_keys(txn, &bed.table, keys).await.unwrap();
     id
 }
 
 async fn update(bed: &Bed, index: &Index, txn: &mut Transaction, id: RowId, (old, new): (&[u8], &[u8])) {
     assert_eq!(bed.update(txn, id, new).await.unwrap(), LockOutcome::Locked);
     let added = new.iter().filter(|byte| !old.contains(byte)).map(|byte| (id, vec![*byte]));
-    index.insert_several(txn, &bed.table, added).await.unwrap();
+    index.insert_keys(txn, &bed.table, added).await.unwrap();
     let gone = old.iter().filter(|byte| !new.contains(byte)).map(|byte| vec![*byte]).collect();
-    index.leave_several(txn, &bed.table, id, gone).await.unwrap();
+    index.mark_keys_obsolete(txn, &bed.table, id, gone).await.unwrap();
 }
 
 async fn rows_with(bed: &Bed, index: &Index, key: u8) -> Vec<u64> {
     let (snapshot, mut found, mut from) = (bed.now(), Vec::new(), RowId(0));
-    let mut postings = Postings::new(vec![key]);
+    let mut postings = PostingCursor::new(vec![key]);
     loop {
         match postings.seek(from) {
-            Posted::Row(row) => {
+            SeekResult::Row(row) => {
                 found.push(row.0);
                 from = RowId(row.0 + 1);
             }
-            Posted::End => return found,
-            Posted::Unread => postings.read(&snapshot, index, &bed.table).await.unwrap(),
+            SeekResult::End => return found,
+            SeekResult::Unread => postings.read(&snapshot, index, &bed.table).await.unwrap(),
         }
     }
 }
@@ -65,13 +65,13 @@ async fn each_key_leads_to_all_of_its_rows_in_order() {
     }
     assert!(rows_with(&bed, &index, 99).await.is_empty());
     // A seek can start at any row id.
-    let mut postings = Postings::new(vec![1]);
+    let mut postings = PostingCursor::new(vec![1]);
     for from in [ids[&1][17], ids[&1][18], ids[&1][2900] - 1] {
         let from = RowId(from);
-        if postings.seek(from) == Posted::Unread {
+        if postings.seek(from) == SeekResult::Unread {
             postings.read(&bed.now(), &index, &bed.table).await.unwrap();
         }
-        assert_eq!(postings.seek(from), Posted::Row(from));
+        assert_eq!(postings.seek(from), SeekResult::Row(from));
     }
 }
 
@@ -121,8 +121,8 @@ async fn the_cleaner_removes_what_an_update_left() {
     txn.begin_statement();
     update(&bed, &index, &mut txn, row, (&[3, 4], &[2, 3])).await;
     txn.commit().await.unwrap();
-    let cleanable = Cleanable { table: bed.table.clone(), indexes: vec![index.clone()] };
-    let tables: crate::table::Tables = Box::new(move || vec![cleanable.clone()]);
+    let cleanable = CleanupTarget { table: bed.table.clone(), indexes: vec![index.clone()] };
+    let tables: crate::table::ListTablesFn = Box::new(move || vec![cleanable.clone()]);
     assert_eq!(bed.system.clean(&tables).await.unwrap().entries_removed, 2);
     for (key, rows) in [(1, vec![]), (2, vec![row.0]), (3, vec![row.0]), (4, vec![])] {
         assert_eq!(rows_with(&bed, &index, key).await, rows, "{key}");

@@ -208,5 +208,5 @@ async fn a_cache_much_smaller_than_the_data_only_costs_time() {
     let rows = bed.scan(&bed.now()).await;
     let changes: u64 = rows.iter().map(|(_, row)| u64::from(row[100] - b'x')).sum();
     assert!(rows.len() == 3000 && (600..=1200).contains(&changes), "{} {changes}", rows.len());
-    assert!(bed.store.page_reads() > 1000);
+    assert!(bed.store.page_read_count() > 1000);
 }

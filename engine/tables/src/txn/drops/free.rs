@@ -3,7 +3,7 @@
 use std::ops::Bound;
 
 use sextant_pages::btree::Tree;
-use sextant_pages::buffer::{Stop, StorageError};
+use sextant_pages::buffer::{StepInterruption, StorageError};
 use sextant_pages::mtr::MiniTxn;
 use sextant_redo::Lsn;
 
@@ -61,11 +61,11 @@ impl TransactionSystem {
         self.forget_table(tree);
         let mut pace = Pace::new(self.commits.next_id());
         let step = |mtr: &mut MiniTxn<'_>| {
-            let freed = tree.free_some(mtr)?;
+            let freed = tree.free_page_batch(mtr)?;
             if freed.root {
                 self.drops.list.remove(mtr, entry)?;
             }
-            Ok::<_, Stop>(freed)
+            Ok::<_, StepInterruption>(freed)
         };
         loop {
             let (freed, _) = self.pool().write(step).await?;

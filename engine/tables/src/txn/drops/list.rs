@@ -1,4 +1,4 @@
-//! The pending drop list: a tree in root slot [`Roots::PENDING_DROPS`]. Each entry names a tree whose pages may have to be freed,
+//! The pending drop list: a tree in root slot [`RootSlots::PENDING_DROPS`]. Each entry names a tree whose pages may have to be freed,
 //! and the condition for freeing them.
 //!
 //! Key: root page (u64 BE), transaction id (u64 BE), reason (one byte). The value is empty.
@@ -6,9 +6,9 @@
 use std::ops::{Bound, ControlFlow};
 
 use sextant_pages::btree::{Direction, Edit, Resume, Tree};
-use sextant_pages::buffer::{BufferPool, Step, Stop, StorageError};
+use sextant_pages::buffer::{BufferPool, Step, StepInterruption, StorageError};
 use sextant_pages::mtr::MiniTxn;
-use sextant_pages::space::Roots;
+use sextant_pages::space::RootSlots;
 use sextant_redo::{Lsn, PageId};
 
 use crate::txn::commit_table::rooted_tree;
@@ -102,7 +102,7 @@ pub(super) struct List(Tree);
 impl List {
     /// Opens the list without reading it, and creates it if the volume has none yet.
     pub(super) async fn open(pool: &BufferPool) -> Result<List, StorageError> {
-        Ok(List(rooted_tree(pool, Roots::PENDING_DROPS).await?))
+        Ok(List(rooted_tree(pool, RootSlots::PENDING_DROPS).await?))
     }
 
     pub(super) fn add(&self, mtr: &mut MiniTxn<'_>, entry: &Entry) -> Step<()> {
@@ -129,7 +129,7 @@ impl List {
                 let what = "the pending drop list has an invalid entry";
                 return Err(StorageError::Corrupt { page: self.0.root, what }.into());
             }
-            Ok::<_, Stop>((entries, resume))
+            Ok::<_, StepInterruption>((entries, resume))
         };
         let (entries, resume) = pool.run(step).await?;
         let next = match resume {

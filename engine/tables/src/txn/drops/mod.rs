@@ -19,7 +19,7 @@ use std::collections::HashSet;
 
 use parking_lot::Mutex;
 use sextant_pages::btree::Tree;
-use sextant_pages::buffer::{BufferPool, Stop, StorageError};
+use sextant_pages::buffer::{BufferPool, StepInterruption, StorageError};
 use sextant_pages::mtr::MiniTxn;
 use sextant_redo::PageId;
 
@@ -47,13 +47,13 @@ impl PendingDrops {
 impl Transaction {
     /// Creates an empty tree for a table or an index (CREATE, TRUNCATE). Its pages are freed if the transaction does not commit.
     pub async fn create_tree(&mut self) -> Result<Tree, TxnError> {
-        let by = self.write_id().await?;
+        let by = self.id_for_write().await?;
         let system = self.system.clone();
         let step = |mtr: &mut MiniTxn<'_>| {
             let tree = Tree::create(mtr)?;
             let entry = Entry { root: tree.root, by, reason: Reason::Created };
             system.drops.list.add(mtr, &entry)?;
-            Ok::<_, Stop>(tree)
+            Ok::<_, StepInterruption>(tree)
         };
         let (tree, _) = system.pool().write(step).await?;
         Ok(tree)
@@ -61,7 +61,7 @@ impl Transaction {
 
     /// Schedules a tree's pages to be freed once the transaction has committed and no snapshot needs them (DROP, TRUNCATE).
     pub async fn drop_tree(&mut self, tree: Tree) -> Result<(), TxnError> {
-        let entry = Entry { root: tree.root, by: self.write_id().await?, reason: Reason::Dropped };
+        let entry = Entry { root: tree.root, by: self.id_for_write().await?, reason: Reason::Dropped };
         let system = self.system.clone();
         system.pool().write(|mtr| system.drops.list.add(mtr, &entry)).await?;
         Ok(())

@@ -11,13 +11,13 @@ use std::time::Duration;
 use foldhash::HashMap;
 use foldhash::fast::RandomState;
 use parking_lot::Mutex;
-use sextant_pages::waits::Wait;
+use sextant_pages::waits::WaitTimer;
 use tokio::sync::oneshot;
 
 use super::queue::{Acquired, Queue, QueuePolicy};
 use super::{LockKey, LockWait, Mode};
 use crate::txn::metrics::METRICS;
-use crate::txn::{Owner, TxId, TxnError};
+use crate::txn::{LockOwner, TxId, TxnError};
 
 const SHARDS: usize = 64;
 
@@ -35,25 +35,25 @@ pub(crate) enum WaitsFor {
     /// The grant of a lock.
     Lock(LockKey),
     /// The end of another owner's transaction or subtransaction with this id.
-    End(Owner, TxId),
+    End(LockOwner, TxId),
     /// Another owner's release of a lock, which the waiter does not then acquire.
-    Release(Owner, LockKey, Mode),
+    Release(LockOwner, LockKey, Mode),
 }
 
 /// The lock table, with deadlock detection.
 pub(crate) struct LockManager {
     shards: Vec<Mutex<HashMap<LockKey, Queue>>>,
     hasher: RandomState,
-    graph: Mutex<HashMap<Owner, WaitsFor>>,
+    graph: Mutex<HashMap<LockOwner, WaitsFor>>,
 }
 
 /// A guard that removes a waiter from the graph and the queue however its wait ends, including by a dropped future.
 struct Waiting<'a> {
     manager: &'a LockManager,
-    owner: Owner,
+    owner: LockOwner,
     lock: Option<(LockKey, Mode, u8)>,
     /// Attributes the wait to the session.
-    _waits: Wait,
+    _waits: WaitTimer,
 }
 
 impl Drop for Waiting<'_> {
@@ -99,7 +99,7 @@ impl LockManager {
     /// Acquires a lock, waiting if `wait` allows it. Returns the modes held before, or `None` if those already covered `mode`.
     pub(crate) async fn acquire(
         &self,
-        owner: Owner,
+        owner: LockOwner,
         key: LockKey,
         mode: Mode,
         wait: LockWait,
@@ -126,13 +126,13 @@ impl LockManager {
     /// Waits for a lock for which `owner` is already queued. Returns the modes that it held before.
     async fn wait_for_grant(
         &self,
-        owner: Owner,
+        owner: LockOwner,
         lock: (LockKey, Mode, u8),
         woken: oneshot::Receiver<()>,
         timeout: Option<Duration>,
     ) -> Result<Option<u8>, TxnError> {
         let (key, _, held) = lock;
-        let mut waiting = Waiting { manager: self, owner, lock: Some(lock), _waits: Wait::for_lock() };
+        let mut waiting = Waiting { manager: self, owner, lock: Some(lock), _waits: WaitTimer::for_lock() };
         self.enter(owner, WaitsFor::Lock(key))?;
         // The sender stays in the queue until the lock is granted or this waiter gives up.
         within(timeout, woken).await?.map_err(|_| TxnError::LockNotAvailable)?;
@@ -141,7 +141,7 @@ impl LockManager {
     }
 
     /// Acquires a lock if that is possible without waiting. Returns whether it is now held.
-    pub(crate) fn try_acquire(&self, owner: Owner, key: LockKey, mode: Mode) -> bool {
+    pub(crate) fn try_acquire(&self, owner: LockOwner, key: LockKey, mode: Mode) -> bool {
         self.with_queue(key, |queue| {
             queue.acquire(owner, mode, turns(key, LockWait::NoWait)) != Acquired::Blocked
         })
@@ -150,17 +150,17 @@ impl LockManager {
     /// Waits for `ended`, which signals the end of another transaction, with deadlock detection.
     pub(crate) async fn wait_for_end(
         &self,
-        owner: Owner,
-        (other, id): (Owner, TxId),
+        owner: LockOwner,
+        (other, id): (LockOwner, TxId),
         ended: impl Future<Output = ()>,
         timeout: Option<Duration>,
     ) -> Result<(), TxnError> {
-        let _waiting = Waiting { manager: self, owner, lock: None, _waits: Wait::for_lock() };
+        let _waiting = Waiting { manager: self, owner, lock: None, _waits: WaitTimer::for_lock() };
         self.enter(owner, WaitsFor::End(other, id))?;
         within(timeout, ended).await
     }
 
-    fn holders_against(&self, owner: Owner, key: LockKey, mode: Mode) -> Vec<Owner> {
+    fn holders_against(&self, owner: LockOwner, key: LockKey, mode: Mode) -> Vec<LockOwner> {
         self.shard(key).lock().get(&key).map(|queue| queue.holders_against(owner, mode)).unwrap_or_default()
     }
 
@@ -168,13 +168,13 @@ impl LockManager {
     /// It polls, because its callers are long-running operations.
     pub(crate) async fn wait_for_holders(
         &self,
-        owner: Owner,
+        owner: LockOwner,
         key: LockKey,
         mode: Mode,
         timeout: Option<Duration>,
     ) -> Result<(), TxnError> {
         for other in self.holders_against(owner, key, mode) {
-            let _waiting = Waiting { manager: self, owner, lock: None, _waits: Wait::for_lock() };
+            let _waiting = Waiting { manager: self, owner, lock: None, _waits: WaitTimer::for_lock() };
             self.enter(owner, WaitsFor::Release(other, key, mode))?;
             let released = async {
                 while self.holders_against(owner, key, mode).contains(&other) {
@@ -188,7 +188,7 @@ impl LockManager {
 
     /// Adds a wait to the graph, or fails with a deadlock if it would close a cycle. A rejected edge is removed under the same
     /// mutex, so no other waiter finds a cycle through it.
-    fn enter(&self, owner: Owner, what: WaitsFor) -> Result<(), TxnError> {
+    fn enter(&self, owner: LockOwner, what: WaitsFor) -> Result<(), TxnError> {
         METRICS.lock_waits.inc();
         let mut graph = self.graph.lock();
         graph.insert(owner, what);
@@ -209,7 +209,7 @@ impl LockManager {
         Ok(())
     }
 
-    fn blockers(&self, owner: Owner, what: WaitsFor) -> Vec<Owner> {
+    fn blockers(&self, owner: LockOwner, what: WaitsFor) -> Vec<LockOwner> {
         match what {
             WaitsFor::End(other, _) | WaitsFor::Release(other, ..) => vec![other],
             WaitsFor::Lock(key) => {
@@ -221,7 +221,7 @@ impl LockManager {
     /// Returns the number of owners that are still blocked. A waiter that was woken but has not run yet does not count.
     pub(crate) fn waiting(&self, runs: impl Fn(TxId) -> bool) -> usize {
         let graph = self.graph.lock();
-        let waits = |(owner, what): &(&Owner, &WaitsFor)| match what {
+        let waits = |(owner, what): &(&LockOwner, &WaitsFor)| match what {
             WaitsFor::End(_, id) => runs(*id),
             WaitsFor::Lock(_) => !self.blockers(**owner, **what).is_empty(),
             WaitsFor::Release(other, key, mode) => self.holders_against(**owner, *key, *mode).contains(other),
@@ -230,13 +230,13 @@ impl LockManager {
     }
 
     /// Returns the owners for which `owner` is waiting.
-    pub(crate) fn blocking(&self, owner: Owner) -> Vec<Owner> {
+    pub(crate) fn blocking(&self, owner: LockOwner) -> Vec<LockOwner> {
         let graph = self.graph.lock();
         graph.get(&owner).map(|what| self.blockers(owner, *what)).unwrap_or_default()
     }
 
     /// Returns every held or awaited lock as (key, owner, modes, granted).
-    pub(crate) fn all(&self) -> Vec<(LockKey, Owner, u8, bool)> {
+    pub(crate) fn all(&self) -> Vec<(LockKey, LockOwner, u8, bool)> {
         let mut all = Vec::new();
         for shard in &self.shards {
             for (key, queue) in &*shard.lock() {
@@ -247,14 +247,14 @@ impl LockManager {
     }
 
     /// Releases every mode that `owner` holds on these keys.
-    pub(crate) fn release(&self, owner: Owner, keys: impl IntoIterator<Item = LockKey>) {
+    pub(crate) fn release(&self, owner: LockOwner, keys: impl IntoIterator<Item = LockKey>) {
         for key in keys {
             self.with_held(key, |queue| queue.remove(owner));
         }
     }
 
     /// Undoes the given acquisitions in reverse order, restoring the modes that `owner` held before.
-    pub(crate) fn retract(&self, owner: Owner, taken: &[AcquiredLock]) {
+    pub(crate) fn retract(&self, owner: LockOwner, taken: &[AcquiredLock]) {
         for AcquiredLock { key, before } in taken.iter().rev() {
             self.with_held(*key, |queue| queue.reduce(owner, *before));
         }
@@ -290,12 +290,12 @@ mod tests {
     const Y: LockKey = LockKey::Row(DatabaseNumber::FIRST, 1, 2);
 
     async fn take(manager: &LockManager, owner: u64, key: LockKey, lock: RowLock) -> Result<bool, TxnError> {
-        let taken = manager.acquire(Owner(owner), key, lock.into(), LockWait::Block, None).await?;
+        let taken = manager.acquire(LockOwner(owner), key, lock.into(), LockWait::Block, None).await?;
         Ok(taken == Some(0))
     }
 
     async fn until_waiting(manager: &LockManager, owner: u64) {
-        while !manager.graph.lock().contains_key(&Owner(owner)) {
+        while !manager.graph.lock().contains_key(&LockOwner(owner)) {
             tokio::task::yield_now().await;
         }
     }
@@ -312,7 +312,7 @@ mod tests {
         until_waiting(&manager, 1).await;
         let second = take(&manager, 2, X, RowLock::Update).await;
         assert!(matches!(second, Err(TxnError::Deadlock)));
-        manager.release(Owner(2), [Y]);
+        manager.release(LockOwner(2), [Y]);
         assert!(first.await.unwrap().unwrap());
         assert!(manager.graph.lock().is_empty());
     }
@@ -325,7 +325,7 @@ mod tests {
             let manager = manager.clone();
             tokio::spawn(async move {
                 let never = std::future::pending();
-                manager.wait_for_end(Owner(1), (Owner(2), TxId(7)), never, None).await
+                manager.wait_for_end(LockOwner(1), (LockOwner(2), TxId(7)), never, None).await
             })
         };
         until_waiting(&manager, 1).await;
@@ -339,7 +339,7 @@ mod tests {
         let manager = Arc::new(LockManager::new());
         take(&manager, 1, X, RowLock::Update).await.unwrap();
         let limit = Some(Duration::from_millis(10));
-        let late = manager.acquire(Owner(2), X, RowLock::Share.into(), LockWait::Block, limit).await;
+        let late = manager.acquire(LockOwner(2), X, RowLock::Share.into(), LockWait::Block, limit).await;
         assert!(matches!(late, Err(TxnError::LockTimeout)));
         let dropped = {
             let manager = manager.clone();
@@ -348,10 +348,10 @@ mod tests {
         until_waiting(&manager, 3).await;
         dropped.abort();
         assert!(dropped.await.unwrap_err().is_cancelled());
-        manager.release(Owner(1), [X]);
+        manager.release(LockOwner(1), [X]);
         assert!(manager.graph.lock().is_empty());
         assert!(manager.shards.iter().all(|s| s.lock().is_empty()));
-        let busy = manager.acquire(Owner(4), X, RowLock::Update.into(), LockWait::NoWait, None);
+        let busy = manager.acquire(LockOwner(4), X, RowLock::Update.into(), LockWait::NoWait, None);
         assert_eq!(busy.await.unwrap(), Some(0));
     }
 }

@@ -5,17 +5,17 @@ use std::collections::VecDeque;
 use tokio::sync::oneshot;
 
 use super::Mode;
-use crate::txn::Owner;
+use crate::txn::LockOwner;
 
 #[derive(Debug)]
 struct Holder {
-    owner: Owner,
+    owner: LockOwner,
     modes: u8,
 }
 
 #[derive(Debug)]
 struct Waiter {
-    owner: Owner,
+    owner: LockOwner,
     mode: Mode,
     wake: oneshot::Sender<()>,
 }
@@ -50,15 +50,15 @@ pub(super) enum Acquired {
 }
 
 impl Queue {
-    fn modes_of(&self, owner: Owner) -> u8 {
+    fn modes_of(&self, owner: LockOwner) -> u8 {
         self.holders.iter().find(|h| h.owner == owner).map_or(0, |h| h.modes)
     }
 
-    fn holders_conflict(&self, owner: Owner, mode: Mode) -> bool {
+    fn holders_conflict(&self, owner: LockOwner, mode: Mode) -> bool {
         self.holders.iter().any(|h| h.owner != owner && h.modes & mode.conflicts != 0)
     }
 
-    fn grant(&mut self, owner: Owner, mode: Mode) {
+    fn grant(&mut self, owner: LockOwner, mode: Mode) {
         match self.holders.iter_mut().find(|h| h.owner == owner) {
             Some(holder) => holder.modes |= mode.bit,
             None => self.holders.push(Holder { owner, modes: mode.bit }),
@@ -66,7 +66,7 @@ impl Queue {
     }
 
     /// Grants the lock unless a holder conflicts or, depending on `turns`, an earlier waiter does.
-    pub(super) fn acquire(&mut self, owner: Owner, mode: Mode, turns: QueuePolicy) -> Acquired {
+    pub(super) fn acquire(&mut self, owner: LockOwner, mode: Mode, turns: QueuePolicy) -> Acquired {
         let held = self.modes_of(owner);
         if held & mode.implied_by != 0 {
             return Acquired::Granted(None);
@@ -92,19 +92,19 @@ impl Queue {
     }
 
     /// Adds `owner` to the wait queue.
-    pub(super) fn wait(&mut self, owner: Owner, mode: Mode, wake: oneshot::Sender<()>) {
+    pub(super) fn wait(&mut self, owner: LockOwner, mode: Mode, wake: oneshot::Sender<()>) {
         let at = self.place(self.modes_of(owner));
         self.waiters.insert(at, Waiter { owner, mode, wake });
     }
 
     /// Returns the other owners that hold a mode that conflicts with `mode`.
-    pub(super) fn holders_against(&self, owner: Owner, mode: Mode) -> Vec<Owner> {
+    pub(super) fn holders_against(&self, owner: LockOwner, mode: Mode) -> Vec<LockOwner> {
         let conflicting = self.holders.iter().filter(|h| h.owner != owner && h.modes & mode.conflicts != 0);
         conflicting.map(|h| h.owner).collect()
     }
 
     /// Returns the holders and earlier waiters that block `owner`.
-    pub(super) fn blockers(&self, owner: Owner) -> Vec<Owner> {
+    pub(super) fn blockers(&self, owner: LockOwner) -> Vec<LockOwner> {
         let Some(at) = self.waiters.iter().position(|w| w.owner == owner) else {
             return Vec::new();
         };
@@ -115,14 +115,14 @@ impl Queue {
     }
 
     /// Removes `owner` as both holder and waiter.
-    pub(super) fn remove(&mut self, owner: Owner) {
+    pub(super) fn remove(&mut self, owner: LockOwner) {
         self.holders.retain(|h| h.owner != owner);
         self.waiters.retain(|w| w.owner != owner);
         self.wake();
     }
 
     /// Reduces the modes that `owner` holds to `before`.
-    pub(super) fn reduce(&mut self, owner: Owner, before: u8) {
+    pub(super) fn reduce(&mut self, owner: LockOwner, before: u8) {
         if let Some(at) = self.holders.iter().position(|h| h.owner == owner) {
             self.holders[at].modes &= before;
             if self.holders[at].modes == 0 {
@@ -134,7 +134,7 @@ impl Queue {
 
     /// Cancels `owner`'s wait for `mode`. If the mode was granted in the meantime, it is released, unless it is in the previously
     /// `held` modes.
-    pub(super) fn give_up(&mut self, owner: Owner, mode: Mode, held: u8) {
+    pub(super) fn give_up(&mut self, owner: LockOwner, mode: Mode, held: u8) {
         let waiting = self.waiters.len();
         self.waiters.retain(|w| w.owner != owner);
         if waiting == self.waiters.len()
@@ -149,13 +149,13 @@ impl Queue {
     }
 
     /// Iterates over the holders and waiters as (owner, modes, granted).
-    pub(super) fn entries(&self) -> impl Iterator<Item = (Owner, u8, bool)> {
+    pub(super) fn entries(&self) -> impl Iterator<Item = (LockOwner, u8, bool)> {
         let held = self.holders.iter().map(|holder| (holder.owner, holder.modes, true));
         held.chain(self.waiters.iter().map(|waiter| (waiter.owner, waiter.mode.bit, false)))
     }
 
     /// Returns the modes that `owner` holds.
-    pub(super) fn held(&self, owner: Owner) -> u8 {
+    pub(super) fn held(&self, owner: LockOwner) -> u8 {
         self.modes_of(owner)
     }
 
@@ -189,11 +189,11 @@ mod tests {
     use super::*;
     use crate::txn::{RowLock, TableLock};
 
-    const A: Owner = Owner(1);
-    const B: Owner = Owner(2);
-    const C: Owner = Owner(3);
+    const A: LockOwner = LockOwner(1);
+    const B: LockOwner = LockOwner(2);
+    const C: LockOwner = LockOwner(3);
 
-    fn wait(queue: &mut Queue, owner: Owner, lock: RowLock) -> oneshot::Receiver<()> {
+    fn wait(queue: &mut Queue, owner: LockOwner, lock: RowLock) -> oneshot::Receiver<()> {
         let (wake, woken) = oneshot::channel();
         assert_eq!(queue.acquire(owner, lock.into(), QueuePolicy::Fair), Acquired::Blocked);
         queue.wait(owner, lock.into(), wake);

@@ -9,7 +9,7 @@
 //!
 //! Records are immutable. The whole page is reused once no snapshot can need any of its records.
 
-use sextant_pages::buffer::{BufferPool, Step, Stop, StorageError};
+use sextant_pages::buffer::{BufferPool, Step, StepInterruption, StorageError};
 use sextant_pages::mtr::{MiniTxn, PageHandle};
 use sextant_pages::space::{PAGE_TYPE, page_type};
 use sextant_redo::{PAGE_SIZE, PageId};
@@ -24,8 +24,8 @@ const START: usize = 32;
 /// The marker of an undo page. Its first byte is the page type.
 const MARK: [u8; 4] = [page_type::FIRST_TXN + 1, b'U', b'N', b'D'];
 
-fn corrupt(page: PageId, what: &'static str) -> Stop {
-    Stop::Failed(StorageError::Corrupt { page, what })
+fn corrupt(page: PageId, what: &'static str) -> StepInterruption {
+    StepInterruption::Failed(StorageError::Corrupt { page, what })
 }
 
 /// Validates an undo page and returns the end offset of its last record.
@@ -44,7 +44,7 @@ fn end_of(page: PageId, bytes: &[u8; PAGE_SIZE]) -> Step<usize> {
 pub(super) fn format(mtr: &mut MiniTxn<'_>, handle: PageHandle) {
     let mut body = MARK.to_vec();
     body.extend_from_slice(&(START as u16).to_le_bytes());
-    mtr.image(handle, &body);
+    mtr.set_image(handle, &body);
 }
 
 /// Appends a record and returns its location, or `None` if the page is full.

@@ -13,7 +13,7 @@ use std::collections::BTreeSet;
 use std::ops::{Bound, ControlFlow};
 
 use sextant_pages::btree::{Direction, Edit, Resume, Tree};
-use sextant_pages::buffer::{Step, Stop, StorageError};
+use sextant_pages::buffer::{Step, StepInterruption, StorageError};
 use sextant_redo::{Lsn, PageId};
 
 use super::page::each_record;
@@ -151,7 +151,7 @@ impl TransactionSystem {
                     }
                     let mut row = bytes.to_vec();
                     let header = self.unhide(&tree, row_id, header, &mut row)?;
-                    Ok((Edit::Put(header.join(&row)), true))
+                    Ok((Edit::Put(header.encode_with_row(&row)), true))
                 })
             })
             .await;
@@ -193,7 +193,7 @@ impl TransactionSystem {
                     let from = start.as_ref().map(Vec::as_slice);
                     let resume =
                         self.undo.directory.scan_leaf(self.pool(), from, Direction::Forward, &mut take)?;
-                    Ok::<_, Stop>((found, resume))
+                    Ok::<_, StepInterruption>((found, resume))
                 })
                 .await?;
             pages.extend(found);

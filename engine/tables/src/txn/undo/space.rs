@@ -1,6 +1,6 @@
 //! Allocates undo pages and assigns them to transactions.
 //!
-//! Only the directory of all undo pages is durable; it is a tree in root slot [`Roots::UNDO`], with the page id (u64 BE) as key
+//! Only the directory of all undo pages is durable; it is a tree in root slot [`RootSlots::UNDO`], with the page id (u64 BE) as key
 //! and an empty value. Pages circulate: reusable -> held by a transaction -> open (returned with free space) or sealed (full) ->
 //! reusable once no snapshot needs their records. In steady state, no page is allocated and the directory does not change.
 
@@ -10,7 +10,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use parking_lot::Mutex;
 use sextant_pages::btree::{Edit, Tree};
 use sextant_pages::buffer::{BufferPool, StorageError};
-use sextant_pages::space::Roots;
+use sextant_pages::space::RootSlots;
 use sextant_redo::{Lsn, PageId};
 
 use super::page;
@@ -77,7 +77,7 @@ impl UndoSpace {
     /// Opens the undo space. The first background pass reads the directory.
     pub(crate) async fn open(pool: &BufferPool) -> Result<UndoSpace, StorageError> {
         Ok(UndoSpace {
-            directory: rooted_tree(pool, Roots::UNDO).await?,
+            directory: rooted_tree(pool, RootSlots::UNDO).await?,
             state: Mutex::default(),
             loading: tokio::sync::Mutex::default(),
         })

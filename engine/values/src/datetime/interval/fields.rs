@@ -48,7 +48,7 @@ impl IntervalFields {
 
     /// Returns the type `interval FIELDS (digits)`, where `fields` is text such as `day to second`.
     #[must_use]
-    pub fn interval(fields: Option<&str>, digits: Option<u64>) -> SqlType {
+    pub fn interval_type(fields: Option<&str>, digits: Option<u64>) -> SqlType {
         let named = fields.and_then(|fields| NAMES.iter().find(|(_, name)| *name == fields));
         let mask = named.map_or(ALL_FIELDS, |(mask, _)| *mask);
         let digits = digits.map_or(ALL_DIGITS, |digits| digits.min(6) as i32);

@@ -68,16 +68,16 @@ fn four_styles() {
 #[test]
 fn fields_cut_what_is_smaller() {
     let of = |text, fields| {
-        let ty = IntervalFields::interval(Some(fields), None);
+        let ty = IntervalFields::interval_type(Some(fields), None);
         shown(parse_interval(text, ty, IntervalStyle::Postgres).unwrap(), IntervalStyle::Postgres)
     };
     assert_eq!(of("1 2:03:04", "day to minute"), "1 day 02:03:00");
     assert_eq!(of("1:02", "minute to second"), "00:01:02");
     assert_eq!(of("5", "month"), "5 mons");
     assert_eq!(of("1 year 5 months 3 days", "year"), "1 year");
-    assert_eq!(IntervalFields::interval(None, Some(3)).spelled(), "interval(3)");
+    assert_eq!(IntervalFields::interval_type(None, Some(3)).name_with_modifier(), "interval(3)");
     assert_eq!(
-        IntervalFields::interval(Some("day to second"), Some(2)).spelled(),
+        IntervalFields::interval_type(Some("day to second"), Some(2)).name_with_modifier(),
         "interval day to second(2)"
     );
 }

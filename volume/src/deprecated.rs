@@ -1,0 +1,163 @@
+//! Method names that release 0.2.0 exported. Each forwards to the method under its current name.
+
+#![allow(clippy::too_many_arguments, clippy::wrong_self_convention, clippy::type_complexity)]
+
+use std::rc::Rc;
+use std::sync::Arc;
+use std::time::Duration;
+
+use sextant_meta::{PgInfo, VolumeInfo};
+use sextant_redo::{ClusterId, Geometry, Lsn, MembershipEpoch, Mtr, NodeId, Origin, VolumeId};
+
+use crate::directory::MetadataService;
+use crate::follow::{
+    DurablePoint, EncodedRecord, FollowResponse, PageReader, ReorderBuffer, ReorderError, ReplicaStore,
+    ToReplica,
+};
+use crate::host::Host;
+use crate::membership::{Membership, MembershipChange};
+use crate::past::{ArchiveResolver, PointInTimeReader};
+use crate::quorum::{MemberSet, MemberSlot, Quorum, QuorumSet};
+use crate::{Candidacy, Feed, Follower, FollowerLagError, Tuning, Volume, VolumeError};
+
+#[rustfmt::skip]
+impl Candidacy {
+    #[deprecated(since = "0.3.0", note = "renamed to `record_progress`")]
+    pub fn note(&self, received: Lsn, unheard: Option<Duration>) { self.record_progress(received, unheard) }
+    #[deprecated(since = "0.3.0", note = "renamed to `without_writer`")]
+    pub fn waiting(tier: u8, capacity: u64) -> Candidacy { Self::without_writer(tier, capacity) }
+}
+
+#[rustfmt::skip]
+impl Feed {
+    #[deprecated(since = "0.3.0", note = "renamed to `request_archive`")]
+    pub fn archive_soon(&self) { self.request_archive() }
+    #[deprecated(since = "0.3.0", note = "renamed to `add_follower`")]
+    pub fn follow(self: &Arc<Self>, has: Option<Lsn>) -> (FollowResponse, Follower) { self.add_follower(has) }
+    #[deprecated(since = "0.3.0", note = "renamed to `record_remote_durable`")]
+    pub fn region_has(&self, lsn: Lsn) { self.record_remote_durable(lsn) }
+}
+
+#[rustfmt::skip]
+impl Follower {
+    #[deprecated(since = "0.3.0", note = "renamed to `heartbeat`")]
+    pub fn alive(&mut self, now: i64) -> ToReplica { self.heartbeat(now) }
+    #[deprecated(since = "0.3.0", note = "renamed to `is_finished`")]
+    pub fn is_over(&self) -> bool { self.is_finished() }
+    #[deprecated(since = "0.3.0", note = "renamed to `wait_for_messages`")]
+    pub async fn moved(&mut self) { self.wait_for_messages().await }
+    #[deprecated(since = "0.3.0", note = "renamed to `take_messages`")]
+    pub fn take(&mut self, now: i64) -> Result<(Vec<ToReplica>, bool), FollowerLagError> { self.take_messages(now) }
+}
+
+#[rustfmt::skip]
+impl MemberSet {
+    #[deprecated(since = "0.3.0", note = "renamed to `intersection`")]
+    pub fn and(self, other: MemberSet) -> MemberSet { self.intersection(other) }
+    #[deprecated(since = "0.3.0", note = "renamed to `first_n`")]
+    pub fn first(n: usize) -> MemberSet { Self::first_n(n) }
+}
+
+#[rustfmt::skip]
+impl MemberSlot {
+    #[deprecated(since = "0.3.0", note = "renamed to `new`")]
+    pub fn held_by(holder: usize) -> MemberSlot { Self::new(holder) }
+    #[deprecated(since = "0.3.0", note = "renamed to `with_holder`")]
+    pub fn taken_by(self, holder: usize) -> MemberSlot { self.with_holder(holder) }
+}
+
+#[rustfmt::skip]
+impl Membership {
+    #[deprecated(since = "0.3.0", note = "renamed to `index_count`")]
+    pub fn indices(&self) -> usize { self.index_count() }
+    #[deprecated(since = "0.3.0", note = "renamed to `update`")]
+    pub fn learn(&mut self, info: &PgInfo, busy: impl Fn(usize) -> bool) -> Option<MembershipChange> { self.update(info, busy) }
+    #[deprecated(since = "0.3.0", note = "renamed to `mark_epoch_recorded`")]
+    pub fn recorded(&mut self, member: usize, epoch: MembershipEpoch) -> bool { self.mark_epoch_recorded(member, epoch) }
+}
+
+#[rustfmt::skip]
+impl PageReader {
+    #[deprecated(since = "0.3.0", note = "renamed to `start_on_host`")]
+    pub fn on(host: &Rc<dyn Host>, directory: Rc<dyn MetadataService>, cluster: ClusterId, volume: (VolumeId, String), geometry: Geometry, tuning: Tuning) -> PageReader { Self::start_on_host(host, directory, cluster, volume, geometry, tuning) }
+}
+
+#[rustfmt::skip]
+impl PointInTimeReader {
+    #[deprecated(since = "0.3.0", note = "renamed to `on_host`")]
+    pub fn beside(origin: Origin, geometry: Geometry, host: &Rc<dyn Host>, archives: &ArchiveResolver) -> Arc<PointInTimeReader> { Self::on_host(origin, geometry, host, archives) }
+    #[deprecated(since = "0.3.0", note = "renamed to `needs_full_copy`")]
+    pub fn is_copied(&self) -> bool { self.needs_full_copy() }
+    #[deprecated(since = "0.3.0", note = "renamed to `for_branch`")]
+    pub fn of_branch(volume: &VolumeInfo) -> Option<Arc<PointInTimeReader>> { Self::for_branch(volume) }
+}
+
+#[rustfmt::skip]
+impl Quorum {
+    #[deprecated(since = "0.3.0", note = "renamed to `is_met_by`")]
+    pub fn met(&self, by: MemberSet) -> bool { self.is_met_by(by) }
+    #[deprecated(since = "0.3.0", note = "renamed to `quorum_lsn`")]
+    pub fn point(&self, scls: &[Lsn]) -> Lsn { self.quorum_lsn(scls) }
+    #[deprecated(since = "0.3.0", note = "renamed to `min_member_count`")]
+    pub fn size(&self) -> usize { self.min_member_count() }
+}
+
+#[rustfmt::skip]
+impl QuorumSet {
+    #[deprecated(since = "0.3.0", note = "renamed to `for_group`")]
+    pub fn of_group(info: &PgInfo, index: impl Fn(NodeId) -> usize) -> QuorumSet { Self::for_group(info, index) }
+    #[deprecated(since = "0.3.0", note = "renamed to `from_slots`")]
+    pub fn of_seats(seats: &[MemberSlot]) -> QuorumSet { Self::from_slots(seats) }
+}
+
+#[rustfmt::skip]
+impl ReorderBuffer {
+    #[deprecated(since = "0.3.0", note = "renamed to `truncate_after`")]
+    pub fn cut(&mut self, end: Lsn) { self.truncate_after(end) }
+    #[deprecated(since = "0.3.0", note = "renamed to `last_returned_lsn`")]
+    pub fn last(&self) -> Lsn { self.last_returned_lsn() }
+    #[deprecated(since = "0.3.0", note = "renamed to `received_lsn`")]
+    pub fn newest(&self) -> Lsn { self.received_lsn() }
+    #[deprecated(since = "0.3.0", note = "renamed to `next_mtr`")]
+    pub fn next(&mut self, vdl: Lsn, out: &mut Vec<EncodedRecord>) -> Result<bool, ReorderError> { self.next_mtr(vdl, out) }
+}
+
+#[rustfmt::skip]
+impl ReplicaStore {
+    #[deprecated(since = "0.3.0", note = "renamed to `applied_lsn`")]
+    pub fn applied(&self) -> Lsn { self.applied_lsn() }
+    #[deprecated(since = "0.3.0", note = "renamed to `mark_applied`")]
+    pub fn applied_to(&self, lsn: Lsn) { self.mark_applied(lsn) }
+    #[deprecated(since = "0.3.0", note = "renamed to `begin_apply`")]
+    pub fn begin(&self, mtr: &[EncodedRecord]) { self.begin_apply(mtr) }
+    #[deprecated(since = "0.3.0", note = "renamed to `wait_for_catalog_change`")]
+    pub async fn catalog_changed(&self) { self.wait_for_catalog_change().await }
+    #[deprecated(since = "0.3.0", note = "renamed to `mark_catalog_loaded`")]
+    pub fn catalog_read(&self, lsn: Lsn) { self.mark_catalog_loaded(lsn) }
+    #[deprecated(since = "0.3.0", note = "renamed to `mark_caught_up`")]
+    pub fn caught_up(&self, said: DurablePoint) { self.mark_caught_up(said) }
+    #[deprecated(since = "0.3.0", note = "renamed to `stop_with_error`")]
+    pub fn end(&self, why: VolumeError) { self.stop_with_error(why) }
+    #[deprecated(since = "0.3.0", note = "renamed to `visible_lsn_time`")]
+    pub fn said_at(&self) -> i64 { self.visible_lsn_time() }
+}
+
+#[rustfmt::skip]
+impl Volume {
+    #[deprecated(since = "0.3.0", note = "renamed to `append_preserving_lsns`")]
+    pub fn append_kept(&self, mtr: &mut Mtr) -> Lsn { self.append_preserving_lsns(mtr) }
+    #[deprecated(since = "0.3.0", note = "renamed to `lsn_limit`")]
+    pub fn reach(&self) -> Lsn { self.lsn_limit() }
+    #[deprecated(since = "0.3.0", note = "renamed to `relay_durable_point`")]
+    pub fn relay(&self, said: DurablePoint) { self.relay_durable_point(said) }
+    #[deprecated(since = "0.3.0", note = "renamed to `wait_locally_durable`")]
+    pub async fn settled(&self, lsn: Lsn) -> Result<(), VolumeError> { self.wait_locally_durable(lsn).await }
+    #[deprecated(since = "0.3.0", note = "renamed to `set_batch_timestamps`")]
+    pub fn tell_seconds(&self, tells: bool) { self.set_batch_timestamps(tells) }
+}
+
+#[rustfmt::skip]
+impl VolumeError {
+    #[deprecated(since = "0.3.0", note = "renamed to `is_fatal`")]
+    pub fn is_final(&self) -> bool { self.is_fatal() }
+}
