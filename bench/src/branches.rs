@@ -47,8 +47,8 @@ pub(crate) fn run(args: &BenchArgs, sextant: &Path) -> Result<ResultTable, Bench
         }
         let (answered, rows) = (answered.median(), rows.median());
         table.row(format!(
-            "{verb:<8} answered after {answered:>6.0} ms, first row after {rows:>6.0} ms; in its first {seconds} s {:.0} selects a second, \
-             the source {:.0}",
+            "{verb:<8} returned after {answered:>6.0} ms, first row after {rows:>6.0} ms; {:.0} selects/s in the first {seconds} s, \
+             against {:.0} on the source volume",
             selects.median(),
             of_source.median()
         ));

@@ -105,7 +105,7 @@ fn follow(args: &BenchArgs, on: (&SextantCluster, &Path), table: &mut ResultTabl
     for (side, name) in ["fixed", "follows"].into_iter().enumerate() {
         let (mib, processors) = (mean(side, |took| took.mib), mean(side, |took| took.processors));
         table.row(format!(
-            "{name:<8} {:>7.0} transactions/s with {} clients; on the average {mib:>5.0} MiB, {processors:.2} processors",
+            "{name:<8} {:>7.0} transactions/s with {} clients; average use {mib:>5.0} MiB, {processors:.2} CPUs",
             tps[side].median(),
             args.clients
         ));
@@ -169,7 +169,7 @@ fn rest(args: &BenchArgs, on: (&SextantCluster, &Path), table: &mut ResultTable)
     let bytes: u64 = engines.iter().filter_map(|engine| process::private_bytes(engine.pid())).sum();
     let mib = bytes as f64 / f64::from(1 << 20);
     table.row(format!(
-        "resting  {count} databases take {mib:.0} MiB and {percent:.1} % of a processor, {:.1} MiB each",
+        "paused   {count} databases use {mib:.0} MiB and {percent:.1} % of a CPU, {:.1} MiB each",
         mib / f64::from(count)
     ));
     table.figure("paused_mib_each", mib / f64::from(count), "MiB");

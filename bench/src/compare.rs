@@ -28,7 +28,7 @@ pub fn run(
     if loads.is_empty() {
         return Ok(());
     }
-    eprintln!("starting Sextant and its peers ...");
+    eprintln!("starting Sextant and the systems it is compared with ...");
     let mut peers: Vec<Box<dyn SystemUnderTest>> =
         vec![Box::new(SextantCluster::start(sextant, args.segments)?)];
     match &args.before {

@@ -51,7 +51,7 @@ fn process_tree_cpu_time(stats: &[Stat], pid: u32) -> f64 {
     below + own.map_or(0.0, |stat| (stat.own + stat.children) / TICKS)
 }
 
-// Names that release 0.2.0 exported.
+// Aliases for the names that release 0.2.0 exported.
 #[deprecated(since = "0.3.0", note = "renamed to `CpuSecondsByRole`")]
 pub use self::CpuSecondsByRole as Seconds;
 #[deprecated(since = "0.3.0", note = "renamed to `cpu_time_delta`")]

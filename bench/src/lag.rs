@@ -86,7 +86,7 @@ fn lags(
         let buckets = buckets(lags.iter().map(|lag| lag.as_secs_f64() * 1e3));
         let (p50, p99) = (percentile_ms(&buckets, 0.5), percentile_ms(&buckets, 0.99));
         table.row(format!(
-            "{name:<24} {tps:>6.0} tps beside: {:>5} commits visible after p50 {p50:>6.2} ms, p99 {p99:>6.2} ms",
+            "{name:<24} under a load of {tps:>6.0} tps: {:>5} commits visible after p50 {p50:>6.2} ms, p99 {p99:>6.2} ms",
             lags.len()
         ));
         table.figure(format!("lag_{short}_{word}_p50_ms"), p50, "ms");
@@ -128,7 +128,7 @@ fn cost(args: &BenchArgs, load: &Pgbench, sextant: &Path, table: &mut ResultTabl
             let used = cpu::cpu_time_delta(&before, &cpu::cpu_time_used(&writer))["writer"];
             us.push(used * 1e6 / (tps * f64::from(seconds)).max(1.0));
             eprintln!(
-                "round {round}/{rounds} {:>8.0} tps, writer {:>6.0} us a transaction",
+                "round {round}/{rounds} {:>8.0} tps, writer {:>6.0} us per transaction",
                 tps,
                 us[us.len() - 1]
             );

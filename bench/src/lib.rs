@@ -157,6 +157,6 @@ impl BenchArgs {
     }
 }
 
-// Names that release 0.2.0 exported.
+// Aliases for the names that release 0.2.0 exported.
 #[deprecated(since = "0.3.0", note = "renamed to `FailoverCause`")]
 pub use self::FailoverCause as Change;

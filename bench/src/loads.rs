@@ -116,13 +116,15 @@ struct Times {
 pub(crate) fn run(args: &BenchArgs, sextant: &Path) -> Result<ResultTable, BenchError> {
     let rounds = args.rounds.unwrap_or(if args.quick { 1 } else { 3 }).max(1);
     let rows = i64::from(args.rows.unwrap_or(if args.quick { 500_000 } else { 5_000_000 }));
-    let mut table = ResultTable::new("Filling tables: seconds, median, beside PostgreSQL");
+    let mut table = ResultTable::new("Bulk loading: median seconds, compared with PostgreSQL");
     let ours = SextantCluster::start(sextant, args.segments)?;
     let quorum = Postgres::start(Replication::Quorum)?;
     let alone = Postgres::start(Replication::Alone)?;
     let sides: [&dyn SystemUnderTest; 3] = [&ours, &quorum, &alone];
     table.configuration = sides.iter().map(|side| side.configuration()).collect();
-    table.configuration.push(format!("{rows} rows shaped as pgbench_accounts, {rounds} rounds by turns"));
+    table
+        .configuration
+        .push(format!("{rows} rows like those of pgbench_accounts, {rounds} alternating rounds"));
     let mut times: Vec<[Times; 3]> = STEPS.iter().map(|_| Default::default()).collect();
     for _ in 0..rounds {
         for (step, times) in STEPS.iter().zip(&mut times) {

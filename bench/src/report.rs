@@ -207,7 +207,7 @@ impl Report {
         for side in &self.sides {
             let parts: Vec<String> =
                 side.cpu_us_per_transaction().iter().map(|(role, us)| format!("{role} {us:.0}")).collect();
-            println!("  processor us a transaction, {}: {}", side.name, parts.join(", "));
+            println!("  CPU us per transaction, {}: {}", side.name, parts.join(", "));
         }
         self.footnotes().iter().for_each(|line| println!("  {line}"));
         println!();
@@ -217,7 +217,7 @@ impl Report {
     }
 }
 
-// Names that release 0.2.0 exported.
+// Aliases for the names that release 0.2.0 exported.
 #[deprecated(since = "0.3.0", note = "renamed to `Metric`")]
 pub use self::Metric as Figure;
 #[deprecated(since = "0.3.0", note = "renamed to `RoundResult`")]

@@ -91,7 +91,7 @@ fn write_json(run: &RunResults, file: &Path) -> Result<(), BenchError> {
     std::fs::write(file, text + "\n").map_err(BenchError::io(what))
 }
 
-// Names that release 0.2.0 exported.
+// Aliases for the names that release 0.2.0 exported.
 #[deprecated(since = "0.3.0", note = "renamed to `BenchResult`")]
 pub use self::BenchResult as Section;
 #[deprecated(since = "0.3.0", note = "renamed to `RunResults`")]

@@ -57,7 +57,7 @@ pub(crate) fn run(args: &BenchArgs, sextant: &Path) -> Result<ResultTable, Bench
     let mut table = ResultTable::new(
         "Scans: median milliseconds for Sextant; standalone PostgreSQL; PostgreSQL reading from disk; Sextant without filter pushdown",
     );
-    table.configuration.push(format!("{rows} rows, {rounds} rounds by turns"));
+    table.configuration.push(format!("{rows} rows, {rounds} alternating rounds"));
     load(&postgres, rows)?;
     let bytes = u64::from(rows) * ROW_BYTES;
     for (name, cache, is_held) in
@@ -156,7 +156,9 @@ async fn time(sides: &[Side<'_>], text: &str, rounds: u32) -> Result<Vec<Series>
             times.values.extend((round > 0).then(|| began.elapsed().as_secs_f64() * 1e3));
         }
         if answers.iter().any(|answer| *answer != answers[0]) {
-            return Err(BenchError::Peer(format!("the answers of {text} differ: {answers:?}")));
+            return Err(BenchError::Peer(format!(
+                "the systems returned different results for {text}: {answers:?}"
+            )));
         }
     }
     Ok(times)

@@ -42,6 +42,6 @@ impl ResultTable {
     }
 }
 
-// Names that release 0.2.0 exported.
+// Aliases for the names that release 0.2.0 exported.
 #[deprecated(since = "0.3.0", note = "renamed to `ResultTable`")]
 pub use self::ResultTable as Table;

@@ -1,6 +1,5 @@
-//! Addresses as people write them: `HOST:PORT`, where HOST is an IP address or a name such as `localhost`.
-//!
-//! A name is looked up when the process starts, and again with each connection ([`sextant_node::names`]).
+//! Parses and resolves `HOST:PORT` addresses, where HOST is an IP address or a name such as `localhost`. A name is resolved when
+//! the process starts, and again for each connection ([`sextant_node::names`]).
 
 use std::fmt::{self, Display, Formatter};
 use std::net::SocketAddr;

@@ -17,7 +17,7 @@ static ALLOCATOR: Allocator = Allocator;
 unsafe impl GlobalAlloc for Allocator {
     #[inline]
     unsafe fn alloc(&self, layout: Layout) -> *mut u8 {
-        // SAFETY: the caller's promises are passed on.
+        // SAFETY: the caller meets the requirements of `GlobalAlloc`, which are also mimalloc's.
         unsafe {
             match layout.align() <= NATURAL && layout.size() & (layout.align() - 1) == 0 {
                 true => libmimalloc_sys::mi_malloc(layout.size()).cast(),
@@ -47,7 +47,7 @@ unsafe impl GlobalAlloc for Allocator {
 
 /// Returns unused memory to the operating system.
 pub(crate) fn collect() {
-    // SAFETY: it may be called at any time, on any thread.
+    // SAFETY: `mi_collect` may be called at any time, on any thread.
     unsafe { libmimalloc_sys::mi_collect(true) }
 }
 
@@ -60,7 +60,7 @@ mod tests {
         for (size, align) in (1..=2100).flat_map(|size| [1, 2, 4, 8, 16, 32, 4096].map(|align| (size, align)))
         {
             let layout = Layout::from_size_align(size, align).expect("a layout");
-            // SAFETY: no size is zero, and each block is freed once, as it was asked for.
+            // SAFETY: no size is zero, and each block is freed once, with the layout that it was allocated with.
             unsafe {
                 let blocks = [(); 3].map(|()| Allocator.alloc(layout));
                 assert!(

@@ -31,7 +31,7 @@ pub(crate) struct ArchiveKeys {
 /// A failure to load the archive key.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum ArchiveKeyError {
-    #[error("the key for the archive: {0}")]
+    #[error("cannot load the key for the archive: {0}")]
     Key(#[from] KeyError),
     #[error(transparent)]
     File(#[from] ConfigError),

@@ -84,7 +84,7 @@ impl Display for Shows {
         if self.0.is_empty() {
             return writeln!(
                 f,
-                "no matching audit records. After an upgrade the metadata group starts recording an hour after its last member was replaced"
+                "no matching audit records. After an upgrade, recording starts one hour after the last metadata member was upgraded"
             );
         }
         let mut table = Table::new(["TIME (UTC)", "CLASS", "USER", "FROM", "WHAT", "OUTCOME"]);

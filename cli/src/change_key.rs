@@ -56,8 +56,8 @@ pub(crate) async fn run(change: ChangeKey) -> Result<(), KeyError> {
     let (old, new) = (old.read().await?, new.read().await?);
     DataKey::load(&change.data, &old)?.save(&change.data, &new)?;
     println!(
-        "{} is protected by the new key. Name it in the node's configuration before its next start, and keep the old one as long as \
-         copies of the folder from before are kept",
+        "{} is protected by the new key. Set it in the node's configuration before the node's next start, and keep the old key as long as \
+         you keep earlier copies of the folder",
         change.data.display()
     );
     Ok(())

@@ -59,7 +59,7 @@ impl Display for Shows {
         if self.0.is_empty() {
             return writeln!(
                 f,
-                "nothing is recorded yet. After an upgrade the metadata group starts recording an hour after its last member was replaced"
+                "nothing is recorded yet. After an upgrade, recording starts one hour after the last metadata member was upgraded"
             );
         }
         let mut table = Table::new(["TIME (UTC)", "WHAT", "NOW", "BEFORE"]);

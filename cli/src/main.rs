@@ -251,7 +251,7 @@ fn main() -> ExitCode {
         }),
         Verb::Verify(verify) => on(Builder::new_current_thread(), |runtime| {
             match runtime.block_on(verify::run(verify, None)) {
-                // The report says which invariant.
+                // The report has already named the violated invariant.
                 Ok(false) => ExitCode::FAILURE,
                 outcome => report(outcome.map(drop)),
             }

@@ -58,7 +58,7 @@ pub(crate) fn bytes(count: u64) -> String {
     format!("{value} {}", units[unit])
 }
 
-/// A text from the database with its control characters escaped, so that it cannot forge lines or steer the terminal.
+/// Escapes the control characters in text from the database, so that it cannot forge output lines or control the terminal.
 pub(crate) fn printable(text: &str) -> String {
     text.chars()
         .map(|c| if c.is_control() { c.escape_default().to_string() } else { c.to_string() })

@@ -7,7 +7,7 @@ fn root() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("..")
 }
 
-/// Each `path/file.rs::function` in `text`.
+/// Returns the file and function of each `path/file.rs::function` reference in `text`.
 fn steps(text: &str) -> Vec<(&str, &str)> {
     let quoted = text.split('`').skip(1).step_by(2);
     quoted.filter_map(|code| code.split_once(".rs::")).collect()

@@ -1,6 +1,6 @@
-//! `docs/configuration.md` lists the keys of every process exactly as `sextant ROLE --help` tells them.
+//! Checks that `docs/configuration.md` lists the keys of every process exactly as `sextant ROLE --help` does.
 //!
-//! After a change of the options: `UPDATE_DOCS=1 cargo test -p sextant --test configuration` writes the tables anew.
+//! After changing an option, regenerate the tables with `UPDATE_DOCS=1 cargo test -p sextant --test configuration`.
 
 use std::path::Path;
 use std::process::Command;
@@ -25,7 +25,7 @@ fn the_configuration_page_has_every_key() {
     );
 }
 
-/// The page with the table of `role` as the program has it now.
+/// Returns the page with the table of `role` regenerated from the program's current options.
 fn with_table(page: &str, role: &str) -> String {
     let begin = format!("<!-- keys of sextant {role} -->\n");
     let (before, rest) =
@@ -47,7 +47,7 @@ fn keys(role: &str) -> Vec<String> {
         let text = match line.starts_with('-') {
             false => line,
             true => {
-                // "-h, --help  Print help": flags and text are two blanks apart, or on two lines.
+                // Flags and help text are separated by two spaces, as in "-h, --help  Print help", or are on separate lines.
                 let (flags, text) = line.split_once("  ").unwrap_or((line, ""));
                 let name = flags.rsplit_once("--").map_or("", |(_, name)| name);
                 let (name, value) = name.split_once(' ').unwrap_or((name, ""));

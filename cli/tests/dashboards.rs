@@ -1,5 +1,5 @@
-//! `dashboards/` without a cluster: the JSON is whole and keeps to Grafana's published schema, promtool accepts and tests the rules,
-//! and each alert's runbook is there. That every metric exists is shown by a live cluster (`it/observing.rs`).
+//! Checks `dashboards/` without a cluster: the JSON is valid and conforms to Grafana's published schema, promtool accepts and
+//! tests the rules, and each alert has a runbook. `it/observing.rs` checks on a live cluster that every metric exists.
 
 use std::path::{Path, PathBuf};
 use std::process::Command;

@@ -30,8 +30,8 @@ const LOOK: Duration = Duration::from_millis(250);
 const TOLD: Duration = Duration::from_secs(2);
 /// How long to wait for the paused writer to resume before continuing without it.
 const WAKES: Duration = Duration::from_secs(3);
-/// The highest tier of replicas that must be able to replace the writer within a second. They mirror the writer's size and pause
-/// only when it is idle.
+/// The highest promotion tier whose replicas must be able to replace the writer within a second. They match the writer's cache
+/// size and CPU allowance, and pause only when the writer is idle.
 pub(crate) const HOT_STANDBY_TIER_MAX: u8 = 1;
 
 static RESTS: LazyLock<IntGauge> = LazyLock::new(|| {
@@ -81,8 +81,8 @@ pub(crate) fn record_resume(woken: Instant) {
     tracing::info!(ms = woken.elapsed().as_millis() as u64, "engine resumed; accepting connections");
 }
 
-/// Pauses until a client connects. If this engine was the writer, `wrote` holds the released volume and the engine's writer
-/// information.
+/// Pauses until a client connects. If this engine was the writer, `wrote` identifies the volume that it released and describes the
+/// engine as that volume's writer.
 ///
 /// # Errors
 /// The port cannot be kept open.
@@ -97,7 +97,7 @@ pub(crate) async fn pause_until_client(
         match timeout(TOLD, meta.mark_volume_paused(volume, writer)).await {
             Ok(Ok(())) => {}
             Ok(Err(error)) => {
-                tracing::info!(%error, "could not record the pause; routers cannot wake this engine, so clients must connect directly")
+                tracing::info!(%error, "could not record the pause in the metadata group; routers cannot wake this engine, so clients must connect directly")
             }
             Err(_) => tracing::info!("timed out recording the pause in the metadata group"),
         }

@@ -302,10 +302,11 @@ impl EngineConfig {
             return Err(format!("`temp_dir` is not a directory: {}", self.temp_dir.display()));
         }
         if self.meta.is_empty() {
-            return Err("`meta` names no metadata process; it needs at least one address".to_owned());
+            return Err("`meta` is empty; it needs the address of at least one metadata process".to_owned());
         }
         if self.instance.is_empty() {
-            return Err("`instance` is empty; the lease needs a holder's name".to_owned());
+            return Err("`instance` is empty; the engine needs a name under which to hold the writer lease"
+                .to_owned());
         }
         if self.tier > TIER_MAX {
             return Err(format!(

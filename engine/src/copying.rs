@@ -28,7 +28,7 @@ pub(crate) async fn copy_origin(pool: Arc<BufferPool>, copies: &AtomicBool) {
         (0..LANES).for_each(|_| _ = lanes.spawn(lane(Arc::clone(&pool), Arc::clone(&next))));
         while lanes.join_next().await.is_some() {}
         while let Err(error) = finish(&pool).await {
-            tracing::warn!(%error, "could not record that all pages are copied; retrying");
+            tracing::warn!(%error, "could not record that all pages have been copied from the archive; retrying");
             sleep(RETRY).await;
         }
         tracing::info!(

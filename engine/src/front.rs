@@ -61,7 +61,7 @@ struct Open {
     tier: u8,
     store: Arc<dyn LogStore>,
     volume: Arc<dyn DescribeVolume>,
-    /// The log source for replicas. It is `None` on a replica.
+    /// The source from which replicas receive this engine's log. It is `None` on a replica.
     source: Option<Arc<ReplicationSource>>,
 }
 
@@ -281,7 +281,8 @@ fn oldest_transaction(server: &Server) -> Option<Value> {
     Some(shown)
 }
 
-/// Lists the first stored definitions that could not be loaded. The causes may quote literals, so only the log and SQL show them.
+/// Lists the first few catalog definitions that could not be loaded. The error messages are omitted because they may quote
+/// literals; they are available only in the log and through SQL.
 fn broken_definitions(server: &Server) -> Value {
     const LISTED_MAX: usize = 100;
     let first = server.database().broken_definitions().into_iter().take(LISTED_MAX);

@@ -324,7 +324,9 @@ async fn open(
 /// Waits before a retry. Logs only when the reason changes.
 async fn wait(error: &VolumeError, said: &mut String) {
     let reason = match error {
-        VolumeError::LeaseHeld { holder, .. } => format!("waiting for the writer lease of {holder}"),
+        VolumeError::LeaseHeld { holder, .. } => {
+            format!("waiting for the writer lease, which {holder} holds")
+        }
         other => format!("cannot open the volume yet: {other}"),
     };
     if reason != *said {

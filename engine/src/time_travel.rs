@@ -18,9 +18,9 @@ use tokio::sync::Mutex;
 
 use crate::config::EngineConfig;
 
-/// Each past point gets an additional cache of `1 / CACHE_SHARE` of the engine's page cache size.
+/// Each open past version of the database gets its own cache, of `1 / CACHE_SHARE` of the engine's page cache size.
 const CACHE_SHARE: usize = 8;
-/// The maximum number of past points open at once.
+/// The maximum number of past versions of the database that can be open at once.
 const POINTS_MAX: usize = 16;
 
 /// The seconds from the Unix epoch (1970) to PostgreSQL's epoch (2000).
@@ -43,7 +43,7 @@ pub(crate) struct TimeTravel {
 }
 
 impl TimeTravel {
-    /// Creates an empty set for the volume `of`.
+    /// Creates the time travel state for the volume `of`, with no past version open.
     pub(crate) fn new(config: &EngineConfig, of: (ClusterId, VolumeId)) -> Arc<TimeTravel> {
         Arc::new(TimeTravel {
             archive: config.archive.clone(),

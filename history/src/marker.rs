@@ -76,8 +76,8 @@ impl ArchiveMarker {
         archive.create(&object(cluster), Bytes::from(format!("{self}\n"))).await
     }
 
-    /// Whether a node that remembers this marker may write to an archive whose marker is `found`. An older marker is accepted,
-    /// because a node that first started over an empty mount point will have created a newer marker of its own there.
+    /// Whether a node that remembers this marker may write to an archive whose marker is `found`. An older marker is accepted: if
+    /// the node first started while the archive was not mounted, it created a newer marker of its own in the empty mount point.
     fn accepts(self, found: ArchiveMarker) -> bool {
         found == self || found.created < self.created || found.by_operator
     }
@@ -123,7 +123,8 @@ mod tests {
         assert_eq!((check(&archive, None, first), check(&archive, None, second)), (Some(first), Some(first)));
         assert_eq!(check(&mount_point, Some(first), second), None);
         assert!(mount_point.names().is_empty());
-        // A new node cannot detect the empty mount point. Other nodes reject its marker, and it later accepts the real archive.
+        // A new node cannot tell that the archive is not mounted, and creates its own marker. Other nodes reject that marker, and
+        // the new node later accepts the real archive.
         assert_eq!(check(&mount_point, None, second), Some(second));
         assert_eq!(
             (check(&mount_point, Some(first), third), check(&archive, Some(second), third)),

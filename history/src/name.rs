@@ -108,8 +108,8 @@ pub enum ObjectName {
     },
     /// A run of archived log records and page images.
     Run {
-        /// The number of the keeper's next list when it started the run. The run first appears in that list, or in a later one if
-        /// the same keeper wrote all lists in between.
+        /// The number of the next run list at the time when the archiving node started the run. The run first appears in that
+        /// list, or in a later one if the same node wrote all lists in between.
         number: u64,
         /// The exclusive lower bound of the run's LSN range.
         from: Lsn,

@@ -1,9 +1,9 @@
 //! Finds the LSN up to which all protection groups of a volume are archived.
 //!
 //! No single run list can show this: a rarely written group has an old archived LSN and no records above it, and a group whose
-//! first run is still missing looks like a group that was never written. The volume's record chain is therefore followed through
-//! the runs of all groups up to its first break. The keeper of group 0 does this after each run and stores the result in its list
-//! ([`RunList::whole`]); readers continue from there.
+//! first run is still missing looks like a group that was never written. Each record links to the previous record of the volume,
+//! so this chain is followed through the runs of all groups up to its first break. The node that archives group 0 does this after
+//! each run and stores the result in its list ([`RunList::whole`]); readers continue from there.
 
 use std::cmp::Reverse;
 use std::collections::BinaryHeap;
@@ -16,7 +16,8 @@ use crate::page::GroupHistory;
 use crate::run::ReadError;
 use crate::volume::{VolumeHistory, VolumeHistoryError};
 
-/// A cursor over a group's records above an LSN, in LSN order. It holds the links of one run in memory at a time.
+/// A cursor over a group's records above an LSN, in LSN order. It holds the records' links to their predecessors in memory, for
+/// one run at a time.
 struct Records<'h, 'a> {
     group: &'h GroupHistory<'a>,
     above: Lsn,

@@ -1,19 +1,20 @@
-//! The layout of a B-tree node. Leaves and inner nodes have the same layout.
+//! The layout of a B-tree node. Leaves and inner nodes have the same layout. The two fence keys bound the keys that the node may
+//! hold.
 //!
 //! ```text
 //! 24      page type: TREE
 //! 25      level, u8: 0 for a leaf
-//! 26..28  number of entries, u16 LE (as all numbers)
+//! 26..28  number of entries, u16 (all numbers are little-endian)
 //! 28..30  heap: offset of the lowest cell
-//! 30..32  garbage: bytes at or above the heap that belong to nothing
-//! 32..34  prefix: the first so many bytes of the low fence start every key and are left out of the entries
-//! 34..38  low fence: offset, length of the least key that may be here; empty: no bound
-//! 38..42  high fence: offset, length of the least key that is too great; offset 0: no bound
+//! 30..32  garbage: number of unused bytes at or above the heap offset
+//! 32..34  prefix length: this many leading bytes of the low fence are common to all keys, and entries omit them
+//! 34..38  low fence: offset and length of the inclusive lower bound; empty: no bound
+//! 38..42  high fence: offset and length of the exclusive upper bound; offset 0: no bound
 //! 42..48  zero
 //! 48..56  right sibling, u64; 0: none, and then there is no high fence
 //! 56..64  root page of the tree, u64
 //! 64..    slots: u16 offset of each entry's cell, in key order
-//! ..8192  cells and fences, in any order. Cell: u16 key length, u16 value length, key behind the prefix, value
+//! ..8192  cells and fences, in any order. Cell: u16 key length, u16 value length, key without the prefix, value
 //! ```
 
 /// The offset of the page type, and its value for a B-tree node.
@@ -31,18 +32,18 @@ pub const RIGHT_SIBLING_OFFSET: usize = 48;
 pub const ROOT_PAGE_OFFSET: usize = 56;
 pub const SLOTS_OFFSET: usize = 64;
 
-/// Bytes of a slot.
+/// The size of a slot in bytes.
 pub const SLOT_SIZE: usize = 2;
-/// Bytes of a cell in front of its key.
+/// The size in bytes of a cell's header, which precedes its key.
 pub const CELL_HEADER_SIZE: usize = 4;
-/// Where a cell lies.
+/// The location and lengths of a cell, which holds one entry's key and value.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Cell {
-    /// Offset of its head.
+    /// The offset of the cell's header in the page.
     pub at: usize,
-    /// Length of the key behind the prefix.
+    /// The length of the key, excluding the node's common prefix.
     pub key: usize,
-    /// Length of the value.
+    /// The length of the value.
     pub value: usize,
 }
 
@@ -64,14 +65,14 @@ impl Cell {
         self.at + CELL_HEADER_SIZE + self.key
     }
 
-    /// Bytes that it takes, its slot not counted.
+    /// Returns the size of the cell in bytes, excluding its slot.
     #[inline]
     pub fn size(&self) -> usize {
         CELL_HEADER_SIZE + self.key + self.value
     }
 }
 
-/// Reads a number of the header or of a cell. An offset outside the page gives 0.
+/// Reads a `u16` field of the node header or of a cell. Returns 0 for an offset outside the page.
 #[inline]
 pub fn u16_at(page: &[u8], at: usize) -> usize {
     page.get(at..).and_then(<[u8]>::first_chunk).map_or(0, |raw| u16::from_le_bytes(*raw).into())

@@ -1,17 +1,18 @@
 //! The layout of a stored row.
 //!
 //! ```text
-//! u16 LE  columns (14 bits) | has large columns (bit 14) | wide offsets (top bit)
-//! bitmap  one bit a column, set for NULL, ceil(columns / 8) bytes
+//! u16 LE  column count (14 bits) | has large columns (bit 14) | wide offsets (top bit)
+//! bitmap  one bit per column, set for NULL, ceil(columns / 8) bytes
 //! fixed   the fixed-size columns in order, little-endian, at constant offsets (a NULL keeps its place, zeroed)
-//! ends    one u16 (u32 if wide) LE a variable column: where its bytes end, counted from the start of `data`
-//! data    the variable columns' bytes; char(n) without its trailing blanks; arrays and rows as in `nested`
-//! large   where the values are that were too large for the row (`large`), if it has such columns
+//! ends    one u16 LE (u32 if wide) per variable-length column: its end offset, counted from the start of `data`
+//! data    the variable-length columns' bytes; char(n) without its trailing blanks; arrays and rows as in `nested`
+//! large   pointers to out-of-line values (see `large`), if the row has any
 //! ```
 //!
-//! A *plain* row has all the columns of its table and neither flag. Vectorized scans and storage filters read only plain rows directly.
+//! A *plain* row has all the columns of its table and neither flag. Vectorized scans and storage filters read only plain rows
+//! directly.
 
-/// Flags in the first two bytes, beside the number of columns.
+/// The flags that share the row's first two bytes with the column count.
 pub const FLAG_WIDE_OFFSETS: u16 = 0x8000;
 pub const FLAG_LARGE_VALUES: u16 = 0x4000;
 pub const FLAGS_MASK: u16 = FLAG_WIDE_OFFSETS | FLAG_LARGE_VALUES;
@@ -44,12 +45,12 @@ pub const fn end_offset_size(wide: bool) -> usize {
     if wide { 4 } else { 2 }
 }
 
-/// Where the value of a column is.
+/// The location of a column's value in a row.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum ColumnLocation {
-    /// At a constant offset from the start of the row.
+    /// A fixed-size value, at a constant offset from the start of the row.
     Fixed { at: usize, len: usize },
-    /// After `ordinal` other values of variable length.
+    /// A variable-length value, which follows `ordinal` other variable-length values.
     Var { ordinal: usize },
 }
 
@@ -85,7 +86,7 @@ impl RowOffsets {
         self.ends + end_offset_size(wide) * self.vars
     }
 
-    /// Whether a row is plain.
+    /// Whether a row is plain: it has all columns, and neither wide offsets nor out-of-line values.
     #[inline]
     pub fn is_plain(&self, row: &[u8]) -> bool {
         header(row).map(usize::from) == Some(self.slots.len()) && row.len() >= self.var_data_offset(false)

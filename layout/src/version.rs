@@ -1,7 +1,7 @@
 //! The layout of the header before every row version in a table's tree.
 //!
 //! ```text
-//! 0       flags: bit 0 deleted, bit 1 some of its values lie elsewhere
+//! 0       flags: bit 0 deleted, bit 1 has out-of-line values
 //! 1..3    offset of the undo record in its page, u16 LE
 //! 3..7    command id, u32 LE
 //! 7..15   transaction, u64 LE
@@ -9,7 +9,7 @@
 //! 23..    the row
 //! ```
 //!
-//! Fixed in size, so that an update in place moves nothing and logs only the few bytes that differ.
+//! The header has a fixed size, so that an in-place update moves nothing and logs only the few bytes that differ.
 
 /// The length of the header.
 pub const HEADER_SIZE: usize = 23;

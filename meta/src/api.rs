@@ -371,7 +371,7 @@ pub enum Request {
         volume: VolumeId,
         /// The writer's epoch.
         epoch: VolumeEpoch,
-        /// How long ago the node saw the durable point rise, in milliseconds.
+        /// How long ago the storage node saw the writer's VDL advance, in milliseconds.
         age_ms: u64,
     },
     /// Reports that a metadata member has a new address.
@@ -519,7 +519,7 @@ pub enum Reply {
     },
     /// The reply to [`Request::WriterCommits`].
     ReportAgain {
-        /// The next report is useful after this many milliseconds.
+        /// How long the storage node can wait before its next report, in milliseconds.
         after_ms: u64,
     },
 }

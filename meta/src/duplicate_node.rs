@@ -18,10 +18,11 @@ use crate::{MetaError, Result};
 
 /// The silence after which a process is presumed dead: four missed heartbeats.
 const GONE: Duration = Duration::from_secs(2);
-/// The number of heartbeats after a duplicate's first attempt that prove that both processes are alive. A single heartbeat may
-/// have been in flight when its sender was killed.
+/// The number of heartbeats that the registered process must send after a duplicate's first attempt to prove that both are alive.
+/// One is not enough: it may have been in flight when its sender was killed.
 const PROOF: u32 = 2;
-/// A waiting process retries well within this time. A later attempt from the same address may come from a different process.
+/// The longest gap between two registration attempts that are attributed to the same process. A waiting process retries much
+/// sooner; a later attempt from the same address may come from a different process.
 const AGAIN: Duration = Duration::from_secs(1);
 /// How long the serving process is notified of a duplicate after the duplicate's last attempt.
 const TOLD: Duration = Duration::from_secs(60);

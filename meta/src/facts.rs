@@ -21,8 +21,8 @@ pub(crate) const SILENT_AFTER: Duration = Duration::from_secs(3);
 
 /// The prefix of the subject of a fact about a protection group.
 const GROUP_SUBJECT_PREFIX: &str = "protection group ";
-/// How many protection groups per volume are always recorded. Later groups are recorded only after their members change, because
-/// thousands of them would push all other events out.
+/// The number of protection groups per volume that are always recorded in the event history. Further groups are recorded only
+/// after their members change, because thousands of them would push all other events out.
 const GROUPS_ALWAYS_RECORDED: usize = 64;
 
 /// Whether a process is alive; `None` if the leader has not observed it long enough to know.
@@ -49,7 +49,7 @@ pub(crate) struct LeaderObservations {
     pub(crate) writers: BTreeMap<VolumeId, Liveness>,
     /// A description of each volume's last change of writer, if this leader decided it.
     pub(crate) takeovers: BTreeMap<VolumeId, String>,
-    /// The standby engines of each volume; `None` if this leader has not been in office long enough to know them all.
+    /// The standby engines of each volume; `None` if this member has not been the leader long enough to know them all.
     pub(crate) waiting: Option<BTreeMap<VolumeId, Vec<String>>>,
 }
 

@@ -79,8 +79,8 @@ impl Leases {
         }
     }
 
-    /// Whether a grant that supersedes `epoch` is pending. The lease must not be renewed until the outcome is known, or its holder
-    /// would rely on it while the next writer writes.
+    /// Whether a grant that supersedes `epoch` is pending. The lease must not be renewed until the outcome is known; otherwise the
+    /// old writer would believe that it holds the lease while the new writer is already writing.
     #[must_use]
     pub fn has_pending_grant(&self, volume: VolumeId, epoch: VolumeEpoch) -> bool {
         let granting = self.term.as_ref().and_then(|term| term.granting.get(&volume));
@@ -120,7 +120,7 @@ impl Leases {
         Some(renewed.or_else(granted).map_or(term.began, |(_, at)| term.began.max(*at)))
     }
 
-    /// Returns when the lease of `epoch` expired, or its remaining time as the error.
+    /// Returns when the lease of `epoch` expired. If it has not expired, returns `Err` with its remaining time.
     pub fn expired_at(
         &self,
         volume: VolumeId,

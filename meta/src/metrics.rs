@@ -98,7 +98,7 @@ impl Metrics {
             applied: register_int_gauge!("sextant_meta_applied_index", "Log index applied to the state")?,
             proposals: register_int_counter_vec!(
                 "sextant_meta_proposals_total",
-                "Commands proposed here, by outcome",
+                "Commands proposed by this member, by outcome",
                 &["outcome"]
             )?,
             proposal_seconds: register_histogram!(
@@ -124,46 +124,46 @@ impl Metrics {
             )?,
             nodes_alive: register_int_gauge!(
                 "sextant_meta_nodes_alive",
-                "Storage nodes whose heartbeat is fresh, at the leader"
+                "Storage nodes with a recent heartbeat (leader only)"
             )?,
             node_up: GaugeFamily::new(
                 "sextant_meta_node_up",
-                "1 for a storage node whose heartbeat is fresh, else 0, at the leader",
+                "1 for a storage node with a recent heartbeat, else 0 (leader only)",
                 &["node", "az"],
             )?,
             node_segments: GaugeFamily::new(
                 "sextant_meta_node_segments",
-                "Segments that are placed on a storage node, at the leader",
+                "Segments placed on a storage node (leader only)",
                 &["node", "az"],
             )?,
             member_up: GaugeFamily::new(
                 "sextant_meta_member_up",
-                "1 for a metadata member that answers the leader, else 0, at the leader",
+                "1 for a metadata member that answers the leader, else 0 (leader only)",
                 &["member"],
             )?,
             writer_up: GaugeFamily::new(
                 "sextant_meta_writer_up",
-                "1 for a volume whose engine renews its lease, else 0, at the leader. Missing: no engine has it open",
+                "1 for a volume whose engine renews its lease, else 0 (leader only). Absent if no engine has the volume open",
                 &["volume", "engine"],
             )?,
             lease_age: GaugeFamily::new(
                 "sextant_meta_lease_age_seconds",
-                "How long ago a volume's engine renewed its lease, at the leader",
+                "How long ago a volume's engine renewed its lease (leader only)",
                 &["volume"],
             )?,
             volume_epoch: GaugeFamily::new(
                 "sextant_meta_volume_epoch",
-                "Newest epoch granted for a volume, at the leader",
+                "Newest epoch granted for a volume (leader only)",
                 &["volume"],
             )?,
             recent_failovers: GaugeFamily::new(
                 "sextant_meta_recent_failovers",
-                "Times in the last ten minutes that the volume went to another engine because a lease lapsed",
+                "Failovers of the volume in the last ten minutes that were caused by an expired lease",
                 &["volume"],
             )?,
             copies_up_min: GaugeFamily::new(
                 "sextant_meta_copies_up_min",
-                "Lowest number of copies on live storage nodes in any protection group, by volume, at the leader",
+                "Lowest number of copies on live storage nodes in any protection group, by volume (leader only)",
                 &["volume"],
             )?,
             replacements: register_int_counter_vec!(

@@ -30,14 +30,14 @@ const LATE: Duration = Duration::from_millis(40);
 const WINDOW: Duration = Duration::from_secs(10);
 /// The number of late timers that indicates overload; fewer are treated as isolated pauses.
 const LATE_COUNT: usize = 4;
-/// The factor from timer lateness to the delay allowed to other processes. A busy thread waits many times longer than one that
-/// mostly sleeps, and a request passes through several threads.
+/// The multiplier that converts this process's timer lateness into the extra time allowed to other processes. It is large because
+/// a busy thread waits many times longer than one that mostly sleeps, and a request passes through several threads.
 const LATE_FACTOR: u32 = 25;
 /// The time that a process needs after a pause to read the messages that queued up meanwhile.
 const CATCH_UP: Duration = Duration::from_millis(150);
 /// How long a follower must have run without a message from the leader before it starts an election.
 const LEADER_SILENCE: Duration = Duration::from_secs(1);
-/// The half-life of the failover backoff that follows a false alarm.
+/// The half-life of the extra failover delay that is added after a false alarm, in which a live writer's lease expired.
 const HALF_LIFE: Duration = Duration::from_secs(60);
 
 /// Tracks this process's scheduling delay, measured by how late its timers fire.
@@ -66,8 +66,8 @@ impl SchedulingDelay {
         worst.get(LATE_COUNT - 1).map_or(Duration::ZERO, |lateness| (*lateness * LATE_FACTOR).min(DELAY_MAX))
     }
 
-    /// Returns the earliest time at which a lease that expired at `lapsed` may be attributed to its writer rather than to this
-    /// process's own delays.
+    /// Returns when the grace period ends for a lease that expired at `lapsed`. Until then, the expiry may be due to this
+    /// process's own scheduling delays rather than to a failed writer.
     pub(crate) fn failover_grace_until(&self, lapsed: MonotonicTime) -> MonotonicTime {
         let paused = self.late.iter().rev().find(|(_, lateness)| *lateness >= CATCH_UP);
         let caught_up = paused.map_or(lapsed, |(at, _)| (*at + CATCH_UP).min(lapsed + DELAY_MAX));
@@ -126,8 +126,8 @@ impl WriterRecord {
         gap >= lease
     }
 
-    /// Records a renewal attempt by a writer that was already replaced. Returns true if that shows a false alarm. On an idle
-    /// machine it does not, because a paused or partitioned writer had to be replaced.
+    /// Records a renewal attempt by a writer that was already replaced. Returns true if the failover was a false alarm. On an idle
+    /// machine it never counts as one, because the writer must have been paused or partitioned and had to be replaced.
     pub(crate) fn record_fenced_renewal(
         &mut self,
         epoch: VolumeEpoch,
@@ -138,8 +138,9 @@ impl WriterRecord {
         gap.inspect(|gap| self.raise((*gap * 3).max(self.back_off(now) * 2), now)).is_some()
     }
 
-    /// Records that a storage node saw the durable point of the writer of `epoch` rise at time `at`. The resulting protection is
-    /// shorter than the remainder of a punctually renewed lease, so it never delays the failover from a dead writer.
+    /// Records that a storage node saw the VDL of the writer of `epoch` advance at time `at`, which briefly protects that writer
+    /// from failover. The protection ends before a punctually renewed lease would expire, so it never delays the failover from a
+    /// dead writer.
     pub(crate) fn record_commit_report(&mut self, epoch: VolumeEpoch, lease: Duration, at: MonotonicTime) {
         self.protected = self.protected.max(Some((epoch, at + lease * 3 / 5)));
     }

@@ -23,7 +23,7 @@ use crate::{MetaError, Result, Standby};
 
 /// A storage node counts as alive for this long after a heartbeat.
 const ALIVE: Duration = Duration::from_secs(3);
-/// How long a join request is remembered. This is longer than any request takes to process.
+/// How long a join request is remembered. This exceeds the time needed to process any request.
 const JOINING: Duration = Duration::from_secs(60);
 
 /// How long a standby engine is remembered after its last request for the volume.

@@ -1,8 +1,8 @@
 //! Chooses a volume's next writer in a failover or switchover: a pure core, held in the leader's memory only.
 //!
 //! Engines that want to write a volume are candidates. Each keeps a long-poll request open at the metadata leader and reports its
-//! standing. Once the writer's lease has expired or was released, each request checks whether its candidate is next
-//! ([`PromotionCoordinator::decide_promotion`]).
+//! status ([`CandidateStatus`]). Once the writer's lease has expired or was released, each request checks whether its candidate is
+//! next ([`PromotionCoordinator::decide_promotion`]).
 //!
 //! | priority | reason |
 //! | --- | --- |
@@ -14,7 +14,7 @@
 //! Invariants:
 //! - A volume is not granted while its lease is running. (Safety does not depend on this: a grant compares the epoch.)
 //! - An expired lease counts as running while there is evidence that its writer is merely slow (`overload`).
-//! - A standing reported before the lease ended is ignored: the candidate must report again, and is dropped if it does not do so
+//! - A status reported before the lease ended is ignored: the candidate must report again, and is dropped if it does not do so
 //!   promptly.
 //! - A candidate waits for a better one only while that one is present, and a candidate that fails is ranked last.
 
@@ -41,7 +41,7 @@ const POLL_PRESENCE_TIMEOUT: Duration = Duration::from_secs(1);
 const NEXT_POLL_TIMEOUT: Duration = Duration::from_millis(100);
 /// How long an engine of an older build, which polls instead of long-polling, has to send its next request.
 const LEGACY_POLL_TIMEOUT: Duration = Duration::from_millis(300);
-/// A candidate that heard from a committing writer within this time does not take over from it.
+/// A candidate does not take over if it heard from a writer that can still commit within this time.
 const WRITER_SILENCE_MIN: Duration = Duration::from_millis(150);
 /// How long other candidates yield to a named successor.
 const SUCCESSOR_PRIORITY_PERIOD: Duration = Duration::from_secs(1);
@@ -70,7 +70,7 @@ pub struct CandidateStatus {
 }
 
 impl CandidateStatus {
-    /// Returns the standing of an engine that does not follow a writer.
+    /// Returns the status of an engine that does not follow a writer.
     #[must_use]
     pub fn not_following(tier: u8, capacity: u64) -> CandidateStatus {
         CandidateStatus { tier, capacity, received: Lsn(0), unheard_ms: None }
@@ -95,7 +95,7 @@ pub enum PromotionDecision {
     Yours,
     /// Another candidate may be better. Check again at this time, or when something changes.
     Later(MonotonicTime),
-    /// The candidate must report its standing again.
+    /// The candidate must report its status again.
     TellAnew,
 }
 
@@ -173,7 +173,7 @@ impl Candidate {
         now < self.until
     }
 
-    /// Returns the time until which the candidate counts as still hearing from a writer, if it does.
+    /// If the candidate heard from a writer recently, returns the time until which that contact prevents it from taking over.
     fn writer_contact_until(&self) -> Option<MonotonicTime> {
         let unheard = Duration::from_millis(self.standing.unheard_ms?);
         (unheard < WRITER_SILENCE_MIN).then(|| self.said + (WRITER_SILENCE_MIN - unheard))
@@ -228,8 +228,8 @@ impl PromotionCoordinator {
         self.record_candidate(volume, name, standing, now, now + POLL_PRESENCE_TIMEOUT)
     }
 
-    /// Handles a plain acquire request, as older builds send it: the engine reports no standing and polls. Returns the ended lease
-    /// if the engine is next, `None` if it already holds the lease, and otherwise the time to wait as the error.
+    /// Handles a plain acquire request from an older build, whose engines poll and report no status. Returns the ended lease if
+    /// the engine is next, `None` if it already holds the lease, and otherwise `Err` with the time to wait.
     pub fn on_acquire_request<'a>(
         &mut self,
         leases: &Leases,
@@ -301,8 +301,8 @@ impl PromotionCoordinator {
         self.election_mut(volume).excused = until;
     }
 
-    /// Returns the ended lease of `epoch`, or its remaining time as the error. `holder` is the instance that was granted the
-    /// lease, unless it has released it.
+    /// Returns the ended lease of `epoch`, or `Err` with its remaining time if it is still running. `holder` is the instance that
+    /// was granted the lease, unless it has released it.
     pub fn ended_lease<'a>(
         &self,
         leases: &Leases,
@@ -358,7 +358,7 @@ impl PromotionCoordinator {
             if candidate.said >= free.since {
                 return candidate.writer_contact_until().is_none() && rank < our_rank;
             }
-            // This candidate's standing is stale, so its current log position is unknown.
+            // This candidate's reported status is stale, so its current log position is unknown.
             match candidate.standing.unheard_ms {
                 Some(_) => (rank.lost, rank.tier) <= (our_rank.lost, our_rank.tier),
                 None => rank < our_rank,

@@ -120,7 +120,7 @@ mod tests {
         ids.iter().copied().collect()
     }
 
-    /// A simulated group that applies the steps, and the roster that it should reach.
+    /// A simulated Raft group that applies the steps, and the requested membership that it should reach.
     struct Play {
         roster: MembershipChanges,
         group: MembershipStatus,

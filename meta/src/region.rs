@@ -15,7 +15,7 @@ pub struct RegionState {
     /// The upstream volume that this volume replicated until it was promoted.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub left: Option<FormerUpstream>,
-    /// The recovery point objective in milliseconds: commits are acknowledged only while a follower has all log older than this.
+    /// The recovery point objective in milliseconds. Commits are acknowledged only while some follower lags by no more than this.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub rpo_ms: Option<u64>,
 }
@@ -42,8 +42,9 @@ pub struct Upstream {
     pub meta: Vec<SocketAddr>,
     /// The address of the upstream cluster's archive.
     pub archive: String,
-    /// The LSN from which the follower is a copy: it started with the pages as of this LSN, or had the same log up to it. `None`
-    /// if a formerly writable volume is to become a follower and it has not been checked yet that the upstream has all of its log.
+    /// The LSN at which replication starts: the follower was created from the upstream's pages as of this LSN, or had the same log
+    /// up to it. `None` while a formerly writable volume is becoming a follower, until its engine has verified that the upstream
+    /// has all of its log.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub begins: Option<Lsn>,
     /// Whether the follower is being promoted, so that its engine accepts no more log.

@@ -94,8 +94,8 @@ fn should_revert(replacement: &Replacement, heard: &NodeLiveness, after: Duratio
     automatic && !hydrated && (heard.alive.contains(&old) || heard.is_dead(new, after))
 }
 
-/// Returns the dead nodes, except those in a zone with no live node. These cannot be replaced, so searching on behalf of every
-/// group would be wasted work.
+/// Returns the dead nodes, except those in a zone with no live node. No replacement exists in such a zone, so searching for one
+/// for every protection group would be wasted work.
 fn lost_nodes(state: &MetaState, heard: &NodeLiveness, after: Duration) -> BTreeSet<NodeId> {
     let zone = |node: &NodeId| state.nodes.get(node).map(|node| node.az);
     let living: BTreeSet<AzId> = heard.alive.iter().filter_map(zone).collect();

@@ -129,7 +129,7 @@ struct Member {
     presence: Mutex<Presence>,
     /// A random ID that distinguishes this process from another one running under the same member id.
     process: u64,
-    /// True while this process probes its own advertised addresses to see which process answers there.
+    /// Whether this process is currently probing its own advertised addresses to see which process answers there.
     looks_for_itself: AtomicBool,
     /// When this member last received a message from another member.
     reached: Mutex<MonotonicTime>,

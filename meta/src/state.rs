@@ -159,8 +159,8 @@ pub struct PgRecord {
     #[serde(default)]
     pub former: BTreeSet<NodeId>,
     /// The volume epoch under which each former member left. A node is not chosen again under that epoch until the writer confirms
-    /// that it knows the current members: a writer that missed the departure would count log that only the node's earlier segment
-    /// held.
+    /// that it knows the current members. Otherwise a writer that missed the departure would credit the node's new, empty segment
+    /// with the log of its old one.
     #[serde(default)]
     pub left: BTreeMap<NodeId, VolumeEpoch>,
 }
@@ -192,8 +192,9 @@ impl MetaState {
         })
     }
 
-    /// Like [`MetaState::apply`], but returns [`Applied::Done`] for the commands that grow a volume. There are seven of them per
-    /// group, and describing the volume takes time proportional to its number of groups.
+    /// Like [`MetaState::apply`], but returns [`Applied::Done`] instead of the volume's description for the commands that grow a
+    /// volume. Each new group takes seven such commands, and building the description takes time proportional to the number of
+    /// groups.
     pub(crate) fn apply_without_volume_info(&mut self, index: u64, command: &Command) -> CommandResult {
         CommandResult(self.try_apply(index, command))
     }

@@ -267,7 +267,8 @@ pub struct Candidate {
     pub advertise: String,
     /// The `host:port` that serves the engine's `/metrics` and `/health`.
     pub http: String,
-    /// The newest volume epoch that the engine knows; a newer one is reported immediately. `None` if the engine follows no writer.
+    /// The newest volume epoch that the engine knows. If a newer one exists, the leader replies immediately. `None` if the engine
+    /// follows no writer.
     pub epoch: Option<VolumeEpoch>,
     /// The values by which this candidate is ranked against others.
     pub standing: CandidateStatus,
@@ -288,8 +289,8 @@ pub enum CandidateReply {
         /// An upper bound on the time until the lease expires, in milliseconds.
         remaining_ms: u64,
     },
-    /// The lease has ended and the next writer is being chosen. The candidate should poll again immediately, with its current
-    /// standing.
+    /// The lease has ended and the next writer is being chosen. The candidate should poll again immediately, with an up-to-date
+    /// [`Candidate::standing`].
     TellAnew,
 }
 

@@ -195,7 +195,7 @@ fn lock(dir: &Path) -> Result<File, IdentityError> {
         Ok(()) => {}
         Err(TryLockError::WouldBlock) => {
             let mut holder = String::new();
-            // Only for the message: an unreadable holder is shown as unknown.
+            // Ignore a read error: the holder's process ID is needed only for the error message, which then shows "unknown".
             let _ = file.read_to_string(&mut holder);
             let holder = match holder.trim() {
                 "" => "unknown".to_owned(),
@@ -230,7 +230,7 @@ fn write(dir: &Path, identity: &Identity) -> Result<(), IdentityError> {
         .map_err(|source| IdentityError::Io { path, source })
 }
 
-/// A folder without identity may hold only what an interrupted first start, or mkfs, leaves behind.
+/// Rejects a folder without an identity file, unless it holds only what mkfs or an interrupted first start leaves behind.
 fn refuse_foreign(dir: &Path) -> Result<(), IdentityError> {
     let io = |source| IdentityError::Io { path: dir.to_owned(), source };
     for entry in std::fs::read_dir(dir).map_err(io)? {

@@ -1,7 +1,7 @@
-//! Settings that can change at run time. A client that [`AccessPolicy`](crate::access::Access) admits posts `{"key": ..., "value": ...}`
-//! to `/config`. A change lasts until the process exits, after which the configuration file applies again.
+//! Settings that can change at run time. A client that [`AccessPolicy`](crate::access::AccessPolicy) admits posts `{"key": ...,
+//! "value": ...}` to `/config`. A change lasts until the process exits, after which the configuration file applies again.
 //!
-//! Invariants: a web page cannot change settings, because a cross-origin JSON request needs a CORS preflight, which this server
+//! Invariant: a web page cannot change settings, because a cross-origin JSON request needs a CORS preflight, which this server
 //! never approves.
 
 use std::collections::BTreeMap;

@@ -8,7 +8,7 @@ use tracing_subscriber::{EnvFilter, reload};
 
 use crate::live;
 
-/// The duration from which any process logs an operation that delays a statement.
+/// An operation that delays a statement for at least this long is logged as slow, in every process.
 pub const SLOW_OPERATION_THRESHOLD: Duration = Duration::from_millis(250);
 
 /// The log filter used when none is configured.

@@ -130,7 +130,7 @@ impl Acceptor {
                     return Ok(AcceptOutcome::Connection(stream, peer));
                 }
                 Ok((stream, peer)) => return Ok(AcceptOutcome::TooMany(stream, peer)),
-                // Release the reserve and retry, because the connection is still in the backlog.
+                // Close the reserve descriptor and retry, because the connection is still in the listen backlog.
                 Err(error) if is_out_of_files(&error) && self.reserve.take().is_some() => {}
                 Err(error) => return Err(error),
             }

@@ -1,5 +1,5 @@
 //! Constants for handing a session's SCRAM client key from an engine to a router, which uses it to log in at another engine. See
-//! the router's `login` and the engine's `door::passing`.
+//! the router's `login` module and the engine's `auth::key_handoff`.
 
 /// The startup parameter in which a router sends its public key.
 pub const ROUTER_KEY_PARAMETER: &str = "sextant.router_key";

@@ -30,7 +30,7 @@ pub async fn wait_for_server_signal() {
     let ignore_hangups = async {
         if let Ok(mut hangup) = listen(SignalKind::hangup()) {
             while hangup.recv().await.is_some() {
-                tracing::warn!("SIGHUP changes nothing: settings are read only when the process starts");
+                tracing::warn!("ignoring SIGHUP: settings are read only when the process starts");
             }
         }
         std::future::pending::<()>().await;

@@ -3,7 +3,7 @@
 /// The number of consecutive failures at which the backoff stops growing, at 127 skipped opportunities.
 const IN_VAIN_MAX: u32 = 7;
 
-/// A backoff that doubles the number of skipped opportunities after each failure, down to one attempt in 128.
+/// A backoff that doubles the number of skipped opportunities after each failure, until only one opportunity in 128 is used.
 #[derive(Debug, Default)]
 pub struct AttemptBackoff {
     /// The number of consecutive failures.

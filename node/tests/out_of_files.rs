@@ -23,10 +23,10 @@ async fn clients_beyond_the_limit_are_refused_at_once_and_served_when_others_lef
     allow(40);
     assert_eq!(open_files::limit(), 40);
     let (mut served, mut halves, mut refused) = (Vec::new(), Vec::new(), 0);
-    // Both ends are open in this process.
+    // Each connection uses two descriptors, because both of its ends are in this process.
     while refused < 3 {
         let Ok(client) = TcpStream::connect(addr).await else {
-            // The client's end has no descriptor either. Free one, which is not enough for both ends.
+            // No descriptor is left for the client's socket either. Free one, which is not enough for both ends of a connection.
             let (client, _) = served.pop().expect("some were served");
             halves.push(client);
             continue;

@@ -18,11 +18,11 @@ pub enum ApplyError {
         record: Lsn,
     },
     /// A record between the page's LSN and this record is missing from the page's chain.
-    #[error("record {record:?} follows {expected:?} on its page, but the page is at {page_lsn:?}")]
+    #[error("record {record:?} expects its page to be at {expected:?}, but the page is at {page_lsn:?}")]
     Gap {
         /// Page LSN.
         page_lsn: Lsn,
-        /// The record's page back-link.
+        /// The LSN of the page's previous record, according to this record.
         expected: Lsn,
         /// The record's LSN.
         record: Lsn,
@@ -32,7 +32,7 @@ pub enum ApplyError {
     Malformed(#[from] DecodeError),
 }
 
-/// Applies one record. The page's LSN must equal the record's page back-link.
+/// Applies one record. The page's LSN must equal the record's `prev_page`.
 pub fn apply(record: &Record<'_>, target: &mut [u8; PAGE_SIZE]) -> Result<(), ApplyError> {
     let page_lsn = page::lsn(target);
     let lsn = record.links.lsn;

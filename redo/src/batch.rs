@@ -39,7 +39,7 @@ const CRC_AT: usize = 76;
 /// The size of the shortest record: its length, its flags and five numbers.
 const RECORD_MIN: usize = 7;
 const MICROS: u64 = 1_000_000;
-/// The maximum size of the patch that holds a batch's microsecond.
+/// The maximum size of the time patch: a no-op patch that records the microsecond in which the batch was sealed.
 const TIME_PATCH_MAX: usize = 5;
 
 /// An error in decoding a batch.
@@ -77,7 +77,7 @@ pub struct BatchHeader {
     pub records: u32,
     /// The writer's volume epoch.
     pub epoch: VolumeEpoch,
-    /// Segment chain link of the first record.
+    /// The LSN of the protection group's last record before this batch.
     pub prev_pg: Lsn,
     /// LSN of the first record.
     pub first: Lsn,
@@ -243,7 +243,7 @@ fn checked_contents(header: &BatchHeader, bytes: &[u8]) -> Result<Vec<RecordLoca
             return inconsistent("the segment chain");
         }
         (last, chain) = (lsn, lsn);
-        // Both values fit in u32, because they are bounded by MAX_BATCH.
+        // Both values fit in u32, because they are bounded by `MAX_BATCH_SIZE`.
         let (start, len) = (range.start as u32, range.len() as u32);
         contents.push(RecordLocation {
             lsn,
@@ -384,7 +384,8 @@ impl BatchBuilder {
         self.seal_at_second(second, vdl, pgmrpl)
     }
 
-    /// Adds the time patch to the last record, if that has room for it.
+    /// Appends the patch that holds the batch's timestamp to the last record, unless the record could then exceed the maximum
+    /// size.
     fn extend_last(&mut self, patch: Patch<'_>) {
         let length = Reader::new(&self.bytes[self.last_at..]).varint();
         let Some(length) = length.ok().filter(|length| *length as usize + TIME_PATCH_MAX <= MAX_RECORD_SIZE)
@@ -393,7 +394,8 @@ impl BatchBuilder {
         };
         let body_at = self.last_at + varint_len(length);
         patch.encode(&mut self.bytes);
-        // The new length is encoded at the end, where the buffer has room, and moved to its place.
+        // Encode the record's new length at the end of the buffer, where there is room, and then move it to the start of the
+        // record.
         let end = self.bytes.len();
         put_varint(&mut self.bytes, (end - body_at) as u64);
         let grown = self.bytes.len() - end - (body_at - self.last_at);

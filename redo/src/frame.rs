@@ -233,7 +233,7 @@ mod tests {
         assert!(matches!(refused, Err(FrameError::Malformed(_))), "{refused:?}");
     }
 
-    /// Bytes that commit 3bb25bb, which has no levels, sends and reads: kind 1, request 7, payload `"Cluster"`.
+    /// A frame as encoded by commit 3bb25bb, which predates feature levels: kind 1, request 7, payload `"Cluster"`.
     const OF_THE_FIRST_BUILD: [u8; 37] =
         *b"SXF1\x09\0\0\0\x01\0\0\0\x07\0\0\0\0\0\0\0\xc1\xd6\x36\x86\xbf\x3e\x86\x7a\"Cluster\"";
 

@@ -93,7 +93,8 @@ impl<'de> Deserialize<'de> for ClusterId {
 }
 
 impl Lsn {
-    /// "No record": the back-link of a first record, the LSN of a page that was never written.
+    /// The LSN that means "no record". It is the previous-record link of a first record, and the LSN of a page that was never
+    /// written.
     pub const ZERO: Lsn = Lsn(0);
     /// An LSN higher than that of any record.
     pub const MAX: Lsn = Lsn(u64::MAX);

@@ -8,7 +8,7 @@ use crate::{Lsn, PageId, Record};
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct PageChange {
     pub page: PageId,
-    /// The page's LSN before the change, which becomes the record's page back-link.
+    /// The page's LSN before the change, which links the record to the page's previous record.
     pub prev_page: Lsn,
     /// Encoded patches, in order.
     pub patches: Vec<u8>,

@@ -5,7 +5,7 @@ use crate::{Lsn, RecordLinks};
 /// The recovery points of a volume's log, determined when the volume is opened.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct RecoveryPoints {
-    /// Volume complete LSN: end of the unbroken volume chain.
+    /// The volume complete LSN: the log has no missing record up to here.
     pub vcl: Lsn,
     /// Volume durable LSN: the highest consistency point at or below the VCL.
     pub vdl: Lsn,
@@ -16,9 +16,9 @@ pub struct RecoveryPoints {
 /// One group's part of the log.
 #[derive(Debug, Clone, Default)]
 pub struct GroupLog {
-    /// The links of the group's records above the low mark, in order and without holes.
+    /// The links of the group's records above the LSN that is known to be durable (`low`), in order and without holes.
     pub links: Vec<RecordLinks>,
-    /// The group's last LSN at or below the low mark, used when `links` is empty.
+    /// The group's last LSN at or below `low`, used when `links` is empty.
     pub end: Lsn,
 }
 
@@ -58,7 +58,8 @@ impl ContiguousChain {
     }
 }
 
-/// Follows the volume chain over all groups from `low`, a point that is known to be durable, as far as it goes.
+/// Computes the VCL and VDL by following the record links across all groups until a record is missing. It starts at `low`, an LSN
+/// that is known to be durable.
 #[must_use]
 pub fn compute_recovery_points(low: Lsn, groups: &[GroupLog]) -> RecoveryPoints {
     let mut all: Vec<RecordLinks> = groups.iter().flat_map(|g| g.links.iter().copied()).collect();

@@ -31,10 +31,10 @@ pub struct RecordLinks {
     pub is_cpl: bool,
 }
 
-/// A record, its patches still encoded.
+/// A redo record whose patches are still encoded.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Record<'a> {
-    /// LSN, volume link, segment chain link, consistency point.
+    /// The record's LSN, its links to the previous records in the volume and in the protection group, and its CPL flag.
     pub links: RecordLinks,
     /// The LSN of the previous record for the same page, or `Lsn(0)` for the first.
     pub prev_page: Lsn,

@@ -13,7 +13,7 @@ pub struct TruncationRange {
     pub epoch: VolumeEpoch,
     /// The VDL found when the volume was opened, which is the last LSN that remains valid.
     pub from: Lsn,
-    /// VDL + LAL: no older writer can have allocated an LSN above.
+    /// The last LSN of the range: the VDL plus the LSN allocation limit (LAL). No earlier writer can have allocated a higher LSN.
     pub to: Lsn,
 }
 
@@ -31,7 +31,8 @@ pub struct Truncations {
     ranges: Vec<TruncationRange>,
 }
 
-/// Two openings wrote different ranges under one epoch: the epoch rule was broken somewhere.
+/// The error for two different truncation ranges with the same epoch. It indicates a protocol violation, because each opening of a
+/// volume has its own epoch.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 #[error("conflicting truncation ranges for the same epoch: {known:?} and {offered:?}")]
 pub struct ConflictingRange {

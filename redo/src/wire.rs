@@ -1,6 +1,5 @@
-//! Messages between an engine (or a peer) and a storage node. Each is the payload of one [`crate::frame`]; the frame's
-//! kind names the message. Storage nodes have no vote: they accept what carries a current epoch, and every request is
-//! idempotent.
+//! Messages between an engine (or a peer) and a storage node. Each is the payload of one [`crate::frame`], whose kind identifies
+//! the message. Storage nodes run no consensus: they accept any request with a current epoch, and every request is idempotent.
 
 mod error;
 mod message;

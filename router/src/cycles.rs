@@ -42,7 +42,7 @@ pub(crate) enum EngineLoss {
 struct Cycle {
     messages: Vec<Bytes>,
     bytes: usize,
-    /// Whether messages were discarded for size, so that the cycle cannot be resent.
+    /// Whether the cycle was too large to retain all of its messages, so that it cannot be resent.
     is_cut: bool,
     /// The type of the message that closed the cycle, or `None` while it is open.
     end: Option<u8>,

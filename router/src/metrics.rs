@@ -23,7 +23,7 @@ pub(crate) static MOVED: LazyLock<IntCounter> = LazyLock::new(|| {
 /// The time that a statement waited while its session moved to another engine.
 pub(crate) static HELD: LazyLock<Histogram> = LazyLock::new(|| {
     let buckets = (0..15).map(|n| 0.001 * f64::from(1u32 << n)).collect();
-    let help = "Time that a statement was held until its session had another engine";
+    let help = "Time that a statement waited while its session moved to another engine";
     register_histogram!(HistogramOpts::new("sextant_router_held_seconds", help).buckets(buckets))
         .expect("registered once")
 });

@@ -217,7 +217,7 @@ impl Session {
                 return Ok(());
             }
             Advice::Stay => {
-                // A reader is on the writer only because no replica was available.
+                // A read-only session is on the writer only because no replica was available.
                 let is_guest = self.side == RouterPort::Reader && backend.engine.epoch.is_some();
                 self.is_moving = match is_guest {
                     true => engines.has_replica(self.router.config.lag_max),
@@ -306,7 +306,8 @@ impl Session {
         }
     }
 
-    /// Returns the commit LSN that a replica must show, if the session uses `sextant.read_consistency = session`.
+    /// Returns the commit LSN that a replica must have applied before it serves this session, if the session uses
+    /// `sextant.read_consistency = session`.
     fn own_commits(&self, engine: &Engine) -> Option<u64> {
         let is_wanted = self.makeup.setting("sextant.read_consistency") == Some("session");
         (is_wanted && engine.epoch.is_none()).then(|| self.router.acknowledged())
@@ -517,7 +518,7 @@ impl Session {
         }
         metrics::GIVEN_UP.inc();
         let message = format!(
-            "no engine that {} volume \"{}\" for {} s.{why}",
+            "no engine was available for {} on volume \"{}\" within {} s.{why}",
             if self.side == RouterPort::Writer { "writes" } else { "reads" },
             self.router.config.volume,
             hold.as_secs_f32()

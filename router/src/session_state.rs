@@ -118,7 +118,7 @@ impl SessionState {
         match &self.unmovable_state {
             Some(kept) if kept.is_empty() => None,
             Some(kept) => Some(kept),
-            None => Some("an engine of an older build"),
+            None => Some("a session on an engine of an older build"),
         }
     }
 

@@ -55,7 +55,7 @@ pub(crate) struct AppendBackpressure {
     queued_records: usize,
     held: BTreeMap<SegmentId, VecDeque<HeldAppend>>,
     held_bytes: u64,
-    /// The segment admitted last: segments take turns.
+    /// The segment whose append was admitted last, for round-robin admission.
     last_admitted: Option<SegmentId>,
 }
 

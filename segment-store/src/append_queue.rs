@@ -73,7 +73,7 @@ impl AppendQueue {
         self.since.get()
     }
 
-    /// Builds the next group for the log; `None` when the queue is empty.
+    /// Builds the next write group (the entries of one durable log write). Returns `None` if the queue is empty.
     pub(crate) fn next_group(&self, log: &mut HotLog) -> Option<Result<PreparedWrite, LogFull>> {
         let mut entries = self.entries.borrow_mut();
         (!entries.is_empty()).then(|| log.prepare(&mut entries))

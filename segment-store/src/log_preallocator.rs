@@ -63,7 +63,8 @@ impl LogPreallocator {
         !self.no_space.is_on() || self.log.hot.borrow().spare_file_count() > 0
     }
 
-    /// Removes the pacing, for tests that write log without the node's tasks that would advance it.
+    /// Lets the next file be zero-filled at full speed. It is for tests that do not run the tasks that normally advance the
+    /// zero-filling.
     #[cfg(test)]
     pub(crate) fn all_is_due(&self) {
         self.pacer.borrow().raise_target(self.context.options.log_file_bytes);

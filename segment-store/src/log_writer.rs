@@ -237,7 +237,7 @@ mod tests {
     use crate::server::ReplySink;
     use crate::testing::{DUMMY_TICKET, SEGMENT, Writer, append, block_on, create, open, submit};
 
-    /// Records how many groups had been submitted to the disk when each reply arrived.
+    /// A test reply sink that records how many write groups had been submitted to the disk when each reply arrived.
     struct Answers {
         disk: Rc<MemoryDisk>,
         groups: RefCell<Vec<usize>>,

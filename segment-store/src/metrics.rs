@@ -111,7 +111,10 @@ impl Metrics {
             records: counter("append_records_total", "Records in batches made durable")?,
             append_bytes: counter("append_bytes_total", "Bytes of batches made durable")?,
             duplicates: counter("append_known_total", "Duplicate batches, acknowledged without a write")?,
-            groups: counter("log_groups_total", "Groups written, one durable write each")?,
+            groups: counter(
+                "log_groups_total",
+                "Groups of log entries written to the hot log, each with one durable write",
+            )?,
             written_bytes: counter(
                 "log_written_bytes_total",
                 "Bytes written to the hot log, padding included",
@@ -128,12 +131,12 @@ impl Metrics {
             )?,
             group_bytes: histogram(
                 "log_group_bytes",
-                "Bytes of one group, padding included",
+                "Size of one hot log write in bytes, padding included",
                 exponential_buckets(4096.0, 2.0, 12)?,
             )?,
             write_seconds: histogram(
                 "log_write_seconds",
-                "Time to write and flush one group",
+                "Time to write and flush one group of log entries",
                 latency.clone(),
             )?,
             queued_bytes: gauge("log_queued_bytes", "Bytes queued for writing to the log")?,
@@ -206,7 +209,7 @@ impl Metrics {
             )?,
             segments_dropped: counter(
                 "segments_dropped_total",
-                "Copies dropped on a node that was replaced",
+                "Segments deleted because this node was replaced in their protection group",
             )?,
             copied_bytes: counter("copied_bytes_total", "Bytes of page images copied from peers")?,
             scrub_passes: counter("scrub_passes_total", "Completed scrub passes")?,
@@ -251,7 +254,7 @@ impl Metrics {
             )?,
             scl: gauges("scl_lsn", "Segment complete LSN", &["volume", "pg"])?,
             vdl: gauges("vdl_lsn", "Highest VDL reported by a writer", &["volume", "pg"])?,
-            holes: gauges("chain_holes", "Holes in the segment chain", &["volume", "pg"])?,
+            holes: gauges("chain_holes", "Gaps in the segment's log", &["volume", "pg"])?,
         })
     }
 

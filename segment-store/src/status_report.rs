@@ -137,8 +137,8 @@ struct Shown {
     holes: usize,
 }
 
-/// Updates the JSON descriptions and gauges of the segments. `shown` mirrors `described`, so that an unchanged segment costs only
-/// one comparison.
+/// Updates the JSON descriptions and gauges of the segments. `shown` holds the values from which `described` was built, so that an
+/// unchanged segment costs only one comparison.
 fn update_segments(node: &Node, shown: &mut Vec<Shown>, described: &mut Vec<Value>) {
     let store = node.store();
     shown.truncate(store.segments().len());

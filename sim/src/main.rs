@@ -1,4 +1,5 @@
-//! `sextant-sim` runs a range of seeds, replays one seed, plays scenarios, or tests that mutants are detected.
+//! `sextant-sim` runs a range of seeds, replays one seed, plays scenarios, or tests that deliberately injected bugs (mutants) are
+//! detected.
 
 mod report;
 

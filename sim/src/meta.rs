@@ -107,7 +107,7 @@ pub(crate) struct Meta {
     term: u64,
     /// A former leader that believes it still leads.
     deposed: Option<usize>,
-    /// The volume under test. It has a supervisor and is verified at the end of the run.
+    /// The volume under test. Its writer is restarted automatically, and it is verified at the end of the run.
     pub(crate) volume: VolumeId,
     /// Node IDs, by node index in the run.
     pub(crate) nodes: Vec<NodeId>,
@@ -256,7 +256,7 @@ impl Meta {
         &self.state().dropped
     }
 
-    /// Returns a deposed leader's response. Except under a mutant it is `None`, because no quorum confirms the leader.
+    /// Returns a deposed leader's response. Unless a bug is injected, it is `None`, because no quorum confirms the leader.
     pub(crate) fn on_deposed(&mut self, question: &MetaCall) -> Option<Result<MetaReply, MetaError>> {
         let believed = self.deposed.filter(|_| self.mutant == Some(Mutant::MetaWithoutQuorum))?;
         let MetaCall::Of(volume, MetaRequest::Renew { epoch, .. }) = question else { return None };
@@ -281,7 +281,7 @@ impl Meta {
         };
         let volume = |applied| match applied {
             Applied::Volume(info) => Ok(MetaReply::Volume(info)),
-            _ => Err(MetaError::Refused { reason: "the state machine answered something else".into() }),
+            _ => Err(MetaError::Refused { reason: "the state machine returned an unexpected result".into() }),
         };
         match request.clone() {
             MetaRequest::Acquire { instance } => self.acquire(now, id, instance).map(MetaReply::Granted),
@@ -403,7 +403,7 @@ impl Meta {
                 self.members[self.leader].promotions.record_grant(id, &instance, free, clock);
                 Ok(LeaseGrant { epoch: volume.epoch, lease_ms, volume })
             }
-            _ => Err(MetaError::Refused { reason: "the state machine answered something else".into() }),
+            _ => Err(MetaError::Refused { reason: "the state machine returned an unexpected result".into() }),
         }
     }
 }

@@ -71,7 +71,7 @@ mutants! {
     ReadAboveVdl = "read-above-vdl",
     /// Recovery reads record links from any copy of a group instead of the most complete one.
     LaggingChain = "chain-from-a-lagging-copy",
-    /// Recovery does not align the copies' truncation ranges before it counts their records.
+    /// Recovery does not send the copies the latest truncation list before it counts their records.
     NoAlign = "no-align",
     /// Recovery assumes that a truncation was recorded, even without a response.
     TruncateUnheard = "truncate-unheard",
@@ -124,7 +124,7 @@ mutants! {
     PastFromUnclearedCopy = "past-from-uncleared-copy",
     /// Merging archive runs drops the records of their last page.
     FoldDropsRecords = "fold-drops-records",
-    /// An archiver assumes that its list is the newest because the list's number was unused.
+    /// An archiver assumes that its list of archive runs is the newest because the list's number was unused.
     CountOldListNumber = "count-old-list-number",
     /// A clone's branch point is not marked for retention in the archive.
     OriginNotKept = "origin-not-kept",

@@ -252,7 +252,8 @@ impl Profile {
             profile.replicas = replicas.between(1, 3) as usize;
         }
         let mut archives = Rng::new(seed ^ ARCHIVES);
-        // An archiver that does not return is replaced only after minutes.
+        // Archive only if there are no spare nodes and no faulty disks, because an archiver that never returns is replaced only
+        // after minutes.
         if archives.chance_percent(30) && profile.nodes_per_az == 2 && profile.has_good_disks() {
             profile.archive = true;
             profile.restores = archives.chance_percent(50);

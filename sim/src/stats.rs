@@ -108,7 +108,7 @@ impl fmt::Display for Stats {
         )?;
         writeln!(
             f,
-            "writers started {}, openings through {}, storage recoveries {}",
+            "writers started {}, openings completed {}, storage recoveries {}",
             self.writers, self.openings, self.restarts
         )?;
         writeln!(
@@ -118,12 +118,12 @@ impl fmt::Display for Stats {
         )?;
         writeln!(
             f,
-            "pages of the past compared {}; volumes restored {}, cloned {}, rewound {}, followed {}",
+            "past page versions compared {}; volumes restored {}, cloned {}, rewound {}, followed {}",
             self.past_pages, self.restored, self.cloned, self.rewound, self.followed
         )?;
         writeln!(
             f,
-            "storage nodes from one another: {} page images, {} bytes of log",
+            "copied between storage nodes: {} page images, {} bytes of log",
             self.pages_given, self.log_given
         )?;
         writeln!(

@@ -25,8 +25,8 @@ impl Volume {
         self.shared.log.quota.limit()
     }
 
-    /// Forwards a durable point from the source's writer to this volume's replicas, which see the volume only as of such points.
-    /// Must be called before the log up to that point is appended.
+    /// Forwards a VDL report from the source's writer to this volume's replicas, which see the volume only as of such reported
+    /// LSNs. Must be called before the log up to that LSN is appended.
     pub fn relay_durable_point(&self, said: DurablePoint) {
         self.shared.feed.relay(said);
     }

@@ -26,7 +26,7 @@ pub struct Instance {
     pub advertise: String,
     /// The `host:port` of the engine's `/metrics` and `/health`.
     pub http: String,
-    /// The engine's standing among the candidates for the volume.
+    /// The engine's ranking data as a failover candidate for the volume.
     pub standing: Candidacy,
 }
 

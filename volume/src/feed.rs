@@ -37,8 +37,8 @@ pub struct Feed {
     lag_bound: LagBound,
     /// Notified when a follower needs log that is no longer retained here.
     archive: Notify,
-    /// Valid while the driver finds a write quorum in every group. It expires by itself, so a hung driver does not appear
-    /// writable.
+    /// A timer that is valid while the driver finds a write quorum in every group. It expires by itself, so a hung driver does not
+    /// appear writable.
     writable: Lease,
 }
 
@@ -68,7 +68,7 @@ struct Inner {
     relayed: Option<Relayed>,
 }
 
-/// The durable points that the source volume's writer reported for the log that this volume copies.
+/// The VDL reports of the source volume's writer, for the log that this volume copies.
 #[derive(Debug, Default)]
 struct Relayed {
     /// The latest reported point that is also durable here.
@@ -182,7 +182,7 @@ impl Feed {
         self.wake();
     }
 
-    /// Queues a durable point that the source's writer reported; see [`crate::Volume::relay_durable_point`].
+    /// Queues a VDL report from the source's writer; see [`crate::Volume::relay_durable_point`].
     pub(crate) fn relay(&self, said: DurablePoint) {
         let mut inner = self.inner.lock();
         let relayed = inner.relayed.get_or_insert_default();
@@ -298,8 +298,8 @@ impl Inner {
         }
     }
 
-    /// Returns the durable point to report to followers. For copied log, this is the latest durable point that the source's writer
-    /// reported.
+    /// Returns the VDL report to send to followers. For log copied from another volume, this is the source writer's latest report
+    /// that is also durable here.
     fn durable_point(&mut self, now: i64) -> DurablePoint {
         let Some(relayed) = &mut self.relayed else {
             return DurablePoint { vdl: self.vdl, catalog: self.catalog_at(self.vdl), at: now };

@@ -32,8 +32,8 @@ const FOR_OPEN: u32 = 2;
 const FOR_BACK: u32 = 1;
 /// The maximum time that a commit waits for other commits, however slow the rounds are.
 const PATIENCE_MAX: Duration = Duration::from_millis(4);
-/// The share, in quarters, of the commits acknowledged or left waiting by the last round that the next round waits for. Waiting
-/// for all would mean waiting for the slowest.
+/// The fraction of the expected commits that the next round waits for, in quarters. The expected commits are those that the last
+/// round acknowledged or left waiting. Waiting for all would mean waiting for the slowest.
 const MOST: usize = 3;
 
 /// The log and commits that have accumulated for the next round.
@@ -96,7 +96,7 @@ struct Wait {
 /// The sessions that are expected to commit again in the next round.
 #[derive(Debug)]
 struct Committers {
-    /// The number of waiting commits that counts as most of these sessions.
+    /// The number of waiting commits at which most of these sessions are considered to have committed again.
     most: usize,
     /// The time until which the next round waits for these sessions.
     until: Moment,

@@ -1,8 +1,9 @@
 //! Bounds the data that could be lost with the region: commits wait while no follower in another region has all log older than the
 //! configured bound.
 //!
-//! Each note records a time and the VDL just before it advanced. A follower that has reached that LSN has all log older than the
-//! note, so its lag follows from the notes alone. [`Notes`] is pure: time is passed as an argument.
+//! The VDL is sampled over time. Each sample (a note) records a time and the VDL just before it advanced. A follower that has
+//! reached that LSN has all log older than the note, so its lag follows from the notes alone. [`Notes`] is pure: time is passed as
+//! an argument.
 
 use std::collections::VecDeque;
 use std::sync::atomic::AtomicU64;
@@ -13,9 +14,9 @@ use parking_lot::Mutex;
 use sextant_redo::Lsn;
 use tokio::sync::watch;
 
-/// The minimum interval between two notes.
+/// The minimum interval between two VDL samples.
 const EVERY: Duration = Duration::from_millis(10);
-/// The maximum number of notes. A follower that has not reached the oldest one counts as exceeding any bound.
+/// The maximum number of VDL samples. A follower that has not reached the oldest one counts as exceeding any bound.
 const NOTES_MAX: usize = 100_000;
 /// The value that means that no bound is set.
 const NONE: u64 = u64::MAX;
@@ -44,7 +45,7 @@ impl Notes {
         self.forget();
     }
 
-    /// Drops the notes before the newest one that the follower has reached, which alone determines its lag.
+    /// Drops the VDL samples before the newest one that the follower has reached, which alone determines its lag.
     fn forget(&mut self) {
         while self.notes.get(1).is_some_and(|(_, next)| *next <= self.has) {
             self.notes.pop_front();

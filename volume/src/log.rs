@@ -35,11 +35,11 @@ pub(crate) struct Log {
     wake: Wake,
 }
 
-/// The state that decides when to wake the sender between two takes.
+/// The state that decides when to wake the sender after it has taken a round of log.
 struct Wake {
-    /// The next LSN at the time of the last take.
+    /// The next LSN at the time when the sender last took log.
     taken: AtomicU64,
-    /// The number of commits that wait for a record not yet taken.
+    /// The number of commits that wait for a record which the sender has not taken yet.
     waiting: AtomicUsize,
     /// The number of waiting commits that the sender expects.
     expected: AtomicUsize,
@@ -243,7 +243,7 @@ impl Log {
 
     /// Takes all unsent log, or returns `None` if there is none.
     pub(crate) fn take(&self) -> Option<Round> {
-        // Reset before locking: every commit counted so far has already logged its record, so this take includes it.
+        // Reset the count before locking: every commit counted so far has already logged its record, so this round includes it.
         self.wake.waiting.store(0, SeqCst);
         let mut inner = self.inner.lock();
         let inner = &mut *inner;

@@ -71,7 +71,7 @@ pub(crate) static METRICS: LazyLock<Metrics> = LazyLock::new(|| {
         mtrs: counter("sextant_volume_mtrs_total", "Mini-transactions appended"),
         rounds: register_int_counter_vec!(
             "sextant_volume_rounds_total",
-            "Rounds of log sent: much, gathered, together, alone, patient",
+            "Group commit rounds sent, by reason: much (size limit), gathered (no commit waiting), together (enough commits), alone (wait skipped), patient (wait expired)",
             &["why"]
         )
         .expect("the name is registered once"),
@@ -129,7 +129,7 @@ pub(crate) static METRICS: LazyLock<Metrics> = LazyLock::new(|| {
         .expect("the name is registered once"),
         hedges: counter(
             "sextant_volume_hedged_reads_total",
-            "Second page requests because the first was slow",
+            "Page reads also sent to another copy because the first request was slow",
         ),
     }
 });

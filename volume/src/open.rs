@@ -45,9 +45,9 @@ pub struct OpenOptions {
     pub advertise: String,
     /// The `host:port` of the engine's `/metrics` and `/health`. Must not be empty.
     pub http: String,
-    /// The engine's standing among the candidates for the volume.
+    /// The engine's ranking data as a failover candidate for the volume.
     pub standing: Candidacy,
-    /// A grant that this engine has already obtained, if any.
+    /// A lease grant that this engine has already obtained, if any.
     pub granted: Option<WriteGrant>,
     /// The LSN allocation limit in bytes, at most [`LAL_BYTES`]. A lower value causes earlier back-pressure.
     pub lal_bytes: u64,
@@ -335,7 +335,7 @@ async fn retry<'a, T>(
             return Err(from_meta(&error, VolumeEpoch(0)));
         }
         let pause = match &error {
-            // The metadata service has already held the request for longer than this pause would be.
+            // No pause is needed, because the metadata service has already delayed its response for longer than the pause.
             MetaError::LeaseHeld { .. } if host.now() - asked > PAUSE * 5 => Duration::ZERO,
             MetaError::LeaseHeld { remaining_ms, .. } => {
                 Duration::from_millis(*remaining_ms).clamp(PAUSE, PAUSE * 5)

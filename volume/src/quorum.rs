@@ -214,7 +214,7 @@ fn all(mut parts: Vec<Quorum>) -> Quorum {
     }
 }
 
-/// A member set that takes either the holder or the replacement of each seat.
+/// One possible member set: for each of the group's six positions, either the current member or its replacement.
 #[derive(Debug, Clone, Copy, Default)]
 struct Choice {
     members: MemberSet,
@@ -267,13 +267,13 @@ pub struct MemberSlot {
 }
 
 impl MemberSlot {
-    /// Returns a seat with a full segment that is not being replaced.
+    /// Returns a slot with a full segment that is not being replaced.
     #[must_use]
     pub fn new(holder: usize) -> MemberSlot {
         MemberSlot { holder, successor: None, kind: SegmentKind::Full }
     }
 
-    /// Returns this seat with `holder` as its member and no replacement in progress.
+    /// Returns this slot with `holder` as its member and no replacement in progress.
     #[must_use]
     pub fn with_holder(self, holder: usize) -> MemberSlot {
         MemberSlot { holder, successor: None, ..self }

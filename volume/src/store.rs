@@ -12,7 +12,7 @@ use crate::{Feed, FilteredPagesFuture, PageImage, VolumeError, images};
 /// The right to append a number of log bytes without exceeding the LSN allocation limit (LAL). It is taken before any page is
 /// latched, so that an append never waits. Pass it to [`LogStore::append`] or [`LogStore::release`].
 #[derive(Debug)]
-#[must_use = "an unused reservation goes back with `release`, or log space leaks"]
+#[must_use = "pass an unused reservation to `release`, or log space leaks"]
 pub struct Reservation {
     /// The number of log bytes reserved.
     pub bytes: u64,

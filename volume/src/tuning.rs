@@ -26,8 +26,8 @@ pub struct Tuning {
     pub copy_bytes: u32,
     /// The number of record links per request during an opening.
     pub chain_records: u32,
-    /// An opening asks all segments for obsolete truncation ranges whenever their number is a multiple of this. A few ranges cost
-    /// nothing, whereas asking delays the opening.
+    /// Whenever the number of truncation ranges is a multiple of this, an opening asks all segments which ranges they no longer
+    /// need. A few ranges cost nothing, whereas asking delays the opening.
     pub ranges_few: usize,
 }
 

@@ -71,14 +71,14 @@ pub(super) fn run(args: &BenchArgs, sextant: &Path) -> Result<ResultTable, Bench
     table.configuration = vec![
         SETTINGS.shown(),
         format!(
-            "node: all waiting batches in one durable write ({flush}), {WINDOW} batches in flight a sender, {PAGES} pages a sender"
+            "node: all waiting batches in one durable write ({flush}), {WINDOW} batches in flight per sender, {PAGES} pages per sender"
         ),
         Fio::log_pattern(&flush, SETTINGS.log_budget_bytes)
             + ", write size = the node's mean group size in the previous round",
         format!(
-            "{rounds} rounds of {seconds} s each, node, relay and fio by turns, after the log size has stabilized"
+            "{rounds} rounds of {seconds} s each, alternating between node, relay and fio, after the log size has stabilized"
         ),
-        "relay: takes the same frames, writes them in groups, answers, and does nothing else".into(),
+        "relay: a minimal stand-in for a node that only receives the same frames, writes them in groups and replies".into(),
     ];
     let connect = |volume| Writer::new(node.client()?, volume, PAGES, true);
     let mut writers: Vec<Writer> = (1..=SENDERS).map(connect).collect::<Result<_, _>>()?;
@@ -146,7 +146,9 @@ fn warm_up(node: &Node, writers: &mut [Writer]) -> Result<(), BenchError> {
             return Ok(());
         }
         if started.elapsed() > WARM_UP {
-            let what = format!("{written:.0} bytes of log in {WARM_UP:?}, and {reused} files recycled");
+            let what = format!(
+                "the warm-up timed out after {WARM_UP:?}, with {written:.0} bytes of log written and {reused} files recycled"
+            );
             return Err(BenchError::Peer(what));
         }
     }
@@ -213,7 +215,7 @@ impl Case {
     fn shown(&self) -> String {
         let mib = |series: &Series| series.median() / f64::from(1 << 20);
         format!(
-            "{:>2} KiB x {:>2} senders: {:>7.1} MiB/s written ({:.1} of batches), fio {:>7.1} MiB/s, ratio {:.2} (relay {:.2}); mean group {:.1} KiB, {:.2} bytes to the device a byte of log, processor us a MiB node {:.0} senders {:.0}, p50 {:.0} us, p99 {:.0} us",
+            "{:>2} KiB x {:>2} senders: {:>7.1} MiB/s written ({:.1} of batches), fio {:>7.1} MiB/s, ratio {:.2} (relay {:.2}); mean group {:.1} KiB, {:.2} device bytes per log byte, CPU us per MiB: node {:.0}, senders {:.0}, p50 {:.0} us, p99 {:.0} us",
             self.kib,
             self.senders,
             mib(&self.ours),

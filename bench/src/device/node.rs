@@ -329,7 +329,7 @@ fn segment(
 pub(super) struct Metrics(String);
 
 impl Metrics {
-    /// Returns the sum of `sextant_segment_NAME` over all labels.
+    /// Returns the sum over all labels of the metric `name`, given without its prefix "sextant_segment_".
     pub(super) fn total(&self, name: &str) -> f64 {
         let wanted = format!("sextant_segment_{name}");
         let lines = self.0.lines().filter_map(|line| line.strip_prefix(wanted.as_str()));
@@ -337,7 +337,8 @@ impl Metrics {
         of_name.filter_map(|rest| rest.rsplit_once(' ')?.1.parse::<f64>().ok()).sum()
     }
 
-    /// Returns the value of `sextant_segment_NAME` whose single label equals `value`, or zero if there is none yet.
+    /// Returns the value of the metric `name` (without its prefix "sextant_segment_") whose single label equals `value`, or zero
+    /// if there is none yet.
     pub(super) fn labelled(&self, name: &str, value: &str) -> f64 {
         let wanted = format!("sextant_segment_{name}{{");
         let lines = self.0.lines().filter_map(|line| line.strip_prefix(wanted.as_str()));

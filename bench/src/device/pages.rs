@@ -45,10 +45,10 @@ pub(super) fn run(args: &BenchArgs, sextant: &Path) -> Result<ResultTable, Bench
     let mut table = ResultTable::new("Storage node, pages");
     table.configuration = vec![
         SETTINGS.shown(),
-        format!("pages: {PAGES} of 8 KiB, every one in an image; one connection, requests in flight = depth"),
+        format!("pages: {PAGES} of 8 KiB, all stored as page images; one connection, requests in flight = depth"),
         "fio: O_DIRECT, io_uring, randread of 8 KiB over a file of the same size, one job".into(),
-        "relay: takes the same requests, reads 8 KiB from a file, answers, and does nothing else".into(),
-        format!("{rounds} rounds of {seconds} s each, node, relay and fio by turns"),
+        "relay: a minimal stand-in for a node that only receives the same requests, reads 8 KiB from a file and replies".into(),
+        format!("{rounds} rounds of {seconds} s each, alternating between node, relay and fio"),
     ];
     let node = Node::start(sextant, SETTINGS)?;
     // Placeholder nodes for the volume's other five segments.

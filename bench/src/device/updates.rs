@@ -69,7 +69,7 @@ pub(super) fn run(
         run.latencies_us.sort_unstable();
         let (after, disk, bytes) = (Written::of(node)?, node.disk_bytes()? as f64, run.bytes as f64);
         table.row(format!(
-            "  {:>4.0} s: {:>5.1} MiB/s of log received, {:.2} bytes written for each; on disk {:.2} times the pages, resident {:.0} MiB; p50 {:.1} ms, p99 {:.1} ms",
+            "  {:>4.0} s: {:>5.1} MiB/s of log received, {:.2} bytes written per log byte; disk usage {:.2} times the size of the pages, resident {:.0} MiB; p50 {:.1} ms, p99 {:.1} ms",
             started.elapsed().as_secs_f64(),
             bytes / time.as_secs_f64() / MIB,
             after.since(before).all() / bytes,
@@ -119,7 +119,7 @@ pub(super) fn after_a_drop(table: &mut ResultTable, node: &Node, volume: VolumeI
     }
     let kept = node.log_files_bytes()? as f64 / MIB;
     table.row(format!(
-        "dropped: noticed after {:.1} s, and {:.1} s later on disk {:.0} MiB instead of {:.0}: {kept:.0} MiB of log files kept for reuse ({:.0} before), {:.1} MiB of anything else",
+        "volume dropped: the node noticed after {:.1} s, and {:.1} s later used {:.0} MiB of disk, down from {:.0}: {kept:.0} MiB of log files kept for reuse ({:.0} before), {:.1} MiB of anything else",
         heard.as_secs_f64(),
         (last - heard).as_secs_f64(),
         least as f64 / MIB,

@@ -75,7 +75,7 @@ pub(crate) fn run(args: &BenchArgs, sextant: &Path) -> Result<ResultTable, Bench
     let rounds = args.rounds.unwrap_or(if args.quick { 2 } else { 20 }).max(1);
     let mut table = ResultTable::new("Another engine takes over");
     table.configuration.push(format!(
-        "{REPLICAS} replicas, 1 router; {} clients at the router, each commits one row after the other; {rounds} rounds",
+        "{REPLICAS} replicas, 1 router; {} clients connected through the router, each committing one row at a time; {rounds} rounds",
         args.clients
     ));
     let all = args.changes.is_empty();
@@ -118,11 +118,11 @@ impl Series {
         let (p50, p99, longest) = (share(0.5), share(0.99), share(1.0));
         let [before, after] = self.found.map(|sum| sum * 100.0 / self.gaps.len().max(1) as f64);
         table.row(format!(
-            "{:<57} from the last acknowledgement to the first: p50 {p50:>5.0} ms, p99 {p99:>5.0}, longest {longest:>5.0}",
+            "{:<57} longest gap between acknowledged commits: p50 {p50:>5.0} ms, p99 {p99:>5.0}, longest {longest:>5.0}",
             change.words()
         ));
         table.row(format!(
-            "{:57} {} of {} times by another engine; {} statements with an error, {} sessions lost",
+            "{:57} another engine took over in {} of {} rounds; {} statements failed, {} sessions lost",
             "",
             self.others,
             self.gaps.len(),
@@ -181,7 +181,7 @@ fn series(
         series.others += usize::from(next.name != writer.name);
         series.gaps.push(gap);
         eprintln!(
-            "{}: {round} of {rounds}: {gap:.0} ms; {} after {}, the round took {:.1} s",
+            "{}: {round} of {rounds}: {gap:.0} ms; {} took over from {}, the round took {:.1} s",
             change.name(),
             next.name,
             writer.name,

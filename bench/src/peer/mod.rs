@@ -80,7 +80,7 @@ pub(crate) fn free_ports(count: u16) -> Result<u16, BenchError> {
         .ok_or_else(|| BenchError::Peer(format!("cannot find {count} consecutive free ports on 127.0.0.1")))
 }
 
-// Names that release 0.2.0 exported.
+// Aliases for the names that release 0.2.0 exported.
 #[deprecated(since = "0.3.0", note = "renamed to `Crashable`")]
 pub use self::Crashable as Crash;
 #[deprecated(since = "0.3.0", note = "renamed to `LogWriteCounters`")]

@@ -293,7 +293,9 @@ impl SextantCluster {
             }
             std::thread::sleep(Duration::from_millis(50));
         }
-        Err(BenchError::Peer(format!("there was no writer that all other engines follow within {limit:?}")))
+        Err(BenchError::Peer(format!(
+            "the cluster did not settle on one writer, with all other engines as replicas, within {limit:?}"
+        )))
     }
 
     /// Returns the page cache hit and miss counters of each reachable engine, by engine name.

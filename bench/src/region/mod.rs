@@ -44,7 +44,10 @@ pub(crate) fn run(args: &BenchArgs, sextant: &Path) -> Result<ResultTable, Bench
     regions[1].start(Some(&other))?;
     regions[1].until_follows()?;
     let took = began.elapsed().as_secs_f64();
-    table.row(format!("scale {} copied, and the cluster for it started, in {took:.1} s", args.scale));
+    table.row(format!(
+        "starting the second cluster and copying the data (scale {}) took {took:.1} s",
+        args.scale
+    ));
     measure_lag(args, &load, &regions, &mut table)?;
     changes(args, &mut regions, &mut table)?;
     Ok(table)
@@ -139,12 +142,12 @@ fn changes(args: &BenchArgs, regions: &mut [Region; 2], table: &mut ResultTable)
     }
     let longest_of = |gaps: &[Duration]| gaps.iter().max().map_or(0.0, Duration::as_secs_f64);
     table.row(format!(
-        "{} switchovers: nothing lost; writes again after {:.1} s at most",
+        "{} switchovers: nothing lost; writes resumed within {:.1} s",
         switched.len(),
         longest_of(&switched)
     ));
     table.row(format!(
-        "{} promotions after the other cluster was killed: {lost} acknowledged rows lost, all within {:.0} ms; writes after {:.1} s at most",
+        "{} promotions after the other cluster was killed: {lost} acknowledged rows lost, all within {:.0} ms; writes resumed within {:.1} s",
         promoted.len(),
         longest.as_secs_f64() * 1e3,
         longest_of(&promoted)

@@ -93,7 +93,7 @@ fn row(table: &mut ResultTable, name: &str, mib: u32, times: &Times) {
     ));
 }
 
-/// Writes, kills the server, waits for the first commit, counts the rows.
+/// Runs the workload, kills the server, waits for the first commit after the restart, and checks the row counts.
 fn crash(side: &dyn Crashable, clients: u32, mib: u32, times: &mut Times) -> Result<(), BenchError> {
     eprintln!("{}: {mib} MiB of log ...", side.name());
     wait_until_steady(side.server()?)?;
@@ -102,8 +102,9 @@ fn crash(side: &dyn Crashable, clients: u32, mib: u32, times: &mut Times) -> Res
     let killed = side.crash()?;
     let first = probe::commit(&side.target(), BACK_LIMIT)?;
     let age = process::age(side.server()?).map(|age| age.saturating_sub(first.elapsed()));
-    let from_start =
-        age.ok_or_else(|| BenchError::Peer(format!("{}: the new process is gone", side.name())))?;
+    let from_start = age.ok_or_else(|| {
+        BenchError::Peer(format!("{}: the restarted server process has exited", side.name()))
+    })?;
     writers.crashed().verify(&side.target())?;
     times.written_mib.values.push(written);
     times.from_kill.values.push(first.duration_since(killed).as_secs_f64() * 1e3);

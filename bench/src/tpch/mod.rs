@@ -71,10 +71,11 @@ pub(crate) fn run(args: &BenchArgs, sextant: &Path) -> Result<ResultTable, Bench
         return Err(BenchError::Peer(message));
     }
     let (rounds, _) = args.rounds();
-    let mut table = ResultTable::new("TPC-H: milliseconds of each query, median, beside PostgreSQL alone");
+    let mut table =
+        ResultTable::new("TPC-H: median milliseconds per query, compared with standalone PostgreSQL");
     let ours = SextantCluster::start(sextant, args.segments)?;
     let theirs = Postgres::start(Replication::Alone)?;
-    table.configuration.push(format!("scale factor {scale}, {rounds} rounds by turns"));
+    table.configuration.push(format!("scale factor {scale}, {rounds} alternating rounds"));
     let sides: [&dyn SystemUnderTest; 2] = [&ours, &theirs];
     for side in sides {
         table.configuration.push(format!("{}: {}", side.name(), side.configuration()));

@@ -117,7 +117,7 @@ pub(crate) fn buckets(latencies_ms: impl IntoIterator<Item = f64>) -> Vec<(f64, 
     counts.into_iter().map(|(bucket, count)| (1.1f64.powi(bucket), count)).collect()
 }
 
-// Names that release 0.2.0 exported.
+// Aliases for the names that release 0.2.0 exported.
 #[deprecated(since = "0.3.0", note = "renamed to `ConnectionParams`")]
 pub use self::ConnectionParams as Target;
 #[deprecated(since = "0.3.0", note = "renamed to `Measurements`")]

@@ -235,7 +235,7 @@ impl BranchPoint {
         if self.requested_time.is_some() && self.requested_time != self.time {
             eprintln!(
                 "sextant: the archive's log of \"{}\" ends before the time that was asked for, or the volume did not exist yet. Commits \
-                 after the time that is printed, if there were any, are not in the new volume",
+                 after the printed time, if any, are not in the new volume",
                 self.name
             );
         }
@@ -274,7 +274,8 @@ impl BranchPoint {
         name: &str,
         copying: BranchCopyMode,
     ) -> Result<(VolumeInfo, ClusterView), BranchError> {
-        // The pin is named after the volume's ID, which is not known yet. A temporary mark protects the point until then.
+        // The permanent pin that protects the starting point from expiry is named after the new volume's ID, which is not known
+        // yet. A temporary retention mark protects the point until then.
         let kept = self.keep(&format!("{PIN_TEXT_PREFIX}{name}\"")).await?;
         let ((cluster, volume), archive) = (self.source, &self.place.archive);
         let origin =
@@ -319,7 +320,8 @@ pub(crate) async fn restore(restore: Restore) -> Result<(), BranchError> {
     let mut id = None;
     if !how.change.dry_run {
         let (made, view) = begin.make(&client, &to, BranchCopyMode::All).await?;
-        // The new volume is not archived in another cluster's archive, so record its name only in this cluster's.
+        // If the source archive belongs to another cluster, the new volume is not archived there, so its name is not recorded
+        // there.
         if begin.source.0 == view.cluster {
             place.record_name(&view, &to, now_micros()).await;
         }

@@ -38,8 +38,9 @@ pub(crate) fn text(micros: u64) -> String {
     at.map_or_else(|| "-".to_owned(), |at| at.format(FORMS[0]).to_string())
 }
 
-/// Reads `2026-12-20 22:15:00`, the same with `T`, `Z` or an offset, without seconds, a day alone, or `10m` for ten minutes ago. Without
-/// an offset it is UTC, as all times that this program prints.
+/// Parses a timestamp such as `2026-12-20 22:15:00`, a date alone, or a relative time such as `10m` (ten minutes ago). A timestamp
+/// may use `T` as its separator, omit the seconds, and end in `Z` or an offset. Without an offset it is UTC, like all times that
+/// this program prints.
 pub(crate) fn parse(text: &str) -> Result<Moment, String> {
     let text = text.trim();
     if let Some(ago) = ago(text) {

@@ -1,4 +1,4 @@
-//! Releases the archive pin on the starting point of a dropped volume.
+//! Releases a dropped volume's pin: the retention mark that keeps the volume's starting point from expiring in the archive.
 
 use sextant_history::archive;
 use sextant_history::catalog::read_entry;

@@ -88,7 +88,8 @@ impl ArchiveLocation {
         view: &ClusterView,
     ) -> Result<BranchPoint, BranchError> {
         let catalog = Catalog::read(&self.archive, cluster).await?;
-        // If the archive has not yet recorded an exchange of names, avoid choosing the volume that was set aside.
+        // The archive may not have recorded yet that a rewind swapped two volumes' names. Avoid choosing the volume that the
+        // rewind replaced.
         let live = view.volumes.iter().find(|volume| volume.name == text);
         let unrecorded =
             live.and_then(|live| catalog.get((view.cluster, live.id))).filter(|live| live.name() != text);

@@ -14,7 +14,8 @@ use crate::target::Target;
 
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// Settings of the role or the database must not cut the check short, or change what its names mean.
+/// Session settings that override those of the role and the database, which could otherwise abort the check or change how its
+/// names resolve.
 const SESSION: &str =
     "SET search_path = pg_catalog; SET statement_timeout = 0; SET default_transaction_read_only = on;
     SET default_transaction_isolation = 'read committed'";
@@ -36,7 +37,7 @@ pub(super) struct Server {
     sql_ca: Option<PathBuf>,
 }
 
-/// An engine that sessions can be opened on.
+/// A resolved engine, with what is needed to open SQL sessions on it.
 pub(super) struct Engine {
     address: String,
     config: Config,

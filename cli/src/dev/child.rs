@@ -1,4 +1,4 @@
-//! One process of a development cluster: started, watched, signalled.
+//! Starts, monitors and signals one process of a development cluster.
 
 use std::fs::{File, OpenOptions};
 use std::io::{self, Read, Seek, SeekFrom};
@@ -14,7 +14,7 @@ use super::layout::{ChildSpec, Layout};
 
 /// Size in bytes above which a log is rotated when its process restarts. One old log is retained.
 const LOG_BYTES_MAX: u64 = 64 << 20;
-/// How much of a log's end is searched for its last line. Bytes.
+/// Number of bytes at the end of a log that are searched for its last line.
 const LOG_TAIL_BYTES: u64 = 4096;
 /// Initial restart delay. It doubles up to [`BACKOFF_MAX`] until the process stays up for [`STEADY`].
 const BACKOFF_MIN: Duration = Duration::from_millis(100);

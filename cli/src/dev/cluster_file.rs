@@ -1,7 +1,6 @@
-//! `DIR/cluster.json`: what runs in a development cluster, for scripts, tests and `sextant status`.
+//! `DIR/cluster.json`, which lists the processes of a development cluster for scripts, tests and `sextant status`.
 //!
-//! Written whole by rename whenever something changes, so a reader sees one state or the next, never a mixture. A field
-//! is only ever added; readers ignore what they do not know.
+//! The file is replaced atomically by a rename on every change. Fields are only ever added, and readers ignore unknown ones.
 
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
@@ -19,7 +18,7 @@ const FILE: &str = "cluster.json";
 pub(crate) struct ClusterFile {
     /// Where clients connect: a libpq connection URL.
     pub(crate) postgres_url: String,
-    /// First port of the cluster's block; kept for the life of the data.
+    /// The first port of the cluster's port range. It never changes for a data folder.
     pub(crate) base_port: u16,
     /// The volume's segment layout; fixed at the first start.
     #[serde(default)]
@@ -32,7 +31,7 @@ pub(crate) struct ClusterFile {
     pub(crate) tls_dir: Option<PathBuf>,
     /// Process id of the supervisor; null once it has stopped.
     pub(crate) supervisor_pid: Option<u32>,
-    /// Whether SQL connections are answered.
+    /// Whether the cluster accepts SQL connections.
     pub(crate) ready: bool,
     pub(crate) children: Vec<Child>,
 }

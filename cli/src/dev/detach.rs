@@ -17,11 +17,11 @@ use super::supervisor::{postgres_url, print_line};
 
 /// Timeout for the cluster to accept SQL connections. Startup normally takes one or two seconds.
 const READY_PATIENCE: Duration = Duration::from_secs(60);
-/// How long a cluster may take to stop: three roles in a row, each killed after ten seconds.
+/// Timeout for a cluster to stop. The three roles stop in sequence, and each is killed after ten seconds.
 const STOP_PATIENCE: Duration = Duration::from_secs(40);
 const LOOK_EVERY: Duration = Duration::from_millis(50);
 
-/// Starts a supervisor in a session of its own and returns once SQL is answered.
+/// Starts a supervisor in a new process session and returns once the cluster accepts SQL connections.
 pub(crate) async fn start(dir: &Path, layout: &Layout) -> Result<(), DevError> {
     let logs = dir.join("logs");
     let path = logs.join("supervisor.log");

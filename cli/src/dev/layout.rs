@@ -27,9 +27,9 @@ use sextant_redo::SegmentLayout;
 
 use super::DevError;
 
-/// Base port when none is given: beside PostgreSQL's own 5432.
+/// The default base port, close to PostgreSQL's 5432.
 pub(crate) const DEFAULT_BASE_PORT: u16 = 5440;
-/// Ports from the base port on that belong to the cluster.
+/// Number of consecutive ports, starting at the base port, that belong to the cluster.
 pub(crate) const PORTS: u16 = 60;
 
 const META_MEMBERS: u16 = 3;
@@ -154,7 +154,8 @@ impl Layout {
         let meta =
             (1..=META_MEMBERS).map(|id| child(Role::Meta, id, Some(id - 1), META_RPC + id, META_HTTP + id));
         let storage = (1..=ZONES * nodes_per_az).map(|id| {
-            // Two in each zone come first, so that a cluster can be given spare nodes later.
+            // Number the first two nodes of every zone before any spare node, so that spare nodes can be added later without
+            // renumbering.
             let (pair, spare) = ((id - 1) / NODES_PER_AZ, (id - 1) % ZONES);
             let az = if pair < ZONES { pair } else { spare };
             child(Role::Segment, id, Some(az), STORAGE_RPC + id, STORAGE_HTTP + id)

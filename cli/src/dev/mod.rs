@@ -177,7 +177,7 @@ pub(crate) enum DevError {
     LoadOfFixed,
     #[error(transparent)]
     Autoscale(#[from] PolicyFileError),
-    #[error("the certificate of the cluster: {0}")]
+    #[error("cannot set up the cluster's certificate: {0}")]
     Tls(#[from] TlsError),
     #[error(transparent)]
     Folder(#[from] IdentityError),

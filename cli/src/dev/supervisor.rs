@@ -1,4 +1,4 @@
-//! The supervisor of a development cluster: starts all processes, restarts what dies, stops all in order.
+//! The supervisor of a development cluster. It starts all processes, restarts those that exit, and stops them in order.
 
 use std::io::Write;
 use std::os::unix::process::ExitStatusExt;
@@ -52,7 +52,7 @@ struct Supervisor<'a> {
     children: Vec<Child>,
     wishes: SupervisorOptions,
     ready: bool,
-    /// The replicas were started.
+    /// Whether the replicas have been started.
     has_replicas: bool,
     scaling: Scaling,
     began: Instant,
@@ -109,7 +109,7 @@ pub(crate) async fn run(
     print_line("stopping: engine, then storage, then metadata");
     tokio::select! {
         () = supervisor.stop_all(&mut exited) => {}
-        // A second signal kills at once: no acknowledged commit needs a clean stop.
+        // A second signal kills all processes immediately. Acknowledged commits survive without a clean shutdown.
         () = shutdown::wait_for_signal() => supervisor.kill_all(&mut exited).await,
     }
     let written = supervisor.write_file(None);
@@ -150,10 +150,10 @@ impl Supervisor<'_> {
                 }
                 sleep(FOLLOW_EVERY).await;
             }
-            // A closed channel: the supervisor is stopping.
+            // The channel is closed only when the supervisor is stopping.
             let _ = events.send(Event::Follows).await;
         };
-        // An archive is read on the thread that opened it.
+        // An archive must be read on the thread that opened it, so use a dedicated thread with a single-threaded runtime.
         let runtime = Builder::new_current_thread().enable_all().build();
         let began = runtime.and_then(|runtime| {
             std::thread::Builder::new().name("follow".to_owned()).spawn(move || runtime.block_on(follow()))
@@ -269,7 +269,7 @@ impl Supervisor<'_> {
         let events = self.events.clone();
         tokio::spawn(async move {
             sleep(pause).await;
-            // A closed channel: the supervisor is stopping.
+            // The channel is closed only when the supervisor is stopping.
             let _ = events.send(Event::Restart(index)).await;
         });
     }
@@ -280,7 +280,7 @@ impl Supervisor<'_> {
         let watch = tokio::spawn(async move {
             while !events.is_closed() {
                 if sql_port::probe(sql, Duration::from_secs(1)).await.is_ok() {
-                    // A closed channel: the supervisor is stopping.
+                    // The channel is closed only when the supervisor is stopping.
                     let _ = events.send(Event::Ready).await;
                     return;
                 }
@@ -292,7 +292,7 @@ impl Supervisor<'_> {
         }
     }
 
-    /// Stops role by role; kills what does not stop in time.
+    /// Stops the processes one role at a time, and kills those that do not stop in time.
     async fn stop_all(&mut self, exited: &mut mpsc::Receiver<Exited>) {
         self.ready = false;
         for role in [Role::Router, Role::Engine, Role::Segment, Role::Meta] {
@@ -408,7 +408,7 @@ impl Supervisor<'_> {
     }
 }
 
-/// The URL of the SQL front in libpq's form.
+/// Returns the libpq connection URL of the cluster.
 pub(crate) fn postgres_url(layout: &Layout) -> String {
     format!("postgresql://postgres@{}/postgres", layout.sql())
 }

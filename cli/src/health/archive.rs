@@ -14,7 +14,7 @@ const KINDS: [(&str, &str, &str); 3] = [
     (
         "damaged",
         "The volume itself is intact. Points in time that depend on the damaged object cannot be restored",
-        "Storage nodes repair what they still have the log for. Find out what changed the archive; `sextant history status` shows what can be restored",
+        "Storage nodes repair the damage where they still have the necessary log. Find out what changed the archive; `sextant history status` shows what can be restored",
     ),
     (
         "behind",

@@ -32,8 +32,9 @@ pub(crate) async fn explain(members: &[SocketAddr], error: &MetaError) -> (Strin
 fn judge(asked: usize, silent: &[SocketAddr], error: &MetaError) -> Problem {
     let names: Vec<String> = silent.iter().map(ToString::to_string).collect();
     let todo = match names.as_slice() {
-        [] => "Wait for the election of a leader, a second or two. If there is none then, look at the members' logs"
-            .to_owned(),
+        [] => {
+            "Wait a second or two for a leader to be elected. If none is, check the members' logs".to_owned()
+        }
         names => format!("Start these members again, with their data folders: {}", names.join(", ")),
     };
     Problem {

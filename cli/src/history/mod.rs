@@ -96,7 +96,7 @@ pub(crate) enum HistoryError {
     #[error("a restore point named \"{name}\" already exists, and was not changed. Choose another name")]
     KeptAlready { name: String },
     #[error(
-        "nothing was changed: \"{name}\" is a restore point that a volume depends on. Pass --yes if that volume was dropped, or has all pages itself"
+        "nothing was changed: \"{name}\" is a restore point that a volume depends on. Pass --yes if that volume was dropped, or has finished copying its pages from the archive"
     )]
     Needed { name: String },
     #[error(
@@ -113,7 +113,7 @@ struct Status {
     volumes: Vec<Summary>,
     /// Encrypted volumes with the nodes that do not archive them.
     refused: Vec<(VolumeId, Vec<NodeId>)>,
-    /// Some volumes cannot be read with the key that was given.
+    /// Whether some volumes cannot be decrypted with the given key.
     is_locked: bool,
 }
 
@@ -136,7 +136,7 @@ impl Serialize for Status {
 
 #[derive(Debug, Serialize)]
 struct Checked {
-    /// All of it was read, and nothing is damaged.
+    /// Whether the whole archive was read and nothing is damaged.
     ok: bool,
     groups: Vec<VerifyReport>,
 }

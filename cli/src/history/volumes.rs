@@ -20,7 +20,7 @@ pub(super) struct Summary {
     earlier_names: Vec<[String; 2]>,
     /// The volume that this one was created from, which holds the earlier history.
     origin: Option<VolumeId>,
-    /// The first and the last time of its own log that can be restored, UTC.
+    /// The earliest restorable time (UTC) in the volume's own log. `restorable_to` is the latest.
     restorable_from: Option<String>,
     restorable_to: Option<String>,
 }

@@ -124,7 +124,7 @@ impl Display for Done {
             State::Done => {
                 write!(
                     f,
-                    "{to} writes volume \"{volume}\" under epoch {epoch}, {took_ms} ms after {from} was asked"
+                    "{to} writes volume \"{volume}\" under epoch {epoch}, {took_ms} ms after {from} was asked to hand it over"
                 )
             }
         }

@@ -14,7 +14,7 @@ use crate::table::{Table, bytes, or_dash};
 pub(super) struct Listed {
     #[serde(flatten)]
     pub(super) node: Node,
-    /// Copies of protection groups that are placed on it.
+    /// Number of protection group copies on the node.
     pub(super) copies: usize,
 }
 

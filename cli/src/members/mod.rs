@@ -81,7 +81,7 @@ pub(crate) enum MembersError {
     #[error(transparent)]
     Lookup(#[from] LookupError),
     #[error(
-        "nothing was changed: {before} more members may fail now, and {after} afterwards. Pass --yes, or add a member first"
+        "nothing was changed: the group tolerates {before} more member failures now, but would tolerate only {after} afterwards. Pass --yes, or add a member first"
     )]
     NotConfirmed { before: usize, after: usize },
     #[error("the membership change was reverted by another command: {now}")]

@@ -19,7 +19,7 @@ use crate::status::report::{PgStatus, Report, Segment, Volume};
 use crate::table::Table;
 use crate::target::Ask;
 
-/// Delay between the two samples, in which a healthy copy catches up with the first.
+/// Delay between the two samples, long enough for a healthy copy to reach the LSN that was durable in the first.
 const APART: Duration = Duration::from_millis(300);
 
 #[derive(Debug, Args)]

@@ -139,7 +139,7 @@ fn group_of<'a>(view: &'a ClusterView, copy: &DrainedCopy) -> Option<&'a PgInfo>
     volume.pgs.iter().find(|pg| pg.pg == copy.pg)
 }
 
-/// Notes where the copy would go, or why it cannot.
+/// Records the node that the copy would move to, or the reason that it cannot move.
 async fn plan(
     client: &MetaClient,
     view: &ClusterView,

@@ -37,7 +37,7 @@ fn time(text: &str) -> Result<u32, String> {
 #[derive(Debug, Serialize)]
 struct Outcome {
     nodes: Vec<NodeId>,
-    /// Whether they can be stopped without commits waiting.
+    /// Whether the nodes can be stopped without blocking commits.
     can_stop: bool,
     for_s: u32,
     state: State,

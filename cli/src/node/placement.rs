@@ -48,7 +48,7 @@ impl Display for Places {
         write!(f, "{table}")?;
         write!(
             f,
-            "a new protection group gets a copy on each node that is next; a replaced copy goes to the best node in its zone that has no copy of that group"
+            "a new protection group gets a copy on each node marked as next; a replaced copy goes to the best node in its zone that has no copy of that group"
         )
     }
 }

@@ -51,7 +51,7 @@ pub(crate) enum RegionError {
     Target(#[from] TargetError),
     #[error(transparent)]
     Meta(#[from] MetaError),
-    #[error("the other region: {0}")]
+    #[error("request to the other region failed: {0}")]
     Other(MetaError),
     #[error("--from: {0}")]
     From(#[from] LookupError),
@@ -68,7 +68,7 @@ pub(crate) enum RegionError {
     )]
     Itself,
     #[error(
-        "there is a volume \"{name}\" here with data of its own, and it was left as it is. --anew keeps it under another name and has a \
+        "there is a volume \"{name}\" here with data of its own, and it was left as it is. Pass --anew to rename it and let a \
          new copy take its place; the engine that writes it is stopped and starts again as a follower"
     )]
     Exists { name: String },

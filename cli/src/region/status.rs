@@ -16,7 +16,7 @@ struct Line {
     volume: String,
     /// `follower` or `primary`.
     role: &'static str,
-    /// The volume that is followed, and its cluster; for a primary the engine that follows.
+    /// For a follower, the source volume and its cluster. For a primary, the engine that replicates from it.
     other: Option<String>,
     state: String,
     lag_ms: Option<f64>,

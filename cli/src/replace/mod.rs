@@ -120,7 +120,7 @@ async fn revert(which: Which) -> Result<(), ReplaceError> {
     asked.show_end(&plan)
 }
 
-/// The replacement of `old` that is under way.
+/// Returns the replacement of node `old` that is in progress, if any.
 pub(crate) fn pending(group: &PgInfo, old: NodeId) -> Option<Replacement> {
     group.replacements.iter().find(|replacement| replacement.old == old).copied()
 }

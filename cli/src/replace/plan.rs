@@ -16,7 +16,7 @@ pub(super) enum State {
     Begun,
     /// The new node is a member, the old one is not.
     Finished,
-    /// Under way, to be undone; nothing was changed.
+    /// A dry run of `revert`: the replacement is in progress, and nothing was changed.
     ToRevert,
     /// The old node is a member, the new one is not.
     Reverted,

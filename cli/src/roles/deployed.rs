@@ -10,7 +10,7 @@ fn folder() -> PathBuf {
     PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("../deploy")
 }
 
-/// The command of a unit as systemd starts it on the first host, with the files of `deploy/`.
+/// Parses the command line of a role's systemd unit as it would run on the first host, with the files in `deploy/`.
 fn started(role: &str) -> Verb {
     let text = |path: &str| std::fs::read_to_string(folder().join(path)).expect(path);
     let unit = text(&format!("systemd/sextant-{role}.service"));

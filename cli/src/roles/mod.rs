@@ -28,7 +28,7 @@ pub(crate) mod router;
 pub(crate) mod segment;
 pub(crate) mod settings;
 
-/// Why a role ended other than by a signal.
+/// An error that ended a server role. Shutdown by signal is not an error.
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub(crate) enum RoleError {
@@ -129,7 +129,7 @@ fn metadata(flags: Vec<Address>, file: Vec<Address>) -> Result<Vec<SocketAddr>, 
     Address::look_up_all(&given).map_err(|source| RoleError::Lookup { key: "meta", source })
 }
 
-/// A list: the flags' when any was given, else the file's.
+/// Returns the list from the flags if it is not empty, and otherwise the list from the configuration file.
 fn list<T>(flags: Vec<T>, file: Vec<T>) -> Vec<T> {
     if flags.is_empty() { file } else { flags }
 }

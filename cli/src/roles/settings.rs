@@ -11,7 +11,7 @@ use sextant_node::access::AccessPolicy;
 use sextant_node::config;
 use sextant_node::settings::{self, Setting, Settings, Source};
 
-/// Keys that every role has beside those of its options.
+/// Configuration keys that every role has in addition to its own options.
 const OF_ALL: [&str; 2] = ["log", "log_format"];
 
 /// The keys of the role that this process runs, with the flags that it was given.

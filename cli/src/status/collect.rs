@@ -120,7 +120,8 @@ async fn volume(
             address: engine.advertise,
             http: engine.http,
         }),
-        // Before the first opening there are no copies, and none is missing.
+        // Segments are created when a writer first opens the volume. Until then, omit the group instead of reporting its copies as
+        // missing.
         pgs: info.pgs.iter().filter(|pg| pg.members.iter().any(|copy| copy.created)).map(group).collect(),
     }
 }

@@ -153,7 +153,7 @@ fn few_zones(volume: &Volume) -> Option<Problem> {
         what: format!("degraded: the six copies of a protection group lie in {fewest} of 3 zones"),
         for_s: None,
         writes: "Writes continue. The loss of one zone would stop them".to_owned(),
-        data: "Nothing is lost. The loss of one zone may lose what was acknowledged".to_owned(),
+        data: "Nothing is lost. Losing one zone may lose acknowledged commits".to_owned(),
         todo: "Add storage nodes in other zones, then clone the volume: a new volume spans three zones"
             .to_owned(),
     })
@@ -179,7 +179,9 @@ fn of_node(node: &Node, report: &Report) -> Option<Problem> {
     let data = match fewest {
         None => "It holds no data".to_owned(),
         Some((up, all)) => {
-            format!("Nothing is lost: of each of its protection groups at least {up} of {all} copies answer")
+            format!(
+                "Nothing is lost: each of its protection groups has at least {up} of {all} copies responding"
+            )
         }
     };
     let todo = match (node.alive, copies) {

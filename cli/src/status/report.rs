@@ -53,7 +53,7 @@ impl Report {
     }
 }
 
-/// A copy of a volume that was dropped, or on a node that is no member of its group any more.
+/// An obsolete copy: its volume was dropped, or its node is no longer a member of the protection group.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
 pub(crate) struct Leftover {
     pub(crate) node: NodeId,
@@ -211,7 +211,7 @@ pub(crate) struct BrokenDefinition {
     pub(crate) effect: String,
 }
 
-/// A session with an open transaction, or a statement outside of one.
+/// The session with the oldest open transaction. A statement outside a transaction block also counts.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub(crate) struct OldestTransaction {
     pub(crate) pid: i64,
@@ -231,7 +231,7 @@ pub(crate) struct OldestTransaction {
 pub(crate) struct PgStatus {
     pub(crate) pg: PgId,
     pub(crate) membership: MembershipEpoch,
-    /// Copies that answer.
+    /// Number of copies that respond.
     pub(crate) up: usize,
     /// Whether a write quorum accepts log, so that commits complete.
     pub(crate) writable: bool,

@@ -35,7 +35,7 @@ pub(super) struct Sample {
 pub(super) struct Counts {
     pub(super) statements: f64,
     pub(super) errors: f64,
-    /// Commits, and the seconds that they took together.
+    /// Number of commits. The next field is their total duration in seconds.
     pub(super) commits: f64,
     pub(super) commit_seconds: f64,
     pub(super) log_bytes: f64,

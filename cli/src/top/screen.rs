@@ -71,7 +71,7 @@ fn figures(sample: &Sample, before: Option<&Sample>) -> Line<'static> {
     let Some(before) = before else { return Line::from("rates appear after the next refresh") };
     let rates = sample.rates(before);
     Line::from(format!(
-        "{:.0} statements/s   {:.0} errors/s   {:.0} commits/s of {:.1} ms   log {}/s   oldest commit waits {:.1} s",
+        "{:.0} statements/s   {:.0} errors/s   {:.0} commits/s averaging {:.1} ms   log {}/s   oldest commit waits {:.1} s",
         rates.statements_per_s,
         rates.errors_per_s,
         rates.commits_per_s,
@@ -117,7 +117,7 @@ fn node_table(nodes: &[Node]) -> Table<'static> {
 
 fn session_table(sessions: &[Session]) -> Table<'static> {
     let row = |session: &Session| {
-        // Line breaks and control characters of a statement would tear the screen.
+        // Line breaks and control characters in a statement would corrupt the display.
         let query =
             session.query.as_deref().unwrap_or_default().split_whitespace().collect::<Vec<_>>().join(" ");
         let query: String = query.chars().filter(|c| !c.is_control()).collect();

@@ -1,8 +1,8 @@
-//! Pages read from every copy at the same read point, and compared byte for byte.
+//! Reads pages from every copy at the same read point and compares them byte for byte.
 //!
-//! The read point is the highest VDL that a copy has heard of; the copies' SCLs are asked for afterwards, so each record at
-//! or below the read point is on a write quorum by then, and a copy that is complete to the SCL of that quorum has them
-//! all. When the floor of the readers has passed a read point meanwhile, a newer one is taken.
+//! The read point is the highest VDL that any copy knows. The copies' SCLs are queried afterwards, when every record up to the
+//! read point is already on a write quorum, so a copy that has reached that quorum's SCL has all those records. If the minimum
+//! read point (PGMRPL) passes the read point meanwhile, a newer read point is chosen.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -55,7 +55,7 @@ fn answering(group: &Group<'_>, nodes: &mut Nodes, report: &mut Report) -> Vec<N
     asked
 }
 
-/// The pages that the newest log changed, then the first ones of the group.
+/// Returns the pages to compare: those changed by the newest log, then the first pages of the group.
 async fn candidates(group: &Group<'_>, nodes: &mut Nodes, pages_max: usize) -> BTreeSet<PageId> {
     let mut pages = BTreeSet::new();
     if let Some((node, state)) = group.best()

@@ -13,7 +13,7 @@ const KEPT: usize = 20;
 /// The results for all invariants.
 #[derive(Debug, Default, Serialize)]
 pub(crate) struct Report {
-    /// Nothing that was checked is violated.
+    /// Whether all checked invariants hold.
     pub(crate) ok: bool,
     pub(crate) cluster: ClusterId,
     pub(crate) checks: Vec<Check>,
@@ -24,7 +24,7 @@ pub(crate) struct Report {
 /// The results for one invariant.
 #[derive(Debug, Serialize)]
 pub(crate) struct Check {
-    /// I1 to I10.
+    /// The invariant's ID, I1 to I10.
     pub(crate) invariant: &'static str,
     /// The invariant in words.
     pub(crate) statement: &'static str,
@@ -38,7 +38,7 @@ pub(crate) struct Check {
     pub(crate) unchecked: Vec<String>,
 }
 
-/// Invariants that can be seen from outside: id, statement, what is counted.
+/// The invariants that can be checked from outside the cluster: ID, description, and the kind of item counted.
 const INVARIANTS: [(&str, &str, &str); 8] = [
     ("I1", "log that the writer reports as durable is on a write quorum", "protection groups"),
     ("I2", "the LSNs and epochs of a copy never decrease", "copies"),
@@ -59,7 +59,7 @@ const INVARIANTS: [(&str, &str, &str); 8] = [
 ];
 
 impl Report {
-    /// Notes one check of `id`.
+    /// Records the outcome of one check of invariant `id`.
     pub(crate) fn checked(&mut self, id: &'static str, outcome: CheckResult) {
         let check = self.check(id);
         check.checked += 1;
@@ -70,7 +70,7 @@ impl Report {
         }
     }
 
-    /// Notes that `id` could not be checked somewhere.
+    /// Records that one check of invariant `id` could not be made, and why.
     pub(crate) fn unchecked(&mut self, id: &'static str, why: String) {
         let check = self.check(id);
         if check.unchecked.len() < KEPT && !check.unchecked.contains(&why) {

@@ -86,7 +86,7 @@ impl Scope {
     }
 }
 
-/// The metadata service's view, and then every node's states.
+/// A snapshot of the metadata service's view and of every node's segment states, taken in that order.
 pub(crate) struct ClusterSnapshot {
     pub(crate) asked: Instant,
     pub(crate) answered: Instant,

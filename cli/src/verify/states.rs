@@ -59,7 +59,7 @@ async fn what_writers_say(look: &ClusterSnapshot) -> Vec<(VolumeId, Result<Lsn, 
 
 fn two_looks(first: &ClusterSnapshot, second: &ClusterSnapshot, report: &mut Report) {
     for group in first.groups() {
-        // The second view is newer than the first states.
+        // Compare with the second snapshot's metadata view, because it was taken after the first snapshot's segment states.
         let Some(volume) = second.view.volumes.iter().find(|volume| volume.id == group.volume.id) else {
             continue;
         };
@@ -130,7 +130,7 @@ async fn durability(group: &Group<'_>, vdl: Lsn, nodes: &mut Nodes, report: &mut
     }
 }
 
-/// Waits until every copy that answers has what the most complete one had.
+/// Waits until every responding copy has reached the SCL that the most complete copy had initially.
 async fn convergence(
     scope: &Scope,
     start: ClusterSnapshot,
@@ -159,7 +159,7 @@ async fn convergence(
 fn lagging(group: &Group<'_>, now: &ClusterSnapshot) -> Vec<(NodeId, Lsn)> {
     let Some((_, best)) = group.best() else { return Vec::new() };
     let scl = |node| match now.copy(node, group.segment) {
-        // A later opening may have truncated what the best copy had.
+        // A writer that opened the volume since then may have truncated the log that the most complete copy had.
         Some(state) if state.epochs.volume > best.epochs.volume => best.scl,
         Some(state) => state.scl,
         None => Lsn::ZERO,

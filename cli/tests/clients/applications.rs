@@ -1,6 +1,6 @@
-//! Applications in the languages of their clients, in a folder each.
+//! Runs test applications, each written for one client library and stored in its own folder.
 //!
-//! `SEXTANT_CLIENTS` names the folder where `.ci/clients` put the packages; without it that is `clients` in the target folder.
+//! `SEXTANT_CLIENTS` names the folder where `.ci/clients` installed the packages. The default is `clients` in the target folder.
 
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -77,7 +77,7 @@ impl Application {
         (!found).then(|| self.package.to_owned())
     }
 
-    /// Runs it on an empty database.
+    /// Runs the application on an empty database.
     pub(crate) fn run(&self, servers: &Servers) -> Outcome {
         output(&mut self.command(servers.sextant()?)).map(|_| ())
     }

@@ -1,4 +1,4 @@
-//! Several databases in one cluster, as PostgreSQL's own programs make, fill, list, copy and drop them.
+//! Tests creating, filling, listing, copying and dropping several databases in one cluster with PostgreSQL's client programs.
 
 use std::process::Command;
 
@@ -23,7 +23,7 @@ fn is(what: &str, wanted: &str, got: &str) -> Outcome {
     if wanted.trim() == got.trim() { Ok(()) } else { Err(format!("{what}: wanted\n{wanted}\ngot\n{got}")) }
 }
 
-/// Fails unless a program is refused with these words.
+/// Runs a program and checks that it fails with an error that contains `words`.
 fn refused(program: &mut Command, words: &str) -> Outcome {
     match output(program) {
         Err(said) if said.contains(words) => Ok(()),
@@ -77,7 +77,7 @@ fn several(port: u16) -> Outcome {
         "currently open database",
     )?;
 
-    // A dump that makes its database, and one of the whole cluster.
+    // Test a dump that includes CREATE DATABASE, and a dump of the whole cluster.
     let dump = output(program("pg_dump").args(["--create", "shop"]))?;
     output(program("dropdb").arg("shop"))?;
     psql(port, &dump)?;

@@ -1,4 +1,5 @@
-//! Moves `business.sql` with pg_dump into an emptied cluster, and into PostgreSQL, whose own dump must be identical.
+//! Dumps the `business.sql` database with pg_dump and restores it into an emptied cluster and into PostgreSQL, whose own dump must
+//! be identical.
 
 use std::process::Command;
 
@@ -17,7 +18,8 @@ const NEXT: &str = "
     INSERT INTO tickets (customer_id, ship_id, leaves) VALUES (1, 1, '2025-06-01 12:00+00') RETURNING number, deck, price;";
 const NEXT_ANSWERS: &str = "3\n103\n3\n4\n5030|lounge|0.00\n";
 
-/// `pg_restore --clean` drops the keys of partitions before their table's. PostgreSQL 15 refuses these three, too, and the restore goes on.
+/// The three errors expected from `pg_restore --clean`, which drops the keys of partitions before those of their parent table.
+/// PostgreSQL 15 reports them too, and the restore continues.
 const CLEANED: &str = r#"cannot drop inherited constraint "log_rest_pkey" of relation "log_rest"
 cannot drop inherited constraint "log_old_pkey" of relation "log_old"
 cannot drop inherited constraint "log_2025_pkey" of relation "log_2025""#;

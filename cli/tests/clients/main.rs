@@ -1,21 +1,21 @@
-//! Real clients on one cluster: a small application for each, which asserts what it gets, so that applications run
-//! unmodified.
+//! Tests that real client libraries and programs work unmodified. Each has a small application that asserts its results, and all
+//! share one cluster.
 //!
 //! ```text
 //! .ci/clients                              installs them
 //! cargo test -p sextant --test clients     all of them, or those with a word in their name
 //! ```
 //!
-//! | file | idea |
+//! | file | purpose |
 //! | --- | --- |
-//! | `applications` | programs in a folder each, run as they are |
-//! | `session` | what psql prints, compared with PostgreSQL's answers (`psql.session`) |
-//! | `databases` | several databases, by createdb, psql, pg_dump, pg_dumpall and dropdb |
-//! | `dump` | `business.sql` moves by pg_dump, from cluster to cluster and to PostgreSQL |
+//! | `applications` | runs the applications, each from its own folder |
+//! | `session` | compares psql's output with PostgreSQL's (`psql.session`) |
+//! | `databases` | several databases, using createdb, psql, pg_dump, pg_dumpall and dropdb |
+//! | `dump` | copies `business.sql` with pg_dump between clusters and to PostgreSQL |
 //! | `secure` | programs that log in with TLS and a password |
-//! | `servers` | the cluster, and a PostgreSQL beside it |
+//! | `servers` | the Sextant cluster and a PostgreSQL server for comparison |
 //!
-//! A client that is not installed is skipped, and said so; in CI that is a failure.
+//! A client that is not installed is skipped with a notice. In CI, a missing client is a failure.
 
 mod applications;
 mod databases;
@@ -60,7 +60,7 @@ fn main() -> ExitCode {
     conclusion.exit_code()
 }
 
-/// A test of a client on an empty database.
+/// Creates a test that runs one client on an empty database.
 fn trial(
     servers: &Arc<Servers>,
     name: &str,

@@ -23,13 +23,13 @@ pub(crate) struct Secure {
 
 impl Drop for Secure {
     fn drop(&mut self) {
-        // It may have ended by itself.
+        // The engine may already have exited.
         let _ = self.engine.kill();
         let _ = self.engine.wait();
     }
 }
 
-/// An authority, and a certificate for `localhost`.
+/// Creates a CA and a certificate for `localhost`.
 fn certificates(folder: &Path) -> Result<(), Box<dyn std::error::Error>> {
     let mut params = CertificateParams::new(Vec::new())?;
     params.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
@@ -93,7 +93,7 @@ impl Secure {
     }
 }
 
-/// Runs an application against an engine that wants TLS and a password.
+/// Runs an application against an engine that requires TLS and a password.
 pub(crate) fn logs_in(servers: &Servers, application: &Application) -> Outcome {
     let secure = Secure::start(servers)?;
     let mut command = application.command(secure.port);

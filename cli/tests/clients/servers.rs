@@ -57,8 +57,8 @@ fn emptied(port: u16) -> Result<u16, String> {
     })
 }
 
-/// A program that finds the server at `port` by the variables that PostgreSQL's clients read, and nothing of the tester's
-/// own settings. It is ended after `seconds`.
+/// Builds a command that connects to `port` through PostgreSQL's client environment variables and ignores the developer's own
+/// settings. It times out after `seconds`.
 pub(crate) fn client(program: impl AsRef<std::ffi::OsStr>, port: u16, seconds: u32) -> Command {
     let mut command = Command::new("timeout");
     command.args(["--kill-after=5", &seconds.to_string()]).arg(program);
@@ -84,7 +84,7 @@ pub(crate) fn output(command: &mut Command) -> Result<String, String> {
     }
 }
 
-/// Plays `business.sql`.
+/// Runs `business.sql`.
 pub(crate) fn set_up_business(port: u16) -> Outcome {
     let file = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/clients/business.sql");
     let mut psql = client("psql", port, 60);

@@ -1,6 +1,6 @@
-//! Commands of psql in `psql.session`, with what PostgreSQL 15 answers, and where Sextant answers otherwise, why.
+//! Runs the psql commands in `psql.session`. That file records PostgreSQL 15's output and, where Sextant's differs, the reason.
 //!
-//! A paragraph is played by a psql of its own:
+//! Each paragraph runs in a separate psql process:
 //!
 //! ```text
 //! \dt ships
@@ -9,7 +9,8 @@
 //! --< and what it prints
 //! ```
 //!
-//! With `UPDATE_ANSWERS=1` the answers are written anew, PostgreSQL's where it is installed; each difference then wants its reason.
+//! `UPDATE_ANSWERS=1` regenerates the recorded output, including PostgreSQL's if it is installed. A reason must then be added for
+//! each difference.
 
 use std::fmt::Write as _;
 use std::io::Write as _;

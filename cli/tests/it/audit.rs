@@ -13,7 +13,7 @@ use crate::replicas::{run, text};
 
 const PATIENCE: Duration = Duration::from_secs(30);
 
-/// A login from an address of its own: all of 127.0.0.0/8 is this host.
+/// Logs in from the source address `from`. Every address in 127.0.0.0/8 belongs to this host.
 async fn log_in(port: u16, from: [u8; 4], user: &str, password: &str) -> Result<Client, Error> {
     let socket = TcpSocket::new_v4().expect("a socket");
     socket.bind((Ipv4Addr::from(from), 0).into()).expect("an address of this host");

@@ -111,7 +111,7 @@ async fn a_clone_has_the_last_commit_of_a_stalled_writer_and_leaves_it_the_lease
         (cluster.status()["volumes"][0]["epoch"].clone(), cluster.engine().pid.expect("it runs"));
     run(&client, "insert into t values (2)").await;
     signal(engine, libc::SIGSTOP);
-    // Longer than a lease.
+    // Wait longer than the writer's lease lasts.
     tokio::time::sleep(Duration::from_millis(1500)).await;
     let cloned = sextant(&cluster, &["clone", "main", "--to", "test"]);
     signal(engine, libc::SIGCONT);
@@ -184,7 +184,7 @@ async fn an_archive_that_is_unmounted_is_named_and_a_lost_one_is_begun_anew() {
     let client = cluster.connect().await;
     run(&client, "create table t as select 1 as a").await;
     sextant(&cluster, &["history", "keep", "main", "--name", "begun"]).expect("archived");
-    // A file system with a write under way would not be unmounted.
+    // Let writes in progress finish, because a busy file system cannot be unmounted.
     tokio::time::sleep(Duration::from_secs(3)).await;
     let archive = cluster.data().join("archive");
     std::fs::rename(&archive, cluster.data().join("unmounted")).expect("moved");

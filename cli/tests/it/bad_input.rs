@@ -1,4 +1,4 @@
-//! Bad input: each a clear error, nothing lost, no panic.
+//! Tests that bad input causes a clear error, with no data loss and no panic.
 
 use std::io::{Read, Write};
 use std::net::{SocketAddr, TcpListener, TcpStream};
@@ -18,14 +18,14 @@ pub(crate) fn garbage() -> Vec<Vec<u8>> {
         b"GET / HTTP/1.1\r\nHost: x\r\n\r\n".to_vec(),
         b"\x16\x03\x01\x02\x00\x01\x00\x01\xfc\x03\x03".to_vec(),
         (0..=255).cycle().take(100_000).collect(),
-        // A startup packet of PostgreSQL that claims two gigabytes, and one of a protocol from the future.
+        // A PostgreSQL startup packet that claims a length of two gigabytes, and one with an unknown protocol version.
         vec![0x7f, 0xff, 0xff, 0xff, 0, 3, 0, 0],
         vec![0, 0, 0, 9, 0, 99, 0, 0, 0],
-        // A startup packet without its end.
+        // A truncated startup packet.
         vec![0, 0, 0, 20, 0, 3, 0, 0, b'u'],
         Vec::new(),
     ];
-    // Whole frames of every kind with payloads that mean nothing, and a torn one.
+    // Complete frames of every kind with meaningless payloads, and a truncated frame.
     for kind in 0..=255 {
         let mut bytes = Vec::new();
         frame::encode(&mut bytes, kind, 1, b"{\"nonsense\": [1, 2");
@@ -43,7 +43,7 @@ pub(crate) fn garbage() -> Vec<Vec<u8>> {
 pub(crate) fn send(addr: SocketAddr, bytes: &[u8]) {
     let mut stream = TcpStream::connect(addr).expect("the port is open");
     stream.set_read_timeout(Some(Duration::from_secs(20))).expect("option");
-    // The peer may close before all is sent: that is a right answer.
+    // The server may close the connection before everything is sent, which is a valid response.
     if stream.write_all(bytes).is_err() || stream.shutdown(std::net::Shutdown::Write).is_err() {
         return;
     }

@@ -9,7 +9,7 @@ use tempfile::TempDir;
 use crate::cluster::SEXTANT;
 use crate::turn::ClusterPermit;
 
-/// What a benchmark printed, or nothing when a peer is not installed.
+/// Runs a benchmark and returns its output, or `None` if a system that it compares with is not installed.
 fn run(arguments: &[&str]) -> Option<String> {
     let _turn = ClusterPermit::alone();
     let output = Command::new(SEXTANT).arg("bench").args(arguments).stdin(Stdio::null()).output();
@@ -117,7 +117,8 @@ fn replicas_show_commits_soon_and_cost_the_writer_little() {
     assert!(figure(&printed, "lag_writer_cpu_with_a_replica") > 0.0, "{printed}");
 }
 
-/// The benchmark fails by itself when an acknowledged row is lost or two engines write. A writer is only cut off where that can be done.
+/// The benchmark itself fails if an acknowledged row is lost or two engines write. Network isolation of the writer is tested only
+/// on machines that support it.
 #[test]
 #[ignore = "in .ci/long benchmarks"]
 fn failovers_of_every_kind_are_timed_and_lose_nothing() {

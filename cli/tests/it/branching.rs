@@ -63,7 +63,7 @@ async fn a_clone_goes_its_own_way_and_can_be_cloned() {
     wait_until(PATIENCE, "all pages are copied", || {
         std::fs::read_to_string(&log).is_ok_and(|log| log.contains("no longer depends on the archive"))
     });
-    // Neither its origins nor their archive are needed any more.
+    // The volume no longer needs the volumes that it was created from, or their archive.
     drop(second_engine);
     std::fs::rename(cluster.data().join("archive"), cluster.data().join("elsewhere")).expect("moved");
     let (_second_engine, port) = cluster.engine_for("second", "second", 2, &[]);
@@ -122,7 +122,7 @@ async fn a_session_sees_the_database_as_it_was() {
     run(&client, "CREATE TABLE t AS SELECT 0 AS a, 'main' AS b").await;
     let mut times = Vec::new();
     for n in 1..=5 {
-        // Early in a second, so that it ends before the next time is asked for.
+        // Insert at the start of a second, so that the INSERT finishes before the next full second, which is recorded as its time.
         let now: f64 = client
             .query_one("SELECT (extract(epoch FROM now()) % 1)::float8", &[])
             .await
@@ -209,7 +209,7 @@ async fn a_copied_volume_looks_back_without_the_archive_that_it_came_from() {
     let own = cluster.data().join("archive").display().to_string();
     let (_engine, port) = cluster.engine_for("old", "old", 1, &["--archive", &own]);
     let client = connect_to(port).await;
-    // While pages are copied, if there are still some to copy.
+    // Record a time while pages may still be being copied from the archive.
     let early = next_second(&client).await;
     std::thread::sleep(Duration::from_millis(1100));
     run(&client, "UPDATE t SET b = 'old'").await;

@@ -9,13 +9,13 @@ use serde_json::{Value, json};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
 
-/// The page asks every two seconds, on a busy machine.
+/// Timeout for the page to update on a busy machine. The page polls every two seconds.
 const PATIENCE: Duration = Duration::from_secs(20);
 /// Width and height of a screen.
 const DESK: (u32, u32) = (1100, 860);
 const TELEPHONE: (u32, u32) = (390, 844);
 
-/// A window, gone when dropped.
+/// A browser window that is closed on drop.
 struct Browser {
     driver: Child,
     /// chromedriver's stdout, held open because it would exit on a closed pipe.
@@ -39,7 +39,7 @@ impl Browser {
         });
         let address = format!("127.0.0.1:{}", port.expect("it says where it listens"));
         let mut browser = Browser { driver, _said: said, address, session: String::new() };
-        // A sandbox within a container, or for root, is refused.
+        // Chromium's sandbox does not start inside a container or as root.
         let arguments = ["--headless=new", "--no-sandbox", "--disable-gpu", "--disable-dev-shm-usage"];
         let wish = json!({"capabilities": {"alwaysMatch": {"goog:chromeOptions": {"args": arguments}}}});
         let session = browser.call("", wish).await;
@@ -83,7 +83,7 @@ impl Browser {
         self.call("/goog/cdp/execute", parameters).await;
     }
 
-    /// Waits until the page's text has all of these.
+    /// Waits until the page's text contains all of `parts`.
     async fn reads(&self, parts: &[&str]) {
         let began = Instant::now();
         loop {
@@ -98,7 +98,7 @@ impl Browser {
         }
     }
 
-    /// In how many columns the zones stand; whether something is wider than the screen.
+    /// Returns the number of columns in which the zones are laid out, and whether anything is wider than the screen.
     async fn columns(&self) -> (u64, bool) {
         let columns = "new Set([...document.querySelectorAll('.zone')].map((zone) => zone.offsetLeft)).size";
         let is_wide = "document.documentElement.scrollWidth > innerWidth";

@@ -1,4 +1,5 @@
-//! A data folder that release 0.2.0 left with broken definitions and misplaced rows opens, and `sextant check` leads to its repair.
+//! Tests that a data folder in which release 0.2.0 left broken definitions and misplaced rows can be opened, and repaired by
+//! following the advice of `sextant check`.
 
 use std::process::Command;
 use std::time::Duration;
@@ -41,7 +42,7 @@ async fn broken_definitions_fail_alone_and_the_check_repairs_them() {
     cluster.start(&[]);
     let (postgres, shop) = (cluster.connect().await, database(&cluster, "shop").await);
 
-    // Every row can be read, and bigint bounds were stored whole.
+    // Every row is readable, and partition bounds of type bigint were stored intact.
     let january = ("select id from readings where day < '2026-02-01' order by id", "1\n2\n2\n4");
     let bound = "select pg_get_expr(relpartbound, oid) from pg_class where relname = 'wide_1'";
     expect_rows(

@@ -1,5 +1,5 @@
-//! Unmodified clients: psql and pgbench, in all of pgbench's protocol modes. Skipped, and said so, where they are not
-//! installed.
+//! Tests unmodified psql and pgbench, the latter in all its protocol modes. The tests are skipped with a notice if the programs
+//! are not installed.
 
 use std::process::Command;
 use std::time::Duration;

@@ -1,7 +1,6 @@
-//! A whole cluster of real processes for a test: `sextant dev` on a temporary folder and a free block of ports.
+//! Runs a cluster of real processes for a test, using `sextant dev` with a temporary folder and a free range of ports.
 //!
-//! Whatever a test does to it, dropping it leaves no process behind: the supervisor is killed, and the kernel ends
-//! its children with it.
+//! Dropping the cluster never leaves a process running: the supervisor is killed, and the kernel then kills its children.
 
 use std::fs::File;
 use std::path::{Path, PathBuf};
@@ -21,7 +20,7 @@ use crate::turn::ClusterPermit;
 
 /// The program under test.
 pub(crate) const SEXTANT: &str = env!("CARGO_BIN_EXE_sextant");
-/// How long a cluster may take until it answers SQL; ten processes on a busy two-core machine.
+/// Timeout for a cluster to accept SQL connections. It allows for ten processes starting on a busy two-core machine.
 pub(crate) const READY: Duration = Duration::from_secs(60);
 
 /// `cluster.json`, as far as tests read it.
@@ -83,7 +82,7 @@ impl Cluster {
         cluster
     }
 
-    /// A cluster that answers SQL.
+    /// Starts a cluster and waits until it accepts SQL connections.
     pub(crate) fn started() -> Cluster {
         let mut cluster = Cluster::new();
         cluster.start(&[]);
@@ -95,7 +94,7 @@ impl Cluster {
         self.folder.path().join("data")
     }
 
-    /// The port of SQL.
+    /// Returns the SQL port.
     pub(crate) fn port(&self) -> u16 {
         self.ports.base
     }
@@ -114,7 +113,7 @@ impl Cluster {
         self.wait_ready();
     }
 
-    /// Starts the supervisor and waits for nothing.
+    /// Starts the supervisor without waiting for the cluster to be ready.
     pub(crate) fn launch(&mut self, options: &[&str]) {
         assert!(self.supervisor.is_none(), "already running");
         let output = File::options().create(true).append(true).open(self.output()).expect("output file");
@@ -127,7 +126,7 @@ impl Cluster {
         self.supervisor = Some(child);
     }
 
-    /// Waits until this supervisor says that SQL is answered.
+    /// Waits until this cluster's supervisor reports that SQL connections are accepted.
     pub(crate) fn wait_ready(&mut self) {
         let pid = self.supervisor.as_ref().expect("running").id();
         let deadline = Instant::now() + READY;
@@ -256,13 +255,13 @@ impl Cluster {
         pids
     }
 
-    /// A connection, waiting for the engine as long as a start may take.
+    /// Connects to the engine, retrying until the startup timeout expires.
     pub(crate) async fn connect(&self) -> Client {
         connect_to(self.port()).await
     }
 }
 
-/// A connection to the writer at `port`, waiting for it as long as a start may take.
+/// Connects to the writer at `port`, retrying until the startup timeout expires.
 pub(crate) async fn connect_to(port: u16) -> Client {
     let client = connect_to_writer(&[port], READY).await;
     client.unwrap_or_else(|| panic!("no SQL at port {port} after {READY:?}"))
@@ -309,7 +308,7 @@ impl StandaloneProcess {
         StandaloneProcess(command.spawn().expect("starts"))
     }
 
-    /// Waits until it ends by itself.
+    /// Waits until the process exits on its own.
     pub(crate) fn ended(&mut self, patience: Duration) -> ExitStatus {
         wait(&mut self.0, patience)
     }
@@ -363,7 +362,7 @@ pub(crate) fn wait(child: &mut Child, patience: Duration) -> ExitStatus {
     }
 }
 
-/// Runs a command that should end by itself within `patience`: its status and all it said.
+/// Runs a command that must exit within `patience`, and returns its exit status and all its output.
 pub(crate) fn output(command: &mut Command, patience: Duration) -> (ExitStatus, String) {
     let said = tempfile::NamedTempFile::new().expect("temporary file");
     let handle = || said.reopen().expect("second handle");

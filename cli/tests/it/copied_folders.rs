@@ -8,8 +8,8 @@ use crate::cluster::{Cluster, Ports, Process, StandaloneProcess, signal, wait_go
 
 const PATIENCE: Duration = Duration::from_secs(60);
 
-/// Copies a data folder except its lock and the note that older builds do not write. Starts over if the live process renames a
-/// file during the copy.
+/// Copies a data folder except its lock and `address.json`, which older builds do not write. Starts over if the live process
+/// renames a file during the copy.
 fn copy(from: &Path, to: &Path) {
     for _ in 0..100 {
         std::fs::create_dir(to).expect("a folder");
@@ -124,7 +124,7 @@ async fn a_copy_of_a_metadata_members_folder_does_not_vote() {
     };
     let known: Vec<String> = members.iter().map(|member| member.address.to_string()).collect();
     let itself = [format!("127.0.0.1:{}", ports.base), known[1].clone(), known[2].clone()];
-    // With the group's own list, and with one that names the copy.
+    // Try both the group's real member list and a list that has the duplicate's address.
     for peers in [&known[..], &itself] {
         let code = StandaloneProcess::start(&line(peers), &twin_log).ended(PATIENCE);
         let said = log(&twin_log);

@@ -1,4 +1,4 @@
-//! What `sextant dev` promises: it starts, restarts what dies, stops cleanly, finds its data again, leaves no orphans.
+//! Tests that `sextant dev` starts, restarts dead processes, stops cleanly, reuses its data and leaves no orphan processes.
 
 use std::process::Command;
 use std::time::{Duration, Instant};

@@ -81,7 +81,7 @@ async fn a_dropped_volume_leaves_nothing_and_its_engine_ends() {
     assert_eq!(status["leftovers"].as_array().map(Vec::len), Some(0), "{status:#}");
     wait_until(PATIENCE, "pages and log are gone", || {
         let held = held(&cluster.status());
-        // A slot for a list, and the active log file.
+        // All that may remain is one page store slot for a list, and the active log file.
         held.len() == 5 && held.iter().all(|(pages, log)| *pages <= 8192 && *log <= 64 << 20)
     });
 

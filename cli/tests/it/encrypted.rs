@@ -1,5 +1,5 @@
-//! Storage nodes of an encrypted cluster leave no plain text on their disks or in the archive, give back what was written, and start with
-//! the right key only.
+//! Tests that the storage nodes of an encrypted cluster leave no plaintext on disk or in the archive, return the data that was
+//! written, and start only with the right key.
 
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -51,7 +51,7 @@ fn files_with_text(cluster: &Cluster) -> (Vec<PathBuf>, usize) {
 fn holds_text(path: &Path) -> bool {
     let (bytes, text) = (std::fs::read(path).expect("readable"), SECRET.as_bytes());
     let mut rest = &bytes[..];
-    // Most bytes are zeros: only what may begin the text is looked at.
+    // Most bytes are zeros, so compare only where the marker's first byte occurs.
     while let Some(at) = rest.iter().position(|byte| *byte == text[0]) {
         if rest[at..].starts_with(text) {
             return true;
@@ -90,7 +90,7 @@ async fn an_encrypted_cluster_keeps_rows_and_no_plain_text() {
         "{said}"
     );
 
-    // Another key for every node, and all rows are there.
+    // Rotate the key of every node, and check that all rows are still readable.
     let (key, new) = (cluster.data().join("encryption.key"), cluster.data().join("new.key"));
     std::fs::write(&new, "c0".repeat(32)).expect("written");
     for node in cluster.role("segment") {
@@ -103,7 +103,7 @@ async fn an_encrypted_cluster_keeps_rows_and_no_plain_text() {
         assert!(!status.success() && said.contains("not the one that protects"), "{said}");
     }
     std::fs::rename(&new, &key).expect("exchanged");
-    // It stays encrypted without being asked to.
+    // The cluster stays encrypted when it is restarted without `--encrypt`.
     cluster.start(&[]);
     assert_eq!(count_rows(&cluster).await, ROWS);
     cluster.stop();
@@ -194,7 +194,7 @@ async fn the_archive_of_an_encrypted_cluster_takes_its_key() {
     assert!(status.success() && text.contains("protected by the new key"), "{text}");
     assert!(!history("status", &old_key).0.success());
 
-    // Another cluster gets the volume, out of the archive alone.
+    // Restore the volume into another cluster, using only the archive.
     let mut cluster = Cluster::new();
     cluster.start(&["--encrypt"]);
     let restore = ["restore", "main", "--to", "old", "--archive", at];

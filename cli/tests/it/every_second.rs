@@ -1,4 +1,5 @@
-//! Every second of a recorded time, looked back at, is what a model says: rows and sums, by table and by index, and which tables there were.
+//! Records a workload, then queries each second of it by time travel and compares the result with a model: rows and sums, read by
+//! table scan and by index, and which tables existed.
 //!
 //! `SEXTANT_SECONDS=600 cargo test -p sextant --test it every_second` records for ten minutes.
 
@@ -13,9 +14,9 @@ use crate::replicas::{run, text};
 
 /// Default duration of the recording, in seconds.
 const SECONDS: u64 = 35;
-/// Changes are begun in this part of each second, in milliseconds.
+/// The part of each second, in milliseconds, during which changes may start.
 const BUSY: (u64, u64) = (0, 700);
-/// Later than that a change may belong to the next second.
+/// A change that finishes more than this many milliseconds into a second may belong to the next second.
 const LATE: u64 = 970;
 const KEPT: &str = "select count(*) || ' ' || coalesce(sum(id), 0) || ' ' || coalesce(sum(v), 0) from t";
 const BY_INDEX: &str = "select count(*) from t where v = 7";
@@ -35,7 +36,7 @@ impl Random {
 struct Seen {
     rows: String,
     by_index: String,
-    /// Whether there was a table that comes and goes.
+    /// Whether the extra table, which the workload repeatedly creates and drops, existed.
     has_other: bool,
 }
 

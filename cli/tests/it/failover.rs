@@ -14,7 +14,7 @@ use crate::replicas::{any_engine, run, text, until};
 
 const PATIENCE: Duration = Duration::from_secs(60);
 
-/// An engine beside the cluster's own, at the `number`th port above that one's.
+/// Starts an extra engine whose SQL port is `number` above that of the cluster's own engine.
 fn start_engine(cluster: &Cluster, name: &str, number: u16, tier: &str) -> StandaloneProcess {
     let at = |port: u16| format!("127.0.0.1:{}", cluster.port() + port);
     let own =
@@ -116,7 +116,7 @@ async fn a_writer_that_a_replica_hears_outlives_its_lease() {
     let replica = any_engine(port).await;
     until(&replica, "select sum(n) from t", "1").await;
 
-    // The leader hears the replica alone, for several leases.
+    // Cut the writer off from the metadata leader for several lease periods. The leader then hears only from the replica.
     link.set(Fault::HalfOpen(BlockedDirection::Both));
     wait_until(PATIENCE, "the lease is not renewed", || {
         std::fs::read_to_string(&log).expect("a log").contains("the lease could not be renewed")

@@ -9,7 +9,7 @@ use crate::cluster::{
 };
 
 const CLIENTS: i32 = 8;
-/// Commits that a phase must see; a few seconds at most on a slow machine.
+/// Number of commits that each phase waits for. They take at most a few seconds on a slow machine.
 const SOME: u64 = 200;
 const PATIENCE: Duration = Duration::from_secs(60);
 
@@ -23,7 +23,7 @@ pub(crate) async fn create_bank(cluster: &Cluster) {
     bank::create_tables(&cluster.connect().await).await.expect("tables and rows");
 }
 
-/// Clients with numbers from `first` on, and one that reads.
+/// Starts the bank workload: writing clients numbered from `first`, and one reader.
 pub(crate) fn start_load(port: u16, first: i32) -> BankWorkload {
     BankWorkload::start(&[port], LoadConfig { first, tellers: CLIENTS, readers: 1, patience: PATIENCE })
 }
@@ -86,7 +86,7 @@ async fn commits_go_on_without_a_zone_and_after_its_return() {
         lowest_scl(&cluster.status()) >= Some(vdl)
     });
 
-    // Now another zone can go: the returned copies carry the quorum.
+    // Kill another zone. The write quorum now depends on the restarted copies.
     kill_zone(&cluster, 2);
     some(&load).await;
     let outcome = load.stop().await;

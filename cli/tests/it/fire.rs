@@ -7,7 +7,7 @@ use sextant_fire::{FireConfig, StopCondition};
 use crate::cluster::SEXTANT;
 use crate::turn::ClusterPermit;
 
-/// Long enough for one fault of each of the opening's kinds on a busy machine.
+/// Long enough, on a busy machine, for one fault of each kind with which a run begins.
 const UNDER_FIRE: Duration = Duration::from_secs(25);
 
 #[test]

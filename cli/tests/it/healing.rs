@@ -1,5 +1,5 @@
-//! Storage nodes keep each other whole with the engine dead: one that was away for longer than its peers keep log comes back
-//! to equal SCLs and byte-equal pages, and flipped bits in its files are found and repaired while it serves.
+//! Tests that storage nodes repair each other while no engine is running. A node that was down for longer than its peers retain
+//! log reaches the same SCLs and identical pages. Flipped bits in a node's files are found and repaired while it serves requests.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;
@@ -18,7 +18,7 @@ use crate::cluster::{Cluster, Process, StandaloneProcess, signal, wait_gone, wai
 
 const PATIENCE: Duration = Duration::from_secs(90);
 const REPAIRED: &str = "sextant_segment_damage_repaired_total";
-/// The shortest log that a node can be told to keep.
+/// Options that give a node the smallest allowed log.
 const SHORT_LOG: [&str; 8] = [
     "--log-file-bytes",
     "8388608",
@@ -50,7 +50,7 @@ impl Storage {
         self.ask_all(&[request]).await.remove(0)
     }
 
-    /// Sends requests together. Their replies, in the same order.
+    /// Sends the requests together and returns their replies in the same order.
     async fn ask_all(&mut self, requests: &[Request]) -> Vec<Reply> {
         let mut bytes = Vec::new();
         for (id, request) in (1..).zip(requests) {
@@ -149,7 +149,7 @@ async fn damage_in_log(node: &Process) -> f64 {
     metric(node.http, r#"sextant_segment_damage_found_total{what="log"}"#).await
 }
 
-/// Flips a bit every so many bytes in the first part of a file, if it is there.
+/// Flips one bit every `every` bytes, `times` times from offset `first`, if the file exists.
 fn rot(path: &Path, first: u64, every: u64, times: u64) {
     let file = match std::fs::File::options().read(true).write(true).open(path) {
         Err(error) if error.kind() == std::io::ErrorKind::NotFound => return,

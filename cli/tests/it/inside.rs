@@ -46,7 +46,7 @@ async fn strangers_neither_join_nor_read() {
     let replica = any_engine(cluster.port() + 1).await;
     until(&replica, "SELECT count(*) FROM t", "1").await;
 
-    // Clients may have TLS as well, and check whom they talk to.
+    // SQL clients can also use TLS and verify the server.
     if installed("psql") {
         let ca = cluster.data().join("certs/ca.crt");
         let at = format!("host=127.0.0.1 port={} user=postgres dbname=postgres", cluster.port());
@@ -100,9 +100,9 @@ async fn strangers_neither_join_nor_read() {
     cluster.stop();
 }
 
-/// Half-open connections to each port at a time.
+/// Number of half-open connections held to each port at a time.
 const HELD: usize = 30;
-/// What a process may hold for each of them, and what its memory may grow by for other reasons.
+/// Memory that a process may use per held connection, in KiB. The next constant allows for unrelated growth.
 const EACH_KIB: u64 = 64;
 const SLACK_KIB: u64 = 8 << 10;
 

@@ -1,7 +1,8 @@
-//! Data folders that earlier builds wrote, one a format: each opens whole, answers as it did, and takes writes.
+//! Tests data folders written by earlier builds, one per format. Each must open intact, return the same results as before, and
+//! accept writes.
 //!
-//! `kept/format-N.tar.gz` is the folder of `sextant dev` after `kept/format-N.sql` and a clean stop, without logs, locks and
-//! log files made for later. It is never written anew: a build that cannot open it breaks a promise.
+//! `kept/format-N.tar.gz` is the folder of `sextant dev` after running `kept/format-N.sql` and a clean stop, without process logs,
+//! locks and preallocated log files. It is never regenerated: a build that cannot open it breaks the compatibility guarantee.
 
 use std::fs::File;
 use std::path::Path;
@@ -13,7 +14,7 @@ use tokio_postgres::{Client, NoTls, SimpleQueryMessage};
 use crate::audit::trail_with;
 use crate::cluster::{Cluster, SEXTANT, output, wait_until};
 
-/// What the release that wrote format 1 answered: a query, and its rows as psql -At prints them.
+/// Queries with the rows that the release that wrote format 1 returned, as psql -At prints them.
 const FORMAT_1: &[(&str, &str)] = &[
     (
         "select count(*), sum(id), sum(balance), min(born), max(noted), sum(ratio), sum(big),
@@ -29,7 +30,7 @@ const FORMAT_1: &[(&str, &str)] = &[
         "select id, length(body), pages, seal from app.letter order by id",
         "1|300000|7|red\n2|15000|9|red\n3|0|7|red\n4||7|red",
     ),
-    // Views, with the names that their columns had then.
+    // Views keep the column names that they had at creation.
     (
         "select * from app.debt order by id limit 3",
         "1|customer 1|165.00|0\n2|customer 2|135.10|10\n4|customer 4|135.30|10",
@@ -40,7 +41,7 @@ const FORMAT_1: &[(&str, &str)] = &[
         "1|customer 1|happy|1|1|1970|cus|t\n5|customer 5|fine|6|5|1970|cus|t\n7|customer 7|happy|9|7|1970|cus|t",
     ),
     ("select count(*), sum(whole), sum(year) from app.mild", "100|18750|197000"),
-    // By indexes: on columns, on an expression, partial.
+    // Queries that use indexes: column indexes, an expression index and a partial index.
     ("select count(*), sum(a), max(c) from pairs where b > 50", "50|515|p99"),
     ("select initials, code, share from app.customer where email = 'c7@example.org'", "CU|c7    |7"),
     ("select id from app.orders where lower(note) = 'note 2998'", "2998"),
@@ -145,7 +146,7 @@ const REFUSALS_4: &[(&str, &str)] = &[
     ("select * from app.later", "55000"),
 ];
 
-/// Statements whose refusal shows that constraints came along, with their SQLSTATEs.
+/// Statements that must fail because the stored constraints still apply, with their SQLSTATEs.
 const REFUSALS: &[(&str, &str)] = &[
     ("insert into app.customer (full_name, email) values ('x', 'c7@example.org')", "23505"),
     ("insert into app.customer (full_name, balance) values ('x', -5000)", "23514"),
@@ -383,7 +384,7 @@ async fn a_data_folder_of_format_13_has_its_exact_times_and_names() {
     check(&client, &[(rows, "1,4")]).await;
     let moments =
         client.query_one("select first::text, second::text from moments", &[]).await.expect("two times");
-    // Both are from before the rewind, and within one second.
+    // Both times are before the rewind and lie within one second.
     for (column, seen) in [(0, "1"), (1, "1,2")] {
         let time: String = moments.get(column);
         client.batch_execute(&format!("set sextant.as_of = '{time}'")).await.expect("it is archived");
@@ -418,7 +419,7 @@ async fn opens_whole(archive: &str, base_port: u16, answers: &[&[(&str, &str)]])
         assert_eq!(error.code().map(|c| c.code()), Some(*code), "{statement}: {error}");
     }
 
-    // Defaults, sequences and generated columns go on where they were.
+    // Defaults and generated columns still work, and sequences continue from their stored positions.
     let insert =
         "insert into app.customer (full_name) values ('Zoë') returning id > 300, initials, share, feeling";
     check(&client, &[(insert, "t|ZO|50|content")]).await;

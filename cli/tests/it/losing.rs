@@ -14,9 +14,9 @@ use crate::prometheus::Prometheus;
 use crate::{browser, panels};
 
 const PATIENCE: Duration = Duration::from_secs(5);
-/// How long `sextant health` may take to name a fault.
+/// Timeout for `sextant health` to report a fault.
 const NAMED_WITHIN: Duration = Duration::from_secs(10);
-/// How long until its alert fires and a panel shows it: scraped every second, on a busy machine.
+/// Timeout for a fault's alert to fire and for a panel to show it, with a scrape every second on a busy machine.
 const SHOWN_WITHIN: Duration = Duration::from_secs(30);
 /// Size of the disk to fill: more than the node otherwise uses in this test.
 const DISK_BYTES: u64 = 2 << 30;
@@ -44,7 +44,7 @@ impl Watched {
         }
     }
 
-    /// Waits until `alert` fires, and a series of the panel has such a value.
+    /// Waits until `alert` fires and one of the panel's series has a value that satisfies `has`.
     async fn is_shown(&self, alert: &str, panel: &str, has: impl Fn(f64) -> bool) {
         let Some(prometheus) = &self.prometheus else { return };
         let began = Instant::now();

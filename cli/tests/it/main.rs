@@ -1,41 +1,41 @@
-//! Tests of whole clusters: real processes on loopback, real clients, real signals.
+//! Tests of whole clusters, with real processes on loopback, real clients and real signals.
 //!
-//! | module | idea |
+//! | module | purpose |
 //! | --- | --- |
-//! | [`cluster`], [`turn`] | a cluster for a test, gone when the test ends; how many run at a time |
-//! | [`dropping`] | a volume is dropped: nothing is left on storage nodes, its engine ends |
-//! | [`dev`] | start, stop, start again; what `sextant dev` promises |
-//! | [`status`] | what `sextant status` shows |
+//! | [`cluster`], [`turn`] | a temporary cluster for each test; the limit on concurrent clusters |
+//! | [`dropping`] | dropping a volume frees its storage and stops its engine |
+//! | [`dev`] | starting, stopping and restarting with `sextant dev` |
+//! | [`status`] | the output of `sextant status` |
 //! | [`faults`] | SIGKILL of a zone, of the engine, of everything; a paused engine is fenced |
-//! | [`failover`] | which engine writes next: tiers, switchover, promotion |
-//! | [`backups`] | exact times, names through rewinds, backups under faults |
-//! | [`fire`] | half a minute of all faults, and the oracle's verdict |
+//! | [`failover`] | the choice of the next writer: tiers, switchover, promotion |
+//! | [`backups`] | restoring to exact times, volume names across rewinds, backups under faults |
+//! | [`fire`] | half a minute of fault injection, followed by a correctness check |
 //! | [`observing`], [`panels`] | metrics, dashboards, lists and logs of a healthy cluster |
-//! | [`losing`], [`prometheus`], [`browser`] | health, alerts, panels and the console, while one thing after another is lost |
+//! | [`losing`], [`prometheus`], [`browser`] | health, alerts, panels and the console during a series of failures |
 //! | [`verify`] | `sextant verify` on a healthy cluster and on one that lost a zone |
-//! | [`replacing`] | a storage node lost for good is replaced under load |
-//! | [`operating`] | storage nodes are asked about, drained and removed; processes tell their settings |
-//! | [`members`] | a metadata member is replaced; maintenance, zones, placement and settings of a cluster that runs |
+//! | [`replacing`] | replacing a permanently lost storage node under load |
+//! | [`operating`] | checking, draining and removing storage nodes; showing the settings of processes |
+//! | [`members`] | replacing a metadata member; maintenance, zones, placement and settings of a running cluster |
 //! | [`replicas`] | read replicas follow the writer, and one takes over |
 //! | [`reports`] | storage nodes filter the rows of a table that is too large for the cache |
-//! | [`audit`] | who changed what, and who was not let in, is known after the engine has gone |
-//! | [`regions`] | a volume follows one of another cluster, takes its place, and is followed by it |
-//! | [`resting`] | engines that nobody uses rest, and go on for the next client |
-//! | [`routing`] | sessions at the router outlive a switchover and a killed writer |
-//! | [`scaling`] | replicas come and go by load, and clients go on |
-//! | [`healing`] | storage nodes that were away or rot get what they lack from each other, the engine dead |
-//! | [`kept_data`] | data folders of earlier formats open whole |
-//! | [`checking`] | broken definitions fail alone, and `sextant check` leads to their repair |
-//! | [`tails`] | a volume of three full segments and three tails keeps the same promises |
-//! | [`encrypted`] | storage nodes leave no plain text on their disks, and want their key |
-//! | [`branching`] | clones, a rewind and back, and a restore once the cluster is gone |
-//! | [`every_second`] | every second of a recorded time, looked back at |
-//! | [`configuration`] | exit code 2 for what cannot work; names as addresses |
-//! | [`copied_folders`] | a copy of a live process's data folder is started beside it |
-//! | [`bad_input`] | garbage, unknown keys, foreign folders, taken ports |
-//! | [`inside`] | TLS between the processes: strangers, half-open connections, new certificates |
-//! | [`bench`] | every benchmark of whole clusters runs to its end |
-//! | [`warming`] | page caches outlive a killed engine and a change of the writer |
+//! | [`audit`] | audit records of changes and failed logins survive the engine |
+//! | [`regions`] | cross-region replication, switchover and promotion |
+//! | [`resting`] | idle engines pause, and resume for the next client |
+//! | [`routing`] | the router's sessions survive a switchover and a killed writer |
+//! | [`scaling`] | replicas are autoscaled without disturbing clients |
+//! | [`healing`] | storage nodes repair missing or damaged data from their peers, without an engine |
+//! | [`kept_data`] | data folders of earlier formats open intact |
+//! | [`checking`] | a broken definition affects no others, and `sextant check` shows how to repair it |
+//! | [`tails`] | a volume of three full segments and three tails gives the same guarantees |
+//! | [`encrypted`] | storage nodes leave no plaintext on disk and require their key |
+//! | [`branching`] | clones, a rewind and its undo, and a restore after the cluster is gone |
+//! | [`every_second`] | time-travel queries for every second of a recorded workload |
+//! | [`configuration`] | exit code 2 for invalid configuration; host names as addresses |
+//! | [`copied_folders`] | starting a process on a copy of a live process's data folder |
+//! | [`bad_input`] | garbage on ports, unknown keys, other processes' folders, ports in use |
+//! | [`inside`] | TLS within the cluster: untrusted peers, half-open connections, certificate rotation |
+//! | [`bench`] | every cluster benchmark runs to completion |
+//! | [`warming`] | cache prewarming after an engine crash or a change of writer |
 //! | [`clients`] | unmodified psql and pgbench, where installed |
 
 mod audit;

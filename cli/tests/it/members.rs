@@ -1,5 +1,5 @@
-//! A metadata member is lost for good and replaced by the commands that the manual names, while clients go on. Also what else an operator
-//! changes in a cluster that runs: maintenance, placement, zones, settings.
+//! Tests replacing a permanently lost metadata member with the documented commands while clients keep working. Also tests other
+//! changes to a running cluster: maintenance, placement, zones and settings.
 
 use std::time::Duration;
 

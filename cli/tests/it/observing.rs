@@ -1,5 +1,5 @@
-//! What an operator sees of a healthy cluster: metrics, dashboards, lists, history and console, and one id for a statement in the
-//! logs of all processes.
+//! Tests the monitoring of a healthy cluster: metrics, dashboards, lists, history and the console. Also checks that a statement
+//! has the same ID in the logs of all processes.
 
 use std::collections::BTreeSet;
 use std::process::Command;
@@ -94,7 +94,7 @@ async fn a_healthy_cluster_has_every_metric_panel_and_list() {
     cluster.stop();
 }
 
-/// Every query of every panel gives series, while clients work.
+/// Checks that every query of every panel returns series while clients are working.
 async fn panels_show_something(prometheus: &Prometheus, client: &tokio_postgres::Client) {
     let panels = panels::all().into_iter();
     let mut queries: Vec<(String, String)> = panels
@@ -116,8 +116,8 @@ async fn panels_show_something(prometheus: &Prometheus, client: &tokio_postgres:
     }
 }
 
-/// The lines of a statement in the logs of the engine, its driver and the storage nodes have one id, and those of its commit name
-/// one batch.
+/// A statement's log lines have the same ID in the engine, its storage driver and the storage nodes. The lines of its commit all
+/// name the same batch.
 #[tokio::test(flavor = "multi_thread")]
 async fn a_statement_has_one_id_in_all_logs() {
     let mut cluster = Cluster::new();

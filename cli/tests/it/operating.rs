@@ -1,4 +1,5 @@
-//! An operator asks whether storage nodes can be stopped, takes one out of service, and sees what processes run with, while clients go on.
+//! Tests checking whether storage nodes can be stopped, taking one out of service, and showing the settings of processes, while
+//! clients keep working.
 
 use std::process::Command;
 use std::time::Duration;

@@ -1,10 +1,10 @@
-//! The panels of `dashboards/grafana`, as far as tests ask Prometheus what they show.
+//! Reads the panels in `dashboards/grafana`, so that tests can run their Prometheus queries.
 
 use std::path::Path;
 
 use serde_json::Value;
 
-/// A panel.
+/// A Grafana panel's title and queries.
 pub(crate) struct Panel {
     /// The dashboard's title followed by the panel's.
     pub(crate) title: String,
@@ -12,7 +12,7 @@ pub(crate) struct Panel {
     pub(crate) queries: Vec<String>,
 }
 
-/// Everything under `dashboards/` that names metrics: paths and texts.
+/// Returns the path and contents of every file under `dashboards/` that refers to metrics.
 pub(crate) fn files() -> Vec<(String, String)> {
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../dashboards");
     let files = ["grafana", "prometheus"]

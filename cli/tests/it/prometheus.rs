@@ -9,7 +9,7 @@ use serde_json::Value;
 use sextant_node::http_get;
 use tempfile::TempDir;
 
-/// Killed when dropped.
+/// A Prometheus process, killed on drop.
 pub(crate) struct Prometheus {
     process: Child,
     address: String,
@@ -20,7 +20,7 @@ impl Prometheus {
     /// Starts Prometheus for the cluster in `dir`. Prints a notice and returns `None` if it is not installed.
     pub(crate) fn start(dir: &Path) -> Option<Prometheus> {
         let data = TempDir::with_prefix("sextant-prometheus-").expect("temporary folder");
-        // Alerts that last for a second are enough for a test.
+        // Make alerts fire after their condition has held for one second.
         for name in ["prometheus.yml", "recording.yml", "alerts.yml"] {
             let text =
                 std::fs::read_to_string(dir.join("prometheus").join(name)).expect("written by sextant dev");
@@ -50,7 +50,7 @@ impl Prometheus {
         }
     }
 
-    /// The series that a query gives now; none while Prometheus starts.
+    /// Returns the series that a query currently yields; none while Prometheus is starting.
     pub(crate) async fn query(&self, query: &str) -> Vec<Value> {
         let escaped: String = query.bytes().map(|byte| format!("%{byte:02X}")).collect();
         let path = format!("/api/v1/query?query={escaped}");
@@ -61,7 +61,7 @@ impl Prometheus {
         answer["data"]["result"].as_array().cloned().unwrap_or_default()
     }
 
-    /// The values of these series.
+    /// Returns the values of the series that a query yields.
     pub(crate) async fn values(&self, query: &str) -> Vec<f64> {
         let series = self.query(query).await;
         series.iter().filter_map(|series| series["value"][1].as_str()?.parse().ok()).collect()

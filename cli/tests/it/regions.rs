@@ -33,7 +33,7 @@ fn following(first: &Cluster) -> Cluster {
     second
 }
 
-/// Waits until a region's line says this somewhere.
+/// Waits until the cluster's `region status` entry contains `what`.
 fn until_says(cluster: &Cluster, what: &str) {
     wait_until(PATIENCE, what, || standing(cluster).to_string().contains(what));
 }
@@ -170,7 +170,7 @@ async fn a_follower_that_was_away_catches_up_from_the_archive() {
         format!("insert into t select n, repeat(md5(n::text), 60) from generate_series({from}, {to}) n")
     };
     second.stop();
-    // More log than the writer keeps.
+    // Write more log than the writer retains.
     for n in 0..8 {
         run(&writer, &fill(n * 4000 + 1, n * 4000 + 4000)).await;
     }
@@ -181,7 +181,7 @@ async fn a_follower_that_was_away_catches_up_from_the_archive() {
     first.stop();
 }
 
-/// Gives another cluster the authority and the certificate of this one.
+/// Copies one cluster's CA and certificate to another cluster.
 fn share_certificates(from: &Path, to: &Path) {
     std::fs::create_dir_all(to).expect("a folder");
     for entry in std::fs::read_dir(from).expect("certificates") {
@@ -195,8 +195,8 @@ fn share_certificates(from: &Path, to: &Path) {
     }
 }
 
-/// A volume of its own, since `sextant dev` gives its engines no token. Engines of both regions show one another a certificate of one
-/// authority, and know the same token.
+/// The engines of both regions use certificates from the same CA and the same token. The test uses a separate volume, because
+/// `sextant dev` gives its own engines no token.
 #[tokio::test(flavor = "multi_thread")]
 async fn regions_with_certificates_and_a_token_change_places() {
     let mut first = Cluster::new();

@@ -19,7 +19,7 @@ pub(crate) fn group(cluster: &Cluster) -> serde_json::Value {
     cluster.status()["volumes"][0]["pgs"][0].clone()
 }
 
-/// Nodes that hold its copies.
+/// Returns the nodes that hold the copies of the first protection group.
 fn members(cluster: &Cluster) -> Vec<u64> {
     let group = group(cluster);
     let segments = group["segments"].as_array().expect("segments");
@@ -67,7 +67,7 @@ pub(crate) fn segment(cluster: &Cluster, verb: &str, node: u64, options: &[&str]
     try_segment(cluster, verb, node, options).unwrap_or_else(|said| panic!("{said}"))
 }
 
-/// What the command prints, or says when it fails.
+/// Runs a `sextant segment` subcommand and returns its output, or its error message if it fails.
 fn try_segment(
     cluster: &Cluster,
     verb: &str,
@@ -127,7 +127,7 @@ async fn a_node_lost_for_good_is_replaced_under_load_and_then_others_may_go() {
     let lost_process = kill(&cluster, lost);
     some(&load).await;
 
-    // The plan alone changes nothing.
+    // A dry run changes nothing.
     let planned = segment(&cluster, "replace", lost, &["--dry-run"]);
     assert_eq!(
         (planned["state"].as_str(), group(&cluster)["membership"].as_u64()),
@@ -146,7 +146,7 @@ async fn a_node_lost_for_good_is_replaced_under_load_and_then_others_may_go() {
     assert_eq!(Some(now[5]), done["new"].as_u64());
     wait_until(PATIENCE, "all six copies answer", || group(&cluster)["up"] == 6);
 
-    // The new copy counts: with two of the others gone it makes the fourth.
+    // Kill two other copies, so that the write quorum of four needs the new copy.
     kill(&cluster, now[0]);
     kill(&cluster, now[2]);
     some(&load).await;
@@ -185,7 +185,7 @@ async fn a_node_lost_for_good_is_replaced_with_nobodys_help() {
     assert!(now.len() == 6 && !before.contains(&now[5]), "{now:?}");
     wait_until(PATIENCE, "all six copies answer", || group(&cluster)["up"] == 6);
 
-    // The new copy counts: with two of the others gone it makes the fourth.
+    // Kill two other copies, so that the write quorum of four needs the new copy.
     kill(&cluster, now[0]);
     kill(&cluster, now[2]);
     some(&load).await;

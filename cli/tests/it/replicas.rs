@@ -1,4 +1,4 @@
-//! Read replicas beside a writer: they show its commits, refuse changes, and outlive it.
+//! Tests that read replicas show the writer's commits, refuse changes, and survive the writer's failure.
 
 use std::time::{Duration, Instant};
 
@@ -7,7 +7,7 @@ use tokio_postgres::Client;
 
 use crate::cluster::{Cluster, signal};
 
-/// How long a busy machine may take to bring a commit to a replica, or another writer to the volume.
+/// Timeout on a busy machine for a commit to reach a replica, or for a new writer to take over.
 const PATIENCE: Duration = Duration::from_secs(30);
 
 /// A connection to the engine at `port`, writer or replica.
@@ -16,7 +16,7 @@ pub(crate) async fn any_engine(port: u16) -> Client {
     client.unwrap_or_else(|| panic!("no SQL at port {port} after {PATIENCE:?}"))
 }
 
-/// Asks until the answer is as expected.
+/// Repeats `query` until it returns `expected`.
 pub(crate) async fn until(client: &Client, query: &str, expected: &str) {
     let deadline = Instant::now() + PATIENCE;
     loop {
@@ -70,7 +70,7 @@ async fn replicas_follow_the_writer_and_outlive_it() {
         }
     }
 
-    // A transaction keeps its snapshot, whatever the writer does: rows change, are vacuumed, the table is made anew.
+    // A transaction keeps its snapshot while the writer changes rows, vacuums them and recreates the table.
     run(&one, "begin isolation level repeatable read").await;
     assert_eq!(text(&one, "select sum(id) from t").await, "12502500");
     for statement in [
@@ -89,7 +89,7 @@ async fn replicas_follow_the_writer_and_outlive_it() {
     run(&one, "rollback").await;
     until(&one, "select count(*) from t", "4501").await;
 
-    // The writer dies: one of the replicas takes over, and the other goes on with it, in the same session.
+    // Kill the writer. One replica takes over, and the other follows the new writer without losing its session.
     let engine = cluster.engine();
     signal(engine.pid.expect("it runs"), libc::SIGKILL);
     let killed = Instant::now();

@@ -8,7 +8,7 @@ use sextant_node::http_get;
 use crate::cluster::Cluster;
 use crate::replicas::{any_engine, run, text, until};
 
-/// Some 2,000 leaves, four times the cache.
+/// Creates a table of about 2,000 leaf pages, four times the size of the cache.
 const ROWS: &str = "create table t (id int primary key, k int, n int, pad text); \
                     insert into t select i, i % 10, 100, repeat('x', 450) from generate_series(1, 30000) i";
 const REPORT: &str = "select count(*) || ' ' || sum(n) from t where k = 3";
@@ -31,7 +31,8 @@ async fn storage_filters_rows_while_they_change() {
     run(&writer, ROWS).await;
     let replica = any_engine(cluster.port() + 1).await;
     until(&replica, REPORT, ANSWER).await;
-    // Each round takes a row out of the report and another one in, and moves an amount: the answer stays.
+    // Each round swaps one row out of the query's result for another and transfers an amount between rows, so the result stays the
+    // same.
     let changes = async {
         for round in 0..200 {
             let (out, other) = (140 * round + 3, 29_993 - 140 * round);

@@ -9,10 +9,10 @@ use tokio_postgres::{Client, Statement};
 use crate::cluster::{Cluster, SEXTANT, output, signal, wait_until};
 use crate::replicas::{any_engine, run, text, until};
 
-/// How long a busy machine may take for another writer.
+/// Timeout for a new writer to take over on a busy machine.
 const PATIENCE: Duration = Duration::from_secs(30);
 
-/// A client that sits idle most of the time: a setting, and a prepared statement.
+/// A mostly idle client whose session state is one setting and one prepared statement.
 struct Idler {
     client: Client,
     adds: Statement,
@@ -57,7 +57,7 @@ fn sextant(cluster: &Cluster, arguments: &[&str]) -> String {
     said
 }
 
-/// Commits one row after the other through the router, and returns the longest time without one.
+/// Commits one row at a time through the router, and returns the longest gap between commits.
 async fn write_until(port: u16, mut stop: tokio::sync::oneshot::Receiver<()>) -> Duration {
     let client = any_engine(port).await;
     let (mut last, mut longest) = (Instant::now(), Duration::ZERO);
@@ -67,7 +67,7 @@ async fn write_until(port: u16, mut stop: tokio::sync::oneshot::Receiver<()>) ->
                 longest = longest.max(last.elapsed());
                 last = Instant::now();
             }
-            // A commit that was on its way when its engine was killed.
+            // The commit was in flight when its engine was killed.
             Err(error) => {
                 let code = error.code().map(|code| code.code().to_owned());
                 assert!(matches!(code.as_deref(), Some("08007" | "40001" | "57P01")), "{error}: {code:?}");
@@ -91,7 +91,7 @@ async fn idle_sessions_outlive_a_switchover_and_a_killed_writer() {
     run(&first, "create table t (id int primary key, tenant text); create table log (id serial primary key)")
         .await;
 
-    // Readers get replicas, and see what was acknowledged before at this router.
+    // Read-only clients are routed to replicas, and see the commits that were acknowledged earlier through this router.
     let reader = reader_at(readers).await;
     for (level, ids) in [("session", 1..=20), ("global", 21..=40)] {
         run(&reader, &format!("set sextant.read_consistency = '{level}'")).await;
@@ -122,7 +122,7 @@ async fn idle_sessions_outlive_a_switchover_and_a_killed_writer() {
     let ended = temporary.batch_execute("select 1").await.expect_err("it had what cannot be moved");
     println!("a session with a temporary table: {ended}");
 
-    // A transaction that is open when its engine is killed is rolled back, and its client hears so at its next statement.
+    // A transaction that is open when its engine is killed is rolled back, and its client gets an error at the next statement.
     run(&open, "begin; insert into t values (-1, 'lost')").await;
     let writer = writer_of(&cluster, &first).await;
     signal(writer, libc::SIGKILL);
@@ -200,7 +200,7 @@ async fn reader_at(port: u16) -> Client {
     }
 }
 
-/// The process of the engine that writes, as its instance is known to the cluster.
+/// Returns the PID of the current writer, looked up by its instance name.
 async fn writer_of(cluster: &Cluster, client: &Client) -> u32 {
     assert_eq!(text(client, "select pg_is_in_recovery()").await, "f");
     let list: serde_json::Value =

@@ -54,7 +54,7 @@ async fn sessions(cluster: &Cluster) -> Vec<u64> {
     replicas.iter().map(|replica| replica["sessions"].as_u64().expect("a number")).collect()
 }
 
-/// A client that reads again and again, with a pause between, and never sees an error.
+/// Spawns a client that reads repeatedly, waiting `pause` between reads, and asserts that no read fails.
 fn reads(client: Client, pause: Duration, stop: &Arc<AtomicBool>) -> JoinHandle<u64> {
     let stop = Arc::clone(stop);
     tokio::spawn(async move {
@@ -154,7 +154,7 @@ async fn load_brings_replicas_and_quiet_lets_them_go() {
         "{}",
         cluster.supervisor_output()
     );
-    // A transaction that runs when its replica leaves comes to its end, and so does every statement.
+    // A transaction in progress on a replica that is being stopped can finish, and so can every statement.
     let end = Arc::new(AtomicBool::new(false));
     let calm = any_engine(cluster.port() + 20).await;
     run(&calm, "set app.tenant = 'a'").await;
@@ -176,7 +176,7 @@ async fn load_brings_replicas_and_quiet_lets_them_go() {
     cluster.stop();
 }
 
-/// `sextant instance autoscale` with commands, until it is dropped.
+/// A running `sextant instance autoscale` process with start and stop commands. It is stopped on drop.
 struct Scaler(std::process::Child);
 
 impl Scaler {
@@ -210,7 +210,7 @@ impl Drop for Scaler {
     }
 }
 
-/// Engines that were started by commands end with the test.
+/// A guard that stops the engines started by the autoscaler's commands when the test ends.
 struct Engines(std::path::PathBuf);
 
 impl Drop for Engines {

@@ -34,7 +34,7 @@ async fn one_screen_shows_members_zones_epochs_vdl_and_quorums() {
     let mut cluster = Cluster::new();
     cluster.start(&["--no-restart"]);
     cluster.connect().await.batch_execute("CREATE TABLE t (id int)").await.expect("a commit");
-    // A commit needs four of the copies; the others are made meanwhile.
+    // A commit needs only four copies, so the other two may still be being created.
     let up = || cluster.status()["volumes"][0]["pgs"][0]["up"].as_u64();
     wait_until(Duration::from_secs(30), "all six copies are there", || up() == Some(6));
     let healthy = cluster.status();
@@ -60,7 +60,7 @@ async fn one_screen_shows_members_zones_epochs_vdl_and_quorums() {
     assert_eq!((pg["up"].as_u64(), pg["writable"].as_bool()), (Some(4), Some(true)), "{pg:#}");
     assert!(status(&cluster, &[]).contains("4/6 copies, writable, degraded"));
 
-    // A metadata member that is gone, and then one copy too many.
+    // Kill a metadata member, and then one more storage node than the write quorum can tolerate.
     let leader = cluster.status()["leader"].as_u64();
     let member = cluster.role("meta").into_iter().zip(1..).find(|(_, id)| Some(*id) != leader);
     let (member, id) = member.expect("two do not lead");
@@ -79,7 +79,7 @@ async fn one_screen_shows_members_zones_epochs_vdl_and_quorums() {
         assert!(screen.contains(part), "{part} in\n{screen}");
     }
 
-    // Its engine says the same, and who is missing.
+    // The engine reports the same problem and names the missing nodes.
     let engine = cluster.engine();
     let log = || std::fs::read_to_string(&engine.log).expect("its log");
     wait_until(Duration::from_secs(20), "the engine logs it", || {

@@ -1,5 +1,5 @@
-//! A volume of three full segments and three tails: a zone is lost and comes back, a full segment is lost for good and built
-//! anew, and `sextant verify` finds nothing.
+//! Tests a volume of three full segments and three tails. A zone fails and returns, a full segment is permanently lost and
+//! rebuilt, and `sextant verify` finds no violation.
 
 use std::process::Command;
 use std::time::Duration;
@@ -39,7 +39,7 @@ async fn tails_lose_a_zone_and_a_full_segment_and_nothing_else() {
     assert_eq!(zones(&copies(&cluster, "full")), [0, 1, 2]);
     assert_eq!(zones(&copies(&cluster, "tail")), [0, 1, 2]);
 
-    // A zone goes and comes back. Its third node holds no copy.
+    // Kill a zone and restart it. Its third node holds no copy.
     let lost = kill_zone(&cluster, 1);
     some(&load).await;
     let vdl = cluster.status()["volumes"][0]["writer"]["vdl"].as_u64().expect("VDL");
@@ -48,7 +48,7 @@ async fn tails_lose_a_zone_and_a_full_segment_and_nothing_else() {
         lowest_scl(&cluster.status()) >= Some(vdl)
     });
 
-    // A full segment goes for good: another full one is built from the two that are left.
+    // Lose a full segment permanently. A new one is built from the two remaining full segments.
     let (_, full) = copies(&cluster, "full")[2];
     kill(&cluster, full);
     let done = segment(&cluster, "replace", full, &[]);

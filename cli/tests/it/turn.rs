@@ -14,7 +14,7 @@ static NEXT: Mutex<()> = Mutex::new(());
 pub(crate) struct ClusterPermit(usize);
 
 impl ClusterPermit {
-    /// Waits until two other tests at most run clusters.
+    /// Waits until at most two other tests are running clusters.
     pub(crate) fn shared() -> ClusterPermit {
         ClusterPermit::take(1)
     }

@@ -12,7 +12,7 @@ use crate::cluster::{Cluster, Process, SEXTANT, output, signal, wait_until};
 use crate::replicas::{any_engine, run, text, until};
 
 const PATIENCE: Duration = Duration::from_secs(60);
-/// Some 20 MB, a tenth of the cache.
+/// Creates a table of about 20 MB, a tenth of the cache.
 const ROWS: &str = "create table t (id int primary key, a int, v text); \
                     insert into t select n, n % 7, repeat('x', 700) from generate_series(1, 25000) n";
 /// Touches every page of the table.
@@ -24,7 +24,7 @@ async fn metric(http: SocketAddr, name: &str) -> f64 {
     value.unwrap_or_else(|| panic!("no {name}"))
 }
 
-/// Reads the table; the share of pages that were found in the cache.
+/// Reads the table and returns the cache hit ratio of that read.
 async fn ratio(client: &Client, http: SocketAddr) -> f64 {
     let look = async || {
         (metric(http, "sextant_cache_hits_total").await, metric(http, "sextant_cache_misses_total").await)
@@ -102,7 +102,7 @@ async fn a_killed_engine_has_its_pages_again_and_starts_cold_without_a_good_list
         let (client, engine, _) = again(&cluster).await;
         let warmed = metric(engine.http, "sextant_cache_warmed_pages_total").await;
         let cold = ratio(&client, engine.http).await;
-        // The scan reads ahead, so it waits for few pages; for one at least.
+        // The scan prefetches, so it has few cache misses, but at least one.
         assert!(warmed == 0.0 && cold < 1.0, "{warmed}, {cold} with a list that is of no use: {why}");
         let log = std::fs::read_to_string(&engine.log).expect("a log");
         let lines = log[said..].lines().filter(|line| line.contains("the list of cached pages"));

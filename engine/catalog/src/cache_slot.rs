@@ -14,7 +14,7 @@ impl CacheSlot {
     }
 }
 
-/// A clone starts empty, because its owner is cloned in order to be changed.
+/// A clone starts empty, because the owning object is cloned only to be modified, which would make the cached value stale.
 impl Clone for CacheSlot {
     fn clone(&self) -> CacheSlot {
         CacheSlot::default()

@@ -331,7 +331,7 @@ impl Overlay {
     }
 }
 
-// Names that release 0.2.0 exported.
+// Aliases for the names that release 0.2.0 exported.
 #[deprecated(since = "0.3.0", note = "renamed to `AggregateFunctions`")]
 pub use self::AggregateFunctions as Steps;
 #[deprecated(since = "0.3.0", note = "renamed to `BOOTSTRAP_SUPERUSER_OID`")]

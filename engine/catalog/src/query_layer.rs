@@ -31,13 +31,14 @@ pub struct BoundRowExpr {
     pub ty: SqlType,
     /// The positions of the columns that the expression reads, ascending.
     pub inputs: Vec<usize>,
-    /// The expression as error messages print it in a key.
+    /// The text that error messages print for this expression when they show an index key.
     pub display_text: String,
 }
 
 /// The binder and the built-in objects. The query crate implements this trait and passes it in when it opens a catalog.
 pub trait QueryLayer: Debug + Sync {
-    /// Binds stored text over the columns of `table`. The expression may use the types and routines of `view`, but no relation.
+    /// Binds a stored expression against the columns of `table`. The expression may use the types and routines in the catalog
+    /// snapshot `view`, but no other relation.
     fn bind_row_expr(
         &self,
         text: &str,

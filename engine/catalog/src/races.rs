@@ -76,8 +76,8 @@ impl Catalog {
         txn.attached::<Overlay>().map_or(0, |overlay| overlay.changes.len())
     }
 
-    /// Returns the objects that a transaction's changes from index `first` on depend on or remove. `before` is the snapshot from
-    /// before those changes.
+    /// Returns the objects that a transaction's catalog changes depend on or remove, considering only the changes at index `first`
+    /// and later. `before` is the catalog snapshot that precedes those changes.
     pub fn ddl_dependencies(
         &self,
         txn: &mut Transaction,
@@ -217,8 +217,8 @@ impl References {
                 self.0.extend(&policy.roles);
                 policy.conditions().for_each(|condition| self.definition(&condition.definition));
             }
-            // Collations, extensions and event triggers are stored as comments. For the first two, the sub-object number is the
-            // schema's OID.
+            // Collations, extensions and event triggers are stored in the catalog as comment entries. For collations and
+            // extensions, the sub-object number holds the schema's OID.
             Change::Comment((class, oid, part), Some(text)) => {
                 self.0.extend([*oid, part.cast_unsigned()]);
                 if *class == PG_EVENT_TRIGGER {

@@ -34,8 +34,9 @@ pub async fn insert(txn: &mut Transaction, table: &TableInfo, row: &[Datum]) -> 
     Ok(id)
 }
 
-/// Inserts a row, or returns the existing row that conflicts with it in one of the `arbiters` indexes (ON CONFLICT). The new row
-/// is not in the table while it waits for an arbiter. Other unique indexes fail with 23505.
+/// Inserts a row, or returns the existing row that conflicts with it in one of the `arbiters` indexes (ON CONFLICT). While this
+/// call waits for a conflicting transaction, the new row is not in the table. A conflict in any other unique index fails with
+/// 23505.
 pub async fn insert_or_find(
     txn: &mut Transaction,
     table: &TableInfo,
@@ -218,7 +219,7 @@ pub fn unique_violation(table: &TableInfo, index: &IndexInfo, row: &[Datum]) -> 
     let plain = FormatContext::default();
     let name = |part: &IndexColumn| part.display_text(&table.columns);
     let names: Vec<String> = index.columns.iter().map(name).collect();
-    // The row's key was computed before, so these expressions do not fail.
+    // These index expressions already succeeded when the row's key was computed, so they do not fail here.
     let value = |part: &IndexColumn| match part.value(row).unwrap_or_default() {
         Datum::Null => "null".to_owned(),
         value => to_text(&value, part.ty, &plain),
@@ -269,7 +270,7 @@ pub async fn find_by_key(
     find_with(snapshot, table, index, values, usize::MAX, |_| true).await
 }
 
-/// Like `find`, but returns at most `limit` rows and fetches only the out-of-line values that the index reads.
+/// Like [`find_by_key`], but returns at most `limit` rows and fetches only the out-of-line values that the index reads.
 pub async fn find_by_key_limited(
     snapshot: &Snapshot,
     table: &TableInfo,

@@ -41,8 +41,8 @@ impl Catalog {
         Catalog::with(system, view, next_oid, SharedCatalog::new(Some(RwLock::default()))).await
     }
 
-    /// Reloads this catalog and those of the other open databases as of `at`. `show` runs while they are being published, and must
-    /// advance the replica's visible LSN.
+    /// Reloads this catalog and those of the other open databases as of LSN `at`. The callback `show` runs while the new catalogs
+    /// are being published, and must advance the replica's visible LSN.
     pub async fn reload_at(&self, others: &[&Catalog], at: Lsn, show: impl FnOnce() + Send) -> SqlResult<()> {
         let root = bootstrap::ensure(&self.system).await?;
         let (newest, _) = load::load(&self.system, root, Some(at), self.view(None).query_layer()?).await?;
@@ -51,7 +51,8 @@ impl Catalog {
             read.push((*catalog, catalog.as_of(at, root, &newest).await?));
         }
         let _both = self.shared.visibility_lock.as_ref().map(RwLock::write);
-        // Leaf hints may point into dropped trees. A reader of such a tree has an older snapshot, for which the tree was retained.
+        // Clear the page cache's B+tree leaf hints, because they may point into dropped trees. A statement that still reads such a
+        // tree has an older snapshot, for which the tree was retained.
         self.system.pool().clear_leaf_hints();
         for (catalog, mut view) in read {
             view.version = super::fresh_version();
@@ -63,8 +64,8 @@ impl Catalog {
         Ok(())
     }
 
-    /// Returns this database's catalog as of `at`, given `newest`, the catalog at page `root`. A dropped database keeps its last
-    /// state, apart from shared objects.
+    /// Returns this database's catalog as of LSN `at`. `newest` is the catalog that was just loaded from root page `root`, and may
+    /// belong to another database. A dropped database keeps its last catalog, with only the shared objects updated.
     async fn as_of(&self, at: Lsn, root: PageId, newest: &CatalogSnapshot) -> SqlResult<CatalogSnapshot> {
         let own = self.view(None).current_database_oid();
         match newest.database(own) {

@@ -14,7 +14,7 @@ pub trait Replication: std::fmt::Debug + Send + Sync {
     /// Returns a replica's progress, for `pg_stat_wal_receiver`, or `None` on the writer.
     fn receiver(&self) -> Option<ReceiverState>;
 
-    /// Returns this engine's end of the log: the durable LSN on the writer, or the applied LSN on a replica.
+    /// Returns this engine's latest log position: the durable LSN on the writer, or the applied LSN on a replica.
     fn end(&self) -> Lsn;
 
     /// Returns an LSN, confirmed by the writer, that covers every commit acknowledged before the call.

@@ -1,5 +1,5 @@
 //! Instrumentation for EXPLAIN ANALYZE. Each operator is wrapped in a node that records its row count, time, memory use and
-//! spilled bytes. Other statements have no such nodes.
+//! spilled bytes. Statements that run without EXPLAIN ANALYZE are not wrapped.
 
 use std::sync::Arc;
 

@@ -105,7 +105,8 @@ pub struct Cx<'a> {
     pub spill: &'a Arc<Spill>,
     /// The rows that replace whole tables while a concurrently updated row is rechecked (EvalPlanQual).
     pub epq_rows: &'a [EpqRow],
-    /// Whether the statement has a data-modifying CTE, whose changed rows other parts of the statement may encounter.
+    /// Whether the statement has a data-modifying CTE. If so, other parts of the statement may encounter rows that the CTE has
+    /// changed.
     pub has_modifying_cte: bool,
 }
 
@@ -269,8 +270,8 @@ impl<'a> Cx<'a> {
         }
     }
 
-    /// Retries an evaluation until it finishes or needs a call that requires `&mut self`, and performs all other calls itself.
-    /// `first` is the outcome of the previous attempt, if it has not been handled yet.
+    /// Retries an evaluation, performing the asynchronous calls that it requests, until it finishes or requests a call that needs
+    /// `&mut self`. `first` is the outcome of the previous attempt, if it has not been handled yet.
     async fn evaluate_up_to_run<T>(
         &self,
         drawn: &mut VolatileMemo,

@@ -36,7 +36,7 @@ use crate::vectorized::tree::LoadedBuildRows;
 
 /// The target number of rows in a batch that a node produces.
 pub(super) const BATCH: usize = 256;
-/// A batch ends early once its strings reach this many bytes.
+/// A batch ends early once the string values in it total this many bytes.
 pub(super) const BATCH_BYTES: usize = 1 << 20;
 
 /// The execution state of a plan node.

@@ -1,6 +1,6 @@
-//! Supports row locking for FROM items that cannot be locked, such as functions and VALUES lists. A copy of the item's whole row
-//! travels with the locked rows. When a locked row is rechecked after a concurrent update (EvalPlanQual), this node returns that
-//! copy.
+//! Supports row locking for FROM items that cannot be locked, such as functions and VALUES lists. Each result row carries a copy
+//! of the item's whole row up to the locking node. When a locked row is rechecked after a concurrent update (EvalPlanQual), this
+//! node returns that copy.
 
 use sextant_catalog::RowBatch;
 use sextant_values::{Datum, SqlResult};

@@ -77,8 +77,8 @@ struct Pass {
     operation: Operation,
     level: u32,
     left: Source,
-    /// The number of unmatched occurrences of each right row. A left row can be decided in this pass if it is in this map or could
-    /// still be added to it.
+    /// The number of unmatched occurrences of each right row. This pass handles a left row only if the row is in this map or the
+    /// map still has room for it.
     counts: HashMap<Vec<u8>, u64, RandomState>,
     budget: Budget,
     /// The partitions of right rows that did not fit in `counts`.

@@ -22,7 +22,7 @@ use super::node::{BATCH, Node};
 pub(super) const PARTITIONS: usize = 8;
 /// The maximum depth of recursive partitioning. Repartitioning cannot split the rows of a single key that exceed memory.
 pub(super) const LEVELS: u32 = 8;
-/// PostgreSQL's defaults, used when the session has no setting.
+/// PostgreSQL's defaults for `work_mem` and `hash_mem_multiplier`, used when the session has no setting.
 const WORK_MEM: usize = 4 << 20;
 const HASH_MEM_MULTIPLIER: f64 = 2.0;
 /// The memory limit when spilling is disabled: larger than any machine's memory, but small enough that arithmetic on it does not
@@ -54,8 +54,8 @@ pub(super) fn hash_budget_at(cx: &Cx<'_>, level: u32) -> Budget {
     switched(cx.spill, cx.ctx, (work_mem(cx.ctx) as f64 * multiplier) as usize, level)
 }
 
-/// Creates a budget that honors `sextant.debug_spill`. Forced spilling skips the intermediate levels, because otherwise each key
-/// would get its own file.
+/// Creates a memory budget that honors `sextant.debug_spill`. Spilling is forced only at the first and the last partitioning
+/// level, because forcing it at every level would give each key its own file.
 fn switched(spill: &Arc<Spill>, ctx: &SessionContext, limit: usize, level: u32) -> Budget {
     match ctx.execution_paths().spill {
         ExecutionPathSwitch::Force if level == 0 || level == LEVELS => Budget::new(spill, limit).eager(),

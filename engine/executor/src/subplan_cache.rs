@@ -24,7 +24,7 @@ use crate::cte::CteRows;
 /// The memory overhead of a cached result, in bytes.
 const OVERHEAD: usize = 120;
 
-/// A cached CTE: its address, its encoded arguments and its rows.
+/// A cached CTE: the memory address that identifies it, its encoded arguments and its rows.
 type CommonRows = (usize, Vec<u8>, Arc<CteRows>);
 
 /// The subquery and CTE results cached during one execution of a statement.
@@ -51,7 +51,7 @@ struct Answers {
 
 struct Answer {
     value: Datum,
-    /// The number of the row for which the result was computed.
+    /// The value of the cache's row counter when this result was computed.
     row: u64,
     bytes: usize,
 }

@@ -53,7 +53,7 @@ impl World {
             match block_on(self.pool.write(&mut step)) {
                 Ok((value, _)) => return value,
                 Err(StorageError::CacheFull { .. }) => thread::yield_now(),
-                Err(error) => panic!("storage does not fail here: {error}"),
+                Err(error) => panic!("unexpected storage error: {error}"),
             }
         }
     }
@@ -77,7 +77,7 @@ impl World {
         assert_eq!(self.marks(page), Ok((page as u8, page as u8)), "page {page}");
     }
 
-    /// Checks that the page which `hint` currently resolves to, if any, has its own page number as its markers.
+    /// Checks that the page to which `hint` currently points, if any, contains its own page number in both marker bytes.
     fn check_hinted_page(&self, hint: u64) {
         let Some((page, guard)) = self.pool.read_hinted(hint) else { return };
         let front = guard[FRONT];
@@ -128,7 +128,9 @@ fn crowd(frames: usize, pinning: [&'static [u64]; 2], looking: &'static [u64]) {
             for &page in order {
                 let pinned = block_on(world.pool.fetch(PageId(page))).expect("fetched");
                 scheduling_point();
-                let Ok(guard) = world.pool.read(PageId(page)) else { panic!("pinned page {page} has left") };
+                let Ok(guard) = world.pool.read(PageId(page)) else {
+                    panic!("pinned page {page} was evicted")
+                };
                 let front = guard[FRONT];
                 scheduling_point();
                 assert_eq!((front, guard[BACK]), (page as u8, page as u8), "page {page}");
@@ -185,7 +187,11 @@ pub fn concurrent_fetches() {
     let threads = [(); 3].map(|()| world.spawn(|world| world.holds_its_number(1)));
     let store = world.store.clone();
     world.ended(threads);
-    assert_eq!(store.reads.load(Ordering::Relaxed), before + 1, "requests for one page");
+    assert_eq!(
+        store.reads.load(Ordering::Relaxed),
+        before + 1,
+        "concurrent fetches of one page must share one storage request"
+    );
 }
 
 /// Starts a fetch and drops it after a few polls, as a cancelled statement does.
@@ -243,7 +249,7 @@ pub fn updates_during_eviction() {
     assert_eq!(world.counted(threads), [2, 3, 4]);
 }
 
-/// Like `no_change_is_lost`, but with repeated batch reads of all pages, which must be as fresh as single-page reads.
+/// Like [`updates_during_eviction`], but with repeated batch reads of all pages, which must be as fresh as single-page reads.
 pub fn batch_reads_during_eviction() {
     let world = World::new(2, 0);
     let read = world.spawn(|world| {

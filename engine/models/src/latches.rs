@@ -51,8 +51,8 @@ pub fn mini_transaction_atomicity() {
         let mut last = 0;
         for _ in 0..3 {
             let [one, two] = both(&world);
-            assert_eq!(one, two, "a mini-transaction was seen half done");
-            assert!(one >= last, "it went back from {last} to {one}");
+            assert_eq!(one, two, "a reader saw only part of a mini-transaction's changes");
+            assert!(one >= last, "a page's counter must not decrease, but it went back from {last} to {one}");
             last = one;
         }
     });
@@ -85,7 +85,11 @@ pub fn allocation_during_fetch() {
             });
             let seen = || Ok(world.pool.read(page)?[MARK]);
             let read = || block_on(world.pool.run(seen)).expect("storage does not fail here");
-            assert_eq!(read(), mark, "{page:?} lost its first content");
+            assert_eq!(
+                read(),
+                mark,
+                "{page:?} lost its first contents, which were written when it was allocated"
+            );
             // The other thread may now reuse the page from the free list.
             world.write(|mtr| mtr.free(page));
         })

@@ -45,12 +45,16 @@ impl ModelStore {
 
     /// Checks that no log reservation or page read is outstanding at the end of a model.
     pub(crate) fn check_ended(&self) {
-        assert_eq!(self.reserved.load(Ordering::Relaxed), 0, "log space was lost, or given back twice");
-        assert!(self.under_way.lock().is_empty(), "a read is still under way");
+        assert_eq!(
+            self.reserved.load(Ordering::Relaxed),
+            0,
+            "a log space reservation was leaked or given back twice"
+        );
+        assert!(self.under_way.lock().is_empty(), "a page read is still in flight at the end of the model");
     }
 
     fn begin(&self, page: PageId) -> UnderWay<'_> {
-        assert!(self.under_way.lock().insert(page), "{page:?} is read twice at once");
+        assert!(self.under_way.lock().insert(page), "{page:?} has two storage reads in flight at once");
         self.reads.fetch_add(1, Ordering::Relaxed);
         UnderWay(self, page)
     }
@@ -62,7 +66,7 @@ impl ModelStore {
             return Err(VolumeError::Closed);
         }
         let image = self.memory.read_page(page).await;
-        // The image may be old by the time it arrives.
+        // Let other threads run, so that the page image may be stale by the time it is returned.
         yield_now().await;
         image
     }
@@ -98,7 +102,7 @@ impl LogStore for ModelStore {
     fn append(&self, reservation: Reservation, mtr: &mut Mtr, on_lsn: &mut dyn FnMut(Lsn)) -> Lsn {
         self.reserved.fetch_sub(reservation.bytes as i64, Ordering::Relaxed);
         let lsn = self.memory.append(reservation, mtr, on_lsn);
-        // The record is in the log, the cached pages are not changed yet.
+        // Let other threads run while the record is in the log but not yet applied to the cached pages.
         scheduling_point();
         lsn
     }
@@ -121,7 +125,7 @@ impl LogStore for ModelStore {
                 let image = if one_in(4) { None } else { self.memory.read_page(read.1).await.ok() };
                 images.push(image.map(PageImage::from));
             }
-            // The images may be stale by the time they arrive.
+            // Let other threads run, so that the page images may be stale by the time they are returned.
             yield_now().await;
             images
         })

@@ -80,7 +80,8 @@ pub(crate) async fn timeout<F: Future>(limit: Duration, future: F) -> Result<F::
             Poll::Ready(Err(()))
         }
         Poll::Pending => {
-            // Yield, so that a thread that only polls its timeout does not keep the highest priority.
+            // Yield, so that a thread that only polls its timeout cannot keep the highest scheduling priority and starve the
+            // others.
             shuttle::thread::yield_now();
             cx.waker().wake_by_ref();
             Poll::Pending
@@ -135,7 +136,7 @@ impl RawRwLock {
     }
 }
 
-// SAFETY: a writer goes on only when it alone has set `writer` and there are no readers; readers come in only while
+// SAFETY: a writer acquires the lock only when it alone has set `writer` and there are no readers. Readers acquire it only while
 // `writer` is not set.
 unsafe impl lock_api::RawRwLock for RawRwLock {
     #[allow(clippy::declare_interior_mutable_const, reason = "the trait makes locks of it")]

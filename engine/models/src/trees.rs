@@ -112,10 +112,10 @@ impl TreeModel {
         let forward = after.scan(Direction::Forward);
         let mut backward = after.scan(Direction::Backward);
         backward.reverse();
-        assert!(forward == backward, "both ways show the same");
+        assert!(forward == backward, "forward and backward scans must return the same entries");
         assert!(forward.is_sorted_by(|a, b| a.0 < b.0), "in order");
         assert_eq!(forward.iter().map(|(k, _)| k).collect::<Vec<_>>(), expected.keys().collect::<Vec<_>>());
-        assert!(forward.into_iter().eq(expected), "the values are those that were put");
+        assert!(forward.into_iter().eq(expected), "the scan must return the values that were inserted");
     }
 }
 
@@ -126,7 +126,7 @@ pub fn splits_under_readers() {
     let right = grove.spawn(|grove| [29, 28].into_iter().for_each(|n| grove.put(n)));
     let reader = grove.spawn(|grove| {
         for n in [30, 10, 20] {
-            assert_eq!(grove.get(n), Some(value(n)), "{n} was there all the time");
+            assert_eq!(grove.get(n), Some(value(n)), "key {n} must be found, because it was never removed");
         }
         grove.scan_and_check(Direction::Forward, &[10, 20, 30]);
     });
@@ -149,7 +149,11 @@ pub fn unlinked_leaves_under_readers() {
     let reader = grove.spawn(|grove| {
         let mut near = PositionHint::default();
         for n in [11, 10, 50, 51] {
-            assert_eq!(grove.get_near(n, &mut near), Some(value(n)), "{n} was there all the time");
+            assert_eq!(
+                grove.get_near(n, &mut near),
+                Some(value(n)),
+                "key {n} must be found, because it was never removed"
+            );
         }
         grove.scan_and_check(Direction::Backward, &[10, 11, 50, 51]);
     });

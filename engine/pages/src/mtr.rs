@@ -182,8 +182,8 @@ impl<'a> MiniTxn<'a> {
         }
     }
 
-    /// Makes [`MiniTxn::bytes`] include this page's staged changes from now on, with a stamped LSN shown as zero. It copies the
-    /// page, and is meant for steps that change a page twice.
+    /// Makes [`MiniTxn::bytes`] include this page's staged changes from now on. A value staged with [`MiniTxn::stamp_lsn`] reads
+    /// as zero. This call copies the page, and is meant for steps that change a page twice.
     pub fn refresh(&mut self, h: PageHandle) {
         if self.held[h.0].record.is_some() {
             self.track_staged(h);
@@ -247,9 +247,9 @@ impl<'a> MiniTxn<'a> {
         }
     }
 
-    /// Starts this MTR's record for a page. Storage has nothing yet for a page that is unchanged from the volume's origin, so the
-    /// page's first record contains its full image, marked as coming from the origin. Reads of the branch's past then no longer
-    /// need the origin.
+    /// Starts this MTR's redo record for a page. In a branch, storage does not yet have the pages that are unchanged from the
+    /// origin volume. The first record of such a page therefore contains its full image, marked as coming from the origin. Reads
+    /// at earlier LSNs of the branch then no longer need the origin.
     fn begin_record(&mut self, h: PageHandle) -> usize {
         let (page, before) = (self.held[h.0].page, self.page_lsn(h));
         let is_of_origin = before <= self.pool.begins() && before != Lsn::ZERO;
@@ -268,15 +268,16 @@ impl<'a> MiniTxn<'a> {
     }
 
     /// Stages a full image of a page that is unchanged from the volume's origin, so that this volume's storage has it. A page that
-    /// was never written also gets a record, because it would otherwise look like one that has yet to be copied.
+    /// was never written also gets a record, because it would otherwise be indistinguishable from a page that has not been copied
+    /// yet.
     pub fn copy_from_origin(&mut self, h: PageHandle) {
         if self.page_lsn(h) <= self.pool.begins() && self.held[h.0].record.is_none() {
             self.begin_record(h);
         }
     }
 
-    /// Allocates and latches a page. Its contents are zeros or left over from an earlier use, so its first change must be an
-    /// image. The control page stays latched until commit, so allocate only after latching everything else.
+    /// Allocates and latches a page. Its contents are zeros or left over from an earlier use, so its first change must be a full
+    /// page image. The control page stays latched until commit, so allocate only after latching everything else.
     pub fn allocate(&mut self) -> Step<PageHandle> {
         space::allocate(self)
     }

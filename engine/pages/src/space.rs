@@ -202,7 +202,7 @@ pub async fn prefetch_free_pages(pool: &BufferPool, soon: usize) -> Result<(), S
         return Ok(());
     }
     let mut reads: Vec<_> = pages.into_iter().map(|page| Box::pin(pool.fetch(page))).collect();
-    // Ignore errors here. The allocation of an unreadable page reports them.
+    // Ignore read errors here. If a page is unreadable, the error is reported when that page is allocated.
     poll_fn(|cx| {
         reads.retain_mut(|read| read.as_mut().poll(cx).is_pending());
         if reads.is_empty() { Poll::Ready(()) } else { Poll::Pending }
@@ -297,7 +297,7 @@ fn trunk(mtr: &mut MiniTxn<'_>, page: PageId) -> Step<(PageHandle, usize)> {
     let bytes = mtr.bytes(trunk);
     let count = u64_at(bytes, TRUNK_COUNT_AT) as usize;
     if bytes[PAGE_TYPE] != page_type::TRUNK || count > TRUNK_CAPACITY {
-        let what = "the free list leads to a page that is not part of it";
+        let what = "the free list points to a page that is not a valid free list page";
         return Err(StorageError::Corrupt { page, what }.into());
     }
     Ok((trunk, count))
@@ -361,14 +361,14 @@ pub(crate) fn finish(mtr: &mut MiniTxn<'_>) {
     for (at, value) in [(NEXT_AT, space.next), (TRUNK_AT, space.trunk), (FREE_AT, space.free)] {
         let old = u64_at(mtr.bytes(space.control), at).to_le_bytes();
         let new = value.to_le_bytes();
-        // The values are little-endian, so the changed bytes come first.
+        // Log only up to the last changed byte. The values are little-endian, so the bytes that change usually come first.
         if let Some(last) = (0..8).rev().find(|i| old[*i] != new[*i]) {
             mtr.set(space.control, at, &new[..=last]);
         }
     }
 }
 
-// Names that release 0.2.0 exported.
+// Aliases for the names that release 0.2.0 exported, kept for compatibility.
 #[deprecated(since = "0.3.0", note = "renamed to `FORMAT_WITH_COLLATIONS`")]
 pub use self::FORMAT_WITH_COLLATIONS as WITH_COLLATIONS;
 #[deprecated(since = "0.3.0", note = "renamed to `FORMAT_WITH_DATABASES`")]

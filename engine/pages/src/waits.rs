@@ -40,7 +40,7 @@ pub fn session_wait_times() -> WaitTimes {
     WAITED.try_with(Cell::get).unwrap_or_default()
 }
 
-/// A guard that counts the time until it is dropped as a wait.
+/// A guard that adds its lifetime to the session's wait time.
 #[derive(Debug)]
 pub struct WaitTimer {
     since: Instant,
@@ -72,7 +72,7 @@ impl Drop for WaitTimer {
     }
 }
 
-// Names that release 0.2.0 exported.
+// Aliases for the names that release 0.2.0 exported, kept for compatibility.
 #[deprecated(since = "0.3.0", note = "renamed to `WaitTimer`")]
 pub use self::WaitTimer as Wait;
 #[deprecated(since = "0.3.0", note = "renamed to `WaitTimes`")]

@@ -107,6 +107,6 @@ fn read_with<'a, T>(
     parser.deferred_error.map_or(Ok(tree), |error| Err(*error))
 }
 
-// Names that release 0.2.0 exported.
+// Aliases for the names that release 0.2.0 exported, kept for compatibility.
 #[deprecated(since = "0.3.0", note = "renamed to `SpannedStatement`")]
 pub use self::SpannedStatement as Parsed;

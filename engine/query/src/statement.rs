@@ -348,7 +348,7 @@ pub struct CopySpec {
 #[derive(Debug, Clone, PartialEq)]
 pub struct CopyFilter(pub Arc<ast::Expr>);
 
-/// Equality is total, because the syntax tree stores non-integer numbers as text.
+/// `Eq` is sound, because the syntax tree stores non-integer numbers as text and so contains no NaN.
 impl Eq for CopyFilter {}
 
 /// The description of a result column.

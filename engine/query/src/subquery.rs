@@ -1,9 +1,9 @@
 //! Planned subqueries in expressions.
 //!
-//! An uncorrelated subquery runs once, before its statement (`Before` in the executor); an error in its values is raised only when
-//! the result is used. A correlated subquery is a [`SubPlan`]: its outer references are its arguments, and it runs on demand for
-//! their values ([`Wanted::Subquery`](super::expr::Wanted)). A volatile subquery in CASE or COALESCE is also a subplan, because it
-//! may never be evaluated.
+//! An uncorrelated subquery runs once, before its statement (`InitPlans` in the executor); an error in its values is raised only
+//! when the result is used. A correlated subquery is a [`SubPlan`]: its outer references are its arguments, and it runs on demand
+//! for their values ([`PendingCall::Subquery`](super::expr::PendingCall::Subquery)). A volatile subquery in CASE or COALESCE is
+//! also a subplan, because it may never be evaluated.
 
 use std::sync::{Arc, OnceLock};
 
@@ -77,8 +77,8 @@ impl PlannedSubquery {
         shown.add_init_plan(n, self.identity_address(), &self.plan);
     }
 
-    /// Returns an address that identifies this subquery. It is that of a field, because the struct's own address may equal that of
-    /// its plan.
+    /// Returns an address that identifies this subquery. The address of a field is used, because the struct and its plan may start
+    /// at the same address.
     pub fn identity_address(&self) -> usize {
         std::ptr::from_ref(&self.kind).addr()
     }

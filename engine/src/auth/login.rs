@@ -102,7 +102,7 @@ impl LoginFailure {
             }
             LoginFailure::Certificate => "the client certificate is missing or names another user",
             LoginFailure::TooManyTries => "too many failed logins from this address",
-            LoginFailure::Protocol => "the client broke the protocol",
+            LoginFailure::Protocol => "the client violated the protocol",
         }
     }
 }
@@ -142,7 +142,7 @@ impl MatchContext for HbaContext<'_> {
     fn networks(&self) -> Vec<Network> {
         let found = if_addrs::get_if_addrs().unwrap_or_else(|error| {
             tracing::warn!(
-                "samehost and samenet match no client: could not list the network interfaces: {error}"
+                "could not list the network interfaces, so samehost and samenet rules match no client: {error}"
             );
             Vec::new()
         });
@@ -263,7 +263,8 @@ impl Authenticator {
         };
         let known = verifier(login, method);
         let stand_in = scram::mock_verifier(&secret, &login.name);
-        // `Some` if the password is correct, holding the client key if SCRAM was used.
+        // A password check returns `Some` if the password is correct. The inner option is the client key, which only SCRAM
+        // provides.
         let keyless = |fits: bool| fits.then_some(None);
         let (fits, why) = match known {
             Ok(Verifier::Md5(digits)) if method == Method::Md5 => {

@@ -15,7 +15,10 @@ pub(super) static FAILURES: LazyLock<IntCounterVec> = LazyLock::new(|| {
 
 /// TLS handshakes, by outcome.
 pub(crate) static HANDSHAKES: LazyLock<IntCounterVec> = LazyLock::new(|| {
-    let opts = Opts::new("sextant_sql_tls_handshakes_total", "TLS handshakes with clients: done, failed");
+    let opts = Opts::new(
+        "sextant_sql_tls_handshakes_total",
+        "TLS handshakes with clients, by outcome: done or failed",
+    );
     register_int_counter_vec!(opts, &["outcome"]).expect("registered once")
 });
 

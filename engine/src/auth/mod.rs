@@ -65,7 +65,7 @@ pub struct Authenticator {
     rules: RwLock<Option<Arc<Rules>>>,
     tls: RwLock<Option<Arc<Tls>>>,
     tries: Mutex<LoginThrottle>,
-    /// The time origin for `tries`.
+    /// The instant from which the times passed to the login throttle (`tries`) are measured.
     opened: Instant,
     /// The secret for the mock SCRAM salts of nonexistent users, used while no superuser has a password.
     secret: Key,
@@ -172,7 +172,8 @@ impl Authenticator {
         }
     }
 
-    /// Reloads all files if `asked`, or the TLS files if they changed. Returns their metadata for change detection.
+    /// Reloads all files if a reload was requested (`asked`), and otherwise only the TLS files, if they changed. Returns the TLS
+    /// files' metadata for change detection.
     fn reload(&self, asked: bool, before: &[FileStamp]) -> Vec<FileStamp> {
         let now = self.files.stamps();
         if asked && let Some(path) = &self.files.rules {

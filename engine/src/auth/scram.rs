@@ -279,7 +279,8 @@ mod tests {
             panic!("not SCRAM")
         };
         assert_eq!(known.salt, salt);
-        // The RFC's server nonce is not 18 bytes in base64, so the state is built by hand.
+        // Build the state by hand, because the server nonce in the RFC's example is not the base64 form of 18 bytes, as this
+        // server's nonces are.
         let nonce = "rOprNGfwEbeRWgbNEkqO%hvYDpWUa2RaTCAfuxFIlj)hNlF$k0";
         let challenge = Challenge {
             verifier: known,

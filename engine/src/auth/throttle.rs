@@ -95,7 +95,7 @@ impl Failures {
 fn who(address: IpAddr, user: &str) -> Who {
     let host = match address {
         IpAddr::V4(_) => address,
-        // One customer usually controls at least a /64.
+        // One IPv6 client usually controls at least a /64 network, so treat that network as one address.
         IpAddr::V6(address) => Ipv6Addr::from_bits(address.to_bits() & !u128::from(u64::MAX)).into(),
     };
     (host, user.to_owned())

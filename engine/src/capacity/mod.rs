@@ -36,8 +36,11 @@ const LOOK: Duration = Duration::from_secs(1);
 const MEAN: usize = 3;
 
 static ALLOWED: LazyLock<Gauge> = LazyLock::new(|| {
-    register_gauge!("sextant_engine_processors_allowed", "Processors that sessions may use now")
-        .expect("registered once")
+    register_gauge!(
+        "sextant_engine_processors_allowed",
+        "Number of processors that sessions are currently allowed to use"
+    )
+    .expect("registered once")
 });
 
 static USED: LazyLock<Gauge> = LazyLock::new(|| {
@@ -145,7 +148,7 @@ impl Capacity {
         pool.resize(plan.current_size().cache_bytes);
     }
 
-    /// Makes the writer's size this replica's minimum, because the replica may be promoted.
+    /// Makes the writer's cache size and CPU allowance this replica's minimum, because the replica may be promoted.
     pub(crate) fn follow(&self, writer: WriterState) {
         let cache_bytes = usize::try_from(writer.cache_bytes).unwrap_or(usize::MAX);
         let processors = f64::from(writer.processors_m) / 1000.0;
@@ -219,8 +222,8 @@ impl Capacity {
         }
     }
 
-    /// Applies the planned cache size and CPU allowance. `applied` is the size in effect. It is `None` if some frames could not be
-    /// released yet, in which case the next call retries.
+    /// Applies the planned cache size and CPU allowance. `applied` holds the size in effect. It is set to `None` if some cache
+    /// frames could not be released yet, so that the next call retries.
     async fn apply(&self, applied: &mut Option<Size>, pool: &Arc<BufferPool>, server: &Server) {
         let planned = self.plan.lock().current_size();
         if *applied == Some(planned) {

@@ -11,8 +11,8 @@
 use std::ops::RangeInclusive;
 use std::time::Duration;
 
-/// The number of recently evicted pages read again per second at which the cache grows. Fewer reads cost less than the extra
-/// memory.
+/// The cache grows when this many recently evicted pages are read again per second. Below that rate, the reads cost less than the
+/// extra memory would.
 const CAME_BACK: u64 = 32;
 /// The fraction of the CPU allowance in use at which the allowance grows.
 const BUSY: f64 = 0.8;
@@ -70,7 +70,7 @@ pub(crate) enum ScaledResource {
 pub(crate) struct Plan {
     bounds: Bounds,
     current_size: Size,
-    /// The minimum size: that of the writer, which this engine may replace.
+    /// The minimum cache size and CPU allowance, taken from the writer because this engine may replace it.
     least: Size,
     /// When the cache size and the CPU allowance last changed, in that order.
     changed: [Duration; 2],
@@ -106,7 +106,7 @@ impl Plan {
         self.current_size
     }
 
-    /// Sets the minimum size to that of the writer, which this engine may replace.
+    /// Sets the minimum cache size and CPU allowance to the writer's, because this engine may replace it.
     pub(crate) fn follow(&mut self, other: Size) {
         self.least = self.bounds.clamp(other);
     }

@@ -1,4 +1,5 @@
-//! Tracks how often cached pages are used, which decides the order in which a restarted engine prewarms them. It is a pure core.
+//! Tracks how often cached pages are used, which decides the order in which a restarted engine prewarms them. This module does no
+//! I/O.
 
 #![deny(clippy::disallowed_methods, clippy::disallowed_types)]
 

@@ -51,10 +51,10 @@ fn decode(bytes: &[u8], (cluster, volume): Identity) -> Result<Vec<PageId>, Stri
         return Err("the file was written by another version of Sextant".to_owned());
     }
     let Some((pages, sum)) = rest.split_last_chunk::<TAIL>() else {
-        return Err("its end is missing".to_owned());
+        return Err("the file is truncated: its end is missing".to_owned());
     };
     if number(&head[32..]).checked_mul(8) != Some(pages.len() as u64) {
-        return Err("its end is missing".to_owned());
+        return Err("the file is truncated: its end is missing".to_owned());
     }
     if crc32c::crc32c(&bytes[..bytes.len() - TAIL]) != u32::from_le_bytes(*sum) {
         return Err("it is damaged".to_owned());

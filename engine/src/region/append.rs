@@ -13,7 +13,7 @@ use super::Stop;
 /// The maximum log in flight to storage, in bytes.
 const UNDER_WAY: usize = 16 * 1024 * 1024;
 
-/// The appender for the other region's log. It limits the log in flight.
+/// Appends the other region's log to this volume, and limits how much of it is in flight to storage.
 pub(super) struct Append {
     volume: Arc<Volume>,
     mtr: Mtr,

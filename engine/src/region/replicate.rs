@@ -63,7 +63,7 @@ pub(super) async fn run(
     };
     let (id, epoch) = (feed.identity().1, opened.epoch);
     tracing::info!(volume = config.volume, follows = upstream.name, cluster = %upstream.cluster, "this volume follows a volume in another region");
-    // The last catalog change is unknown, so report it as the current end of the log.
+    // The LSN of the last catalog change is unknown, so report the current end of the log as that LSN.
     let end = volume.vdl();
     volume.relay_durable_point(DurablePoint { vdl: end, catalog: end, at: now_micros() });
     let (writer, shown) = (Arc::default(), RegionStatus::new(&upstream));
@@ -229,7 +229,7 @@ impl RegionFollower<'_> {
         while let Some(found) = pages.recv().await {
             match found {
                 Ok((page, image)) => append.page(page, &image).await?,
-                Err(error) => return Ok(Err(format!("pages cannot be copied from the archive: {error}"))),
+                Err(error) => return Ok(Err(format!("could not copy pages from the archive: {error}"))),
             }
             count += 1;
             self.shown.pages(Some(count));
@@ -244,8 +244,8 @@ impl RegionFollower<'_> {
         Ok(Ok(()))
     }
 
-    /// Waits until the other region's volume has all the log written here, after which this formerly writable volume may follow
-    /// it.
+    /// Waits until the other region's volume has been promoted and has all the log written here. Only then may this former source
+    /// volume start to follow it.
     async fn agree(&self, end: Lsn) -> Result<(), Stop> {
         let cluster = loop {
             match self.meta.cluster().await {
@@ -410,7 +410,7 @@ impl RegionFollower<'_> {
                 Err(error) => return Ok(Err(format!("could not read the other region's archive: {error}"))),
             };
             let Some(last) = log.last().map(|record| record.lsn) else { return Ok(Ok(())) };
-            // The catalog may have changed anywhere in it.
+            // Any of these records may have changed the catalog, so report the last one as a catalog change.
             self.relay(DurablePoint { vdl: last, catalog: last, at: self.shown.reached(self.volume.vdl()) });
             append.log(&log).await?;
             append.settle().await?;

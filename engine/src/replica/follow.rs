@@ -330,7 +330,8 @@ impl Drop for Serving {
 }
 
 impl Serving {
-    /// Spawns the task, which starts serving once the log is durable up to `heard.1`.
+    /// Spawns the serving task. `heard` holds a channel with the durable LSN, and the LSN that it must reach before the task
+    /// starts serving.
     fn start(
         life: &ReplicaTask,
         identity: Identity,
@@ -375,7 +376,8 @@ impl Serving {
         }
     }
 
-    /// Disables page hints while an invalidated snapshot is in use, because its statement may still access a dropped tree.
+    /// Disables the page cache's leaf lookup hints while an invalidated snapshot is in use, because that snapshot's statement may
+    /// still access a dropped tree.
     fn watch_hints(&self, database: &Database) {
         let oldest = database.txns.oldest_snapshot();
         database.txns.pool().set_leaf_hints_paused(
@@ -465,7 +467,8 @@ impl Work {
         drop(port);
         self.port.close();
         self.probe.clear_replica();
-        // Release this last: the task that waits for the port then sets the engine's next status, which must not be overwritten.
+        // Signal that the port is free only after clearing the replica status. The task that waits for this signal sets the
+        // engine's next status, which `clear_replica` would otherwise overwrite.
         drop(self.holds_port);
         server.end_sessions(TerminationReason::Stop, GOODBYE).await;
         Ok(())

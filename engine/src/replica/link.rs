@@ -32,7 +32,7 @@ impl Link {
     ) -> Result<(Link, WriteHalf, FollowResponse), String> {
         match timeout(SILENCE, Link::introduce(address, token, follow)).await {
             Ok(opened) => opened,
-            Err(_) => Err("it does not answer".to_owned()),
+            Err(_) => Err("it does not answer the connection attempt".to_owned()),
         }
     }
 
@@ -90,7 +90,7 @@ impl Link {
             Ok(Ok(0)) => Err("the writer closed the connection".to_owned()),
             Ok(Ok(_)) => Ok(()),
             Ok(Err(error)) => Err(error.to_string()),
-            Err(_) => Err(format!("it was silent for {SILENCE:?}")),
+            Err(_) => Err(format!("the writer was silent for {SILENCE:?}")),
         }
     }
 

@@ -80,11 +80,11 @@ pub(crate) struct ReplicationSource {
     replicas: Mutex<BTreeMap<u64, ReplicaStatus>>,
     /// The LSN below which snapshots are invalid, because the upstream region's writer is about to reclaim their row versions.
     void: AtomicU64,
-    /// This engine's size and idle time, as reported to replicas.
+    /// This engine's cache size, CPU allowance and idle time, as reported to replicas.
     state: Mutex<WriterState>,
 }
 
-/// The authority for the latest committed LSN.
+/// Where to get the LSN of the latest commit.
 enum Newest {
     /// This engine's own transaction system.
     Here(Arc<TransactionSystem>),
@@ -123,7 +123,7 @@ impl ReplicationSource {
         Arc::new(ReplicationSource { feed, followers, newest, meta, replicas, void, state: Mutex::default() })
     }
 
-    /// Sets the size and idle time that are reported to replicas.
+    /// Sets the cache size, CPU allowance and idle time that are reported to replicas.
     pub(crate) fn set_writer_state(&self, state: WriterState) {
         *self.state.lock() = state;
     }
@@ -278,7 +278,7 @@ struct Connection<'a> {
     source: &'a ReplicationSource,
     joined: ReplicaRegistration,
     number: u64,
-    /// Whether the replica accepts packed messages; see [`Follow::unpacks`].
+    /// Whether the replica understands the compact message form ([`ToReplica::into_compact`]).
     unpacks: bool,
 }
 
@@ -341,7 +341,7 @@ impl<'a> Connection<'a> {
                     Ok(Ok(ToWriter::Progress(progress))) => progress,
                     Ok(Ok(_)) => break "the replica sent its handshake twice".to_owned(),
                     Ok(Err(why)) => break why,
-                    Err(_) => break format!("it was silent for {SILENCE:?}"),
+                    Err(_) => break format!("the replica was silent for {SILENCE:?}"),
                 };
                 self.joined.update_lsns(progress.floor, progress.reads);
                 self.source.note(self.number, &progress);
@@ -376,7 +376,8 @@ impl<'a> Connection<'a> {
                 ToReplica::Writer(state).encode(&mut out);
             }
             if voids.has_changed().unwrap_or(false) {
-                // Send the invalidation before releasing the versions, so that it precedes the log that reclaims them.
+                // Tell the replica that its snapshots are invalid before allowing their row versions to be reclaimed, so that the
+                // message precedes the log that reclaims them.
                 let mark = *voids.borrow_and_update();
                 ToReplica::Void(mark).encode(&mut out);
                 self.joined.update_lsns(mark, Lsn::ZERO);
@@ -385,7 +386,8 @@ impl<'a> Connection<'a> {
                 Ok(news) => news,
                 Err(behind) => return behind.to_string(),
             };
-            // Check after `take`, because the log that it returned may be what invalidates the snapshots.
+            // Check for invalidated snapshots after `take_messages`, because the log that it returned may reclaim their row
+            // versions.
             if self.source.void() > void {
                 void = self.source.void();
                 ToReplica::Void(void).encode(&mut out);

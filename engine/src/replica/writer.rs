@@ -69,7 +69,7 @@ impl Writer {
         }
         let message = format!("could not get the latest commit position from the writer: {why}");
         Err(SqlError::new(codes::CONNECTION_FAILURE, message)
-            .hint("Try again, or read with another sextant.read_consistency."))
+            .hint("Try again, or use a different sextant.read_consistency setting."))
     }
 }
 

@@ -81,7 +81,7 @@ async fn client_address(stream: &mut TcpStream, peer: SocketAddr, server: &Serve
     match tokio::time::timeout(server.limits.startup, ProxiedClient::read_header(stream)).await {
         Ok(Ok(proxied)) => Some(proxied.unwrap_or(itself)),
         Ok(Err(error)) => {
-            tracing::warn!(%peer, "a proxy's connection was closed: {error}");
+            tracing::warn!(%peer, "closed a connection from a trusted proxy: {error}");
             None
         }
         // A timeout is not logged: a silent direct client also just times out at startup.

@@ -72,7 +72,7 @@ pub(super) static STARTUPS: LazyLock<IntCounterVec> = LazyLock::new(|| {
 pub(super) static PROTOCOL_ERRORS: LazyLock<IntCounter> = LazyLock::new(|| {
     register_int_counter!(
         "sextant_sql_protocol_errors_total",
-        "Connections closed because the client broke the protocol"
+        "Connections closed because the client violated the protocol"
     )
     .expect("registered once")
 });
@@ -90,7 +90,7 @@ pub(super) static BYTES_OUT: LazyLock<IntCounter> = LazyLock::new(|| {
 pub(super) static POLLS: LazyLock<IntCounterVec> = LazyLock::new(|| {
     let opts = Opts::new(
         "sextant_sql_idle_polls_total",
-        "Times a session thread polled before sleeping: found, contended (others wanted the processor), nothing",
+        "Times that an idle session thread polled for work before sleeping, by outcome: found, contended (another thread needed the processor) or nothing",
     );
     register_int_counter_vec!(opts, &["outcome"]).expect("registered once")
 });

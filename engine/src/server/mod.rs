@@ -168,7 +168,7 @@ impl Server {
                         drop(permit);
                     };
                     if let Err(error) = self.threads.spawn(stream, serve) {
-                        tracing::warn!(%peer, "a connection cannot be served: {error}");
+                        tracing::warn!(%peer, "could not start a session for a connection: {error}");
                     }
                 }
                 Err(error) => {

@@ -12,7 +12,7 @@ use std::task::{Context, Poll, Wake, Waker};
 
 use parking_lot::Mutex;
 
-/// A future that polls its inner future only after that has been woken.
+/// A wrapper that polls its inner future only after the inner future's waker has been called.
 pub(super) struct PollOnWake<'a, T> {
     future: Pin<Box<dyn Future<Output = T> + Send + 'a>>,
     bell: Arc<Bell>,

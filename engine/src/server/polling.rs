@@ -48,14 +48,14 @@ impl Outcome {
 pub(super) struct Poller {
     /// Notified when the thread is about to sleep.
     idle: Notify,
-    /// Whether polling is finished until the thread has slept.
+    /// Whether polling has ended. The thread does not poll again until it has slept.
     over: AtomicBool,
     /// The number of times that a session has been run on this thread.
     runs: AtomicU64,
 }
 
 impl Poller {
-    /// Called before the runtime parks. A task that is woken here runs before it does.
+    /// Called before the runtime parks its thread. A task that is woken here runs before the thread parks.
     pub(super) fn before_sleep(&self) {
         if !self.over.load(Relaxed) {
             self.idle.notify_one();

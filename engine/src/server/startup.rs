@@ -30,7 +30,7 @@ pub(super) struct Parameters {
     pub(super) database: String,
     /// The settings in the client's order, starting with those from `options`.
     pub(super) settings: Vec<(String, String)>,
-    /// Set when the client asked for more than protocol 3.0.
+    /// Whether the client requested a newer minor version than 3.0 or protocol options, and so gets NegotiateProtocolVersion.
     negotiate: bool,
     unknown_options: Vec<String>,
 }

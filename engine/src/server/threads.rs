@@ -85,7 +85,7 @@ impl Threads {
         let work = Box::pin(async move {
             match TcpStream::from_std(stream) {
                 Ok(stream) => session(stream).await,
-                Err(error) => tracing::warn!("a connection cannot be served: {error}"),
+                Err(error) => tracing::warn!("could not start a session for a connection: {error}"),
             }
         });
         let for_long_work = Arc::clone(&self.for_long_work);
@@ -155,7 +155,7 @@ struct MigratingSession {
 }
 
 impl MigratingSession {
-    /// Runs the session on its home thread until its work turns out to be long.
+    /// Runs the session on its assigned thread until a statement turns out to be long-running.
     fn live_at_home(mut self) {
         let Thread { runtime, poller, pass, .. } = self.home.0.clone();
         runtime.spawn(async move {

@@ -1,15 +1,15 @@
 //! Finds the text inside values in PostgreSQL's binary format, and converts it between two encodings.
 //!
-//! Input that does not have its type's layout is copied from the first fault on: the type's own decoder reports it.
+//! Malformed input is copied unchanged from the first invalid part on, and the type's own decoder reports the error.
 
 use sextant_values::{SqlError, SqlResult, SqlType, oids, sqlstate};
 
 /// A function that appends text converted to the target encoding.
 pub(super) type Recode<'r> = &'r dyn Fn(&[u8], &mut Vec<u8>) -> SqlResult<()>;
 
-/// The deepest nesting of arrays and rows. A client chooses the types inside a value, so it chooses the depth.
+/// The maximum nesting depth of arrays and rows. A limit is needed because the client chooses the types inside a value.
 const DEPTH_MAX: usize = 200;
-/// The first byte of a tsquery's operand, and the code of its only operator that has an argument.
+/// The type byte of an operand in a binary tsquery, and the code of the only tsquery operator that has an argument.
 const QUERY_OPERAND: u8 = 1;
 const QUERY_PHRASE: u8 = 4;
 
@@ -82,7 +82,7 @@ impl Converter<'_> {
         (self.recode)(text, self.out)
     }
 
-    /// Converts a text that ends with a zero byte; false if there is none.
+    /// Converts a zero-terminated string. Returns false if there is none.
     fn word(&mut self) -> SqlResult<bool> {
         let Some(len) = memchr::memchr(0, self.rest) else { return Ok(false) };
         self.text(len)?;
@@ -90,7 +90,7 @@ impl Converter<'_> {
         Ok(true)
     }
 
-    /// Converts a value that follows its length; false if there is none.
+    /// Converts a length-prefixed value. Returns false if there is none.
     fn field(&mut self, ty: SqlType) -> SqlResult<bool> {
         let Some(len) = self.number() else { return Ok(false) };
         let Some((field, rest)) = self.rest.split_at_checked(len as usize) else {
@@ -107,7 +107,7 @@ impl Converter<'_> {
         Ok(true)
     }
 
-    /// A tsvector: each word is followed by a count of positions, two bytes each.
+    /// Converts a tsvector, in which each word is followed by a count and that many two-byte positions.
     fn lexemes(&mut self) -> SqlResult<()> {
         self.copy(4);
         while self.word()? {
@@ -117,7 +117,7 @@ impl Converter<'_> {
         Ok(())
     }
 
-    /// A tsquery: operators, and operands with their weights and prefix flag.
+    /// Converts a tsquery, which consists of operators, and of operands with their weights and prefix flag.
     fn query(&mut self) -> SqlResult<()> {
         self.copy(4);
         loop {

@@ -41,7 +41,7 @@ pub(super) struct Block {
     deferrable: Option<bool>,
     /// Whether a statement has run, after which the isolation level cannot change.
     pub(super) used: bool,
-    /// The transaction was begun only to hold the locks of planning; no statement has run in it.
+    /// Whether the transaction was started only to hold the locks taken during planning, and no statement has run in it yet.
     pub(super) only_planned: bool,
     /// Whether the transaction comes from a query string with several statements.
     pub(super) is_of_several: bool,
@@ -110,7 +110,7 @@ impl Session {
     }
 
     fn start_transaction(&mut self) {
-        // Fix the modes now, so that changed defaults apply only to the next transaction.
+        // Capture the transaction modes now, so that changed defaults apply only to the next transaction.
         let modes = self.modes();
         (self.block.isolation, self.block.read_only) = (modes.isolation, modes.read_only);
         self.block.deferrable = modes.deferrable;

@@ -88,7 +88,7 @@ impl Session {
                 sqlstate::QUERY_CANCELED,
                 "canceling statement because the writer did not report its latest commit in time",
             )
-            .hint("Read from the writer, or with another sextant.read_consistency.")),
+            .hint("Read from the writer, or use a different sextant.read_consistency setting.")),
         }
     }
 }
@@ -96,7 +96,9 @@ impl Session {
 fn too_late(after: Lsn, visible: Lsn) -> SqlError {
     SqlError::new(
         sqlstate::QUERY_CANCELED,
-        format!("canceling statement because the commit at {after} is not visible here in time"),
+        format!(
+            "canceling statement because the commit at {after} did not become visible on this engine in time"
+        ),
     )
     .detail(format!("Commits up to {visible} are visible on this engine."))
     .hint("Read from the writer, or raise statement_timeout.")

@@ -179,7 +179,8 @@ impl Session {
         let mut reader = Reader { portal: &portal, formats, is_move, count: 0 };
         let gone = self.go(&mut cursor, to, &mut reader, wire).await;
         let count = reader.count;
-        // A failed cursor is closed, even if the block continues from a savepoint. Only a held cursor survives.
+        // A cursor whose fetch failed is closed, even if the transaction later rolls back to a savepoint. Only a WITH HOLD cursor
+        // whose transaction has committed survives.
         if gone.is_ok() || cursor.is_held {
             portal.progress = Progress::Cursor(cursor);
             self.portals.put(name, portal);

@@ -131,7 +131,7 @@ impl Guard {
         }
     }
 
-    /// Ends work that `error` stopped while it was waiting for the commit at `commit`.
+    /// Finishes a statement that `error` interrupted while it was waiting for the commit at LSN `commit` to become durable.
     async fn stop_in_commit<T>(
         &self,
         mut work: Pin<&mut impl Future<Output = SqlResult<T>>>,
@@ -185,8 +185,8 @@ impl Guard {
         }
     }
 
-    /// Waits until the statement must stop. Must be polled outside the task's cooperative budget, which the statement may have
-    /// exhausted.
+    /// Waits until the statement must stop. Must be polled outside Tokio's cooperative scheduling budget, which the statement may
+    /// have exhausted.
     async fn stopped(&self, client: Option<&Wire>) -> SqlError {
         loop {
             let look = client.and(self.client_check).map(|every| Instant::now() + every);
@@ -221,5 +221,5 @@ fn unknown_outcome(why: &SqlError) -> SqlError {
         codes::TRANSACTION_RESOLUTION_UNKNOWN,
         format!("{} while a commit was being written to storage: its outcome is unknown", why.message),
     )
-    .hint("The transaction may have been committed. Check before you repeat it.")
+    .hint("The transaction may have been committed. Check whether it was before retrying it.")
 }

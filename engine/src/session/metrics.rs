@@ -79,18 +79,20 @@ static ERRORS: LazyLock<IntCounterVec> = LazyLock::new(|| {
 });
 
 /// The latency of a simple query, including its commit.
-pub(crate) static SIMPLE: LazyLock<Histogram> =
-    LazyLock::new(|| latency("sextant_sql_simple_seconds", "A simple query, from its arrival to its answer"));
+pub(crate) static SIMPLE: LazyLock<Histogram> = LazyLock::new(|| {
+    latency("sextant_sql_simple_seconds", "Latency of a simple query, from its arrival to its response")
+});
 
 /// The latency of one Execute message, excluding the commit at Sync.
-pub(crate) static EXTENDED: LazyLock<Histogram> =
-    LazyLock::new(|| latency("sextant_sql_execute_seconds", "One Execute of the extended protocol"));
+pub(crate) static EXTENDED: LazyLock<Histogram> = LazyLock::new(|| {
+    latency("sextant_sql_execute_seconds", "Latency of one Execute message of the extended protocol")
+});
 
 /// The time that a commit waits for the VDL to reach its LSN.
 pub(crate) static COMMIT: LazyLock<Histogram> = LazyLock::new(|| {
     latency(
         "sextant_sql_commit_seconds",
-        "A commit of a transaction that wrote, until it is durable at a write quorum",
+        "Time until the commit of a writing transaction is durable on a write quorum",
     )
 });
 

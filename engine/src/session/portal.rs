@@ -75,7 +75,7 @@ pub(super) struct Portal {
     pub(super) progress: Progress,
     /// The number of rows sent by the last execution.
     pub(super) sent: u64,
-    /// The block's savepoint serial at the time the portal was created.
+    /// The number of savepoints that the transaction block had set when the portal was created.
     pub(super) serial: u64,
 }
 
@@ -296,7 +296,7 @@ impl Portals {
         !self.named.is_empty()
     }
 
-    /// Returns the names of the WITH HOLD cursors that are not held yet.
+    /// Returns the names of the WITH HOLD cursors whose transaction has not committed yet.
     pub(super) fn to_hold(&self) -> Vec<Box<str>> {
         let waits = |portal: &Portal| portal.cursor().is_some_and(|of| of.options.hold && !of.is_held);
         self.named.iter().filter(|(_, portal)| waits(portal)).map(|(name, _)| name.clone()).collect()

@@ -139,7 +139,7 @@ impl Session {
         Ok(())
     }
 
-    /// Begins the transaction that holds a statement's locks from planning on.
+    /// Begins a transaction before planning, to hold the locks that planning takes.
     fn begin_planning(&mut self) -> SqlResult<()> {
         if self.db.is_replica() {
             return Ok(());
@@ -152,7 +152,8 @@ impl Session {
         Ok(())
     }
 
-    /// Takes the locks of a cached plan. False if the catalog has changed meanwhile, so that the statement must be planned again.
+    /// Takes the locks of a cached plan. Returns false if the catalog has changed meanwhile, in which case the statement must be
+    /// planned again.
     pub(super) async fn lock_cached(&mut self, statement: &Statement, wire: &Wire) -> SqlResult<bool> {
         let Some(plan) = &statement.plan else { return Ok(true) };
         self.begin_planning()?;

@@ -27,7 +27,7 @@ impl Session {
             return Err(SqlError::internal("the open transaction block has no transaction"));
         };
         let number = txn.set_savepoint();
-        debug_assert_eq!(number, self.block.savepoints.len(), "names and savepoints go together");
+        debug_assert_eq!(number, self.block.savepoints.len(), "each savepoint must have exactly one name");
         self.block.serial += 1;
         self.block.savepoints.push(Savepoint {
             name: name.into(),
@@ -46,7 +46,7 @@ impl Session {
         if let Some(txn) = self.block.txn.as_mut() {
             txn.release_savepoint(number);
         }
-        // READ ONLY ends with the savepoint inside which it was set.
+        // A READ ONLY mode that was set after the savepoint ends when the savepoint is released.
         self.block.read_only = self.block.savepoints[number].read_only;
         self.block.savepoints.truncate(number);
         self.show_modes();

@@ -200,7 +200,8 @@ impl Session {
                 self.set_modes(TransactionModes { isolation, ..TransactionModes::default() })?;
             }
             ("transaction_read_only" | "transaction_deferrable", Some(value)) => {
-                // Validate the value on a copy of the settings. The transaction block stores it.
+                // Validate the value on a copy of the settings, because the real value is stored as a mode of the transaction
+                // block.
                 let mut probe = self.settings.lock().clone();
                 probe.set(name, Some(value), true)?;
                 let on = Some(probe.get(name) == "on");

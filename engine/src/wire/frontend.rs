@@ -36,7 +36,7 @@ pub enum FrontendMessage<'a> {
         name: &'a str,
         /// The statement's SQL text.
         sql: &'a str,
-        /// Declared parameter types, big-endian type OIDs, 0 = infer.
+        /// The declared parameter types, as big-endian type OIDs. Zero means that the type is inferred.
         types: Int32List<'a>,
     },
     /// Create a portal from a prepared statement.

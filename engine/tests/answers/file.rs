@@ -18,13 +18,13 @@ use std::path::Path;
 /// Runs before each file.
 pub(crate) const SETUP: &str = "create schema answers";
 
-/// The comment with which recording marks a table that can be partitioned without changing an answer.
+/// The comment that the recorder (`RECORD=1`) adds to a table that can be partitioned without changing any expected result.
 const PARTITIONED: &str = "-- Also run with partitions.\n";
 
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Case {
     pub(crate) comment: String,
-    /// The statement creates a table that is partitioned in [`crate::Mode::Partitioned`].
+    /// Whether the statement creates a table that is partitioned in [`crate::Mode::Partitioned`].
     pub(crate) is_partitioned: bool,
     pub(crate) sql: String,
     pub(crate) answer: Answer,
@@ -61,7 +61,8 @@ impl Answer {
         self.error.as_ref().and_then(|error| error.get(..5))
     }
 
-    /// Whether Sextant's notes are the expected ones. Those that both servers send must come in PostgreSQL's order.
+    /// Whether Sextant's notice, DETAIL and HINT lines are the expected ones. Lines that both servers send must come in
+    /// PostgreSQL's order.
     pub(crate) fn expects_notes(&self, actual: &[Note]) -> bool {
         let of = |sender: Sender| {
             self.notes.iter().filter(move |note| note.sender == sender).map(|note| &note.text)

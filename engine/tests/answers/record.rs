@@ -42,7 +42,8 @@ fn with_known_differences(mut new: Answer, old: &Answer) -> Answer {
     new
 }
 
-/// Marks as many of these CREATE TABLE statements as possible: all together if PostgreSQL's answers stay the same, else each half.
+/// Marks as many of these CREATE TABLE statements for partitioning as possible. It tries all of them together, and recurses into
+/// each half if that changes PostgreSQL's answers.
 fn mark_partitioned(server: &PostgresServer, cases: &mut [Case], tables: &[usize]) {
     if tables.is_empty() {
         return;

@@ -91,7 +91,7 @@ async fn a_commit_that_stays_in_flight_is_answered_as_unknown_before_the_session
     let in_procedure = "do $$ begin insert into t values (1); commit; end $$";
     for sql in ["insert into t values (1)", in_procedure] {
         let (front, boss, mut victim, pid) = stage().await;
-        // A first commit does the setup that the next one would otherwise wait for before it is logged.
+        // Commit once beforehand, so that the commit under test does not wait for one-time setup before it is logged.
         boss.batch_execute("insert into t values (0)").await.unwrap();
         front.store.hold_vdl(true);
         victim.send(&query(sql)).await;

@@ -15,7 +15,7 @@ use tokio::task::JoinHandle;
 use crate::harness::in_time;
 use crate::raw::{Raw, query};
 
-/// A volume in memory that can be lost, or handed over.
+/// An in-memory volume that can simulate its loss or a switchover.
 struct Losable {
     inner: Arc<MemoryStore>,
     hand_over: Notify,

@@ -1,4 +1,4 @@
-//! Statements of the extended protocol that wait for DDL. Those of the simple protocol are in the isolation scripts.
+//! Tests of extended-protocol statements that wait for DDL. The isolation scripts cover the simple protocol.
 
 use std::time::Duration;
 
@@ -13,7 +13,7 @@ async fn a_statement_is_described_after_the_ddl_that_it_waited_for() {
     let (mut raw, _) = Raw::session(front.addr, &[]).await;
     let select =
         [parse("", "select * from t"), bind("", "", &[]), describe('P', ""), execute("", 0), sync()].concat();
-    // The second time the session has a plan for the text.
+    // In the second iteration, the session already has a cached plan for this query text.
     for columns in [2, 3] {
         migration.batch_execute(&format!("begin; alter table t add c{columns} int")).await.unwrap();
         raw.send(&select).await;

@@ -14,7 +14,7 @@ use tokio_postgres::{Client, SimpleQueryMessage};
 
 use crate::script::Script;
 
-/// A server over a volume in memory; it ends with the test's runtime.
+/// A server on an in-memory volume. It stops when the test's runtime shuts down.
 pub(crate) struct TestServer {
     pub(crate) database: Arc<Database>,
     store: Arc<MemoryStore>,
@@ -28,8 +28,8 @@ impl TestServer {
 
     /// Simulates a kill, and starts a new engine on what is durable in this one's volume.
     pub(crate) async fn after_kill(&self) -> TestServer {
-        // Clients keep running. Holding the VDL makes the store retain every version that is durable now. Otherwise a page written
-        // between reading the VDL and copying would be missing from the copy.
+        // Clients keep writing during the copy. Freezing the VDL makes the store retain every page version that is durable now.
+        // Otherwise a page written after the VDL is read, but before the copy is taken, would be missing from the copy.
         self.store.hold_vdl(true);
         let after = self.store.crash();
         self.store.hold_vdl(false);
@@ -131,7 +131,8 @@ async fn settle(place: &impl ScriptTarget, seats: &mut BTreeMap<char, Seat>) {
     let settled = async {
         loop {
             let running = |seat: &&Seat| seat.pending.as_ref().is_some_and(|task| !task.is_finished());
-            // Count the running steps first. Otherwise a step that finishes in between could hide one that is not blocked.
+            // Count the running steps before the waiting sessions. Otherwise a step that finishes between the two counts could
+            // hide a step that is not blocked.
             let under_way = seats.values().filter(running).count();
             if place.waiting().await == under_way {
                 return;

@@ -17,8 +17,8 @@ use crate::postgres::{self, Postgres};
 use crate::script::Script;
 
 const ORDINARY: Range<u64> = 0..40;
-/// The number of PostgreSQL runs of which one must match, because its wake-up order for waiters on the same row varies. The first
-/// run matches for all but a few seeds (27).
+/// The maximum number of times that a schedule is run on PostgreSQL to find a matching result, because PostgreSQL wakes the
+/// waiters for a row in varying order. The first run matches for all but a few seeds (27).
 const ROUNDS: usize = 20;
 const STEPS: usize = 22;
 

@@ -170,7 +170,7 @@ pub(crate) fn encode_numeric(n: &Numeric, out: &mut Vec<u8>) {
     out.push(if negative { NEGATIVE } else { POSITIVE });
     let start = out.len();
     if n.is_infinite() {
-        // Infinity sorts above the largest weight followed by any digit.
+        // These bytes make infinity sort above every finite number, even one with the largest weight.
         out.extend_from_slice(&[0xff; 4]);
     } else {
         let digits = n.digits();

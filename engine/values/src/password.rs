@@ -185,8 +185,8 @@ mod tests {
     fn the_keys_are_those_of_rfc_7677() {
         let salt = BASE64.decode("W22ZaJ0SNY7soEsUEjb6gQ==").unwrap();
         let scram = Scram::new("pencil", salt, 4096);
-        // The keys follow from the RFC's example exchange. The engine's authentication tests check its server signature, which
-        // proves the server key.
+        // The expected keys are derived from the RFC's example exchange. The engine's authentication tests check that example's
+        // server signature, which confirms the server key.
         assert_eq!(BASE64.encode(scram.server_key), "wfPLwcE6nTWhTAmQ7tl2KeoiWGPlZqQxSrmfPwDl2dU=");
         assert_eq!(BASE64.encode(scram.stored_key), "WG5d8oPm3OtcPnkdi4Uo7BkeZkBFzpcXkuLmtbsT4qY=");
     }

@@ -203,7 +203,7 @@ impl RowLayout {
         if count > self.types.len() {
             return Err(SqlError::corrupt("row has more columns than its table"));
         }
-        // Offsets depend on the column count, so a row that predates added columns needs its own.
+        // Offsets depend on the column count, so compute separate offsets for a row that was written before columns were added.
         let older = (count < self.types.len()).then(|| offsets_of(&self.types[..count]));
         let large = match flags & FLAG_LARGE_VALUES {
             0 => Vec::new(),

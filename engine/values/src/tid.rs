@@ -1,5 +1,5 @@
-//! The `tid` type, which holds a row's number within its table. It is written as a block and an offset, as in PostgreSQL, where a
-//! block is a run of 128 consecutive row numbers.
+//! The `tid` type, which holds a row's number within its table. As in PostgreSQL, it is written as a block and an offset, but here
+//! a block is simply 128 consecutive row numbers.
 
 use crate::{SqlError, SqlResult};
 

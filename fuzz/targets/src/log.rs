@@ -55,7 +55,7 @@ fn recover_twice(image: &Image) -> Found {
     match (&found, recover(image)) {
         (Ok(one), Ok(two)) => assert_eq!(*one, two),
         (Err(one), Err(two)) => assert_eq!(one.to_string(), two.to_string()),
-        (one, two) => panic!("two outcomes of one image: {one:?} and {two:?}"),
+        (one, two) => panic!("recovering the same image twice gave different results: {one:?} and {two:?}"),
     }
     found
 }
@@ -222,10 +222,14 @@ pub fn fuzz_damaged_log(data: &[u8]) {
         resealed |= damage_once(&mut written.image, &mut input);
     }
     let found = recover_twice(&written.image);
-    // If a checksum was recomputed over the damage, the log is a different valid log and cannot be compared.
+    // If the checksum was recomputed after the damage, the image is a different valid log and cannot be compared with the
+    // original.
     if let (Ok((end, states)), false) = (found, resealed) {
         assert!(end.groups <= groups);
-        assert_eq!(states, written.after[end.groups as usize], "a whole number of groups counts");
+        assert_eq!(
+            states, written.after[end.groups as usize],
+            "the recovered state must match the state after a whole number of write groups"
+        );
     }
 }
 

@@ -31,7 +31,10 @@ pub fn fuzz_frames(data: &[u8]) {
     }
     let whole = take(&stream, stream.len().max(1));
     let (frames, error) = &whole;
-    assert!(sent == 0 || (frames.len() == sent && error.is_none()), "what was sent arrives");
+    assert!(
+        sent == 0 || (frames.len() == sent && error.is_none()),
+        "every frame that was sent must be decoded without error"
+    );
     assert_eq!(whole, take(&stream, piece));
 }
 

@@ -54,7 +54,7 @@ fn apply([one, two]: &mut [MetaState; 2], index: u64, command: &Command) {
     assert_eq!(two.apply(index, &read), outcome);
     assert!(one == two, "two replicas that applied the same log differ");
     if outcome.0.is_err() {
-        assert!(*one == before, "an error changed something");
+        assert!(*one == before, "a failed command changed the state");
     }
     let state = serde_json::to_vec(one).expect("a state has an encoding");
     assert!(serde_json::from_slice::<MetaState>(&state).expect("what we encode can be read") == *one);
@@ -64,7 +64,7 @@ fn apply([one, two]: &mut [MetaState; 2], index: u64, command: &Command) {
 
 fn placement(state: &MetaState) {
     let names: BTreeSet<_> = state.volumes.values().map(|volume| &volume.name).collect();
-    assert_eq!(names.len(), state.volumes.len(), "a name is given once");
+    assert_eq!(names.len(), state.volumes.len(), "volume names must be unique");
     for group in state.volumes.values().flat_map(|volume| &volume.pgs) {
         let nodes: BTreeSet<NodeId> = group.members.iter().map(|member| member.node).collect();
         let mut zones = BTreeMap::new();

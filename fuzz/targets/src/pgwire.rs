@@ -28,7 +28,11 @@ fn messages(data: &[u8]) {
         taken += 5 + frame.body.len();
         message(frame.tag, &frame.body);
     }
-    assert_eq!(taken + buffer.len(), data.len(), "no byte is lost or made up");
+    assert_eq!(
+        taken + buffer.len(),
+        data.len(),
+        "the consumed and remaining bytes must add up to the input length"
+    );
     // Also decode the input as an unframed message, so that the fuzzer need not guess a matching length.
     if let Some((tag, body)) = data.split_first() {
         message(*tag, body);

@@ -19,7 +19,7 @@ const CRC_AT: usize = BATCH_HEADER_SIZE - 4;
 /// Decodes the input as patches, records and batches, both unchanged and with the batch header and checksum repaired.
 pub fn fuzz_decode(data: &[u8]) {
     for patch in Patches::new(data).flatten() {
-        assert_eq!(patch.check(), Ok(()), "a decoded patch stays inside the body");
+        assert_eq!(patch.check(), Ok(()), "a decoded patch must lie within the page body");
     }
     let mut reader = Reader::new(data);
     while let Ok(record) = Record::decode(&mut reader, Lsn(1000)) {
@@ -33,7 +33,7 @@ pub fn fuzz_decode(data: &[u8]) {
         batch(&consistent);
     }
     let written = write(&mut Input::new(data));
-    assert!(Batch::decode(&written).is_ok(), "what the writer makes is a batch");
+    assert!(Batch::decode(&written).is_ok(), "a generated batch must decode");
     batch(&written);
 }
 
@@ -55,7 +55,7 @@ fn batch(bytes: &Bytes) {
         assert_eq!(
             (record.links.prev_pg, range.start),
             (before, end),
-            "one unbroken chain, no byte left out"
+            "each record must link to the previous record and start where it ends"
         );
         (before, end) = (record.links.lsn, range.end);
     }
@@ -178,13 +178,16 @@ pub fn fuzz_apply_record(data: &[u8]) {
     match apply(&record, &mut target.0) {
         Ok(()) => {
             let expected = naive(&record, &before);
-            assert!(target == expected, "apply does what the patches say");
+            assert!(target == expected, "the page after apply differs from the reference result");
             assert!(matches!(apply(&record, &mut target.0), Err(ApplyError::AlreadyApplied { .. })));
             assert!(target == expected, "applied once");
         }
         Err(error) => {
-            assert!(target == before, "{error}: the page stays as it was");
-            assert!(is_raw || page_lsn >= lsn || prev_page != page_lsn, "{error}: nothing was wrong with it");
+            assert!(target == before, "a failed apply changed the page: {error}");
+            assert!(
+                is_raw || page_lsn >= lsn || prev_page != page_lsn,
+                "apply rejected a valid record: {error}"
+            );
         }
     }
 }

@@ -5,7 +5,7 @@
 #[non_exhaustive]
 pub enum ArchiveError {
     /// An object with this name already exists.
-    #[error("{object} exists already in the archive")]
+    #[error("{object} already exists in the archive")]
     Exists { object: String },
     /// The object does not exist.
     #[error("{object} is not in the archive")]

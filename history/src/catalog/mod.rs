@@ -12,7 +12,7 @@ use crate::list::{DocumentError, VolumeDescription, VolumeNameHistory, VolumeNam
 use crate::name::{parse_hex_u64, volume_folder};
 use crate::survey::list_volumes;
 
-/// Substrings of the names that a volume is renamed to when another volume replaces it.
+/// Substrings that identify the new name given to a volume when another volume replaces it.
 const SET_ASIDE: [&str; 2] = [".before-rewind-", ".before-follow-"];
 
 /// A volume that has a description in the archive, with its past and present names.
@@ -92,8 +92,8 @@ impl Catalog {
         if holders.iter().map(|entry| entry.of.0).collect::<BTreeSet<_>>().len() > 1 {
             return Err(ResolveError::Ambiguous(holders));
         }
-        // The name of a replaced volume always refers to that volume, even at times when it still had its original name, so ignore
-        // the time.
+        // The new name that a volume received when it was replaced always refers to that volume, even for times before the
+        // renaming, so ignore the time.
         let at = at.filter(|_| !SET_ASIDE.iter().any(|part| text.contains(part))).unwrap_or(u64::MAX);
         let periods = || {
             let all =
@@ -118,8 +118,9 @@ impl Catalog {
         }
     }
 
-    /// Returns the volume whose archive holds what clients of `live` (now named `name`) saw at time `at`. The result differs from
-    /// `live` only if a volume with the same root ancestor had the name at that time; it is never an unrelated dropped volume.
+    /// Returns the volume whose archive holds the data that clients of `live` (now named `name`) saw at time `at`. This is `live`
+    /// itself, unless another volume with the same oldest ancestor had the name at that time. An unrelated dropped volume with
+    /// that name is never returned.
     pub fn predecessor(
         &self,
         live: (ClusterId, VolumeId),

@@ -53,7 +53,7 @@ fn a_name_follows_a_rewind_and_its_undo() {
     assert_eq!(resolve(&archive, "main", None), Ok(2));
     see(&archive, 1, &about("main", None), 30, true);
     see(&archive, 2, &about(LEFT, Some(1)), 30, true);
-    // A storage node that fetched the name before the undo reports it late.
+    // A storage node that fetched the name before the rewind was undone reports that stale name afterwards.
     see(&archive, 2, &about("main", Some(1)), 25, false);
     for (at, volume) in [(Some(5), 1), (Some(19), 1), (Some(20), 2), (Some(29), 2), (Some(30), 1), (None, 1)]
     {

@@ -128,7 +128,8 @@ impl Fold {
 
     /// Supplies the bytes that a [`Step::Read`] requested.
     pub fn supply_input(&mut self, run: usize, bytes: &Bytes) -> Result<(), FoldError> {
-        // Headers arrive newest run first, and the newest non-empty sweep range shows how far the sweep has progressed.
+        // Record how far the sweep (the pass that archives an image of every page) has progressed. That is the newest non-empty
+        // sweep range, and headers arrive newest run first.
         if let Some(header) = self.merge.supply_input(run, bytes)?
             && self.sweep.is_empty()
         {

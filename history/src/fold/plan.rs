@@ -9,9 +9,9 @@ pub const FOLD_RUNS: usize = 32;
 /// The maximum size in bytes of a merged run.
 pub const FOLD_BYTES: u64 = 1024 * 1024 * 1024;
 
-/// Returns the oldest range of adjacent runs worth merging: [`FOLD_RUNS`] runs with the same fold count, or as many as fit into
-/// one run. As a result, each byte is rewritten at most two or three times whatever the run sizes, and a list has about
-/// [`FOLD_RUNS`] runs per fold count in addition to the full-size runs.
+/// Returns the oldest range of adjacent runs worth merging: [`FOLD_RUNS`] runs that have been merged equally often, or as many of
+/// them as fit into one run. As a result, each byte is rewritten at most two or three times whatever the run sizes. Apart from
+/// full-size runs, a list has about [`FOLD_RUNS`] runs at each merge level.
 #[must_use]
 pub fn plan(runs: &[RunInfo]) -> Option<Range<usize>> {
     (0..runs.len()).find_map(|start| worth_folding(&runs[start..]).map(|count| start..start + count))
@@ -21,7 +21,7 @@ pub fn plan(runs: &[RunInfo]) -> Option<Range<usize>> {
 fn worth_folding(runs: &[RunInfo]) -> Option<usize> {
     let (mut bytes, mut count) = (0, 0);
     for run in runs.iter().take(FOLD_RUNS) {
-        // Never merge across a gap in the log, or runs with different fold counts.
+        // Never merge across a gap in the log, and never merge runs that have been merged a different number of times.
         if count > 0 && (runs[count - 1].to != run.from || runs[count - 1].folds != run.folds) {
             return None;
         }

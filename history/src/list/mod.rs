@@ -43,7 +43,7 @@ pub struct RunInfo {
     /// The first and last second in the run's time index. Older builds recorded them for group 0 only.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub seconds: Option<[u32; 2]>,
-    /// The run's size, excluding its seal times.
+    /// The run's size in bytes, excluding the batch timestamps (seal times) appended to its object.
     pub bytes: u64,
     /// How many times the run's records have been merged (folded) into a larger run.
     #[serde(default, skip_serializing_if = "is_zero")]
@@ -61,16 +61,17 @@ impl RunInfo {
         self.from < self.to && self.bytes > crate::run::EMPTY_RUN
     }
 
-    /// Whether the run may contain records up to `point`, or images of a sweep that was complete by then.
+    /// Whether the run may contain records up to `point`, or page images of a [`Sweep`] that was complete by then.
     #[must_use]
     pub fn is_needed_at(&self, point: Lsn) -> bool {
-        // A run that starts at `point` is irrelevant to it, unless an image-only run was merged into it.
+        // A run that starts exactly at `point` has only later records. It is needed only if it is an image-only run, or if one may
+        // have been merged into it.
         self.from < point || self.to <= point || (self.from == point && self.folds > 0)
     }
 }
 
-/// A completed pass that archived an image of every page of the group that was ever written. The images are spread over the runs
-/// of that period. In a branch, a sweep covers only the pages that the branch itself has written.
+/// A completed pass over a protection group that archived an image of every page ever written. The images are spread over the runs
+/// written during the pass. In a branch, a sweep covers only the pages that the branch itself has written.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Sweep {

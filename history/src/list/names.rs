@@ -21,7 +21,8 @@ pub struct VolumeNameRecord {
     /// A time at which the volume is known to have had the name. `None` if the name comes from a description written by an older
     /// build.
     pub seen: Option<u64>,
-    /// The volume epoch at time `seen`. Swapping names raises the epoch, so it orders these records without a clock.
+    /// The volume epoch at time `seen`. Swapping names raises the epoch, so the epoch orders these records without relying on
+    /// clocks.
     pub epoch: VolumeEpoch,
 }
 

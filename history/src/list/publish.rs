@@ -3,8 +3,8 @@
 //!
 //! A writer numbers its document one above the newest that it knows, and creates it only if that name is free. The numbers of
 //! deleted documents become free again, so after creating a document the writer checks that no higher number exists. If either
-//! step fails, the writer continues from the newest document, which may turn out to be its own. A keeper may treat log as archived
-//! only after this.
+//! step fails, the writer continues from the newest document, which may turn out to be its own. A keeper may treat log records as
+//! archived only after the list that covers them has been published in this way.
 
 use bytes::Bytes;
 use sextant_redo::{ClusterId, VolumeId};
@@ -244,7 +244,7 @@ mod tests {
                 assert_eq!(publish(&archive, &group(), number, &list(5)).await, Ok(true));
             }
             archive.delete(&group().object(ObjectName::List { number: 2 })).await.expect("deleted");
-            // This writer has been paused since it read list 1.
+            // Simulate a writer that was paused after it read list 1, and now tries to publish list 2.
             assert_eq!(publish(&archive, &group(), 2, &list(6)).await, Ok(false));
             let newest = read_newest::<RunList>(&archive, &group()).await;
             assert_eq!(newest.map(|newest| newest.map(|newest| newest.number)), Ok(Some(4)));

@@ -37,7 +37,7 @@ impl Keeper {
                     document: RunList::empty(self.id, Lsn::ZERO),
                 });
                 // Storage nodes have freed the log up to the highest LSN that any keeper considered archived.
-                assert!(found.document.archived >= world.freed, "freed log that is in no run");
+                assert!(found.document.archived >= world.freed, "log was freed before it was archived");
                 found
             }
         };
@@ -57,7 +57,8 @@ impl Keeper {
         }
     }
 
-    /// Archives the log up to a random LSN, with a few page images and the next part of the sweep.
+    /// Archives the log up to a random LSN, with a few page images and the next part of the sweep (the pass that archives an image
+    /// of every page).
     pub(super) async fn archive(&mut self, world: &mut World) {
         let Some(base) = self.base(world).await else { return };
         let mut list = base.document.clone();

@@ -1,5 +1,5 @@
-//! A randomized model test: two keepers archive one group's log, merge runs and delete objects, while the archive fails and time
-//! passes. Every page must remain correctly reconstructible at every retained LSN.
+//! A randomized model test: two archivers (keepers) archive one group's log, merge runs and delete objects, while archive
+//! operations fail at random and time passes. Every page must remain correctly reconstructible at every retained LSN.
 
 mod keeper;
 mod world;

@@ -1,4 +1,4 @@
-//! The state of the model test (a volume, its archive and its keepers), and the invariants that it checks.
+//! The state of the model test (a volume, its archive and its archivers, or keepers), and the invariants that the test checks.
 
 use std::cell::{Cell, RefCell};
 use std::collections::BTreeSet;
@@ -24,7 +24,7 @@ pub(super) struct World {
     /// The LSN up to which a keeper considered the log archived, so that the segments have freed it.
     pub(super) freed: Lsn,
     pub(super) floor: Lsn,
-    /// LSNs below the floor that must remain restorable.
+    /// Individual LSNs below the retention floor that must remain restorable.
     pub(super) kept: Vec<Lsn>,
     /// The LSN ranges that were lost from all segments before they were archived.
     pub(super) gaps: Vec<(Lsn, Lsn)>,
@@ -122,7 +122,7 @@ impl World {
     async fn check(&mut self) {
         self.failing.set(false);
         if let Some(found) = read_newest::<RunList>(&*self.archive, &group()).await.expect("readable") {
-            assert!(found.document.archived >= self.freed, "freed log that is in no run");
+            assert!(found.document.archived >= self.freed, "log was freed before it was archived");
             self.read(&found.document, self.floor, &self.kept.clone()).await;
         }
         let some = self.random.below(self.lists.len() as u64 + 1) as usize;
@@ -150,7 +150,7 @@ impl World {
             assert!(found == self.volume.page(page, point), "{page:?} as of {point:?} is wrong in a scan");
             assert!(missing.remove(&page), "{page:?} comes twice");
         }
-        assert!(missing.is_empty(), "{missing:?} are left out as of {point:?}");
+        assert!(missing.is_empty(), "pages {missing:?} are missing from the scan as of {point:?}");
     }
 
     /// Checks random pages at random retained LSNs.

@@ -77,8 +77,8 @@ impl ChunkCache {
         ChunkCache { span, packed: RefCell::default(), unpacked: RefCell::default() }
     }
 
-    /// Returns the entries of one chunk. Consecutive pages may come from each of `runs` runs in turn, so the read size is limited
-    /// to let one read of each run fit in the cache.
+    /// Returns the entries of one chunk. A reader of consecutive pages may alternate among `runs` runs, so the read size is
+    /// limited such that one read from each of them fits in the cache.
     pub(super) async fn entries(
         &self,
         archive: &dyn Archive,

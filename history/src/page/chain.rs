@@ -29,7 +29,7 @@ pub enum ChainError {
         lsn: Lsn,
     },
     /// The page's records exceed the size limit.
-    #[error("it would take more than {RECORDS_MAX} bytes of records")]
+    #[error("reconstructing the page needs more than {RECORDS_MAX} bytes of records")]
     TooLong,
 }
 
@@ -42,7 +42,7 @@ pub struct PageChain {
     /// The collected records, newest first.
     records: Vec<Entry>,
     record_bytes: usize,
-    /// The previous-page-LSN link of the oldest collected record.
+    /// The page LSN that the oldest collected record expects the page to have before it is applied.
     begins_at: Option<Lsn>,
 }
 

@@ -1,4 +1,5 @@
-//! Reads the chain links of a group's archived records, which show how far the log of the whole volume is complete.
+//! Reads the links from a group's archived records to their predecessors. The links show how far the log of the whole volume is
+//! complete.
 
 use sextant_redo::{Lsn, RecordLinks};
 

@@ -293,8 +293,8 @@ impl<'a> GroupHistory<'a> {
         Ok(run)
     }
 
-    /// If run `at` is not open yet, opens it and prefetches some earlier runs concurrently; more of them the further back the
-    /// search has gone. Errors are ignored here: a run that is needed is opened again and reports its error then.
+    /// If run `at` is not open yet, opens it and concurrently prefetches some earlier runs. The further back the search has gone,
+    /// the more runs are prefetched. Errors are ignored here: a run that is needed is opened again and reports its error then.
     async fn open_from(&self, at: usize, runs: Range<usize>) {
         if !self.open.borrow().contains_key(&self.list.runs[at].object) {
             let ahead = (runs.end - at).min(AHEAD);

@@ -24,9 +24,9 @@ impl GroupHistory<'_> {
             .to_vec())
     }
 
-    /// Returns the LSNs at which `second` (Unix time, by the writer's clock) ended, that is, the first following CPL of a later
-    /// second. Only group 0 has this information. There is normally one LSN; several if the clock jumped so that the log passed
-    /// that time more than once; and none if the archive has nothing before or nothing after that time.
+    /// Returns the LSNs at which `second` (Unix time, by the writer's clock) ended. Each is the first CPL that was written in a
+    /// later second. Only group 0 has this information. There is normally one such LSN. There are several if the clock jumped back
+    /// and passed that time again, and none if the archive has no log before or no log after that time.
     pub async fn lsns_at_second(&self, second: u32) -> Result<Vec<Lsn>, ReadError> {
         let timed = |run: usize| self.list.runs[run].seconds.map(|seconds| (run, seconds));
         let (mut points, mut before) = (Vec::new(), None::<(usize, [u32; 2])>);

@@ -31,9 +31,9 @@ pub fn retained_lists(folder: &[ObjectInfo], now: u64) -> Vec<u64> {
 
 /// Returns the objects in a group's folder that may be deleted: expired lists, and runs that none of the retained `lists` names.
 ///
-/// An unlisted run is spared if it is intended for a list after the newest one, or if it is in `unfinished`, the runs that
-/// `keeper` is still writing. Unlisted runs of other keepers can no longer be listed, because the newest list belongs to `keeper`.
-/// If it does not, nothing may be deleted.
+/// `keeper` is the archiving node that calls this. If another node wrote the newest list, nothing may be deleted. Otherwise, the
+/// unlisted runs of other nodes can never be added to a list, so they are garbage. An unlisted run is spared if it is intended for
+/// a list after the newest one, or if it is in `unfinished`, the runs that `keeper` is still writing.
 #[must_use]
 pub fn find_garbage(
     folder: &[ObjectInfo],
@@ -57,7 +57,7 @@ pub fn find_garbage(
 }
 
 /// Deletes the garbage in a group's folder, and returns the number of deleted objects. `now` is Unix time in seconds. `unfinished`
-/// names the runs that this keeper is writing or has not added to a list yet.
+/// names the runs that this archiving node is writing or has not added to a list yet.
 pub async fn delete_garbage(
     archive: &dyn Archive,
     group: &Group,
@@ -65,7 +65,8 @@ pub async fn delete_garbage(
     unfinished: &BTreeSet<String>,
     now: u64,
 ) -> Result<usize, DocumentError> {
-    // Decide from a single listing. Later lists name only runs that are retained here or that the listing does not show.
+    // Base all decisions on a single folder listing. A run list published later can name only runs that are spared here, or runs
+    // that are not in this listing.
     let folder = archive.list(&group.folder()).await?.objects;
     let mut lists = BTreeMap::new();
     for number in retained_lists(&folder, now) {
@@ -122,7 +123,7 @@ mod tests {
         let unfinished = BTreeSet::from([run(5)]);
         let list_3 = ObjectName::List { number: 3 }.to_string();
         assert_eq!(find_garbage(&folder, &lists, NodeId(7), &unfinished), [run(3), run(4), list_3]);
-        // A node that is not the keeper deletes nothing, because the keeper may still list its runs.
+        // A node that is not the group's archiver deletes nothing, because the archiver may still add its unlisted runs to a list.
         assert!(find_garbage(&folder, &lists, NodeId(9), &unfinished).is_empty());
         assert!(find_garbage(&folder, &BTreeMap::new(), NodeId(7), &unfinished).is_empty());
     }

@@ -6,7 +6,7 @@ use sextant_redo::{ClusterId, Lsn, VolumeId};
 use crate::archive::{Archive, ArchiveError};
 use crate::name::{ObjectName, volume_folder};
 
-/// The maximum length of a mark's reason that is reported, and (below) the maximum number of bytes read from a mark.
+/// The maximum reported length of a retention mark's reason. `BYTES_MAX` is the maximum number of bytes read from a mark.
 const WHY_MAX: usize = 4096;
 const BYTES_MAX: u64 = 1024 * 1024;
 

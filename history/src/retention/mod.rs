@@ -1,10 +1,10 @@
-//! Retention: decides which parts of a group's archive are needed and which may be deleted. The decision is pure; [`delete_garbage`]
-//! accesses the archive.
+//! Retention: decides which parts of a group's archive are needed and which may be deleted. The decision does no I/O;
+//! [`delete_garbage`] accesses the archive.
 //!
-//! Restoring an LSN needs the runs from the start of the newest sweep that was complete at that LSN, up to the LSN. Retention
-//! preserves the runs needed for the floor and every later LSN, and for individual older LSNs: named restore points, branch
-//! points, and retention marks. A list without the other runs is published first. Unlisted objects are deleted later, when no
-//! reader can still be using an old list.
+//! A sweep is a pass that archives an image of every page. Restoring an LSN needs the runs from the start of the newest sweep that
+//! was complete at that LSN, up to the LSN. Retention preserves the runs needed for the retention floor and every later LSN, and
+//! for individual older LSNs: named restore points, branch points, and retention marks. First, a list without the other runs is
+//! published. Unlisted objects are deleted later, when no reader can still be using an old list.
 
 mod clean;
 mod keep;

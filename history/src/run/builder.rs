@@ -12,7 +12,7 @@ use super::{
 };
 use crate::name::Group;
 
-/// The size of records (one chunk) at which a page that was created in a run also gets an image in that run.
+/// A page that was created within a run gets an image in that run only once its records reach this size (one chunk).
 const NEW_PAGE_BYTES: usize = 64 * 1024;
 
 /// Collects the records, images and timestamps for a new run.
@@ -99,9 +99,9 @@ impl RunBuilder {
         self.times.batches.push(SealTime { last, micros });
     }
 
-    /// Returns the pages with at least `bytes` of records, for which an image would save readers from replaying them. A page
-    /// created in this run needs no other run, so it must also reach [`NEW_PAGE_BYTES`]; otherwise a bulk load would be archived
-    /// twice.
+    /// Returns the pages with at least `bytes` of records, for which an image would save readers from replaying the records. A
+    /// page created in this run can be rebuilt from this run alone, so its records must also reach [`NEW_PAGE_BYTES`]; otherwise a
+    /// bulk load would be archived twice, as records and as images.
     #[must_use]
     pub fn pages_needing_image(&self, bytes: usize) -> Vec<PageId> {
         let mut pages = BTreeMap::<PageId, (usize, bool)>::new();
@@ -133,8 +133,8 @@ impl RunBuilder {
         self.image_bytes
     }
 
-    /// Encodes the run, which has all records up to `to` and the sweep's images of the pages in `sweep`. This takes about one
-    /// second of CPU time per 100 MB, so do not call it on a thread that serves requests.
+    /// Encodes the run, which has all records up to `to`. `sweep` is the range of pages that the periodic pass over all pages
+    /// added images for. This takes about one second of CPU time per 100 MB, so do not call it on a thread that serves requests.
     pub fn finish(mut self, to: Lsn, sweep: Range<PageId>) -> Result<(FinishedRun, Bytes), WriteError> {
         self.entries.sort_by_key(Entry::key);
         // The same image may have been added twice: for a heavily modified page and for the sweep.

@@ -77,7 +77,7 @@ pub enum WriteError {
     },
     /// A record of the page is missing from the run, or an image lacks records from before the run.
     #[error(
-        "{page:?} is at {at:?} where its entry {lsn:?} needs {needs:?}: log is missing, or an image is too old"
+        "{page:?} is at LSN {at:?}, but its entry {lsn:?} requires LSN {needs:?}: log is missing, or an image is too old"
     )]
     Hole {
         page: PageId,

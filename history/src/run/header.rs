@@ -1,4 +1,5 @@
-//! The header of a run: its protection group, its LSN range, and the pages of the sweep that it covers.
+//! The header of a run: its protection group, its LSN range, and the pages that it contributes to a sweep (a pass that archives an
+//! image of every page).
 
 use std::fmt;
 use std::ops::Range;

@@ -24,7 +24,7 @@ pub enum MergeStep {
     End,
 }
 
-/// A byte range of a run that a merge needs to have read.
+/// A byte range of a run that the caller must read for the merge.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ReadRequest {
     /// The index of the run among the merge's inputs.

@@ -151,7 +151,8 @@ fn pages_with_many_records_are_known() {
     let (mut volume, mut random) = (Volume::new(), Random(9));
     volume.fill(&mut random, [3, 8].into_iter());
     let mut builder = RunBuilder::new(group(), volume.last(Lsn::MAX));
-    // Pages 5 and 9 are created in this run, so only the page with more than a chunk of records qualifies.
+    // Pages 5 and 9 are created in this run, so they need an image only if they have more than a chunk of records. Only page 9
+    // does.
     volume.fill(&mut random, [3, 8, 3, 5, 5, 5].into_iter().chain([9; 9]));
     volume.batches.iter().for_each(|batch| builder.add_batch(batch, Lsn::MAX, &Truncations::default()));
     assert_eq!(builder.pages_needing_image(8_000), [PageId(3), PageId(8), PageId(9)]);

@@ -30,8 +30,8 @@ const BYTES_MAX: u64 = 256 << 20;
 /// The time at which the writer sealed one batch of log records.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct SealTime {
-    /// The batch's last consistency point that was not truncated. If it has none, the last one that was durable when the batch was
-    /// sealed.
+    /// The batch's last consistency point that was not truncated. If the batch has none, this is the last consistency point that
+    /// was durable when the batch was sealed.
     pub last: Lsn,
     /// Unix time in microseconds, by the writer's clock.
     pub micros: u64,

@@ -115,8 +115,8 @@ impl RunWriter {
             }
             EntryKind::Image => {
                 entry.image().map_err(|source| WriteError::Image { page, lsn, source })?;
-                // An image with an LSN inside the run must follow the record with that LSN. An image from before the run must be
-                // the only such image.
+                // An image whose LSN is inside the run must follow the record with that LSN. A page may have at most one image
+                // whose LSN precedes the run.
                 match before {
                     Some(before) if before != lsn && lsn <= to => hole(before, lsn),
                     None if lsn > from && lsn <= to => hole(from, lsn),

@@ -37,8 +37,8 @@ impl MetaClient {
         }
     }
 
-    /// A storage node reports that it saw the durable point of the writer of `epoch` rise `age` ago, so that the writer is not
-    /// replaced while it commits. Returns how long the next report can wait.
+    /// Reports that a storage node saw the VDL of the writer of `epoch` advance `age` ago, so that the writer is not replaced
+    /// while it is still committing. Returns how long the node can wait before its next report.
     pub async fn report_writer_progress(
         &self,
         volume: VolumeId,

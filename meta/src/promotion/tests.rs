@@ -329,7 +329,7 @@ proptest! {
         let (winner, took) = leader.contest(&crew);
         let tier_of = |name| crew.iter().find(|(other, _)| *other == name).expect("one of them").1.tier;
         let lowest = crew.iter().map(|(_, standing)| standing.tier).min().expect("somebody");
-        // A candidate that still hears the writer waits, so one that does not may overtake it.
+        // A candidate that is still in contact with the writer waits, so a candidate that has lost contact may be promoted first.
         let all_hear_none = crew.iter().all(|(_, standing)| standing.unheard_ms.is_none());
         prop_assert!(tier_of(winner) == lowest || !all_hear_none);
         prop_assert!(took <= WRITER_SILENCE_MIN + NEXT_POLL_TIMEOUT, "{took:?}");

@@ -26,7 +26,7 @@ use crate::overload::{PROBE, SchedulingDelay};
 use crate::state::{Applied, Command, MetaState};
 use crate::{MetaError, Result};
 
-/// The leader sends a heartbeat after this many probes of its scheduling: every 100 ms.
+/// The number of ticks of [`Group::run_timers`] between the leader's heartbeats, which gives one heartbeat every 100 ms.
 const HEARTBEAT_PROBES: u32 = 2;
 /// The timeout for a heartbeat's reply, in milliseconds. openraft derives it from its heartbeat interval, so that interval is set
 /// to this value and [`Group::run_timers`] sends more frequent heartbeats.
@@ -39,11 +39,12 @@ const ELECTION_MS_MAX: u64 = 1200;
 pub(super) const SNAPSHOT_EVERY: u64 = 1000;
 /// The number of log entries retained before a snapshot, for members that lag slightly.
 const KEEP_BEHIND: u64 = 200;
-/// The maximum number of entries per AppendEntries. With [`COMMAND_MAX`] and the node limit, the request fits in a frame.
+/// The maximum number of entries per AppendEntries. Given [`COMMAND_MAX`] and the limit on the number of storage nodes, such a
+/// request fits in a frame.
 const APPEND_MAX: u64 = 32;
 /// The timeout for committing a command or confirming a read.
 pub(super) const WAIT: Duration = Duration::from_millis(2500);
-/// A leader counts as confirmed, and may judge liveness, for this long after it last heard from a quorum.
+/// A leader counts as confirmed, and may decide which processes are down, for this long after it last heard from a quorum.
 const QUORUM_FRESH: Duration = Duration::from_millis(ELECTION_MS_MAX);
 
 /// The maximum size in bytes of a client request, since most of a request may go into one log entry.
@@ -91,13 +92,13 @@ impl Group {
         Ok(Group { id, directory, store, levels, scheduling: Arc::default(), raft })
     }
 
-    /// Locks and returns the record of this process's scheduling delay.
+    /// Locks and returns the measurements of how late this process's timers fire, which indicates overload.
     pub(crate) fn scheduling(&self) -> MutexGuard<'_, SchedulingDelay> {
         self.scheduling.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Runs forever: measures this process's scheduling delay, postpones elections accordingly, and sends heartbeats while this
-    /// member leads.
+    /// Runs forever: measures how late this process's timers fire, postpones elections while they are late, and sends heartbeats
+    /// while this member is the leader.
     pub(crate) async fn run_timers(&self, now: impl Fn() -> MonotonicTime) {
         let mut probes = 0_u32;
         loop {
@@ -177,7 +178,7 @@ impl Group {
     fn others_know(&self, level: FeatureLevel, excused: Option<u64>) -> Result<(), String> {
         if FeatureLevel::CURRENT < level {
             return Err(format!(
-                "metadata member {} runs a build that knows level {}",
+                "metadata member {} runs a build that supports only feature level {}",
                 self.id,
                 FeatureLevel::CURRENT
             ));
@@ -275,7 +276,7 @@ impl Group {
     ) -> Vec<u8> {
         let used = self.store.read(MetaState::log_level);
         if level < used {
-            // `Malformed` is the only refusal with free text that every build can log.
+            // Use `Malformed`, because it is the only refusal that carries free text and that every build can parse and log.
             return reply::<()>(Err(Refusal::Malformed(too_old(level, used))));
         }
         match kind {
@@ -374,7 +375,7 @@ impl Group {
 /// Returns the error text for a member whose feature `level` is below the level `used` by the group.
 pub(super) fn too_old(level: FeatureLevel, used: FeatureLevel) -> String {
     format!(
-        "the group uses level {used}, and that member's build knows level {level}: start it with a newer build"
+        "the group uses level {used}, but that member's build supports only feature level {level}: start it with a newer build"
     )
 }
 

@@ -28,7 +28,7 @@ impl PeerLevels {
     pub(super) fn unsupported_reason(&self, member: u64, level: FeatureLevel) -> Option<String> {
         match self.lock().get(&member) {
             Some((known, at)) if at.elapsed() < FRESH => {
-                (*known < level).then(|| format!("runs a build that knows level {known}"))
+                (*known < level).then(|| format!("runs a build that supports only feature level {known}"))
             }
             _ => Some("is silent".to_owned()),
         }

@@ -49,7 +49,8 @@ impl Link {
         self.waits_since.is_some_and(|since| since.elapsed() >= STALLED)
     }
 
-    /// Sends `bulk` in parts, then the request, and returns the reply. Cancel-safe. After an error, the connection is unusable.
+    /// Sends the snapshot data `bulk` in parts, then the request, and returns the reply. Cancel-safe. After an error, the
+    /// connection is unusable.
     pub(super) async fn exchange(&mut self, kind: u8, payload: &[u8], bulk: &[u8]) -> Result<Frame, String> {
         self.waits_since.get_or_insert_with(Instant::now);
         self.send().await?;

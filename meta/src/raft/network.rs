@@ -98,7 +98,7 @@ pub(super) struct Peer {
     machine: Machine,
     levels: PeerLevels,
     connection: Option<Connection>,
-    /// Whether the connection came from an earlier client, and so may have broken while idle.
+    /// Whether the connection was taken from the idle pool, and so may have broken while it was unused.
     is_inherited: bool,
     idle: Idle,
     /// The reason for the last rejection, stored so that it is logged only once.
@@ -127,7 +127,7 @@ enum Failure {
 }
 
 impl Peer {
-    /// Sends `bulk` in parts, then `body`, and waits for the reply, all within `limit`.
+    /// Sends the snapshot data `bulk` in parts, then `body`, and waits for the reply, all within `limit`.
     async fn call<A: DeserializeOwned>(
         &mut self,
         kind: u8,

@@ -37,14 +37,14 @@ impl Store {
             Some(FORMAT | FORMAT_WITH_LEVEL) if disk.level() <= FeatureLevel::CURRENT => {}
             Some(FORMAT | FORMAT_WITH_LEVEL) => {
                 return Err(MetaError::fatal(format!(
-                    "the metadata file was written by a build of level {}, but this build knows level {}; use a newer one",
+                    "the metadata file was written by a build of feature level {}, but this build supports only level {}; use a newer one",
                     disk.level(),
                     FeatureLevel::CURRENT
                 )));
             }
             Some(other) => {
                 return Err(MetaError::fatal(format!(
-                    "the metadata file has layout {other}, and this program knows {FORMAT_WITH_LEVEL}; use the program that \
+                    "the metadata file has format version {other}, but this program supports version {FORMAT_WITH_LEVEL}; use the program that \
                      wrote it"
                 )));
             }
@@ -67,8 +67,8 @@ impl Store {
         self.log.has_history()
     }
 
-    /// Returns the purged log index if the newest snapshot ends before it, which leaves a hole that prevents startup. The first
-    /// build could cause this by storing an older snapshot over a newer one.
+    /// Returns the index up to which the log was purged, if the newest snapshot ends before that index. Such a gap prevents
+    /// startup. The earliest build could cause it by storing an older snapshot over a newer one.
     pub(crate) fn gap(&self) -> Option<u64> {
         let purged = self.log.purged();
         (*self.machine.progress().borrow() < purged).then_some(purged)

@@ -172,7 +172,7 @@ async fn the_file_of_the_first_build_opens_whole() {
         FIRST_BUILD_STATE.trim_end(),
         "and that build could go on with it"
     );
-    // Nothing in the file needs a newer build, so the first build can still open it.
+    // Nothing in the file needs a newer build, so the build that wrote `FIRST_BUILD` can still open it.
     assert_eq!(disk.fact::<u32>("format").unwrap(), Some(1));
 }
 
@@ -208,7 +208,7 @@ async fn a_file_says_which_build_it_needs() {
     assert!(matches!(newer, Err(MetaError::Fatal { reason }) if reason.contains("use a newer one")));
 }
 
-/// Reproduces a bug of the first build: the log is purged up to a snapshot that is missing from the file.
+/// Reproduces a bug of the earliest build: the log is purged up to a snapshot that is missing from the file.
 pub(crate) async fn lose_state(path: &Path) {
     let disk = loop {
         match Disk::open(path) {

@@ -20,7 +20,8 @@ const HANG: Duration = Duration::from_millis(500);
 
 /// The next action of a candidate's long-poll request.
 enum Step<'a> {
-    /// Propose a grant. Holds the ended lease, or `None` if the candidate already holds the lease.
+    /// Propose granting the volume to the candidate. Contains the previous writer's ended lease, or `None` if the candidate
+    /// already holds the lease.
     Take(Option<EndedLease<'a>>),
     Wait(Duration),
     TellAnew,
@@ -57,7 +58,7 @@ impl Drop for LongPollGuard<'_> {
 }
 
 impl Member {
-    /// Holds a candidate's long-poll request until there is something to report.
+    /// Keeps a candidate's long-poll request open until there is something to report.
     pub(super) async fn long_poll_candidate(
         &self,
         group: &Group,
@@ -224,9 +225,9 @@ impl Member {
             }
             Some(name) if waiting.contains(&name) => name,
             Some(name) => {
-                let those = if waiting.is_empty() { "nobody does".to_owned() } else { waiting.join(", ") };
+                let those = if waiting.is_empty() { "none".to_owned() } else { waiting.join(", ") };
                 return Err(MetaError::refused(format!(
-                    "no engine {name} waits for the volume ({those}); {nothing}. Start it, then try again"
+                    "engine {name} is not a standby of the volume (standbys: {those}); {nothing}. Start it, then try again"
                 )));
             }
             None => waiting.into_iter().find(|name| Some(name) != from.as_ref()).ok_or_else(|| {

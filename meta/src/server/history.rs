@@ -50,7 +50,8 @@ pub(super) struct EventRecorder {
 }
 
 impl EventRecorder {
-    /// Records every fact that differs from its last recorded value. `since` is when this leader started observing in `term`.
+    /// Records an event for everything whose state differs from the last recorded one. `since` is when this leader started
+    /// observing in `term`.
     pub(super) async fn record(&mut self, member: &Member, group: &Group, term: u64, since: MonotonicTime) {
         if member.store.read(|state| state.history.is_empty())
             && !self.settled.may_use(Feature::History, group, member.now())

@@ -123,7 +123,7 @@ impl Member {
             return;
         }
         match self.client.report_member_moved(self.config.id, &self.folder, own).await {
-            Ok(()) => tracing::info!(%own, "the metadata group knows this member's new address"),
+            Ok(()) => tracing::info!(%own, "the metadata group has recorded this member's new address"),
             Err(error) => {
                 tracing::warn!(%own, %error, "the other members have a different address for this member: correct `peer` in their \
                 configuration")

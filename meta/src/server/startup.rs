@@ -55,7 +55,8 @@ pub(super) async fn run_member(member: &Member, dir: &mut DataDir) -> Result<()>
     }
 }
 
-/// Repairs a gap in this member's file by fetching, from another member, a state that reaches log entry `purged`.
+/// Repairs a gap between this member's snapshot and the start of its log, by fetching from another member a state that reaches log
+/// entry `purged`.
 async fn close_gap(member: &Member, purged: u64) -> Result<()> {
     let config = &member.config;
     let mut rounds: u32 = 0;
@@ -135,7 +136,7 @@ async fn first_start(member: &Member, dir: &DataDir) -> Result<bool> {
         .find_map(|(id, hello)| hello.your_uuid.as_ref().filter(|known| *known != ours).map(|k| (id, k)))
     {
         return Err(MetaError::fatal(format!(
-            "member {} is known to member {id} with data folder {known}, and this folder is a new one: the old one was lost. \
+            "member {} is recorded at member {id} with data folder {known}, but this folder is new: the old one was lost. \
              A member that forgot its votes can undo committed changes; give this machine a new member id",
             config.id
         )));

@@ -126,7 +126,7 @@ impl MetaState {
             check_epoch(self.volume(id)?, epoch)?;
         }
         let next = a.1.max(b.1).0.checked_add(1).map(VolumeEpoch);
-        let epoch = next.ok_or_else(|| MetaError::refused("a volume has used up its epochs"))?;
+        let epoch = next.ok_or_else(|| MetaError::refused("a volume has reached the maximum epoch"))?;
         let name = self.volume(a.0)?.name.clone();
         let other = std::mem::replace(&mut self.volume_mut(b.0)?.name, name);
         self.volume_mut(a.0)?.name = other;

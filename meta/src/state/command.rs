@@ -170,7 +170,7 @@ pub enum Command {
         after: u64,
         /// The time by the leader's clock, as Unix time in milliseconds.
         at_ms: u64,
-        /// The facts that differ from their last recorded values.
+        /// The subjects (nodes, volumes and so on) whose state differs from the last recorded one.
         changes: Vec<FactChange>,
     },
     /// Appends records to the audit trail. Only the metadata members need to support this command.
@@ -206,7 +206,8 @@ pub enum Command {
         #[serde(default, skip_serializing_if = "std::ops::Not::not")]
         encrypted: bool,
     },
-    /// Records that a branch has copied all pages, and needs its origin only for its archive.
+    /// Records that a branch has copied all pages from its origin. From then on, only the origin's archive is needed, for earlier
+    /// points in time.
     ForgetOrigin {
         volume: VolumeId,
         /// The volume epoch granted to the writer.

@@ -61,8 +61,8 @@ impl PgRecord {
 
     /// Records that a node has left the group. Its segment remains until the node deletes it.
     fn record_departure(&mut self, member: PgMember, epoch: VolumeEpoch) {
-        // If the segment was never created, the writer cannot confuse it with a later segment on that node. With tail segments it
-        // can, because the node may return with a segment of the other kind.
+        // A departure need not be recorded if the segment was never created, because the writer cannot confuse it with a later
+        // segment on that node. Groups with tail segments are the exception: the node may return with a segment of the other kind.
         if member.created || self.members.iter().any(|other| other.kind != member.kind) {
             self.left.insert(member.node, epoch);
             self.former.insert(member.node);
@@ -142,8 +142,8 @@ impl MetaState {
                     "a live storage node in zone {az} that holds no copy of protection group {pg}, to replace node {old}"
                 ),
                 have: match self.encryption.volumes.contains(&volume) {
-                    true => format!("of the {living} live nodes in that zone, none is free and encrypts its disk"),
-                    false => format!("of the {living} live nodes in that zone, none is free"),
+                    true => format!("of the {living} live nodes in that zone, none is both eligible and encrypted"),
+                    false => format!("of the {living} live nodes in that zone, none is eligible"),
                 },
             }
         })

@@ -61,7 +61,7 @@ impl MetaState {
             Some((id, az)) if az == node.az => id,
             Some((id, az)) => {
                 return Err(MetaError::refused(format!(
-                    "node {id} is on record in zone {az}, not {}: its copies were placed for that zone. Start it there, \
+                    "node {id} is registered in zone {az}, not {}: its copies were placed for that zone. Start it there, \
                      or with an empty folder as a new node",
                     node.az
                 )));

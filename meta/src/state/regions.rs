@@ -12,7 +12,7 @@ use super::{Applied, MetaState, check_epoch};
 use crate::region::{FormerUpstream, RegionChange, RegionState, Upstream};
 use crate::{MetaError, Result, VolumeInfo};
 
-/// The maximum length in bytes of an archive's address, and (below) the maximum number of upstream metadata addresses.
+/// The maximum length in bytes of an archive's address. `META_MAX` is the maximum number of upstream metadata addresses.
 const ARCHIVE_MAX: usize = 1000;
 const META_MAX: usize = 16;
 

@@ -92,7 +92,7 @@ impl MetaState {
     pub(super) fn member_moved(&mut self, id: u64, uuid: &str, addr: SocketAddr) -> Result<Applied> {
         if self.members.get(&id).is_none_or(|known| known != uuid) {
             return Err(MetaError::refused(format!(
-                "the data folder {uuid} is not that of metadata member {id}: nothing was changed"
+                "the data folder {uuid} does not belong to metadata member {id}: nothing was changed"
             )));
         }
         self.roster.addresses.insert(id, addr);

@@ -33,7 +33,7 @@ pub struct TlsConnection {
 #[derive(Debug)]
 struct Session {
     tls: Connection,
-    /// Ciphertext that was read from the socket but did not fit into the caller's buffer.
+    /// Ciphertext that was read from the socket but not decrypted yet, because the caller's buffer was full.
     rest: Vec<u8>,
     /// Whether the last read filled the caller's buffer, so that data may be available without a readiness event.
     more: bool,
@@ -153,7 +153,7 @@ impl Session {
         })
     }
 
-    /// Decrypts `bytes` and passes on as much as fits. The remaining ciphertext is stored in `rest`.
+    /// Decrypts `bytes` and delivers as much plaintext as the caller has room for. The remaining ciphertext is stored in `rest`.
     fn decrypt(
         &mut self,
         mut bytes: &[u8],
@@ -173,7 +173,7 @@ impl Session {
         Ok(())
     }
 
-    /// Passes on decrypted data. Returns true if the peer sent close_notify.
+    /// Passes decrypted data to `put`. Returns true if the peer sent close_notify.
     fn take(&mut self, room: usize, taken: &mut usize, put: &mut impl FnMut(&[u8])) -> io::Result<bool> {
         let mut reader = self.tls.reader();
         while *taken < room {

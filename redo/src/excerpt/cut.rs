@@ -92,7 +92,8 @@ impl<'s> PageFilter<'s> {
         Some(())
     }
 
-    /// Whether a plain row satisfies all predicates. Returns `None` if the row is damaged.
+    /// Whether a plain row (one with all columns present and stored inline) satisfies all predicates. Returns `None` if the row is
+    /// damaged.
     #[inline]
     fn passes(&self, row: &[u8]) -> Option<bool> {
         for ((column, test), finder) in self.selection.tests.iter().zip(&self.finders) {

@@ -89,11 +89,12 @@ pub enum PageResult {
 /// One chunk of the pages of a segment that is being copied.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct PagesReply {
-    /// The LSN of a record of the group. Every image includes all records of its page up to it, and the log continues after it.
+    /// The copy point, which is the LSN of one of the group's records. Every image includes all records of its page up to this
+    /// LSN, and the receiver needs only the log after it.
     pub point: Lsn,
     /// Highest VDL seen by the sender.
     pub vdl: Lsn,
-    /// No reader has a lower read point, and no image holds a record above it.
+    /// The sender's PGMRPL. No reader has a lower read point, and no image holds a record above it.
     pub pgmrpl: Lsn,
     /// The first page of the next chunk, or `None` after the last page.
     pub next: Option<PageId>,
@@ -236,7 +237,7 @@ impl PageResult {
         std::iter::once(results.len() as u8).chain(kinds).collect()
     }
 
-    /// Iterates over the images that follow the head in the payload.
+    /// Iterates over the images that follow the header in the payload.
     pub fn images(results: &[PageResult]) -> impl Iterator<Item = &Bytes> + Clone {
         results.iter().filter_map(|result| match result {
             PageResult::Image(image) => Some(image),

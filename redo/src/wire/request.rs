@@ -113,7 +113,7 @@ pub enum Request {
     /// Records a new volume epoch durably: from now on everything with a lower one is refused. Reply: `State`.
     OpenSegment {
         segment: SegmentId,
-        /// The opener's epochs.
+        /// The epochs of the engine that is opening the volume.
         epochs: Epochs,
     },
     /// Reads the links of the records in the unbroken chain above `after`, in order. Reply: `Chain`.
@@ -138,14 +138,14 @@ pub enum Request {
         /// The reply ends after the batch that reaches this size.
         max_bytes: u32,
     },
-    /// Durably replaces the segment's truncation ranges with `ranges`. Reply: `State`. A range that the opener does not know
-    /// belongs to an opening that never completed, so its VDL is not valid. The segment must forget that range, and may then
-    /// receive records that it had voided.
+    /// Durably replaces the segment's truncation ranges with `ranges`. Reply: `State`. A range that is missing from `ranges` was
+    /// written by an opening that never completed, so it is not binding. The segment must forget that range, and may later receive
+    /// records that the range had voided.
     Truncate {
         segment: SegmentId,
-        /// The opener's epochs.
+        /// The epochs of the engine that is opening the volume.
         epochs: Epochs,
-        /// All ranges that the opener knows, with its own range last.
+        /// All ranges that the opening engine knows, with its own range last.
         ranges: Vec<TruncationRange>,
     },
     /// Asks for the state of every segment on the node. Needs no epoch: it changes nothing. Reply: `Status`.
@@ -165,7 +165,7 @@ pub enum Request {
         segment: SegmentId,
         /// The sender's epochs.
         epochs: Epochs,
-        /// The copy's LSN from an earlier reply, or [`Lsn::ZERO`] to let the peer choose one.
+        /// The [`super::PagesReply::point`] of an earlier reply, or [`Lsn::ZERO`] to let the peer choose the LSN.
         at: Lsn,
         /// The first page to return.
         from: PageId,
@@ -182,16 +182,16 @@ pub enum Request {
         /// The PGMRPL, at most the VDL.
         pgmrpl: Lsn,
     },
-    /// The opener asks which of the segment's truncation ranges void nothing in its log. Only for nodes that know
-    /// [`crate::Feature::ObsoleteRanges`]. Reply: `ObsoleteRanges`.
+    /// Asks which of the segment's truncation ranges no longer void any record in its log. An engine sends this while opening the
+    /// volume. Requires [`crate::Feature::ObsoleteRanges`]. Reply: `ObsoleteRanges`.
     ObsoleteRanges {
         segment: SegmentId,
-        /// The opener's epochs.
+        /// The epochs of the engine that is opening the volume.
         epochs: Epochs,
     },
-    /// Asks the copy to archive its log now instead of waiting for a full object, if it is the copy responsible for archiving. It
-    /// changes nothing else and needs no epoch. Requires [`crate::Feature::Branches`]. Reply: `State`, immediately; progress must
-    /// be read from the archive itself.
+    /// Asks the segment to archive its log now, instead of waiting until there is enough for a full archive object. Only the
+    /// segment that archives the group does so. The request changes nothing else and needs no epoch. Requires
+    /// [`crate::Feature::Branches`]. Reply: `State`, immediately; progress must be read from the archive itself.
     Archive { segment: SegmentId },
 }
 

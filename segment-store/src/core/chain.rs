@@ -90,8 +90,9 @@ impl Chain {
         self.log_start
     }
 
-    /// Adds a batch whose live records are `live` (a non-empty prefix). Returns false, and keeps the existing copy, if that copy
-    /// has more live records. Between equal copies the newest wins, which allows log to be relocated.
+    /// Adds a batch whose live records are `live` (a non-empty prefix). If the chain already has a copy of the batch with more
+    /// live records, keeps that copy and returns false. If both have equally many, the new copy replaces the old one, which allows
+    /// a batch to be moved within the hot log.
     pub fn insert(&mut self, batch: StoredBatch, live: &[RecordLocation], vdl: Lsn) -> bool {
         self.coverage.insert(batch.prev, batch.last);
         if batch.last <= self.log_start {
@@ -121,8 +122,8 @@ impl Chain {
         }
     }
 
-    /// Returns how many of the batch's known LSNs stay live under `ranges`, and those LSNs. At or below the VDL only the last LSN
-    /// is known, since such a batch is live or void as a whole.
+    /// Returns how many of the batch's known LSNs stay live under `ranges`, and the known LSNs. For a batch at or below the VDL
+    /// only the last LSN is known, since such a batch is live or void as a whole.
     fn live_under<'a>(&'a self, batch: &'a StoredBatch, ranges: &Truncations) -> (usize, &'a [Lsn]) {
         let lsns = self.fresh.get(&batch.first).map_or(std::slice::from_ref(&batch.last), |l| &l[..]);
         let live = lsns.iter().take_while(|lsn| !ranges.is_record_void(batch.epoch, **lsn)).count();
@@ -165,8 +166,8 @@ impl Chain {
         cuts
     }
 
-    /// Removes the range from the coverage, then adds back what the remaining batches cover. Log that was already
-    /// garbage-collected was durable and stays covered.
+    /// Removes the range from the set of received LSNs, then adds back what the remaining batches cover. Log that was already
+    /// garbage-collected was durable and still counts as received.
     fn remove_coverage(&mut self, range: TruncationRange) {
         let start = range.from.max(self.log_start);
         let mut coverage = Coverage::default();

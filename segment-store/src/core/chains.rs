@@ -93,7 +93,7 @@ fn place(page: PageId) -> (u64, u64) {
 }
 
 impl Leaf {
-    /// Returns the number of chains that precede the chain for `bit`.
+    /// Returns the number of chains in this leaf that precede the page at bitmap position `bit`.
     fn rank(&self, bit: u64) -> usize {
         (self.used & (bit - 1)).count_ones() as usize
     }
@@ -102,7 +102,7 @@ impl Leaf {
         (self.used & bit != 0).then(|| &self.chains[self.rank(bit)])
     }
 
-    /// Returns the chains of the pages at or after `bit`.
+    /// Returns the chains of this leaf's pages at or after bitmap position `bit`.
     fn from(&self, number: u64, bit: u64) -> impl Iterator<Item = (PageId, &PageChain)> + '_ {
         let mut left = self.used & !(bit - 1);
         self.chains[self.rank(bit)..].iter().map(move |chain| {

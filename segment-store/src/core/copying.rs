@@ -39,7 +39,7 @@ pub struct CopyProgress {
     pub next: Option<PageId>,
 }
 
-/// Most pages in one reply: 2 MiB.
+/// The maximum number of pages in one reply (2 MiB).
 const PAGES_MAX: usize = 256;
 
 /// The parameters of a `CopyPages` request.

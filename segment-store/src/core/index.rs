@@ -109,8 +109,8 @@ impl PageIndex {
     }
 
     /// Adds the live records of one batch in log file `file`, and calls `grew` with each page's new count of pending records. A
-    /// record that the page's image already contains is ignored. A record that is already pending is repointed to this copy of the
-    /// batch if `counts` is set.
+    /// record that the page's image already contains is ignored. `counts` means that this copy of the batch supersedes any earlier
+    /// copy, so records that are already pending are updated to point to it.
     pub fn insert(
         &mut self,
         records: impl Iterator<Item = (PageId, PendingRecord)>,
@@ -166,7 +166,7 @@ impl PageIndex {
             *self.per_file.entry(record.batch.file()).or_default() += 1;
         }
         if let Some(before) = self.pending.insert(page, chain.into()) {
-            // A list should name each page once. If it does not, avoid counting the replaced records.
+            // The checkpoint's list should contain each page once. If a page is repeated, do not count its replaced records.
             self.pending_record_count -= before.len();
             before.iter().for_each(|record| decrement_file_count(&mut self.per_file, record.batch.file()));
         }

@@ -355,7 +355,7 @@ impl PageMap {
         for number in self.cached.keys() {
             assert!(
                 self.places.contains_key(number) || self.dirty.contains(number),
-                "block {number} is neither on the device nor to be written"
+                "block {number} is neither on disk nor dirty"
             );
         }
         assert!(self.places.iter().all(|(number, block)| *number == block.number));

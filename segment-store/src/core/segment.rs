@@ -24,7 +24,8 @@ use super::{
 
 /// The maximum number of ranges in a truncation list, which must fit in one write group of the log.
 const RANGES_MAX: usize = 64 * 1024;
-/// Above this many truncation ranges, the log that keeps them alive is freed even if there is no shortage of space.
+/// Above this many truncation ranges, log files that hold voided records are freed even if space is not short, so that the ranges
+/// can be forgotten.
 const RANGES_SOFT_LIMIT: usize = 1_000;
 
 /// What to do with an admitted append.
@@ -106,13 +107,13 @@ impl Segment {
         }
     }
 
-    /// Records that startup replay begins at `from`, and that some earlier log is retained without being read.
+    /// Records that startup replay begins at `from`, and that some earlier log is retained but was not replayed.
     pub fn set_replay_start(&mut self, from: LogAddress) {
         self.written.set_replay_start(from);
     }
 
-    /// Returns the epochs of the truncation ranges that void nothing in the local log. They stay obsolete, because void records
-    /// are never sent.
+    /// Returns the epochs of the truncation ranges that void no record in the local log. Such a range is never needed again,
+    /// because void records are never sent to a segment.
     #[must_use]
     pub fn obsolete_ranges(&self) -> Vec<VolumeEpoch> {
         self.written.obsolete_epochs(self.truncations.ranges())
@@ -443,10 +444,13 @@ impl Segment {
         }
     }
 
-    /// Whether a delayed batch must be admitted despite back-pressure, because it extends the gap-free chain and the
-    /// materialization limit cannot advance without it. Either it directly follows that limit, or `vdl_stands_still` is set and
-    /// only the VDL holds the limit back: a mini-transaction may span many batches, and the VDL waits for the last one. Also true
-    /// if a peer has delivered the same log meanwhile, since the writer may be waiting for this reply and the batch needs no room.
+    /// Whether a delayed batch must be admitted despite back-pressure. That is so in three cases:
+    ///
+    /// - The batch extends the gap-free chain and directly follows [`Segment::materialize_limit`], which cannot advance without
+    ///   it.
+    /// - The batch extends the gap-free chain, `vdl_stands_still` is set, and only the VDL holds that limit back. A
+    ///   mini-transaction may span many batches, and the VDL does not advance until the last one is durable.
+    /// - A peer has delivered the same log meanwhile. The batch then needs no room, and the writer may be waiting for the reply.
     #[must_use]
     pub fn must_bypass_backpressure(&self, header: &BatchHeader, vdl_stands_still: bool) -> bool {
         if self.chain.coverage().contains(header.prev_pg, header.last) {

@@ -387,8 +387,8 @@ impl Store {
         Ok(())
     }
 
-    /// Applies a durable log entry. Entries must be applied in log order. `at` is the entry's address, or for a batch the address
-    /// of the batch itself. `on_chain` is called with the number of pending records of each affected page.
+    /// Applies a durable log entry. Entries must be applied in log order. `at` is the entry's address; for a batch, it is the
+    /// address of the batch after the entry header. `on_chain` is called with the number of pending records of each affected page.
     pub fn on_durable(
         &mut self,
         entry: &Entry,

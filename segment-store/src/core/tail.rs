@@ -32,7 +32,7 @@ pub struct PeerReports {
 }
 
 impl PeerReports {
-    /// Takes a peer's state into account.
+    /// Records the progress that a peer reported.
     pub fn record(&mut self, mine: &LocalState, peer: NodeId, theirs: &SegmentState) {
         let ours = &mine.state;
         let alike = theirs.epochs == ours.epochs && theirs.truncations == ours.truncations;
@@ -64,8 +64,8 @@ impl PeerReports {
         full.iter().map(safe).min().unwrap_or(Lsn::ZERO)
     }
 
-    /// Returns the LSN at which a tail may restart when it is complete up to `reach` and no peer has the log that follows: the
-    /// highest safe LSN at which a full member's log starts.
+    /// Returns the LSN to which a tail segment may skip when it is complete up to `reach` and no peer has the log that follows.
+    /// This is the highest LSN at which a full member's log starts and that all full members are known to have reached.
     #[must_use]
     pub fn restart_lsn(&self, membership: MembershipEpoch, full: &[NodeId], reach: Lsn) -> Option<Lsn> {
         let safe = self.safe_discard_lsn(membership, full);

@@ -38,7 +38,8 @@ impl Counts {
     }
 }
 
-/// Running totals over all segments. One segment at a time may change freely: it is excluded from `others` and added on each read.
+/// Running totals over all segments. The segment that is currently being modified is left out of `others`, and its counts are
+/// added whenever the totals are read.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Totals {
     others: Counts,

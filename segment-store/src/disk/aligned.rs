@@ -60,7 +60,7 @@ impl AlignedBufPool {
             && let Some((oldest, capacity)) = self.buffers.pop_front()
         {
             self.bytes -= capacity;
-            // SAFETY: `put` owns what it was given, and it came from `allocate` with this capacity.
+            // SAFETY: the pool owns this memory, which came from `allocate` with this capacity.
             unsafe { free(oldest, capacity) };
         }
     }
@@ -87,6 +87,8 @@ fn allocate(capacity: usize) -> NonNull<u8> {
     NonNull::new(memory).unwrap_or_else(|| handle_alloc_error(layout))
 }
 
+/// Frees a buffer's memory.
+///
 /// # Safety
 /// `memory` must come from [`allocate`] with this capacity, and must no longer be in use.
 unsafe fn free(memory: NonNull<u8>, capacity: usize) {
@@ -105,7 +107,7 @@ pub struct AlignedBuf {
 enum Owner {
     /// The buffer owns an allocation of this capacity.
     Buffer(usize),
-    /// Part of a slab.
+    /// The buffer is part of a slab, a larger allocation that several buffers share.
     Slab(Arc<Slab>),
 }
 

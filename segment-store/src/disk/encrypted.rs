@@ -269,7 +269,7 @@ mod tests {
             read.expect("read");
             assert!(bytes[..] == expected[..], "what was written, and zeros around it");
         }
-        // After a rename the old contents are unreadable, so write before reading.
+        // The file name is an input to the cipher, so the old contents are unreadable after a rename. Write before reading.
         again.rename("log-000001.sxl", "log-000002.sxl").await.expect("renamed");
         let (written, _) = again.append(file, 0, text(1), FlushMethod::DsyncWrite).await;
         written.expect("written");

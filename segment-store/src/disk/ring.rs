@@ -15,7 +15,7 @@ use tokio::sync::{Notify, oneshot};
 use super::registered::Registered;
 use super::{AlignedBuf, FileId};
 
-/// Entries of the submission queue; twice as many completions fit.
+/// The size of the submission queue. The completion queue is twice as large.
 const ENTRIES: u32 = 256;
 /// The maximum bytes per operation. Linux transfers at most 0x7ffff000. It is small in tests, to exercise split transfers.
 const OPERATION_BYTES_MAX: usize = if cfg!(test) { 256 << 10 } else { 1 << 30 };
@@ -50,7 +50,7 @@ pub(super) struct IoTarget {
     pub(super) slab: Option<u16>,
 }
 
-/// One operation, or two of which the second waits for the first.
+/// One submission queue entry, or two linked entries that run in order.
 pub(super) type Entries = (squeue::Entry, Option<squeue::Entry>);
 
 /// One operation in flight.
@@ -113,8 +113,8 @@ impl Ring {
         self.ring.borrow().as_raw_fd()
     }
 
-    /// Submits an operation on the buffer, starting at offset `from`. Once its entries are queued, the table owns the file and the
-    /// buffer until completion, even on errors.
+    /// Submits an operation on the buffer, starting at offset `from`. Once it is queued, the table of in-flight operations owns
+    /// the file and the buffer until completion, even on errors.
     pub(super) fn submit(
         &self,
         (id, file): (FileId, Arc<std::fs::File>),
@@ -193,7 +193,7 @@ impl Ring {
     }
 
     fn queue(&self, entry: squeue::Entry) {
-        // SAFETY: the entry's buffer and file belong to the table until its completion has come.
+        // SAFETY: the table of in-flight operations owns the entry's buffer and file until the entry completes.
         let queued = unsafe { self.ring.borrow_mut().submission().push(&entry) };
         queued.expect("room for two entries was made just now, and nothing else queues");
     }

@@ -17,7 +17,7 @@ const AT_ONCE: usize = 2;
 /// The capacity of the queue of background reads.
 const WAITING: usize = 64;
 
-/// One read, and where its result goes.
+/// A background read request, with the channel for its result.
 struct Read {
     file: Arc<File>,
     offset: u64,

@@ -85,7 +85,7 @@ fn points(trace: &[Operation]) -> BTreeSet<usize> {
     let step = if every_point() { 1 } else { (trace.len() / POINTS).max(1) };
     let ends = KINDS.iter().flat_map(|(name, is)| {
         let first = trace.iter().position(is);
-        assert!(first.is_some(), "the load never makes the disk {name}");
+        assert!(first.is_some(), "the workload never performs the disk operation {name}");
         first.into_iter().chain(trace.iter().rposition(is))
     });
     (0..=trace.len()).step_by(step).chain(ends).collect()

@@ -22,7 +22,7 @@ fn names_the_file(error: &NodeError) -> bool {
 fn survivors(disk: &MemoryDisk, start: &Image) -> [DiskState; 2] {
     let mut platter = DiskState::new(start.clone());
     disk.take_trace().iter().for_each(|operation| platter.done(operation));
-    assert!(platter.image() == disk.image(), "the trace is what happened");
+    assert!(platter.image() == disk.image(), "replaying the trace must reproduce the disk's contents");
     let flushed = DiskState::new(platter.crash(None, &mut LoseUnflushed));
     [platter, flushed]
 }
@@ -51,10 +51,10 @@ fn a_run_survives_the_failure_of_any_operation() {
         for (n, kind) in (1..).zip(asked.iter().copied()) {
             let what = format!("operation {n}, {kind}");
             let (disk, load, ended) = run_failing(n).await;
-            assert!(disk.has_failed(), "{what}: every run is the same up to its failure");
+            assert!(disk.has_failed(), "{what}: the run ended before the injected failure");
             match ended {
                 // A failed read is reported to the requester and does not stop the node.
-                Ok(()) => assert_eq!(kind, "read", "{what} failed, and the node went on"),
+                Ok(()) => assert_eq!(kind, "read", "{what} failed, but the node did not stop"),
                 Err(error) => assert!(kind != "read" && names_the_file(&error), "{what}: {error}"),
             }
             refused += load.refused_reads;
@@ -64,7 +64,7 @@ fn a_run_survives_the_failure_of_any_operation() {
             }
         }
         println!("each of {} operations failed, {refused} reads refused", asked.len());
-        assert!(refused > 0, "a read that fails is seen");
+        assert!(refused > 0, "no failed read was reported to a requester");
     });
 }
 
@@ -86,7 +86,7 @@ fn a_start_survives_the_failure_of_any_operation() {
             if !disk.has_failed() {
                 opened.expect("nothing failed");
                 println!("a start is {} operations", n - 1);
-                assert!(n > 8, "a start is more than {n} operations");
+                assert!(n > 8, "startup should take more than {n} disk operations");
                 return load.recovers(DiskState::new(image), moment, "a clean start").await;
             }
             let error = opened.map(|_| ()).expect_err("an operation failed");

@@ -38,7 +38,7 @@ fn options() -> NodeOptions {
     }
 }
 
-/// The state that had been acknowledged after `operations` disk changes.
+/// The state that the node had acknowledged after `operations` modifying disk operations.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct Acknowledged {
     pub(super) operations: usize,
@@ -67,7 +67,7 @@ pub(super) struct Load {
     pub(super) refused_reads: usize,
 }
 
-/// Opens a node for the load.
+/// Opens a node for the workload.
 pub(super) async fn open(disk: &Rc<MemoryDisk>, clock: &Clock) -> Result<Rc<Node>, NodeError> {
     open_with(disk.clone(), clock, options()).await
 }
@@ -100,7 +100,10 @@ pub(super) async fn read(node: &Rc<Node>, number: u64, point: Lsn, model: &Write
     match node.materializer.reader.build_page(model.segment, plan).await.0 {
         Ok(mut made) => {
             page::set_checksum(&mut made);
-            assert!(made.to_page() == model.page(number, point), "page {number} at {point} is another");
+            assert!(
+                made.to_page() == model.page(number, point),
+                "page {number} at {point} differs from the model"
+            );
             true
         }
         Err(SegmentError::Damaged { .. }) => false,
@@ -108,7 +111,7 @@ pub(super) async fn read(node: &Rc<Node>, number: u64, point: Lsn, model: &Write
     }
 }
 
-/// What batch `n` changes.
+/// Returns the page changes of batch `n`.
 fn changes(n: u64) -> Vec<(u64, u8)> {
     if MANY_PAGES.contains(&n) {
         let share = (ONCE.end - ONCE.start) / (MANY_PAGES.end - MANY_PAGES.start);
@@ -172,7 +175,7 @@ impl Load {
         self.sent = Some(then);
         submit(node, vec![request]).await?;
         let scl = node.segments.borrow().segments()[&SEGMENT].segment.scl();
-        assert_eq!(scl, then.scl, "the SCL that is acknowledged");
+        assert_eq!(scl, then.scl, "unexpected acknowledged SCL");
         self.acknowledged.push(Acknowledged { operations: self.disk.trace_len(), ..then });
         self.sent = None;
         Ok(())

@@ -40,7 +40,7 @@ impl Load {
         disk.take_trace().iter().for_each(|operation| left.done(operation));
         let disk = Rc::new(MemoryDisk::from_image(left.crash(None, &mut LoseUnflushed)));
         let node = open(&disk, &clock).await.unwrap_or_else(|error| failed(error));
-        self.check(&node, (found, None), &format!("{what}, gone on until the power failed")).await;
+        self.check(&node, (found, None), &format!("{what}, after more work and a power failure")).await;
         for number in 1..4 {
             assert!(
                 read(&node, number, Lsn::MAX, &other).await,
@@ -58,8 +58,9 @@ impl Load {
             state.map_or((Lsn::ZERO, VolumeEpoch(0), 0), |s| (s.scl, s.epochs.volume, s.truncations.len()));
         let is = |then: &Acknowledged| found == (then.scl, VolumeEpoch(then.epoch), then.truncations);
         let known = [Some(held), coming].into_iter().flatten().find(is);
-        let known =
-            known.unwrap_or_else(|| panic!("{what}: {found:?} where {held:?} held, {coming:?} on its way"));
+        let known = known.unwrap_or_else(|| {
+            panic!("{what}: recovered {found:?}, expected {held:?} (acknowledged) or {coming:?} (in flight)")
+        });
         if !exists {
             return known;
         }

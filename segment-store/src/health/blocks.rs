@@ -2,9 +2,9 @@
 //! peer sends images of all those pages, and a new block refers to them. The old images' slots are freed at the next startup.
 //!
 //! Invariant: each received image contains every record that is not pending locally. Such records are at or below
-//! [`Segment::gc_horizon`], so that LSN is requested as the copy point.
+//! [`Segment::gc_horizon`], so the images are requested as of that LSN.
 //!
-//! [`Segment::gc_horizon`]: crate::core::Segment::last_collected
+//! [`Segment::gc_horizon`]: crate::core::Segment::gc_horizon
 
 use std::rc::Rc;
 

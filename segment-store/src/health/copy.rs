@@ -116,13 +116,16 @@ fn verify_images(came: &PagesReply, from: PageId) -> Result<Vec<(PageId, Page)>,
         page::verify(&image.0, number).map_err(|error| error.to_string())?;
         let behind = came.next.is_some_and(|next| number >= next);
         if number < expected || behind || image.lsn() == Lsn::ZERO || image.lsn() > came.pgmrpl {
-            return Err(format!("{image:?} does not belong in this part of a copy as of {}", came.point));
+            return Err(format!(
+                "{image:?} is out of order or has an invalid LSN for a page copy as of {}",
+                came.point
+            ));
         }
         expected = PageId(number.0 + 1);
         pages.push((number, image));
     }
     if came.point > came.pgmrpl || came.next.is_some_and(|next| next < expected || next <= from) {
-        return Err("a copy point above its PGMRPL, or a next page that does not advance".into());
+        return Err("invalid page copy reply: its LSN is above the sender's PGMRPL, or its next page does not advance".into());
     }
     Ok(pages)
 }

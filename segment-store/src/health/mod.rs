@@ -177,7 +177,8 @@ impl Health {
         self.segments.borrow().segments().get(&segment).map(|slot| LocalState::from_segment(&slot.segment))
     }
 
-    /// Returns the creation address that identifies the segment's current incarnation.
+    /// Returns the log address at which the segment was created. It distinguishes the segment from an earlier, dropped one with
+    /// the same ID.
     fn birth(&self, segment: SegmentId) -> Result<LogAddress, PeerSyncError> {
         let birth = self.segments.borrow().creation_address(segment);
         birth.ok_or(PeerSyncError::Own(SegmentError::UnknownSegment { segment }))

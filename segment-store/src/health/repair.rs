@@ -39,7 +39,7 @@ impl Repairs {
     }
 }
 
-/// Passes requests for repairs on to the node's [`Health`], once that runs.
+/// Forwards repair requests to the node's [`Health`] tasks, once they have started.
 #[derive(Default)]
 pub(crate) struct RepairRequests(RefCell<Weak<Health>>);
 
@@ -122,7 +122,8 @@ async fn repair_page(health: &Rc<Health>, segment: SegmentId, number: PageId) ->
     Ok(())
 }
 
-/// Plans the newest version of the page, loading or rebuilding its map block if necessary. The caller must hold a pin.
+/// Plans the newest version of the page, loading or rebuilding its map block if necessary. The caller must hold a pin, which
+/// prevents freed disk space from being reused meanwhile.
 async fn plan_page(
     health: &Rc<Health>,
     segment: SegmentId,

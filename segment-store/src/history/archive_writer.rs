@@ -42,8 +42,8 @@ const BUSY_BYTES: usize = 4096;
 const SWEEP_AGAIN_S: u64 = 3600;
 /// Seconds between scans for objects that no list refers to any more.
 const CLEAN_AGAIN_S: u64 = 3600;
-/// The maximum bytes of other groups' runs read in one pass along the volume's log chain. This takes a few seconds, during which
-/// the node archives nothing.
+/// The maximum bytes of other groups' runs that one call of `follow_volume_chain` reads. Reading that much takes a few seconds,
+/// during which the node archives nothing.
 const FOLLOWED_BYTES: u64 = 1 << 30;
 
 /// Merging (folding) this many bytes of runs takes a fraction of a second, so it is never postponed.
@@ -80,7 +80,7 @@ pub(crate) enum HistoryError {
     Gone,
     #[error("cannot determine whether the volume is encrypted: {0}")]
     Unsure(#[from] MetaError),
-    /// This refusal has already been logged and recorded in the archive.
+    /// The volume is encrypted, but this node has no archive key. This has already been logged and recorded in the archive.
     #[error("the volume is encrypted, and this node has no key for its archive")]
     Locked,
 }
@@ -140,7 +140,7 @@ struct Draft {
     builder: RunBuilder,
     /// The highest page LSN of the sweep's images.
     highest: Lsn,
-    /// The value of [`RunList::whole`] once this run is added.
+    /// The LSN up to which all groups of the volume are archived once this run is added ([`RunList::whole`]).
     whole: Option<Lsn>,
 }
 
@@ -159,7 +159,7 @@ pub(crate) struct ArchiveWriter {
     /// The newest lists of the groups whose keeper this node is.
     lists: RefCell<BTreeMap<SegmentId, NewestVersion<RunList>>>,
     draft: RefCell<Option<Draft>>,
-    /// When each group's last sweep finished, and (`cleaned`) when its folder was last cleaned.
+    /// When each group's last sweep finished. `cleaned` records when its unreferenced objects were last deleted.
     swept: RefCell<BTreeMap<SegmentId, u64>>,
     cleaned: RefCell<BTreeMap<SegmentId, u64>>,
     describe: Option<Describer>,
@@ -169,7 +169,8 @@ pub(crate) struct ArchiveWriter {
     protected: RefCell<BTreeSet<VolumeId>>,
     /// Encrypted volumes for which this node has no archive key, and when that was last reported.
     refused: RefCell<BTreeMap<VolumeId, u64>>,
-    /// The expected archive marker. `None` in a simulator, where the archive cannot be mixed up.
+    /// The expected marker, which identifies the archive. `None` in a simulator, where the archive cannot be confused with
+    /// another.
     pub(super) identity: Option<Identity>,
     /// The verification progress of each run of each group.
     pub(super) scrubbed: RefCell<BTreeMap<SegmentId, BTreeMap<String, Scrubbed>>>,
@@ -375,7 +376,8 @@ impl ArchiveWriter {
         let (from, whole) = self.lists.borrow().get(&segment).map(ends).ok_or(HistoryError::Superseded)?;
         let mut chain = ContiguousChain::ending_at(whole.unwrap_or(Lsn::ZERO));
         let mut builder = RunBuilder::new(self.group(segment), from);
-        // While only group 0 is written, its own links show how far the whole volume is archived, without reading other groups.
+        // As long as only group 0 is written, its record links show how far the whole volume is archived, so the other groups need
+        // not be read.
         log.add_to(&mut builder, segment, |links| _ = chain.extend(links))?;
         let to = log.batches.last().map_or(from, |(_, last)| *last);
         let busy = builder.pages_needing_image(BUSY_BYTES);

@@ -14,13 +14,13 @@ use super::{Archiver, archivable, archivable_lsn};
 use crate::core::{PAGES_PER_BLOCK, StoredBatch};
 use crate::log::NodeLog;
 
-/// Bytes of log read under one pin, which blocks the reuse of freed space meanwhile.
+/// The bytes of log read while holding one pin. A pin prevents freed disk space from being reused, so it is held only briefly.
 const PART_BYTES: u64 = 1 << 20;
 /// The number of page images built between pauses.
 const IMAGES_AT_ONCE: usize = 32;
 /// The minimum and maximum number of sweep images per run: 512 KiB to 32 MiB.
 const SWEEP_PAGES: (u64, u64) = (64, 4096);
-/// The number of runs per day, within which a sweep should complete.
+/// The number of runs within which a sweep (a pass that archives an image of every page) should complete: one day's worth.
 const RUNS_A_SWEEP: u64 = 24 * 60;
 
 impl Archiver {
@@ -132,8 +132,8 @@ impl Archiver {
         Ok((!pages.is_empty()).then_some(Swept { pages, is_complete: false }))
     }
 
-    /// Returns how many pages the next run sweeps: as many bytes as it has log, and enough to finish a sweep in a day. While runs
-    /// are full, the log has priority.
+    /// Returns how many page images the next run includes for the sweep: as many bytes of images as the run has log, and enough to
+    /// finish the sweep in a day. While runs are full, the log has priority.
     fn pages_to_sweep(&self, id: SegmentId, known: &ListSummary, log_bytes: u64) -> usize {
         let store = self.node.store();
         let blocks =

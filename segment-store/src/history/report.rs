@@ -19,7 +19,8 @@ const LOSS_REPORTED: Duration = Duration::from_secs(3600);
 /// The state of the archive as this node sees it. Times are by the host's clock.
 #[derive(Debug, Default)]
 pub(crate) struct Report {
-    /// Since when, and why, work for a group fails. `None` stands for the check of the archive's marker.
+    /// The start time and the error of each group's ongoing archiving failure. The key `None` is for a failed check of the
+    /// archive's marker.
     failing: BTreeMap<Option<SegmentId>, (Duration, String)>,
     /// Since when a group has had damaged or missing objects, and a description.
     damaged: BTreeMap<SegmentId, (Duration, String)>,
@@ -72,15 +73,21 @@ impl Report {
     /// Updates the gauges and returns the problems for /health, at most one of each kind. Returns null without an archive.
     pub(crate) fn publish(&self, now: Duration) -> Value {
         let Some(active) = self.active else { return Value::Null };
-        let silent =
-            (now >= active + BEHIND).then(|| (active, "a request to it has not been answered".to_owned()));
+        let silent = (now >= active + BEHIND)
+            .then(|| (active, "a request to the archive has not been answered".to_owned()));
         let failing = self.failing.values().filter(|(since, _)| now >= *since + AWAY);
         let away = failing.min_by_key(|(since, _)| *since).cloned().or(silent);
         let lost = self.lost.as_ref().filter(|(at, _)| now < *at + LOSS_REPORTED);
         let damaged = self.damaged.values().min().or(lost).cloned();
         let oldest = self.unarchived.iter().min_by_key(|(_, since)| **since);
         let behind = oldest.filter(|(_, since)| now >= **since + BEHIND).map(|(segment, since)| {
-            (*since, format!("it lacks log of protection group {} of volume {}", segment.pg, segment.volume))
+            (
+                *since,
+                format!(
+                    "the archive is missing log of protection group {} of volume {}",
+                    segment.pg, segment.volume
+                ),
+            )
         });
         let seconds = |since: Duration| now.saturating_sub(since).as_secs();
         METRICS.archive_away_seconds.set(away.as_ref().map_or(0, |(since, _)| seconds(*since)) as i64);

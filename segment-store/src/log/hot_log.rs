@@ -78,13 +78,13 @@ pub struct HotLog {
     file_bytes: u64,
     /// The files with retained log, and the empty files after the active one.
     files: BTreeMap<u32, FileId>,
-    /// Sequence of the first group of each file that holds log.
+    /// The sequence number of the first write group in each file that holds log.
     first_sequences: BTreeMap<u32, u64>,
     first_file: u32,
     next: LogPosition,
     /// The size of the active file, which may be smaller if it was created under a different setting.
     active_bytes: u64,
-    /// An entry did not fit, and no file was added since.
+    /// Whether an entry is waiting for a new log file because it did not fit.
     needs_file: bool,
     memory: SlabAllocator,
 }
@@ -189,13 +189,13 @@ impl HotLog {
         full * self.file_bytes + self.next.offset
     }
 
-    /// Sequence of the first group of a file.
+    /// Returns the sequence number of a file's first write group.
     #[must_use]
     pub fn first_sequence(&self, number: u32) -> Option<u64> {
         self.first_sequences.get(&number).copied()
     }
 
-    /// Frees the log below file `first` and returns those files. They stay readable until `forget_file` is called.
+    /// Frees the log below file `first` and returns those files. They stay readable until [`HotLog::remove_file`] is called.
     pub fn free_below(&mut self, first: u32) -> Vec<(u32, FileId)> {
         let freed = self.files.range(self.first_file..first).map(|(number, file)| (*number, *file)).collect();
         self.first_file = self.first_file.max(first);

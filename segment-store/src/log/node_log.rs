@@ -22,9 +22,9 @@ const OF_BATCHES: Limits = Limits { gap_bytes: 64 << 10, bytes: 256 << 10 };
 /// A node's hot log with its cache, as shared by the node's tasks.
 pub(crate) struct NodeLog {
     disk: Rc<dyn Disk>,
-    /// Files and positions.
+    /// The log's files and write position.
     pub(crate) hot: RefCell<HotLog>,
-    /// The newest groups.
+    /// The cache of the newest write groups.
     pub(crate) cache: RefCell<LogCache>,
     /// Files that were freed, ready to be used again under a new number.
     pub(crate) empty_files: RefCell<Vec<(u32, FileId)>>,
@@ -159,8 +159,8 @@ impl NodeLog {
         self.read_disk(first.address(), (end - first.address().0) as usize).await.ok()
     }
 
-    /// Reads from the start of `first` to the end of `last`, which lie in one file in this order, as a background read,
-    /// unchecked. `None` when the disk fails.
+    /// Reads the log from the start of `first` to the end of `last` as a background read, without verifying it. Both must be in
+    /// the same file, in this order. Returns `None` if the read fails.
     pub(crate) async fn read_span_in_background(
         &self,
         first: &PendingRecord,

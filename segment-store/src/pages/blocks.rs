@@ -1,7 +1,8 @@
 //! Stores page map blocks and the checkpoint's list of pending records in page store slots.
 //!
-//! Invariant: a plan that refers to an uncached block is made under a pin, so the block's slot is not reused before it has been
-//! read. The plan describes the page as of planning time, however the map has changed since.
+//! A plan (`PagePlan`) names the image and the records from which a page is built. Invariant: a plan that refers to an uncached
+//! block is made under a pin, so the block's slot is not reused before it has been read. The plan describes the page as of
+//! planning time, even if the map has changed since.
 
 use sextant_redo::wire::SegmentError;
 use sextant_redo::{PAGE_SIZE, PageId, SegmentId};
@@ -38,7 +39,8 @@ impl NodePages {
         BlockBytes::from_bytes_checked(&bytes, block).map_err(|error| damaged(error.to_string()))
     }
 
-    /// Completes a plan whose block of the page map is not in memory. The caller holds a pin taken before the plan was made.
+    /// Completes a page's build plan by reading its page map block, which is not in memory. The caller must hold a pin taken
+    /// before the plan was made.
     pub(crate) async fn resolve_plan(
         &self,
         segment: SegmentId,
@@ -88,8 +90,8 @@ impl NodePages {
         Ok(())
     }
 
-    /// Makes a written image the page's newest, unless a newer one came meanwhile. Fails, having changed nothing, where the page
-    /// map cannot be read.
+    /// Points the page map at a newly written image, unless a newer image was installed meanwhile. Fails without changing anything
+    /// if the page map cannot be read.
     pub(super) async fn switch_to_image(
         &self,
         segment: SegmentId,

@@ -45,7 +45,7 @@ use super::blocks::PendingListPiece;
 pub(crate) const CHECKPOINT_FILE: &str = "checkpoint.sxc";
 
 const MAGIC: [u8; 4] = *b"SXC1";
-/// The format version written when all segments are full.
+/// The format version written when the node has only full segments and no tail segments.
 const VERSION: u32 = 4;
 /// The format version written when some segments are tails.
 const VERSION_TAILS: u32 = 5;
@@ -66,7 +66,7 @@ pub(crate) struct PendingList {
 pub(crate) struct CheckpointHead {
     pub(crate) identity: LogIdentity,
     pub(crate) start: LogStart,
-    /// Sequence of the first group of each log file that holds log, from the oldest kept one on.
+    /// The sequence number of the first write group in each non-empty log file, starting with the oldest retained file.
     pub(crate) sequences: Vec<u64>,
     pub(crate) list: PendingList,
 }
@@ -157,7 +157,7 @@ pub(crate) fn decode(
 ) -> Result<CheckpointHead, RecoveryError> {
     let file = || CHECKPOINT_FILE.to_owned();
     let damaged = |what: String| RecoveryError::Damaged { file: file(), offset: 0, what };
-    let (body, crc) = bytes.split_last_chunk::<4>().ok_or_else(|| damaged("it is too short".into()))?;
+    let (body, crc) = bytes.split_last_chunk::<4>().ok_or_else(|| damaged("the file is too short".into()))?;
     let (stored, computed) = (u32::from_le_bytes(*crc), crc32c::crc32c(body));
     if stored != computed {
         return Err(damaged(format!(

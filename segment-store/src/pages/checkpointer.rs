@@ -23,9 +23,11 @@ use super::blocks::PendingListPiece;
 use super::checkpoint::{self, CHECKPOINT_FILE, CheckpointHead, PendingList};
 use super::node_pages::{NodePages, RetiredSpace};
 
-/// Startup may replay 1/`SCAN_SHARE` of the log budget that the list does not cover.
+/// The newest log, up to 1/`SCAN_SHARE` of the log budget, may be left out of the list of pending records and replayed at startup
+/// instead.
 const SCAN_SHARE: u64 = 16;
-/// Startup may replay this many bytes of log per byte of list, so that a long list is not rewritten for a little new log.
+/// Startup may replay this many bytes of log per byte of the list of pending records, so that a long list is not rewritten for a
+/// little new log.
 const SCAN_PER_LISTED: u64 = 4;
 /// The number of records to list before yielding to other tasks.
 const RECORDS_A_STEP: usize = 8192;
@@ -81,7 +83,7 @@ impl Checkpointer {
         self.materializer_wake.notify_one();
     }
 
-    /// Requests a checkpoint of everything there is now and waits for it. False when there is no space for it, or the node fails.
+    /// Requests a checkpoint of the current state and waits for it. Returns false if there is no space for it or the node fails.
     pub(crate) async fn request_and_wait(&self) -> bool {
         let Context { host, .. } = &*self.context;
         self.request();
@@ -152,7 +154,7 @@ impl Checkpointer {
         far_enough.or_else(|| begins(first)).unwrap_or(now)
     }
 
-    /// True when a checkpoint that frees the log below file `first` needs a new list.
+    /// Whether a checkpoint that frees the log below file `first` needs a new list of pending records.
     fn is_list_stale(&self, first: u32) -> bool {
         match &*self.list.borrow() {
             None => true,
@@ -162,7 +164,8 @@ impl Checkpointer {
         }
     }
 
-    /// Writes a new list for a checkpoint that frees the log below file `first`. False when the device is full.
+    /// Writes a new list of pending records for a checkpoint that frees the log below file `first`. Returns false if the device is
+    /// full.
     async fn write_list(&self, first: u32) -> Result<bool, NodeError> {
         loop {
             let from = self.newest_scan_start(first);

@@ -69,7 +69,7 @@ impl FreeSlots {
         self.count
     }
 
-    /// Takes the last run all of whose slots are free.
+    /// Removes and returns the last run that consists entirely of free slots.
     pub(super) fn take_run(&mut self) -> Option<Run> {
         let (runs, _) = self.words.as_chunks_mut::<{ RUN as usize / 64 }>();
         let (number, words) = runs

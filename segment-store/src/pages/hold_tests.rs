@@ -1,4 +1,4 @@
-//! Tests that log which pages no longer need is retained for the archive.
+//! Tests that log is retained until it is archived, even if no page needs it any more.
 
 use super::tests::{fill, filled, round};
 use crate::testing::{SEGMENT, block_on, read};
@@ -24,7 +24,7 @@ fn log_is_kept_until_the_archive_has_it_or_too_much_is_kept() {
         let archived = writer.vdl;
         log.hold.archived(SEGMENT, archived);
         round(&node).await.expect("works");
-        assert_eq!(first(), log.hold.released(), "it goes once the archive has it");
+        assert_eq!(first(), log.hold.released(), "the log is freed once it is archived");
         assert!(node.store().segments()[&SEGMENT].segment.chain().log_start() <= archived);
 
         let before = first();

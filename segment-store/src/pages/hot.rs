@@ -20,7 +20,7 @@ use super::materializer::Materializer;
 const CHAIN_LONG: usize = 64;
 /// A page with this many pending records is materialized immediately, because every read of it must apply them all.
 const CHAIN_TOO_LONG: usize = 512;
-/// Scans for hot pages per turnover of the log cache.
+/// The number of scans for hot pages in the time that new log takes to replace the whole log cache.
 const SCANS_PER_TURNOVER: usize = 16;
 /// Every hot page is materialized within this many scans, even if its records are not about to be evicted.
 const SCANS_PER_IMAGE: usize = 8;
@@ -39,7 +39,7 @@ pub(crate) struct HotPages {
     pages: RefCell<BTreeSet<PageKey>>,
     /// Bytes of log written since a scan last became due.
     log_since_scan: Cell<usize>,
-    /// Scans that are due: more than one when the last took long.
+    /// The number of scans that are due. It exceeds one if the previous scan took a long time.
     scans_due: Cell<usize>,
     /// Pages that are materialized without waiting for a scan.
     too_long: RefCell<BTreeSet<PageKey>>,
@@ -100,9 +100,9 @@ fn is_long(records: &[PendingRecord]) -> bool {
     records.len() >= CHAIN_LONG / 2
 }
 
-/// Selects the hot pages to materialize, oldest chain first: those with records below `leaving`, which are about to be evicted,
-/// plus a share of the others for each of the `scans` that were due. Without that share, all chains that started together after an
-/// idle period would become due together.
+/// Selects the hot pages to materialize, starting with the oldest pending records. It takes the pages with records below
+/// `leaving`, which are about to be evicted from the log cache, plus a share of the other pages for each of the `scans` that were
+/// due. Without that share, all pages that became hot together after an idle period would become due together.
 fn select_due(hot: &[Chain], scans: usize, leaving: LogAddress) -> Vec<PageKey> {
     let ahead = (hot.len() * scans).div_ceil(SCANS_PER_IMAGE);
     let is_due =
@@ -136,7 +136,8 @@ impl Materializer {
         select_due(&hot, scans, leaving)
     }
 
-    /// Makes images of the pages with too many records, and of those that a scan selects if one is due or `idle`.
+    /// Materializes the pages that have too many pending records. If a scan is due or `idle` is set, also materializes the pages
+    /// that the scan selects.
     async fn materialize_hot_pages(self: &Rc<Self>, idle: bool) -> Result<(), NodeError> {
         let scans = self.hot_pages.scans_due.take();
         let too_long = self.hot_pages.too_long.take();
@@ -169,7 +170,7 @@ impl Materializer {
     pub(super) async fn shorten_chains(self: &Rc<Self>, idle: bool) -> Result<(), NodeError> {
         self.materialize_hot_pages(idle).await?;
         if self.exceeded_bounds().any() {
-            // The batches that free log or shrink the record index will cover the remaining pages.
+            // The remaining pages are materialized later, when log is freed or the record index is shrunk.
             return Ok(());
         }
         let cold = self.hot_pages.cold.take();

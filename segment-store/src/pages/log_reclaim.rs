@@ -24,8 +24,9 @@ impl Materializer {
         self.log.pinned_until.get().is_some_and(|at| self.context.host.now() < at)
     }
 
-    /// Schedules old log to be freed when a truncation list has grown too long. A range can be forgotten only after the log that
-    /// it affects is freed, which would never happen for a volume that is often reopened but rarely written.
+    /// Schedules old log to be freed when a segment's list of truncation ranges has grown too long. A range can be forgotten only
+    /// after the log that it affects is freed, which would otherwise never happen for a volume that is often reopened but rarely
+    /// written.
     pub(super) fn discard_log_of_many_ranges(&self) {
         if let Some(file) = self.segments.borrow().last_file_pinning_truncations() {
             self.discard_below.set(self.discard_below.get().max(file + 1));

@@ -30,7 +30,7 @@ const STRETCH: Limits = Limits { gap_bytes: 64 << 10, bytes: 256 << 10 };
 /// The number of concurrent log reads. The `_URGENT` value applies while appends are being throttled.
 const STRETCHES_AT_ONCE: usize = 2;
 const STRETCHES_AT_ONCE_URGENT: usize = 4;
-/// Chains with this many records or more count as equally long.
+/// Pages with at least this many pending records share the last bucket of the histogram.
 const LONGEST: usize = 256;
 
 /// A page of a segment.
@@ -230,7 +230,7 @@ impl Materializer {
     }
 }
 
-/// A histogram of pending records and bytes by chain length.
+/// A histogram of pending records and bytes by chain length, which is the number of records pending on a page.
 #[derive(Debug)]
 struct Lengths([BatchLimits; LONGEST + 1]);
 

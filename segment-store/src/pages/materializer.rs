@@ -60,7 +60,7 @@ pub(crate) struct Materializer {
     wake: Rc<Notify>,
     /// The number of images written since startup.
     pub(super) images_made: Cell<u64>,
-    /// The earliest time at which a stalled VDL may again force delayed appends to be admitted.
+    /// The earliest time at which delayed appends may again be admitted by force because the VDL is stalled.
     admit_required_at: Cell<Duration>,
     /// When to next scan all segments for non-urgent work.
     survey_at: Cell<Duration>,
@@ -73,7 +73,7 @@ pub(crate) struct Materializer {
 pub(super) struct ExceededBounds {
     /// Whether the log exceeds its size budget, or has more batches than memory may track.
     pub(super) log: bool,
-    /// Whether the record index has reached its low mark, or appends are being delayed.
+    /// Whether the record index has reached the size at which shrinking starts, or appends are being delayed.
     pub(super) record_index: bool,
 }
 

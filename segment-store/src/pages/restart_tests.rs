@@ -67,7 +67,7 @@ fn the_page_map_needs_little_memory_and_survives() {
                 assert!(cached <= max, "{cached} blocks in memory");
                 let found = images(&node).await;
                 let older = |(page, base): (&PageId, &crate::core::PageBase)| known[page].lsn >= base.lsn;
-                assert!(found.iter().all(older), "an image that the map never had");
+                assert!(found.iter().all(older), "found an image that was never in the page map");
             }
         }
         assert!(images(&node).await.len() > 20);
@@ -87,9 +87,12 @@ fn a_start_reads_only_the_log_behind_the_list() {
         let mut image = disk.image();
         let (head, _) = head(&image);
         let (first, from) = (head.start.file, head.start.scan);
-        assert!(from.file > first, "log from {from:?} on is read, and kept from file {first} on");
+        assert!(from.file > first, "replay starts at {from:?}, and the oldest retained file is {first}");
         let position = node.log.hot.borrow().position();
-        assert!(position.file - from.file <= 3, "at {position:?}, log from {from:?} on would be read");
+        assert!(
+            position.file - from.file <= 3,
+            "the log ends at {position:?}, but replay would start at {from:?}"
+        );
         let (again, _) = open(image.clone()).await.expect("restarts");
         assert!(pending(&again) == pending(&node), "the same records are pending");
         let chains = [&node, &again].map(|node| {

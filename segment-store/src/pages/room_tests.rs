@@ -121,7 +121,7 @@ impl Talk {
         }
     }
 
-    /// The answer to a request, if it is there.
+    /// Returns the reply to a request, if it has arrived.
     fn answer(&self, request: u64) -> Option<Reply> {
         let replies = self.replies.0.borrow();
         replies.iter().find(|(of, _)| *of == request).map(|(_, reply)| reply.clone())
@@ -156,10 +156,10 @@ fn log_waits_while_pages_lag_and_the_bound_is_never_passed() {
     block_on(async {
         let mut talk = Talk::new().await;
         let asked = talk.ask_batches(0..20, true).await;
-        assert_eq!(talk.taken(&asked), asked[..3], "there is room for three, and nobody made pages");
+        assert_eq!(talk.taken(&asked), asked[..3], "only three batches fit before pages are materialized");
         assert!(
             talk.waits() && talk.replies.0.borrow().len() == 3,
-            "the others are neither taken nor refused"
+            "the other batches are neither acknowledged nor rejected"
         );
         // Other requests are not delayed.
         let (scl, epochs) = (talk.scl(), epochs(1));
@@ -172,15 +172,15 @@ fn log_waits_while_pages_lag_and_the_bound_is_never_passed() {
                 tokio::task::yield_now().await;
             }
             let good = talk.answer(asked).is_some_and(|reply| !matches!(reply, Reply::Error(_)));
-            assert!(good, "a request of kind {kind} waits behind log");
+            assert!(good, "a request of kind {kind} is blocked by delayed appends");
         }
         talk.rounds(60).await;
-        assert_eq!(talk.taken(&asked), asked, "all are taken, as they came");
+        assert_eq!(talk.taken(&asked), asked, "all batches are acknowledged in arrival order");
         assert!(!talk.waits() && talk.scl() == talk.writer.last);
-        assert!(talk.most <= ROOM, "{} records were in no page at once", talk.most);
+        assert!(talk.most <= ROOM, "{} records were pending at the same time", talk.most);
         talk.check_pages().await;
         let again = Talk::on(talk.disk.image(), talk.writer.clone()).await;
-        assert_eq!(again.scl(), again.writer.last, "what was answered is durable");
+        assert_eq!(again.scl(), again.writer.last, "acknowledged batches are durable");
         again.check_pages().await;
     });
 }
@@ -191,14 +191,14 @@ fn log_that_nobody_may_make_pages_of_yet_waits_until_the_writer_tells_that_they_
         let mut talk = Talk::new().await;
         let asked = talk.ask_batches(0..6, false).await;
         talk.rounds(20).await;
-        assert_eq!(talk.taken(&asked), asked[..3], "a reader holds everything back");
+        assert_eq!(talk.taken(&asked), asked[..3], "an old read point blocks materialization");
         let told = talk.writer.last;
         let advance = Request::Advance { segment: SEGMENT, epochs: epochs(1), vdl: told, pgmrpl: told };
         let answered = talk.ask(advance).await;
         assert!(matches!(talk.answer(answered), Some(Reply::State(state)) if state.vdl == told));
         talk.rounds(20).await;
         assert_eq!(talk.taken(&asked), asked);
-        assert!(talk.most <= ROOM, "{} records were in no page at once", talk.most);
+        assert!(talk.most <= ROOM, "{} records were pending at the same time", talk.most);
         talk.check_pages().await;
     });
 }
@@ -216,7 +216,7 @@ fn log_that_fills_a_hole_is_taken_when_everything_behind_it_fills_the_room() {
         let mut taken = talk.taken(&asked);
         taken.sort_unstable();
         assert_eq!((taken, talk.scl()), (asked, talk.writer.last));
-        assert!(talk.most <= ROOM + BATCH, "{} records were in no page at once", talk.most);
+        assert!(talk.most <= ROOM + BATCH, "{} records were pending at the same time", talk.most);
         talk.check_pages().await;
     });
 }
@@ -232,7 +232,11 @@ fn what_the_vdl_waits_for_is_taken_little_by_little() {
         }
         for taken in 4..=6 {
             talk.rounds(10).await;
-            assert_eq!(talk.taken(&asked), asked[..taken], "one, and then time for the writer to tell");
+            assert_eq!(
+                talk.taken(&asked),
+                asked[..taken],
+                "one batch is admitted, then the node waits for the writer to report a VDL"
+            );
             talk.clock.pass(Duration::from_millis(500));
         }
         assert_eq!(talk.scl(), talk.writer.last);
@@ -253,12 +257,12 @@ fn log_that_comes_from_two_sides_is_answered_to_both() {
         }
         talk.node.on_request(ReplyAddress { connection: 2, request: 7 }, batches[3].clone());
         talk.rounds(5).await;
-        assert_eq!(talk.taken(&asked), asked[..4], "the writer waits for just this answer");
+        assert_eq!(talk.taken(&asked), asked[..4], "the batch that the writer is waiting for is admitted");
         assert!(matches!(peer.0.borrow()[..], [(7, Reply::Appended { .. })]));
         // Append the next batch directly, bypassing back-pressure.
         submit(&talk.node, vec![batches[4].clone()]).await.expect("written");
         talk.rounds(5).await;
-        assert_eq!(talk.taken(&asked), asked[..5], "it is there, and takes no room");
+        assert_eq!(talk.taken(&asked), asked[..5], "a duplicate batch needs no room in the record index");
         assert!(talk.waits());
     });
 }
@@ -293,7 +297,7 @@ fn an_opener_passes_log_that_waits_which_is_refused_then() {
         assert!(matches!(talk.answer(opened), Some(Reply::State(state)) if state.epochs == epochs(2)));
         let scl = talk.scl();
         talk.rounds(20).await;
-        assert_eq!(talk.scl(), scl, "an opener was told what there is");
+        assert_eq!(talk.scl(), scl, "the SCL does not change after it was reported to a new writer");
         for waited in &asked[3..] {
             assert!(matches!(talk.answer(*waited), Some(Reply::Error(SegmentError::Fenced { .. }))));
         }
@@ -315,7 +319,7 @@ fn log_that_waits_is_refused_while_the_device_is_full_and_taken_once_there_is_sp
         let full = |reply: Option<Reply>| matches!(reply, Some(Reply::Error(SegmentError::DeviceFull)));
         assert!(
             full(talk.answer(asked[3])) && full(talk.answer(asked[4])),
-            "they are told, and may try again"
+            "delayed appends are rejected because the device is full"
         );
         assert!(!talk.waits());
         let scl = talk.scl();
@@ -324,7 +328,7 @@ fn log_that_waits_is_refused_while_the_device_is_full_and_taken_once_there_is_sp
         }
         let again = talk.ask(batches[3].clone()).await;
         talk.round().await;
-        assert!(full(talk.answer(again)) && talk.scl() == scl, "so is whoever tries too soon");
+        assert!(full(talk.answer(again)) && talk.scl() == scl, "an early retry is rejected too");
         talk.disk.set_full(false);
         // The node does not check for space again until this delay has passed.
         talk.clock.pass(log_reclaim::PINNED_RETRY);
@@ -334,7 +338,7 @@ fn log_that_waits_is_refused_while_the_device_is_full_and_taken_once_there_is_sp
         }
         talk.rounds(20).await;
         assert_eq!((talk.taken(&asked), talk.scl()), (asked, talk.writer.last));
-        assert!(talk.most <= ROOM, "{} records were in no page at once", talk.most);
+        assert!(talk.most <= ROOM, "{} records were pending at the same time", talk.most);
         talk.check_pages().await;
         let again = Talk::on(talk.disk.image(), talk.writer.clone()).await;
         again.check_pages().await;

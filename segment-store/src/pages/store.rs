@@ -24,11 +24,11 @@ use super::page_buf::PageBuf;
 
 /// The page store's file name.
 pub(crate) const PAGE_FILE: &str = "pages.sxp";
-/// Slots by which the file grows at least.
+/// The minimum number of slots by which the file grows.
 const GROW_MIN: u32 = RUN;
 /// The maximum number of superseded slots that wait for a checkpoint: 512 MiB of pages, and 256 KiB of memory to list them.
 const SUPERSEDED_MAX: usize = 1 << 16;
-/// Slots by which the file grows at most: 64 MiB.
+/// The maximum number of slots by which the file grows: 64 MiB.
 const GROW_MAX: u32 = 8192;
 /// The size of a run of slots in bytes.
 const RUN_BYTES: u64 = RUN as u64 * PAGE_SIZE as u64;
@@ -119,7 +119,8 @@ impl PageStore {
         }
     }
 
-    /// True when a quarter of the file, or much of a large one, waits for a checkpoint to become free.
+    /// Whether enough superseded slots are waiting for a checkpoint to free them: more than a quarter of the file, within fixed
+    /// lower and upper bounds.
     pub(crate) fn wants_checkpoint(&self) -> bool {
         self.superseded.len() > (self.slots as usize / 4).clamp(2 * GROW_MIN as usize, SUPERSEDED_MAX)
     }
@@ -299,7 +300,7 @@ pub(super) fn check_image(
     page::verify(image, number).map_err(|error| damaged_image(number, base, &error.to_string()))?;
     let lsn = page::lsn(image);
     if lsn != base.lsn {
-        return Err(damaged_image(number, base, &format!("it is at LSN {lsn}, not {}", base.lsn)));
+        return Err(damaged_image(number, base, &format!("the image has LSN {lsn}, expected {}", base.lsn)));
     }
     Ok(())
 }

@@ -213,7 +213,7 @@ fn log_files_of_another_setting_are_filled_to_their_end_and_no_further() {
 fn memory_for_pending_records_is_bounded() {
     block_on(async {
         let (node, _, mut writer) = filled(1).await;
-        // Many pages with short chains: none is long, and the log is within its budget.
+        // There are many pages with few pending records each, and the log is within its budget.
         for n in 0..60u64 {
             writer.vdl = writer.last;
             writer.pgmrpl = writer.last;
@@ -334,7 +334,7 @@ fn the_foreground_slows_down_before_memory_has_no_room() {
         let of_a_mebibyte =
             |node: &Rc<Node>| WriteThrottle::default().pause_after(1 << 20, &node.log_writer.pressure);
         let mut waits = Vec::new();
-        // So many pages that no chain is long.
+        // Use so many pages that none accumulates many pending records.
         for first in (0..500).step_by(50).cycle() {
             if pending(&node) >= max {
                 break;

@@ -92,7 +92,7 @@ impl WriteThrottle {
         if self.owed < PAUSE_MIN { Duration::ZERO } else { self.owed }
     }
 
-    /// Subtracts a pause that was made.
+    /// Subtracts a completed pause from the pause time that is still owed.
     pub(crate) fn paused(&mut self, time: Duration) {
         self.owed = self.owed.saturating_sub(time);
     }

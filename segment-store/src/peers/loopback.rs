@@ -61,7 +61,7 @@ impl Waiting {
         match (&mut self.reply).await {
             Ok(Reply::Error(error)) => Err(error),
             Ok(reply) => Ok(reply),
-            Err(_) => Err(SegmentError::Stopping { what: "the node is being closed".into() }),
+            Err(_) => Err(SegmentError::Stopping { what: "the node is shutting down".into() }),
         }
     }
 }

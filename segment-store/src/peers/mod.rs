@@ -38,7 +38,7 @@ pub enum PeerError {
         why: String,
     },
     /// The peer did not reply in time.
-    #[error("{node} does not answer in time")]
+    #[error("{node} did not answer in time")]
     TimedOut {
         /// The peer.
         node: NodeId,

@@ -174,7 +174,7 @@ async fn connect(cluster: ClusterId, node: NodeId, addr: SocketAddr) -> Result<L
     let hello = Request::Hello { cluster, node, peer: PeerKind::Storage };
     match link.send(&hello).await?.await {
         Ok(Reply::Hello { cluster: theirs, node: who }) if (theirs, who) == (cluster, node) => Ok(link),
-        Ok(other) => Err(format!("it answered Hello with {other:?}")),
+        Ok(other) => Err(format!("the peer answered Hello with {other:?}")),
         Err(_) => Err("it closed the connection".into()),
     }
 }

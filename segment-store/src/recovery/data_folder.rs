@@ -62,7 +62,7 @@ impl DataFolder {
         if let Some(at) = recovered.torn {
             tracing::warn!(
                 file = %log::file_name(at.file()), offset = at.offset(),
-                "the log ended in a group that was never completed nor acknowledged; it was dropped"
+                "discarded an incomplete write at the end of the hot log; the write was never acknowledged"
             );
         }
         let (groups, entries) = (recovered.groups, recovered.entries);

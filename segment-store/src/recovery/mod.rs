@@ -76,7 +76,7 @@ pub enum RecoveryError {
 pub struct LogStart {
     /// The oldest log file kept.
     pub file: u32,
-    /// The log must reach at least this sequence: the checkpoint saw it durable.
+    /// The write group sequence number that the log must reach, because it was durable when the checkpoint was written.
     pub reached: u64,
     /// Control entries below this address are already reflected in the checkpoint. They are not replayed, because later entries
     /// may have undone them.
@@ -102,9 +102,9 @@ pub struct RecoveryOutcome {
     pub next: LogPosition,
     /// The open log files, from the oldest retained one on, including empty preallocated files.
     pub files: BTreeMap<u32, FileId>,
-    /// Sequence of the first group of each file that holds log.
+    /// The sequence number of the first write group in each non-empty log file.
     pub first_sequences: BTreeMap<u32, u64>,
-    /// Groups read.
+    /// The number of write groups read.
     pub groups: u64,
     /// Entries applied.
     pub entries: u64,

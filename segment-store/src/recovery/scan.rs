@@ -20,9 +20,9 @@ type Apply<'a> = dyn FnMut(&Entry, LogAddress) -> Result<(), RecoveryError> + 'a
 pub struct ScanEnd {
     /// The position of the next write.
     pub next: LogPosition,
-    /// Sequence of the first group of each file that holds log.
+    /// The sequence number of the first write group in each non-empty log file.
     pub first_sequences: BTreeMap<u32, u64>,
-    /// Groups read.
+    /// The number of write groups read.
     pub groups: u64,
     /// Entries applied.
     pub entries: u64,
@@ -66,12 +66,13 @@ impl LogScan {
     ) -> Result<(), RecoveryError> {
         if number != self.expected_file {
             let what =
-                format!("{} is missing, but {} is there", file_name(self.expected_file), file_name(number));
+                format!("{} is missing, but {} exists", file_name(self.expected_file), file_name(number));
             return Err(self.damaged(what));
         }
         self.expected_file = number + 1;
         if number == self.start.scan.file && self.start.scan.offset > 0 {
-            // Replay starts in the middle of this file, whose header was already valid when the checkpoint's list was started.
+            // Replay starts in the middle of this file. Its header was already valid when the checkpoint's list of pending records
+            // was built.
             return self.groups(number, bytes, apply);
         }
         match FileHeader::decode(bytes) {

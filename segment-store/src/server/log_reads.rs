@@ -1,4 +1,5 @@
-//! Serves log reads: chain links for an engine that opens the volume, and whole batches for a segment that is catching up.
+//! Serves log reads: the links between records for an engine that opens the volume, and whole batches for a segment that is
+//! catching up.
 
 use std::rc::Rc;
 
@@ -41,7 +42,7 @@ async fn read_ahead<'a>(
     plan.batches.iter().zip(log.read_batches(&plan.batches, async |run| log.read_run(run).await).await)
 }
 
-/// Verifies a batch and removes its records that are void or above `up_to`. A batch that did not arrive intact is reread
+/// Verifies a batch and removes its records that are truncated or above `up_to`. A batch that did not arrive intact is reread
 /// individually, which also yields a precise error.
 async fn live_batch(
     log: &NodeLog,

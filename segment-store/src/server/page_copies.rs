@@ -29,7 +29,7 @@ impl ReadServer {
 
     /// Builds the reply with all images of the part, or fails. The peer would treat an omitted page as never written.
     async fn copy_of(&self, wanted: CopyRequest) -> Result<Reply, SegmentError> {
-        let stopping = |_| SegmentError::Stopping { what: "the node is being closed".into() };
+        let stopping = |_| SegmentError::Stopping { what: "the node is shutting down".into() };
         let _turn = self.copies.acquire().await.map_err(stopping)?;
         let _pin = self.pages.pins.pin();
         let CopyPlan { point, vdl, pgmrpl, pages, next } = self.plan_copy(wanted).await?;

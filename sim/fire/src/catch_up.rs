@@ -20,8 +20,8 @@ type CopyPosition = (u64, u64);
 /// their extra log may have been truncated.
 pub(crate) type Target = BTreeMap<Segment, CopyPosition>;
 
-/// Whether the victims have caught up with `target`, which the first call sets to the best peers' positions. Log that recovery has
-/// truncated since then is not required.
+/// Whether the nodes in `victims` have caught up with `target`, which the first call sets to the positions of the most complete
+/// peers. Log that recovery has truncated since then is not required.
 pub(crate) async fn done(cluster: &Cluster, victims: &[usize], target: &mut Option<Target>) -> bool {
     let nodes = fetch_positions(cluster).await;
     let mut best = Target::new();
@@ -30,7 +30,8 @@ pub(crate) async fn done(cluster: &Cluster, victims: &[usize], target: &mut Opti
         *known = (*known).max(*place);
     }
     let target = target.get_or_insert_with(|| best.clone());
-    // With backups, copies move and volumes are created and dropped. Only an engine creates the copies that a node lacks entirely.
+    // In a run with backups, copies move and volumes are created and dropped, so ask the metadata service which copies each node
+    // must have. Copies that were never created are skipped, because only an engine creates them.
     let view = match &cluster.tools {
         Some(tools) => Some(tools.meta.with_deadline(PATIENCE).cluster().await),
         None => None,

@@ -29,11 +29,11 @@ impl SmallDisk {
             return Err(MountError("mounting a loop device needs root".to_owned()));
         }
         let failed = |what: &str, error: io::Error| MountError(format!("{what}: {error}"));
-        own_namespace().map_err(|error| failed("no mount namespace of our own", error))?;
+        own_namespace().map_err(|error| failed("cannot create a private mount namespace", error))?;
         let image = mount.with_extension("ext4");
-        std::fs::create_dir_all(mount).map_err(|error| failed("cannot make the mount point", error))?;
-        let file = File::create(&image).map_err(|error| failed("cannot make the image", error))?;
-        file.set_len(bytes).map_err(|error| failed("cannot make the image", error))?;
+        std::fs::create_dir_all(mount).map_err(|error| failed("cannot create the mount point", error))?;
+        let file = File::create(&image).map_err(|error| failed("cannot create the disk image", error))?;
+        file.set_len(bytes).map_err(|error| failed("cannot create the disk image", error))?;
         run(Command::new("mkfs.ext4").args(["-q", "-m", "0", "-O", "^has_journal"]).arg(&image))?;
         run(Command::new("mount").args(["-o", "loop"]).arg(&image).arg(mount))?;
         Ok(SmallDisk { mount: mount.to_owned() })

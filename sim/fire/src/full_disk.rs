@@ -28,7 +28,7 @@ const PAGES: u64 = 32;
 /// The node's metric that counts [`SegmentError::DeviceFull`] errors.
 const REFUSALS: &str = "sextant_segment_errors_total{kind=\"device_full\"}";
 
-/// Fills the disk, and frees the space `lasts` after the node has rejected a log write.
+/// Fills the disk until the node rejects a log write, waits for `lasts`, and then frees the space.
 pub(crate) async fn strike(storm: &mut FaultInjector<'_>, lasts: Duration) -> io::Result<()> {
     let Some(disk) = storm.disk else { return Ok(()) };
     disk.fill()?;
@@ -123,7 +123,8 @@ async fn read_pages(storm: &FaultInjector<'_>) -> Result<u64, String> {
     for id in (0..PAGES).map(PageId) {
         match client.read_page(state.segment, state.epochs, id, read_point, read_point).await {
             Ok(image) => {
-                let bytes: &[u8; PAGE_SIZE] = image[..].try_into().map_err(|_| "a page of another size")?;
+                let bytes: &[u8; PAGE_SIZE] =
+                    image[..].try_into().map_err(|_| "the page has the wrong size")?;
                 page::verify(bytes, id).map_err(|error| error.to_string())?;
                 pages += 1;
             }

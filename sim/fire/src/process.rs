@@ -13,7 +13,7 @@ use std::time::{Duration, Instant};
 /// If `pid` cannot be a child: 0, 1 and negative numbers address other processes or process groups.
 pub fn signal(pid: u32, signal: i32) {
     let pid = libc::pid_t::try_from(pid).expect("a process id");
-    assert!(pid > 1, "not a process of ours");
+    assert!(pid > 1, "the process ID cannot belong to a child process");
     // SAFETY: kill touches no memory.
     unsafe { libc::kill(pid, signal) };
 }

@@ -12,7 +12,8 @@ use crate::storm::FaultInjector;
 const FENCED_LIMIT: Duration = Duration::from_secs(20);
 const LOOK_EVERY: Duration = Duration::from_millis(20);
 
-/// Pauses the writer and starts the other engine. Resumes the old writer `lasts` after the new one accepts connections.
+/// Pauses the writer and starts the other engine. Once the new writer accepts connections, waits for `lasts` and resumes the old
+/// writer.
 pub(crate) async fn strike(storm: &mut FaultInjector<'_>, lasts: Duration) -> io::Result<()> {
     let old = storm.cluster.writer;
     storm.cluster.engines[old].pause();
@@ -40,7 +41,7 @@ pub(crate) async fn strike(storm: &mut FaultInjector<'_>, lasts: Duration) -> io
     if zombie.kill() {
         storm
             .report
-            .finding(format!("{FENCED_LIMIT:?} after it was replaced and resumed an engine still ran"));
+            .finding(format!("a replaced engine was still running {FENCED_LIMIT:?} after it was resumed"));
     }
     Ok(())
 }

@@ -107,7 +107,7 @@ pub fn run_with(wish: &FireConfig, extras: ExtraOptions) -> Result<Report, FireE
     let disk = match SmallDisk::mount(&small, SMALL_DISK_BYTES) {
         Ok(disk) => Some(disk),
         Err(why) => {
-            let what = format!("no full disk in this run: {why}");
+            let what = format!("skipping the disk-full fault: {why}");
             println!("SKIPPED: {what}");
             report.note(what);
             None

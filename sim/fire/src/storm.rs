@@ -194,7 +194,7 @@ impl<'a> FaultInjector<'a> {
             }
             if Instant::now() > deadline {
                 self.report.finding(format!(
-                    "after {RECOVER_LIMIT:?} without faults not healthy: {:?}",
+                    "processes are still impaired {RECOVER_LIMIT:?} after all faults ended: {:?}",
                     self.impaired
                 ));
                 return Ok(());
@@ -251,7 +251,8 @@ impl<'a> FaultInjector<'a> {
         for role in storage_and_meta {
             if let Some(status) = role.take_exit_status() {
                 let (name, log) = (&role.name, role.log_tail(5));
-                self.report.finding(format!("{name} ended by itself ({status}); its log ends with\n{log}"));
+                self.report
+                    .finding(format!("{name} exited unexpectedly ({status}); its log ends with\n{log}"));
                 role.start()?;
             }
         }

@@ -35,7 +35,7 @@ pub fn check_vdl_on_write_quorum(
     let last = model.last_record_lsn(pg, vdl, epoch);
     check("I1", is_write_quorum(copies, last), || {
         format!(
-            "{epoch:?} says {vdl} is durable; {pg:?} ends at {last} there, but its copies stand at {copies:?}"
+            "{epoch:?} reports {vdl} as durable, which requires a write quorum of {pg:?} at {last}, but the copies are at {copies:?}"
         )
     })
 }
@@ -59,7 +59,7 @@ pub fn check_acked_log_retained(node: usize, lost: Option<&String>) -> CheckResu
 pub fn check_polled_log_on_quorum(pg: PgId, vdl: Lsn, next: Option<Lsn>, copies: &[Lsn]) -> CheckResult {
     check("I1", next.is_none_or(|next| next > vdl), || {
         format!(
-            "{vdl} is said to be durable, but of {pg:?} record {next:?} is not on a write quorum: {copies:?}"
+            "{vdl} was reported as durable, but in {pg:?} record {next:?} is not on a write quorum: {copies:?}"
         )
     })
 }

@@ -27,10 +27,10 @@ pub fn check_vcl_vdl_monotonic(
     now: DurabilityPoints,
 ) -> CheckResult {
     check("I2", now.vcl >= before.vcl && now.vdl >= before.vdl && now.vdl <= now.vcl, || {
-        format!("the points of {epoch:?} went from {before:?} to {now:?}")
+        format!("the VCL and VDL of {epoch:?} went from {before:?} to {now:?}")
     })?;
     check("I2", model.is_consistency_point(now.vdl, epoch), || {
-        format!("the VDL of {epoch:?} is {}, inside a mini-transaction or in a void range", now.vdl)
+        format!("the VDL of {epoch:?} is {}, inside a mini-transaction or in a truncated range", now.vdl)
     })
 }
 

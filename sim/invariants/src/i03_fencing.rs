@@ -12,7 +12,9 @@ use crate::{CheckResult, check};
 /// Checks that no later recovery has truncated `cpl`, which the writer of `epoch` is acknowledging.
 pub fn check_ack_not_truncated(model: &Model, epoch: VolumeEpoch, cpl: Lsn) -> CheckResult {
     let voided = model.openings.iter().find(|o| o.epoch > epoch && cpl > o.vdl);
-    check("I3", voided.is_none(), || format!("{epoch:?} acknowledged {cpl}, which is void since {voided:?}"))
+    check("I3", voided.is_none(), || {
+        format!("{epoch:?} acknowledged {cpl}, which was truncated by {voided:?}")
+    })
 }
 
 /// Checks that the LSNs from `first` to `cpl`, allocated by the writer of `epoch`, are above its own truncation range and within
@@ -43,7 +45,9 @@ pub fn check_truncations_agree(granted: VolumeEpoch, copies: &[(NodeId, SegmentS
         let known = copy.epochs.volume <= granted && epochs().all(|epoch| epoch <= copy.epochs.volume);
         let ordered = epochs().is_sorted_by(|a, b| a < b) && copy.truncations.iter().all(|r| r.from <= r.to);
         check("I3", known && ordered, || {
-            format!("the copy on node {node} is of an opening that was never granted ({granted:?}): {copy:?}")
+            format!(
+                "the copy on node {node} has an epoch that was never granted or misordered truncation ranges (latest grant: {granted:?}): {copy:?}"
+            )
         })?;
     }
     let last = |copy: &SegmentState| copy.truncations.last().map(|range| range.epoch);
@@ -52,7 +56,9 @@ pub fn check_truncations_agree(granted: VolumeEpoch, copies: &[(NodeId, SegmentS
             .iter()
             .find(|(_, other)| last(other) == last(copy) && other.truncations != copy.truncations);
         check("I3", other.is_none(), || {
-            format!("one opening truncated in two ways: node {node} has {copy:?}, and there is {other:?}")
+            format!(
+                "truncation lists of the same opening differ: node {node} has {copy:?}, but another copy has {other:?}"
+            )
         })?;
     }
     Ok(())

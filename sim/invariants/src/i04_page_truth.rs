@@ -17,7 +17,10 @@ pub fn check_page_current_during_read(
 ) -> CheckResult {
     let oldest = model.expected_page_version(id, span.0, reader).0;
     check("I4", oldest <= image.lsn() && image.lsn() <= span.1, || {
-        format!("{id:?} is of {}, but was asked for at {span:?}, when it was of {oldest}", image.lsn())
+        format!(
+            "{id:?} has LSN {}, but was read during the VDL range {span:?}, at whose start it had LSN {oldest}",
+            image.lsn()
+        )
     })?;
     check_page_matches_log(model, reader, id, image.lsn(), image)
 }

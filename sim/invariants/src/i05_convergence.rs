@@ -12,7 +12,7 @@ use crate::{CheckResult, check};
 /// Checks that every copy's SCL equals `last`, the group's last record.
 pub fn check_copies_complete(pg: PgId, last: Lsn, scls: &[Lsn]) -> CheckResult {
     check("I5", scls.iter().all(|scl| *scl == last), || {
-        format!("{pg:?} ends at {last}, but after healing its copies stand at {scls:?}")
+        format!("{pg:?} ends at {last}, but after healing its copies have SCLs {scls:?}")
     })
 }
 
@@ -35,7 +35,7 @@ pub fn check_copies_equal(pg: PgId, copies: &[(NodeId, SegmentState)]) -> CheckR
 pub fn check_copy_caught_up(pg: PgId, node: NodeId, best: Lsn, scl: Lsn) -> CheckResult {
     check("I5", scl >= best, || {
         format!(
-            "the copy of {pg:?} on node {node} stands at {scl} and does not reach {best}, which another one has"
+            "the copy of {pg:?} on node {node} has SCL {scl} and has not caught up with another copy's SCL {best}"
         )
     })
 }
@@ -45,7 +45,7 @@ pub fn check_pages_equal<B: AsRef<[u8]>>(id: PageId, read_point: Lsn, images: &[
     let Some((first, model)) = images.first() else { return Ok(()) };
     let other = images.iter().find(|(_, image)| image.as_ref() != model.as_ref()).map(|(node, _)| *node);
     check("I5", other.is_none(), || {
-        format!("{id:?} at {read_point} has other bytes on node {first} than on node {other:?}")
+        format!("{id:?} at {read_point} differs between node {first} and node {other:?}")
     })
 }
 

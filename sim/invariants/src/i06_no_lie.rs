@@ -28,7 +28,7 @@ pub fn check_intact_node_starts(node: usize, why: Option<&String>, damaged: bool
 
 /// Checks that a node reports corruption only if a disk fault was injected.
 pub fn check_reported_damage(node: usize, what: &str, may_be_damaged: bool) -> CheckResult {
-    check("I6", may_be_damaged, || format!("node {node} says that an intact disk is damaged: {what}"))
+    check("I6", may_be_damaged, || format!("node {node} reports damage on an intact disk: {what}"))
 }
 
 // Names that release 0.2.0 exported.

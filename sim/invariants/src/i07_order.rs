@@ -7,7 +7,7 @@ use crate::{CheckResult, check};
 
 /// Checks that a served page's `lsn` is not above the reader's `read_point`.
 pub fn check_page_lsn_within_read_point(id: PageId, lsn: Lsn, read_point: Lsn) -> CheckResult {
-    check("I7", lsn <= read_point, || format!("{id:?} was read at {read_point} and is of {lsn}"))
+    check("I7", lsn <= read_point, || format!("{id:?} was read at {read_point} but has the higher LSN {lsn}"))
 }
 
 /// Checks that a reader's `read_point` is not above its VDL.

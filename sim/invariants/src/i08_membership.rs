@@ -121,7 +121,7 @@ pub fn check_membership_transition(before: &Membership, now: &Membership) -> Che
 /// copy responded.
 pub fn check_copy_epoch_not_ahead(group: &Membership, node: NodeId, copy: &SegmentState) -> CheckResult {
     check("I8", copy.epochs.membership <= group.epoch, || {
-        format!("the copy on node {node} is of a membership that was never decided: {copy:?}, {group:?}")
+        format!("the copy on node {node} has a membership epoch that was never issued: {copy:?}, {group:?}")
     })
 }
 

@@ -23,7 +23,7 @@ pub fn check_read_rejection_transient(read_point: Lsn, floor: Lsn, error: &Segme
 /// point.
 pub fn check_gc_limit_within_read_points(node: NodeId, pgmrpl: Lsn, oldest: Lsn) -> CheckResult {
     check("I9", pgmrpl <= oldest, || {
-        format!("the copy on node {node} collects below {pgmrpl}, and is still read at {oldest}")
+        format!("the copy on node {node} discards versions below {pgmrpl}, but is still read at {oldest}")
     })
 }
 
@@ -40,7 +40,7 @@ pub fn check_tails_retain_needed_log(
         let lacking = of(SegmentKind::Full).find(|(_, full)| full.scl < theirs.log_start);
         check("I9", lacking.is_none(), || {
             format!(
-                "the tail on node {tail} has log from {} on only; {lacking:?} lacks more",
+                "the tail on node {tail} has discarded its log up to {}, but the full segment {lacking:?} still needs some of it",
                 theirs.log_start
             )
         })?;

@@ -50,7 +50,9 @@ pub fn check_consistent_with_history(before: &[EpochOperation], new: &EpochOpera
             (_, ObservedEpoch::Current(_)) => earlier && known.said.epoch() > epoch,
         }
     });
-    check("I10", against.is_none(), || format!("{new:?} does not fit {against:?}, which was answered before"))
+    check("I10", against.is_none(), || {
+        format!("{new:?} is inconsistent with {against:?}, which completed earlier")
+    })
 }
 
 /// Checks a whole history, which must be sorted by response time.

@@ -45,7 +45,7 @@ pub fn check_writer_not_stale(
     let newer = acks.iter().filter(counts).find(|ack| ack.epoch > epoch && ack.at < since);
     check("I12", newer.is_none(), || {
         format!(
-            "{epoch:?} read its own state by {proof:?} at {since}, though {newer:?} had acknowledged a commit"
+            "{epoch:?} served a read at {since}, relying on {proof:?}, although {newer:?} had acknowledged a commit"
         )
     })
 }

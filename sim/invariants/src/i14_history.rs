@@ -37,7 +37,8 @@ pub fn check_archived_point_readable(
     })
 }
 
-/// Checks that an archiver whose previous list lost to list `newest` continues from there: its next list `number` must be higher.
+/// Checks that an archiver that lost a race to publish its list of archive runs continues from the winning list, `newest`: its
+/// next list `number` must be higher.
 pub fn check_archiver_continues_from_newest_list(number: u64, newest: u64) -> CheckResult {
     check("I14", number > newest, || {
         format!(

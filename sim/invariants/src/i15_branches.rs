@@ -20,7 +20,7 @@ pub fn check_page_matches_origin(
 ) -> CheckResult {
     let own = model.expected_page_version(id, since, reader).0;
     check("I15", own == Lsn::ZERO, || {
-        format!("{id:?} is as the branch's origin had it, but the branch has changed it at {own}")
+        format!("{id:?} was returned in the origin's version, but the branch changed it at {own}")
     })?;
     // A branch that logs its origin's page returns it with the LSN of the branch point.
     let is_written = image.lsn() > Lsn::ZERO;
@@ -47,13 +47,15 @@ fn has_body_of(image: &Page, origin: Option<&Page>) -> bool {
 /// Checks that `point`, which the archive offers as a branch point, is a consistency point.
 pub fn check_branch_point_consistent(model: &Model, point: Lsn) -> CheckResult {
     check("I15", model.is_consistency_point(point, NEWEST_EPOCH), || {
-        format!("a volume is to begin at {point}, inside a mini-transaction or in a void range")
+        format!("the branch point {point} is inside a mini-transaction or in a truncated range")
     })
 }
 
 /// Checks that the archive still has the branch point `point`. `error` is the failure to read it, if any.
 pub fn check_branch_point_retained(point: Lsn, error: Option<String>) -> CheckResult {
-    check("I15", error.is_none(), || format!("a branch began at {point}, which is lost: {error:?}"))
+    check("I15", error.is_none(), || {
+        format!("the branch point {point} cannot be read from the archive: {error:?}")
+    })
 }
 
 /// Checks that the volume granted to a writer had the requested name at the time of the grant.

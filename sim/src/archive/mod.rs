@@ -1,5 +1,6 @@
 //! The simulated archive: in-memory objects shared by all processes. Each operation takes simulated time, so a node can die
-//! between any two. The archive can be unavailable, and mutants corrupt stored objects as a buggy archiver would.
+//! between any two. The archive can be unavailable, and mutants (deliberately injected bugs) corrupt stored objects as a buggy
+//! archiver would.
 
 mod sabotage;
 
@@ -40,12 +41,12 @@ pub(crate) struct SimArchive {
     /// A folder whose objects are unreachable.
     pub(crate) away_folder: RefCell<Option<String>>,
     pub(crate) delay: Cell<Delay>,
-    /// An invariant violation by an archiver, held until the world collects it.
+    /// An invariant violation by an archiver, held until the simulator's event loop collects it.
     pub(crate) violation: RefCell<Option<Violation>>,
     pub(crate) sabotage: Sabotage,
 }
 
-/// A scenario's request to hold back the upload of a list.
+/// A scenario's request to delay the upload of a run list, the object that lists a group's archive runs.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Delay {
     None,
@@ -112,7 +113,7 @@ fn list_number(name: &str) -> Option<u64> {
 pub(crate) fn expect_ready<T>(future: impl Future<Output = T>) -> T {
     match pin!(future).poll(&mut Context::from_waker(Waker::noop())) {
         Poll::Ready(answer) => answer,
-        Poll::Pending => panic!("an archive in memory answers at once"),
+        Poll::Pending => panic!("an in-memory archive operation must complete immediately"),
     }
 }
 

@@ -100,7 +100,7 @@ struct Inner {
     /// equivalent to a crash.
     recovering: bool,
     mutant: Option<Mutant>,
-    /// The name and previous inode of the last replaced file. A mutant reverts to it after a power loss.
+    /// The name and previous inode of the last replaced file. An injected bug reverts to that inode after a power loss.
     replaced: Option<(String, Option<Inode>)>,
     counts: DiskCounters,
 }
@@ -112,7 +112,7 @@ pub struct SimDisk {
 }
 
 impl SimDisk {
-    /// Creates an empty disk that schedules its operations on `agenda`.
+    /// Creates an empty disk that schedules the completion of its operations in the event list `agenda`.
     pub(crate) fn new(
         sector: usize,
         write_time: Time,
@@ -248,7 +248,7 @@ impl SimDisk {
         self.inner.borrow_mut().files.restore_damage();
     }
 
-    /// Lets a mutant modify a file's current bytes.
+    /// Modifies a file's current bytes directly, in order to inject a deliberate bug.
     pub fn edit_file(&self, name: &str, edit: impl FnOnce(&mut [u8])) {
         self.inner.borrow_mut().files.edit(name, edit);
     }

@@ -13,7 +13,7 @@ use tokio::sync::oneshot;
 use crate::executor::Executor;
 use crate::schedule::Time;
 
-/// A request to the world to fire event `number` after a delay.
+/// A request to the simulator's event loop (the world) to fire event `number` after a delay.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct EventRequest {
     pub(crate) number: u64,

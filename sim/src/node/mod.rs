@@ -105,7 +105,7 @@ pub(crate) struct StorageNode {
     /// The log entries that were being written at the crash. They were not acknowledged and may or may not be durable.
     unheard: Vec<Entry>,
     mutant: Option<Mutant>,
-    /// The unanswered page reads, tracked only for mutants.
+    /// The unanswered page reads, tracked only for injected bugs.
     page_reads: sabotage::Reads,
     /// The peak number of pending records (records not yet in a page image).
     pub(crate) most_pending: usize,
@@ -398,7 +398,9 @@ impl StorageNode {
                 return made;
             }
             if !self.disk.complete_one() {
-                return Err(SegmentError::Damaged { what: "the read waits for nothing".into() });
+                return Err(SegmentError::Damaged {
+                    what: "the read is stuck although no disk operation is in flight".into(),
+                });
             }
         }
     }

@@ -24,7 +24,7 @@ pub(super) fn request(mutant: Mutant, store: &Store, request: &mut Request) {
     }
 }
 
-/// Returns a forged request to deliver just before `request`, if the mutant needs one.
+/// Returns a forged request to deliver just before `request`, if the injected bug needs one.
 pub(super) fn before(mutant: Mutant, store: &Store, request: &Request) -> Option<Request> {
     let (Mutant::ArchiveAboveVdl, Request::Archive { segment }) = (mutant, request) else { return None };
     let state = store.segments().get(segment)?.segment.state();
@@ -80,7 +80,7 @@ pub(super) fn reads_page(request: &Request) -> bool {
     matches!(request, Request::ReadPage { .. })
 }
 
-/// The tickets of page reads in progress.
+/// The reply addresses of page reads in progress.
 pub(super) type Reads = std::collections::BTreeSet<ReplyAddress>;
 
 /// Decodes the log entries in a log write.

@@ -9,7 +9,7 @@ use crate::schedule::{MS, SECOND};
 
 pub(super) const SCENARIO: Scenario = Scenario {
     name: "allocation-limit",
-    shows: "a writer that hears nothing stops logging at VDL + LAL",
+    shows: "a writer that gets no acknowledgements stops logging at VDL + LAL",
     catches: &[Mutant::NoAllocationLimit],
     profile: |profile| {
         profile.lal = 4 << 10;

@@ -7,7 +7,7 @@ use crate::schedule::{MS, SECOND};
 
 pub(super) const SCENARIO: Scenario = Scenario {
     name: "archive-away",
-    shows: "log that the archive lacks is kept, however much there is",
+    shows: "unarchived log is retained regardless of its size",
     catches: &[Mutant::FreeUnarchivedLog],
     profile: |profile| {
         profile.archive = true;
@@ -20,7 +20,7 @@ pub(super) const SCENARIO: Scenario = Scenario {
     steps: || {
         vec![
             Step::new(
-                "the history has begun; the archive goes away",
+                "archiving has started; the archive becomes unavailable",
                 |w| w.acked_count() > 100 && w.keeper().is_some(),
                 |w| {
                     w.set_archive_away(true);
@@ -28,7 +28,7 @@ pub(super) const SCENARIO: Scenario = Scenario {
                 },
             ),
             Step::new(
-                "much was logged meanwhile; it is back",
+                "much log was written meanwhile; the archive returns",
                 |w| w.acked_since() > 4_000,
                 |w| w.set_archive_away(false),
             ),

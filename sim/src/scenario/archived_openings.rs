@@ -6,7 +6,7 @@ use crate::schedule::{MS, SECOND};
 
 pub(super) const SCENARIO: Scenario = Scenario {
     name: "archived-openings",
-    shows: "the history has none of the log that openings make void",
+    shows: "log that recovery truncates never reaches the archive",
     catches: &[],
     profile: |profile| {
         profile.archive = true;
@@ -14,12 +14,13 @@ pub(super) const SCENARIO: Scenario = Scenario {
         profile.fault_time = 60 * SECOND;
     },
     steps: || {
-        let dies = |when| Step::new("a run is under way; the writer dies", when, |w| w.kill_writer());
+        let dies =
+            |when| Step::new("an archive run is being written; the writer dies", when, |w| w.kill_writer());
         vec![
             dies(|w| w.openings() == 1 && w.acked_count() > 100 && w.has_unlisted_run()),
             dies(|w| w.openings() == 2 && w.is_serving() && w.has_unlisted_run()),
             dies(|w| w.openings() == 3 && w.is_serving() && w.has_unlisted_run()),
-            Step::new("the last one serves", |w| w.openings() == 4 && w.is_serving(), |_| ()),
+            Step::new("the last writer is serving", |w| w.openings() == 4 && w.is_serving(), |_| ()),
         ]
     },
 };

@@ -9,12 +9,12 @@ use crate::schedule::MS;
 
 /// A node's limit on pending records.
 const ROOM: usize = 60;
-/// The pending record limit, plus at most one batch for each of two groups.
+/// The most pending records that a node may reach: its limit, plus at most one batch for each of two groups.
 const BOUND: usize = 3 * ROOM;
 
 pub(super) const SCENARIO: Scenario = Scenario {
     name: "bounded-memory",
-    shows: "log waits at a node that has no room for it, and goes on when pages can be made",
+    shows: "a node that is out of memory delays appends until it can materialize pages",
     catches: &[Mutant::TakeAllLog, Mutant::TellNothing],
     profile: |profile| {
         profile.pending_records_max = ROOM;
@@ -25,8 +25,12 @@ pub(super) const SCENARIO: Scenario = Scenario {
     },
     steps: || {
         vec![
-            Step::new("the nodes have been short of room", |w| w.acked_count() > 800, |_| ()),
-            Step::new("they never took more than they may", |w| w.most_pending() <= BOUND, |_| ()),
+            Step::new("the nodes have been short of memory", |w| w.acked_count() > 800, |_| ()),
+            Step::new(
+                "the nodes never exceeded their pending record limit",
+                |w| w.most_pending() <= BOUND,
+                |_| (),
+            ),
         ]
     },
 };

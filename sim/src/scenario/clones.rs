@@ -9,7 +9,7 @@ use crate::world::{BranchPoint, BranchRequest};
 
 pub(super) const SCENARIO: Scenario = Scenario {
     name: "clones",
-    shows: "clones of clones have the pages of their points, whatever becomes of their sources",
+    shows: "clones of clones keep the pages of their branch points, whatever happens to their sources",
     catches: &[],
     profile: |profile| {
         profile.archive = true;
@@ -20,12 +20,12 @@ pub(super) const SCENARIO: Scenario = Scenario {
     steps: || {
         vec![
             Step::new(
-                "the volume is cloned as it is",
+                "the volume is cloned at its current state",
                 |w| w.acked_count() > 40,
                 |w| w.request_branch(BranchRequest::Clone(BranchPoint::Now, BranchCopyMode::OnWrite)),
             ),
             Step::new(
-                "the clone is cloned as it was",
+                "the clone is cloned at a past point",
                 |w| w.branch_is_done() && w.acked_by_newest() > 60,
                 |w| w.request_branch(BranchRequest::Clone(BranchPoint::Past(50), BranchCopyMode::OnWrite)),
             ),
@@ -35,7 +35,7 @@ pub(super) const SCENARIO: Scenario = Scenario {
                 |w| w.request_branch(BranchRequest::Clone(BranchPoint::Now, BranchCopyMode::All)),
             ),
             Step::new(
-                "the writers of the sources end, and the copy's own",
+                "the writers of the sources and of the copy stop",
                 |w| w.branch_is_done() && w.is_serving(),
                 |w| {
                     w.stop_other_writers();
@@ -45,7 +45,7 @@ pub(super) const SCENARIO: Scenario = Scenario {
             ),
             Step::new("the sources are dropped", |w| w.since_remembered() > 1_100 * MS, |w| w.drop_others()),
             Step::new(
-                "storage has nothing of them, and the copy goes on",
+                "storage has deleted the sources, and the copy keeps committing",
                 |w| w.since_remembered() > 2 * SECOND && w.others_are_gone() && w.acked_by_newest() > 40,
                 |_| (),
             ),

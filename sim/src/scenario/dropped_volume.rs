@@ -8,7 +8,7 @@ use crate::schedule::SECOND;
 
 pub(super) const SCENARIO: Scenario = Scenario {
     name: "dropped-volume",
-    shows: "a dropped volume leaves nothing behind, and only a dropped one does",
+    shows: "storage deletes all data of a dropped volume, and of no other volume",
     catches: &[Mutant::DropUnnamed],
     profile: |profile| {
         profile.pending_records_max = 100;
@@ -27,7 +27,7 @@ pub(super) const SCENARIO: Scenario = Scenario {
                 },
             ),
             Step::new(
-                "the volume is dropped while the writer appends and node 5 is away",
+                "the volume is dropped while the writer appends and node 5 is down",
                 |w| w.since_remembered() > 4 * SECOND && w.is_serving(),
                 |w| {
                     w.power_off(&[5]);
@@ -36,7 +36,7 @@ pub(super) const SCENARIO: Scenario = Scenario {
                 },
             ),
             Step::new(
-                "the nodes hear of it",
+                "the nodes learn that the volume was dropped",
                 |w| w.is_dropped() && w.acked_since() > 20,
                 |w| w.end_meta_cut(),
             ),
@@ -45,7 +45,7 @@ pub(super) const SCENARIO: Scenario = Scenario {
                 |w| (0..5).all(|node| w.has_freed(node)) && !w.has_writer(),
                 |w| w.power_on(),
             ),
-            Step::new("it finds out too", |w| w.has_freed(5), |_| ()),
+            Step::new("node 5 also learns that the volume was dropped", |w| w.has_freed(5), |_| ()),
         ]
     },
 };

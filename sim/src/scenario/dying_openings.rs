@@ -9,13 +9,13 @@ const OPENINGS: usize = 12;
 
 pub(super) const SCENARIO: Scenario = Scenario {
     name: "dying-openings",
-    shows: "an opening may die after any answer, and the next one finds everything acknowledged",
+    shows: "recovery may crash after any reply, and the next recovery finds every acknowledged commit",
     catches: &[],
     profile: |profile| profile.fault_time *= 2,
     steps: || {
         let mut steps = vec![
             Step::new(
-                "nodes 0 and 1 hear nothing",
+                "nodes 0 and 1 receive nothing",
                 |w| w.acked_count() > 50,
                 |w| {
                     w.lose_requests(Some(|node, request| node < 2 && matches!(request, Request::Append(_))));
@@ -34,7 +34,7 @@ pub(super) const SCENARIO: Scenario = Scenario {
         ];
         let again = || {
             Step::new(
-                "the next opening dies later",
+                "the next recovery crashes at a later step",
                 |w| w.opening_died() || w.is_serving(),
                 |w| {
                     w.kill_writer();
@@ -44,7 +44,7 @@ pub(super) const SCENARIO: Scenario = Scenario {
         };
         steps.extend((1..OPENINGS).map(|_| again()));
         steps.push(Step::new(
-            "the last one may come through",
+            "the last recovery is allowed to complete",
             |w| w.opening_died() || w.is_serving(),
             |w| {
                 w.spare_openings();

@@ -26,7 +26,7 @@ pub(super) const SCENARIO: Scenario = Scenario {
             ),
             Step::new("the client rests", |w| w.acked_since() > 100, |w| w.stop_work()),
             Step::new(
-                "node 0 reads nothing, node 5 is back",
+                "disk reads fail on node 0; node 5 restarts",
                 |w| w.is_idle(),
                 |w| {
                     w.fail_reads(0);
@@ -34,7 +34,7 @@ pub(super) const SCENARIO: Scenario = Scenario {
                     w.remember_ends(&[1]);
                 },
             ),
-            Step::new("node 5 is where node 1 was", |w| w.has_reached(5), |_| ()),
+            Step::new("node 5 has caught up with node 1", |w| w.has_reached(5), |_| ()),
         ]
     },
 };

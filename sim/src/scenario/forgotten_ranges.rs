@@ -12,14 +12,15 @@ const OPENINGS: usize = 25;
 
 pub(super) const SCENARIO: Scenario = Scenario {
     name: "forgotten-ranges",
-    shows: "truncation ranges are forgotten once they void nothing in any copy's log, and no sooner",
+    shows: "truncation ranges are forgotten once they cover no record in any copy's log, and no sooner",
     catches: &[Mutant::ForgetEarly],
     profile: |profile| {
         profile.groups = 1;
         // Most pages change rarely, so their records are not in a page image yet when node 0 restarts.
         profile.pages_per_pg = 60;
         profile.pending_records_max = 100;
-        // A checkpoint then follows every page image, and the log after it is read from its beginning.
+        // With only one cached page map block, a checkpoint follows every page image. A restart rereads all log after that
+        // checkpoint.
         profile.map_blocks_max = 1;
         profile.fault_time = 90 * SECOND;
     },
@@ -34,7 +35,7 @@ pub(super) const SCENARIO: Scenario = Scenario {
                 },
             ),
             Step::new(
-                "the writer is killed, and the next one does not see them",
+                "the writer is killed, and the next writer cannot reach nodes 0 and 1",
                 |w| w.since_remembered() > 100 * MS && w.are_ahead(&[0, 1]),
                 |w| {
                     w.kill_writer();
@@ -42,7 +43,7 @@ pub(super) const SCENARIO: Scenario = Scenario {
                 },
             ),
             Step::new(
-                "they are seen again",
+                "nodes 0 and 1 are reachable again",
                 |w| w.openings() == 2,
                 |w| {
                     w.lose_requests(None);

@@ -8,14 +8,14 @@ use crate::mutant::Mutant;
 
 pub(super) const SCENARIO: Scenario = Scenario {
     name: "holes",
-    shows: "a copy with a hole counts up to the hole, and is sent again what it lacks",
+    shows: "a copy's log counts only up to its first gap, and the missing batches are resent",
     catches: &[Mutant::AckHighest],
     // Otherwise the nodes would fill each other's gaps.
     profile: |profile| profile.peers_silent = true,
     steps: || {
         vec![
             Step::new(
-                "nodes 0 and 1 hear no batches",
+                "nodes 0 and 1 receive no batches",
                 |w| w.acked_count() > 50,
                 |w| {
                     w.lose_requests(Some(|node, request| node < 2 && matches!(request, Request::Append(_))));
@@ -23,7 +23,7 @@ pub(super) const SCENARIO: Scenario = Scenario {
                 },
             ),
             Step::new(
-                "they hear later ones; 2 and 3 hear none",
+                "nodes 0 and 1 receive later batches; nodes 2 and 3 receive none",
                 |w| w.acked_since() > 20,
                 |w| {
                     w.lose_requests(Some(|node, request| {

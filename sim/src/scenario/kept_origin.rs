@@ -10,7 +10,7 @@ use crate::world::{BranchPoint, BranchRequest};
 
 pub(super) const SCENARIO: Scenario = Scenario {
     name: "kept-origin",
-    shows: "the point at which a clone began outlives the window",
+    shows: "a clone's branch point is retained beyond the retention window",
     catches: &[Mutant::OriginNotKept],
     profile: |profile| {
         profile.archive = true;
@@ -29,12 +29,12 @@ pub(super) const SCENARIO: Scenario = Scenario {
                 |w| w.request_branch(BranchRequest::Clone(BranchPoint::Now, BranchCopyMode::OnWrite)),
             ),
             Step::new(
-                "the clone is so old that its own first runs are gone",
+                "the clone is so old that its first archive runs were deleted",
                 |w| w.branch_is_done() && w.first_run() > sextant_redo::Lsn::ZERO,
                 |w| w.remember_now(),
             ),
             Step::new(
-                "the source has looked for old runs too",
+                "the source has also checked for expired archive runs",
                 |w| w.since_remembered() > 2 * SECOND,
                 |_| (),
             ),

@@ -9,14 +9,14 @@ use crate::mutant::Mutant;
 
 pub(super) const SCENARIO: Scenario = Scenario {
     name: "lagging-copies",
-    shows: "an opening finds the last commits where half of the copies that it sees lack them",
+    shows: "recovery finds the last commits even if half of the reachable copies lack them",
     catches: &[Mutant::LaggingChain],
     // Otherwise the nodes would bring each other up to date.
     profile: |profile| profile.peers_silent = true,
     steps: || {
         vec![
             Step::new(
-                "nodes 0 and 1 hear no batches, and none is told the VDL",
+                "nodes 0 and 1 receive no batches, and no node receives the VDL",
                 |w| w.acked_count() > 50,
                 |w| {
                     w.lose_requests(Some(|node, request| match request {
@@ -29,7 +29,7 @@ pub(super) const SCENARIO: Scenario = Scenario {
             ),
             Step::new("the client rests", |w| w.acked_since() > 50, |w| w.stop_work()),
             Step::new(
-                "the writer is killed; 3 and 4 are not seen",
+                "the writer is killed; nodes 3 and 4 are unreachable",
                 |w| w.is_idle(),
                 |w| {
                     w.kill_writer();

@@ -1,5 +1,5 @@
-//! Group 0 is archived while group 1, which is also written, has no archive list yet. A clone requested meanwhile must wait.
-//! Otherwise it would start at an archived LSN of group 0, with zero pages in group 1.
+//! Group 0 is archived while group 1, which is also written, has nothing in the archive yet. A clone requested meanwhile must
+//! wait. Otherwise it would start at an archived LSN of group 0, with all-zero pages in group 1.
 
 use sextant_redo::{BranchCopyMode, Lsn, PgId};
 
@@ -9,7 +9,7 @@ use crate::world::{BranchPoint, BranchRequest};
 
 pub(super) const SCENARIO: Scenario = Scenario {
     name: "late-group",
-    shows: "no volume begins at a point behind records of a group that has no run yet",
+    shows: "a branch point never lies after records of a group that is not archived yet",
     catches: &[],
     profile: |profile| {
         profile.archive = true;
@@ -18,13 +18,9 @@ pub(super) const SCENARIO: Scenario = Scenario {
     },
     steps: || {
         vec![
+            Step::new("group 1 cannot be archived", |_| true, |w| w.set_group_away(Some(PgId(1)))),
             Step::new(
-                "nothing of group 1 comes into the archive",
-                |_| true,
-                |w| w.set_group_away(Some(PgId(1))),
-            ),
-            Step::new(
-                "group 0 has runs; a clone is wanted",
+                "group 0 has archive runs; a clone is requested",
                 |w| w.acked_count() > 20 && w.archived() > Lsn::ZERO,
                 |w| {
                     w.request_branch(BranchRequest::Clone(BranchPoint::Now, BranchCopyMode::OnWrite));

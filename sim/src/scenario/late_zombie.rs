@@ -9,13 +9,13 @@ use crate::schedule::{MS, SECOND};
 
 pub(super) const SCENARIO: Scenario = Scenario {
     name: "late-zombie",
-    shows: "batches of a writer that was superseded while it stood still are refused by every copy",
+    shows: "batches of a writer that was replaced while it was paused are refused by every copy",
     catches: &[Mutant::NoEpochCheck],
     profile: |profile| profile.commit_gap = 2 * MS,
     steps: || {
         vec![
             Step::new(
-                "the writer stands still, another starts",
+                "the writer is paused, and a second writer starts",
                 |w| w.acked_count() > 50,
                 |w| {
                     w.pause_writer(3 * SECOND);
@@ -25,7 +25,7 @@ pub(super) const SCENARIO: Scenario = Scenario {
                 },
             ),
             Step::new(
-                "the other one has committed",
+                "the second writer has committed",
                 |w| w.openings() == 2 && w.acked_since() > 20,
                 |w| {
                     w.cut_meta_off();
@@ -33,14 +33,14 @@ pub(super) const SCENARIO: Scenario = Scenario {
                 },
             ),
             Step::new(
-                "the first one is awake",
+                "the first writer has resumed",
                 |w| w.since_remembered() > 3 * SECOND + 50 * MS,
                 |w| {
                     w.lose_requests(None);
                     w.remember_acked();
                 },
             ),
-            Step::new("the other one goes on", |w| w.acked_since() > 50, |_| ()),
+            Step::new("the second writer keeps committing", |w| w.acked_since() > 50, |_| ()),
         ]
     },
 };

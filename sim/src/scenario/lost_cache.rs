@@ -10,7 +10,7 @@ const TIMES: usize = 10;
 
 pub(super) const SCENARIO: Scenario = Scenario {
     name: "lost-cache",
-    shows: "a node starts from its last checkpoint whatever its disk had not made durable",
+    shows: "a node starts from its last checkpoint even if its disk lost unflushed writes",
     catches: &[Mutant::PagesNotFlushed, Mutant::CheckpointNotDurable],
     profile: |profile| {
         profile.log_file_bytes = 64 << 10;

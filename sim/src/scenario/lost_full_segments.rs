@@ -9,13 +9,13 @@ use crate::schedule::{MS, SECOND};
 
 pub(super) const SCENARIO: Scenario = Scenario {
     name: "lost-full-segments",
-    shows: "tails keep log until every full segment has it, and full segments that were away get it from them",
+    shows: "tails keep log until every full segment has it, and full segments that were down catch up from the tails",
     catches: &[Mutant::TailFreesEarly],
     profile: small_log_with_tails,
     steps: || {
         vec![
             Step::new(
-                "tails have given log up; the full segments 2 and 4 lose power",
+                "the tails have discarded some log; the full segments 2 and 4 lose power",
                 |w| w.has_given_up_log(1) && w.has_given_up_log(3),
                 |w| {
                     w.power_off(&[2, 4]);
@@ -24,7 +24,7 @@ pub(super) const SCENARIO: Scenario = Scenario {
                 },
             ),
             Step::new(
-                "2 and 4 come back as zone 0 is lost, and the writer with it",
+                "nodes 2 and 4 return just as zone 0 and the writer are lost",
                 |w| w.acked_since() > 400 && w.since_remembered() > 8 * SECOND,
                 |w| {
                     w.remember_ends(&[3]);

@@ -7,7 +7,7 @@ use crate::mutant::Mutant;
 
 pub(super) const SCENARIO: Scenario = Scenario {
     name: "lost-grant",
-    shows: "a grant whose answer got lost is given again under a later epoch",
+    shows: "a lease grant whose response was lost is repeated under a later epoch",
     catches: &[Mutant::LeaseInsteadOfEpoch],
     profile: |_| (),
     steps: || {
@@ -20,7 +20,11 @@ pub(super) const SCENARIO: Scenario = Scenario {
                     w.kill_writer();
                 },
             ),
-            Step::new("the answer of a grant got lost", |w| w.grant_was_lost(), |w| w.change_meta_leader()),
+            Step::new(
+                "the response to a lease grant was lost",
+                |w| w.grant_was_lost(),
+                |w| w.change_meta_leader(),
+            ),
             Step::new("the volume is open again", |w| w.openings() == 2, |w| w.remember_acked()),
             Step::new("it is written", |w| w.acked_since() > 20, |_| ()),
         ]

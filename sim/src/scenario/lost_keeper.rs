@@ -6,7 +6,7 @@ use crate::schedule::{MS, SECOND};
 
 pub(super) const SCENARIO: Scenario = Scenario {
     name: "lost-keeper",
-    shows: "another copy goes on with the history, and nothing is missing in it",
+    shows: "another copy takes over archiving, and the archive has no gaps",
     catches: &[],
     profile: |profile| {
         profile.archive = true;
@@ -18,7 +18,7 @@ pub(super) const SCENARIO: Scenario = Scenario {
     steps: || {
         vec![
             Step::new(
-                "there is a run that no list names; its keeper loses power",
+                "an archive run is not listed yet; the archiving node loses power",
                 |w| w.acked_count() > 10 && w.has_unlisted_run(),
                 |w| {
                     let keeper = w.keeper().expect("who stored the run had made a list before");
@@ -26,7 +26,7 @@ pub(super) const SCENARIO: Scenario = Scenario {
                 },
             ),
             Step::new(
-                "another node keeps the history; the first one is back",
+                "another node is archiving; the first node restarts",
                 |w| w.keeper().is_some_and(|keeper| !w.is_down(keeper)),
                 |w| w.power_on(),
             ),

@@ -12,7 +12,7 @@ use crate::schedule::MS;
 
 pub(super) const SCENARIO: Scenario = Scenario {
     name: "merged-ranges",
-    shows: "a copy forgets the range of an opening that never came through",
+    shows: "a copy drops the truncation range of a recovery that never completed",
     catches: &[Mutant::MergeRanges],
     profile: |profile| {
         profile.groups = 1;
@@ -30,7 +30,7 @@ pub(super) const SCENARIO: Scenario = Scenario {
                 },
             ),
             Step::new(
-                "the writer is killed; 0 and 1 are not seen, truncations reach 2",
+                "the writer is killed; nodes 0 and 1 are unreachable, and truncations reach only node 2",
                 |w| w.since_remembered() > 100 * MS && w.are_ahead(&[0, 1]),
                 |w| {
                     w.kill_writer();
@@ -40,7 +40,7 @@ pub(super) const SCENARIO: Scenario = Scenario {
                 },
             ),
             Step::new(
-                "the opening dies; 2 is not seen",
+                "the recovery crashes; node 2 is unreachable",
                 |w| w.knows_range_of(2, VolumeEpoch(2)),
                 |w| {
                     w.kill_writer();

@@ -56,7 +56,7 @@ pub struct Scenario {
     pub name: &'static str,
     /// The property that the scenario demonstrates.
     pub shows: &'static str,
-    /// The mutants that the scenario must detect.
+    /// The deliberately injected bugs (mutants) that the scenario must detect.
     pub catches: &'static [Mutant],
     /// Adjusts the fault-free base profile.
     pub(crate) profile: fn(&mut Profile),

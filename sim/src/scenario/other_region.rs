@@ -12,7 +12,7 @@ use crate::world::{BranchPoint, BranchRequest};
 
 pub(super) const SCENARIO: Scenario = Scenario {
     name: "other-region",
-    shows: "a follower has its source's pages under the same LSNs, over leaps and its own openings",
+    shows: "a follower has its source's pages under the same LSNs, across LSN jumps and its own recoveries",
     catches: &[Mutant::FollowOverAJump],
     profile: |profile| {
         profile.archive = true;
@@ -27,12 +27,12 @@ pub(super) const SCENARIO: Scenario = Scenario {
             Step::new("the writer dies", |w| w.acked_count() > 35, |w| w.kill_writer()),
             Step::new("and the next", |w| w.openings() == 2 && w.acked_by_newest() > 15, |w| w.kill_writer()),
             Step::new(
-                "another volume follows from early on",
+                "a follower volume starts from an early point",
                 |w| w.openings() == 3 && w.acked_by_newest() > 15,
                 |w| w.request_branch(BranchRequest::Follow(BranchPoint::Past(10))),
             ),
             Step::new(
-                "it has all pages; log reaches node 0 alone",
+                "the follower has all pages; log reaches only node 0",
                 |w| w.leaps_followed() == Some(0),
                 |w| {
                     w.lose_requests(Some(|node, request| node > 0 && matches!(request, Request::Append(_))));
@@ -48,7 +48,7 @@ pub(super) const SCENARIO: Scenario = Scenario {
                 },
             ),
             Step::new(
-                "it has followed over both leaps, and caught up; the archive goes away",
+                "the follower has passed both LSN jumps and caught up; the archive becomes unavailable",
                 |w| w.leaps_followed() == Some(2) && w.follows_closely(),
                 |w| {
                     w.set_archive_away(true);
@@ -56,7 +56,7 @@ pub(super) const SCENARIO: Scenario = Scenario {
                 },
             ),
             Step::new(
-                "it has log from the other writer; it is promoted",
+                "the follower has log from the source's writer and is promoted",
                 |w| w.since_remembered() > SECOND && w.follows_closely(),
                 |w| w.promote(),
             ),

@@ -7,7 +7,7 @@ use crate::schedule::{MS, SECOND};
 
 pub(super) const SCENARIO: Scenario = Scenario {
     name: "past-window",
-    shows: "old runs are deleted, and none that a point of the window needs",
+    shows: "old archive runs are deleted, except those that the retention window needs",
     catches: &[Mutant::DeleteBeforeFloor],
     profile: |profile| {
         profile.archive = true;

@@ -7,7 +7,7 @@ use crate::schedule::{MS, SECOND};
 
 pub(super) const SCENARIO: Scenario = Scenario {
     name: "restored-volume",
-    shows: "a restored volume has the pages of its point, and then its own",
+    shows: "a restored volume has the pages of its restore point plus its own changes",
     catches: &[Mutant::EndOriginEarly, Mutant::BranchBeginsTooLow],
     profile: |profile| {
         profile.archive = true;
@@ -20,7 +20,7 @@ pub(super) const SCENARIO: Scenario = Scenario {
     steps: || {
         vec![
             Step::new(
-                "the writer dies once it has no origin, and the next one continues",
+                "the writer dies once the origin is released, and the next writer continues",
                 |w| w.acked_count() > 30 && !w.has_origin(),
                 |w| {
                     w.kill_writer();

@@ -29,8 +29,8 @@ pub(super) const SCENARIO: Scenario = Scenario {
                 |w| w.since_remembered() > 100 * MS,
                 |w| w.request_branch(BranchRequest::Rewind(BranchPoint::Now)),
             ),
-            Step::new("the name has gone to the new one", |w| w.branch_is_done(), |w| w.remember_now()),
-            Step::new("the old one's lease is over", |w| w.since_remembered() > 2 * SECOND, |_| ()),
+            Step::new("the name now refers to the new volume", |w| w.branch_is_done(), |w| w.remember_now()),
+            Step::new("the old volume's lease has expired", |w| w.since_remembered() > 2 * SECOND, |_| ()),
         ]
     },
 };

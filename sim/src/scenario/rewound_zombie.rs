@@ -26,19 +26,23 @@ pub(super) const SCENARIO: Scenario = Scenario {
                 },
             ),
             Step::new(
-                "both volumes were written; forward again",
+                "both volumes were written; the rewind is undone",
                 |w| w.branch_is_done() && w.acked_by_newest() > 50 && w.has_zombie(),
                 |w| w.undo_rewind(),
             ),
             Step::new(
-                "the first one has a new writer; back once more",
+                "the original volume has a new writer; the rewind is redone",
                 |w| w.openings() == 3 && w.acked_by_newest() > 20,
                 |w| {
                     w.cut_writer_from_meta(false);
                     w.undo_rewind();
                 },
             ),
-            Step::new("the second one goes on", |w| w.openings() == 4 && w.acked_by_newest() > 20, |_| ()),
+            Step::new(
+                "the rewound volume keeps committing",
+                |w| w.openings() == 4 && w.acked_by_newest() > 20,
+                |_| (),
+            ),
         ]
     },
 };

@@ -8,7 +8,7 @@ use crate::schedule::SECOND;
 
 pub(super) const SCENARIO: Scenario = Scenario {
     name: "stale-list",
-    shows: "a list does not count because its number is free again",
+    shows: "a delayed archive run list is not treated as the newest just because its number is unused again",
     catches: &[Mutant::CountOldListNumber],
     profile: |profile| {
         profile.archive = true;
@@ -35,14 +35,18 @@ pub(super) const SCENARIO: Scenario = Scenario {
                 },
             ),
             Step::new(
-                "its number is free again; it arrives",
+                "the delayed list's number is unused again; the list arrives",
                 |w| w.delayed_number_is_free(),
                 |w| {
                     w.delay_list(false);
                     w.remember_now();
                 },
             ),
-            Step::new("its keeper was asked for more", |w| w.since_remembered() > 5 * SECOND, |_| ()),
+            Step::new(
+                "the first archiver was asked to archive more log",
+                |w| w.since_remembered() > 5 * SECOND,
+                |_| (),
+            ),
         ]
     },
 };

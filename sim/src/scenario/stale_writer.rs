@@ -17,7 +17,7 @@ pub(super) const SCENARIO: Scenario = Scenario {
     steps: || {
         vec![
             Step::new(
-                "the writer, whose lease was renewed, stands still; another starts",
+                "the writer, whose lease was renewed, is paused; a second writer starts",
                 |w| w.acked_count() > 50 && w.since_remembered() > SECOND,
                 |w| {
                     w.pause_writer(3 * SECOND);
@@ -27,7 +27,7 @@ pub(super) const SCENARIO: Scenario = Scenario {
                 },
             ),
             Step::new(
-                "the other one has committed; the first one is cut off",
+                "the second writer has committed; the first writer is partitioned",
                 |w| w.openings() == 2 && w.acked_since() > 20,
                 |w| {
                     w.cut_meta_off();
@@ -35,7 +35,7 @@ pub(super) const SCENARIO: Scenario = Scenario {
                 },
             ),
             Step::new(
-                "the first one was awake for half a second",
+                "the first writer has run for half a second",
                 |w| w.since_remembered() > 3 * SECOND + 500 * MS,
                 |w| {
                     w.lose_requests(None);
@@ -43,7 +43,7 @@ pub(super) const SCENARIO: Scenario = Scenario {
                     w.remember_acked();
                 },
             ),
-            Step::new("the other one goes on", |w| w.acked_since() > 50, |_| ()),
+            Step::new("the second writer keeps committing", |w| w.acked_since() > 50, |_| ()),
         ]
     },
 };

@@ -7,7 +7,7 @@ use crate::schedule::{MS, SECOND};
 
 pub(super) const SCENARIO: Scenario = Scenario {
     name: "stranded-copy",
-    shows: "a copy that no peer's log reaches gets pages from its peers, without a writer",
+    shows: "a copy that lags beyond its peers' retained log copies their pages, without a writer",
     catches: &[Mutant::CopyOverwrites],
     profile: |profile| {
         profile.log_file_bytes = 64 << 10;
@@ -22,7 +22,7 @@ pub(super) const SCENARIO: Scenario = Scenario {
         vec![
             Step::new("node 5 is away", |w| w.acked_count() > 20, |w| w.power_off(&[5])),
             Step::new(
-                "it is back, and hears no writer",
+                "node 5 restarts, and no writer reaches it",
                 |w| w.is_stranded(5),
                 |w| {
                     w.lose_requests(Some(|node, _| node == 5));
@@ -30,7 +30,7 @@ pub(super) const SCENARIO: Scenario = Scenario {
                     w.remember_ends(&[1]);
                 },
             ),
-            Step::new("it is where node 1 was", |w| w.has_reached(5), |w| w.lose_requests(None)),
+            Step::new("node 5 has caught up with node 1", |w| w.has_reached(5), |w| w.lose_requests(None)),
         ]
     },
 };

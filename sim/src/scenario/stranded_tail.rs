@@ -8,14 +8,14 @@ use crate::schedule::SECOND;
 
 pub(super) const SCENARIO: Scenario = Scenario {
     name: "stranded-tail",
-    shows: "a tail that no peer's log reaches begins where every full segment has what lies in front",
+    shows: "a tail that lags beyond its peers' retained log restarts at an LSN that every full segment has reached",
     catches: &[],
     profile: small_log_with_tails,
     steps: || {
         vec![
             Step::new("node 3 is away", |w| w.acked_count() > 20, |w| w.power_off(&[3])),
             Step::new(
-                "it is back and hears no writer; the full segment 4 is away",
+                "node 3 restarts, and no writer reaches it; the full segment on node 4 is down",
                 |w| w.is_stranded(3) && w.has_given_up_log(1),
                 |w| {
                     w.lose_requests(Some(|node, _| node == 3));
@@ -25,7 +25,7 @@ pub(super) const SCENARIO: Scenario = Scenario {
                 },
             ),
             Step::new(
-                "it has not begun; 4 is back",
+                "the tail has not restarted its log; node 4 returns",
                 |w| w.since_remembered() > 5 * SECOND && w.has_all_log(3) && w.is_stranded(3),
                 |w| {
                     w.power_on();
@@ -33,7 +33,7 @@ pub(super) const SCENARIO: Scenario = Scenario {
                 },
             ),
             Step::new(
-                "it is where node 1 was",
+                "node 3 has caught up with node 1",
                 |w| w.has_reached(3) && w.has_given_up_log(3),
                 |w| w.lose_requests(None),
             ),

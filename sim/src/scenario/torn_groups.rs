@@ -9,7 +9,7 @@ const TIMES: usize = 70;
 
 pub(super) const SCENARIO: Scenario = Scenario {
     name: "torn-groups",
-    shows: "a group that tore is dropped whole, and the node starts",
+    shows: "a torn log write is discarded entirely, and the node starts",
     catches: &[Mutant::IgnoreTornGroup],
     profile: |profile| {
         profile.sector = 512;

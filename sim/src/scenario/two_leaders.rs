@@ -14,7 +14,7 @@ pub(super) const SCENARIO: Scenario = Scenario {
     steps: || {
         vec![
             Step::new(
-                "the leader is replaced and does not know; the writer stands still",
+                "the leader is replaced without noticing; the writer is paused",
                 |w| w.acked_count() > 50,
                 |w| {
                     w.depose_meta_leader(6 * SECOND);
@@ -24,7 +24,7 @@ pub(super) const SCENARIO: Scenario = Scenario {
                 },
             ),
             Step::new("all writers ask the old leader", |w| w.openings() == 2, |w| w.all_ask_the_deposed()),
-            Step::new("the other one goes on", |w| w.acked_since() > 500, |_| ()),
+            Step::new("the second writer keeps committing", |w| w.acked_since() > 500, |_| ()),
         ]
     },
 };

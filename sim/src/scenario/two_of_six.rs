@@ -10,7 +10,7 @@ use crate::schedule::MS;
 
 pub(super) const SCENARIO: Scenario = Scenario {
     name: "two-of-six",
-    shows: "a batch that two copies had and the next opening did not find stays void",
+    shows: "a batch that two copies had and the next opening did not find stays truncated",
     catches: &[Mutant::NoTruncation],
     profile: |_| (),
     steps: || {

@@ -11,7 +11,7 @@ use crate::schedule::{MS, SECOND};
 
 pub(super) const SCENARIO: Scenario = Scenario {
     name: "unaligned-copies",
-    shows: "what an opening voided does not come back when nothing was written since",
+    shows: "truncated log does not reappear, even if nothing was written since the truncation",
     catches: &[Mutant::NoAlign],
     profile: |profile| {
         profile.fault_time = 3 * SECOND;
@@ -38,7 +38,7 @@ pub(super) const SCENARIO: Scenario = Scenario {
                 },
             ),
             Step::new(
-                "the next writer dies at once; 0 and 1 come back, 2 and 3 are not seen",
+                "the next writer dies at once; nodes 0 and 1 return, and nodes 2 and 3 are unreachable",
                 |w| w.openings() == 2,
                 |w| {
                     w.kill_writer();

@@ -25,7 +25,7 @@ const LOG_FOR_ONE: [fn(usize, &Request) -> bool; 6] = [
 
 pub(super) const SCENARIO: Scenario = Scenario {
     name: "uncleared-keeper",
-    shows: "a keeper archives no log that is not durable, also while it lacks the newest truncation list",
+    shows: "a node archives only durable log, even while it lacks the newest truncation list",
     catches: &[Mutant::ArchiveAboveVdl, Mutant::PastFromUnclearedCopy],
     profile: |profile| {
         profile.archive = true;
@@ -39,7 +39,7 @@ pub(super) const SCENARIO: Scenario = Scenario {
     steps: || {
         vec![
             Step::new(
-                "log reaches the keeper alone",
+                "log reaches only the archiving node",
                 |w| w.acked_count() > 40 && w.keeper().is_some(),
                 |w| {
                     w.lose_requests(w.keeper().map(|keeper| LOG_FOR_ONE[keeper]));
@@ -47,7 +47,7 @@ pub(super) const SCENARIO: Scenario = Scenario {
                 },
             ),
             Step::new(
-                "it was asked to archive; it loses power, and the writer dies",
+                "the node was asked to archive; it loses power, and the writer dies",
                 |w| w.since_remembered() > 2 * SECOND && w.are_ahead(w.keeper().as_slice()),
                 |w| {
                     w.power_off(w.keeper().as_slice());
@@ -56,7 +56,7 @@ pub(super) const SCENARIO: Scenario = Scenario {
                 },
             ),
             Step::new(
-                "the next writer has committed; the keeper is back, and gets no list",
+                "the next writer has committed; the archiving node restarts but gets no truncation list",
                 |w| w.openings() == 2 && w.acked_by_newest() > 0,
                 |w| {
                     w.lose_requests(Some(|_, request| matches!(request, Request::Truncate { .. })));
@@ -66,7 +66,7 @@ pub(super) const SCENARIO: Scenario = Scenario {
                 },
             ),
             Step::new(
-                "it was asked to archive without one",
+                "the node was asked to archive without the truncation list",
                 |w| {
                     let lacks_list = |keeper| !w.knows_range_of(keeper, VolumeEpoch(2));
                     w.since_remembered() > SECOND && w.keeper().is_some_and(lacks_list)
@@ -76,7 +76,11 @@ pub(super) const SCENARIO: Scenario = Scenario {
                     w.remember_now();
                 },
             ),
-            Step::new("it has one, and archives", |w| w.since_remembered() > 2 * SECOND, |_| ()),
+            Step::new(
+                "the node has the truncation list and archives",
+                |w| w.since_remembered() > 2 * SECOND,
+                |_| (),
+            ),
         ]
     },
 };

@@ -9,21 +9,25 @@ use crate::mutant::Mutant;
 
 pub(super) const SCENARIO: Scenario = Scenario {
     name: "unheard-revert",
-    shows: "a writer whose step of a replacement is refused looks what the members are now",
+    shows: "a writer refreshes the membership when its replacement step is rejected",
     catches: &[Mutant::RepeatStep],
     profile: |profile| profile.nodes_per_az = 3,
     steps: || {
         vec![
             Step::new("a replacement begins", |w| w.acked_count() > 50, |w| w.begin_replacement()),
             Step::new(
-                "it is taken back",
+                "the replacement is reverted",
                 |w| w.is_hydrated(),
                 |w| {
                     w.revert_replacement();
                     w.stop_work();
                 },
             ),
-            Step::new("all members have recorded that", |w| w.have_recorded(MembershipEpoch(3)), |_| ()),
+            Step::new(
+                "all members have recorded the new membership",
+                |w| w.have_recorded(MembershipEpoch(3)),
+                |_| (),
+            ),
         ]
     },
 };

@@ -20,7 +20,7 @@ pub(super) const SCENARIO: Scenario = Scenario {
     steps: || {
         vec![
             Step::new(
-                "node 0 reads nothing, and no other is asked for pages",
+                "disk reads fail on node 0, and page requests reach no other node",
                 |w| w.acked_count() > 300 && w.page_images(0) > 0,
                 |w| {
                     w.fail_reads(0);
@@ -31,7 +31,7 @@ pub(super) const SCENARIO: Scenario = Scenario {
                 },
             ),
             Step::new(
-                "the others are asked again",
+                "page requests reach the other nodes again",
                 |w| w.since_remembered() > 2 * SECOND,
                 |w| w.lose_requests(None),
             ),

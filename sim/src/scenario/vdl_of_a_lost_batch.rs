@@ -13,7 +13,7 @@ const TIMES: usize = 10;
 
 pub(super) const SCENARIO: Scenario = Scenario {
     name: "vdl-of-a-lost-batch",
-    shows: "the VDL in a batch is one that was durable before it, so a hole in another group is seen",
+    shows: "a batch carries only a VDL that is already durable, so recovery detects a gap in another group",
     catches: &[Mutant::VdlAhead],
     profile: |profile| profile.fault_time = 60 * SECOND,
     steps: || {

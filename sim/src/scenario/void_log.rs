@@ -10,7 +10,7 @@ use crate::schedule::MS;
 
 pub(super) const SCENARIO: Scenario = Scenario {
     name: "void-log",
-    shows: "a replica drops log that a later opening made void, and keeps its cache",
+    shows: "a replica drops log that a later recovery truncated, and keeps its cache",
     catches: &[Mutant::ReplicaKeepsVoidLog, Mutant::ReplicaToldEarly],
     profile: |profile| {
         profile.replicas = 2;
@@ -21,7 +21,7 @@ pub(super) const SCENARIO: Scenario = Scenario {
     steps: || {
         vec![
             Step::new(
-                "the writer logs on, and storage hears nothing of it",
+                "the writer keeps logging, but storage receives nothing",
                 |w| w.acked_count() > 200,
                 |w| {
                     w.lose_requests(Some(|_, request| matches!(request, Request::Append(_))));
@@ -29,7 +29,7 @@ pub(super) const SCENARIO: Scenario = Scenario {
                 },
             ),
             Step::new(
-                "the replicas have heard of it; the writer dies",
+                "the replicas have received that log; the writer dies",
                 |w| w.since_remembered() > 100 * MS,
                 |w| {
                     w.kill_writer();
@@ -38,7 +38,7 @@ pub(super) const SCENARIO: Scenario = Scenario {
                 },
             ),
             Step::new(
-                "the next one commits, and the replicas go on with their caches",
+                "the next writer commits, and the replicas keep their caches",
                 |w| w.openings() == 2 && w.acked_since() > 100 && w.kept_their_caches(),
                 |_| (),
             ),

@@ -26,7 +26,7 @@ const ACTS: u64 = 15;
 pub(crate) enum BranchPoint {
     /// The current VDL. The operator waits until it is archived.
     Now,
-    /// The end of the second at this percentage of the archived time span.
+    /// The end of the second that lies this percentage of the way through the archived time span.
     Past(u32),
 }
 
@@ -82,7 +82,7 @@ impl World {
             (BranchPoint::Past(_), None) => Ok(None),
         };
         let point = match point {
-            // This can happen after a clock jump.
+            // The archive may have no such time after a clock jump.
             Err(VolumeHistoryError::NoSuchTime { .. }) => None,
             point => point.map_err(|error| unreadable(&error))?,
         };

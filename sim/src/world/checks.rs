@@ -165,7 +165,7 @@ impl World {
 
     /// Records a mini-transaction that a follower volume logged. The expected pages come from the source's model.
     fn copied(&mut self, (volume, epoch): Writing, changes: &[(PageId, Lsn)]) -> CheckResult {
-        // Once the volume has its own writes, anything that a follower still logs is void.
+        // Once the volume has its own writes, ignore anything that a follower still logs, because that log is truncated.
         let (Some((source, _)), Some((_, cpl))) = (self.lines[&volume].source, changes.last()) else {
             return Ok(());
         };

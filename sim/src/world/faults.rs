@@ -105,9 +105,9 @@ impl World {
             Fault::WriteError => {
                 let node = self.victim()?;
                 self.nodes[node].disk.set_failing(true);
-                Some("write error to come")
+                Some("write error scheduled")
             }
-            Fault::AllPowerLoss => self.all_down().map(|()| "power loss of all"),
+            Fault::AllPowerLoss => self.all_down().map(|()| "power loss of all nodes"),
             Fault::NodePause => {
                 let node = self.victim()?;
                 let until = self.schedule.now() + self.pause_time();
@@ -143,7 +143,7 @@ impl World {
             Fault::WriterKillOpening => {
                 self.writers.remove(&self.current)?;
                 self.opening_dies = Some(self.rng.exponential(40) + 1);
-                Some("writer kill, and its successor's while it opens")
+                Some("writer kill, then successor kill during recovery")
             }
             Fault::PartitionNode => {
                 let node = self.victim()?;

@@ -93,7 +93,7 @@ impl World {
     }
 
     fn node_started(&mut self, node: usize, lost: Lost) -> CheckResult {
-        self.note(|_| format!("node {node} serves again, lost {lost:?}"));
+        self.note(|_| format!("node {node} is serving again; lost state: {lost:?}"));
         let damaged = self.nodes[node].disk.is_damaged();
         i01_durability::check_acked_log_retained(node, lost.as_ref().filter(|_| !damaged))
     }

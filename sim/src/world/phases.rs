@@ -64,7 +64,7 @@ impl World {
         for node in 0..self.nodes.len() {
             for (segment, membership) in self.nodes[node].peers.take_gone() {
                 let gone = MetaRequest::CopyGone { pg: segment.pg, membership, node: self.meta.nodes[node] };
-                // This is rejected if the membership has changed since. The node then reports again.
+                // The report of a deleted copy is rejected if the membership has changed since. The node then reports again.
                 let _ = self.meta.handle_request(
                     self.schedule.now(),
                     &MetaCall::Of(segment.volume, gone),
@@ -135,7 +135,7 @@ impl World {
         }
         self.writers.values_mut().for_each(|process| process.writer.working = false);
         if self.has_zombie() {
-            let what = "the writer from before a rewind ends";
+            let what = "exit of the writer from before a rewind";
             return i11_liveness::check_deadline(what, false, since, i11_liveness::CONVERGE_DEADLINE);
         }
         let idle = self.writers.get(&self.current).is_some_and(|process| process.writer.is_idle());
@@ -152,7 +152,7 @@ impl World {
         if since > i11_liveness::CONVERGE_DEADLINE {
             converged?;
             i11_liveness::check_deadline(
-                "replicas that have everything",
+                "all replicas caught up",
                 current || !idle,
                 since,
                 i11_liveness::CONVERGE_DEADLINE,
@@ -175,7 +175,7 @@ impl World {
             self.phase = Phase::Over;
         }
         i11_liveness::check_deadline(
-            "nothing is left of the volume",
+            "removal of the dropped volume",
             gone,
             since,
             i11_liveness::CONVERGE_DEADLINE,

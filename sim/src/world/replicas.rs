@@ -145,7 +145,7 @@ impl World {
         }
     }
 
-    /// Implements the mutant that reports all sent log as durable.
+    /// Injects the deliberate bug that reports all sent log as durable.
     fn tell_early(&mut self, at: usize, message: &mut ToReplica) {
         let sent = &mut self.following[at].sent;
         match message {

@@ -1,5 +1,5 @@
-//! The simulator's record of each volume of a run. The volume under test has a supervisor and is verified at the end. The others
-//! are its origins and the volumes that a rewind replaced.
+//! The simulator's record of each volume of a run. The volume under test has its writer restarted automatically and is verified at
+//! the end. The others are its origins and the volumes that a rewind replaced.
 
 use std::collections::BTreeMap;
 

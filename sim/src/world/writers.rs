@@ -19,7 +19,7 @@ impl World {
         self.start_reaching(instance, Lsn::ZERO);
     }
 
-    /// Starts a writer for the volume under test, whose opening reserves room for records up to `reach`.
+    /// Starts a writer for the volume under test, whose opening allows records to be appended up to the LSN `reach`.
     pub(super) fn start_reaching(&mut self, instance: usize, reach: Lsn) {
         let Some(info) = self.meta.info() else { return };
         let number = self.next_writer;

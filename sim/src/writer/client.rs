@@ -269,7 +269,8 @@ impl Client {
         left.remove(&page);
         let enough = if self.mutant == Some(Mutant::EndOriginEarly) { pages / 2 } else { 0 };
         if left.len() as u64 == enough {
-            // The mutant copies nothing more. Otherwise only a crash in the next few milliseconds would expose it.
+            // The injected bug releases the origin early and copies no more pages. If it kept copying, only a crash in the next
+            // few milliseconds would expose it.
             left.clear();
             self.forget_origin();
         }
@@ -489,7 +490,7 @@ impl Client {
         }
     }
 
-    /// Implements the mutants that acknowledge a commit before its mini-transaction is durable.
+    /// Injects the deliberate bugs that acknowledge a commit before its mini-transaction is durable.
     fn acknowledge_early(&mut self, out: &mut Vec<WriterOutput>) {
         let (vcl, groups) = (self.volume.vcl(), self.volume.status().groups);
         let early = |waiting: &mut Waiting| match self.mutant {

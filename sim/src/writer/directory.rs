@@ -34,7 +34,7 @@ pub(super) struct SimDirectory {
     mutant: Option<Mutant>,
     next: Cell<u64>,
     waiting: RefCell<BTreeMap<u64, oneshot::Sender<Heard>>>,
-    /// The last volume description that was fetched. Only a mutant uses it.
+    /// The last volume description that was fetched. Only an injected bug uses it.
     before: RefCell<Option<VolumeInfo>>,
     archive: Option<Rc<SimArchive>>,
 }
@@ -109,7 +109,7 @@ fn volume_of(reply: MetaReply) -> Result<VolumeInfo, MetaError> {
 }
 
 fn unexpected(reply: &MetaReply) -> MetaError {
-    MetaError::Refused { reason: format!("an answer to another question: {reply:?}") }
+    MetaError::Refused { reason: format!("unexpected reply for this request: {reply:?}") }
 }
 
 impl MetadataService for SimDirectory {

@@ -62,9 +62,9 @@ pub(crate) struct Task {
     pub(crate) instance: usize,
     /// The volume's name.
     pub(crate) name: String,
-    /// The LSN up to which the opening reserves room; see [`Opener::reach`].
+    /// The LSN up to which the opening must allow records to be appended; see [`Opener::reach`].
     pub(crate) reach: Lsn,
-    /// Whether the volume follows another one. Only a mutant uses this.
+    /// Whether the volume follows another one. Only an injected bug uses this.
     pub(crate) follows: bool,
 }
 
@@ -337,7 +337,7 @@ impl Writer {
         {
             match result {
                 Ok((volume, found)) => self.begin_service(volume, found, out),
-                Err(error) => return self.end(format!("the volume does not open: {error}"), out),
+                Err(error) => return self.end(format!("cannot open the volume: {error}"), out),
             }
             self.machine.run();
         }
@@ -358,7 +358,7 @@ impl Writer {
             replica.install_loaded_pages(out);
         }
         loop {
-            // A mutant may have forged a reply, which wakes more tasks.
+            // An injected bug may have forged a reply, which wakes more tasks.
             self.machine.run();
             let sent = self.machine.take_sent();
             if sent.is_empty() {
@@ -391,7 +391,7 @@ impl Writer {
         self.client = Some(client);
     }
 
-    /// Forwards the driver's network action to the world, unless a mutant alters or drops it.
+    /// Forwards the driver's network action to the world, unless an injected bug alters or drops it.
     fn pass_on(&mut self, sent: Sent, out: &mut Vec<WriterOutput>) {
         match sent {
             Sent::Dial { link, node } => out.push(WriterOutput::Dial { link, node }),

@@ -129,7 +129,7 @@ impl Follower {
         Some(match stop? {
             Stop::Reach(reach) => {
                 out.push(WriterOutput::Reopen { reach });
-                format!("the volume is to be opened again, up to {reach}")
+                format!("the volume must be reopened to allow LSNs up to {reach}")
             }
             Stop::Volume(error) => error.to_string(),
         })
@@ -242,7 +242,7 @@ impl FollowerTask {
         if let Err(error) = self.volume.wait_locally_durable(lsn).await {
             return error.into();
         }
-        // If this writer is fenced meanwhile, it loses the volume, which ends the loop with the process.
+        // If this writer is fenced meanwhile, it loses the volume and the process exits, which ends this loop.
         while self.directory.ask(id, MetaRequest::Region(RegionChange::Leave { epoch, lsn })).await.is_err() {
             self.seam.sleep(PAUSE).await;
         }

@@ -11,7 +11,7 @@ use sextant_redo::{
 
 use crate::mutant::Mutant;
 
-/// What a mutant does with a request.
+/// What an injected bug (mutant) does with a request.
 pub(super) enum RequestAction {
     Send,
     /// Sends the request to this other node.
@@ -43,7 +43,7 @@ struct Copy {
     told: Option<(Vec<TruncationRange>, Vec<TruncationRange>)>,
 }
 
-/// The state of a mutant between one writer's driver and the network.
+/// The state of an injected bug (mutant) that sits between one writer's driver and the network.
 pub(super) struct Sabotage {
     mutant: Mutant,
     copies: BTreeMap<SegmentId, BTreeMap<usize, Copy>>,

@@ -13,7 +13,7 @@ use super::Driver;
 const PAUSE: Duration = Duration::from_secs(1);
 
 impl Driver {
-    /// Sends an archive request to every copy whenever the feed asks for one.
+    /// Sends an archive request to every copy whenever the replication feed asks for one on behalf of a follower.
     pub(crate) async fn archive_on_demand(self: Rc<Self>) {
         let Some(shared) = self.shared.get().cloned() else { return };
         loop {

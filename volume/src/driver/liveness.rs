@@ -120,8 +120,8 @@ impl Core {
         });
     }
 
-    /// Whether every connected storage node supports batch timestamps. A disconnected node is ignored, so that it does not
-    /// interrupt the archive's timestamps.
+    /// Whether every connected storage node supports batch timestamps. A disconnected node is ignored, so that its outage leaves
+    /// no gap in the archive's timestamps.
     fn know_seconds(&self) -> bool {
         self.nodes.iter().all(|node| !node.is_ready() || node.knows(Feature::Seconds))
     }

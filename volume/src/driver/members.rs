@@ -110,7 +110,7 @@ impl Driver {
                 self.hand_over.request(self.setup.instance.name.clone());
             }
         }
-        // An opening in progress keeps the members from its grant.
+        // An opening in progress keeps using the members that came with its lease grant.
         if self.is_serving() {
             info.pgs.iter().for_each(|pg| self.adopt_members(pg));
             self.connect_members();
@@ -203,7 +203,7 @@ impl Core {
     pub(super) fn move_nodes(&mut self, groups: &[PgInfo]) {
         for member in groups.chunk_by(|a, b| a.members == b.members).flat_map(|run| &run[0].members) {
             if let Some(node) = self.nodes.iter_mut().find(|n| n.id == member.node && n.addr != member.addr) {
-                tracing::info!(node = %node.id, from = %node.addr, to = %member.addr, "a storage node has moved");
+                tracing::info!(node = %node.id, from = %node.addr, to = %member.addr, "a storage node's address changed");
                 node.addr = member.addr;
             }
         }

@@ -88,7 +88,8 @@ pub(crate) struct Setup {
     pub(crate) geometry: Geometry,
     pub(crate) instance: Instance,
     pub(crate) lal: u64,
-    /// The LSN up to which the opening must leave room for records.
+    /// The LSN up to which the opening must allow records to be appended. A follower volume needs this when its source's LSNs
+    /// jump.
     pub(crate) reach: Lsn,
     pub(crate) tuning: Tuning,
     /// Whether this driver only reads, while another engine writes.
@@ -196,7 +197,7 @@ pub(crate) struct Driver {
     pub(crate) growing: tokio::sync::Mutex<()>,
     /// The protection groups from the latest grant, for this writer's replicas.
     pub(crate) granted: RefCell<Vec<PgInfo>>,
-    /// Whether a segment knows a newer membership than this opening was granted.
+    /// Whether a segment has reported a newer membership than the one in this opening's lease grant.
     pub(crate) outdated: Cell<bool>,
     /// Triggers an immediate membership refresh from the metadata service.
     pub(crate) ask_members: Notify,
@@ -420,7 +421,7 @@ impl Driver {
         }
         self.send_round();
         if self.core.borrow().round_due.is_some() {
-            // Wake `serve`, which went to sleep without this deadline because a round was in flight.
+            // Wake `serve` so that it sees the next round's deadline. It went to sleep without one, because a round was in flight.
             shared.log.wake_sender();
         }
     }

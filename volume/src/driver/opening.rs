@@ -19,7 +19,7 @@ const PAUSE: Duration = Duration::from_millis(50);
 /// How long the only segment that has some record may be unreachable before the opening restarts without it.
 const STUCK: Duration = Duration::from_secs(2);
 
-/// How long an opening waits for all copies to report which truncation ranges are obsolete.
+/// How long an opening waits for all copies to report which truncation ranges no longer cover any of their log.
 const OBSOLETE_PATIENCE: Duration = Duration::from_millis(100);
 
 /// The result of an attempt to open the volume under one epoch.

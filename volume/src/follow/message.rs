@@ -2,13 +2,13 @@
 //!
 //! | kind | message | payload |
 //! | --- | --- | --- |
-//! | 65 | [`Follow`] | JSON |
-//! | 66 | [`Welcome`] | JSON |
-//! | 67 | [`Progress`] | four u64, then an i64 |
+//! | 65 | [`FollowRequest`] | JSON |
+//! | 66 | [`FollowResponse`] | JSON |
+//! | 67 | [`ReplayProgress`] | four u64, then an i64 |
 //! | 68 | a batch | as storage gets it, byte for byte |
-//! | 70 | [`Durable`] | two u64, then an i64 |
+//! | 70 | [`DurablePoint`] | two u64, then an i64 |
 //! | 72 | [`Members`] | JSON |
-//! | 74 | void mark | u64 |
+//! | 74 | [`ToReplica::Void`] | u64 |
 //! | 76 | [`WriterState`] | JSON |
 //!
 //! Numbers are little-endian. Infrequent messages use JSON, and unknown fields are ignored.
@@ -52,12 +52,12 @@ pub struct FollowRequest {
     pub unpacks: bool,
 }
 
-/// The writer's first message, in response to `Follow`.
+/// The writer's first message, in response to a [`FollowRequest`].
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct FollowResponse {
     /// The writer's volume epoch.
     pub epoch: VolumeEpoch,
-    /// Whether the replica may keep its cache, because the stream starts at a `begins` that it has already reached.
+    /// Whether the replica may keep its cache, because it has already received the log up to `begins`, where the stream starts.
     pub goes_on: bool,
     /// The LSN after which the streamed log begins.
     pub begins: Lsn,
@@ -133,14 +133,14 @@ pub struct ReplayProgress {
     pub floor: Lsn,
     /// The lowest LSN at which the replica may still read pages.
     pub reads: Lsn,
-    /// The timestamp of the last [`Durable`] message that is visible.
+    /// The timestamp of the last [`DurablePoint`] whose VDL is visible to new snapshots.
     pub at: i64,
 }
 
 /// A message from a writer to a replica.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum ToReplica {
-    /// The response to [`Follow`].
+    /// The response to a [`FollowRequest`].
     Welcome(FollowResponse),
     /// A sealed batch.
     Batch(Bytes),
@@ -190,7 +190,7 @@ fn put_numbers<const N: usize>(out: &mut Vec<u8>, kind: u8, numbers: [u64; N]) {
 }
 
 impl ToReplica {
-    /// Converts the message to the compact form for a replica that set [`Follow::unpacks`]. Otherwise the members of many
+    /// Converts the message to the compact form for a replica that set [`FollowRequest::unpacks`]. Otherwise the members of many
     /// thousands of groups would not fit in a frame.
     #[must_use]
     pub fn into_compact(self) -> ToReplica {

@@ -82,7 +82,7 @@ impl ReorderBuffer {
         }
     }
 
-    /// Returns the LSN of the last record that `next` returned.
+    /// Returns the LSN of the last record that `next_mtr` returned.
     #[must_use]
     pub fn last_returned_lsn(&self) -> Lsn {
         self.last_returned_lsn

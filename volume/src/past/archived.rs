@@ -29,7 +29,7 @@ type Before<'a> = &'a dyn Fn(Origin, Geometry) -> Arc<PointInTimeReader>;
 struct Archived<'a> {
     origin: &'a Origin,
     archive: &'a dyn Archive,
-    /// The volume's history as of its newest lists.
+    /// The volume's archived history, as of the newest lists of archive runs.
     history: RefCell<Rc<VolumeHistory<'a>>>,
     /// The page reader for the volume's origin, if it is a branch.
     before: Option<Arc<PointInTimeReader>>,
@@ -123,7 +123,7 @@ impl<'a> Archived<'a> {
     async fn page(&self, page: PageId) -> Result<Page, String> {
         let history = Rc::clone(&self.history.borrow());
         let found = match history.page(page, self.origin.lsn).await {
-            // Runs were merged since the lists were read, so reopen the history.
+            // Archive runs were merged since their lists were read, so reopen the history.
             Err(error) if error.is_stale() => {
                 let history = open(self.origin, self.archive).await?;
                 self.history.replace(Rc::clone(&history));

@@ -65,7 +65,7 @@ pub(super) async fn catch_up<'a>(
             goal = goal.map(|goal| end.map_or(goal, |end| end.min(goal)));
         }
         match &mut history {
-            // Refresh only the lists of groups that are not fully archived.
+            // Refresh the lists of archive runs only for groups that are not fully archived.
             Some(history) => {
                 let behind = states.iter().filter(|((pg, _), state)| state.scl > history.archived_lsn(*pg));
                 let behind: Vec<_> = behind.map(|((pg, _), _)| *pg).collect();

@@ -91,10 +91,10 @@ pub async fn log_after(
     found.map_err(|error| unread(error.to_string()))?
 }
 
-/// Like [`log_behind`], but runs on the caller's thread.
+/// Like [`log_after`], but runs on the caller's thread.
 ///
 /// # Errors
-/// As for [`log_behind`].
+/// As for [`log_after`].
 pub async fn read_log(
     archive: &dyn Archive,
     of: (ClusterId, VolumeId),

@@ -114,7 +114,7 @@ impl PointInTimeReader {
         self.origin.lsn
     }
 
-    /// Whether the branch that started at this LSN is to copy all of these pages.
+    /// Whether the branch that starts from this reader's LSN must copy all of the origin's pages.
     #[must_use]
     pub fn needs_full_copy(&self) -> bool {
         self.origin.copying == BranchCopyMode::All

@@ -11,7 +11,7 @@ fn at_least(needed: usize, members: impl IntoIterator<Item = usize>) -> Quorum {
 
 const BOTH: [SegmentLayout; 2] = [SegmentLayout::Full, SegmentLayout::FullTail];
 
-/// Returns seats 0 to 5 with full segments. `successors` lists the seats being replaced and their new members.
+/// Returns member slots (seats) 0 to 5 with full segments. `successors` lists the seats being replaced and their new members.
 fn seats(successors: &[(usize, usize)]) -> Vec<MemberSlot> {
     seats_of(SegmentLayout::Full, successors)
 }
@@ -180,7 +180,7 @@ fn quorums() -> impl Strategy<Value = Quorum> {
 }
 
 proptest! {
-    /// The point is the highest LSN such that the members at or above it form a quorum.
+    /// The quorum LSN is the highest LSN such that the members at or above it form a quorum.
     #[test]
     fn point_agrees_with_met(quorum in quorums(), scls in proptest::collection::vec(0u64..20, 8)) {
         let scls: Vec<Lsn> = scls.into_iter().map(Lsn).collect();

@@ -183,7 +183,8 @@ pub struct Recovery {
     epoch: VolumeEpoch,
     lal: u64,
     ranges_few: usize,
-    /// Whether this opening has given up on forgetting ranges.
+    /// Whether this opening keeps all truncation ranges, because it stopped waiting for members to report which ones they no
+    /// longer need.
     keeps_ranges: bool,
     stage: Stage,
     groups: Vec<Group>,
@@ -200,7 +201,7 @@ pub struct Recovery {
     pending: BTreeSet<usize>,
     /// The groups that may have a new action.
     changed: BTreeSet<usize>,
-    /// The groups with a member that has not reported its obsolete ranges.
+    /// The groups with a member that has not yet reported which truncation ranges it no longer needs.
     unasked: BTreeSet<usize>,
     /// The groups in which no reachable segment has the chosen records; see [`Recovery::stuck`].
     lost: BTreeSet<usize>,
@@ -220,8 +221,9 @@ impl Event {
 }
 
 impl Recovery {
-    /// Starts the recovery under `epoch` of a volume whose writers respect the LSN allocation limit `lal`. It looks for obsolete
-    /// truncation ranges whenever their number is a multiple of `ranges_few`. `groups` has each group's quorums and member count.
+    /// Starts the recovery under `epoch` of a volume whose writers respect the LSN allocation limit `lal`. Whenever the number of
+    /// truncation ranges is a multiple of `ranges_few`, it asks the segments which ranges no longer cover any log. `groups` has
+    /// each group's quorums and member count.
     #[must_use]
     pub fn new(epoch: VolumeEpoch, lal: u64, ranges_few: usize, groups: Vec<(QuorumSet, usize)>) -> Recovery {
         let group = |(quorums, members): (QuorumSet, usize)| Group {
@@ -412,20 +414,20 @@ impl Recovery {
         }
     }
 
-    /// Whether this opening should ask which ranges are obsolete.
+    /// Whether this opening should ask the segments which truncation ranges no longer cover any of their log.
     fn asks_for_obsolete(&self) -> bool {
         let count = self.ranges.len();
         self.stage == Stage::Chain && !self.keeps_ranges && count > 0 && count.is_multiple_of(self.ranges_few)
     }
 
-    /// Whether the opening waits only for members to report their obsolete ranges. A member may be down for a long time, so the
-    /// caller should soon end the wait with [`Recovery::keep_ranges`].
+    /// Whether the only thing that recovery still waits for is the members' reports of which truncation ranges they no longer
+    /// need. A member may be down for a long time, so the caller should soon end the wait with [`Recovery::keep_ranges`].
     #[must_use]
     pub fn waits_for_obsolete(&self) -> bool {
         self.asks_for_obsolete() && self.pending.is_empty() && !self.unasked.is_empty()
     }
 
-    /// Stops waiting for obsolete range reports. No range is forgotten in this opening.
+    /// Stops waiting for members to report which truncation ranges they no longer need. This opening then keeps all ranges.
     pub fn keep_ranges(&mut self) -> Result<(), RecoveryError> {
         self.keeps_ranges = true;
         self.advance();

@@ -134,13 +134,13 @@ impl Writer {
 struct World {
     dice: Dice,
     segments: Vec<Vec<Segment>>,
-    /// The seats of each group, according to the metadata service.
+    /// The member slots of each group, according to the metadata service.
     seats: Vec<Vec<MemberSlot>>,
     writers: Vec<Writer>,
     /// The records that some writer has acknowledged to its clients.
     acked: BTreeMap<Lsn, (usize, RecordLinks)>,
     epoch: u64,
-    /// Openings look for obsolete ranges whenever their number is a multiple of this.
+    /// Openings look for truncation ranges to forget whenever the number of ranges is a multiple of this.
     few: usize,
     /// Whether segments wrongly report every range as obsolete.
     forgets_early: bool,

@@ -292,7 +292,10 @@ impl MetadataService for Arc<FakeDirectory> {
                 return Err(MetaError::StaleMembership { current: group.membership });
             }
             let pending = group.replacements.iter().find(|r| (r.old, r.new) == (old, new));
-            assert!(pending.is_some_and(|r| r.hydrated), "finished although its successor lacks log");
+            assert!(
+                pending.is_some_and(|r| r.hydrated),
+                "a replacement was finished although the new member lacks log"
+            );
             group.replacements.retain(|r| r.old != old);
             group.members.retain(|m| m.node != old);
             group.membership.0 += 1;

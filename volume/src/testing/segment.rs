@@ -138,7 +138,7 @@ impl Segment {
             if same.iter().all(|r| r.links.lsn != record.links.lsn) {
                 assert!(
                     same.is_empty(),
-                    "two live records follow one: {:?} {:?}",
+                    "two untruncated records have the same predecessor: {:?} {:?}",
                     same[0].links,
                     record.links
                 );

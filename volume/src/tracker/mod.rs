@@ -28,7 +28,7 @@ pub struct SealedBatch {
     pub group: usize,
     /// The LSN of the batch's first record.
     pub first: Lsn,
-    /// The volume's record that precedes the first record.
+    /// The LSN of the record that precedes the batch's first record in the volume's log.
     pub prev_volume: Lsn,
     /// Last consistency point below the first record.
     pub cpl_before: Lsn,

@@ -46,7 +46,7 @@ fn vcl_is_not_the_lowest_pgcl() {
     assert_eq!(t.vcl(), Lsn(104));
 }
 
-/// P17 section 4.1: complete to 1007 with consistency points 900, 1000 and 1100 is durable to 1000.
+/// P17 section 4.1: with a VCL of 1007 and consistency points at 900, 1000 and 1100, the VDL is 1000.
 #[test]
 fn vdl_is_the_highest_consistency_point_at_or_below_the_vcl() {
     let mut t = tracker(1, 800);

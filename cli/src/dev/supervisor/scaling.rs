@@ -18,7 +18,7 @@ use crate::instance::autoscale::poll::Watcher;
 
 /// The volume of a development cluster.
 const VOLUME: &str = "main";
-/// How long a replica may take to end: it lets statements and transactions finish first.
+/// Timeout for a replica to shut down. It lets running statements and transactions finish first.
 const DRAIN_PATIENCE: Duration = Duration::from_secs(30);
 
 /// The result of polling the policy file and the engines.
@@ -151,7 +151,7 @@ impl Supervisor<'_> {
                 let events = self.events.clone();
                 tokio::spawn(async move {
                     sleep(DRAIN_PATIENCE).await;
-                    // A closed channel: the supervisor is stopping.
+                    // The channel is closed only when the supervisor is stopping.
                     let _ = events.send(Event::Kill(index, pid)).await;
                 });
             }

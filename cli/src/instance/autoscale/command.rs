@@ -83,7 +83,7 @@ fn ended(status: io::Result<ExitStatus>) -> String {
 
 fn signal(child: &Child, signal: libc::c_int) {
     let Some(group) = child.id().and_then(|pid| libc::pid_t::try_from(pid).ok()) else { return };
-    // SAFETY: kill touches no memory. The child was not waited for, so the group's number is still its own.
+    // SAFETY: kill touches no memory. The child has not been reaped, so its process group ID cannot have been reused.
     unsafe { libc::kill(-group, signal) };
 }
 

@@ -1,4 +1,4 @@
-//! Computes how many replicas a load needs, by target tracking. Pure.
+//! Computes how many replicas a load needs, by target tracking. This module does no I/O.
 //!
 //! The total load is divided among enough replicas to keep each at or below the target. Without replicas the writer serves reads,
 //! so its load is used.

@@ -110,7 +110,7 @@ pub(crate) enum AutoscaleError {
     )]
     NoCommands,
     #[error(
-        "a development cluster has replicas of volume \"main\" alone; for \"{volume}\" give --meta, --start-command and --stop-command"
+        "a development cluster can autoscale only volume \"main\"; for \"{volume}\" give --meta, --start-command and --stop-command"
     )]
     OtherVolume { volume: String },
     #[error("--instances: {why}")]

@@ -214,7 +214,10 @@ impl Plan {
         };
         own.state = what;
         let pause = pause.as_secs();
-        let why = format!("{} could not be {verb}: {why}. Not tried again for {pause} s", task.instance);
+        let why = format!(
+            "{} could not be {verb}: {why}. The next attempt is in {pause} s at the earliest",
+            task.instance
+        );
         Some(Step { why, tasks: Vec::new() })
     }
 

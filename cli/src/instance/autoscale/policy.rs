@@ -25,7 +25,7 @@ pub(crate) struct AutoscalePolicy {
     pub(crate) up_after_s: u32,
     /// Seconds that fewer replicas must suffice before one is stopped.
     pub(crate) down_after_s: u32,
-    /// How long a replica may take until it answers reads, and a command until it ends.
+    /// Timeout in seconds for a new replica to serve reads, and for a start or stop command to finish.
     pub(crate) start_within_s: u32,
 }
 
@@ -89,7 +89,7 @@ impl AutoscalePolicy {
     }
 }
 
-/// `1 to 4 replicas, each at 60 % CPU load at most; scale up after 3 s, scale down after 5 min`.
+/// Formats as `1 to 4 replicas, each at 60 % CPU load at most; scale up after 3 s, scale down after 5 min`.
 impl Display for AutoscalePolicy {
     fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
         let AutoscalePolicy { min, max, load_percent, up_after_s, down_after_s, .. } = self;

@@ -143,8 +143,8 @@ impl Catalog {
         Ok(())
     }
 
-    /// Builds the indexes of a table from `empty_copy` after its rows have been copied. Each index is sorted within `memory`
-    /// bytes.
+    /// Builds the indexes of a table returned by `create_empty_copy`, after its rows have been copied. Each index is sorted within
+    /// `memory` bytes.
     pub async fn fill_indexes(
         &self,
         txn: &mut Transaction,

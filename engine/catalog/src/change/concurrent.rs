@@ -36,7 +36,8 @@ impl Catalog {
         self.check_index_expressions(txn, table, index).await?;
         index.store.build_concurrently(txn, &table.store).await?;
         if index.unique {
-            // Writers from now on see all index entries. This pass finds the duplicates of earlier writers.
+            // From now on, writers see all index entries and detect duplicates themselves. This pass finds duplicates written
+            // earlier.
             match index.store.validate_uniqueness(txn, &table.store).await {
                 Err(TxnError::UniqueViolation { row, .. }) => {
                     return Err(self.not_unique(txn, table, index, row).await);

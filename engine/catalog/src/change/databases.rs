@@ -204,8 +204,8 @@ impl Catalog {
         let own = self.view(Some(txn)).database(self.view(None).current_database_oid()).cloned();
         if let Some(own) = own {
             let pool = self.system.pool();
-            // Startup needs the catalog of some database to reach the shared catalogs. If it used the dropped one, point it at the
-            // current one.
+            // Startup reaches the shared catalogs through one database's catalog. If that is the dropped database's, switch to the
+            // current database's.
             let enter = |mtr: &mut MiniTxn<'_>| {
                 RootSlots::set(mtr, RootSlots::CATALOG, own.catalog.0)?;
                 RootSlots::set(mtr, RootSlots::SEQUENCES, own.sequences.0)

@@ -247,7 +247,7 @@ fn build(
         .rows(&system_tables::PG_REWRITE)
         .map(|row| (row.oid("ev_class"), row.text("ev_action")))
         .collect();
-    // A new type must not get the OID of a missing one that a broken column still names.
+    // A broken column may still refer to the OID of a missing type. A new type must not reuse that OID.
     let types = loader.rows(&system_tables::PG_ATTRIBUTE).map(|row| row.oid("atttypid"));
     last_oid = types.filter(|oid| *oid < ROW_TYPE_OID_OFFSET).fold(last_oid, u32::max);
     for row in loader.rows(&system_tables::PG_CONSTRAINT) {

@@ -1,5 +1,5 @@
 //! Built-in functions that run queries or read tables. They are compiled into the program and have no rows in the system tables.
-//! The text search functions are written in PL/pgSQL, and `sextant_sql::check_limit` implements the others.
+//! The text search functions are written in PL/pgSQL, and `sextant_sql::check` implements the others.
 
 use std::sync::{Arc, LazyLock};
 

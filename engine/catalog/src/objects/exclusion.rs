@@ -42,7 +42,7 @@ pub struct Exclusion {
 /// The rows found by a conflict search.
 #[derive(Default)]
 struct Found {
-    /// Whether the checked row itself was found, or need not be.
+    /// Whether the search found the checked row itself, or does not need to find it.
     has_own: bool,
     /// The row treated as the checked row, which is the first one found with equal values.
     own: Option<RowId>,

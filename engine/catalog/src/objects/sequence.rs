@@ -86,7 +86,7 @@ impl Sequences {
         let mut positions = self.positions.lock();
         let ours = positions.entry(sequence.file).or_insert(block);
         if ours.left == 0 {
-            // If two sessions reserve at once, the second block is skipped unless the first is already used up.
+            // If two sessions reserve blocks concurrently, the later block is discarded unless the earlier one is already used up.
             block.last = ours.last;
             *ours = block;
         }

@@ -1,7 +1,7 @@
 //! The planner statistics that ANALYZE collects: a table's row count and the distribution of each column's values.
 //!
-//! They are stored as one text next to the table's extended statistics, under a reserved number, and are parsed when the planner
-//! first needs them.
+//! They are stored as a single text entry in `pg_description`, like the table's extended statistics objects but under a reserved
+//! OID, and are parsed when the planner first needs them.
 
 use std::sync::{Arc, OnceLock};
 

@@ -140,8 +140,9 @@ impl ViewDefinition {
                 return ViewDefinition { text: stored.to_owned(), query, references: Vec::new() };
             }
         };
-        // Normalize the stored names: their quoting depended on the keywords of that version, and older versions did not truncate
-        // them. A routine has no columns and `()` after its name, which earlier versions put inside the quotes.
+        // Normalize the stored names, because their quoting depended on the keywords of the version that wrote them, and older
+        // versions did not truncate them. A reference to a routine has no columns and ends in `()`, which earlier versions put
+        // inside the quotes.
         let requoted = |written: String, has_columns: bool| match identifiers::split_qualified_name(&written)
         {
             Some(mut parts) => {

@@ -1,8 +1,8 @@
 //! The stored form of a partition bound: JSON in `pg_inherits.inhbound`, with each value's bytes in hexadecimal.
 //!
 //! Values of fixed-width types are stored in the separate list `fixed`, with an empty string as their placeholder. Releases up to
-//! 0.2.0 wrote only the empty string, so those bounds are lost. They also cannot open a catalog that has anything else in that
-//! position.
+//! 0.2.0 wrote only the empty string, so those bounds are lost. The placeholder remains because those releases cannot open a
+//! catalog that has anything else in its position.
 
 use std::sync::Arc;
 

@@ -135,7 +135,7 @@ impl CatalogSnapshot {
         let on = match on.whole() {
             ObjectAddress::Relation(oid, _) => match self.relation(oid) {
                 Some(Relation::Index(index)) => ObjectAddress::Relation(index.table, 0),
-                // A composite type also counts as a relation.
+                // The OID of a composite type can also be addressed as a relation, so look up the type's owner.
                 None if self.type_info(oid).is_some() => ObjectAddress::Type(oid),
                 _ => ObjectAddress::Relation(oid, 0),
             },

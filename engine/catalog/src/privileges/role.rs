@@ -46,7 +46,7 @@ pub struct RoleInfo {
     pub oid: u32,
     pub name: String,
     pub superuser: bool,
-    /// Whether the role has the privileges of the roles that it is a member of without SET ROLE (INHERIT).
+    /// Whether the role has INHERIT: it holds the privileges of roles granted to it, without SET ROLE.
     pub inherit: bool,
     pub create_role: bool,
     pub create_db: bool,
@@ -286,7 +286,8 @@ impl CatalogSnapshot {
     /// Whether a role is a superuser.
     #[must_use]
     pub fn is_superuser(&self, role: u32) -> bool {
-        // The bootstrap superuser counts even if the writer is an older build that stores no roles.
+        // The bootstrap superuser is a superuser even without a catalog row, because the writer may be an older build that stores
+        // no roles.
         self.role(role).map_or(role == BOOTSTRAP_SUPERUSER_OID, |role| role.superuser)
     }
 

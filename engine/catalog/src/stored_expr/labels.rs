@@ -4,7 +4,8 @@ use sextant_parser::ast::{Expr, ExprKind, Literal, Query};
 use sextant_parser::{Node, walk_expression, walk_query};
 use sextant_values::{Array, Datum, FormatContext, SqlType, decode_text, to_text};
 
-/// The maximum number of matching literals for which all combinations of label or plain string are tried.
+/// The maximum number of matching literals for an exhaustive search. Each literal may be an enum label or a plain string, and the
+/// search tries every combination.
 const TRIED_MAX: usize = 8;
 
 /// Returns a node's string, if the node is a string literal.
@@ -49,8 +50,8 @@ pub fn query_has_literal(query: &Query, value: &str) -> bool {
     found
 }
 
-/// Returns a stored expression with an enum label renamed. A matching literal may be the label or a plain string, so the
-/// combinations are tried until `same` confirms that the new text has the old meaning.
+/// Returns a stored expression with an enum label renamed. A literal that matches `from` may be the label or just a string, so
+/// different subsets of the literals are renamed until the callback `same` confirms that the new text has the old meaning.
 pub fn rename_enum_label(text: &str, from: &str, to: &str, same: &dyn Fn(&str) -> bool) -> Option<String> {
     let expr = super::parse_stored_expression(text).ok()?;
     // Bit n of `chosen` selects the nth matching literal.

@@ -147,8 +147,8 @@ impl Pass {
         Ok(())
     }
 
-    /// Returns the index of the group with these keys. A missing group is created regardless of the budget, because its keys were
-    /// already in memory.
+    /// Returns the index of the group with these keys. A missing group is created even if it exceeds the memory budget, because
+    /// the vectorized state already held its keys in memory.
     fn group_with(&mut self, keys: Vec<Datum>) -> usize {
         if keys.is_empty() {
             return 0;

@@ -14,7 +14,7 @@ const INTERVAL: Duration = Duration::from_secs(10);
 /// The maximum number of tables whose statistics are stored in one transaction. Each such transaction invalidates all plans and
 /// makes replicas reload the catalog.
 const AT_ONCE: usize = 32;
-/// `autovacuum_analyze_threshold` and `autovacuum_analyze_scale_factor`.
+/// PostgreSQL's defaults for `autovacuum_analyze_threshold` (this constant) and `autovacuum_analyze_scale_factor` (the next).
 const CHANGES_MIN: f64 = 50.0;
 const CHANGES_SHARE: f64 = 0.1;
 

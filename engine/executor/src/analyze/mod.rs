@@ -39,8 +39,8 @@ pub fn is_analyzable(table: &TableInfo) -> bool {
     !table.is_system() && table.partitioning.is_none()
 }
 
-/// Computes a table's statistics. Returns `None` if the table was dropped or cannot be locked within `patience`. Automatic ANALYZE
-/// passes no `patience` and does not wait for the lock.
+/// Computes a table's statistics. Returns `None` if the table was dropped or cannot be locked within the timeout `patience`.
+/// Automatic ANALYZE passes no timeout and does not wait for the lock.
 pub async fn compute_statistics(
     db: &Arc<OpenDatabase>,
     oid: u32,
@@ -72,7 +72,7 @@ struct TableSample {
 impl TableSample {
     async fn of(table: Arc<TableInfo>, snapshot: Snapshot) -> SqlResult<TableSample> {
         let changes = table.activity.change_count();
-        // This call loads the row id bound that `rows_known` returns.
+        // Initialize the table's row id counter, because `allocated_row_id_count` returns 0 until that is done.
         table.store.row_count_upper_bound().await?;
         let ids = table.store.allocated_row_id_count();
         let drawn = sample::sample_rows(&table, snapshot).await?;

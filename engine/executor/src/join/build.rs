@@ -103,7 +103,7 @@ impl Build {
                 if self.join.kind != JoinKind::Full {
                     continue;
                 }
-                // A full join must still output a row with a NULL key. The empty key matches no left row.
+                // A full join must still output a row with a NULL key, so store it under the empty key, which matches no left row.
                 key.clear();
             }
             self.rows += 1;

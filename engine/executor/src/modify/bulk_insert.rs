@@ -28,7 +28,7 @@ pub(crate) struct PendingIndexKeys {
     tables: Vec<Part>,
     /// The number of rows that the statement has inserted so far.
     rows: u64,
-    /// The ordinal of the row that caused the last error.
+    /// The ordinal (position within the statement) of the row that caused the last error.
     failed: Option<u64>,
 }
 

@@ -495,7 +495,7 @@ impl ModifyTable {
             check_views(&self.table, &self.view_checks, &row, cx).await?;
             row.extend_from_slice(beside);
             if let Some(place) = place {
-                // A partition's row is followed by its row id and table OID, which the move has changed.
+                // The table's columns are followed by the row id and the partition's OID. Update both, because the row has moved.
                 row.iter_mut().skip(self.table.columns.len()).zip(place).for_each(|(was, is)| *was = is);
             }
             let returning = if self.replaced.is_empty() { &self.returning } else { &self.replaced };
@@ -667,9 +667,11 @@ impl ModifyTable {
         }
     }
 
-    /// Recomputes the new row from the newest version of a locked row, and upgrades the lock if necessary. The lock mode depends
-    /// on the new row, so, as in PostgreSQL, that row is first computed from the visible version and again if a newer version
-    /// exists. Assigning a key column its current value does not change the key, so it does not wait for FOR KEY SHARE locks.
+    /// Recomputes the new row from the newest version of a locked row, and upgrades the lock if necessary.
+    ///
+    /// The lock mode depends on the new row. As in PostgreSQL, the new row is therefore computed from the visible version first,
+    /// and again if a newer version exists. Assigning a key column its current value does not count as a key change, so the update
+    /// does not wait for FOR KEY SHARE locks.
     async fn update_newest(
         &self,
         target: &Target<'_>,

@@ -6,7 +6,7 @@ use sextant_values::{Datum, SqlError, SqlResult, sqlstate};
 
 use crate::Cx;
 
-/// The role of the row being checked, which determines the error message.
+/// The kind of row being checked, which determines the error message.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum PolicyRowKind {
     /// A row that is about to be written.

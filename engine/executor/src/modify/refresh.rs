@@ -93,7 +93,8 @@ async fn same_row(
     Ok(found.into_iter().find(|(_, there)| are_identical(there, row, types())).map(|(id, _)| id))
 }
 
-/// Whether two rows are equal and also written alike. `[1.0]` and `[1]` are equal in jsonb, but not identical.
+/// Whether two rows are equal and also have the same representation. For example, the jsonb values `[1.0]` and `[1]` are equal but
+/// not identical.
 pub(super) fn are_identical(a: &[Datum], b: &[Datum], types: impl Iterator<Item = SqlType>) -> bool {
     let plain = FormatContext::default();
     a == b

@@ -13,8 +13,9 @@ use super::returned::ReturnedRows;
 use super::triggers::{FireTriggers, TransitionTables};
 use crate::Cx;
 
-/// Data-modifying CTEs that have run, with their queued checks and AFTER triggers. These wait until the whole statement has
-/// modified its rows, because one part may delete referenced rows and another the rows that reference them.
+/// Data-modifying CTEs that have run, with their queued checks and AFTER triggers. The checks and triggers wait until the whole
+/// statement has modified its rows, because one CTE may delete referenced rows while another part of the statement deletes the
+/// rows that reference them.
 #[derive(Default)]
 #[must_use]
 pub struct PendingCteEvents<'c>(Vec<(&'c ModifyTable, AfterEventQueue)>);

@@ -25,7 +25,8 @@ pub enum TargetRows {
     Scan(Arc<Scan>),
     /// WHERE CURRENT OF: the row of the target table on which the named cursor is positioned.
     Current(Arc<Scan>, String),
-    /// A plan that returns the target's columns, the row id and any extra columns, and the condition over all of them.
+    /// A plan that returns the target's columns, the row id and any extra columns. The expression is the statement's condition
+    /// over those columns.
     Joined(Plan, Option<Expr>, ExtraColumns),
 }
 
@@ -254,8 +255,9 @@ impl Target<'_> {
         })
     }
 
-    /// Allows skipping a row that this statement has already modified, if the statement can encounter a row twice. Otherwise a
-    /// function modified the row and skipping it would lose a change, so this fails with 27000.
+    /// Checks that a row which this statement has already modified may be skipped. That is allowed if the statement can encounter
+    /// the same row twice. Otherwise a function modified the row and skipping it would lose a change, so the check fails with
+    /// 27000.
     pub(crate) fn may_skip_changed(&self, cx: &mut Cx<'_>) -> SqlResult<()> {
         let has_run_others = cx.txn.snapshot().command > cx.snapshot.command;
         let is_changed_by_routine = has_run_others && !cx.has_modifying_cte && !self.rows.may_repeat();

@@ -16,7 +16,7 @@ use crate::Cx;
 use crate::modify::deferred::DeferredCheck;
 use crate::routines::TriggerCall;
 
-/// The columns that an UPDATE assigns, if known. They select `UPDATE OF` triggers.
+/// The columns that an UPDATE assigns, if known. They determine which `UPDATE OF` triggers fire.
 pub(crate) type AssignedColumns<'a> = Option<&'a [usize]>;
 
 /// Fires the triggers of one relation.
@@ -232,7 +232,7 @@ impl TransitionTables {
     fn note(&self, event: TriggerEventSet, old: Option<Vec<Datum>>, new: Option<Vec<Datum>>) {
         let mut all = self.0.lock();
         let [before, after] = all.entry(event.0).or_default();
-        // The rows are not shared yet, so nothing is copied: triggers read them only after all rows are modified.
+        // `Arc::make_mut` copies nothing here, because triggers share these rows only after all rows have been modified.
         Arc::make_mut(before).extend(old);
         Arc::make_mut(after).extend(new);
     }

@@ -30,7 +30,8 @@ pub(super) const ROWS_MAX: usize = 256;
 /// A batch ends once this many bytes of out-of-line values have been fetched.
 pub(super) const FETCH_MAX: usize = 1 << 20;
 
-/// Scattered rows are prefetched into the CPU cache twice: `FAR` rows ahead and again `SOON` rows ahead.
+/// The CPU prefetch distances for scattered row lookups. Each row is prefetched in two stages: `FAR` rows before it is read, and
+/// again `SOON` rows before.
 const FAR: usize = 6;
 const SOON: usize = 3;
 
@@ -83,7 +84,8 @@ enum VectorFilterState {
 }
 
 struct IndexState {
-    /// The result of [`prefers_lookups`], which selects the index to scan.
+    /// Whether the list of lookup values is short enough for index lookups ([`prefers_lookups`]). This determines which index is
+    /// scanned.
     few: bool,
     ranges: std::vec::IntoIter<KeyRange>,
     current: Option<IndexScan>,
@@ -550,7 +552,7 @@ impl Reading {
         Reading { scan, batch, taken: 0, sieve: VectorFilterState::Later, parts }
     }
 
-    /// Passes the table scan the filter and columns to push down to storage nodes.
+    /// Configures the table scan with the filter and columns to push down to storage nodes.
     fn select(&mut self, scan: &Scan, cx: &Cx<'_>) {
         let is_forced = cx.ctx.execution_paths().storage_filters == ExecutionPathSwitch::Force;
         self.scan.offer_pushdown_with(is_forced, || storage_pushdown(scan, cx));

@@ -8,7 +8,7 @@ use sextant_query::expr::{EvalCx, Expr};
 use sextant_query::plan::{Bounds, IndexAccess, KeyValues};
 use sextant_values::{Datum, SqlResult, SqlType, key, oids};
 
-/// A range of encoded keys; bounds are prefixes ([`sextant_tables::table::IndexScan`]).
+/// A range of encoded index keys. Each bound is a key prefix, as in [`sextant_tables::table::IndexScan`].
 pub(crate) type KeyRange = (Bound<Vec<u8>>, Bound<Vec<u8>>);
 
 /// The byte that precedes every non-NULL value in an encoded key.

@@ -15,11 +15,11 @@ use super::semantics::for_equality;
 use super::totals::{Accumulator, Call, Grouped};
 use super::{ROWS, VectorResult};
 
-/// Vectorization is abandoned once more than `ODD_MAX` batches, and more than one in `ODD_SHARE`, have fallen back to the row
-/// executor.
+/// Vectorization is abandoned once the batches that fell back to the row executor exceed both `ODD_MAX` in number and
+/// 1/`ODD_SHARE` of all batches.
 const ODD_MAX: u32 = 4;
 const ODD_SHARE: u32 = 8;
-/// The estimated size in bytes of the row executor's aggregate state, which finally receives each partial result.
+/// The estimated size in bytes of the row executor's aggregate state, into which each partial result is merged at the end.
 const STATE: usize = 128;
 
 /// A compiled vectorized aggregation: its input pipeline, grouping keys and aggregate calls.
@@ -68,7 +68,7 @@ impl VectorAggregation {
             let mut key = key.clone();
             key.substitute(given);
             let (code, of) = compiler.compile(&key)?;
-            // Use the compiled expression's type, which has the length to which char(n) is padded.
+            // Use the compiled expression's type, because it carries the length to which char(n) values are padded.
             (of.oid == ty.oid && for_equality(*ty).is_some()).then_some((code, of))
         });
         let keys = keys.collect::<Option<_>>()?;
@@ -121,8 +121,10 @@ impl PartialAggregation {
             let end = batch.len().min(*taken + ROWS);
             if self.take_some(program, batch, *taken).is_err() {
                 self.odd += 1;
-                // Stop vectorizing if most batches would be processed twice, if later rows would be added before these in an
-                // order-sensitive aggregate, or if the row executor needs the join build rows that the pipeline holds.
+                // Stop vectorizing in any of these cases:
+                // - Most batches would be processed twice, first here and then by the row executor.
+                // - An order-sensitive aggregate would receive later rows before the rows of this batch.
+                // - The row executor needs a join's right rows, which the pipeline holds.
                 let is_vain = self.odd > ODD_MAX && self.odd > self.batches / ODD_SHARE;
                 let is_whole = is_vain || program.is_ordered() || program.pipeline.has_right_rows();
                 return if is_whole { BatchOutcome::FallBackForAll } else { BatchOutcome::FallBackForBatch };

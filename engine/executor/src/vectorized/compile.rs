@@ -215,7 +215,8 @@ impl Compiler<'_> {
 
     fn cast(&self, cast: &Cast) -> Option<Compiled> {
         let (code, from) = self.any(&cast.expr)?;
-        // A text constant does not carry its type, so the compiled code may represent a type whose cast rules differ from text's.
+        // A text constant is compiled without its original type. Check that the compiled operand has the cast's source type,
+        // because that type's cast rules may differ from those of `text`.
         let is_as_bound = from.oid == cast.from.oid || (is_unpadded(from) && is_unpadded(cast.from));
         if !is_as_bound || cast.enum_type.is_some() || cast.to.typmod >= 0 {
             return None;
@@ -236,7 +237,7 @@ impl Compiler<'_> {
     }
 }
 
-/// Whether values of type `of`, compared as `ty`, are equal exactly if their integers are.
+/// Whether comparing values of type `of` as type `ty` for equality is equivalent to comparing their integer representations.
 fn are_ints(of: SqlType, ty: SqlType) -> bool {
     VectorKind::of(of) == Some(VectorKind::Int) && for_equality(ty) == Some(VectorKind::Int)
 }

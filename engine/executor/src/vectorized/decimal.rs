@@ -177,7 +177,7 @@ impl Decimals {
             .collect::<Option<_>>()
             .ok_or(RowFallback)?;
         let shown = zip(&self.display_scale, &other.display_scale, |a, b| a.saturating_add(b));
-        // PostgreSQL rounds products with a larger display scale.
+        // PostgreSQL rounds a product whose display scale exceeds 1000, so leave that case to the row executor.
         if shown.iter().any(|shown| *shown > 1000) {
             return Err(RowFallback);
         }

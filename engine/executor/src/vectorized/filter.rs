@@ -29,7 +29,8 @@ impl VectorFilter {
         let code = |expr: &Expr| Compiler { columns: &columns, eval }.condition(expr);
         let filter = scan.filter.as_ref();
         let condition = match (filter.map(code), wanted.and_then(code)) {
-            // A filter that runs row by row must see every row, because it may raise an error for any of them.
+            // If the filter cannot be vectorized, do not apply the hint either: the filter must see every row, because it may
+            // raise an error for any of them.
             (Some(None), _) | (None, None) => return None,
             (Some(Some(filter)), Some(wanted)) => VectorExpr::All(vec![filter, wanted]),
             (Some(Some(one)), None) | (None, Some(one)) => one,

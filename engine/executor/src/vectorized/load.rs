@@ -1,5 +1,5 @@
-//! Loads column vectors directly from rows encoded by `sextant_values::row`. Irregular rows (older than a column, longer than 64
-//! KiB, or with out-of-line values) go through that module's general decoder.
+//! Loads column vectors directly from rows encoded by `sextant_values::row`. Irregular rows go through that module's general
+//! decoder. A row is irregular if it was written before the column was added, is longer than 64 KiB, or has out-of-line values.
 
 use sextant_layout::row::is_null;
 use sextant_tables::table::RowBatch;

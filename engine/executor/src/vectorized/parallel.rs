@@ -28,10 +28,11 @@ const PIECES: u64 = if cfg!(test) { 4 } else { 12 };
 /// The number of rows required for each additional worker. Smaller tables are read by one worker.
 const ROWS_MIN: u64 = if cfg!(test) { 2 * ROWS as u64 } else { 128 * ROWS as u64 };
 
-/// The number of additional workers under `sextant.debug_parallel = force`. They need no permits.
+/// The number of additional workers under `sextant.debug_parallel = force`. They do not count against the process-wide worker
+/// limit.
 const FORCED_WORKERS: usize = 2;
 
-/// The process-wide permits for additional workers.
+/// The semaphore that limits the number of additional workers in the whole process.
 static STARTED_WORKER_COUNT: std::sync::LazyLock<Semaphore> = std::sync::LazyLock::new(|| {
     let processors = available_parallelism().map_or(1, usize::from);
     Semaphore::new(if cfg!(test) { 2 } else { processors - 1 })

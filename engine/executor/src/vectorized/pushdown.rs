@@ -42,7 +42,8 @@ pub(crate) fn storage_pushdown(scan: &Scan, cx: &Cx<'_>) -> Option<Arc<Selection
     (!selection.is_unfiltered()).then(|| Arc::new(selection))
 }
 
-/// Converts a condition to a column and to storage tests that every matching row passes.
+/// Converts a condition to predicates on one column that storage nodes can evaluate. Every row that satisfies the condition also
+/// passes the predicates.
 fn tests_of(condition: VectorExpr) -> Option<(usize, Vec<Predicate>)> {
     let (column, tests) = match condition {
         VectorExpr::Column(_, VectorKind::Bool) => (condition, vec![Predicate::Within(vec![1..=1])]),

@@ -16,7 +16,8 @@ pub(super) fn for_order(ty: SqlType) -> Option<VectorKind> {
     VectorKind::of(ty).filter(|kind| *kind != VectorKind::Text)
 }
 
-/// Whether a value's NULL flag alone determines IS NULL. For a composite value, the fields determine it.
+/// Whether a value's NULL flag alone determines IS NULL. That is not so for a composite value, where IS NULL depends on its
+/// fields.
 pub(super) fn has_plain_null(ty: SqlType) -> bool {
     !ty.is_row()
 }

@@ -19,7 +19,7 @@ pub(super) struct DecimalSums {
     groups: Vec<Group>,
     /// An upper bound on the magnitude of every group's integer sum.
     most: u128,
-    /// The arbitrary-precision totals from earlier flushes, for the groups that existed then.
+    /// The arbitrary-precision totals into which `put_aside` moved earlier integer sums. Groups created since then have no entry.
     aside: Vec<Numeric>,
 }
 
@@ -76,7 +76,8 @@ impl DecimalSums {
 
     /// Moves the integer sums into the arbitrary-precision totals and resets them to zero.
     fn put_aside(&mut self) -> VectorResult<()> {
-        // With many groups, flushing would cost more than processing the rows between flushes.
+        // With many groups, moving every sum to its arbitrary-precision total would cost more than processing the rows between two
+        // such moves.
         if self.groups.len() > ROWS {
             return Err(RowFallback);
         }

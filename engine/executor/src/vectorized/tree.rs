@@ -1,5 +1,6 @@
-//! Converts a tree of executor nodes to a vectorized pipeline: the left spine down to a scan, with each join's right side loaded
-//! into memory. If a right side is unsupported or too large, its rows are put back and the row executor runs the tree.
+//! Converts a tree of executor nodes to a vectorized pipeline. The pipeline follows each node's left input (the left spine) down
+//! to a scan, and loads each join's right side into memory. If a right side is unsupported or too large, its rows are put back and
+//! the row executor runs the tree.
 
 use std::collections::VecDeque;
 use std::sync::Arc;

@@ -130,7 +130,8 @@ impl FrameBounds {
         }
         let count = offset.as_i64().and_then(|n| usize::try_from(n).ok()).unwrap_or(usize::MAX);
         let moved = |from: usize| match of.preceding {
-            // Add one for the exclusive end before subtracting, because the subtraction saturates at the partition's start.
+            // The frame's end is exclusive, so one is added to it. Do that before subtracting, because the subtraction saturates
+            // at the partition's start.
             true => (from + behind).saturating_sub(count),
             false => from.saturating_add(count).saturating_add(behind),
         };
@@ -160,7 +161,7 @@ impl FrameBounds {
         cx: &mut Cx<'_>,
     ) -> SqlResult<usize> {
         let Some((column, order)) = rows.distance_column() else { return Ok(0) };
-        // NaN sorts after all other values, so it is beyond any distance from them.
+        // NaN sorts after all other values, so it is never within a RANGE offset of them.
         let is_nan_within = is_end == order.descending;
         let value = rows.current().await?[column].clone();
         let limit = {
@@ -194,8 +195,8 @@ impl FrameBounds {
             let value = rows.row(row).await?[column].clone();
             let (is_null, current_is_null) = (value.is_null(), matches!(limit, Limit::Null));
             let is_within = match &limit {
-                // A NULL is within range only of other NULLs. The sort order determines on which side of the other values they
-                // lie.
+                // A NULL is within range only of other NULLs. The sort order determines whether NULLs lie before or after the
+                // other values.
                 _ if is_null || current_is_null => match (is_end, order.nulls_first) {
                     (false, true) => !is_null || current_is_null,
                     (false, false) => is_null || !current_is_null,

@@ -26,7 +26,7 @@ use self::partition::Partition;
 use super::Cx;
 use super::node::{BATCH, Node};
 
-/// A batch ends early once its strings reach this many bytes.
+/// A batch ends early once the string values in it total this many bytes.
 const BATCH_BYTES: usize = 1 << 20;
 /// The interval, in rows, at which rows that are no longer needed are discarded.
 const FORGET_EVERY: usize = 64;

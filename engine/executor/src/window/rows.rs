@@ -11,7 +11,8 @@ use crate::spill::{SpilledRun, row_size, store};
 
 /// The maximum number of rows in a chunk.
 const CHUNK: usize = 128;
-/// The number of spilled chunks cached in memory. This usually allows one for each position in the partition that is being read.
+/// The number of spilled chunks cached in memory. Window calls read at several positions of a partition at once, and this usually
+/// allows one chunk per position.
 const READ_MAX: usize = 6;
 
 /// The buffered rows of a window partition.

@@ -17,7 +17,7 @@ pub type RunEntry<'e> = (&'e [u8], &'e [u8]);
 
 /// The maximum number of leaves that one MTR creates, which bounds the pages latched and logged together.
 const LEAVES_AT_ONCE: usize = 8;
-/// The bytes of fences and entries that a new leaf is filled with.
+/// The number of bytes, counting fence keys and entries, to which a new leaf is filled.
 const LOADED: usize = CAPACITY - SLACK;
 /// The maximum log bytes that a new leaf needs in addition to its entries.
 const LEAF_LOG: usize = 256;
@@ -27,8 +27,8 @@ const LEAF_LOG: usize = 256;
 pub enum RunFilter<'r> {
     /// Skips entries whose key already exists. The old value remains.
     New,
-    /// Also skips entries that have, or may have, a neighbour whose key differs only in the given number of trailing bytes. Their
-    /// positions in the run are added to the list.
+    /// Like `New`, but also skips an entry if an adjacent key differs, or may differ, from it only in the given number of trailing
+    /// bytes. The positions of those entries in the run are added to the list.
     Alone(usize, &'r mut Vec<usize>),
 }
 
@@ -109,8 +109,9 @@ impl Tree {
         self.split(mtr, leaf, incoming)
     }
 
-    /// Appends the first entries of a run to the tree in new leaves, given that the first entry does not fit in the last leaf.
-    /// Returns their number, or 0 if that needs more than new entries in the leaf's parent.
+    /// Appends the first entries of a run to the tree in new leaves. The caller has found that the first entry does not fit in the
+    /// last leaf. Returns the number of entries appended, or 0 if that would take more than adding entries to the leaf's parent,
+    /// such as a split.
     fn extend(
         &self,
         mtr: &mut MiniTxn<'_>,
@@ -289,7 +290,8 @@ fn cut<'r>(before: &[u8], run: &[RunEntry<'r>], admit: &RunFilter<'_>) -> Vec<Ne
     leaves
 }
 
-/// Returns how many leading entries of a run can go into new leaves. They must ascend, be within the size limits, and be admitted.
+/// Returns how many leading entries of a run can go into new leaves. They must be in ascending order, be within the size limits,
+/// and pass the filter `admit`.
 fn usable(run: &[RunEntry<'_>], admit: &RunFilter<'_>) -> usize {
     let (mut bytes, mut count) = (0, 1);
     while let Some(entry) = run.get(count)

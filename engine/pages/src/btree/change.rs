@@ -11,7 +11,7 @@ use super::node::{
 use crate::mtr::{MiniTxn, PageHandle};
 use sextant_redo::{PAGE_SIZE, PageId};
 
-/// The approximate log bytes needed to move the slots after a new entry.
+/// The approximate number of log bytes needed to insert one group of adjacent slots by moving the slots after it.
 const GROUP_COST: usize = 12;
 
 fn u16_bytes(n: usize) -> [u8; 2] {

@@ -22,14 +22,14 @@ const MAX_RESTARTS: usize = 1000;
 #[derive(Clone, Copy, Debug, Default)]
 pub struct PositionHint {
     leaf: Option<FrameLocation>,
-    /// The position of the entry after the last one found.
+    /// The position of the entry that follows the last entry found.
     next: usize,
-    /// Whether the last key was far from the one before it.
+    /// Whether the last key looked up was far from the previous one in the tree.
     apart: bool,
 }
 
 impl PositionHint {
-    /// Whether the last key was far from the one before it, which suggests that the next one will be too.
+    /// Whether the last key looked up was far from the previous one in the tree, which suggests that the next key will be too.
     #[must_use]
     pub fn is_scattered(&self) -> bool {
         self.apart
@@ -177,7 +177,7 @@ impl Tree {
         }
     }
 
-    /// Returns the target leaf by way of the key's hint, which may point to that leaf or to its left sibling.
+    /// Finds the target leaf through the cached leaf hint for its key. The hint may point to that leaf or to its left sibling.
     pub(super) fn hinted<'p>(
         &self,
         pool: &'p BufferPool,
@@ -195,7 +195,8 @@ impl Tree {
         }
     }
 
-    /// Returns the target leaf, and stores a hint to it for the next search. The reader keeps the tree from being freed meanwhile.
+    /// Returns the target leaf, and stores a hint to it for the next search. Storing the hint is safe because the caller keeps the
+    /// tree from being freed.
     fn descend<'p>(&self, pool: &'p BufferPool, target: Target<'_>) -> Step<(PageId, ReadGuard<'p>)> {
         if let Some(found) = self.hinted(pool, target) {
             return Ok(found);
@@ -231,8 +232,8 @@ impl Tree {
         Err(self.damaged().into())
     }
 
-    /// Returns the target node at `level`, latched exclusively in `mtr` with an up-to-date view. The descent uses shared latches.
-    /// `wait` specifies whether to wait for the exclusive latch.
+    /// Returns the target node at `level`, latched exclusively in `mtr`. Reading the node through `mtr` then includes its staged
+    /// changes. The descent uses shared latches. `wait` specifies whether to wait for the exclusive latch.
     pub(super) fn find_to_change(
         &self,
         mtr: &mut MiniTxn<'_>,

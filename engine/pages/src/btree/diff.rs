@@ -31,7 +31,8 @@ pub(super) fn stage_bytes(mtr: &mut MiniTxn<'_>, h: PageHandle, at: usize, new: 
     stage_diff(mtr, h, at, at, new);
 }
 
-/// Stages writing `new` at offset `at`, given that the destination will by then hold the bytes that are now at `source`.
+/// Stages writing `new` at offset `at`, logging only the bytes that differ from those now at `source`. The caller ensures that
+/// those bytes are at `at` by the time this patch is applied.
 fn stage_diff(mtr: &mut MiniTxn<'_>, h: PageHandle, at: usize, source: usize, new: &[u8]) {
     // A typical change has at most two ranges.
     let mut ranges = Vec::new();
@@ -58,7 +59,8 @@ pub(super) fn stage_value(
     let most = old_len.min(new.len());
     let tail = old.iter().rev().zip(new.iter().rev()).take(most).take_while(|(a, b)| a == b).count();
     let tail = if tail > MOVE_COST { tail } else { 0 };
-    // Before the common suffix, `head` bytes have a counterpart in the old value. The remainder is logged in full.
+    // The first `head` bytes of the new value are compared with the old value. The bytes between them and the common suffix are
+    // logged in full.
     let head = most - tail;
     let rest = &new[head..new.len() - tail];
     if tail > 0 {

@@ -54,7 +54,8 @@ impl Tree {
         }
         mtr.set(h, PAGE_TYPE, &[page_type::DEAD]);
         if parent.is_none() {
-            // The freed leaves still carry this root's page number, and the page may become the root of another tree.
+            // Clear the leaf hints. The freed leaves still carry this root's page number, so they would look valid if that page
+            // became the root of another tree.
             mtr.pool().clear_leaf_hints();
         }
         mtr.free(mtr.page(h))?;

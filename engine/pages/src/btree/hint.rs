@@ -21,9 +21,9 @@ impl Tree {
         Some(hash(self.root, key))
     }
 
-    /// Issues CPU prefetches for upcoming lookups: the hint slot for `far`, and the start of the leaf for `soon`, which was `far`
-    /// in an earlier call. In a large tree, every cache line that a search touches is a CPU cache miss, and serial misses dominate
-    /// the search time.
+    /// Issues CPU prefetches for two upcoming lookups: the hint slot for the key `far`, and the start of the leaf for the key
+    /// `soon`, which an earlier call passed as `far`. In a large tree, every cache line that a search touches is a CPU cache miss,
+    /// and waiting for these misses one after another dominates the search time.
     pub fn prefetch(&self, pool: &BufferPool, far: Option<&[u8]>, soon: Option<&[u8]>) {
         if let Some(key) = far {
             pool.prefetch_hint(hash(self.root, key));

@@ -103,7 +103,7 @@ pub enum Resume {
     Stopped,
 }
 
-// Names that release 0.2.0 exported.
+// Aliases for the names that release 0.2.0 exported, kept for compatibility.
 #[deprecated(since = "0.3.0", note = "renamed to `CopiedLeaf`")]
 pub use self::CopiedLeaf as Copied;
 #[deprecated(since = "0.3.0", note = "renamed to `LEAVES_FREED_PER_MTR`")]

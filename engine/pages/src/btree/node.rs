@@ -184,7 +184,8 @@ impl<'a> Node<'a> {
         }
         let skip = first.iter().zip(last).take_while(|(a, b)| a == b).count();
         let (low, high, wanted) = (window(first, skip), window(last, skip), window(suffix, skip));
-        // This is only a guess, so rounding and keys that differ after the window are harmless.
+        // The interpolated position is only a guess, so it is harmless that it is rounded and ignores key bytes beyond the eight
+        // compared.
         let share = wanted.saturating_sub(low) as f64 / high.saturating_sub(low) as f64;
         let guess = ((share * (count - 1) as f64) as usize).min(count - 1);
         self.widen(suffix, guess)

@@ -92,8 +92,9 @@ impl Tree {
         })
     }
 
-    /// Counts a tree's pages incrementally, without reading leaves. Returns the count for one parent of leaves and the next such
-    /// node to pass as `from`. `None` starts at the left end. Concurrently added or removed pages may or may not be counted.
+    /// Counts a tree's pages incrementally, without reading leaves. Each call covers one node of the level above the leaves, and
+    /// returns the page count and the next such node, to pass as `from`. A `from` of `None` starts at the left end. Concurrently
+    /// added or removed pages may or may not be counted.
     pub fn count_pages(&self, pool: &BufferPool, from: Option<PageId>) -> Step<(u64, Option<PageId>)> {
         let mut page = from.unwrap_or(self.root);
         let mut above = 0;

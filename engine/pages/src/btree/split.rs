@@ -20,7 +20,7 @@ use crate::mtr::{MiniTxn, PageHandle};
 
 /// The new entry that causes a split.
 pub(super) struct Incoming {
-    /// The position of the entry that it is inserted before, or that it replaces.
+    /// The position of the existing entry that the new entry is inserted before, or that it replaces.
     pub(super) at: usize,
     pub(super) replaces: bool,
     pub(super) key: Vec<u8>,

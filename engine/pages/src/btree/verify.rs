@@ -23,22 +23,24 @@ pub(crate) fn verify(page: &[u8; PAGE_SIZE]) -> Result<(), &'static str> {
     let (low, high) = node.fences();
     for (at, len) in [low, high] {
         if at != 0 && !inside(at, len) {
-            return Err("a tree node's fence lies outside its heap");
+            return Err("a tree node's fence key lies outside its cell area");
         }
     }
     if node.prefix_len() > low.1 || (high.0 == 0) != node.right().is_none() {
-        return Err("a tree node's fences contradict its prefix or its right link");
+        return Err(
+            "a tree node's fence keys are inconsistent with its key prefix or its right sibling link",
+        );
     }
     let mut used = low.1 + high.1;
     for n in 0..count {
         let cell = node.cell(n);
         if !inside(cell.at, cell.size()) || (node.level() > 0 && cell.value != 8) {
-            return Err("a tree node's cell lies outside its heap or is not a valid child pointer");
+            return Err("a tree node's cell lies outside its cell area or is not a valid child pointer");
         }
         used += cell.size();
     }
     if used + node.garbage() != PAGE_SIZE - node.heap() {
-        return Err("a tree node's sizes do not add up");
+        return Err("a tree node's used and free bytes do not add up to the size of its cell area");
     }
     Ok(())
 }

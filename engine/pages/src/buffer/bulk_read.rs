@@ -15,10 +15,11 @@ use super::pool::FrameLocation;
 use super::{BufferPool, StorageError};
 use crate::sync::Ordering;
 
-/// The number of consecutive pages that are treated alike, so that uncached pages are adjacent and can be read with few requests.
+/// The number of consecutive scan pages for which one caching decision is made, so that uncached pages are adjacent and can be
+/// read with few requests.
 const PAGES_PER_GROUP: usize = 256;
-/// The clock hand advances during only one in this many groups of pages. A full turn within one scan would evict pages that the
-/// next scan needs.
+/// The eviction clock hand advances during only one in this many groups of pages. A full turn of the clock within one scan would
+/// evict pages that the next scan needs.
 const GROUPS_PER_CLOCK_ADVANCE: usize = 4;
 
 impl BufferPool {
@@ -47,8 +48,8 @@ impl BufferPool {
         }
     }
 
-    /// Returns how many of a large scan's `pages` missing pages can stay in the cache. The clock hand advances as if all were
-    /// read.
+    /// Returns how many of the `pages` uncached pages that a large scan needs can stay in the cache. The eviction clock hand
+    /// advances as if all of them were read.
     pub(super) fn room_for_scan(&self, pages: usize) -> usize {
         let promised = self.bulk_read_free_frames.load(Ordering::Relaxed)
             + self.prefetches_in_flight.load(Ordering::Relaxed);
@@ -57,7 +58,8 @@ impl BufferPool {
         room()
     }
 
-    /// Occasionally claims the frame at the clock hand, if its page is unused.
+    /// Claims the frame at the eviction clock hand if its page was not used recently. This is tried for only one in
+    /// `GROUPS_PER_CLOCK_ADVANCE` groups of pages.
     fn claim_in_passing(&self) -> Option<Claimed<'_>> {
         let may_move = (self.bulk_read_pages.fetch_add(1, Ordering::Relaxed) / PAGES_PER_GROUP)
             .is_multiple_of(GROUPS_PER_CLOCK_ADVANCE);

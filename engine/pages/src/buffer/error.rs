@@ -56,7 +56,7 @@ pub enum StorageError {
     },
     /// A mini-transaction's changes to one page exceed the maximum size of a redo record.
     #[error(
-        "a mini-transaction logs {bytes} bytes for {page:?}, more than a redo record can hold; nothing was changed"
+        "a mini-transaction needs {bytes} bytes of log for {page:?}, more than a redo record can hold; nothing was changed"
     )]
     RecordTooLarge {
         page: PageId,

@@ -21,8 +21,8 @@ pub struct PendingFilteredPages {
 }
 
 impl BufferPool {
-    /// Requests filtered forms of the non-resident leaves that would not stay in the cache, and prefetches those that would.
-    /// `in_all` is as for [`BufferPool::prefetch`].
+    /// Prefetches the non-resident leaves for which the cache has room, and requests filtered pages for the others. `in_all` is
+    /// the total number of pages that the scan will read, as in [`BufferPool::prefetch`].
     pub fn request_filtered_pages(
         self: &Arc<Self>,
         leaves: &[PageId],

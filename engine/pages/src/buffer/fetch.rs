@@ -28,7 +28,7 @@ use crate::sync::{Instant, WaitTimer, sleep, timeout, yield_now};
 
 /// The time that a fetch waits for a frame before it reports a full cache.
 const FRAME_WAIT: Duration = Duration::from_millis(if cfg!(test) { 3_000 } else { 10_000 });
-/// The shorter wait for a frame of a step that holds pins, because other tasks may be waiting for those frames.
+/// The shorter time that a step waits for a frame while it holds pins, because other tasks may be waiting for the pinned frames.
 pub(super) const FRAME_WAIT_WITH_PINS: Duration = Duration::from_millis(if cfg!(test) { 50 } else { 100 });
 /// The longest single wait before the frames are scanned again.
 const NAP: Duration = Duration::from_millis(20);

@@ -29,7 +29,8 @@ const CLAIMED: u32 = 1 << 31;
 const NO_PAGE: u64 = u64::MAX;
 /// The page id of a frame whose memory was released to the operating system.
 const GIVEN_BACK: u64 = u64::MAX - 1;
-/// The number of times that a scan itself may pin a bulk-read page: it may wait for the page and then look it up again.
+/// The number of pins on a bulk-read page that can come from its own scan, which may wait for the page and then look it up again.
+/// More pins mean that another reader uses the page.
 const PINS_OF_A_SCAN: u8 = 2;
 
 /// The descriptor of one frame, which occupies half a CPU cache line.
@@ -38,7 +39,7 @@ struct Frame {
     latch: RawRwLock,
     pins: AtomicU32,
     referenced: AtomicBool,
-    /// For a bulk-read page (see `guests`), one more than the number of times it was pinned. 0 for an ordinary page.
+    /// For a bulk-read page (see `bulk_read`), one more than the number of times it was pinned. 0 for an ordinary page.
     guest: AtomicU8,
     page: AtomicU64,
     /// The cumulative number of cache hits in this frame.
@@ -53,7 +54,7 @@ pub(super) struct Arena {
     frames: Box<[Frame]>,
     /// The frames that hold no page and are not claimed.
     free: Mutex<Vec<u32>>,
-    /// The number of leading frames available for pages. Later frames are being emptied or were released.
+    /// The current cache size in frames. Frames at higher indexes are being emptied, or their memory was released.
     len: AtomicUsize,
     given_back: AtomicUsize,
 }
@@ -240,7 +241,7 @@ impl Arena {
             if pins >= CLAIMED - 1 {
                 return None;
             }
-            // Acquire: the page was written before the end of the claim that installed it.
+            // Acquire: makes visible the page contents, which were written under the claim that installed the page.
             match frame.pins.compare_exchange_weak(pins, pins + 1, Ordering::Acquire, Ordering::Relaxed) {
                 Ok(_) => break,
                 Err(now) => pins = now,
@@ -290,7 +291,7 @@ impl Frame {
         if !self.referenced.load(Ordering::Relaxed) {
             self.referenced.store(true, Ordering::Relaxed);
         }
-        // Two concurrent pins may count as one. At worst, a page is evicted that could have stayed.
+        // This update is not atomic, so two concurrent pins may count as one. At worst, a page is evicted that could have stayed.
         let pins = self.guest.load(Ordering::Relaxed);
         if pins > 0 {
             self.guest.store(if pins > PINS_OF_A_SCAN { 0 } else { pins + 1 }, Ordering::Relaxed);
@@ -418,7 +419,8 @@ impl Exclusive<'_> {
     }
 
     pub(crate) fn bytes_mut(&mut self) -> &mut [u8; PAGE_SIZE] {
-        // SAFETY: the exclusive latch and the pin are held until `self` is dropped, and `self` is borrowed for as long.
+        // SAFETY: the exclusive latch and the pin are held until `self` is dropped, and the returned reference borrows `self`
+        // mutably.
         unsafe { &mut *self.pinned.arena.at(self.pinned.frame) }
     }
 }
@@ -448,7 +450,7 @@ impl<'a> Claimed<'a> {
     }
 
     pub(super) fn bytes_mut(&mut self) -> &mut [u8; PAGE_SIZE] {
-        // SAFETY: as for `bytes`, and `self` is borrowed for as long.
+        // SAFETY: the claim excludes all other access, as in `bytes`, and the returned reference borrows `self` mutably.
         unsafe { &mut *self.arena.at(self.frame) }
     }
 

@@ -71,7 +71,11 @@ fn families(stats: &PoolStats) -> Vec<Figure> {
             "Times a page stayed in the cache only because its changes were not durable yet",
             stats.undurable_skips,
         ),
-        ("full_waits_total", "Times a page read waited for a frame", stats.full_waits),
+        (
+            "full_waits_total",
+            "Times a page read waited for a frame of the cache to become free",
+            stats.full_waits,
+        ),
         (
             "latch_retries_total",
             "Times a mini-transaction restarted because it could not acquire a latch in time",

@@ -44,7 +44,7 @@ pub use pool::{BufferPool, FrameLocation, Pin, ReadGuard};
 pub(crate) use run::LogSpace;
 pub use step::{Step, StepInterruption};
 
-// Names that release 0.2.0 exported.
+// Aliases for the names that release 0.2.0 exported, kept for compatibility.
 #[deprecated(since = "0.3.0", note = "renamed to `FrameLocation`")]
 pub use self::FrameLocation as Spot;
 #[deprecated(since = "0.3.0", note = "renamed to `PendingFilteredPages`")]

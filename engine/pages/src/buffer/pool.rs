@@ -36,8 +36,8 @@ pub struct BufferPool {
     pub(super) left: GhostList,
     /// The number of pages with a prefetch in flight. See [`BufferPool::prefetch`].
     pub(super) prefetches_in_flight: AtomicUsize,
-    /// The number of free frames returned by bulk reads (see `guests`). `bulk_read_pages` counts the pages read by scans that are too
-    /// large for the cache.
+    /// The number of free frames that large scans have released for reuse (see `bulk_read`). `bulk_read_pages` counts the pages
+    /// read by scans that are too large for the cache.
     pub(super) bulk_read_free_frames: AtomicUsize,
     pub(super) bulk_read_pages: AtomicUsize,
     pub(super) table: PageTable,
@@ -45,7 +45,7 @@ pub struct BufferPool {
     hand: AtomicUsize,
     /// Every page below this number is known to have a protection group.
     ensured: AtomicU64,
-    /// The number of latch waits with a timeout so far, which is used to vary the timeout.
+    /// A count of the timed latch waits so far, which is used to vary their timeouts.
     waits: AtomicU64,
     pub(super) counters: Counters,
 }
@@ -181,7 +181,8 @@ impl BufferPool {
         &self.store
     }
 
-    /// Returns the LSN up to which pages are unchanged from the volume's origin. See [`LogStore::begins`].
+    /// Returns the LSN at which this volume branched from its origin. A page whose LSN is not above it is unchanged from the
+    /// origin. See [`LogStore::begins`].
     #[inline]
     pub(crate) fn begins(&self) -> Lsn {
         self.begins
@@ -222,8 +223,8 @@ impl BufferPool {
         Some(ReadGuard { shared })
     }
 
-    /// Returns the page that the hint for this hash points to, if it can be latched without waiting. The frame may now hold
-    /// another page, whose latch the caller itself may hold.
+    /// Returns the page that the hint for this hash points to, if it can be latched without waiting. Waiting could deadlock,
+    /// because the frame may now hold another page that the caller has already latched.
     pub(crate) fn read_hinted(&self, hash: u64) -> Option<(PageId, ReadGuard<'_>)> {
         let (page, pinned) = self.arena.pin_unmapped(self.hints.get(hash)?)?;
         Some((page, ReadGuard { shared: pinned.try_read()? }))
@@ -311,8 +312,8 @@ impl BufferPool {
         Some(self.arena.pin(*shard.frames.get(&page)?))
     }
 
-    /// Makes `page` resident as all zeros and pins it. Returns `Missing` if there is no free frame or the page is being fetched,
-    /// so that the caller waits in a fetch.
+    /// Makes `page` resident as all zeros and pins it. If there is no free frame or the page is being fetched, returns `Missing`,
+    /// which makes the caller wait by fetching the page.
     fn pin_zero(&self, page: PageId) -> Step<Pinned<'_>> {
         let Sweep::Found(mut claimed) = self.sweep() else {
             return Err(StepInterruption::Missing(page));

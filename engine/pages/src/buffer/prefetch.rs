@@ -10,7 +10,7 @@ use super::fetch::{FRAME_WAIT_WITH_PINS, Loading, verify};
 use super::{BufferPool, StorageError};
 use crate::sync::Ordering;
 
-/// At most one in this many cache frames may have a prefetch in flight, across all sessions.
+/// Prefetches in flight, across all sessions, are limited to 1/`SHARE` of the cache's frames.
 pub(super) const SHARE: usize = 8;
 /// The maximum number of pages with a prefetch in flight (32 MiB). Their images take memory outside the cache until they are
 /// installed.
@@ -114,7 +114,7 @@ impl BufferPool {
             };
             match placed {
                 Ok(true) => {}
-                // The remaining pages would not find a frame either.
+                // The cache is full, so there would be no frames for the remaining pages either.
                 Err(StorageError::CacheFull { .. }) => break,
                 Ok(false) | Err(_) => left.push(page),
             }

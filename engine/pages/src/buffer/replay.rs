@@ -35,7 +35,7 @@ struct Change {
 /// The state of a fetched page relative to the replica's other pages.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Fetched {
-    /// The page has all applied changes and none that the other pages lack, so it can be installed.
+    /// The page contains every change that the replica has applied and no later one, so it can be installed.
     Ready,
     /// The page is newer than the other pages, so it must wait briefly.
     Early,
@@ -94,7 +94,7 @@ fn change_page(record: &Record<'_>, target: &mut [u8; PAGE_SIZE]) -> Result<(), 
     }
 }
 
-/// Returns the error for log that does not continue from the applied log.
+/// Returns the protocol error for received log that does not continue where the applied log ends.
 fn unfit(error: impl std::fmt::Display) -> StorageError {
     StorageError::Volume(VolumeError::Protocol(error.to_string()))
 }
@@ -158,8 +158,8 @@ impl BufferPool {
         Ok(latched)
     }
 
-    /// Disables or enables leaf hints. They must be disabled while a statement has an outdated view, because a hint could lead
-    /// into a dropped tree.
+    /// Disables or enables leaf hints. They must be disabled while a statement runs on an outdated snapshot, because a hint could
+    /// lead into a dropped tree.
     pub fn set_leaf_hints_paused(&self, paused: bool) {
         self.hints.pause(paused);
     }

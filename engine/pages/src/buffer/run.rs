@@ -18,7 +18,7 @@ use crate::sync::yield_now;
 const FIRST_RESERVATION: u64 = 2048;
 /// The maximum number of pins that a step keeps between attempts. A step that misses this many pages is not making progress.
 const MAX_PINS: usize = 64;
-/// The number of extra pages for which protection groups are ensured in advance.
+/// The number of pages beyond the one being allocated whose protection groups are created in advance.
 const PAGES_AHEAD: u64 = 64;
 
 /// A reservation of log space, which is released if it is dropped unused.
@@ -157,7 +157,8 @@ impl BufferPool {
         }
         match self.fetch_another(page).await {
             Ok(pin) => pins.push(pin),
-            // The pins of this and other waiting steps may be the cause, so release them and start over.
+            // The cache may be full because of the pins that this step and other waiting steps hold, so release this step's pins
+            // and start over.
             Err(StorageError::CacheFull { .. }) => pins.clear(),
             Err(error) => return Err(error),
         }

@@ -11,7 +11,7 @@ use super::pool::{MIN_FRAMES, Sweep};
 
 /// The number of frames that are emptied and released together: 2 MiB, the size of a huge page.
 const PART: usize = 256;
-/// The maximum number of such chunks per call: 64 MiB, which take about 20 ms to copy.
+/// The maximum number of `PART`-sized chunks released per call: 64 MiB, which take about 20 ms to copy.
 const PARTS: usize = 32;
 
 /// The progress of shrinking the cache.

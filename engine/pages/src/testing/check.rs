@@ -69,13 +69,19 @@ fn key(node: Node<'_>, n: usize) -> Vec<u8> {
 
 fn check_keys(id: PageId, node: Node<'_>) {
     if let Some(high) = node.high() {
-        assert!(high.starts_with(node.prefix()), "{id:?}: the prefix is no prefix of the high fence");
+        assert!(
+            high.starts_with(node.prefix()),
+            "{id:?}: the high fence does not start with the node's key prefix"
+        );
     }
     let keys: Vec<_> = (0..node.count()).map(|n| key(node, n)).collect();
     assert!(keys.is_sorted_by(|a, b| a < b), "{id:?}: keys out of order");
     if let (Some(first), Some(last)) = (keys.first(), keys.last()) {
         assert!(&first[..] >= node.low(), "{id:?}: a key below the low fence");
-        assert!(node.level() == 0 || first == node.low(), "{id:?}: the first child starts elsewhere");
+        assert!(
+            node.level() == 0 || first == node.low(),
+            "{id:?}: the first child starts elsewhere than at the node's low fence"
+        );
         assert!(node.high().is_none_or(|high| &last[..] < high), "{id:?}: a key above the high fence");
     }
 }
@@ -106,7 +112,7 @@ pub async fn check_space(pool: &BufferPool, trees: &[&CheckedTree]) {
     let free = free_pages(pool).await;
     assert_eq!(free.len() as u64, usage.free);
     for id in free {
-        assert!(seen.insert(id), "{id:?} is free and used, or free twice");
+        assert!(seen.insert(id), "{id:?} is both free and in use, or is on the free list twice");
     }
     let all: BTreeSet<PageId> = (0..usage.pages).map(PageId).collect();
     assert_eq!(seen, all, "pages have leaked");
@@ -121,7 +127,7 @@ pub async fn check_cache(pool: &BufferPool) -> usize {
             continue;
         };
         let stored = pool.store().read_page(id).await.unwrap();
-        assert!(cached == stored.0, "{id:?} differs from its records");
+        assert!(cached == stored.0, "the cached copy of {id:?} differs from the page built from its records");
         compared += 1;
     }
     compared

@@ -59,7 +59,7 @@ impl ReadFailureMode {
                 *left -= 1;
                 false
             }
-            // Fibonacci hashing keeps a periodically repeated read from always failing.
+            // Hash the read number (Fibonacci hashing), so that a read which repeats at a fixed period does not fail every time.
             ReadFailureMode::OneIn(many) => {
                 (n.wrapping_mul(0x9e37_79b9_7f4a_7c15) >> 32).is_multiple_of(*many)
             }

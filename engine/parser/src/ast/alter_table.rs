@@ -132,9 +132,9 @@ pub enum AlterTableAction {
     NoInherit(ObjectName),
     OfType(ObjectName),
     NotOf,
-    /// ENABLE (true), DISABLE ROW LEVEL SECURITY.
+    /// True for ENABLE ROW LEVEL SECURITY, false for DISABLE.
     RowSecurity(bool),
-    /// FORCE (true), NO FORCE ROW LEVEL SECURITY.
+    /// True for FORCE ROW LEVEL SECURITY, false for NO FORCE.
     ForceRowSecurity(bool),
     ReplicaIdentity(ReplicaIdentity),
     AttachPartition {

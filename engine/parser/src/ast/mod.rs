@@ -37,6 +37,6 @@ pub use utility::*;
 pub use write::*;
 pub use xml::*;
 
-// Names that release 0.2.0 exported.
+// Aliases for the names that release 0.2.0 exported, kept for compatibility.
 #[deprecated(since = "0.3.0", note = "renamed to `SourcePosition`")]
 pub use self::SourcePosition as At;

@@ -6,7 +6,7 @@ use super::{
     OperatorSignature, RoleName, TableConstraint, TypeName,
 };
 
-/// The kinds of objects that DROP, COMMENT, GRANT, ALTER ... OWNER name.
+/// The kinds of objects that commands such as DROP, COMMENT, GRANT and ALTER ... OWNER can name.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 #[expect(missing_docs, reason = "each variant is its own SQL spelling")]
 pub enum ObjectKind {
@@ -139,9 +139,9 @@ pub enum ObjectReference {
     },
     /// CAST (a AS b).
     Cast(TypeName, TypeName),
-    /// An operator class or family USING an access method.
+    /// An operator class or family, with the access method given after USING.
     Using(ObjectName, String),
-    /// A transform FOR a type LANGUAGE name.
+    /// A transform: `TRANSFORM FOR type LANGUAGE name`.
     Transform(TypeName, String),
     /// A large object, by OID.
     LargeObject(u32),

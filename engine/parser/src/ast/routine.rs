@@ -71,14 +71,14 @@ pub enum FunctionOption {
     Immutable,
     Stable,
     Volatile,
-    /// STRICT, RETURNS NULL ON NULL INPUT (true); CALLED ON NULL INPUT (false).
+    /// True for STRICT or RETURNS NULL ON NULL INPUT, false for CALLED ON NULL INPUT.
     Strict(bool),
     SecurityDefiner(bool),
     Leakproof(bool),
     Cost(String),
     Rows(String),
     Support(ObjectName),
-    /// `safe`, `restricted`, `unsafe`.
+    /// The PARALLEL option: `safe`, `restricted` or `unsafe`.
     Parallel(String),
     /// SET of a configuration parameter. RESET is represented as SET ... TO DEFAULT.
     Set(SetVariable),
@@ -116,7 +116,7 @@ pub struct OperatorSignature {
 /// ALTER FUNCTION, except for generic forms such as RENAME and OWNER TO.
 #[derive(Debug, Clone, PartialEq)]
 pub struct AlterFunction {
-    /// FUNCTION, PROCEDURE, ROUTINE.
+    /// The object kind written after ALTER: FUNCTION, PROCEDURE or ROUTINE.
     pub kind: ObjectKind,
     pub function: FunctionSignature,
     pub options: Vec<FunctionOption>,

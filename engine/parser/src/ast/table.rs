@@ -66,7 +66,7 @@ pub struct CreateTable {
     pub inherits: Vec<ObjectName>,
     /// The parent table and partition bound of PARTITION OF.
     pub partition_of: Option<(ObjectName, PartitionBound)>,
-    /// OF type.
+    /// The composite type of a typed table: `CREATE TABLE ... OF type`.
     pub of_type: Option<ObjectName>,
     /// The PARTITION BY clause.
     pub partition_by: Option<PartitionBy>,
@@ -216,7 +216,7 @@ pub enum TableConstraintKind {
         /// The options of the constraint's index.
         parameters: IndexParameters,
     },
-    /// PRIMARY KEY, UNIQUE ... USING INDEX.
+    /// PRIMARY KEY USING INDEX or UNIQUE USING INDEX, which adopts an existing index.
     KeyUsingIndex {
         /// True for PRIMARY KEY, false for UNIQUE.
         primary: bool,
@@ -277,7 +277,7 @@ pub enum ForeignKeyAction {
 /// The syntax tree of PARTITION BY.
 #[derive(Debug, Clone, PartialEq)]
 pub struct PartitionBy {
-    /// `range`, `list`, `hash`.
+    /// The partitioning strategy: `range`, `list` or `hash`.
     pub strategy: String,
     /// The partition key: columns or expressions, each with its collation and operator class.
     pub columns: Vec<IndexColumn>,

@@ -73,7 +73,7 @@ pub struct CreateRule {
     /// Whether OR REPLACE is specified.
     pub or_replace: bool,
     pub name: String,
-    /// `select`, `insert`, `update`, `delete`.
+    /// The command that the rule applies to: `select`, `insert`, `update` or `delete`.
     pub event: String,
     pub table: ObjectName,
     /// The WHERE clause.
@@ -91,7 +91,7 @@ pub struct CreatePolicy {
     pub table: ObjectName,
     /// True for AS PERMISSIVE, false for AS RESTRICTIVE.
     pub permissive: bool,
-    /// FOR: `all`, `select`, `insert`, `update`, `delete`.
+    /// The command after FOR: `all`, `select`, `insert`, `update` or `delete`.
     pub command: String,
     /// The roles that the policy applies to, by default PUBLIC.
     pub roles: Vec<RoleName>,

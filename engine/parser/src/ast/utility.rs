@@ -205,7 +205,7 @@ pub struct Vacuum {
 pub struct Reindex {
     /// The parenthesized options.
     pub options: Vec<DefinitionOption>,
-    /// INDEX, TABLE, SCHEMA, DATABASE; `None` for SYSTEM.
+    /// The kind of object to reindex: INDEX, TABLE, SCHEMA or DATABASE. `None` stands for SYSTEM.
     pub kind: Option<super::ObjectKind>,
     /// Whether CONCURRENTLY is specified.
     pub concurrently: bool,

@@ -8,8 +8,9 @@ use crate::lexer::{Token, Tokens};
 /// The result of parsing part of a statement.
 pub(crate) type Parse<T> = Result<T, BoxedSyntaxError>;
 
-/// The maximum nesting depth of a statement. Each recursive construct counts one level per KiB of stack that it uses: two for
-/// operands after an operator and for arguments, more for queries. `tests/depth.rs` checks the resulting stack bound.
+/// The maximum nesting depth of a statement. Each recursive construct counts as one level per KiB of stack that it uses: an
+/// operator's right operand or a function argument counts as two levels, and a query as more. `tests/depth.rs` checks the
+/// resulting stack bound.
 const MAX_DEPTH: u32 = 1000;
 
 /// A recursive-descent parser over one SQL text.
@@ -21,7 +22,8 @@ pub(crate) struct Parser<'a> {
     next: usize,
     /// The nesting depth of the next node.
     depth: u32,
-    /// The depth of the deepest node in the subtree that [`Parser::deepen_subtree`] would push down.
+    /// The depth of the deepest node parsed on the current nesting level. [`Parser::deepen_subtree`] increments it when that
+    /// subtree gets a new parent.
     lowest: u32,
     /// The first deferred error; see [`Parser::defer_error`].
     pub(crate) deferred_error: Option<BoxedSyntaxError>,

@@ -2,7 +2,7 @@
 
 use super::keywords::{Category, Category::*, keywords};
 
-// Variant, word, category, and whether it may name a column of a select list without AS.
+// Each entry lists the enum variant, the spelling, the category, and whether the keyword can be a column label without AS.
 keywords! {
     Abort "abort" Unreserved true,
     Absolute "absolute" Unreserved true,

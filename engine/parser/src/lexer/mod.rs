@@ -123,7 +123,7 @@ struct Lexer<'a> {
 }
 
 impl Lexer<'_> {
-    /// Scans the next token (or two, where PostgreSQL does). Returns false at the end of the input.
+    /// Scans the next token, or two tokens for input such as `N'x'` that PostgreSQL splits. Returns false at the end of the input.
     fn next(&mut self) -> Result<bool, BoxedSyntaxError> {
         self.at = self.skip_blank(self.at)?;
         let start = self.at;

@@ -149,7 +149,7 @@ impl Reader<'_> {
         while self.eat("when") {
             let condition = match operand {
                 None => self.expression_before("then")?,
-                // A comma-separated list of values to compare with the CASE operand.
+                // In a CASE with an operand, WHEN is followed by a comma-separated list of values to compare with the operand.
                 Some(_) => {
                     let text = self.text_until(|r| r.is("then"))?;
                     let list = format!("({text})");

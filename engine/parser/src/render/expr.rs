@@ -100,7 +100,8 @@ fn binding(expr: &Expr) -> Precedence {
     }
 }
 
-/// Returns the next higher precedence. An operand needs this on the side where an equal precedence would associate the wrong way.
+/// Returns the next higher precedence. It is the minimum for an unparenthesized operand on the side where equal precedence would
+/// associate wrongly, as for `b - c` in `a - (b - c)`.
 fn above(binding: Precedence) -> Precedence {
     match binding {
         Precedence::Or => Precedence::And,
@@ -287,7 +288,7 @@ fn infix(f: &mut Formatter<'_>, first: &Expr, rest: &[InfixOperation]) -> Result
     Ok(())
 }
 
-/// Renders the base expression of a subscript (true) or field selection (false), with parentheses if needed.
+/// Renders the base expression of a subscript or field selection, with parentheses if needed. The flag is true for a subscript.
 struct Container<'a>(&'a Expr, bool);
 
 impl Display for Container<'_> {

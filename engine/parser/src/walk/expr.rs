@@ -67,7 +67,7 @@ pub(super) fn expression(expr: &mut Expr, visit: &mut Visit<'_>) {
     }
 }
 
-/// Visits the children of the less often nested expression kinds. This is a separate function to keep the stack frame of
+/// Visits the children of expression kinds that are rarely nested deeply. This is a separate function to keep the stack frame of
 /// `expression` small.
 fn rare(kind: &mut ExprKind, visit: &mut Visit<'_>) {
     match kind {

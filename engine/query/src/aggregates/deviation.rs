@@ -160,7 +160,7 @@ impl TransitionState for Floats {
                 self.squares = f64::NAN;
             }
         } else if !value.is_finite() {
-            // Without this, a single infinite value would have a variance of 0.
+            // Without this assignment, a single infinite input would have a variance of 0 instead of NaN.
             self.squares = f64::NAN;
         }
         Ok(0)

@@ -107,7 +107,7 @@ impl Total {
             self.with_scale -= 1;
         }
         let negative = value.neg();
-        // Infinities and NaN do not cancel themselves out.
+        // A value plus its negation is zero only if the value is finite: infinities and NaN do not cancel.
         let is_finite = value.add(&negative).is_zero();
         self.sum = self.sum.add(&negative);
         is_finite && (self.with_scale > 0 || self.scale == 0)

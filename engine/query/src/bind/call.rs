@@ -262,8 +262,8 @@ impl Binder<'_> {
         match self.view.relation(oid) {
             Some(Relation::Sequence(sequence)) => {
                 self.use_sequence(oid);
-                // ALTER SEQUENCE copies the sequence's position, so without this lock a value allocated before it commits would be
-                // allocated again.
+                // ALTER SEQUENCE copies the sequence's position. Without this lock, a value allocated between that copy and the
+                // commit of the ALTER would be allocated a second time.
                 self.tables.push((oid, TableLock::AccessShare));
                 Ok(TypedExpr::new(Expr::NextVal(sequence.clone()), SqlType::INT8))
             }

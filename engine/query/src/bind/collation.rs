@@ -170,9 +170,9 @@ impl Binder<'_> {
         Ok(found)
     }
 
-    /// The collation that a value passes on to what is computed from it. The type `name` has "C" in every database.
-    ///
-    /// Index expressions and partition keys, which are bound without a database, keep the order in which their keys were written.
+    /// Returns the implicit collation that a value of this type contributes to an expression. The type `name` has the collation
+    /// "C" in every database. That rule is not applied to index expressions and partition keys, which are bound without a
+    /// database, so that their stored keys keep their order.
     pub(super) fn implicit_collation(&self, ty: SqlType) -> Collation {
         let is_linguistic = || self.db.is_some() && !self.view.default_collation().order.is_byte_order();
         if ty.collation.oid == 0 && is_name_type(ty) && is_linguistic() { Collation::C } else { ty.collation }

@@ -14,8 +14,8 @@ pub fn implied_column_name(expr: &Expr) -> Option<String> {
 
 const UNNAMED: &str = "?column?";
 
-/// Returns a name and whether it is a strong one. A weak name, such as a type name, is replaced by that of an enclosing cast or
-/// CASE.
+/// Returns the name that an expression implies, and whether the name is strong. An enclosing cast or CASE keeps a strong name, but
+/// replaces a weak one, such as a type name, with its own.
 fn figure(expr: &Expr) -> Option<(String, bool)> {
     let good = |name: &str| Some((name.to_owned(), true));
     let weak = |name: &str| Some((name.to_owned(), false));

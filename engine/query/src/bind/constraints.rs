@@ -21,9 +21,10 @@ pub struct RowConstraints {
     pub checks: Vec<BoundCheck>,
     /// The partition constraint, if the table is a partition.
     pub partition: Option<PartitionConstraint>,
-    /// The domain columns and their constraints, for values that no bound expression has checked.
+    /// The columns of domain types, with their constraints. These are used to check values that did not pass through a bound
+    /// expression's domain check.
     pub domains: Vec<(usize, Arc<DomainConstraints>)>,
-    /// The error for every new row, if a definition that the row needs could not be loaded.
+    /// The error to raise for every new row if a definition that is needed to write the table could not be loaded.
     pub broken: Option<SqlError>,
 }
 
@@ -68,7 +69,7 @@ impl Binder<'_> {
         Ok(domains)
     }
 
-    /// Like `rules`, but without the partition constraint, which rows routed to the table already satisfy.
+    /// Like `row_constraints`, but without the partition constraint, which rows routed to the table already satisfy.
     pub(super) fn rules_without_bound(&mut self, table: &TableInfo) -> SqlResult<RowConstraints> {
         let mut rules =
             RowConstraints { broken: self.view.require_writable(table).err(), ..RowConstraints::default() };

@@ -71,7 +71,7 @@ impl Binder<'_> {
         declared: Option<&TypeInfo>,
     ) -> SqlResult<Option<Arc<DomainConstraints>>> {
         let Some(declared) = declared else { return Ok(None) };
-        // The fields of a composite type may hold an older definition of the domain.
+        // Look up the current definition, because a composite type's field may still refer to an older definition of the domain.
         let current = self.view.type_info(declared.oid).cloned();
         let info = current.as_deref().unwrap_or(declared);
         let rules = self.domain_rules(info)?.filter(|rules| !rules.is_empty());

@@ -70,7 +70,8 @@ impl ForeignKeyLink {
             .collect()
     }
 
-    /// Converts a key of `old`, an earlier link of the same constraint, to the types that the parent's columns have now.
+    /// Converts a key that was extracted with `old`, an earlier binding of the same foreign key, to the current types of the
+    /// referenced columns.
     pub fn retyped_key(&self, old: &ForeignKeyLink, key: &[Datum]) -> SqlResult<Vec<Datum>> {
         let pairs = old.key.parent_columns.iter().zip(&self.key.parent_columns).zip(key);
         pairs
@@ -95,8 +96,8 @@ impl ForeignKeyLink {
         below.links.get(&leaf.oid).map(|link| &**link)
     }
 
-    /// Returns the links to all partitions of the referenced table. If an earlier release lost a partition bound, a row may be in
-    /// any of them.
+    /// Returns the links to all partitions of the referenced table. A referenced row may be in any partition, because an earlier
+    /// release could lose a partition's bound and then misroute rows.
     pub fn partition_links(&self) -> impl Iterator<Item = &ForeignKeyLink> + Send {
         self.below.iter().flat_map(|below| below.links.values()).map(|link| &**link)
     }
@@ -146,7 +147,7 @@ impl Binder<'_> {
         })
     }
 
-    /// Like `referential`, but includes only the foreign keys that `counts` accepts.
+    /// Like `foreign_key_graph`, but includes only the foreign keys for which `counts` returns true.
     pub fn filtered_foreign_key_graph(
         &mut self,
         table: &Arc<TableInfo>,

@@ -458,7 +458,8 @@ fn of_system(relation: &'static SystemRelation, table: &str) -> (Rel, Scope) {
     (Rel::System(relation), Scope { columns, ..Scope::default() })
 }
 
-/// Binds the arguments of the right side of a RIGHT or FULL join. They may reference enclosing queries, but not the left side.
+/// Supplies the outer references (`args`) of the right side of a RIGHT or FULL join. They may refer to enclosing queries; a
+/// reference to the left side is an error.
 fn without_left(right: Box<Rel>, args: Vec<Expr>, left: &[ScopeColumn]) -> SqlResult<Box<Rel>> {
     let mut columns = Vec::new();
     args.iter().for_each(|arg| arg.collect_columns(&mut columns));

@@ -110,7 +110,7 @@ impl<'a> InsertColumns<'a> {
         Ok(())
     }
 
-    /// Binds `values` in the scope `sight` and builds a full table row from them.
+    /// Binds `values`, resolving names in the given scope, and builds a full table row from them.
     pub(super) fn row(
         &self,
         binder: &mut Binder<'_>,

@@ -1,7 +1,7 @@
 //! Binds row locking clauses such as FOR UPDATE: which tables of a FROM clause are locked, in which mode, and where in the plan.
 //!
-//! The rows of a single table are locked during the scan. With a join or a sort, rows are locked above it as they are returned,
-//! and each table carries its row ID up in a hidden column.
+//! The rows of a single table are locked during the scan. With a join or a sort, a plan node above the join or sort locks the rows
+//! as they are returned, and each table passes its row IDs to that node in a hidden column.
 
 use std::collections::BTreeMap;
 
@@ -263,8 +263,9 @@ pub(super) fn is_hidden(column: &ScopeColumn) -> bool {
 }
 
 impl Binder<'_> {
-    /// Builds the row marks for locking or rechecking rows above FROM. Their columns follow the `at` visible output columns: first
-    /// the row IDs, then the other hidden columns of `scope`, whose indexes are also returned.
+    /// Builds the row marks ([`LockMark`]) with which rows are locked or rechecked after the FROM clause has been evaluated. The
+    /// marks' columns follow the `at` visible output columns: first the row IDs, then the other hidden columns of `scope`. Also
+    /// returns the indexes of those hidden columns.
     pub(super) fn lock_marks(
         &self,
         scope: &Scope,

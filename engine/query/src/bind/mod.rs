@@ -162,7 +162,8 @@ pub struct ScopeColumn {
     pub ty: SqlType,
     pub table_oid: u32,
     pub attnum: i16,
-    /// Whether the column is excluded from `*` and found only by a qualified name, as after a merge by USING.
+    /// Whether the column is excluded from `*` and found only by a qualified name, like an input column that JOIN ... USING has
+    /// merged.
     pub merged: bool,
 }
 
@@ -272,7 +273,8 @@ pub struct Binder<'a> {
     direct: usize,
     /// The most recent conflict between implicit collations, reported if the result is later sorted or grouped.
     disagreement: RefCell<Option<SqlError>>,
-    /// `session` is the role whose privileges apply to the statement, and `whose` the role for the part that is being bound.
+    /// `session` is the role whose privileges apply to the statement. The field `whose` is the role whose privileges apply to the
+    /// part being bound, such as a view's owner.
     session: privileges::PrivilegeRole,
     whose: privileges::PrivilegeRole,
     uses: RefCell<privileges::RequiredPrivileges>,

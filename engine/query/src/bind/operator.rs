@@ -238,8 +238,8 @@ impl Binder<'_> {
         if !a.is_comparable() || !b.is_comparable() {
             return Err(self.no_operator(symbol, a, b));
         }
-        // char(n) and varchar are compared as char(n), ignoring trailing spaces. char(n) and text are compared as text, where they
-        // count.
+        // char(n) and varchar are compared as char(n), which ignores trailing spaces. char(n) and text are compared as text, in
+        // which trailing spaces are significant.
         let is_padded = |ty: SqlType| ty.oid == oids::BPCHAR;
         let may_be_padded = |ty: SqlType| matches!(ty.oid, oids::BPCHAR | oids::VARCHAR);
         let ty = if (is_padded(a) && may_be_padded(b)) || (may_be_padded(a) && is_padded(b)) {

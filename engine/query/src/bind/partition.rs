@@ -104,14 +104,14 @@ impl RowConstraints {
         self.partition.as_ref().map_or(Ok(true), |membership| membership.is_satisfied_by(row))
     }
 
-    /// Returns the topmost partitioned ancestor that `counts` accepts.
+    /// Returns the topmost partitioned ancestor for which `counts` returns true.
     pub fn topmost_ancestor(&self, counts: impl Fn(&TableInfo) -> bool) -> Option<&PartitionAncestor> {
         let PartitionConstraint(levels) = self.partition.as_ref()?;
         levels.iter().rfind(|level| counts(&level.0.table))
     }
 
-    /// Routes a row from the topmost ancestor that `counts` accepts. Returns the leaf's OID and the row in the leaf's column
-    /// order.
+    /// Routes a row to a leaf partition, starting at the topmost ancestor for which `counts` returns true. Returns the leaf's OID
+    /// and the row in the leaf's column order.
     pub fn route_from_ancestor(
         &self,
         row: &[Datum],

@@ -31,7 +31,8 @@ struct RelationUse {
     needs: PrivilegeSet,
     /// The 1-based numbers of the columns used, each with the kind of access.
     columns: BTreeSet<(i16, ColumnUse)>,
-    /// The index of the use of the view through which this relation is written. If that use needs SELECT, so does this one.
+    /// If this relation is written through a view, the index of that view's `RelationUse`. If the view needs SELECT, so does this
+    /// relation.
     behind: Option<usize>,
     /// Whether the relation is written through a view. Reading its columns then needs SELECT only if the view is read.
     is_behind: bool,
@@ -56,7 +57,7 @@ enum Called {
 type BaseColumnMap = Vec<Option<usize>>;
 
 /// The chain of relations that a write passes through, from the named target down to the base table. Each entry holds the index of
-/// the relation's use, and a map from the previous relation's columns to its own (`None` for the identity).
+/// the relation's `RelationUse`, and a map from the previous relation's columns to this relation's (`None` if they are the same).
 #[derive(Debug, Clone, Default)]
 pub(super) struct WritePath(pub(super) Vec<(Option<usize>, Option<BaseColumnMap>)>);
 
@@ -146,7 +147,8 @@ impl Binder<'_> {
         self.uses.borrow().check(&self.view, self.session)
     }
 
-    /// Records that the effective role needs `needs` on a relation. Returns the index of the use, or `None` if checks are skipped.
+    /// Records that the effective role needs the privileges `needs` on a relation. Returns the index of the recorded
+    /// `RelationUse`, or `None` if checks are skipped.
     pub(super) fn use_relation(&self, oid: u32, needs: PrivilegeSet) -> Option<usize> {
         self.whose.map(|role| self.uses.borrow_mut().relation(oid, role, needs))
     }

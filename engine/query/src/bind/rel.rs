@@ -148,7 +148,8 @@ pub enum Rel {
         input: Box<Rel>,
         keys: Vec<(Expr, SqlType)>,
         calls: Vec<AggregateCall>,
-        /// The keys of groups that are returned even if the input is empty.
+        /// The keys of the groups that are returned even if the input is empty, such as the single group of an aggregate without
+        /// GROUP BY.
         always: Vec<Vec<Datum>>,
     },
     /// Computes window functions and appends one column for each. The input must already be sorted as the window requires.
@@ -293,8 +294,8 @@ impl Rel {
         found
     }
 
-    /// Returns the identity argument list with which this relation can become the right side of an `Apply`: each [`Expr::Outer`]
-    /// keeps its number.
+    /// Returns the arguments for an `Apply` that has this relation as its right side. They pass each outer reference
+    /// ([`Expr::Outer`]) through under its existing number.
     pub(crate) fn outer_arguments(&self) -> Vec<Expr> {
         (0..self.outer_count()).map(Expr::Outer).collect()
     }

@@ -8,7 +8,7 @@ use sextant_values::{RowShape, SqlType};
 use super::view::FunctionColumnOrigin;
 use super::{Binder, Scope};
 
-/// A field of a table's row type or of a composite type, as the current view sees it.
+/// A field of a table's row type or of a composite type, as the view being bound sees it.
 #[derive(Debug, Clone)]
 pub(super) struct VisibleField {
     /// The OID of the relation or type, and the 0-based column index.

@@ -1,7 +1,7 @@
 //! Binds set-returning functions, in FROM and in select lists.
 //!
-//! A call in a select list is collected during binding and replaced by [`Expr::SetReturning`]. All calls are then evaluated in lockstep
-//! below the projection. A call with another one in its arguments is evaluated one level above that one.
+//! A call in a select list is collected during binding and replaced by [`Expr::SetReturning`]. All calls are then evaluated in
+//! lockstep below the projection. If calls are nested, the outer call is evaluated one plan level above the inner call.
 
 use std::hash::BuildHasher;
 use std::sync::Arc;
@@ -260,8 +260,8 @@ impl Binder<'_> {
         result
     }
 
-    /// Registers the fields of an anonymous record so that the enclosing query can resolve them. The type modifier becomes a hash
-    /// of the fields, so another statement cannot misinterpret it.
+    /// Registers the fields of an anonymous record so that the enclosing query can resolve them. The record's type modifier is set
+    /// to a hash of the fields, so that another statement cannot mistake it for a record with different fields.
     pub(super) fn register_record_type(&mut self, row: &mut TypedExpr) {
         if row.ty.oid == oids::RECORD
             && let Some(shape) = self.shape_of(row)

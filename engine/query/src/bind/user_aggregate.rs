@@ -40,7 +40,7 @@ pub struct UserAggregate {
     pub oid: u32,
     plain: UserAggregateFunctions,
     with_moving_mode: Option<UserAggregateFunctions>,
-    /// Whether rows leave the window frame, so that moving-aggregate mode is used if available.
+    /// Whether the start of the window frame moves, so that moving-aggregate mode is used if the aggregate has one.
     moves: bool,
     /// The number of direct arguments, if this is an ordered-set aggregate.
     pub direct: Option<usize>,

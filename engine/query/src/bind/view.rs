@@ -124,8 +124,8 @@ impl DmlTarget {
         expr
     }
 
-    /// Like `over_table`, for an expression that also references other relations. `behind` locates their columns in the run-time
-    /// row.
+    /// Like `over_table`, for an expression that also references other relations. `behind` holds the expressions that read those
+    /// relations' columns from the run-time row.
     pub(super) fn over_row(&self, mut expr: Expr, behind: &[Expr]) -> Expr {
         if behind.is_empty() {
             return self.over_table(expr);
@@ -148,8 +148,8 @@ impl DmlTarget {
         self.through.as_ref()?.filter.clone()
     }
 
-    /// Whether any of the views is a security barrier, so that the rows it filters out must stay as hidden as with row-level
-    /// security.
+    /// Whether any of the views is a security barrier. The rows that such a view filters out must be hidden as strictly as with
+    /// row-level security.
     pub(super) fn is_behind_barrier(&self) -> bool {
         self.through.as_ref().is_some_and(|through| through.is_barrier)
     }
@@ -457,8 +457,8 @@ impl Binder<'_> {
         self.unfold(view, DmlKind::Update, false, (None, PrivilegeSet::NONE)).map(|_| ())
     }
 
-    /// Resolves an updatable view to its base table. `cascaded` means that an outer view's check option also applies to this one.
-    /// `used` holds the index of the view's use and the privileges that the statement needs.
+    /// Resolves an updatable view to its base table. `cascaded` means that an outer view's check option also applies to this view.
+    /// `used` holds the index of the view's entry in the required privileges, and the privileges that the statement needs.
     fn unfold(
         &mut self,
         view: &Arc<ViewInfo>,

@@ -278,7 +278,7 @@ impl OpenDatabase {
         }
     }
 
-    /// Returns the size of a database's pages in bytes. A volume's only database is charged with all pages in use.
+    /// Returns the size of a database's pages in bytes. If the volume has only one database, this is the size of all pages in use.
     pub async fn database_size(self: &Arc<OpenDatabase>, database: u32) -> SqlResult<u64> {
         let Some(listed) = self.catalog.view(None).database(database).cloned() else {
             return Ok(self.txns.bytes_in_use().await?);
@@ -291,7 +291,8 @@ impl OpenDatabase {
         Ok(bytes)
     }
 
-    /// Blocks new connections and waits until only `own` sessions remain. On timeout, returns the number of other sessions.
+    /// Blocks new connections and waits until no more than `own` sessions (the caller's) remain. On timeout, returns the number of
+    /// other sessions.
     pub async fn block_connections(self: &Arc<OpenDatabase>, own: usize) -> Result<ConnectionBlock, usize> {
         self.users.count.lock().kept_out += 1;
         let kept = ConnectionBlock(self.clone());

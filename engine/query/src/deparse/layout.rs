@@ -10,8 +10,8 @@ pub(super) const CONTINUATION_INDENT: i32 = 4;
 const INDENT_LIMIT: i32 = 40;
 
 impl Deparser<'_> {
-    /// Starts a new line with `word`. The indentation changes by `before` ahead of the line and by `after` following it. `plus`
-    /// indents this line only.
+    /// Starts a new line with `word`. `before` is added to the indentation level before the line is started, and `after` is added
+    /// afterwards. `plus` is extra indentation for this line only.
     pub(super) fn line(&mut self, word: &str, before: i32, after: i32, plus: i32) {
         self.indent += before;
         self.drop_blanks();

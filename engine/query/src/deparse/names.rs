@@ -63,7 +63,7 @@ impl Deparser<'_> {
             taken.insert(name.clone(), 0);
             entry.name = Some(name);
         }
-        // A merged column that belongs to neither input can only be referenced without a table name.
+        // A merged join column that is computed from both inputs can only be referenced without a table name.
         let is_neither = |entry: &RangeEntry| {
             let merged = entry.join().filter(|_| !entry.has_alias).map_or(0, |join| join.using.len());
             entry.columns.iter().take(merged).any(|column| column.source_side.is_none())

@@ -55,7 +55,7 @@ impl Deparser<'_> {
     }
 }
 
-/// Returns a function's `NEXT_POLL_TIMEOUT` or `BEGIN ATOMIC` body, or `None` if the body is stored as a string.
+/// Returns a function's `RETURN` or `BEGIN ATOMIC` body, or `None` if the body is stored as a string.
 pub(crate) fn body(
     cx: &EvalCx<'_>,
     state: &Arc<CatalogSnapshot>,

@@ -199,7 +199,7 @@ pub enum PendingCall {
     ExportSnapshot,
     /// Run `crypt` on a password and a salt, which may take seconds.
     Crypt(String, String),
-    /// Get the transaction ID under which rows are currently written.
+    /// Get the transaction ID with which the current statement's row versions are stamped (their `xmin`).
     WriteId,
     /// Perform a large-object operation.
     LargeObject(LargeObjectOp),

@@ -1,7 +1,8 @@
 //! Calls of user-defined routines.
 //!
 //! A function whose body is a single expression is evaluated inline. Any other routine runs asynchronously, like a correlated
-//! subquery: evaluation requests the call ([`Wanted::Routine`]) and is retried when the result is available.
+//! subquery: evaluation requests the call ([`PendingCall::Routine`](super::PendingCall::Routine)) and is retried when the result
+//! is available.
 
 use std::borrow::Cow;
 use std::sync::Arc;

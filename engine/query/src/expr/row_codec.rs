@@ -199,7 +199,7 @@ impl<'b> Rest<'b> {
                 key: self.string()?.into(),
                 name: self.text()?.into(),
                 of: self.text()?.into(),
-                // The label is already in use as a value.
+                // The label was already in use as a value when the row was encoded, so it need not be treated as newly added.
                 fresh: false,
             })),
             16 => Datum::Uuid(self.fixed()?),

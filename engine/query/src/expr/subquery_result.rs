@@ -5,7 +5,7 @@ use sextant_values::{Datum, SqlError, SqlResult, SqlType, key};
 
 /// The maximum number of distinct values that are also retained as datums, for index lookups.
 const FEW: usize = 10_000;
-/// The retained datums may use at most 1/N of the list's memory budget.
+/// The retained datums may use at most `1 / FEW_PART` of the list's memory budget.
 const FEW_PART: usize = 8;
 /// The memory overhead of one retained datum, in bytes.
 const OVERHEAD: usize = size_of::<Datum>();
@@ -15,7 +15,8 @@ const OVERHEAD: usize = size_of::<Datum>();
 pub enum SubqueryResult {
     Value(Datum),
     List(Box<ValueList>),
-    /// The subquery failed. The error is raised only if the result is used, because a CASE may guard against it.
+    /// The subquery failed. The error is raised only if the result is used, because the subquery may be in a CASE branch that is
+    /// never taken.
     Failed(Box<SqlError>),
 }
 

@@ -270,7 +270,7 @@ pub fn large_object_memo_key(wish: &LargeObjectOp) -> MemoKey {
     (4, wish.fingerprint())
 }
 
-/// The memo key of the lookup of an already assigned transaction ID. This key and the next use OIDs that no routine has.
+/// The memo key of the lookup of an already assigned transaction ID. It uses an OID that no routine has.
 pub const ASSIGNED_XID_MEMO_KEY: MemoKey = (2, Vec::new());
 pub const CURRENT_SNAPSHOT_MEMO_KEY: MemoKey = (3, Vec::new());
 

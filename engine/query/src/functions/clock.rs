@@ -29,7 +29,7 @@ fn random(bytes: &mut [u8]) -> SqlResult<&[u8]> {
     Ok(bytes)
 }
 
-/// Implements `pgp_sym_encrypt`. The arguments are the text or bytes, a password and optional options.
+/// Implements `pgp_sym_encrypt`. The arguments are the text or bytes, a password and, optionally, a string of options.
 fn encrypted(cx: &crate::expr::EvalCx<'_>, a: &[Datum]) -> SqlResult<Datum> {
     volatile_memo::memoize_volatile(cx, "pgp_sym_encrypt", || {
         let mut chance = [0; pgp::RANDOM_BYTES];

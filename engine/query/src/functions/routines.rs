@@ -145,7 +145,7 @@ fn definition(cx: &EvalCx<'_>, routine: &RoutineInfo) -> SqlResult<String> {
     Ok(text)
 }
 
-/// Formats a SQL-standard function body (`NEXT_POLL_TIMEOUT` or `BEGIN ATOMIC`). Returns `None` for any other body.
+/// Formats a SQL-standard function body (`RETURN` or `BEGIN ATOMIC`). Returns `None` for any other body.
 pub fn format_sql_body(names: &NameResolver<'_>, routine: &RoutineInfo) -> Option<String> {
     let RoutineBody::Statements(statements, is_return) = &routine.body else { return None };
     let shown = |text: &String| match stored_expr::parse_stored_query(text) {

@@ -38,7 +38,7 @@ pub(super) static ALL: &[SessionFunction] = &[
     function!(volatile "pg_jit_available", [] -> BOOL, |_, _| Ok(Datum::Bool(false))),
     // The server logs to standard error, so there is no log file.
     function!(volatile "pg_current_logfile", [] -> TEXT, |_, _| Ok(Datum::Null)),
-    // The binder computes the real answer. This fallback reports the default collation.
+    // The binder normally replaces this call with the argument's collation. This fallback reports the default collation.
     Function {
         strict: false,
         ..function!(stable "pg_collation_for", [ANY] -> TEXT, |_, _| Ok(Datum::text("\"default\"")))

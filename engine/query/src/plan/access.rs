@@ -120,8 +120,9 @@ pub struct IndexAccess {
 }
 
 impl IndexAccess {
-    /// Whether every column of a unique index is fixed, so that each key normally finds one row. A snapshot may see more if it is
-    /// older than the index, or older than the deletion of a key that its own transaction has inserted again.
+    /// Whether every column of a unique index is fixed, so that each key normally finds one row. A snapshot may see several rows
+    /// with one key if it is older than the index, or if another transaction deleted the key after the snapshot was taken and the
+    /// snapshot's own transaction then inserted the key again.
     pub(crate) fn is_point(&self) -> bool {
         self.index.is_always_unique() && self.fixed.len() == self.index.columns.len()
     }
@@ -180,7 +181,8 @@ impl IndexAccess {
 
     fn ordering(&self) -> Ordering {
         let several = self.fixed.last().is_some_and(KeyValues::may_be_several);
-        // Multiple values are looked up in index order, so their column is still sorted.
+        // The last fixed column may have several values. It is then not constant, but still sorted, because the values are looked
+        // up in index order.
         let constant = self.fixed.len() - usize::from(several);
         let order = |o: KeyOrder| KeyOrder {
             descending: o.descending != self.backward,
@@ -266,7 +268,7 @@ fn best(table: &TableInfo, filters: &[Expr], order: &[OrderedBy], terms: &[Term<
         };
         let mut access = fit(index, terms);
         let gives_order = orient_for_order(&mut access, order);
-        // A partial index is smaller than the table.
+        // A partial index gets a bonus, because it covers fewer rows than the table has.
         let score = score(&access) + if has_all { 0 } else { 10 } + u32::from(gives_order);
         let is_better = |(other, found): &(u32, IndexAccess)| {
             // Between two indexes with equality keys, prefer the more selective one if statistics are available.

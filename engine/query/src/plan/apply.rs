@@ -1,5 +1,5 @@
-//! Plans LATERAL joins. The right side is planned with its outer references as constants, and so are the left values that join
-//! conditions compare it with.
+//! Plans LATERAL joins. When the right side is planned, its outer references are treated as constants, and so are the left side's
+//! values in the join conditions.
 
 use std::sync::Arc;
 

@@ -1,6 +1,6 @@
 //! Decorrelates scalar aggregate subqueries, such as `price < (SELECT avg(price) FROM t WHERE t.kind = outer.kind)`. If no index
-//! covers the correlation, the subquery's rows are grouped once by the correlated columns and joined. This computes groups that
-//! the query does not need, so it is done only if nothing in them can fail.
+//! covers the correlation, the subquery's rows are grouped once by the correlated columns and joined. This also computes groups
+//! that the query does not need, so it is done only if computing a group cannot raise an error.
 
 use sextant_values::{Datum, SqlType};
 
@@ -119,7 +119,7 @@ pub(super) fn as_grouped_join(condition: &Expr, width: usize) -> Option<GroupedJ
         Expr::Compare(_, _, pair) => is_strict(&pair.0, width) || is_strict(&pair.1, width),
         _ => false,
     };
-    // Above a left join, the condition is evaluated only for groups that match an outer row.
+    // Use a left join if the condition can fail, so that it is evaluated only for groups that match an outer row.
     let kind = if is_strict && !counts && !may_fail(&condition) { JoinKind::Inner } else { JoinKind::Left };
     let input = match Expr::and(own) {
         Some(condition) => Rel::Filter(Box::new(rows.clone()), condition),

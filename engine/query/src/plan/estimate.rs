@@ -268,8 +268,8 @@ fn of_join(left: &Plan, right: &Plan, join: &Join) -> Estimate {
     }
 }
 
-/// Returns the maximum number of left rows for which an adaptive join uses index lookups into a table of `rows` rows. See
-/// `exec/join`.
+/// Returns the maximum number of left rows for which an adaptive join uses index lookups into a table of `rows` rows. See the
+/// executor's `join` module.
 pub(super) fn max_lookup_rows(rows: f64) -> f64 {
     (rows * ROW / LOOKUP).min(10_000.0)
 }

@@ -18,7 +18,7 @@ pub(super) fn may_fail(expr: &Expr) -> bool {
 fn may_fail_as(expr: &Expr, ty: Option<SqlType>) -> bool {
     let is_numeric = ty.is_some_and(|ty| ty.oid == oids::NUMERIC);
     match expr {
-        // It has one result for all rows, so the choice of rows makes no difference.
+        // A stable expression has the same result for all rows, so evaluating it for additional rows cannot cause a new error.
         _ if expr.is_stable() => false,
         Expr::Column(_) => false,
         Expr::Compare(_, ty, pair) | Expr::Distinct(_, ty, pair) => {

@@ -66,7 +66,7 @@ fn compare_implies(given: ConstComparison<'_>, wanted: ConstComparison<'_>) -> b
     use Comparison as C;
     let ((what, op, value, ty), (other, other_op, bound, other_ty)) = (given, wanted);
     let (Expr::Const(value), Expr::Const(bound)) = (value, bound) else { return false };
-    // An equality carries over to any collation that has the same notion of equality.
+    // An equality under one collation also holds under any collation that treats the same strings as equal.
     let is_alike =
         ty.text_order() == other_ty.text_order() || (op == C::Eq && ty.has_same_equality(other_ty));
     if what != other || !is_alike || !same_kind(value, bound, ty, other_ty) {
@@ -105,7 +105,8 @@ mod tests {
             for bound in -2..=2 {
                 let said = implies(&[condition(op, 0)], &condition(other, bound));
                 let really = (-9..=9).filter(|n| holds(op, *n, 0)).all(|n| holds(other, n, bound));
-                // For integers, some true implications cannot be proved syntactically.
+                // Check only that every proved implication is true. For integers, some true implications cannot be proved
+                // syntactically.
                 assert!(really || !said, "{op:?} 0 => {other:?} {bound}");
             }
         }

@@ -36,7 +36,7 @@ impl Instrumentation {
         Instrumentation { timing, spill: spill.clone(), seen: Arc::default() }
     }
 
-    /// Returns the statistics of the node `place`, creating them on first use.
+    /// Returns the statistics of the plan node whose ID is `place`, creating them on first use.
     pub fn node_statistics(&self, place: usize) -> Arc<NodeStatistics> {
         let new = || {
             Arc::new(NodeStatistics {

@@ -32,7 +32,8 @@ pub(super) fn side(expr: &Expr, left_width: usize) -> Side {
     }
 }
 
-/// Extends the needed flags of the join's `given` output columns to the `width` columns of both inputs.
+/// Extends `needed`, which has one flag for each of the join's `given` output columns, to cover the `width` columns of both
+/// inputs.
 fn resized(needed: Option<Vec<bool>>, given: usize, width: usize) -> Vec<bool> {
     let mut needed = needed.unwrap_or_else(|| vec![true; given]);
     needed.resize(width, false);
@@ -52,7 +53,7 @@ pub(super) fn build(
     let (left_width, right_width) = (left.width(), right.width());
     let width = left_width + right_width;
     if on.as_ref().is_some_and(Expr::has_subplan) {
-        // A condition that can suspend must be evaluated in the right side of a nested loop.
+        // A condition that may wait for a subquery or routine must be evaluated in the right side of a nested loop.
         let args = right.outer_arguments();
         let plan = apply::build(Lateral { kind, left, right, args, on }, request);
         return RemappedPlan::whole(plan, if kind.outputs_left_only() { left_width } else { width });

@@ -41,7 +41,7 @@ fn is_of_table(rel: &Rel) -> bool {
 }
 
 /// Whether the scan's filter uses only indexed columns. Otherwise the scan might read most of the table in index order, which is
-/// the slowest way.
+/// slower than a sequential scan.
 fn is_decided_by_index(plan: &Plan) -> bool {
     let Plan::Scan(scan) = plan else { return false };
     let Some(access) = scan.access.index() else { return false };

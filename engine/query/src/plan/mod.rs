@@ -199,7 +199,8 @@ fn columns_of(keys: &[SortKey]) -> Ordering {
 /// What a parent node requires of the plan below it.
 #[derive(Debug, Clone, Default)]
 struct Request {
-    /// Conditions on its rows. Their columns need not be among the `needed` ones: the node that applies a condition asks for them.
+    /// The conditions that the rows must satisfy. Their columns need not be in `needed`, because the node that applies a condition
+    /// marks its columns as needed.
     filters: Vec<Expr>,
     /// The columns that the parent uses, or `None` for all.
     needed: Option<Vec<bool>>,
@@ -295,7 +296,8 @@ fn build(rel: Rel, mut request: Request) -> Plan {
         Rel::SingleRow => filtered(Plan::One, request.filters),
         Rel::Table { table, alias, locking, with_id } => scan(table, alias, (locking, with_id), request),
         Rel::Lock(input, marks) => {
-            // Outer filters stay above the lock, so the input holds exactly the conditions used for rechecks.
+            // The parent's filters stay above the lock node, so that its input has exactly the conditions to recheck for a
+            // concurrently updated row.
             let filters = std::mem::take(&mut request.filters);
             let inner = Request { order: request.order, ..Request::default() };
             let plan = Plan::Lock(Arc::new(build(*input, inner)), Arc::new(marks));
@@ -433,7 +435,7 @@ fn secured(input: Rel, condition: Expr, mut request: Request) -> Plan {
     let width = input.width();
     let asked = std::mem::take(&mut request.filters);
     asked.iter().chain([&condition]).for_each(|filter| request.mark(width, filter));
-    // A security barrier view may filter its rows anywhere in its own query.
+    // A security barrier view has no condition here (only TRUE), because its filters may be anywhere inside its own query.
     let is_table = matches!(input, Rel::Table { .. } | Rel::Partitions { .. });
     let is_barrier = !is_table && condition == Expr::Const(Datum::Bool(true));
     if !is_barrier {
@@ -548,7 +550,7 @@ fn project(input: Rel, mut exprs: Vec<Expr>, mut request: Request) -> Plan {
         if request.needs(n) || (!movable && expr.is_volatile()) {
             below.mark(width, expr);
         } else if !matches!(expr, Expr::Column(_)) {
-            // The inputs of an unused expression are not read, and it could fail on the NULLs that replace them.
+            // Replace an unused expression with NULL. Its input columns are not read and appear as NULL, which could make it fail.
             *expr = Expr::Const(Datum::Null);
         }
     }
@@ -587,8 +589,8 @@ fn has_only_columns(expr: &Expr) -> bool {
     !expr.is_volatile() && !expr.any(&mut |part| matches!(part, Expr::Aggregate(_)))
 }
 
-/// Moves the expressions that are volatile or may suspend into a projection over `input`, and replaces them with column
-/// references.
+/// Moves the expressions that are volatile, or may wait for a subquery or routine, into a projection over `input`, and replaces
+/// them with column references.
 fn precompute_in_projection<'e>(input: Rel, exprs: impl Iterator<Item = &'e mut Expr>) -> Rel {
     let width = input.width();
     let mut columns: Vec<Expr> = (0..width).map(Expr::Column).collect();

@@ -1,4 +1,4 @@
-//! Partition pruning. Constants exclude partitions at plan time, and values known only at run time (parameters, `prune_at_run_time()`) exclude
+//! Partition pruning. Constants exclude partitions at plan time, and values known only at run time (parameters, `now()`) exclude
 //! more.
 
 use std::cmp::Ordering;
@@ -84,7 +84,7 @@ impl Pruning {
 
     /// Prunes at run time. Returns whether each planned partition, in plan order, may contain matching rows.
     pub fn prune_at_run_time(&self, cx: &EvalCx<'_>) -> SqlResult<Vec<bool>> {
-        // An evaluation error is ignored here and raised by the row that needs the value.
+        // An evaluation error is ignored here. It is raised later, if the expression is evaluated for a row.
         let known = |expr: &Expr| expr.eval(&[], cx).ok().map(std::borrow::Cow::into_owned);
         Ok(self.planned.iter().map(|n| self.may_have(&self.of.parts[*n], &known)).collect())
     }

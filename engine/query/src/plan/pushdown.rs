@@ -12,8 +12,8 @@ pub(super) fn keeps_groups_whole(filter: &Expr, key_type: &dyn Fn(usize) -> Opti
     !columns.is_empty() && !filter.is_volatile() && treats_equals_alike(filter, key_type)
 }
 
-/// Whether `expr` has the same result for equal keys. Equal values may differ, as 1.0 and 1.00 do, so such a key may only be
-/// compared, and only by the grouping's equality.
+/// Whether `expr` has the same result for keys that compare as equal. Equal values need not be identical (1.0 and 1.00), so a key
+/// of such a type may appear only in comparisons that use the same equality as the grouping.
 fn treats_equals_alike(expr: &Expr, key_type: &dyn Fn(usize) -> Option<SqlType>) -> bool {
     let compared = |side: &Expr, ty: SqlType| match side {
         Expr::Column(n) if key_type(*n).is_some_and(|key| key.oid == ty.oid && key.has_same_equality(ty)) => {

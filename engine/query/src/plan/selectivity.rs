@@ -231,7 +231,7 @@ fn below(known: &ColumnStatistics, value: &Value) -> Option<f64> {
         common += rows;
         match order(other)? {
             Ordering::Less => share += rows,
-            // Count half, because it hardly matters whether the bound is inclusive.
+            // Count half of the rows that equal the bound, because it hardly matters whether the bound is inclusive.
             Ordering::Equal => share += rows / 2.0,
             Ordering::Greater => {}
         }

@@ -55,8 +55,8 @@ pub(super) fn as_join(condition: &Expr, width: usize) -> Option<AsJoin> {
     Some(AsJoin { kind, right, on: Expr::and(conditions)? })
 }
 
-/// Strips the nodes that do not affect whether the query returns rows. Also returns its first output column, which `wants_column`
-/// makes mandatory.
+/// Strips the nodes that do not affect whether the query returns rows. Also returns the expression of its first output column,
+/// which must be available if `wants_column` is set.
 fn stripped(rel: Rel, wants_column: bool) -> Option<(Rel, Option<Expr>)> {
     match rel {
         Rel::Project(input, exprs) => {

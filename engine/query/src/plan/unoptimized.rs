@@ -48,7 +48,7 @@ pub(super) fn build(rel: Rel) -> Plan {
             )
         }
         Rel::Window { input, windowing } => window(*input, windowing),
-        // SQL defines when volatile columns are computed, so the rewrites in `late` are not optional.
+        // SQL defines when volatile columns are computed, so the rewrites in `postpone_volatile` are not optional.
         Rel::Sort(input, keys) => match postpone_volatile::above_sort(*input, keys) {
             Rel::Sort(input, keys) => Plan::Sort(boxed(input), Arc::new(keys)),
             rel => build(rel),

@@ -1,4 +1,4 @@
-//! Restricts the original statement to the rows that no conditional INSTEAD rule takes over.
+//! Restricts the original statement to the rows that match no conditional INSTEAD rule.
 
 use std::collections::BTreeSet;
 

@@ -58,7 +58,7 @@ pub(crate) fn body_as_query(routine: &RoutineInfo) -> Option<Query> {
         },
         BodyKind::Block(_) if routine.volatility != Volatility::Immutable => None,
         BodyKind::Block(function) => {
-            // A recursive function would be expanded repeatedly.
+            // Do not inline a recursive function, because its body would be expanded repeatedly.
             let own_call = format!("{}(", routine.name);
             let text = case_expr::as_query(&function.block, routine.result.ty)
                 .filter(|text| !text.contains(&own_call))?;

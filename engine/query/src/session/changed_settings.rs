@@ -79,7 +79,8 @@ impl SettingsUndoLog {
         all.entry(name.to_ascii_lowercase()).or_insert_with(|| (SavedValue::of(ctx, name), true)).1 &= local;
     }
 
-    /// Ends the block. Its changes are undone if it has failed, and otherwise pass to the enclosing block of `ctx`.
+    /// Ends a block with EXCEPTION. If the block failed, its setting changes are undone. Otherwise they are added to the undo log
+    /// of the enclosing block in `ctx`.
     pub fn end_block(&self, ctx: &SessionContext, has_failed: bool) {
         for (name, (old, local)) in std::mem::take(&mut *self.0.lock()) {
             match &ctx.settings_undo_log {
@@ -133,7 +134,8 @@ pub(crate) fn routine_search_path<'c>(ctx: &'c SessionContext, setting: &str) ->
 #[must_use]
 pub struct SavedSettings(Vec<(String, SavedValue)>, u64);
 
-/// Applies a routine's SET clauses. They act like SET LOCAL, so that the transaction's own local settings still end with it.
+/// Applies a routine's SET clauses. They act like SET LOCAL, so that values set earlier with SET LOCAL still expire when the
+/// transaction ends.
 pub fn apply_routine_settings(
     ctx: &mut SessionContext,
     routine: &RoutineInfo,

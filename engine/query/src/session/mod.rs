@@ -274,8 +274,8 @@ pub struct SessionContext {
     triggers: u32,
     /// The event that fired the running event trigger.
     event: Option<Arc<CatalogEvent>>,
-    /// The number of setting changes that the running routine has applied. `routine_path` holds the routine's own `search_path`, with
-    /// that number at the time it was set.
+    /// The number of logged setting changes that the running routine has applied. `routine_path` holds the routine's own
+    /// `search_path`, together with the value that this counter had when the path was set.
     pub changes_seen: u64,
     pub(crate) routine_path: Option<(u64, Arc<str>)>,
     /// The settings undo log of the innermost block with EXCEPTION.
@@ -320,7 +320,7 @@ struct SharedSessionState {
 struct LastValues {
     by_sequence: BTreeMap<u32, i64>,
     last: Option<u32>,
-    /// The highest LSN at which a block of these sequence values was logged.
+    /// The highest LSN at which the reservation of any of these sequence values was logged.
     logged: Lsn,
 }
 
@@ -597,7 +597,7 @@ impl SessionContext {
         self.event.as_deref()
     }
 
-    /// Sets whether procedures may COMMIT, which requires a lone statement outside a transaction block.
+    /// Sets whether procedures may COMMIT. They may do so only if the statement is sent alone and outside a transaction block.
     pub fn set_may_end_transaction(&mut self, may_end: bool) {
         self.may_end_transaction = may_end;
     }

@@ -228,7 +228,7 @@ impl SessionContext {
         Ok(new)
     }
 
-    /// Like `set`, but a role change takes effect only with the next statement.
+    /// Like `apply_set`, but a role change takes effect only with the next statement.
     pub(crate) fn set_for_next_statement(
         &self,
         view: &CatalogSnapshot,

@@ -24,7 +24,8 @@ pub(super) const ALL: &[Definition] = &[
     ),
 ];
 
-/// Returns one row for each session that the role may see: its process ID followed by the columns from `said`.
+/// Returns one row for each session that the role may see: its process ID followed by the columns that the callback `said`
+/// computes.
 fn of_sessions(
     relation: &SystemRelation,
     seen: &SystemScanContext<'_>,

@@ -171,7 +171,7 @@ impl SystemRelation {
     fn shown(&self, stored: &[(&str, SqlType)], row: &[Datum]) -> SqlResult<Vec<Datum>> {
         let value = |(name, ty): &(&str, SqlType)| match stored.iter().position(|(stored, _)| stored == name)
         {
-            // The stored text is not an array: `relations::attributes` fills this column in.
+            // `attmissingval` is skipped because its stored text is not an array. `relations::attributes` fills it in.
             Some(n) if *name != "attmissingval" => converted(&row[n], *ty),
             _ => Ok(nothing(*ty)),
         };

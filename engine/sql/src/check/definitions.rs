@@ -48,7 +48,7 @@ pub(super) async fn check(cx: &mut Cx<'_>) -> SqlResult<Vec<Datum>> {
     let mut routines: Vec<&Arc<RoutineInfo>> = view.routines().collect();
     routines.sort_by_key(|routine| routine.oid);
     for routine in routines {
-        // A body that is a string is resolved at each call, as in PostgreSQL, so it may name what does not exist yet.
+        // As in PostgreSQL, a body given as a string is resolved at each call, so it may refer to objects that do not exist yet.
         let body = match routine.body {
             RoutineBody::Statements(..) => Box::pin(check_sql_body(cx.db, &ctx, cx.txn, routine)).await,
             _ => Ok(()),
@@ -77,7 +77,7 @@ impl Checker<'_> {
             Relation::View(view) if is_readable => {
                 self.bind(format!("view {name}"), drop, |mut binder| binder.bind_view_scan(view));
             }
-            // What depends on a broken column is not reported a second time.
+            // The table has a column that could not be loaded, which is already reported. Skip the definitions that depend on it.
             Relation::Table(table) if self.view.require_readable(table).is_err() => return,
             Relation::Table(table) => {
                 if let Some(view) = table.as_view().filter(|_| is_readable) {

@@ -42,7 +42,7 @@ pub(super) async fn check(
             is_indexed = is_indexed && has_entry(table, index, key, row.id, cx.snapshot).await?;
         }
         if index.unique && has_null == Some(false) {
-            // Of two rows that are both indexed, the later one is reported.
+            // If two rows with the same key are both in the index, report only the one with the higher row ID.
             let others = rows_with_key(table, index, &key, cx.snapshot).await?;
             if let Some(other) = others.into_iter().find(|other| *other < row.id || !is_indexed) {
                 let problem = format!(

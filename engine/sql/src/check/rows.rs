@@ -68,7 +68,8 @@ pub(super) async fn check(table: u32, first: i64, limit: i64, cx: &mut Cx<'_>) -
     Ok(vec![Datum::Int8(count), Datum::Null, as_json(findings)])
 }
 
-/// Separates an error that a row's values cause from one that ends the check, such as a cancellation or a failed read.
+/// Classifies an error. One that a row's values cause is returned as the inner `Err`. One that must end the check, such as a
+/// cancellation or a failed read, is returned as the outer `Err`.
 pub(super) fn violation<T>(outcome: SqlResult<T>) -> SqlResult<Result<T, SqlError>> {
     match outcome {
         Err(error) if !["22", "23", "P0"].iter().any(|class| error.sqlstate.starts_with(class)) => Err(error),
@@ -81,7 +82,7 @@ impl CheckedTable {
     async fn lock(oid: u32, cx: &mut Cx<'_>) -> SqlResult<(CheckedTable, Snapshot)> {
         loop {
             let view = match cx.db.is_replica() {
-                // On a replica, only the calling statement has a catalog snapshot and a data snapshot from the same moment.
+                // On a replica, use the calling statement's catalog snapshot, because only that one matches the data snapshot.
                 true => cx.ctx.catalog_snapshot().cloned().unwrap_or_else(|| cx.db.catalog.view(None)),
                 false => cx.db.catalog.view(Some(cx.txn)),
             };

@@ -276,8 +276,8 @@ impl Ddl<'_> {
         }
         self.must_be_member(owner)?;
         if !self.view().has_database_list() {
-            // Create the templates in a separate transaction first, because this one could not read templates that it had created
-            // itself.
+            // Create the template databases first, in a separate transaction, because the current transaction could not read
+            // templates that it had created itself.
             self.db.create_database_list(&self.ctx.session().database).await?;
         }
         self.lock_databases().await?;

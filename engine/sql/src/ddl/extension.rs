@@ -27,7 +27,7 @@ impl Ddl<'_> {
         let Some(extension) = Extension::by_name(name) else {
             let message = format!("extension \"{name}\" is not available");
             return Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message)
-                .hint("pg_available_extensions lists those that are."));
+                .hint("The view pg_available_extensions lists the available extensions."));
         };
         let namespace = match &create.schema {
             Some(schema) => self.view().namespace(schema).ok_or_else(|| undefined_schema(schema))?,

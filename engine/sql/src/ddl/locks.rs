@@ -82,7 +82,8 @@ impl Ddl<'_> {
             }
             taken => taken.map(|()| false),
         }?;
-        // Do not discard completed work because of concurrent DDL that held no conflicting lock.
+        // Retry after concurrent DDL only if this new lock had to wait or the attempt has changed nothing yet. DDL that held no
+        // conflicting lock is no reason to discard completed work.
         let is_unchanged =
             self.attempt.is_some_and(|at| at.changes == self.db.catalog.change_count(self.txn));
         if self.txn.lock_mark() > held && (has_waited || is_unchanged) && self.has_concurrent_ddl() {

@@ -228,7 +228,8 @@ pub(super) fn missing(name: &str, on: &str) -> SqlError {
 }
 
 impl Ddl<'_> {
-    /// Fails with 0A000 if a future partition or child table has a row-level trigger with transition tables.
+    /// Fails with 0A000 if `table`, which is about to become a partition or child table, has a row-level trigger with transition
+    /// tables.
     pub(super) fn refuse_transitions(
         &mut self,
         table: &TableInfo,

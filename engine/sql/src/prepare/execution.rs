@@ -36,7 +36,8 @@ pub struct Execution {
     worked: Option<Duration>,
     /// The calling statement's snapshot, if this statement runs inside a non-volatile function.
     seen: Option<Snapshot>,
-    /// The statement in which a query with a locking clause began. A cursor's later fetches lock rows as of that statement.
+    /// For a query with a locking clause, the saved state of the statement that started it. A cursor's later fetches lock rows as
+    /// of that statement.
     opened_in: Option<SuspendedStatement>,
 }
 
@@ -282,8 +283,8 @@ impl Execution {
 
     /// Takes the locks and the snapshot, and replans if the catalog has changed.
     async fn begin_on_writer(&mut self, txn: &mut Transaction) -> SqlResult<()> {
-        // Take the transaction's snapshot early, with two exceptions. After LOCK TABLE, a transaction must see what it waited for.
-        // DDL needs a snapshot that includes every catalog change.
+        // Take the transaction's snapshot before waiting for locks, except for LOCK TABLE and DDL. After LOCK TABLE, a transaction
+        // must see the commits that it waited for. DDL needs a snapshot that includes every catalog change.
         if matches!(
             self.prepared.task,
             Task::Query(_)

@@ -81,7 +81,8 @@ impl Runner<'_> {
                 let holds = self.declared(one.id, ty)?;
                 let slot = Slot { not_null: *not_null, ..Slot::new(&one.name, holds, Datum::Null) };
                 let place = self.frame.slots.len();
-                // Name the variable only afterwards, so that in its default the name refers to an outer variable.
+                // Add the variable's name to the scope only after evaluating its default, so that the same name in the default
+                // refers to an outer variable.
                 self.frame.slots.push(Slot { not_null: false, ..slot.clone() });
                 if let Some(default) = default {
                     match &slot.holds {

@@ -12,10 +12,10 @@ use super::plans::FragmentPlan;
 use super::runner::Runner;
 use crate::routines::plain_cx;
 
-/// Marks the plan cache IDs under which the constraints of a type are cached. The other bits are the type's OID.
+/// The flag bit of the plan cache IDs under which a type's constraints are cached. The other bits are the type's OID.
 const TYPE_RULES_ID: u32 = 1 << 31;
 
-/// Constraints by the position of the field or result column that must satisfy them.
+/// Domain constraints, each paired with the position of the field or result column that must satisfy them.
 pub(super) type FieldRules = Vec<(usize, Arc<DomainConstraints>)>;
 
 impl Runner<'_> {
@@ -61,8 +61,9 @@ impl Runner<'_> {
         Ok(all)
     }
 
-    /// Returns the constraints to check on the rows of a query that become the result. A value that is read from a column of the
-    /// same domain is not checked again, because it may be NULL after an outer join. Neither is a whole row of the result type.
+    /// Returns the constraints to check on query rows that become the routine's result. A value that is read from a column of the
+    /// same domain is not checked again, because it may be NULL after an outer join. A whole row that already has the result type
+    /// is not checked either.
     pub(super) fn query_result_rules(&mut self, columns: &[Column]) -> SqlResult<FieldRules> {
         let mut all = self.result_rules()?;
         if all.is_empty()

@@ -55,7 +55,8 @@ pub(super) fn coerce_value(
     coerce_length(decode_text(&text, to, &formatting)?, to, false)
 }
 
-/// Compares session states by value too, because a routine with its own settings or role gets a new state for each call.
+/// Whether two session states are the same. They are compared by value as well as by pointer, because a routine with its own
+/// settings or role gets a new state for each call.
 fn is_same(one: &Arc<SessionInfo>, other: &Arc<SessionInfo>) -> bool {
     Arc::ptr_eq(one, other) || one == other
 }

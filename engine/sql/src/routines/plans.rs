@@ -16,7 +16,8 @@ use crate::PreparedPlan;
 /// The maximum number of cached plans. The cache is cleared when it is full.
 const PLANS_MAX: usize = 4000;
 
-/// A cache key: the number of a routine's compiled code, and the ID of a fragment in it.
+/// A cache key: the number that identifies a routine's compiled code, and the ID of a statement, expression or declaration in that
+/// code.
 pub(super) type PlanKey = (u64, u32);
 
 /// A session's cache of plans for routine statements and expressions.

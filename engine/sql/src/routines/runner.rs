@@ -59,7 +59,7 @@ pub(super) struct Runner<'a> {
     pub(super) caught: Vec<SqlError>,
     /// Whether the propagating error already has this routine's context line.
     pub(super) has_error_context: bool,
-    /// Whether the routine has just started a new transaction and at most set its modes.
+    /// Whether the routine has just started a new transaction and has done nothing in it except, possibly, SET TRANSACTION.
     pub(super) has_just_begun: bool,
     /// The routine's name as shown in error context.
     pub(super) name: String,
@@ -102,8 +102,8 @@ impl ResultSpec {
     }
 }
 
-/// Calls a routine. If `rows` is `Some`, the result is returned as rows, with the column definition list of the calling statement
-/// if it has one.
+/// Calls a routine. If `rows` is `Some`, the result is returned as rows, and the inner option holds the calling statement's column
+/// definition list, if any.
 pub(super) async fn run(
     callee: &Arc<Callee>,
     args: Vec<Datum>,

@@ -35,7 +35,8 @@ impl Runner<'_> {
         self.ctx.settings_undo_log.replace(Arc::default())
     }
 
-    /// Ends the recording. The block's changes are undone now if it failed, or otherwise if the enclosing block fails.
+    /// Stops recording changed settings for a block with EXCEPTION. If the block failed, its changes are undone now. Otherwise
+    /// they are undone only if the enclosing block fails.
     pub(super) fn release_settings(&mut self, around: Option<Arc<SettingsUndoLog>>, has_failed: bool) {
         let Some(own) = std::mem::replace(&mut self.ctx.settings_undo_log, around) else { return };
         own.end_block(&self.ctx, has_failed);

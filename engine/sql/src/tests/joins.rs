@@ -218,7 +218,7 @@ async fn what_fits_in_part_stays_in_part() {
     let sql = "select count(*) from l full join l r on l.id = r.id";
     assert_eq!(c.sql(sql).await, "5000");
     let held = c.db.spill.peak();
-    // With memory only a tenth too small, the join must not spill both inputs completely.
+    // If the memory limit is only 10% below what the join needs, the join must not spill both inputs completely.
     let mut less = with_memory(&c.db, (held * 9 / 10) >> 10);
     assert_eq!(less.sql(sql).await, "5000");
     let some = c.db.spill.bytes();

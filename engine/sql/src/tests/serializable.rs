@@ -1,5 +1,5 @@
-//! Tests of predicate locking under SERIALIZABLE. Two transactions read and write crosswise, and one must fail exactly when each
-//! wrote something that the other read or searched for.
+//! Tests of predicate locking under SERIALIZABLE. Two concurrent transactions each read and write. One must fail if and only if
+//! each wrote something that the other read or searched for.
 
 use super::*;
 

@@ -126,7 +126,7 @@ async fn windows_and_sorted_aggregates_are_the_same_with_little_memory() {
         assert!(tight.sql(sql).await == wanted, "{sql}");
         assert!(db.spill.bytes() > 2 * SMALL, "{sql} spilled {} bytes", db.spill.bytes());
     }
-    // Running window values need no memory for earlier rows.
+    // Window functions that compute running values need not keep earlier rows in memory.
     let db = Database::open(store.crash(), 32 << 20).await.unwrap();
     let mut tight = with_memory(&Client::new(&db), "64kB");
     let running =

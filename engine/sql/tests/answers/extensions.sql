@@ -15,7 +15,7 @@ create extension no_such_extension;
 --! 0A000 extension "no_such_extension" is not available
 --- DETAIL: Could not open extension control file "/usr/share/postgresql/15/extension/no_such_extension.control": No such file or directory.
 --- HINT: The extension must first be installed on the system where PostgreSQL is running.
---+ HINT: pg_available_extensions lists those that are.
+--+ HINT: The view pg_available_extensions lists the available extensions.
 
 select extname from pg_extension order by 1;
 --> pgcrypto

@@ -43,7 +43,7 @@ pub fn parse(text: &str) -> Result<Rules, Vec<HbaParseError>> {
 pub(super) fn rule(line: usize, fields: &[Field]) -> Result<Rule, String> {
     if let Some(file) = fields.iter().flatten().find_map(|word| word.strip_unquoted_prefix('@')) {
         return Err(format!(
-            "names in another file (\"@{file}\") are not supported: write them into the line"
+            "names in another file (\"@{file}\") are not supported: list the names in the rule itself"
         ));
     }
     let mut fields = fields.iter();
@@ -107,7 +107,7 @@ fn method(name: &str, kind: &str) -> Result<Method, String> {
         "peer" => Method::Peer,
         "ident" | "gss" | "sspi" | "ldap" | "radius" | "pam" | "bsd" => {
             return Err(format!(
-                "authentication method \"{name}\" is not supported; there are trust, reject, scram-sha-256, md5, password and cert"
+                "authentication method \"{name}\" is not supported; the supported methods are trust, reject, scram-sha-256, md5, password and cert"
             ));
         }
         other => return Err(format!("invalid authentication method \"{other}\"")),
@@ -211,13 +211,13 @@ host    replication     all             ::1/128                 scram-sha-256
             "line 6: host names are not supported, and \"db.example.com\" is not an IP address",
             "line 7: invalid authentication method \"krb5\"",
             "line 8: cert authentication is only supported on hostssl connections",
-            "line 9: authentication method \"ldap\" is not supported; there are trust, reject, scram-sha-256, md5, password and \
+            "line 9: authentication method \"ldap\" is not supported; the supported methods are trust, reject, scram-sha-256, md5, password and \
              cert",
             "line 10: multiple values specified for host address",
             "line 11: clientcert can only be configured for \"hostssl\" rows",
             "line 12: user name maps are not supported",
             "line 13: authentication option not in name=value format: what",
-            "line 14: names in another file (\"@admins\") are not supported: write them into the line",
+            "line 14: names in another file (\"@admins\") are not supported: list the names in the rule itself",
         ];
         assert_eq!(told, expected);
         assert_eq!(parse("# nothing\n").expect_err("empty")[0].cause, "contains no entries");

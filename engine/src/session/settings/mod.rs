@@ -238,7 +238,8 @@ impl Settings {
         }
     }
 
-    /// Stores the transaction modes in their settings. This does not advance the generation, because nothing is derived from them.
+    /// Stores the transaction modes in the corresponding settings. This does not advance [`Settings::generation`], because no
+    /// cached value is derived from them.
     pub fn show_modes(&mut self, modes: TransactionModes) {
         if self.modes.replace(modes) != Some(modes) {
             let known = |(name, value)| Some((Key::Known(table::find(name)?), Cow::Borrowed(value)));

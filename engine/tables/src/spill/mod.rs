@@ -54,7 +54,7 @@ static BYTES_NOW: LazyLock<IntGauge> = LazyLock::new(|| {
 #[derive(Debug)]
 pub struct Spill {
     dir: PathBuf,
-    /// The parent, whose counters include this one's usage.
+    /// The parent `Spill`, whose counters include this one's usage.
     whole: Option<Arc<Spill>>,
     /// The most memory that any one operator has used so far, in bytes.
     peak: AtomicUsize,
@@ -181,8 +181,8 @@ impl Budget {
         Budget { spill: spill.clone(), limit, held: 0, peak: 0, eager: None }
     }
 
-    /// Makes the budget full from its first byte, so that tests reach temporary files with a few rows. It then allows up to a
-    /// quarter of all bytes charged so far, so the number of runs grows with the logarithm of the input.
+    /// Makes the budget count as full from its first byte, so that tests spill to disk with only a few rows. The effective limit
+    /// then grows to a quarter of all bytes charged so far, so the number of runs is logarithmic in the input size.
     #[must_use]
     pub fn eager(mut self) -> Budget {
         self.eager = Some(0);

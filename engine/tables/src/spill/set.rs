@@ -184,7 +184,7 @@ impl KeySet {
 impl StoredSet {
     fn contains(&self, key: &[u8]) -> SqlResult<bool> {
         let hash = hash(key);
-        // Keys with this hash may start in the block before the first block that begins with it.
+        // Start one block before the first block that begins with this hash, because that earlier block may end with such keys.
         let from = self.firsts.partition_point(|first| *first < hash).saturating_sub(1);
         let mut cache = self.cache.lock();
         for n in from..self.firsts.len() {

@@ -15,7 +15,8 @@ use crate::txn::{Isolation, LockWait, Outcome, TableLock, TransactionSystem, Txn
 const INTERVAL: Duration = Duration::from_millis(200);
 /// The maximum number of candidates processed per table in one pass.
 const AT_ONCE: usize = 10_000;
-/// A full-table vacuum starts once this many candidates have overflowed the queue, if they also amount to a fifth of the table.
+/// A full-table vacuum starts once this many cleanup candidates have been dropped from the full queue, provided that they also
+/// amount to a fifth of the table.
 const LOST_MIN: u64 = 1000;
 
 /// A table and all of its indexes, as input to the cleaner.

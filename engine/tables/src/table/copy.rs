@@ -22,8 +22,8 @@ type History = Vec<(Header, Vec<u8>)>;
 
 impl Table {
     /// Returns a handle whose inserted rows are visible to every snapshot, for a tree that the caller's transaction has created.
-    /// The rows borrow the id of an old committed transaction from the table `witness`. If it has no such row, rows are inserted
-    /// normally.
+    /// The rows get the id of an old committed transaction, taken from a row of the table `witness`. If `witness` has no such row,
+    /// rows are inserted normally.
     pub async fn with_frozen_inserts(&self, witness: &Table) -> Result<Table, TxnError> {
         let (pool, horizon) = (self.system.pool(), self.system.horizon());
         let (rows, _) = copy_rows(pool, &witness.tree, Bound::Unbounded).await?;

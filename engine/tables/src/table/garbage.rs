@@ -32,7 +32,7 @@ pub(super) enum GarbageKind {
     Row,
     /// The index entry of a key that the row used to have, given as the index's OID and the key.
     Entry(u32, Vec<u8>),
-    /// Several such entries of one index.
+    /// The index entries of several keys that the row used to have in one index.
     Entries(u32, Vec<Vec<u8>>),
     /// The row's large values: one was replaced, or one was written and a rollback would orphan it.
     Values,

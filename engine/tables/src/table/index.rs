@@ -220,8 +220,8 @@ impl Index {
         self.wait_for_free_key(txn, table, key, row).await.map(drop)
     }
 
-    /// Waits until no other row has the key or may get it, or fails with a unique violation. Returns the key's mutex guard, and a
-    /// marker for detecting bulk insertions that ran since the check.
+    /// Waits until no other row has the key or may get it from an in-progress transaction, or fails with a unique violation.
+    /// Returns the key's mutex guard, and a marker for detecting bulk insertions that ran since the check.
     async fn wait_for_free_key<'t>(
         &self,
         txn: &mut Transaction,

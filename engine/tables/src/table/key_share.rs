@@ -59,7 +59,8 @@ impl Table {
                         let has_them = newer.as_ref().is_none_or(|newer| *newer == keys);
                         if !is_seen {
                             newer.get_or_insert(keys);
-                            // A later change by this same transaction must be reported to the caller.
+                            // Return false if this transaction itself changed the row after the snapshot, because the caller must
+                            // learn of that change.
                             return Ok(has_them && !snapshot.own.contains(header.txid));
                         }
                         stand = has_them;

@@ -21,7 +21,7 @@ use crate::spill::SortedReader;
 use crate::txn::version::Header;
 use crate::txn::{KeyRange, Outcome, Transaction, TxnError};
 
-/// The memory, in bytes, in which vacuum sorts the entries that an index should have.
+/// The memory limit, in bytes, for vacuum's sort of the entries that an index should have.
 const MEMORY: usize = 16 << 20;
 
 impl Index {

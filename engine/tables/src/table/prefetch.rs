@@ -15,7 +15,7 @@ const FIRST: usize = 4;
 const MOST: usize = 256;
 /// The number of leaves in one request. They become readable when that request completes, independently of other requests.
 pub(super) const REQUEST: usize = 64;
-/// The number of already scanned bulk-read leaves that stay cached, because an UPDATE or DELETE returns to the rows that its scan
+/// The number of already scanned leaves that a bulk read keeps cached, because an UPDATE or DELETE revisits the rows that its scan
 /// found.
 const BEHIND: usize = 32;
 
@@ -27,9 +27,9 @@ pub(super) struct ReadAhead {
     /// The number of leaves in the last prefetch. `unread` counts those that the scan has not reached.
     asked: usize,
     unread: usize,
-    /// The bulk-read leaves, which are cached only for this scan.
+    /// The leaves that are cached only for this scan, because it is a bulk read (see `is_bulk_read`).
     bulk_leaves: VecDeque<FrameLocation>,
-    /// Whether the scan has proved to be long, and its table is too large for the cache.
+    /// Whether the scan is a bulk read: it has proved to be long, and its table is too large for the cache.
     pub(super) is_bulk_read: bool,
     /// The first key beyond this scan's range. Later leaves belong to another worker, which may have finished with them.
     pub(super) end: Option<[u8; 8]>,

@@ -18,8 +18,9 @@ use crate::txn::{Outcome, Snapshot, TxId, TxnError};
 
 /// The number of requests in flight, chosen to keep the six nodes of a protection group busy.
 const REQUESTS: usize = 8;
-/// A scan's initial pushdown credit. A leaf that filtering shrinks by at least half earns one point, and any other costs two.
-/// Credit is capped at eight times this value; at zero, the scan returns to whole pages.
+/// The initial value of the score that decides whether pushdown pays off. A leaf that filtering shrinks by at least half adds one
+/// point, and any other leaf subtracts two. The score is capped at eight times this value; at zero, the scan goes back to reading
+/// whole pages.
 const CREDIT: usize = 2 * REQUEST;
 
 /// A request for the filtered pages of consecutive leaves.

@@ -13,7 +13,7 @@ use super::{Index, RowId, Table};
 use crate::txn::{KeyRange, Transaction, TxnError};
 use crate::yielding;
 
-/// A run that logs more than this many bytes may need several new pages.
+/// Free pages are prefetched for a bulk insertion that may log more than this many bytes, because it may need several new pages.
 const FEW_PAGES: u64 = 2 * PAGE_SIZE as u64;
 /// The number of entries passed to the tree at a time.
 const AT_ONCE: usize = 4096;

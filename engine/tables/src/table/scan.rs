@@ -29,7 +29,7 @@ pub struct TableScan {
     ahead: ReadAhead,
     /// The pushdown state, which replaces normal prefetching while storage nodes filter the leaves.
     selecting: Option<Box<PushdownScan>>,
-    /// Whether the caller has already been asked for its pushdown selection.
+    /// Whether the caller has already been asked which columns and conditions to push down.
     is_told: bool,
 }
 
@@ -89,8 +89,9 @@ impl TableScan {
         }
     }
 
-    /// Offers filter and column pushdown; call this before each batch. `wanted` is called once the table has proved too large for
-    /// the cache. From then on, rows that fail the selection's tests may be omitted, and unselected columns may be NULL.
+    /// Offers filter and column pushdown; call this before each batch. Once the table has proved too large for the cache, `wanted`
+    /// is called to get the columns and conditions. From then on, rows that fail the conditions may be omitted, and other columns
+    /// may be NULL.
     pub fn offer_pushdown(&mut self, wanted: impl FnOnce() -> Option<Arc<Selection>>) {
         self.offer_pushdown_with(false, wanted);
     }
@@ -157,7 +158,7 @@ impl TableScan {
                 entries.push(RowId(row), place);
             }
         };
-        let what = "storage returned a page excerpt that cannot be decoded";
+        let what = "storage returned a filtered page that cannot be decoded";
         let unpacked = excerpt.unpack(&selecting.selection, arena, enter);
         unpacked.map_err(|_| StorageError::Corrupt { page: table.tree.root, what })?;
         let next = excerpt.ids.end;

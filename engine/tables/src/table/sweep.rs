@@ -105,7 +105,8 @@ impl Sweep<'_> {
     fn last_keys(&self, row: RowId, value: &[u8], index: &Index) -> Step<Vec<IndexKey>> {
         let (header, last) = split(&self.table.tree, value)?;
         match index.keys(self.table, row, &header, last) {
-            // If the values are missing, a pass interrupted by a crash removed them, and it removed the entries first.
+            // If the row's large values are missing, an earlier pass removed them before a crash interrupted it. That pass had
+            // already removed the index entries.
             Err(StepInterruption::Failed(StorageError::Corrupt { .. })) if header.large => Ok(Vec::new()),
             keys => keys,
         }
@@ -133,7 +134,7 @@ impl Sweep<'_> {
         for name in names {
             match self.pool().run(|| self.table.system.outcome(name.0)).await? {
                 Outcome::InProgress => undecided = true,
-                // The writer updated its row before it ended, so the row read below reflects that update.
+                // The value's writer has ended, so the row that is read below already reflects that transaction's update.
                 Outcome::Committed(_) | Outcome::Aborted => decided.push(name),
             }
         }

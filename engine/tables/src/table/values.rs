@@ -29,9 +29,9 @@ use super::{RowId, Table};
 use crate::txn::{Transaction, TxId, TxnError};
 use crate::yielding;
 
-/// The size of a chunk in bytes. Two chunks fit in a leaf, even one that leaves a tenth free.
+/// The size of a chunk in bytes. Two chunks fit in a leaf, even if 10% of the leaf is kept free.
 const CHUNK: usize = 3600;
-/// In a table's tree, all smaller keys belong to rows.
+/// The first key of the large values in a table's tree. All smaller keys belong to rows.
 const FIRST: u64 = sextant_redo::excerpt::ROWS_END;
 /// The maximum size, in bytes, of a value from which an index computes keys.
 pub const MAX_INDEXED_VALUE_BYTES: usize = 256 << 10;
@@ -177,7 +177,8 @@ impl Table {
         Ok(())
     }
 
-    /// Copies the large values that the given row versions reference from another table, keeping their names.
+    /// Copies the large values that the given row versions reference from another table. Each value keeps its writer id and
+    /// number.
     pub(super) async fn copy_values(
         &self,
         row: RowId,

@@ -3,8 +3,9 @@
 //! A lock is held by a session or by its transaction. Both are the same owner in the lock table, so they never block each other,
 //! as in PostgreSQL. This module counts the acquisitions of each mode and scope.
 //!
-//! Invariant: a mode is in the lock table exactly while its count is nonzero. When a row's evaluation must wait for a lock, it
-//! restarts afterward. The locks that it already acquired become credits, so that the retry does not count them twice.
+//! Invariant: a mode is in the lock table exactly while its count is nonzero. When an expression must wait for a lock, its
+//! evaluation for the current row restarts afterward. The locks that it had already acquired are remembered as *credits*, so that
+//! the retry does not count them twice.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -136,7 +137,7 @@ impl SessionLocks {
         }
     }
 
-    /// Marks the end of a row's evaluation, which clears its credits.
+    /// Marks the end of a row's evaluation, and forgets the locks that were remembered for a retry of that row.
     pub fn finish_row(&self) {
         if self.used.load(Ordering::Relaxed) {
             let mut counts = self.counts.lock();

@@ -6,8 +6,8 @@ use sextant_pages::buffer::{BufferPool, StorageError};
 use sextant_pages::space::RootSlots;
 use sextant_redo::Lsn;
 
-/// The second that was last logged and the newest LSN at that time. The LSN stops the clock's own records from keeping an idle
-/// volume busy.
+/// The second that was last logged, and the end of the log at that time. Comparing with that LSN keeps a clock record from
+/// triggering the next one on an idle volume.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct LoggedTime {
     second: u32,

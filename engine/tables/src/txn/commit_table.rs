@@ -30,7 +30,8 @@ use super::{LockOwner, Outcome, TxId};
 const MARK: [u8; 8] = [page_type::FIRST_TXN, 0, 0, 0, b'C', b'M', b'T', b'B'];
 /// The flag of a slot that holds a top-level transaction's id instead of an LSN.
 const LINK: u64 = 1 << 63;
-/// The maximum number of subtransaction links per mini-transaction, including that of the commit record.
+/// The maximum number of subtransaction slots that one mini-transaction links to their top-level transaction. The limit also
+/// applies to the commit record.
 const LINKS_AT_ONCE: usize = 64;
 const SLOTS_AT: usize = 32;
 const IDS_PER_PAGE: u64 = ((PAGE_SIZE - SLOTS_AT) / 8) as u64;

@@ -13,7 +13,7 @@ use super::{Isolation, Transaction};
 struct Exported {
     name: String,
     pin: Weak<Pin>,
-    /// The LSN up to which the snapshot sees commits, if that is beyond the pin's LSN.
+    /// The LSN up to which the snapshot sees commits, if that is beyond the LSN at which the snapshot is registered.
     behind: Lsn,
 }
 

@@ -12,8 +12,8 @@ use std::time::{Duration, Instant};
 use parking_lot::Mutex;
 use sextant_redo::Lsn;
 
-/// How long after its last report a replica still holds back the minimum read point. After that, it must retry reads at a later
-/// point.
+/// How long after its last report a replica still holds back the minimum read point. After that, the replica may have to retry its
+/// page reads at a later LSN.
 const REPLICA_REPORT_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// The replicas registered with this writer, and the oldest LSNs that they need.
@@ -24,7 +24,7 @@ pub struct ReplicaRegistry(Mutex<State>);
 struct State {
     next: u64,
     joined: BTreeMap<u64, ReplicaReport>,
-    /// The highest reclamation horizon returned so far.
+    /// The highest result of [`ReplicaRegistry::horizon`] so far. Data needed only by older snapshots may already be reclaimed.
     given: Lsn,
 }
 

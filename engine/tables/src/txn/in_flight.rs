@@ -11,11 +11,11 @@ use std::task::{Context, Poll};
 use sextant_redo::Lsn;
 
 thread_local! {
-    /// Set by a commit that returns `Pending`, and taken when the outermost poll returns.
+    /// The LSN of the commit being awaited. A commit sets it when it returns `Pending`, and the outermost poll takes it.
     static AWAITED: Cell<Option<Lsn>> = const { Cell::new(None) };
 }
 
-/// Polls `work`. If it is pending in a commit whose record is in the log, also returns the LSN of that record.
+/// Polls `work`. If `work` is waiting for a commit whose record is already in the log, also returns the LSN of that record.
 pub fn poll_with_commit_lsn<F: Future>(
     work: Pin<&mut F>,
     context: &mut Context<'_>,
@@ -25,7 +25,8 @@ pub fn poll_with_commit_lsn<F: Future>(
     (poll, AWAITED.take())
 }
 
-/// Runs a commit. `logged` returns the LSN of its record once there is one.
+/// Awaits `commit`, and reports its LSN to [`poll_with_commit_lsn`] while it is pending. `logged` returns that LSN once the commit
+/// record is in the log.
 pub(super) async fn noted<F: Future>(commit: F, logged: impl Fn() -> Option<Lsn>) -> F::Output {
     let mut commit = pin!(commit);
     poll_fn(move |context| {

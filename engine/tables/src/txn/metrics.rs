@@ -38,10 +38,10 @@ fn gauge(name: &str, help: &str) -> IntGauge {
 impl Metrics {
     fn new() -> Metrics {
         Metrics {
-            commits: counter("sextant_engine_commits_total", "Transactions that wrote and committed"),
+            commits: counter("sextant_engine_commits_total", "Committed transactions that wrote data"),
             rollbacks: counter(
                 "sextant_engine_rollbacks_total",
-                "Transactions that wrote and were rolled back",
+                "Rolled-back transactions that wrote data",
             ),
             savepoint_rollbacks: counter(
                 "sextant_engine_savepoint_rollbacks_total",
@@ -62,7 +62,7 @@ impl Metrics {
             ),
             serializable_kept: gauge(
                 "sextant_engine_serializable_kept",
-                "SERIALIZABLE transactions tracked for conflicts (running, or overlapping a running one), sampled when the latest began",
+                "SERIALIZABLE transactions tracked for conflicts (running, or overlapping a running one), sampled when the most recent one began",
             ),
             undo_pages: gauge("sextant_engine_undo_pages", "Undo pages tracked by this engine"),
             oldest_snapshot_lag: gauge(

@@ -44,7 +44,8 @@ pub struct Transaction {
     pub(super) visible_lsn: Lsn,
     /// The snapshots that this transaction has exported.
     pub(super) exported: Vec<Arc<Pin>>,
-    /// Whether the transaction holds locks that others may have released, so that it must see their commits.
+    /// Whether the transaction has acquired a lock that an earlier holder may have released at commit. Its snapshots must then see
+    /// that commit, even if it is not durable yet.
     has_locked: bool,
     read_only: bool,
     /// Whether the transaction waits for a safe snapshot (DEFERRABLE).
@@ -64,7 +65,7 @@ pub struct Transaction {
     pub(super) attached: Vec<Box<dyn TransactionAttachment>>,
     /// The number of large values written so far.
     values: u32,
-    /// The number of transactions that preceded this one within the current statement.
+    /// The number of earlier transactions that the current statement has ended, as COMMIT in a procedure does.
     successions: u32,
 }
 
@@ -519,7 +520,7 @@ impl Transaction {
     }
 
     /// Returns a handle that later shows whether the commit record reached the log.
-    #[deprecated(note = "`poll_noting_commit` also covers commits inside a statement")]
+    #[deprecated(note = "use `poll_with_commit_lsn`, which also covers commits inside a statement")]
     #[must_use]
     pub fn commit_sign(&self) -> CommitLogStatus {
         CommitLogStatus(self.active.clone())
@@ -589,7 +590,7 @@ impl Transaction {
         if let Some(lsn) = commit {
             system.note_unlocked_commit(lsn);
         }
-        // This precedes waking the waiters, because they must see the new catalog.
+        // Notify the attached state before waking the waiters, because they must see the new catalog.
         for mut attached in self.attached.drain(..) {
             if let Some(lsn) = commit {
                 attached.committed(lsn);

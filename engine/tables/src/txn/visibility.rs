@@ -133,8 +133,8 @@ impl TransactionSystem {
         }
     }
 
-    /// Calls `f` on each version that is not rolled back, newest first, until it returns false. The caller must hold a registered
-    /// snapshot, and must stop at the first version committed at or below the horizon, or earlier.
+    /// Calls `f` on each version that is not rolled back, newest first, until `f` returns false. The caller must hold a registered
+    /// snapshot. `f` must stop no later than the first version that every snapshot sees (committed at or below the horizon).
     pub(crate) fn each_version(
         &self,
         tree: &Tree,

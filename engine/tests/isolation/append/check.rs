@@ -30,7 +30,7 @@ fn above(level: Level, other: Level) -> bool {
     level as u8 > other as u8
 }
 
-/// Whether two consecutive edges are not both anti-dependencies.
+/// Whether at least one of two consecutive edges is not an anti-dependency.
 fn apart(before: Kind, next: Kind) -> bool {
     !(before == Kind::Rw && next == Kind::Rw)
 }
@@ -86,7 +86,7 @@ mod self_test {
         check(txns, level).into_iter().map(|anomaly| anomaly.name).collect()
     }
 
-    /// Checks that the anomaly is reported at exactly the levels that forbid it.
+    /// Checks that the anomaly `name` in `txns` is reported at exactly the isolation levels in `levels`.
     fn planted(txns: &[Txn], name: &'static str, levels: &[Level]) {
         for level in [RC, RR, SER] {
             let wanted: &[&str] = if levels.contains(&level) { &[name] } else { &[] };

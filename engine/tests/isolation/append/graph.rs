@@ -91,7 +91,7 @@ impl Graph {
     /// Finds a cycle in which `follow(previous, next)` allows each pair of consecutive edge kinds. Returns its nodes, each with
     /// the kind of its outgoing edge.
     pub(super) fn cycle(&self, follow: impl Fn(Kind, Kind) -> bool) -> Option<Vec<(usize, Kind)>> {
-        // A state is a node and the kind of edge by which it was reached.
+        // A search state is a node together with the kind of edge by which the search reached it.
         let state = |node: usize, kind: Kind| node * 4 + kind as usize;
         let kind_of = |state: usize| [Kind::Ww, Kind::Wr, Kind::Rw, Kind::Time][state % 4];
         let next = |from: usize| -> Vec<usize> {

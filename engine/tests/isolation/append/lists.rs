@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, HashMap};
 
 use super::history::{Anomaly, End, Key, Level, Op, Txn, Value};
 
-/// Which transaction appended a value.
+/// Maps each appended value to the index of the transaction that appended it.
 pub(super) type Writers = HashMap<(Key, Value), usize>;
 
 /// The writer of each value and the append order of each list.

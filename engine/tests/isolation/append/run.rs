@@ -24,7 +24,8 @@ const SILENCE: Duration = Duration::from_secs(60);
 struct Run {
     /// The number of engines killed so far, and the current engine.
     stage: RwLock<(u64, Arc<TestServer>)>,
-    /// The number of kills. A commit acknowledged after this count has passed its engine's may be lost.
+    /// The number of kills started so far. If it changed since a transaction picked its engine, the commit may have been lost in
+    /// the kill, so its outcome counts as unknown.
     kills: AtomicU64,
     clock: AtomicU64,
     next: AtomicU64,

@@ -71,8 +71,8 @@ fn tag(name: &str) -> String {
     tag
 }
 
-/// Returns the options for the keywords that `icu_collator` does not read from the locale itself. The error is the first
-/// unsupported keyword.
+/// Returns the collator options for the keywords that `icu_collator` does not read from the locale itself. On failure, returns the
+/// first unsupported keyword.
 fn options(locale: &Locale) -> Result<CollatorOptions, String> {
     let mut options = CollatorOptions::default();
     for (key, value) in locale.extensions.unicode.keywords.iter() {

@@ -39,7 +39,8 @@ impl TextOrder {
     /// Byte order, which for UTF-8 equals code point order.
     pub const BYTES: TextOrder = TextOrder(0);
 
-    /// The order of type `"char"`, by byte value. It differs from text order because a byte above 127 is held as its octal escape.
+    /// The order of type `"char"`, by byte value. Text order would be wrong, because a byte above 127 is represented in memory by
+    /// its octal escape.
     pub const SINGLE_BYTE: TextOrder = TextOrder(u16::MAX);
 
     /// Returns ICU's order for a locale such as `de` or `de-u-co-phonebk`. A nondeterministic order does not break ties by bytes.

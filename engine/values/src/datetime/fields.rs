@@ -101,7 +101,7 @@ impl Fields {
         if fields.label.is_some() { Err(DateTimeParseError::Syntax) } else { Ok(fields) }
     }
 
-    /// Whether the remaining tokens can no longer be part of a date.
+    /// Whether no more date fields are expected: the date is complete, or the input is only a time of day.
     fn has_date(&self) -> bool {
         self.is_time_only || self.has_complete_date()
     }

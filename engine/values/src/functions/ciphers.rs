@@ -80,7 +80,7 @@ fn crypt(name: &str, a: &[Datum], encrypts: bool) -> SqlResult<Datum> {
     Ok(Datum::Bytea(data.into()))
 }
 
-/// Implements `pgp_sym_decrypt`. The arguments are the message, the password and optional options.
+/// Implements `pgp_sym_decrypt`. The arguments are the message, the password and, optionally, an options string.
 fn opened(a: &[Datum], as_text: bool) -> SqlResult<Datum> {
     pgp::decrypt(bytes(&a[0]), text(&a[1]), a.get(2).map_or("", text), as_text)
 }

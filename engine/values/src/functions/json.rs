@@ -220,7 +220,7 @@ fn to_json(cx: &CallContext<'_>, a: &[Datum]) -> SqlResult<Datum> {
     Ok(Datum::text(text))
 }
 
-/// Declares the functions that json and jsonb share. `$ty` is the type, followed by the function names.
+/// Declares the functions that json and jsonb share. Each entry is the type (`$ty`) followed by the SQL names of its functions.
 macro_rules! common {
     ($($ty:ident $element:literal $element_text:literal $field:literal $field_text:literal $path:literal $path_text:literal
        $type:literal $length:literal $strip:literal $populate:literal;)*) => {

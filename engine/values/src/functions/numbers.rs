@@ -61,7 +61,7 @@ fn column_size(value: &Datum, ty: SqlType) -> SqlResult<Datum> {
     args::int4_from_usize(len + if len < 127 { 1 } else { 4 })
 }
 
-/// The transition function `int2_sum` and `int4_sum`: adds a value to the running sum, skipping NULLs.
+/// Implements the transition functions `int2_sum` and `int4_sum`: adds a value to the running sum, skipping NULLs.
 fn summed(cx: &CallContext<'_>, a: &[Datum]) -> SqlResult<Datum> {
     match a {
         [before, Datum::Null] => Ok(before.clone()),

@@ -326,7 +326,7 @@ mod tests {
                 "$.n.m.datetime() ? (@ > \"2020-01-01\".datetime())",
                 "$.a ? (exists(@.b ? (@ == 7)) || @.b == 1)",
                 "$.a ? (!(@.b == 7))",
-                // This path returns the item `false`, so `@?` is true.
+                // This predicate is false, but it still yields an item (`false`), so `@?` is true.
                 "$.a == 9",
             ] {
                 assert!(leads(class, GinStrategy::FindsPath, &path(text), &document), "{class:?} {text}");

@@ -78,7 +78,7 @@ impl From<SqlError> for EvalError {
     }
 }
 
-/// The result of an evaluation step. The default payload is whether any item was found.
+/// The result of an evaluation step. By default, the value is whether any item was found.
 pub(super) type Outcome<T = bool> = Result<T, EvalError>;
 
 /// The collected result items, or `None` if only their existence matters.
@@ -129,8 +129,8 @@ impl<'s, 'a> Scope<'s, 'a> {
 }
 
 impl<'a> PathEvaluation<'a> {
-    /// Evaluates the path, and returns whether any item matched along with the items. With [`ResultMode::Any`], the list may be
-    /// incomplete. After a suppressed error, the flag is `None` and the list holds the items found so far.
+    /// Evaluates the path. Returns whether any item matched, and the list of matching items. With [`ResultMode::Any`], the list
+    /// may be incomplete. After a suppressed error, the first value is `None` and the list holds the items found so far.
     pub(crate) fn search(&self, wanted: ResultMode) -> SqlResult<(Option<bool>, Vec<Jsonb>)> {
         if !matches!(self.variables, Json::Object(_)) {
             let detail = "Jsonpath parameters should be encoded as key-value pairs of \"vars\" object.";

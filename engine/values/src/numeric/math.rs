@@ -86,7 +86,7 @@ impl Numeric {
         Ok(Numeric::finite(square.sqrt(), digits).round(result as i32))
     }
 
-    /// Estimates the weight of the first decimal digit of the natural logarithm.
+    /// Estimates the decimal exponent of the first digit of this number's natural logarithm.
     fn ln_weight(&self) -> i64 {
         let (Some((unscaled, _)), false) = (self.parts(), self.is_negative()) else { return 0 };
         let tenth = |n: i64| Numeric::finite(BigInt::from(n), 1);

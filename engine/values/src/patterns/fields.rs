@@ -81,7 +81,7 @@ pub(super) struct Field {
     pub(super) ordinal: Option<bool>,
 }
 
-/// The template patterns. Each name precedes its own prefixes, so that the longest match wins.
+/// The template patterns. A name is listed before any shorter name that is a prefix of it, so that the longest match wins.
 const NAMES: &[(&str, DateTimeField)] = &[
     ("A.D.", DateTimeField::Era { dots: true }),
     ("B.C.", DateTimeField::Era { dots: true }),

@@ -179,7 +179,7 @@ struct Writer<'p> {
     last: Option<usize>,
     /// The template position after which a trailing sign or closing bracket goes.
     end: usize,
-    /// Whether a digit has been written before the next group separator.
+    /// Whether the last digit position printed a digit. A group separator is printed only in that case.
     in_number: bool,
     out: String,
 }

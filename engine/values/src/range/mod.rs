@@ -160,7 +160,7 @@ impl Range {
         if self.bounds.is_some() { std::slice::from_ref(self) } else { &[] }
     }
 
-    /// Returns the union. If there is a gap between the ranges, `merges` includes it; otherwise it is an error.
+    /// Returns the union. A gap between the ranges is an error, unless `merges` is set, in which case the result includes the gap.
     pub(crate) fn union(&self, other: &Range, merges: bool) -> SqlResult<Range> {
         let (Some((a, b)), Some((x, y))) = (&self.bounds, &other.bounds) else {
             return Ok(if self.bounds.is_some() { self.clone() } else { other.clone() });

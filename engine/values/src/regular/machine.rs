@@ -20,8 +20,8 @@ pub(crate) struct Regex(Machine);
 
 #[derive(Debug)]
 enum Machine {
-    /// A linear-time engine. It prefers the first alternative, so an optional second engine finds the longest or shortest end of
-    /// the match.
+    /// A linear-time engine. It picks the first alternative that matches, so where the longest or shortest match is required, a
+    /// second engine finds the end of that match.
     Linear(regex::Regex, Option<Box<MatchEndFinder>>),
     Backtracking(fancy_regex::Regex),
 }

@@ -251,7 +251,7 @@ impl TsQuery {
         for _ in 0..u32::from_be_bytes(*count) {
             items.push(Item::take(&mut rest)?);
         }
-        // Read in reverse, operands precede their operator, and the left operand comes first.
+        // The items are in prefix order. In reverse, the operands therefore precede their operator, with the left operand first.
         let mut nodes: Vec<(usize, Node)> = Vec::new();
         for item in items.into_iter().rev() {
             let (below, node) = match item {

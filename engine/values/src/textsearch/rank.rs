@@ -94,7 +94,7 @@ fn nearness(distance: u16) -> f32 {
     (1.0 / (1.005 + 0.05 * f64::from(f32::from(distance) / 1.5 - 2.0).exp())) as f32
 }
 
-/// Returns the document length in words, as far as the stored positions show it.
+/// Returns the document length in words, estimated from the stored positions.
 fn length(vector: &TsVector) -> f64 {
     vector.lexemes().iter().map(|lexeme| lexeme.places.len().max(1)).sum::<usize>() as f64
 }
@@ -221,7 +221,8 @@ pub fn rank_cover_density(weights: &[f32; 4], vector: &TsVector, query: &TsQuery
         let count = last - first;
         let sum: f64 = spots[first..=last].iter().map(worth).sum();
         let (start, end) = (spots[first].place.position(), spots[last].place.position());
-        // Positions are capped at the maximum, so beyond it the number of words in between is unknown.
+        // Word positions are capped at a maximum. For words beyond the cap, the number of words in between is unknown, so estimate
+        // it.
         let between = usize::from(end - start).checked_sub(count).unwrap_or(count / 2);
         rank += (count + 1) as f64 / sum / (1 + between) as f64;
         let middle = f64::from(u32::from(start) + u32::from(end)) / 2.0;

@@ -217,7 +217,7 @@ fn lexemes(
     between: JoinOperator,
     (weights, prefix): (u8, bool),
 ) -> Subquery {
-    // Leading stop words are dropped, because they have no preceding word to be distant from.
+    // Leading stop words are dropped, because a phrase distance is measured from a preceding word, and there is none.
     let (mut whole, mut missing): (Option<Subquery>, u16) = (None, 0);
     let mut add = |part: Subquery| {
         whole = Some(match whole.take() {

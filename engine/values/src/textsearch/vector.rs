@@ -318,8 +318,8 @@ pub(super) fn write_word(word: &str, out: &mut String) {
     out.push('\'');
 }
 
-/// Parses a position list such as `1A,2`, and returns the remaining input. The error is true for position 0, and false for a
-/// syntax error.
+/// Parses a position list such as `1A,2`, and returns the remaining input. Fails with `Err(true)` for position 0, and with
+/// `Err(false)` for a syntax error.
 fn read_places<'t>(text: &'t str, places: &mut Vec<LexemePosition>) -> Result<&'t str, bool> {
     let mut rest = text;
     loop {

@@ -30,7 +30,7 @@ const TAG: usize = 16;
 /// The byte that marks the end of the plaintext and the start of the padding.
 const END: u8 = 0x80;
 
-/// Whether `stored` starts with the magic of an encrypted object. No unencrypted document or text object does.
+/// Whether `stored` starts with the magic of an encrypted object. No unencrypted document or text object starts with these bytes.
 pub(super) fn is_encrypted(stored: &[u8]) -> bool {
     stored.starts_with(&MAGIC_AND_VERSION)
 }

@@ -52,8 +52,8 @@ fn copies_of_an_encrypted_volume_lie_on_nodes_that_encrypt() {
     let volume = state.volume_info(volume.id).unwrap();
     assert_eq!((volume.pgs.len(), members(&volume).is_subset(&three)), (4, true));
 
-    // Replacement also uses only encrypting nodes: first one of the zone's three is free, then none, although an unencrypted node
-    // is.
+    // Replacement also uses only encrypting nodes. The first replacement takes the zone's spare encrypting node. The next finds
+    // none, although an unencrypted node is available.
     let old = volume.pgs[0].members[0].node;
     let new = state.choose_replacement_node((volume.id, PgId(0)), old, &all(&state)).unwrap();
     assert!(three.contains(&new));

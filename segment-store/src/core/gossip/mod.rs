@@ -147,7 +147,7 @@ pub struct Gossip {
     /// The minimum delay before the next request, even if data is missing. It limits the copy rate.
     pause: Duration,
     turn: usize,
-    /// The epochs under which the following fields were observed.
+    /// The epochs under which the values of the following fields were observed.
     under: Epochs,
     /// The highest SCL seen on a peer that was ahead of this segment.
     ahead: Lsn,
@@ -155,7 +155,7 @@ pub struct Gossip {
     in_vain: usize,
     /// Whether one of those replies came from a peer that is ahead but has discarded the needed log.
     log_gone: bool,
-    /// Whether the last step fetched log or started a page copy. If so, progress resets the count of unhelpful replies.
+    /// Whether the last step requested log or started a page copy. If the data then arrives, `in_vain` is reset.
     asks_anew: bool,
     /// Whether to fetch pages next. A page copy alternates between pages and log, because peers discard log over time.
     pages_next: bool,
@@ -179,8 +179,8 @@ impl Gossip {
         self.asked.is_none_or(|asked| now >= asked + interval)
     }
 
-    /// Whether a due exchange can be postponed on a node with `copies` segments, because this segment has not changed since its
-    /// peers agreed with it.
+    /// Whether a due gossip exchange can be postponed, because this segment has not changed since its peers last reported the same
+    /// state. `copies` is the number of segments on the node.
     #[must_use]
     pub fn can_postpone(&self, now: Duration, mine: &LocalState, copies: usize) -> bool {
         let (peers, epochs, scl) = self.agreed;
@@ -235,7 +235,8 @@ impl Gossip {
                 } else if mine.reach < known {
                     step
                 } else {
-                    // First sign of this lag: the writer's batch is most likely still in flight to this segment.
+                    // This is the first time that a peer is seen ahead, so the writer's batch is most likely still in flight to
+                    // this segment.
                     self.begin_round();
                     Step::Rest
                 }
@@ -258,8 +259,8 @@ impl Gossip {
         (self.in_vain, self.log_gone) = (0, false);
     }
 
-    /// Handles a peer that is not ahead, or cannot be compared now. Such replies are counted while some peer is known to be ahead.
-    /// If a full round finds no peer ahead, the segment stops trying to catch up to that LSN.
+    /// Handles a peer that is not ahead, or cannot be compared now. Such replies are counted while some other peer is known to be
+    /// ahead. If all peers have been asked and none is ahead any more, the segment stops trying to catch up to that peer's SCL.
     fn offered_nothing(&mut self, mine: &LocalState, peers: usize) {
         self.in_vain += 1;
         if self.ahead <= mine.reach || (self.in_vain >= peers && !self.log_gone) {
@@ -282,9 +283,10 @@ impl Gossip {
     pub fn on_progress(&mut self, now: Duration, pause: Duration) {
         (self.asked, self.pause) = (Some(now), pause);
         if std::mem::take(&mut self.asks_anew) {
-            // Reset the round only now, after data has arrived. If this peer had failed, the next one must be asked for pages
-            // immediately, since counting a full round again would select the same peer. Also, a peer's claim to have the log
-            // counts only once it is delivered: that log may be corrupt, and the other copies of it discarded.
+            // Reset the count of unhelpful replies only now that data has arrived, not when it was requested. Otherwise, after a
+            // peer failed to deliver, the segment would go through all peers again and end up at the same one, instead of asking
+            // the next peer for pages. Also, a peer that claims to have the log may be unable to deliver it: its copy may be
+            // corrupt, and the other peers may have discarded theirs.
             self.begin_round();
         }
     }

@@ -388,7 +388,8 @@ fn an_older_list_is_not_taken_under_a_newer_epoch() {
     assert_eq!(ask(&mut copies), Step::Rest, "the opener of epoch 3 will say itself what is void");
 }
 
-/// Seed 2099: none of five peers had the log, and the one peer that could not serve its pages was chosen every time.
+/// Regression test for simulator seed 2099: none of five peers had the log, and the one peer that could not serve its pages was
+/// chosen every time.
 #[test]
 fn a_peer_that_cannot_give_its_pages_is_not_the_only_one_asked() {
     let state = |scl, log_start| SegmentState {
@@ -451,7 +452,8 @@ fn peers_that_are_no_further_on_count_as_asked() {
     assert!(matches!(step(5), Step::Copy { at: Lsn::ZERO, .. }));
 }
 
-/// Seed 656: one of five peers advertised the log but its copy was corrupt, and the others had discarded it.
+/// Regression test for simulator seed 656: one of five peers advertised the log but its copy was corrupt, and the others had
+/// discarded it.
 #[test]
 fn log_that_nobody_can_give_is_not_waited_for() {
     let (mut gossip, mine) = (Gossip::new(0), standing(SegmentKind::Full, 10));
@@ -474,7 +476,8 @@ fn log_that_nobody_can_give_is_not_waited_for() {
     assert_eq!(step(8, true), rest);
 }
 
-/// One peer has a little of the log, and others are far ahead without any. Fetching that part must not end the catch-up.
+/// One peer has a little of the missing log, and the others are far ahead but have discarded it. Fetching that little must not end
+/// the catch-up.
 #[test]
 fn whoever_got_a_part_goes_on_asking_soon() {
     let mut gossip = Gossip::new(0);

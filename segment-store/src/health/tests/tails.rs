@@ -51,7 +51,7 @@ fn a_tail_keeps_log_until_every_full_segment_has_it() {
         heal(&group, 2);
         until("copy 2 has everything", || group.scl(2) == writer.last).await;
         same_pages(&group, 2, &writer).await;
-        // No later batch has declared the last batch durable.
+        // The last batch is not known to be durable, because only a later batch would carry a VDL that covers it.
         until("the tail has given log up", || log_start(&group, TAIL) > before).await;
         let used = || group.node(TAIL).log.hot.borrow().bytes_used();
         until("and its files are used again", || used() <= options().log_budget_bytes).await;

@@ -122,7 +122,8 @@ impl Operator {
         }
         for moment in self.moments.clone().iter().step_by(self.moments.len().div_ceil(FINAL_MOMENTS).max(1)) {
             if let Err(why) = self.look_back(moment).await {
-                self.report.finding(format!("{} cannot be seen in the healed cluster: {why}", moment.time));
+                self.report
+                    .finding(format!("{} cannot be queried in the healed cluster: {why}", moment.time));
             }
         }
         self.report.events.iter().for_each(|(what, times)| report.events(what, *times));
@@ -248,8 +249,10 @@ impl Operator {
         let (before, after) = (before?, after?);
         // The epoch may rise during a segment replacement, which opens the volume if its engine has long been unresponsive.
         if before.epoch != after.epoch && before.pgs.iter().all(|pg| pg.replacements.is_empty()) {
-            self.report
-                .finding(format!("a clone took its source from epoch {} to {}", before.epoch, after.epoch));
+            self.report.finding(format!(
+                "cloning changed the source volume's epoch from {} to {}",
+                before.epoch, after.epoch
+            ));
         }
         self.inspect(&made?, &["clone"], &self.rows.clone()).await
     }

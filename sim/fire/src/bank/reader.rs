@@ -100,7 +100,9 @@ impl Reader {
             let (number, seq) = (row.get::<_, i32>(0) as usize, row.get::<_, i64>(1));
             let due = acknowledged[number].max(seen[number]);
             if seq < due {
-                stale = Some(format!("port {port}: client {number} is at {seq}, but {due} was known before"));
+                stale = Some(format!(
+                    "port {port}: client {number} is at transfer {seq}, but transfer {due} was already acknowledged or seen"
+                ));
             }
             seen[number] = seen[number].max(seq);
         }

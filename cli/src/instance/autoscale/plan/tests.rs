@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::*;
 
-/// How long an engine takes to come up, and to leave.
+/// Seconds that a simulated engine takes to start. The next constant is the time it takes to stop.
 const COMES_AFTER: u64 = 20;
 const LEAVES_AFTER: u64 = 5;
 
@@ -138,7 +138,7 @@ fn the_writer_counts_where_there_is_no_replica() {
         world.told()[0],
         "no replica, and the writer at 65 %, above the target of 60 %: starting one, r1"
     );
-    // The writer could not take over so much.
+    // This load is too high for the writer to absorb, so the last replica stays.
     world.reads = 0.5;
     assert_eq!(world.run(3600), 1);
     world.reads = 0.4;

@@ -41,7 +41,7 @@ fn read<T>(text: &str, rule: impl FnOnce(&mut Reader) -> Read<T>) -> Read<T> {
 struct Reader {
     tokens: Vec<Token>,
     next: usize,
-    /// The number of subquery aliases generated so far.
+    /// The number of aliases generated so far for subqueries that had none.
     unnamed: usize,
 }
 

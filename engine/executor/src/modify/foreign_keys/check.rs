@@ -79,9 +79,9 @@ pub(super) async fn lock_referenced_row(
     Err(not_there(of, key))
 }
 
-/// The deferred form of [`lock_referenced_row`], for a key that an earlier statement inserted. If the referencing rows have since been
-/// deleted, the check passes. With an index on the referencing columns, this is tested first, which avoids a lock wait; without
-/// one, only after the key turns out to be missing.
+/// The deferred form of [`lock_referenced_row`], for a key that an earlier statement inserted. The check passes if the referencing
+/// rows have since been deleted. If the referencing columns have an index, those rows are looked up first, which avoids a lock
+/// wait. Otherwise they are looked up only if the referenced key is missing.
 pub(crate) async fn lock_referenced_row_if_used(
     link: &ForeignKeyLink,
     key: &[Datum],

@@ -65,13 +65,14 @@ pub struct AfterEventQueue {
     todo: Vec<AfterEvent>,
     /// The keys whose existence check is already queued, by constraint OID.
     asked: BTreeSet<(u32, Vec<u8>)>,
-    /// The assigned columns of the updated rows that are recorded next.
+    /// The columns that the current UPDATE assigns. They apply to the row changes that are recorded from now on.
     pub assigned_columns: Option<Arc<[usize]>>,
     /// The statement's transition tables, if a trigger uses them.
     pub transition_tables: Option<Arc<TransitionTables>>,
     /// Whether the target has partitions or child tables. If so, transition tables are filled by [`AfterEventQueue::record_transition_row`].
     pub has_child_tables: bool,
-    /// For an action on a partition: the partitioned table whose triggers get the rows as transition tables.
+    /// When a referential action modifies a partition, the partitioned table whose triggers receive the modified rows in
+    /// transition tables.
     owner: Option<Arc<TableInfo>>,
     /// The OID of the target table and the statement's events, if that table has triggers.
     pub statement: Option<(u32, &'static [TriggerEventSet])>,

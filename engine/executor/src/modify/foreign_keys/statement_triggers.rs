@@ -22,8 +22,8 @@ struct CascadedStatement {
 
 /// The implicit statements that the referential actions of one client statement have started.
 pub(super) struct CascadedStatements {
-    /// The client statement's table and events; `moved` holds its transition tables. Actions of a self-referencing foreign key
-    /// count as part of that statement.
+    /// The target table's OID and the trigger events of the client's statement; `moved` holds its transition tables. Actions of a
+    /// self-referencing foreign key count as part of that statement.
     own: Option<(u32, &'static [TriggerEventSet])>,
     moved: Option<Arc<TransitionTables>>,
     begun: Vec<CascadedStatement>,

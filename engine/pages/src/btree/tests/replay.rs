@@ -84,7 +84,7 @@ async fn a_replica_has_each_state_of_the_writer() {
     }
 }
 
-/// While log is applied at full speed, every search finds the unchanged keys and none reports damage.
+/// Checks that while the replica applies log at full speed, every search finds the unchanged keys and none reports corruption.
 #[tokio::test(flavor = "multi_thread", worker_threads = 3)]
 async fn searches_meet_log_that_is_applied() {
     let history = write(200).await;

@@ -131,8 +131,8 @@ async fn a_scan_that_is_too_large_for_the_cache_leaves_in_it_what_is_there() {
     let (store, pool) = cache().await;
     let table = 1000..1090;
     scan(&pool, table.clone()).await;
-    // Half of the first scan's pages get frames that were idle for a clock pass. From then on, the table's own pages count as
-    // used.
+    // In the first scan, half of the pages get frames that were idle for a whole pass of the eviction clock. Later scans mark
+    // those pages as used, so they stay cached.
     scan(&pool, table.clone()).await;
     let before = store.reads.load(Relaxed);
     scan(&pool, table.clone()).await;

@@ -21,7 +21,8 @@ impl Parser<'_> {
         Ok(Statement::CreateAggregate(Box::new(CreateAggregate { or_replace, name, parameters, options })))
     }
 
-    /// Parses an old-style aggregate definition, whose options include BASETYPE and cannot be keywords (old_aggr_definition).
+    /// Parses an old-style aggregate definition (old_aggr_definition). Its options include BASETYPE, and their names cannot be
+    /// keywords.
     fn old_aggregate_definition(&mut self) -> Parse<Vec<DefinitionOption>> {
         self.parenthesised_list(|p| {
             if !matches!(p.kind(), TokenKind::Identifier | TokenKind::QuotedIdentifier) {

@@ -99,7 +99,7 @@ impl Parser<'_> {
         Ok(Statement::Rename(Box::new(Rename { kind, of, if_exists, only, object, part, new_name, cascade })))
     }
 
-    /// Parses RENAME VALUE of an enum, RENAME ATTRIBUTE of a composite type.
+    /// Parses RENAME VALUE for an enum, or RENAME ATTRIBUTE for a composite type.
     pub(crate) fn rename_part_of_type(&mut self, name: ObjectName) -> Parse<Statement> {
         self.expect(K::Rename)?;
         if self.eat(K::Value) {

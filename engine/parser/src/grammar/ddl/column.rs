@@ -61,7 +61,7 @@ impl Parser<'_> {
         })
     }
 
-    /// Parses the name of a method, or DEFAULT.
+    /// Parses an identifier or the keyword DEFAULT, as in a compression method.
     pub(crate) fn identifier_or_default(&mut self) -> Parse<String> {
         if self.eat(K::Default) { Ok("default".to_owned()) } else { self.identifier() }
     }

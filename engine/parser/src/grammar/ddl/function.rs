@@ -196,7 +196,7 @@ impl Parser<'_> {
         }))
     }
 
-    /// Parses RETURN value, BEGIN ATOMIC ... END, if present (opt_routine_body).
+    /// Parses an SQL-standard body, `RETURN value` or `BEGIN ATOMIC ... END`, if present (opt_routine_body).
     fn function_body(&mut self) -> Parse<Option<FunctionBody>> {
         if self.eat(K::Return) {
             return Ok(Some(FunctionBody::Return(self.expression()?)));

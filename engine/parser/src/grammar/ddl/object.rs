@@ -114,7 +114,7 @@ impl Parser<'_> {
         Ok(Statement::Comment(Box::new(Comment { kind, object, text: self.text_or_null()? })))
     }
 
-    /// Parses IS 'text', IS NULL.
+    /// Parses `IS 'text'` or `IS NULL`.
     fn text_or_null(&mut self) -> Parse<Option<String>> {
         self.expect(K::Is)?;
         if self.kind() != TokenKind::String && self.eat(K::Null) {

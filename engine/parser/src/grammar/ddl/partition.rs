@@ -29,7 +29,7 @@ impl Parser<'_> {
         Ok(Some(PartitionBy { strategy, columns, at }))
     }
 
-    /// Parses FOR VALUES ..., DEFAULT (PartitionBoundSpec).
+    /// Parses a partition bound: `FOR VALUES ...` or `DEFAULT` (PartitionBoundSpec).
     pub(crate) fn partition_bound(&mut self) -> Parse<PartitionBound> {
         if self.eat(K::Default) {
             return Ok(PartitionBound::Default);

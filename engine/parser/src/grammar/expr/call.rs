@@ -48,7 +48,8 @@ impl FunctionCall {
 /// A parsed `name(args)`, which may still turn out to be a type name with modifiers.
 pub(super) struct Arguments {
     pub(super) call: Box<FunctionCall>,
-    /// Whether this can be the type of a constant, as in `numeric(3) '1'`. It cannot with `()`, `(*)`, ALL, DISTINCT or VARIADIC.
+    /// Whether `name(args)` can be the type of a constant, as in `numeric(3) '1'`. False if the arguments are `()` or `(*)`, or
+    /// use ALL, DISTINCT or VARIADIC.
     pub(super) may_be_type: bool,
     /// The source position after the last argument.
     pub(super) end_at: SourcePosition,

@@ -39,7 +39,8 @@ impl Parser<'_> {
         self.expect_sign(Sign::Dot)?;
         self.expect_sign(Sign::Star)?;
         match self.refuse_steps() {
-            // If it is followed by a string or parenthesis like a type or function name, report a plain syntax error.
+            // If a string or parenthesis follows the invalid name, as it would follow a type or function name, report a plain
+            // syntax error.
             Err(_) if self.kind() == TokenKind::String || self.is_sign(Sign::LeftParen) => {
                 Err(self.unexpected())
             }
@@ -111,7 +112,7 @@ impl Parser<'_> {
         }
     }
 
-    /// Rejects subscripts and field selections after `.*`. Like PostgreSQL, it reports the error only after the last of them.
+    /// Rejects subscripts and field selections after `.*`. As in PostgreSQL, they are all consumed before the error is reported.
     fn refuse_steps(&mut self) -> Parse<()> {
         let mut refused = false;
         loop {

@@ -29,8 +29,8 @@ impl Parser<'_> {
         }
     }
 
-    /// Parses the first item after an opening parenthesis. The whole contents are a query if the result is an
-    /// [`ExprKind::Subquery`] and the closing parenthesis is next.
+    /// Parses the first item after an opening parenthesis. If the result is an [`ExprKind::Subquery`] and the closing parenthesis
+    /// is next, the parentheses contain only a query.
     pub(super) fn first_in_parentheses(&mut self) -> Parse<Expr> {
         if !self.is_sign(Sign::LeftParen) {
             return self.innermost();

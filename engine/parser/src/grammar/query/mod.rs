@@ -10,7 +10,7 @@ use super::cursor::{Keyword as K, Parse, Parser, Sign, TokenKind};
 use crate::ast::{Query, QueryBody, SetOperation, SetOperator, SourcePosition, With};
 
 impl Parser<'_> {
-    /// Whether a query without parentheses begins here.
+    /// Whether the next token starts an unparenthesized query.
     pub(crate) fn is_query_start(&self) -> bool {
         match self.keyword() {
             Some(K::Select | K::Table | K::With) => true,

@@ -122,7 +122,7 @@ impl Parser<'_> {
         Ok(Some(self.identifier()?))
     }
 
-    /// Parses `name RENAME TO name`, of a role.
+    /// Parses `name RENAME TO name` in ALTER ROLE and its synonyms.
     fn rename_role(&mut self) -> Parse<Statement> {
         let at = self.next_token_position();
         let name = self.role_name()?;

@@ -54,7 +54,7 @@ impl Display for IndexValue<'_> {
     }
 }
 
-/// Whether a call has none of the clauses that follow its arguments.
+/// Whether a call has no WITHIN GROUP, FILTER or OVER clause.
 fn is_bare(call: &FunctionCall) -> bool {
     call.filter.is_none() && call.over.is_none() && call.within_group.is_empty()
 }

@@ -87,8 +87,8 @@ impl EquivalenceClasses {
         found
     }
 
-    /// Returns the implied `column = value` conditions for the `wanted` relations, where a condition in `alone` fixes another
-    /// column of the same class.
+    /// Returns the implied `column = value` conditions for the relations that `wanted` selects. `alone` holds each relation's own
+    /// conditions; one that fixes a column to a value implies the same value for the other columns of its class.
     pub(super) fn implied(&self, alone: &[Vec<Expr>], wanted: &dyn Fn(usize) -> bool) -> Vec<(usize, Expr)> {
         let mut found = Vec::new();
         for (class, ty) in self.classes.iter().zip(&self.types) {

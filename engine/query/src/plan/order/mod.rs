@@ -60,7 +60,7 @@ pub(super) fn build(left: Rel, right: Rel, on: Option<Expr>, mut request: Reques
     }
     let shared: Vec<Expr> = conditions.iter().flat_map(shared).collect();
     conditions.extend(shared);
-    // Conditions that can suspend are evaluated last, above the joins.
+    // Conditions that may wait for a subquery or routine are evaluated last, above the joins.
     let (above, conditions): (Vec<Expr>, Vec<Expr>) = conditions.into_iter().partition(Expr::has_subplan);
     let outputs: Vec<Option<Expr>> =
         outputs.into_iter().enumerate().map(|(n, expr)| request.needs(n).then_some(expr)).collect();
@@ -83,8 +83,8 @@ pub(super) fn build(left: Rel, right: Rel, on: Option<Expr>, mut request: Reques
             several.push((set, condition));
         }
     }
-    // Implied conditions go only to non-tables, which would otherwise compute unneeded rows and might fail on them. The join
-    // itself looks up a table.
+    // Add implied conditions only to relations that are not plain tables, such as subqueries. These would otherwise compute
+    // unneeded rows and might fail on them. A plain table needs none, because the join looks up its rows.
     let implied = classes.implied(&alone, &|leaf| table_of(&group.leaves[leaf].1).is_none());
     for (leaf, condition) in classes.within().into_iter().chain(implied) {
         alone[leaf].push(condition);
@@ -192,7 +192,8 @@ fn graph(leaves: &[Planned], classes: &EquivalenceClasses, several: &[(Set, Expr
             }
             _ => None,
         };
-        // The conditions derived from this one were already applied, so do not count their selectivity twice.
+        // The single-relation conditions derived from this condition were already applied, so do not count their selectivity
+        // twice.
         let before =
             shared(condition).iter().chain(&alternatives(condition, &set)).map(share).product::<f64>();
         Edge { on: *on, share: (share(condition) / before).min(1.0), sides }

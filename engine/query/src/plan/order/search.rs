@@ -160,7 +160,7 @@ impl Search<'_> {
         }
     }
 
-    /// Returns the cost of joining two sets. See `exec/join` for the algorithms.
+    /// Returns the cost of joining two sets. See the executor's `join` module for the algorithms.
     fn cost(&self, (left, a): (Set, Best), (right, b): (Set, Best), rows: f64) -> f64 {
         let out = rows * EMIT;
         if right.count_ones() == 1 {

@@ -412,8 +412,8 @@ impl Ddl<'_> {
     }
 
     pub(super) async fn create_index(&mut self, create: &ast::CreateIndex) -> SqlResult<()> {
-        // PostgreSQL takes SHARE, which two sessions can hold at once. Here the later table definition would then lose the other
-        // session's index.
+        // PostgreSQL takes a SHARE lock, which two sessions can hold at once. Sextant needs a self-conflicting lock, because
+        // otherwise the session that stores the table definition last would overwrite the other session's new index.
         let table = self.lock(&create.table.name, TableLock::ShareRowExclusive).await?;
         if !self.only {
             self.lock_with_partitions(table.oid, TableLock::ShareRowExclusive).await?;

@@ -125,7 +125,7 @@ fn tables_of(
 }
 
 impl Ddl<'_> {
-    /// Creates the indexes that partitions lack although the index of their table is valid. Release 0.2.0 left that state after
+    /// Creates the missing partition indexes of a partitioned index that is marked valid. Release 0.2.0 left such indexes after
     /// CREATE INDEX ON ONLY. The caller has locked the target and its partitions.
     async fn add_missing_partition_indexes(&mut self, spec: &ReindexSpec) -> SqlResult<()> {
         let (view, (schema, name)) = (self.view(), &spec.name);

@@ -354,7 +354,8 @@ impl Ddl<'_> {
             if !parameters.is_empty() {
                 return Err(invalid("event trigger functions cannot have declared arguments"));
             }
-            // Raise the volume format: older builds do not know this type and could not read the catalog.
+            // Upgrade the volume's format version, as large objects do. Older builds do not know the type `event_trigger` and
+            // could not read the catalog.
             self.db.catalog.enable_large_objects().await?;
         }
         if matches!(result.oid, oids::TRIGGER | oids::EVENT_TRIGGER) && language == Language::Sql {
@@ -737,7 +738,8 @@ impl Ddl<'_> {
         cascade: bool,
     ) -> SqlResult<()> {
         let view = self.view();
-        // A relation has a row type, but stored SQL text refers to the relation itself.
+        // For a relation's row type, look for references to the relation, because stored SQL text names the relation and not its
+        // row type.
         let names = |text: &str, oid: u32| {
             oid.checked_sub(ROW_TYPE_OID_OFFSET)
                 .is_some_and(|relation| sextant_catalog::stored_expr::references_relation(text, relation))

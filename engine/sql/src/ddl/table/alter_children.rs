@@ -55,7 +55,7 @@ impl Ddl<'_> {
         Err(SqlError::new(sqlstate::INVALID_TABLE_DEFINITION, message))
     }
 
-    /// Rejects a primary key on ONLY a partitioned table if a partition allows NULL in one of its columns.
+    /// Rejects ALTER TABLE ONLY ... ADD PRIMARY KEY on a partitioned table if a partition allows NULL in one of the key's columns.
     fn refuse_nullable_partitions(&mut self, table: &TableInfo, columns: &[String]) -> SqlResult<()> {
         for partition in self.view().direct_partitions(table.oid) {
             let is_nullable = |name: &&String| {

@@ -195,7 +195,8 @@ impl Ddl<'_> {
             changed.columns.push(column);
             return self.rewrite(&table, changed, &values).await;
         }
-        // An empty table has no row with the default, so a domain that rejects the default must not cause an error.
+        // For a domain column of an empty table, do not evaluate the default: no row receives it, so it must not cause a domain
+        // violation.
         if value.is_stable() && (has_rows || column.domain().is_none()) {
             let snapshot = self.txn.snapshot();
             let mut cx = plain_cx(self.db, self.ctx, self.txn, &snapshot);

@@ -50,8 +50,8 @@ impl Ddl<'_> {
                 let Some(part) = view.table(part.oid) else { continue };
                 let like =
                     part.indexes.iter().filter(|own| matches_parent_index((part, own), (table, index)));
-                // Among several matching indexes, the attached one is the oldest, preferring those that agree with the parent
-                // index on backing a constraint.
+                // If several of the partition's indexes match, treat the oldest as the attached one. Prefer those that back a
+                // constraint if and only if the parent index does.
                 let own = like.min_by_key(|own| (own.constraint != index.constraint, own.oid));
                 let Some(own) = own.filter(|own| view.dependent_parent_index(own).is_none()) else {
                     continue;

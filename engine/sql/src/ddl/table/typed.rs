@@ -157,7 +157,8 @@ impl Ddl<'_> {
                 return Err(SqlError::new(sqlstate::INVALID_TABLE_DEFINITION, message));
             }
         }
-        // Stored composite values keep their old fields and read new ones as NULL, but index keys do not reflect that.
+        // A row type may gain a field only if no index uses a column of that type. Stored composite values read the new field as
+        // NULL, but existing index keys would not include it.
         let may_grow = |(other, n): &(Arc<TableInfo>, usize)| {
             let row = table.oid + ROW_TYPE_OID_OFFSET;
             let is_direct =

@@ -100,7 +100,7 @@ impl Ddl<'_> {
                     && self.binder()?.bind_column_default(column).is_err()
                 {
                     let message = format!(
-                        "cannot alter type \"{}\" because the default of column \"{}.{}\" would not fit it",
+                        "cannot alter type \"{}\" because the default of column \"{}.{}\" would no longer match the type",
                         info.name, table.name, column.name
                     );
                     return Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message)
@@ -169,8 +169,9 @@ impl Ddl<'_> {
         }
     }
 
-    /// Rejects changes to a type that table columns use, except adding attributes. Stored values read added attributes as NULL,
-    /// but index keys, partition bounds and the missing values of added columns do not, so those uses are rejected too.
+    /// Rejects changes to a type that table columns use, except adding attributes. In stored values, an added attribute reads as
+    /// NULL. That does not work for index keys, partition bounds or a column's missing value (`attmissingval`), so adding is also
+    /// rejected if the type is used in one of those.
     fn refuse_used(&mut self, info: &TypeInfo, only_adds: bool) -> SqlResult<()> {
         for relation in self.view().relations() {
             let Relation::Table(table) = relation else { continue };

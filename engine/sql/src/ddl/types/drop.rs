@@ -17,7 +17,7 @@ use crate::ddl::table::typed::typed_tables_of;
 
 /// A part of a table that depends on a type, routine or collation.
 pub(crate) enum TableDependent {
-    /// The whole table, because it is a typed table or its partition key has the dependency.
+    /// The whole table, because it is a typed table or its partition key depends on the object.
     Table,
     Column(usize),
     Default(usize),
@@ -170,7 +170,7 @@ fn type_dependents(view: &CatalogSnapshot, types: &[u32]) -> Vec<(Arc<TableInfo>
     needs
 }
 
-/// Returns the table parts whose stored SQL text satisfies `names`.
+/// Returns the table parts, such as constraints, for whose stored SQL text the predicate `names` returns true.
 pub(crate) fn dependents_by_text(
     view: &CatalogSnapshot,
     names: &dyn Fn(&str) -> bool,

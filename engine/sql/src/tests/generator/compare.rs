@@ -9,7 +9,7 @@ use crate::tests::{Client, open};
 
 /// The settings that produce the reference result, which all others are compared with.
 const REFERENCE: &[&str] = &["rewrites = off", "vectorized = off"];
-/// The other settings under which the unpartitioned database runs each statement.
+/// The other combinations of settings under which the unpartitioned database runs each statement. Each selects an execution path.
 const PATHS: [&[&str]; 5] = [
     &["vectorized = off"],
     &["vectorized = force", "parallel = off"],
@@ -70,7 +70,7 @@ async fn outcome(client: &mut Client, sql: &str) -> Outcome {
 async fn run(client: &mut Client, statement: &Statement) -> Outcome {
     match statement {
         Statement::Query(sql) => outcome(client, sql).await,
-        // Which row fails first depends on the path.
+        // Compare only the SQLSTATE class, because the execution path determines which row fails first.
         Statement::Fallible(sql) => outcome(client, sql).await.map_err(|error| error[..2].to_owned()),
         Statement::Change { sql, contents, .. } => {
             client.sql("begin").await;

@@ -41,7 +41,7 @@ struct Generator {
     relations: Vec<Relation>,
     /// The number of aliases generated so far.
     aliases: usize,
-    /// The factor by which further relations may still multiply the statement's row count.
+    /// The remaining row budget: the maximum product of the sizes of the relations that may still be added to the statement.
     budget: usize,
 }
 

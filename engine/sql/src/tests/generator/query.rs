@@ -101,7 +101,7 @@ impl Generator {
         };
         let (key, wanted) = (&own[1].name, self.dice.of(Family::Int.values()));
         let (id, outer_key) = (&around[0].name, &around[1].name);
-        // The subquery's own condition comes after the key condition, which therefore guards it.
+        // The subquery's extra condition follows the key equality, so it is evaluated only for rows with a matching key.
         format!(
             "select {id} from (select * from {outer} where {outer_key} = {wanted} offset 0) {} \
              where 0 < (select max({argument}) from {inner} where {key} = {outer_key}{condition})",

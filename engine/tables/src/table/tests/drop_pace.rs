@@ -120,6 +120,6 @@ async fn commits_go_on_while_a_large_table_is_freed() {
         others = 0;
     }
     assert!(pieces >= pages / sextant_pages::btree::LEAVES_FREED_PER_MTR, "{pieces} pieces of {pages} pages");
-    // On an idle machine, few pieces directly follow another. Nearly all would if freeing never yielded.
+    // On an idle machine, few freeing mini-transactions are adjacent in the log. Nearly all would be if freeing never yielded.
     assert!(alone * 2 < pieces, "{alone} of {pieces} came right behind another");
 }

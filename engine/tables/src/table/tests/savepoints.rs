@@ -60,7 +60,7 @@ async fn a_row_outlives_the_undo_of_versions_that_were_rolled_back_on_top_of_eac
     assert_eq!(bed.get(&bed.now(), row).await.as_deref(), Some(&b"zero"[..]));
 }
 
-/// Enough subtransactions that their links fit in neither one mini-transaction nor one page of the commit table.
+/// Enough subtransactions that their commit table entries fit in neither one mini-transaction nor one page.
 const MANY: usize = 2500;
 
 #[tokio::test]

@@ -30,13 +30,14 @@ pub(super) struct Queue {
 /// Whether a new request queues behind earlier waiters that it conflicts with.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum QueuePolicy {
-    /// It queues behind them, except behind those that wait for a mode it already holds, since they could never go first.
+    /// The request queues behind conflicting waiters, except those that wait for a mode that the requester already holds, because
+    /// they could never be granted first.
     Fair,
-    /// It queues behind all of them. PostgreSQL likewise rejects NOWAIT on a table or advisory lock as soon as a conflicting
-    /// request is waiting.
+    /// The request queues behind all conflicting waiters. PostgreSQL likewise rejects NOWAIT on a table or advisory lock as soon
+    /// as a conflicting request is waiting.
     Strict,
-    /// It bypasses all waiters if it is compatible with the holders, as PostgreSQL does for rows. An insert that references a row
-    /// therefore never waits behind a delete that is itself waiting.
+    /// The request bypasses all waiters if it is compatible with the holders, as in PostgreSQL for rows. An insert that references
+    /// a row therefore never waits behind a delete that is itself waiting.
     BypassWaiters,
 }
 

@@ -15,7 +15,8 @@ pub(crate) struct SsiManager {
     pub(super) core: Mutex<Ssi>,
     /// Notified when a transaction ends while a safe-snapshot check is pending.
     pub(super) ended: Notify,
-    /// Counts the waiters for a safe snapshot, each of which holds a clone. It is replaced when they are woken.
+    /// The `Arc`'s reference count tracks the waiters for a safe snapshot, each of which holds a clone. The `Arc` is replaced when
+    /// they are woken.
     pub(super) round: Mutex<Arc<()>>,
 }
 

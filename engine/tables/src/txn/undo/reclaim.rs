@@ -94,8 +94,8 @@ impl TransactionSystem {
         Ok((self.horizon() < until).then_some(Sealed { page: sealed.page, until: Some(until) }))
     }
 
-    /// Repairs the rows of the page's rolled-back writers, and returns the LSN that the horizon must reach before the page is
-    /// reused. Returns `None` while any writer is in progress.
+    /// Repairs the rows that rolled-back transactions recorded in this undo page. Returns the LSN that the oldest snapshot must
+    /// reach before the page is reused, or `None` while any of the page's writers is in progress.
     async fn settle(&self, page: PageId, report: &mut ReclaimReport) -> Result<Option<Lsn>, StorageError> {
         let survey = self.pool().run(|| self.survey(page)).await?;
         if survey.in_progress {

@@ -50,7 +50,7 @@ impl UndoSlot {
 #[derive(Debug)]
 pub(super) struct Sealed {
     pub(super) page: PageId,
-    /// The LSN that the horizon must reach before reuse. It is known once all the page's writers have ended.
+    /// The LSN that the oldest snapshot must reach before the page is reused. It is known once all the page's writers have ended.
     pub(super) until: Option<Lsn>,
 }
 
@@ -131,7 +131,7 @@ impl UndoSpace {
         self.state.lock().sealed.push_back(Sealed { page: slot.page, until: None });
     }
 
-    /// Takes over the undo pages of earlier engines as sealed pages.
+    /// Takes over the undo pages that earlier engines left, and queues them for reclamation like full pages.
     pub(super) fn adopt(&self, pages: Vec<PageId>) {
         let mut state = self.state.lock();
         let known = std::mem::take(&mut state.known);

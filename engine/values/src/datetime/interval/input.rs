@@ -149,7 +149,7 @@ impl Sum {
         Ok(())
     }
 
-    /// Adds a number in the given unit. Returns the default unit for the preceding number.
+    /// Adds a number in the given unit. Returns the unit to assume for the number to its left, if that number has no unit.
     fn number(&mut self, text: &str, unit: Unit, negative: bool) -> Read<Unit> {
         let (mut amount, rest) = Amount::read(text)?;
         let mut unit = unit;

@@ -17,7 +17,8 @@ impl Ssi {
         me: Sxact,
     ) -> Result<(), SerializationFailure> {
         let (Some(r), Some(w)) = (self.txns.get(&reader), self.txns.get(&writer)) else { return Ok(()) };
-        // An edge that involves the summary is always rechecked, because it may concern another summarized transaction.
+        // An edge to or from the summary entry is always rechecked. That entry stands for many old transactions, so the edge may
+        // concern a different one this time.
         if r.conflicts_out.contains(&writer) && ![reader, writer].contains(&Sxact::SUMMARY) {
             return Ok(());
         }
@@ -50,7 +51,7 @@ impl Ssi {
     /// Whether the new edge completes the dangerous structure `reader -> writer -> T3`.
     fn writer_is_pivot(&self, reader: &Entry, writer: &Entry) -> bool {
         let first = |order: u64| order <= reader.committed() && order <= writer.committed();
-        // A discarded transaction committed before the snapshot of every running reader.
+        // A transaction whose SSI state was discarded had committed before every running reader took its snapshot.
         writer.earliest_discarded_conflict.is_some_and(first)
             || writer.conflicts_out.iter().filter_map(|id| self.txns.get(id)).any(|t3| {
                 t3.prepared().is_some_and(first) && (!reader.read_only || t3.may_be_seen_at(reader.snapshot))
@@ -68,8 +69,8 @@ impl Ssi {
         !reader.read_only && reader.conflicts_in.iter().filter_map(|id| self.txns.get(id)).any(in_danger)
     }
 
-    /// Dooms the pivot of every dangerous structure in which `me`, which is about to commit, is T3. If a pivot has already
-    /// prepared, `me` fails instead.
+    /// Marks the pivot (T2) for abort in every dangerous structure in which `me`, which is about to commit, is T3. If a pivot has
+    /// already passed its pre-commit check, `me` fails instead.
     pub(super) fn refuse_pivots(&mut self, me: Sxact) -> Result<(), SerializationFailure> {
         let Some(entry) = self.txns.get(&me) else { return Ok(()) };
         let mut pivots = Vec::new();

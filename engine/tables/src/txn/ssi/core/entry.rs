@@ -18,7 +18,7 @@ pub(super) enum Phase {
     Prepared {
         order: u64,
     },
-    /// The transaction has committed. For the summary, the fields are bounds over all summarized transactions.
+    /// The transaction has committed. In the entry that summarizes old transactions, the fields are bounds over all of them.
     Committed {
         prepared: u64,
         order: u64,
@@ -42,7 +42,8 @@ pub(super) struct Entry {
     pub(super) conflicts_out: BTreeSet<Sxact>,
     /// The incoming rw-conflicts: transactions that did not see this one's writes.
     pub(super) conflicts_in: BTreeSet<Sxact>,
-    /// The earliest prepare order among outgoing conflicts whose transactions have been discarded.
+    /// The earliest prepare order among the transactions to which this one has an outgoing conflict and whose SSI state has been
+    /// discarded.
     pub(super) earliest_discarded_conflict: Option<u64>,
 }
 

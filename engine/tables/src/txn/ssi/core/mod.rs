@@ -157,7 +157,8 @@ impl Ssi {
             return Ok(());
         };
         let (Some(reader), Some(w)) = (self.txns.get(&me), self.txns.get(&writer)) else { return Ok(()) };
-        // A read-only transaction is serialized at its snapshot, so a writer that started no earlier follows it.
+        // A read-only transaction is serialized at its snapshot, so a writer whose snapshot is not older comes after it in the
+        // serial order.
         let behind = reader.read_only && writer != Sxact::SUMMARY && w.snapshot >= reader.snapshot;
         if behind || w.is_doomed() || w.is_over_at(reader.snapshot) {
             return Ok(());

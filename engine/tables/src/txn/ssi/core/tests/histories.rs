@@ -30,7 +30,7 @@ fn steps() -> impl Strategy<Value = Vec<(usize, Step)>> {
     prop::collection::vec((0..SESSIONS, step()), 10..70)
 }
 
-/// Generates histories that also have read-only reports, which wait for safe snapshots.
+/// Generates histories that also have *reports*: read-only transactions that wait for a safe snapshot.
 fn with_reports() -> impl Strategy<Value = Vec<(usize, Step)>> {
     let step = prop_oneof![8 => step(), 1 => Just(Step::Report)];
     prop::collection::vec((0..SESSIONS, step), 10..70)

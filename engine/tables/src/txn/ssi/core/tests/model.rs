@@ -31,7 +31,7 @@ pub(super) enum Step {
     Rollback,
     /// Makes everything in the log durable.
     Durable,
-    /// A report that reads all keys requests a safe snapshot, or uses it once it is available.
+    /// A report (a read-only transaction that reads all keys) requests a safe snapshot, or uses it once it is available.
     Report,
 }
 
