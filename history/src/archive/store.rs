@@ -142,28 +142,11 @@ impl StoredArchive {
         Ok(StoredArchive { store: Box::new(store.with_fsync(true)), kind: Kind::Folder(folder.to_owned()) })
     }
 
-    /// Creates an object if it does not exist. S3 rejects a conditional write with 409 while another write is in progress,
-    /// although that write may still fail. The library reports this as "already exists", so this function checks whether the
-    /// object really exists.
     async fn create_new(&self, object: &str, bytes: Bytes) -> Result<(), ArchiveError> {
         let (path, payload) = (path(object)?, PutPayload::from(bytes));
-        for _ in 0..CONFLICTS_MAX {
-            match self
-                .store
-                .put_opts(&path, payload.clone(), PutMode::Create.into())
-                .await
-                .map_err(answer(object))
-            {
-                Err(exists @ ArchiveError::Exists { .. }) => match self.store.head(&path).await {
-                    Ok(_) => return Err(exists),
-                    Err(Error::NotFound { .. }) => {}
-                    Err(error) => return Err(answer(object)(error)),
-                },
-                created => return created.map(drop),
-            }
-        }
-        let why = "the store reports a conflict with another write, but the object does not exist".to_owned();
-        Err(ArchiveError::Unclear { object: object.to_owned(), why })
+        let put =
+            async || self.store.put_opts(&path, payload.clone(), PutMode::Create.into()).await.map(drop);
+        create_despite_conflicts(object, put, async || self.store.head(&path).await.map(drop)).await
     }
 
     async fn read_range(&self, object: &str, range: Range<u64>) -> Result<Bytes, ArchiveError> {
@@ -182,6 +165,28 @@ impl StoredArchive {
             },
         }
     }
+}
+
+/// Creates an object with the conditional write `put`. S3 rejects such a write with 409 while another write is in progress,
+/// although that write may still fail. The library reports this as "already exists", so `head` checks whether the object really
+/// exists.
+async fn create_despite_conflicts(
+    object: &str,
+    put: impl AsyncFn() -> Result<(), Error>,
+    head: impl AsyncFn() -> Result<(), Error>,
+) -> Result<(), ArchiveError> {
+    for _ in 0..CONFLICTS_MAX {
+        match put().await.map_err(answer(object)) {
+            Err(exists @ ArchiveError::Exists { .. }) => match head().await {
+                Ok(()) => return Err(exists),
+                Err(Error::NotFound { .. }) => {}
+                Err(error) => return Err(answer(object)(error)),
+            },
+            created => return created,
+        }
+    }
+    let why = "the store reports a conflict with another write, but the object does not exist".to_owned();
+    Err(ArchiveError::Unclear { object: object.to_owned(), why })
 }
 
 pub(super) fn path(object: &str) -> Result<Path, ArchiveError> {
@@ -367,6 +372,50 @@ mod tests {
             assert_eq!(archive.discard_uploads("a", u64::MAX).await, Ok(1));
         });
         assert_eq!(std::fs::read_dir(folder.path().join("a")).expect("a folder").count(), 1);
+    }
+
+    /// Creates an object in a store that answers with these HTTP statuses in turn, in the form in which `object_store` reports
+    /// them. Also returns the requests that were made.
+    fn create_with_statuses(statuses: &[u16]) -> (Result<(), ArchiveError>, String) {
+        let requests = std::cell::RefCell::new(Vec::new());
+        let respond = |method: &'static str| {
+            let status = statuses[requests.borrow().len()];
+            requests.borrow_mut().push(method);
+            let (path, source) = ("a/run".to_owned(), status.to_string().into());
+            match status {
+                200 => Ok(()),
+                404 => Err(Error::NotFound { path, source }),
+                409 | 412 => Err(Error::AlreadyExists { path, source }),
+                _ => Err(Error::Generic { store: "S3", source }),
+            }
+        };
+        let created =
+            block_on(create_despite_conflicts("a/run", async || respond("PUT"), async || respond("HEAD")));
+        (created, requests.into_inner().join(" "))
+    }
+
+    #[test]
+    fn a_conflict_in_s3_is_not_taken_for_a_stored_object() {
+        assert_eq!(create_with_statuses(&[200]), (Ok(()), "PUT".to_owned()));
+        assert_eq!(create_with_statuses(&[409, 404, 200]), (Ok(()), "PUT HEAD PUT".to_owned()));
+        for stored in [&[409, 200][..], &[409, 404, 412, 200]] {
+            assert!(matches!(create_with_statuses(stored).0, Err(ArchiveError::Exists { .. })), "{stored:?}");
+        }
+        for unknown in [&[409, 503][..], &[409, 404, 409, 404, 409, 404]] {
+            assert!(
+                matches!(create_with_statuses(unknown).0, Err(ArchiveError::Unclear { .. })),
+                "{unknown:?}"
+            );
+        }
+    }
+
+    #[test]
+    fn a_name_that_is_taken_by_a_folder_is_not_a_stored_object() {
+        let folder = tempfile::tempdir().expect("a folder");
+        let archive = StoredArchive::folder(folder.path()).expect("a folder is an archive");
+        block_on(archive.create("a/run/inner", Bytes::new())).expect("created");
+        let created = block_on(archive.create("a/run", Bytes::from_static(b"run")));
+        assert!(matches!(created, Err(ArchiveError::Unclear { .. })), "{created:?}");
     }
 
     #[cfg(not(feature = "clouds"))]
