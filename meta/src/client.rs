@@ -67,7 +67,7 @@ impl MetaClient {
     }
 
     /// Returns a client of the same group with its own connections. A connection is driven by the runtime that opened it, so a
-    /// thread that must not wait for other threads needs a detached client.
+    /// thread that must not wait for other threads needs its own connections.
     #[must_use]
     pub fn with_own_connections(&self) -> MetaClient {
         MetaClient { pool: Arc::new(self.pool.detached()), ..self.clone() }
@@ -217,7 +217,7 @@ impl MetaClient {
     /// Restricts a volume to storage nodes that encrypt, from now on. [`MetaError::Refused`] names the nodes that hold segments of
     /// the volume and do not encrypt.
     pub async fn require_volume_encryption(&self, volume: VolumeId) -> Result<VolumeInfo> {
-        self.volume_reply(&Request::EncryptVolume { volume }).await
+        expect_volume(self.call_as_operator(Request::EncryptVolume { volume }).await?)
     }
 
     /// Reports that a storage node encrypts everything that it writes. Fails with [`MetaError::NotKnownYet`] while the cluster
@@ -316,8 +316,9 @@ impl MetaClient {
         }
     }
 
-    /// Reports that `node`, a former member of `pg`, has deleted its segment, so that it can be chosen again under a later writer.
-    /// Fails with [`MetaError::StaleMembership`] if the group is no longer at `membership`.
+    /// Reports that `node`, a former member of `pg`, has deleted its segment, so that the node can become a member of `pg` again
+    /// once a later writer has opened the volume. Fails with [`MetaError::StaleMembership`] if the group is no longer at
+    /// `membership`.
     pub async fn report_segment_deleted(
         &self,
         volume: VolumeId,
@@ -349,10 +350,10 @@ impl MetaClient {
         self.volume_reply(&request).await
     }
 
-    /// Confirms that the writer knows the members of `pg` at `membership`, so that earlier members may be chosen again while this
+    /// Confirms that the writer knows the members of `pg` at `membership`, so that former members may rejoin the group while this
     /// writer runs. Fails with [`MetaError::StaleMembership`] if the members have changed since, and with
-    /// [`MetaError::NotKnownYet`] while the cluster contains an older build; earlier members can then return only under the next
-    /// writer.
+    /// [`MetaError::NotKnownYet`] while the cluster contains an older build; former members can then rejoin only after the next
+    /// writer has opened the volume.
     pub async fn confirm_membership(
         &self,
         volume: VolumeId,
@@ -478,8 +479,8 @@ impl MetaClient {
         Box::pin(async move {
             let mut overdue = TimedOutAttempts::default();
             let answer = self.ask_leader(request, &mut overdue).await;
-            // A late lease renewal is harmless, so let it finish in the background. Other requests, such as a writer candidate's,
-            // must not outlive the call.
+            // A late lease renewal is harmless, so let it finish in the background. Other requests, such as an engine's request to
+            // become the writer, must not outlive the call.
             if matches!(request, Request::Renew { .. }) {
                 overdue.finish_later();
             }

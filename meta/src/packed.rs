@@ -33,18 +33,26 @@ impl PackedGroups {
     /// Packs all groups of a volume.
     #[must_use]
     pub fn pack(groups: &[PgInfo]) -> PackedGroups {
+        PackedGroups::from_runs(groups.chunk_by(is_alike).map(|run| (run[0].clone(), run.len() as u32)))
+    }
+
+    /// Packs runs of consecutive groups that are alike, each given as its first group and its length.
+    pub(crate) fn from_runs(runs: impl IntoIterator<Item = (PgInfo, u32)>) -> PackedGroups {
         let mut packed = PackedGroups::default();
         let mut by_nodes = BTreeMap::<Vec<NodeId>, Vec<usize>>::new();
-        for run in groups.chunk_by(is_alike) {
+        for (first, count) in runs {
             let similar =
-                by_nodes.entry(run[0].members.iter().map(|member| member.node).collect()).or_default();
-            let known = similar.iter().copied().find(|layout| is_alike(&packed.layouts[*layout], &run[0]));
+                by_nodes.entry(first.members.iter().map(|member| member.node).collect()).or_default();
+            let known = similar.iter().copied().find(|layout| is_alike(&packed.layouts[*layout], &first));
             let layout = known.unwrap_or_else(|| {
                 similar.push(packed.layouts.len());
-                packed.layouts.push(run[0].clone());
+                packed.layouts.push(first);
                 packed.layouts.len() - 1
             });
-            packed.runs.push((layout, run.len() as u32));
+            match packed.runs.last_mut() {
+                Some((last, length)) if *last == layout => *length += count,
+                _ => packed.runs.push((layout, count)),
+            }
         }
         packed
     }
@@ -123,6 +131,15 @@ mod tests {
         let packed = PackedGroups::pack(&groups);
         assert!(serde_json::to_vec(&packed).expect("JSON").len() < 5000);
         assert!(packed.unpack() == Some(groups));
+    }
+
+    #[test]
+    fn runs_are_packed_like_the_groups_that_they_stand_for() {
+        let groups: Vec<PgInfo> = (0..9).map(|pg| group(pg, u64::from(pg == 5))).collect();
+        let runs = [(0, 2), (2, 3), (5, 1), (6, 3)].map(|(first, count)| (groups[first].clone(), count));
+        let packed = PackedGroups::from_runs(runs);
+        assert_eq!(packed.runs, [(0, 5), (1, 1), (0, 3)]);
+        assert_eq!(packed.unpack(), Some(groups));
     }
 
     #[test]

@@ -43,7 +43,7 @@ mod store;
 pub(crate) mod tests;
 mod wire;
 
-pub(crate) use group::{COMMAND_MAX, Group, starting_reply};
+pub(crate) use group::{COMMAND_MAX, Group, Leadership, starting_reply};
 pub(crate) use members::RaftMember;
 pub(crate) use store::Store;
 pub(crate) use wire::{KIND_RAFT_REPLY, SNAPSHOT_MAX, is_rpc, is_snapshot_part};

@@ -131,7 +131,7 @@ async fn drop_volume(drop: Drop) -> Result<(), DropError> {
     plan.state = State::Dropped;
     if let Err(error) = pins::release(&view, volume, &keys).await {
         eprintln!(
-            "sextant: the archive still keeps the point at which the volume began; `sextant history release` frees it: {error}"
+            "sextant: could not release the archived history retained for this volume's origin: {error}. Run `sextant history release` to free it"
         );
     }
     if !no_wait {
@@ -141,7 +141,7 @@ async fn drop_volume(drop: Drop) -> Result<(), DropError> {
 }
 
 async fn encrypt(name: &str, target: Target) -> Result<(), DropError> {
-    let client = MetaClient::new(target.meta()?);
+    let client = MetaClient::new(target.meta()?).with_operator(&crate::target::operator());
     let volume = client.volume(name).await.map_err(DropError::Meta)?;
     client.require_volume_encryption(volume.id).await.map_err(DropError::Meta)?;
     Ok(writeln!(

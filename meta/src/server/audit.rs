@@ -64,6 +64,7 @@ impl Member {
                 (what, format!("volume {} to {to}", name(volume)))
             }
             Request::DropVolume { volume } => ("drop volume", format!("volume {}", name(volume))),
+            Request::EncryptVolume { volume } => ("encrypt volume", format!("volume {}", name(volume))),
             Request::CreateBranch { name: new, origin, .. } => {
                 let from = match self.store.read(|state| state.cluster) == Some(origin.cluster) {
                     true => name(&origin.volume),

@@ -214,7 +214,12 @@ async fn client(member: &Member, caller: Caller, payload: &[u8]) -> Vec<u8> {
             Err(error) => Err(MetaError::refused(format!("not a request: {error}"))),
         }
     };
-    let answer = if caller.level.supports(Feature::HeavyLoad) { answer.map(Reply::packed) } else { answer };
+    let answer = answer.and_then(|reply| match caller.level.supports(Feature::HeavyLoad) {
+        true => Ok(reply.packed()),
+        false => reply
+            .unpacked()
+            .ok_or_else(|| MetaError::refused("a volume has too many protection groups to list")),
+    });
     // Serialization cannot fail for these plain types with string keys. At worst the payload is empty, which no client accepts.
     serde_json::to_vec(&answer).unwrap_or_default()
 }

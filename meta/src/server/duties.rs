@@ -1,5 +1,5 @@
-//! The leader's background work: it generates the cluster ID once, starts the leases of its term, publishes and records liveness,
-//! replaces dead storage nodes, and carries out metadata membership changes.
+//! The leader's background work. It generates the cluster ID once, starts tracking the writer leases when its term begins,
+//! publishes and records liveness, replaces dead storage nodes, and carries out metadata membership changes.
 
 use std::fs::File;
 use std::io::Read;
@@ -106,11 +106,11 @@ async fn replace_lost(member: &Member, group: &Group, since: MonotonicTime) {
         let what = step.to_string();
         match group.propose(step.clone()).await {
             Ok(_) => {
-                tracing::warn!(what, step = ?step, "automatic replacement step applied to a protection group")
+                METRICS.replacements.with_label_values(&[what.as_str()]).inc();
+                tracing::warn!(what, step = ?step, "automatic replacement step applied to a protection group");
             }
             Err(error) => tracing::debug!(what, %error, "could not commit an automatic replacement step"),
         }
-        METRICS.replacements.with_label_values(&[what.as_str()]).inc();
     }
 }
 

@@ -1,20 +1,20 @@
-//! Passes evidence that a writer is alive to the cores that decide on a failover ([`crate::overload`]).
+//! Passes evidence that a writer is alive to the state machines that decide on a failover ([`crate::overload`]).
 
 use std::time::Duration;
 
 use sextant_redo::{VolumeEpoch, VolumeId};
 
 use super::Member;
+use crate::Result;
 use crate::api::Reply;
 use crate::lease::{Leases, MonotonicTime};
 use crate::metrics::METRICS;
 use crate::promotion::{PromotionCoordinator, SwitchoverRequest};
 use crate::raft::Group;
-use crate::{MetaError, Result};
 
 impl Member {
-    /// Counts a renewal on arrival, before the read barrier, because a slow quorum is not the writer's fault. This is safe: a
-    /// lease may always last longer than its holder was told.
+    /// Records a lease renewal when it arrives, before the read barrier, so that a slow quorum does not make the lease expire.
+    /// This is safe, because a lease may always last longer than its holder was told.
     pub(super) fn renewal_arrives(&self, group: &Group, id: VolumeId, instance: &str, epoch: VolumeEpoch) {
         let (leadership, now) = (group.leadership(), self.now());
         let known = self.volume_state(id, |volume| {
@@ -42,20 +42,16 @@ impl Member {
         }
     }
 
-    /// A storage node reports that the writer of `epoch` committed `age_ms` ago. The reply says when the next report is useful.
+    /// Handles a storage node's report that the writer of `epoch` committed `age_ms` ago. The reply tells the node when to report
+    /// again.
     pub(super) fn writer_commits(
         &self,
         group: &Group,
         (id, epoch): (VolumeId, VolumeEpoch),
         age_ms: u64,
     ) -> Result<Reply> {
-        let (leadership, now) = (group.leadership(), self.now());
-        if !leadership.leads {
-            let leader = leadership.leader.filter(|id| *id != self.config.id);
-            return Err(MetaError::NotLeader {
-                leader: leader.and_then(|id| self.peers().get(&id).copied()),
-            });
-        }
+        self.require_leader(&group.leadership())?;
+        let now = self.now();
         let is_current = self.volume_state(id, |volume| volume.epoch == epoch)?;
         let leases = self.leases();
         if is_current {
@@ -67,7 +63,7 @@ impl Member {
         Ok(Reply::ReportAgain { after_ms: u64::try_from(again.as_millis()).unwrap_or(u64::MAX) })
     }
 
-    /// Delays a failover from the writer of `epoch` while this member itself is running late. Call this before deciding on a
+    /// Delays a failover from the writer of `epoch` while this member itself is overloaded. Call this before deciding on a
     /// failover.
     pub(super) fn delay_failover_if_overloaded(
         &self,

@@ -6,10 +6,10 @@ use sextant_redo::{ClusterId, FeatureLevel, NodeId};
 
 use super::Member;
 use super::requests::unexpected;
+use crate::Result;
 use crate::api::Reply;
 use crate::raft::Group;
 use crate::state::{Applied, Command, MetaState, NodeRecord};
-use crate::{MetaError, Result};
 
 impl Member {
     /// Registers a new storage node, or updates the address of a known one.
@@ -53,11 +53,7 @@ impl Member {
         (process, level): (Option<(u64, SocketAddr)>, FeatureLevel),
     ) -> Result<Reply> {
         let now = group.leadership();
-        if !now.leads {
-            let leader = now.leader.filter(|id| *id != self.config.id);
-            let leader = leader.and_then(|id| self.peers().get(&id).copied());
-            return Err(MetaError::NotLeader { leader });
-        }
+        self.require_leader(&now)?;
         let known = || self.store.read(|state| state.nodes.contains_key(&node));
         if !now.confirmed || !known() {
             // The barrier also brings the local state up to date, before a node is told that it is not registered.

@@ -6,12 +6,18 @@ use super::{Caller, Member};
 use crate::api::{Reply, Request};
 use crate::metrics::METRICS;
 use crate::promotion::EndedLease;
-use crate::raft::Group;
+use crate::raft::{Group, Leadership};
 use crate::state::{Applied, Command, MetaState, NodeRecord, VolumeRecord};
 use crate::{LeaseGrant, MetaError, Result, VolumeInfo, WriterInfo};
 
 /// How many times a request retries after losing a race against a concurrent grant.
 const GRANT_RACES_MAX: usize = 4;
+
+/// Returns a packed [`Reply::Volume`]. Every engine polls it, so the protection groups are never expanded here.
+fn packed_volume(state: &MetaState, id: VolumeId) -> Result<Reply> {
+    let (volume, groups) = state.packed_volume_info(id)?;
+    Ok(Reply::Packed { reply: Box::new(Reply::Volume(volume)), groups: vec![groups] })
+}
 
 impl Member {
     /// Handles one request, and records it in the audit trail if it is an administrative action.
@@ -28,6 +34,15 @@ impl Member {
         answer
     }
 
+    /// Fails with the leader's address unless this member leads. Unlike a read barrier, this does not contact the other members.
+    pub(super) fn require_leader(&self, leadership: &Leadership) -> Result<()> {
+        if leadership.leads {
+            return Ok(());
+        }
+        let leader = leadership.leader.filter(|id| *id != self.config.id);
+        Err(MetaError::NotLeader { leader: leader.and_then(|id| self.peers().get(&id).copied()) })
+    }
+
     async fn dispatch_request(&self, request: Request, caller: Caller) -> Result<Reply> {
         let level = caller.level;
         if let Request::Hello { from } = request {
@@ -38,7 +53,7 @@ impl Member {
         match request {
             Request::Hello { .. } => Ok(Reply::Done),
             Request::State => self.store.copy_state().map(Reply::State),
-            Request::Cluster => self.cluster_view(group).await.map(Reply::Cluster),
+            Request::Cluster => self.cluster_view(group).await,
             Request::RegisterNode { uuid, az, addr, http, cluster, process } => {
                 let node = NodeRecord { uuid, az, addr, http };
                 self.register(group, node, cluster, (process, level)).await
@@ -48,21 +63,19 @@ impl Member {
                 // Every standby sends this request every few seconds, so answer it without a log entry if the volume exists.
                 group.read_barrier().await?;
                 if let Some(known) =
-                    self.store.read(|state| state.volume_named(&name).map(|id| state.volume_info(id)))
+                    self.store.read(|state| state.volume_named(&name).map(|id| packed_volume(state, id)))
                 {
-                    return known.map(Reply::Volume);
+                    return known;
                 }
                 let alive = self.best_nodes_for_new(false);
                 volume(group.propose(Command::CreateVolume { name, geometry, segments, alive }).await?)
             }
             Request::Volume { name } => {
                 group.read_barrier().await?;
-                self.store
-                    .read(|state| match state.volume_named(&name) {
-                        Some(id) => state.volume_info(id),
-                        None => Err(MetaError::UnknownVolume { name }),
-                    })
-                    .map(Reply::Volume)
+                self.store.read(|state| match state.volume_named(&name) {
+                    Some(id) => packed_volume(state, id),
+                    None => Err(MetaError::UnknownVolume { name }),
+                })
             }
             Request::Acquire { volume, instance, advertise, http } => {
                 let writer = WriterInfo { instance, advertise, http, epoch: VolumeEpoch(0) };
@@ -142,7 +155,8 @@ impl Member {
             }
             Request::MembersKnown { volume, epoch, pg, membership } => {
                 group.read_barrier().await?;
-                // Raise the feature level, which locks out older builds, only if there is something to clear.
+                // This command raises the feature level, which locks out older builds, so propose it only if the group has former
+                // members in `left` to clear.
                 if self.store.read(|state| state.group((volume, pg)).map(|group| !group.left.is_empty()))? {
                     self.adopt(group, Feature::MembersKnown.level()).await?;
                     group.propose(Command::MembersKnown { volume, epoch, pg, membership }).await?;
@@ -256,7 +270,8 @@ impl Member {
         ))
     }
 
-    /// Returns the ended lease if `name` is next in line, or `None` if `name` already holds the lease.
+    /// Checks that instance `name` is next in line for the volume. Returns the previous writer's ended lease, or `None` if `name`
+    /// already holds the lease.
     fn ask_for_turn<'a>(
         &self,
         term: u64,
@@ -286,7 +301,8 @@ impl Member {
     ) -> Result<Reply> {
         let holds = |writer: &WriterInfo| writer.epoch == epoch && writer.instance == instance;
         if self.volume_state(volume, |volume| volume.writer.as_ref().is_some_and(holds)).unwrap_or(false) {
-            // Record the successor before the release commits, so that no candidate sees a free volume without it.
+            // Record the successor before the release commits, so that no candidate sees the volume as free without also seeing
+            // the successor.
             self.promotions().record_release(volume, (epoch, &instance), successor.as_deref(), self.now());
         }
         let released = group.propose(Command::Release { volume, instance, epoch }).await;
@@ -294,7 +310,8 @@ impl Member {
         released.map(|_| Reply::Done)
     }
 
-    /// Drops the volume unless its lease is running. As with a grant, the command compares the epoch.
+    /// Drops the volume unless a writer holds an unexpired lease. The command carries the expected epoch, so that a concurrent
+    /// grant is detected.
     async fn drop_volume(&self, group: &Group, id: VolumeId) -> Result<Reply> {
         for _ in 0..GRANT_RACES_MAX {
             let term = group.read_barrier().await?;

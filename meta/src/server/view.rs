@@ -6,7 +6,7 @@ use std::time::Duration;
 use sextant_redo::{NodeId, VolumeId};
 
 use super::Member;
-use crate::api::MemberStatus;
+use crate::api::{MemberStatus, Reply};
 use crate::raft::Group;
 use crate::state::{NodeRecord, VolumeRecord};
 use crate::{ClusterView, MetaMember, NodeInfo, Result};
@@ -32,7 +32,8 @@ impl Member {
         })
     }
 
-    pub(super) async fn cluster_view(&self, group: &Group) -> Result<ClusterView> {
+    /// Returns a packed [`Reply::Cluster`]. Every storage node polls it, so the protection groups are never expanded here.
+    pub(super) async fn cluster_view(&self, group: &Group) -> Result<Reply> {
         let term = group.read_barrier().await?;
         let (now, alive) = (self.now(), self.alive());
         let led = self.leases().become_leader(term, now);
@@ -73,18 +74,21 @@ impl Member {
             let writer = |(id, volume): (&VolumeId, &VolumeRecord)| {
                 (*id, ms(self.leases().time_since_renewal(*id, volume.epoch, now)))
             };
-            Ok(ClusterView {
+            let (volumes, groups) =
+                state.volumes.keys().map(|id| state.packed_volume_info(*id)).collect::<Result<_>>()?;
+            let view = ClusterView {
                 cluster: state.cluster()?,
                 leader: Some(self.config.id),
                 term,
                 level: state.level,
                 members: peers.into_iter().map(member).collect(),
                 nodes: state.nodes.iter().map(node).collect(),
-                volumes: state.volumes.keys().map(|id| state.volume_info(*id)).collect::<Result<_>>()?,
+                volumes,
                 writers_silent_ms: opened.map(writer).collect(),
                 standbys: self.presence().standbys(now),
                 encryption: state.encryption.clone(),
-            })
+            };
+            Ok(Reply::Packed { reply: Box::new(Reply::Cluster(view)), groups })
         })
     }
 }

@@ -10,6 +10,7 @@ use sextant_redo::{
 use super::nodes::check_name;
 use super::placement::LivenessRequirement;
 use super::{Applied, MetaState, PgMember, PgRecord, VolumeRecord, check_epoch, pg_index};
+use crate::packed::PackedGroups;
 use crate::region::RegionState;
 use crate::{Member, MetaError, PgInfo, Result, VolumeInfo, WriterInfo};
 
@@ -78,7 +79,7 @@ impl MetaState {
             .0
             .checked_add(1)
             .map(VolumeEpoch)
-            .ok_or_else(|| MetaError::refused("the volume has used up its epochs"))?;
+            .ok_or_else(|| MetaError::refused("the volume has reached the maximum epoch"))?;
         volume.epoch = next;
         volume.writer = Some(WriterInfo { epoch: next, ..writer.clone() });
         volume.paused = None;
@@ -160,13 +161,31 @@ impl MetaState {
 
     /// Returns the client-facing description of a volume.
     pub fn volume_info(&self, id: VolumeId) -> Result<VolumeInfo> {
-        let volume = self.volume(id)?;
-        let mut pgs = Vec::with_capacity(volume.pgs.len());
-        for (record, count) in volume.identical_group_runs() {
-            let first = pgs.len() as u32;
-            let info = self.pg_info(PgId(first), record)?;
-            pgs.extend((first..first + count as u32).map(|pg| PgInfo { pg: PgId(pg), ..info.clone() }));
+        let mut info = self.volume_info_without_groups(id)?;
+        for (group, count) in self.group_runs(id)? {
+            let first = group.pg.0;
+            info.pgs.extend((first..first + count).map(|pg| PgInfo { pg: PgId(pg), ..group.clone() }));
         }
+        Ok(info)
+    }
+
+    /// Like [`MetaState::volume_info`], but returns the groups separately and packed, which allocates nothing per group.
+    pub(crate) fn packed_volume_info(&self, id: VolumeId) -> Result<(VolumeInfo, PackedGroups)> {
+        Ok((self.volume_info_without_groups(id)?, PackedGroups::from_runs(self.group_runs(id)?)))
+    }
+
+    /// Returns the first group and the length of each run of identical groups.
+    fn group_runs(&self, id: VolumeId) -> Result<Vec<(PgInfo, u32)>> {
+        let (mut runs, mut first) = (Vec::new(), 0);
+        for (record, count) in self.volume(id)?.identical_group_runs() {
+            runs.push((self.pg_info(PgId(first), record)?, count as u32));
+            first += count as u32;
+        }
+        Ok(runs)
+    }
+
+    fn volume_info_without_groups(&self, id: VolumeId) -> Result<VolumeInfo> {
+        let volume = self.volume(id)?;
         Ok(VolumeInfo {
             id,
             name: volume.name.clone(),
@@ -176,7 +195,7 @@ impl MetaState {
             epoch: volume.epoch,
             writer: volume.writer.clone(),
             paused: volume.paused.clone(),
-            pgs,
+            pgs: Vec::new(),
             origin: volume.origin.clone(),
             region: volume.region.clone(),
         })
