@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use sextant_node::logging::SLOW_OPERATION_THRESHOLD;
 use sextant_redo::wire::{Append, Reply, Request, SegmentError};
-use sextant_redo::{BatchHeader, BatchName, SegmentId};
+use sextant_redo::{BatchHeader, BatchName, Lsn, SegmentId};
 use tokio::sync::Notify;
 use tracing::field::display;
 
@@ -33,8 +33,9 @@ pub(crate) struct Admission {
 
 impl Admission {
     /// Handles a request. Replies may be immediate or deferred and are not ordered. The caller flushes immediate replies
-    /// ([`Replies::flush`]), because one socket read may deliver many requests.
-    pub(crate) fn on_request(&self, ticket: ReplyAddress, request: Request) {
+    /// ([`Replies::flush`]), because one socket read may deliver many requests. For an append whose batch is new and valid,
+    /// returns the VDL in the batch's header.
+    pub(crate) fn on_request(&self, ticket: ReplyAddress, request: Request) -> Option<Lsn> {
         let append = match &request {
             Request::Append(append) => Some(append.clone()),
             _ => None,
@@ -42,10 +43,14 @@ impl Admission {
         if let Some(append) = &append
             && self.queue.bytes() + append.batch.len() as u64 > self.context.options.queue_bytes
         {
-            return self.replies.push(ticket, &Reply::Error(SegmentError::Overloaded));
+            self.replies.push(ticket, &Reply::Error(SegmentError::Overloaded));
+            return None;
         }
-        let mut actions = self.decide(ticket, request);
+        let (mut actions, mut vdl) = (self.decide(ticket, request), None);
         for action in actions.drain(..) {
+            if let Action::Write(Some(Entry::Batch(batch)), _) = &action {
+                vdl = Some(batch.header().vdl);
+            }
             match (action, &append) {
                 (Action::Write(Some(Entry::Batch(batch)), _), Some(append))
                     if !self.has_room(batch.header()) =>
@@ -56,6 +61,7 @@ impl Admission {
             }
         }
         self.actions.replace(actions);
+        vdl
     }
 
     fn decide(&self, ticket: ReplyAddress, request: Request) -> Vec<Action> {
@@ -86,8 +92,8 @@ impl Admission {
         }
     }
 
-    /// Whether the record index has room for a batch. Always true for a tail segment, which indexes no records, and for log of the
-    /// previous writer that is needed to finish opening the volume.
+    /// Whether the in-memory index of pending records has room for a batch. Always true for a tail segment, which indexes no
+    /// records, and for the previous writer's log if it is needed to finish opening the volume.
     fn has_room(&self, header: &BatchHeader) -> bool {
         let segments = self.segments.borrow();
         let Some(slot) = segments.segments().get(&header.segment) else { return true };

@@ -58,8 +58,9 @@ pub struct NodeOptions {
 }
 
 impl NodeOptions {
-    /// Returns how many log files to keep on disk, including empty ones, unless the log itself needs more. It covers the budget, a
-    /// quarter more for growth while the materializer frees as much, the file that exceeds the budget, and one empty file.
+    /// Returns how many log files to keep on disk, including empty ones, unless the log itself needs more. The count is the sum of
+    /// the log budget, a quarter of the budget for log that arrives while old files are being freed, the file that exceeds the
+    /// budget, and one empty file.
     pub(crate) fn log_files_max(&self) -> usize {
         (self.log_budget_bytes / self.log_file_bytes) as usize * 5 / 4 + 2
     }
@@ -190,7 +191,17 @@ impl Node {
         if let Request::Archive { segment } = request {
             self.log.hold.request_archiving(segment);
         }
-        self.admission.on_request(ticket, request);
+        let (writer, advanced) = match &request {
+            Request::Append(append) => (Some((append.segment.volume, append.epochs.volume)), None),
+            Request::Advance { segment, epochs, vdl, .. } => {
+                (Some((segment.volume, epochs.volume)), Some(*vdl))
+            }
+            _ => (None, None),
+        };
+        let appended = self.admission.on_request(ticket, request);
+        if let (Some((volume, epoch)), Some(vdl)) = (writer, appended.or(advanced)) {
+            self.writers.note(volume, (epoch, vdl), || self.context.host.now());
+        }
     }
 
     /// Sends the replies that are ready on a connection.
@@ -204,7 +215,7 @@ impl Node {
         if self.context.disk.reap()
             && let Some(task) = self.log_task.borrow().upgrade()
         {
-            // The task reports its own completion.
+            // The result can be ignored, because `PollableTask::run` also detects that the task has completed.
             let _ = task.poll_now();
         }
     }

@@ -10,8 +10,7 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use sextant_meta::MetaClient;
-use sextant_redo::wire::Request;
-use sextant_redo::{BatchHeader, Lsn, VolumeEpoch, VolumeId};
+use sextant_redo::{Lsn, VolumeEpoch, VolumeId};
 use tokio::sync::Notify;
 
 use crate::node::Node;
@@ -32,21 +31,13 @@ pub(crate) struct WriterProgress {
 #[derive(Debug)]
 struct Progress {
     highest: (VolumeEpoch, Lsn),
-    /// When the VDL last rose, unless that was reported.
+    /// When the VDL last advanced, or `None` if that advance has already been reported.
     unreported: Option<Duration>,
 }
 
 impl WriterProgress {
-    /// Notes the VDL that a request carries.
-    pub(crate) fn note(&self, request: &Request, now: impl FnOnce() -> Duration) {
-        let (volume, told) = match request {
-            Request::Append(append) => match BatchHeader::decode(&append.batch) {
-                Ok(header) => (append.segment.volume, (append.epochs.volume, header.vdl)),
-                Err(_) => return,
-            },
-            Request::Advance { segment, epochs, vdl, .. } => (segment.volume, (epochs.volume, *vdl)),
-            _ => return,
-        };
+    /// Notes the epoch and the VDL in a request of the volume's writer.
+    pub(crate) fn note(&self, volume: VolumeId, told: (VolumeEpoch, Lsn), now: impl FnOnce() -> Duration) {
         let mut volumes = self.volumes.borrow_mut();
         let progress = volumes.entry(volume).or_insert(Progress { highest: told, unreported: None });
         if told > progress.highest {
@@ -87,19 +78,37 @@ pub(crate) async fn run(node: Rc<Node>, meta: MetaClient) {
 
 #[cfg(test)]
 mod tests {
-    use sextant_redo::wire::Epochs;
-
     use super::*;
-    use crate::testing::SEGMENT;
+    use crate::disk::FlushMethod;
+    use crate::disk::memory::MemoryDisk;
+    use crate::testing::{
+        Clock, DUMMY_TICKET, IDENTITY, SEGMENT, Writer, append, block_on, create, options, submit,
+    };
+
+    #[test]
+    fn the_append_path_passes_on_the_vdl_of_a_batch() {
+        block_on(async {
+            let (disk, host) = (Rc::new(MemoryDisk::default()), Rc::new(Clock::default()));
+            let node =
+                Node::open(disk, host, FlushMethod::DsyncWrite, IDENTITY, options()).await.expect("opens");
+            submit(&node, vec![create(1)]).await.expect("created");
+            let mut writer = Writer::new(1);
+            node.on_request(DUMMY_TICKET, append(1, writer.batch(&[(1, 1)])));
+            node.on_request(DUMMY_TICKET, append(1, writer.batch(&[(1, 2)])));
+            assert_eq!(node.writers.take(), [], "nothing was committed");
+            writer.vdl = writer.last;
+            node.on_request(DUMMY_TICKET, append(1, writer.batch(&[(1, 3)])));
+            assert!(
+                matches!(node.writers.take()[..], [(volume, VolumeEpoch(1), _)] if volume == SEGMENT.volume)
+            );
+        });
+    }
 
     #[test]
     fn only_a_rising_vdl_is_reported() {
         let (progress, at) = (WriterProgress::default(), Duration::from_secs);
-        let tell = |epoch, vdl, second| {
-            let epochs = Epochs { volume: VolumeEpoch(epoch), ..Epochs::default() };
-            let advance = Request::Advance { segment: SEGMENT, epochs, vdl: Lsn(vdl), pgmrpl: Lsn::ZERO };
-            progress.note(&advance, || at(second));
-        };
+        let tell =
+            |epoch, vdl, second| progress.note(SEGMENT.volume, (VolumeEpoch(epoch), Lsn(vdl)), || at(second));
         tell(2, 100, 1);
         tell(2, 100, 2);
         tell(1, 900, 3);

@@ -36,9 +36,9 @@ impl From<NetError> for CloseReason {
         match error {
             NetError::Frame(error) => CloseReason::Refused(error.to_string()),
             NetError::Stranger { .. } => CloseReason::Refused(error.to_string()),
-            NetError::Truncated { received } => {
-                CloseReason::Refused(format!("it closed in the middle of a frame, after {received} bytes"))
-            }
+            NetError::Truncated { received } => CloseReason::Refused(format!(
+                "the peer closed in the middle of a frame, after {received} bytes"
+            )),
             _ => CloseReason::Gone,
         }
     }
@@ -90,18 +90,18 @@ async fn hello(
     let first = tokio::time::timeout_at(until, reader.next()).await;
     let frame = match first {
         Ok(frame) => frame?.ok_or(CloseReason::Gone)?,
-        Err(_) => return Err(CloseReason::Refused("it sent no Hello in time".into())),
+        Err(_) => return Err(CloseReason::Refused("the peer sent no Hello in time".into())),
     };
     let ticket = ReplyAddress { connection: id, request: frame.request };
     let (ours, cluster) = (node.identity.node, node.identity.cluster);
     let (reply, ended) = match Request::decode(frame.kind, &frame.payload) {
         Ok(Request::Hello { cluster: wanted, .. }) if wanted != cluster => {
             let error = SegmentError::WrongCluster { ours: cluster };
-            (Reply::Error(error), Err(CloseReason::Refused(format!("it expects cluster {wanted}"))))
+            (Reply::Error(error), Err(CloseReason::Refused(format!("the peer expects cluster {wanted}"))))
         }
         Ok(Request::Hello { node: wanted, .. }) if wanted != ours => {
             let error = SegmentError::WrongNode { ours };
-            (Reply::Error(error), Err(CloseReason::Refused(format!("it expects node {wanted}"))))
+            (Reply::Error(error), Err(CloseReason::Refused(format!("the peer expects node {wanted}"))))
         }
         Ok(Request::Hello { .. }) => (Reply::Hello { cluster, node: ours }, Ok(())),
         Ok(_) => {
@@ -154,7 +154,6 @@ fn handle(node: &Rc<Node>, id: u64, frame: Frame) -> Result<(), CloseReason> {
         }
     };
     METRICS.requests.with_label_values(&[kind(&request)]).inc();
-    node.writers.note(&request, || node.context.host.now());
     node.on_request(ticket, request);
     node.poll_log_writer();
     Ok(())
