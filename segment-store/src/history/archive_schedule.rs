@@ -21,8 +21,8 @@ use sextant_redo::{Lsn, NodeId, PageId};
 
 /// A run is written once this many bytes of log have accumulated.
 pub(crate) const RUN_BYTES: u64 = 32 << 20;
-/// A run is written at the latest when its oldest log is this old. The rest of the promised minute is for writing it, or for
-/// another segment to take over.
+/// A run is written at the latest when its oldest log is this old. Log should be archived within a minute, and the remaining time
+/// is for writing the run, or for another segment to take over.
 pub(crate) const RUN_TIME: Duration = Duration::from_secs(45);
 /// How long the archived LSN must stall before another segment takes over from a running keeper.
 pub(crate) const STALL_TIMEOUT: Duration = Duration::from_secs(180);
@@ -52,7 +52,8 @@ pub(crate) struct ListSummary {
     pub(crate) keeper: NodeId,
     /// The LSN of the last archived record.
     pub(crate) archived: Lsn,
-    /// The page at which the next run continues the sweep over all pages. `None` while no sweep is due.
+    /// The page at which the next run continues the sweep, a pass that archives an image of every page. `None` while no sweep is
+    /// due.
     pub(crate) sweeps_from: Option<PageId>,
     /// Whether nothing can be restored until a sweep completes. If so, runs are written without waiting for log.
     pub(crate) needs_sweep: bool,
@@ -98,6 +99,8 @@ pub(crate) struct ArchiveSchedule {
     me: NodeId,
     /// The newest list as last read or published, or `None` if there was none.
     known: Option<ListSummary>,
+    /// Whether the archive should have a list of this group, so that its absence is a loss.
+    expects_list: bool,
     /// Whether `known` can be trusted: no failure or lost race has occurred since it was read.
     is_sure: bool,
     asked_at: Duration,
@@ -121,6 +124,7 @@ impl ArchiveSchedule {
         ArchiveSchedule {
             me,
             known,
+            expects_list: false,
             is_sure: false,
             asked_at,
             behind_since,
@@ -130,6 +134,16 @@ impl ArchiveSchedule {
             failed_at,
             settled: None,
         }
+    }
+
+    /// Like [`ArchiveSchedule::new`], for a group that had log while this node used the archive before its restart.
+    pub(crate) fn resumed(me: NodeId) -> ArchiveSchedule {
+        ArchiveSchedule { expects_list: true, ..ArchiveSchedule::new(me) }
+    }
+
+    /// Whether the archive was found to have no list of a group that should have one.
+    pub(crate) fn is_folder_lost(&self) -> bool {
+        self.expects_list && self.is_sure && self.known.is_none()
     }
 
     /// True from a failure until the next step that succeeds.
@@ -233,6 +247,7 @@ impl ArchiveSchedule {
         }
         self.arrivals.retain(|(_, end)| Some(*end) > archived(newest));
         (self.known, self.is_sure, self.asked_at, self.failures) = (newest, true, now, 0);
+        self.expects_list |= newest.is_some();
         self.settled = None;
     }
 
@@ -300,6 +315,18 @@ mod tests {
         assert_eq!(duty.next(at(3), &copy(70, 0)), ArchiveStep::Claim { from: Lsn(70) });
         duty.on_lost_race();
         assert_eq!(duty.next(at(3), &copy(70, 0)), ArchiveStep::ReadList);
+    }
+
+    #[test]
+    fn a_missing_list_is_a_loss_only_if_there_was_one() {
+        assert!(!duty(None).is_folder_lost());
+        for mut duty in [duty(list(OTHER, 50)), ArchiveSchedule::resumed(ME)] {
+            assert!(!duty.is_folder_lost());
+            duty.on_newest(at(1), None);
+            assert!(duty.is_folder_lost());
+            duty.on_newest(at(2), list(ME, 0));
+            assert!(!duty.is_folder_lost());
+        }
     }
 
     #[test]

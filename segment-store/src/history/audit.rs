@@ -6,6 +6,7 @@
 //! | the newest list | the keeper rewrites it from memory; after a restart, the previous list is used |
 //! | a run whose log is still on this node | the keeper rebuilds the run |
 //! | any other run | the list records a gap, and a sweep of all pages makes the current state restorable again |
+//! | the group's whole folder | as above if the keeper remembers its list; otherwise a node archives the log that it has, after a gap if that is not all |
 
 use std::collections::BTreeMap;
 
@@ -148,6 +149,17 @@ impl ArchiveWriter {
         Ok(list::read_newest(archive, &group).await?)
     }
 
+    /// Publishes a first list whose runs begin after `from`. Unlike [`ArchiveWriter::claim`], this never records the time before as
+    /// idle, which would make restores of that time return empty pages.
+    async fn start_list_again(
+        &self,
+        segment: SegmentId,
+        from: Lsn,
+    ) -> Result<Option<ListSummary>, HistoryError> {
+        self.ensure_encryption(segment.volume).await?;
+        self.publish(segment, NewestVersion { number: 1, document: RunList::empty(self.node, from) }).await
+    }
+
     /// Stores a run with the log in `(from, to]`, without adding it to a list.
     async fn rebuild(
         &self,
@@ -250,6 +262,38 @@ impl Archiver {
         if id.pg == PgId(0) && known.is_some() {
             self.clerk.run_job(move |desk| Box::pin(async move { desk.describe(id.volume).await })).await?;
         }
+        Ok(known)
+    }
+
+    /// Starts a new list for a group that has lost all of its lists, and has the log after `from` archived at once. Returns `None`
+    /// if another node did so first.
+    pub(super) async fn replace_lost_folder(
+        &self,
+        id: SegmentId,
+        from: Lsn,
+    ) -> Result<Option<ListSummary>, HistoryError> {
+        let why = format!(
+            "the archive folder of protection group {} of volume {} is missing or has no list",
+            id.pg, id.volume
+        );
+        self.report().set_damaged(id, self.now(), Some(why.clone()));
+        let known = self
+            .clerk
+            .run_job(move |desk| Box::pin(async move { desk.start_list_again(id, from).await }))
+            .await?;
+        if known.is_none() {
+            return Ok(None);
+        }
+        if from > Lsn::ZERO {
+            let loss = format!(
+                "{why}, and this node no longer has its log up to LSN {from}: earlier points in time cannot be restored"
+            );
+            tracing::error!(segment = ?id, "{loss}");
+            self.report().set_lost(self.now(), loss);
+        } else {
+            tracing::warn!(segment = ?id, "{why}; it is rebuilt from the log");
+        }
+        self.node.log.hold.request_archiving(id);
         Ok(known)
     }
 

@@ -1,5 +1,5 @@
-//! Remembers which archive a storage node has written to. The archive's marker is stored in the data folder, so that the node does
-//! not mistake an empty mount point for a new archive, even after a restart.
+//! Remembers which archive a storage node has written to. Each archive has a marker that identifies it. The node stores that
+//! marker in its data folder, so that it does not mistake an empty mount point for a new archive, even after a restart.
 
 use std::cell::Cell;
 use std::fs::File;
@@ -36,6 +36,11 @@ impl Identity {
         let marker = text.split_once('\n').filter(|(_, of)| of.trim_end() == address.trim_end());
         let known = Cell::new(marker.and_then(|(marker, _)| ArchiveMarker::parse(marker)));
         Ok(Identity { known, stored: Some((path, address.to_owned())) })
+    }
+
+    /// Whether this node has used the archive.
+    pub(crate) fn is_known(&self) -> bool {
+        self.known.get().is_some()
     }
 
     /// Checks that the archive has a marker that this node accepts. A node that knows no marker yet may create `fresh`.

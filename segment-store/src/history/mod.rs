@@ -66,7 +66,7 @@ const LOOK: Duration = Duration::from_secs(1);
 const STEPS: usize = 4;
 /// The interval between audits of the archive.
 const AUDIT: Duration = Duration::from_secs(10);
-/// The maximum number of groups per audit, and (`AUDIT_BYTES`) the bytes of their runs that it reads.
+/// The maximum number of groups per audit. `AUDIT_BYTES` limits how many bytes of their runs an audit reads.
 const AUDIT_GROUPS: usize = 16;
 const AUDIT_BYTES: u64 = 16 << 20;
 /// Log is retained for the archive only while more than 1/`FREE_SHARE` of the disk is free.
@@ -96,11 +96,13 @@ struct Options {
     peers: Option<Rc<TcpPeers>>,
     /// Whether to audit and repair the archive. The simulator disables this, because it would hide the injected faults.
     audits: bool,
+    /// Whether this node used the archive before its restart.
+    resumes: bool,
 }
 
 impl Options {
     fn holding(hold_bytes: u64) -> Options {
-        Options { hold_bytes, has_room: Box::new(|| true), peers: None, audits: false }
+        Options { hold_bytes, has_room: Box::new(|| true), peers: None, audits: false, resumes: false }
     }
 }
 
@@ -143,6 +145,7 @@ pub(crate) fn start(node: &Rc<Node>, config: &SegmentConfig, peers: Rc<TcpPeers>
     let (meta, hours) = (MetaClient::new(config.meta.clone()), config.history_hours);
     let may_be_encrypted = node.context.disk.is_encrypted();
     let identity = Identity::load(&config.data, &address).map_err(NodeError::Runtime)?;
+    let resumes = identity.is_known();
     node.context.host.spawn(Box::pin(retention_policy::adopt_branches(meta.clone(), may_be_encrypted)));
     // The archive thread has its own runtime, so it needs its own connections.
     let meta = MetaClient::new(config.meta.clone());
@@ -163,7 +166,7 @@ pub(crate) fn start(node: &Rc<Node>, config: &SegmentConfig, peers: Rc<TcpPeers>
         space.is_ok_and(|space| space.free_bytes > space.total_bytes / FREE_SHARE)
     };
     let (hold_bytes, has_room) = (config.archive_hold_bytes, Box::new(has_room));
-    Archiver::start(node, clerk, Options { hold_bytes, has_room, peers: Some(peers), audits: true });
+    Archiver::start(node, clerk, Options { hold_bytes, has_room, peers: Some(peers), audits: true, resumes });
     Ok(())
 }
 
@@ -184,11 +187,17 @@ impl Archiver {
     fn start(
         node: &Rc<Node>,
         clerk: ArchiveWorker,
-        Options { hold_bytes, has_room, peers, audits }: Options,
+        Options { hold_bytes, has_room, peers, audits, resumes }: Options,
     ) {
         node.log.hold.begin(hold_bytes);
         let host = &node.context.host;
-        let (duties, trouble) = (RefCell::default(), Outage::default());
+        let mut duties = BTreeMap::new();
+        for (id, slot) in node.store().segments() {
+            if resumes && slot.segment.scl() > Lsn::ZERO {
+                duties.insert(*id, ArchiveSchedule::resumed(node.identity.node));
+            }
+        }
+        let (duties, trouble) = (RefCell::new(duties), Outage::default());
         let (audit_due, audited) = (Cell::new(audits.then(|| host.now())), Cell::default());
         let keeper =
             Rc::new(Archiver { node: node.clone(), clerk, duties, trouble, peers, audit_due, audited });
@@ -255,7 +264,7 @@ impl Archiver {
         due
     }
 
-    /// Checks the archive's marker, and audits the next groups that this node archives.
+    /// Checks the archive's marker, and audits the next groups that this node archives or whose keeper is gone.
     async fn audit_some(&self) {
         let checked =
             self.clerk.run_job(|desk| Box::pin(async move { desk.archive().await.map(drop) })).await;
@@ -264,7 +273,7 @@ impl Archiver {
             return self.warn(&error);
         }
         let is_kept = |(id, duty): &(&SegmentId, &ArchiveSchedule)| {
-            duty.is_keeper() && self.backlog(**id, duty).is_some()
+            (duty.is_keeper() || self.is_keeper_gone(**id, duty)) && self.backlog(**id, duty).is_some()
         };
         let mut kept: Vec<SegmentId> =
             self.duties.borrow().iter().filter(is_kept).map(|(id, _)| *id).collect();
@@ -272,6 +281,7 @@ impl Archiver {
         kept.rotate_left(first);
         let mut budget = AUDIT_BYTES;
         for id in kept.into_iter().take(AUDIT_GROUPS) {
+            // For another node's group this returns `None`, so the list is read again and its loss is noticed.
             let outcome = self.audit(id, &mut budget).await;
             // A clean audit has only read the archive, so it does not prove that writes work.
             self.conclude(
@@ -295,6 +305,11 @@ impl Archiver {
                 ArchiveStep::Idle => return false,
                 ArchiveStep::ReadList => {
                     self.clerk.run_job(move |desk| Box::pin(async move { desk.newest(id).await })).await
+                }
+                ArchiveStep::Claim { from }
+                    if self.duties.borrow().get(&id).is_some_and(ArchiveSchedule::is_folder_lost) =>
+                {
+                    self.replace_lost_folder(id, from).await
                 }
                 ArchiveStep::Claim { from } => {
                     self.clerk
@@ -374,6 +389,12 @@ impl Archiver {
         Some((next, duty.known()))
     }
 
+    /// Whether the group's known keeper is down or has left the group.
+    fn is_keeper_gone(&self, id: SegmentId, duty: &ArchiveSchedule) -> bool {
+        let known = self.peers.as_ref().zip(duty.known());
+        known.is_some_and(|(peers, known)| peers.is_gone(id, known.keeper))
+    }
+
     fn backlog(&self, id: SegmentId, duty: &ArchiveSchedule) -> Option<Backlog> {
         let store = self.node.store();
         let segment = &store.segments().get(&id)?.segment;
@@ -395,8 +416,7 @@ impl Archiver {
         let first = self.node.log.hot.borrow().first_file();
         let is_pressed = self.node.log.hold.holds_much_log(first, &self.node.context.options);
         let is_wanted = self.node.log.hold.is_wanted(id);
-        let known = self.peers.as_ref().zip(duty.known());
-        let is_keeper_gone = known.is_some_and(|(peers, known)| peers.is_gone(id, known.keeper));
+        let is_keeper_gone = self.is_keeper_gone(id, duty);
         Some(Backlog {
             log_start,
             bytes,

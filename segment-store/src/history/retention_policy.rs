@@ -52,7 +52,8 @@ pub(crate) type Describer = Box<dyn Fn(VolumeId) -> LocalFuture<'static, Option<
 
 /// Returns a describer that queries the metadata service and reports a retention window of `window_h` hours.
 pub(crate) fn describer(meta: MetaClient, window_h: u32) -> Describer {
-    // An exchange of names raises the epoch, so the events are read once for each epoch.
+    // Cache each volume's rename time per epoch. A name swap raises the epoch, so the event history needs to be read only once for
+    // each epoch.
     let renamed = Rc::new(RefCell::new(BTreeMap::<VolumeId, (VolumeEpoch, Option<u64>)>::new()));
     Box::new(move |volume| {
         let (meta, renamed) = (meta.clone(), renamed.clone());
@@ -114,11 +115,11 @@ pub(crate) async fn retention_needs(
     Ok(Some(RetentionPolicy { floor, points: marked_lsns(&folder) }))
 }
 
-/// For a group that has lost its log up to `lost`, returns the highest LSN up to which it is known to have no records beyond those
-/// in `list`, its newest list.
+/// Returns the highest LSN up to which a group is known to have had no new records since `list`, its newest list. It is called
+/// when the group's log up to `lost` is gone, to find where the gap in the archive really starts.
 ///
-/// A rarely written group was last archived long ago, and that state serves every restore point since. A gap starting there would
-/// invalidate all those points, including those of branches.
+/// A rarely written group was last archived long ago, and that state is valid for every restore point since. A gap that started
+/// there would invalidate all those points, including those of branches.
 pub(crate) async fn idle_until(
     archive: &dyn Archive,
     group: Group,
@@ -129,14 +130,16 @@ pub(crate) async fn idle_until(
     else {
         return Ok(None);
     };
-    // When a point was marked, all groups were archived up to it. The volume's chain can prove a later point, unless it was
-    // resumed after a gap.
+    // All groups were archived up to each retained restore point when it was marked. Following the volume's record links can prove
+    // the same for a later LSN, unless the archive has a gap in between.
     let followed = async {
         let history = VolumeHistory::open(archive, (group.cluster, group.segment.volume)).await?;
         let is_unbroken = history.contiguous_from() <= floor.max(list.archived);
         if is_unbroken { history.newest_point().await.map(Some) } else { Ok(None) }
     };
     match followed.await {
+        // The chain has passed the lost log, so that log was archived, and the group's folder has been lost since.
+        Ok(Some(newest)) if list.archived == Lsn::ZERO && newest >= lost => return Ok(None),
         Ok(newest) => points.extend(newest),
         // A problem with another group must not stop this group from being archived.
         Err(error) => {

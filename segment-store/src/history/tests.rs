@@ -83,6 +83,11 @@ impl Copies {
 
     /// Starts archiving with marker checks and audits, as in production.
     fn keep_audited(&self, node: &Rc<Node>) {
+        self.start_audited(node, false);
+    }
+
+    /// Like `keep_audited`. `resumes` says that the node used the archive before a restart.
+    fn start_audited(&self, node: &Rc<Node>, resumes: bool) {
         let archive: Rc<dyn Archive> = self.archive.clone();
         let desk = ArchiveWriter::new(
             (IDENTITY.cluster, node.identity.node),
@@ -94,7 +99,7 @@ impl Copies {
             &*node.context.host,
             Rc::new(desk.with_identity(Identity::default())),
         );
-        Archiver::start(node, clerk, Options { audits: true, ..Options::holding(1 << 30) });
+        Archiver::start(node, clerk, Options { audits: true, resumes, ..Options::holding(1 << 30) });
     }
 
     /// Waits until every page can again be restored as of the durable LSN, and returns the list.
@@ -245,7 +250,7 @@ fn the_list_of_group_0_says_how_far_the_volume_is_whole() {
             desk.finish(segment, None).await.expect("stored");
             assert_eq!(listed().await.document.whole, Some(writer.last), "no other group was written");
         }
-        // Simulate a keeper that did not record `whole`.
+        // Simulate a keeper that did not record how far the whole volume is archived (`RunList::whole`).
         let NewestVersion { number, document } = listed().await;
         let silent = RunList { whole: None, ..document };
         assert_eq!(publish(&*archive, &group, number + 1, &silent).await, Ok(true));
@@ -277,7 +282,7 @@ fn a_gap_in_a_group_that_is_seldom_written_takes_no_point_from_before() {
         let lost = Lsn(writer.last.0 + 1000);
         desk.claim(second, 0, lost).await.expect("claimed");
         assert_eq!(can_be_had().await, [true; 3], "the chain shows that the group had no record");
-        // After that gap, the chain proves nothing about the next group.
+        // After that gap, the volume's record links no longer show how long the next group was idle.
         retention::create_retention_mark(&*archive, of, points[1], 1, "a branch").await.expect("marked");
         desk.claim(third, 0, lost).await.expect("claimed");
         assert_eq!(can_be_had().await, [true, true, false]);
@@ -413,6 +418,67 @@ fn a_lost_run_whose_log_is_freed_leaves_a_gap_and_the_present_is_restorable_agai
         let list = copies.repaired().await;
         assert_eq!(list.gaps().collect::<Vec<_>>(), [[Lsn::ZERO, first.to]]);
         copies.check(list, copies.writer.vdl).await;
+    });
+}
+
+#[test]
+fn a_lost_folder_is_archived_again_and_lost_points_are_reported() {
+    for (is_restarted, is_freed) in [(false, false), (false, true), (true, false), (true, true)] {
+        block_on(async {
+            // The second node stands for the first after its restart: it has the same log and remembers no list.
+            let mut copies = Copies::new(if is_restarted { 2 } else { 1 }).await;
+            let node = copies.nodes[usize::from(is_restarted)].clone();
+            copies.keep_audited(&copies.nodes[0]);
+            copies.write(25).await;
+            let early = copies.archived().await.archived;
+            copies.write(if is_freed { 400 } else { 25 }).await;
+            while is_freed && node.log.hot.borrow().first_file() == 1 {
+                copies.write(10).await;
+                copies.archived().await;
+                node.materializer.run_once(true).await.expect("works");
+            }
+            copies.archived().await;
+            if is_restarted {
+                copies.nodes[0].context.fail(NodeError::Runtime(std::io::Error::other("killed by the test")));
+            }
+            for object in copies.archive.names().iter().filter(|name| name.starts_with(&GROUP.folder())) {
+                copies.archive.delete(object).await.expect("deleted");
+            }
+            if is_restarted {
+                copies.start_audited(&node, true);
+            }
+            let list = copies.repaired().await;
+            copies.check(list.clone(), copies.writer.vdl).await;
+            let report = node.log.hold.report.borrow().publish(node.context.host.now()).to_string();
+            assert_eq!(report.contains("damaged"), is_freed, "restarted: {is_restarted}, {report}");
+            if is_freed {
+                let history = GroupHistory::new(&*copies.archive, GROUP, list, LogOrigin::Empty);
+                assert!(history.check_restorable(early).is_err(), "restarted: {is_restarted}");
+            } else {
+                copies.check(list, early).await;
+            }
+        });
+    }
+}
+
+#[test]
+fn a_group_whose_folder_is_lost_is_not_taken_for_idle() {
+    block_on(async {
+        let archive = Rc::new(MemoryArchive::new());
+        let [first, second] = [0, 1].map(|pg| SegmentId { pg: PgId(pg), ..SEGMENT });
+        let (desk, of, mut writer) = (desk_of(&archive), (GROUP.cluster, first.volume), Writer::of(first, 1));
+        desk.claim(first, 0, Lsn::ZERO).await.expect("claimed");
+        let batch = writer.batch(&[(1, 1), (2, 2)]);
+        let marked = writer.last;
+        let batches = vec![(batch, marked), (writer.batch(&[(1, 3)]), writer.last)];
+        desk.begin(first, &RunLog { batches }).expect("begun");
+        desk.finish(first, None).await.expect("stored");
+        desk.follow_volume_chain(first).await.expect("described");
+        retention::create_retention_mark(&*archive, of, marked, 1, "a branch").await.expect("marked");
+        // The second group has freed log below the point up to which the whole volume was archived.
+        desk.claim(second, 0, marked.advance(1)).await.expect("claimed");
+        let history = VolumeHistory::open(&*archive, of).await.expect("it is there");
+        assert!(history.check_restorable(marked).is_err());
     });
 }
 
