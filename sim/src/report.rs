@@ -171,7 +171,7 @@ pub(crate) fn run_seeds((from, to): (u64, u64), options: Options) -> bool {
     failed == 0 && !unequal
 }
 
-/// Tries all mutants, and prints which invariant caught each.
+/// Tries all mutants (deliberately injected bugs), and prints which invariant caught each.
 pub(crate) fn mutants((from, to): (u64, u64), options: Options) -> bool {
     let next = AtomicUsize::new(0);
     let rows: Vec<Mutex<Option<(Plan, &'static str)>>> =
@@ -181,8 +181,11 @@ pub(crate) fn mutants((from, to): (u64, u64), options: Options) -> bool {
             let mut plans =
                 (from..to).map(Plan::Seed).chain(ALL.iter().map(|scenario| Plan::Scenario(scenario)));
             let caught = plans.find_map(|plan| {
-                let failure = plan.run(Some(*mutant), false).failure?;
-                Some((plan, failure.violation.invariant))
+                let found = plan.run(Some(*mutant), false);
+                if let (Some(failure), None) = (&found.failure, found.caught_by()) {
+                    eprintln!("{}: {plan} does not count: {}", mutant.name(), failure.violation);
+                }
+                Some((plan, found.caught_by()?))
             });
             eprintln!(
                 "{}: {}",

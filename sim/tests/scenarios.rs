@@ -1,8 +1,9 @@
 //! Tests that each scenario passes without a mutant and detects the mutants that it lists.
 
+use sextant_sim::invariants::Violation;
 use sextant_sim::mutant::Mutant;
-use sextant_sim::run_scenario;
 use sextant_sim::scenario::ALL;
+use sextant_sim::{Failure, run_scenario};
 
 #[test]
 fn scenarios_are_clean() {
@@ -23,9 +24,25 @@ fn scenarios_catch_what_they_name() {
     for scenario in ALL {
         for mutant in scenario.catches {
             let found = run_scenario(scenario, Some(*mutant), false);
-            assert!(found.failure.is_some(), "{} survives {}", mutant.name(), scenario.name);
+            assert!(
+                found.caught_by().is_some(),
+                "{} survives {}: {:?}",
+                mutant.name(),
+                scenario.name,
+                found.failure
+            );
         }
     }
+}
+
+#[test]
+fn a_panic_fails_a_run_but_catches_no_mutant() {
+    let mut found = run_scenario(&ALL[0], None, false);
+    let mut fail = |invariant| {
+        found.failure = Some(Failure { violation: Violation { invariant, what: String::new() }, at: 0 });
+        found.caught_by()
+    };
+    assert_eq!((fail("panic"), fail("I14")), (None, Some("I14")));
 }
 
 #[test]

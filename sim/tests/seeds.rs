@@ -36,11 +36,11 @@ fn nodes_make_pages_and_use_their_log_again() {
 }
 
 fn assert_caught(mutant: Mutant, seeds: std::ops::Range<u64>) {
-    let caught = seeds.clone().any(|seed| run(seed, Some(mutant), false).failure.is_some());
+    let caught = seeds.clone().any(|seed| run(seed, Some(mutant), false).caught_by().is_some());
     assert!(caught, "{} survives seeds {seeds:?}", mutant.name());
 }
 
-/// Covers the mutants that at least one seed in four detects. Rarer ones have scenarios.
+/// Covers the injected bugs (mutants) that at least one seed in four detects. Rarer ones have scenarios.
 #[test]
 fn bugs_put_back_are_caught() {
     use Mutant::*;

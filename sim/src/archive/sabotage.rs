@@ -7,14 +7,14 @@ use bytes::Bytes;
 use sextant_history::archive::{Archive, Listing, MemoryArchive};
 use sextant_history::list::RunList;
 use sextant_history::name::ObjectName;
-use sextant_history::run::{Entry, EntryKind, Run, RunHeader, RunId, RunWriter};
+use sextant_history::run::{Entry, EntryKind, RUN_MAGIC, Run, RunHeader, RunId, RunWriter};
 use sextant_redo::wire::Request;
 use sextant_redo::{Batch, Lsn, PageId, SegmentId};
 
 use super::{expect_ready, list_number};
 use crate::mutant::Mutant;
 
-/// The state of the mutants that corrupt the archive.
+/// The state of the mutants (deliberately injected bugs) that corrupt the archive.
 #[derive(Default)]
 pub(crate) struct Sabotage {
     mutant: Option<Mutant>,
@@ -51,7 +51,8 @@ impl Sabotage {
         }
     }
 
-    /// Returns the object as the mutant archiver would have written it. `is_folded` is true for a run merged from other runs.
+    /// Returns the object as an archiver with the injected bug would have written it. `is_folded` is true for a run merged from
+    /// other runs.
     pub(super) fn corrupt_object(&self, object: &str, bytes: Bytes, is_folded: bool) -> Bytes {
         let name = object.rsplit('/').next().unwrap_or_default();
         match (self.mutant, ObjectName::parse(name)) {
@@ -74,17 +75,20 @@ impl Sabotage {
 
     fn spoil_run(&self, name: &str, bytes: &Bytes, spoil: impl FnOnce(RunId, &mut Vec<Entry>)) -> Bytes {
         let header = RunHeader::decode(bytes).expect("a keeper stores runs");
+        // The run ends with its magic number. The seal times that may follow it are kept unchanged.
+        let magic = bytes.windows(RUN_MAGIC.len()).rposition(|window| window == RUN_MAGIC);
+        let len = magic.expect("a run has a trailer") + RUN_MAGIC.len();
         let store = MemoryArchive::new();
         expect_ready(store.create(name, bytes.clone())).expect("the only object");
-        let run = expect_ready(Run::open(&store, name, header.id, bytes.len() as u64)).expect("a whole run");
+        let run = expect_ready(Run::open(&store, name, header.id, len as u64)).expect("a whole run");
         let mut entries = expect_ready(run.read_entries(&store, 0..run.chunk_count())).expect("a whole run");
         spoil(header.id, &mut entries);
         let mut writer = RunWriter::new(&header).expect("it can be compressed");
         entries.iter().for_each(|entry| writer.push(entry).expect("what a reader cannot see"));
         writer.finish(run.time_table().to_vec()).expect("it was written before");
-        let bytes = writer.take_output(usize::MAX);
-        self.lengths.borrow_mut().insert(name.to_owned(), bytes.len() as u64);
-        bytes
+        let spoiled = writer.take_output(usize::MAX);
+        self.lengths.borrow_mut().insert(name.to_owned(), spoiled.len() as u64);
+        [&spoiled[..], &bytes[len..]].concat().into()
     }
 
     /// Replaces page images with earlier ones, where no other entry in the run would reveal it.

@@ -7,7 +7,7 @@ use crate::schedule::{MS, SECOND};
 
 pub(super) const SCENARIO: Scenario = Scenario {
     name: "folded-history",
-    shows: "pages of the past are right out of runs that were folded",
+    shows: "past page versions are correct after archive runs are merged",
     catches: &[Mutant::ImageOlderThanRun, Mutant::FoldDropsRecords],
     profile: |profile| {
         profile.archive = true;
@@ -19,5 +19,16 @@ pub(super) const SCENARIO: Scenario = Scenario {
         profile.calendar = 600;
         profile.fault_time = 120 * SECOND;
     },
-    steps: || vec![Step::new("runs were folded", |w| w.folded_runs() > 0, |_| ())],
+    steps: || {
+        vec![
+            Step::new("runs were folded", |w| w.folded_runs() > 0, |_| ()),
+            // A fold sorts an outdated image to its right place in the page's history, which hides it from the checks. The
+            // first run after a fold is long and changes every page, so only a later sweep has images of unchanged pages.
+            Step::new(
+                "pages were swept into runs that are not folded",
+                |w| w.sweeps_since_fold() > 1,
+                |_| (),
+            ),
+        ]
+    },
 };

@@ -29,7 +29,7 @@ pub(super) fn group(volume: VolumeId, pg: PgId) -> Group {
     Group { cluster: CLUSTER, segment: SegmentId { volume, pg } }
 }
 
-/// Returns a group's newest archive list.
+/// Returns a group's newest list of archive runs.
 pub(super) fn list_of(
     archive: &SimArchive,
     volume: VolumeId,
@@ -45,7 +45,7 @@ impl World {
     pub(super) fn tend_archive(&mut self) -> CheckResult {
         let Some(archive) = self.archive.clone() else { return Ok(()) };
         archive.violation.take().map_or(Ok(()), Err)?;
-        // Only scenarios use the cached list.
+        // Only scenarios use the cached list of archive runs.
         if self.script.is_some() && self.phase == Phase::Faults {
             self.line_mut(self.meta.volume).list = list_of(&archive, self.meta.volume, PgId(0))?;
         }
@@ -123,6 +123,13 @@ impl World {
     /// Returns the number of merged archive runs of group 0.
     pub(crate) fn folded_runs(&self) -> usize {
         self.tested_volume().list.iter().flat_map(|list| &list.runs).filter(|run| run.folds > 0).count()
+    }
+
+    /// Returns the number of sweeps of group 0 that began after its last merged run.
+    pub(crate) fn sweeps_since_fold(&self) -> usize {
+        let Some(list) = &self.tested_volume().list else { return 0 };
+        let folded = list.runs.iter().rfind(|run| run.folds > 0).map_or(Lsn::ZERO, |run| run.to);
+        list.sweeps.iter().filter(|sweep| sweep.from >= folded).count()
     }
 
     /// Returns the start LSN of the oldest retained archive run of group 0.

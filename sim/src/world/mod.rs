@@ -159,7 +159,8 @@ pub(crate) struct World {
     wish: Option<(BranchRequest, Lsn)>,
     /// The volume that had the name before the last rewind.
     left: Option<VolumeId>,
-    /// The instance whose writer exited in order to reopen the volume, and the LSN up to which it needs room for records.
+    /// The instance whose writer exited in order to reopen the volume, and the LSN up to which the next opening must allow records
+    /// to be appended.
     again: Option<(usize, Lsn)>,
     script: Option<fn() -> Vec<Step>>,
     profile: Profile,
@@ -213,6 +214,21 @@ pub fn run(seed: u64, mutant: Option<Mutant>, tracing: bool) -> RunResult {
     run_with_restore(World::new(seed, rng, profile, mutant, tracing, None))
 }
 
+/// The name under which a panic is reported, in place of an invariant's.
+const PANIC: &str = "panic";
+
+impl RunResult {
+    /// Returns the invariant that caught the run's mutant, if any. A panic fails a run but catches nothing, because it may come
+    /// from the code that injects the mutant.
+    #[must_use]
+    pub fn caught_by(&self) -> Option<&'static str> {
+        self.failure
+            .as_ref()
+            .map(|failure| failure.violation.invariant)
+            .filter(|invariant| *invariant != PANIC)
+    }
+}
+
 /// Plays a scenario.
 #[must_use]
 pub fn run_scenario(scenario: &Scenario, mutant: Option<Mutant>, tracing: bool) -> RunResult {
@@ -235,7 +251,7 @@ fn to_end(mut world: World) -> (RunResult, World) {
     let violation = result.unwrap_or_else(|panic| {
         let text = panic.downcast_ref::<String>().cloned();
         let text = text.or_else(|| panic.downcast_ref::<&str>().map(|text| (*text).to_owned()));
-        Err(Violation { invariant: "panic", what: text.unwrap_or_default() })
+        Err(Violation { invariant: PANIC, what: text.unwrap_or_default() })
     });
     world.finish_stats();
     let at = world.schedule.now();
@@ -354,7 +370,7 @@ impl World {
         while let Some(event) = self.schedule.pop() {
             self.stats.events += 1;
             if self.stats.events > EVENTS_MAX {
-                let what = format!("{EVENTS_MAX} events and no end");
+                let what = format!("the run did not finish within {EVENTS_MAX} events");
                 return Err(Violation { invariant: "I11", what });
             }
             self.mix(self.schedule.now());

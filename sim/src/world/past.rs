@@ -16,7 +16,7 @@ use crate::invariants::{CheckResult, Violation, i14_history, i15_branches};
 use crate::meta::CLUSTER;
 use crate::model::NEWEST_EPOCH;
 
-/// The number of random commits, and of random LSNs, checked per group in addition to the first and last point.
+/// The number of random commits, of random LSNs, and of the newest sweeps, checked per group in addition to the first and last point.
 const POINTS: usize = 6;
 
 impl World {
@@ -64,6 +64,9 @@ impl World {
             points.push(Lsn(floor.0 + self.archivist.below(archived.bytes_since(floor) + 1)));
             points.extend(commits.get(self.archivist.index(commits.len())));
         }
+        // A sweep's image is read only until the page's next image, so random points can miss it.
+        let swept = list.sweeps.iter().rev().map(|sweep| sweep.to.max(sweep.highest));
+        points.extend(swept.filter(|point| (floor..=archived).contains(point)).take(POINTS));
         let beginning =
             if line.ground.is_some() { LogOrigin::Branch(line.begins()) } else { LogOrigin::Empty };
         let history = GroupHistory::new(&archive.objects, group(volume, pg), list, beginning);
