@@ -37,7 +37,7 @@ fn scenarios_catch_what_they_name() {
 
 #[test]
 fn a_panic_fails_a_run_but_catches_no_mutant() {
-    let mut found = run_scenario(&ALL[0], None, false);
+    let mut found = run_scenario(ALL[0], None, false);
     let mut fail = |invariant| {
         found.failure = Some(Failure { violation: Violation { invariant, what: String::new() }, at: 0 });
         found.caught_by()

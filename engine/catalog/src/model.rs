@@ -614,6 +614,8 @@ impl CatalogSnapshot {
                     for parent in &table.inherits {
                         self.child_tables.entry(*parent).or_default().insert(table.oid);
                     }
+                    // Another transaction may have altered a routine after this definition was bound.
+                    self.rebind_routines(table.oid);
                 }
             }
             Change::Remove(oid) => self.remove(*oid),
@@ -637,7 +639,14 @@ impl CatalogSnapshot {
                 }
                 None => self.put_type(info),
             },
-            Change::PutRoutine(routine) => self.put_routine(routine),
+            Change::PutRoutine(routine) => {
+                let is_altered = self.routines.contains_key(&routine.oid);
+                self.put_routine(routine);
+                if is_altered {
+                    let tables: Vec<u32> = self.relations.keys().copied().collect();
+                    tables.into_iter().for_each(|oid| self.rebind_routines(oid));
+                }
+            }
             Change::RemoveRoutine(oid) => self.remove_routine(*oid),
             Change::PutTrigger(trigger) => self.put_trigger(trigger),
             Change::RemoveTrigger(oid) => self.remove_trigger(*oid),
@@ -651,6 +660,18 @@ impl CatalogSnapshot {
             }
         }
         self.forget_repaired(change);
+    }
+
+    /// Binds a table's index expressions and partition key again if a routine that they call has been altered. If that fails, they
+    /// stay as they are, and [`crate::Catalog::alter_routine`] rejects the change.
+    fn rebind_routines(&mut self, oid: u32) {
+        let Some(Ok(Some(table))) = self.table(oid).map(|table| table.with_current_routines(self)) else {
+            return;
+        };
+        for index in &table.indexes {
+            self.relations.insert(index.oid, Relation::Index(index.clone()));
+        }
+        self.relations.insert(oid, Relation::Table(Arc::new(table)));
     }
 
     /// Renames a schema, and updates the schema name cached in its tables, views and types.

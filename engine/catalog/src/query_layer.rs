@@ -7,7 +7,7 @@ use std::sync::Arc;
 use sextant_parser::ast::Query;
 use sextant_values::{Datum, SqlError, SqlResult, SqlType};
 
-use super::{CatalogSnapshot, ColumnInfo};
+use super::{CatalogSnapshot, ColumnInfo, RoutineInfo};
 
 /// A built-in view: its OID, schema, name and query.
 pub type SystemView = (u32, &'static str, &'static str, &'static str);
@@ -33,6 +33,8 @@ pub struct BoundRowExpr {
     pub inputs: Vec<usize>,
     /// The text that error messages print for this expression when they show an index key.
     pub display_text: String,
+    /// The user-defined routines whose bodies are part of `expr`, including those that they call.
+    pub routines: Vec<Arc<RoutineInfo>>,
 }
 
 /// The binder and the built-in objects. The query crate implements this trait and passes it in when it opens a catalog.

@@ -415,7 +415,7 @@ pub(super) async fn project(
     let mut out = RowBatch::new(exprs.len());
     let mut bytes = 0;
     let end =
-        if batch.len() > 1 && sees_rows_before(exprs) { batch.len().min(*done + 1) } else { batch.len() };
+        if batch.len() > 1 && needs_row_at_a_time(exprs) { batch.len().min(*done + 1) } else { batch.len() };
     cx.eval_with_retry(&mut |eval| {
         let mut pace = YieldCheck::default();
         // A row whose evaluation is suspended, for example to refill a sequence, is evaluated again from the start.
@@ -436,7 +436,7 @@ pub(super) async fn project(
 
 /// Whether each row must be passed on before the next is computed, because a volatile routine must see the rows that the statement
 /// has inserted so far.
-fn sees_rows_before(exprs: &[Expr]) -> bool {
+fn needs_row_at_a_time(exprs: &[Expr]) -> bool {
     exprs.iter().any(Expr::can_see_earlier_row_changes)
 }
 
@@ -522,7 +522,7 @@ async fn values(
         let mut pace = YieldCheck::default();
         while out.len() < part.len().min(BATCH) && bytes < BATCH_BYTES && !pace.should_yield() {
             let exprs = &part[out.len()];
-            if !out.is_empty() && sees_rows_before(exprs) {
+            if !out.is_empty() && needs_row_at_a_time(exprs) {
                 break;
             }
             out.push_with(|data| eval_into(exprs, &[], eval, data, &mut bytes))?;

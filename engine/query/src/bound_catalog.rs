@@ -4,7 +4,7 @@ use std::ops::Deref;
 use std::sync::Arc;
 
 use sextant_catalog::query_layer::{BoundRowExpr, QueryLayer, RowExpr, SystemView};
-use sextant_catalog::{Catalog, CatalogSnapshot, ColumnInfo, quote_if_needed, stored_expr};
+use sextant_catalog::{Catalog, CatalogSnapshot, ColumnInfo, RoutineInfo, quote_if_needed, stored_expr};
 use sextant_parser::ast::Query;
 use sextant_redo::Lsn;
 use sextant_tables::txn::TransactionSystem;
@@ -12,8 +12,8 @@ use sextant_values::{SqlError, SqlResult, SqlType, oids, sqlstate};
 
 use crate::bind::{Binder, Scope, SystemTrigger, view_columns};
 use crate::deparse::DeparseScope;
-use crate::expr::EvalCx;
 use crate::expr::immutable::DETACHED_SESSION;
+use crate::expr::{EvalCx, Expr};
 use crate::system::{privilege_views, procedures, typed_views, usage_views, views};
 use crate::{deparse, system};
 
@@ -40,6 +40,17 @@ impl Deref for BoundCatalog {
     }
 }
 
+/// Collects the routines that an expression calls, also from the bodies of other routines.
+fn collect_routines(expr: &Expr, routines: &mut Vec<Arc<RoutineInfo>>) {
+    expr.any(&mut |part| {
+        if let Expr::Routine(call) = part {
+            routines.push(call.callee.routine.clone());
+            call.callee.inlined_body.iter().for_each(|body| collect_routines(body, routines));
+        }
+        false
+    });
+}
+
 #[derive(Debug)]
 struct Builtins;
 
@@ -58,13 +69,20 @@ impl QueryLayer for Builtins {
             &Scope::of_columns(columns, table, 0),
         )?;
         let ty = binder.with_default_collation(ty)?;
+        if expr.has_subplan() {
+            return Err(SqlError::unsupported(
+                "an index on a function whose body is not a single expression",
+            ));
+        }
+        let mut routines = Vec::new();
+        collect_routines(&expr, &mut routines);
         let mut inputs = Vec::new();
         expr.collect_columns(&mut inputs);
         inputs.sort_unstable();
         inputs.dedup();
         let cx = EvalCx::detached(&DETACHED_SESSION).with_view(&types);
         let shown = deparse::index_key(&cx, &types, DeparseScope::Columns(0, table, columns), text, true)?;
-        Ok(BoundRowExpr { expr: Box::new(expr), ty, inputs, display_text: shown })
+        Ok(BoundRowExpr { expr: Box::new(expr), ty, inputs, display_text: shown, routines })
     }
 
     fn bind_operator(

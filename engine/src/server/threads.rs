@@ -90,7 +90,7 @@ impl Threads {
         });
         let for_long_work = Arc::clone(&self.for_long_work);
         if let Some(home) = Place::with_fewest(&self.homes) {
-            MigratingSession { work, home, for_long_work }.live_at_home();
+            MigratingSession { work, home, for_long_work }.run_on_assigned_thread();
         }
         Ok(())
     }
@@ -156,7 +156,7 @@ struct MigratingSession {
 
 impl MigratingSession {
     /// Runs the session on its assigned thread until a statement turns out to be long-running.
-    fn live_at_home(mut self) {
+    fn run_on_assigned_thread(mut self) {
         let Thread { runtime, poller, pass, .. } = self.home.0.clone();
         runtime.spawn(async move {
             let mut used_up = 0;
@@ -193,7 +193,7 @@ impl MigratingSession {
             let goes_home = goes_home.await;
             drop(place);
             if goes_home {
-                self.live_at_home();
+                self.run_on_assigned_thread();
             }
         });
     }

@@ -28,8 +28,18 @@ impl Catalog {
     pub async fn alter_routine(&self, txn: &mut Transaction, new: RoutineInfo) -> SqlResult<()> {
         let written = self.replace(txn, 0, &[Datum::Oid(new.oid)], pg_proc_row(&new)).await;
         written.map_err(|error| routine_taken(error, &new.name))?;
+        let name = new.name.clone();
         self.change(txn, Change::PutRoutine(Arc::new(new)));
         txn.begin_statement();
+        let view = self.view(Some(txn));
+        for table in view.relations().filter_map(|relation| view.table(relation.oid())) {
+            table.with_current_routines(&view).map_err(|cause| {
+                let message = format!("cannot change function {name}, because an index or the partition key of table \"{}\" uses it", table.name);
+                SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message)
+                    .detail(format!("With the new definition: {}.", cause.message))
+                    .hint("Write the function as one SELECT, or with only IF and RETURN; or drop the index first.")
+            })?;
+        }
         Ok(())
     }
 

@@ -106,6 +106,10 @@ fn domain(
     let below = view.type_info(of).cloned();
     let typmod = row.number("typtypmod") as i32;
     let base = match &below {
+        // The base type's OID is that of the element, if the domain is over an array of a user-defined type.
+        Some(below) if row.text("typcategory") == "A" && !below.value_type().is_array() => {
+            below.value_type().array()
+        }
         Some(below) => Some(below.value_type()),
         None => SqlType::from_stored_oid(of).map(|ty| from_stored_type(SqlType { typmod, ..ty })),
     };

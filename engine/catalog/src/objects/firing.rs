@@ -61,7 +61,7 @@ impl CatalogSnapshot {
 
 impl Catalog {
     /// Stores an enabled state, or removes the entry if the state equals `default`.
-    pub async fn set_enabled_state(
+    pub async fn set_firing_mode(
         &self,
         txn: &mut Transaction,
         on: ObjectAddress,

@@ -84,7 +84,10 @@ fn types(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult<V
             None => show(&own(ty, name(""), "e", array.oid), &[]),
             Some(domain) => {
                 let base = domain.base;
-                let below = domain.below.as_ref().map_or(base.oid, |below| below.oid);
+                let array_offset = |below: &sextant_catalog::TypeInfo| {
+                    if below.is_element_of(base) { ARRAY_TYPE_OID_OFFSET } else { 0 }
+                };
+                let below = domain.below.as_ref().map_or(base.oid, |below| below.oid + array_offset(below));
                 show(
                     &own(ty, name(""), "d", array.oid),
                     &[

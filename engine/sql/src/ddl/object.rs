@@ -39,7 +39,9 @@ pub(super) fn name_of(object: &ObjectReference) -> SqlResult<&ObjectName> {
     match object {
         ObjectReference::Name(name) => Ok(name),
         ObjectReference::Type(ty) => Ok(&ty.name),
-        _ => Err(SqlError::internal("expected an object that is identified by name")),
+        _ => Err(SqlError::internal(
+            "a function, operator or cast was given where only an object's name is valid",
+        )),
     }
 }
 

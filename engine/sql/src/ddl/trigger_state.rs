@@ -68,13 +68,13 @@ impl Ddl<'_> {
             catalog.put_trigger(self.txn, new, Some(old.oid)).await?;
         } else {
             catalog
-                .set_enabled_state(self.txn, ObjectAddress::TriggerState(old.oid, table), state, default)
+                .set_firing_mode(self.txn, ObjectAddress::TriggerState(old.oid, table), state, default)
                 .await?;
         }
         for part in below.iter().filter(|_| old.each_row) {
             let state = if self.only { before.trigger_state(old, *part) } else { state };
             catalog
-                .set_enabled_state(self.txn, ObjectAddress::TriggerState(old.oid, *part), state, default)
+                .set_firing_mode(self.txn, ObjectAddress::TriggerState(old.oid, *part), state, default)
                 .await?;
         }
         Ok(())
@@ -105,7 +105,7 @@ impl Ddl<'_> {
             {
                 self.db
                     .catalog
-                    .set_enabled_state(
+                    .set_firing_mode(
                         self.txn,
                         ObjectAddress::ForeignKeyState(key, part.oid),
                         state,

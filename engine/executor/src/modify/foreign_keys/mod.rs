@@ -55,7 +55,7 @@ enum AfterEvent {
     StillNeeded(Arc<ForeignKeyLink>, Vec<Datum>),
     /// The AFTER ROW triggers of a modified row.
     Fire(Box<AfterRowEvent>),
-    /// The AFTER ROW triggers of this many rows, which are next in the spill file.
+    /// Reads this many rows from the spill file and fires their AFTER ROW triggers.
     FireStored(u64),
 }
 
