@@ -20,6 +20,7 @@ use crate::expr::{
     Callee, ColumnMapping, DomainConstraints, Expr, FunctionScanItem, RoutineCall, RowsSource,
 };
 use crate::routine_body::body_as_query;
+use crate::session::changed_settings::apply_routine_search_path;
 use crate::{aggregates, functions};
 
 /// The maximum nesting depth of SQL functions that are bound as plain expressions.
@@ -370,20 +371,22 @@ impl Binder<'_> {
 
     /// Binds a function's body as a single expression over its arguments, if possible.
     fn direct(&mut self, routine: &Arc<RoutineInfo>, types: &[SqlType], result: SqlType) -> Option<Expr> {
-        if self.direct >= INLINE_DEPTH_MAX
-            || !routine.settings.is_empty()
-            || types.iter().any(|ty| ty.is_row())
-        {
+        if self.direct >= INLINE_DEPTH_MAX || types.iter().any(|ty| ty.is_row()) {
             return None;
         }
-        // Calls inside a SECURITY DEFINER function must run as its owner. Index expressions are exempt, because they are evaluated
-        // without a role.
-        if routine.definer && self.db.is_some() {
+        // Calls inside a SECURITY DEFINER function must run as its owner, and with its settings. Index expressions are exempt,
+        // because they are evaluated without a session. Of the routine's settings, only the search path applies to them.
+        if (routine.definer || !routine.settings.is_empty()) && self.db.is_some() {
             return None;
         }
+        let own_path = (!routine.settings.is_empty()).then(|| {
+            let mut ctx = self.ctx.clone();
+            apply_routine_search_path(&mut ctx, routine);
+            ctx
+        });
         let query = body_as_query(routine)?;
         let variables = Variables::from_arguments(routine, types, &NameResolver::new(Some(&self.view), &[]));
-        let mut inner = Binder::detached(self.ctx, self.view.clone());
+        let mut inner = Binder::detached(own_path.as_ref().unwrap_or(self.ctx), self.view.clone());
         inner.db = self.db;
         inner.variables = Some(Arc::new(variables));
         inner.direct = self.direct + 1;

@@ -54,6 +54,9 @@ create or replace function is_small(a int) returns bool immutable language plpgs
 alter function filled strict;
 --> ALTER FUNCTION
 
+alter function inner_key set search_path = pg_catalog;
+--> ALTER FUNCTION
+
 reindex table z;
 --> REINDEX
 
