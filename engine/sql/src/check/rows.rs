@@ -271,7 +271,10 @@ impl CheckedTable {
         let repair =
             format!("UPDATE {root} SET {column} = {column} WHERE tableoid = {own} AND ctid = '{ctid}';");
         // Triggers must not suppress or alter a row that is only being moved.
-        let has_triggers = [own, target.oid].iter().any(|oid| !self.view.triggers_on(*oid).is_empty());
+        let parent = |oid: &u32| Some(self.view.table(*oid)?.partition_of.as_ref()?.parent);
+        let mut tables =
+            [own, target.oid].into_iter().flat_map(|oid| std::iter::successors(Some(oid), parent));
+        let has_triggers = tables.any(|oid| !self.view.triggers_on(oid).is_empty());
         let repair = if has_triggers { without_triggers(&repair) } else { repair };
         Ok(Some(self.finding(KIND, row.id, problem, repair)))
     }

@@ -32,7 +32,8 @@ impl Client {
         let findings = self.findings(call).await;
         assert_eq!(findings.iter().map(|one| &one["kind"]).collect::<Vec<_>>(), kinds, "{findings:#?}");
         for finding in findings {
-            self.sql(finding["repair"].as_str().unwrap()).await;
+            let statements = finding["repair"].as_str().unwrap().split_terminator(';');
+            self.run(&statements.collect::<Vec<_>>()).await;
         }
         assert_eq!(self.findings(call).await, Vec::<Value>::new());
     }
