@@ -70,7 +70,10 @@ async fn the_lowest_tier_follows_a_dead_writer_and_hands_over_when_asked() {
         "{said}"
     );
     let (wrong, said) = sextant(&cluster, &["instance", "switchover", "--to", "nobody"]);
-    assert!(!wrong && said.contains("no engine nobody waits") && said.contains("a-reserve"), "{said}");
+    assert!(
+        !wrong && said.contains("engine nobody is not a standby") && said.contains("a-reserve"),
+        "{said}"
+    );
     assert_eq!(engines(&cluster, "writer"), ["heir"]);
 
     let load =

@@ -57,6 +57,21 @@ fn sextant(cluster: &Cluster, arguments: &[&str]) -> String {
     said
 }
 
+/// Switches the writer. After an earlier switchover, the old writer needs a moment to become a standby.
+async fn switch_over(cluster: &Cluster) {
+    let began = Instant::now();
+    loop {
+        let mut command = Command::new(SEXTANT);
+        command.args(["instance", "switchover", "--data"]).arg(cluster.data());
+        let (status, said) = output(&mut command, Duration::from_secs(40));
+        if status.success() {
+            return;
+        }
+        assert!(said.contains("no other engine waits") && began.elapsed() < PATIENCE, "{said}");
+        tokio::time::sleep(Duration::from_millis(50)).await;
+    }
+}
+
 /// Commits one row at a time through the router, and returns the longest gap between commits.
 async fn write_until(port: u16, mut stop: tokio::sync::oneshot::Receiver<()>) -> Duration {
     let client = any_engine(port).await;
@@ -170,7 +185,7 @@ async fn a_session_with_a_password_moves_while_it_is_the_same() {
     );
     run(&stays, "set app.tenant = 'a'").await;
     for _ in 0..2 {
-        sextant(&cluster, &["instance", "switchover"]);
+        switch_over(&cluster).await;
         for (query, answer) in
             [("select current_user", "ann"), ("show app.tenant", "a"), ("select pg_is_in_recovery()", "f")]
         {
@@ -180,7 +195,7 @@ async fn a_session_with_a_password_moves_while_it_is_the_same() {
     }
     // The next engine rejects a session that authenticated with the old password.
     run(&stays, "alter role ann password 'crayon'").await;
-    sextant(&cluster, &["instance", "switchover"]);
+    switch_over(&cluster).await;
     assert_eq!(text(&ends, "select 1").await, "57P01");
     let again = of_ann(writers, "crayon").await.expect("the new password");
     assert_eq!(text(&again, "select 1").await, "1");

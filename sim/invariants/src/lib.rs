@@ -61,6 +61,10 @@ pub(crate) fn check(invariant: &'static str, holds: bool, what: impl FnOnce() ->
     if holds { Ok(()) } else { Err(Violation { invariant, what: what() }) }
 }
 
+// Names that release 0.2.0 exported.
+#[deprecated(since = "0.3.0", note = "renamed to `CheckResult`")]
+pub use self::CheckResult as Checked;
+
 #[cfg(test)]
 pub(crate) mod tests {
     use sextant_redo::wire::{Epochs, SegmentState};
@@ -79,7 +83,3 @@ pub(crate) mod tests {
         }
     }
 }
-
-// Names that release 0.2.0 exported.
-#[deprecated(since = "0.3.0", note = "renamed to `CheckResult`")]
-pub use self::CheckResult as Checked;
