@@ -2,15 +2,14 @@
 
 use std::sync::Arc;
 
+use sextant_catalog::TriggerEventSet;
 use sextant_catalog::identifiers::QualifiedName;
 use sextant_parser::ast;
 use sextant_values::{SqlError, SqlType};
 
-use crate::bind::Variables;
 use crate::encoding::CopyEncoding;
-use crate::parse::NestedExecute;
-use crate::rewrite::RuleExpansion;
-use crate::session::transaction_modes::TransactionModes;
+use crate::transaction_modes::TransactionModes;
+use crate::variables::Variables;
 
 /// One statement of a query string.
 #[derive(Debug, Clone)]
@@ -230,6 +229,28 @@ impl StatementKind {
         matches!(self, K::Commit { .. } | K::Rollback { .. } | K::RollbackTo(_))
     }
 }
+
+/// The rule expansion that produced a statement, used to detect recursion and to choose whose privileges apply.
+#[derive(Debug)]
+pub struct RuleExpansion {
+    pub(crate) relation: u32,
+    pub(crate) event: TriggerEventSet,
+    /// Whether the statement is the original one, to which the same rules are not applied again.
+    pub(crate) is_own: bool,
+    /// The enclosing rule expansion, if the rewritten statement itself came from a rule.
+    pub(crate) before: Option<Arc<RuleExpansion>>,
+}
+
+impl RuleExpansion {
+    /// For a rule action, returns the relation whose owner's privileges apply. Returns `None` for the original statement.
+    pub fn privilege_relation(&self) -> Option<u32> {
+        (!self.is_own).then_some(self.relation)
+    }
+}
+
+/// An EXPLAIN or CREATE TABLE AS statement that contains an EXECUTE.
+#[derive(Debug, Clone)]
+pub struct NestedExecute(pub(crate) Arc<ast::Statement>);
 
 /// The options of DECLARE CURSOR.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]

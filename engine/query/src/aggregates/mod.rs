@@ -45,9 +45,8 @@ pub(crate) use user_defined::USER_DEFINED_AGGREGATE;
 pub use user_defined::UserAggregateState;
 pub use window::WindowFunction;
 
-use crate::bind::SortKey;
+use crate::expr::{FunctionImpl, SortKey};
 use crate::functions;
-use crate::functions::FunctionImpl;
 
 /// The transition state of an aggregate.
 pub trait TransitionState: Send + Sync {

@@ -10,9 +10,8 @@ use sextant_values::{SqlError, SqlResult, sqlstate};
 use super::Binder;
 use super::assign::{DmlScope, NewValues};
 use super::view::DmlTarget;
-use crate::expr::Expr;
 use crate::expr::immutable::index_expr_tree;
-use crate::plan::implies;
+use crate::expr::{Expr, implies};
 
 /// A bound ON CONFLICT clause.
 #[derive(Debug)]

@@ -14,6 +14,7 @@ use sextant_values::{RowShape, SqlError, SqlResult, SqlType, sqlstate};
 use super::rel::{LockMark, LockMarkKind, Rel, RowLocking};
 use super::{Binder, Scope, ScopeColumn};
 use crate::expr::Expr;
+use crate::parse::spelled_lock;
 
 /// The name of the hidden row ID column. It cannot collide, because no identifier contains a zero byte.
 const ID_COLUMN: &str = "\0id";
@@ -49,7 +50,7 @@ impl<'a> Locks<'a> {
         is_sorted: bool,
     ) -> SqlResult<Locks<'a>> {
         let Some(first) = clauses.first() else { return Ok(Locks::none()) };
-        let what = spelled(first.strength);
+        let what = spelled_lock(first.strength);
         let with = match () {
             () if select.distinct.is_some() => Some("DISTINCT clause"),
             () if select.group_by.is_some() => Some("GROUP BY clause"),
@@ -90,7 +91,7 @@ impl<'a> Locks<'a> {
 
     /// Returns the locking clause as error messages spell it.
     pub(super) fn spelled(&self) -> &'static str {
-        spelled(self.clauses.first().map_or(LockStrength::Update, |clause| clause.strength))
+        spelled_lock(self.clauses.first().map_or(LockStrength::Update, |clause| clause.strength))
     }
 
     pub(super) fn is_empty(&self) -> bool {
@@ -202,7 +203,7 @@ impl<'a> Locks<'a> {
     /// Rejects a clause that names a relation that is not in FROM.
     pub(super) fn check_names(&self, scope: &Scope) -> SqlResult<()> {
         for clause in self.clauses {
-            let what = spelled(clause.strength);
+            let what = spelled_lock(clause.strength);
             for name in &clause.of {
                 if name.parts.len() > 1 {
                     return Err(SqlError::syntax(format!("{what} must specify unqualified relation names")));
@@ -217,16 +218,6 @@ impl<'a> Locks<'a> {
             }
         }
         Ok(())
-    }
-}
-
-/// Returns a lock strength as error messages spell it.
-pub(crate) fn spelled(strength: LockStrength) -> &'static str {
-    match strength {
-        LockStrength::KeyShare => "FOR KEY SHARE",
-        LockStrength::Share => "FOR SHARE",
-        LockStrength::NoKeyUpdate => "FOR NO KEY UPDATE",
-        LockStrength::Update => "FOR UPDATE",
     }
 }
 

@@ -12,7 +12,7 @@
 //! | `outer_refs` | references to columns of enclosing queries |
 //! | `presence` | whole-row references on the nullable side of outer joins |
 //! | `set_returning` | set-returning functions |
-//! | `routine`, `variables` | calls of user-defined routines, and the variables inside them |
+//! | `routine`, `inline_body`, `variables` | calls of user-defined routines, and the variables inside them |
 //! | `aggregate`, `grouping`, `window`, `frame` | aggregates, GROUP BY and window functions |
 //! | `user_aggregate`, `user_cast` | user-defined aggregates and casts |
 //! | `locking` | FOR UPDATE and the other locking clauses |
@@ -52,6 +52,7 @@ mod foreign_keys;
 mod frame;
 mod from;
 mod grouping;
+mod inline_body;
 mod insert;
 mod instead_of;
 mod locking;
@@ -103,12 +104,12 @@ pub use foreign_keys::{ForeignKeyGraph, ForeignKeyLink, TableForeignKeys, are_ke
 pub use frame::{Frame, FrameEdge, FrameOffset, RangeOffsetExprs};
 pub use insert::{BoundInsert, InsertSource, resolve_column_positions};
 pub use instead_of::BoundInsteadOf;
-pub(crate) use locking::spelled as spelled_lock;
 pub use merge::{BoundMerge, MergeAction, MergeWhenClause};
 pub use partition::LeafTables;
 pub use policy::{PolicyCheck, RowSecurityChecks};
 pub use rel::{JoinKind, LockMark, LockMarkKind, Rel, RowLocking, SetOperation, SortKey, WorkingTable};
 pub use routine::{is_polymorphic, resolve_assignment_target, unknown_variable_error};
+pub(crate) use rule::RULE_ROWS_ALIAS;
 pub use rule::rule_variables;
 use sextant_catalog::{
     CatalogSnapshot, ColumnInfo, ObjectAddress, PG_CATALOG, Relation, TableInfo, TypeInfo, ViewInfo,
@@ -135,6 +136,7 @@ pub use with::BoundModifyingCte;
 
 use super::expr::{EvalCx, Expr, FunctionScanItem};
 use super::{Column, OpenDatabase, SessionContext};
+pub use crate::parse::char_position;
 
 /// An expression with its type. String literals, NULL and parameters start with type unknown until their context assigns one.
 #[derive(Debug, Clone)]
@@ -483,11 +485,6 @@ pub fn find_relation(
         }
     }
     Ok(None)
-}
-
-/// Converts a byte offset to a 1-based character position.
-pub fn char_position(source: &str, at: usize) -> Option<usize> {
-    source.get(..at).map(|before| before.chars().count() + 1)
 }
 
 pub fn undefined_table(name: &ast::ObjectName) -> SqlError {

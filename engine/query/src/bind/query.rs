@@ -5,11 +5,12 @@ use sextant_parser::ast::QueryBody;
 use sextant_values::{SqlError, SqlResult};
 
 use super::from::scope_from_columns;
-use super::locking::{Locks, spelled};
+use super::locking::Locks;
 use super::rel::Rel;
 use super::select::{Output, TrailingClauses, find_or_add_output, key_order, ordered_by, sort_key};
 use super::{Binder, BoundQuery, TypedExpr};
 use crate::expr::Expr;
+use crate::parse::spelled_lock;
 
 impl Binder<'_> {
     pub fn query(&mut self, query: &ast::Query) -> SqlResult<BoundQuery> {
@@ -48,7 +49,7 @@ impl Binder<'_> {
                 QueryBody::Values(_) => "VALUES",
                 _ => "UNION/INTERSECT/EXCEPT",
             };
-            let message = format!("{} is not allowed with {with}", spelled(clause.strength));
+            let message = format!("{} is not allowed with {with}", spelled_lock(clause.strength));
             return Err(SqlError::new(sextant_values::sqlstate::FEATURE_NOT_SUPPORTED, message));
         }
         let bound = self.bare_body(query, false)?;

@@ -5,21 +5,13 @@ use std::sync::Arc;
 
 use sextant_catalog::{Partitions, TableInfo};
 use sextant_tables::txn::{LockWait, RowLock};
-use sextant_values::key::KeyOrder;
 use sextant_values::{Datum, SqlType};
 
 use super::cte::Cte;
 use super::{AggregateCall, Frame, WindowGroup};
+pub use crate::expr::SortKey;
 use crate::expr::{Expr, FunctionScanItem};
 use crate::system::SystemRelation;
-
-/// One key of a sort.
-#[derive(Debug, Clone, PartialEq)]
-pub struct SortKey {
-    pub expr: Expr,
-    pub ty: SqlType,
-    pub order: KeyOrder,
-}
 
 /// A join type. A RIGHT join is represented as a left join with its inputs swapped.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

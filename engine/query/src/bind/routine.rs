@@ -11,6 +11,7 @@ use sextant_parser::plpgsql::DataType;
 use sextant_values::functions::resolve::{Callable, PolymorphicTypes, Unresolved, resolve};
 use sextant_values::{RowField, RowShape, SqlError, SqlResult, SqlType, oids, sqlstate};
 
+use super::inline_body::body_as_query;
 use super::set::is_bare;
 use super::types::ResolvedType;
 use super::variables::{VariableType, VariableUse, Variables, find};
@@ -19,7 +20,6 @@ use crate::expr::cast::Context;
 use crate::expr::{
     Callee, ColumnMapping, DomainConstraints, Expr, FunctionScanItem, RoutineCall, RowsSource,
 };
-use crate::routine_body::body_as_query;
 use crate::session::changed_settings::apply_routine_search_path;
 use crate::{aggregates, functions};
 

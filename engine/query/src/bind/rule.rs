@@ -11,7 +11,9 @@ use sextant_values::{RowField, RowShape, SqlResult, SqlType, sqlstate};
 use super::locking::Locks;
 use super::privileges::privilege_role;
 use super::{Binder, Scope, VariableNames, VariableType, Variables, undefined_table};
-use crate::rewrite::RULE_ROWS_ALIAS;
+
+/// The alias of the affected-rows query in rewritten statements.
+pub(crate) const RULE_ROWS_ALIAS: &str = "*RULE*";
 
 impl Binder<'_> {
     /// Binds a rule action only to validate it. Its target need not be updatable, because the target may have rules of its own.

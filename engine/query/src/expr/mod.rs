@@ -2,13 +2,16 @@
 //! evaluation needs no lookups. Evaluation is synchronous and borrows values where it can.
 
 mod domain;
+mod function;
 pub mod immutable;
+mod implies;
 mod in_list;
 mod large_object;
 mod routine;
 pub mod row_codec;
 mod set_returning;
 mod show;
+mod sort_key;
 mod subquery_result;
 mod switch;
 pub(crate) mod volatile_memo;
@@ -21,6 +24,9 @@ use std::sync::Arc;
 use std::time::Duration;
 
 pub use domain::DomainConstraints;
+pub(crate) use function::SessionBody;
+pub use function::{Function, FunctionImpl};
+pub(crate) use implies::implies;
 pub use in_list::{InListItems, ListId, ValueSets};
 pub use large_object::LargeObjectOp;
 pub use routine::{Callee, RoutineCall};
@@ -34,6 +40,7 @@ pub(crate) use sextant_values::operators as arith;
 use sextant_values::operators::{Binary, Unary};
 pub use sextant_values::{Comparison, cast};
 use sextant_values::{Datum, EnumType, FormatContext, RowShape, SqlError, SqlResult, SqlType, compare};
+pub use sort_key::SortKey;
 pub use subquery_result::{SubqueryResult, ValueList, ValueListBuilder};
 pub(crate) use switch::Arm;
 pub use switch::SimpleCase;
@@ -45,7 +52,6 @@ pub(crate) use volatile_memo::{next_value, set_value};
 
 use super::subquery::{CorrelatedSubquery, SubPlan};
 use super::{OpenDatabase, SessionContext};
-pub use crate::functions::Function;
 
 /// A bound expression over the columns of an input row.
 #[derive(Debug, Clone)]

@@ -38,39 +38,10 @@ use sextant_values::{
 };
 pub(crate) use transactions::{FIRST_MULTIXACT_ID, frozen_id};
 
-use crate::expr::EvalCx;
+use crate::expr::SessionBody;
+pub use crate::expr::{Function, FunctionImpl};
 
-/// The implementation of a function that needs the evaluation context.
-type SessionBody = fn(&EvalCx<'_>, &[Datum]) -> SqlResult<Datum>;
 type SessionFunction = functions::Function<SessionBody>;
-
-/// The implementation of a built-in function: either pure or dependent on the session.
-#[derive(Debug, Clone, Copy)]
-pub enum FunctionImpl {
-    Values(ScalarBody),
-    Session(SessionBody),
-}
-
-impl FunctionImpl {
-    #[inline]
-    pub(crate) fn call(
-        self,
-        cx: &EvalCx<'_>,
-        (types, result): (&[SqlType], SqlType),
-        args: &[Datum],
-    ) -> SqlResult<Datum> {
-        match self {
-            FunctionImpl::Values(run) => run(
-                &functions::CallContext { formatting: cx.formatting(), types, result, declared: None },
-                args,
-            ),
-            FunctionImpl::Session(run) => run(cx, args),
-        }
-    }
-}
-
-/// A built-in scalar function or operator.
-pub type Function = functions::Function<FunctionImpl>;
 
 /// The overloads of each function name, in declaration order.
 static BY_NAME: LazyLock<HashMap<&'static str, Vec<Function>>> = LazyLock::new(|| {

@@ -9,8 +9,8 @@ use sextant_parser::ast::{
 };
 use sextant_values::{SqlError, SqlResult, sqlstate};
 
+use super::char_position;
 use super::kind::{boolean_option, selecting};
-use crate::bind::char_position;
 use crate::encoding::CopyEncoding;
 use crate::statement::{CopyFilter, CopyFormat, CopySpec, StatementKind};
 

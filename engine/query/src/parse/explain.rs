@@ -5,7 +5,14 @@ use sextant_values::{SqlError, SqlResult, SqlType, sqlstate};
 
 use super::boolean_option;
 use crate::Column;
-use crate::plan::Format;
+
+/// A structured output format of EXPLAIN.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Format {
+    Json,
+    Yaml,
+    Xml,
+}
 
 /// The parsed options of an EXPLAIN statement.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

@@ -5,18 +5,18 @@ use std::sync::Arc;
 use sextant_catalog::identifiers::{quote_if_needed, to_qualified_name};
 use sextant_parser::ast;
 use sextant_parser::ast::{
-    DiscardTarget, ObjectKind, OptionValue, Query, QueryBody, Select, SetValue, Statement, Target,
+    DiscardTarget, LockStrength, ObjectKind, OptionValue, Query, QueryBody, Select, SetValue, Statement,
+    Target,
 };
 use sextant_values::{SqlError, SqlResult, sqlstate};
 
 use super::explain::ExplainOptions;
-use super::{NestedExecute, copy, nested_execute, statement, tag};
-use crate::bind::spelled_lock;
-use crate::session::transaction_modes::{IsolationLevel, TransactionModes};
+use super::{copy, nested_execute, statement, tag};
 use crate::statement::{
-    ConstraintSettings, CursorOptions, ParsedStatement, ReindexObjectKind, ReindexSpec,
+    ConstraintSettings, CursorOptions, NestedExecute, ParsedStatement, ReindexObjectKind, ReindexSpec,
     StatementKind as Kind, VacuumSpec,
 };
+use crate::transaction_modes::{IsolationLevel, TransactionModes};
 
 /// A statement's kind, and its syntax tree if the planner or DDL needs it.
 type ClassifiedStatement = (Kind, Option<Statement>);
@@ -411,5 +411,15 @@ pub fn boolean_option(value: Option<&OptionValue>) -> Option<bool> {
         "on" | "true" | "1" => Some(true),
         "off" | "false" | "0" => Some(false),
         _ => None,
+    }
+}
+
+/// Returns a lock strength as error messages spell it.
+pub(crate) fn spelled_lock(strength: LockStrength) -> &'static str {
+    match strength {
+        LockStrength::KeyShare => "FOR KEY SHARE",
+        LockStrength::Share => "FOR SHARE",
+        LockStrength::NoKeyUpdate => "FOR NO KEY UPDATE",
+        LockStrength::Update => "FOR UPDATE",
     }
 }

@@ -17,13 +17,17 @@ pub mod tag;
 use std::sync::Arc;
 
 pub use copy::select_from_table;
+pub(crate) use kind::spelled_lock;
 pub use kind::{boolean_option, setting_value};
-pub use nested_execute::NestedExecute;
 use sextant_parser::{SyntaxError, ast};
 use sextant_values::{SqlError, SqlResult};
 
-use crate::bind::char_position;
 use crate::statement::ParsedStatement;
+
+/// Converts a byte offset to a 1-based character position.
+pub fn char_position(source: &str, at: usize) -> Option<usize> {
+    source.get(..at).map(|before| before.chars().count() + 1)
+}
 
 /// Parses a query string into its statements, in order. An empty string has none. As in PostgreSQL, an error in any statement
 /// rejects the whole string.

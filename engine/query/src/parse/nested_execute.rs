@@ -8,11 +8,7 @@ use sextant_values::{SqlError, SqlResult, sqlstate};
 
 use super::explain::ExplainOptions;
 use super::statement;
-use crate::statement::{Column, ParsedStatement};
-
-/// An EXPLAIN or CREATE TABLE AS statement that contains an EXECUTE.
-#[derive(Debug, Clone)]
-pub struct NestedExecute(Arc<Statement>);
+use crate::statement::{Column, NestedExecute, ParsedStatement};
 
 /// Returns the EXECUTE that a statement is or contains.
 pub(super) fn named(tree: &Statement) -> Option<Execute> {

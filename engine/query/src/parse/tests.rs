@@ -1,8 +1,8 @@
 use sextant_values::sqlstate;
 
 use super::*;
-use crate::session::transaction_modes::IsolationLevel;
 use crate::statement::{CopyFormat, CursorOptions, StatementKind};
+use crate::transaction_modes::IsolationLevel;
 
 fn kind(sql: &str) -> StatementKind {
     let mut all = parse(sql).unwrap_or_else(|e| panic!("{sql}: {e}"));

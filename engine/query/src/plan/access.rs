@@ -6,12 +6,11 @@ use sextant_catalog::{IndexInfo, TableInfo};
 use sextant_values::functions::Volatility;
 use sextant_values::key::KeyOrder;
 
-use super::implies::implies;
 use super::inverted::InvertedAccess;
 use super::term::{Term, TermKind, terms};
 use super::{OrderedBy, Ordering, estimate, inverted};
 use crate::expr::immutable::index_expr_tree;
-use crate::expr::{Comparison, Expr};
+use crate::expr::{Comparison, Expr, implies};
 
 /// An access path.
 #[derive(Debug)]

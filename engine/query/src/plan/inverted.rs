@@ -5,10 +5,9 @@ use std::sync::Arc;
 use sextant_catalog::{IndexInfo, TableInfo};
 use sextant_values::inverted::GinStrategy;
 
-use super::implies::implies;
 use super::term::is_value_of;
 use crate::expr::immutable::index_expr_tree;
-use crate::expr::{Comparison, Expr};
+use crate::expr::{Comparison, Expr, implies};
 
 /// A scan of an inverted index.
 #[derive(Debug)]

@@ -7,11 +7,9 @@ use sextant_parser::ast::{Expr, ExprKind, FromItem, Insert, Literal, Query, Quer
 use sextant_parser::{Node, walk_expression, walk_statement};
 use sextant_values::{SqlError, SqlResult};
 
-use super::rows::{
-    OldNewColumn, RULE_ROWS_ALIAS, RuleTargetStatement, named_by, named_in, old_new_column_name, side,
-};
+use super::rows::{OldNewColumn, RuleTargetStatement, named_by, named_in, old_new_column_name, side};
 use super::tree::{column, expr, item, select, target};
-use crate::bind::implied_column_name;
+use crate::bind::{RULE_ROWS_ALIAS, implied_column_name};
 
 /// Replaces a reference to `old` or `new` with the corresponding columns of [`RULE_ROWS_ALIAS`].
 fn substitute(rule: &RuleInfo, view: &CatalogSnapshot, node: Node<'_>) {

@@ -21,24 +21,13 @@ mod tree;
 use std::sync::Arc;
 
 pub use expand_star::expand_rule_stars;
-pub(crate) use rows::RULE_ROWS_ALIAS;
 use rows::RuleTargetStatement;
 use sextant_catalog::{PrivilegeSet, Relation, RuleInfo, TriggerEventSet};
 use sextant_parser::ast::{ObjectName, Query, Statement, Target};
 use sextant_values::{SqlError, SqlResult, sqlstate};
 
 use crate::bind::Binder;
-
-/// The rule expansion that produced a statement, used to detect recursion and to choose whose privileges apply.
-#[derive(Debug)]
-pub struct RuleExpansion {
-    relation: u32,
-    event: TriggerEventSet,
-    /// Whether the statement is the original one, to which the same rules are not applied again.
-    is_own: bool,
-    /// The enclosing rule expansion, if the rewritten statement itself came from a rule.
-    before: Option<Arc<RuleExpansion>>,
-}
+pub use crate::statement::RuleExpansion;
 
 /// The statements that rule rewriting produces from one statement.
 #[derive(Debug, Default)]
@@ -66,13 +55,6 @@ impl RewrittenStatements {
         }
         let first = self.steps.into_iter().next().map(|(statement, _)| statement);
         first.ok_or_else(|| SqlError::internal("rule rewriting produced no statement"))
-    }
-}
-
-impl RuleExpansion {
-    /// For a rule action, returns the relation whose owner's privileges apply. Returns `None` for the original statement.
-    pub fn privilege_relation(&self) -> Option<u32> {
-        (!self.is_own).then_some(self.relation)
     }
 }
 

@@ -7,8 +7,9 @@ use sextant_parser::ast::{ColumnTarget, Expr, ExprKind, Statement};
 use sextant_parser::{Node, walk_expression};
 use sextant_values::{SqlError, SqlResult};
 
-use super::rows::{RULE_ROWS_ALIAS, RuleTargetStatement, named_in, old_new_column_name, side};
+use super::rows::{RuleTargetStatement, named_in, old_new_column_name, side};
 use super::tree::{NOWHERE, both, column, expr, item, select, target};
+use crate::bind::RULE_ROWS_ALIAS;
 
 impl RuleTargetStatement<'_> {
     pub(super) fn restricted_original(&self, conditions: &[(&RuleInfo, &str)]) -> SqlResult<Statement> {

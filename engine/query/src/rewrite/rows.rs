@@ -16,8 +16,6 @@ use sextant_values::{SqlError, SqlResult};
 use super::tree::{column, expr, item, null, select, target, typed};
 use crate::bind::Binder;
 
-/// The alias of the affected-rows query in rewritten statements.
-pub(crate) const RULE_ROWS_ALIAS: &str = "*RULE*";
 const SOURCE: &str = "*SOURCE*";
 
 /// A data-modifying statement to which rules are being applied.

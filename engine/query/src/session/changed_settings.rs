@@ -11,7 +11,7 @@ use sextant_catalog::{CatalogSnapshot, RoutineInfo};
 use sextant_values::{FormatSettings, SqlResult};
 
 use crate::SessionContext;
-use crate::session::transaction_modes::READ_ONLY;
+use crate::transaction_modes::READ_ONLY;
 
 const PATH: &str = "search_path";
 const ROLE: &str = "role";

@@ -3,10 +3,10 @@
 pub mod audit;
 pub mod changed_settings;
 pub mod debug_switches;
+pub(crate) mod host_rules;
 pub(crate) mod privileges;
 pub mod random;
 pub(crate) mod roles;
-pub(crate) mod transaction_modes;
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
@@ -31,9 +31,9 @@ use sextant_volume::BoxFuture;
 use crate::session::audit::AuditTrail;
 use crate::session::changed_settings::{ChangedSettings, SettingsUndoLog};
 use crate::session::debug_switches::ExecutionPaths;
+use crate::session::host_rules::HostRule;
 use crate::session::random::Random;
 use crate::statement::CursorOptions;
-use crate::system::HostRule;
 use crate::{Identity, Notice};
 
 /// PostgreSQL's default for `maintenance_work_mem`, in bytes.

@@ -262,9 +262,7 @@ impl SessionContext {
             Some(settings) => {
                 let before = settings.show(name).unwrap_or_default();
                 let new = settings.set(name, value, local)?;
-                if let Some(message) =
-                    crate::session::transaction_modes::late_mode_change_error(name, &before, &new)
-                {
+                if let Some(message) = crate::transaction_modes::late_mode_change_error(name, &before, &new) {
                     settings.set(name, Some(&before), local)?;
                     return Err(SqlError::new(sqlstate::ACTIVE_TRANSACTION, message));
                 }

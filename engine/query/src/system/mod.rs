@@ -52,7 +52,6 @@ pub(crate) mod views;
 use std::collections::BTreeMap;
 use std::sync::{Arc, LazyLock};
 
-pub use host_rules::{HostRule, HostRuleColumns};
 use sextant_catalog::CatalogSnapshot;
 use sextant_values::{Datum, FormatContext, SqlResult, SqlType, decode_text, oids};
 

@@ -2,6 +2,8 @@
 
 use std::fmt::Write;
 
+pub use crate::parse::explain::Format;
+
 /// A named value in structured EXPLAIN output.
 pub type Field = (&'static str, Value);
 
@@ -15,14 +17,6 @@ pub enum Value {
     Group(Vec<Field>),
     /// A list of groups, with the XML element name of each group.
     Groups(&'static str, Vec<Vec<Field>>),
-}
-
-/// A structured output format of EXPLAIN.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Format {
-    Json,
-    Yaml,
-    Xml,
 }
 
 /// Renders the fields of one statement in `format`.

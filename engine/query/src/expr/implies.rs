@@ -5,7 +5,7 @@ use std::cmp::Ordering;
 
 use sextant_values::{Datum, SqlType, compare};
 
-use crate::expr::{Comparison, Expr};
+use super::{Comparison, Expr};
 
 /// Whether every row that satisfies all `filters` also satisfies `predicate`.
 pub(crate) fn implies(filters: &[Expr], predicate: &Expr) -> bool {

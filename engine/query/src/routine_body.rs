@@ -1,14 +1,10 @@
 //! Parses routine bodies, once per definition, and caches the result with the definition.
 
-mod case_expr;
-
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use sextant_catalog::{Language, RoutineBody, RoutineInfo};
-use sextant_parser::ast::{Query, Statement};
 use sextant_parser::plpgsql;
-use sextant_values::functions::Volatility;
 use sextant_values::{SqlError, SqlResult};
 
 use crate::ParsedStatement;
@@ -43,28 +39,6 @@ impl ParsedBody {
 /// Returns the parsed body of a routine, parsing it on first use.
 pub fn parsed_body(routine: &RoutineInfo) -> SqlResult<Arc<ParsedBody>> {
     routine.program.get_or_init(|| parse_body(routine)).clone()
-}
-
-/// Returns a function's body as a single query, if it is one SQL query or an immutable PL/pgSQL block of only IF and RETURN.
-pub(crate) fn body_as_query(routine: &RoutineInfo) -> Option<Query> {
-    match &parsed_body(routine).ok()?.kind {
-        BodyKind::Sql(_) if routine.language != Language::Sql => None,
-        BodyKind::Sql(statements) => match &statements[..] {
-            [ParsedStatement { tree: Some(tree), .. }] => match &**tree {
-                Statement::Query(query) => Some((**query).clone()),
-                _ => None,
-            },
-            _ => None,
-        },
-        BodyKind::Block(_) if routine.volatility != Volatility::Immutable => None,
-        BodyKind::Block(function) => {
-            // Do not inline a recursive function, because its body would be expanded repeatedly.
-            let own_call = format!("{}(", routine.name);
-            let text = case_expr::as_query(&function.block, routine.result.ty)
-                .filter(|text| !text.contains(&own_call))?;
-            sextant_parser::parse_query(&text).ok()
-        }
-    }
 }
 
 pub fn parse_body(routine: &RoutineInfo) -> SqlResult<Arc<ParsedBody>> {

@@ -1,0 +1,80 @@
+//! The variables and transition tables that a routine makes visible to its statements.
+
+use std::sync::Arc;
+
+use sextant_parser::plpgsql::VariableConflict;
+use sextant_values::{Datum, RowShape, SqlType};
+
+/// The variables that are visible at one point in a routine.
+#[derive(Debug, Clone, Default)]
+pub struct Variables {
+    /// The nested scopes, innermost last.
+    pub scopes: Vec<VariableScope>,
+    /// The type of each variable, by the indexes that `scopes` holds.
+    pub types: Vec<VariableType>,
+    /// The variable indexes of `$1`, `$2` and so on.
+    pub arguments: Vec<usize>,
+    /// How to resolve a name that is both a variable and a column.
+    pub conflict: VariableConflict,
+    /// The transition tables that are visible.
+    pub tables: Vec<TransitionTable>,
+}
+
+/// A transition table: a named set of rows that a trigger function can query.
+#[derive(Debug, Clone)]
+pub struct TransitionTable {
+    pub name: String,
+    pub shape: Arc<RowShape>,
+    pub rows: Arc<Vec<Vec<Datum>>>,
+}
+
+/// The variables that a block, a loop or a routine declares.
+#[derive(Debug, Clone, Default)]
+pub struct VariableScope {
+    pub label: Option<String>,
+    /// Each variable's name and its index among all variables.
+    pub all: Vec<(String, usize)>,
+}
+
+/// The type of a routine variable.
+#[derive(Debug, Clone, PartialEq)]
+pub enum VariableType {
+    Value(SqlType),
+    Row(Arc<RowShape>),
+    /// A record variable that has not been assigned yet.
+    Unassigned,
+}
+
+/// A variable, or a field of it, that a statement uses.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct VariableUse {
+    pub variable: usize,
+    pub field: Option<usize>,
+}
+
+impl Variables {
+    /// Resolves a dotted name to a variable's index and the remaining name parts.
+    pub fn find<'n>(&self, names: &'n [String]) -> Option<(usize, &'n [String])> {
+        find(&self.scopes, names)
+    }
+}
+
+/// Resolves a dotted name, which may start with a block label, to a variable's index and the remaining name parts.
+pub(crate) fn find<'n>(scopes: &[VariableScope], names: &'n [String]) -> Option<(usize, &'n [String])> {
+    let (first, rest) = names.split_first()?;
+    let named = |scope: &VariableScope, name: &String| {
+        scope.all.iter().rfind(|(own, _)| own == name).map(|one| one.1)
+    };
+    for scope in scopes.iter().rev() {
+        if let Some(place) = named(scope, first) {
+            return Some((place, rest));
+        }
+        if let (Some(label), [second, rest @ ..]) = (&scope.label, rest)
+            && label == first
+            && let Some(place) = named(scope, second)
+        {
+            return Some((place, rest));
+        }
+    }
+    None
+}
