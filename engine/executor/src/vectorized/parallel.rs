@@ -9,7 +9,6 @@ use std::thread::available_parallelism;
 use sextant_query::plan::Scan;
 use sextant_query::session::debug_switches::ExecutionPathSwitch;
 use sextant_tables::spill::Budget;
-use sextant_tables::table::excerpt::Selection;
 use sextant_tables::table::{RowBatch, RowId, Table, TableScan};
 use sextant_tables::txn::{Snapshot, TxnError};
 use sextant_values::{SqlError, SqlResult};
@@ -17,8 +16,8 @@ use sextant_volume::statement;
 use tokio::runtime::Handle;
 use tokio::sync::{Semaphore, SemaphorePermit};
 
+use super::ROWS;
 use super::aggregate::{BatchOutcome, PartialAggregation, VectorAggregation};
-use super::{ROWS, storage_pushdown};
 use crate::Cx;
 
 /// The maximum number of row ids in a range. At the start of each range, a worker waits for uncached pages.
@@ -51,9 +50,8 @@ struct Shared {
     program: VectorAggregation,
     table: Table,
     snapshot: Snapshot,
-    selection: Option<Arc<Selection>>,
-    /// Whether to push filters down to storage even if the table fits in the cache.
-    forces_selection: bool,
+    /// Whether filters are pushed down to storage: always, never, or once the table has proved too large for the cache.
+    storage_filters: ExecutionPathSwitch,
     /// The first row id that no worker has claimed. `end` is one past the table's last row id.
     next: AtomicU64,
     end: u64,
@@ -110,8 +108,7 @@ pub(crate) async fn aggregate_in_parallel(
         program,
         table: table.clone(),
         snapshot: snapshot.clone(),
-        selection: storage_pushdown(scan, cx),
-        forces_selection: cx.ctx.execution_paths().storage_filters == ExecutionPathSwitch::Force,
+        storage_filters: cx.ctx.execution_paths().storage_filters,
         next: AtomicU64::new(first_of(workers)),
         end: rows + 1,
         piece,
@@ -185,7 +182,9 @@ async fn work(shared: &Shared, first: u64, budget: Budget) -> Result<Done, TxnEr
         let end = shared.end.min(from + shared.piece);
         scan.set_range(RowId(from), RowId(end));
         while !shared.is_over.load(Ordering::Relaxed) {
-            scan.offer_pushdown_with(shared.forces_selection, || shared.selection.clone());
+            scan.offer_pushdown_with(shared.storage_filters == ExecutionPathSwitch::Force, || {
+                shared.program.pipeline.storage_selection(shared.storage_filters)
+            });
             if !scan.next_rows(&shared.table, &mut batch, ROWS).await? {
                 break;
             }

@@ -5,7 +5,9 @@ use std::sync::Arc;
 use sextant_query::bind::JoinKind;
 use sextant_query::expr::{EvalCx, Expr};
 use sextant_query::plan::{Join, Scan};
+use sextant_query::session::debug_switches::ExecutionPathSwitch;
 use sextant_tables::table::RowBatch;
+use sextant_tables::table::excerpt::Selection;
 
 use super::code::VectorExpr;
 use super::compile::Compiler;
@@ -14,7 +16,7 @@ use super::filter::columns_of;
 use super::join_table::{ColumnarJoinTable, PipelineColumn};
 use super::load::Rows;
 use super::probe::VectorJoin;
-use super::{ROWS, VectorResult};
+use super::{ROWS, VectorResult, pushdown};
 
 /// A vectorized scan with its filter and the hash joins above it.
 pub(crate) struct Pipeline {
@@ -41,6 +43,11 @@ impl Pipeline {
 
     pub(super) fn columns(&self) -> &[PipelineColumn] {
         &self.columns
+    }
+
+    /// Returns the columns and filters to push down to storage. It uses the compiled filter, so any worker can call it.
+    pub(super) fn storage_selection(&self, switch: ExecutionPathSwitch) -> Option<Arc<Selection>> {
+        pushdown::selection(&self.scan, self.filter.as_slice(), switch)
     }
 
     /// Whether the pipeline holds the right rows of any join.

@@ -17,11 +17,23 @@ use super::pattern::Pattern;
 use super::vector::{Values, Vector, VectorKind};
 use crate::Cx;
 
-/// Returns the columns and filters to push down to storage. Returns `None` if storage must send whole pages, because nothing can
-/// be omitted or because rows will be locked or modified.
+/// Returns the columns and filters that a serial scan pushes down to storage, or `None` if storage must send whole pages.
 pub(crate) fn storage_pushdown(scan: &Scan, cx: &Cx<'_>) -> Option<Arc<Selection>> {
-    let is_off = cx.ctx.execution_paths().storage_filters == ExecutionPathSwitch::Off;
-    if is_off || scan.is_target || scan.with_id || scan.locking.is_some() {
+    let mut conditions = Vec::new();
+    scan.filter.iter().for_each(|filter| filter.clone().collect_conjuncts(&mut conditions));
+    let compiler = Compiler { columns: &columns_of(scan), eval: &cx.eval_context() };
+    let compiled: Vec<_> = conditions.iter().filter_map(|condition| compiler.condition(condition)).collect();
+    selection(scan, &compiled, cx.ctx.execution_paths().storage_filters)
+}
+
+/// Returns the columns and filters to push down to storage, given compiled conditions that every row of the scan must satisfy.
+/// Returns `None` if storage must send whole pages, because nothing can be omitted or because rows will be locked or modified.
+pub(super) fn selection(
+    scan: &Scan,
+    conditions: &[VectorExpr],
+    switch: ExecutionPathSwitch,
+) -> Option<Arc<Selection>> {
+    if switch == ExecutionPathSwitch::Off || scan.is_target || scan.with_id || scan.locking.is_some() {
         return None;
     }
     let types = scan.table.columns.iter().map(|column| column.ty);
@@ -29,54 +41,61 @@ pub(crate) fn storage_pushdown(scan: &Scan, cx: &Cx<'_>) -> Option<Arc<Selection
         Some(Column { size: fixed_len(ty).try_into().ok()?, is_wanted: *is_wanted })
     };
     let mut selection = Selection::new(types.zip(&scan.wanted).map(column).collect::<Option<_>>()?)?;
-    let mut conditions = Vec::new();
-    scan.filter.iter().for_each(|filter| filter.clone().collect_conjuncts(&mut conditions));
-    let compiler = Compiler { columns: &columns_of(scan), eval: &cx.eval_context() };
-    for condition in conditions.iter().filter_map(|condition| compiler.condition(condition)) {
+    add_predicates(&mut selection, scan, conditions);
+    (!selection.is_unfiltered()).then(|| Arc::new(selection))
+}
+
+/// Adds the predicates that storage nodes can evaluate for `conditions`, including those inside an AND.
+fn add_predicates(selection: &mut Selection, scan: &Scan, conditions: &[VectorExpr]) {
+    for condition in conditions {
+        if let VectorExpr::All(parts) = condition {
+            add_predicates(selection, scan, parts);
+            continue;
+        }
         let Some((column, tests)) = tests_of(condition) else { continue };
         // Storage compares only signed integers, and OIDs are unsigned.
         if !scan.table.columns[column].ty.is_oid() {
             tests.into_iter().for_each(|test| _ = selection.add_predicate(column, test));
         }
     }
-    (!selection.is_unfiltered()).then(|| Arc::new(selection))
 }
 
 /// Converts a condition to predicates on one column that storage nodes can evaluate. Every row that satisfies the condition also
 /// passes the predicates.
-fn tests_of(condition: VectorExpr) -> Option<(usize, Vec<Predicate>)> {
+fn tests_of(condition: &VectorExpr) -> Option<(usize, Vec<Predicate>)> {
     let (column, tests) = match condition {
         VectorExpr::Column(_, VectorKind::Bool) => (condition, vec![Predicate::Within(vec![1..=1])]),
-        VectorExpr::Not(of) if matches!(*of, VectorExpr::Column(_, VectorKind::Bool)) => {
-            (*of, vec![Predicate::Within(vec![0..=0])])
+        VectorExpr::Not(of) if matches!(**of, VectorExpr::Column(_, VectorKind::Bool)) => {
+            (&**of, vec![Predicate::Within(vec![0..=0])])
         }
-        VectorExpr::IsNull(not, of) => (*of, vec![if not { Predicate::NotNull } else { Predicate::Null }]),
-        VectorExpr::Compare(op, pair) => match *pair {
-            (column, VectorExpr::Constant(value)) => (column, vec![within(op, &value)?]),
-            (VectorExpr::Constant(value), column) => (column, vec![within(op.commutator(), &value)?]),
+        VectorExpr::IsNull(not, of) => (&**of, vec![if *not { Predicate::NotNull } else { Predicate::Null }]),
+        VectorExpr::Compare(op, pair) => match &**pair {
+            (column, VectorExpr::Constant(value)) => (column, vec![within(*op, value)?]),
+            (VectorExpr::Constant(value), column) => (column, vec![within(op.commutator(), value)?]),
             _ => return None,
         },
         VectorExpr::InInts(false, of, all) => {
-            (*of, vec![Predicate::Within(all.into_iter().map(|n| n..=n).collect())])
+            (&**of, vec![Predicate::Within(all.iter().map(|&n| n..=n).collect())])
         }
-        VectorExpr::IsText(false, pair) => match *pair {
+        VectorExpr::IsText(false, pair) => match &**pair {
             (column, VectorExpr::Text(text)) | (VectorExpr::Text(text), column) => {
-                (column, vec![Predicate::Among(vec![text])])
+                (column, vec![Predicate::Among(vec![text.clone()])])
             }
             _ => return None,
         },
-        VectorExpr::InTexts(false, of, all) => (*of, vec![Predicate::Among(all)]),
+        VectorExpr::InTexts(false, of, all) => (&**of, vec![Predicate::Among(all.clone())]),
         VectorExpr::Like(false, of, Pattern::Pieces { start, end: None, .. }) => {
-            (*of, vec![Predicate::Among(vec![start])])
+            (&**of, vec![Predicate::Among(vec![start.clone()])])
         }
         VectorExpr::Like(false, of, Pattern::Pieces { start, between, end }) => {
-            let start = (!start.is_empty()).then_some(Predicate::StartsWith(start));
-            let end = end.filter(|end| !end.is_empty()).map(Predicate::EndsWith);
-            (*of, start.into_iter().chain(end).chain(between.into_iter().map(Predicate::Contains)).collect())
+            let start = (!start.is_empty()).then(|| Predicate::StartsWith(start.clone()));
+            let end = end.clone().filter(|end| !end.is_empty()).map(Predicate::EndsWith);
+            let between = between.iter().cloned().map(Predicate::Contains);
+            (&**of, start.into_iter().chain(end).chain(between).collect())
         }
         _ => return None,
     };
-    if let VectorExpr::Column(n, _) = column { Some((n, tests)) } else { None }
+    if let VectorExpr::Column(n, _) = column { Some((*n, tests)) } else { None }
 }
 
 /// Returns a test for the integer ranges that satisfy a comparison with `constant`.
