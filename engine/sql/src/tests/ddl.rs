@@ -215,3 +215,18 @@ async fn indexes_made_at_the_same_time_are_all_the_tables() {
     one.sql("drop table t").await;
     open(&store.crash_after(store.batches().len())).await;
 }
+
+#[tokio::test]
+async fn an_indexed_function_must_stay_a_single_expression() {
+    let mut c = open(&MemoryStore::new()).await;
+    let function = |body: &str| {
+        format!(
+            "create or replace function f(a int) returns int immutable language plpgsql as 'begin {body} end'"
+        )
+    };
+    c.run(&[&function("return a;"), "create table t (a int)", "create unique index on t (f(a))"]).await;
+    let refused = c.err(&function("for i in 1..2 loop null; end loop; return i;")).await;
+    assert_eq!(refused.sqlstate, sqlstate::FEATURE_NOT_SUPPORTED);
+    assert_eq!(c.err("insert into t values (1), (1)").await.sqlstate, sqlstate::UNIQUE_VIOLATION);
+    c.check(&[("select f(7)", "7")]).await;
+}

@@ -78,3 +78,6 @@ insert into null_slices values (null), ('{1}');
 update null_slices set a[2:3] = null::int[] returning a;
 --> {}
 --> {1}
+
+SELECT ('1 2 3'::int2vector)[0:1], pg_typeof(('1 2 3'::int2vector)[0:1]), ('7 8 9'::oidvector)[1:], (('1 2 3'::int2vector)[1:2])[1];
+--> {1,2}|smallint[]|{8,9}|2
