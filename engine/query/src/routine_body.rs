@@ -3,8 +3,9 @@
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
-use sextant_catalog::{Language, RoutineBody, RoutineInfo};
-use sextant_parser::plpgsql;
+use sextant_catalog::stored_expr::{mark_as_stored, split_body_statement};
+use sextant_catalog::{Language, RoutineBody, RoutineInfo, ViewReference};
+use sextant_parser::{plpgsql, walk_statement};
 use sextant_values::{SqlError, SqlResult};
 
 use crate::ParsedStatement;
@@ -17,6 +18,8 @@ pub struct ParsedBody {
     pub kind: BodyKind,
     /// Whether the body may end a transaction, because its text contains COMMIT, ROLLBACK or CALL.
     pub may_end_transaction: bool,
+    /// What the names in a SQL-standard body resolved to when the routine was created.
+    references: Option<Arc<[ViewReference]>>,
 }
 
 pub enum BodyKind {
@@ -27,12 +30,32 @@ pub enum BodyKind {
 static NEXT_BODY_NUMBER: AtomicU64 = AtomicU64::new(0);
 
 impl ParsedBody {
-    fn new(kind: BodyKind, may_end: bool) -> Arc<ParsedBody> {
-        Arc::new(ParsedBody {
-            number: NEXT_BODY_NUMBER.fetch_add(1, Ordering::Relaxed),
-            kind,
-            may_end_transaction: may_end,
-        })
+    fn new(kind: BodyKind, may_end_transaction: bool) -> ParsedBody {
+        let number = NEXT_BODY_NUMBER.fetch_add(1, Ordering::Relaxed);
+        ParsedBody { number, kind, may_end_transaction, references: None }
+    }
+
+    /// Parses statements that were bound when their routine, operator or cast was created.
+    fn from_stored(texts: &[String]) -> SqlResult<Arc<ParsedBody>> {
+        let (mut statements, mut references) = (Vec::new(), Vec::new());
+        for text in texts {
+            let (sql, recorded) = split_body_statement(text);
+            statements.extend(parse(sql)?);
+            references.extend(recorded);
+        }
+        for tree in statements.iter_mut().filter_map(|statement| statement.tree.as_mut()) {
+            walk_statement(Arc::make_mut(tree), &mut mark_as_stored);
+        }
+        let references = (!references.is_empty()).then(|| references.into());
+        Ok(Arc::new(ParsedBody { references, ..ParsedBody::new(BodyKind::Sql(statements), false) }))
+    }
+}
+
+/// Returns what the names in a routine's SQL-standard body resolved to when it was created.
+pub(crate) fn recorded_references(routine: &RoutineInfo) -> Option<Arc<[ViewReference]>> {
+    match routine.body {
+        RoutineBody::Statements(..) => parsed_body(routine).ok()?.references.clone(),
+        _ => None,
     }
 }
 
@@ -47,22 +70,15 @@ pub fn parse_body(routine: &RoutineInfo) -> SqlResult<Arc<ParsedBody>> {
             let what = routine.kind_name();
             Err(SqlError::internal(format!("{what} \"{}\" was called as a function", routine.name)))
         }
-        (RoutineBody::Operator(of), _) => {
-            parse(&format!("SELECT {}", of.call)).map(|all| ParsedBody::new(BodyKind::Sql(all), false))
-        }
+        (RoutineBody::Operator(of), _) => ParsedBody::from_stored(&[format!("SELECT {}", of.call)]),
         (RoutineBody::Cast(of), _) => {
-            let call = of.call.as_deref().unwrap_or("$1");
-            parse(&format!("SELECT {call}")).map(|all| ParsedBody::new(BodyKind::Sql(all), false))
+            ParsedBody::from_stored(&[format!("SELECT {}", of.call.as_deref().unwrap_or("$1"))])
         }
         (RoutineBody::Text(text), Language::PlPgSql) => parse_plpgsql_block(text),
         (RoutineBody::Text(text), Language::Sql) => {
-            parse(text).map(|all| ParsedBody::new(BodyKind::Sql(all), false))
+            parse(text).map(|all| Arc::new(ParsedBody::new(BodyKind::Sql(all), false)))
         }
-        (RoutineBody::Statements(texts, _), _) => {
-            let one = |text: &String| Ok(parse(text)?.into_iter().next());
-            let all = texts.iter().filter_map(|text| one(text).transpose()).collect::<SqlResult<_>>()?;
-            Ok(ParsedBody::new(BodyKind::Sql(all), false))
-        }
+        (RoutineBody::Statements(texts, _), _) => ParsedBody::from_stored(texts),
     }
 }
 
@@ -71,5 +87,7 @@ pub fn parse_plpgsql_block(text: &str) -> SqlResult<Arc<ParsedBody>> {
     let refused = |error: sextant_parser::SyntaxError| SqlError::new(error.code.sqlstate(), error.message);
     let lower = text.to_ascii_lowercase();
     let may_end = ["commit", "rollback", "call"].iter().any(|word| lower.contains(word));
-    plpgsql::parse(text).map(|function| ParsedBody::new(BodyKind::Block(function), may_end)).map_err(refused)
+    plpgsql::parse(text)
+        .map(|function| Arc::new(ParsedBody::new(BodyKind::Block(function), may_end)))
+        .map_err(refused)
 }

@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use sextant_catalog::ViewReference;
 use sextant_parser::plpgsql::VariableConflict;
 use sextant_values::{Datum, RowShape, SqlType};
 
@@ -18,6 +19,8 @@ pub struct Variables {
     pub conflict: VariableConflict,
     /// The transition tables that are visible.
     pub tables: Vec<TransitionTable>,
+    /// What the names in a SQL-standard body resolved to when the routine was created.
+    pub references: Option<Arc<[ViewReference]>>,
 }
 
 /// A transition table: a named set of rows that a trigger function can query.

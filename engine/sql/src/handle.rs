@@ -12,7 +12,7 @@ use sextant_tables::txn::TxnError;
 use sextant_values::SqlResult;
 use sextant_volume::{BoxFuture, LogStore};
 
-use crate::ddl::drop_orphaned_temp_schemas;
+use crate::ddl::{bind_old_definitions, drop_orphaned_temp_schemas};
 
 /// A handle to an open database. It dereferences to the database's state, so it can be passed to every function of this crate.
 pub struct Database(Arc<OpenDatabase>);
@@ -25,10 +25,13 @@ impl Deref for Database {
     }
 }
 
-/// Drops the temporary tables that sessions have left behind, and starts automatic ANALYZE.
+/// Drops the temporary tables that sessions have left behind, binds old definitions, and starts automatic ANALYZE.
 fn on_open(database: &Arc<OpenDatabase>) -> BoxFuture<'_, SqlResult<()>> {
     Box::pin(async move {
         drop_orphaned_temp_schemas(database).await?;
+        if let Err(error) = bind_old_definitions(database).await {
+            tracing::warn!(error = ?error.message, "cannot bind the definitions of release 0.2.0; they are still resolved by name");
+        }
         analyze::start_auto_analyze(database);
         Ok(())
     })

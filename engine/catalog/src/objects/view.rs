@@ -107,7 +107,13 @@ pub struct ViewDefinition {
 }
 
 /// The stored form of a [`ViewReference`].
-type Stored = (String, u32, Vec<String>, Vec<usize>);
+pub(crate) type StoredReference = (String, u32, Vec<String>, Vec<usize>);
+
+impl ViewReference {
+    pub(crate) fn to_stored(&self) -> StoredReference {
+        (self.written.clone(), self.oid, self.columns.clone(), self.used.clone())
+    }
+}
 
 impl ViewDefinition {
     /// Creates a definition from a parsed query, discarding its source positions.
@@ -124,8 +130,7 @@ impl ViewDefinition {
 
     /// Serializes the definition for `pg_rewrite.ev_action`.
     pub fn to_stored(&self) -> String {
-        let one = |m: &ViewReference| (m.written.clone(), m.oid, m.columns.clone(), m.used.clone());
-        let meant: Vec<Stored> = self.references.iter().map(one).collect();
+        let meant: Vec<StoredReference> = self.references.iter().map(ViewReference::to_stored).collect();
         // A query that could not be parsed is written back unchanged.
         let text = if self.query.is_ok() { stored_expr::to_stored(&self.text) } else { self.text.clone() };
         serde_json::json!([text, meant]).to_string()
@@ -133,7 +138,7 @@ impl ViewDefinition {
 
     /// Parses the output of [`ViewDefinition::to_stored`]. If that fails, [`ViewDefinition::query`] returns the error.
     pub fn from_stored(stored: &str) -> ViewDefinition {
-        let (stored, meant): (String, Vec<Stored>) = match serde_json::from_str(stored) {
+        let (stored, meant): (String, Vec<StoredReference>) = match serde_json::from_str(stored) {
             Ok(parts) => parts,
             Err(error) => {
                 let query = Err(SqlError::corrupt(format!("a view's definition cannot be read: {error}")));
@@ -156,7 +161,7 @@ impl ViewDefinition {
             }
             None => written,
         };
-        let one = |(written, oid, mut columns, used): Stored| {
+        let one = |(written, oid, mut columns, used): StoredReference| {
             for name in &mut columns {
                 name.truncate(truncate_identifier(name).len());
             }

@@ -2,21 +2,26 @@
 //!
 //! | module | purpose |
 //! | --- | --- |
+//! | `body` | stores the statements of SQL-standard function bodies |
+//! | `operators` | stores user-defined operators by OID |
+//! | `origin` | marks the names in stored text, which the search path must not affect |
 //! | `rename` | renames a column or table in stored text |
-//! | `labels` | renames an enum label in stored text |
 //! | `resolutions` | stores date and time literals in a session-independent form |
 //! | `stored`, `format1` | converts to and from the format in catalog rows |
 //!
 //! Invariant: stored text has the same meaning in every session and after any rename. User-defined types and sequences are
 //! therefore named by OID, as in `pg_type."16400"` and `nextval('16401')`.
 
+mod body;
 mod format1;
-mod labels;
+mod operators;
+mod origin;
 pub mod rename;
 mod resolutions;
 pub mod stored;
 
-pub use labels::{has_literal, query_has_literal, rename_enum_label};
+pub use body::{body_statement_text, split_body_statement};
+pub use origin::{is_stored_position, mark_as_stored};
 pub use rename::{Renaming, rename};
 pub use resolutions::BinderResolutions;
 use sextant_parser::ast::{Expr, ExprKind, FunctionCall, Literal, ObjectName, Query, Statement, TypeName};
@@ -36,19 +41,26 @@ const COLLATION_BY_OID: &str = "pg_collation";
 
 /// Parses a stored expression.
 pub fn parse_stored_expression(text: &str) -> SqlResult<Expr> {
-    sextant_parser::parse_expression(text).map_err(|error| unreadable(text, &error))
+    let mut expr = sextant_parser::parse_expression(text).map_err(|error| unreadable(text, &error))?;
+    walk_expression(&mut expr, &mut mark_as_stored);
+    Ok(expr)
 }
 
 /// Parses a stored query.
 pub fn parse_stored_query(text: &str) -> SqlResult<Query> {
-    sextant_parser::parse_query(text).map_err(|error| unreadable(text, &error))
+    let mut query = sextant_parser::parse_query(text).map_err(|error| unreadable(text, &error))?;
+    walk_query(&mut query, &mut mark_as_stored);
+    Ok(query)
 }
 
 /// Parses a stored statement.
 pub fn parse_stored_statement(text: &str) -> SqlResult<Statement> {
     let parsed = sextant_parser::parse(text).map_err(|error| unreadable(text, &error))?;
     let first = parsed.into_iter().next().map(|parsed| parsed.statement);
-    first.ok_or_else(|| SqlError::corrupt("a stored definition contains no SQL statement"))
+    let mut statement =
+        first.ok_or_else(|| SqlError::corrupt("a stored definition contains no SQL statement"))?;
+    walk_statement(&mut statement, &mut mark_as_stored);
+    Ok(statement)
 }
 
 fn unreadable(text: &str, error: &SyntaxError) -> SqlError {
@@ -149,6 +161,9 @@ impl OidResolvers<'_> {
                 Err(error) => *result = Err(error),
             },
             Node::Expr(expr) => {
+                if let Some(resolutions) = self.spellings {
+                    operators::replace_user_operators(expr, resolutions);
+                }
                 if let ExprKind::Call(call) = &mut expr.kind
                     && let Some(oid) = (self.routine)(call)
                 {
@@ -179,13 +194,6 @@ pub fn expr_to_stored_text(expr: &Expr, meanings: &OidResolvers<'_>) -> SqlResul
     let (mut expr, mut result) = (expr.clone(), Ok(()));
     walk_expression(&mut expr, &mut |node| meanings.keep(node, &mut result));
     result.map(|()| expr.to_string())
-}
-
-/// Returns the text to store for a query, with objects named by OID.
-pub fn query_to_stored_text(query: &Query, meanings: &OidResolvers<'_>) -> SqlResult<String> {
-    let (mut query, mut result) = (query.clone(), Ok(()));
-    walk_query(&mut query, &mut |node| meanings.keep(node, &mut result));
-    result.map(|()| query.to_string())
 }
 
 /// Returns the text to store for a data-modifying statement, with objects named by OID.

@@ -8,8 +8,8 @@ use std::collections::HashMap;
 use std::sync::Arc;
 
 use parking_lot::Mutex;
-use sextant_parser::ast::{Expr, ExprKind, Literal, ObjectName, Query, SourcePosition};
-use sextant_parser::{Node, walk_query};
+use sextant_parser::ast::{Expr, ExprKind, Literal, ObjectName, Query, SourcePosition, Statement};
+use sextant_parser::{Node, walk_query, walk_statement};
 use sextant_values::{Datum, FormatContext, SqlType, TypeCategory, to_text};
 
 /// The binder's resolutions of the literals and calls in one source text.
@@ -60,6 +60,13 @@ impl BinderResolutions {
         {
             text.clone_from(kept);
         }
+    }
+
+    /// Returns the statement with all recorded literals in their session-independent form.
+    pub fn normalized_statement(&self, statement: &Statement) -> Statement {
+        let mut statement = statement.clone();
+        walk_statement(&mut statement, &mut |mut node| self.normalize_literal(&mut node));
+        statement
     }
 
     /// Returns the query with all recorded literals in their session-independent form.

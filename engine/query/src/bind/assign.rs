@@ -61,7 +61,7 @@ impl Binder<'_> {
                 let place = target.find(&column.name);
                 let place = place.ok_or_else(|| undefined_column_in(&column.name, &target.name))?;
                 let n = target.column(place)?;
-                self.use_written(&target.write_path, place, PrivilegeSet::UPDATE);
+                self.note_written(target, place, PrivilegeSet::UPDATE);
                 let before = sets.iter().position(|(other, _)| *other == n);
                 if before.is_some() && (column.path.is_empty() || !parts.contains(&n)) {
                     let message = format!("multiple assignments to same column \"{}\"", column.name);

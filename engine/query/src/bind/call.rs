@@ -20,6 +20,11 @@ use crate::{aggregates, functions};
 
 impl Binder<'_> {
     pub(super) fn function(&mut self, call: &FunctionCall, scope: &Scope) -> SqlResult<TypedExpr> {
+        if self.is_shadowed_builtin(&call.name)
+            && let Some(bound) = self.builtin_call(call, scope)
+        {
+            return bound;
+        }
         let routines = self.routine_candidates(call)?;
         if !routines.is_empty() && self.is_user_aggregate_call(call, &routines, scope)? {
             refuse_names(call)?;

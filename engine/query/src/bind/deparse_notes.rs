@@ -70,7 +70,10 @@ impl Binder<'_> {
     }
 
     /// Runs `f` and returns the annotations that it collected.
-    fn noting<T>(&mut self, f: impl FnOnce(&mut Self) -> SqlResult<T>) -> (SqlResult<T>, DeparseNotes) {
+    pub(super) fn noting<T>(
+        &mut self,
+        f: impl FnOnce(&mut Self) -> SqlResult<T>,
+    ) -> (SqlResult<T>, DeparseNotes) {
         let outer = self.notes.replace(RefCell::default());
         let bound = f(self);
         let notes = std::mem::replace(&mut self.notes, outer);

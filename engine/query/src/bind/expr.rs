@@ -37,7 +37,7 @@ impl Binder<'_> {
                 let condition = self.condition(typed, "NOT")?;
                 Ok(TypedExpr::new(Expr::Not(Box::new(condition)), SqlType::BOOL))
             }
-            ExprKind::Unary { op, arg } => self.prefix(op, arg, scope),
+            ExprKind::Unary { op, arg } => self.prefix(op, expr.at, arg, scope),
             ExprKind::Cast { arg, ty } => self.cast(arg, ty, scope),
             ExprKind::Call(call) => self.function(call, scope),
             ExprKind::Keyword(value) => self.keyword(*value),

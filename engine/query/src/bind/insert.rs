@@ -89,7 +89,7 @@ impl<'a> InsertColumns<'a> {
     ) -> SqlResult<()> {
         let (place, path) = self.columns[at];
         let n = self.target.column(place)?;
-        binder.use_written(&self.target.write_path, place, PrivilegeSet::INSERT);
+        binder.note_written(self.target, place, PrivilegeSet::INSERT);
         let column = &self.target.table.columns[n];
         if column.identity.is_some() && self.overriding_system == Some(false) {
             return Ok(());
@@ -141,7 +141,7 @@ impl<'a> InsertColumns<'a> {
                 ValueOrDefault::Default => match self.columns[at] {
                     (place, []) => {
                         self.target.column(place)?;
-                        binder.use_written(&self.target.write_path, place, PrivilegeSet::INSERT);
+                        binder.note_written(self.target, place, PrivilegeSet::INSERT);
                     }
                     (_, [step, ..]) => return Err(partial_default_error(step)),
                 },

@@ -13,6 +13,8 @@
 //! | `presence` | whole-row references on the nullable side of outer joins |
 //! | `set_returning` | set-returning functions |
 //! | `routine`, `inline_body`, `variables` | calls of user-defined routines, and the variables inside them |
+//! | `overload` | the choice between built-in and user-defined functions of one name |
+//! | `body` | SQL-standard function bodies |
 //! | `aggregate`, `grouping`, `window`, `frame` | aggregates, GROUP BY and window functions |
 //! | `user_aggregate`, `user_cast` | user-defined aggregates and casts |
 //! | `locking` | FOR UPDATE and the other locking clauses |
@@ -26,6 +28,7 @@
 //! | `rule` | actions of rules (CREATE RULE) |
 //! | `view`, `view_rows` | writes through views, and reads of views |
 //! | `deparse_notes` | annotations for deparsing a definition |
+//! | `redefine` | stored definitions whose text must change, as for RENAME VALUE |
 //! | `domain` | domain constraints |
 //! | `types` | type names and user-defined types |
 //! | `foreign_keys` | foreign key checks and actions |
@@ -37,6 +40,7 @@ mod aggregate;
 mod alter;
 mod array;
 mod assign;
+mod body;
 mod call;
 mod coerce;
 mod collation;
@@ -60,6 +64,7 @@ mod merge;
 mod named;
 mod operator;
 mod outer_refs;
+mod overload;
 mod partition;
 mod policy;
 mod predicate;
@@ -67,6 +72,7 @@ mod presence;
 mod privileges;
 mod query;
 mod recursive;
+mod redefine;
 mod rel;
 mod routine;
 mod row_fields;
@@ -107,6 +113,7 @@ pub use instead_of::BoundInsteadOf;
 pub use merge::{BoundMerge, MergeAction, MergeWhenClause};
 pub use partition::LeafTables;
 pub use policy::{PolicyCheck, RowSecurityChecks};
+pub use redefine::{DefinitionEdit, Redefinition};
 pub use rel::{JoinKind, LockMark, LockMarkKind, Rel, RowLocking, SetOperation, SortKey, WorkingTable};
 pub use routine::{is_polymorphic, resolve_assignment_target, unknown_variable_error};
 pub(crate) use rule::RULE_ROWS_ALIAS;
@@ -420,7 +427,11 @@ impl<'a> Binder<'a> {
             return Ok(Some(meant));
         }
         if let Some(oid) = schema.and_then(sextant_catalog::stored_expr::relation_oid_in_schema) {
-            return Ok(self.view.relation(oid).cloned());
+            return Ok(self
+                .view
+                .relation(oid)
+                .inspect(|found| self.note_relation(schema, name, found))
+                .cloned());
         }
         let found = find_relation(&self.view, self.ctx, schema, name)?;
         if let Some(found) = &found {

@@ -2,7 +2,7 @@
 
 use sextant_catalog::{RoutineInfo, limits, operators};
 use sextant_parser::ast;
-use sextant_parser::ast::{ExprKind, InfixOperation, Operator};
+use sextant_parser::ast::{ExprKind, InfixOperation, Operator, SourcePosition};
 use sextant_values::functions::resolve::Unresolved;
 use sextant_values::{SqlError, SqlResult, SqlType, TypeCategory, oids, sqlstate};
 
@@ -30,7 +30,7 @@ impl Binder<'_> {
         let at = left.at;
         for InfixOperation { op, at: op_at, right } in rest {
             let right = self.expr(right, scope)?;
-            let result = self.infix_of_two(op, left, right);
+            let result = self.infix_of_two(op, *op_at, left, right);
             left = TypedExpr { at, ..result.map_err(|error| self.with_position(error, *op_at))? };
             self.note_in(|notes| {
                 notes.types.insert(op_at.0, left.ty);
@@ -61,8 +61,14 @@ impl Binder<'_> {
         compared.map(Some).map_err(|error| self.with_position(error, *at))
     }
 
-    fn infix_of_two(&mut self, op: &Operator, left: TypedExpr, right: TypedExpr) -> SqlResult<TypedExpr> {
-        match self.user_operator(op, vec![left, right])? {
+    fn infix_of_two(
+        &mut self,
+        op: &Operator,
+        at: SourcePosition,
+        left: TypedExpr,
+        right: TypedExpr,
+    ) -> SqlResult<TypedExpr> {
+        match self.user_operator(op, at, vec![left, right])? {
             Ok(typed) => Ok(typed),
             Err(sides) => self.builtin_operator(op, sides),
         }
@@ -83,6 +89,7 @@ impl Binder<'_> {
     fn user_operator(
         &mut self,
         op: &Operator,
+        at: SourcePosition,
         sides: Vec<TypedExpr>,
     ) -> SqlResult<Result<TypedExpr, Vec<TypedExpr>>> {
         if self.view.routines_named(&op.symbol).is_empty() {
@@ -90,7 +97,7 @@ impl Binder<'_> {
         }
         let mut parts = op.qualifier.clone();
         parts.push(op.symbol.to_string());
-        let name = ast::ObjectName { parts, at: ast::SourcePosition(0) };
+        let name = ast::ObjectName { parts, at };
         let mut made = self.routines_by_name(&name);
         made.retain(|routine| routine.operator().is_some());
         let given: Vec<SqlType> = sides.iter().map(|side| side.ty).collect();
@@ -101,7 +108,7 @@ impl Binder<'_> {
             if operators::find_exact(&op.symbol, &given).is_some() {
                 return Ok(Err(sides));
             }
-            if !made.iter().any(is_exact)
+            if (self.is_stored_builtin_name(&name) || !made.iter().any(is_exact))
                 && let Ok(typed) =
                     self.without_recording_calls(|binder| binder.builtin_operator(op, sides.clone()))
             {
@@ -152,9 +159,15 @@ impl Binder<'_> {
     }
 
     /// Binds a prefix operator. The parser has already folded a minus sign into a numeric literal.
-    pub(super) fn prefix(&mut self, op: &Operator, arg: &ast::Expr, scope: &Scope) -> SqlResult<TypedExpr> {
+    pub(super) fn prefix(
+        &mut self,
+        op: &Operator,
+        at: SourcePosition,
+        arg: &ast::Expr,
+        scope: &Scope,
+    ) -> SqlResult<TypedExpr> {
         let typed = self.expr(arg, scope)?;
-        match self.user_operator(op, vec![typed])? {
+        match self.user_operator(op, at, vec![typed])? {
             Ok(typed) => Ok(typed),
             Err(sides) => self.builtin_operator(op, sides),
         }

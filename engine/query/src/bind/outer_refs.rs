@@ -196,22 +196,52 @@ impl Binder<'_> {
         None
     }
 
+    /// Returns the row type of the table `oid` and its columns in `scope`, if the scope has the table's complete row under `alias`.
+    /// The row includes the columns that were added or renamed after the current definition was created.
+    fn whole_table_row<'s>(
+        &self,
+        alias: &str,
+        oid: u32,
+        scope: &'s Scope,
+    ) -> Option<(RowShape, Vec<(usize, &'s ScopeColumn)>)> {
+        let table = self.view.table(oid)?;
+        let recorded = self.recorded_columns(oid);
+        let own = scope.columns.iter().enumerate().filter(|(_, c)| c.table == alias && !is_hidden(c));
+        let own: Vec<_> = own.collect();
+        let is_in_place = |(n, (_, column)): (usize, &(usize, &ScopeColumn))| {
+            let name = recorded.map_or(Some(&table.columns[n].name), |names| names.get(n));
+            (column.table_oid, column.attnum as usize) == (oid, n + 1)
+                && (column.name.is_empty() || Some(&column.name) == name)
+        };
+        if own.len() != table.columns.len() || !own.iter().enumerate().all(is_in_place) {
+            return None;
+        }
+        Some((row_shape(table), table.live_columns().map(|(n, _)| own[n]).collect()))
+    }
+
     fn row_of(&self, table: &str, scope: &Scope) -> Option<TypedExpr> {
         let is_of_row =
             |c: &&(usize, &ScopeColumn)| c.1.table == table && !c.1.name.is_empty() && !is_hidden(c.1);
         let columns: Vec<_> = scope.columns.iter().enumerate().filter(|c| is_of_row(&c)).collect();
         let (_, first) = columns.first()?;
-        columns.iter().for_each(|(_, column)| self.note_column(column));
-        let field =
-            |(_, column): &(usize, &ScopeColumn)| RowField { name: column.name.clone(), ty: column.ty };
-        let mut shape =
-            RowShape { ty: SqlType::RECORD, fields: columns.iter().map(field).collect::<Vec<_>>() };
-        if let Some(info) = self.view.table(first.table_oid) {
-            let own = row_shape(info);
-            if own.fields == shape.fields {
-                shape.ty = own.ty;
+        let (shape, columns) = match self.whole_table_row(table, first.table_oid, scope) {
+            // The row has the table's current columns, so a definition does not depend on any single one of them.
+            Some((shape, columns)) => {
+                columns.iter().for_each(|(_, column)| self.use_column(column));
+                (shape, columns)
             }
-        }
+            None => {
+                columns.iter().for_each(|(_, column)| self.note_column(column));
+                let field = |(_, column): &(usize, &ScopeColumn)| RowField {
+                    name: column.name.clone(),
+                    ty: column.ty,
+                };
+                let mut shape = RowShape { ty: SqlType::RECORD, fields: columns.iter().map(field).collect() };
+                let own = self.view.table(first.table_oid).map(|info| row_shape(info));
+                shape.ty = own.filter(|own| own.fields == shape.fields).map_or(shape.ty, |own| own.ty);
+                (shape, columns)
+            }
+        };
         let ty = shape.ty;
         let fields = columns.iter().map(|(n, _)| Expr::Column(*n)).collect();
         let row = Expr::Row(Arc::new(shape), fields);

@@ -20,6 +20,7 @@ use crate::expr::cast::Context;
 use crate::expr::{
     Callee, ColumnMapping, DomainConstraints, Expr, FunctionScanItem, RoutineCall, RowsSource,
 };
+use crate::routine_body::recorded_references;
 use crate::session::changed_settings::apply_routine_search_path;
 use crate::{aggregates, functions};
 
@@ -43,8 +44,8 @@ pub(super) struct UserAggregateCall {
 }
 
 /// A routine whose parameters are matched to the arguments of one call.
-struct Candidate {
-    routine: Arc<RoutineInfo>,
+pub(super) struct Candidate {
+    pub(super) routine: Arc<RoutineInfo>,
     /// The parameter type for each argument of the call.
     types: Vec<SqlType>,
     /// The index of the input parameter for each argument.
@@ -157,10 +158,16 @@ impl Binder<'_> {
             ));
         }
         if call.name.schema().is_none_or(|schema| schema == "pg_catalog") {
-            let is_free =
-                |own: &&Arc<RoutineInfo>| found.iter().all(|made| made.input_oids() != own.input_oids());
+            let own: Vec<_> = sextant_catalog::builtin_routines(call.name.name()).cloned().collect();
+            let is_recorded = self.recorded_routines(&call.name).is_some();
+            let is_same = |a: &RoutineInfo, b: &RoutineInfo| a.input_oids() == b.input_oids();
+            found.retain(|one| {
+                is_recorded
+                    || self.precedes_pg_catalog(one.namespace)
+                    || !own.iter().any(|own| is_same(own, one))
+            });
             let own: Vec<_> =
-                sextant_catalog::builtin_routines(call.name.name()).filter(is_free).cloned().collect();
+                own.into_iter().filter(|own| !found.iter().any(|one| is_same(own, one))).collect();
             found.extend(own);
         }
         if is_aggregates || !call.order_by.is_empty() {
@@ -172,8 +179,7 @@ impl Binder<'_> {
         Ok(found)
     }
 
-    /// Binds a call's arguments and resolves the call against `routines`. An exact match with a built-in function takes
-    /// precedence.
+    /// Binds a call's arguments and resolves the call against `routines`, unless a built-in function matches better.
     pub(super) fn routine_or_args(
         &mut self,
         call: &FunctionCall,
@@ -183,12 +189,8 @@ impl Binder<'_> {
     ) -> SqlResult<RoutineResolution> {
         let args = self.given_arguments(call, scope)?;
         let given: Vec<SqlType> = args.iter().map(|arg| arg.ty).collect();
-        let name = call.name.name();
-        let is_systems = call.name.schema().is_none()
-            && (functions::find(name, &given).is_ok_and(|found| is_exact(&found.types, &given))
-                || functions::find_set_returning(name, &given)
-                    .is_ok_and(|found| is_exact(&found.types, &given)));
-        if is_systems {
+        let candidates: Vec<Candidate> = routines.iter().filter_map(|one| Candidate::of(one, call)).collect();
+        if !by_call && self.resolves_to_builtin(call, &candidates, &given) {
             return Ok(RoutineResolution::Other(args));
         }
         self.routine_for(call, routines, args, by_call)
@@ -262,7 +264,7 @@ impl Binder<'_> {
         self.subqueries.truncate(before);
         self.aggregates = aggregates;
         let given: Vec<SqlType> = args?.iter().map(|arg| arg.ty).collect();
-        if functions::find(name, &given).is_ok_and(|found| is_exact(&found.types, &given)) {
+        if self.resolves_to_builtin(call, &candidates, &given) {
             return Ok(false);
         }
         Ok(resolve(&candidates, &given).is_ok_and(|chosen| is_made(chosen.function)))
@@ -276,10 +278,11 @@ impl Binder<'_> {
     ) -> SqlResult<Result<UserAggregateCall, Vec<TypedExpr>>> {
         let given: Vec<SqlType> = args.iter().map(|arg| arg.ty).collect();
         let name = call.name.name();
-        let is_systems = call.name.schema().is_none()
-            && aggregates::find(name, &given).is_ok_and(|found| is_exact(&found.types, &given));
-        let made = if is_systems { Vec::new() } else { self.user_aggregate_candidates(call) };
+        let made = self.user_aggregate_candidates(call);
         let candidates: Vec<Candidate> = made.iter().filter_map(|one| Candidate::of(one, call)).collect();
+        if candidates.is_empty() || self.resolves_to_builtin(call, &candidates, &given) {
+            return Ok(Err(args));
+        }
         let chosen = match resolve(&candidates, &given) {
             Ok(chosen) => chosen,
             Err(Unresolved::None) => return Ok(Err(args)),
@@ -375,12 +378,14 @@ impl Binder<'_> {
             return None;
         }
         // Calls inside a SECURITY DEFINER function must run as its owner, and with its settings. Index expressions are exempt,
-        // because they are evaluated without a session. Of the routine's settings, only the search path applies to them.
+        // because they are evaluated without a session. Their bodies see the routine's own search path, or else `public` and the routine's schema.
         if (routine.definer || !routine.settings.is_empty()) && self.db.is_some() {
             return None;
         }
-        let own_path = (!routine.settings.is_empty()).then(|| {
+        let own_path = self.db.is_none().then(|| {
             let mut ctx = self.ctx.clone();
+            let schema = self.view.namespace_name(routine.namespace).map(str::to_owned);
+            ctx.update_session_info(|session| session.search_path.extend(schema));
             apply_routine_search_path(&mut ctx, routine);
             ctx
         });
@@ -465,7 +470,10 @@ impl Binder<'_> {
         declared: Option<&Arc<RowShape>>,
         name: &str,
     ) -> SqlResult<Option<(FunctionScanItem, RowShape)>> {
-        let routines = self.routine_candidates(call)?;
+        let mut routines = self.routine_candidates(call)?;
+        if self.is_shadowed_builtin(&call.name) {
+            routines = sextant_catalog::builtin_routines(call.name.name()).cloned().collect();
+        }
         // A single OUT parameter gives the column its name.
         let names_column = |routine: &RoutineInfo| routine.outputs().any(|output| output.name.is_some());
         let gives_rows = |routine: &Arc<RoutineInfo>| {
@@ -575,6 +583,9 @@ impl Binder<'_> {
             self.spellings.as_ref().and_then(|spellings| spellings.resolved_routine(&call.name))
         {
             return Some(chosen);
+        }
+        if self.is_shadowed_builtin(&call.name) {
+            return None;
         }
         let found = self.routine_candidates(call).ok()?;
         let fit: Vec<_> = found.iter().filter(|routine| Candidate::of(routine, call).is_some()).collect();
@@ -691,10 +702,6 @@ pub fn unknown_variable_error(name: &str) -> SqlError {
     SqlError::syntax(format!("\"{name}\" is not a known variable"))
 }
 
-fn is_exact(types: &[SqlType], given: &[SqlType]) -> bool {
-    types.iter().zip(given).all(|(ty, given)| ty.oid == given.oid && given.oid != oids::UNKNOWN)
-}
-
 pub fn is_polymorphic(ty: SqlType) -> bool {
     matches!(
         ty.oid,
@@ -753,6 +760,7 @@ impl Variables {
             arguments: (0..types.len()).collect(),
             conflict: sextant_parser::plpgsql::VariableConflict::Column,
             tables: Vec::new(),
+            references: recorded_references(routine),
         }
     }
 }

@@ -23,11 +23,10 @@ impl Binder<'_> {
     pub(super) fn known_fields(&self, ty: SqlType, shape: &RowShape) -> Option<Vec<VisibleField>> {
         let oid = ty.oid.checked_sub(ROW_TYPE_OID_OFFSET).filter(|_| ty.is_composite())?;
         let columns = self.columns_of_rows(oid)?;
-        let within = self.within.last().map(|view| view.definition.references());
-        let then = within.and_then(|meant| meant.iter().find(|m| m.oid == oid && !m.columns.is_empty()));
+        let then = self.recorded_columns(oid);
         let field = |(n, column): (usize, &ColumnInfo)| {
             let name = match then {
-                Some(then) => then.columns.get(n).filter(|name| !name.is_empty()),
+                Some(then) => then.get(n).filter(|name| !name.is_empty()),
                 None => Some(&column.name),
             };
             VisibleField { origin: (oid, n), name: name.cloned() }

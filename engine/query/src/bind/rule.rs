@@ -32,6 +32,7 @@ impl Binder<'_> {
                 Some(_) => Ok(()),
                 None => self.delete(delete).map(drop),
             },
+            Statement::Merge(merge) => self.merge(merge).map(drop),
             _ => Ok(()),
         };
         match bound {

@@ -6,7 +6,7 @@ use sextant_catalog::stored_expr::{OidResolvers, type_oid_in_name};
 use sextant_catalog::{
     CatalogSnapshot, ColumnInfo, FIRST_USER_OID, NameResolver, PG_CATALOG, TypeInfo, identifiers, stored_expr,
 };
-use sextant_parser::ast::{Expr as Tree, ObjectName, Query, Statement, TypeName, With};
+use sextant_parser::ast::{Expr as Tree, ObjectName, Statement, TypeName, With};
 use sextant_values::types::ROW_TYPE_OID_OFFSET;
 use sextant_values::{Array, Datum, EnumType, TypeCatalog, sqlstate};
 
@@ -185,12 +185,6 @@ impl Binder<'_> {
     /// Returns an expression as the SQL text that the catalog stores, in which user-defined objects are named by OID.
     pub fn stored_expr_text(&self, expr: &Tree) -> SqlResult<String> {
         self.with_meanings(&|_| None, |meanings| stored_expr::expr_to_stored_text(expr, meanings))
-    }
-
-    /// Returns a query as the SQL text that the catalog stores, in which relations are also named by OID.
-    pub fn stored_query_text(&self, query: &Query) -> SqlResult<String> {
-        let relation = |name: &ObjectName| self.stored_relation_oid(name, query.with.as_ref());
-        self.with_meanings(&relation, |meanings| stored_expr::query_to_stored_text(query, meanings))
     }
 
     /// Returns a data-modifying statement as the SQL text that the catalog stores.

@@ -198,42 +198,58 @@ impl DmlTarget {
 }
 
 impl Binder<'_> {
+    /// Returns what the names of the view, policy or function body that is being bound resolved to when it was created.
+    fn recorded_references(&self) -> Option<&[ViewReference]> {
+        match self.within.last() {
+            Some(view) => Some(view.definition.references()),
+            None => self.variables.as_ref()?.references.as_deref(),
+        }
+    }
+
+    /// Returns the names that the columns of a relation or composite type had when the current definition was created.
+    pub(super) fn recorded_columns(&self, oid: u32) -> Option<&[String]> {
+        let found = self.recorded_references()?.iter().find(|one| one.oid == oid && !one.columns.is_empty());
+        found.map(|one| &one.columns[..])
+    }
+
+    /// Records that the statement writes a column of its target, for privilege checks and as a dependency.
+    pub(super) fn note_written(&self, target: &DmlTarget, column: usize, privilege: PrivilegeSet) {
+        self.use_written(&target.write_path, column, privilege);
+        self.note_used(target.scope.columns[column].table_oid, column);
+    }
+
     /// Returns the relation that a name referred to when the current view was created.
     pub(super) fn recorded_relation(&self, schema: Option<&str>, name: &str) -> Option<Relation> {
-        let view = self.within.last()?;
         let written = written(schema, name);
-        let mut meant = view.definition.references().iter().filter(|m| m.written == written);
+        let mut meant = self.recorded_references()?.iter().filter(|m| m.written == written);
         meant.find_map(|meant| self.view.relation(meant.oid)).cloned()
     }
 
     /// Returns the type that a name referred to when the current view was created.
     pub(super) fn recorded_type(&self, schema: Option<&str>, name: &str) -> Option<Arc<TypeInfo>> {
-        let view = self.within.last()?;
         let written = written(schema, name);
-        let mut meant = view.definition.references().iter().filter(|m| m.written == written);
+        let mut meant = self.recorded_references()?.iter().filter(|m| m.written == written);
         meant.find_map(|meant| self.view.type_info(meant.oid)).cloned()
     }
 
     /// Returns the OID of the row type that a name referred to when the current view was created.
     pub(super) fn recorded_row_type(&self, schema: Option<&str>, name: &str) -> Option<u32> {
         let written = written(schema, name);
-        let mut meant = self.within.last()?.definition.references().iter().filter(|m| m.written == written);
+        let mut meant = self.recorded_references()?.iter().filter(|m| m.written == written);
         meant.find(|meant| meant.oid >= ROW_TYPE_OID_OFFSET).map(|meant| meant.oid)
     }
 
     /// Returns the collation that a name referred to when the current view was created.
     pub(super) fn recorded_collation(&self, name: &ast::ObjectName) -> Option<u32> {
-        let view = self.within.last()?;
         let written = written(name.schema(), name.name());
-        let mut meant = view.definition.references().iter().filter(|m| m.written == written).map(|m| m.oid);
+        let mut meant = self.recorded_references()?.iter().filter(|m| m.written == written).map(|m| m.oid);
         meant.find(|oid| *oid >= FIRST_USER_OID && self.view.collation_name(*oid).is_some())
     }
 
     /// Returns the routines that a name referred to when the current view was created, or `None` if none were recorded.
     pub(super) fn recorded_routines(&self, name: &ast::ObjectName) -> Option<Vec<Arc<RoutineInfo>>> {
-        let view = self.within.last()?;
         let written = written(name.schema(), name.name()) + "()";
-        let meant = view.definition.references().iter().filter(|m| m.written == written);
+        let meant = self.recorded_references()?.iter().filter(|m| m.written == written);
         let found: Vec<_> = meant.filter_map(|meant| self.view.routine(meant.oid)).cloned().collect();
         (!found.is_empty()).then_some(found)
     }
@@ -319,7 +335,7 @@ impl Binder<'_> {
         self.recorder = Some(DependencyRecorder::default());
         let bound = f(self)?;
         let recorder = self.recorder.take().unwrap_or_default();
-        if !self.params.is_empty() {
+        if self.params.len() > self.used_variables.len() {
             return Err(SqlError::new(sqlstate::UNDEFINED_PARAMETER, "there is no parameter $1"));
         }
         let (relations, columns) = (recorder.relations.into_inner(), recorder.columns.into_inner());
@@ -333,8 +349,10 @@ impl Binder<'_> {
 
     /// Renames a relation's columns to the names that they had when the current view was created, and hides columns added since.
     pub(super) fn apply_recorded_column_names(&self, oid: u32, scope: &mut Scope) {
-        let Some(view) = self.within.last() else { return };
-        let Some(meant) = view.definition.references().iter().find(|m| m.oid == oid) else { return };
+        let Some(meant) = self.recorded_references().and_then(|all| all.iter().find(|one| one.oid == oid))
+        else {
+            return;
+        };
         for column in scope.columns.iter_mut().filter(|c| c.table_oid == oid && c.attnum > 0) {
             match meant.columns.get(column.attnum as usize - 1) {
                 Some(name) if !column.merged => column.name.clone_from(name),
@@ -394,13 +412,14 @@ impl Binder<'_> {
         verb: DmlKind,
         needs: PrivilegeSet,
     ) -> SqlResult<DmlTarget> {
-        let shown = |name: &str| alias.unwrap_or(name).to_owned();
+        let shown = alias.unwrap_or(name.name());
         if let Some(Relation::View(view)) = self.find_relation(name)? {
             let used = self.use_relation(view.oid, needs);
             let (table, mut through) = self.unfold(&view, verb, false, (used, needs))?;
             let mut way = WritePath(vec![(used, None)]);
             way.0.append(&mut through.way.0);
-            let scope = Scope::of_columns(&view.columns, &shown(&view.name), view.oid);
+            let mut scope = Scope::of_columns(&view.columns, shown, view.oid);
+            self.apply_recorded_column_names(view.oid, &mut scope);
             let (whose, through) = (through.whose, Some(through));
             let (alias, name, seen) = (table.name.clone(), view.name.clone(), Vec::new());
             let parts = self.parts_for(&table, verb);
@@ -419,8 +438,9 @@ impl Binder<'_> {
         }
         let table = self.resolve_table(name, TableLock::RowExclusive)?;
         let way = WritePath(vec![(self.use_relation(table.oid, needs), None)]);
-        let alias = shown(&table.name);
-        let scope = Scope::for_table(&table, &alias);
+        let alias = shown.to_owned();
+        let mut scope = Scope::for_table(&table, &alias);
+        self.apply_recorded_column_names(table.oid, &mut scope);
         let (name, whose, seen) = (table.name.clone(), self.whose, Vec::new());
         let parts = self.parts_for(&table, verb);
         Ok(DmlTarget {

@@ -13,6 +13,9 @@ impl Deparser<'_> {
     pub(super) fn call<'q>(&self, call: &'q FunctionCall, ty: SqlType) -> Term<'q> {
         let args: Vec<Term<'q>> = call.args.iter().map(|arg| self.term(&arg.value)).collect();
         let made = self.notes.routines.get(&call.name.at.0).and_then(|oid| self.view.routine(*oid));
+        if let Some(operator) = made.filter(|routine| routine.operator().is_some()) {
+            return self.user_operator(operator, args, ty);
+        }
         let wanted: Vec<SqlType> = match made {
             Some(routine) => routine.inputs().map(|input| input.of.ty).collect(),
             None => self.builtin_parameter_types(call, &types(&args)),

@@ -10,6 +10,7 @@ use sextant_values::SqlResult;
 use super::{Deparser, Style};
 use crate::bind::{Binder, VariableNames, VariableType, Variables};
 use crate::expr::EvalCx;
+use crate::routine_body::recorded_references;
 
 /// The names of a function and its arguments, for deparsing its body.
 pub(super) struct Arguments {
@@ -32,7 +33,15 @@ impl Arguments {
             routine.inputs().map(|parameter| VariableType::Value(parameter.of.ty)).collect();
         let arguments = (0..types.len()).collect();
         let conflict = VariableConflict::Column;
-        Arc::new(Variables { scopes: vec![scope], types, arguments, conflict, ..Variables::default() })
+        let references = recorded_references(routine);
+        Arc::new(Variables {
+            scopes: vec![scope],
+            types,
+            arguments,
+            conflict,
+            references,
+            ..Variables::default()
+        })
     }
 }
 
@@ -65,7 +74,7 @@ pub(crate) fn body(
     let variables = Arguments::of(routine).variables(routine);
     let mut text = String::new();
     for one in texts {
-        let statement = stored_expr::parse_stored_statement(one)?;
+        let statement = stored_expr::parse_stored_statement(stored_expr::split_body_statement(one).0)?;
         let binder = Binder::new(cx.db()?, cx.ctx, state.clone(), &[])?;
         let notes = binder.notes_of_action(&statement, variables.clone());
         let mut deparser = Deparser::new(cx, state, notes, Style { pretty: false, wrap: 0 });

@@ -1,10 +1,11 @@
 //! Converts expressions to PostgreSQL's analyzed form: BETWEEN becomes two comparisons, IN becomes `= ANY`, and implicit casts
 //! become visible. The printed form then parses back to the same expression.
 
+use sextant_catalog::RoutineInfo;
 use sextant_catalog::operators;
 use sextant_parser::ast::{
-    Expr, ExprKind, FunctionCall, InfixOperation, Literal, Operator, Query, SpecialCallSyntax, Subscript,
-    TypeName,
+    Expr, ExprKind, FunctionCall, InfixOperation, Literal, Operator, Query, SourcePosition,
+    SpecialCallSyntax, Subscript, TypeName,
 };
 use sextant_values::functions::resolve::{Callable, resolve};
 use sextant_values::{Bits, Datum, SqlType, TypeCatalog, oids};
@@ -176,7 +177,7 @@ impl Deparser<'_> {
             ExprKind::Infix { first, rest } => self.infix(first, rest),
             ExprKind::Unary { op, arg } => {
                 let arg = self.term(arg);
-                self.operator(op, vec![arg], known)
+                self.operator(op, expr.at, vec![arg], known)
             }
             ExprKind::Call(call) => self.call(call, known),
             ExprKind::Coalesce(args) => self.list("COALESCE", args, known),
@@ -370,7 +371,7 @@ impl Deparser<'_> {
                     let asked = SubLinkKind::Compared(fields.clone(), op.symbol.to_string(), None);
                     Term::condition(Kind::Query(asked, query))
                 }
-                _ => self.operator(op, vec![left, self.term(right)], ty),
+                _ => self.operator(op, *at, vec![left, self.term(right)], ty),
             };
         }
         left
@@ -391,21 +392,32 @@ impl Deparser<'_> {
         Term::condition(Kind::Operator(symbol.to_owned(), self.coerce_operands(symbol, vec![left, right])))
     }
 
-    fn operator<'q>(&self, op: &Operator, sides: Vec<Term<'q>>, ty: SqlType) -> Term<'q> {
-        let given: Vec<u32> = sides.iter().map(|side| side.ty.oid).collect();
-        let made = self.view.routines_named(&op.symbol).iter().find(|one| {
-            one.operator().is_some() && one.inputs().map(|input| input.of.ty.oid).eq(given.iter().copied())
-        });
-        let Some(made) = made.filter(|_| operators::find_exact(&op.symbol, &types(&sides)).is_none()) else {
-            return Term::new(
-                Kind::Operator(op.symbol.to_string(), self.coerce_operands(&op.symbol, sides)),
-                ty,
-            );
-        };
-        let shown = self.cx.names.object_name(SqlType::REGOPERATOR, made.oid).unwrap_or_default();
+    fn operator<'q>(&self, op: &Operator, at: SourcePosition, sides: Vec<Term<'q>>, ty: SqlType) -> Term<'q> {
+        match self.notes.routines.get(&at.0).and_then(|oid| self.view.routine(*oid)) {
+            Some(operator) => self.user_operator(operator, sides, ty),
+            None => {
+                Term::new(Kind::Operator(op.symbol.to_string(), self.coerce_operands(&op.symbol, sides)), ty)
+            }
+        }
+    }
+
+    /// Builds the use of a user-defined operator, qualified if the search path does not find it.
+    pub(super) fn user_operator<'q>(
+        &self,
+        operator: &RoutineInfo,
+        sides: Vec<Term<'q>>,
+        ty: SqlType,
+    ) -> Term<'q> {
+        let shown = self.cx.names.object_name(SqlType::REGOPERATOR, operator.oid).unwrap_or_default();
         let shown = shown.split('(').next().unwrap_or_default();
         let symbol = if shown.contains('.') { format!("OPERATOR({shown})") } else { shown.to_owned() };
-        Term::new(Kind::Operator(symbol, sides), ty)
+        let sides = sides.into_iter().zip(operator.inputs()).map(|(side, input)| {
+            match input.of.oid == input.of.ty.oid {
+                true => self.converted(side, input.of.ty),
+                false => side,
+            }
+        });
+        Term::new(Kind::Operator(symbol, sides.collect()), ty)
     }
 
     /// Coerces the operands to the parameter types of the built-in operator that they resolve to.

@@ -153,7 +153,7 @@ pub fn format_sql_body(names: &NameResolver<'_>, routine: &RoutineInfo) -> Optio
             stored_expr::restore_query_names(&mut query, names);
             query.to_string()
         }
-        Err(_) => text.clone(),
+        Err(_) => stored_expr::split_body_statement(text).0.to_owned(),
     };
     if let (true, [one]) = (is_return, &statements[..]) {
         let text = shown(one);

@@ -15,6 +15,7 @@
 //! | `extension`, `statistics`, `large_object` | extensions, extended statistics, large objects |
 //! | `object`, `rename`, `comment` | RENAME, SET SCHEMA, COMMENT |
 //! | `drop`, `cascade`, `missing` | DROP, messages about dependent objects, IF EXISTS |
+//! | `redefine` | edits to the text of all stored definitions |
 //! | `locks` | locking, and retrying after concurrent DDL has committed |
 //!
 //! Invariant: a relation is looked up again after its lock is granted, because the previous lock holder may have changed it.
@@ -34,6 +35,7 @@ mod missing;
 mod object;
 mod policy;
 mod privileges;
+mod redefine;
 mod rename;
 mod routine;
 mod rule;
@@ -54,6 +56,7 @@ pub(crate) use database::{change_databases, rename_database};
 pub(crate) use index::concurrent::{create_concurrently, drop_concurrently};
 pub use index::reindex::{reindex, reindex_all};
 pub use index::reindex_concurrently::reindex_concurrently;
+pub(crate) use redefine::bind_old_definitions;
 pub(crate) use routine::body::check_sql_body;
 use sextant_catalog::deferred::DeferredChecks;
 use sextant_catalog::stored_expr::BinderResolutions;

@@ -125,6 +125,7 @@ impl Frame {
             arguments: self.arguments.clone(),
             conflict: self.conflict,
             tables: self.tables.clone(),
+            references: None,
         }
     }
 

@@ -25,6 +25,7 @@ mod join_order;
 mod joins;
 mod large;
 mod loads;
+mod old_definitions;
 mod paths;
 mod plans;
 mod privileges;

@@ -67,7 +67,7 @@ async fn details_and_hints_of_enums_are_postgresqls() {
 }
 
 #[tokio::test]
-async fn a_view_keeps_a_label_from_another_name() {
+async fn a_view_follows_a_renamed_label() {
     let mut c = fresh().await;
     c.run(&[
         "create type mood as enum ('sad', 'ok')",
@@ -76,10 +76,13 @@ async fn a_view_keeps_a_label_from_another_name() {
         "alter type mood rename value 'sad' to 'blue'",
     ])
     .await;
-    let e = c.err("alter type mood rename value 'ok' to 'fine'").await;
-    assert_eq!(e.sqlstate, sqlstate::FEATURE_NOT_SUPPORTED);
-    assert!(e.message.contains("view \"v\""), "{}", e.message);
-    c.run(&["alter type mood rename to feeling", "insert into t values (1, 'ok'), (2, 'blue')"]).await;
+    c.run(&[
+        "alter type mood rename value 'ok' to 'fine'",
+        "alter type mood rename value 'blue' to 'ok'",
+        "alter type mood rename to feeling",
+        "insert into t values (1, 'fine'), (2, 'ok')",
+    ])
+    .await;
     c.check(&[("select * from v", "1")]).await;
 }
 
@@ -274,7 +277,7 @@ async fn a_crash_keeps_domains() {
 }
 
 #[tokio::test]
-async fn a_label_in_a_domains_expressions_keeps_its_name() {
+async fn a_domain_follows_a_renamed_label() {
     let mut c = fresh().await;
     c.run(&[
         "create type mood as enum ('sad', 'ok')",
@@ -282,8 +285,8 @@ async fn a_label_in_a_domains_expressions_keeps_its_name() {
         "create table t (a int, g good)",
     ])
     .await;
-    let e = c.err("alter type mood rename value 'sad' to 'blue'").await;
-    assert_eq!(e.sqlstate, sqlstate::FEATURE_NOT_SUPPORTED);
+    c.run(&["alter type mood rename value 'sad' to 'blue'"]).await;
+    assert_eq!(c.err("insert into t values (1, 'blue')").await.sqlstate, sqlstate::CHECK_VIOLATION);
     c.run(&["alter type mood rename to feeling", "insert into t (a) values (1)"]).await;
     c.check(&[("select g from t", "ok")]).await;
 }

@@ -1,15 +1,77 @@
-//! Validation of the body of an SQL function.
+//! Binding and validation of the body of an SQL function.
 
 use std::sync::Arc;
 
-use sextant_catalog::{RoutineBody, RoutineInfo};
+use sextant_catalog::{CacheSlot, NameResolver, RoutineBody, RoutineInfo};
+use sextant_parser::ast::{Expr, FunctionBody, Query, QueryBody, Select, Statement, Target};
 use sextant_query::bind::Variables;
-use sextant_query::{OpenDatabase, SessionContext, parse};
+use sextant_query::routine_body::{BodyKind, parsed_body};
+use sextant_query::{Notice, OpenDatabase, SessionContext, parse};
 use sextant_tables::txn::Transaction;
 use sextant_values::{SqlResult, SqlType, TypeCategory};
 
+use crate::ddl::Ddl;
 use crate::prepare;
 use crate::routines::{apply_routine_search_path, check_result};
+
+impl Ddl<'_> {
+    /// Returns the routine with its RETURN or BEGIN ATOMIC body, bound so that later changes cannot alter its meaning.
+    pub(super) fn with_standard_body(
+        &mut self,
+        routine: RoutineInfo,
+        body: &FunctionBody,
+        must_bind: bool,
+    ) -> SqlResult<RoutineInfo> {
+        let statements = match body {
+            FunctionBody::Return(value) => vec![select(value)],
+            FunctionBody::Atomic(statements) => {
+                let one = |statement: &Statement| match statement {
+                    Statement::Return(value) => select(value),
+                    other => other.clone(),
+                };
+                statements.iter().map(one).collect()
+            }
+        };
+        let types: Vec<SqlType> = routine.inputs().map(|input| input.of.ty).collect();
+        let view = self.view();
+        let arguments =
+            Arc::new(Variables::from_arguments(&routine, &types, &NameResolver::new(Some(&view), &[])));
+        // Release 0.2.0 accepted polymorphic parameters, and wrote dumps that create a function before the tables that it uses.
+        let must_bind = must_bind && !types.iter().any(|ty| ty.category() == TypeCategory::Pseudo);
+        let mut texts = Vec::with_capacity(statements.len());
+        for statement in &statements {
+            texts.push(match self.binder()?.bind_body_statement(statement, arguments.clone()) {
+                Ok(text) => text,
+                Err(error) if must_bind => return Err(error),
+                Err(error) => {
+                    let mut warning = Notice::warning(format!("the body of \"{}\" cannot be bound yet: {}", routine.name, error.message));
+                    warning.fields = warning
+                        .fields
+                        .detail("Until the engine restarts, its names are resolved at each call, along the caller's search path.")
+                        .hint("Run CREATE OR REPLACE again when the objects that it uses exist.");
+                    self.notices.push(warning);
+                    statement.to_string()
+                }
+            });
+        }
+        let body = RoutineBody::Statements(texts, matches!(body, FunctionBody::Return(_)));
+        Ok(RoutineInfo { body, program: CacheSlot::default(), ..routine })
+    }
+}
+
+/// Returns the statement `SELECT value`.
+fn select(value: &Expr) -> Statement {
+    let select = Select { targets: vec![Target { value: value.clone(), alias: None }], ..Select::default() };
+    Statement::Query(Box::new(Query {
+        with: None,
+        body: QueryBody::Select(Box::new(select)),
+        order_by: Vec::new(),
+        limit: None,
+        offset: None,
+        locking: Vec::new(),
+        at: value.at,
+    }))
+}
 
 /// Binds the statements of an SQL function, and checks the type of their result.
 pub(crate) async fn check_sql_body(
@@ -25,10 +87,10 @@ pub(crate) async fn check_sql_body(
         | RoutineBody::Cast(_)
         | RoutineBody::Rule(_) => Vec::new(),
         RoutineBody::Text(text) => parse(text)?,
-        RoutineBody::Statements(texts, _) => {
-            let all = texts.iter().map(|text| parse(text)).collect::<SqlResult<Vec<_>>>()?;
-            all.into_iter().flatten().collect()
-        }
+        RoutineBody::Statements(..) => match &parsed_body(routine)?.kind {
+            BodyKind::Sql(statements) => statements.clone(),
+            BodyKind::Block(_) => Vec::new(),
+        },
     };
     let types: Vec<SqlType> = routine.inputs().map(|input| input.of.ty).collect();
     // With pseudo-type parameters, the argument types are known only at call time.

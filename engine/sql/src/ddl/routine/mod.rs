@@ -16,7 +16,7 @@ use sextant_catalog::{
 use sextant_parser::ast;
 use sextant_parser::ast::{
     AlterFunction, CreateFunction, FunctionBody, FunctionOption, FunctionParameter, FunctionResult,
-    FunctionSignature, ObjectKind, SetValue, Statement, TypeName,
+    FunctionSignature, ObjectKind, SetValue, TypeName,
 };
 use sextant_query::SessionContext;
 use sextant_query::parse::setting_value;
@@ -307,22 +307,9 @@ impl Ddl<'_> {
             (Some(_), None) if language != Language::Sql => {
                 return Err(invalid("inline SQL function body only valid for language SQL"));
             }
-            (Some(FunctionBody::Return(value)), None) => {
-                let text = self.binder()?.stored_expr_text(value)?;
-                RoutineBody::Statements(vec![format!("SELECT {text}")], true)
-            }
-            (Some(FunctionBody::Atomic(statements)), None) => {
-                let mut texts = Vec::with_capacity(statements.len());
-                for statement in statements {
-                    texts.push(match statement {
-                        Statement::Return(value) => {
-                            format!("SELECT {}", self.binder()?.stored_expr_text(value)?)
-                        }
-                        Statement::Query(query) => self.binder()?.stored_query_text(query)?,
-                        other => other.to_string(),
-                    });
-                }
-                RoutineBody::Statements(texts, false)
+            // The statements are bound once the routine's parameters are known.
+            (Some(body), None) => {
+                RoutineBody::Statements(Vec::new(), matches!(body, FunctionBody::Return(_)))
             }
             (None, Some(text)) => RoutineBody::Text(text.clone()),
             (None, None) => return Err(invalid("no function body specified")),
@@ -386,9 +373,14 @@ impl Ddl<'_> {
             body,
             program: CacheSlot::default(),
         };
-        let oid = self.define_routine(new, create.or_replace).await?;
         let checks = self.ctx.settings().and_then(|all| all.show("check_function_bodies").ok());
-        if checks.as_deref() != Some("off") {
+        let checks_bodies = checks.as_deref() != Some("off");
+        let new = match &create.body {
+            Some(body) => self.with_standard_body(new, body, checks_bodies)?,
+            None => new,
+        };
+        let oid = self.define_routine(new, create.or_replace).await?;
+        if checks_bodies {
             self.check_routine(oid).await?;
         }
         Ok(())

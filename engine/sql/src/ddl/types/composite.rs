@@ -2,12 +2,15 @@
 
 use std::sync::Arc;
 
-use sextant_catalog::{ColumnInfo, Relation, TypeInfo, TypeKind, stored_expr};
+use sextant_catalog::{
+    ColumnInfo, Relation, TableInfo, TypeInfo, TypeKind, ViewDefinition, ViewReference, stored_expr,
+};
 use sextant_parser::ast::{AlterCompositeType, AttributeChange, ColumnDeclaration, ObjectName};
 use sextant_query::Notice;
 use sextant_query::bind::undefined_type;
+use sextant_query::expr::Expr;
 use sextant_tables::txn::TableLock;
-use sextant_values::{SqlError, SqlResult, sqlstate};
+use sextant_values::{Datum, SqlError, SqlResult, sqlstate};
 
 use crate::ddl::Ddl;
 use crate::ddl::table::create::duplicate_column_error;
@@ -40,8 +43,8 @@ impl Ddl<'_> {
     /// Executes ADD, DROP and ALTER ATTRIBUTE.
     pub(crate) async fn alter_composite(&mut self, alter: &AlterCompositeType) -> SqlResult<()> {
         let info = self.composite(&alter.name).await?;
-        let is_add = |change: &AttributeChange| matches!(change, AttributeChange::Add { .. });
-        self.refuse_used(&info, alter.changes.iter().all(is_add))?;
+        let is_retyped = alter.changes.iter().any(|change| matches!(change, AttributeChange::SetType { .. }));
+        self.refuse_used(&info, !is_retyped)?;
         let TypeKind::Composite(fields) = &info.kind else { return Ok(()) };
         let mut fields = fields.to_vec();
         let missing = |name: &str| {
@@ -56,8 +59,13 @@ impl Ddl<'_> {
             AttributeChange::Add { .. } => 2,
         });
         for change in &changes {
+            if let AttributeChange::Drop { name, .. } = change {
+                self.refuse_selected(&info, name, "dropping")?;
+            }
             self.alter_typed(&info, change).await?;
         }
+        // The old position of each attribute that remains.
+        let mut remaining: Vec<usize> = (0..fields.len()).collect();
         for change in changes {
             match change {
                 AttributeChange::Add { attribute, .. } => {
@@ -71,7 +79,7 @@ impl Ddl<'_> {
                 AttributeChange::Drop { if_exists, name, .. } => {
                     let at = fields.iter().position(|field| field.name == *name);
                     match at {
-                        Some(at) => _ = fields.remove(at),
+                        Some(at) => _ = (fields.remove(at), remaining.remove(at)),
                         None if *if_exists => {
                             let notice = format!("{}, skipping", missing(name).message);
                             self.notices.push(Notice::new(notice));
@@ -87,8 +95,87 @@ impl Ddl<'_> {
             }
         }
         let changed = TypeInfo { kind: TypeKind::Composite(fields.into()), ..(*info).clone() };
-        self.db.catalog.alter_type(self.txn, &info, changed).await?;
-        self.refuse_stale_defaults(&info)
+        let has_dropped = info.row_shape().is_some_and(|shape| shape.fields.len() > remaining.len());
+        if has_dropped {
+            self.refuse_shifted(&info, &remaining)?;
+        }
+        let tables = if has_dropped { self.lock_tables_storing(&info).await? } else { Vec::new() };
+        self.db.catalog.alter_type(self.txn, &info, changed.clone()).await?;
+        self.refuse_stale_defaults(&info)?;
+        for table in tables {
+            self.rewrite_values(&table, &changed, &remaining).await?;
+        }
+        Ok(())
+    }
+
+    /// Rejects dropping attributes while something depends on their positions: an array column, or the recorded field names of a
+    /// view, policy or function body.
+    fn refuse_shifted(&mut self, info: &TypeInfo, remaining: &[usize]) -> SqlResult<()> {
+        let view = self.view();
+        let in_place = remaining.iter().enumerate().take_while(|(new, old)| new == *old).count();
+        let is_moved = |one: &ViewReference| one.oid == info.oid && one.used.iter().any(|n| *n >= in_place);
+        let is_moved_in = |definition: &ViewDefinition| definition.references().iter().any(is_moved);
+        let has_array = |relation: &Relation| {
+            let is_array = |column: &ColumnInfo| !column.dropped && info.is_element_of(column.ty);
+            matches!(relation, Relation::Table(_)) && relation.columns().iter().any(is_array)
+        };
+        let relation = view
+            .relations()
+            .find(|one| has_array(one) || one.view_definition().is_some_and(|one| is_moved_in(one)));
+        let policy = || {
+            view.policies().find(|one| one.conditions().any(|condition| is_moved_in(&condition.definition)))
+        };
+        let in_body = |text: &str| stored_expr::split_body_statement(text).1.iter().any(is_moved);
+        let routine = || view.routines().find(|one| one.expression_texts().any(in_body));
+        let user = relation
+            .map(|one| one.name().1)
+            .or_else(|| policy().map(|one| &*one.name))
+            .or_else(|| routine().map(|one| &*one.name));
+        user.map_or(Ok(()), |user| {
+            let message = format!("cannot alter type \"{}\" because \"{user}\" uses it", info.name);
+            Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message)
+                .hint("Drop that object first, and create it again afterwards."))
+        })
+    }
+
+    /// Locks the tables that have a column of the type, and returns their definitions.
+    async fn lock_tables_storing(&mut self, info: &TypeInfo) -> SqlResult<Vec<Arc<TableInfo>>> {
+        let view = self.view();
+        let mut oids: Vec<u32> = view.relations().map(Relation::oid).collect();
+        oids.retain(|oid| {
+            view.table(*oid).is_some_and(|table| columns_of_type(table, info).next().is_some())
+        });
+        oids.sort_unstable();
+        let mut tables = Vec::with_capacity(oids.len());
+        for oid in oids {
+            self.lock_oid(oid, TableLock::AccessExclusive).await?;
+            tables.extend(self.view().table(oid).cloned());
+        }
+        Ok(tables)
+    }
+
+    /// Rewrites the stored values of a type that has lost attributes, because values store their fields by position. `old` is the
+    /// table's definition from before the type was changed.
+    async fn rewrite_values(
+        &mut self,
+        old: &Arc<TableInfo>,
+        info: &TypeInfo,
+        remaining: &[usize],
+    ) -> SqlResult<()> {
+        let (Some(shape), Some(new)) = (info.row_shape(), self.view().table(old.oid).cloned()) else {
+            return Ok(());
+        };
+        let null = || Expr::Const(Datum::Null);
+        let value = |n: usize| {
+            let field = |at: usize| {
+                remaining.get(at).map_or_else(null, |old| Expr::Field(Box::new(Expr::Column(n)), *old))
+            };
+            let row = Expr::Row(shape.clone(), (0..shape.fields.len()).map(field).collect());
+            let is_present = Expr::Distinct(false, old.columns[n].ty, Box::new((Expr::Column(n), null())));
+            (n, Expr::Case(vec![(is_present, row)], Box::new(null())))
+        };
+        let values: Vec<(usize, Expr)> = columns_of_type(old, info).map(value).collect();
+        self.rewrite(old, TableInfo::clone(&new), &values).await.map(drop)
     }
 
     /// Rejects the change if a column default lists the type's fields and no longer matches the type.
@@ -119,7 +206,7 @@ impl Ddl<'_> {
         cascade: bool,
     ) -> SqlResult<()> {
         let info = self.composite(name).await?;
-        self.refuse_selected(&info, from)?;
+        self.refuse_selected(&info, from, "renaming")?;
         for table in self.typed_tables(&info, cascade)? {
             self.rename_column(&name_of(&table), (from, to), false).await?;
         }
@@ -137,8 +224,8 @@ impl Ddl<'_> {
         self.db.catalog.alter_type(self.txn, &info, changed).await
     }
 
-    /// Rejects renaming a field that a table's stored expressions select, because they could not be loaded afterwards.
-    fn refuse_selected(&mut self, info: &TypeInfo, field: &str) -> SqlResult<()> {
+    /// Rejects renaming or dropping a field that a table's stored expressions select, because they could not be loaded afterwards.
+    fn refuse_selected(&mut self, info: &TypeInfo, field: &str, action: &str) -> SqlResult<()> {
         for relation in self.view().relations() {
             let Relation::Table(table) = relation else { continue };
             let uses = |column: &ColumnInfo| {
@@ -149,7 +236,7 @@ impl Ddl<'_> {
                     table.expression_texts().find(|text| stored_expr::selects_field(text, field))
             {
                 let message =
-                    format!("renaming attribute \"{field}\", which table \"{}\" uses in {text},", table.name);
+                    format!("{action} attribute \"{field}\", which table \"{}\" uses in {text},", table.name);
                 return Err(SqlError::unsupported(message)
                     .hint("Drop the index or constraint first, and create it again afterwards."));
             }
@@ -169,23 +256,23 @@ impl Ddl<'_> {
         }
     }
 
-    /// Rejects changes to a type that table columns use, except adding attributes. In stored values, an added attribute reads as
-    /// NULL. That does not work for index keys, partition bounds or a column's missing value (`attmissingval`), so adding is also
-    /// rejected if the type is used in one of those.
-    fn refuse_used(&mut self, info: &TypeInfo, only_adds: bool) -> SqlResult<()> {
+    /// Rejects changes to a type that table columns use, except adding and dropping attributes. In stored values, an added attribute
+    /// reads as NULL. That does not work for index keys, partition bounds or a column's missing value (`attmissingval`), so the
+    /// change is also rejected if the type is used in one of those.
+    fn refuse_used(&mut self, info: &TypeInfo, keeps_field_types: bool) -> SqlResult<()> {
         for relation in self.view().relations() {
             let Relation::Table(table) = relation else { continue };
             let uses = |(_, column): &(usize, &ColumnInfo)| {
                 column.declared.as_ref().is_some_and(|declared| declared.uses_type(info.oid))
             };
-            let may_grow = |(n, column): &(usize, &ColumnInfo)| {
-                only_adds
+            let may_change = |(n, column): &(usize, &ColumnInfo)| {
+                keeps_field_types
                     && column.declared.as_ref().is_some_and(|declared| declared.oid == info.oid)
                     && !table.indexes.iter().any(|index| index.inputs.contains(n))
                     && refuse_partition_key_column(table, *n, "alter").is_ok()
                     && column.missing.is_null()
             };
-            if let Some((_, column)) = table.live_columns().filter(|one| !may_grow(one)).find(uses) {
+            if let Some((_, column)) = table.live_columns().filter(|one| !may_change(one)).find(uses) {
                 let message = format!(
                     "cannot alter type \"{}\" because column \"{}.{}\" uses it",
                     info.name, table.name, column.name
@@ -195,4 +282,11 @@ impl Ddl<'_> {
         }
         Ok(())
     }
+}
+
+/// Returns the positions of a table's columns that are declared with the type.
+fn columns_of_type<'a>(table: &'a TableInfo, info: &'a TypeInfo) -> impl Iterator<Item = usize> + 'a {
+    let is_declared =
+        |column: &ColumnInfo| column.declared.as_ref().is_some_and(|declared| declared.oid == info.oid);
+    table.live_columns().filter(move |(_, column)| is_declared(column)).map(|(n, _)| n)
 }

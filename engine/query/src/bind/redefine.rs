@@ -1,0 +1,192 @@
+//! Rewrites the text of stored definitions. Each definition is bound in its own context to find the parts to change, so a string that
+//! is merely spelled like an enum label is left alone. A definition that cannot be bound is not changed.
+
+use std::sync::Arc;
+
+use sextant_catalog::stored_expr::{self, BinderResolutions, body_statement_text, split_body_statement};
+use sextant_catalog::{CatalogSnapshot, PolicyCondition, TableInfo, ViewDefinition, ViewInfo};
+use sextant_parser::ast::{Expr, ExprKind, Literal, Query, QueryBody, Statement};
+use sextant_parser::{Node, walk_expression, walk_query, walk_statement};
+use sextant_values::{Array, Datum, EnumLabel, Formatting, SqlError, SqlResult, text_of};
+
+use super::{Binder, DeparseNotes, Variables};
+use crate::{OpenDatabase, SessionContext};
+
+/// A change to make in every stored definition that it concerns.
+#[derive(Clone)]
+pub enum DefinitionEdit {
+    /// Renames an enum label in literals. `label` has the new name.
+    RenameLabel { old_name: String, label: Arc<EnumLabel> },
+    /// Binds the names that release 0.2.0 stored unresolved.
+    BindNames,
+}
+
+/// Applies an edit to single definitions. Each method returns `None` if the edit does not change the definition.
+#[derive(Clone)]
+pub struct Redefinition<'a> {
+    pub db: &'a OpenDatabase,
+    pub ctx: SessionContext,
+    /// The catalog before the edit.
+    pub before: Arc<CatalogSnapshot>,
+    pub edit: DefinitionEdit,
+}
+
+impl<'a> Redefinition<'a> {
+    /// Returns a copy for the definitions in a schema, which looks unresolved names up in that schema first.
+    #[must_use]
+    pub fn in_schema(&self, namespace: u32) -> Redefinition<'a> {
+        let mut copy = self.clone();
+        if let (DefinitionEdit::BindNames, Some(schema)) = (&self.edit, self.before.namespace_name(namespace))
+        {
+            copy.ctx.update_session_info(|session| session.search_path.insert(0, schema.to_owned()));
+        }
+        copy
+    }
+
+    /// Edits a stored expression, which `bind` binds in its context.
+    pub fn in_expression<T>(
+        &self,
+        text: &str,
+        bind: impl FnOnce(&mut Binder<'_>, &Expr) -> SqlResult<T>,
+    ) -> Option<String> {
+        let mut binder = self.may_concern(text).then(|| self.binder(text))??;
+        let mut expr = stored_expr::parse_stored_expression(text).ok()?;
+        let (bound, notes) = binder.noting(|binder| bind(binder, &expr));
+        if let DefinitionEdit::BindNames = self.edit {
+            return bound
+                .and_then(|_| binder.stored_expr_text(&expr))
+                .ok()
+                .filter(|new| *new != expr.to_string());
+        }
+        let mut is_changed = false;
+        walk_expression(&mut expr, &mut |node| is_changed |= self.rewrite(node, &notes));
+        is_changed.then(|| expr.to_string())
+    }
+
+    /// Edits a statement of a SQL-standard function body.
+    pub fn in_body_statement(&self, text: &str, arguments: &dyn Fn() -> Arc<Variables>) -> Option<String> {
+        let (sql, references) = split_body_statement(text);
+        let is_bound = sql.len() < text.len();
+        if let DefinitionEdit::BindNames = self.edit {
+            let statement = (!is_bound).then(|| stored_expr::parse_stored_statement(sql).ok())??;
+            let bound = self.binder(sql)?.bind_body_statement(&statement, arguments());
+            let warn = |error: &SqlError| tracing::warn!(statement = ?sql, error = ?error.message, "cannot bind a function body of release 0.2.0; create the function again");
+            return bound.inspect_err(warn).ok();
+        }
+        let statement = self.with_renamed_label(sql, arguments)?;
+        Some(if is_bound { body_statement_text(&statement, &references) } else { statement.to_string() })
+    }
+
+    /// Edits an action of a rule.
+    pub fn in_rule_action(&self, text: &str, rows: &Arc<Variables>) -> Option<String> {
+        if let DefinitionEdit::RenameLabel { .. } = self.edit {
+            return self.with_renamed_label(text, &|| rows.clone()).map(|statement| statement.to_string());
+        }
+        let mut binder = self.may_concern(text).then(|| self.binder(text))??;
+        let action = stored_expr::parse_stored_statement(text).ok()?;
+        binder.variables = Some(rows.clone());
+        binder
+            .action(&action)
+            .and_then(|()| binder.stored_statement_text(&action))
+            .ok()
+            .filter(|new| *new != action.to_string())
+    }
+
+    fn with_renamed_label(&self, text: &str, variables: &dyn Fn() -> Arc<Variables>) -> Option<Statement> {
+        let binder = self.may_concern(text).then(|| self.binder(text))??;
+        let mut statement = stored_expr::parse_stored_statement(text).ok()?;
+        let notes = binder.notes_of_action(&statement, variables());
+        let mut is_changed = false;
+        walk_statement(&mut statement, &mut |node| is_changed |= self.rewrite(node, &notes));
+        is_changed.then_some(statement)
+    }
+
+    /// Edits a rule's condition.
+    pub fn in_rule_condition(&self, text: &str, rows: Arc<Variables>) -> Option<String> {
+        self.in_expression(text, |binder, expr| {
+            binder.variables = Some(rows);
+            binder.expr(expr, &super::Scope::default())
+        })
+    }
+
+    /// Edits the query of a view or materialized view.
+    pub fn in_view(&self, view: &Arc<ViewInfo>) -> Option<Arc<ViewDefinition>> {
+        self.in_definition(&view.definition, |binder, query| binder.notes_of_view(view, query).ok())
+    }
+
+    /// Edits a policy's condition.
+    pub fn in_policy(&self, table: &Arc<TableInfo>, condition: &PolicyCondition) -> Option<PolicyCondition> {
+        let definition = self.in_definition(&condition.definition, |binder, query| {
+            let QueryBody::Select(select) = &query.body else { return None };
+            Some(binder.notes_of_policy(table, condition, &select.targets.first()?.value).ok()?.0)
+        })?;
+        Some(Arc::new(ViewInfo { definition, ..ViewInfo::clone(condition) }))
+    }
+
+    fn in_definition(
+        &self,
+        definition: &ViewDefinition,
+        bind: impl FnOnce(&mut Binder<'_>, &Query) -> Option<DeparseNotes>,
+    ) -> Option<Arc<ViewDefinition>> {
+        // Every release has recorded the names in these definitions.
+        let is_concerned =
+            matches!(self.edit, DefinitionEdit::RenameLabel { .. }) && self.may_concern(definition.text());
+        let mut binder = is_concerned.then(|| self.binder(definition.text()))??;
+        let mut query = stored_expr::parse_stored_query(definition.text()).ok()?;
+        let notes = bind(&mut binder, &query)?;
+        let mut is_changed = false;
+        walk_query(&mut query, &mut |node| is_changed |= self.rewrite(node, &notes));
+        is_changed.then(|| ViewDefinition::new(&query, definition.references().to_vec()).ok())?.map(Arc::new)
+    }
+
+    /// Whether the edit may change a text. This test avoids parsing most definitions.
+    fn may_concern(&self, text: &str) -> bool {
+        match &self.edit {
+            // Quoting never splits a run of letters and digits.
+            DefinitionEdit::RenameLabel { old_name, .. } => {
+                old_name.split(|c: char| !c.is_alphanumeric()).all(|part| text.contains(part))
+            }
+            DefinitionEdit::BindNames => {
+                let is_routine = |word: &str| !self.before.routines_named(word).is_empty();
+                text.split([' ', '(', ')', ',', '.', '[', '"']).chain(text.split('"')).any(is_routine)
+            }
+        }
+    }
+
+    fn binder<'s>(&'s self, text: &'s str) -> Option<Binder<'s>> {
+        let mut binder = Binder::new(self.db, &self.ctx, self.before.clone(), &[]).ok()?.with_source(text);
+        binder.spellings = Some(BinderResolutions::default());
+        Some(binder)
+    }
+
+    /// Rewrites a literal whose value contains the label. Returns whether it did.
+    fn rewrite(&self, node: Node<'_>, notes: &DeparseNotes) -> bool {
+        let Node::Expr(Expr { kind: ExprKind::Literal(Literal::String(text)), at }) = node else {
+            return false;
+        };
+        let Some((value, ty)) = notes.literals.get(&at.0) else { return false };
+        let Some(value) = self.renamed(value) else { return false };
+        *text = text_of(&value, *ty, &Formatting::default());
+        true
+    }
+
+    /// Returns the value with the label replaced, or `None` if it does not contain the label.
+    fn renamed(&self, value: &Datum) -> Option<Datum> {
+        let in_all = |values: &[Datum]| {
+            let renamed: Vec<Option<Datum>> = values.iter().map(|value| self.renamed(value)).collect();
+            let is_changed = renamed.iter().any(Option::is_some);
+            is_changed.then(|| {
+                renamed.into_iter().zip(values).map(|(new, old)| new.unwrap_or_else(|| old.clone())).collect()
+            })
+        };
+        let DefinitionEdit::RenameLabel { label: new, .. } = &self.edit else { return None };
+        match value {
+            Datum::Enum(label) if label.oid == new.oid => Some(Datum::Enum(new.clone())),
+            Datum::Array(array) => {
+                Some(Datum::array(Array { items: in_all(&array.items)?, ..Array::clone(array) }))
+            }
+            Datum::Record(record) => Some(Datum::record(record.shape.clone(), in_all(&record.values)?)),
+            _ => None,
+        }
+    }
+}
