@@ -13,6 +13,7 @@
 //! | [`retention`] | which objects are needed, and which may be deleted |
 //! | [`volume`] | all groups of a volume together, and which LSNs can be restored |
 //! | `newest` | the LSN up to which all groups are archived |
+//! | [`missing`] | detecting groups whose objects are lost |
 //! | [`time`] | mapping a time to an LSN |
 //! | [`catalog`] | resolving a volume name at a given time |
 //! | [`marker`] | the object by which storage nodes recognize their archive |
@@ -31,6 +32,7 @@ pub mod fold;
 pub mod list;
 pub mod log;
 pub mod marker;
+pub mod missing;
 pub mod name;
 mod newest;
 pub mod page;

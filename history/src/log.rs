@@ -107,6 +107,8 @@ impl VolumeHistory<'_> {
     /// # Errors
     /// [`VolumeHistoryError::OfOrigin`] for a branch that still depended on its origin for some pages.
     pub async fn written_pages(&self, point: Lsn) -> Result<Vec<(Lsn, PageId)>, VolumeHistoryError> {
+        self.check_no_group_lost(point)?;
+        self.check_unrecorded_groups(point).await?;
         let mut pages = Vec::new();
         for group in self.groups() {
             let mut scan = group.scan(point, point.min(group.list().archived)).await?;

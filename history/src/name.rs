@@ -4,6 +4,7 @@
 //! CLUSTER/marker                             the identity of the cluster's archive
 //! CLUSTER/VOLUME/about-N.json                the volume's description
 //! CLUSTER/VOLUME/names-N.json                the volume's past and present names
+//! CLUSTER/VOLUME/groups-N.json               which protection groups are archived, and how far
 //! CLUSTER/VOLUME/hold-POINT-UNTIL            retains an LSN until a given time
 //! CLUSTER/VOLUME/key-N.json                  the key of an encrypted volume, wrapped by the operator's key
 //! CLUSTER/VOLUME/refused-NODE                the storage node cannot archive the volume because it lacks a key
@@ -80,6 +81,11 @@ pub enum ObjectName {
         /// The version number; the highest is current.
         number: u64,
     },
+    /// The record of which protection groups of a volume are archived.
+    Groups {
+        /// The version number; the highest is current.
+        number: u64,
+    },
     /// A marker object that keeps an LSN restorable until a given time.
     Hold {
         /// The retained LSN.
@@ -125,6 +131,7 @@ impl fmt::Display for ObjectName {
         match self {
             ObjectName::About { number } => write!(f, "about-{number:016x}.json"),
             ObjectName::Names { number } => write!(f, "names-{number:016x}.json"),
+            ObjectName::Groups { number } => write!(f, "groups-{number:016x}.json"),
             ObjectName::Hold { point, until } => write!(f, "hold-{:016x}-{until:016x}", point.0),
             ObjectName::Key { number } => write!(f, "key-{number:016x}.json"),
             ObjectName::Refused { node } => write!(f, "refused-{:016x}", node.0),
@@ -145,6 +152,7 @@ impl ObjectName {
         let parsed = match kind {
             "about" => ObjectName::About { number: parse_hex_u64(rest.strip_suffix(".json")?)? },
             "names" => ObjectName::Names { number: parse_hex_u64(rest.strip_suffix(".json")?)? },
+            "groups" => ObjectName::Groups { number: parse_hex_u64(rest.strip_suffix(".json")?)? },
             "hold" => {
                 let (point, until) = rest.split_once('-')?;
                 ObjectName::Hold { point: Lsn(parse_hex_u64(point)?), until: parse_hex_u64(until)? }
@@ -237,6 +245,7 @@ mod tests {
                 ObjectName::Keep { point: Lsn(from), random },
                 ObjectName::List { number },
                 ObjectName::Key { number },
+                ObjectName::Groups { number },
                 ObjectName::Refused { node: NodeId(number) },
                 ObjectName::Run { number, from: Lsn(from), to: Lsn(to), random },
             ] {

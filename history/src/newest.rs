@@ -59,11 +59,28 @@ impl VolumeHistory<'_> {
 
     /// Returns the highest LSN up to which all groups can be shown to be archived by reading about `bytes` bytes of runs.
     pub async fn newest_point_within_budget(&self, bytes: u64) -> Result<Lsn, VolumeHistoryError> {
-        let groups = self.groups();
-        let whole = groups[0].list().whole.unwrap_or(groups[0].beginning());
+        self.check_first_group()?;
+        let first = &self.groups()[0];
+        let whole = first.list().whole.unwrap_or(first.beginning());
+        let Some(above) = self.chain_start(whole).await? else { return Ok(whole) };
+        Ok(self.follow_chain(above, Lsn::MAX, bytes).await?.0)
+    }
+
+    /// Returns the first known consistency point, at or above the consistency point `lowest`, after which no group has a gap.
+    pub(crate) async fn chain_start(&self, lowest: Lsn) -> Result<Option<Lsn>, ReadError> {
         let joined = self.contiguous_from();
-        let from = if joined <= whole { Some(whole) } else { groups[0].first_known_point(joined).await? };
-        let Some(above) = from else { return Ok(whole) };
+        if joined <= lowest { Ok(Some(lowest)) } else { self.groups()[0].first_known_point(joined).await }
+    }
+
+    /// Follows the record chain from `above` until it breaks, reaches `goal`, or has used about `bytes` bytes of runs. Returns the
+    /// last consistency point, and whether the budget ran out.
+    pub(crate) async fn follow_chain(
+        &self,
+        above: Lsn,
+        goal: Lsn,
+        bytes: u64,
+    ) -> Result<(Lsn, bool), ReadError> {
+        let groups = self.groups();
         let mut all: Vec<_> =
             groups.iter().map(|group| Records { group, above, run: 0, links: Vec::new() }).collect();
         let (mut chain, mut next, mut read) = (ContiguousChain::ending_at(above), BinaryHeap::new(), 0);
@@ -74,10 +91,11 @@ impl VolumeHistory<'_> {
         while let Some(Reverse((_, at))) = next.pop()
             && all[at].links.pop().is_some_and(|links| chain.extend(&links))
             && read <= bytes
+            && chain.point < goal
         {
             next.extend(all[at].peek(&mut read).await?.map(|lsn| Reverse((lsn, at))));
         }
-        Ok(chain.point)
+        Ok((chain.point, read > bytes))
     }
 }
 

@@ -1,15 +1,19 @@
 //! Inspects an archive without access to the cluster: which volumes and groups it holds, which LSNs can be restored, and whether
 //! all of it is readable.
 
+use std::collections::BTreeMap;
+
 use bytes::Bytes;
 use serde::Serialize;
-use sextant_redo::{ClusterId, Lsn, NodeId, PgId, SegmentId, VolumeId};
+use sextant_redo::{BranchCopyMode, ClusterId, Lsn, NodeId, Origin, PgId, SegmentId, VolumeId};
 
 use crate::archive::{Archive, ArchiveError, ObjectInfo};
-use crate::list::{DocumentError, NewestVersion, RunList, read_newest};
+use crate::list::{DocumentError, NewestVersion, RunList, VolumeDescription, read_newest};
+use crate::missing::MissingLog;
 use crate::name::{Group, ObjectName, cluster_of, parse_hex_u64, volume_folder};
 use crate::page::{GroupHistory, LogOrigin};
 use crate::run::{Run, RunId, SealTimes};
+use crate::volume::{VolumeHistory, VolumeHistoryError};
 
 /// The number of chunks read per request: about 1 MiB.
 const CHUNKS: usize = 16;
@@ -24,7 +28,7 @@ pub struct GroupSummary {
     pub cluster: ClusterId,
     pub volume: VolumeId,
     pub pg: PgId,
-    /// The number of the newest run list.
+    /// The number of the newest run list, or 0 if verification found none.
     pub list: u64,
     /// The storage node that archives the group.
     pub keeper: NodeId,
@@ -175,6 +179,89 @@ pub async fn verify(archive: &dyn Archive, group: Group) -> Result<Option<Verify
         }
     }
     Ok(Some(verified))
+}
+
+/// Verifies every group of a volume as [`verify`] does, and checks that no group, description or origin is missing. A lost group
+/// gets a report too. Faults that belong to no known group are reported with group 0.
+pub async fn verify_volume(
+    archive: &dyn Archive,
+    of: (ClusterId, VolumeId),
+) -> Result<Vec<VerifyReport>, DocumentError> {
+    let mut reports = BTreeMap::new();
+    for group in list_volume_groups(archive, of).await? {
+        reports.extend(verify(archive, group).await?.map(|report| (group.segment.pg, report)));
+    }
+    let is_intact = reports.values().all(|report| report.faults.is_empty());
+    let mut faults = match VolumeHistory::open(archive, of).await {
+        Ok(history) => missing_groups(&history, is_intact).await,
+        Err(VolumeHistoryError::Archive(error)) => return Err(error.into()),
+        Err(VolumeHistoryError::Document(error)) => return Err(error),
+        // The volume has no description or no log yet.
+        Err(_) => Vec::new(),
+    };
+    faults.extend(missing_description_or_origin(archive, of).await?.map(|fault| (PgId(0), fault)));
+    for (pg, fault) in faults {
+        let unlisted = || {
+            let group = Group { cluster: of.0, segment: SegmentId { volume: of.1, pg } };
+            let none = NewestVersion { number: 0, document: RunList::empty(NodeId(0), Lsn::ZERO) };
+            let survey = GroupSummary { from: None, ..GroupSummary::new(group, &none) };
+            VerifyReport { survey, pages: 0, faults: Vec::new() }
+        };
+        reports.entry(pg).or_insert_with(unlisted).fault(fault);
+    }
+    Ok(reports.into_values().collect())
+}
+
+/// Returns a fault for each lost group. If none is known and all runs are intact, searches the whole record chain for a break.
+async fn missing_groups(history: &VolumeHistory<'_>, is_intact: bool) -> Vec<(PgId, String)> {
+    let (groups, first) = (history.groups(), history.groups()[0].list());
+    let lost = |pg| Some((pg, history.loss_of(pg, |_| true)?.to_string()));
+    let mut faults: Vec<_> = groups.iter().map(GroupHistory::pg).filter_map(lost).collect();
+    if faults.is_empty() && is_intact {
+        // Every volume's log begins in group 0. A group without a list has no keeper.
+        let fault = if first.archived == Lsn::ZERO
+            && first.keeper == NodeId::default()
+            && groups.iter().any(|group| !group.list().runs.is_empty())
+        {
+            Some(MissingLog::Group { group: groups[0].group(), after: Lsn::ZERO }.to_string())
+        } else {
+            match history.chain_break(Lsn::ZERO, first.whole.unwrap_or(Lsn::ZERO), u64::MAX).await {
+                Ok(found) => found.map(|missing| missing.to_string()),
+                Err(error) => Some(error.to_string()),
+            }
+        };
+        faults.extend(fault.map(|fault| (PgId(0), fault)));
+    }
+    faults
+}
+
+/// Returns a fault if the volume has lost its description, or is a copy-on-write clone whose origin in the same cluster is gone.
+async fn missing_description_or_origin(
+    archive: &dyn Archive,
+    of: (ClusterId, VolumeId),
+) -> Result<Option<String>, DocumentError> {
+    let Some(about) = read_newest::<VolumeDescription>(archive, &of).await? else {
+        let folder = volume_folder(of.0, of.1);
+        // The groups are recorded only after the description.
+        let is_record =
+            |object: &ObjectInfo| matches!(ObjectName::parse(&object.name), Some(ObjectName::Groups { .. }));
+        return Ok(archive.list(&folder).await?.objects.iter().any(is_record).then(|| {
+            format!(
+                "{folder}/about-*.json is missing, so the volume cannot be restored. Copy it back, or let the volume's storage \
+                 nodes write it again"
+            )
+        }));
+    };
+    let is_needed = |origin: &Origin| origin.cluster == of.0 && origin.copying == BranchCopyMode::OnWrite;
+    let Some(origin) = about.document.origin.filter(is_needed) else { return Ok(None) };
+    let folder = volume_folder(origin.cluster, origin.volume);
+    Ok(archive.list(&folder).await?.objects.is_empty().then(|| {
+        format!(
+            "the folder {folder} of the origin, volume {}, is missing, so the pages that this clone has not changed cannot be \
+             read from this archive. Copy the folder back from another copy of the archive",
+            origin.volume
+        )
+    }))
 }
 
 impl VerifyReport {

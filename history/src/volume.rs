@@ -3,12 +3,16 @@
 use std::collections::BTreeSet;
 use std::rc::Rc;
 
-use futures_util::future::try_join;
+use futures_util::future::try_join3;
+use futures_util::lock::Mutex;
 use futures_util::{StreamExt, TryStreamExt, stream};
 use sextant_redo::{BranchCopyMode, ClusterId, Lsn, Page, PageId, PgId, SegmentId, VolumeId};
 
 use crate::archive::{Archive, ArchiveError, MAX_CONCURRENT_REQUESTS, ObjectInfo};
-use crate::list::{DocumentError, NewestVersion, RunList, VolumeDescription, read_newest, read_newest_in};
+use crate::list::{
+    DocumentError, GroupExtents, NewestVersion, RunList, VolumeDescription, read_newest, read_newest_in,
+};
+use crate::missing::{MissingLog, StoredExtents};
 use crate::name::{Group, ObjectName, parse_hex_u64, volume_folder};
 use crate::page::{ChunkCache, GroupHistory, LogOrigin, PageHistoryError, PastPage};
 use crate::run::{MICROS_PER_SECOND, ReadError};
@@ -30,10 +34,14 @@ pub enum VolumeHistoryError {
     /// A page cannot be reconstructed.
     #[error(transparent)]
     Past(#[from] PageHistoryError),
+    /// The archive has lost log that it once had.
+    #[error(transparent)]
+    Missing(#[from] MissingLog),
     /// The archive does not contain this volume.
     #[error(
         "the archive has no history of volume {volume} of cluster {cluster} yet: a storage node begins archiving within a few minutes of \
-         its start"
+         its start. If the volume was archived before, its folder or its about-*.json is missing, and neither the volume nor a \
+         clone that reads from it can be restored until that is copied back"
     )]
     Unknown { cluster: ClusterId, volume: VolumeId },
     /// The requested log precedes the start of the archive, or lies in a gap.
@@ -68,7 +76,11 @@ pub struct VolumeHistory<'a> {
     /// The groups, indexed by group number.
     groups: Vec<GroupHistory<'a>>,
     /// The groups that have runs but no run list. They were written, so their pages must not be treated as empty.
-    unlisted: BTreeSet<PgId>,
+    pub(crate) unlisted: BTreeSet<PgId>,
+    /// The archive's record of how far each group was archived.
+    pub(crate) extents: StoredExtents,
+    /// The last point up to which the record chain was searched for a break, and the result.
+    pub(crate) checked_chain: Mutex<Option<(Lsn, Option<MissingLog>)>>,
 }
 
 fn beginning_of(about: &VolumeDescription) -> LogOrigin {
@@ -103,23 +115,29 @@ impl<'a> VolumeHistory<'a> {
         let read = |pg| read_list(archive, group(pg));
         let lists =
             stream::iter(0..count).map(read).buffered(MAX_CONCURRENT_REQUESTS).try_collect::<Vec<_>>();
-        let (about, lists) = try_join(
+        let (about, extents, mut lists) = try_join3(
             read_newest_in::<VolumeDescription>(archive, &(cluster, volume), &listing.objects),
+            StoredExtents::read(archive, (cluster, volume), &listing.objects),
             lists,
         )
         .await?;
-        let Some(NewestVersion { document: about, .. }) = about.filter(|_| count > 0) else {
+        // The folders of the last groups may be lost.
+        if let Some(last) = extents.newest.as_ref().and_then(GroupExtents::last_group) {
+            lists.resize(lists.len().max(last.0 as usize + 1), (None, false));
+        }
+        let Some(NewestVersion { document: about, .. }) = about.filter(|_| !lists.is_empty()) else {
             return Err(unknown);
         };
         let beginning = beginning_of(&about);
         let unlisted =
             (0..).zip(&lists).filter(|(_, (_, is_lost))| *is_lost).map(|(pg, _)| PgId(pg)).collect();
         let history = |(pg, (list, _)): (u32, (Option<RunList>, bool))| {
-            // A group that was never written has no run list.
+            // A group without a run list was never written, or is lost: see `crate::missing`.
             let list = list.unwrap_or_else(|| RunList::empty(Default::default(), Lsn::ZERO));
             GroupHistory::new(archive, group(pg), list, beginning)
         };
-        Ok(VolumeHistory { description: about, groups: (0..).zip(lists).map(history).collect(), unlisted })
+        let groups = (0..).zip(lists).map(history).collect();
+        Ok(VolumeHistory { description: about, groups, unlisted, extents, checked_chain: Mutex::new(None) })
     }
 
     /// Rereads the run lists of the given groups and of group 0, whose list records how far the whole volume is archived.
@@ -136,6 +154,7 @@ impl<'a> VolumeHistory<'a> {
         };
         let lists: Vec<_> =
             stream::iter(wanted).map(read).buffered(MAX_CONCURRENT_REQUESTS).try_collect().await?;
+        *self.checked_chain.get_mut() = None;
         for (pg, newest) in lists {
             let Some(NewestVersion { document, .. }) = newest else { continue };
             self.unlisted.remove(&pg);
@@ -191,23 +210,18 @@ impl<'a> VolumeHistory<'a> {
 
     /// Checks that every page can be reconstructed as of `point`, which must not exceed [`VolumeHistory::newest_point`].
     pub fn check_restorable(&self, point: Lsn) -> Result<(), VolumeHistoryError> {
-        self.unlisted.iter().try_for_each(|pg| self.check_listed(*pg))?;
+        self.check_no_group_lost(point)?;
         Ok(self.groups.iter().try_for_each(|group| group.check_restorable(point))?)
-    }
-
-    /// Fails if the group's run list is lost.
-    fn check_listed(&self, pg: PgId) -> Result<(), ArchiveError> {
-        let Some(group) = self.groups.get(pg.0 as usize).filter(|_| self.unlisted.contains(&pg)) else {
-            return Ok(());
-        };
-        Err(ArchiveError::Missing { object: format!("{}/list-*.json", group.group().folder()) })
     }
 
     /// Reconstructs a page as of `point`, which must not exceed [`VolumeHistory::newest_point`].
     pub async fn page(&self, page: PageId, point: Lsn) -> Result<PastPage, PageHistoryError> {
-        let listed = self.check_listed(self.description.geometry.pg_for_page(page));
-        listed.map_err(|error| PageHistoryError::Read { page, point, source: ReadError::Archive(error) })?;
-        match self.groups.get(self.description.geometry.pg_for_page(page).0 as usize) {
+        let pg = self.description.geometry.pg_for_page(page);
+        let lost = self.find_loss(pg, point).await;
+        if let Some(lost) = lost.map_err(|source| PageHistoryError::Read { page, point, source })? {
+            return Err(PageHistoryError::Missing { page, point, source: Box::new(lost) });
+        }
+        match self.groups.get(pg.0 as usize) {
             Some(group) => group.page(page, point, point.min(group.list().archived)).await,
             // The page's protection group was never written.
             None => Ok(self.groups[0].unwritten(page, point)),

@@ -14,7 +14,8 @@ use serde::Serialize;
 use sextant_history::archive::{self, ArchiveError, EncryptedArchive};
 use sextant_history::list::DocumentError;
 use sextant_history::survey::{
-    GroupSummary, VerifyReport, list_volume_groups, list_volumes, nodes_missing_key, summarize_group, verify,
+    GroupSummary, VerifyReport, list_volume_groups, list_volumes, nodes_missing_key, summarize_group,
+    verify_volume,
 };
 use sextant_node::encryption::KeyError;
 use sextant_redo::{ClusterId, NodeId, VolumeId};
@@ -203,9 +204,7 @@ impl Checked {
         archive: &EncryptedArchive,
         volume: (ClusterId, VolumeId),
     ) -> Result<(), DocumentError> {
-        for group in list_volume_groups(archive, volume).await? {
-            self.groups.extend(verify(archive, group).await?);
-        }
+        self.groups.extend(verify_volume(archive, volume).await?);
         Ok(())
     }
 }
@@ -268,6 +267,7 @@ impl Display for Checked {
             let GroupSummary { volume, pg, runs, archived, from, .. } = survey;
             let made = match from {
                 Some(_) => format!("{pages} pages as of LSN {archived}"),
+                None if !faults.is_empty() => "no pages".to_owned(),
                 None => "no pages yet: the initial page images are still being written".to_owned(),
             };
             let runs = if *runs == 1 { "1 run".to_owned() } else { format!("{runs} runs") };

@@ -5,12 +5,14 @@
 //! | --- | --- |
 //! | `document` | JSON with a checksum |
 //! | `about` | the description of a volume |
+//! | `extents` | which groups of a volume are archived, and how far |
 //! | `names` | the past and present names of a volume |
 //! | `wrapped_key` | the key of an encrypted volume |
 //! | `publish` | finding the newest document, and publishing a new one |
 
 mod about;
 mod document;
+mod extents;
 mod names;
 mod publish;
 mod wrapped_key;
@@ -20,6 +22,7 @@ use sextant_redo::{Lsn, NodeId, PageId};
 
 pub use about::{DESCRIPTION_FORMAT, VolumeDescription};
 pub use document::DocumentFault;
+pub(crate) use extents::{GroupExtent, GroupExtents};
 pub use names::{DescriptionTimestamp, VolumeNameHistory, VolumeNameRecord, publish_description};
 pub(crate) use publish::read;
 pub use publish::{DocumentError, NewestVersion, VersionedDocument, publish, read_newest, read_newest_in};

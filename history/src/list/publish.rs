@@ -26,7 +26,7 @@ pub enum DocumentError {
 }
 
 impl DocumentError {
-    /// Returns the number of the corrupt run list or description, if this error reports one.
+    /// Returns the number of the corrupt run list, description or record of groups, if this error reports one.
     #[must_use]
     pub fn corrupt_version(&self) -> Option<u64> {
         let object = match self {
@@ -38,7 +38,9 @@ impl DocumentError {
             _ => return None,
         };
         match ObjectName::parse(object.rsplit('/').next()?)? {
-            ObjectName::List { number } | ObjectName::About { number } => Some(number),
+            ObjectName::List { number } | ObjectName::About { number } | ObjectName::Groups { number } => {
+                Some(number)
+            }
             _ => None,
         }
     }
@@ -136,6 +138,7 @@ fn highest<D: VersionedDocument>(folder: &[ObjectInfo]) -> Option<u64> {
         name @ (ObjectName::List { number }
         | ObjectName::About { number }
         | ObjectName::Key { number }
+        | ObjectName::Groups { number }
         | ObjectName::Names { number }) => (D::name(number) == name).then_some(number),
         _ => None,
     };

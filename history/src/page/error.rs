@@ -4,6 +4,7 @@ use sextant_redo::{Lsn, PageId};
 
 use super::ChainError;
 use crate::archive::ArchiveError;
+use crate::missing::MissingLog;
 use crate::run::ReadError;
 
 /// The reason why a past version of a page cannot be reconstructed from the archive. The live volume is unaffected.
@@ -42,6 +43,14 @@ pub enum PageHistoryError {
         from: Lsn,
         /// The LSN at which the archived log resumes.
         to: Lsn,
+    },
+    /// The archive has lost log that the page may need.
+    #[error("{page:?} as of {point:?} cannot be read: {source}")]
+    Missing {
+        page: PageId,
+        /// The requested LSN.
+        point: Lsn,
+        source: Box<MissingLog>,
     },
     /// The archive has records of the page, but no base image to apply them to.
     #[error(
@@ -88,11 +97,12 @@ pub enum PageHistoryError {
 }
 
 impl PageHistoryError {
-    /// Whether a run was missing, possibly because a newer list replaced it. The caller should read the newest list and retry
-    /// once.
+    /// Whether an object was missing, which a newer list may have replaced or repaired. The caller should read the newest list and
+    /// retry once.
     #[must_use]
     pub fn is_stale(&self) -> bool {
-        matches!(self.unread(), Some(ReadError::Archive(ArchiveError::Missing { .. })))
+        matches!(self, PageHistoryError::Missing { .. })
+            || matches!(self.unread(), Some(ReadError::Archive(ArchiveError::Missing { .. })))
     }
 
     /// Whether the error may be transient, so that a retry can succeed without operator action.

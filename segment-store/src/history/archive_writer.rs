@@ -167,6 +167,8 @@ pub(crate) struct ArchiveWriter {
     is_encrypted: Option<IsEncrypted>,
     /// Volumes for which archive encryption has been set up.
     protected: RefCell<BTreeSet<VolumeId>>,
+    /// Volumes whose archived groups this process has recorded in the archive.
+    recorded: RefCell<BTreeSet<VolumeId>>,
     /// Encrypted volumes for which this node has no archive key, and when that was last reported.
     refused: RefCell<BTreeMap<VolumeId, u64>>,
     /// The expected marker, which identifies the archive. `None` in a simulator, where the archive cannot be confused with
@@ -198,6 +200,7 @@ impl ArchiveWriter {
             describe: None,
             is_encrypted: None,
             protected: RefCell::default(),
+            recorded: RefCell::default(),
             refused: RefCell::default(),
             identity: None,
             scrubbed: RefCell::default(),
@@ -442,6 +445,42 @@ impl ArchiveWriter {
             .await?)
     }
 
+    /// Records which groups of the volume are archived, unless this process has done so. This covers the volumes for which
+    /// [`ArchiveWriter::follow_volume_chain`] has no chain to follow: idle ones, and those that write only to group 0.
+    pub(super) async fn record_groups_once(&self, segment: SegmentId) -> Result<(), HistoryError> {
+        if self.recorded.borrow().contains(&segment.volume) {
+            return Ok(());
+        }
+        let Some(whole) = self.own_list(segment).and_then(|list| list.document.whole) else { return Ok(()) };
+        let archive = self.archive().await?;
+        let recorded = async {
+            let history = VolumeHistory::open(&*archive, (self.cluster, segment.volume)).await?;
+            self.record_groups(&history, segment.volume, whole).await
+        };
+        match recorded.await {
+            Ok(_) | Err(VolumeHistoryError::Unknown { .. }) => {}
+            // A problem with another group must not stop this group from being archived.
+            Err(error) => {
+                tracing::warn!(?segment, %error, "cannot record which groups of the volume are archived")
+            }
+        }
+        Ok(())
+    }
+
+    /// Records how far each group is archived. Returns false if another node updated the record first.
+    async fn record_groups(
+        &self,
+        history: &VolumeHistory<'_>,
+        volume: VolumeId,
+        whole: Lsn,
+    ) -> Result<bool, VolumeHistoryError> {
+        let is_recorded = history.record_groups(whole).await?;
+        if is_recorded {
+            self.recorded.borrow_mut().insert(volume);
+        }
+        Ok(is_recorded)
+    }
+
     /// Updates the volume's description, follows the volume's log chain through the runs of all groups, and records in group 0's
     /// list how far that chain is complete.
     pub(crate) async fn follow_volume_chain(&self, segment: SegmentId) -> Result<(), HistoryError> {
@@ -450,14 +489,17 @@ impl ArchiveWriter {
         let archive = self.archive().await?;
         self.describe(segment.volume).await?;
         if list.whole.is_some_and(|whole| whole >= list.archived) {
-            return Ok(());
+            return self.record_groups_once(segment).await;
         }
         let of = (self.cluster, segment.volume);
         let followed = async {
-            VolumeHistory::open(&*archive, of).await?.newest_point_within_budget(FOLLOWED_BYTES).await
+            let history = VolumeHistory::open(&*archive, of).await?;
+            let point = history.newest_point_within_budget(FOLLOWED_BYTES).await?;
+            // Readers do not follow the chain below `whole`, so the groups that it passes through must be recorded first.
+            self.record_groups(&history, segment.volume, point).await.map(|is_done| is_done.then_some(point))
         };
         match followed.await {
-            Ok(point) if point > list.whole.unwrap_or(Lsn::ZERO) => {
+            Ok(Some(point)) if point > list.whole.unwrap_or(Lsn::ZERO) => {
                 list.whole = Some(point);
                 self.publish(segment, NewestVersion { number: number + 1, document: list }).await?;
             }

@@ -261,6 +261,9 @@ impl Archiver {
         }
         if id.pg == PgId(0) && known.is_some() {
             self.clerk.run_job(move |desk| Box::pin(async move { desk.describe(id.volume).await })).await?;
+            self.clerk
+                .run_job(move |desk| Box::pin(async move { desk.record_groups_once(id).await }))
+                .await?;
         }
         Ok(known)
     }

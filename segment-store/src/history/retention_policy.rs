@@ -132,8 +132,13 @@ pub(crate) async fn idle_until(
     };
     // All groups were archived up to each retained restore point when it was marked. Following the volume's record links can prove
     // the same for a later LSN, unless the archive has a gap in between.
+    let history = VolumeHistory::open(archive, (group.cluster, group.segment.volume)).await;
+    // The group was not idle if the archive once had more of its log.
+    if history.as_ref().is_ok_and(|history| history.has_lost_recorded_log(group.segment.pg)) {
+        return Ok(None);
+    }
     let followed = async {
-        let history = VolumeHistory::open(archive, (group.cluster, group.segment.volume)).await?;
+        let history = history?;
         let is_unbroken = history.contiguous_from() <= floor.max(list.archived);
         if is_unbroken { history.newest_point().await.map(Some) } else { Ok(None) }
     };

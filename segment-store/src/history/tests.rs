@@ -483,6 +483,38 @@ fn a_group_whose_folder_is_lost_is_not_taken_for_idle() {
 }
 
 #[test]
+fn the_keeper_of_group_0_records_the_groups_so_that_a_lost_folder_is_noticed() {
+    for lost_pg in [0, 1] {
+        block_on(async {
+            let archive = Rc::new(MemoryArchive::new());
+            let segments = [0, 1].map(|pg| SegmentId { pg: PgId(pg), ..SEGMENT });
+            let (desk, of, mut last) = (desk_of(&archive), (GROUP.cluster, SEGMENT.volume), Lsn::ZERO);
+            for segment in segments {
+                let mut writer = Writer::of(segment, 1);
+                desk.claim(segment, 0, Lsn::ZERO).await.expect("claimed");
+                let batch = writer.batch(&[(1, 1), (2, 2)]);
+                desk.begin(segment, &RunLog { batches: vec![(batch, writer.last)] }).expect("begun");
+                desk.finish(segment, None).await.expect("stored");
+                last = writer.last;
+            }
+            desk.follow_volume_chain(segments[0]).await.expect("recorded");
+            retention::create_retention_mark(&*archive, of, last, 1, "a branch").await.expect("marked");
+            let check = async || VolumeHistory::open(&*archive, of).await?.check_restorable(last);
+            assert_eq!(check().await, Ok(()));
+            let lost = Group { segment: segments[lost_pg], ..GROUP };
+            for object in archive.names().iter().filter(|name| name.starts_with(&lost.folder())) {
+                archive.delete(object).await.expect("deleted");
+            }
+            let error = check().await.expect_err("lost").to_string();
+            assert!(error.contains(&lost.folder()), "{error}");
+            // A node that has freed the log must not record the lost range as idle.
+            desk.claim(lost.segment, 0, last.advance(1000)).await.expect("claimed");
+            assert!(check().await.is_err());
+        });
+    }
+}
+
+#[test]
 fn nothing_is_written_while_the_marker_is_missing() {
     block_on(async {
         let mut copies = Copies::new(1).await;

@@ -280,7 +280,7 @@ async fn checked(
     (of, lsn): (VolumeKey, Lsn),
     time: Option<Option<u64>>,
 ) -> Result<HistoryPoint, PointError> {
-    history.check_restorable(lsn)?;
+    history.check_complete(lsn).await?;
     let time = match time {
         Some(time) => time,
         None => history.time_at_lsn(lsn).await?,
