@@ -18,6 +18,7 @@
 //! | `branches` | time to the first row of clones and restored volumes |
 //! | `capacity` | autoscaling and auto-pause of engines |
 //! | `drops` | dropping a large table during commits |
+//! | `catalog` | DDL, catalog queries and `pg_dump` with many tables |
 //! | `scan` | analytical queries over whole tables |
 //! | `loads` | bulk loading |
 //! | `tpch` | the 22 queries of TPC-H |
@@ -31,6 +32,7 @@
 
 mod branches;
 mod capacity;
+mod catalog;
 mod command;
 pub mod compare;
 pub mod cpu;
@@ -117,6 +119,9 @@ pub struct BenchArgs {
     /// (default 1024,4096; --quick 64,256). drop: table size (default 1024; --quick 128).
     #[arg(long, value_delimiter = ',')]
     pub mib: Vec<u32>,
+    /// Comma-separated numbers of tables for `catalog`. Default 1000,10000, with --quick 100,1000.
+    #[arg(long, value_name = "N", value_delimiter = ',')]
+    pub table_counts: Vec<u32>,
     /// Number of paused databases in `capacity`. Default 200, with --quick 10.
     #[arg(long, value_name = "N")]
     pub databases: Option<u16>,

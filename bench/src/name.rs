@@ -69,6 +69,8 @@ pub enum BenchName {
     Load,
     /// The 22 queries of TPC-H. Needs a build with `--features tpch`.
     Tpch,
+    /// DDL, catalog queries and pg_dump as the number of tables grows.
+    Catalog,
 }
 
 impl BenchName {
@@ -82,8 +84,8 @@ impl BenchName {
     #[must_use]
     pub fn is_standard_workload(self) -> bool {
         use BenchName::{
-            All, Backup, Capacity, Clone, Drop, Encryption, Failover, Groups, Growth, Lag, Load, Region,
-            Restart, Scan, Tls, Tpch,
+            All, Backup, Capacity, Catalog, Clone, Drop, Encryption, Failover, Groups, Growth, Lag, Load,
+            Region, Restart, Scan, Tls, Tpch,
         };
         let is_other = matches!(
             self,
@@ -99,6 +101,7 @@ impl BenchName {
                 | Tls
                 | Backup
                 | Capacity
+                | Catalog
                 | Clone
                 | Scan
                 | Tpch
@@ -161,6 +164,7 @@ impl BenchName {
             None if self == BenchName::Tls => "tls",
             None if self == BenchName::Backup => "backup",
             None if self == BenchName::Capacity => "capacity",
+            None if self == BenchName::Catalog => "catalog",
             None if self == BenchName::Clone => "clone",
             None if self == BenchName::Scan => "scan",
             None if self == BenchName::Tpch => "tpch",
@@ -182,7 +186,7 @@ mod tests {
         names.dedup();
         assert_eq!(
             names.len(),
-            30 + usize::from(cfg!(feature = "tpch")),
+            31 + usize::from(cfg!(feature = "tpch")),
             "figures of two benchmarks would have one name"
         );
     }

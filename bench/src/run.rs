@@ -8,8 +8,8 @@ use crate::machine::Machine;
 use crate::report::Report;
 use crate::table::ResultTable;
 use crate::{
-    BenchArgs, BenchError, BenchName, branches, capacity, command, compare, device, drops, encryption,
-    failover, groups, growth, html, lag, loads, options, region, restart, scan, tpch,
+    BenchArgs, BenchError, BenchName, branches, capacity, catalog, command, compare, device, drops,
+    encryption, failover, groups, growth, html, lag, loads, options, region, restart, scan, tpch,
 };
 
 /// The results of one benchmark.
@@ -63,6 +63,7 @@ fn other(
         BenchName::Tls => BenchResult::Load(options::run(&options::TLS, args, sextant)?),
         BenchName::Backup => BenchResult::Load(options::run(&options::BACKUP, args, sextant)?),
         BenchName::Capacity => BenchResult::Table(capacity::run(args, sextant)?),
+        BenchName::Catalog => BenchResult::Table(catalog::run(args, sextant)?),
         BenchName::Clone => BenchResult::Table(branches::run(args, sextant)?),
         BenchName::Growth => BenchResult::Load(growth::run(args, sextant)?),
         BenchName::Groups => BenchResult::Load(groups::run(args, sextant)?),

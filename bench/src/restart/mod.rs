@@ -9,7 +9,7 @@
 //! | [`writers`] | the workload, and the check that acknowledged commits survived |
 //! | [`probe`] | times the first successful commit and read after a crash |
 
-mod probe;
+pub(crate) mod probe;
 mod writers;
 
 use std::path::Path;
@@ -112,7 +112,8 @@ fn crash(side: &dyn Crashable, clients: u32, mib: u32, times: &mut Times) -> Res
     Ok(())
 }
 
-fn wait_until_steady(pid: u32) -> Result<(), BenchError> {
+/// Waits until the supervisor would restart the process without delay.
+pub(crate) fn wait_until_steady(pid: u32) -> Result<(), BenchError> {
     let age = process::age(pid).ok_or_else(|| BenchError::Peer(format!("process {pid} is gone")))?;
     std::thread::sleep(STEADY.saturating_sub(age));
     Ok(())

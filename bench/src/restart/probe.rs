@@ -31,7 +31,8 @@ pub(super) fn commit_and_read(
     })
 }
 
-async fn first(
+/// Returns the time at which `work` first succeeds on a new connection.
+pub(crate) async fn first(
     target: &ConnectionParams,
     limit: Duration,
     work: impl AsyncFn(Client) -> Result<(), Error>,

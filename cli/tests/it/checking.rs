@@ -73,7 +73,6 @@ async fn broken_definitions_fail_alone_and_the_check_repairs_them() {
         "the partition key of table public.halves",
         "index public.words_by_f",
         "index public.tasks_open",
-        "the default of column n of table public.words",
         "the default of column history of table public.tasks",
     ];
     assert_eq!(texts(&definitions, "object"), objects);
@@ -98,7 +97,7 @@ async fn broken_definitions_fail_alone_and_the_check_repairs_them() {
     let placed = "select tableoid::regclass, id from readings order by id";
     expect_rows(&cluster.connect().await, &[(placed, "january|1\njanuary|2\nother|3\njanuary|4")]).await;
     let writes =
-        [("insert into words values ('two') returning word", "two"), ("select n from halves_0", "2")];
+        [("insert into words values ('two') returning word, n", "two|1"), ("select n from halves_0", "2")];
     expect_rows(&database(&cluster, "shop").await, &writes).await;
     cluster.stop();
 }

@@ -393,6 +393,29 @@ async fn a_data_folder_of_format_13_has_its_exact_times_and_names() {
     cluster.stop();
 }
 
+/// Checks for what format 14 added to the catalog: properties of relations, and the references of function bodies.
+const FORMAT_14: &[(&str, &str)] = &[
+    ("select stocked(), relpersistence, relreplident from pg_class where relname = 'stock'", "2|u|f"),
+    ("select attstattarget from pg_attribute where attrelid = 'stock'::regclass and attname = 'name'", "50"),
+    (
+        "select pg_get_indexdef('stock_by_name'::regclass)",
+        "CREATE INDEX stock_by_name ON public.stock USING btree (name text_pattern_ops) WITH (fillfactor='70')",
+    ),
+];
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_data_folder_of_format_14_has_its_properties_and_archived_groups() {
+    let mut cluster = unpacked("format-14.tar.gz", 23300);
+    let archive = cluster.data().join("archive").display().to_string();
+    let mut verify = Command::new(SEXTANT);
+    let (ended, said) =
+        output(verify.args(["history", "verify", "--archive", &archive]), Duration::from_secs(60));
+    assert!(ended.success(), "{said}");
+    cluster.start(&[]);
+    check(&cluster.connect().await, FORMAT_14).await;
+    cluster.stop();
+}
+
 pub(crate) async fn database(cluster: &Cluster, name: &str) -> Client {
     let url = format!("postgresql://postgres@127.0.0.1:{}/{name}", cluster.port());
     let (client, connection) = tokio_postgres::connect(&url, NoTls).await.expect(name);

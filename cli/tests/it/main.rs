@@ -62,6 +62,7 @@ mod kept_data;
 mod losing;
 mod members;
 mod observing;
+mod old_definitions;
 mod operating;
 mod panels;
 mod prometheus;

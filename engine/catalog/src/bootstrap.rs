@@ -147,6 +147,7 @@ pub(super) async fn tables(
                 ),
                 predicate: None,
                 inputs: index::inputs(&columns, None),
+                options: Vec::new(),
                 columns,
                 include: Vec::new(),
                 version: None,

@@ -11,8 +11,7 @@ use super::query_layer::{INFORMATION_SCHEMA, SystemView};
 use crate::objects::view::{ViewDefinition, ViewInfo};
 use crate::stored_expr;
 
-/// The built-in views, cached by view OID and schema OID. They are the same in all databases, and a replica would otherwise
-/// rebuild them at every catalog change.
+/// The built-in views, cached by view OID and schema OID. They are the same in all databases.
 static BUILTIN_VIEW_CACHE: Mutex<BTreeMap<(u32, u32), Arc<ViewInfo>>> = Mutex::new(BTreeMap::new());
 
 /// Adds the built-in views to a catalog snapshot that already has the system tables. A user-defined schema named

@@ -1,12 +1,14 @@
 //! Finds the objects that a statement changed, for event triggers, by comparing the catalog before and after the statement.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
+use sextant_tables::txn::Transaction;
 use sextant_values::TypeCatalog;
 
-use super::model::{CatalogSnapshot, Relation};
+use super::model::{CatalogSnapshot, Change, Relation};
 use crate::lookup::NameResolver;
-use crate::{TEMP_SCHEMA_PREFIX, quote_if_needed, signature, system_tables};
+use crate::{Catalog, Overlay, TEMP_SCHEMA_PREFIX, quote_if_needed, signature, system_tables};
 
 /// The DDL event for which an event trigger fires.
 #[derive(Debug, Default)]
@@ -61,16 +63,42 @@ fn is_same(one: &Relation, other: &Relation) -> bool {
     }
 }
 
+impl Catalog {
+    /// Returns the OIDs of the objects that a transaction's catalog changes at index `first` and later concern. `before` is the
+    /// snapshot that precedes those changes.
+    pub fn changed_oids(&self, txn: &Transaction, first: usize, before: &CatalogSnapshot) -> BTreeSet<u32> {
+        let changes = txn.attached::<Overlay>().and_then(|overlay| overlay.changes.get(first..));
+        let oid = |change: &Change| match change {
+            Change::PutNamespace(_, oid) => Some(*oid),
+            Change::RemoveNamespace(name) => before.namespace(name),
+            other => Some(other.subject()),
+        };
+        changes.unwrap_or_default().iter().filter_map(oid).collect()
+    }
+}
+
 impl CatalogSnapshot {
     /// Returns the objects in this snapshot that are missing or different in `other`. The flag is true for missing ones.
     pub fn objects_changed_from(&self, other: &CatalogSnapshot) -> Vec<(bool, EventObject)> {
+        let oids = self.namespaces().map(|(_, oid)| oid).chain(self.relations().map(Relation::oid));
+        let oids = oids.chain(self.types().map(|info| info.oid)).chain(self.routines().map(|one| one.oid));
+        self.objects_changed_among(other, &oids.chain(self.triggers().map(|one| one.oid)).collect())
+    }
+
+    /// Like [`CatalogSnapshot::objects_changed_from`], but considers only the objects with the given OIDs.
+    pub fn objects_changed_among(
+        &self,
+        other: &CatalogSnapshot,
+        oids: &BTreeSet<u32>,
+    ) -> Vec<(bool, EventObject)> {
         let schema = |oid: u32| self.namespace_name(oid).unwrap_or_default().to_owned();
         let mut found = Vec::new();
-        for (name, oid) in self.namespaces().filter(|(_, oid)| other.namespace_name(*oid).is_none()) {
+        let schemas = oids.iter().filter_map(|oid| Some((self.namespace_name(*oid)?, *oid)));
+        for (name, oid) in schemas.filter(|(_, oid)| other.namespace_name(*oid).is_none()) {
             let place = (system_tables::PG_NAMESPACE.oid, oid, 0);
             found.push((true, EventObject::new(place, "schema", vec![name.to_owned()])));
         }
-        for relation in self.relations() {
+        for relation in oids.iter().filter_map(|oid| self.relation(*oid)) {
             let (namespace, name) = relation.name();
             let place = (system_tables::PG_CLASS.oid, relation.oid(), 0);
             let whole =
@@ -89,7 +117,7 @@ impl CatalogSnapshot {
                 }
             }
         }
-        for info in self.types() {
+        for info in oids.iter().filter_map(|oid| self.type_info(*oid)) {
             let known = other.type_info(info.oid);
             if known.is_none_or(|known| !Arc::ptr_eq(known, info)) {
                 let kind = if info.domain().is_some() { "domain" } else { "type" };
@@ -99,7 +127,7 @@ impl CatalogSnapshot {
             }
         }
         let names = NameResolver::new(Some(self), &[]);
-        for routine in self.routines() {
+        for routine in oids.iter().filter_map(|oid| self.routine(*oid)) {
             let known = other.routine(routine.oid);
             if known.is_none_or(|known| !Arc::ptr_eq(known, routine)) {
                 let place = (system_tables::PG_PROC.oid, routine.oid, 0);
@@ -111,8 +139,8 @@ impl CatalogSnapshot {
                 found.push((known.is_none(), EventObject { identity, args, ..object }));
             }
         }
-        for trigger in self.triggers() {
-            let known = other.triggers().find(|known| known.oid == trigger.oid);
+        for trigger in oids.iter().filter_map(|oid| self.trigger(*oid)) {
+            let known = other.trigger(trigger.oid);
             if known.is_none_or(|known| !Arc::ptr_eq(known, trigger))
                 && let Some(on) = self.relation(trigger.relation)
             {

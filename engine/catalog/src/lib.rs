@@ -5,7 +5,7 @@
 //! an overlay, which is published at commit, before its locks are released.
 //!
 //! Invariants: a transaction that changes a relation holds an AccessExclusive lock on it until the transaction ends. A statement
-//! that uses a relation locks it first, and then checks that the snapshot it was planned with is still current.
+//! that uses a relation locks it first, and then checks that its plan holds in the current snapshot ([`PlanValidity`]).
 
 mod bootstrap;
 mod broken;
@@ -14,6 +14,7 @@ mod cache_slot;
 mod change;
 mod copy;
 pub mod deferred;
+mod dependency;
 mod deprecated;
 mod event;
 pub mod identifiers;
@@ -34,6 +35,7 @@ mod replica;
 pub mod replication;
 mod row_batch;
 mod shared;
+mod snapshot;
 pub mod stored;
 pub mod stored_expr;
 pub mod system_tables;
@@ -46,9 +48,11 @@ use std::sync::{Arc, OnceLock};
 pub use broken::{BrokenDefinition, DefinitionId};
 pub use cache_slot::CacheSlot;
 pub use change::{NewColumn, NewForeignKey, NewIndex, NewSequence, NewTable, is_template, routines, rows};
+pub use dependency::{Deletion, Dependency, DependencyKind, ObjectId, ObjectIdentity, default_oid};
 pub use event::{CatalogEvent, EventObject};
 pub use identifiers::{quote_if_needed, search_path};
 pub use limits::STACK_BYTES;
+use load::StoredCatalog;
 pub use lookup::{
     EXPANDARRAY_ROW_TYPE, NameResolver, TEMP_SCHEMA_PREFIX, is_temporary, row_shape, signature,
 };
@@ -75,14 +79,17 @@ pub use objects::extended_statistics::{ExtendedStatistics, PG_STATISTIC_EXT};
 pub use objects::extension::{EXTENSIONS, Extension, PG_EXTENSION, PLPGSQL};
 pub use objects::firing::{TRIGGER_FIRES_ON_ORIGIN, is_enabled_state_entry, should_fire};
 pub use objects::index::{IndexColumn, IndexInfo, KeySource};
+pub use objects::index_clauses::KeyClauses;
 pub use objects::index_expr::IndexExpr;
 pub use objects::inverted::{OVERSIZED_VALUE_KEY, inverted_key};
 pub use objects::large_objects::large_object_tables;
 pub use objects::operator::OperatorInfo;
+pub use objects::operator_class::OperatorClass;
 pub use objects::policy::{
     PolicyCommand, PolicyCondition, PolicyInfo, RowSecurity, condition_text,
     new_policy_condition as policy_condition, parse_policy_condition,
 };
+pub use objects::property::{Property, is_property_entry};
 pub use objects::routine::{DeclaredType, Language, Parameter, ParameterMode, RoutineBody, RoutineInfo};
 pub use objects::rule::RuleInfo;
 pub use objects::sequence::Sequences;
@@ -93,7 +100,7 @@ pub use objects::table_statistics::{
 pub use objects::trigger::{TriggerEventSet, TriggerFiringTime, TriggerInfo};
 pub use objects::types::{TypeInfo, TypeKind};
 pub use objects::view::{MaterializedViewState, ViewDefinition, ViewInfo, ViewReference};
-use parking_lot::RwLock;
+use parking_lot::{Mutex, RwLock};
 pub use partition::bound::UnreadableBound;
 pub use partition::hash::{fold_int8_for_hash, hash_seeded};
 pub use partition::indexes::matches_parent_index;
@@ -114,9 +121,11 @@ pub use replica::recovery_conflict;
 pub use replication::{FollowerState, ReceiverState, Replication};
 pub use row_batch::{RetainProgress, RowBatch};
 use sextant_redo::Lsn;
-use sextant_tables::txn::{Transaction, TransactionAttachment, TransactionSystem, TxnError};
+use sextant_tables::txn::{Transaction, TransactionSystem, TxnError};
 use sextant_values::SqlResult;
 use shared::SharedCatalog;
+pub use snapshot::{LookupRecorder, PlanValidity};
+use snapshot::{Overlay, RecentCommits};
 
 /// The catalog of one database.
 pub struct Catalog {
@@ -137,16 +146,7 @@ struct State {
     /// The commit LSN of the latest catalog change.
     lsn: AtomicU64,
     committed: RwLock<Arc<CatalogSnapshot>>,
-}
-
-/// A transaction's uncommitted catalog changes.
-struct Overlay {
-    state: Arc<State>,
-    joint: Arc<SharedCatalog>,
-    changes: Vec<Change>,
-    /// The committed version on which `view` is based.
-    base: u64,
-    view: Arc<CatalogSnapshot>,
+    recent: Mutex<RecentCommits>,
 }
 
 /// The source of catalog versions. They are unique across all databases of the process, so a session that switches databases never
@@ -157,31 +157,6 @@ fn fresh_version() -> u64 {
     NEXT_VERSION.fetch_add(1, Ordering::Relaxed)
 }
 
-impl TransactionAttachment for Overlay {
-    fn changes_catalog(&self) -> bool {
-        !self.changes.is_empty()
-    }
-
-    /// Publishes the changes. This runs before the transaction's locks are released, so no session can use a changed relation with
-    /// its old definition.
-    fn committed(&mut self, lsn: Lsn) {
-        self.joint.publish(&self.state, &self.changes, lsn);
-    }
-
-    fn mark(&self) -> usize {
-        self.changes.len()
-    }
-
-    fn rollback_to(&mut self, mark: usize) {
-        if mark < self.changes.len() {
-            self.changes.truncate(mark);
-            let committed = self.state.committed.read().clone();
-            self.base = committed.version;
-            self.rebuild(&committed);
-        }
-    }
-}
-
 impl Catalog {
     /// Opens the catalog, creating it first in a new volume.
     pub async fn open(
@@ -189,11 +164,11 @@ impl Catalog {
         query_layer: &'static dyn QueryLayer,
     ) -> SqlResult<Catalog> {
         let root = bootstrap::ensure(&system).await?;
-        let (mut view, mut next_oid) = load::load(&system, root, None, query_layer).await?;
-        if bootstrap::add_missing_system_objects(&system, &view).await? {
-            (view, next_oid) = load::load(&system, root, None, query_layer).await?;
+        let mut stored = StoredCatalog::load(&system, root, None, query_layer).await?;
+        if bootstrap::add_missing_system_objects(&system, &stored.view).await? {
+            stored = StoredCatalog::load(&system, root, None, query_layer).await?;
         }
-        Catalog::with(system, view, next_oid, SharedCatalog::new(None)).await
+        Catalog::with(system, stored, SharedCatalog::new(None)).await
     }
 
     /// Opens the catalog of another database of the volume.
@@ -203,28 +178,29 @@ impl Catalog {
         database: &DatabaseInfo,
     ) -> SqlResult<Catalog> {
         let (root, query_layer) = (database.catalog, self.view(None).query_layer()?);
-        let (mut view, mut next_oid) = load::load(&system, root, None, query_layer).await?;
-        if !self.is_replica() && bootstrap::add_missing_system_objects(&system, &view).await? {
-            (view, next_oid) = load::load(&system, root, None, query_layer).await?;
+        let mut stored = StoredCatalog::load(&system, root, None, query_layer).await?;
+        if !self.is_replica() && bootstrap::add_missing_system_objects(&system, &stored.view).await? {
+            stored = StoredCatalog::load(&system, root, None, query_layer).await?;
         }
-        Catalog::with(system, view, next_oid, self.shared.clone()).await
+        Catalog::with(system, stored, self.shared.clone()).await
     }
 
     async fn with(
         system: Arc<TransactionSystem>,
-        view: CatalogSnapshot,
-        next_oid: u32,
+        stored: StoredCatalog,
         joint: Arc<SharedCatalog>,
     ) -> SqlResult<Catalog> {
-        let mut view = builtin::add(view)?;
+        let (view, next_oid) = (stored.view.clone(), stored.next_oid);
+        // Only a replica loads again, so a writer does not keep the locations of the rows.
+        joint.followed.lock().extend(joint.visibility_lock.is_some().then_some((stored.root, stored)));
         let own = view.database(view.current_database_oid()).map(|database| database.sequences);
         let sequences = Sequences::open(system.shared_pool(), own).await?;
         system.set_database_oid(view.current_database_oid());
-        view.version = fresh_version();
         let state = Arc::new(State {
             version: AtomicU64::new(view.version),
             lsn: AtomicU64::new(0),
-            committed: RwLock::new(Arc::new(view)),
+            committed: RwLock::new(view),
+            recent: Mutex::default(),
         });
         joint.register(&state, next_oid);
         let (others, has_objects) = (OnceLock::new(), AtomicBool::new(false));
@@ -241,34 +217,38 @@ impl Catalog {
     /// Returns the catalog snapshot that `txn` sees: the latest committed state plus its own changes.
     #[must_use]
     pub fn view(&self, txn: Option<&mut Transaction>) -> Arc<CatalogSnapshot> {
-        if let Some(kept) = txn.as_ref().and_then(|t| t.attached::<replica::PinnedCatalog>()) {
-            return kept.0.clone();
-        }
-        let overlay = txn.and_then(|t| t.attached_mut::<Overlay>());
-        let Some(overlay) = overlay else {
-            return self.state.committed.read().clone();
-        };
-        let committed = self.state.committed.read().clone();
-        if overlay.base != committed.version {
-            overlay.base = committed.version;
-            overlay.rebuild(&committed);
-        }
-        overlay.view.clone()
+        self.view_of(txn.as_deref())
     }
 
-    /// Returns the version of [`Catalog::view`] without building the snapshot. Returns 0, which matches no plan, if the snapshot
-    /// would have to be rebuilt.
+    /// Like [`Catalog::view`], for a caller that has only a shared reference to the transaction.
+    #[must_use]
+    pub fn view_of(&self, txn: Option<&Transaction>) -> Arc<CatalogSnapshot> {
+        if let Some(pinned) = txn.and_then(Transaction::attached::<replica::PinnedCatalog>) {
+            return pinned.0.clone();
+        }
+        match txn.and_then(Transaction::attached::<Overlay>) {
+            Some(overlay) => overlay.read(Arc::clone),
+            None => self.state.committed.read().clone(),
+        }
+    }
+
+    /// Returns the version of [`Catalog::view`]. This takes no shared lock unless the transaction has changed the catalog.
     #[must_use]
     pub fn version(&self, txn: Option<&Transaction>) -> u64 {
-        if let Some(kept) = txn.and_then(|t| t.attached::<replica::PinnedCatalog>()) {
-            return kept.0.version;
+        if let Some(pinned) = txn.and_then(Transaction::attached::<replica::PinnedCatalog>) {
+            return pinned.0.version;
         }
-        let committed = self.state.version.load(Ordering::Acquire);
-        match txn.and_then(|t| t.attached::<Overlay>()) {
-            None => committed,
-            Some(overlay) if overlay.base == committed => overlay.view.version,
-            Some(_) => 0,
+        match txn.and_then(Transaction::attached::<Overlay>) {
+            Some(overlay) => overlay.read(|view| view.version),
+            None => self.state.version.load(Ordering::Acquire),
         }
+    }
+
+    /// Returns the number of changes applied, objects listed by scans, and stored rows read since the catalog was opened. Tests use
+    /// it to check that an operation costs the same in a small and a large catalog.
+    #[must_use]
+    pub fn work_count(&self) -> u64 {
+        self.state.committed.read().work.load(Ordering::Relaxed)
     }
 
     /// Waits until the latest catalog change is durable. A crash then cannot undo what a statement shows, and a later snapshot
@@ -302,32 +282,11 @@ impl Catalog {
 
     fn change(&self, txn: &mut Transaction, change: Change) {
         if txn.attached::<Overlay>().is_none() {
-            let committed = self.state.committed.read().clone();
-            txn.attach(Box::new(Overlay {
-                state: self.state.clone(),
-                joint: self.shared.clone(),
-                changes: Vec::new(),
-                base: committed.version,
-                view: committed,
-            }));
+            txn.attach(Box::new(Overlay::new(&self.state, &self.shared)));
         }
-        let committed = self.state.committed.read().clone();
         if let Some(overlay) = txn.attached_mut::<Overlay>() {
-            overlay.changes.push(change);
-            overlay.base = committed.version;
-            overlay.rebuild(&committed);
+            overlay.push(change);
         }
-    }
-}
-
-impl Overlay {
-    fn rebuild(&mut self, committed: &CatalogSnapshot) {
-        let mut view = committed.clone();
-        for change in &self.changes {
-            view.apply(change);
-        }
-        view.version = fresh_version();
-        self.view = Arc::new(view);
     }
 }
 

@@ -12,8 +12,8 @@ use sextant_values::{
 };
 
 use super::{
-    AclItem, BOOTSTRAP_SUPERUSER_OID, CatalogSnapshot, DeclaredType, PG_CATALOG, PrivilegeSet, Relation,
-    RoutineInfo, TableInfo,
+    AclItem, BOOTSTRAP_SUPERUSER_OID, CatalogSnapshot, DeclaredType, Extension, PG_CATALOG, PrivilegeSet,
+    Relation, RoutineInfo, TableInfo,
 };
 use crate::identifiers::{quote_if_needed, resolve_builtin_type, split_qualified_name};
 use crate::operators;
@@ -43,6 +43,11 @@ impl<'a> NameResolver<'a> {
         std::iter::once(PG_CATALOG).chain(self.path.iter().filter_map(|schema| view.namespace(schema)))
     }
 
+    /// Whether the search path includes a schema.
+    pub(crate) fn searches(&self, namespace: u32) -> bool {
+        self.view.is_some_and(|view| self.namespaces(view).any(|one| one == namespace))
+    }
+
     /// Returns the quoted name, schema-qualified unless the search path finds the object.
     fn shown(
         &self,
@@ -65,6 +70,25 @@ impl<'a> NameResolver<'a> {
         has: impl Fn(u32, &str) -> bool,
     ) -> bool {
         self.namespaces(view).find(|n| has(*n, name)) == Some(namespace)
+    }
+
+    /// Returns the quoted name of an extension's schema if the search path does not find the extension's members.
+    pub fn extension_qualifier(&self, extension: Option<&Extension>) -> Option<String> {
+        let view = self.view?;
+        let schema =
+            view.extension_schema(extension?).filter(|own| !self.namespaces(view).any(|one| one == *own))?;
+        view.namespace_name(schema).map(quote_if_needed)
+    }
+
+    /// Returns the name of a built-in object, qualified if it belongs to an extension that the search path does not find.
+    pub fn qualify_builtin(&self, extension: Option<&Extension>, name: &str) -> String {
+        self.extension_qualifier(extension)
+            .map_or_else(|| name.to_owned(), |schema| format!("{schema}.{name}"))
+    }
+
+    /// Qualifies the name or signature of a built-in function like [`NameResolver::qualify_builtin`].
+    fn qualify_function(&self, shown: &str) -> String {
+        self.qualify_builtin(shown.split('(').next().and_then(Extension::of_function_name), shown)
     }
 
     /// Whether a relation is visible in the search path. Returns `None` if the OID does not exist.
@@ -108,7 +132,7 @@ impl<'a> NameResolver<'a> {
 
     fn type_name(&self, view: &'a CatalogSnapshot, ty: SqlType) -> Option<String> {
         if SqlType::from_oid(ty.oid).is_some() {
-            return Some(ty.name().to_owned());
+            return Some(self.qualify_builtin(Extension::of_type(ty.oid), ty.name()));
         }
         if let Some(element) = ty.element() {
             return self.type_name(view, element).map(|name| name + "[]");
@@ -134,6 +158,12 @@ impl<'a> NameResolver<'a> {
             return Ok(ty.oid);
         }
         let bare = name.name.name();
+        if let Some((extension, schema)) =
+            Extension::of_type_name(bare).zip(name.name.schema().and_then(|schema| view.namespace(schema)))
+            && let Some(ty) = SqlType::from_name(bare).filter(|_| view.is_schema_of(extension, schema))
+        {
+            return Ok(crate::identifiers::apply_array_bounds(ty, name)?.oid);
+        }
         let in_schema = |n: u32, bare: &str| {
             // Each relation has a row type of the same name.
             let row = || {
@@ -200,7 +230,11 @@ impl<'a> NameResolver<'a> {
             Some(routine) => (routine.namespace, routine.name.as_str(), routine.input_oids()),
             None => {
                 let known = operators::by_oid(oid)?;
-                (PG_CATALOG, known.symbol, known.operand_types.iter().map(|side| side.oid).collect())
+                (
+                    view.builtin_schema(known.extension).unwrap_or(PG_CATALOG),
+                    known.symbol,
+                    known.operand_types.iter().map(|side| side.oid).collect(),
+                )
             }
         };
         // Without operand types, the bare symbol is enough only if it identifies a single operator.
@@ -242,9 +276,11 @@ impl<'a> NameResolver<'a> {
             }
         }
         let has = |sides: &[u32]| !signed || sides == wanted;
-        let systems = operators::all().iter().filter(|known| {
+        let systems = operators::all().iter().chain(operators::of_extensions()).filter(|known| {
             let sides: Vec<u32> = known.operand_types.iter().map(|side| side.oid).collect();
-            known.symbol == symbol && namespaces.contains(&PG_CATALOG) && has(&sides)
+            known.symbol == symbol
+                && view.builtin_schema(known.extension).is_some_and(|own| namespaces.contains(&own))
+                && has(&sides)
         });
         let made = view.routines_named(symbol).iter().filter(|one| {
             one.operator().is_some() && namespaces.contains(&one.namespace) && has(&one.input_oids())
@@ -371,7 +407,9 @@ impl TypeCatalog for NameResolver<'_> {
             oids::REGNAMESPACE => view.namespace_name(oid).map(quote_if_needed),
             oids::REGROLE => view.role(oid).map(|role| quote_if_needed(&role.name)),
             oids::REGCONFIG => Configuration::from_oid(oid).map(|of| of.name.to_owned()),
-            oids::REGDICTIONARY => dictionary_name(oid),
+            oids::REGDICTIONARY => {
+                dictionary_name(oid).map(|name| self.qualify_builtin(Extension::by_name(&name), &name))
+            }
             oids::REGOPER | oids::REGOPERATOR => self.operator_name(view, oid, ty.oid == oids::REGOPERATOR),
             oids::REGPROC | oids::REGPROCEDURE if view.routine(oid).is_some() => {
                 let routine = view.routine(oid)?;
@@ -383,8 +421,10 @@ impl TypeCatalog for NameResolver<'_> {
                     view.routines_named(name).iter().any(|other| other.namespace == n)
                 }))
             }
-            oids::REGPROC => view.query_layer?.function_name(oid),
-            oids::REGPROCEDURE => view.query_layer?.function_signature(oid),
+            oids::REGPROC => view.query_layer?.function_name(oid).map(|name| self.qualify_function(&name)),
+            oids::REGPROCEDURE => {
+                view.query_layer?.function_signature(oid).map(|name| self.qualify_function(&name))
+            }
             _ => None,
         }
     }
@@ -444,7 +484,17 @@ impl TypeCatalog for NameResolver<'_> {
                     return Ok(found);
                 }
                 let bare = name.split('(').next().unwrap_or(name).trim();
-                let bare = bare.strip_prefix("pg_catalog.").unwrap_or(bare);
+                let bare = match bare.rsplit_once('.') {
+                    Some(("pg_catalog", own)) => own,
+                    Some((schema, own))
+                        if Extension::of_function_name(own)
+                            .zip(view.namespace(schema.trim_matches('"')))
+                            .is_some_and(|(extension, schema)| view.is_schema_of(extension, schema)) =>
+                    {
+                        own
+                    }
+                    _ => bare,
+                };
                 let builtins = view.query_layer()?;
                 match (&builtins.functions_named(bare)[..], ty.oid) {
                     ([], _) => Err(no_function(name)),
@@ -454,7 +504,9 @@ impl TypeCatalog for NameResolver<'_> {
                         format!("more than one function named \"{name}\""),
                     )),
                     (several, _) => {
-                        let wanted: String = name.chars().filter(|c| !c.is_whitespace()).collect();
+                        let types = name.find('(').map_or("", |at| &name[at..]);
+                        let wanted: String =
+                            bare.chars().chain(types.chars()).filter(|c| !c.is_whitespace()).collect();
                         let is_wanted = |oid: &u32| {
                             builtins
                                 .function_signature(*oid)

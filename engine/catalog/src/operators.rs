@@ -2,13 +2,15 @@
 //!
 //! `operators.txt` has one line per operator: OID, symbol, left, right and result types, function, commutator, negator, and
 //! whether it supports merge (`m`) and hash (`h`) joins. The binder decides which operators exist, and resolves some of them
-//! without a table.
+//! without a table. `extension_operators.txt` has the operators of extensions in the same form, each followed by its extension.
 
 use std::collections::HashMap;
 use std::sync::LazyLock;
 
 use sextant_values::SqlType;
 use sextant_values::functions::resolve::{Callable, ResolvedCall, resolve};
+
+use crate::Extension;
 
 /// A built-in operator, parsed from one line of `operators.txt`.
 #[derive(Debug)]
@@ -23,6 +25,7 @@ pub struct Operator {
     pub negator: u32,
     pub merges: bool,
     pub hashes: bool,
+    pub extension: Option<&'static Extension>,
 }
 
 impl Callable for Operator {
@@ -46,6 +49,9 @@ impl Callable for Operator {
 /// The listed operators whose types are all supported.
 static ALL: LazyLock<Vec<Operator>> =
     LazyLock::new(|| include_str!("operators.txt").lines().filter_map(read).collect());
+
+static OF_EXTENSIONS: LazyLock<Vec<Operator>> =
+    LazyLock::new(|| include_str!("extension_operators.txt").lines().filter_map(read).collect());
 
 static BY_FUNCTION: LazyLock<HashMap<&'static str, Vec<&'static Operator>>> = LazyLock::new(|| {
     let mut by_function: HashMap<_, Vec<_>> = HashMap::new();
@@ -73,6 +79,7 @@ fn read(line: &'static str) -> Option<Operator> {
         negator,
         merges,
         hashes,
+        extension: words.next().and_then(Extension::by_name),
     })
 }
 
@@ -81,9 +88,33 @@ pub fn all() -> &'static [Operator] {
     &ALL
 }
 
-/// Looks up a built-in operator by OID.
-pub(crate) fn by_oid(oid: u32) -> Option<&'static Operator> {
-    ALL.binary_search_by_key(&oid, |operator| operator.oid).ok().map(|n| &ALL[n])
+/// Returns the operators of all extensions, sorted by OID.
+pub fn of_extensions() -> &'static [Operator] {
+    &OF_EXTENSIONS
+}
+
+/// Resolves an operator among those of the extensions.
+pub fn resolve_in_extensions(symbol: &str, given: &[SqlType]) -> Option<&'static Operator> {
+    let named =
+        OF_EXTENSIONS.iter().filter(|operator| operator.symbol == symbol && operator.may_apply_to(given));
+    resolve(named, given).ok().map(|found| found.function)
+}
+
+impl Operator {
+    /// Whether the operator is a candidate for these operands. One for an extension's type needs an operand of that type.
+    pub fn may_apply_to(&self, given: &[SqlType]) -> bool {
+        self.extension
+            .and_then(Extension::own_type)
+            .is_none_or(|own| given.iter().any(|ty| ty.oid == own.oid))
+    }
+}
+
+/// Looks up a built-in operator or an operator of an extension by OID.
+pub fn by_oid(oid: u32) -> Option<&'static Operator> {
+    let find = |all: &'static [Operator]| {
+        all.binary_search_by_key(&oid, |operator| operator.oid).ok().map(|n| &all[n])
+    };
+    find(&ALL).or_else(|| find(&OF_EXTENSIONS))
 }
 
 /// Looks up the built-in operator with exactly this symbol and these operand types.

@@ -77,6 +77,9 @@ pub trait QueryLayer: Debug + Sync {
 
     /// Returns the OIDs of the built-in functions with this name.
     fn functions_named(&self, name: &str) -> Vec<u32>;
+
+    /// Returns the OIDs of the built-in functions that belong to an extension.
+    fn functions_of(&self, extension: &crate::Extension) -> Vec<u32>;
 }
 
 impl CatalogSnapshot {

@@ -7,12 +7,11 @@ use std::sync::atomic::Ordering;
 
 use sextant_tables::table::RowId;
 use sextant_tables::txn::{LockWait, RowLock, Transaction};
-use sextant_values::types::{ARRAY_TYPE_OID_OFFSET, ROW_TYPE_OID_OFFSET};
-use sextant_values::{Datum, SqlError, SqlResult, SqlType, sqlstate};
+use sextant_values::{Datum, SqlError, SqlResult, sqlstate};
 
-use super::model::{CatalogSnapshot, Change, ColumnInfo, FIRST_USER_OID, Relation, TableInfo};
-use super::{Catalog, Overlay, RoutineInfo, TypeInfo, TypeKind, ViewDefinition, stored};
-use crate::objects::event_trigger::PG_EVENT_TRIGGER;
+use super::model::{CatalogSnapshot, Change, FIRST_USER_OID, Relation, TableInfo};
+use super::{Catalog, EXTENSIONS, Overlay, stored};
+use crate::dependency::changed_definition;
 use crate::privileges::acl::Acl;
 use crate::privileges::ownership::OwnershipChange;
 use crate::privileges::role::RoleChange;
@@ -50,7 +49,7 @@ pub(super) async fn lock_unchanged(
 /// A catalog object that other objects can depend on.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum DependencyTarget {
-    /// A schema, relation, type, routine or collation of this database. OIDs are unique across these kinds.
+    /// A schema, relation, type, routine, collation or extension of this database. OIDs are unique across these kinds.
     Local(u32),
     /// A role, which all databases share.
     Role(u32),
@@ -89,25 +88,21 @@ impl Catalog {
         let changes = txn.attached::<Overlay>().and_then(|overlay| overlay.changes.get(first..));
         let (mut new, mut made) = (BTreeSet::new(), BTreeSet::new());
         for change in changes.unwrap_or_default() {
-            let mut old = References::default();
-            match change {
-                Change::Put(relation) => {
-                    made.insert(relation.oid());
-                    before.relation(relation.oid()).into_iter().for_each(|was| old.relation(was));
-                }
-                Change::PutType(info) => {
-                    made.insert(info.oid);
-                    before.type_info(info.oid).into_iter().for_each(|was| old.of_type(was));
-                }
-                Change::PutRoutine(routine) => {
-                    before.routine(routine.oid).into_iter().for_each(|was| old.routine(was));
-                }
-                _ => concerned.removed.extend(removed_by(change, before)),
+            concerned.removed.extend(removed_by(change, before));
+            new.extend(roles_and_targets(change));
+            let Some(definition) = changed_definition(change) else { continue };
+            if matches!(change, Change::Put(_) | Change::PutType(_)) {
+                made.insert(definition.base_oid());
             }
-            let mut references = References::default();
-            references.change(change, before);
-            new.extend(references.0.difference(&old.0).filter(|oid| !made.contains(*oid)));
+            let old = before.dependencies.mentioned_by(definition);
+            new.extend(
+                now.dependencies
+                    .mentioned_by(definition)
+                    .iter()
+                    .filter(|oid| old.binary_search(oid).is_err()),
+            );
         }
+        new.retain(|oid| !made.contains(oid));
         let needed = new.into_iter().filter_map(|oid| before.object(oid).or_else(|| now.object(oid)));
         concerned.needed = needed.filter(|object| !concerned.removed.contains(object)).collect();
         concerned
@@ -118,10 +113,7 @@ impl Catalog {
     /// may use them.
     pub fn with_newest_types(&self, txn: &Transaction, table: &TableInfo) -> Option<Arc<TableInfo>> {
         table.columns.iter().find(|column| column.declared.is_some())?;
-        let mut view = self.view(None);
-        if let Some(overlay) = txn.attached::<Overlay>() {
-            overlay.changes.iter().for_each(|change| Arc::make_mut(&mut view).apply(change));
-        }
+        let view = self.view_of(Some(txn));
         let now = view.table(table.oid).filter(|now| !std::ptr::eq(&***now, table))?;
         (now.store.tree == table.store.tree && now.columns.len() == table.columns.len()).then(|| now.clone())
     }
@@ -176,6 +168,7 @@ impl CatalogSnapshot {
                     || self.routine(oid).is_some()
                     || self.namespace_name(oid).is_some()
                     || self.collation_name(oid).is_some()
+                    || EXTENSIONS.iter().any(|one| one.oid == oid && self.extension_schema(one).is_some())
             }
         }
     }
@@ -193,119 +186,24 @@ fn removed_by(change: &Change, before: &CatalogSnapshot) -> Option<DependencyTar
     }
 }
 
-/// The numbers in a definition that may be OIDs of other objects.
-#[derive(Default)]
-struct References(BTreeSet<u32>);
-
-impl References {
-    /// Adds an OID. An array type stands for its element type, and a row type for its relation.
-    fn add(&mut self, oid: u32) {
-        let oid = oid.checked_sub(ARRAY_TYPE_OID_OFFSET).unwrap_or(oid);
-        self.0.insert(oid.checked_sub(ROW_TYPE_OID_OFFSET).unwrap_or(oid));
-    }
-
-    fn change(&mut self, change: &Change, view: &CatalogSnapshot) {
-        match change {
-            Change::Put(relation) => self.relation(relation),
-            Change::PutType(info) => self.of_type(info),
-            Change::PutRoutine(routine) => self.routine(routine),
-            Change::PutTrigger(trigger) => {
-                self.add(trigger.routine);
-                trigger.condition.iter().for_each(|text| self.text(text));
-            }
-            Change::PutPolicy(policy) => {
-                self.0.extend(&policy.roles);
-                policy.conditions().for_each(|condition| self.definition(&condition.definition));
-            }
-            // Collations, extensions and event triggers are stored in the catalog as comment entries. For collations and
-            // extensions, the sub-object number holds the schema's OID.
-            Change::Comment((class, oid, part), Some(text)) => {
-                self.0.extend([*oid, part.cast_unsigned()]);
-                if *class == PG_EVENT_TRIGGER {
-                    self.0.extend(text.split(|c: char| !c.is_ascii_digit()).flat_map(str::parse::<u32>));
-                }
-            }
-            Change::Ownership(OwnershipChange::Object((_, oid, _), owner, acl))
-                if *owner != 0 || acl.is_some() =>
-            {
-                self.0.extend([oid, owner]);
-                self.acl(acl.as_deref(), view);
-            }
-            Change::Ownership(OwnershipChange::Default((role, schema, _), Some(acl))) => {
-                self.0.extend([role, schema]);
-                self.acl(Some(acl), view);
-            }
-            Change::Role(RoleChange::Grant(membership)) => {
-                self.0.extend([membership.role, membership.member])
-            }
-            _ => {}
+/// Returns the OIDs that a change needs outside the dependency graph: roles, and the object of a comment or privilege.
+fn roles_and_targets(change: &Change) -> Vec<u32> {
+    let with_grantees = |own: [u32; 2], acl: Option<&Acl>| {
+        let roles = acl.into_iter().flat_map(|acl| &acl.0).flat_map(|item| [item.grantee, item.grantor]);
+        own.into_iter().chain(roles).collect()
+    };
+    match change {
+        Change::PutPolicy(policy) => policy.roles.clone(),
+        Change::Comment((_, oid, _), Some(_)) => vec![*oid],
+        Change::Ownership(OwnershipChange::Object((_, oid, _), owner, acl))
+            if *owner != 0 || acl.is_some() =>
+        {
+            with_grantees([*oid, *owner], acl.as_deref())
         }
-    }
-
-    fn acl(&mut self, acl: Option<&Acl>, view: &CatalogSnapshot) {
-        let Some(acl) = acl else { return };
-        self.0.extend(view.roles().map(|role| role.oid).filter(|role| acl.mentions_role(*role)));
-    }
-
-    fn relation(&mut self, relation: &Relation) {
-        relation.columns().iter().for_each(|column| self.column(column));
-        relation.view_definition().into_iter().for_each(|definition| self.definition(definition));
-        match relation {
-            // An index is covered by the lock on its table.
-            Relation::Index(_) => return,
-            Relation::Table(table) => {
-                self.add(table.of_type);
-                table.expression_texts().for_each(|text| self.text(text));
-                let keys = table.partitioning.iter().flat_map(|by| &by.keys);
-                keys.filter_map(|key| key.expression()).for_each(|formula| self.text(formula.text()));
-            }
-            Relation::Sequence(sequence) => self.0.extend(sequence.owner.map(|(table, _)| table)),
-            Relation::View(_) => {}
+        Change::Ownership(OwnershipChange::Default((role, schema, _), Some(acl))) => {
+            with_grantees([*role, *schema], Some(acl))
         }
-        self.add(relation.name().0);
-    }
-
-    fn column(&mut self, column: &ColumnInfo) {
-        self.ty(column.ty);
-        column.declared.iter().for_each(|declared| self.add(declared.oid));
-        column.default.iter().for_each(|text| self.text(text));
-    }
-
-    fn ty(&mut self, ty: SqlType) {
-        self.add(ty.oid);
-        self.0.insert(ty.collation.oid);
-    }
-
-    fn of_type(&mut self, info: &TypeInfo) {
-        self.add(info.namespace);
-        match &info.kind {
-            TypeKind::Enum(_) => {}
-            TypeKind::Domain(domain) => {
-                self.ty(domain.base);
-                domain.below.iter().for_each(|below| self.add(below.oid));
-                domain.expression_texts().for_each(|text| self.text(text));
-            }
-            TypeKind::Composite(fields) => fields.iter().for_each(|field| self.column(field)),
-        }
-    }
-
-    fn routine(&mut self, routine: &RoutineInfo) {
-        self.add(routine.namespace);
-        let states = routine.aggregate().into_iter().flat_map(|of| of.modes()).map(|steps| steps.state);
-        for declared in routine.parameters.iter().map(|one| one.of).chain([routine.result]).chain(states) {
-            self.add(declared.oid);
-        }
-        routine.expression_texts().for_each(|text| self.text(text));
-    }
-
-    fn definition(&mut self, definition: &ViewDefinition) {
-        definition.references().iter().for_each(|meant| self.add(meant.oid));
-    }
-
-    /// Stored SQL names objects as `pg_proc."16400"`, `"pg_class.16400"` and `nextval('16400')`.
-    fn text(&mut self, text: &str) {
-        for quoted in text.split(['"', '\'']) {
-            quoted.trim_start_matches("pg_class.").parse().into_iter().for_each(|oid| self.add(oid));
-        }
+        Change::Role(RoleChange::Grant(membership)) => vec![membership.role, membership.member],
+        _ => Vec::new(),
     }
 }

@@ -1,9 +1,10 @@
-//! The catalog of a read replica, which is reloaded whenever the writer has changed it.
+//! The catalog of a read replica, which loads the objects that the writer has changed.
 //!
 //! Invariant: a statement's data snapshot and catalog snapshot are from the same moment. A replica has no relation locks that hold
 //! back the writer's changes, so both advance together under the `visibility_lock` lock. A transaction that keeps its data snapshot also
 //! keeps its catalog snapshot.
 
+use std::collections::HashMap;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
@@ -13,7 +14,8 @@ use sextant_tables::txn::{Transaction, TransactionAttachment, TransactionSystem}
 use sextant_values::{SqlError, SqlResult, sqlstate};
 
 use super::query_layer::QueryLayer;
-use super::{Catalog, CatalogSnapshot, bootstrap, builtin, load};
+use super::{Catalog, CatalogSnapshot, bootstrap};
+use crate::load::StoredCatalog;
 use crate::shared::SharedCatalog;
 
 /// The catalog snapshot of a transaction that uses one data snapshot throughout.
@@ -37,48 +39,63 @@ impl Catalog {
         query_layer: &'static dyn QueryLayer,
     ) -> SqlResult<Catalog> {
         let root = bootstrap::ensure(&system).await?;
-        let (view, next_oid) = load::load(&system, root, Some(at), query_layer).await?;
-        Catalog::with(system, view, next_oid, SharedCatalog::new(Some(RwLock::default()))).await
+        let stored = StoredCatalog::load(&system, root, Some(at), query_layer).await?;
+        Catalog::with(system, stored, SharedCatalog::new(Some(RwLock::default()))).await
     }
 
-    /// Reloads this catalog and those of the other open databases as of LSN `at`. The callback `show` runs while the new catalogs
-    /// are being published, and must advance the replica's visible LSN.
+    /// Advances this catalog and those of the other open databases to LSN `at`, loading only the objects whose rows have changed.
+    /// The callback `show` runs while the new catalogs are being published, and must advance the replica's visible LSN.
     pub async fn reload_at(&self, others: &[&Catalog], at: Lsn, show: impl FnOnce() + Send) -> SqlResult<()> {
+        // A stored catalog that fails to advance, or whose database is gone, is not put back.
+        let mut advanced = HashMap::new();
         let root = bootstrap::ensure(&self.system).await?;
-        let (newest, _) = load::load(&self.system, root, Some(at), self.view(None).query_layer()?).await?;
-        let mut read = Vec::with_capacity(others.len() + 1);
+        let newest = self.advance_stored(root, at, &mut advanced).await?;
+        let mut views = Vec::with_capacity(others.len() + 1);
         for catalog in others.iter().chain([&self]) {
-            read.push((*catalog, catalog.as_of(at, root, &newest).await?));
+            let view = match newest.database(catalog.view(None).current_database_oid()) {
+                // A dropped database keeps its last catalog, with only the shared objects updated.
+                None if newest.has_database_list() => {
+                    let mut view = CatalogSnapshot::clone(&catalog.view(None));
+                    view.copy_shared_from(&newest);
+                    view.version = super::fresh_version();
+                    Arc::new(view)
+                }
+                Some(database) if database.catalog != root => {
+                    catalog.advance_stored(database.catalog, at, &mut advanced).await?
+                }
+                _ => newest.clone(),
+            };
+            views.push((*catalog, view));
         }
+        let _gone = std::mem::replace(&mut *self.shared.followed.lock(), advanced);
         let _both = self.shared.visibility_lock.as_ref().map(RwLock::write);
         // Clear the page cache's B+tree leaf hints, because they may point into dropped trees. A statement that still reads such a
         // tree has an older snapshot, for which the tree was retained.
         self.system.pool().clear_leaf_hints();
-        for (catalog, mut view) in read {
-            view.version = super::fresh_version();
+        for (catalog, view) in views {
             let version = view.version;
-            *catalog.state.committed.write() = Arc::new(view);
+            *catalog.state.committed.write() = view;
             catalog.state.version.store(version, Ordering::Release);
         }
         show();
         Ok(())
     }
 
-    /// Returns this database's catalog as of LSN `at`. `newest` is the catalog that was just loaded from root page `root`, and may
-    /// belong to another database. A dropped database keeps its last catalog, with only the shared objects updated.
-    async fn as_of(&self, at: Lsn, root: PageId, newest: &CatalogSnapshot) -> SqlResult<CatalogSnapshot> {
-        let own = self.view(None).current_database_oid();
-        match newest.database(own) {
-            None if newest.has_database_list() => {
-                let mut view = CatalogSnapshot::clone(&self.view(None));
-                view.copy_shared_from(newest);
-                Ok(view)
-            }
-            Some(database) if database.catalog != root => builtin::add(
-                load::load(&self.system, database.catalog, Some(at), newest.query_layer()?).await?.0,
-            ),
-            _ => builtin::add(newest.clone()),
-        }
+    /// Advances the stored catalog whose pg_class has the root page `root`, moves it to `advanced`, and returns its snapshot.
+    async fn advance_stored(
+        &self,
+        root: PageId,
+        at: Lsn,
+        advanced: &mut HashMap<PageId, StoredCatalog>,
+    ) -> SqlResult<Arc<CatalogSnapshot>> {
+        let known = self.shared.followed.lock().remove(&root);
+        let stored = match known {
+            Some(stored) => stored.advance(&self.system, at).await?,
+            None => StoredCatalog::load(&self.system, root, Some(at), self.view(None).query_layer()?).await?,
+        };
+        let view = stored.view.clone();
+        advanced.insert(root, stored);
+        Ok(view)
     }
 
     /// Whether this catalog belongs to a replica.

@@ -4,13 +4,15 @@
 //! Invariant: a catalog is registered before it can be used, and copies the shared objects from an already registered one, so it
 //! misses no commit.
 
+use std::collections::HashMap;
 use std::sync::atomic::{AtomicU32, Ordering};
 use std::sync::{Arc, Weak};
 
 use parking_lot::{Mutex, RwLock};
-use sextant_redo::Lsn;
+use sextant_redo::{Lsn, PageId};
 
 use super::State;
+use super::load::StoredCatalog;
 use super::model::{CatalogSnapshot, Change};
 
 /// The state shared by all open catalogs of a volume.
@@ -20,6 +22,8 @@ pub(super) struct SharedCatalog {
     open: Mutex<Vec<Weak<State>>>,
     /// On a replica, the lock held while the visible LSN and the catalogs advance together.
     pub(super) visibility_lock: Option<RwLock<()>>,
+    /// The stored catalogs that a replica follows, by the root page of their pg_class.
+    pub(super) followed: Mutex<HashMap<PageId, StoredCatalog>>,
 }
 
 impl SharedCatalog {
@@ -28,6 +32,7 @@ impl SharedCatalog {
             next_oid: AtomicU32::new(0),
             open: Mutex::default(),
             visibility_lock: pairing,
+            followed: Mutex::default(),
         })
     }
 
@@ -42,7 +47,10 @@ impl SharedCatalog {
         open.retain(|other| other.strong_count() > 0);
         if let Some(other) = open.iter().find_map(Weak::upgrade) {
             let mut committed = state.committed.write();
-            Arc::make_mut(&mut committed).copy_shared_from(&other.committed.read());
+            let view = Arc::make_mut(&mut committed);
+            view.copy_shared_from(&other.committed.read());
+            view.version = super::fresh_version();
+            state.version.store(view.version, Ordering::Release);
         }
         open.push(Arc::downgrade(state));
     }
@@ -73,11 +81,10 @@ impl SharedCatalog {
 impl State {
     fn publish<'a>(&self, changes: impl Iterator<Item = &'a Change>, lsn: Lsn) {
         let mut view = CatalogSnapshot::clone(&self.committed.read());
-        for change in changes {
-            view.apply(&change.as_committed());
-        }
-        view.version = super::fresh_version();
-        let version = view.version;
+        let changes: Vec<Change> = changes.map(Change::as_committed).collect();
+        changes.iter().for_each(|change| view.apply(change));
+        let version = super::fresh_version();
+        self.recent.lock().push(std::mem::replace(&mut view.version, version), version, changes);
         *self.committed.write() = Arc::new(view);
         self.lsn.fetch_max(lsn.0, Ordering::AcqRel);
         self.version.store(version, Ordering::Release);

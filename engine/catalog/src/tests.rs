@@ -59,6 +59,10 @@ impl QueryLayer for NoQueryLayer {
     fn functions_named(&self, _: &str) -> Vec<u32> {
         Vec::new()
     }
+
+    fn functions_of(&self, _: &crate::Extension) -> Vec<u32> {
+        Vec::new()
+    }
 }
 
 async fn open(store: Arc<dyn LogStore>) -> Catalog {
@@ -110,9 +114,11 @@ fn new_index(name: &str) -> NewIndex {
             order: KeyOrder::default(),
             class: None,
             recollated: false,
+            clauses: crate::KeyClauses::default(),
         }],
         include: Vec::new(),
         predicate: None,
+        options: Vec::new(),
     }
 }
 

@@ -40,6 +40,11 @@ impl ApplyNode {
         ApplyNode { apply, left, right, watch, batch, row: 0, running: None }
     }
 
+    /// See [`Node::hint_early_stop`].
+    pub(super) fn hint_early_stop(&mut self) {
+        self.left.hint_early_stop(false);
+    }
+
     pub(super) async fn next(&mut self, cx: &mut Cx<'_>) -> SqlResult<Option<RowBatch>> {
         let gives_left = self.apply.kind.outputs_left_only();
         let right_width = if gives_left { 0 } else { self.apply.right_width };

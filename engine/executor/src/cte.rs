@@ -1,4 +1,4 @@
-//! Scans of CTEs that are referenced more than once. Each CTE runs once, and only as far as its readers need. Its rows are cached
+//! Scans of CTEs that are not inlined. Each CTE runs once, and only as far as its readers need. Its rows are cached
 //! for the other readers, in memory up to `work_mem` and then in temporary files.
 
 use std::sync::Arc;
@@ -87,11 +87,18 @@ pub struct CteScanNode {
     read: usize,
     /// The reader of a spilled chunk, and the number of rows to skip because they were already read from memory.
     file: Option<(SpilledRowReader, usize)>,
+    /// Whether this reader may stop early and has not yet told the CTE's plan so.
+    has_hint: bool,
 }
 
 impl CteScanNode {
     pub(super) fn new(query: Arc<Cte>, args: Arc<Vec<Expr>>) -> CteScanNode {
-        CteScanNode { query, args, rows: None, part: 0, batch: 0, read: 0, file: None }
+        CteScanNode { query, args, rows: None, part: 0, batch: 0, read: 0, file: None, has_hint: false }
+    }
+
+    /// See [`Node::hint_early_stop`].
+    pub(super) fn hint_early_stop(&mut self) {
+        self.has_hint = true;
     }
 
     pub(super) async fn next(&mut self, cx: &mut Cx<'_>) -> SqlResult<Option<RowBatch>> {
@@ -118,7 +125,12 @@ impl CteScanNode {
                     self.read += batch.len();
                     return Ok(Some(batch));
                 }
-                Found::Source(source) => rows.read_on(source, cx).await?,
+                Found::Source(mut source) => {
+                    if std::mem::take(&mut self.has_hint) {
+                        source.hint_early_stop(false);
+                    }
+                    rows.read_on(source, cx).await?;
+                }
                 Found::End => return Ok(None),
                 Found::Stored(stored) => {
                     let (file, skip) = match &mut self.file {

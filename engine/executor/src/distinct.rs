@@ -29,6 +29,13 @@ pub struct DistinctNode {
 }
 
 impl DistinctNode {
+    /// See [`Node::hint_early_stop`].
+    pub(super) fn hint_early_stop(&mut self) {
+        if let Source::Node(input) = &mut self.source {
+            input.hint_early_stop(false);
+        }
+    }
+
     pub(super) fn new(input: Node, types: Arc<Vec<SqlType>>) -> DistinctNode {
         DistinctNode {
             source: Source::Node(Box::new(input)),

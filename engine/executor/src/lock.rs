@@ -62,6 +62,11 @@ impl LockRowsNode {
         LockRowsNode { input, plan, marks, found: VecDeque::new() }
     }
 
+    /// See [`Node::hint_early_stop`].
+    pub(super) fn hint_early_stop(&mut self) {
+        self.input.hint_early_stop(false);
+    }
+
     /// Returns one row at a time, so that a LIMIT above locks no more rows than it returns.
     pub(super) async fn next(&mut self, cx: &mut Cx<'_>) -> SqlResult<Option<RowBatch>> {
         loop {

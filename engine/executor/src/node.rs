@@ -7,8 +7,7 @@ use std::sync::Arc;
 use sextant_catalog::{RetainProgress, RowBatch};
 use sextant_query::bind::SortKey;
 use sextant_query::expr::{EvalCx, Expr};
-use sextant_query::plan::{Instrumentation, Plan, Pruning};
-use sextant_query::system::SystemRelation;
+use sextant_query::plan::{Instrumentation, Plan, Pruning, SystemScan};
 use sextant_tables::yielding;
 use sextant_tables::yielding::YieldCheck;
 use sextant_values::key::KeyOrder;
@@ -51,7 +50,7 @@ pub enum Node {
     Functions(Box<FunctionScanNode>),
     ProjectSet(Box<ProjectSetNode>),
     System {
-        relation: &'static SystemRelation,
+        scan: Arc<SystemScan>,
         rows: Option<std::vec::IntoIter<Vec<Datum>>>,
     },
     Filter(Box<Node>, Arc<Expr>),
@@ -93,6 +92,8 @@ pub struct Projection {
     /// The current input batch. `done` counts its projected rows.
     batch: RowBatch,
     done: usize,
+    /// Whether the consumer may stop early, so that later rows must neither have side effects nor raise errors yet.
+    is_on_demand: bool,
 }
 
 /// The executor node for LIMIT and OFFSET.
@@ -118,7 +119,7 @@ impl Node {
             Plan::One => Node::One(false),
             Plan::Scan(scan) => Node::Scan(Box::new(Scanner::new(scan.clone()))),
             Plan::Values(rows, width) => Node::Values { rows: rows.clone(), width: *width, at: 0 },
-            Plan::System(relation) => Node::System { relation, rows: None },
+            Plan::System(scan) => Node::System { scan: scan.clone(), rows: None },
             Plan::Functions(items, ordinality) => {
                 Node::Functions(Box::new(FunctionScanNode::new(items.clone(), *ordinality)))
             }
@@ -215,12 +216,22 @@ impl Node {
         self.hint_early_stop(true);
     }
 
-    /// Hints that the consumer will stop early, after one row if `is_one`. A filter with side effects is then not evaluated beyond
-    /// the last row consumed, so that `WHERE pg_try_advisory_lock(id) LIMIT 1` takes only one lock.
-    pub(super) fn hint_early_stop(&mut self, is_one: bool) {
+    /// Hints that the consumer will stop early, after one row if `is_one`. Expressions with side effects are then not evaluated
+    /// beyond the last row consumed, also inside CTEs, so that `WHERE pg_try_advisory_lock(id) LIMIT 1` takes only one lock.
+    pub fn hint_early_stop(&mut self, is_one: bool) {
         match self {
             Node::Scan(scanner) if is_one => scanner.hint_one_row(),
-            Node::Project(projection) => projection.input.hint_early_stop(is_one),
+            Node::Project(projection) => {
+                projection.is_on_demand = true;
+                projection.input.hint_early_stop(is_one);
+            }
+            Node::CteScan(scan) => scan.hint_early_stop(),
+            Node::Recursive(recursive) => recursive.hint_early_stop(),
+            Node::Join(join) => join.hint_early_stop(),
+            Node::Distinct(distinct) => distinct.hint_early_stop(),
+            Node::Apply(apply) => apply.hint_early_stop(),
+            Node::Lock(lock) => lock.hint_early_stop(),
+            Node::DistinctOn(input, ..) => input.hint_early_stop(false),
             Node::Filter(input, filter) => {
                 input.hint_early_stop(is_one);
                 if filter.has_side_effects() && !matches!(**input, Node::RowAtATime(..)) {
@@ -301,7 +312,7 @@ impl Node {
                 Node::Values { rows, width, at } => values(rows, *width, at, cx).await,
                 Node::Functions(functions) => functions.next(cx).await,
                 Node::ProjectSet(sets) => sets.next(cx).await,
-                Node::System { relation, rows } => system_rows(relation, rows, cx),
+                Node::System { scan, rows } => system_rows(scan, rows, cx),
                 Node::Filter(input, filter) => {
                     while let Some(mut batch) = input.next_boxed(cx).await? {
                         sift(&mut batch, cx, &mut |row, eval| filter.is_true(row, eval)).await?;
@@ -386,7 +397,7 @@ impl Projection {
         };
         let columns: Option<Vec<usize>> = exprs.iter().map(column).collect();
         let columns = columns.filter(|all| (1..all.len()).all(|n| !all[..n].contains(&all[n])));
-        Projection { input, exprs, columns, batch: RowBatch::new(0), done: 0 }
+        Projection { input, exprs, columns, batch: RowBatch::new(0), done: 0, is_on_demand: false }
     }
 
     async fn next(&mut self, cx: &mut Cx<'_>) -> SqlResult<Option<RowBatch>> {
@@ -401,7 +412,26 @@ impl Projection {
             }
             (self.batch, self.done) = (batch, 0);
         }
+        if self.is_on_demand && self.batch.len() > 1 {
+            return Box::pin(self.project_on_demand(cx)).await.map(Some);
+        }
         project(&self.batch, &mut self.done, &self.exprs, cx).await.map(Some)
+    }
+
+    /// Projects only rows whose evaluation cannot be noticed if the consumer stops before them.
+    async fn project_on_demand(&mut self, cx: &mut Cx<'_>) -> SqlResult<RowBatch> {
+        let is_single = self.exprs.iter().any(|expr| expr.has_side_effects() || expr.has_subplan());
+        let end = if is_single { self.done + 1 } else { self.batch.len() };
+        let mut out = RowBatch::new(self.exprs.len());
+        match project_into(&mut out, (&self.batch, &mut self.done, end), &self.exprs, cx).await {
+            // The row that failed is evaluated again, and fails again, if the consumer asks for it.
+            Err(error)
+                if !out.is_empty() && ["22", "23"].iter().any(|class| error.sqlstate.starts_with(class)) =>
+            {
+                Ok(out)
+            }
+            result => result.map(|()| out),
+        }
     }
 }
 
@@ -413,9 +443,20 @@ pub(super) async fn project(
     cx: &mut Cx<'_>,
 ) -> SqlResult<RowBatch> {
     let mut out = RowBatch::new(exprs.len());
-    let mut bytes = 0;
     let end =
         if batch.len() > 1 && needs_row_at_a_time(exprs) { batch.len().min(*done + 1) } else { batch.len() };
+    project_into(&mut out, (batch, done, end), exprs, cx).await?;
+    Ok(out)
+}
+
+/// Like [`project`], for the rows before index `end`. After an error, `out` holds the rows before the one that failed.
+async fn project_into(
+    out: &mut RowBatch,
+    (batch, done, end): (&RowBatch, &mut usize, usize),
+    exprs: &[Expr],
+    cx: &mut Cx<'_>,
+) -> SqlResult<()> {
+    let mut bytes = 0;
     cx.eval_with_retry(&mut |eval| {
         let mut pace = YieldCheck::default();
         // A row whose evaluation is suspended, for example to refill a sequence, is evaluated again from the start.
@@ -431,7 +472,7 @@ pub(super) async fn project(
     if *done < end {
         yielding::yield_if_due().await;
     }
-    Ok(out)
+    Ok(())
 }
 
 /// Whether each row must be passed on before the next is computed, because a volatile routine must see the rows that the statement
@@ -497,15 +538,15 @@ async fn singly(
 }
 
 fn system_rows(
-    relation: &SystemRelation,
+    scan: &SystemScan,
     rows: &mut Option<std::vec::IntoIter<Vec<Datum>>>,
     cx: &Cx<'_>,
 ) -> SqlResult<Option<RowBatch>> {
     let rows = match rows {
         Some(rows) => rows,
-        None => rows.insert(relation.compute_rows(&cx.eval_context())?.into_iter()),
+        None => rows.insert(scan.compute_rows(&cx.eval_context())?.into_iter()),
     };
-    let mut out = RowBatch::new(relation.columns.len());
+    let mut out = RowBatch::new(scan.relation.columns.len());
     rows.by_ref().take(BATCH).for_each(|row| out.push(row));
     Ok((!out.is_empty()).then_some(out))
 }

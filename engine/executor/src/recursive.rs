@@ -82,6 +82,7 @@ pub struct RecursiveNode {
     next: Collected,
     /// For UNION without ALL, the encoded rows seen so far.
     seen: HashSet<Vec<u8>>,
+    is_on_demand: bool,
     budget: Option<Budget>,
 }
 
@@ -100,8 +101,15 @@ impl RecursiveNode {
             working: None,
             next: Collected::default(),
             seen: HashSet::new(),
+            is_on_demand: false,
             budget: None,
         }
+    }
+
+    /// See [`Node::hint_early_stop`].
+    pub(super) fn hint_early_stop(&mut self) {
+        self.is_on_demand = true;
+        self.running.iter_mut().for_each(|running| running.hint_early_stop(false));
     }
 
     pub(super) async fn next(&mut self, cx: &mut Cx<'_>) -> SqlResult<Option<RowBatch>> {
@@ -123,6 +131,9 @@ impl RecursiveNode {
             if found.count > 0 {
                 self.working = Some(Arc::new(found.finish().await?));
                 self.running = Some(Node::instrumented(&self.step, self.watch.as_ref()));
+                if self.is_on_demand {
+                    self.hint_early_stop();
+                }
             }
         }
         Ok(None)

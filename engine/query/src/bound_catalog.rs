@@ -47,6 +47,9 @@ fn collect_routines(expr: &Expr, routines: &mut Vec<Arc<RoutineInfo>>) {
             routines.push(call.callee.routine.clone());
             call.callee.inlined_body.iter().for_each(|body| collect_routines(body, routines));
         }
+        if let Expr::Domain(_, rules) = part {
+            rules.for_each_check(&mut |check| collect_routines(check, routines));
+        }
         false
     });
 }
@@ -128,6 +131,10 @@ impl QueryLayer for Builtins {
 
     fn function_signature(&self, oid: u32) -> Option<String> {
         procedures::by_oid(oid).map(|procedure| procedure.signature())
+    }
+
+    fn functions_of(&self, extension: &sextant_catalog::Extension) -> Vec<u32> {
+        procedures::of_extension(extension)
     }
 
     fn functions_named(&self, name: &str) -> Vec<u32> {

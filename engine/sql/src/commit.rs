@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use sextant_catalog::deferred::DeferredChecks;
-use sextant_catalog::{CatalogSnapshot, Relation};
+use sextant_catalog::{CatalogSnapshot, ForeignKeyInfo, TableInfo};
 use sextant_executor::modify::deferred::run_checks;
 use sextant_query::statement::ConstraintSettings;
 use sextant_query::{OpenDatabase, SessionContext};
@@ -81,7 +81,8 @@ async fn run_due_checks(
     Ok(())
 }
 
-/// Returns the OID and deferrability of each constraint with this name, from the first schema on the search path that has any.
+/// Returns the OID and deferrability of each constraint with this name, from the first schema on the search path that has any,
+/// and of its copies on partitions, which may have other names and schemas.
 fn named(
     view: &CatalogSnapshot,
     ctx: &SessionContext,
@@ -95,19 +96,22 @@ fn named(
     };
     for namespace in schemas.into_iter().filter_map(|schema| view.namespace(schema)) {
         let mut found = Vec::new();
-        for relation in view.relations() {
-            let Relation::Table(table) = relation else { continue };
+        for table in view.owners_of_constraints_named(name).into_iter().filter_map(|oid| view.table(oid)) {
             if table.namespace != namespace {
                 continue;
             }
             let keys = table.indexes.iter().filter(|i| i.constraint && i.name == name);
-            found.extend(keys.map(|index| (index.oid, index.timing.is_deferrable())));
-            let foreign = table.foreign_keys.iter().filter(|key| key.name == name);
-            found.extend(foreign.map(|key| (key.oid, key.timing.is_deferrable())));
+            for index in keys {
+                let copies = view.partition_tree(index.oid).into_iter().map(|member| member.oid);
+                found.extend(copies.chain([index.oid]).map(|oid| (oid, index.timing.is_deferrable())));
+            }
+            for key in table.foreign_keys.iter().filter(|key| key.name == name) {
+                collect_foreign_key(view, table, key, &mut found);
+            }
             found.extend(table.checks.iter().filter(|c| c.name == name).map(|check| (check.oid, false)));
         }
         let of_schema = |oid| view.relation(oid).is_some_and(|relation| relation.name().0 == namespace);
-        let triggers = view.triggers().filter(|one| one.constraint.is_some() && one.name == name);
+        let triggers = view.triggers_named(name).into_iter().filter(|one| one.constraint.is_some());
         let triggers = triggers.filter(|one| of_schema(one.relation));
         found.extend(triggers.map(|one| (one.oid, one.timing().is_deferrable())));
         if !found.is_empty() {
@@ -115,4 +119,19 @@ fn named(
         }
     }
     Err(SqlError::new(sqlstate::UNDEFINED_OBJECT, format!("constraint \"{name}\" does not exist")))
+}
+
+/// Appends the OID and deferrability of a foreign key and of its copies on all levels of partitions.
+fn collect_foreign_key(
+    view: &CatalogSnapshot,
+    table: &TableInfo,
+    key: &ForeignKeyInfo,
+    found: &mut Vec<(u32, bool)>,
+) {
+    found.push((key.oid, key.timing.is_deferrable()));
+    for partition in view.direct_partitions(table.oid) {
+        if let Some(copy) = partition.inherited_foreign_key(table, key) {
+            collect_foreign_key(view, &partition, copy, found);
+        }
+    }
 }

@@ -290,10 +290,18 @@ impl CopyIn {
             }
             self.error_location = CopyErrorLocation::Column(n);
             if let Some(text) = field {
-                row[self.targets[n]] = decode_text(text, self.columns[n].ty, &self.formatting())?;
+                row[self.targets[n]] = self.decode_field(text, self.columns[n].ty)?;
             }
         }
         Ok(())
+    }
+
+    /// Decodes a text-format value. Only if that fails is the whole catalog consulted, which types such as `regclass` need.
+    fn decode_field(&self, text: &str, ty: SqlType) -> SqlResult<Datum> {
+        match decode_text(text, ty, &self.formatting()) {
+            Err(_) => decode_text(text, ty, &self.ctx.formatting(&self.ctx.name_resolver())),
+            decoded => decoded,
+        }
     }
 
     /// Decodes a binary-format value of one of [`CopyIn::columns`].

@@ -34,6 +34,8 @@ struct Now {
     locks: usize,
     /// The running statement, or the most recent one.
     query: Option<Arc<str>>,
+    /// The current `application_name`, once the session has published it.
+    application: Option<String>,
 }
 
 /// PostgreSQL's states of a session.
@@ -71,7 +73,7 @@ pub struct SessionActivity {
     pub user: String,
     /// The database name.
     pub database: String,
-    /// The `application_name` from the startup packet.
+    /// The session's `application_name`.
     pub application: String,
     /// The client's address.
     pub client: Option<SocketAddr>,
@@ -102,7 +104,15 @@ pub(super) struct Client {
 impl Default for Activity {
     fn default() -> Activity {
         let began = Instant::now();
-        let now = Now { began, state: State::Idle, since: began, block_since: None, locks: 0, query: None };
+        let now = Now {
+            began,
+            state: State::Idle,
+            since: began,
+            block_since: None,
+            locks: 0,
+            query: None,
+            application: None,
+        };
         Activity { now: Mutex::new(now), owner: OnceLock::new() }
     }
 }
@@ -117,6 +127,11 @@ impl Activity {
     /// Returns the session's identity in the lock table.
     pub(super) fn owner(&self) -> Option<LockOwner> {
         self.owner.get().copied()
+    }
+
+    /// Publishes the session's current `application_name`.
+    pub(crate) fn set_application(&self, name: &str) {
+        name.clone_into(self.now.lock().application.get_or_insert_default());
     }
 
     /// Marks the session as running `query`.
@@ -153,7 +168,7 @@ impl Activity {
             pid,
             user: client.user.clone(),
             database: client.database.clone(),
-            application: client.application.clone(),
+            application: now.application.as_ref().unwrap_or(&client.application).clone(),
             client: client.addr,
             connected_s: age(now.began),
             state: now.state,

@@ -308,10 +308,7 @@ async fn wait(
                 frame = frame => return Ok(frame?),
                 end = &mut *ended => return Err(Failure::Fatal(end.error())),
                 () = &mut heard.dropped => return Err(Failure::Fatal(codes::database_dropped())),
-                () = expired => return Err(Failure::Fatal(SqlError::new(
-                    codes::IDLE_IN_TRANSACTION_TIMEOUT,
-                    "terminating connection due to idle-in-transaction timeout",
-                ))),
+                () = expired => return Err(Failure::Fatal(session.idle_timeout_error())),
                 () = &mut heard.news, if session.can_send_notifications() => heard.news = PollOnWake::new(session.wait_for_notifications()),
             }
         }

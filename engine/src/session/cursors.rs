@@ -9,6 +9,7 @@ use std::borrow::Cow;
 use std::sync::Arc;
 
 use sextant_parser::ast::FetchDirection as To;
+use sextant_sql::catalog::NameResolver;
 use sextant_sql::{
     CursorInfo, CursorOptions, CursorRetention, CursorRows, ParsedStatement, RowBatch, RowLocation,
     StatementKind, forward_only_error,
@@ -365,7 +366,8 @@ impl Session {
 
     fn write_row(&self, row: &[Datum], reader: &Reader<'_>, wire: &mut Wire) -> SqlResult<()> {
         let Some(plan) = &reader.portal.plan else { return Ok(()) };
-        let names = plan.name_resolver(&self.context.session().search_path);
+        let view = plan.catalog_snapshot();
+        let names = NameResolver::new(Some(&view), &self.context.session().search_path);
         let formatting = FormatContext { styles: &self.derived.styles, catalog: &names, began: self.began() };
         let (columns, how) = (reader.portal.columns(), (&formatting, self.derived.encoding));
         rows::write(&mut wire.out, &row[..columns.len()], columns, reader.formats, how)

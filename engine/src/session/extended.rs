@@ -216,8 +216,8 @@ pub(super) fn parameters(
     began: Option<i64>,
 ) -> SqlResult<Vec<Datum>> {
     let types = statement.parameters();
-    let none = NameResolver::new(None, &[]);
-    let names = statement.with_parameters().map_or(none, |plan| plan.name_resolver(path));
+    let view = statement.with_parameters().map(|plan| plan.catalog_snapshot());
+    let names = NameResolver::new(view.as_deref(), path);
     let formatting = FormatContext { styles: &derived.styles, catalog: &names, began };
     if bind.parameters.len() != types.len() {
         let (got, name, needed) = (bind.parameters.len(), bind.statement, types.len());

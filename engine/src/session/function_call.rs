@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use sextant_sql::StatementKind;
+use sextant_sql::catalog::NameResolver;
 use sextant_values::{Datum, FormatContext, SqlError, SqlType};
 
 use super::encoding::{put_value, try_message};
@@ -69,7 +70,8 @@ impl Session {
         self.end_statement();
         self.finish_implicit(wire).await?;
         let ty = plan.columns.first().map_or(SqlType::VOID, |column| column.ty);
-        let names = plan.name_resolver(&self.context.session().search_path);
+        let view = plan.catalog_snapshot();
+        let names = NameResolver::new(Some(&view), &self.context.session().search_path);
         let formatting = FormatContext { styles: &self.derived.styles, catalog: &names, began: self.began() };
         let how = (&formatting, self.derived.encoding);
         Ok(try_message(&mut wire.out, b'V', |out| {

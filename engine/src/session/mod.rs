@@ -262,13 +262,22 @@ impl Session {
         self.ready(out);
     }
 
-    /// Returns the current idle timeout. There is one only inside a transaction block.
+    /// Returns the current idle timeout: `idle_in_transaction_session_timeout` in a block, and `idle_session_timeout` outside.
     #[must_use]
     pub fn idle_timeout(&self) -> Option<Duration> {
         match self.block.status() {
-            TransactionStatus::Idle => None,
+            TransactionStatus::Idle => self.derived.idle_session_timeout,
             _ => self.derived.idle_timeout,
         }
+    }
+
+    /// Returns the error that ends the session when its idle timeout expires.
+    pub(crate) fn idle_timeout_error(&self) -> SqlError {
+        let (code, timeout) = match self.block.status() {
+            TransactionStatus::Idle => (codes::IDLE_SESSION_TIMEOUT, "idle-session"),
+            _ => (codes::IDLE_IN_TRANSACTION_TIMEOUT, "idle-in-transaction"),
+        };
+        SqlError::new(code, format!("terminating connection due to {timeout} timeout"))
     }
 
     /// Returns a future that completes when there are notifications for the client.
@@ -439,7 +448,12 @@ impl Session {
         if self.can_send_notifications() {
             self.write_notifications(out);
         }
-        self.settings.lock().report(|name, value| backend::parameter_status(out, name, value));
+        self.settings.lock().report(|name, value| {
+            if name == "application_name" {
+                self.activity.set_application(value);
+            }
+            backend::parameter_status(out, name, value);
+        });
         self.report_to_router(out);
         backend::ready_for_query(out, self.block.status());
     }

@@ -1,7 +1,7 @@
 //! A session's plan cache, keyed by statement text, for simple queries and Parse.
 //!
 //! A plan is cached only when its text is seen a second time. A client that inlines its values (pgbench in simple mode) sends each
-//! text once and should not pay for caching. Each plan is validated against the catalog version. A changed setting clears the
+//! text once and should not pay for caching. Each plan is validated against the catalog. A changed setting clears the
 //! cache, because names may resolve differently.
 
 use std::collections::HashMap;

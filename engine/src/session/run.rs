@@ -35,6 +35,7 @@ pub(super) struct DerivedSettings {
     pub(super) statement_timeout: Option<Duration>,
     pub(super) lock_timeout: Option<Duration>,
     pub(super) idle_timeout: Option<Duration>,
+    pub(super) idle_session_timeout: Option<Duration>,
     pub(super) client_check: Option<Duration>,
     pub(super) keepalive: Keepalive,
     /// Whether NOTICE messages are sent.
@@ -59,6 +60,7 @@ impl DerivedSettings {
             statement_timeout: settings.timeout("statement_timeout"),
             lock_timeout: settings.timeout("lock_timeout"),
             idle_timeout: settings.timeout("idle_in_transaction_session_timeout"),
+            idle_session_timeout: settings.timeout("idle_session_timeout"),
             client_check: settings.timeout("client_connection_check_interval"),
             keepalive: Keepalive {
                 idle: settings.seconds("tcp_keepalives_idle"),
@@ -90,6 +92,7 @@ impl Session {
         }
         self.settings_in_context = settings.generation();
         self.derived = DerivedSettings::of(&settings);
+        self.activity.set_application(settings.get("application_name"));
         self.stopwatch.limit = settings.threshold("log_min_duration_statement");
         if self.block.txn.is_some() && settings.get("transaction_read_only") == "on" {
             // A function may have set `transaction_read_only`.

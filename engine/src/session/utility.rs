@@ -219,6 +219,11 @@ impl Session {
                     self.check_role_setting(name, value)?;
                 }
                 self.settings.lock().set(name, value, local)?;
+                self.context.follow_seed(name, value);
+                if value.is_some() && self.settings.lock().has_ignored_value(name) {
+                    let message = format!("this value of \"{name}\" is not supported and has no effect");
+                    self.notify("WARNING", &SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message), wire);
+                }
             }
         }
         Ok(Cow::Borrowed("SET"))
@@ -354,8 +359,8 @@ impl Session {
         }
         let given = plan.columns.iter().map(|column| column.ty);
         let session = self.context.session();
-        let none = NameResolver::new(None, &[]);
-        let names = statement.plan.as_ref().map_or(none, |plan| plan.name_resolver(&session.search_path));
+        let view = statement.plan.as_ref().map(|_| self.db.catalog.view_of(self.block.txn.as_ref()));
+        let names = NameResolver::new(view.as_deref(), &session.search_path);
         for ((value, from), to) in values.iter_mut().zip(given).zip(types) {
             if from.oid != to.oid && !value.is_null() {
                 let formatting =
@@ -523,7 +528,7 @@ impl Session {
 }
 
 /// The settings that the planner and executor read.
-const OF_STATEMENTS: [&str; 10] = [
+const OF_STATEMENTS: [&str; 11] = [
     "hash_mem_multiplier",
     "maintenance_work_mem",
     "row_security",
@@ -533,6 +538,7 @@ const OF_STATEMENTS: [&str; 10] = [
     "sextant.debug_storage_filters",
     "sextant.debug_vectorized",
     "sextant.storage_filters",
+    "transform_null_equals",
     "work_mem",
 ];
 

@@ -9,12 +9,14 @@
 //!
 //! | module | job |
 //! | --- | --- |
+//! | [`dump`] | dumps and restores a database, and compares the copies |
 //! | [`file`] | the format of the files |
 //! | [`mode`] | the ways to run a file, and what must be equal in each |
 //! | [`partitioned`] | turns a CREATE TABLE into one of a partitioned table |
 //! | [`record`] | records the answers of PostgreSQL |
 //! | [`session`] | a client for both servers |
 
+mod dump;
 mod file;
 mod mode;
 mod partitioned;
@@ -50,18 +52,27 @@ fn main() {
         let wanted = arguments.filter.as_deref().unwrap_or_default();
         record::all(files.iter().filter(|path| format!("{}::", name(path)).contains(wanted)));
     }
+    let has_tools = dump::has_tools();
+    if !has_tools {
+        eprintln!("skipped: the mode `dumped` needs pg_dump and psql, which are not installed");
+    }
     let mut trials = Vec::new();
     for path in &files {
         let cases = file::read(path);
-        for mode in Mode::ALL.into_iter().filter(|mode| mode.applies_to(&cases)) {
-            let cases = cases.clone();
-            trials.push(Trial::test(format!("{}::{}", name(path), mode.name()), move || play(&cases, mode)));
+        for mode in Mode::ALL
+            .into_iter()
+            .filter(|mode| mode.applies_to(&cases) && (has_tools || *mode != Mode::Dumped))
+        {
+            let (cases, name) = (cases.clone(), name(path));
+            let is_ignored = mode == Mode::Dumped && dump::is_left_to_long_runs(&cases);
+            let trial = Trial::test(format!("{name}::{}", mode.name()), move || play(&name, &cases, mode));
+            trials.push(trial.with_ignored_flag(is_ignored));
         }
     }
     libtest_mimic::run(&arguments, trials).exit();
 }
 
-fn play(cases: &[Case], mode: Mode) -> Result<(), Failed> {
+fn play(name: &str, cases: &[Case], mode: Mode) -> Result<(), Failed> {
     let mut builder = tokio::runtime::Builder::new_multi_thread();
     let runtime =
         builder.worker_threads(1).thread_stack_size(sextant_sql::STACK_BYTES).enable_all().build()?;
@@ -78,7 +89,9 @@ fn play(cases: &[Case], mode: Mode) -> Result<(), Failed> {
     let (mut differences, mut loaded) = (String::new(), 0);
     for case in cases {
         if mode == Mode::Reloaded && database.catalog.version(None) != loaded {
-            runtime.block_on(database.reload_catalog())?;
+            for difference in runtime.block_on(database.catalog.reload_and_compare())? {
+                writeln!(differences, "before {}{difference}\n", case.sql)?;
+            }
             loaded = database.catalog.version(None);
             for (_, broken) in database.broken_definitions() {
                 writeln!(
@@ -92,6 +105,12 @@ fn play(cases: &[Case], mode: Mode) -> Result<(), Failed> {
         if !mode.accepts(case, &answer) {
             writeln!(differences, "{}{answer}instead of\n{}", case.sql, case.answer)?;
         }
+    }
+    if mode == Mode::Dumped {
+        // A dump would wait for the locks of an open transaction, and does not contain temporary objects.
+        session.run("rollback");
+        session.run_or_panic("discard all");
+        differences += &dump::differences(address, name, cases)?;
     }
     if differences.is_empty() { Ok(()) } else { Err(format!("\n{differences}").into()) }
 }

@@ -20,11 +20,20 @@ pub(crate) enum Mode {
     Literal,
     /// The marked tables are partitioned.
     Partitioned,
+    /// The database is dumped and restored after the file, and the two copies are compared.
+    Dumped,
 }
 
 impl Mode {
-    pub(crate) const ALL: [Mode; 6] =
-        [Mode::Plain, Mode::Reloaded, Mode::Vectorized, Mode::Forced, Mode::Literal, Mode::Partitioned];
+    pub(crate) const ALL: [Mode; 7] = [
+        Mode::Plain,
+        Mode::Reloaded,
+        Mode::Vectorized,
+        Mode::Forced,
+        Mode::Literal,
+        Mode::Partitioned,
+        Mode::Dumped,
+    ];
 
     pub(crate) fn name(self) -> String {
         format!("{self:?}").to_lowercase()
@@ -34,13 +43,18 @@ impl Mode {
     pub(crate) fn applies_to(self, cases: &[Case]) -> bool {
         let exemption = format!("-- Not run in mode {}:", self.name());
         let is_exempt = cases.first().is_some_and(|case| case.comment.contains(&exemption));
-        !is_exempt && (self != Mode::Partitioned || cases.iter().any(|case| case.is_partitioned))
+        !is_exempt
+            && match self {
+                Mode::Partitioned => cases.iter().any(|case| case.is_partitioned),
+                Mode::Dumped => cases.iter().any(|case| case.sql.to_lowercase().contains("create ")),
+                _ => true,
+            }
     }
 
     /// The session's settings. They are start-up parameters, so that RESET ALL keeps them.
     pub(crate) fn settings(self) -> &'static [(&'static str, &'static str)] {
         match self {
-            Mode::Plain | Mode::Reloaded | Mode::Partitioned => &[],
+            Mode::Plain | Mode::Reloaded | Mode::Partitioned | Mode::Dumped => &[],
             Mode::Vectorized => {
                 &[("sextant.debug_vectorized", "force"), ("sextant.debug_storage_filters", "force")]
             }
@@ -78,7 +92,7 @@ impl Mode {
     /// Whether `actual` matches the recorded answer closely enough for this mode.
     pub(crate) fn accepts(self, case: &Case, actual: &Answer) -> bool {
         let expected = &case.answer;
-        if matches!(self, Mode::Plain | Mode::Reloaded) {
+        if matches!(self, Mode::Plain | Mode::Reloaded | Mode::Dumped) {
             return (&expected.rows, &expected.error) == (&actual.rows, &actual.error)
                 && expected.expects_notes(&actual.notes);
         }

@@ -260,6 +260,15 @@ async fn an_idle_transaction_is_ended_when_the_session_says_so() {
     assert_eq!(said[0].field('C').as_deref(), Some("25P03"));
 }
 
+#[tokio::test]
+async fn an_idle_session_is_ended_when_it_says_so() {
+    let front = Front::start().await;
+    let (mut raw, _) = Raw::session(front.addr, &[]).await;
+    raw.ask(&query("set idle_session_timeout = '50ms'")).await;
+    let said = raw.until_closed().await;
+    assert_eq!(said[0].field('C').as_deref(), Some("57P05"));
+}
+
 /// A deterministic pseudo-random number generator.
 struct Numbers(u64);
 

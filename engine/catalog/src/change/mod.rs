@@ -90,6 +90,8 @@ pub struct NewIndex {
     pub include: Vec<usize>,
     /// The WHERE clause of a partial index.
     pub predicate: Option<Arc<IndexExpr>>,
+    /// See [`IndexInfo::options`].
+    pub options: Vec<String>,
 }
 
 /// The definition of a new sequence.
@@ -292,6 +294,7 @@ impl Catalog {
             columns: new.columns,
             include: new.include,
             predicate: new.predicate,
+            options: new.options,
             store,
         }))
     }
@@ -435,12 +438,8 @@ impl Catalog {
         self.drop_triggers(txn, table.oid).await?;
         self.drop_enabled_states(txn, table.oid).await?;
         self.drop_policies(txn, table.oid).await?;
-        for relation in view.relations() {
-            if let Relation::Sequence(s) = relation
-                && s.owner.is_some_and(|(owner, _)| owner == table.oid)
-            {
-                self.drop_sequence(txn, s).await?;
-            }
+        for sequence in view.owned_sequences(table.oid) {
+            self.drop_sequence(txn, sequence).await?;
         }
         let oid = [Datum::Oid(table.oid)];
         if table.partitioning.is_some() {
@@ -614,7 +613,7 @@ impl Catalog {
     pub async fn rename_namespace(&self, txn: &mut Transaction, from: &str, to: &str) -> SqlResult<()> {
         let oid = self.view(Some(txn)).namespace(from).unwrap_or_default();
         self.replace(txn, 0, &[Datum::text(from)], rows::namespace_row(to, oid)).await?;
-        self.change(txn, Change::RenameNamespace(from.to_owned(), to.to_owned()));
+        self.change(txn, Change::PutNamespace(to.to_owned(), oid));
         txn.begin_statement();
         Ok(())
     }

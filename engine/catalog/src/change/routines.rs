@@ -28,11 +28,11 @@ impl Catalog {
     pub async fn alter_routine(&self, txn: &mut Transaction, new: RoutineInfo) -> SqlResult<()> {
         let written = self.replace(txn, 0, &[Datum::Oid(new.oid)], pg_proc_row(&new)).await;
         written.map_err(|error| routine_taken(error, &new.name))?;
-        let name = new.name.clone();
+        let (oid, name) = (new.oid, new.name.clone());
         self.change(txn, Change::PutRoutine(Arc::new(new)));
         txn.begin_statement();
         let view = self.view(Some(txn));
-        for table in view.relations().filter_map(|relation| view.table(relation.oid())) {
+        for table in view.tables_bound_with(oid).into_iter().filter_map(|table| view.table(table)) {
             table.with_current_routines(&view).map_err(|cause| {
                 let message = format!("cannot change function {name}, because an index or the partition key of table \"{}\" uses it", table.name);
                 SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message)

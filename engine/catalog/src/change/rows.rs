@@ -9,7 +9,7 @@ use crate::objects::index::{IndexColumn, IndexInfo, KeySource};
 use crate::objects::stored_type::to_stored_type;
 use crate::objects::types::{TypeInfo, TypeKind};
 use crate::objects::view::{ViewDefinition, ViewInfo};
-use crate::objects::{collation, inverted};
+use crate::objects::{collation, index_clauses, inverted};
 use crate::partition::{PartitionOf, Partitioning, bound};
 use crate::stored_expr::to_stored;
 use crate::system_tables::SystemTable;
@@ -54,7 +54,7 @@ fn class(
 }
 
 /// Returns the pg_class row of a table.
-pub(crate) fn table_pg_class_row(table: &TableInfo) -> CatalogRow {
+pub fn table_pg_class_row(table: &TableInfo) -> CatalogRow {
     let root = table.store.tree.root.0;
     let kind = match (&table.partitioning, &table.materialized) {
         (Some(_), _) => "p",
@@ -84,10 +84,11 @@ fn options(options: &[String]) -> Option<(&'static str, Datum)> {
 }
 
 /// Returns the pg_class row of an index.
-pub(crate) fn index_pg_class_row(index: &IndexInfo) -> CatalogRow {
+pub fn index_pg_class_row(index: &IndexInfo) -> CatalogRow {
     let root = index.store.tree.root.0;
     let mut set = class(index.oid, &index.name, index.namespace, "i", index.columns.len(), root);
     set.push(("relam", Datum::Oid(index.method.oid())));
+    set.extend(options(&index_clauses::to_stored(index)));
     (&system_tables::PG_CLASS, system_tables::PG_CLASS.build_row(&set))
 }
 

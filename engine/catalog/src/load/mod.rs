@@ -1,18 +1,30 @@
 //! Builds the in-memory catalog from the rows of the system tables.
 //!
+//! | module | purpose |
+//! | --- | --- |
+//! | `stored_catalog` | loads a whole catalog, or the objects that have changed since it was loaded |
+//! | `leaves` | finds the changed rows of a system table |
+//! | `owner` | assigns each row to an object |
+//! | `compare` | checks a snapshot against the stored rows |
+//! | the others | build the objects of one kind from their rows |
+//!
 //! Invariant: a definition that cannot be loaded does not prevent others from loading. It gets a placeholder and is recorded
 //! ([`super::broken`]). Only damage to the system tables themselves, which no statement can cause, keeps a database from opening.
 
 mod attributes;
+mod compare;
 mod constraints;
 mod indexes;
+mod leaves;
+mod owner;
 mod partitions;
 mod roles;
 pub(crate) mod routines;
+mod stored_catalog;
 mod types;
 
-use std::cell::RefCell;
-use std::collections::{HashMap, HashSet};
+use std::cell::{Cell, RefCell};
+use std::collections::HashMap;
 use std::sync::Arc;
 
 use attributes::Attributes;
@@ -22,24 +34,22 @@ use partitions::{inheritance_parents, partitionings, partitions};
 use roles::{ownership, roles};
 use routines::{routines, triggers};
 use sextant_pages::btree::Tree;
-use sextant_redo::{Lsn, PageId};
-use sextant_tables::txn::{Isolation, Snapshot, TransactionSystem};
+use sextant_redo::PageId;
+use sextant_tables::txn::TransactionSystem;
 use sextant_values::collation::DEFAULT_COLLATION;
 use sextant_values::types::ROW_TYPE_OID_OFFSET;
 use sextant_values::{Collation, Datum, SqlError, SqlResult, SqlType, sqlstate};
+pub(crate) use stored_catalog::StoredCatalog;
 use types::{domains_and_composites, enum_types};
 
 use super::broken::{DefinitionId, LoadFailures};
 use super::long_names::ShortNames;
 use super::model::{CatalogSnapshot, Change, ColumnInfo, Relation, SequenceInfo, TableInfo};
-use super::query_layer::QueryLayer;
-use super::relation;
 use crate::objects::database::{DatabaseChange, DatabaseInfo};
 use crate::objects::index::IndexInfo;
 use crate::objects::policy::{PolicyInfo, RowSecurity};
 use crate::objects::table_statistics;
 use crate::objects::table_statistics::StoredStatistics;
-use crate::objects::types::has_unresolved_row_type;
 use crate::objects::view::{MaterializedViewState, ViewDefinition, ViewInfo};
 use crate::privileges::ownership::OwnershipChange;
 use crate::privileges::role::RoleChange;
@@ -81,14 +91,34 @@ pub(super) fn system_table(system: &Arc<TransactionSystem>, def: &SystemTable, r
     }
 }
 
+/// All rows of some objects, from which [`build`] builds these objects.
 struct Loader<'a> {
     system: &'a Arc<TransactionSystem>,
     roots: HashMap<u32, PageId>,
     rows: HashMap<u32, Rows>,
     failures: RefCell<LoadFailures>,
+    has_long_names: Cell<bool>,
 }
 
 impl Loader<'_> {
+    fn new(system: &Arc<TransactionSystem>, rows: HashMap<u32, Rows>) -> Loader<'_> {
+        let (failures, has_long_names) = (RefCell::default(), Cell::new(false));
+        let mut loader = Loader { system, roots: HashMap::new(), rows, failures, has_long_names };
+        let classes = loader.rows(&system_tables::PG_CLASS);
+        loader.roots = classes.map(|row| (row.oid("oid"), PageId(row.number("relroot") as u64))).collect();
+        loader
+    }
+
+    /// Returns the truncations of the overlong names in a system table. `scope` is the column within which a name is unique.
+    fn short_names(&self, table: &'static SystemTable, scope: &str, name: &str) -> ShortNames {
+        let is_long = |name: &str| sextant_parser::truncate_identifier(name) != name;
+        if !self.rows(table).any(|row| row.get(name).as_str().is_some_and(is_long)) {
+            return ShortNames::default();
+        }
+        self.has_long_names.set(true);
+        ShortNames::of(|| self.rows(table).map(|row| (row.oid(scope), row.text(name))))
+    }
+
     fn rows(&self, def: &'static SystemTable) -> impl Iterator<Item = SystemRow<'_>> {
         self.rows.get(&def.oid).into_iter().flatten().map(move |row| SystemRow { table: def, row })
     }
@@ -106,65 +136,10 @@ impl Loader<'_> {
     fn has_failed(&self, definition: DefinitionId) -> bool {
         self.failures.borrow().contains_key(&definition)
     }
-
-    async fn read(&mut self, def: &'static SystemTable, root: PageId, snapshot: &Snapshot) -> SqlResult<()> {
-        let table = system_table(self.system, def, root);
-        let rows = relation::scan(snapshot.clone(), &table).await?;
-        self.rows.insert(def.oid, rows);
-        Ok(())
-    }
 }
 
-/// Loads the whole catalog as of LSN `at`, or as of now. Returns the snapshot and the next free OID.
-pub(super) async fn load(
-    system: &Arc<TransactionSystem>,
-    pg_class: PageId,
-    at: Option<Lsn>,
-    query_layer: &'static dyn QueryLayer,
-) -> SqlResult<(CatalogSnapshot, u32)> {
-    let mut txn = system.begin(Isolation::RepeatableRead);
-    txn.begin_statement();
-    let mut snapshot = txn.snapshot();
-    snapshot.lsn = at.unwrap_or(snapshot.lsn);
-    let mut loader =
-        Loader { system, roots: HashMap::new(), rows: HashMap::new(), failures: RefCell::default() };
-    loader.read(&system_tables::PG_CLASS, pg_class, &snapshot).await?;
-    let roots = loader
-        .rows(&system_tables::PG_CLASS)
-        .map(|row| (row.oid("oid"), PageId(row.number("relroot") as u64)))
-        .collect();
-    loader.roots = roots;
-    for def in system_tables::ALL {
-        match loader.roots.get(&def.oid).copied() {
-            Some(_)
-                if def.oid == system_tables::PG_CLASS.oid || system_tables::is_read_on_demand(def.oid) => {}
-            Some(root) => loader.read(def, root, &snapshot).await?,
-            // The volume predates this system table, which is created after loading.
-            None if system_tables::added_after_first_format().iter().any(|added| added.oid == def.oid) => {}
-            None => {
-                return Err(SqlError::corrupt(format!(
-                    "system table {} is missing from the catalog",
-                    def.name
-                )));
-            }
-        }
-    }
-    for def in system_tables::MULTI_DATABASE_TABLES {
-        if let Some(root) = loader.roots.get(&def.oid).copied() {
-            loader.read(def, root, &snapshot).await?;
-        }
-    }
-    txn.rollback();
-    build(&loader, pg_class, query_layer)
-}
-
-fn build(
-    loader: &Loader<'_>,
-    pg_class: PageId,
-    query_layer: &'static dyn QueryLayer,
-) -> SqlResult<(CatalogSnapshot, u32)> {
-    let mut view = CatalogSnapshot::default();
-    view.query_layer = Some(query_layer);
+/// Adds the loader's objects to `view`, in place of their older definitions. Returns the highest OID in their rows.
+fn build(loader: &Loader<'_>, pg_class: PageId, view: &mut CatalogSnapshot) -> SqlResult<u32> {
     let mut last_oid = super::FIRST_USER_OID - 1;
     for row in loader.rows(&system_tables::PG_DATABASE) {
         last_oid = last_oid.max(row.oid("oid"));
@@ -175,7 +150,7 @@ fn build(
         last_oid = last_oid.max(row.oid("oid"));
         view.apply(&Change::PutNamespace(row.text("nspname"), row.oid("oid")));
     }
-    last_oid = last_oid.max(add_missing_schemas(loader, &mut view));
+    last_oid = last_oid.max(add_missing_schemas(loader, view));
     for change in roles(loader) {
         if let RoleChange::Put(role) = &change {
             last_oid = last_oid.max(role.oid);
@@ -206,27 +181,22 @@ fn build(
         let place = (row.oid("classoid"), row.oid("objoid"), row.number("objsubid") as i32);
         view.apply(&Change::Comment(place, Some(row.text("description").into())));
     }
-    last_oid =
-        view.collations().fold(last_oid, |n, made| n.max(made.oid)).max(view.max_oid_in_enabled_states());
     let order = view.database_locale(view.database).sort_order()?;
     if !order.is_byte_order() {
         view.default_collation = Collation { oid: DEFAULT_COLLATION, order };
     }
-    for info in enum_types(loader, &view) {
+    for info in enum_types(loader, view) {
         last_oid =
             info.enum_type().into_iter().flat_map(|of| of.labels()).fold(last_oid, |n, l| n.max(l.oid));
         last_oid = last_oid.max(info.oid);
         view.apply(&Change::PutType(Arc::new(info)));
     }
-    let names = |table, place: &'static str, name: &'static str| {
-        ShortNames::of(|| loader.rows(table).map(move |row| (row.oid(place), row.text(name))))
-    };
-    let relations = names(&system_tables::PG_CLASS, "relnamespace", "relname");
-    let constraints = names(&system_tables::PG_CONSTRAINT, "conrelid", "conname");
-    let attributes = Attributes::new(loader, names(&system_tables::PG_ATTRIBUTE, "attrelid", "attname"));
-    domains_and_composites(loader, &attributes, &mut view);
-    last_oid = view.types().fold(last_oid, |n, info| n.max(info.oid));
-    for routine in routines(loader, &view) {
+    let relations = loader.short_names(&system_tables::PG_CLASS, "relnamespace", "relname");
+    let constraints = loader.short_names(&system_tables::PG_CONSTRAINT, "conrelid", "conname");
+    let attributes =
+        Attributes::new(loader, loader.short_names(&system_tables::PG_ATTRIBUTE, "attrelid", "attname"));
+    domains_and_composites(loader, &attributes, view);
+    for routine in routines(loader, view) {
         last_oid = last_oid.max(routine.oid);
         view.apply(&Change::PutRoutine(Arc::new(routine)));
     }
@@ -234,11 +204,12 @@ fn build(
         last_oid = last_oid.max(trigger.oid);
         view.apply(&Change::PutTrigger(Arc::new(trigger)));
     }
-    let mut columns = attributes.columns(loader, &view)?;
-    let mut partitionings = partitionings(loader, &columns, &Arc::new(view.clone()), &relations)?;
-    let mut partitions = partitions(loader, &partitionings, &view);
+    let mut columns = attributes.columns(loader, view)?;
+    let mut partitionings =
+        partitionings(loader, &columns, &Arc::new(CatalogSnapshot::clone(view)), &relations)?;
+    let mut partitions = partitions(loader, &partitionings, view);
     let mut heirs = inheritance_parents(loader);
-    let mut indexes = indexes(loader, &columns, &Arc::new(view.clone()), &relations)?;
+    let mut indexes = indexes(loader, &columns, &Arc::new(CatalogSnapshot::clone(view)), &relations)?;
     let mut checks = checks(loader, &constraints);
     let mut foreign_keys = foreign_keys(loader, &constraints)?;
     let sequences: HashMap<u32, SystemRow<'_>> =
@@ -323,23 +294,8 @@ fn build(
             _ => {}
         }
     }
-    resolve_row_type_fields(&mut view);
     view.load_failures = Arc::new(loader.failures.take());
-    Ok((view, last_oid + 1))
-}
-
-/// Fills in the fields of columns that have another relation's row type. They are known only after all relations are loaded.
-fn resolve_row_type_fields(view: &mut CatalogSnapshot) {
-    let tables = view.relations().filter_map(|relation| match relation {
-        Relation::Table(table) if table.columns.iter().any(has_unresolved_row_type) => Some(table.clone()),
-        _ => None,
-    });
-    for table in tables.collect::<Vec<_>>() {
-        let columns = table.columns.iter().cloned().map(|column| view.resolve_row_fields(column));
-        let columns: Vec<ColumnInfo> = columns.collect();
-        let changed = TableInfo { layout: TableInfo::row_layout_for(&columns), columns, ..(*table).clone() };
-        view.apply(&Change::Put(Relation::Table(Arc::new(changed))));
-    }
+    Ok(last_oid)
 }
 
 /// Gives a name to each schema that was dropped with objects left in it, so that these can be moved or dropped. Returns the highest OID.
@@ -349,11 +305,10 @@ fn add_missing_schemas(loader: &Loader<'_>, view: &mut CatalogSnapshot) -> u32 {
         (&system_tables::PG_TYPE, "typnamespace"),
         (&system_tables::PG_PROC, "pronamespace"),
     ];
-    let mut known: HashSet<u32> = view.namespaces().map(|(_, oid)| oid).collect();
     let mut highest = 0;
     for (table, column) in places {
         for oid in loader.rows(table).map(|row| row.oid(column)) {
-            if oid >= super::FIRST_USER_OID && known.insert(oid) {
+            if oid >= super::FIRST_USER_OID && view.namespace_name(oid).is_none() {
                 view.apply(&Change::PutNamespace(format!("dropped_schema_{oid}"), oid));
                 let cause = "it was dropped while another transaction created objects in it";
                 loader.fail(DefinitionId::Schema(oid), SqlError::new(sqlstate::DATA_CORRUPTED, cause));

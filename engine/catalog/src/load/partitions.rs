@@ -23,6 +23,9 @@ pub(super) fn partitionings(
     names: &ShortNames,
 ) -> SqlResult<HashMap<u32, Arc<Partitioning>>> {
     let mut found = HashMap::new();
+    let partitioned =
+        loader.rows(&system_tables::PG_CLASS).filter(|class| class.get("relkind").as_str() == Some("p"));
+    let classes: HashMap<u32, SystemRow<'_>> = partitioned.map(|class| (class.oid("oid"), class)).collect();
     for row in loader.rows(&system_tables::PG_PARTITIONED_TABLE) {
         let oid = row.oid("partrelid");
         let damaged = || {
@@ -30,10 +33,7 @@ pub(super) fn partitionings(
                 "the partition key of table {oid} does not match the table's definition"
             ))
         };
-        let class = loader
-            .rows(&system_tables::PG_CLASS)
-            .find(|class| class.oid("oid") == oid)
-            .ok_or_else(damaged)?;
+        let class = classes.get(&oid).ok_or_else(damaged)?;
         let name = names.short(class.oid("relnamespace"), class.text("relname"));
         let attributes = row.numbers("partattrs");
         let plain = vec![0; attributes.len()];
@@ -58,7 +58,10 @@ pub(super) fn partitions(
     for row in loader.rows(&system_tables::PG_INHERITS).filter(|row| !row.get("inhbound").is_null()) {
         let (oid, parent, stored) = (row.oid("inhrelid"), row.oid("inhparent"), row.text("inhbound"));
         // A partition whose parent no longer exists is loaded as an ordinary table.
-        let Some(by) = partitionings.get(&parent) else { continue };
+        let Some(by) = partitionings.get(&parent).or_else(|| view.table(parent)?.partitioning.as_ref())
+        else {
+            continue;
+        };
         let types: Vec<SqlType> = by.keys.iter().map(|key| key.ty).collect();
         let user_types = UserTypes::collect_from(types.iter().copied(), &NameResolver::new(Some(view), &[]));
         let bound = match loader.has_failed(DefinitionId::PartitionKey(parent)) {

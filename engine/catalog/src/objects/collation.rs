@@ -147,6 +147,12 @@ impl CatalogSnapshot {
         self.comments.range(all).filter_map(|(place, text)| CollationInfo::read(*place, text))
     }
 
+    /// Looks up a user-defined collation by OID.
+    pub fn user_collation(&self, oid: u32) -> Option<CollationInfo> {
+        let own = (PG_COLLATION, oid, i32::MIN)..=(PG_COLLATION, oid, i32::MAX);
+        self.comments.range(own).find_map(|(place, text)| CollationInfo::read(*place, text))
+    }
+
     /// Returns the description entries that store the user-defined collations.
     pub(crate) fn stored_collation_entries(&self) -> Comments {
         let all = (PG_COLLATION, 0, i32::MIN)..=(PG_COLLATION, u32::MAX, i32::MAX);
@@ -175,7 +181,7 @@ impl CatalogSnapshot {
             0 | sextant_values::collation::DEFAULT_COLLATION => Ok(self.default_collation),
             _ => match known::by_oid(oid) {
                 Some(known) => known.collation(),
-                None => self.collations().find(|made| made.oid == oid).map_or_else(
+                None => self.user_collation(oid).map_or_else(
                     || Err(SqlError::corrupt(format!("collation with OID {oid} does not exist"))),
                     |made| made.collation(),
                 ),
@@ -193,7 +199,7 @@ impl CatalogSnapshot {
         if let Some(known) = known::by_oid(oid) {
             return Some((PG_CATALOG, known.name.clone()));
         }
-        self.collations().find(|made| made.oid == oid).map(|made| (made.namespace, made.name))
+        self.user_collation(oid).map(|made| (made.namespace, made.name))
     }
 
     /// Returns the locale of a database.

@@ -1,13 +1,16 @@
 //! Object addresses, and the comments stored under them in pg_description.
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
+
+use imbl::OrdMap;
 
 use super::collation::PG_COLLATION;
 use super::event_trigger::PG_EVENT_TRIGGER;
 use super::extended_statistics::PG_STATISTIC_EXT;
 use super::extension::PG_EXTENSION;
+use super::property::Property;
 use crate::model::CatalogSnapshot;
+use crate::snapshot::Lookup;
 use crate::system_tables;
 use crate::system_tables::SystemTable;
 
@@ -15,7 +18,7 @@ use crate::system_tables::SystemTable;
 pub type ObjectKey = (u32, u32, i32);
 
 /// The comments by object key.
-pub(crate) type Comments = BTreeMap<ObjectKey, Arc<str>>;
+pub(crate) type Comments = OrdMap<ObjectKey, Arc<str>>;
 
 /// The OID of a volume's initial database.
 pub(crate) const INITIAL_DATABASE_OID: u32 = 5;
@@ -57,6 +60,8 @@ pub enum ObjectAddress {
     ForeignKeyState(u32, u32),
     /// The enabled state of a trigger on one partition: trigger OID and partition OID.
     TriggerState(u32, u32),
+    /// A stored property: the OID of a relation, and a column number or 0 for the whole relation.
+    Property(u32, u16, Property),
 }
 
 impl ObjectAddress {
@@ -77,6 +82,9 @@ impl ObjectAddress {
     pub fn object_key(self) -> ObjectKey {
         match self {
             ObjectAddress::Relation(oid, column) => (system_tables::PG_CLASS.oid, oid, column),
+            ObjectAddress::Property(oid, column, property) => {
+                (system_tables::PG_CLASS.oid, oid, property.subid(column))
+            }
             ObjectAddress::Schema(oid) => (system_tables::PG_NAMESPACE.oid, oid, 0),
             ObjectAddress::Type(oid) => (system_tables::PG_TYPE.oid, oid, 0),
             ObjectAddress::Constraint(oid) => (system_tables::PG_CONSTRAINT.oid, oid, 0),
@@ -126,11 +134,13 @@ impl CatalogSnapshot {
     /// Returns the comment stored under a key.
     #[must_use]
     pub fn comment(&self, place: ObjectKey) -> Option<&Arc<str>> {
+        Lookup::Relation(place.1).record();
         self.comments.get(&place)
     }
 
     /// Returns all description entries with their keys.
     pub fn comments(&self) -> impl Iterator<Item = (&ObjectKey, &Arc<str>)> {
+        self.count_scan(self.comments.len());
         self.comments.iter()
     }
 
@@ -142,7 +152,16 @@ impl CatalogSnapshot {
     /// Returns the comment on the object with this OID, in any system table.
     #[must_use]
     pub fn comment_on(&self, oid: u32) -> Option<&Arc<str>> {
-        self.comments.iter().find(|((_, on, part), _)| (*on, *part) == (oid, 0)).map(|(_, text)| text)
+        self.comments_on(oid).find(|((.., part), _)| *part == 0).map(|(_, text)| text)
+    }
+
+    /// Returns the description entries of the objects with this OID, in all system tables.
+    pub fn comments_on(&self, oid: u32) -> impl Iterator<Item = (&ObjectKey, &Arc<str>)> {
+        Lookup::Relation(oid).record();
+        let class_from =
+            move |class: u32| self.comments.range((class, 0, i32::MIN)..).next().map(|(key, _)| key.0);
+        let classes = std::iter::successors(class_from(0), move |class| class_from(class.checked_add(1)?));
+        classes.flat_map(move |class| self.comments.range((class, oid, i32::MIN)..=(class, oid, i32::MAX)))
     }
 
     /// Returns the sub-object numbers of an object that have comments.

@@ -7,14 +7,16 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use imbl::OrdMap;
 use sextant_redo::PageId;
 use sextant_values::Datum;
 
-use super::comment::{INITIAL_DATABASE_OID, ObjectAddress, is_shared};
+use super::comment::{INITIAL_DATABASE_OID, ObjectAddress, ObjectKey, is_shared};
 use crate::model::{CatalogSnapshot, Change};
 use crate::privileges::acl::Acl;
 use crate::privileges::ownership::OwnershipChange;
 use crate::rows::CatalogRow;
+use crate::snapshot::Lookup;
 use crate::system_tables;
 use crate::system_tables::SystemRow;
 
@@ -142,9 +144,19 @@ impl CatalogSnapshot {
     pub fn copy_shared_from(&mut self, other: &CatalogSnapshot) {
         self.roles = other.roles.clone();
         self.databases = other.databases.clone();
-        self.comments.retain(|(class, ..), _| !is_shared(*class));
-        let shared = other.comments.iter().filter(|((class, ..), _)| is_shared(*class));
-        self.comments.extend(shared.map(|(place, text)| (*place, text.clone())));
+        copy_shared_entries(&mut self.comments, &other.comments);
         Arc::make_mut(&mut self.ownership).copy_shared_from(&other.ownership);
+        self.stamps.touch(Lookup::Everything);
+    }
+}
+
+/// Replaces a map's entries for roles and databases with those of another map.
+pub(crate) fn copy_shared_entries<T: Clone>(own: &mut OrdMap<ObjectKey, T>, other: &OrdMap<ObjectKey, T>) {
+    for class in [system_tables::PG_AUTHID.oid, system_tables::PG_DATABASE.oid] {
+        let keys = (class, 0, i32::MIN)..=(class, u32::MAX, i32::MAX);
+        for key in own.range(keys.clone()).map(|(key, _)| *key).collect::<Vec<_>>() {
+            own.remove(&key);
+        }
+        own.extend(other.range(keys).map(|(key, value)| (*key, value.clone())));
     }
 }

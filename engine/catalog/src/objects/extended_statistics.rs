@@ -8,6 +8,7 @@ use serde_json::{from_str, json};
 
 use super::comment::ObjectAddress;
 use crate::model::{CatalogSnapshot, TableInfo};
+use crate::snapshot::LinkKind;
 
 /// The OID of pg_statistic_ext.
 pub const PG_STATISTIC_EXT: u32 = 3381;
@@ -39,8 +40,7 @@ impl ExtendedStatistics {
     }
 
     fn read(table: &Arc<TableInfo>, oid: u32, text: &str) -> Option<ExtendedStatistics> {
-        let (namespace, name, kinds, columns, expressions): (u32, String, String, Vec<i16>, Vec<String>) =
-            from_str(text).ok()?;
+        let (namespace, name, kinds, columns, expressions): StoredStatisticsObject = from_str(text).ok()?;
         Some(ExtendedStatistics { oid, table: table.clone(), namespace, name, kinds, columns, expressions })
     }
 
@@ -54,15 +54,30 @@ impl ExtendedStatistics {
     }
 }
 
+/// The stored form of a statistics object: its schema, name, kinds, columns and expressions.
+type StoredStatisticsObject = (u32, String, String, Vec<i16>, Vec<String>);
+
 impl CatalogSnapshot {
+    /// Returns the stored definition of a statistics object, even if its table is not loaded yet.
+    pub(crate) fn stored_statistics_object(&self, table: u32, oid: u32) -> Option<StoredStatisticsObject> {
+        from_str(self.comment(ObjectAddress::Statistics(table, oid).object_key())?).ok()
+    }
+
     /// Returns all extended statistics objects, oldest first.
     pub fn extended_statistics(&self) -> Vec<ExtendedStatistics> {
-        let of = self.comments().filter(|((class, ..), _)| *class == PG_STATISTIC_EXT);
-        let read = of.filter_map(|((_, table, oid), text)| {
-            ExtendedStatistics::read(self.table(*table)?, *oid as u32, text)
-        });
-        let mut all: Vec<ExtendedStatistics> = read.filter(ExtendedStatistics::is_whole).collect();
-        all.sort_by_key(|one| one.oid);
-        all
+        self.links.all(LinkKind::StatisticsTable).filter_map(|(oid, _)| self.statistics_object(oid)).collect()
+    }
+
+    /// Returns the extended statistics objects of one table, oldest first.
+    pub fn extended_statistics_on(&self, table: u32) -> Vec<ExtendedStatistics> {
+        let oids = self.commented_subids(PG_STATISTIC_EXT, table);
+        oids.into_iter().filter_map(|oid| self.statistics_object(oid.cast_unsigned())).collect()
+    }
+
+    /// Looks up an extended statistics object by OID.
+    pub fn statistics_object(&self, oid: u32) -> Option<ExtendedStatistics> {
+        let table = self.table(self.linked(LinkKind::StatisticsTable, oid).next()?)?;
+        let text = self.comment(ObjectAddress::Statistics(table.oid, oid).object_key())?;
+        ExtendedStatistics::read(table, oid, text).filter(ExtendedStatistics::is_whole)
     }
 }

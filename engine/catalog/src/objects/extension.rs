@@ -1,5 +1,5 @@
 //! Extensions. The features of the supported PostgreSQL extensions are built in, and work with or without CREATE EXTENSION. A
-//! created extension is recorded as its comment in `pg_description`, with the OID of its schema as `objsubid`.
+//! created extension is recorded as its comment in `pg_description`, with the OID of its schema as `objsubid`. An empty text stands for no comment.
 
 use super::comment::ObjectAddress;
 use crate::PG_CATALOG;
@@ -66,6 +66,23 @@ impl CatalogSnapshot {
     /// Whether the named extension is installed.
     pub fn has_extension(&self, name: &str) -> bool {
         Extension::by_name(name).is_some_and(|extension| self.extension_schema(extension).is_some())
+    }
+
+    /// Whether the name of an extension's member may be qualified by this schema. Any schema will do if it is not installed.
+    pub fn is_schema_of(&self, extension: &Extension, namespace: u32) -> bool {
+        self.extension_schema(extension).is_none_or(|own| own == namespace)
+    }
+
+    /// Returns the schema in which the catalogs show a built-in object of `extension`, or `None` if that is not installed.
+    pub fn builtin_schema(&self, extension: Option<&Extension>) -> Option<u32> {
+        extension.map_or(Some(PG_CATALOG), |extension| self.extension_schema(extension))
+    }
+
+    /// Returns the comment on an installed extension.
+    pub fn extension_comment(&self, extension: &Extension) -> Option<&str> {
+        let address = ObjectAddress::Extension(extension.oid, self.extension_schema(extension)?);
+        Some(self.comment(address.object_key()).map_or(extension.description, |text| text))
+            .filter(|text| !text.is_empty())
     }
 
     /// Returns the object address of an extension installed with CREATE EXTENSION.

@@ -9,6 +9,7 @@ use sextant_values::SqlResult;
 
 use super::comment::{ObjectAddress, ObjectKey};
 use crate::model::{CatalogSnapshot, ForeignKeyInfo};
+use crate::snapshot::LinkKind;
 use crate::{Catalog, TriggerInfo, system_tables};
 
 /// The `tgenabled` letter of the default state, enabled.
@@ -42,20 +43,10 @@ impl CatalogSnapshot {
             .map_or(&trigger.state, |state| state)
     }
 
-    /// Returns the address and table OID of every stored enabled state.
-    fn states(&self) -> impl Iterator<Item = (ObjectAddress, u32)> {
-        let of = |class: u32, on: fn(u32, u32) -> ObjectAddress| {
-            let kept = self.comments_in_class(class).filter(|(place, _)| is_enabled_state_entry(**place));
-            kept.map(move |((_, oid, table), _)| (on(*oid, *table as u32), *table as u32))
-        };
-        of(system_tables::PG_CONSTRAINT.oid, ObjectAddress::ForeignKeyState)
-            .chain(of(system_tables::PG_TRIGGER.oid, ObjectAddress::TriggerState))
-    }
-
     /// Returns the highest OID in any stored enabled state. Earlier versions leave these entries behind on DROP, and a new object
     /// must not inherit one.
     pub(crate) fn max_oid_in_enabled_states(&self) -> u32 {
-        self.states().map(|(on, table)| on.object_key().1.max(table)).max().unwrap_or(0)
+        self.links.all(LinkKind::EnabledState).map(|(table, oid)| oid.max(table)).max().unwrap_or(0)
     }
 }
 
@@ -77,8 +68,11 @@ impl Catalog {
 
     /// Removes the stored enabled states of a table that is being dropped.
     pub(crate) async fn drop_enabled_states(&self, txn: &mut Transaction, table: u32) -> SqlResult<()> {
-        let own: Vec<_> = self.view(Some(txn)).states().filter(|(_, of)| *of == table).collect();
-        for (on, _) in own {
+        let view = self.view(Some(txn));
+        let addresses =
+            |oid| [ObjectAddress::ForeignKeyState(oid, table), ObjectAddress::TriggerState(oid, table)];
+        let own = view.linked(LinkKind::EnabledState, table).flat_map(addresses);
+        for on in own.filter(|on| view.comment(on.object_key()).is_some()).collect::<Vec<_>>() {
             self.set_comment(txn, on, None).await?;
         }
         Ok(())

@@ -5,8 +5,10 @@ use std::sync::Arc;
 use sextant_values::{Datum, SqlError, SqlResult, SqlType};
 
 use crate::query_layer::{BoundRowExpr, RowExpr};
+use crate::snapshot::ANY_TYPE;
 use crate::{
-    CatalogSnapshot, ColumnInfo, IndexColumn, IndexInfo, KeySource, RoutineInfo, TableInfo, stored_expr,
+    CatalogSnapshot, ColumnInfo, IndexColumn, IndexInfo, KeySource, RoutineInfo, TableInfo, TypeInfo,
+    TypeKind, stored_expr,
 };
 
 /// A bound expression over the columns of one table. Its value depends on the row alone.
@@ -20,6 +22,10 @@ pub struct IndexExpr {
     display_text: String,
     /// The definitions of the routines that `expr` was bound with.
     routines: Vec<Arc<RoutineInfo>>,
+    /// The definitions of the user-defined types that `expr` may have captured.
+    types: Vec<Arc<TypeInfo>>,
+    /// The snapshot's `last_type_change` at binding time.
+    last_type_change: u64,
 }
 
 impl IndexExpr {
@@ -32,7 +38,10 @@ impl IndexExpr {
     ) -> SqlResult<IndexExpr> {
         let BoundRowExpr { expr, ty, inputs, display_text: shown, routines } =
             view.query_layer()?.bind_row_expr(text, table, columns, view)?;
+        let types = reachable_types(text, inputs.iter().filter_map(|n| columns.get(*n)), view);
         Ok(IndexExpr {
+            types,
+            last_type_change: view.last_type_change,
             text: text.to_owned(),
             expr: Ok(expr),
             ty,
@@ -54,6 +63,8 @@ impl IndexExpr {
             input_columns: inputs,
             display_text: format!("({text})"),
             routines: Vec::new(),
+            types: Vec::new(),
+            last_type_change: 0,
         }
     }
 
@@ -91,9 +102,33 @@ impl IndexExpr {
         self.expr.is_err()
     }
 
-    /// Whether a routine that the expression calls has been altered since the expression was bound.
+    /// Whether a routine or type that the expression uses has been altered since the expression was bound.
     fn is_stale(&self, view: &CatalogSnapshot) -> bool {
+        // The body of a routine may name any type.
+        if !self.routines.is_empty() && self.last_type_change != view.last_type_change {
+            return true;
+        }
         self.routines.iter().any(|bound| view.routine(bound.oid).is_some_and(|now| !Arc::ptr_eq(bound, now)))
+            || self
+                .types
+                .iter()
+                .any(|bound| view.type_info(bound.oid).is_some_and(|now| !Arc::ptr_eq(bound, now)))
+    }
+
+    /// Returns the OIDs of the routines and types whose change makes the expression stale.
+    pub(crate) fn bound_with(&self) -> Vec<u32> {
+        match self.routines.is_empty() {
+            true => self.types.iter().map(|info| info.oid).collect(),
+            false => self.routines.iter().map(|routine| routine.oid).chain([ANY_TYPE]).collect(),
+        }
+    }
+
+    /// Whether the expression calls routines that set `search_path`, and none that sets anything else or changes the role.
+    pub fn needs_only_search_paths(&self) -> bool {
+        let mut settings = self.routines.iter().flat_map(|routine| &routine.settings).peekable();
+        settings.peek().is_some()
+            && settings.all(|setting| setting.starts_with("search_path="))
+            && !self.routines.iter().any(|routine| routine.definer)
     }
 
     /// Evaluates the expression for a row of the table.
@@ -102,9 +137,40 @@ impl IndexExpr {
     }
 }
 
+/// Returns the types that a stored expression names or reads from `columns`, and the types that their definitions use.
+fn reachable_types<'c>(
+    text: &str,
+    columns: impl Iterator<Item = &'c ColumnInfo>,
+    view: &CatalogSnapshot,
+) -> Vec<Arc<TypeInfo>> {
+    // Stored text names types by OID. A number that merely equals a type's OID only causes a needless rebinding.
+    let numbers = |text: &str| -> Vec<u32> {
+        text.split(|c: char| !c.is_ascii_digit()).filter_map(|digits| digits.parse().ok()).collect()
+    };
+    let declared = |column: &ColumnInfo| column.declared.as_ref().map(|info| info.oid);
+    let mut pending = numbers(text);
+    pending.extend(columns.filter_map(declared));
+    let mut found: Vec<Arc<TypeInfo>> = Vec::new();
+    while let Some(oid) = pending.pop() {
+        let Some(info) = view.type_info(oid).filter(|_| found.iter().all(|known| known.oid != oid)) else {
+            continue;
+        };
+        match &info.kind {
+            TypeKind::Enum(_) => {}
+            TypeKind::Domain(domain) => {
+                pending.extend(domain.below.iter().map(|below| below.oid));
+                pending.extend(domain.checks.iter().flat_map(|check| numbers(&check.condition)));
+            }
+            TypeKind::Composite(fields) => pending.extend(fields.iter().filter_map(declared)),
+        }
+        found.push(info.clone());
+    }
+    found
+}
+
 impl TableInfo {
-    /// Returns the table with its index expressions and partition key bound to the routines of `view`, as a restart would bind
-    /// them. Returns `None` if none of these routines has been altered.
+    /// Returns the table with its index expressions and partition key bound to the routines and types of `view`, as a restart would bind
+    /// them. Returns `None` if none of these has been altered.
     pub(crate) fn with_current_routines(&self, view: &CatalogSnapshot) -> SqlResult<Option<TableInfo>> {
         let is_stale_index = |index: &IndexInfo| {
             index

@@ -172,23 +172,29 @@ impl CatalogSnapshot {
     /// Returns the policies on a table, sorted by name.
     #[must_use]
     pub fn policies_on(&self, table: u32) -> &[Arc<PolicyInfo>] {
-        self.policies.get(&table).map_or(&[], Vec::as_slice)
+        self.policies_by_table.get(&table)
     }
 
+    pub fn policy(&self, oid: u32) -> Option<&Arc<PolicyInfo>> {
+        self.policies.get(&oid)
+    }
+
+    /// Returns all policies, ordered by table and name.
     pub fn policies(&self) -> impl Iterator<Item = &Arc<PolicyInfo>> {
-        self.policies.values().flatten()
+        self.count_scan(self.policies.len());
+        self.policies_by_table.all()
     }
 
     pub fn put_policy(&mut self, policy: &Arc<PolicyInfo>) {
         self.remove_policy(policy.oid);
-        let of_table = self.policies.entry(policy.table).or_default();
-        of_table.push(policy.clone());
-        of_table.sort_by(|a, b| a.name.cmp(&b.name));
+        self.policies.insert(policy.oid, policy.clone());
+        self.policies_by_table.insert(policy.table, policy, |a, b| a.name.cmp(&b.name));
     }
 
     pub(crate) fn remove_policy(&mut self, oid: u32) {
-        self.policies.values_mut().for_each(|of_table| of_table.retain(|other| other.oid != oid));
-        self.policies.retain(|_, of_table| !of_table.is_empty());
+        if let Some(old) = self.policies.remove(&oid) {
+            self.policies_by_table.remove(&old.table, &old);
+        }
     }
 
     /// Describes a policy for messages, as in `policy p on table t`.

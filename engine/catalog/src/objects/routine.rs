@@ -5,6 +5,7 @@ use std::sync::Arc;
 use sextant_values::functions::Volatility;
 use sextant_values::{RowField, RowShape, SqlType, oids};
 
+use crate::snapshot::LinkKind;
 use crate::{AggregateInfo, CacheSlot, CastInfo, CatalogSnapshot, OperatorInfo, RuleInfo};
 
 /// The language of a routine's body.
@@ -320,34 +321,39 @@ impl CatalogSnapshot {
         self.routines.get(&oid)
     }
 
-    /// Returns all routines, in no particular order.
+    /// Returns all routines, oldest first.
     pub fn routines(&self) -> impl Iterator<Item = &Arc<RoutineInfo>> {
+        self.count_scan(self.routines.len());
         self.routines.values()
+    }
+
+    /// Returns the routines in a schema, oldest first.
+    pub fn routines_in(&self, namespace: u32) -> impl Iterator<Item = &Arc<RoutineInfo>> {
+        self.linked(LinkKind::RoutineInSchema, namespace).filter_map(|oid| self.routine(oid))
     }
 
     /// Returns the routines with this name in any schema, oldest first.
     #[must_use]
     pub fn routines_named(&self, name: &str) -> &[Arc<RoutineInfo>] {
-        self.routines_by_name.get(name).map_or(&[], Vec::as_slice)
+        self.routines_by_name.get(name)
     }
 
     pub(crate) fn put_routine(&mut self, routine: &Arc<RoutineInfo>) {
         self.remove_routine(routine.oid);
         self.routines.insert(routine.oid, routine.clone());
-        let named = self.routines_by_name.entry(routine.name.clone()).or_default();
-        named.push(routine.clone());
-        named.sort_by_key(|other| other.oid);
-        self.put_rule(routine);
+        self.routines_by_name.insert(routine.name.as_str().into(), routine, |a, b| a.oid.cmp(&b.oid));
+        self.links.set((LinkKind::RoutineInSchema, routine.namespace, routine.oid), true);
+        if let Some(rule) = routine.rule() {
+            self.rules.insert(rule.relation, routine, |a, b| a.name.cmp(&b.name));
+        }
     }
 
     pub(crate) fn remove_routine(&mut self, oid: u32) {
         let Some(old) = self.routines.remove(&oid) else { return };
-        self.remove_rule(&old);
-        if let Some(named) = self.routines_by_name.get_mut(&old.name) {
-            named.retain(|other| other.oid != oid);
-            if named.is_empty() {
-                self.routines_by_name.remove(&old.name);
-            }
+        self.routines_by_name.remove(old.name.as_str(), &old);
+        self.links.set((LinkKind::RoutineInSchema, old.namespace, oid), false);
+        if let Some(rule) = old.rule() {
+            self.rules.remove(&rule.relation, &old);
         }
     }
 }

@@ -95,26 +95,11 @@ impl CatalogSnapshot {
 
     /// Returns a relation's rules in the order in which they apply, which is by name.
     pub fn rules_on(&self, relation: u32) -> &[Arc<RoutineInfo>] {
-        self.rules.get(&relation).map_or(&[], Vec::as_slice)
+        self.rules.get(&relation)
     }
 
     /// Returns all rewrite rules.
     pub fn rules(&self) -> impl Iterator<Item = &Arc<RoutineInfo>> {
-        self.rules.values().flatten()
-    }
-
-    pub(crate) fn put_rule(&mut self, routine: &Arc<RoutineInfo>) {
-        let Some(rule) = routine.rule() else { return };
-        let of_relation = self.rules.entry(rule.relation).or_default();
-        of_relation.push(routine.clone());
-        of_relation.sort_by(|a, b| a.name.cmp(&b.name));
-    }
-
-    pub(crate) fn remove_rule(&mut self, routine: &RoutineInfo) {
-        let Some(rule) = routine.rule() else { return };
-        if let Some(of_relation) = self.rules.get_mut(&rule.relation) {
-            of_relation.retain(|other| other.oid != routine.oid);
-        }
-        self.rules.retain(|_, of_relation| !of_relation.is_empty());
+        self.rules.all()
     }
 }

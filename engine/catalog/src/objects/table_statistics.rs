@@ -88,6 +88,10 @@ impl StoredStatistics {
     pub fn new(text: Arc<str>) -> Arc<StoredStatistics> {
         Arc::new(StoredStatistics { text, read: OnceLock::new() })
     }
+
+    pub(crate) fn text(&self) -> &str {
+        &self.text
+    }
 }
 
 /// Returns the address under which a table's statistics are stored.

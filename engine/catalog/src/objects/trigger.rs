@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use crate::snapshot::{LinkKind, name_hash};
 use crate::{CatalogSnapshot, ConstraintTiming};
 
 /// The definition of a trigger on a table or view.
@@ -109,11 +110,23 @@ impl CatalogSnapshot {
     /// Returns a relation's triggers in firing order, which is by name.
     #[must_use]
     pub fn triggers_on(&self, relation: u32) -> &[Arc<TriggerInfo>] {
-        self.triggers.get(&relation).map_or(&[], Vec::as_slice)
+        self.triggers_by_relation.get(&relation)
     }
 
+    pub fn trigger(&self, oid: u32) -> Option<&Arc<TriggerInfo>> {
+        self.triggers.get(&oid)
+    }
+
+    /// Returns the triggers with this name on any relation, oldest first.
+    pub fn triggers_named(&self, name: &str) -> Vec<&Arc<TriggerInfo>> {
+        let candidates = self.linked(LinkKind::TriggerNamed, name_hash(name));
+        candidates.filter_map(|oid| self.trigger(oid)).filter(|trigger| trigger.name == name).collect()
+    }
+
+    /// Returns all triggers, ordered by relation and name.
     pub fn triggers(&self) -> impl Iterator<Item = &Arc<TriggerInfo>> {
-        self.triggers.values().flatten()
+        self.count_scan(self.triggers.len());
+        self.triggers_by_relation.all()
     }
 
     /// Whether the database has any triggers.
@@ -124,13 +137,14 @@ impl CatalogSnapshot {
 
     pub fn put_trigger(&mut self, trigger: &Arc<TriggerInfo>) {
         self.remove_trigger(trigger.oid);
-        let of_relation = self.triggers.entry(trigger.relation).or_default();
-        of_relation.push(trigger.clone());
-        of_relation.sort_by(|a, b| a.name.cmp(&b.name));
+        self.triggers.insert(trigger.oid, trigger.clone());
+        self.triggers_by_relation.insert(trigger.relation, trigger, |a, b| a.name.cmp(&b.name));
+        self.links.set((LinkKind::TriggerNamed, name_hash(&trigger.name), trigger.oid), true);
     }
 
     pub(crate) fn remove_trigger(&mut self, oid: u32) {
-        self.triggers.values_mut().for_each(|of_relation| of_relation.retain(|other| other.oid != oid));
-        self.triggers.retain(|_, of_relation| !of_relation.is_empty());
+        let Some(old) = self.triggers.remove(&oid) else { return };
+        self.triggers_by_relation.remove(&old.relation, &old);
+        self.links.set((LinkKind::TriggerNamed, name_hash(&old.name), oid), false);
     }
 }

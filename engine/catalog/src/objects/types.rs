@@ -31,7 +31,7 @@ pub enum TypeKind {
 }
 
 /// Whether a column's type is or contains a relation's row type whose fields are not resolved yet.
-pub(crate) fn has_unresolved_row_type(column: &ColumnInfo) -> bool {
+fn has_unresolved_row_type(column: &ColumnInfo) -> bool {
     match &column.declared {
         None => !column.dropped && column.ty.element().unwrap_or(column.ty).is_composite(),
         Some(info) => match &info.kind {

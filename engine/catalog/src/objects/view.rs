@@ -110,6 +110,9 @@ pub struct ViewDefinition {
 pub(crate) type StoredReference = (String, u32, Vec<String>, Vec<usize>);
 
 impl ViewReference {
+    /// The name under which a definition records a key constraint that it relies on, for GROUP BY or ON CONFLICT ON CONSTRAINT.
+    pub const CONSTRAINT: &str = "CONSTRAINT..";
+
     pub(crate) fn to_stored(&self) -> StoredReference {
         (self.written.clone(), self.oid, self.columns.clone(), self.used.clone())
     }

@@ -18,6 +18,8 @@ pub fn matches_parent_index(
         index.columns.iter().map(|part| part.display_text(&of.columns)).collect()
     };
     let order = |part: &IndexColumn| part.ty.text_order();
+    let class =
+        |part: &IndexColumn| part.clauses.class.filter(|_| part.class.is_none()).map(|class| class.oid);
     let moved = Renaming::Table { from: &parent.name, to: &table.name };
     let predicate = index.predicate.as_ref().and_then(|predicate| rename(predicate.text(), moved).ok());
     own.unique == index.unique
@@ -31,6 +33,8 @@ pub fn matches_parent_index(
             .eq(index.include.iter().map(|n| &parent.columns[*n].name))
         && own.primary == index.primary
         && own.method == index.method
+        // Release 0.2.0 copies no operator class to a new partition, whose unique index must match all the same.
+        && (own.unique || own.columns.iter().map(class).eq(index.columns.iter().map(class)))
         && own.columns.iter().map(order).eq(index.columns.iter().map(order))
         && own.columns.iter().map(|part| part.class).eq(index.columns.iter().map(|part| part.class))
         && names(table, own) == names(parent, index)

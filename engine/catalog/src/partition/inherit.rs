@@ -13,17 +13,12 @@ use sextant_values::SqlResult;
 use super::{PartitionBound, PartitionEntry, Partitioning, Partitions, Strategy};
 use crate::Catalog;
 use crate::model::{CatalogSnapshot, TableInfo};
+use crate::snapshot::LinkKind;
 
 impl CatalogSnapshot {
     /// Returns the direct child tables of a table, oldest first.
     pub fn child_tables_of(&self, table: u32) -> Vec<Arc<TableInfo>> {
-        self.child_tables
-            .get(&table)
-            .into_iter()
-            .flatten()
-            .filter_map(|oid| self.table(*oid))
-            .cloned()
-            .collect()
+        self.linked(LinkKind::Child, table).filter_map(|oid| self.table(oid)).cloned().collect()
     }
 
     /// Returns the direct partitions and child tables of a table, which inherit its columns.

@@ -13,8 +13,9 @@ impl CatalogSnapshot {
     /// Returns an object's kind and name for use in messages.
     pub fn kind_and_name(&self, on: ObjectAddress) -> (&'static str, String) {
         match on {
-            ObjectAddress::Relation(oid, _) | ObjectAddress::IndexCollations(oid) => match self.relation(oid)
-            {
+            ObjectAddress::Relation(oid, _)
+            | ObjectAddress::IndexCollations(oid)
+            | ObjectAddress::Property(oid, ..) => match self.relation(oid) {
                 Some(relation) => (relation.kind_name(), relation.name().1.to_owned()),
                 None => {
                     let known = self.builtin_relation_name(oid);

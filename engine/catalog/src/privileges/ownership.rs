@@ -4,9 +4,9 @@
 //! also applies to all objects created before roles were supported.
 
 use std::borrow::Cow;
-use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
 
+use imbl::OrdMap;
 use sextant_values::SqlType;
 use sextant_values::types::ROW_TYPE_OID_OFFSET;
 
@@ -14,8 +14,9 @@ use super::acl::{Acl, AclItem, PUBLIC_GRANTEE};
 use super::kinds::{AclObjectKind, PrivilegeSet};
 use super::role::{BOOTSTRAP_SUPERUSER_OID, ROLE_PG_DATABASE_OWNER};
 use crate::model::{CatalogSnapshot, PUBLIC_NAMESPACE, Relation, SequenceInfo};
-use crate::objects::comment::{ObjectAddress, ObjectKey, is_shared};
-use crate::objects::types::TypeInfo;
+use crate::objects::comment::{ObjectAddress, ObjectKey};
+use crate::objects::database::copy_shared_entries;
+use crate::snapshot::Lookup;
 use crate::{FIRST_USER_OID, system_tables};
 
 /// The OID of pg_read_all_data, which has SELECT on every relation and USAGE on every schema.
@@ -32,10 +33,10 @@ pub type DefaultAclKey = (u32, u32, AclObjectKind);
 /// The owners, ACLs and default privileges in a catalog.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Ownership {
-    /// The explicitly stored owners, by system table OID and object OID. Other objects belong to the bootstrap superuser.
-    owners: HashMap<(u32, u32), u32>,
-    acls: BTreeMap<ObjectKey, Arc<Acl>>,
-    defaults: BTreeMap<DefaultAclKey, Arc<Acl>>,
+    /// The explicitly stored owners. Other objects belong to the bootstrap superuser.
+    owners: OrdMap<ObjectKey, u32>,
+    acls: OrdMap<ObjectKey, Arc<Acl>>,
+    defaults: OrdMap<DefaultAclKey, Arc<Acl>>,
 }
 
 /// A change to owners, ACLs or default privileges.
@@ -49,10 +50,10 @@ pub(crate) enum OwnershipChange {
 impl Ownership {
     pub(crate) fn apply(&mut self, change: &OwnershipChange) {
         match change {
-            OwnershipChange::Object(place @ (class, oid, part), owner, acl) => {
+            OwnershipChange::Object(place @ (.., part), owner, acl) => {
                 match (*owner, *part) {
-                    (0, 0) => _ = self.owners.remove(&(*class, *oid)),
-                    (owner, 0) => _ = self.owners.insert((*class, *oid), owner),
+                    (0, 0) => _ = self.owners.remove(place),
+                    (owner, 0) => _ = self.owners.insert(*place, owner),
                     _ => {}
                 }
                 match acl {
@@ -67,11 +68,8 @@ impl Ownership {
 
     /// Copies the owners and ACLs of shared objects from another database's catalog.
     pub(crate) fn copy_shared_from(&mut self, other: &Ownership) {
-        self.owners.retain(|(class, _), _| !is_shared(*class));
-        self.acls.retain(|(class, ..), _| !is_shared(*class));
-        self.owners.extend(other.owners.iter().filter(|((class, _), _)| is_shared(*class)));
-        let acls = other.acls.iter().filter(|((class, ..), _)| is_shared(*class));
-        self.acls.extend(acls.map(|(place, acl)| (*place, acl.clone())));
+        copy_shared_entries(&mut self.owners, &other.owners);
+        copy_shared_entries(&mut self.acls, &other.acls);
     }
 }
 
@@ -99,34 +97,16 @@ impl ObjectAddress {
 impl CatalogSnapshot {
     /// Returns the table or domain that a constraint, policy or trigger belongs to. Any other address is returned unchanged.
     pub fn containing_object(&self, on: ObjectAddress) -> ObjectAddress {
-        let has = |relation: &&Relation, oid: u32| match relation {
-            Relation::Table(table) => {
-                let keys = table.indexes.iter().map(|index| index.oid);
-                let checks = table.checks.iter().map(|check| check.oid);
-                let foreign = table.foreign_keys.iter().map(|key| key.oid);
-                keys.chain(checks).chain(foreign).any(|own| own == oid)
-            }
-            _ => false,
+        let container = match on {
+            ObjectAddress::Constraint(oid) => self.constraint_owner(oid),
+            ObjectAddress::Policy(oid) => self.policy(oid).map(|policy| policy.table),
+            ObjectAddress::Trigger(oid) => self.trigger(oid).map(|trigger| trigger.relation),
+            _ => None,
         };
-        match on {
-            ObjectAddress::Constraint(oid) => match self.relations().find(|relation| has(relation, oid)) {
-                Some(table) => ObjectAddress::Relation(table.oid(), 1),
-                None => {
-                    let checks = |info: &&Arc<TypeInfo>| {
-                        info.domain().is_some_and(|domain| domain.checks.iter().any(|check| check.oid == oid))
-                    };
-                    self.types().find(checks).map_or(on, |info| ObjectAddress::Type(info.oid))
-                }
-            },
-            ObjectAddress::Policy(oid) => {
-                let policy = self.policies().find(|policy| policy.oid == oid);
-                policy.map_or(on, |policy| ObjectAddress::Relation(policy.table, 1))
-            }
-            ObjectAddress::Trigger(oid) => {
-                let trigger = self.triggers().find(|trigger| trigger.oid == oid);
-                trigger.map_or(on, |trigger| ObjectAddress::Relation(trigger.relation, 1))
-            }
-            _ => on,
+        match container {
+            Some(oid) if self.type_info(oid).is_some() => ObjectAddress::Type(oid),
+            Some(oid) => ObjectAddress::Relation(oid, 1),
+            None => on,
         }
     }
 
@@ -150,7 +130,7 @@ impl CatalogSnapshot {
             other => other,
         };
         let (class, oid, _) = on.object_key();
-        match self.ownership.owners.get(&(class, oid)) {
+        match self.ownership.owners.get(&(class, oid, 0)) {
             Some(owner) => *owner,
             None if on.object_key() == ObjectAddress::Schema(PUBLIC_NAMESPACE).object_key() => {
                 ROLE_PG_DATABASE_OWNER
@@ -160,9 +140,8 @@ impl CatalogSnapshot {
     }
 
     /// Returns an object's stored owner, or 0 if none is stored.
-    pub(crate) fn stored_owner(&self, (class, oid, part): ObjectKey) -> u32 {
-        let owner = self.ownership.owners.get(&(class, oid)).filter(|_| part == 0);
-        owner.copied().unwrap_or_default()
+    pub(crate) fn stored_owner(&self, key: ObjectKey) -> u32 {
+        self.ownership.owners.get(&key).copied().unwrap_or_default()
     }
 
     /// Whether an ACL is stored under exactly this key.
@@ -172,6 +151,7 @@ impl CatalogSnapshot {
 
     /// Returns an object's explicit ACL, or `None` if it has only the default privileges.
     pub fn explicit_acl(&self, place: ObjectKey) -> Option<Cow<'_, Acl>> {
+        Lookup::Relation(place.1).record();
         if let Some(acl) = self.ownership.acls.get(&place) {
             return Some(Cow::Borrowed(acl));
         }
@@ -182,7 +162,7 @@ impl CatalogSnapshot {
 
     /// Returns the ACLs that a new database starts with.
     pub fn initial_acls(&self) -> Vec<(ObjectAddress, Acl)> {
-        let schemas = self.namespaces().map(|(_, schema)| schema).filter(|schema| self.is_open(*schema));
+        let schemas = self.namespaces().map(|(_, schema)| schema).take_while(|schema| self.is_open(*schema));
         let owner = |schema: u32| {
             if schema == PUBLIC_NAMESPACE { ROLE_PG_DATABASE_OWNER } else { BOOTSTRAP_SUPERUSER_OID }
         };
@@ -287,6 +267,7 @@ impl CatalogSnapshot {
             | ObjectAddress::ForeignKeyState(..)
             | ObjectAddress::TriggerState(..)
             | ObjectAddress::IndexCollations(_)
+            | ObjectAddress::Property(..)
             | ObjectAddress::Role(_) => AclObjectKind::Type,
         }
     }
@@ -294,6 +275,7 @@ impl CatalogSnapshot {
     /// Returns the attribute numbers of a relation's columns that have an ACL.
     pub fn columns_with_acl(&self, relation: u32) -> impl Iterator<Item = i32> {
         let class = system_tables::PG_CLASS.oid;
+        Lookup::Relation(relation).record();
         let all = (class, relation, 1)..=(class, relation, i32::MAX);
         self.ownership.acls.range(all).map(|((.., column), _)| *column)
     }
@@ -323,11 +305,13 @@ impl CatalogSnapshot {
 
     /// Returns every object with a stored owner, and that owner, in no particular order.
     pub fn owners(&self) -> impl Iterator<Item = ((u32, u32), u32)> {
-        self.ownership.owners.iter().map(|(object, owner)| (*object, *owner))
+        self.count_scan(self.ownership.owners.len());
+        self.ownership.owners.iter().map(|((class, oid, _), owner)| ((*class, *oid), *owner))
     }
 
     /// Returns every stored ACL with its object's key.
     pub fn acls(&self) -> impl Iterator<Item = (&ObjectKey, &Arc<Acl>)> {
+        self.count_scan(self.ownership.acls.len());
         self.ownership.acls.iter()
     }
 }

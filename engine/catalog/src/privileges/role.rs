@@ -1,8 +1,9 @@
 //! Roles, role memberships, and the per-role defaults for session settings.
 
-use std::collections::{BTreeMap, BTreeSet, HashMap};
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
+use imbl::{HashMap, OrdMap};
 use sextant_values::Datum;
 
 use crate::model::CatalogSnapshot;
@@ -80,12 +81,12 @@ pub type RoleSettingsKey = (u32, u32);
 /// The roles, memberships and per-role settings in a catalog.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Roles {
-    by_oid: BTreeMap<u32, Arc<RoleInfo>>,
+    by_oid: OrdMap<u32, Arc<RoleInfo>>,
     by_name: HashMap<String, u32>,
     /// The memberships, keyed by member OID and role OID.
-    memberships: BTreeMap<(u32, u32), Membership>,
+    memberships: OrdMap<(u32, u32), Membership>,
     /// The session defaults as `name=value` strings.
-    settings: BTreeMap<RoleSettingsKey, Vec<String>>,
+    settings: OrdMap<RoleSettingsKey, Vec<String>>,
 }
 
 /// A change to roles, memberships or per-role settings.
@@ -225,7 +226,10 @@ impl Roles {
     pub(crate) fn apply(&mut self, change: &RoleChange) {
         match change {
             RoleChange::Put(role) => {
-                if let Some(old) = self.by_oid.insert(role.oid, role.clone()) {
+                // Another role may already have taken over the old name.
+                if let Some(old) = self.by_oid.insert(role.oid, role.clone())
+                    && self.by_name.get(&old.name) == Some(&role.oid)
+                {
                     self.by_name.remove(&old.name);
                 }
                 self.by_name.insert(role.name.clone(), role.oid);

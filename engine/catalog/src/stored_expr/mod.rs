@@ -14,6 +14,7 @@
 
 mod body;
 mod format1;
+mod null_equals;
 mod operators;
 mod origin;
 pub mod rename;
@@ -21,14 +22,16 @@ mod resolutions;
 pub mod stored;
 
 pub use body::{body_statement_text, split_body_statement};
-pub use origin::{is_stored_position, mark_as_stored};
+pub use null_equals::{is_null_equality, null_test};
+pub use origin::{copy_stored_marks, is_stored_position, mark_as_stored};
 pub use rename::{Renaming, rename};
 pub use resolutions::BinderResolutions;
+pub(crate) use resolutions::names_objects;
 use sextant_parser::ast::{Expr, ExprKind, FunctionCall, Literal, ObjectName, Query, Statement, TypeName};
 use sextant_parser::{Node, SyntaxError, walk_expression, walk_query, walk_statement};
 use sextant_values::{SqlError, SqlResult, SqlType, TypeCatalog};
 pub(crate) use stored::query_from_stored;
-pub use stored::{from_stored, to_stored};
+pub use stored::{from_stored, list_from_stored, list_to_stored, to_stored};
 
 use crate::NameResolver;
 
@@ -97,6 +100,11 @@ pub fn stored_routine_name(oid: u32) -> Vec<String> {
     vec![ROUTINE_BY_OID.to_owned(), oid.to_string()]
 }
 
+/// Returns the OID-based name by which stored text refers to a user-defined type.
+pub fn stored_type_name(oid: u32) -> String {
+    format!("{BY_OID}.\"{oid}\"")
+}
+
 /// Returns the routine OID in an OID-based name from stored text.
 pub fn routine_oid_in_name(name: &ObjectName) -> Option<u32> {
     if name.schema() == Some(ROUTINE_BY_OID) { name.name().parse().ok() } else { None }
@@ -105,16 +113,6 @@ pub fn routine_oid_in_name(name: &ObjectName) -> Option<u32> {
 /// Returns the collation OID in an OID-based name from stored text.
 pub fn collation_oid_in_name(name: &ObjectName) -> Option<u32> {
     if name.schema() == Some(COLLATION_BY_OID) { name.name().parse().ok() } else { None }
-}
-
-/// Whether stored text refers to the collation `oid`.
-pub fn references_collation(text: &str, oid: u32) -> bool {
-    text.contains(&format!("{COLLATION_BY_OID}.\"{oid}\""))
-}
-
-/// Whether stored text calls the routine `oid`.
-pub fn references_routine(text: &str, oid: u32) -> bool {
-    text.contains(&format!("{ROUTINE_BY_OID}.\"{oid}\""))
 }
 
 /// The prefix of the pseudo-schema that carries a relation's OID, as in `"pg_class.16400".t`. The relation keeps its name, so that
@@ -245,7 +243,7 @@ fn name_node(node: Node<'_>, names: &NameResolver<'_>) {
 }
 
 /// Returns the literal that names a relation, such as `'s'` in `nextval('s')` or `'s'::regclass`.
-fn relation_name(expr: &mut Expr) -> Option<&mut String> {
+pub(crate) fn relation_name(expr: &mut Expr) -> Option<&mut String> {
     let literal = match &mut expr.kind {
         ExprKind::Cast { arg, ty } if ty.name.name() == "regclass" => &mut arg.kind,
         ExprKind::Call(call) if matches!(call.name.name(), "nextval" | "currval" | "setval") => {
@@ -262,11 +260,6 @@ fn relation_name(expr: &mut Expr) -> Option<&mut String> {
 /// Returns the type OID in an OID-based name from stored text.
 pub fn type_oid_in_name(name: &ObjectName) -> Option<u32> {
     if name.schema() == Some(BY_OID) { name.name().parse().ok() } else { None }
-}
-
-/// Whether stored text refers to the type `oid`.
-pub fn references_type(text: &str, oid: u32) -> bool {
-    text.contains(&format!("{BY_OID}.\"{oid}\""))
 }
 
 #[cfg(test)]
@@ -297,9 +290,6 @@ mod tests {
             )
             .unwrap();
             assert_eq!(kept, wanted);
-            assert_eq!(references_type(&kept, 16_400), kept.contains("pg_type"));
-            assert_eq!(references_collation(&kept, 16_402), kept.contains("pg_collation"));
-            assert!(!references_type(&kept, 1640));
         }
         let sequence = |name: &str| (name == "s").then_some(16_401);
         for (text, wanted) in [

@@ -4,8 +4,12 @@
 //! in. The binder must not look such a name up along the search path, where a role could shadow it. The mark is part of each
 //! node's source position, and therefore stays with the node when a rule or a default is spliced into another statement.
 
-use sextant_parser::Node;
-use sextant_parser::ast::{ExprKind, SourcePosition};
+use std::collections::{HashMap, VecDeque};
+
+use sextant_parser::ast::{ExprKind, SourcePosition, Statement};
+use sextant_parser::{Node, walk_statement};
+
+use crate::Extension;
 
 /// The bit of a source position that marks a node of stored text. No statement is long enough to reach it.
 const STORED: u32 = 1 << 31;
@@ -15,13 +19,34 @@ pub fn is_stored_position(at: SourcePosition) -> bool {
     at.0 & STORED != 0
 }
 
-/// Marks a node as coming from stored text, if it is a call or an operator.
-pub fn mark_as_stored(node: Node<'_>) {
+/// Calls `visit` with the name and position of a call, or of each operator of an expression.
+fn for_each_name(node: Node<'_>, mut visit: impl FnMut(&str, &mut SourcePosition)) {
     let Node::Expr(expr) = node else { return };
     match &mut expr.kind {
-        ExprKind::Call(call) => call.name.at.0 |= STORED,
-        ExprKind::Infix { rest, .. } => rest.iter_mut().for_each(|operation| operation.at.0 |= STORED),
-        ExprKind::Unary { .. } => expr.at.0 |= STORED,
+        ExprKind::Call(call) => visit(call.name.parts.last().map_or("", String::as_str), &mut call.name.at),
+        ExprKind::Infix { rest, .. } => rest.iter_mut().for_each(|one| visit(&one.op.symbol, &mut one.at)),
+        ExprKind::Unary { op, .. } => visit(&op.symbol, &mut expr.at),
         _ => {}
     }
+}
+
+/// Marks a node as coming from stored text, if it is a call, an operator or the type of an extension.
+pub fn mark_as_stored(node: Node<'_>) {
+    match node {
+        Node::Type(ty) if Extension::of_type_name(ty.name.name()).is_some() => ty.name.at.0 |= STORED,
+        node => for_each_name(node, |_, at| at.0 |= STORED),
+    }
+}
+
+/// Copies the marks of a statement to `reparsed`, which was parsed from its printed text.
+pub fn copy_stored_marks(original: &Statement, reparsed: &mut Statement) {
+    let mut marks: HashMap<String, VecDeque<u32>> = HashMap::new();
+    walk_statement(&mut original.clone(), &mut |node| {
+        for_each_name(node, |name, at| marks.entry(name.to_owned()).or_default().push_back(at.0 & STORED));
+    });
+    walk_statement(reparsed, &mut |node| {
+        for_each_name(node, |name, at| {
+            at.0 |= marks.get_mut(name).and_then(VecDeque::pop_front).unwrap_or(0)
+        });
+    });
 }

@@ -11,17 +11,25 @@ pub enum Renaming<'a> {
     Column { from: &'a str, to: &'a str },
     /// Renames the expression's table.
     Table { from: &'a str, to: &'a str },
+    /// Renames the expression's table also where its name stands for the whole row. No column may have the old name.
+    TableAndRow { from: &'a str, to: &'a str },
 }
 
 /// Returns the stored expression with the rename applied.
 pub fn rename(text: &str, what: Renaming<'_>) -> SqlResult<String> {
     let mut expr = super::parse_stored_expression(text)?;
     walk_expression(&mut expr, &mut |node| {
-        let Node::Expr(Expr { kind: ExprKind::Column(names), .. }) = node else { return };
+        let Node::Expr(Expr { kind, .. }) = node else { return };
+        let is_star = matches!(kind, ExprKind::Star(_));
+        let (ExprKind::Column(names) | ExprKind::Star(names)) = kind else { return };
         // The last part of a column reference is the column name, and the one before it is the table name.
+        let parts = names.len() + usize::from(is_star);
         let (place, from, to) = match what {
-            Renaming::Column { from, to } => (names.len().checked_sub(1), from, to),
-            Renaming::Table { from, to } => (names.len().checked_sub(2), from, to),
+            Renaming::Column { from, to } => (parts.checked_sub(1).filter(|_| !is_star), from, to),
+            Renaming::Table { from, to } => (parts.checked_sub(2), from, to),
+            Renaming::TableAndRow { from, to } => {
+                ((!names.is_empty()).then(|| parts.saturating_sub(2)), from, to)
+            }
         };
         if let Some(name) = place.map(|place| &mut names[place]).filter(|name| *name == from) {
             to.clone_into(name);
@@ -47,5 +55,7 @@ mod tests {
         }
         let table = Renaming::Table { from: "a", to: "z" };
         assert_eq!(rename("a.a + a", table).unwrap(), "z.a + a");
+        let with_row = Renaming::TableAndRow { from: "a", to: "z" };
+        assert_eq!(rename("f(a, a.*, a.b)", with_row).unwrap(), "f(z, z.*, z.b)");
     }
 }

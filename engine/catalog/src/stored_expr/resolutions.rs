@@ -2,7 +2,8 @@
 //! stores that meaning.
 //!
 //! Literals such as `'01/02/2024'`, a time without its zone or `'today'` depend on the session, and are stored as ISO 8601 in UTC.
-//! A call depends on the overloads that exist, and is stored with the OID of the chosen routine.
+//! A call depends on the overloads that exist, and is stored with the OID of the chosen routine. A constant of regclass or a
+//! similar type is stored as an OID.
 
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -10,7 +11,9 @@ use std::sync::Arc;
 use parking_lot::Mutex;
 use sextant_parser::ast::{Expr, ExprKind, Literal, ObjectName, Query, SourcePosition, Statement};
 use sextant_parser::{Node, walk_query, walk_statement};
-use sextant_values::{Datum, FormatContext, SqlType, TypeCategory, to_text};
+use sextant_values::{Datum, FormatContext, SqlType, TypeCategory, oids, to_text};
+
+use crate::{Extension, FIRST_USER_OID};
 
 /// The binder's resolutions of the literals and calls in one source text.
 #[derive(Debug, Clone, Default)]
@@ -22,14 +25,67 @@ pub struct BinderResolutions(Arc<Mutex<ByPosition>>);
 struct ByPosition {
     /// The original text and the text to store for each literal.
     literals: HashMap<u32, (String, String)>,
+    /// The original text, the OIDs as text, and the type of each constant that names user-defined objects.
+    objects: HashMap<u32, (String, String, SqlType)>,
     /// The function name and the resolved routine OID of each call.
     calls: HashMap<u32, (String, u32)>,
+    /// The name of each function or operator of an extension that was written with a schema.
+    extension_members: HashMap<u32, String>,
+    /// The `=` operators that `transform_null_equals` turned into IS NULL.
+    null_tests: Vec<u32>,
+}
+
+/// Whether values of this type name objects that a user can create and rename in a database.
+pub(crate) fn names_objects(ty: SqlType) -> bool {
+    ty.is_oid_alias() && !matches!(ty.oid, oids::REGROLE | oids::REGCONFIG | oids::REGDICTIONARY)
+}
+
+/// Returns a value of a type such as regclass or regtype[] written with OIDs, if it names a user-defined object.
+fn object_oids(value: &Datum, ty: SqlType) -> Option<String> {
+    let is_users = |value: &Datum| matches!(value, Datum::Oid(oid) if *oid >= FIRST_USER_OID);
+    let (has_user_object, plain) = match value {
+        Datum::Array(array) => (array.items.iter().any(is_users), SqlType::OID.array()?),
+        other => (is_users(other), SqlType::OID),
+    };
+    (has_user_object && names_objects(ty.element().unwrap_or(ty)))
+        .then(|| to_text(value, plain, &FormatContext::default()))
 }
 
 impl BinderResolutions {
     /// Records which user-defined routine a call resolved to.
     pub fn record_call(&self, name: &ObjectName, routine: u32) {
         self.0.lock().calls.insert(name.at.0, (name.name().to_owned(), routine));
+    }
+
+    /// Records that a schema-qualified function or operator belongs to an extension.
+    pub fn record_extension_member(&self, name: &str, at: SourcePosition) {
+        self.0.lock().extension_members.insert(at.0, name.to_owned());
+    }
+
+    /// Removes the schema from the names of extension members, because an extension can move to another schema.
+    fn unqualify_extension_members(&self, node: &mut Node<'_>) {
+        let is_member = |name: &str, at: SourcePosition| {
+            self.0.lock().extension_members.get(&at.0).is_some_and(|own| own == name)
+        };
+        let unqualify = |name: &mut ObjectName| name.parts = vec![name.name().to_owned()];
+        match node {
+            Node::Type(ty) if Extension::of_type_name(ty.name.name()).is_some() => unqualify(&mut ty.name),
+            Node::Expr(Expr { kind, at }) => match kind {
+                ExprKind::Call(call) if is_member(call.name.name(), call.name.at) => {
+                    unqualify(&mut call.name)
+                }
+                ExprKind::Unary { op, .. } if is_member(&op.symbol, *at) => op.qualifier.clear(),
+                ExprKind::Infix { rest, .. } => {
+                    rest.iter_mut()
+                        .filter(|one| is_member(&one.op.symbol, one.at))
+                        .for_each(|one| one.op.qualifier.clear());
+                }
+                // ANY and ALL take only built-in operators.
+                ExprKind::Quantified(comparison) => comparison.op.qualifier.clear(),
+                _ => {}
+            },
+            _ => {}
+        }
     }
 
     /// Returns the routine that a call resolved to, if the call has been bound.
@@ -42,8 +98,16 @@ impl BinderResolutions {
             .map(|(_, routine)| *routine)
     }
 
-    /// Records the value that a date, time, interval or range literal was parsed as.
+    /// Records that the `= NULL` at this position means IS NULL.
+    pub fn record_null_test(&self, at: SourcePosition) {
+        self.0.lock().null_tests.push(at.0);
+    }
+
+    /// Records the value that a literal was parsed as, if that depends on the session.
     pub fn record_literal(&self, at: SourcePosition, written: &str, value: &Datum, ty: SqlType) {
+        if let Some(oids) = object_oids(value, ty) {
+            self.0.lock().objects.insert(at.0, (written.to_owned(), oids, ty));
+        }
         let class = ty.element().unwrap_or(ty).category();
         if matches!(class, TypeCategory::DateTime | TypeCategory::Timespan | TypeCategory::Range) {
             self.0
@@ -53,12 +117,44 @@ impl BinderResolutions {
         }
     }
 
-    /// Rewrites a recorded literal in its session-independent form.
+    /// Rewrites a recorded literal or the name of an extension's member in its session-independent form.
     pub(super) fn normalize_literal(&self, node: &mut Node<'_>) {
+        self.unqualify_extension_members(node);
+        if let Node::Expr(expr) = node {
+            self.name_objects_by_oid(expr);
+        }
+        if let Node::Expr(expr) = node
+            && let ExprKind::Infix { first, rest } = &expr.kind
+            && rest.last().is_some_and(|last| self.0.lock().null_tests.contains(&last.at.0))
+            && let Some(test) = super::null_test(first, rest)
+        {
+            expr.kind = test;
+        }
         if let Node::Expr(Expr { kind: ExprKind::Literal(Literal::String(text)), at }) = node
             && let Some((_, kept)) = self.0.lock().literals.get(&at.0).filter(|(written, _)| written == text)
         {
             text.clone_from(kept);
+        }
+    }
+
+    /// Rewrites a constant such as `'t'` of type regclass as `'16400'::regclass`. The cast shows the dependency without binding.
+    fn name_objects_by_oid(&self, expr: &mut Expr) {
+        let replace = |literal: &mut Expr| {
+            let ExprKind::Literal(Literal::String(text)) = &mut literal.kind else { return None };
+            let known = self.0.lock();
+            let (_, oids, ty) = known
+                .objects
+                .get(&literal.at.0)
+                .filter(|(written, oids, _)| written == text && oids != text)?;
+            text.clone_from(oids);
+            Some(*ty)
+        };
+        if let ExprKind::Cast { arg, .. } = &mut expr.kind {
+            replace(arg);
+        } else if let Some(ty) =
+            replace(expr).and_then(|ty| sextant_parser::parse_types(ty.name()).ok()?.pop())
+        {
+            expr.kind = ExprKind::Cast { arg: Box::new(expr.clone()), ty: ty.into() };
         }
     }
 

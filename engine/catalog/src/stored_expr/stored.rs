@@ -37,3 +37,14 @@ pub(crate) fn query_from_stored(stored: &str) -> SqlResult<Query> {
         None => format1::query(stored).map_or_else(|| super::parse_stored_query(stored), Ok),
     }
 }
+
+/// Converts a list of expressions to the form in which a catalog column such as `indexprs` holds it.
+pub fn list_to_stored(texts: &[String]) -> String {
+    serde_json::Value::from_iter(texts.iter().map(|text| to_stored(text))).to_string()
+}
+
+/// Converts a catalog column that holds one expression or a list of them.
+pub fn list_from_stored(stored: &str) -> Vec<String> {
+    let texts = serde_json::from_str(stored).unwrap_or_else(|_| vec![stored.to_owned()]);
+    texts.iter().map(|text| from_stored(text)).collect()
+}

@@ -3,7 +3,7 @@
 use std::sync::{Arc, Weak};
 use std::time::Duration;
 
-use sextant_catalog::{Relation, TEMP_SCHEMA_PREFIX, TableInfo};
+use sextant_catalog::{TEMP_SCHEMA_PREFIX, TableInfo};
 use sextant_query::OpenDatabase;
 use sextant_values::SqlResult;
 
@@ -11,8 +11,7 @@ use super::{compute_statistics, is_analyzable, store_statistics};
 
 /// The interval between checks for tables that need ANALYZE.
 const INTERVAL: Duration = Duration::from_secs(10);
-/// The maximum number of tables whose statistics are stored in one transaction. Each such transaction invalidates all plans and
-/// makes replicas reload the catalog.
+/// The maximum number of tables whose statistics are stored in one transaction.
 const AT_ONCE: usize = 32;
 /// PostgreSQL's defaults for `autovacuum_analyze_threshold` (this constant) and `autovacuum_analyze_scale_factor` (the next).
 const CHANGES_MIN: f64 = 50.0;
@@ -37,11 +36,8 @@ async fn passes(db: Weak<OpenDatabase>) {
 /// Analyzes every table that has changed enough since it was last analyzed.
 pub async fn analyze_due_tables(db: &Arc<OpenDatabase>) -> SqlResult<()> {
     let view = db.catalog.view(None);
-    let tables = view.relations().filter_map(|relation| match relation {
-        Relation::Table(table) if is_due(table) => Some(table.oid),
-        _ => None,
-    });
-    let due: Vec<u32> = tables.collect();
+    let due: Vec<u32> =
+        view.tables_for_maintenance().filter(|table| is_due(table)).map(|table| table.oid).collect();
     for some in due.chunks(AT_ONCE) {
         let mut learned = Vec::new();
         for oid in some {

@@ -34,7 +34,7 @@ use std::collections::VecDeque;
 use std::sync::Arc;
 
 use sextant_catalog::RowBatch;
-use sextant_query::plan::{IndexLookupJoin, Instrumentation, Join};
+use sextant_query::plan::{IndexLookupJoin, Instrumentation, Join, LookupTarget};
 use sextant_values::SqlResult;
 
 use self::blocks::BlockNestedLoop;
@@ -59,6 +59,8 @@ pub struct JoinNode {
     /// Whether the choice between hash join and index lookups has been made. `lookups` is set if index lookups were chosen.
     is_decided: bool,
     lookups: Option<Box<ApplyNode>>,
+    /// Whether the consumer may stop early.
+    is_on_demand: bool,
 }
 
 /// A left input and a right input that must be joined with each other.
@@ -86,7 +88,23 @@ impl JoinNode {
         let (left, right) = (Side::Node(Box::new(left)), Side::Node(Box::new(right)));
         let later = vec![Pair { left, right, level }];
         let is_decided = join.lookup.is_none();
-        JoinNode { join, pass: None, later, watch: watch.cloned(), is_decided, lookups: None }
+        JoinNode {
+            join,
+            pass: None,
+            later,
+            watch: watch.cloned(),
+            is_decided,
+            lookups: None,
+            is_on_demand: false,
+        }
+    }
+
+    /// See [`Node::hint_early_stop`].
+    pub(super) fn hint_early_stop(&mut self) {
+        self.is_on_demand = true;
+        if let Some((left, _)) = self.sides_mut() {
+            left.hint_early_stop(false);
+        }
     }
 
     /// Returns the join and its two inputs, or `None` if execution has started.
@@ -151,7 +169,7 @@ impl JoinNode {
         loop {
             if let Some(pass) = &mut self.pass {
                 let batch = match pass {
-                    Pass::Probe(probe) => probe.next(cx).await?,
+                    Pass::Probe(probe) => probe.next(cx, self.is_on_demand).await?,
                     Pass::Blocks(blocks) => Box::pin(blocks.next(cx)).await?,
                 };
                 if batch.is_some() {
@@ -169,7 +187,10 @@ impl JoinNode {
 
 /// Returns the largest number of left rows for which index lookups are preferred to a hash join.
 pub(super) async fn lookup_threshold(lookup: &IndexLookupJoin) -> SqlResult<usize> {
-    let rows = lookup.table.store.row_count_upper_bound().await?;
+    let rows = match &lookup.target {
+        LookupTarget::Table(table) => table.store.row_count_upper_bound().await?,
+        LookupTarget::Catalog { max_rows, .. } => return Ok(LOOKUP_ROWS_MAX.min(*max_rows)),
+    };
     Ok(usize::try_from(rows / ROWS_PER_LOOKUP).map_or(LOOKUP_ROWS_MAX, |few| few.min(LOOKUP_ROWS_MAX)))
 }
 

@@ -73,7 +73,8 @@ impl Probe {
         }
     }
 
-    pub(super) async fn next(&mut self, cx: &mut Cx<'_>) -> SqlResult<Option<RowBatch>> {
+    /// With `is_on_demand`, the rows found so far are returned before more left rows are read.
+    pub(super) async fn next(&mut self, cx: &mut Cx<'_>, is_on_demand: bool) -> SqlResult<Option<RowBatch>> {
         let mut out = RowBatch::new(self.join.width());
         loop {
             match self.fill(cx, &mut out)? {
@@ -84,6 +85,7 @@ impl Probe {
                         partitions.flush(n).await?;
                     }
                 }
+                Stop::Used if is_on_demand && !out.is_empty() => return Ok(Some(out)),
                 Stop::Used => match self.left.next(cx).await? {
                     Some(batch) => {
                         self.batch = batch;

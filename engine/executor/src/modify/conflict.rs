@@ -145,14 +145,18 @@ impl ModifyTable {
         check_policies(&self.table, &self.policy_checks.to_update, (&there, PolicyRowKind::Conflicting), cx)
             .await?;
         let new = match self.before_row_triggers(other.0, TriggerEventSet::UPDATE).cloned() {
-            Some(triggers) => self.triggered_row(&triggers, other, sets, &there, cx).await?,
-            None => Some(self.new_row(other, sets, &there, cx).await?),
+            Some(triggers) => self.run_update_triggers(&triggers, other, sets, &there, cx).await?,
+            None => {
+                let new = self.set_row(sets, &there, cx).await?;
+                Some(self.leaves.get(other.0).merge_with_stored(other.1, &new, cx).await?.into_owned())
+            }
         };
         let Some(new) = new else { return Ok(()) };
-        if new.0 != other.0 {
+        if !self.leaves.is_inheritance_parent() && !self.leaves.is_row_in_partition(other.0, &new)? {
             return Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, "invalid ON UPDATE specification")
                 .detail("The result tuple would appear in a different partition than the original tuple."));
         }
+        let new = self.leaves.validate_in_leaf(other.0, new, &self.policy_checks.updated, cx).await?;
         self.update_locked_row(other, &there, new, cx, changed).await
     }
 }

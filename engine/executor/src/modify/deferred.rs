@@ -103,7 +103,7 @@ impl CurrentLinks {
         cx: &mut Cx<'_>,
     ) -> SqlResult<Option<Arc<ForeignKeyLink>>> {
         let view = cx.db.catalog.view(Some(cx.txn));
-        if view.version == queued.catalog_version {
+        if queued.validity.holds_in(&view) {
             return Ok(Some(queued.clone()));
         }
         if view.version != self.catalog_version {

@@ -429,12 +429,8 @@ impl ModifyTable {
         old: &[Datum],
         cx: &mut Cx<'_>,
     ) -> SqlResult<Option<RoutedRow>> {
-        let new = self.set_row(sets, old, cx).await?;
+        let row = self.run_update_triggers(triggers, from, sets, old, cx).await?;
         let leaf = self.leaves.get(from.0);
-        let own = leaf.merge_with_stored(from.1, &old[..self.table.columns.len()], cx).await?;
-        let set = leaf.affected_columns(&self.set_columns());
-        let new = leaf.merge_with_stored(from.1, &new, cx).await?.into_owned();
-        let row = triggers.before_row(TriggerEventSet::UPDATE, Some(&own), Some(new), Some(&set), cx).await?;
         let finished = match row {
             Some(row) if self.leaves.is_inheritance_parent() => {
                 self.leaves.validate_in_leaf(from.0, row, &self.policy_checks.updated, cx).await
@@ -452,6 +448,23 @@ impl ModifyTable {
             None => return Ok(None),
         };
         finished.map(Some)
+    }
+
+    /// Applies SET and the BEFORE UPDATE triggers. Returns the row in its leaf's layout, or `None` if a trigger skips it.
+    pub(crate) async fn run_update_triggers(
+        &self,
+        triggers: &Triggers,
+        from: (usize, RowId),
+        sets: &SetClause,
+        old: &[Datum],
+        cx: &mut Cx<'_>,
+    ) -> SqlResult<Option<Vec<Datum>>> {
+        let new = self.set_row(sets, old, cx).await?;
+        let leaf = self.leaves.get(from.0);
+        let own = leaf.merge_with_stored(from.1, &old[..self.table.columns.len()], cx).await?;
+        let set = leaf.affected_columns(&self.set_columns());
+        let new = leaf.merge_with_stored(from.1, &new, cx).await?.into_owned();
+        triggers.before_row(TriggerEventSet::UPDATE, Some(&own), Some(new), Some(&set), cx).await
     }
 
     /// Updates a locked row, moving it to another partition if necessary. `old` holds the row followed by the joined columns.
@@ -701,7 +714,12 @@ impl ModifyTable {
     }
 
     /// Returns the row that results from applying SET to `old`.
-    async fn set_row(&self, sets: &SetClause, old: &[Datum], cx: &mut Cx<'_>) -> SqlResult<Vec<Datum>> {
+    pub(crate) async fn set_row(
+        &self,
+        sets: &SetClause,
+        old: &[Datum],
+        cx: &mut Cx<'_>,
+    ) -> SqlResult<Vec<Datum>> {
         let mut new = old[..self.table.columns.len()].to_vec();
         cx.eval_with_retry(&mut |eval| {
             for (column, value) in &sets.values {

@@ -258,6 +258,7 @@ impl Binder<'_> {
     pub(super) fn field(&mut self, arg: &ast::Expr, field: &str, scope: &Scope) -> SqlResult<TypedExpr> {
         let row = self.expr(arg, scope)?;
         if let Some(typed) = self.function_call_as_field(field, std::slice::from_ref(&row)) {
+            self.note_in(|notes| notes.selections.push((arg.at.0, field.to_owned(), row.ty.oid)));
             return Ok(typed);
         }
         if let Some(typed) = self.field_as_function_call(&row, field)? {
@@ -286,13 +287,28 @@ impl Binder<'_> {
             placeholder_call(ast::ObjectName { parts: vec![name.to_owned()], at: ast::SourcePosition(0) }, 1);
         let mut routines = self.routines_by_name(&call.name);
         routines.retain(|routine| routine.aggregate().is_none());
+        let is_stored = self.source.is_none() || self.recorded_references().is_some();
+        if is_stored
+            && self.recorded_routines(&call.name).is_none()
+            && functions::find(name, &[row.ty]).is_ok()
+        {
+            routines.clear();
+        }
         if !row.ty.is_row() {
             return Ok(None);
         }
         match self.routine_for(&call, &routines, vec![row.clone()], false)? {
-            RoutineResolution::Routine(callee, args) => self.build_routine_call(callee, args).map(Some),
+            RoutineResolution::Routine(callee, args) => {
+                self.note_in(|notes| {
+                    notes.row_calls.push((name.to_owned(), row.ty.oid, Some(callee.routine.oid)))
+                });
+                self.build_routine_call(callee, args).map(Some)
+            }
             RoutineResolution::Other(args) => match functions::find(name, &[row.ty]) {
-                Ok(found) => self.build_call(found, args, false).map(Some),
+                Ok(found) => {
+                    self.note_in(|notes| notes.row_calls.push((name.to_owned(), row.ty.oid, None)));
+                    self.build_call(found, args, false).map(Some)
+                }
                 Err(_) => Ok(None),
             },
         }

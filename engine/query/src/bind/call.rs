@@ -3,7 +3,7 @@
 use sextant_catalog::Relation;
 use sextant_parser::ast::{FunctionCall, SpecialCallSyntax};
 use sextant_tables::txn::TableLock;
-use sextant_values::functions::is_extension_function;
+
 use sextant_values::functions::resolve::{ResolvedBuiltin, Unresolved};
 use sextant_values::{Datum, SqlError, SqlResult, SqlType, TypeCategory, oids, sqlstate};
 
@@ -49,12 +49,7 @@ impl Binder<'_> {
         let is_there = |schema: &&str| match name {
             _ if functions::is_information_schema_function(name) => *schema == "information_schema",
             _ if *schema == "pg_catalog" => true,
-            // Extension functions are accepted in any existing schema, because dumps qualify them with the schema in which the
-            // extension was created.
-            _ => {
-                is_extension_function(name)
-                    && self.view.namespace(self.ctx.resolve_schema_alias(schema)).is_some()
-            }
+            _ => self.names_extension_function(&call.name),
         };
         if let Some(schema) = schema.filter(|schema| !is_there(schema)) {
             if self.view.namespace(self.ctx.resolve_schema_alias(schema)).is_none() {

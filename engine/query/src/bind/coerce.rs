@@ -91,7 +91,9 @@ impl Binder<'_> {
         };
         let shape =
             NameResolver::new(Some(&self.view), &[]).row_shape(to.oid).ok_or_else(|| refused(self))?;
-        if shape.fields.len() != values.len() {
+        self.note_in(|notes| notes.constructed_rows.push(to.oid));
+        let is_padded = values.len() < shape.fields.len() && self.is_in_stored_text();
+        if shape.fields.len() != values.len() && !is_padded {
             let which = if values.len() < shape.fields.len() { "few" } else { "many" };
             return Err(refused(self).detail(format!("Input has too {which} columns.")));
         }
@@ -104,7 +106,24 @@ impl Binder<'_> {
             let value = self.coerce(TypedExpr::new(value, from), wanted.ty, context)?;
             fields.push(self.coerce_to_domain(value, declared.next().flatten().as_deref())?.expr);
         }
+        fields.resize(shape.fields.len(), Expr::Const(Datum::Null));
         Ok(TypedExpr::new(Expr::Row(shape, fields), to))
+    }
+
+    /// Whether a stored definition is being bound. Its row types may have gained fields since it was written.
+    fn is_in_stored_text(&self) -> bool {
+        self.source.is_none() && self.variables.is_none()
+            || self.notes.is_some()
+            || self.recorded_references().is_some()
+    }
+
+    /// Parses a composite literal of a stored definition with NULL for the fields that were added to its type later.
+    fn padded_literal(&self, text: &str, ty: SqlType) -> Option<Datum> {
+        let open =
+            text.trim_end().strip_suffix(')').filter(|_| ty.is_composite() && self.is_in_stored_text())?;
+        let shape = NameResolver::new(Some(&self.view), &[]).row_shape(ty.oid)?;
+        (1..shape.fields.len())
+            .find_map(|added| self.literal(&format!("{open}{})", ",".repeat(added)), ty).ok())
     }
 
     /// Assigns a type to a literal or parameter of type unknown. A literal is parsed now, so invalid input is reported at bind
@@ -123,15 +142,15 @@ impl Binder<'_> {
             }
             Expr::Const(Datum::Null) => Expr::Const(Datum::Null),
             Expr::Const(Datum::Text(text)) => {
-                if to.oid == oids::REGCLASS {
-                    return self.regclass(&text);
-                }
-                if to.oid == oids::REGTYPE {
-                    return self.regtype(&text);
-                }
                 // The unit of the last number in an interval literal depends on the interval's type modifier.
                 let read_as = if to.oid == oids::INTERVAL { to } else { to_kind };
-                let value = self.literal(&text, read_as)?;
+                let value = match to.oid {
+                    oids::REGCLASS => Datum::Oid(self.regclass(&text)?),
+                    oids::REGTYPE => Datum::Oid(self.regtype(&text)?),
+                    _ => self
+                        .literal(&text, read_as)
+                        .or_else(|error| self.padded_literal(&text, read_as).ok_or(error))?,
+                };
                 if let (Some(spellings), Some(at), Some(_)) = (&self.spellings, typed.at, self.source) {
                     spellings.record_literal(at, &text, &value, read_as);
                 }
@@ -167,11 +186,12 @@ impl Binder<'_> {
         if of.is_enum() {
             self.note_value_type(of.oid);
         }
-        decode_text(text, ty, &self.eval_cx().formatting())
+        let cx = self.eval_cx();
+        decode_text(text, ty, &cx.formatting())
     }
 
     /// Resolves a literal such as `'mood'::regtype` to the type's OID.
-    fn regtype(&self, text: &str) -> SqlResult<TypedExpr> {
+    fn regtype(&self, text: &str) -> SqlResult<u32> {
         let oid = match text.parse::<u32>() {
             Ok(oid) => oid,
             Err(_) => {
@@ -185,11 +205,11 @@ impl Binder<'_> {
                 }
             }
         };
-        Ok(TypedExpr::new(Expr::Const(Datum::Oid(oid)), SqlType::REGTYPE))
+        Ok(oid)
     }
 
     /// Resolves a literal such as `'t'::regclass` to the relation's OID.
-    fn regclass(&self, text: &str) -> SqlResult<TypedExpr> {
+    fn regclass(&self, text: &str) -> SqlResult<u32> {
         let oid = match text.parse::<u32>() {
             Ok(oid) => oid,
             Err(_) => {
@@ -210,7 +230,7 @@ impl Binder<'_> {
                 }
             }
         };
-        Ok(TypedExpr::new(Expr::Const(Datum::Oid(oid)), SqlType::REGCLASS))
+        Ok(oid)
     }
 
     /// Folds a cast or unary operator that is applied to a constant. If evaluation fails, the expression is left to fail at run
@@ -322,7 +342,14 @@ pub(super) fn convert(typed: TypedExpr, to: SqlType, explicit: bool) -> TypedExp
         return TypedExpr { ty, ..typed };
     }
     let (plain_from, plain_to) = (from.with_collation(Collation::NONE), to.with_collation(Collation::NONE));
-    let cast = Cast { expr: typed.expr, from: plain_from, to: plain_to, explicit, enum_type: None };
+    let cast = Cast {
+        expr: typed.expr,
+        from: plain_from,
+        to: plain_to,
+        explicit,
+        is_compared: false,
+        enum_type: None,
+    };
     TypedExpr { expr: Expr::Cast(Box::new(cast)), ty: to, ..typed }
 }
 

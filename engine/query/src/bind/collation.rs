@@ -90,6 +90,7 @@ impl Binder<'_> {
             return Err(self.with_position(self.not_collatable_error(typed.ty), at));
         }
         let collation = self.collation_named(name).map_err(|error| self.with_position(error, at))?;
+        self.note_in(|notes| _ = notes.collations.insert(name.at.0, collation.oid));
         Ok(TypedExpr { ty: typed.ty.with_collation(collation), explicit: Some(at), ..typed })
     }
 

@@ -1,10 +1,21 @@
 //! Chooses names for output columns that have no alias, like PostgreSQL's `FigureColname`.
 
+use sextant_catalog::CatalogSnapshot;
 use sextant_parser::ast::{Expr, ExprKind, KeywordValue, Literal, Query, QueryBody};
 
 /// Returns the name of an output column that has no alias.
-pub(super) fn output_name(expr: &Expr) -> String {
-    implied_column_name(expr).unwrap_or_else(|| UNNAMED.to_owned())
+pub(super) fn output_name(catalog: &CatalogSnapshot, expr: &Expr) -> String {
+    bound_column_name(catalog, expr).unwrap_or_else(|| UNNAMED.to_owned())
+}
+
+/// Like [`implied_column_name`], but also for stored text, which names routines and types by OID.
+pub(crate) fn bound_column_name(catalog: &CatalogSnapshot, expr: &Expr) -> Option<String> {
+    let name = implied_column_name(expr)?;
+    let oid =
+        name.parse().ok().filter(|_| !matches!(expr.kind, ExprKind::Column(_) | ExprKind::Field { .. }));
+    let of_routine = oid.and_then(|oid| catalog.routine(oid)).map(|routine| routine.name.clone());
+    let of_type = || oid.and_then(|oid| catalog.type_info(oid)).map(|info| info.name.clone());
+    Some(of_routine.or_else(of_type).unwrap_or(name))
 }
 
 /// Returns the column name that an expression implies, if any.
@@ -57,7 +68,13 @@ fn first_column(query: &Query) -> Option<String> {
             let target = select.targets.first()?;
             match &target.value.kind {
                 ExprKind::Star(_) => None,
-                _ => Some(target.alias.clone().unwrap_or_else(|| output_name(&target.value))),
+                _ => Some(
+                    target
+                        .alias
+                        .clone()
+                        .or_else(|| implied_column_name(&target.value))
+                        .unwrap_or_else(|| UNNAMED.to_owned()),
+                ),
             }
         }
         QueryBody::Values(_) => Some("column1".to_owned()),
@@ -109,7 +126,14 @@ mod tests {
             ("user", "user"),
             ("not exists (select 1)", "?column?"),
         ] {
-            assert_eq!(output_name(&sextant_parser::parse_expression(text).unwrap()), name, "{text}");
+            assert_eq!(
+                output_name(
+                    &sextant_catalog::CatalogSnapshot::default(),
+                    &sextant_parser::parse_expression(text).unwrap()
+                ),
+                name,
+                "{text}"
+            );
         }
     }
 }

@@ -49,7 +49,12 @@ impl Binder<'_> {
             let error = SqlError::syntax(message).hint("For example, ON CONFLICT (column_name).");
             return Err(self.with_position(error, conflict.at));
         }
-        let arbiters = self.arbiters(conflict.target.as_ref(), target)?;
+        let is_definition = self.recorder.is_some() || self.notes.is_some();
+        let arbiters = match self.arbiters(conflict.target.as_ref(), target) {
+            // A dump creates a function before the indexes that it infers.
+            Err(error) if is_definition && error.sqlstate == sqlstate::INVALID_COLUMN_REFERENCE => Vec::new(),
+            found => found?,
+        };
         if arbiters.iter().any(|index| index.timing.is_deferrable()) {
             return Err(deferrable_arbiter_error());
         }
@@ -94,6 +99,7 @@ impl Binder<'_> {
                         let own =
                             index.columns.iter().filter_map(|part| target.scope.columns.get(part.column()?));
                         own.filter(|_| !target.is_view()).for_each(|column| self.note_column(column));
+                        self.note(sextant_catalog::ViewReference::CONSTRAINT.to_owned(), index.oid);
                         Ok(vec![index.clone()])
                     }
                     None => {

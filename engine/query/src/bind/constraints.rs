@@ -145,7 +145,7 @@ impl Binder<'_> {
         is_new: bool,
     ) -> SqlResult<Expr> {
         let value = self.generated_of(table, column, value)?;
-        if is_new && !value.expr.is_immutable() {
+        if is_new && !value.expr.has_immutable_value() {
             let message = "generation expression is not immutable";
             return Err(SqlError::new(sqlstate::INVALID_OBJECT_DEFINITION, message));
         }
@@ -231,8 +231,8 @@ impl Binder<'_> {
     }
 }
 
-fn refuse_mutable(expr: &Expr, place: &str) -> SqlResult<()> {
-    if expr.is_immutable() {
+pub(super) fn refuse_mutable(expr: &Expr, place: &str) -> SqlResult<()> {
+    if expr.has_immutable_value() {
         return Ok(());
     }
     let message = format!("functions in {place} must be marked IMMUTABLE");
@@ -246,14 +246,16 @@ fn formula(view: &Arc<CatalogSnapshot>, table: &TableInfo, text: &str, bound: &E
         limits::INDEX_EXPRESSION_DEPTH_MAX,
         "index expression is nested too deeply",
     )?;
-    if bound.has_subplan() {
+    let formula = IndexExpr::from_text(text, &table.name, &table.columns, view);
+    // A statement does not inline a function that sets its search path, but an index does.
+    if bound.has_subplan() && !formula.as_ref().is_ok_and(IndexExpr::needs_only_search_paths) {
         return Err(SqlError::unsupported("an index on a function whose body is not a single expression")
             .hint(
                 "Write the function as one SELECT, or with only IF and RETURN; or index a generated column.",
             ));
     }
-    let formula = IndexExpr::from_text(text, &table.name, &table.columns, view)?;
-    if index_expr_tree(&formula) != bound {
+    let formula = formula?;
+    if !bound.has_subplan() && index_expr_tree(&formula) != bound {
         return Err(SqlError::unsupported("an index on a literal whose value depends on the time zone")
             .hint("Write the literal with its offset from UTC."));
     }

@@ -1,6 +1,6 @@
 //! Bound common table expressions (CTEs), shared by the relations that read them.
 
-use std::sync::atomic::{AtomicUsize, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::sync::{Arc, OnceLock};
 
 use super::{Rel, WorkingTable};
@@ -24,6 +24,8 @@ pub struct Cte {
     /// Whether this is a data-modifying CTE, whose rows come from RETURNING.
     pub(super) changes_rows: bool,
     readers: AtomicUsize,
+    /// Whether the CTE is recursive and read below a LIMIT, which may be all that ends the recursion.
+    may_be_endless: AtomicBool,
     rewrites: RewriteMode,
     plan: OnceLock<Plan>,
     estimate: OnceLock<Estimate>,
@@ -47,6 +49,7 @@ impl Cte {
             runs_once,
             changes_rows: false,
             readers: AtomicUsize::new(0),
+            may_be_endless: AtomicBool::new(false),
             rewrites,
             plan: OnceLock::new(),
             estimate: OnceLock::new(),
@@ -64,6 +67,28 @@ impl Cte {
             Some(materialized) => !materialized,
         };
         (is_inlined && !self.runs_once).then_some(&self.rel)
+    }
+
+    /// Marks the recursive CTEs whose rows stream into a LIMIT over `rel`.
+    pub(crate) fn mark_limited(rel: &Rel) {
+        fn is_recursive(rel: &Rel) -> bool {
+            let mut found = matches!(rel, Rel::Recursive { .. });
+            rel.each_input(&mut |input| found = found || is_recursive(input));
+            found
+        }
+        match rel {
+            Rel::CteScan(cte, _) if is_recursive(&cte.rel) => {
+                cte.may_be_endless.store(true, Ordering::Relaxed)
+            }
+            Rel::CteScan(cte, _) => cte.inlined().into_iter().for_each(Cte::mark_limited),
+            Rel::Sort(..) | Rel::Aggregate { .. } | Rel::Limit { .. } => {}
+            _ => rel.each_input(&mut Cte::mark_limited),
+        }
+    }
+
+    /// Whether a join must stream this CTE's rows instead of loading them all.
+    pub(crate) fn may_be_endless(&self) -> bool {
+        self.may_be_endless.load(Ordering::Relaxed)
     }
 
     pub fn plan(&self) -> &Plan {

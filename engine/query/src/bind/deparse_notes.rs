@@ -21,6 +21,14 @@ pub(crate) struct DeparseNotes {
     pub(crate) types: HashMap<u32, SqlType>,
     /// The value and type that each untyped literal was resolved to.
     pub(crate) literals: HashMap<u32, (Datum, SqlType)>,
+    /// The OID of each type that a row constructor was coerced to.
+    pub(crate) constructed_rows: Vec<u32>,
+    /// The calls that are written as `row.name`: the name, the OID of the row's type, and that of the routine unless it is built in.
+    pub(crate) row_calls: Vec<(String, u32, Option<u32>)>,
+    /// The current name of each renamed field, by the OID of its row type and its name in the definition.
+    pub(crate) renamed_fields: HashMap<(u32, String), String>,
+    /// The OID of each named collation.
+    pub(crate) collations: HashMap<u32, u32>,
     /// The OID of each named relation. CTE references have no entry.
     pub(crate) relations: HashMap<u32, u32>,
     /// The OID of each user-defined routine that is called.
@@ -29,8 +37,18 @@ pub(crate) struct DeparseNotes {
     pub(crate) declared: HashMap<u32, ResolvedType>,
     /// The columns of each FROM item, under the names that the definition uses. A dropped column has no name.
     pub(crate) columns: HashMap<u32, Vec<(String, SqlType)>>,
+    /// The column names that the definition recorded for each relation, by its OID.
+    pub(crate) recorded_columns: HashMap<u32, Vec<String>>,
     /// The field names that each `(row).*` expands to.
     pub(crate) fields: HashMap<u32, Vec<String>>,
+    /// The FROM item that each unqualified column belongs to.
+    pub(crate) owners: HashMap<u32, String>,
+    /// The FROM item and name of the column that was resolved last.
+    pub(crate) last_column: Option<(String, String)>,
+    /// The FROM item and name of each column that a `*` expands to.
+    pub(crate) stars: HashMap<u32, Vec<(String, String)>>,
+    /// Each `(row).field`: the position of the row, the field's name and the OID of the row's type.
+    pub(crate) selections: Vec<(u32, String, u32)>,
 }
 
 /// Returns the position of a FROM item in the text.

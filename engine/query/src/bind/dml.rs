@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use sextant_catalog::{ColumnInfo, PolicyCommand as Command, TableInfo};
+use sextant_catalog::{ColumnInfo, PolicyCommand as Command, TableInfo, TriggerEventSet};
 use sextant_parser::ast;
 use sextant_parser::ast::{ExprKind, FromItem};
 use sextant_tables::txn::TableLock;
@@ -93,6 +93,7 @@ impl Binder<'_> {
             let leaves = binder.bind_leaf_tables(&target.table, target.parts.clone())?;
             let referential = binder.foreign_key_graph(&target.table, target.parts.as_deref())?;
             let table = target.table;
+            binder.reject_bypass(&update.table.name, TriggerEventSet::UPDATE, false)?;
             Ok(BoundUpdate { table, leaves, referential, found, sets, returning, view_checks, guards })
         })
     }
@@ -110,6 +111,7 @@ impl Binder<'_> {
             let found = binder.found(wanted, &target, others);
             let leaves = binder.bind_leaf_tables(&target.table, target.parts.clone())?;
             let referential = binder.foreign_key_graph(&target.table, target.parts.as_deref())?;
+            binder.reject_bypass(&delete.table.name, TriggerEventSet::DELETE, false)?;
             Ok(BoundDelete { table: target.table, leaves, referential, found, returning })
         })
     }

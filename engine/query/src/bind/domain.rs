@@ -10,6 +10,9 @@ use sextant_values::{Collation, Datum, SqlResult, SqlType};
 use super::{Binder, Scope, ScopeColumn, TypedExpr};
 use crate::expr::{DomainConstraints, Expr};
 
+/// Returns a copy of a type with some of its domain constraints.
+type SelectConstraints = fn(&TypeInfo) -> TypeInfo;
+
 impl Scope {
     /// Returns the scope of a domain's CHECK constraints, whose only column is VALUE.
     pub(crate) fn for_domain_check(base: SqlType) -> Scope {
@@ -70,11 +73,22 @@ impl Binder<'_> {
         ty: SqlType,
         declared: Option<&TypeInfo>,
     ) -> SqlResult<Option<Arc<DomainConstraints>>> {
+        self.selected_rules(ty, declared, None)
+    }
+
+    /// Like [`Binder::declared_rules`], for only the constraints that `select` keeps.
+    fn selected_rules(
+        &mut self,
+        ty: SqlType,
+        declared: Option<&TypeInfo>,
+        select: Option<SelectConstraints>,
+    ) -> SqlResult<Option<Arc<DomainConstraints>>> {
         let Some(declared) = declared else { return Ok(None) };
         // Look up the current definition, because a composite type's field may still refer to an older definition of the domain.
         let current = self.view.type_info(declared.oid).cloned();
         let info = current.as_deref().unwrap_or(declared);
-        let rules = self.domain_rules(info)?.filter(|rules| !rules.is_empty());
+        let selected = select.map(|select| select(info));
+        let rules = self.domain_rules(selected.as_ref().unwrap_or(info))?.filter(|rules| !rules.is_empty());
         Ok(if info.is_element_of(ty) { rules.map(array_rules) } else { rules })
     }
 
@@ -85,10 +99,21 @@ impl Binder<'_> {
         ty: SqlType,
         declared: Option<&TypeInfo>,
     ) -> SqlResult<Option<Arc<DomainConstraints>>> {
-        let own = self.declared_rules(ty, declared)?;
+        self.nested_rules(ty, declared, None)
+    }
+
+    /// Like [`Binder::input_rules`], for only the constraints that `select` keeps.
+    pub(super) fn nested_rules(
+        &mut self,
+        ty: SqlType,
+        declared: Option<&TypeInfo>,
+        select: Option<SelectConstraints>,
+    ) -> SqlResult<Option<Arc<DomainConstraints>>> {
+        let own = self.selected_rules(ty, declared, select)?;
         let mut fields = Vec::new();
         for (n, field) in self.composite_fields(ty.element().unwrap_or(ty)).iter().enumerate() {
-            let rules = self.nested(|binder| binder.input_rules(field.ty, field.declared.as_deref()))?;
+            let rules =
+                self.nested(|binder| binder.nested_rules(field.ty, field.declared.as_deref(), select))?;
             fields.extend(rules.map(|rules| (n, rules)));
         }
         if fields.is_empty() {

@@ -17,6 +17,12 @@ impl Binder<'_> {
             Ok(typed) => {
                 self.note_in(|notes| {
                     notes.types.insert(expr.at.0, typed.ty);
+                    if let (ExprKind::Column(names), Some((owner, name))) =
+                        (&expr.kind, notes.last_column.take())
+                        && names[..] == [name]
+                    {
+                        notes.owners.insert(expr.at.0, owner);
+                    }
                 });
                 Ok(TypedExpr { at: Some(expr.start_position()), ..typed })
             }

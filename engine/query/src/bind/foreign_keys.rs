@@ -4,7 +4,9 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use sextant_catalog::{ForeignAction, ForeignKeyInfo, IndexInfo, Partitions, TableInfo};
+use sextant_catalog::{
+    ForeignAction, ForeignKeyInfo, IndexInfo, LookupRecorder, Partitions, PlanValidity, TableInfo,
+};
 use sextant_tables::txn::TableLock;
 use sextant_values::{Datum, FormatContext, SqlError, SqlResult, SqlType, TextOrder, oids};
 
@@ -48,8 +50,8 @@ pub struct ForeignKeyLink {
     pub defaults: Vec<Expr>,
     /// Set if the referenced table is partitioned.
     below: Option<ReferencedPartitions>,
-    /// The catalog version from which the table descriptions were taken.
-    pub catalog_version: u64,
+    /// Tells whether these table descriptions still hold in a later catalog snapshot.
+    pub validity: PlanValidity,
 }
 
 /// The partitions of a referenced table, and one link of the same foreign key for each leaf partition.
@@ -222,6 +224,9 @@ impl Binder<'_> {
                 key.name
             ))
         };
+        let recorder = LookupRecorder::start();
+        // The caller has looked the referencing table up already, but not for this recorder.
+        let _ = self.view.table(child.oid);
         let parent = self.view.table(key.parent).cloned().ok_or_else(missing)?;
         let index = parent.indexes.iter().find(|i| i.oid == key.index).cloned().ok_or_else(missing)?;
         let below = match self.view.partitions(&parent) {
@@ -241,7 +246,7 @@ impl Binder<'_> {
         let orders: Vec<_> =
             key.parent_columns.iter().map(|n| parent.columns[*n].ty.collation.order).collect();
         let child_index = comparable.then(|| index_over(&child, &key.columns, &orders)).flatten();
-        let (key, catalog_version) = (key.clone(), self.view.version);
+        let (key, validity) = (key.clone(), recorder.finish(self.view.clone()));
         Ok(Arc::new(ForeignKeyLink {
             key,
             child,
@@ -251,7 +256,7 @@ impl Binder<'_> {
             child_index,
             defaults,
             below,
-            catalog_version,
+            validity,
         }))
     }
 

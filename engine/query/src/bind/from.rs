@@ -6,7 +6,7 @@ use std::ops::Range;
 use std::sync::Arc;
 
 use sextant_catalog::system_tables::is_read_on_demand;
-use sextant_catalog::{Relation, SequenceInfo, TableInfo, limits};
+use sextant_catalog::{CatalogSnapshot, Relation, SequenceInfo, TableInfo, limits};
 use sextant_parser::ast;
 use sextant_parser::ast::{Alias, ExprKind, FromItem, JoinCondition};
 use sextant_tables::txn::TableLock;
@@ -105,7 +105,7 @@ impl Binder<'_> {
                     && call.args.is_empty()
                     && let Some(relation) = system::relation_of_function(call.name.schema(), call.name.name())
                 {
-                    return aliased(of_system(relation, call.name.name()), alias).map(copied);
+                    return aliased(of_system(relation, &self.view, call.name.name()), alias).map(copied);
                 }
                 let functions = TableFunctions { functions, ordinality: *ordinality, alias, columns };
                 self.table_functions(&functions).map(copied)
@@ -368,7 +368,7 @@ impl Binder<'_> {
             });
             let read = match self.view.table(relation.oid).filter(|_| is_read_on_demand(relation.oid)) {
                 Some(table) => self.large_object_catalog(relation, table.clone(), shown)?,
-                None => of_system(relation, shown),
+                None => of_system(relation, &self.view, shown),
             };
             return aliased(locks.with_row_copy(read, shown), alias);
         }
@@ -409,7 +409,7 @@ impl Binder<'_> {
                 self.call("_shown_acl", vec![value])?.expr
             });
         }
-        let (_, scope) = of_system(relation, shown);
+        let (_, scope) = of_system(relation, &self.view, shown);
         Ok((Rel::Project(Box::new(rows), values), scope))
     }
 
@@ -445,7 +445,7 @@ impl Binder<'_> {
     }
 }
 
-fn of_system(relation: &'static SystemRelation, table: &str) -> (Rel, Scope) {
+fn of_system(relation: &'static SystemRelation, view: &CatalogSnapshot, table: &str) -> (Rel, Scope) {
     let column = |(n, (name, ty)): (usize, &(&str, SqlType))| ScopeColumn {
         table: table.to_owned(),
         name: (*name).to_owned(),
@@ -455,7 +455,7 @@ fn of_system(relation: &'static SystemRelation, table: &str) -> (Rel, Scope) {
         merged: false,
     };
     let columns = relation.columns.iter().enumerate().map(column).collect();
-    (Rel::System(relation), Scope { columns, ..Scope::default() })
+    (Rel::System(relation, relation.size(view)), Scope { columns, ..Scope::default() })
 }
 
 /// Supplies the outer references (`args`) of the right side of a RIGHT or FULL join. They may refer to enclosing queries; a
@@ -557,7 +557,7 @@ pub(super) fn scope_from_columns(columns: &[crate::Column], table: &str) -> Scop
 /// Applies a table alias and its column names to a scope.
 pub(super) fn aliased((rel, mut scope): (Rel, Scope), alias: Option<&Alias>) -> SqlResult<(Rel, Scope)> {
     let Some(alias) = alias else { return Ok((rel, scope)) };
-    let hidden = |c: &ScopeColumn| c.merged && !is_hidden(c);
+    let hidden = |c: &ScopeColumn| c.merged && !c.name.is_empty() && !is_hidden(c);
     for column in &mut scope.columns {
         if hidden(column) { column.table.clear() } else { alias.name.clone_into(&mut column.table) }
     }

@@ -204,6 +204,7 @@ impl Binder<'_> {
             };
             let is_there = grouping.keys.iter().any(|(e, _)| *e == Expr::Column(n));
             if !is_there && key.columns.iter().all(is_grouped) {
+                self.note(sextant_catalog::ViewReference::CONSTRAINT.to_owned(), key.oid);
                 // The column has one value per group, so its collation does not matter.
                 grouping.keys.push((Expr::Column(n), column.ty.for_equality()));
                 let at = grouping.keys.len() - 1;

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use sextant_catalog::{ColumnInfo, PrivilegeSet, TableInfo};
+use sextant_catalog::{ColumnInfo, PrivilegeSet, TableInfo, TriggerEventSet};
 use sextant_parser::ast;
 use sextant_parser::ast::{ExprKind, PathStep, QueryBody};
 use sextant_values::{Datum, SqlError, SqlResult, SqlType, oids, sqlstate};
@@ -14,7 +14,7 @@ use super::foreign_keys::ForeignKeyGraph;
 use super::partition::LeafTables;
 use super::privileges::WritePath;
 use super::rel::Rel;
-use super::set::{NO_SETS, is_bare};
+use super::set::{NO_SETS, is_bare, output_position};
 use super::set_returning::SetReturningCalls;
 use super::view::{DmlKind, DmlTarget};
 use super::{Binder, BoundCheck, RowSecurityChecks, Scope, TypedExpr};
@@ -206,6 +206,7 @@ impl Binder<'_> {
         })?;
         let leaves = self.bind_leaf_tables(&table, target.parts.clone())?;
         let referential = self.foreign_key_graph(&table, target.parts.as_deref())?;
+        self.reject_bypass(&insert.table, TriggerEventSet::INSERT, insert.on_conflict.is_some())?;
         Ok(BoundInsert { table, leaves, referential, source, conflict, returning, view_checks, guards })
     }
 
@@ -231,7 +232,10 @@ impl Binder<'_> {
         for (n, given) in bound.columns.iter().enumerate() {
             // Untyped literals and parameters take the type of the target column.
             let value = match open_output(&bound.rel, n) {
-                Some(literal) if given.ty.oid == oids::UNKNOWN => TypedExpr::new(literal.clone(), given.ty),
+                Some(literal) if given.ty.oid == oids::UNKNOWN => TypedExpr {
+                    at: output_position(query, n, bound.columns.len()),
+                    ..TypedExpr::new(literal.clone(), given.ty)
+                },
                 _ if given.ty.oid == oids::UNKNOWN => TypedExpr::new(Expr::Column(n), SqlType::TEXT),
                 _ => TypedExpr::new(Expr::Column(n), given.ty),
             };

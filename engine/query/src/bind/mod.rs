@@ -29,6 +29,7 @@
 //! | `view`, `view_rows` | writes through views, and reads of views |
 //! | `deparse_notes` | annotations for deparsing a definition |
 //! | `redefine` | stored definitions whose text must change, as for RENAME VALUE |
+//! | `retype` | stored expressions that read a column whose type changes |
 //! | `domain` | domain constraints |
 //! | `types` | type names and user-defined types |
 //! | `foreign_keys` | foreign key checks and actions |
@@ -41,6 +42,7 @@ mod alter;
 mod array;
 mod assign;
 mod body;
+mod bypass;
 mod call;
 mod coerce;
 mod collation;
@@ -52,6 +54,7 @@ mod deparse_notes;
 mod dml;
 mod domain;
 pub mod expr;
+mod extension;
 mod foreign_keys;
 mod frame;
 mod from;
@@ -74,6 +77,7 @@ mod query;
 mod recursive;
 mod redefine;
 mod rel;
+mod retype;
 mod routine;
 mod row_fields;
 mod rule;
@@ -100,6 +104,7 @@ use std::sync::Arc;
 
 pub use aggregate::AggregateCall;
 pub use collation::find_collation;
+pub(crate) use column_names::bound_column_name;
 pub use column_names::implied_column_name;
 pub use conflict::{OnConflict, deferrable_arbiter_error, no_arbiter_error};
 pub use constraints::{BoundCheck, PartitionAncestor, PartitionConstraint, RowConstraints};
@@ -289,6 +294,8 @@ pub struct Binder<'a> {
     uses: RefCell<privileges::RequiredPrivileges>,
     /// Whether the query is bound only to describe its columns, as for CREATE VIEW, and will not run.
     pub describe_only: bool,
+    /// Whether the statement is a rule action or routine body that is bound only to validate or print it.
+    is_stored_action: bool,
     /// Whether `session_replication_role` is `replica`. Set only if the bound statement depends on it.
     pub is_replica: OnceCell<bool>,
 }
@@ -358,6 +365,7 @@ impl<'a> Binder<'a> {
             whose: None,
             uses: RefCell::default(),
             describe_only: false,
+            is_stored_action: false,
             is_replica: OnceCell::new(),
         }
     }
@@ -555,7 +563,7 @@ impl Scope {
     }
 
     /// Concatenates the scopes of two relations.
-    fn beside(mut self, right: Scope) -> Scope {
+    pub(crate) fn beside(mut self, right: Scope) -> Scope {
         if self.order.is_some() || right.order.is_some() {
             let (width, mut order) = (self.columns.len(), self.star_columns());
             order.extend(right.star_columns().into_iter().map(|n| n + width));

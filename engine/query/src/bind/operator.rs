@@ -1,6 +1,6 @@
 //! Operator resolution (PostgreSQL 15 manual, section 10.2): chooses the operand types and the implementing function.
 
-use sextant_catalog::{RoutineInfo, limits, operators};
+use sextant_catalog::{RoutineInfo, limits, operators, stored_expr};
 use sextant_parser::ast;
 use sextant_parser::ast::{ExprKind, InfixOperation, Operator, SourcePosition};
 use sextant_values::functions::resolve::Unresolved;
@@ -23,6 +23,9 @@ impl Binder<'_> {
         scope: &Scope,
     ) -> SqlResult<TypedExpr> {
         limits::check_limit(rest.len(), limits::OPERATOR_CHAIN_MAX, "too many operators in one chain")?;
+        if let Some(test) = self.transform_null_equals(first, rest) {
+            return self.predicate(&test, scope);
+        }
         if let Some(compared) = self.infix_rows(first, rest, scope)? {
             return Ok(compared);
         }
@@ -37,6 +40,23 @@ impl Binder<'_> {
             });
         }
         Ok(left)
+    }
+
+    /// Returns the IS NULL test that `x = NULL` means while `transform_null_equals` is on. The setting does not affect stored
+    /// definitions, and a new definition stores the test.
+    fn transform_null_equals(&self, first: &ast::Expr, rest: &[InfixOperation]) -> Option<ExprKind> {
+        let at = rest.last()?.at;
+        if !stored_expr::is_null_equality(first, rest)
+            || stored_expr::is_stored_position(at)
+            || !self.within.is_empty()
+            || self.ctx.setting("transform_null_equals")? != "on"
+        {
+            return None;
+        }
+        if let (Some(spellings), Some(_)) = (&self.spellings, self.source) {
+            spellings.record_null_test(at);
+        }
+        stored_expr::null_test(first, rest)
     }
 
     /// Binds a row comparison such as `(a, b) < (c, d)`, where one side may be a subquery. Returns `None` for other expressions.
@@ -70,13 +90,21 @@ impl Binder<'_> {
     ) -> SqlResult<TypedExpr> {
         match self.user_operator(op, at, vec![left, right])? {
             Ok(typed) => Ok(typed),
-            Err(sides) => self.builtin_operator(op, sides),
+            Err(sides) => self.builtin_operator(op, at, sides),
         }
     }
 
     /// Binds a built-in operator.
-    fn builtin_operator(&mut self, op: &Operator, mut sides: Vec<TypedExpr>) -> SqlResult<TypedExpr> {
-        let symbol = symbol_of(op)?;
+    fn builtin_operator(
+        &mut self,
+        op: &Operator,
+        at: SourcePosition,
+        mut sides: Vec<TypedExpr>,
+    ) -> SqlResult<TypedExpr> {
+        let symbol = match op.qualifier.is_empty() {
+            true => &op.symbol,
+            false => self.builtin_symbol(op, at, &sides.iter().map(|side| side.ty).collect::<Vec<_>>())?,
+        };
         match (sides.pop(), sides.pop()) {
             (Some(right), Some(left)) => self.binary(symbol, left, right),
             (Some(arg), None) => self.prefixed(symbol, arg),
@@ -110,7 +138,7 @@ impl Binder<'_> {
             }
             if (self.is_stored_builtin_name(&name) || !made.iter().any(is_exact))
                 && let Ok(typed) =
-                    self.without_recording_calls(|binder| binder.builtin_operator(op, sides.clone()))
+                    self.without_recording_calls(|binder| binder.builtin_operator(op, at, sides.clone()))
             {
                 return Ok(Ok(typed));
             }
@@ -135,7 +163,7 @@ impl Binder<'_> {
             sides.push(self.coerce(arg.clone(), *ty, Context::Implicit)?);
         }
         let symbol = found.function.symbol.into();
-        self.builtin_operator(&Operator { qualifier: Vec::new(), symbol }, sides).map(Some)
+        self.builtin_operator(&Operator { qualifier: Vec::new(), symbol }, SourcePosition(0), sides).map(Some)
     }
 
     /// Binds the built-in binary operator `left symbol right`.
@@ -169,7 +197,7 @@ impl Binder<'_> {
         let typed = self.expr(arg, scope)?;
         match self.user_operator(op, at, vec![typed])? {
             Ok(typed) => Ok(typed),
-            Err(sides) => self.builtin_operator(op, sides),
+            Err(sides) => self.builtin_operator(op, at, sides),
         }
     }
 
@@ -272,7 +300,7 @@ impl Binder<'_> {
                 .ok_or_else(|| self.no_operator(symbol, a, b))?
         };
         let ty = self.comparison_type(ty.without_modifier().with_collation(collated.collation))?;
-        let (left, right) = (convert(left, ty, false).expr, convert(right, ty, false).expr);
+        let (left, right) = (comparison_operand(left, ty), comparison_operand(right, ty));
         // Equality can often compare bytes, which is faster than comparing by collation order.
         let is_equality = !matches!(Comparison::from_symbol(symbol), Some(op) if !matches!(op, Comparison::Eq | Comparison::Ne));
         Ok((left, right, if is_equality { ty.for_equality() } else { ty }))
@@ -361,6 +389,17 @@ impl Binder<'_> {
         let both = Expr::Binary(&arith::CONCAT, Box::new((left.expr, right.expr)));
         Ok(TypedExpr::new(both, SqlType::TEXT).collated(collated))
     }
+}
+
+/// Converts an operand to the type in which it is compared. Every date can be compared with a timestamp, although not every date
+/// can be cast to one.
+fn comparison_operand(operand: TypedExpr, ty: SqlType) -> Expr {
+    let is_date = operand.ty.oid == oids::DATE && matches!(ty.oid, oids::TIMESTAMP | oids::TIMESTAMPTZ);
+    let mut converted = convert(operand, ty, false).expr;
+    if is_date && let Expr::Cast(cast) = &mut converted {
+        cast.is_compared = true;
+    }
+    converted
 }
 
 /// Builds a call node with `args` placeholder arguments, for resolving a call whose arguments are already bound.

@@ -1,15 +1,14 @@
 //! Chooses between a built-in function and user-defined routines of the same name.
 
-use sextant_catalog::PG_CATALOG;
 use sextant_catalog::stored_expr::is_stored_position;
+use sextant_catalog::{Extension, PG_CATALOG};
 use sextant_parser::ast::{FunctionCall, ObjectName};
-use sextant_values::functions::is_extension_function;
+
 use sextant_values::functions::resolve::{Callable, ResolvedCall, resolve};
 use sextant_values::{SqlResult, SqlType, oids, sqlstate};
 
 use super::routine::Candidate;
 use super::{Binder, Scope, TypedExpr};
-use crate::aggregates::WindowFunction;
 use crate::{aggregates, functions};
 
 /// The declared types of one overload for the arguments of a call.
@@ -75,7 +74,7 @@ impl Binder<'_> {
         let builtin =
             Overload::builtin(name, given).filter(|_| call.name.schema().is_none() && is_positional);
         let Some(builtin) = builtin else { return false };
-        if is_extension_function(name) {
+        if Extension::of_function(name, &builtin.types).is_some() {
             // These functions exist even if their extension was not created, so they hide only a routine of the exact types.
             return builtin.has_types(given) && given.iter().all(|ty| ty.oid != oids::UNKNOWN);
         }
@@ -109,15 +108,20 @@ impl Binder<'_> {
 
     /// Whether a stored definition calls a built-in function whose name a user-defined routine also has.
     pub(super) fn is_shadowed_builtin(&self, name: &ObjectName) -> bool {
-        let bare = name.name();
-        !self.view.routines_named(bare).is_empty()
-            && self.is_stored_builtin_name(name)
-            && (functions::exists(bare)
-                || functions::is_set_returning(bare)
-                || !aggregates::overloads(bare).is_empty()
-                || WindowFunction::exists(bare)
-                || sextant_catalog::builtin_routines(bare).next().is_some()
-                || SqlType::from_name(bare).is_some())
+        !self.view.routines_named(name.name()).is_empty() && self.is_stored_builtin_name(name)
+    }
+
+    /// Whether a stored call in FROM is that of a built-in function, although a user-defined routine has the same name.
+    pub(super) fn is_shadowed_builtin_in_from(&mut self, call: &FunctionCall) -> bool {
+        if !self.is_shadowed_builtin(&call.name) {
+            return false;
+        }
+        let (subqueries, aggregates) = (self.subqueries.len(), self.aggregates.clone());
+        let scope = Scope::default();
+        let is_builtin = self.without_recording_calls(|binder| binder.builtin_call(call, &scope)).is_some();
+        self.subqueries.truncate(subqueries);
+        self.aggregates = aggregates;
+        is_builtin
     }
 
     /// Binds a call as a call of a built-in function. Returns `None` if none accepts the arguments: release 0.2.0 stored the call of
@@ -128,6 +132,13 @@ impl Binder<'_> {
         scope: &Scope,
     ) -> Option<SqlResult<TypedExpr>> {
         let mut qualified = call.clone();
+        // The binder rejects named arguments of an unknown built-in function before it looks for the function.
+        if call.args.iter().any(|arg| arg.name.is_some())
+            && !functions::exists(call.name.name())
+            && sextant_catalog::builtin_routines(call.name.name()).next().is_none()
+        {
+            return None;
+        }
         qualified.name.parts.insert(0, "pg_catalog".to_owned());
         let (subqueries, aggregates) = (self.subqueries.len(), self.aggregates.clone());
         match self.function(&qualified, scope) {

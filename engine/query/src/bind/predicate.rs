@@ -4,7 +4,7 @@ use sextant_parser::ast;
 use sextant_parser::ast::{ExprKind, PatternOperator, QuantifiedComparison, QuantifiedOperand};
 use sextant_values::{SqlError, SqlResult, SqlType, oids, sqlstate};
 
-use super::operator::{is_integer, symbol_of};
+use super::operator::is_integer;
 use super::{Binder, Scope, TypedExpr};
 use crate::expr::cast::Context;
 use crate::expr::{Call, Comparison, Expr, Function, ListId, Quantified as QuantifiedExpr};
@@ -153,7 +153,7 @@ impl Binder<'_> {
     /// expanded into its elements.
     fn quantified(&mut self, comparison: &QuantifiedComparison, scope: &Scope) -> SqlResult<TypedExpr> {
         let QuantifiedComparison { left, op, all, right } = comparison;
-        let symbol = symbol_of(op)?;
+        let symbol = self.builtin_symbol(op, left.at, &[])?;
         let is_in = match (symbol, all) {
             ("=", false) => Some(false),
             ("<>", true) => Some(true),
@@ -236,6 +236,13 @@ impl Binder<'_> {
                 let Some(items) = self.elements(arg, scope)? else { return Ok(None) };
                 let element = ast::TypeName { array_bounds: Vec::new(), ..(**ty).clone() };
                 let of = self.resolve_type_name(&element)?;
+                if let Some(array) = of.ty.array() {
+                    self.note_in(|notes| {
+                        _ = notes
+                            .declared
+                            .insert(ty.name.at.0, super::ResolvedType { ty: array, user: of.user.clone() })
+                    });
+                }
                 let cast = |item| {
                     let typed = self.coerce(item, of.ty, Context::Explicit)?;
                     self.coerce_to_domain(typed, of.user.as_deref())

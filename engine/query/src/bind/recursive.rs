@@ -56,7 +56,8 @@ impl Binder<'_> {
         let step = self.within_recursion(&table.name, Some((working.clone(), scope)), |binder| {
             binder.set_operation_branch(&parts.step)
         })?;
-        let BoundQuery { rel, columns } = self.set_operation(SetOperator::Union, parts.all, base, step)?;
+        let BoundQuery { rel, columns } =
+            self.set_operation(SetOperator::Union, parts.all, (base, &parts.base), (step, &parts.step))?;
         for (n, (column, ty)) in columns.iter().zip(&types).enumerate() {
             if column.ty.oid != ty.oid {
                 let message = format!(

@@ -7,7 +7,7 @@ use sextant_catalog::stored_expr::{self, BinderResolutions, body_statement_text,
 use sextant_catalog::{CatalogSnapshot, PolicyCondition, TableInfo, ViewDefinition, ViewInfo};
 use sextant_parser::ast::{Expr, ExprKind, Literal, Query, QueryBody, Statement};
 use sextant_parser::{Node, walk_expression, walk_query, walk_statement};
-use sextant_values::{Array, Datum, EnumLabel, Formatting, SqlError, SqlResult, text_of};
+use sextant_values::{Array, Datum, EnumLabel, FormatContext, SqlError, SqlResult, SqlType, to_text};
 
 use super::{Binder, DeparseNotes, Variables};
 use crate::{OpenDatabase, SessionContext};
@@ -17,6 +17,10 @@ use crate::{OpenDatabase, SessionContext};
 pub enum DefinitionEdit {
     /// Renames an enum label in literals. `label` has the new name.
     RenameLabel { old_name: String, label: Arc<EnumLabel> },
+    /// Renames a field of the composite type whose values have the OID `row_type`.
+    RenameField { row_type: u32, old_name: String, new_name: String },
+    /// Changes nothing, but reports a definition as changed if it lists the fields of this composite type by position.
+    FindRows { row_type: u32 },
     /// Binds the names that release 0.2.0 stored unresolved.
     BindNames,
 }
@@ -70,17 +74,24 @@ impl<'a> Redefinition<'a> {
         if let DefinitionEdit::BindNames = self.edit {
             let statement = (!is_bound).then(|| stored_expr::parse_stored_statement(sql).ok())??;
             let bound = self.binder(sql)?.bind_body_statement(&statement, arguments());
-            let warn = |error: &SqlError| tracing::warn!(statement = ?sql, error = ?error.message, "cannot bind a function body of release 0.2.0; create the function again");
+            let warn = |error: &SqlError| {
+                let message = "cannot bind a function body of release 0.2.0; create the function again";
+                tracing::warn!(statement = ?sql, error = ?error.message, "{message}");
+            };
             return bound.inspect_err(warn).ok();
         }
-        let statement = self.with_renamed_label(sql, arguments)?;
+        // A bound body keeps the field names of its creation.
+        if is_bound && matches!(self.edit, DefinitionEdit::RenameField { .. }) {
+            return None;
+        }
+        let statement = self.renamed_statement(sql, arguments)?;
         Some(if is_bound { body_statement_text(&statement, &references) } else { statement.to_string() })
     }
 
     /// Edits an action of a rule.
     pub fn in_rule_action(&self, text: &str, rows: &Arc<Variables>) -> Option<String> {
-        if let DefinitionEdit::RenameLabel { .. } = self.edit {
-            return self.with_renamed_label(text, &|| rows.clone()).map(|statement| statement.to_string());
+        if !matches!(self.edit, DefinitionEdit::BindNames) {
+            return self.renamed_statement(text, &|| rows.clone()).map(|statement| statement.to_string());
         }
         let mut binder = self.may_concern(text).then(|| self.binder(text))??;
         let action = stored_expr::parse_stored_statement(text).ok()?;
@@ -92,7 +103,7 @@ impl<'a> Redefinition<'a> {
             .filter(|new| *new != action.to_string())
     }
 
-    fn with_renamed_label(&self, text: &str, variables: &dyn Fn() -> Arc<Variables>) -> Option<Statement> {
+    fn renamed_statement(&self, text: &str, variables: &dyn Fn() -> Arc<Variables>) -> Option<Statement> {
         let binder = self.may_concern(text).then(|| self.binder(text))??;
         let mut statement = stored_expr::parse_stored_statement(text).ok()?;
         let notes = binder.notes_of_action(&statement, variables());
@@ -130,7 +141,8 @@ impl<'a> Redefinition<'a> {
     ) -> Option<Arc<ViewDefinition>> {
         // Every release has recorded the names in these definitions.
         let is_concerned =
-            matches!(self.edit, DefinitionEdit::RenameLabel { .. }) && self.may_concern(definition.text());
+            matches!(self.edit, DefinitionEdit::RenameLabel { .. } | DefinitionEdit::FindRows { .. })
+                && self.may_concern(definition.text());
         let mut binder = is_concerned.then(|| self.binder(definition.text()))??;
         let mut query = stored_expr::parse_stored_query(definition.text()).ok()?;
         let notes = bind(&mut binder, &query)?;
@@ -143,9 +155,10 @@ impl<'a> Redefinition<'a> {
     fn may_concern(&self, text: &str) -> bool {
         match &self.edit {
             // Quoting never splits a run of letters and digits.
-            DefinitionEdit::RenameLabel { old_name, .. } => {
+            DefinitionEdit::RenameLabel { old_name, .. } | DefinitionEdit::RenameField { old_name, .. } => {
                 old_name.split(|c: char| !c.is_alphanumeric()).all(|part| text.contains(part))
             }
+            DefinitionEdit::FindRows { .. } => true,
             DefinitionEdit::BindNames => {
                 let is_routine = |word: &str| !self.before.routines_named(word).is_empty();
                 text.split([' ', '(', ')', ',', '.', '[', '"']).chain(text.split('"')).any(is_routine)
@@ -159,21 +172,40 @@ impl<'a> Redefinition<'a> {
         Some(binder)
     }
 
-    /// Rewrites a literal whose value contains the label. Returns whether it did.
+    /// Rewrites a selection of the field, or a literal whose value contains the label. Returns whether it did.
     fn rewrite(&self, node: Node<'_>, notes: &DeparseNotes) -> bool {
+        if let DefinitionEdit::FindRows { row_type } = self.edit {
+            let Node::Expr(expr) = node else { return false };
+            return match expr.kind {
+                ExprKind::Row { .. } => notes.constructed_rows.contains(&row_type),
+                _ => notes
+                    .literals
+                    .get(&expr.at.0)
+                    .is_some_and(|(value, ty)| contains_row(value, *ty, row_type)),
+            };
+        }
+        if let DefinitionEdit::RenameField { row_type, old_name, new_name } = &self.edit {
+            let Node::Expr(Expr { kind: ExprKind::Field { arg, field }, .. }) = node else { return false };
+            let is_selected =
+                field == old_name && notes.selections.contains(&(arg.at.0, old_name.clone(), *row_type));
+            if is_selected {
+                field.clone_from(new_name);
+            }
+            return is_selected;
+        }
         let Node::Expr(Expr { kind: ExprKind::Literal(Literal::String(text)), at }) = node else {
             return false;
         };
         let Some((value, ty)) = notes.literals.get(&at.0) else { return false };
-        let Some(value) = self.renamed(value) else { return false };
-        *text = text_of(&value, *ty, &Formatting::default());
+        let Some(value) = self.in_value(value) else { return false };
+        *text = to_text(&value, *ty, &FormatContext::default());
         true
     }
 
     /// Returns the value with the label replaced, or `None` if it does not contain the label.
-    fn renamed(&self, value: &Datum) -> Option<Datum> {
+    pub fn in_value(&self, value: &Datum) -> Option<Datum> {
         let in_all = |values: &[Datum]| {
-            let renamed: Vec<Option<Datum>> = values.iter().map(|value| self.renamed(value)).collect();
+            let renamed: Vec<Option<Datum>> = values.iter().map(|value| self.in_value(value)).collect();
             let is_changed = renamed.iter().any(Option::is_some);
             is_changed.then(|| {
                 renamed.into_iter().zip(values).map(|(new, old)| new.unwrap_or_else(|| old.clone())).collect()
@@ -188,5 +220,19 @@ impl<'a> Redefinition<'a> {
             Datum::Record(record) => Some(Datum::record(record.shape.clone(), in_all(&record.values)?)),
             _ => None,
         }
+    }
+}
+
+/// Whether a value of type `ty` is or contains a row of the type `row_type`.
+fn contains_row(value: &Datum, ty: SqlType, row_type: u32) -> bool {
+    match value {
+        Datum::Array(array) => {
+            array.items.iter().any(|item| contains_row(item, ty.element().unwrap_or(ty), row_type))
+        }
+        Datum::Record(record) => {
+            let mut fields = record.values.iter().zip(&record.shape.fields);
+            ty.oid == row_type || fields.any(|(value, field)| contains_row(value, field.ty, row_type))
+        }
+        _ => false,
     }
 }

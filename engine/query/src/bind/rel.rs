@@ -11,7 +11,7 @@ use super::cte::Cte;
 use super::{AggregateCall, Frame, WindowGroup};
 pub use crate::expr::SortKey;
 use crate::expr::{Expr, FunctionScanItem};
-use crate::system::SystemRelation;
+use crate::system::{SystemRelation, SystemSize};
 
 /// A join type. A RIGHT join is represented as a left join with its inputs swapped.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -104,8 +104,8 @@ pub enum Rel {
     Functions(Vec<FunctionScanItem>, bool),
     /// Evaluates set-returning functions for each input row, and appends their values as columns.
     ProjectSet(Box<Rel>, Vec<FunctionScanItem>),
-    /// A system catalog or system view.
-    System(&'static SystemRelation),
+    /// A system catalog or system view, with its size when the query was bound.
+    System(&'static SystemRelation, SystemSize),
     Filter(Box<Rel>, Expr),
     /// A security barrier: filters rows by the condition before any other expression may see them.
     SecurityBarrier(Box<Rel>, Expr),
@@ -195,7 +195,7 @@ impl Rel {
                 items.iter().map(FunctionScanItem::width).sum::<usize>() + usize::from(*ordinality)
             }
             Rel::ProjectSet(input, sets) => input.width() + sets.len(),
-            Rel::System(relation) => relation.columns.len(),
+            Rel::System(relation, _) => relation.columns.len(),
             Rel::Filter(input, _)
             | Rel::SecurityBarrier(input, _)
             | Rel::Sort(input, _)
@@ -220,8 +220,11 @@ impl Rel {
     /// Calls `f` on each direct input.
     pub(crate) fn each_input(&self, f: &mut dyn FnMut(&Rel)) {
         match self {
-            Rel::SingleRow | Rel::Table { .. } | Rel::System(_) | Rel::Values { .. } | Rel::Functions(..) => {
-            }
+            Rel::SingleRow
+            | Rel::Table { .. }
+            | Rel::System(..)
+            | Rel::Values { .. }
+            | Rel::Functions(..) => {}
             Rel::WorkTableScan(_) | Rel::CteScan(..) => {}
             Rel::Filter(input, _)
             | Rel::SecurityBarrier(input, _)

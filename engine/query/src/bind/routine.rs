@@ -471,7 +471,7 @@ impl Binder<'_> {
         name: &str,
     ) -> SqlResult<Option<(FunctionScanItem, RowShape)>> {
         let mut routines = self.routine_candidates(call)?;
-        if self.is_shadowed_builtin(&call.name) {
+        if self.is_shadowed_builtin_in_from(call) {
             routines = sextant_catalog::builtin_routines(call.name.name()).cloned().collect();
         }
         // A single OUT parameter gives the column its name.

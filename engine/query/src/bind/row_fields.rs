@@ -29,6 +29,11 @@ impl Binder<'_> {
                 Some(then) => then.get(n).filter(|name| !name.is_empty()),
                 None => Some(&column.name),
             };
+            if let Some(name) = name.filter(|name| **name != column.name) {
+                self.note_in(|notes| {
+                    _ = notes.renamed_fields.insert((ty.oid, name.clone()), column.name.clone())
+                });
+            }
             VisibleField { origin: (oid, n), name: name.cloned() }
         };
         let live = columns.iter().enumerate().filter(|(_, column)| !column.dropped);

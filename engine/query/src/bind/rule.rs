@@ -5,6 +5,7 @@ use std::sync::Arc;
 use sextant_catalog::{CatalogSnapshot, ObjectAddress, Relation, RuleInfo};
 use sextant_parser::ast;
 use sextant_parser::ast::{ColumnTarget, ExprKind, FromItem, QueryBody, SourcePosition, Statement, Target};
+use sextant_parser::{Node, walk_statement};
 use sextant_values::types::ROW_TYPE_OID_OFFSET;
 use sextant_values::{RowField, RowShape, SqlResult, SqlType, sqlstate};
 
@@ -18,6 +19,13 @@ pub(crate) const RULE_ROWS_ALIAS: &str = "*RULE*";
 impl Binder<'_> {
     /// Binds a rule action only to validate it. Its target need not be updatable, because the target may have rules of its own.
     pub(super) fn action(&mut self, action: &Statement) -> SqlResult<()> {
+        let outer = std::mem::replace(&mut self.is_stored_action, true);
+        let result = self.validate_action(action);
+        self.is_stored_action = outer;
+        result
+    }
+
+    fn validate_action(&mut self, action: &Statement) -> SqlResult<()> {
         let bound = match action {
             Statement::Query(query) => self.query(query).map(drop),
             Statement::Insert(insert) => match self.bind_instead_of_insert(insert)? {
@@ -45,6 +53,47 @@ impl Binder<'_> {
     pub fn check_rule_action(mut self, action: &Statement, rows: Arc<Variables>) -> SqlResult<()> {
         self.variables = Some(rows);
         self.action(action)
+    }
+
+    /// Returns an action of a new rule with its columns qualified and the `*` of its query expanded, so that columns which are added
+    /// later do not change it.
+    pub fn qualified_action(self, action: &Statement, rows: Arc<Variables>) -> Statement {
+        let (notes, mut action) = (self.notes_of_action(action, rows), action.clone());
+        let is_named = |owner: &String| !owner.is_empty();
+        walk_statement(&mut action, &mut |node| {
+            if let Node::Expr(ast::Expr { kind: ExprKind::Column(names), at }) = node
+                && let (1, Some(owner)) =
+                    (names.len(), notes.owners.get(&at.0).filter(|owner| is_named(owner)))
+            {
+                names.insert(0, owner.clone());
+            }
+        });
+        let query = match &mut action {
+            Statement::Query(query) => Some(query),
+            Statement::Insert(insert) => insert.source.as_mut(),
+            _ => None,
+        };
+        if let Some(QueryBody::Select(select)) = query.map(|query| &mut query.body) {
+            let expanded = |target: Target| match notes.stars.get(&target.value.at.0) {
+                Some(all)
+                    if matches!(target.value.kind, ExprKind::Star(_))
+                        && all.iter().all(|(owner, _)| is_named(owner)) =>
+                {
+                    let column = |(owner, name): &(String, String)| {
+                        ExprKind::Column(vec![owner.clone(), name.clone()])
+                    };
+                    all.iter()
+                        .map(|one| Target {
+                            value: ast::Expr { kind: column(one), at: target.value.at },
+                            alias: None,
+                        })
+                        .collect()
+                }
+                _ => vec![target],
+            };
+            select.targets = std::mem::take(&mut select.targets).into_iter().flat_map(expanded).collect();
+        }
+        action
     }
 
     /// Validates the condition of a new rule.

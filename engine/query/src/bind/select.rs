@@ -219,12 +219,22 @@ impl Binder<'_> {
                 continue;
             }
             let ExprKind::Star(table) = &value.kind else {
-                let name = alias.clone().unwrap_or_else(|| output_name(value));
+                let name = alias.clone().unwrap_or_else(|| output_name(&self.view, value));
                 outputs.push(Output { typed: self.expr(value, scope)?, name });
                 continue;
             };
             let before = outputs.len();
             all_columns(scope, table.last().map(String::as_str), &mut outputs);
+            self.note_in(|notes| {
+                let name = |output: &Output| match output.typed.expr {
+                    Expr::Column(n) => {
+                        scope.columns.get(n).map(|column| (column.table.clone(), column.name.clone()))
+                    }
+                    _ => None,
+                };
+                let names: Option<Vec<_>> = outputs[before..].iter().map(name).collect();
+                notes.stars.extend(names.filter(|names| !names.is_empty()).map(|names| (value.at.0, names)));
+            });
             if outputs.len() == before
                 && let Some(row) = self.variable(table)
             {

@@ -35,7 +35,12 @@ impl Binder<'_> {
                 let mut bound = self.set_operation_branch(first)?;
                 for operation in rest {
                     let right = self.set_operation_branch(&operation.right)?;
-                    bound = self.set_operation(operation.op, operation.all, bound, right)?;
+                    bound = self.set_operation(
+                        operation.op,
+                        operation.all,
+                        (bound, first),
+                        (right, &operation.right),
+                    )?;
                 }
                 Ok(bound)
             }
@@ -85,8 +90,8 @@ impl Binder<'_> {
         &mut self,
         op: SetOperator,
         all: bool,
-        left: BoundQuery,
-        right: BoundQuery,
+        (left, left_text): (BoundQuery, &ast::Query),
+        (right, right_text): (BoundQuery, &ast::Query),
     ) -> SqlResult<BoundQuery> {
         let (operation, word) = match op {
             SetOperator::Union => (SetOperation::Union, "UNION"),
@@ -112,7 +117,8 @@ impl Binder<'_> {
             types.push(ty.with_collation(self.collation_of_columns(a.ty, b.ty, compares)?));
         }
         let columns = left.columns.iter().zip(&types).map(|(c, ty)| Column::new(&c.name, *ty)).collect();
-        let (left, right) = (self.settled(left, &types)?, self.settled(right, &types)?);
+        let (left, right) =
+            (self.settled(left, left_text, &types)?, self.settled(right, right_text, &types)?);
         let (left, right) = (converted(left, &types), converted(right, &types));
         let types =
             if all && operation == SetOperation::Union { types } else { self.equality_types(&types)? };
@@ -125,17 +131,35 @@ impl Binder<'_> {
     }
 
     /// Coerces the untyped literals and parameters in a query's output to `types`.
-    fn settled(&mut self, mut query: BoundQuery, types: &[SqlType]) -> SqlResult<BoundQuery> {
+    fn settled(
+        &mut self,
+        mut query: BoundQuery,
+        text: &ast::Query,
+        types: &[SqlType],
+    ) -> SqlResult<BoundQuery> {
         let Rel::Project(_, exprs) = &mut query.rel else { return Ok(query) };
-        for ((column, expr), ty) in query.columns.iter_mut().zip(exprs).zip(types) {
+        for (n, ((column, expr), ty)) in query.columns.iter_mut().zip(exprs).zip(types).enumerate() {
             if column.ty.oid == oids::UNKNOWN {
                 let literal = TypedExpr::new(std::mem::replace(expr, Expr::Const(Datum::Null)), column.ty);
+                let literal = TypedExpr { at: output_position(text, n, types.len()), ..literal };
                 *expr = self.coerce(literal, *ty, Context::Implicit)?.expr;
                 column.ty = *ty;
             }
         }
         Ok(query)
     }
+}
+
+/// Returns the position of the select list item that gives column `n` of `width`, so that a definition can record how it was read.
+pub(super) fn output_position(query: &ast::Query, n: usize, width: usize) -> Option<ast::SourcePosition> {
+    let QueryBody::Select(select) = &query.body else { return None };
+    let is_single = |target: &&ast::Target| {
+        !matches!(target.value.kind, ast::ExprKind::Star(_) | ast::ExprKind::AllFields(_))
+    };
+    // A `*` shifts the items after it, so those are counted from the end.
+    let from_end = || select.targets.iter().rev().take_while(is_single).nth(width.checked_sub(n + 1)?);
+    let target = select.targets.iter().take_while(is_single).nth(n).or_else(from_end)?;
+    Some(target.value.start_position())
 }
 
 /// Whether a query has no WITH, ORDER BY, LIMIT, OFFSET or locking clause.
@@ -182,6 +206,7 @@ fn converted(query: BoundQuery, types: &[SqlType]) -> Rel {
                 from: c.ty,
                 to: *ty,
                 explicit: false,
+                is_compared: false,
                 enum_type: None,
             }))
         })

@@ -44,7 +44,7 @@ impl Binder<'_> {
         for (function, columns) in from.functions {
             let columns = if is_one && !from.columns.is_empty() { from.columns } else { columns };
             let alias = from.alias.filter(|_| is_one).map(|alias| alias.name.clone());
-            let name = alias.unwrap_or_else(|| output_name(function));
+            let name = alias.unwrap_or_else(|| output_name(&self.view, function));
             for call in separated(function) {
                 let bound = self.table_function(&call, columns, &name);
                 let (item, own) = bound.map_err(|error| self.with_position(error, function.at))?;
@@ -56,7 +56,8 @@ impl Binder<'_> {
         if from.ordinality {
             fields.push(RowField { name: "ordinality".to_owned(), ty: SqlType::INT8 });
         }
-        let first = from.functions.first().map(|(function, _)| output_name(function)).unwrap_or_default();
+        let first =
+            from.functions.first().map(|(function, _)| output_name(&self.view, function)).unwrap_or_default();
         let table = from.alias.map_or(first, |alias| alias.name.clone());
         let column = |(n, field): (usize, RowField)| {
             let known = known.get(n).and_then(Option::as_ref);
@@ -132,7 +133,12 @@ impl Binder<'_> {
             {
                 (ColumnMapping::Declared(shape.clone()), (**shape).clone())
             }
-            Some(_) if value.ty.oid == oids::RECORD => return Err(no_definition()),
+            Some(_)
+                if value.ty.oid == oids::RECORD
+                    && crate::functions::out_parameters(&value.expr).is_none() =>
+            {
+                return Err(no_definition());
+            }
             _ if declared.is_some() => return Err(SqlError::syntax(ONLY_RECORD)),
             Some(shape) => (ColumnMapping::Fields(shape.fields.len()), (*shape).clone()),
             None => (ColumnMapping::Values(1), plain(vec![RowField { name: name.to_owned(), ty: value.ty }])),
@@ -287,6 +293,7 @@ impl Binder<'_> {
             // A whole-row reference to the nullable side of an outer join.
             Expr::Case(whens, _) if let [(_, Expr::Row(shape, _))] = &whens[..] => Some(shape.clone()),
             Expr::Routine(call) if call.callee.shape.is_some() => call.callee.shape.clone(),
+            call if let Some(shape) = crate::functions::out_parameters(call) => Some(shape),
             Expr::Param(n) if row.ty.is_row() && self.shape_of_parameter(*n).is_some() => {
                 self.shape_of_parameter(*n)
             }

@@ -4,7 +4,8 @@ use std::sync::Arc;
 
 use sextant_catalog::stored_expr::{OidResolvers, type_oid_in_name};
 use sextant_catalog::{
-    CatalogSnapshot, ColumnInfo, FIRST_USER_OID, NameResolver, PG_CATALOG, TypeInfo, identifiers, stored_expr,
+    CatalogSnapshot, ColumnInfo, Extension, FIRST_USER_OID, NameResolver, PG_CATALOG, TypeInfo, identifiers,
+    stored_expr,
 };
 use sextant_parser::ast::{Expr as Tree, ObjectName, Statement, TypeName, With};
 use sextant_values::types::ROW_TYPE_OID_OFFSET;
@@ -75,10 +76,9 @@ impl Binder<'_> {
         }
         let (schema, bare) = (name.name.schema(), name.name.name());
         if let Some(schema) = schema
-            && matches!(bare, "citext" | "_citext" | "hstore" | "_hstore")
-            && self.view.namespace(self.ctx.resolve_schema_alias(schema)).is_some()
+            && Extension::of_type_name(bare)
+                .is_some_and(|extension| self.finds_extension(extension, schema, name.name.at))
         {
-            // These types belong to extensions, which may have been created in any schema.
             let mut own = name.clone();
             own.name.parts.drain(..own.name.parts.len() - 1);
             return Ok(ResolvedType {

@@ -1,12 +1,54 @@
 //! Applies user-defined casts (CREATE CAST).
 
-use sextant_values::{Datum, SqlResult, SqlType, TypeCategory};
+use std::sync::Arc;
+
+use sextant_catalog::{RoutineInfo, stored_expr};
+use sextant_parser::ast::ExprKind;
+use sextant_values::{Datum, SqlResult, SqlType, TypeCategory, oids};
 
 use super::{Binder, TypedExpr};
 use crate::expr::cast::Context;
 use crate::expr::{Expr, RoutineCall};
 
 impl Binder<'_> {
+    /// Returns the user-defined cast that applies, or its function. A view, policy or function body records the outcome, so that
+    /// casts that are created or dropped later do not change it.
+    fn resolve_user_cast(&self, from: SqlType, to: SqlType, context: Context) -> Option<Arc<RoutineInfo>> {
+        let is_allowed =
+            |routine: &&Arc<RoutineInfo>| routine.cast().is_some_and(|of| of.coercion_context() <= context);
+        let current = self.view.cast(from.oid, to.oid).filter(is_allowed);
+        let has_user_type =
+            from.oid != oids::UNKNOWN && [from, to].iter().any(|ty| SqlType::from_oid(ty.oid).is_none());
+        let references = self.recorded_references();
+        if current.is_none() && !has_user_type || references.is_none() && self.recorder.is_none() {
+            return current.cloned();
+        }
+        let written = format!(
+            "{} from {} to {}",
+            if context == Context::Explicit { "cast" } else { "coercion" },
+            from.oid,
+            to.oid
+        );
+        if let Some(recorded) = references.and_then(|all| all.iter().find(|one| one.written == written)) {
+            return self.view.routine(recorded.oid).cloned();
+        }
+        self.note(written, current.map_or(0, |cast| self.plain_cast_function(cast).unwrap_or(cast.oid)));
+        current.cloned()
+    }
+
+    /// Returns the user-defined function of a cast, if it takes only the value and has exactly the cast's types.
+    fn plain_cast_function(&self, cast: &RoutineInfo) -> Option<u32> {
+        let call = stored_expr::parse_stored_expression(cast.cast()?.call.as_deref()?).ok()?;
+        let ExprKind::Call(call) = &call.kind else { return None };
+        let function = self.view.routine(stored_expr::routine_oid_in_name(&call.name)?)?;
+        function
+            .input_oids()
+            .into_iter()
+            .chain([function.result.oid])
+            .eq(cast.input_oids())
+            .then_some(function.oid)
+    }
+
     /// Applies a user-defined cast to `to`, if one exists and is allowed in `context`.
     pub(super) fn apply_user_cast(
         &mut self,
@@ -14,8 +56,13 @@ impl Binder<'_> {
         to: SqlType,
         context: Context,
     ) -> SqlResult<Option<TypedExpr>> {
-        let Some(routine) = self.view.cast(typed.ty.oid, to.oid).cloned() else { return Ok(None) };
-        let Some(of) = routine.cast().filter(|of| of.coercion_context() <= context) else { return Ok(None) };
+        let Some(routine) = self.resolve_user_cast(typed.ty, to, context) else { return Ok(None) };
+        let Some(of) = routine.cast() else {
+            // A definition still calls the function of a cast that has been dropped.
+            let callee = self.bind_callee(&routine, vec![typed.ty], to.without_modifier())?;
+            let call = Expr::Routine(Box::new(RoutineCall { callee, args: vec![typed.expr.clone()] }));
+            return Ok(Some(TypedExpr { expr: call, ty: to.without_modifier(), ..typed.clone() }));
+        };
         if of.call.is_some() {
             let callee =
                 self.bind_callee(&routine, vec![typed.ty, to.without_modifier()], to.without_modifier())?;
@@ -38,6 +85,8 @@ impl Binder<'_> {
     ) -> SqlResult<(TypedExpr, TypedExpr)> {
         if left.ty.oid == right.ty.oid
             || self.view.routines_named(sextant_catalog::CAST_ROUTINE_NAME).is_empty()
+                && self.recorded_references().is_none()
+                && self.recorder.is_none()
         {
             return Ok((left, right));
         }

@@ -22,8 +22,8 @@ impl Binder<'_> {
                     .generated
                     .extend(self.bind_stored_generation_expr(table, column).ok().map(|value| (n, value)));
             }
-            let declared = column.declared.as_ref().filter(|declared| !declared.is_element_of(column.ty));
-            let domain = declared.and_then(|declared| self.domain_rules(&validated(declared)).ok()?);
+            let domain =
+                self.nested_rules(column.ty, column.declared.as_deref(), Some(validated)).ok().flatten();
             rules.domains.extend(domain.map(|domain| (n, domain)));
         }
         for check in table.checks.iter().filter(|check| check.valid) {

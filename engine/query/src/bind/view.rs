@@ -199,7 +199,7 @@ impl DmlTarget {
 
 impl Binder<'_> {
     /// Returns what the names of the view, policy or function body that is being bound resolved to when it was created.
-    fn recorded_references(&self) -> Option<&[ViewReference]> {
+    pub(super) fn recorded_references(&self) -> Option<&[ViewReference]> {
         match self.within.last() {
             Some(view) => Some(view.definition.references()),
             None => self.variables.as_ref()?.references.as_deref(),
@@ -295,6 +295,7 @@ impl Binder<'_> {
     /// Records a column reference, for privilege checks and as a dependency of the view being created.
     pub(super) fn note_column(&self, column: &ScopeColumn) {
         self.use_column(column);
+        self.note_in(|notes| notes.last_column = Some((column.table.clone(), column.name.clone())));
         if let Ok(n) = usize::try_from(column.attnum - 1) {
             return self.note_used(column.table_oid, n);
         }
@@ -353,6 +354,7 @@ impl Binder<'_> {
         else {
             return;
         };
+        self.note_in(|notes| _ = notes.recorded_columns.insert(oid, meant.columns.clone()));
         for column in scope.columns.iter_mut().filter(|c| c.table_oid == oid && c.attnum > 0) {
             match meant.columns.get(column.attnum as usize - 1) {
                 Some(name) if !column.merged => column.name.clone_from(name),
@@ -370,6 +372,18 @@ impl Binder<'_> {
         if self.within.iter().any(|outer| outer.oid == view.oid) {
             let message = format!("infinite recursion detected in rules for relation \"{}\"", view.name);
             return Err(SqlError::new(sqlstate::INVALID_OBJECT_DEFINITION, message));
+        }
+        // Printing a definition binds it too, but does not access the view.
+        if view.oid >= FIRST_USER_OID
+            && self.source.is_some()
+            && self.notes.is_none()
+            && self
+                .ctx
+                .setting("restrict_nonsystem_relation_kind")
+                .is_some_and(|kinds| kinds.to_ascii_lowercase().contains("view"))
+        {
+            let message = format!("access to non-system view \"{}\" is restricted", view.name);
+            return Err(SqlError::new(sqlstate::OBJECT_NOT_IN_STATE, message));
         }
         self.as_owner(view, |binder| binder.with_recorded_names(view, f))
     }

@@ -229,7 +229,7 @@ impl OpenDatabase {
         })
     }
 
-    /// Reloads the in-memory catalog from its stored rows, as a restart would. For tests only: no DDL may commit meanwhile.
+    /// Replaces the in-memory catalog with one built from its stored rows, as on a replica. For tests only: no DDL may commit meanwhile.
     pub fn reload_catalog(&self) -> BoxFuture<'_, SqlResult<()>> {
         Box::pin(async move { self.catalog.reload_at(&[], self.txns.pool().store().vdl(), || ()).await })
     }
@@ -271,17 +271,14 @@ impl OpenDatabase {
         })
     }
 
-    /// Returns every committed table with its indexes, for vacuum.
+    /// Returns the committed tables that have garbage, with their indexes.
     fn cleanable(&self) -> Vec<CleanupTarget> {
         if self.is_dropped() {
             return Vec::new();
         }
         let view = self.catalog.view(None);
-        let tables = view.relations().filter_map(|relation| match relation {
-            Relation::Table(table) => Some(table),
-            _ => None,
-        });
-        tables
+        view.tables_for_maintenance()
+            .filter(|table| table.store.has_garbage())
             .map(|table| CleanupTarget { table: table.store.clone(), indexes: table.indexes_to_vacuum() })
             .collect()
     }

@@ -8,7 +8,7 @@ use sextant_parser::ast::{
 
 use super::Deparser;
 use super::layout::CLAUSE_INDENT;
-use super::relations::{RangeEntry, Source, columns_now};
+use super::relations::{RangeEntry, Source};
 
 impl Deparser<'_> {
     /// Writes the action of a rule. `rows` are the range table entries that the action can refer to.
@@ -40,13 +40,13 @@ impl Deparser<'_> {
         (self.indent, self.is_qualified) = outer;
     }
 
-    /// Opens the name scope of a data-modifying statement. Returns the OID of the target table.
+    /// Opens the name scope of a data-modifying statement.
     fn open_change(
         &mut self,
         (table, alias): (&ObjectName, Option<&Alias>),
         from: &[FromItem],
         mut rows: Vec<RangeEntry>,
-    ) -> Option<u32> {
+    ) {
         let oid = self.notes.relations.get(&table.at.0).copied();
         let source = oid.map_or_else(|| Source::Cte(table.name().to_owned()), Source::Relation);
         let mut target = RangeEntry::new(source, table.name().to_owned(), alias);
@@ -55,6 +55,13 @@ impl Deparser<'_> {
         }
         if let Some(relation) = oid.and_then(|oid| self.view.relation(oid)) {
             target.columns = super::relations::columns_of_relation(relation);
+            // The statement uses the names that the columns had when it was stored.
+            if let Some(recorded) = self.notes.recorded_columns.get(&relation.oid()) {
+                target.columns.truncate(recorded.len());
+                for (column, name) in target.columns.iter_mut().zip(recorded) {
+                    column.name = Some(name.clone()).filter(|name| !name.is_empty());
+                }
+            }
         }
         let place = rows.len();
         rows.push(target);
@@ -62,7 +69,6 @@ impl Deparser<'_> {
         if let Some(level) = self.levels.last_mut() {
             level.visible.insert(0, place);
         }
-        oid
     }
 
     /// Writes the name of the target table, and its alias if it has one.
@@ -79,7 +85,7 @@ impl Deparser<'_> {
 
     fn insert(&mut self, insert: &Insert, rows: Vec<RangeEntry>) {
         let alias = insert.alias.as_ref().map(|name| Alias { name: name.clone(), columns: Vec::new() });
-        let table = self.open_change((&insert.table, alias.as_ref()), &[], rows);
+        self.open_change((&insert.table, alias.as_ref()), &[], rows);
         self.with(insert.with.as_ref());
         self.begin();
         self.text.push_str("INSERT INTO ");
@@ -89,11 +95,11 @@ impl Deparser<'_> {
             Some(QueryBody::Values(values)) => Some(&values[..]),
             _ => None,
         };
-        self.insert_columns(
-            insert,
-            table,
-            values.and_then(|rows| rows.first()).map(|row| self.fields(row).len()),
-        );
+        // The inserted values cannot refer to the target table.
+        let visible = self.levels.last_mut().map(|level| std::mem::take(&mut level.visible));
+        if let Some(row) = values.and_then(|rows| rows.first()) {
+            self.insert_columns(insert, self.fields(row).len());
+        }
         match (values, &insert.source) {
             (Some([row]), _) => {
                 self.clause("VALUES (", 2);
@@ -104,10 +110,18 @@ impl Deparser<'_> {
             (Some(rows), _) => self.values(rows),
             (None, Some(query)) => {
                 // The query's untyped literals take the types of the target columns.
-                (self.leaves_open, self.hides_names) = (true, true);
-                self.query(query, None, Vec::new());
+                self.leaves_open = true;
+                let mut count = 0;
+                let text = self.capture_text(|this| {
+                    count = this.hiding_names(true, |this| this.query(query, None, Vec::new())).len()
+                });
+                self.insert_columns(insert, count);
+                self.text.push_str(&text);
             }
             (None, None) => self.text.push_str("DEFAULT VALUES"),
+        }
+        if let Some((level, visible)) = self.levels.last_mut().zip(visible) {
+            level.visible = visible;
         }
         if let Some(conflict) = &insert.on_conflict {
             self.on_conflict(conflict);
@@ -117,17 +131,12 @@ impl Deparser<'_> {
     }
 
     /// Writes the column list of an INSERT: the named columns, or else the table's first `count` columns.
-    fn insert_columns(&mut self, insert: &Insert, table: Option<u32>, count: Option<usize>) {
-        if insert.source.is_none() {
-            return;
-        }
+    fn insert_columns(&mut self, insert: &Insert, count: usize) {
         self.text.push('(');
-        if insert.columns.is_empty() {
-            let relation = table.and_then(|oid| self.view.relation(oid));
-            let all = relation.and_then(columns_now).unwrap_or_default().into_iter().flatten();
-            let all: Vec<String> = all.map(|name| quote_if_needed(&name)).collect();
-            let count = count.unwrap_or(all.len()).min(all.len());
-            self.text.push_str(&all[..count].join(", "));
+        if let Some(target) = self.target_entry().filter(|_| insert.columns.is_empty()) {
+            let all: Vec<String> =
+                target.shown.columns.iter().flatten().take(count).map(|name| quote_if_needed(name)).collect();
+            self.text.push_str(&all.join(", "));
         }
         for (n, column) in insert.columns.iter().enumerate() {
             self.text.push_str(if n > 0 { ", " } else { "" });
@@ -136,8 +145,17 @@ impl Deparser<'_> {
         self.text.push_str(") ");
     }
 
+    /// Returns the range table entry of the table that the current statement modifies.
+    fn target_entry(&self) -> Option<&RangeEntry> {
+        let level = self.levels.last()?;
+        level.entries.get(level.first.checked_sub(1)?)
+    }
+
     fn column_target(&mut self, column: &ColumnTarget) {
-        self.text.push_str(&quote_if_needed(&column.name));
+        let current = self
+            .target_entry()
+            .and_then(|target| target.shown.columns.get(target.position(&column.name)?)?.as_deref());
+        self.text.push_str(&quote_if_needed(current.unwrap_or(&column.name)));
         for step in &column.path {
             match step {
                 PathStep::Subscript(Subscript::Index(index)) => {
@@ -176,9 +194,20 @@ impl Deparser<'_> {
             None => {}
         }
         let Some(update) = &conflict.update else { return self.text.push_str(" DO NOTHING") };
+        let excluded = self.target_entry().map(|target| {
+            let mut excluded =
+                RangeEntry { columns: target.columns.clone(), ..RangeEntry::row("excluded", 0, Vec::new()) };
+            excluded.shown.columns.clone_from(&target.shown.columns);
+            excluded
+        });
+        if let Some((level, excluded)) = self.levels.last_mut().zip(excluded) {
+            level.visible.push(level.entries.len());
+            level.entries.push(excluded);
+        }
         self.text.push_str(" DO UPDATE SET ");
         self.assignments(&update.assignments);
         self.condition(" WHERE ", update.filter.as_ref(), 1);
+        self.levels.last_mut().into_iter().for_each(|level| level.visible.truncate(1));
     }
 
     fn update(&mut self, update: &Update, rows: Vec<RangeEntry>) {

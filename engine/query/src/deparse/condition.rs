@@ -15,7 +15,7 @@ impl Deparser<'_> {
             ExprKind::Not(arg) => self.term(arg).not(),
             ExprKind::IsNull { arg, negated } => {
                 let words = if *negated { "NOT NULL" } else { "NULL" };
-                Term::condition(Kind::Is(Box::new(self.term(arg)), words))
+                Term::condition(Kind::Is(Box::new(self.term(arg).left_untyped()), words))
             }
             ExprKind::IsBool { arg, value, negated } => {
                 let words = match (value, negated) {
@@ -52,7 +52,7 @@ impl Deparser<'_> {
                         let (left, array) = (self.term(&of.left), self.term(array));
                         let element = array.ty.element().unwrap_or(array.ty);
                         let beside = Term::new(Kind::Word(String::new()), element);
-                        let mut sides = self.coerce_operands(&symbol, vec![left, beside]);
+                        let (symbol, mut sides) = self.builtin_operator(&symbol, vec![left, beside]);
                         let array = match sides.pop().and_then(|beside| beside.ty.array()) {
                             Some(wanted) => self.converted(array, wanted),
                             None => array,
@@ -133,8 +133,9 @@ impl Deparser<'_> {
         let items: Vec<Term<'q>> = list.iter().map(|item| self.term(item)).collect();
         let is_row = matches!(left.kind, Kind::Row(_));
         let (mut alone, mut array) = (Vec::new(), Vec::new());
+        let is_separate = is_row || list.iter().filter(|tree| !looks_at_columns(tree)).count() < 2;
         for (item, tree) in items.into_iter().zip(list) {
-            if is_row || looks_at_columns(tree) { alone.push(item) } else { array.push(item) }
+            if is_separate || looks_at_columns(tree) { alone.push(item) } else { array.push(item) }
         }
         let mut parts = Vec::new();
         if array.len() > 1 {
@@ -142,12 +143,12 @@ impl Deparser<'_> {
             if let Some(of) = self.common_type_of(&all) {
                 let items = array.drain(..).map(|item| self.converted(item, of)).collect();
                 let beside = Term::new(Kind::Word(String::new()), of);
-                let mut sides = self.coerce_operands(symbol, vec![left.clone(), beside]);
+                let (shown, mut sides) = self.builtin_operator(symbol, vec![left.clone(), beside]);
                 let wanted = sides.pop().map_or(of, |beside| beside.ty);
                 let own = of.array().unwrap_or(of);
                 let array = self.converted(Term::new(Kind::Array(items), own), wanted.array().unwrap_or(own));
                 let left = sides.pop().unwrap_or_else(|| left.clone());
-                parts.push(Term::condition(Kind::Any(symbol.to_owned(), negated, Box::new((left, array)))));
+                parts.push(Term::condition(Kind::Any(shown, negated, Box::new((left, array)))));
             }
         }
         for item in array.into_iter().chain(alone) {

@@ -1,5 +1,6 @@
 //! Deparses literals and type names.
 
+use sextant_catalog::{Extension, NameResolver};
 use sextant_values::{Datum, SqlType, TypeCatalog, decode_text, oids, to_text};
 
 use super::Deparser;
@@ -13,6 +14,17 @@ pub(super) enum LiteralCast {
     /// Only if the literal would otherwise be parsed as another type.
     Needed,
     Always,
+}
+
+/// Returns the name of a built-in type with its modifier, in a form that is parsed as the same type.
+pub(crate) fn builtin_type_name(names: &NameResolver<'_>, ty: SqlType) -> String {
+    let brackets = if ty.is_array() { "[]" } else { "" };
+    // The keywords CHARACTER and BIT imply a length of 1.
+    match ty.element().unwrap_or(ty).oid {
+        oids::BPCHAR if ty.typmod < 0 => format!("bpchar{brackets}"),
+        oids::BIT if ty.typmod < 0 => format!("\"bit\"{brackets}"),
+        _ => names.qualify_builtin(Extension::of_type(ty.oid), &ty.name_with_modifier()),
+    }
 }
 
 impl Deparser<'_> {
@@ -39,7 +51,7 @@ impl Deparser<'_> {
             (_, oids::BOOL) => (if value.is_true() { "true" } else { "false" }.to_owned(), true),
             (_, oids::INT4) if is_number => (text, true),
             (_, oids::NUMERIC) if is_number && text.contains(['.', 'e', 'E']) => (text, true),
-            (_, oids::BIT | oids::VARBIT) => (format!("B'{text}'"), false),
+
             _ => (quoted(), false),
         };
         self.text.push_str(&shown);
@@ -54,9 +66,7 @@ impl Deparser<'_> {
     /// Returns the name of a type as it is written in a cast.
     pub(super) fn type_shown(&self, ty: SqlType) -> String {
         match ty.oid {
-            oids::BPCHAR if ty.typmod < 0 => "bpchar".to_owned(),
-            oids::BIT if ty.typmod < 0 => "\"bit\"".to_owned(),
-            _ if SqlType::from_oid(ty.oid).is_some() => ty.name_with_modifier(),
+            _ if SqlType::from_oid(ty.oid).is_some() => builtin_type_name(&self.cx.names, ty),
             _ => {
                 self.cx.names.object_name(SqlType::REGTYPE, ty.oid).unwrap_or_else(|| ty.name_with_modifier())
             }

@@ -39,7 +39,7 @@ fn is_simple(term: &Term<'_>, around: ParentKind<'_>) -> bool {
     match &term.kind {
         Kind::Named(_) | Kind::Constant(..) | Kind::Word(_) => true,
         Kind::Call(_) | Kind::SpecialSyntax(..) | Kind::Subscript(..) | Kind::Array(_) | Kind::Row(_) => true,
-        Kind::List(..) | Kind::Case(_) | Kind::Field(..) => true,
+        Kind::RowCall(..) | Kind::List(..) | Kind::Case(_) | Kind::Field(..) => true,
         Kind::Cast(arg, to) => to.by_function || is_simple(arg, ParentKind::Other),
         Kind::Operator(symbol, sides) => match around {
             ParentKind::Operator(outer, is_left) => {
@@ -70,6 +70,10 @@ impl Deparser<'_> {
             Kind::Word(word) => self.text.push_str(word),
             Kind::Call(call) => self.called(call),
             Kind::SpecialSyntax(spelling, args) => self.spelled(*spelling, args),
+            Kind::RowCall(name, row) => {
+                self.text.push_str(name);
+                self.in_parentheses(true, |this| this.write(row, true));
+            }
             Kind::List(name, args) => {
                 self.text.push_str(name);
                 self.text.push('(');
@@ -147,6 +151,7 @@ impl Deparser<'_> {
             Kind::Field(arg, field) => {
                 let is_plain = matches!(arg.kind, Kind::Field(..) | Kind::Subscript(..));
                 self.in_parentheses(!is_plain, |this| this.write(arg, true));
+
                 self.text.push_str(&format!(".{}", quote_if_needed(field)));
             }
             Kind::Query(asked, query) => self.write_sublink(asked, query),
@@ -259,7 +264,8 @@ impl Deparser<'_> {
 
     fn converted_text(&mut self, arg: &Term<'_>, to: &CastTarget, ty: SqlType) {
         match &arg.kind {
-            Kind::Constant(value, _) if arg.ty.oid == ty.oid => {
+            Kind::Row(_) if ty.is_composite() => self.write(arg, false),
+            Kind::Constant(value, _) if arg.ty.oid == ty.oid && !to.is_domain => {
                 self.constant(value, arg.ty, LiteralCast::None)
             }
             _ => self.enclosed(|this| this.write_in(arg, false, ParentKind::Other)),

@@ -4,10 +4,11 @@ use sextant_catalog::quote_if_needed;
 use sextant_parser::ast::{
     ColumnDeclaration, Expr, ExprKind, FromItem, JoinCondition, JoinKind, TableSample,
 };
+use sextant_parser::{Node, walk_expression};
 use sextant_values::{SqlType, TypeCatalog};
 
 use super::Deparser;
-use super::relations::Source;
+use super::relations::{ResolvedName, Source};
 use super::term::{Kind, Term};
 
 /// The extra indentation of a JOIN relative to FROM.
@@ -109,12 +110,14 @@ impl Deparser<'_> {
             }
             FromItem::Query { lateral, query, .. } => {
                 self.text.push_str(if *lateral { "LATERAL (" } else { "(" });
-                self.query(query, None, Vec::new());
+                self.hiding_names(false, |this| this.query(query, None, Vec::new()));
                 self.text.push(')');
                 self.alias(entry);
             }
             FromItem::Function { lateral, functions, ordinality, columns, .. } => {
-                self.text.push_str(if *lateral { "LATERAL " } else { "" });
+                let is_lateral =
+                    *lateral || functions.iter().any(|(function, _)| self.refers_to_own_level(function));
+                self.text.push_str(if is_lateral { "LATERAL " } else { "" });
                 self.functions(functions, *ordinality, columns);
                 let own = functions.first().map_or(&[][..], |(_, declared)| declared);
                 let declared = if columns.is_empty() && functions.len() == 1 { own } else { columns };
@@ -128,6 +131,21 @@ impl Deparser<'_> {
             }
             other => self.text.push_str(&other.to_string()),
         }
+    }
+
+    /// Whether an expression refers to another FROM item of the current query.
+    fn refers_to_own_level(&self, expr: &Expr) -> bool {
+        let mut found = false;
+        walk_expression(&mut expr.clone(), &mut |node| {
+            if let Node::Expr(Expr { kind: ExprKind::Column(names), .. }) = node
+                && let Some(ResolvedName::Column(level, entry, _) | ResolvedName::Row(level, entry)) =
+                    self.named(names)
+            {
+                found |= level + 1 == self.levels.len()
+                    && !matches!(self.levels[level].entries[entry].source, Source::Function);
+            }
+        });
+        found
     }
 
     /// Returns the name of a CTE, or of a relation with a schema only if the search path requires one.

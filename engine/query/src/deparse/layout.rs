@@ -13,6 +13,12 @@ impl Deparser<'_> {
     /// Starts a new line with `word`. `before` is added to the indentation level before the line is started, and `after` is added
     /// afterwards. `plus` is extra indentation for this line only.
     pub(super) fn line(&mut self, word: &str, before: i32, after: i32, plus: i32) {
+        if self.is_flat {
+            let is_apart =
+                self.text.is_empty() || self.text.ends_with([' ', '(']) || word.starts_with([' ', ')']);
+            self.text.push_str(if is_apart { "" } else { " " });
+            return self.text.push_str(word);
+        }
         self.indent += before;
         self.drop_blanks();
         self.text.push('\n');

@@ -10,6 +10,7 @@
 //! | `term`, `condition`, `call` | converting expressions to PostgreSQL's analyzed form |
 //! | `expression` | writing expressions |
 //! | `constant` | literals |
+//! | `default` | the literals in defaults |
 //! | `standalone` | standalone expressions |
 //! | `query`, `from`, `change` | writing queries, FROM clauses and data-modifying statements |
 //! | `routine` | function bodies |
@@ -21,6 +22,7 @@ mod call;
 mod change;
 mod condition;
 mod constant;
+mod default;
 mod expression;
 mod from;
 mod layout;
@@ -33,12 +35,16 @@ mod term;
 
 use std::sync::Arc;
 
+pub(crate) use constant::builtin_type_name;
+pub(crate) use default::{shown_default, with_literal_type};
 use relations::{QueryLevel, RangeEntry};
 use routine::Arguments;
 pub(crate) use routine::body;
 use sextant_catalog::{CatalogSnapshot, Relation, RuleInfo, ViewInfo, quote_if_needed, stored_expr};
 use sextant_values::{SqlResult, SqlType, TypeCatalog};
-pub(crate) use standalone::{DeparseScope, constant, expression, index_key, policy};
+pub(crate) use standalone::{
+    DeparseScope, constant, expression, index_key, policy, trigger_condition, value,
+};
 
 use crate::bind::{Binder, DeparseNotes, rule_variables};
 use crate::expr::EvalCx;
@@ -66,8 +72,10 @@ pub(crate) struct Deparser<'a> {
     is_qualified: bool,
     /// Whether untyped literals in the next select list keep the type `unknown`.
     leaves_open: bool,
-    /// Whether to omit the column aliases of the next select list, because nothing uses them.
+    /// Whether nothing uses the column names of the current query, so that a column without a name needs no alias.
     hides_names: bool,
+    /// Whether the whole text is written on one line.
+    is_flat: bool,
     /// The function's argument names, when deparsing a function body.
     arguments: Option<Arguments>,
     /// Whether the expression is a domain constraint, which refers to `VALUE`.
@@ -92,6 +100,7 @@ impl<'a> Deparser<'a> {
             is_qualified: true,
             leaves_open: false,
             hides_names: false,
+            is_flat: false,
             arguments: None,
             is_of_domain: false,
         }

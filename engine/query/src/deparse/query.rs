@@ -11,7 +11,7 @@ use super::Deparser;
 use super::layout::CLAUSE_INDENT;
 use super::relations::{RangeEntry, ResolvedName};
 use super::term::{Kind, SubLinkKind, Term};
-use crate::bind::implied_column_name;
+use crate::bind::bound_column_name;
 
 const UNNAMED: &str = "?column?";
 /// PostgreSQL's alias for the rows of a VALUES list.
@@ -41,9 +41,9 @@ impl Deparser<'_> {
         if let QueryBody::Values(values) = &query.body {
             self.read_values(values);
         }
-        let asked = (std::mem::take(&mut self.leaves_open), std::mem::take(&mut self.hides_names));
+        let leaves_open = std::mem::take(&mut self.leaves_open);
         self.with(query.with.as_ref());
-        (self.leaves_open, self.hides_names) = asked;
+        self.leaves_open = leaves_open;
         let outputs = match &query.body {
             QueryBody::Select(select) => {
                 self.begin();
@@ -66,10 +66,18 @@ impl Deparser<'_> {
         outputs.into_iter().map(|output| output.name).collect()
     }
 
+    /// Runs `f`, which writes a query whose column names are unused if `hides_names` is set.
+    pub(super) fn hiding_names<T>(&mut self, hides_names: bool, f: impl FnOnce(&mut Self) -> T) -> T {
+        let outer = std::mem::replace(&mut self.hides_names, hides_names);
+        let result = f(self);
+        self.hides_names = outer;
+        result
+    }
+
     /// Starts a query: writes a leading space and increases the indentation.
     pub(super) fn begin(&mut self) {
         self.indent += CLAUSE_INDENT;
-        self.text.push(' ');
+        self.text.push_str(if self.is_flat { "" } else { " " });
     }
 
     pub(super) fn with(&mut self, with: Option<&With>) {
@@ -81,7 +89,7 @@ impl Deparser<'_> {
                 0 => "WITH ",
                 _ => ", ",
             });
-            self.common(table);
+            self.hiding_names(false, |this| this.common(table));
             if let Some(level) = self.levels.last_mut() {
                 level.cte_names.push(table.name.clone());
             }
@@ -108,8 +116,7 @@ impl Deparser<'_> {
             }
             change => self.change(change, Vec::new()),
         }
-        self.line("", 0, 0, 0);
-        self.text.push(')');
+        self.line(")", 0, 0, 0);
         if let Some(search) = &table.search {
             let order = if search.breadth { "BREADTH" } else { "DEPTH" };
             let (by, set) = (names(&search.columns), quote_if_needed(&search.sequence));
@@ -192,13 +199,13 @@ impl Deparser<'_> {
                 ExprKind::AllFields(row) => {
                     let fields = self.notes.fields.get(&value.at.0).cloned().unwrap_or_default();
                     let row = self.term(row);
-                    outputs.extend(fields.into_iter().map(|name| {
-                        let kind = Kind::Field(Box::new(row.clone()), name.clone());
-                        Output { term: Term::new(kind, SqlType::TEXT), name }
+                    outputs.extend(fields.into_iter().map(|name| Output {
+                        term: self.field(row.clone(), row.ty.oid, &name, SqlType::TEXT),
+                        name,
                     }));
                 }
                 _ => {
-                    let name = alias.clone().or_else(|| implied_column_name(value));
+                    let name = alias.clone().or_else(|| bound_column_name(self.view, value));
                     let name = name.unwrap_or_else(|| UNNAMED.to_owned());
                     outputs.push(Output { term: self.term(value), name });
                 }
@@ -209,17 +216,17 @@ impl Deparser<'_> {
 
     /// Writes a select list, adding `AS name` where a column would not get that name by default.
     pub(super) fn targets(&mut self, outputs: &[Output<'_>], columns: Option<&[String]>) {
-        let (mut breaks, hides_names) = (false, std::mem::take(&mut self.hides_names));
+        let mut breaks = false;
         for (n, output) in outputs.iter().enumerate() {
             self.text.push_str(if n > 0 { ", " } else { " " });
             let item = self.capture_text(|this| {
                 this.write_top(&output.term, true);
                 let own = match &output.term.kind {
                     Kind::Named(named) => this.column_name(named),
-                    _ => Some(UNNAMED.to_owned()),
+                    _ => this.hides_names.then(|| UNNAMED.to_owned()),
                 };
                 let name = columns.and_then(|columns| columns.get(n)).unwrap_or(&output.name);
-                if own.as_ref() != Some(name) && !hides_names {
+                if own.as_ref() != Some(name) {
                     this.text.push_str(&format!(" AS {}", quote_if_needed(name)));
                 }
             });
@@ -463,7 +470,7 @@ impl Deparser<'_> {
         let step = if encloses { CLAUSE_INDENT } else { 0 };
         self.text.push_str(if encloses { "(" } else { "" });
         self.line("", step, 0, 0);
-        self.set_operand(&last.right, columns);
+        self.hiding_names(true, |this| this.set_operand(&last.right, columns));
         self.indent -= step;
         if encloses {
             self.line(")", 0, 0, 0);
@@ -504,7 +511,7 @@ impl Deparser<'_> {
                 });
             }
         }
-        self.query(query, None, Vec::new());
+        self.hiding_names(true, |this| this.query(query, None, Vec::new()));
         self.text.push_str(closes);
     }
 }

@@ -7,7 +7,7 @@ use sextant_values::SqlType;
 
 use super::Deparser;
 use super::names::PrintedColumns;
-use crate::bind::{from_item_position, implied_column_name, is_system_column};
+use crate::bind::{bound_column_name, from_item_position, is_system_column};
 use crate::functions::common_type;
 use crate::system;
 
@@ -105,10 +105,14 @@ impl RangeEntry {
     /// Creates an entry for a table's row that can be referenced without being in FROM.
     pub(super) fn table_row(name: &str, relation: u32, columns: &[ColumnInfo]) -> RangeEntry {
         let mut row = RangeEntry::row(name, relation, columns_of(columns));
-        for (column, info) in row.columns.iter_mut().zip(columns) {
+        row.mark_domains(columns);
+        row
+    }
+
+    fn mark_domains(&mut self, columns: &[ColumnInfo]) {
+        for (column, info) in self.columns.iter_mut().zip(columns) {
             column.is_domain = info.domain().is_some();
         }
-        row
     }
 
     pub(super) fn join(&self) -> Option<&Join> {
@@ -118,7 +122,7 @@ impl RangeEntry {
         }
     }
 
-    fn position(&self, name: &str) -> Option<usize> {
+    pub(super) fn position(&self, name: &str) -> Option<usize> {
         self.columns.iter().position(|column| column.name.as_deref() == Some(name))
     }
 }
@@ -234,6 +238,12 @@ impl Deparser<'_> {
         self.levels.iter().enumerate().rev().find_map(|(n, level)| level.find(n, names))
     }
 
+    /// Resolves `t.*`, which is the whole row even if a column is also named `t`.
+    pub(super) fn named_row(&self, names: &[String]) -> Option<ResolvedName> {
+        let row = |(n, level): (usize, &QueryLevel)| Some(ResolvedName::Row(n, level.entry(names.last()?)?));
+        self.levels.iter().enumerate().rev().find_map(row).or_else(|| self.named(names))
+    }
+
     /// Returns the unqualified name of a relation.
     pub(super) fn bare_name(&self, oid: u32) -> String {
         let system = || system::all().find(|system| system.oid == oid).map(|system| system.name.to_owned());
@@ -249,7 +259,12 @@ impl Deparser<'_> {
             }
             item => {
                 let given = self.notes.columns.get(&from_item_position(item).0).cloned().unwrap_or_default();
-                RangeEntry { columns: given.into_iter().map(Column::plain).collect(), ..self.read(item) }
+                let mut entry =
+                    RangeEntry { columns: given.into_iter().map(Column::plain).collect(), ..self.read(item) };
+                if let Source::Relation(oid) = entry.source {
+                    entry.mark_domains(self.view.relation(oid).map_or(&[], Relation::columns));
+                }
+                entry
             }
         };
         level.entries.push(entry);
@@ -272,7 +287,7 @@ impl Deparser<'_> {
                 }
             }
             FromItem::Function { functions, alias, .. } => {
-                let name = functions.first().and_then(|(function, _)| implied_column_name(function));
+                let name = functions.first().and_then(|(function, _)| bound_column_name(self.view, function));
                 RangeEntry::new(Source::Function, name.unwrap_or_default(), alias.as_ref())
             }
             FromItem::Query { alias, .. } => RangeEntry::new(Source::Query, String::new(), alias.as_ref()),

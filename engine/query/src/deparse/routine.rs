@@ -83,6 +83,7 @@ pub(crate) fn body(
             && let QueryBody::Select(select) = &query.body
             && let [target] = &select.targets[..]
         {
+            deparser.is_flat = true;
             let term = deparser.term(&target.value);
             deparser.write(&term, true);
             return Ok(Some(format!("RETURN {}", deparser.text)));

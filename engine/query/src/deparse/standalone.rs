@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use sextant_catalog::{CatalogSnapshot, ColumnInfo, PolicyCondition, TableInfo, stored_expr};
+use sextant_catalog::{CatalogSnapshot, ColumnInfo, PolicyCondition, Relation, TableInfo, stored_expr};
 use sextant_parser::ast;
 use sextant_values::{Datum, SqlResult, SqlType};
 
@@ -23,6 +23,9 @@ pub(crate) enum DeparseScope<'a> {
 }
 
 impl<'a> DeparseScope<'a> {
+    /// The scope of an expression that refers to no column.
+    pub(crate) const NONE: DeparseScope<'a> = DeparseScope::Columns(0, "", &[]);
+
     pub(crate) fn table(table: &'a TableInfo) -> DeparseScope<'a> {
         DeparseScope::Columns(table.oid, &table.name, &table.columns)
     }
@@ -64,6 +67,34 @@ pub(crate) fn index_key(
 ) -> SqlResult<String> {
     let (text, is_call) = deparse_standalone(cx, state, over, text, pretty)?;
     Ok(if is_call { text } else { format!("({text})") })
+}
+
+/// Deparses the default of a domain or parameter of type `ty`.
+pub(crate) fn value(
+    cx: &EvalCx<'_>,
+    state: &Arc<CatalogSnapshot>,
+    text: &str,
+    ty: SqlType,
+) -> SqlResult<String> {
+    expression(cx, state, DeparseScope::NONE, &super::with_literal_type(state, text, ty), false)
+}
+
+/// Deparses the WHEN condition of a trigger on `relation`.
+pub(crate) fn trigger_condition(
+    cx: &EvalCx<'_>,
+    state: &Arc<CatalogSnapshot>,
+    relation: &Relation,
+    text: &str,
+    pretty: bool,
+) -> SqlResult<String> {
+    let (expr, columns) = (stored_expr::parse_stored_expression(text)?, relation.columns());
+    let scope = Scope::of_columns(columns, "old", 0).beside(Scope::of_columns(columns, "new", 0));
+    let notes = binder(cx, state)?.notes_of_expression(&expr, &scope)?;
+    let mut deparser = Deparser::new(cx, state, notes, Style { pretty, wrap: 0 });
+    deparser
+        .open(&[], ["old", "new"].map(|name| RangeEntry::table_row(name, relation.oid(), columns)).into());
+    deparser.levels[0].visible.extend([0, 1]);
+    Ok(deparser.alone(&expr).0)
 }
 
 /// Deparses the condition of a row security policy.

@@ -1,8 +1,8 @@
 //! Converts expressions to PostgreSQL's analyzed form: BETWEEN becomes two comparisons, IN becomes `= ANY`, and implicit casts
 //! become visible. The printed form then parses back to the same expression.
 
-use sextant_catalog::RoutineInfo;
 use sextant_catalog::operators;
+use sextant_catalog::{DeclaredType, RoutineInfo};
 use sextant_parser::ast::{
     Expr, ExprKind, FunctionCall, InfixOperation, Literal, Operator, Query, SourcePosition,
     SpecialCallSyntax, Subscript, TypeName,
@@ -35,6 +35,8 @@ pub(super) enum Kind<'q> {
     SpecialSyntax(SpecialCallSyntax, Vec<Term<'q>>),
     /// A keyword with an argument list, such as COALESCE or GREATEST.
     List(&'static str, Vec<Term<'q>>),
+    /// A call that was written as a field of its argument.
+    RowCall(String, Box<Term<'q>>),
     Operator(String, Vec<Term<'q>>),
     /// `left operator ANY (array)`. The flag is true for ALL.
     Any(String, bool, Box<(Term<'q>, Term<'q>)>),
@@ -64,6 +66,7 @@ pub(super) struct CastTarget {
     pub(super) implicit: bool,
     /// Whether a cast function performs the conversion.
     pub(super) by_function: bool,
+    pub(super) is_domain: bool,
 }
 
 #[derive(Debug, Clone)]
@@ -132,13 +135,26 @@ impl<'q> Term<'q> {
         Term::condition(Kind::Not(Box::new(self)))
     }
 
+    /// Returns the term as it is printed where nothing gives an untyped literal a type.
+    pub(super) fn left_untyped(self) -> Term<'q> {
+        match self.kind {
+            Kind::Constant(Datum::Null, true) => {
+                Term::new(Kind::Word("NULL::unknown".to_owned()), SqlType::UNKNOWN)
+            }
+            Kind::Constant(Datum::Text(_), true) if self.ty.oid == oids::TEXT => {
+                Term::new(self.kind, SqlType::UNKNOWN)
+            }
+            _ => self,
+        }
+    }
+
     pub(super) fn is_column(&self) -> bool {
         matches!(self.kind, Kind::Named(_))
     }
 }
 
 /// Whether a cast uses a function, rather than text I/O or no conversion at all.
-fn has_function(from: SqlType, to: SqlType) -> bool {
+pub(super) fn has_function(from: SqlType, to: SqlType) -> bool {
     let is_text = |ty: SqlType| ty.is_string();
     let is_same = |ty: SqlType| matches!(ty.oid, oids::TEXT | oids::VARCHAR);
     match (is_text(from), is_text(to)) {
@@ -163,8 +179,16 @@ impl Deparser<'_> {
                         .join(".")
                 };
                 let word = || self.argument(names, None).unwrap_or_else(plain);
-                let kind = self.named(names).map_or_else(|| Kind::Word(word()), Kind::Named);
-                Term::new(kind, known)
+                let named = match &expr.kind {
+                    ExprKind::Star(_) => self.named_row(names),
+                    _ => self.named(names),
+                };
+                match named {
+                    Some(named) => Term::new(Kind::Named(named), known),
+                    None => {
+                        self.table_call(names, known).unwrap_or_else(|| Term::new(Kind::Word(word()), known))
+                    }
+                }
             }
             ExprKind::Literal(literal) => self.literal(literal, expr.at.0),
             ExprKind::Parameter(number) => {
@@ -210,7 +234,16 @@ impl Deparser<'_> {
                 Term::new(Kind::Subscript(Box::new(self.term(arg)), subscripts), known)
             }
             ExprKind::Field { arg, field } => {
-                Term::new(Kind::Field(Box::new(self.term(arg)), field.clone()), known)
+                let row = self.term(arg);
+                // A selection has the position of its argument, so the type recorded there may be that of the field.
+                let is_it = |(at, name, _): &&(u32, String, u32)| *at == arg.at.0 && name == field;
+                if let Some((.., of)) = self.notes.selections.iter().find(is_it) {
+                    return self.field(row, *of, field, known);
+                }
+                let called = self.notes.row_calls.iter().find(|(name, ..)| name == field);
+                let of = called.map_or(row.ty, |(_, of, _)| SqlType::from_oid_unchecked(*of));
+                let row = Term { ty: of, ..row };
+                self.row_call(&row, field, known).unwrap_or_else(|| self.field(row, of.oid, field, known))
             }
             ExprKind::Collate { arg, collation } => {
                 Term::new(Kind::Collate(Box::new(self.term(arg)), self.collation(collation)), known)
@@ -235,6 +268,12 @@ impl Deparser<'_> {
             }
             _ => self.condition_term(expr, known),
         }
+    }
+
+    /// Selects a field from a row of type `of`. `name` is the field's name in the stored definition.
+    pub(super) fn field<'q>(&self, row: Term<'q>, of: u32, name: &str, ty: SqlType) -> Term<'q> {
+        let current = self.notes.renamed_fields.get(&(of, name.to_owned())).map_or(name, String::as_str);
+        Term::new(Kind::Field(Box::new(row), current.to_owned()), ty)
     }
 
     fn literal<'q>(&self, literal: &'q Literal, at: u32) -> Term<'q> {
@@ -300,10 +339,16 @@ impl Deparser<'_> {
     /// type.
     fn cast<'q>(&self, arg: &'q Expr, name: &TypeName, known: SqlType) -> Term<'q> {
         let declared = self.notes.declared.get(&name.name.at.0).cloned();
-        let declared = declared.unwrap_or(ResolvedType { ty: known, user: None });
+        self.cast_to(arg, &declared.unwrap_or(ResolvedType { ty: known, user: None }))
+    }
+
+    pub(super) fn cast_to<'q>(&self, arg: &'q Expr, declared: &ResolvedType) -> Term<'q> {
         let to = declared.ty;
         let is_domain = declared.user.as_ref().is_some_and(|of| of.domain().is_some());
         let mut term = self.term(arg);
+        if to.oid == oids::UNKNOWN {
+            return term;
+        }
         if let (ExprKind::Array(items), Some(of)) = (&arg.kind, to.element()) {
             let items = items.iter().map(|item| match self.term(item) {
                 item if item.ty.is_array() => item,
@@ -311,27 +356,61 @@ impl Deparser<'_> {
             });
             term = Term::new(Kind::Array(items.collect()), to);
         }
+        if let (Kind::Row(fields), Some(shape)) = (&mut term.kind, self.cx.names.row_shape(to.oid)) {
+            let pairs = std::mem::take(fields).into_iter().zip(&shape.fields);
+            *fields = pairs.map(|(field, of)| self.converted(field, of.ty)).collect();
+            // Fields that the type has gained since are NULL.
+            fields.resize_with(shape.fields.len(), || {
+                Term::new(Kind::Constant(Datum::Null, false), SqlType::UNKNOWN)
+            });
+        }
         if matches!(term.kind, Kind::Constant(_, true)) {
             term = self.converted(term, to.without_modifier());
-            if let Kind::Constant(_, open) = &mut term.kind {
+            term.ty = term.ty.without_modifier();
+            if let Kind::Constant(value, open) = &mut term.kind {
                 *open = false;
+                // The type modifier is applied by a separate cast, but it decides how an interval is read.
+                if let (ExprKind::Literal(Literal::String(text)), true) =
+                    (&arg.kind, to.typmod >= 0 && to.oid != oids::INTERVAL)
+                {
+                    *value = self.value_of_text(text, term.ty);
+                }
             }
         }
-        let is_same = term.ty.oid == to.oid && (to.typmod < 0 || term.ty.typmod == to.typmod);
-        if is_same && !is_domain && !self.is_of_domain_type(&term) {
+        if (term.ty.oid, term.ty.typmod) == (to.oid, to.typmod)
+            && !is_domain
+            && !self.is_of_domain_type(&term)
+        {
             return term;
         }
-        let by_function = has_function(term.ty, to) || term.ty.oid == to.oid;
-        let to_text = self.declared_shown(&declared);
-        Term::new(Kind::Cast(Box::new(term), CastTarget { ty: to_text, implicit: false, by_function }), to)
+        let by_function = has_function(term.ty, to) || term.ty.oid == to.oid && to.typmod >= 0;
+        let is_domain =
+            declared.user.as_ref().is_some_and(|of| of.domain().is_some() && !of.is_element_of(to));
+        let target =
+            CastTarget { ty: self.declared_shown(declared), implicit: false, by_function, is_domain };
+        Term::new(Kind::Cast(Box::new(term), target), to)
     }
 
-    /// Whether `term` is a column whose type is a domain.
+    /// Coerces the argument of a routine to the declared type of its parameter, which may be a domain.
+    pub(super) fn passed_as<'q>(&self, term: Term<'q>, parameter: DeclaredType) -> Term<'q> {
+        let domain = self.view.type_info(parameter.oid).filter(|info| info.domain().is_some());
+        let Some(ty) = domain.and_then(|info| self.cx.names.object_name(SqlType::REGTYPE, info.oid)) else {
+            return self.converted(term, parameter.ty);
+        };
+        if self.is_of_domain_type(&term) {
+            return term;
+        }
+        let target = CastTarget { ty, implicit: true, by_function: false, is_domain: true };
+        Term::new(Kind::Cast(Box::new(self.converted(term, parameter.ty)), target), parameter.ty)
+    }
+
+    /// Whether the type of `term` is a domain.
     fn is_of_domain_type(&self, term: &Term<'_>) -> bool {
         match term.kind {
             Kind::Named(ResolvedName::Column(level, entry, column)) => {
                 self.levels[level].entries[entry].columns[column].is_domain
             }
+            Kind::Cast(_, CastTarget { is_domain, .. }) => is_domain,
             _ => false,
         }
     }
@@ -355,7 +434,13 @@ impl Deparser<'_> {
         }
         let by_function = !is_own && has_function(term.ty, to);
         let to_text = self.type_shown(to.without_modifier());
-        Term::new(Kind::Cast(Box::new(term), CastTarget { ty: to_text, implicit: true, by_function }), to)
+        Term::new(
+            Kind::Cast(
+                Box::new(term),
+                CastTarget { ty: to_text, implicit: true, by_function, is_domain: false },
+            ),
+            to,
+        )
     }
 
     fn infix<'q>(&self, first: &'q Expr, rest: &'q [InfixOperation]) -> Term<'q> {
@@ -383,20 +468,32 @@ impl Deparser<'_> {
         match symbol {
             "=" => Term::condition(Kind::And(left.into_iter().zip(right).map(pair).collect())),
             "<>" => Term::condition(Kind::Or(left.into_iter().zip(right).map(pair).collect())),
-            _ => Term::condition(Kind::Rows(symbol.to_owned(), left, right)),
+            _ => {
+                let pairs = left
+                    .into_iter()
+                    .zip(right)
+                    .map(|(left, right)| self.coerce_operands(symbol, vec![left, right]));
+                let (left, right) = pairs
+                    .filter_map(|sides| <[Term<'q>; 2]>::try_from(sides).ok())
+                    .map(|[left, right]| (left, right))
+                    .unzip();
+                Term::condition(Kind::Rows(symbol.to_owned(), left, right))
+            }
         }
     }
 
     /// Builds the comparison `left symbol right`.
     pub(super) fn compared<'q>(&self, symbol: &str, left: Term<'q>, right: Term<'q>) -> Term<'q> {
-        Term::condition(Kind::Operator(symbol.to_owned(), self.coerce_operands(symbol, vec![left, right])))
+        let (shown, sides) = self.builtin_operator(symbol, vec![left, right]);
+        Term::condition(Kind::Operator(shown, sides))
     }
 
     fn operator<'q>(&self, op: &Operator, at: SourcePosition, sides: Vec<Term<'q>>, ty: SqlType) -> Term<'q> {
         match self.notes.routines.get(&at.0).and_then(|oid| self.view.routine(*oid)) {
             Some(operator) => self.user_operator(operator, sides, ty),
             None => {
-                Term::new(Kind::Operator(op.symbol.to_string(), self.coerce_operands(&op.symbol, sides)), ty)
+                let (shown, sides) = self.builtin_operator(&op.symbol, sides);
+                Term::new(Kind::Operator(shown, sides), ty)
             }
         }
     }
@@ -411,26 +508,35 @@ impl Deparser<'_> {
         let shown = self.cx.names.object_name(SqlType::REGOPERATOR, operator.oid).unwrap_or_default();
         let shown = shown.split('(').next().unwrap_or_default();
         let symbol = if shown.contains('.') { format!("OPERATOR({shown})") } else { shown.to_owned() };
-        let sides = sides.into_iter().zip(operator.inputs()).map(|(side, input)| {
-            match input.of.oid == input.of.ty.oid {
-                true => self.converted(side, input.of.ty),
-                false => side,
-            }
-        });
+        let sides =
+            sides.into_iter().zip(operator.inputs()).map(|(side, input)| self.passed_as(side, input.of));
         Term::new(Kind::Operator(symbol, sides.collect()), ty)
     }
 
     /// Coerces the operands to the parameter types of the built-in operator that they resolve to.
     pub(super) fn coerce_operands<'q>(&self, symbol: &str, sides: Vec<Term<'q>>) -> Vec<Term<'q>> {
-        let known = operators::all().iter().filter(|operator| operator.symbol == symbol);
+        self.builtin_operator(symbol, sides).1
+    }
+
+    /// Resolves a built-in operator. Returns its name, qualified if the search path does not find it, and the coerced operands.
+    pub(super) fn builtin_operator<'q>(&self, symbol: &str, sides: Vec<Term<'q>>) -> (String, Vec<Term<'q>>) {
+        let given = types(&sides);
+        let known = operators::all().iter().chain(operators::of_extensions());
+        let known = known.filter(|operator| operator.symbol == symbol && operator.may_apply_to(&given));
         let known: Vec<OperatorCandidate> = known.map(OperatorCandidate).collect();
-        match resolve(&known, &types(&sides)) {
-            Ok(chosen) => {
-                let pairs = sides.into_iter().zip(chosen.types);
-                pairs.map(|(side, ty)| self.converted(side, ty)).collect()
-            }
-            Err(_) => sides,
-        }
+        let chosen = resolve(&known, &given).ok();
+
+        let extension = match (&chosen, &known[..]) {
+            (Some(chosen), _) => chosen.function.0.extension,
+            (None, [only]) => only.0.extension,
+            (None, _) => None,
+        };
+        let shown = match self.cx.names.extension_qualifier(extension) {
+            Some(schema) => format!("OPERATOR({schema}.{symbol})"),
+            None => symbol.to_owned(),
+        };
+        let Some(chosen) = chosen else { return (shown, sides) };
+        (shown, sides.into_iter().zip(chosen.types).map(|(side, ty)| self.converted(side, ty)).collect())
     }
 
     /// Returns the common type of several terms.

@@ -36,6 +36,13 @@ impl DomainConstraints {
             || nested.any(|rules| rules.has_check(predicate))
     }
 
+    /// Calls `f` on each CHECK condition, at any level of nesting.
+    pub(crate) fn for_each_check(&self, f: &mut dyn FnMut(&Expr)) {
+        self.checks.iter().for_each(|(_, check)| f(check));
+        let nested = self.elements.iter().chain(self.fields.iter().map(|(_, rules)| rules));
+        nested.for_each(|rules| rules.for_each_check(f));
+    }
+
     /// Checks a value against the constraints, failing with 23502 (NOT NULL) or 23514 (CHECK). A CHECK that evaluates to NULL
     /// passes.
     pub fn check(&self, value: &Datum, cx: &EvalCx<'_>) -> SqlResult<()> {

@@ -143,6 +143,8 @@ pub struct Cast {
     pub from: SqlType,
     pub to: SqlType,
     pub(crate) explicit: bool,
+    /// Whether the result is only compared. A date beyond the range of timestamps then sorts after every finite timestamp.
+    pub(crate) is_compared: bool,
     /// The target enum type, if this is a cast to an enum.
     pub enum_type: Option<Arc<EnumType>>,
 }
@@ -573,6 +575,14 @@ impl Cast {
         if let Some(of) = &self.enum_type {
             return of.parse_value(value.as_str().unwrap_or_default()).map(Cow::Owned);
         }
-        cast::cast(value.as_ref(), self.from, self.to, self.explicit, &cx.formatting()).map(Cow::Owned)
+        let result = cast::cast(value.as_ref(), self.from, self.to, self.explicit, &cx.formatting());
+        match result {
+            // `i64::MAX` is infinity.
+            Err(_) if self.is_compared => Ok(Cow::Owned(match self.to.oid {
+                sextant_values::oids::TIMESTAMP => Datum::Timestamp(i64::MAX - 1),
+                _ => Datum::TimestampTz(i64::MAX - 1),
+            })),
+            result => result.map(Cow::Owned),
+        }
     }
 }

@@ -239,12 +239,16 @@ impl Expr {
 
     /// Whether the value depends only on the input row.
     pub(crate) fn is_immutable(&self) -> bool {
+        // A domain's constraints can be altered.
+        self.has_immutable_value() && !self.any(&mut |part| matches!(part, Expr::Domain(..)))
+    }
+
+    /// Like [`Expr::is_immutable`], but allows checks of domain constraints, which can reject a value but never change it.
+    pub(crate) fn has_immutable_value(&self) -> bool {
         !self.any(&mut |part| match part {
             Expr::Aggregate(_) | Expr::Window(_) | Expr::Grouping(_) | Expr::SetReturning(_) => true,
             Expr::NextVal(_) | Expr::Subquery(_) | Expr::Param(_) => true,
             Expr::Outer(_) | Expr::SubPlan(_) => true,
-            // A domain's constraints can be altered.
-            Expr::Domain(..) => true,
             Expr::Call(call) => call.function.volatility != Volatility::Immutable,
             Expr::Routine(call) => call.volatility() != Volatility::Immutable,
             Expr::Quantified(of) => !of.test.is_pure(Volatility::Immutable),

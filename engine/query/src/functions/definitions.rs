@@ -3,9 +3,9 @@
 use std::sync::Arc;
 
 use sextant_catalog::{
-    CatalogSnapshot, CheckInfo, ConstraintTiming, Exclusion, ExtendedStatistics, ForeignAction,
-    ForeignKeyInfo, IndexColumn, IndexExpr, IndexInfo, Relation, TableInfo, TriggerEventSet,
-    TriggerFiringTime, ViewInfo, parse_policy_condition, quote_if_needed, stored_expr,
+    CatalogSnapshot, CheckInfo, ConstraintTiming, DomainInfo, Exclusion, ExtendedStatistics, FIRST_USER_OID,
+    ForeignAction, ForeignKeyInfo, IndexColumn, IndexExpr, IndexInfo, Relation, TableInfo, TriggerEventSet,
+    TriggerFiringTime, ViewInfo, operators, parse_policy_condition, quote_if_needed, stored_expr,
 };
 use sextant_values::{Datum, SqlResult, SqlType, TypeCatalog, function};
 
@@ -34,9 +34,11 @@ fn of_index(cx: &EvalCx<'_>, index: u32, column: i64, pretty: bool) -> SqlResult
     let Some(Relation::Index(index)) = view.relation(index) else { return Ok(Datum::Null) };
     let Some(table) = view.table(index.table) else { return Ok(Datum::Null) };
     if column > 0 {
-        let part = usize::try_from(column - 1).ok().and_then(|n| index.columns.get(n));
-        let shown = part.map(|part| key(cx, &view, table, part, pretty)).transpose()?;
-        return Ok(Datum::text(shown.unwrap_or_default()));
+        let (keys, n) = (index.written_columns(), column as usize - 1);
+        return Ok(Datum::text(match keys.get(n) {
+            Some(part) => key(cx, &view, table, part, pretty)?,
+            None => names(table, index.include.get(n - keys.len()).copied().as_slice()),
+        }));
     }
     let on = match pretty {
         true => shown_table(cx, table),
@@ -61,6 +63,46 @@ pub(super) fn key(
     }
 }
 
+/// Formats an index column with its collation, operator class and sort order.
+fn key_with_clauses(
+    cx: &EvalCx<'_>,
+    view: &Arc<CatalogSnapshot>,
+    table: &TableInfo,
+    part: &IndexColumn,
+    pretty: bool,
+) -> SqlResult<String> {
+    let mut text = key(cx, view, table, part, pretty)?;
+    if let Some(name) = part.explicit_collation().and_then(|oid| cx.names.collation_display_name(oid)) {
+        text += &format!(" COLLATE {name}");
+    }
+    if let Some(class) = part.explicit_operator_class() {
+        text += &format!(
+            " {}{}",
+            cx.names.qualify_builtin(class.extension, class.name),
+            parameters("", &part.clauses.class_options)
+        );
+    }
+    Ok(text
+        + match (part.order.descending, part.order.nulls_first) {
+            (false, false) => "",
+            (false, true) => " NULLS FIRST",
+            (true, true) => " DESC",
+            (true, false) => " DESC NULLS LAST",
+        })
+}
+
+/// Formats `name=value` entries as a parenthesized list after `keyword`, if there are any.
+fn parameters(keyword: &str, entries: &[String]) -> String {
+    let one = |entry: &String| match entry.split_once('=') {
+        Some((name, value)) if quote_if_needed(value) != value => format!("{name}='{value}'"),
+        _ => entry.clone(),
+    };
+    match entries {
+        [] => String::new(),
+        _ => format!("{keyword} ({})", entries.iter().map(one).collect::<Vec<_>>().join(", ")),
+    }
+}
+
 /// Formats the WHERE condition of a partial index.
 fn predicate(
     cx: &EvalCx<'_>,
@@ -81,32 +123,20 @@ fn definition(
     (table, on): (&TableInfo, &str),
     pretty: bool,
 ) -> SqlResult<String> {
-    let part = |part: &IndexColumn| {
-        let order = match (part.order.descending, part.order.nulls_first) {
-            (false, false) => "",
-            (false, true) => " NULLS FIRST",
-            (true, true) => " DESC",
-            (true, false) => " DESC NULLS LAST",
-        };
-        let class = part.non_default_opclass().map_or_else(String::new, |class| format!(" {class}"));
-        let own = part.recollated.then(|| cx.names.collation_display_name(part.ty.collation.oid)).flatten();
-        let collation = own.map_or_else(String::new, |name| format!(" COLLATE {name}"));
-        Ok(format!("{}{collation}{class}{order}", key(cx, view, table, part, pretty)?))
-    };
-    let parts: Vec<String> = match &index.exclusion {
-        Some(of) => of.written.iter().map(|n| part(&index.columns[*n])).collect::<SqlResult<_>>()?,
-        None => index.columns.iter().map(part).collect::<SqlResult<_>>()?,
-    };
+    let parts =
+        index.written_columns().into_iter().map(|part| key_with_clauses(cx, view, table, part, pretty));
+    let parts: Vec<String> = parts.collect::<SqlResult<_>>()?;
     let unique = if index.unique { "UNIQUE " } else { "" };
     let predicate = predicate(cx, view, (index, table), pretty)?;
     let predicate = predicate.map(|condition| format!(" WHERE {condition}"));
     Ok(format!(
-        "CREATE {unique}INDEX {} ON {on} USING {} ({}){}{}{}",
+        "CREATE {unique}INDEX {} ON {on} USING {} ({}){}{}{}{}",
         quote_if_needed(&index.name),
         index.display_method().name(),
         parts.join(", "),
         included(index, table),
         if index.nulls_equal { " NULLS NOT DISTINCT" } else { "" },
+        parameters(" WITH", &index.options),
         predicate.unwrap_or_default()
     ))
 }
@@ -131,11 +161,8 @@ fn of_constraint(cx: &EvalCx<'_>, constraint: u32, pretty: bool) -> SqlResult<Da
             None => key_definition(index, table),
         }));
     }
-    let tables = view.relations().filter_map(|relation| match relation {
-        Relation::Table(table) => Some(table),
-        _ => None,
-    });
-    for table in tables {
+    let owner = view.constraint_owner(constraint).unwrap_or_default();
+    if let Some(table) = view.table(owner) {
         if let Some(check) = table.checks.iter().find(|check| check.oid == constraint) {
             return check_definition(cx, &view, table, check, pretty).map(Datum::text);
         }
@@ -143,7 +170,7 @@ fn of_constraint(cx: &EvalCx<'_>, constraint: u32, pretty: bool) -> SqlResult<Da
             return Ok(Datum::text(foreign_definition(cx, &view, table, key)));
         }
     }
-    for info in view.types() {
+    if let Some(info) = view.type_info(owner) {
         let checks = info.domain().map_or(&[][..], |domain| &domain.checks);
         if let Some(check) = checks.iter().find(|check| check.oid == constraint) {
             let over = DeparseScope::Value(info.value_type());
@@ -151,6 +178,9 @@ fn of_constraint(cx: &EvalCx<'_>, constraint: u32, pretty: bool) -> SqlResult<Da
             let valid = if check.valid { "" } else { " NOT VALID" };
             return Ok(Datum::text(format!("CHECK ({condition}){valid}")));
         }
+    }
+    if let Some(trigger) = view.trigger(constraint).filter(|trigger| trigger.constraint.is_some()) {
+        return Ok(Datum::text(format!("TRIGGER{}", shown_timing(trigger.timing()))));
     }
     Ok(Datum::Null)
 }
@@ -164,17 +194,24 @@ fn exclusion_definition(
     pretty: bool,
 ) -> SqlResult<String> {
     let part = |n: &usize| {
-        let key = key(cx, view, table, &index.columns[*n], pretty)?;
-        Ok(format!("{key} WITH {}", of.operators[*n]))
+        let (column, symbol) = (&index.columns[*n], &of.operators[*n]);
+        let key = key_with_clauses(cx, view, table, column, pretty)?;
+        let extension =
+            operators::resolve_in_extensions(symbol, &[column.ty; 2]).and_then(|operator| operator.extension);
+        Ok(match cx.names.extension_qualifier(extension) {
+            Some(schema) => format!("{key} WITH OPERATOR({schema}.{symbol})"),
+            None => format!("{key} WITH {symbol}"),
+        })
     };
     let parts: Vec<String> = of.written.iter().map(part).collect::<SqlResult<_>>()?;
     let predicate = predicate(cx, view, (index, table), pretty)?;
     let predicate = predicate.map(|condition| format!(" WHERE ({condition})"));
     Ok(format!(
-        "EXCLUDE USING {} ({}){}{}{}",
+        "EXCLUDE USING {} ({}){}{}{}{}",
         of.method.name(),
         parts.join(", "),
         included(index, table),
+        parameters(" WITH", &index.options),
         predicate.unwrap_or_default(),
         shown_timing(index.timing)
     ))
@@ -244,24 +281,37 @@ fn shown_timing(timing: ConstraintTiming) -> &'static str {
     }
 }
 
-/// Implements `pg_get_expr` for the expressions in `pg_attrdef` and `pg_constraint`, and for partition bounds in `pg_class`.
-fn of_expression(cx: &EvalCx<'_>, text: &Datum, table: u32, pretty: bool) -> SqlResult<Datum> {
-    let view = cx.catalog_snapshot()?;
-    // The default of a view column cannot refer to any column.
-    if let (Some(text), Some(Relation::View(of))) = (text.as_str(), view.relation(table)) {
-        let over = DeparseScope::Columns(of.oid, &of.name, &[]);
-        return deparse::expression(cx, &view, over, &stored_expr::from_stored(text), pretty)
-            .map(Datum::text);
-    }
-    let (Some(text), Some(table)) = (text.as_str(), view.table(table)) else { return Ok(Datum::Null) };
-    if let Some(condition) = parse_policy_condition(table.oid, text) {
+/// Implements `pg_get_expr` for the stored expressions, lists of expressions and partition bounds that the catalogs show.
+fn of_expression(cx: &EvalCx<'_>, stored: &Datum, relation: u32, pretty: bool) -> SqlResult<Datum> {
+    let (view, stored) = (cx.catalog_snapshot()?, stored.as_str().unwrap_or_default());
+    let table = view.table(relation);
+    if let Some((table, condition)) = table.zip(parse_policy_condition(relation, stored)) {
         return deparse::policy(cx, &view, table, &condition, pretty).map(Datum::text);
     }
-    let text = stored_expr::from_stored(text);
-    if table.partition_of.is_some() && (text == "DEFAULT" || text.starts_with("FOR VALUES ")) {
-        return Ok(Datum::text(text));
+    let mut shown = Vec::new();
+    for text in stored_expr::list_from_stored(stored) {
+        let over = match table {
+            Some(table)
+                if table.partition_of.is_some() && (text == "DEFAULT" || text.starts_with("FOR VALUES ")) =>
+            {
+                return Ok(Datum::text(text));
+            }
+            Some(table) => DeparseScope::table(table),
+            None if relation == 0 => domain_scope(&view, &text).unwrap_or(DeparseScope::NONE),
+            // The defaults of views, domains and parameters refer to no column.
+            None if relation < FIRST_USER_OID || view.relation(relation).is_some() => DeparseScope::NONE,
+            None => return Ok(Datum::Null),
+        };
+        shown.push(deparse::expression(cx, &view, over, &text, pretty)?);
     }
-    deparse::expression(cx, &view, DeparseScope::table(table), &text, pretty).map(Datum::text)
+    Ok(Datum::text(shown.join(", ")))
+}
+
+/// Returns the scope of a domain that has a constraint with this text.
+fn domain_scope(view: &CatalogSnapshot, text: &str) -> Option<DeparseScope<'static>> {
+    let has_it = |domain: &DomainInfo| domain.checks.iter().any(|check| check.condition == text);
+    let domains = view.types().filter(|info| info.domain().is_some_and(|domain| has_it(domain)));
+    domains.min_by_key(|info| info.oid).map(|info| DeparseScope::Value(info.value_type()))
 }
 
 /// Whether row security applies to a table for the current role.
@@ -300,7 +350,7 @@ fn wrapped(at: &Datum) -> Style {
 /// expressions.
 fn of_statistics(cx: &EvalCx<'_>, oid: u32, whole: bool) -> SqlResult<Datum> {
     let view = cx.catalog_snapshot()?;
-    let Some(of) = view.extended_statistics().into_iter().find(|one| one.oid == oid) else {
+    let Some(of) = view.statistics_object(oid) else {
         return Ok(Datum::Null);
     };
     let column = |n: &i16| quote_if_needed(&of.table.columns[*n as usize - 1].name);
@@ -330,7 +380,7 @@ fn shown_expressions(
     of: &ExtendedStatistics,
 ) -> SqlResult<Vec<String>> {
     let over = DeparseScope::table(&of.table);
-    of.expressions.iter().map(|text| deparse::expression(cx, view, over, text, false)).collect()
+    of.expressions.iter().map(|text| deparse::index_key(cx, view, over, text, true)).collect()
 }
 
 fn relation_named(cx: &EvalCx<'_>, name: &Datum) -> SqlResult<u32> {

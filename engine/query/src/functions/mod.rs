@@ -9,6 +9,7 @@ mod definitions;
 mod information_schema;
 mod keywords;
 mod large_objects;
+mod objects;
 mod partition_condition;
 mod privileges;
 mod relations;
@@ -26,9 +27,11 @@ use std::sync::LazyLock;
 
 pub(crate) use assign::{ASSIGN_ELEMENT, ASSIGN_MEMBER, ASSIGN_SLICE};
 pub(crate) use information_schema::is_information_schema_function;
+pub(crate) use objects::out_parameters;
 pub use privileges::check_may_signal_session;
 pub(crate) use privileges::format_acl as shown_acl;
 pub use routines::format_sql_body as routine_body;
+pub(crate) use routines::is_routine_visible;
 pub(crate) use sequences::{IS_CALLED, LAST_VALUE};
 pub(crate) use sextant_values::cast::common_type;
 use sextant_values::functions::resolve::{ResolvedBuiltin, Unresolved, resolve};
@@ -52,6 +55,7 @@ static BY_NAME: LazyLock<HashMap<&'static str, Vec<Function>>> = LazyLock::new(|
         .chain(clock::ALL)
         .chain(definitions::ALL)
         .chain(relations::ALL)
+        .chain(objects::ALL)
         .chain(privileges::ALL)
         .chain(privileges::HAS_OBJECT_PRIVILEGE.iter().chain(privileges::HAS_COLUMN_PRIVILEGE).flatten())
         .chain(replication::ALL)

@@ -1,14 +1,16 @@
 //! Functions that print the definitions of routines and triggers as PostgreSQL does, such as `pg_get_functiondef()`.
 
 use sextant_catalog::{
-    DeclaredType, NameResolver, ParameterMode, RoutineBody, RoutineInfo, TriggerEventSet, TriggerFiringTime,
-    TriggerInfo, quote_if_needed, stored_expr,
+    CatalogSnapshot, DeclaredType, NameResolver, ParameterMode, RoutineBody, RoutineInfo, TriggerEventSet,
+    TriggerFiringTime, TriggerInfo, quote_if_needed, stored_expr,
 };
 use sextant_values::functions::Volatility;
 use sextant_values::{Datum, SqlError, SqlResult, SqlType, TypeCatalog, function, sqlstate};
 
 use super::SessionFunction;
+use crate::deparse;
 use crate::expr::EvalCx;
+use crate::system::procedures::{self, BuiltinProc};
 
 fn oid(d: &Datum) -> u32 {
     d.as_i64().and_then(|n| u32::try_from(n).ok()).unwrap_or_default()
@@ -23,7 +25,7 @@ fn type_name(names: &NameResolver<'_>, of: DeclaredType) -> String {
 }
 
 /// Formats a routine's parameter list, without the columns of RETURNS TABLE.
-pub(crate) fn arguments(names: &NameResolver<'_>, routine: &RoutineInfo, defaults: bool) -> String {
+fn arguments(cx: &EvalCx<'_>, routine: &RoutineInfo, defaults: bool) -> SqlResult<String> {
     let one = |parameter: &sextant_catalog::Parameter| {
         let way = match parameter.way {
             ParameterMode::In if routine.is_procedure => "IN ",
@@ -33,24 +35,22 @@ pub(crate) fn arguments(names: &NameResolver<'_>, routine: &RoutineInfo, default
             ParameterMode::Variadic => "VARIADIC ",
         };
         let name = parameter.name.as_ref().map(|name| quote_if_needed(name) + " ").unwrap_or_default();
-        let default = parameter.default.as_ref().filter(|_| defaults);
-        let default = default.map(|text| format!(" DEFAULT {}", shown_text(names, text)));
-        format!("{way}{name}{}{}", type_name(names, parameter.of), default.unwrap_or_default())
+        let default = if defaults { parameter_default(cx, parameter)? } else { None };
+        let default = default.map(|text| format!(" DEFAULT {text}")).unwrap_or_default();
+        Ok(format!("{way}{name}{}{default}", type_name(&cx.names, parameter.of)))
     };
     let all = routine.parameters.iter().filter(|parameter| parameter.way != ParameterMode::Table);
-    let mut all: Vec<String> = all.map(one).collect();
+    let mut all: Vec<String> = all.map(one).collect::<SqlResult<_>>()?;
     let direct = routine.aggregate().and_then(|of| of.direct);
-    let Some((count, _)) = direct.filter(|(count, _)| *count <= all.len()) else { return all.join(", ") };
+    let Some((count, _)) = direct.filter(|(count, _)| *count <= all.len()) else { return Ok(all.join(", ")) };
     let sorted = all.split_off(count).join(", ");
     let space = if all.is_empty() { "" } else { " " };
-    format!("{}{space}ORDER BY {sorted}", all.join(", "))
+    Ok(format!("{}{space}ORDER BY {sorted}", all.join(", ")))
 }
 
-/// Formats a stored expression with the current names of the objects that it references.
-fn shown_text(names: &NameResolver<'_>, text: &str) -> String {
-    let Ok(mut expr) = stored_expr::parse_stored_expression(text) else { return text.to_owned() };
-    stored_expr::restore_expr_names(&mut expr, names);
-    expr.to_string()
+fn parameter_default(cx: &EvalCx<'_>, parameter: &sextant_catalog::Parameter) -> SqlResult<Option<String>> {
+    let view = cx.catalog_snapshot()?;
+    parameter.default.as_ref().map(|text| deparse::value(cx, &view, text, parameter.of.ty)).transpose()
 }
 
 pub(crate) fn result(names: &NameResolver<'_>, routine: &RoutineInfo) -> Option<String> {
@@ -78,7 +78,7 @@ fn qualified(cx: &EvalCx<'_>, routine: &RoutineInfo) -> SqlResult<String> {
 
 fn definition(cx: &EvalCx<'_>, routine: &RoutineInfo) -> SqlResult<String> {
     let (names, word) = (&cx.names, if routine.is_procedure { "PROCEDURE" } else { "FUNCTION" });
-    let args = arguments(names, routine, true);
+    let args = arguments(cx, routine, true)?;
     let mut text = format!("CREATE OR REPLACE {word} {}({args})\n", qualified(cx, routine)?);
     if let Some(result) = result(names, routine) {
         text += &format!(" RETURNS {result}\n");
@@ -220,14 +220,21 @@ fn trigger_definition(cx: &EvalCx<'_>, trigger: &TriggerInfo, pretty: bool) -> S
         ),
     };
     let each = if trigger.each_row { "ROW" } else { "STATEMENT" };
-    let condition = trigger.condition.as_ref().map(|text| {
-        let shown = shown_text(&cx.names, text);
-        if pretty || !is_operation(text) { format!("WHEN ({shown}) ") } else { format!("WHEN (({shown})) ") }
-    });
+    let condition = trigger.condition.as_ref().zip(relation);
+    let condition = condition
+        .map(|(text, relation)| deparse::trigger_condition(cx, &view, relation, text, pretty))
+        .transpose()?;
+    let condition = condition.map(|shown| format!("WHEN ({shown}) "));
+    let tables = [("OLD", &trigger.old_table), ("NEW", &trigger.new_table)];
+    let tables = tables
+        .iter()
+        .filter_map(|(word, name)| Some(format!("{word} TABLE AS {} ", quote_if_needed(name.as_ref()?))));
+    let tables: String = tables.collect();
+    let referencing = if tables.is_empty() { "" } else { "REFERENCING " };
     let function = cx.names.object_name(SqlType::REGPROC, trigger.routine).unwrap_or_default();
     let args: Vec<String> = trigger.args.iter().map(|arg| literal(arg)).collect();
     Ok(format!(
-        "CREATE {constraint}TRIGGER {} {time} {} ON {on} {timing}FOR EACH {each} {}EXECUTE FUNCTION {function}({})",
+        "CREATE {constraint}TRIGGER {} {time} {} ON {on} {timing}{referencing}{tables}FOR EACH {each} {}EXECUTE FUNCTION {function}({})",
         quote_if_needed(&trigger.name),
         events.join(" OR "),
         condition.unwrap_or_default(),
@@ -235,27 +242,9 @@ fn trigger_definition(cx: &EvalCx<'_>, trigger: &TriggerInfo, pretty: bool) -> S
     ))
 }
 
-/// Whether a stored expression is an operator expression, rather than a name, constant or call.
-fn is_operation(text: &str) -> bool {
-    use sextant_parser::ast::ExprKind as K;
-    stored_expr::parse_stored_expression(text).is_ok_and(|expr| {
-        matches!(
-            expr.kind,
-            K::Unary { .. }
-                | K::Infix { .. }
-                | K::And(_)
-                | K::Or(_)
-                | K::Not(_)
-                | K::IsNull { .. }
-                | K::IsBool { .. }
-                | K::IsDistinct { .. }
-        )
-    })
-}
-
 fn of_trigger(cx: &EvalCx<'_>, wanted: u32, pretty: bool) -> SqlResult<Datum> {
     let view = cx.catalog_snapshot()?;
-    match view.triggers().find(|trigger| trigger.oid == wanted) {
+    match view.trigger(wanted) {
         Some(trigger) => trigger_definition(cx, trigger, pretty).map(Datum::text),
         None => Ok(Datum::Null),
     }
@@ -265,24 +254,42 @@ fn of_trigger(cx: &EvalCx<'_>, wanted: u32, pretty: bool) -> SqlResult<Datum> {
 fn is_visible(cx: &EvalCx<'_>, wanted: u32) -> SqlResult<Datum> {
     let view = cx.catalog_snapshot()?;
     let Some(routine) = view.routine(wanted) else {
-        return Ok(Datum::Bool(crate::system::procedures::by_oid(wanted).is_some()));
+        let is_visible = |builtin: &BuiltinProc| cx.names.extension_qualifier(builtin.extension()).is_none();
+        return Ok(Datum::Bool(procedures::by_oid(wanted).is_some_and(is_visible)));
     };
+    Ok(Datum::Bool(is_routine_visible(cx, &view, routine)))
+}
+
+/// Whether an unqualified call with a routine's parameter types finds that routine.
+pub(crate) fn is_routine_visible(cx: &EvalCx<'_>, view: &CatalogSnapshot, routine: &RoutineInfo) -> bool {
     let path = &cx.ctx.session().search_path;
     let mut namespaces = path.iter().filter_map(|schema| view.namespace(schema));
     let types = routine.input_oids();
+    let hides = |builtin: &&BuiltinProc| builtin.args().iter().map(|ty| ty.oid).eq(types.iter().copied());
+    if routine.is_builtin() || procedures::named(&routine.name).iter().any(hides) {
+        return routine.is_builtin();
+    }
     let has = |namespace: &u32| {
         let named = view.routines_named(&routine.name).iter();
         named.clone().any(|one| one.namespace == *namespace && one.input_oids() == types)
     };
-    Ok(Datum::Bool(namespaces.find(has) == Some(routine.namespace)))
+    namespaces.find(has) == Some(routine.namespace)
+}
+
+fn argument_list(cx: &EvalCx<'_>, a: &[Datum], defaults: bool) -> SqlResult<Datum> {
+    let Some(builtin) = procedures::by_oid(oid(&a[0])) else {
+        return of_routine(cx, a, |routine| arguments(cx, routine, defaults).map(Some));
+    };
+    let types: Vec<String> =
+        builtin.args().iter().filter_map(|ty| cx.names.object_name(SqlType::REGTYPE, ty.oid)).collect();
+    Ok(Datum::text(types.join(", ")))
 }
 
 fn argument_default(cx: &EvalCx<'_>, a: &[Datum]) -> SqlResult<Datum> {
     let n = a[1].as_i64().unwrap_or(0);
     of_routine(cx, a, |routine| {
         let parameter = usize::try_from(n - 1).ok().and_then(|n| routine.parameters.get(n));
-        let default = parameter.and_then(|parameter| parameter.default.as_deref());
-        Ok(default.map(|text| shown_text(&cx.names, text)))
+        parameter.map_or(Ok(None), |parameter| parameter_default(cx, parameter))
     })
 }
 
@@ -295,12 +302,15 @@ pub(super) static ALL: &[SessionFunction] = &[
         of_routine(cx, a, |routine| definition(cx, routine).map(Some))
     }),
     function!(stable "pg_get_function_arguments", [OID] -> TEXT, |cx, a| {
-        of_routine(cx, a, |routine| Ok(Some(arguments(&cx.names, routine, true))))
+        argument_list(cx, a, true)
     }),
     function!(stable "pg_get_function_identity_arguments", [OID] -> TEXT, |cx, a| {
-        of_routine(cx, a, |routine| Ok(Some(arguments(&cx.names, routine, false))))
+        argument_list(cx, a, false)
     }),
     function!(stable "pg_get_function_result", [OID] -> TEXT, |cx, a| {
+        if let Some(builtin) = procedures::by_oid(oid(&a[0])) {
+            return Ok(Datum::text(builtin.result_text(&cx.names)));
+        }
         of_routine(cx, a, |routine| Ok(result(&cx.names, routine)))
     }),
     function!(stable "pg_get_function_arg_default", [OID, INT4] -> TEXT, argument_default),

@@ -73,10 +73,7 @@ fn of_column(cx: &EvalCx<'_>, a: &[Datum]) -> SqlResult<Datum> {
         _ => return Ok(Datum::Null),
     };
     let is_owned = |sequence: &&Arc<SequenceInfo>| sequence.owner == Some((oid, n as i16 + 1));
-    let found = view.relations().find_map(|relation| match relation {
-        Relation::Sequence(sequence) => Some(sequence).filter(is_owned),
-        _ => None,
-    });
+    let found = view.owned_sequences(oid).find(is_owned);
     Ok(found.map_or(Datum::Null, |sequence| {
         let schema = view.namespace_name(sequence.namespace).unwrap_or_default();
         Datum::text(format!("{}.{}", quote_if_needed(schema), quote_if_needed(&sequence.name)))

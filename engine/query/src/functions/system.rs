@@ -3,14 +3,16 @@
 use std::sync::Arc;
 
 use sextant_catalog::{
-    CatalogSnapshot, EXTENSIONS, Extension, ObjectAddress, Strategy, TEMP_SCHEMA_PREFIX, quote_if_needed,
+    CatalogSnapshot, EXTENSIONS, Extension, ObjectAddress, OperatorClass, Strategy, TEMP_SCHEMA_PREFIX,
+    operators,
 };
 use sextant_values::functions::Function;
-use sextant_values::{Array, Datum, SqlError, SqlResult, SqlType, function, oids, sqlstate};
+use sextant_values::{Array, Datum, SqlError, SqlResult, SqlType, function, sqlstate};
 
 use super::SessionFunction;
 use super::definitions::key;
 use super::privileges::may_signal;
+use crate::deparse::builtin_type_name;
 use crate::expr::EvalCx;
 
 /// The result of `version()`. It starts like PostgreSQL 15's, because clients parse it, and then names Sextant.
@@ -98,11 +100,8 @@ fn described(cx: &EvalCx<'_>, a: &[Datum]) -> SqlResult<Datum> {
         "pg_largeobject" => ObjectAddress::LargeObject(oid),
         "pg_extension" => {
             let view = view(cx)?;
-            let made = EXTENSIONS
-                .iter()
-                .find(|of| of.oid == oid)
-                .and_then(|of| view.installed_extension_address(of));
-            return Ok(comment(made.and_then(|on| view.comment(on.object_key()))));
+            let text = EXTENSIONS.iter().find(|of| of.oid == oid).and_then(|of| view.extension_comment(of));
+            return Ok(text.map_or(Datum::Null, Datum::text));
         }
         _ => return Ok(Datum::Null),
     };
@@ -122,24 +121,23 @@ fn format_type(cx: &EvalCx<'_>, ty: &Datum, typmod: &Datum) -> SqlResult<Datum> 
         let name = cx.formatting().catalog.object_name(SqlType::REGTYPE, oid(ty));
         return Ok(Datum::text(name.unwrap_or_else(|| "???".to_owned())));
     };
-    let typmod = typmod.as_i64().map_or(-1, |n| n as i32);
-    if matches!(known.element().unwrap_or(known).oid, oids::CITEXT | oids::HSTORE) {
-        return Ok(Datum::text(of_extension(cx, known.name_with_modifier())?));
-    }
-    Ok(Datum::text(SqlType { typmod, ..known }.name_with_modifier()))
+    Ok(Datum::text(match typmod.as_i64() {
+        Some(typmod) => builtin_type_name(&cx.names, SqlType { typmod: typmod as i32, ..known }),
+        None => cx.names.qualify_builtin(Extension::of_type(known.oid), known.name()),
+    }))
 }
 
-/// Qualifies an extension type's name with the extension's schema if that schema is not in the search path. Dumps need this
-/// because they are restored with an empty path.
-fn of_extension(cx: &EvalCx<'_>, name: String) -> SqlResult<String> {
+/// Whether the search path finds a built-in object that belongs to `extension`.
+fn is_builtin_visible(cx: &EvalCx<'_>, extension: Option<&Extension>) -> bool {
+    cx.names.extension_qualifier(extension).is_none()
+}
+
+fn is_operator_visible(cx: &EvalCx<'_>, oid: u32) -> SqlResult<Datum> {
     let view = view(cx)?;
-    let schema = Extension::by_name(name.trim_end_matches("[]"))
-        .and_then(|extension| view.extension_schema(extension));
-    let schema = schema.and_then(|schema| view.namespace_name(schema));
-    Ok(match schema.filter(|schema| !cx.ctx.session().search_path.iter().any(|one| one == schema)) {
-        Some(schema) => format!("{}.{name}", quote_if_needed(schema)),
-        None => name,
-    })
+    Ok(found(match view.routine(oid) {
+        Some(operator) => Some(super::is_routine_visible(cx, &view, operator)),
+        None => operators::by_oid(oid).map(|operator| is_builtin_visible(cx, operator.extension)),
+    }))
 }
 
 /// Looks up an object's OID by name. Returns NULL if the object does not exist.
@@ -206,12 +204,15 @@ pub(super) static ALL: &[SessionFunction] = &[
     // These objects are always reported as visible, as if they were all in `pg_catalog`.
     function!(stable "pg_collation_is_visible", [OID] -> BOOL, |_, _| Ok(Datum::Bool(true))),
     function!(stable "pg_conversion_is_visible", [OID] -> BOOL, |_, _| Ok(Datum::Bool(true))),
-    function!(stable "pg_operator_is_visible", [OID] -> BOOL, |_, _| Ok(Datum::Bool(true))),
-    function!(stable "pg_opclass_is_visible", [OID] -> BOOL, |_, _| Ok(Datum::Bool(true))),
     function!(stable "pg_opfamily_is_visible", [OID] -> BOOL, |_, _| Ok(Datum::Bool(true))),
+    function!(stable "pg_operator_is_visible", [OID] -> BOOL, |cx, a| is_operator_visible(cx, oid(&a[0]))),
+    function!(stable "pg_opclass_is_visible", [OID] -> BOOL, |cx, a| {
+        Ok(found(OperatorClass::by_oid(oid(&a[0])).map(|class| is_builtin_visible(cx, class.extension))))
+    }),
     function!(stable "pg_type_is_visible", [OID] -> BOOL, |cx, a| {
         let ty = oid(&a[0]);
-        Ok(found(if SqlType::from_oid(ty).is_some() { Some(true) } else { cx.names.type_is_visible(ty) }))
+        let builtin = SqlType::from_oid(ty).map(|_| is_builtin_visible(cx, Extension::of_type(ty)));
+        Ok(found(builtin.or_else(|| cx.names.type_is_visible(ty))))
     }),
     function!(stable "pg_tablespace_location", [OID] -> TEXT, |_, _| Ok(Datum::text(""))),
     function!(stable "obj_description", [OID] -> TEXT, |cx, a| Ok(comment(view(cx)?.comment_on(oid(&a[0]))))),

@@ -187,7 +187,7 @@ fn planned(tree: &Statement) -> SqlResult<Option<Kind>> {
         {
             Kind::Ddl
         }
-        Statement::SetSchema(set) if is_known(set.kind) => Kind::Ddl,
+        Statement::SetSchema(set) if is_known(set.kind) || set.kind == ObjectKind::Extension => Kind::Ddl,
         Statement::SetOwner(set)
             if is_known(set.kind)
                 || matches!(

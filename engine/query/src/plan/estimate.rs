@@ -4,7 +4,7 @@
 use sextant_catalog::TableInfo;
 
 use super::selectivity::TableColumn;
-use super::{AccessPath, Aggregation, IndexAccess, Join, KeyValues, Plan, Scan, selectivity};
+use super::{AccessPath, Aggregation, IndexAccess, Join, KeyValues, LookupTarget, Plan, Scan, selectivity};
 use crate::bind::{JoinKind, SetOperation};
 use crate::expr::{Expr, immutable};
 
@@ -21,6 +21,11 @@ pub(super) const PROBE: f64 = 0.015;
 pub(super) const EMIT: f64 = 0.01;
 /// The cost of comparing two rows.
 pub(super) const COMPARE: f64 = 0.0025;
+/// The cost of starting the scan of a system relation, and of computing one of its rows.
+const SYSTEM_SCAN: f64 = 10.0 * ROW;
+const SYSTEM_ROW: f64 = 5.0 * ROW;
+/// The assumed number of elements in an array of a system relation.
+const KEY_COLUMNS: f64 = 2.0;
 /// The default row count when nothing is known.
 const UNKNOWN: f64 = 1000.0;
 /// The assumed width of a computed column, in bytes.
@@ -68,10 +73,13 @@ pub(crate) fn estimate(plan: &Plan) -> Estimate {
             let input = estimate(input);
             Estimate { rows: input.rows * 10.0, ..input.plus_per_row(10.0 * EMIT) }
         }
-        Plan::System(_) | Plan::WorkTableScan(_) => Estimate::new(UNKNOWN, 0.0, UNKNOWN * ROW),
+        Plan::System(scan) => Estimate::new(scan.rows, SYSTEM_SCAN, SYSTEM_SCAN + scan.rows * SYSTEM_ROW),
+        Plan::WorkTableScan(_) => Estimate::new(UNKNOWN, 0.0, UNKNOWN * ROW),
         Plan::Filter(input, filter) => {
-            let share =
-                selectivity::combined_selectivity(std::slice::from_ref(filter), &|n| origin(input, n));
+            let share = match &**input {
+                Plan::System(scan) => scan.share,
+                _ => selectivity::combined_selectivity(std::slice::from_ref(filter), &|n| origin(input, n)),
+            };
             let input = estimate(input);
             let each = if filter.has_subplan() { input.rows * LOOKUP } else { input.rows * COMPARE };
             Estimate::new(input.rows * share, input.startup, input.total + each)
@@ -79,7 +87,7 @@ pub(crate) fn estimate(plan: &Plan) -> Estimate {
         Plan::Project(input, _) => estimate(input).plus_per_row(COMPARE),
         Plan::Join(left, right, join) => of_join(left, right, join),
         Plan::Apply(left, right, apply) => {
-            let (left, right) = (estimate(left), estimate(right));
+            let (left, right) = (estimate(left), estimate_beside(left, right));
             let rows = if apply.kind.outputs_left_only() { left.rows / 2.0 } else { left.rows * right.rows };
             Estimate::new(rows, left.startup + right.startup, left.total + left.rows * right.total)
         }
@@ -149,6 +157,28 @@ pub(crate) fn estimate(plan: &Plan) -> Estimate {
             let total = left.total + right.total + (left.rows + right.rows) * BUILD;
             Estimate::new(rows, total, total + rows * EMIT)
         }
+    }
+}
+
+/// Estimates the right side of a join. Beside a system relation, a function expands a short list such as the columns of a key.
+fn estimate_beside(left: &Plan, right: &Plan) -> Estimate {
+    fn leftmost(plan: &Plan) -> &Plan {
+        match plan {
+            Plan::Filter(input, _)
+            | Plan::Project(input, _)
+            | Plan::Join(input, ..)
+            | Plan::Apply(input, ..) => leftmost(input),
+            _ => plan,
+        }
+    }
+    match right {
+        Plan::Filter(input, _) | Plan::Project(input, _) if matches!(**input, Plan::Functions(..)) => {
+            estimate_beside(left, input)
+        }
+        Plan::Functions(..) if matches!(leftmost(left), Plan::System(_)) => {
+            Estimate::new(KEY_COLUMNS, 0.0, ROW)
+        }
+        _ => estimate(right),
     }
 }
 
@@ -226,7 +256,16 @@ pub(super) fn index_selectivity(table: &TableInfo, filters: &[Expr], access: &In
 }
 
 fn of_join(left: &Plan, right: &Plan, join: &Join) -> Estimate {
-    let (first, second) = (estimate(left), estimate(right));
+    let (first, second) = (estimate(left), estimate_beside(left, right));
+    let table = match join.lookup.as_ref().map(|lookup| &lookup.target) {
+        Some(LookupTarget::Table(table)) => Some(table),
+        Some(LookupTarget::Catalog { rows, cost, .. }) => {
+            let rows = first.rows * if join.kind.outputs_left_only() { 0.5 } else { *rows };
+            let cost = (first.rows * cost).min(second.total + second.rows * BUILD + first.rows * PROBE);
+            return Estimate::new(rows, first.startup, first.total + cost + rows * EMIT);
+        }
+        None => None,
+    };
     let distinct = |plan: &Plan, expr: &Expr, rows: f64| {
         let known = selectivity::column_of(expr).and_then(|n| origin(plan, n));
         known.map_or(rows / 10.0, TableColumn::distinct).clamp(1.0, rows.max(1.0))
@@ -254,9 +293,9 @@ fn of_join(left: &Plan, right: &Plan, join: &Join) -> Estimate {
         JoinKind::Semi => first.rows * found,
         JoinKind::Anti => first.rows * (1.0 - found).max(0.01),
     };
-    let looked_up = join.lookup.as_ref().map(|lookup| {
+    let looked_up = join.lookup.as_ref().zip(table).map(|(lookup, table)| {
         let each = LOOKUP + second.rows * share * LOOKUP;
-        let is_way = lookup.always || first.rows <= max_lookup_rows(rows_of(&lookup.table));
+        let is_way = lookup.always || first.rows <= max_lookup_rows(rows_of(table));
         if is_way { first.total + first.rows * each } else { f64::INFINITY }
     });
     let met = if join.keys.is_empty() { first.rows * second.rows * COMPARE } else { first.rows * PROBE };
@@ -335,6 +374,6 @@ pub(crate) fn width(plan: &Plan) -> f64 {
         Plan::Recursive(base, ..) => width(base),
         Plan::WorkTableScan(working) => working.width as f64 * COMPUTED,
         Plan::Functions(items, _) => items.len() as f64 * COMPUTED,
-        Plan::System(relation) => relation.columns.len() as f64 * COMPUTED,
+        Plan::System(scan) => scan.relation.columns.len() as f64 * COMPUTED,
     }
 }

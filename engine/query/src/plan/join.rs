@@ -7,7 +7,8 @@ use sextant_values::SqlType;
 use super::apply::Lateral;
 use super::pushdown::implied;
 use super::remapped::RemappedPlan;
-use super::{Join, Plan, Request, apply, filtered, lookup, order};
+use super::system_scan::tested_column;
+use super::{Join, Plan, Request, apply, filtered, lookup, order, system_join};
 use crate::bind::{JoinKind, Rel};
 use crate::expr::{Comparison, Expr};
 
@@ -52,6 +53,11 @@ pub(super) fn build(
     }
     let (left_width, right_width) = (left.width(), right.width());
     let width = left_width + right_width;
+    // A key test rejects the NULLs of unmatched rows. As an inner join, the query can start from that key.
+    let tests_right = |filter: &Expr| tested_column(filter).is_some_and(|column| column >= left_width);
+    if kind == JoinKind::Left && system_join::is_catalog(&right) && request.filters.iter().any(tests_right) {
+        return order::build(left, right, on, request);
+    }
     if on.as_ref().is_some_and(Expr::has_subplan) {
         // A condition that may wait for a subquery or routine must be evaluated in the right side of a nested loop.
         let args = right.outer_arguments();
@@ -98,24 +104,29 @@ pub(super) fn build(
     let left =
         super::build_remapped(left, of(to_left, &needed[..left_width])).narrowed(&needed[..left_width]);
     let left = if kind == JoinKind::Full { left.materialized() } else { left };
-    let lookup = match kind {
-        JoinKind::Full => None,
-        _ => {
-            // The lookup's conditions refer to the planned left row followed by the full right row.
-            let mut columns = left.columns(0);
-            columns.extend((left.width..left.width + right_width).map(Expr::Column));
-            let mut conditions: Vec<Expr> = here.iter().chain(&to_right).cloned().collect();
-            conditions.iter_mut().for_each(|condition| condition.substitute(&columns));
-            let is_equal = |condition: &Expr| matches!(condition, Expr::Compare(Comparison::Eq, ..));
-            let has_keys = here.iter().any(is_equal);
-            lookup::build(kind, &right, &conditions, (left.width, &needed[left_width..]), has_keys)
-        }
-    };
+    // A lookup's conditions refer to the planned left row followed by the full right row.
+    let mut columns = left.columns(0);
+    columns.extend((left.width..left.width + right_width).map(Expr::Column));
+    let mut conditions: Vec<Expr> = here.iter().chain(&to_right).cloned().collect();
+    conditions.iter_mut().for_each(|condition| condition.substitute(&columns));
     for condition in &mut to_right {
         condition.shift_columns(&|n| n - left_width);
     }
-    let right = super::build_remapped(right, of(to_right, &needed[left_width..]));
-    let right = right.narrowed(&needed[left_width..]);
+    let needed = &needed[left_width..];
+    let (right, lookup) = match kind {
+        JoinKind::Full => (super::build_remapped(right, of(to_right, needed)).narrowed(needed), None),
+        _ if system_join::can_look_up(&right) => {
+            let whole = super::build_remapped(right.clone(), of(to_right, needed)).only(needed);
+            let lookup = system_join::lookup(kind, (&right, &whole.plan), conditions, (left.width, needed));
+            (whole, lookup)
+        }
+        _ => {
+            let has_keys =
+                here.iter().any(|condition| matches!(condition, Expr::Compare(Comparison::Eq, ..)));
+            let lookup = lookup::build(kind, &right, &conditions, (left.width, needed), has_keys);
+            (super::build_remapped(right, of(to_right, needed)).narrowed(needed), lookup)
+        }
+    };
     let right = if kind.outputs_left_only() { right } else { right.materialized() };
     let mut columns = left.columns(0);
     columns.extend(right.columns(left.width));

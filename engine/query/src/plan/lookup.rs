@@ -19,10 +19,21 @@ use crate::expr::{Comparison, Expr};
 pub struct IndexLookupJoin {
     pub right: Arc<Plan>,
     pub apply: Arc<Apply>,
-    /// The table that is looked up.
-    pub table: Arc<TableInfo>,
+    pub target: LookupTarget,
     /// Whether to use lookups for any number of left rows, because there is no hash key.
     pub always: bool,
+}
+
+/// The relation that a join looks up, which determines for how many left rows lookups are cheaper than a hash join.
+#[derive(Debug)]
+pub enum LookupTarget {
+    Table(Arc<TableInfo>),
+    /// A query over system relations, with the estimated rows and cost of one lookup.
+    Catalog {
+        rows: f64,
+        cost: f64,
+        max_rows: usize,
+    },
 }
 
 /// Plans the index lookup for a join's right side, if an index fits. `conditions` refer to the columns of both sides. The plan
@@ -67,7 +78,7 @@ pub(super) fn build(
     Some(IndexLookupJoin {
         right: Arc::new(plan),
         apply: Arc::new(Apply { kind, args, left_width, right_width }),
-        table: table.clone(),
+        target: LookupTarget::Table(table.clone()),
         always: !is_equal,
     })
 }

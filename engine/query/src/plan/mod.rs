@@ -23,6 +23,8 @@ mod pushdown;
 mod remapped;
 mod selectivity;
 mod subplan;
+mod system_join;
+mod system_scan;
 mod term;
 mod unoptimized;
 mod window;
@@ -34,11 +36,12 @@ pub(crate) use estimate::{Estimate, estimate};
 pub use explain::{ExplainOutput, Format, Value};
 pub use instrumentation::{Instrumentation, NodeStatistics, format_millis};
 pub use inverted::{InvertedAccess, InvertedQuery};
-pub use lookup::IndexLookupJoin;
+pub use lookup::{IndexLookupJoin, LookupTarget};
 pub use prune::Pruning;
 use sextant_catalog::{Partitions, TableInfo};
 use sextant_values::key::KeyOrder;
 use sextant_values::{Datum, SqlType, TextOrder};
+pub use system_scan::SystemScan;
 
 use self::apply::Lateral;
 use self::remapped::RemappedPlan;
@@ -49,7 +52,6 @@ use super::bind::{
 use super::expr::{Expr, FunctionScanItem};
 use crate::expr::immutable;
 use crate::session::debug_switches::RewriteMode;
-use crate::system::SystemRelation;
 
 /// A table scan.
 #[derive(Debug)]
@@ -133,7 +135,7 @@ pub enum Plan {
     Functions(Arc<Vec<FunctionScanItem>>, bool),
     /// Evaluates set-returning functions for each input row.
     ProjectSet(Box<Plan>, Arc<Vec<FunctionScanItem>>),
-    System(&'static SystemRelation),
+    System(Arc<SystemScan>),
     Filter(Box<Plan>, Arc<Expr>),
     Project(Box<Plan>, Arc<Vec<Expr>>),
     /// A join of a left and a right input. The right input is materialized, and hashed if there are keys.
@@ -303,7 +305,7 @@ fn build(rel: Rel, mut request: Request) -> Plan {
         }
         Rel::RowCopy(input, alias) => Plan::Copied(Box::new(build(*input, request)), alias),
         Rel::Values { rows, width } => filtered(Plan::Values(Arc::new(rows), width), request.filters),
-        Rel::System(relation) => filtered(Plan::System(relation), request.filters),
+        Rel::System(relation, size) => system_scan::build(relation, size, request),
         Rel::Functions(items, ordinality) => {
             filtered(Plan::Functions(Arc::new(items), ordinality), request.filters)
         }
@@ -331,6 +333,9 @@ fn build(rel: Rel, mut request: Request) -> Plan {
         },
         Rel::Limit { input, limit, offset } => match postpone_volatile::above_limit(*input, limit, offset) {
             Rel::Limit { input, limit, offset } => {
+                if limit.is_some() {
+                    Cte::mark_limited(&input);
+                }
                 let filters = request.keep_filters(input.width());
                 let plan = build(*input, request);
                 let plan = Plan::Limit(Box::new(plan), limit.map(Arc::new), offset.map(Arc::new));
@@ -535,7 +540,7 @@ fn project(input: Rel, mut exprs: Vec<Expr>, mut request: Request) -> Plan {
     let movable = exprs.iter().all(|e| e.is_stable() || matches!(e, Expr::Column(_)) || has_only_columns(e));
     let (pushed, kept) = match movable {
         true => (std::mem::take(&mut request.filters), Vec::new()),
-        false => (Vec::new(), request.keep_filters(exprs.len())),
+        false => (take_catalog_keys(&input, &exprs, &mut request), request.keep_filters(exprs.len())),
     };
     let mut below =
         Request { filters: Vec::new(), needed: Some(vec![false; input.width()]), order: Vec::new() };
@@ -561,6 +566,16 @@ fn project(input: Rel, mut exprs: Vec<Expr>, mut request: Request) -> Plan {
     let input = build_remapped(input, below);
     exprs.iter_mut().for_each(|expr| input.remap(expr));
     filtered(Plan::Project(Box::new(input.plan), Arc::new(exprs)), kept)
+}
+
+/// Takes the conditions that test a plain column of a catalog query, so that they reach its keys although another column is
+/// volatile, as in `pg_sequences`.
+fn take_catalog_keys(input: &Rel, exprs: &[Expr], request: &mut Request) -> Vec<Expr> {
+    let is_key_test = |filter: &mut Expr| {
+        system_scan::tested_column(filter).is_some_and(|n| matches!(exprs[n], Expr::Column(_)))
+            && system_join::is_catalog(input)
+    };
+    request.filters.extract_if(.., is_key_test).collect()
 }
 
 /// Plans set-returning functions in a select list. Conditions on the input's columns are applied before the rows are expanded.

@@ -53,6 +53,23 @@ impl RemappedPlan {
         RemappedPlan { width: kept.len(), plan: with_columns(self.plan, &kept), columns: Some(columns) }
     }
 
+    /// Returns exactly the needed columns, in the relation's order.
+    pub(super) fn only(self, needed: &[bool]) -> RemappedPlan {
+        let (mut columns, mut exprs) = (self.columns(0), Vec::new());
+        for (column, is_needed) in columns.iter_mut().zip(needed) {
+            let expr = std::mem::replace(column, Expr::Const(Datum::Null));
+            if *is_needed {
+                *column = Expr::Column(exprs.len());
+                exprs.push(expr);
+            }
+        }
+        RemappedPlan {
+            width: exprs.len(),
+            plan: Plan::Project(Box::new(self.plan), Arc::new(exprs)),
+            columns: Some(columns),
+        }
+    }
+
     /// Evaluates every computed column inside the plan. The nullable side of an outer join needs this: computed above the join, a
     /// constant or a COALESCE would not be NULL for a row without a match.
     pub(super) fn materialized(self) -> RemappedPlan {

@@ -3,6 +3,7 @@
 
 use sextant_values::Datum;
 
+use super::system_join::column_share;
 use crate::bind::{JoinKind, Rel, SubqueryKind};
 use crate::expr::{Comparison, Expr};
 use crate::subquery::SubPlan;
@@ -117,7 +118,7 @@ pub(super) fn has_indexed_correlation(rel: &Rel, conditions: &[Expr]) -> bool {
     conditions.iter().any(leads)
 }
 
-/// Whether `column` of a table or join is the leading column of an index.
+/// Whether `column` of a table or join is the leading column of an index, or a key of a system relation.
 fn has_index(rel: &Rel, column: usize) -> bool {
     match rel {
         Rel::Table { table, .. } => table.indexes.iter().any(|index| {
@@ -130,7 +131,7 @@ fn has_index(rel: &Rel, column: usize) -> bool {
         Rel::Join { kind, left, right, .. } if !kind.outputs_left_only() => {
             has_index(right, column - left.width())
         }
-        _ => false,
+        _ => column_share(rel, column).is_some_and(|share| share < 1.0),
     }
 }
 

@@ -82,7 +82,7 @@ fn like(args: &[Expr]) -> Option<Term<'_>> {
 }
 
 /// Returns the literal prefix of a LIKE pattern, and whether that is the whole pattern.
-fn literal_start(pattern: &str) -> (String, bool) {
+pub(super) fn literal_start(pattern: &str) -> (String, bool) {
     let (mut start, mut chars) = (String::new(), pattern.chars());
     while let Some(c) = chars.next() {
         match c {
@@ -179,7 +179,7 @@ pub(super) fn is_value_of(part: &IndexColumn, expr: &Expr) -> bool {
     }
 }
 
-fn is_integer(ty: SqlType) -> bool {
+pub(super) fn is_integer(ty: SqlType) -> bool {
     use sextant_values::oids::{INT2, INT4, INT8};
     matches!(ty.oid, INT2 | INT4 | INT8)
 }

@@ -21,7 +21,7 @@ pub(super) fn build(rel: Rel) -> Plan {
         | Rel::Table { .. }
         | Rel::Values { .. }
         | Rel::Functions(..)
-        | Rel::System(_)
+        | Rel::System(..)
         | Rel::WorkTableScan(_) => super::build(rel, Request::default()),
         Rel::Filter(input, condition) if is_never_true(&condition) => Plan::nothing(input.width()),
         Rel::Filter(input, condition) | Rel::SecurityBarrier(input, condition) => {

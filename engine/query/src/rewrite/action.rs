@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use sextant_catalog::{CatalogSnapshot, RuleInfo, stored_expr};
 use sextant_parser::ast::{Expr, ExprKind, FromItem, Insert, Literal, Query, QueryBody, Statement, Target};
-use sextant_parser::{Node, walk_expression, walk_statement};
+use sextant_parser::{Node, walk_expression, walk_query, walk_statement};
 use sextant_values::{SqlError, SqlResult};
 
 use super::rows::{OldNewColumn, RuleTargetStatement, named_by, named_in, old_new_column_name, side};
@@ -136,12 +136,25 @@ impl RuleTargetStatement<'_> {
 fn read_rows(action: &mut Statement, rows: FromItem) -> SqlResult<()> {
     match action {
         Statement::Query(query) => **query = beside(&rows, query),
-        Statement::Update(update) => update.from.insert(0, rows),
-        Statement::Delete(delete) => delete.using.insert(0, rows),
+        Statement::Update(update) => prepend_rows(&mut update.from, rows),
+        Statement::Delete(delete) => prepend_rows(&mut delete.using, rows),
         Statement::Insert(insert) => return insert_rows(insert, rows),
         _ => {}
     }
     Ok(())
+}
+
+/// Puts the affected rows first in a FROM list, and makes the subqueries that reference them LATERAL.
+fn prepend_rows(from: &mut Vec<FromItem>, rows: FromItem) {
+    for one in &mut *from {
+        let FromItem::Query { lateral, query, .. } = one else { continue };
+        walk_query(query, &mut |node| {
+            if let Node::Expr(Expr { kind: ExprKind::Column(names), .. }) = node {
+                *lateral |= names.first().is_some_and(|name| name == RULE_ROWS_ALIAS);
+            }
+        });
+    }
+    from.insert(0, rows);
 }
 
 /// Joins `query` with the affected rows, so that it runs for each of them.
@@ -152,7 +165,7 @@ fn beside(rows: &FromItem, query: &Query) -> Query {
         if !select.targets.iter().any(is_star) {
             let mut query = query.clone();
             if let QueryBody::Select(select) = &mut query.body {
-                select.from.insert(0, rows.clone());
+                prepend_rows(&mut select.from, rows.clone());
             }
             return query;
         }

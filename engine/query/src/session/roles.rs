@@ -271,7 +271,17 @@ impl SessionContext {
             None => value.unwrap_or_default().to_owned(),
         };
         self.changed_settings().record_change(name, &new);
+        self.follow_seed(name, value);
         Ok((new, identity))
+    }
+
+    /// Seeds `random()` if a successful SET has assigned `value` to the setting `seed`.
+    pub fn follow_seed(&self, name: &str, value: Option<&str>) {
+        if name.eq_ignore_ascii_case("seed")
+            && let Some(seed) = value.and_then(|value| value.trim().parse().ok())
+        {
+            self.set_seed(seed);
+        }
     }
 
     /// Whether `row_security` is on. If it is off, a statement that policies would filter fails instead.

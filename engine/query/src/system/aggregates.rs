@@ -43,7 +43,7 @@ fn function(text: Option<&String>) -> Datum {
     Datum::Oid(text.map_or(0, |text| stored_call_target(text).0))
 }
 
-fn of_aggregates(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult<Vec<Vec<Datum>>> {
+fn builtin_aggregates(relation: &SystemRelation) -> Vec<Vec<Datum>> {
     let systems = procedures::all().filter(|known| known.kind == "a").map(|known| {
         let takes = aggregates::overloads(&known.name).first().map(|of| of.run.input_order);
         let (kind, direct) = match takes {
@@ -59,7 +59,14 @@ fn of_aggregates(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> Sql
             ("aggmfinalmodify", char("r")),
         ])
     });
-    let made = seen.view.routines().filter_map(|routine| Some((routine, routine.aggregate()?)));
+    systems.collect()
+}
+
+fn of_aggregates(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult<Vec<Vec<Datum>>> {
+    let systems = seen
+        .builtin_rows_with_extensions(builtin_aggregates, |oid| procedures::by_oid(oid)?.extension())
+        .into_iter();
+    let made = seen.routines().filter_map(|routine| Some((routine, routine.aggregate()?)));
     Ok(systems.chain(made.map(|(routine, of)| made_row(relation, routine, of))).collect())
 }
 
@@ -110,9 +117,14 @@ fn made_row(relation: &SystemRelation, routine: &RoutineInfo, of: &AggregateInfo
     relation.row(&row)
 }
 
-fn of_operators(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult<Vec<Vec<Datum>>> {
-    let kind = |sides: usize| char(if sides == 2 { "b" } else { "l" });
-    let systems = operators::all().iter().map(|operator| {
+/// Returns the `oprkind` of an operator with this number of operands.
+fn kind(sides: usize) -> Datum {
+    char(if sides == 2 { "b" } else { "l" })
+}
+
+fn builtin_operators(relation: &SystemRelation) -> Vec<Vec<Datum>> {
+    let systems = operators::all().iter().chain(operators::of_extensions());
+    let systems = systems.map(|operator| {
         let types: Vec<u32> = operator.operand_types.iter().map(|side| side.oid).collect();
         let (left, right) = sides(&types);
         relation.row(&[
@@ -131,7 +143,14 @@ fn of_operators(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlR
             ("oprcode", Datum::Oid(procedures::of_operator(operator))),
         ])
     });
-    let made = seen.view.routines().filter_map(|routine| {
+    systems.collect()
+}
+
+fn of_operators(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult<Vec<Vec<Datum>>> {
+    let systems = seen
+        .builtin_rows_with_extensions(builtin_operators, |oid| operators::by_oid(oid)?.extension)
+        .into_iter();
+    let made = seen.routines().filter_map(|routine| {
         let (of, types) = (routine.operator()?, routine.input_oids());
         let (left, right) = sides(&types);
         let other = |symbol: &Option<String>, reversed: bool| {

@@ -110,5 +110,6 @@ fn casts(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult<V
             ("castmethod", char(method)),
         ]))
     });
-    Ok(known.zip(FIRST..).map(row).chain(made).collect())
+    // The only key is `castfunc`, which no built-in cast has.
+    Ok(seen.select(|| known.zip(FIRST..).map(row), |_| None).chain(made).collect())
 }

@@ -1,10 +1,17 @@
 //! The `pg_extension` and `pg_available_extensions` relations.
 
 use sextant_catalog::rows::BOOTSTRAP_OWNER;
-use sextant_catalog::{EXTENSIONS, Extension, PG_EXTENSION, PLPGSQL};
-use sextant_values::Datum;
+use sextant_catalog::{CatalogSnapshot, EXTENSIONS, Extension, PG_CATALOG, PG_EXTENSION, PLPGSQL};
+use sextant_values::{Datum, SqlType};
 
 use super::Definition;
+
+/// Returns the schema in which `pg_type` shows a built-in type. The type of an extension that is not installed is shown only while
+/// a definition uses it.
+pub(super) fn type_schema(view: &CatalogSnapshot, ty: SqlType) -> Option<u32> {
+    let Some(extension) = Extension::of_type(ty.oid) else { return Some(PG_CATALOG) };
+    view.extension_schema(extension).or_else(|| view.uses_extension(extension).then_some(PG_CATALOG))
+}
 
 pub(super) const ALL: &[Definition] = &[
     (

@@ -4,9 +4,13 @@
 //! The stored catalog (`catalog::system`) has its own format, so the two can change independently. A transaction sees its own
 //! catalog changes.
 //!
+//! Conditions on OIDs and names select the objects whose rows are computed: `keys` finds them, and `sources` passes them to the
+//! row functions of the modules below.
+//!
 //! | module | shows |
 //! | --- | --- |
 //! | `relations` | tables, columns, indexes, constraints |
+//! | `properties` | storage parameters and other properties of relations and columns |
 //! | `types` | types, enum labels, operator classes |
 //! | `casts` | casts |
 //! | `procedures`, `aggregates` | functions, aggregates, operators |
@@ -34,14 +38,17 @@ mod empty;
 mod events;
 mod extensions;
 mod host_rules;
+pub(crate) mod keys;
 mod locks;
 mod ownership;
 mod policies;
 pub(crate) mod privilege_views;
 pub mod procedures;
+mod properties;
 mod relations;
 mod replication;
 mod roles;
+mod sources;
 mod statistics;
 mod text_search;
 pub(crate) mod typed_views;
@@ -50,11 +57,13 @@ pub(crate) mod usage_views;
 pub(crate) mod views;
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, LazyLock};
+use std::sync::{Arc, LazyLock, OnceLock};
 
 use sextant_catalog::CatalogSnapshot;
 use sextant_values::{Datum, FormatContext, SqlResult, SqlType, decode_text, oids};
 
+use self::keys::Keys;
+use self::sources::BuiltinRows;
 use crate::expr::EvalCx;
 
 /// A system relation whose rows are computed when it is read.
@@ -64,6 +73,17 @@ pub struct SystemRelation {
     /// The name and type of each column.
     pub columns: Vec<(&'static str, SqlType)>,
     rows: Rows,
+    keys: Keys,
+    builtin: OnceLock<BuiltinRows>,
+    /// The position of each column in the stored system table of the same name.
+    stored_positions: OnceLock<Vec<Option<usize>>>,
+}
+
+/// The estimated number of rows of a system relation, and the number of schemas over which they are spread.
+#[derive(Debug, Clone, Copy)]
+pub struct SystemSize {
+    pub(crate) rows: f64,
+    schemas: f64,
 }
 
 /// The function that computes the rows of a system relation.
@@ -73,6 +93,11 @@ type Rows = fn(&SystemRelation, &SystemScanContext<'_>) -> SqlResult<Vec<Vec<Dat
 pub struct SystemScanContext<'a> {
     view: Arc<CatalogSnapshot>,
     cx: &'a EvalCx<'a>,
+    relation: &'a SystemRelation,
+    /// The OIDs of the objects whose rows are wanted, in ascending order, or `None` for all objects.
+    sources: Option<&'a [u32]>,
+    /// The columns that the query reads.
+    wanted: &'a [bool],
 }
 
 /// A system relation's OID, name, columns (as `name type, name type`) and row function.
@@ -103,10 +128,18 @@ static ALL: LazyLock<BTreeMap<&'static str, SystemRelation>> = LazyLock::new(|| 
     let empty = empty::ALL
         .iter()
         .map(|(oid, name, columns)| -> Definition { (*oid, name, columns, |_, _| Ok(Vec::new())) });
-    let relation = |(oid, name, columns, rows): Definition| {
-        (name, SystemRelation { oid, name, columns: columns.split(", ").map(column).collect(), rows })
+    let relation = |(oid, name, columns, rows): Definition| SystemRelation {
+        oid,
+        name,
+        columns: columns.split(", ").map(column).collect(),
+        rows,
+        keys: Keys::default(),
+        builtin: OnceLock::new(),
+        stored_positions: OnceLock::new(),
     };
-    defined.chain(empty).map(relation).collect()
+    let keyed =
+        defined.map(relation).map(|relation| SystemRelation { keys: Keys::of(&relation), ..relation });
+    keyed.chain(empty.map(relation)).map(|relation| (relation.name, relation)).collect()
 });
 
 fn column(text: &'static str) -> (&'static str, SqlType) {
@@ -152,9 +185,22 @@ impl std::fmt::Debug for SystemRelation {
 }
 
 impl SystemRelation {
-    /// Computes the current rows of the relation.
-    pub fn compute_rows(&self, cx: &EvalCx<'_>) -> SqlResult<Vec<Vec<Datum>>> {
-        (self.rows)(self, &SystemScanContext { view: cx.catalog_snapshot()?, cx })
+    /// Computes the current rows of the objects `sources`, or of all objects. Only the `wanted` columns are reliable.
+    pub(crate) fn compute_rows(
+        &self,
+        view: Arc<CatalogSnapshot>,
+        cx: &EvalCx<'_>,
+        sources: Option<&[u32]>,
+        wanted: &[bool],
+    ) -> SqlResult<Vec<Vec<Datum>>> {
+        if sources.is_some_and(<[u32]>::is_empty) {
+            return Ok(Vec::new());
+        }
+        (self.rows)(self, &SystemScanContext { view, cx, relation: self, sources, wanted })
+    }
+
+    fn position(&self, column: &str) -> Option<usize> {
+        self.columns.iter().position(|(name, _)| *name == column)
     }
 
     /// Builds a row from the given columns. The others get their type's neutral value: false, zero, an empty `"char"` or NULL.
@@ -168,13 +214,16 @@ impl SystemRelation {
 
     /// Converts a stored catalog row to this relation's PostgreSQL columns.
     fn shown(&self, stored: &[(&str, SqlType)], row: &[Datum]) -> SqlResult<Vec<Datum>> {
-        let value = |(name, ty): &(&str, SqlType)| match stored.iter().position(|(stored, _)| stored == name)
-        {
-            // `attmissingval` is skipped because its stored text is not an array. `relations::attributes` fills it in.
-            Some(n) if *name != "attmissingval" => converted(&row[n], *ty),
-            _ => Ok(nothing(*ty)),
+        // `attmissingval` is skipped because its stored text is not an array. `relations::attributes` fills it in.
+        let position = |(name, _): &(&str, SqlType)| {
+            stored.iter().position(|(stored, _)| stored == name).filter(|_| *name != "attmissingval")
         };
-        self.columns.iter().map(value).collect()
+        let positions = self.stored_positions.get_or_init(|| self.columns.iter().map(position).collect());
+        let value = |(position, (_, ty)): (&Option<usize>, &(&str, SqlType))| match position {
+            Some(n) => converted(&row[*n], *ty),
+            None => Ok(nothing(*ty)),
+        };
+        positions.iter().zip(&self.columns).map(value).collect()
     }
 }
 

@@ -26,6 +26,6 @@ pub(super) const ALL: &[Definition] = &[(
                 ("polwithcheck", condition_text(policy.check.as_ref())),
             ])
         };
-        Ok(seen.view.policies().map(row).collect())
+        Ok(seen.policies().map(row).collect())
     },
 )];

@@ -4,8 +4,10 @@
 use std::collections::HashMap;
 use std::sync::{Arc, LazyLock};
 
+use sextant_catalog::stored_expr::list_to_stored;
 use sextant_catalog::{
-    ObjectAddress, PG_CATALOG, ParameterMode, RoutineInfo, TriggerInfo, operators, routines, rows,
+    Extension, NameResolver, ObjectAddress, PG_CATALOG, ParameterMode, RoutineInfo, TriggerInfo, operators,
+    routines, rows,
 };
 use sextant_values::functions::Volatility;
 use sextant_values::{Array, Datum, SqlResult, SqlType, TypeCategory, oids};
@@ -13,6 +15,7 @@ use sextant_values::{Array, Datum, SqlResult, SqlType, TypeCategory, oids};
 use super::{Definition, SystemRelation, SystemScanContext, char};
 use crate::aggregates::WindowFunction;
 use crate::bind::SYSTEM_TRIGGERS;
+use crate::deparse::with_literal_type;
 use crate::{aggregates, functions};
 
 pub(super) const ALL: &[Definition] = &[
@@ -143,6 +146,17 @@ impl BuiltinProc {
     pub fn args(&self) -> &[SqlType] {
         &self.args
     }
+
+    /// Returns the extension that the function belongs to.
+    pub fn extension(&self) -> Option<&'static Extension> {
+        Extension::of_function(&self.name, &self.args)
+    }
+
+    /// Returns the result type as `pg_get_function_result` prints it.
+    pub(crate) fn result_text(&self, names: &NameResolver<'_>) -> String {
+        let name = names.qualify_builtin(Extension::of_type(self.result.oid), self.result.name());
+        if self.gives_rows { format!("SETOF {name}") } else { name }
+    }
 }
 
 static BY_NAME: LazyLock<HashMap<&'static str, Vec<&'static BuiltinProc>>> = LazyLock::new(|| {
@@ -162,8 +176,15 @@ pub fn by_oid(oid: u32) -> Option<&'static BuiltinProc> {
 }
 
 /// Returns all built-in functions.
-pub(super) fn all() -> impl Iterator<Item = &'static BuiltinProc> {
+pub(crate) fn all() -> impl Iterator<Item = &'static BuiltinProc> {
     KNOWN.iter()
+}
+
+/// Returns the OIDs of the built-in functions that belong to an extension.
+pub(crate) fn of_extension(extension: &Extension) -> Vec<u32> {
+    static MEMBERS: LazyLock<Vec<(u32, u32)>> =
+        LazyLock::new(|| all().filter_map(|known| Some((known.extension()?.oid, known.oid))).collect());
+    MEMBERS.iter().filter(|(own, _)| *own == extension.oid).map(|(_, oid)| *oid).collect()
 }
 
 /// Returns the OID of the function that implements a built-in operator.
@@ -277,10 +298,15 @@ fn of_user(
     put("provariadic", Datum::Oid(element));
     let settings: Vec<Datum> = routine.settings.iter().map(|one| Datum::text(one.as_str())).collect();
     put("proconfig", if settings.is_empty() { Datum::Null } else { list(SqlType::TEXT, settings) });
-    let defaults = every.iter().any(|one| one.default.is_some());
-    put("proargdefaults", if defaults { Datum::text("()") } else { Datum::Null });
-    let body = crate::functions::routine_body(&seen.cx.names, routine);
-    put("prosqlbody", body.map_or(Datum::Null, Datum::text));
+    let defaults =
+        every.iter().filter_map(|one| Some(with_literal_type(&seen.view, one.default.as_ref()?, one.of.ty)));
+    let defaults: Vec<String> = defaults.collect();
+    put(
+        "proargdefaults",
+        if defaults.is_empty() { Datum::Null } else { Datum::text(list_to_stored(&defaults)) },
+    );
+    let body = seen.reads("prosqlbody").then(|| crate::functions::routine_body(&seen.cx.names, routine));
+    put("prosqlbody", body.flatten().map_or(Datum::Null, Datum::text));
     if routine.aggregate().is_some() {
         put("prolang", Datum::Oid(INTERNAL));
         put("prosrc", Datum::text("aggregate_dummy"));
@@ -299,10 +325,18 @@ fn triggers(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResul
         stored[table.column_position("tgargs")] = Datum::Bytea(args.into());
         relation.shown(table.columns, &stored)
     };
-    seen.view.triggers().map(one).collect()
+    seen.triggers().map(one).collect()
 }
 
 fn procedures(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult<Vec<Vec<Datum>>> {
+    let mut rows = seen.builtin_rows_with_extensions(builtin_procedures, |oid| by_oid(oid)?.extension());
+    for routine in seen.routines().filter(|routine| routine.is_callable()) {
+        rows.push(of_user(relation, seen, routine)?);
+    }
+    Ok(rows)
+}
+
+fn builtin_procedures(relation: &SystemRelation) -> Vec<Vec<Datum>> {
     let row = |procedure: &BuiltinProc| {
         let mut args =
             Array::from_items(SqlType::OID, procedure.args.iter().map(|ty| Datum::Oid(ty.oid)).collect());
@@ -346,8 +380,5 @@ fn procedures(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlRes
             ("prosrc", Datum::text(name)),
         ]));
     }
-    for routine in seen.view.routines().filter(|routine| routine.is_callable()) {
-        rows.push(of_user(relation, seen, routine)?);
-    }
-    Ok(rows)
+    rows
 }

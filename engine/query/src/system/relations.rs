@@ -8,18 +8,19 @@ use parking_lot::Mutex;
 use sextant_catalog::rows::CatalogRow;
 use sextant_catalog::stored_expr::to_stored;
 use sextant_catalog::{
-    AccessMethod, FIRST_USER_OID, IndexColumn, IndexInfo, ObjectAddress, ObjectKey, PG_CATALOG, PG_EXTENSION,
-    PG_STATISTIC_EXT, PLPGSQL, PUBLIC_NAMESPACE, PartitionBound, Relation, TEMP_SCHEMA_PREFIX, TableInfo,
-    ViewInfo, from_stored_type, is_enabled_state_entry, is_shared, is_stored_definition, operators, rows,
-    stored_expr,
+    AccessMethod, EXTENSIONS, FIRST_USER_OID, IndexColumn, IndexInfo, ObjectAddress, ObjectKey,
+    OperatorClass, PG_CATALOG, PG_EXTENSION, PG_STATISTIC_EXT, PUBLIC_NAMESPACE, PartitionBound, Relation,
+    TEMP_SCHEMA_PREFIX, TableInfo, ViewInfo, default_oid, from_stored_type, is_enabled_state_entry,
+    is_property_entry, is_shared, is_stored_definition, operators, rows, stored_expr,
 };
-use sextant_parser::ast::{ExprKind, Literal};
+
 use sextant_values::types::ROW_TYPE_OID_OFFSET;
 use sextant_values::{Array, Datum, SqlResult, SqlType, to_text};
 
 use super::types::collation_of;
-use super::{Definition, SystemRelation, SystemScanContext, all, char};
+use super::{Definition, SystemRelation, SystemScanContext, all, char, properties};
 use crate::bind::{Binder, Scope, implied_column_name};
+use crate::deparse::{shown_default, with_literal_type};
 use crate::functions::{FIRST_MULTIXACT_ID, frozen_id};
 
 pub(super) const ALL: &[Definition] = &[
@@ -89,23 +90,35 @@ pub(super) const ALL: &[Definition] = &[
     (2609, "pg_description", "objoid oid, classoid oid, objsubid int4, description text", comments),
     (2396, "pg_shdescription", "objoid oid, classoid oid, description text", |relation, seen| {
         let shared =
-            seen.view.comments().filter(|(place, _)| is_shared(place.0) && !is_stored_definition(**place));
+            seen.comments().filter(|(place, _)| is_shared(place.0) && !is_stored_definition(**place));
         Ok(shared.map(|comment| commented(relation, comment)).collect())
     }),
 ];
 
-/// Returns the stored catalog rows of all user-defined relations and types.
+/// Returns the stored catalog rows of the selected user-defined relations and types. Rows that do not belong to the scanned
+/// relation are omitted where that saves work.
 fn described(seen: &SystemScanContext<'_>) -> impl Iterator<Item = CatalogRow> {
-    let of = |relation: &Relation| match relation {
-        Relation::Table(table) => {
-            let mut all = rows::table_rows(table);
-            all.extend(table.checks.iter().map(|check| rows::check_constraint_row(table, check)));
-            all.extend(table.foreign_keys.iter().map(|key| rows::foreign_key_row(table, key)));
-            all
+    let of = move |relation: &Relation| match (relation, seen.relation.name) {
+        (Relation::Table(table), "pg_class") => vec![rows::table_pg_class_row(table)],
+        (Relation::Table(table), "pg_constraint") => {
+            let checks = table.checks.iter().map(|check| rows::check_constraint_row(table, check));
+            checks.chain(table.foreign_keys.iter().map(|key| rows::foreign_key_row(table, key))).collect()
         }
-        Relation::Index(index) => rows::index_rows(index),
-        Relation::Sequence(sequence) => rows::sequence_rows(sequence),
-        Relation::View(view) => rows::view_rows(view),
+        (Relation::Table(table), "pg_attribute") => rows::table_rows(table),
+        (Relation::Table(table), "pg_rewrite") if table.materialized.is_some() => rows::table_rows(table),
+        (Relation::Table(table), "pg_partitioned_table") if table.partitioning.is_some() => {
+            rows::table_rows(table)
+        }
+        (Relation::Table(table), "pg_inherits")
+            if table.partition_of.is_some() || !table.inherits.is_empty() =>
+        {
+            rows::table_rows(table)
+        }
+        (Relation::Index(index), "pg_class") => vec![rows::index_pg_class_row(index)],
+        (Relation::Index(index), "pg_index" | "pg_constraint") => rows::index_rows(index),
+        (Relation::Sequence(sequence), "pg_class" | "pg_sequence") => rows::sequence_rows(sequence),
+        (Relation::View(view), "pg_class" | "pg_attribute" | "pg_rewrite") => rows::view_rows(view),
+        _ => Vec::new(),
     };
     // The stored system tables are skipped, because they are shown with PostgreSQL's definitions instead.
     let is_own = |relation: &&Relation| match relation {
@@ -113,14 +126,14 @@ fn described(seen: &SystemScanContext<'_>) -> impl Iterator<Item = CatalogRow> {
         Relation::View(view) => view.oid >= FIRST_USER_OID,
         _ => true,
     };
-    let relations = seen.view.relations().filter(is_own).flat_map(of);
-    let types = seen.view.types().flat_map(|info| rows::type_rows(info));
-    relations.chain(types).collect::<Vec<CatalogRow>>().into_iter()
+    let relations = seen.relations().filter(is_own).flat_map(of);
+    let types = seen.types().flat_map(|info| rows::type_rows(info));
+    relations.chain(types)
 }
 
 fn stored(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult<Vec<Vec<Datum>>> {
     let mut rows = Vec::new();
-    for of in seen.view.relations() {
+    for of in seen.relations() {
         if let Relation::View(view) = of
             && view.oid < FIRST_USER_OID
         {
@@ -162,7 +175,7 @@ fn put(relation: &SystemRelation, row: &mut [Datum], name: &str, value: Datum) {
 /// Computes `pg_rewrite`: the rules that define views, and user-defined rules.
 fn rules(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult<Vec<Vec<Datum>>> {
     let mut rows = stored(relation, seen)?;
-    for routine in seen.view.rules() {
+    for routine in seen.rules() {
         let Some(rule) = routine.rule() else { continue };
         rows.push(relation.row(&[
             ("oid", Datum::Oid(routine.oid)),
@@ -188,14 +201,15 @@ fn classes(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult
                     put(relation, row, "relpages", Datum::Int4(known.estimated_page_count() as i32));
                 }
                 let has_triggers = !table.foreign_keys.is_empty()
-                    || !seen.view.referencing_foreign_keys(oid).is_empty()
-                    || !seen.view.triggers_on(oid).is_empty();
+                    || !seen.view.triggers_on(oid).is_empty()
+                    || seen.reads("relhastriggers") && !seen.view.referencing_foreign_keys(oid).is_empty();
                 put(relation, row, "relhastriggers", Datum::Bool(has_triggers));
                 let has_rules = table.materialized.is_some() || !seen.view.rules_on(oid).is_empty();
                 put(relation, row, "relhasrules", Datum::Bool(has_rules));
-                let is_parent = !seen.view.partitions_and_children(oid).is_empty();
+                let is_parent =
+                    seen.reads("relhassubclass") && !seen.view.partitions_and_children(oid).is_empty();
                 put(relation, row, "relhassubclass", Datum::Bool(is_parent));
-                let of = table.partition_of.as_ref();
+                let of = table.partition_of.as_ref().filter(|_| seen.reads("relpartbound"));
                 let parent = of.and_then(|of| seen.view.table(of.parent)?.partitioning.clone());
                 if let (Some(of), Some(by)) = (of, parent) {
                     put(relation, row, "relpartbound", Datum::text(to_stored(&of.bound.to_sql(&by))));
@@ -212,7 +226,9 @@ fn classes(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult
                         relation,
                         row,
                         "relhassubclass",
-                        Datum::Bool(!seen.view.partition_children(oid).is_empty()),
+                        Datum::Bool(
+                            seen.reads("relhassubclass") && !seen.view.partition_children(oid).is_empty(),
+                        ),
                     );
                 }
             }
@@ -220,7 +236,7 @@ fn classes(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult
         }
     }
     // A composite type has its own `pg_class` entry, which holds its attributes.
-    for info in seen.view.types().filter(|info| info.domain().is_none() && info.enum_type().is_none()) {
+    for info in seen.types().filter(|info| info.domain().is_none() && info.enum_type().is_none()) {
         rows.push(relation.row(&[
             ("oid", Datum::Oid(info.oid)),
             ("relname", Datum::text(info.name.as_str())),
@@ -240,12 +256,25 @@ fn classes(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult
             }) {
                 put(relation, row, "relpersistence", char("t"));
             }
+            properties::complete_class(relation, row, &seen.view, oid);
             let on = ObjectAddress::Relation(oid, 0);
             put(relation, row, "relowner", Datum::Oid(seen.view.owner_of(on)));
             put(relation, row, "relacl", seen.acl(on));
         }
     }
-    rows.extend(all().map(|system| {
+    rows.extend(seen.builtin_rows(builtin_classes));
+    let (frozen, kind) =
+        (frozen_id(seen.cx)?, relation.columns.iter().position(|(name, _)| *name == "relkind"));
+    for row in &mut rows {
+        let has_rows = kind.is_some_and(|kind| matches!(row[kind].as_str(), Some("r" | "m")));
+        put(relation, row, "relfrozenxid", Datum::Oid(if has_rows { frozen } else { 0 }));
+        put(relation, row, "relminmxid", Datum::Oid(if has_rows { FIRST_MULTIXACT_ID } else { 0 }));
+    }
+    Ok(rows)
+}
+
+fn builtin_classes(relation: &SystemRelation) -> Vec<Vec<Datum>> {
+    let row = |system: &SystemRelation| {
         relation.row(&[
             ("oid", Datum::Oid(system.oid)),
             ("relname", Datum::text(system.name)),
@@ -259,22 +288,15 @@ fn classes(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult
             ("relispopulated", Datum::Bool(true)),
             ("relreplident", char("n")),
         ])
-    }));
-    let (frozen, kind) =
-        (frozen_id(seen.cx)?, relation.columns.iter().position(|(name, _)| *name == "relkind"));
-    for row in &mut rows {
-        let has_rows = kind.is_some_and(|kind| matches!(row[kind].as_str(), Some("r" | "m")));
-        put(relation, row, "relfrozenxid", Datum::Oid(if has_rows { frozen } else { 0 }));
-        put(relation, row, "relminmxid", Datum::Oid(if has_rows { FIRST_MULTIXACT_ID } else { 0 }));
-    }
-    Ok(rows)
+    };
+    all().map(row).collect()
 }
 
 fn attributes(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult<Vec<Vec<Datum>>> {
     let mut rows = stored(relation, seen)?;
     let place = |name: &str| relation.columns.iter().position(|(column, _)| *column == name).unwrap_or(0);
     let (ty, dims, collation) = (place("atttypid"), place("attndims"), place("attcollation"));
-    let (identity, has_default) = (place("attidentity"), place("atthasdef"));
+
     let (of, number, acl) = (place("attrelid"), place("attnum"), place("attacl"));
     let (modifier, missing) = (place("atttypmod"), place("attmissingval"));
     let (name, times, local) = (place("attname"), place("attinhcount"), place("attislocal"));
@@ -282,6 +304,7 @@ fn attributes(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlRes
         if let (&Datum::Oid(oid), &Datum::Int2(n)) = (&row[of], &row[number]) {
             row[acl] = seen.acl(ObjectAddress::Relation(oid, i32::from(n)));
             row[times] = Datum::Int4(0);
+            properties::complete_attribute(relation, row, &seen.view, (oid, n as usize));
             let column =
                 seen.view.table(oid).and_then(|table| table.columns.get(usize::try_from(n - 1).ok()?));
             if let Some(column) = column.filter(|column| !column.missing.is_null()) {
@@ -305,22 +328,20 @@ fn attributes(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlRes
             row[ty] = Datum::Oid(seen.view.type_oid(of));
             row[modifier] = Datum::Int4(of.typmod);
         }
-        if row[identity].as_str().is_some_and(|kind| !kind.is_empty()) {
-            row[has_default] = Datum::Bool(false);
-        }
+
         // The default collation is stored as 0.
         if let (Some(of), Datum::Oid(0)) = (of, &row[collation]) {
             row[collation] = collation_of(of);
         }
     }
     // Indexes have `pg_attribute` rows for their columns too.
-    for index in seen.view.relations().filter_map(|of| match of {
+    for index in seen.relations().filter_map(|of| match of {
         Relation::Index(index) => Some(index),
         _ => None,
     }) {
         let Some(table) = seen.view.table(index.table) else { continue };
         for (n, (name, ty)) in index_columns(table, index).into_iter().enumerate() {
-            rows.push(relation.row(&[
+            let mut row = relation.row(&[
                 ("attrelid", Datum::Oid(index.oid)),
                 ("attname", Datum::text(name)),
                 ("atttypid", Datum::Oid(seen.view.type_oid(ty))),
@@ -331,9 +352,17 @@ fn attributes(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlRes
                 ("attstorage", char(rows::toast_strategy(ty))),
                 ("attstattarget", Datum::Int4(-1)),
                 ("attislocal", Datum::Bool(true)),
-            ]));
+            ]);
+            properties::complete_attribute(relation, &mut row, &seen.view, (index.oid, n + 1));
+            rows.push(row);
         }
     }
+    rows.extend(seen.builtin_rows(builtin_attributes));
+    Ok(rows)
+}
+
+fn builtin_attributes(relation: &SystemRelation) -> Vec<Vec<Datum>> {
+    let mut rows = Vec::new();
     for system in all() {
         rows.extend(system.columns.iter().enumerate().map(|(n, (name, ty))| {
             relation.row(&[
@@ -350,13 +379,13 @@ fn attributes(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlRes
             ])
         }));
     }
-    Ok(rows)
+    rows
 }
 
 /// Returns the names and types of an index's columns. Expressions are named as they would be in a select list.
 fn index_columns(table: &TableInfo, index: &IndexInfo) -> Vec<(String, SqlType)> {
     let mut columns: Vec<(String, SqlType)> = Vec::new();
-    for part in &index.columns {
+    for part in index.written_columns() {
         let name = match part.expression() {
             Some(formula) => stored_expr::parse_stored_expression(formula.text())
                 .ok()
@@ -373,31 +402,18 @@ fn index_columns(table: &TableInfo, index: &IndexInfo) -> Vec<(String, SqlType)>
     columns
 }
 
-/// Derives the `pg_attrdef` OID of a column's default from the relation and the column number.
-pub(super) fn default_oid(relation: u32, n: usize) -> u32 {
-    relation.wrapping_mul(1600).wrapping_add(n as u32 + 1)
-}
-
 /// Computes `pg_attrdef`: column defaults and generation expressions. Identity columns have no row, and a string literal gets a
 /// cast to its column's type.
 fn defaults(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult<Vec<Vec<Datum>>> {
     let mut rows = Vec::new();
-    for of in seen.view.relations() {
+    for of in seen.relations() {
         if !matches!(of, Relation::Table(_) | Relation::View(_)) {
             continue;
         }
         let own = of.columns().iter().enumerate();
-        for (n, column) in own.filter(|(_, column)| !column.dropped && column.identity.is_none()) {
-            let Some(text) = &column.default else { continue };
-            let is_string = sextant_parser::parse_expression(text)
-                .is_ok_and(|tree| matches!(tree.kind, ExprKind::Literal(Literal::String(_))));
-            let declared = column.declared.as_ref().filter(|declared| !declared.is_element_of(column.ty));
-            let ty = declared.map_or(column.ty.oid, |declared| declared.oid);
-            let name = seen.cx.formatting().catalog.object_name(SqlType::REGTYPE, ty);
-            let text = match name.filter(|_| is_string) {
-                Some(name) => format!("{text}::{name}"),
-                None => text.clone(),
-            };
+        for (n, column) in own {
+            let Some(text) = shown_default(column) else { continue };
+            let text = with_literal_type(&seen.view, text, column.ty);
             rows.push(relation.row(&[
                 ("oid", Datum::Oid(default_oid(of.oid(), n))),
                 ("adrelid", Datum::Oid(of.oid())),
@@ -412,7 +428,7 @@ fn defaults(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResul
 /// Computes `pg_constraint` from the stored rows, adding derived columns such as those that a CHECK refers to.
 fn constraints(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult<Vec<Vec<Datum>>> {
     let mut rows = stored(relation, seen)?;
-    for trigger in seen.view.triggers().filter(|trigger| trigger.constraint.is_some()) {
+    for trigger in seen.triggers().filter(|trigger| trigger.constraint.is_some()) {
         let Some(of) = seen.view.relation(trigger.relation) else { continue };
         rows.push(relation.row(&[
             ("oid", Datum::Oid(trigger.oid)),
@@ -462,12 +478,18 @@ fn constraints(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlRe
         }
         let Datum::Oid(of) = row[on] else { continue };
         let Some(table) = seen.view.table(of) else { continue };
-        let Some(columns) = checked_columns(table, oid, seen)? else { continue };
+        if row[kind].as_str() != Some("c") {
+            continue;
+        }
         let name = table.checks.iter().find(|check| check.oid == oid).map_or("", |check| &check.name);
         put(relation, row, "coninhcount", Datum::Int4(seen.view.check_inheritance_count(table, name) as i32));
         put(relation, row, "conislocal", Datum::Bool(seen.view.is_local_check(table, name)));
-        let numbers = columns.into_iter().map(|n| Datum::Int2(n as i16 + 1)).collect();
-        put(relation, row, "conkey", Datum::array(Array::from_items(SqlType::INT2, numbers)));
+        if seen.reads("conkey")
+            && let Some(columns) = checked_columns(table, oid, seen)?
+        {
+            let numbers = columns.into_iter().map(|n| Datum::Int2(n as i16 + 1)).collect();
+            put(relation, row, "conkey", Datum::array(Array::from_items(SqlType::INT2, numbers)));
+        }
     }
     Ok(rows)
 }
@@ -496,17 +518,27 @@ fn indexes(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult
         let Datum::Oid(oid) = row[0] else { continue };
         let Some(Relation::Index(index)) = seen.view.relation(oid) else { continue };
         let vector = |element: SqlType, of: &dyn Fn(&IndexColumn) -> Datum| {
-            let mut array = Array::from_items(element, index.columns.iter().map(of).collect());
+            let mut array = Array::from_items(element, index.written_columns().into_iter().map(of).collect());
             array.dims.iter_mut().for_each(|dim| dim.lower = 0);
             Datum::array(array)
         };
-        let class = |part: &IndexColumn| match part.class {
-            Some(class) => super::types::inverted_class(class),
-            None => super::types::operator_class(part.ty),
+        let class = |part: &IndexColumn| {
+            let default = || OperatorClass::default_for(index.display_method(), part.ty);
+            part.explicit_operator_class().or_else(default).map_or(0, |class| class.oid)
         };
+        let collation =
+            |part: &IndexColumn| part.clauses.collation.map_or_else(|| collation_of(part.ty), Datum::Oid);
+        put(
+            relation,
+            row,
+            "indisreplident",
+            Datum::Bool(seen.view.replica_identity_index(index.table) == Some(oid)),
+        );
         put(relation, row, "indisexclusion", Datum::Bool(index.exclusion.is_some()));
-        put(relation, row, "indclass", vector(SqlType::OID, &|part| Datum::Oid(class(part))));
-        put(relation, row, "indcollation", vector(SqlType::OID, &|part| collation_of(part.ty)));
+        if seen.reads("indclass") {
+            put(relation, row, "indclass", vector(SqlType::OID, &|part| Datum::Oid(class(part))));
+        }
+        put(relation, row, "indcollation", vector(SqlType::OID, &collation));
         if index.method == AccessMethod::Gin {
             // For GIN, the stored `indoption` holds internal flags that mean nothing to clients.
             put(relation, row, "indoption", vector(SqlType::INT2, &|_| Datum::Int2(0)));
@@ -518,7 +550,7 @@ fn indexes(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult
 /// Computes `pg_inherits`, including the indexes of partitions as children of their parent indexes.
 fn inheritance(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult<Vec<Vec<Datum>>> {
     let mut rows = stored(relation, seen)?;
-    for of in seen.view.relations() {
+    for of in seen.relations() {
         if let (Relation::Index(index), Some(parent)) = (of, seen.view.partition_parent(of.oid())) {
             rows.push(relation.row(&[
                 ("inhrelid", Datum::Oid(index.oid)),
@@ -555,8 +587,6 @@ fn commented(
     relation: &SystemRelation,
     ((class, object, part), text): (&ObjectKey, &Arc<str>),
 ) -> Vec<Datum> {
-    // For an extension, the stored `objsubid` holds its schema.
-    let part = if *class == PG_EXTENSION { &0 } else { part };
     relation.row(&[
         ("objoid", Datum::Oid(*object)),
         ("classoid", Datum::Oid(*class)),
@@ -577,9 +607,12 @@ fn comments(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResul
         commented(relation, (&(class, *oid, *part), text))
     };
     // Extended statistics are stored in this table but are not comments.
-    let is_own = |class: u32| !is_shared(class) && class != PG_STATISTIC_EXT;
-    let own = seen.view.comments().filter(|(place, _)| {
-        is_own(place.0) && !is_stored_definition(**place) && !is_enabled_state_entry(**place)
+    let is_own = |class: u32| !is_shared(class) && class != PG_STATISTIC_EXT && class != PG_EXTENSION;
+    let own = seen.comments().filter(|(place, _)| {
+        is_own(place.0)
+            && !is_stored_definition(**place)
+            && !is_enabled_state_entry(**place)
+            && !is_property_entry(**place)
     });
     let mut rows: Vec<Vec<Datum>> = own.map(row).collect();
     let public: (ObjectKey, Arc<str>) =
@@ -587,7 +620,13 @@ fn comments(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResul
     if seen.view.namespace_name(PUBLIC_NAMESPACE).is_some() && seen.view.comment(public.0).is_none() {
         rows.push(row((&public.0, &public.1)));
     }
-    rows.push(row((&(PG_EXTENSION, PLPGSQL.oid, 0), &PLPGSQL.description.into())));
+    for extension in EXTENSIONS {
+        rows.extend(
+            seen.view
+                .extension_comment(extension)
+                .map(|text| row((&(PG_EXTENSION, extension.oid, 0), &text.into()))),
+        );
+    }
     Ok(rows)
 }
 
@@ -600,5 +639,5 @@ fn namespaces(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlRes
             ("nspacl", seen.acl(ObjectAddress::Schema(oid))),
         ])
     };
-    Ok(seen.view.namespaces().map(row).collect())
+    Ok(seen.namespaces().map(row).collect())
 }

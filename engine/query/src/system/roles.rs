@@ -38,5 +38,5 @@ fn roles(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult<V
         }
         relation.row(&columns)
     };
-    Ok(seen.view.roles().map(row).collect())
+    Ok(seen.select(|| seen.view.roles(), |oid| seen.view.role(oid)).map(row).collect())
 }

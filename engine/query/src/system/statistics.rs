@@ -1,6 +1,7 @@
 //! PostgreSQL's statistics views, with a row for every table, index and database. Counters that Sextant does not track, or exposes
 //! only as metrics, are NULL.
 
+use sextant_catalog::stored_expr::list_to_stored;
 use sextant_catalog::{
     ExtendedStatistics, ObjectAddress, PG_CATALOG, PG_STATISTIC_EXT, PrivilegeSet, Relation,
 };
@@ -111,20 +112,22 @@ fn extended(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResul
         let keys = of.columns.iter().map(i16::to_string).collect::<Vec<_>>().join(" ");
         let keys = decode_text(&keys, SqlType::INT2VECTOR, &FormatContext::default())?;
         let kinds = of.kinds.chars().map(|kind| Datum::text(kind.to_string())).collect();
-        let expressions = (!of.expressions.is_empty()).then(|| Datum::text(of.expressions.join(", ")));
+        let expressions = (!of.expressions.is_empty()).then(|| Datum::text(list_to_stored(&of.expressions)));
         Ok(relation.row(&[
             ("oid", Datum::Oid(of.oid)),
             ("stxrelid", Datum::Oid(of.table.oid)),
             ("stxname", Datum::text(of.name.as_str())),
             ("stxnamespace", Datum::Oid(of.namespace)),
             ("stxowner", Datum::Oid(seen.view.owner_of(ObjectAddress::Relation(of.table.oid, 0)))),
-            ("stxstattarget", Datum::Int4(-1)),
+            ("stxstattarget", Datum::Int4(seen.view.extended_statistics_target(of.table.oid, of.oid))),
             ("stxkeys", keys),
             ("stxkind", Datum::array(Array::from_items(SqlType::CHAR, kinds))),
             ("stxexprs", expressions.unwrap_or_default()),
         ]))
     };
-    seen.view.extended_statistics().into_iter().map(row).collect()
+    seen.select(|| seen.view.extended_statistics(), |table| seen.view.extended_statistics_on(table))
+        .map(row)
+        .collect()
 }
 
 /// Returns a single row of NULLs.
@@ -144,7 +147,7 @@ pub(super) fn null_padded_row(relation: &SystemRelation, values: Vec<Datum>) -> 
 
 /// Computes `pg_stats`: the ANALYZE statistics of the columns that the role may read.
 fn columns(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult<Vec<Vec<Datum>>> {
-    let tables = seen.view.relations().filter_map(|of| match of {
+    let tables = seen.relations().filter_map(|of| match of {
         Relation::Table(table) => Some((table, table.table_statistics()?)),
         _ => None,
     });
@@ -221,7 +224,7 @@ fn tables(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult<
         }
         _ => None,
     };
-    Ok(seen.view.relations().filter_map(row).collect())
+    Ok(seen.relations().filter_map(row).collect())
 }
 
 fn indexes(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult<Vec<Vec<Datum>>> {
@@ -233,7 +236,7 @@ fn indexes(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult
         let oids = [Datum::Oid(table.oid), Datum::Oid(index.oid)];
         Some(null_padded_row(relation, oids.into_iter().chain(names).collect()))
     };
-    Ok(seen.view.relations().filter_map(row).collect())
+    Ok(seen.relations().filter_map(row).collect())
 }
 
 fn sequences(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult<Vec<Vec<Datum>>> {
@@ -242,5 +245,5 @@ fn sequences(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResu
         let schema = seen.view.namespace_name(namespace).filter(|_| matches!(of, Relation::Sequence(_)))?;
         Some(null_padded_row(relation, vec![Datum::Oid(of.oid()), Datum::text(schema), Datum::text(name)]))
     };
-    Ok(seen.view.relations().filter_map(row).collect())
+    Ok(seen.relations().filter_map(row).collect())
 }

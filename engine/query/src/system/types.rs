@@ -1,14 +1,15 @@
 //! The catalogs of types, enum labels, ranges, operator classes and collations.
 
 use sextant_catalog::stored_expr::to_stored;
-use sextant_catalog::{AccessMethod, ObjectAddress, PG_CATALOG, Relation, is_name_type, rows};
+use sextant_catalog::{ObjectAddress, OperatorClass, PG_CATALOG, Relation, is_name_type, rows};
 use sextant_values::collation::{C_COLLATION, DEFAULT_COLLATION, ICU_VERSION, known};
-use sextant_values::inverted::GinOperatorClass;
+
 use sextant_values::types::{ARRAY_TYPE_OID_OFFSET, ROW_TYPE_OID_OFFSET};
 use sextant_values::{Datum, SqlResult, SqlType, TypeCategory, oids};
 
 use super::procedures::Direction;
-use super::{Definition, SystemRelation, SystemScanContext, char, procedures};
+use super::{Definition, SystemRelation, SystemScanContext, char, extensions, procedures};
+use crate::deparse;
 
 pub(super) const ALL: &[Definition] = &[
     (
@@ -58,20 +59,23 @@ struct TypeDescription {
 
 fn types(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult<Vec<Vec<Datum>>> {
     let mut rows = Vec::new();
+    let has_io = ["typinput", "typoutput", "typreceive", "typsend"].iter().any(|column| seen.reads(column));
     let mut show = |shown: &TypeDescription, more: &[(&'static str, Datum)]| {
-        let mut set = described(shown);
+        let mut set = described(shown, has_io);
         set.extend(more.iter().cloned());
         let on = ObjectAddress::Type(shown.ty.oid);
         set.extend([("typowner", Datum::Oid(seen.view.owner_of(on))), ("typacl", seen.acl(on))]);
         set.reverse();
         rows.push(relation.row(&set));
     };
-    for (ty, name) in SqlType::all() {
+    let builtin = |oid: u32| SqlType::from_oid(oid).map(|ty| (ty, ty.catalog_name()));
+    for (ty, name) in seen.select(SqlType::all, builtin) {
         let kind = if ty.category() == TypeCategory::Pseudo || ty.oid == oids::UNKNOWN { "p" } else { "b" };
         let array = ty.array().map_or(0, |array| array.oid);
-        show(&TypeDescription { ty, name: name.to_owned(), namespace: PG_CATALOG, kind, array }, &[]);
+        let Some(namespace) = extensions::type_schema(&seen.view, ty) else { continue };
+        show(&TypeDescription { ty, name: name.to_owned(), namespace, kind, array }, &[]);
     }
-    for info in seen.view.types() {
+    for info in seen.types() {
         let ty = SqlType::from_oid_unchecked(info.oid);
         let array = SqlType::from_oid_unchecked(info.oid + ARRAY_TYPE_OID_OFFSET);
         let name = |prefix: &str| format!("{prefix}{}", info.name);
@@ -87,6 +91,13 @@ fn types(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult<V
                 let array_offset = |below: &sextant_catalog::TypeInfo| {
                     if below.is_element_of(base) { ARRAY_TYPE_OID_OFFSET } else { 0 }
                 };
+                let default = domain
+                    .default
+                    .as_deref()
+                    .map(|text| (deparse::with_literal_type(&seen.view, text, base), text));
+                let shown = default.as_ref().filter(|_| seen.reads("typdefault")).map(|(_, text)| {
+                    deparse::value(seen.cx, &seen.view, text, base).unwrap_or_else(|_| (*text).to_owned())
+                });
                 let below = domain.below.as_ref().map_or(base.oid, |below| below.oid + array_offset(below));
                 show(
                     &own(ty, name(""), "d", array.oid),
@@ -102,19 +113,16 @@ fn types(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult<V
                         ("typstorage", char(rows::toast_strategy(base))),
                         (
                             "typdefaultbin",
-                            domain
-                                .default
-                                .as_deref()
-                                .map_or(Datum::Null, |text| Datum::text(to_stored(text))),
+                            default.map_or(Datum::Null, |(typed, _)| Datum::text(to_stored(&typed))),
                         ),
-                        ("typdefault", domain.default.as_deref().map_or(Datum::Null, Datum::text)),
+                        ("typdefault", shown.map_or(Datum::Null, Datum::text)),
                     ],
                 );
             }
         }
         show(&own(array, name("_"), "b", 0), &[]);
     }
-    for of in seen.view.relations() {
+    for of in seen.relations() {
         let (Relation::Table(_) | Relation::View(_)) = of else { continue };
         let (namespace, name) = of.name();
         if namespace == PG_CATALOG {
@@ -129,9 +137,12 @@ fn types(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult<V
     Ok(rows)
 }
 
-fn described(shown: &TypeDescription) -> Vec<(&'static str, Datum)> {
+/// Returns the columns that all kinds of types have. The I/O functions are looked up only if `has_io` is set.
+fn described(shown: &TypeDescription, has_io: bool) -> Vec<(&'static str, Datum)> {
     let ty = shown.ty;
-    let io = |direction| Datum::Oid(procedures::io_function_oid(ty, shown.kind, direction));
+    let io = |direction| {
+        Datum::Oid(if has_io { procedures::io_function_oid(ty, shown.kind, direction) } else { 0 })
+    };
     let align = match ty.len() {
         1 | 64 => "c",
         2 => "s",
@@ -163,7 +174,7 @@ fn described(shown: &TypeDescription) -> Vec<(&'static str, Datum)> {
 }
 
 fn labels(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult<Vec<Vec<Datum>>> {
-    let of_types = seen.view.types().filter(|info| info.domain().is_none());
+    let of_types = seen.types().filter(|info| info.domain().is_none());
     let all = of_types.filter_map(|info| info.enum_type().map(|of| (info.oid, of)));
     let row = |oid: u32, label: &sextant_values::EnumLabel| {
         relation.row(&[
@@ -176,119 +187,80 @@ fn labels(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult<
     Ok(all.flat_map(|(oid, of)| of.labels().iter().map(move |label| row(oid, label))).collect())
 }
 
-/// Returns the OID of a type's B-tree operator class: PostgreSQL's if that is fixed, otherwise one derived from the type.
-pub(super) fn operator_class(ty: SqlType) -> u32 {
-    const FIRST: u32 = 9000;
-    let of = match ty.oid {
-        oids::VARCHAR | oids::NAME => SqlType::TEXT,
-        _ if ty.is_enum() => SqlType::ANYENUM,
-        _ if ty.is_array() => SqlType::ANYARRAY,
-        _ if ty.is_row() => SqlType::RECORD,
-        _ => ty.without_modifier(),
-    };
-    match of.oid {
-        oids::INT4 => 1978,
-        oids::INT2 => 1979,
-        oids::OID => 1981,
-        oids::DATE => 3122,
-        oids::FLOAT8 => 3123,
-        oids::INT8 => 3124,
-        oids::NUMERIC => 3125,
-        oids::TEXT => 3126,
-        oids::TIMESTAMPTZ => 3127,
-        oids::TIMESTAMP => 3128,
-        _ => FIRST + SqlType::all().position(|(known, _)| known == of).unwrap_or(0) as u32,
-    }
-}
-
-/// The GIN operator classes with their input types.
-const INVERTED: [(GinOperatorClass, SqlType); 3] = [
-    (GinOperatorClass::Array, SqlType::ANYARRAY),
-    (GinOperatorClass::Document, SqlType::JSONB),
-    (GinOperatorClass::Paths, SqlType::JSONB),
-];
-
-/// Returns the OID of a GIN operator class.
-pub(super) fn inverted_class(class: GinOperatorClass) -> u32 {
-    const FIRST: u32 = 9990;
-    FIRST + INVERTED.iter().position(|(known, _)| *known == class).unwrap_or(0) as u32
-}
-
-fn operator_classes(relation: &SystemRelation, _: &SystemScanContext<'_>) -> SqlResult<Vec<Vec<Datum>>> {
-    let has_own =
-        |ty: &SqlType| ty.is_comparable() && operator_class(*ty) == operator_class(ty.without_modifier());
-    let named = SqlType::all().filter(|(ty, _)| !ty.is_array() && has_own(ty));
-    let row = |(ty, name): (SqlType, &str)| {
-        let stem = name.strip_prefix("any").filter(|_| ty.category() == TypeCategory::Pseudo).unwrap_or(name);
-        relation.row(&[
-            ("oid", Datum::Oid(operator_class(ty))),
-            ("opcmethod", Datum::Oid(403)),
-            ("opcname", Datum::text(format!("{stem}_ops"))),
-            ("opcnamespace", Datum::Oid(PG_CATALOG)),
+fn operator_classes(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult<Vec<Vec<Datum>>> {
+    let row = |class: &OperatorClass| {
+        Some(relation.row(&[
+            ("oid", Datum::Oid(class.oid)),
+            ("opcmethod", Datum::Oid(class.method.oid())),
+            ("opcname", Datum::text(class.name)),
+            ("opcnamespace", Datum::Oid(seen.view.builtin_schema(class.extension)?)),
             ("opcowner", Datum::Oid(rows::BOOTSTRAP_OWNER)),
-            ("opcfamily", Datum::Oid(operator_class(ty))),
-            ("opcintype", Datum::Oid(ty.oid)),
-            ("opcdefault", Datum::Bool(true)),
-        ])
+            ("opcfamily", Datum::Oid(class.oid)),
+            ("opcintype", Datum::Oid(class.input.oid)),
+            ("opcdefault", Datum::Bool(class.is_default)),
+        ]))
     };
-    let inverted = INVERTED.iter().map(|(class, ty)| {
-        relation.row(&[
-            ("oid", Datum::Oid(inverted_class(*class))),
-            ("opcmethod", Datum::Oid(AccessMethod::Gin.oid())),
-            ("opcname", Datum::text(class.name())),
-            ("opcnamespace", Datum::Oid(PG_CATALOG)),
-            ("opcowner", Datum::Oid(rows::BOOTSTRAP_OWNER)),
-            ("opcfamily", Datum::Oid(inverted_class(*class))),
-            ("opcintype", Datum::Oid(ty.oid)),
-            ("opcdefault", Datum::Bool(*class != GinOperatorClass::Paths)),
-        ])
-    });
-    let ordered = named.filter(|(ty, _)| !matches!(ty.oid, oids::VARCHAR | oids::NAME)).map(row);
-    Ok(ordered.chain(inverted).collect())
+    Ok(seen.select(OperatorClass::all, OperatorClass::by_oid).filter_map(row).collect())
 }
 
 fn collations(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult<Vec<Vec<Datum>>> {
-    let row = |(oid, namespace, name): (u32, u32, &str), locale: Option<&str>, deterministic: bool| {
-        let text = |text: Option<&str>| text.map_or(Datum::Null, Datum::text);
-        let is_default = oid == DEFAULT_COLLATION;
-        let by_bytes =
-            (locale.is_none() && !is_default).then_some(if name == "POSIX" { "POSIX" } else { "C" });
-        let provider = match locale {
-            _ if is_default => "d",
-            Some(_) => "i",
-            None => "c",
+    let mut rows = seen.builtin_rows(|relation| {
+        let row = |known: &known::BuiltinCollation| {
+            let name = (known.oid, PG_CATALOG, known.name.as_str());
+            collation_row(
+                relation,
+                name,
+                rows::BOOTSTRAP_OWNER,
+                (known.locale, known.locale.map(|_| ICU_VERSION)),
+                true,
+            )
         };
-        relation.row(&[
-            ("oid", Datum::Oid(oid)),
-            ("collname", Datum::text(name)),
-            ("collnamespace", Datum::Oid(namespace)),
-            ("collowner", Datum::Oid(seen.view.owner_of(ObjectAddress::Collation(oid)))),
-            ("collprovider", char(provider)),
-            ("collisdeterministic", Datum::Bool(deterministic)),
-            ("collencoding", Datum::Int4(if matches!(oid, 952 | 953) { 6 } else { -1 })),
-            ("collcollate", text(by_bytes)),
-            ("collctype", text(by_bytes)),
-            ("colliculocale", text(locale)),
-        ])
-    };
-    let version = |mut row: Vec<Datum>, version: Option<&str>| {
-        if let Some(at) = relation.columns.iter().position(|(name, _)| *name == "collversion") {
-            row[at] = version.map_or(Datum::Null, Datum::text);
-        }
-        row
-    };
-    let mut rows: Vec<Vec<Datum>> = known::all()
-        .map(|known| {
-            let shown = row((known.oid, PG_CATALOG, known.name.as_str()), known.locale, true);
-            version(shown, known.locale.map(|_| ICU_VERSION))
-        })
-        .collect();
-    rows.extend(seen.view.collations().map(|made| {
-        let shown =
-            row((made.oid, made.namespace, made.name.as_str()), made.locale.as_deref(), made.deterministic);
-        version(shown, made.version.as_deref())
+        known::all().map(row).collect()
+    });
+    rows.extend(seen.select(|| seen.view.collations(), |oid| seen.view.user_collation(oid)).map(|made| {
+        let (name, owner) = (
+            (made.oid, made.namespace, made.name.as_str()),
+            seen.view.owner_of(ObjectAddress::Collation(made.oid)),
+        );
+        collation_row(
+            relation,
+            name,
+            owner,
+            (made.locale.as_deref(), made.version.as_deref()),
+            made.deterministic,
+        )
     }));
     Ok(rows)
+}
+
+fn collation_row(
+    relation: &SystemRelation,
+    (oid, namespace, name): (u32, u32, &str),
+    owner: u32,
+    (locale, version): (Option<&str>, Option<&str>),
+    deterministic: bool,
+) -> Vec<Datum> {
+    let text = |text: Option<&str>| text.map_or(Datum::Null, Datum::text);
+    let is_default = oid == DEFAULT_COLLATION;
+    let by_bytes = (locale.is_none() && !is_default).then_some(if name == "POSIX" { "POSIX" } else { "C" });
+    let provider = match locale {
+        _ if is_default => "d",
+        Some(_) => "i",
+        None => "c",
+    };
+    relation.row(&[
+        ("oid", Datum::Oid(oid)),
+        ("collname", Datum::text(name)),
+        ("collnamespace", Datum::Oid(namespace)),
+        ("collowner", Datum::Oid(owner)),
+        ("collprovider", char(provider)),
+        ("collisdeterministic", Datum::Bool(deterministic)),
+        ("collencoding", Datum::Int4(if matches!(oid, 952 | 953) { 6 } else { -1 })),
+        ("collcollate", text(by_bytes)),
+        ("collctype", text(by_bytes)),
+        ("colliculocale", text(locale)),
+        ("collversion", text(version)),
+    ])
 }
 
 /// Returns the OID of a type's collation as the catalogs show it, or 0 if the type is not collatable.

@@ -30,9 +30,11 @@ pub(crate) const ALL: &[SystemView] = &[
         STANDARD,
         "constraint_table_usage",
         "SELECT current_database() AS table_catalog, nr.nspname AS table_schema, r.relname AS table_name, current_database() AS \
-         constraint_catalog, nc.nspname AS constraint_schema, c.conname AS constraint_name FROM pg_constraint c JOIN pg_namespace \
-         nc ON nc.oid = c.connamespace JOIN pg_class r ON r.oid = CASE WHEN c.contype = 'f' THEN c.confrelid ELSE c.conrelid END \
-         JOIN pg_namespace nr ON nr.oid = r.relnamespace WHERE c.contype IN ('f', 'p', 'u') AND pg_has_role(r.relowner, 'USAGE')",
+         constraint_catalog, nc.nspname AS constraint_schema, c.conname AS constraint_name \
+         FROM (SELECT conname, connamespace, conrelid FROM pg_constraint WHERE contype IN ('p', 'u') \
+         UNION ALL SELECT conname, connamespace, confrelid FROM pg_constraint WHERE contype = 'f') \
+         AS c(conname, connamespace, relid) JOIN pg_namespace nc ON nc.oid = c.connamespace JOIN pg_class r ON r.oid = c.relid \
+         JOIN pg_namespace nr ON nr.oid = r.relnamespace WHERE pg_has_role(r.relowner, 'USAGE')",
     ),
     (
         13_433,

@@ -188,10 +188,10 @@ pub(crate) const ALL: &[SystemView] = &[
          a.attname AS column_name, p.n::int4 AS ordinal_position, \
          (CASE WHEN c.contype = 'f' THEN array_position(x.indkey, c.confkey[p.n]) + 1 END)::int4 \
          AS position_in_unique_constraint \
-         FROM pg_constraint c JOIN generate_series(1, 32) AS p(n) ON p.n <= cardinality(c.conkey) \
+         FROM pg_constraint c CROSS JOIN LATERAL unnest(c.conkey) WITH ORDINALITY AS p(attnum, n) \
          JOIN pg_class r ON r.oid = c.conrelid JOIN pg_namespace nr ON nr.oid = r.relnamespace \
          JOIN pg_namespace nc ON nc.oid = c.connamespace \
-         JOIN pg_attribute a ON a.attrelid = c.conrelid AND a.attnum = c.conkey[p.n] \
+         JOIN pg_attribute a ON a.attrelid = c.conrelid AND a.attnum = p.attnum \
          LEFT JOIN pg_index x ON x.indexrelid = c.conindid WHERE c.contype IN ('f', 'p', 'u')",
     ),
     (
@@ -201,13 +201,11 @@ pub(crate) const ALL: &[SystemView] = &[
         "SELECT current_database() AS table_catalog, nr.nspname AS table_schema, r.relname AS table_name, \
          a.attname AS column_name, current_database() AS constraint_catalog, nc.nspname AS constraint_schema, \
          c.conname AS constraint_name \
-         FROM pg_constraint c JOIN generate_series(1, 32) AS p(n) \
-         ON p.n <= cardinality(CASE WHEN c.contype = 'f' THEN c.confkey ELSE c.conkey END) \
-         JOIN pg_class r ON r.oid = CASE WHEN c.contype = 'f' THEN c.confrelid ELSE c.conrelid END \
+         FROM (SELECT conname, connamespace, conrelid, unnest(conkey) FROM pg_constraint WHERE contype IN ('c', 'p', 'u') \
+         UNION ALL SELECT conname, connamespace, confrelid, unnest(confkey) FROM pg_constraint WHERE contype = 'f') \
+         AS c(conname, connamespace, relid, attnum) JOIN pg_class r ON r.oid = c.relid \
          JOIN pg_namespace nr ON nr.oid = r.relnamespace JOIN pg_namespace nc ON nc.oid = c.connamespace \
-         JOIN pg_attribute a ON a.attrelid = r.oid \
-         AND a.attnum = CASE WHEN c.contype = 'f' THEN c.confkey[p.n] ELSE c.conkey[p.n] END \
-         WHERE c.contype IN ('f', 'p', 'u')",
+         JOIN pg_attribute a ON a.attrelid = r.oid AND a.attnum = c.attnum",
     ),
     (
         13_270,

@@ -1,35 +1,191 @@
-//! Errors and notices about dependent objects in DROP, with and without CASCADE.
+//! Drops objects together with their dependents: locks what the dependency graph finds, and reports what needs CASCADE.
 
+use std::collections::HashSet;
+
+use sextant_catalog::{CatalogSnapshot, Deletion, NameResolver, ObjectId, Relation};
 use sextant_query::Notice;
-use sextant_values::{SqlError, sqlstate};
+use sextant_tables::txn::TableLock;
+use sextant_values::{SqlError, SqlResult, sqlstate};
+use sextant_volume::BoxFuture;
 
 use super::Ddl;
 
-/// Returns error 2BP01: `what` cannot be dropped. Each of `lines` describes one dependency.
-pub(super) fn dependent_objects_error(what: &str, lines: impl IntoIterator<Item = String>) -> SqlError {
-    let message = format!("cannot drop {what} because other objects depend on it");
-    SqlError::new(sqlstate::DEPENDENT_OBJECTS, message)
-        .detail(lines.into_iter().collect::<Vec<_>>().join("\n"))
-        .hint("Use DROP ... CASCADE to drop the dependent objects too.")
+/// The maximum number of dependent objects that one message lists.
+const REPORTED_MAX: usize = 100;
+
+/// What a DROP does with the objects that depend on the named ones.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum DropBehavior {
+    /// Fails with 2BP01.
+    Restrict,
+    /// Drops them, and lists them in a notice.
+    Cascade,
+    /// Drops them without a notice.
+    Quiet,
 }
 
-/// Extracts the object descriptions from a "drop cascades to" notice.
-pub(super) fn cascaded_objects(notice: Notice) -> Vec<String> {
-    let lines = notice.fields.detail.as_deref().unwrap_or(&notice.fields.message);
-    lines.lines().filter_map(|line| line.strip_prefix("drop cascades to ")).map(str::to_owned).collect()
+impl DropBehavior {
+    pub(crate) fn of(cascade: bool) -> DropBehavior {
+        if cascade { DropBehavior::Cascade } else { DropBehavior::Restrict }
+    }
+}
+
+/// Returns the OID whose lock keeps an object from gaining dependents. A part of a relation has no lock of its own.
+fn own_lock(catalog: &CatalogSnapshot, object: ObjectId) -> Option<u32> {
+    match object {
+        ObjectId::Relation(oid) if matches!(catalog.relation(oid), Some(Relation::Index(_))) => None,
+        ObjectId::Relation(_) | ObjectId::Column(..) | ObjectId::Schema(_) | ObjectId::Extension(_) => {
+            Some(object.base_oid())
+        }
+        // The members of extensions are built in, and are covered by the lock on their extension.
+        ObjectId::Type(_)
+        | ObjectId::Routine(_)
+        | ObjectId::Operator(_)
+        | ObjectId::Cast(_)
+        | ObjectId::Collation(_) => {
+            Some(object.base_oid()).filter(|oid| *oid >= sextant_catalog::FIRST_USER_OID)
+        }
+        _ => None,
+    }
+}
+
+/// Returns the relation or domain that changes when the object is removed, and the lock that the change needs.
+fn owner_lock(catalog: &CatalogSnapshot, object: ObjectId) -> Option<(u32, TableLock)> {
+    let owner = match object {
+        ObjectId::Statistics(table, _) => return Some((table, TableLock::ShareUpdateExclusive)),
+        ObjectId::Relation(oid) => match catalog.relation(oid)? {
+            Relation::Index(index) => index.table,
+            Relation::Table(table) => table.partition_of.as_ref()?.parent,
+            Relation::Sequence(_) | Relation::View(_) => return None,
+        },
+        ObjectId::Default(..)
+        | ObjectId::Constraint(..)
+        | ObjectId::Trigger(..)
+        | ObjectId::Policy(..)
+        | ObjectId::Rule(..) => object.base_oid(),
+        _ => return None,
+    };
+    Some((owner, TableLock::AccessExclusive))
+}
+
+/// Lists the objects that need CASCADE, one line each. Returns the text and the number of objects.
+fn list_cascaded(deletion: &Deletion, line: impl Fn(ObjectId, ObjectId) -> String) -> (String, usize) {
+    let count = deletion.cascaded().count();
+    let mut lines: Vec<String> =
+        deletion.cascaded().take(REPORTED_MAX).map(|(object, on)| line(object, on)).collect();
+    match count - lines.len() {
+        0 => {}
+        1 => lines.push("and 1 other object".to_owned()),
+        more => lines.push(format!("and {more} other objects")),
+    }
+    (lines.join("\n"), count)
 }
 
 impl Ddl<'_> {
-    /// Emits the "drop cascades to" notice for `objects`.
-    pub(super) fn note_cascade(&mut self, objects: &[String]) {
-        match objects {
-            [] => {}
-            [one] => self.notices.push(Notice::new(format!("drop cascades to {one}"))),
-            several => {
-                let mut notice = Notice::new(format!("drop cascades to {} other objects", several.len()));
-                let lines: Vec<String> =
-                    several.iter().map(|one| format!("drop cascades to {one}")).collect();
-                notice.fields = notice.fields.detail(lines.join("\n"));
+    /// Drops objects that the caller has resolved and may drop, and everything that depends on them.
+    pub(crate) fn drop_objects<'s>(
+        &'s mut self,
+        named: &'s [ObjectId],
+        behavior: DropBehavior,
+    ) -> BoxFuture<'s, SqlResult<()>> {
+        // The future is boxed because removing a composite type's field drops the columns of typed tables.
+        Box::pin(async move {
+            let deletion = self.lock_deletion(named, behavior).await?;
+            if behavior == DropBehavior::Cascade {
+                self.note_cascade(&deletion);
+            }
+            self.remove_all(&deletion).await
+        })
+    }
+
+    /// Drops what depends on an object that the caller removes itself.
+    pub(crate) async fn drop_dependents(
+        &mut self,
+        object: ObjectId,
+        behavior: DropBehavior,
+    ) -> SqlResult<()> {
+        let mut deletion = self.lock_deletion(&[object], behavior).await?;
+        self.note_cascade(&deletion);
+        deletion.keep(object);
+        self.remove_all(&deletion).await
+    }
+
+    /// Finds and locks everything that is dropped with the named objects. The search is repeated until it has run on a catalog
+    /// that was read with all its locks held, because an object can gain dependents until it is locked.
+    async fn lock_deletion(&mut self, named: &[ObjectId], behavior: DropBehavior) -> SqlResult<Deletion> {
+        let mut locked: HashSet<(u32, bool)> = HashSet::new();
+        loop {
+            let (catalog, held) = (self.view(), locked.len());
+            let deletion = catalog.plan_deletion(named, &self.names(&catalog))?;
+            let is_refused = behavior == DropBehavior::Restrict && deletion.cascaded().next().is_some();
+            // In this order, a relation is locked before the objects that depend on it, as queries do.
+            for object in deletion.objects().rev() {
+                // A statement that will be refused does not wait for the users of a table that it would only have altered.
+                let owner = owner_lock(&catalog, object).filter(|_| !is_refused);
+                let own = own_lock(&catalog, object).map(|oid| (oid, TableLock::AccessExclusive));
+                // A trigger also fires on the partitions of its table.
+                let partitions = match object {
+                    ObjectId::Trigger(table, _) if owner.is_some() && catalog.is_partitioned(table) => {
+                        catalog.table_and_descendants(table)
+                    }
+                    _ => Vec::new(),
+                };
+                let partitions = partitions.into_iter().map(|oid| (oid, TableLock::AccessExclusive));
+                for (oid, lock) in owner.into_iter().chain(partitions).chain(own) {
+                    if locked.insert((oid, lock == TableLock::AccessExclusive)) {
+                        self.lock_oid(oid, lock).await?;
+                    }
+                }
+            }
+            if locked.len() == held || self.view().version == catalog.version {
+                return if is_refused { Err(self.dependents_error(named, &deletion)) } else { Ok(deletion) };
+            }
+        }
+    }
+
+    /// Fails as DROP ... RESTRICT of the object would, but neither locks nor drops anything.
+    pub(super) fn check_droppable(&mut self, object: ObjectId) -> SqlResult<()> {
+        let catalog = self.view();
+        let deletion = catalog.plan_deletion(&[object], &self.names(&catalog))?;
+        let is_refused = deletion.cascaded().next().is_some();
+        if is_refused { Err(self.dependents_error(&[object], &deletion)) } else { Ok(()) }
+    }
+
+    fn names<'c>(&'c self, catalog: &'c CatalogSnapshot) -> NameResolver<'c> {
+        NameResolver::new(Some(catalog), &self.ctx.session().search_path)
+    }
+
+    /// Describes an object for a message, as in `column a of table t`.
+    pub(crate) fn describe(&self, catalog: &CatalogSnapshot, object: ObjectId) -> String {
+        catalog
+            .describe_object(object, &self.names(catalog))
+            .unwrap_or_else(|| format!("object {}", object.key().1))
+    }
+
+    fn dependents_error(&mut self, named: &[ObjectId], deletion: &Deletion) -> SqlError {
+        let catalog = self.view();
+        let describe = |object| self.describe(&catalog, object);
+        let message = match named {
+            [one] => format!("cannot drop {} because other objects depend on it", describe(*one)),
+            _ => "cannot drop desired object(s) because other objects depend on them".to_owned(),
+        };
+        let (detail, _) =
+            list_cascaded(deletion, |object, on| format!("{} depends on {}", describe(object), describe(on)));
+        SqlError::new(sqlstate::DEPENDENT_OBJECTS, message)
+            .detail(detail)
+            .hint("Use DROP ... CASCADE to drop the dependent objects too.")
+    }
+
+    fn note_cascade(&mut self, deletion: &Deletion) {
+        let catalog = self.view();
+        match list_cascaded(deletion, |object, _| {
+            format!("drop cascades to {}", self.describe(&catalog, object))
+        }) {
+            (_, 0) => {}
+            (line, 1) => self.notices.push(Notice::new(line)),
+            (lines, count) => {
+                let mut notice = Notice::new(format!("drop cascades to {count} other objects"));
+                notice.fields = notice.fields.detail(lines);
                 self.notices.push(notice);
             }
         }

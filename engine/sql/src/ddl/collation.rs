@@ -1,16 +1,11 @@
 //! CREATE, ALTER and DROP COLLATION, and the COLLATE clause of a column.
 
-use std::sync::Arc;
-
 use sextant_catalog::identifiers::display_name;
-use sextant_catalog::stored_expr::references_collation;
 use sextant_catalog::{
-    CatalogSnapshot, CollationInfo, ColumnInfo, FIRST_USER_OID, ObjectAddress, Relation, TypeInfo, TypeKind,
-    icu_locale_for_libc, is_byte_order_locale, undefined_collation,
+    CollationInfo, FIRST_USER_OID, ObjectAddress, icu_locale_for_libc, is_byte_order_locale,
+    undefined_collation,
 };
-use sextant_parser::ast::{
-    CreateCollation, DefinitionOption, Drop, ObjectName, ObjectReference, SourcePosition,
-};
+use sextant_parser::ast::{CreateCollation, DefinitionOption, ObjectName, SourcePosition};
 use sextant_query::Notice;
 use sextant_query::bind::{char_position, find_collation};
 use sextant_query::parse::boolean_option;
@@ -19,8 +14,6 @@ use sextant_values::collation::{DEFAULT_COLLATION, ICU_VERSION, known};
 use sextant_values::{Collation, SqlError, SqlResult, SqlType, TextOrder, sqlstate};
 
 use super::Ddl;
-use super::cascade::dependent_objects_error;
-use super::types::drop::{TableDependent, table_dependents};
 
 /// The parsed options of CREATE COLLATION.
 #[derive(Default)]
@@ -142,7 +135,7 @@ impl Ddl<'_> {
         if let Some(known) = known::by_oid(found.oid) {
             return Ok((known.locale.map(str::to_owned), true, None));
         }
-        let made = view.collations().find(|made| made.oid == found.oid);
+        let made = view.user_collation(found.oid);
         let made = made.ok_or_else(|| undefined_collation(&display_name(from)))?;
         Ok((made.locale, made.deterministic, made.version))
     }
@@ -163,7 +156,7 @@ impl Ddl<'_> {
             );
             return Err(SqlError::new(sqlstate::DEPENDENT_OBJECTS, message));
         }
-        Ok(view.collations().find(|made| made.oid == found.oid))
+        Ok(view.user_collation(found.oid))
     }
 
     fn require_collation(&mut self, name: &ObjectName) -> SqlResult<CollationInfo> {
@@ -210,49 +203,6 @@ impl Ddl<'_> {
                 Ok(())
             }
         }
-    }
-
-    pub(super) async fn drop_collations(&mut self, drop: &Drop) -> SqlResult<&'static str> {
-        for object in &drop.objects {
-            let ObjectReference::Name(name) = object else { continue };
-            match self.own_collation(name)? {
-                Some(collation) => self.drop_collation(&collation, drop.cascade).await?,
-                None => self.skip_or_fail(undefined_collation(&display_name(name)), drop.if_exists)?,
-            }
-        }
-        Ok("DROP COLLATION")
-    }
-
-    /// Drops a collation. Dependent objects are dropped with `cascade`, and cause error 2BP01 without it.
-    pub(super) async fn drop_collation(&mut self, made: &CollationInfo, cascade: bool) -> SqlResult<()> {
-        // A transaction that creates a dependency on the collation holds a lock on it until the dependency is visible.
-        self.lock_oid(made.oid, TableLock::AccessExclusive).await?;
-        let view = self.view();
-        let what = format!("collation {}", made.name);
-        let types = types_using_collation(&view, made.oid);
-        let needs = collation_dependents(&view, made.oid);
-        let of_types =
-            types.iter().map(|info| format!("type {}", TypeInfo::format_name(&info.schema, &info.name)));
-        let depend: Vec<String> =
-            of_types.chain(needs.iter().map(|(table, need)| need.shown(table))).collect();
-        if !depend.is_empty() {
-            if !cascade {
-                let lines = depend.iter().map(|one| format!("{one} depends on {what}"));
-                return Err(dependent_objects_error(&what, lines));
-            }
-            self.note_cascade(&depend);
-        }
-        self.drop_dependent_views(made.oid, None, &what, &[], cascade).await?;
-        for (table, need) in needs {
-            self.drop_table_dependent(table.oid, &need).await?;
-        }
-        for info in types {
-            // An earlier cascade may already have dropped this type.
-            if let Some(info) = self.view().type_info(info.oid).cloned() {
-                self.drop_type(&info, true).await?;
-            }
-        }
-        self.db.catalog.drop_collation(self.txn, made).await
     }
 
     /// Returns `ty` with the collation of the column's COLLATE clause, or else the database's collation.
@@ -305,40 +255,4 @@ pub(super) fn collation_name_from_oid(oid: u32) -> ObjectName {
 pub(super) fn operator_class_collation(class: Option<&ObjectName>) -> Option<Collation> {
     let is_of_patterns = class.is_some_and(|class| class.name().ends_with("_pattern_ops"));
     is_of_patterns.then_some(Collation { order: TextOrder::BYTES, ..Collation::C })
-}
-
-/// Returns the user-defined types that use a collation, newest first.
-fn types_using_collation(view: &CatalogSnapshot, oid: u32) -> Vec<Arc<TypeInfo>> {
-    let has = |column: &ColumnInfo| column.ty.collation.oid == oid;
-    let uses = |info: &&Arc<TypeInfo>| match &info.kind {
-        TypeKind::Domain(domain) => {
-            domain.base.collation.oid == oid
-                || domain.expression_texts().any(|text| references_collation(text, oid))
-        }
-        TypeKind::Composite(fields) => fields.iter().any(has),
-        TypeKind::Enum(_) => false,
-    };
-    let mut types: Vec<Arc<TypeInfo>> = view.types().filter(uses).cloned().collect();
-    types.sort_by_key(|info| std::cmp::Reverse(info.oid));
-    types
-}
-
-/// Returns the parts of tables that depend on a collation, except columns that get the collation from their domain.
-fn collation_dependents(
-    view: &CatalogSnapshot,
-    oid: u32,
-) -> Vec<(Arc<sextant_catalog::TableInfo>, TableDependent)> {
-    let of_type =
-        |column: &ColumnInfo| column.domain().is_some_and(|domain| domain.base.collation.oid == oid);
-    let has = |column: &ColumnInfo| column.ty.collation.oid == oid && !of_type(column);
-    let mut found = table_dependents(view, &|text| references_collation(text, oid), &has);
-    for relation in view.relations() {
-        if let Relation::Table(table) = relation {
-            let own = table.indexes.iter().filter(|index| {
-                index.columns.iter().any(|part| part.recollated && part.ty.collation.oid == oid)
-            });
-            found.extend(own.map(|index| (table.clone(), TableDependent::Index(index.oid))));
-        }
-    }
-    found
 }

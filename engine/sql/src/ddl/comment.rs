@@ -1,6 +1,6 @@
 //! The COMMENT ON statement.
 
-use sextant_catalog::{Extension, ObjectAddress, Relation};
+use sextant_catalog::{ObjectAddress, Relation};
 use sextant_parser::ast::{Comment, ObjectKind, ObjectName, ObjectReference};
 use sextant_query::Notice;
 use sextant_query::bind::{find_collation, find_type, undefined_table, undefined_type};
@@ -69,6 +69,8 @@ impl Ddl<'_> {
         }
         // An empty string removes the comment.
         let text = comment.text.as_deref().filter(|text| !text.is_empty());
+        // The entry of an extension also records that it is installed.
+        let text = text.or(matches!(on, ObjectAddress::Extension(..)).then_some(""));
         self.db.catalog.set_comment(self.txn, on, text).await
     }
 
@@ -83,12 +85,8 @@ impl Ddl<'_> {
             }
             ObjectKind::Database => self.database_named(name.name()).map(ObjectAddress::Database),
             ObjectKind::Extension => {
-                let made = Extension::by_name(name.name())
-                    .and_then(|of| self.view().installed_extension_address(of));
-                made.ok_or_else(|| {
-                    let message = format!("extension \"{}\" does not exist", name.name());
-                    SqlError::new(sqlstate::UNDEFINED_OBJECT, message)
-                })
+                let (extension, schema) = self.installed_extension(name.name())?;
+                Ok(ObjectAddress::Extension(extension.oid, schema))
             }
             ObjectKind::Collation => {
                 let found = find_collation(&self.view(), self.ctx, name)?;

@@ -1,99 +1,196 @@
-//! The DROP statement: dispatch by object kind, and dropping of relations and schemas.
+//! The DROP statement: resolves the names, checks ownership, and drops all named objects at once.
 
 use std::sync::Arc;
 
 use sextant_catalog::{
-    CatalogSnapshot, DependencyTarget, IndexInfo, ObjectAddress, PG_CATALOG, Relation, SequenceInfo,
-    TableInfo, identifiers, quote_if_needed,
+    DependencyTarget, IndexInfo, ObjectAddress, ObjectId, Relation, TableInfo, identifiers,
 };
-use sextant_parser::ast::{Drop, ObjectKind, ObjectName, ObjectReference, SourcePosition};
-use sextant_query::bind::find_relation;
+use sextant_parser::ast::{Drop, ObjectKind, ObjectName, ObjectReference, TypeName};
+use sextant_query::bind::undefined_type;
 use sextant_tables::txn::TableLock;
+use sextant_values::types::ARRAY_TYPE_OID_OFFSET;
 use sextant_values::{SqlError, SqlResult, sqlstate};
 
-use super::cascade::{cascaded_objects, dependent_objects_error};
+use super::cascade::DropBehavior;
+use super::missing::drop_tag;
 use super::view::refuse_system_view;
-use super::{Ddl, refuse_pending, refuse_system};
+use super::{Ddl, refuse_system, undefined_schema};
+
+/// The object that a name in DROP refers to, or the "does not exist" error, which IF EXISTS turns into a notice.
+pub(crate) type DropTarget = Result<ObjectId, SqlError>;
 
 impl Ddl<'_> {
     /// Executes DROP and returns the command tag.
     pub(super) async fn drop(&mut self, drop: &Drop) -> SqlResult<&'static str> {
-        let (tag, word, code) = match drop.kind {
-            ObjectKind::Table => ("DROP TABLE", "table", sqlstate::UNDEFINED_TABLE),
-            ObjectKind::Index => ("DROP INDEX", "index", sqlstate::UNDEFINED_OBJECT),
-            ObjectKind::View => ("DROP VIEW", "view", sqlstate::UNDEFINED_TABLE),
-            ObjectKind::MaterializedView => {
-                ("DROP MATERIALIZED VIEW", "materialized view", sqlstate::UNDEFINED_TABLE)
-            }
-            ObjectKind::Sequence => ("DROP SEQUENCE", "sequence", sqlstate::UNDEFINED_TABLE),
-            ObjectKind::Schema => ("DROP SCHEMA", "schema", sqlstate::INVALID_SCHEMA),
-            ObjectKind::Type => return self.drop_types(drop).await.map(|()| "DROP TYPE"),
-            ObjectKind::Domain => return self.drop_types(drop).await.map(|()| "DROP DOMAIN"),
-            ObjectKind::Function | ObjectKind::Procedure | ObjectKind::Aggregate | ObjectKind::Routine => {
-                return self.drop_routines(drop).await;
-            }
-            ObjectKind::Operator => return self.drop_operators(drop).await,
-            ObjectKind::Cast => return self.drop_casts(drop).await,
-            ObjectKind::Trigger => return self.drop_triggers(drop).await,
-            ObjectKind::EventTrigger => return self.drop_event_triggers(drop).await,
-            ObjectKind::Rule => return self.drop_rules(drop).await,
-            ObjectKind::Policy => return self.drop_policies(drop).await,
-            ObjectKind::Statistics => return self.drop_statistics(drop).await,
-            ObjectKind::Extension => return self.drop_extensions(drop).await,
-            ObjectKind::Collation => return self.drop_collations(drop).await,
-            _ => return self.drop_missing(drop),
-        };
-        let names: Vec<&ObjectName> = drop
-            .objects
-            .iter()
-            .filter_map(|object| match object {
-                ObjectReference::Name(name) => Some(name),
-                _ => None,
-            })
-            .collect();
-        // Relations that are dropped together may reference each other.
-        let mut along = Vec::new();
-        for name in names.iter().filter(|_| drop.kind != ObjectKind::Schema) {
-            along.extend(self.find(name)?.map(|relation| relation.oid()));
-        }
-        let (view, named) = (self.view(), along.len());
-        let mut next = 0;
-        while let Some(oid) = along.get(next).copied().filter(|_| drop.kind == ObjectKind::Table) {
-            let parts = view.partition_children(oid).into_iter().filter(|part| !along.contains(part));
-            let parts: Vec<u32> = parts.collect();
-            along.extend(parts);
-            next += 1;
-        }
-        for name in names {
-            let known = find_relation(&view, self.ctx, name.schema(), name.name())?;
-            let known = known.filter(|found| along[..named].contains(&found.oid()));
-            let dropped = match drop.kind {
-                ObjectKind::Schema => {
-                    let schema = self.view().namespace(name.name());
-                    schema.map_or(Ok(()), |schema| self.must_own(ObjectAddress::Schema(schema)))?;
-                    self.drop_schema(name.name(), drop.cascade).await?
+        let mut named = Vec::with_capacity(drop.objects.len());
+        for object in &drop.objects {
+            match self.drop_target(drop, object).await? {
+                Ok(found) => named.push(found),
+                Err(missing) if matches!(object, ObjectReference::On { .. }) => {
+                    self.skip_missing_on(missing, drop.if_exists)?
                 }
-                kind => self.drop_relation(kind, name, &along, drop.cascade).await?,
-            };
-            // The relation may already have been dropped together with its table.
-            if !dropped && known.is_none() {
-                self.report_missing(word, code, name, drop.if_exists)?;
+                Err(missing) => self.skip_or_fail(missing, drop.if_exists)?,
             }
         }
-        Ok(tag)
+        if drop.kind == ObjectKind::Index {
+            self.refuse_shared_partition_indexes(&named)?;
+            // Equal indexes of a partitioned table can share an index of a partition, which then goes with the last of them.
+            let catalog = self.view();
+            let is_parent = |index: &ObjectId| {
+                catalog.is_partitioned(index.base_oid())
+                    && catalog.partition_parent(index.base_oid()).is_none()
+            };
+            for parent in named.iter().copied().filter(is_parent) {
+                self.drop_objects(&[parent], DropBehavior::of(drop.cascade)).await?;
+            }
+            let catalog = self.view();
+            named.retain(|index| catalog.relation(index.base_oid()).is_some());
+        }
+        self.drop_objects(&named, DropBehavior::of(drop.cascade)).await?;
+        Ok(drop_tag(drop.kind))
     }
 
-    /// Reports that an object does not exist: as a notice with IF EXISTS, otherwise as an error.
-    fn report_missing(
-        &mut self,
-        word: &str,
-        code: &'static str,
-        name: &ObjectName,
-        if_exists: bool,
-    ) -> SqlResult<()> {
-        let shown = identifiers::display_name(name);
-        let message = format!("{word} \"{shown}\" does not exist");
-        self.skip_or_fail(SqlError::new(code, message), if_exists)
+    /// Resolves one name of a DROP statement, and checks that the current role may drop the object.
+    async fn drop_target(&mut self, drop: &Drop, object: &ObjectReference) -> SqlResult<DropTarget> {
+        use ObjectKind as K;
+        use ObjectReference as R;
+        let kind = drop.kind;
+        // The strongest lock is taken first, because upgrading a lock can deadlock.
+        if let R::On { relation, .. } = object
+            && let Some(found) = self.find(relation)?
+            && self.must_own(ObjectAddress::Relation(found.oid(), 0)).is_ok()
+        {
+            self.lock_oid(found.oid(), TableLock::AccessExclusive).await?;
+        }
+        match (kind, object) {
+            (K::Table | K::Index | K::View | K::MaterializedView | K::Sequence, R::Name(name)) => {
+                self.relation_to_drop(kind, name).await
+            }
+            (K::Schema, R::Name(name)) => self.schema_to_drop(name.name()).await,
+            (K::Type | K::Domain, R::Type(ty)) => self.type_to_drop(kind, ty).await,
+            (K::Function | K::Procedure | K::Aggregate | K::Routine, R::Function(signature)) => {
+                self.routine_to_drop(kind, signature)
+            }
+            (K::Operator, R::Operator(signature)) => self.operator_to_drop(signature),
+            (K::Cast, R::Cast(from, to)) => match self.find_cast(from, to)? {
+                Some(cast) => {
+                    self.must_own(ObjectAddress::Routine(cast.oid)).map(|()| Ok(ObjectId::Cast(cast.oid)))
+                }
+                None => self.missing(kind, object).map(Err),
+            },
+            (K::Trigger, R::On { name, relation }) => Ok(self
+                .trigger_on(name, relation)
+                .await
+                .map(|trigger| ObjectId::Trigger(trigger.relation, trigger.oid))),
+            (K::Rule, R::On { name, relation }) => {
+                Ok(self.rule_on(name, relation).await.map(|rule| ObjectId::of_routine(&rule)))
+            }
+            (K::Policy, R::On { name, relation }) => self.policy_to_drop(name, relation).await,
+            (K::EventTrigger, R::Name(name)) => match self.event_trigger(name.name()) {
+                Err(error) if error.sqlstate != sqlstate::UNDEFINED_OBJECT => Err(error),
+                found => Ok(found.map(|trigger| ObjectId::EventTrigger(trigger.oid))),
+            },
+            (K::Statistics, R::Name(name)) => match self.statistics_named(name)? {
+                Some(one) => {
+                    self.must_own(ObjectAddress::Relation(one.table.oid, 0))?;
+                    Ok(Ok(ObjectId::Statistics(one.table.oid, one.oid)))
+                }
+                None => self.missing(kind, object).map(Err),
+            },
+            (K::Collation, R::Name(name)) => match self.own_collation(name)? {
+                Some(collation) => Ok(Ok(ObjectId::Collation(collation.oid))),
+                None => self.missing(kind, object).map(Err),
+            },
+            (K::Extension, R::Name(name)) => self.extension_to_drop(name.name(), drop.cascade),
+            // No object of the remaining kinds can be created.
+            _ => self.missing(kind, object).map(Err),
+        }
+    }
+
+    async fn relation_to_drop(&mut self, kind: ObjectKind, name: &ObjectName) -> SqlResult<DropTarget> {
+        loop {
+            let Some(found) = self.find(name)? else { return Ok(Err(missing_relation(kind, name))) };
+            let locked = match (&found, kind) {
+                (Relation::Table(table), kind) if kind == stored_kind(table) => {
+                    refuse_system(table)?;
+                    table.oid
+                }
+                (Relation::Index(index), ObjectKind::Index) => {
+                    self.view().table(index.table).map_or(Ok(()), |table| refuse_system(table))?;
+                    index.table
+                }
+                (Relation::Sequence(sequence), ObjectKind::Sequence) => sequence.oid,
+                (Relation::View(view), ObjectKind::View) => {
+                    refuse_system_view(view)?;
+                    view.oid
+                }
+                (other, _) => return Err(wrong_kind(other, kind)),
+            };
+            let own = ObjectAddress::Relation(found.oid(), 0);
+            self.must_own_or_schema(own, found.name().0)?;
+            self.lock_parent_of(&found).await?;
+            self.lock_oid(locked, TableLock::AccessExclusive).await?;
+            // Look the relation up again now that the lock is held.
+            if self.find(name)?.is_some_and(|again| again.oid() == found.oid()) {
+                self.must_own_or_schema(own, found.name().0)?;
+                return Ok(Ok(ObjectId::Relation(found.oid())));
+            }
+        }
+    }
+
+    /// Locks the parent of a partition that is about to be dropped, and the parent's default partition. The parent is locked
+    /// before the partition, in the same order as queries use.
+    async fn lock_parent_of(&mut self, relation: &Relation) -> SqlResult<()> {
+        let Relation::Table(table) = relation else { return Ok(()) };
+        let Some(of) = &table.partition_of else { return Ok(()) };
+        self.lock_oid(of.parent, TableLock::AccessExclusive).await?;
+        self.lock_default_partition(of.parent).await.map(|_| ())
+    }
+
+    async fn schema_to_drop(&mut self, name: &str) -> SqlResult<DropTarget> {
+        let Some(oid) = self.view().namespace(name) else { return Ok(Err(undefined_schema(name))) };
+        self.must_own(ObjectAddress::Schema(oid))?;
+        self.lock_to_remove(DependencyTarget::Local(oid)).await?;
+        Ok(Ok(ObjectId::Schema(oid)))
+    }
+
+    async fn type_to_drop(&mut self, kind: ObjectKind, ty: &TypeName) -> SqlResult<DropTarget> {
+        let Some(info) = self.lock_type(&ty.name, TableLock::AccessExclusive).await? else {
+            return Ok(Err(undefined_type(ty.name.schema(), ty.name.name())));
+        };
+        if kind == ObjectKind::Domain && info.domain().is_none() {
+            let message = format!("\"{}\" is not a domain", info.name);
+            return Err(
+                SqlError::new(sqlstate::WRONG_OBJECT_TYPE, message).hint("Use DROP TYPE to remove a type.")
+            );
+        }
+        self.must_own_or_schema(ObjectAddress::Type(info.oid), info.namespace)?;
+        Ok(Ok(ObjectId::Type(if ty.array_bounds.is_empty() {
+            info.oid
+        } else {
+            info.oid + ARRAY_TYPE_OID_OFFSET
+        })))
+    }
+
+    /// Rejects dropping a partition's index without the parent's index that needs it. The dependency graph does not cover this
+    /// if the parent has several indexes with the same definition, which share one index of the partition.
+    fn refuse_shared_partition_indexes(&mut self, named: &[ObjectId]) -> SqlResult<()> {
+        let catalog = self.view();
+        for object in named {
+            if let Some(Relation::Index(index)) = catalog.relation(object.base_oid())
+                && let Some(above) =
+                    catalog.dependent_parent_index(index).map(|above| ObjectId::Relation(above.oid))
+                && !named.contains(&above)
+            {
+                let (own, above) = (self.describe(&catalog, *object), self.describe(&catalog, above));
+                return Err(SqlError::new(
+                    sqlstate::DEPENDENT_OBJECTS,
+                    format!("cannot drop {own} because {above} requires it"),
+                )
+                .hint(format!("You can drop {above} instead.")));
+            }
+        }
+        Ok(())
     }
 
     /// Resolves the index for DROP INDEX CONCURRENTLY and locks its table against other DDL. Returns `None` if the index is
@@ -108,13 +205,13 @@ impl Ddl<'_> {
                 Some(Relation::Index(index)) => index,
                 Some(other) => return Err(wrong_kind(&other, ObjectKind::Index)),
                 None => {
-                    self.report_missing("index", sqlstate::UNDEFINED_OBJECT, name, if_exists)?;
-                    return Ok(None);
+                    return self
+                        .skip_or_fail(missing_relation(ObjectKind::Index, name), if_exists)
+                        .map(|()| None);
                 }
             };
             self.must_own_or_schema(ObjectAddress::Relation(index.oid, 0), index.namespace)?;
-            let lock = TableLock::ShareUpdateExclusive;
-            self.lock_oid(index.table, lock).await?;
+            self.lock_oid(index.table, TableLock::ShareUpdateExclusive).await?;
             // Look the index up again now that the lock is held.
             match self.find(name)? {
                 Some(Relation::Index(again)) if again.oid == index.oid => {
@@ -123,269 +220,22 @@ impl Ddl<'_> {
                             format!("cannot drop partitioned index \"{}\" concurrently", again.name);
                         return Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message));
                     }
-                    self.check_index_droppable(&again, &[], false).await?;
-                    let table = self.view().table(again.table).cloned();
-                    return Ok(table.map(|table| (table, again)));
+                    let Some(table) = self.view().table(again.table).cloned() else { return Ok(None) };
+                    refuse_system(&table)?;
+                    self.refuse_shared_partition_indexes(&[ObjectId::Relation(again.oid)])?;
+                    self.check_droppable(ObjectId::Relation(again.oid))?;
+                    return Ok(Some((table, again)));
                 }
                 _ => {}
             }
         }
-    }
-
-    /// Checks that nothing depends on the index. With `cascade`, drops the foreign keys that do.
-    async fn check_index_droppable(
-        &mut self,
-        index: &IndexInfo,
-        along: &[u32],
-        cascade: bool,
-    ) -> SqlResult<()> {
-        if let Some(above) = self.view().dependent_parent_index(index) {
-            let message =
-                format!("cannot drop index {} because index {} requires it", index.name, above.name);
-            let hint = format!("You can drop index {} instead.", above.name);
-            return Err(SqlError::new(sqlstate::DEPENDENT_OBJECTS, message).hint(hint));
-        }
-        if index.constraint {
-            return Err(needed_by_constraint(&index.name, &self.table_name(index.table)));
-        }
-        if let Some(table) = self.view().table(index.table) {
-            refuse_system(table)?;
-        }
-        let what = format!("index {}", index.name);
-        let concerned = (what.as_str(), what.as_str());
-        self.drop_referencing_keys(index.table, Some(index.oid), along, concerned, cascade).await
-    }
-
-    /// Drops a relation. Returns false if it does not exist.
-    pub(super) async fn drop_relation(
-        &mut self,
-        kind: ObjectKind,
-        name: &ObjectName,
-        along: &[u32],
-        cascade: bool,
-    ) -> SqlResult<bool> {
-        loop {
-            let Some(found) = self.find(name)? else { return Ok(false) };
-            let locked = match (&found, kind) {
-                (Relation::Table(table), kind) if kind == stored_kind(table) => {
-                    refuse_system(table)?;
-                    table.oid
-                }
-                (Relation::Index(index), ObjectKind::Index) => index.table,
-                (Relation::Sequence(sequence), ObjectKind::Sequence) => sequence.oid,
-                (Relation::View(view), ObjectKind::View) => {
-                    refuse_system_view(view)?;
-                    view.oid
-                }
-                (other, _) => return Err(wrong_kind(other, kind)),
-            };
-            let own = ObjectAddress::Relation(found.oid(), 0);
-            self.must_own_or_schema(own, found.name().0)?;
-            self.lock_parent_of(&found).await?;
-            self.lock_oid(locked, TableLock::AccessExclusive).await?;
-            self.must_own_or_schema(own, found.name().0)?;
-            // Look the relation up again now that the lock is held.
-            match self.find(name)? {
-                Some(Relation::Table(table)) if table.oid == found.oid() => {
-                    refuse_pending("DROP TABLE", &table, self.txn)?;
-                    let what = format!("{} {}", table.kind_name(), table.name);
-                    self.drop_dependent_views(table.oid, None, &what, along, cascade).await?;
-                    self.drop_referencing_keys(table.oid, None, along, (&what, &what), cascade).await?;
-                    self.drop_partitions(table.oid, along, cascade).await?;
-                    self.drop_child_tables(&table, &what, along, cascade).await?;
-                    self.db.catalog.drop_table(self.txn, &table).await?;
-                }
-                Some(Relation::Index(index)) if index.oid == found.oid() => {
-                    self.check_index_droppable(&index, along, cascade).await?;
-                    let Some(table) = self.view().table(index.table).cloned() else { return Ok(false) };
-                    self.drop_index_recursively(&table, &index, cascade).await?;
-                }
-                Some(Relation::Sequence(sequence)) if sequence.oid == found.oid() => {
-                    let what = format!("sequence {}", sequence.name);
-                    self.drop_dependent_defaults(&sequence, &what, along, cascade).await?;
-                    self.drop_dependent_views(sequence.oid, None, &what, along, cascade).await?;
-                    self.db.catalog.drop_sequence(self.txn, &sequence).await?;
-                }
-                Some(Relation::View(view)) if view.oid == found.oid() => {
-                    let what = format!("view {}", view.name);
-                    self.drop_dependent_views(view.oid, None, &what, along, cascade).await?;
-                    self.db.catalog.drop_view(self.txn, view.oid).await?;
-                }
-                _ => continue,
-            }
-            return Ok(true);
-        }
-    }
-
-    /// Locks the parent of a partition that is about to be dropped, and the parent's default partition. The parent is locked
-    /// before the partition, in the same order as queries use.
-    async fn lock_parent_of(&mut self, relation: &Relation) -> SqlResult<()> {
-        let Relation::Table(table) = relation else { return Ok(()) };
-        let Some(of) = &table.partition_of else { return Ok(()) };
-        self.lock_oid(of.parent, TableLock::AccessExclusive).await?;
-        self.lock_default_partition(of.parent).await.map(|_| ())
-    }
-
-    /// Drops the relations of a schema, and the foreign keys in other schemas that reference them.
-    async fn drop_objects(&mut self, objects: Vec<(Relation, String)>) -> SqlResult<()> {
-        let along: Vec<u32> = objects.iter().map(|(relation, _)| relation.oid()).collect();
-        let mut told: Vec<String> = objects.iter().map(|(_, one)| one.clone()).collect();
-        for (relation, shown) in &objects {
-            let oid = relation.oid();
-            if self.view().relation(oid).is_none() {
-                continue;
-            }
-            self.lock_parent_of(relation).await?;
-            self.lock_oid(oid, TableLock::AccessExclusive).await?;
-            let before = self.notices.len();
-            self.drop_dependent_views(oid, None, shown, &along, true).await?;
-            told.extend(self.notices.drain(before..).flat_map(cascaded_objects));
-            // Look the relation up again now that the lock is held.
-            match self.view().relation(oid) {
-                Some(Relation::Table(table)) => {
-                    refuse_pending("DROP TABLE", table, self.txn)?;
-                    let before = self.notices.len();
-                    let concerned = (shown.as_str(), shown.as_str());
-                    self.drop_referencing_keys(oid, None, &along, concerned, true).await?;
-                    told.extend(self.notices.drain(before..).flat_map(cascaded_objects));
-                    self.drop_partitions(oid, &along, true).await?;
-                    if let Some(table) = self.view().table(oid).cloned() {
-                        let before = self.notices.len();
-                        self.drop_child_tables(&table, shown, &along, true).await?;
-                        told.extend(self.notices.drain(before..).flat_map(cascaded_objects));
-                    }
-                    if let Some(table) = self.view().table(oid).cloned() {
-                        self.db.catalog.drop_table(self.txn, &table).await?;
-                    }
-                }
-                Some(Relation::Sequence(sequence)) => {
-                    let before = self.notices.len();
-                    self.drop_dependent_defaults(sequence, shown, &along, true).await?;
-                    told.extend(self.notices.drain(before..).flat_map(cascaded_objects));
-                    self.db.catalog.drop_sequence(self.txn, sequence).await?
-                }
-                Some(Relation::View(view)) => self.db.catalog.drop_view(self.txn, view.oid).await?,
-                _ => {}
-            }
-        }
-        self.note_cascade(&told);
-        Ok(())
-    }
-
-    /// Drops the column defaults that use a sequence being dropped, or fails with 2BP01 without `cascade`. Ignores the tables in
-    /// `along`, which the same statement drops.
-    async fn drop_dependent_defaults(
-        &mut self,
-        sequence: &SequenceInfo,
-        what: &str,
-        along: &[u32],
-        cascade: bool,
-    ) -> SqlResult<()> {
-        let identity = self.identity_of(sequence).filter(|(table, _)| !along.contains(&table.oid));
-        if let Some((table, n)) = identity {
-            let column = format!("column {} of table {}", table.columns[n].name, table.name);
-            let message = format!("cannot drop {what} because {column} requires it");
-            return Err(SqlError::new(sqlstate::DEPENDENT_OBJECTS, message)
-                .hint(format!("You can drop {column} instead.")));
-        }
-        let mut drawing = self.columns_using_sequence(sequence.oid)?;
-        drawing.retain(|(table, _)| !along.contains(&table.oid));
-        let shown = |(table, n): &(Arc<TableInfo>, usize)| {
-            format!("default value for column {} of table {}", table.columns[*n].name, table.name)
-        };
-        let shown: Vec<String> = drawing.iter().map(shown).collect();
-        if shown.is_empty() {
-            return Ok(());
-        }
-        if !cascade {
-            let lines = shown.iter().map(|one| format!("{one} depends on {what}"));
-            return Err(dependent_objects_error(what, lines));
-        }
-        self.note_cascade(&shown);
-        for (table, n) in drawing {
-            self.lock_oid(table.oid, TableLock::AccessExclusive).await?;
-            // Look the table up again now that the lock is held.
-            if let Some(table) = self.view().table(table.oid).cloned() {
-                self.db.catalog.set_default(self.txn, &table, n, None).await?;
-            }
-        }
-        Ok(())
-    }
-
-    fn table_name(&mut self, oid: u32) -> String {
-        self.view().table(oid).map_or_else(String::new, |t| t.name.clone())
-    }
-
-    pub(super) async fn drop_schema(&mut self, name: &str, cascade: bool) -> SqlResult<bool> {
-        let view = self.view();
-        let Some(oid) = view.namespace(name) else { return Ok(false) };
-        if oid == PG_CATALOG {
-            let message = format!("cannot drop schema {name} because it is required by the database system");
-            return Err(SqlError::new(sqlstate::DEPENDENT_OBJECTS, message));
-        }
-        self.lock_to_remove(DependencyTarget::Local(oid)).await?;
-        let view = self.view();
-        let objects = objects_in(&view, oid, name);
-        let mut types: Vec<_> = view.types().filter(|info| info.namespace == oid).cloned().collect();
-        // Drop the newest first, so that domains go before their base types.
-        types.sort_by_key(|info| std::cmp::Reverse(info.oid));
-        let routines: Vec<_> = view.routines().filter(|one| one.namespace == oid).cloned().collect();
-        let collations: Vec<_> = view.collations().filter(|one| one.namespace == oid).collect();
-        let is_empty = objects.is_empty() && types.is_empty() && routines.is_empty();
-        if !(cascade || is_empty && collations.is_empty()) {
-            let of_types = types
-                .iter()
-                .map(|info| format!("type {}.{}", quote_if_needed(name), quote_if_needed(&info.name)));
-            let of_routines =
-                routines.iter().map(|one| self.describe_routine(one)).collect::<SqlResult<Vec<String>>>()?;
-            let of_collations = collations
-                .iter()
-                .map(|one| format!("collation {}.{}", quote_if_needed(name), quote_if_needed(&one.name)));
-            let depend = objects.iter().map(|(_, one)| one.clone()).chain(of_types).chain(of_routines);
-            let depend = depend.chain(of_collations);
-            let depend = depend.map(|one| format!("{one} depends on schema {name}"));
-            return Err(dependent_objects_error(&format!("schema {name}"), depend));
-        }
-        self.drop_objects(objects).await?;
-        for routine in routines {
-            // The routine may already have been dropped by a cascade from an object that it used.
-            if self.view().routine(routine.oid).is_some() {
-                self.drop_routine(&routine, true).await?;
-            }
-        }
-        for info in types {
-            let named = ObjectName { parts: vec![name.to_owned(), info.name.clone()], at: SourcePosition(0) };
-            if let Some(info) = self.lock_type(&named, TableLock::AccessExclusive).await? {
-                self.drop_type(&info, true).await?;
-            }
-        }
-        for collation in collations {
-            self.drop_collation(&collation, true).await?;
-        }
-        self.db.catalog.drop_namespace(self.txn, name).await?;
-        Ok(true)
     }
 }
 
-/// Returns a schema's tables, views and sequences not owned by a column, oldest first, each with its description for messages.
-fn objects_in(view: &CatalogSnapshot, namespace: u32, schema: &str) -> Vec<(Relation, String)> {
-    let inside = view.relations().filter(|relation| relation.name().0 == namespace);
-    let mut objects: Vec<(Relation, String)> = inside
-        .filter_map(|relation| {
-            let shown = format!("{}.{}", quote_if_needed(schema), quote_if_needed(relation.name().1));
-            match relation {
-                Relation::Table(_) | Relation::View(_) => {
-                    Some((relation.clone(), format!("{} {shown}", relation.kind_name())))
-                }
-                Relation::Sequence(s) if s.owner.is_none() => {
-                    Some((relation.clone(), format!("sequence {shown}")))
-                }
-                Relation::Sequence(_) | Relation::Index(_) => None,
-            }
-        })
-        .collect();
-    objects.sort_by_key(|(relation, _)| relation.oid());
-    objects
+fn missing_relation(kind: ObjectKind, name: &ObjectName) -> SqlError {
+    let code = if kind == ObjectKind::Index { sqlstate::UNDEFINED_OBJECT } else { sqlstate::UNDEFINED_TABLE };
+    let (word, shown) = (kind.sql_keywords().to_lowercase(), identifiers::display_name(name));
+    SqlError::new(code, format!("{word} \"{shown}\" does not exist"))
 }
 
 /// Returns whether a stored relation is a table or a materialized view.
@@ -407,11 +257,4 @@ fn wrong_kind(relation: &Relation, wanted: ObjectKind) -> SqlError {
         Relation::View(_) => "Use DROP VIEW to remove a view.",
     };
     SqlError::new(sqlstate::WRONG_OBJECT_TYPE, message).hint(hint)
-}
-
-fn needed_by_constraint(index: &str, table: &str) -> SqlError {
-    let message =
-        format!("cannot drop index {index} because constraint {index} on table {table} requires it");
-    SqlError::new(sqlstate::DEPENDENT_OBJECTS, message)
-        .hint(format!("You can drop constraint {index} on table {table} instead."))
 }

@@ -1,11 +1,11 @@
 //! CREATE, ALTER and DROP EVENT TRIGGER, and the firing of event triggers around DDL statements.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use sextant_catalog::{CatalogEvent, CatalogSnapshot, EventTrigger, ObjectAddress};
 use sextant_parser::ast::{
-    AlterEventTrigger, CreateEventTrigger, Drop, FiringState, ObjectKind, ObjectReference, RoleName,
-    Statement,
+    AlterEventTrigger, CreateEventTrigger, FiringState, ObjectKind, RoleName, Statement,
 };
 use sextant_query::{OpenDatabase, SessionContext};
 use sextant_tables::txn::Transaction;
@@ -74,7 +74,7 @@ impl Ddl<'_> {
         self.db.catalog.set_owner(self.txn, on, owner).await
     }
 
-    fn event_trigger(&mut self, name: &str) -> SqlResult<EventTrigger> {
+    pub(super) fn event_trigger(&mut self, name: &str) -> SqlResult<EventTrigger> {
         let all = self.view().event_triggers();
         let found = all.into_iter().find(|one| one.name == name).ok_or_else(|| missing(name))?;
         self.must_own(ObjectAddress::EventTrigger(found.oid))?;
@@ -117,26 +117,6 @@ impl Ddl<'_> {
         }
         self.db.catalog.set_owner(self.txn, ObjectAddress::EventTrigger(found.oid), owner).await
     }
-
-    pub(super) async fn drop_event_triggers(&mut self, drop: &Drop) -> SqlResult<&'static str> {
-        for object in &drop.objects {
-            let ObjectReference::Name(name) = object else { continue };
-            match self.event_trigger(name.name()) {
-                Ok(found) => self.remove_event_trigger(found.oid).await?,
-                Err(error) if error.sqlstate == sqlstate::UNDEFINED_OBJECT => {
-                    self.skip_or_fail(error, drop.if_exists)?;
-                }
-                Err(error) => return Err(error),
-            }
-        }
-        Ok("DROP EVENT TRIGGER")
-    }
-
-    pub(super) async fn remove_event_trigger(&mut self, oid: u32) -> SqlResult<()> {
-        self.db.catalog.drop_comments_and_privileges(self.txn, ObjectAddress::EventTrigger(oid)).await?;
-        self.txn.begin_statement();
-        Ok(())
-    }
 }
 
 /// Validates and returns the command tags of the WHEN TAG IN clause.
@@ -170,6 +150,8 @@ pub(super) struct EventTriggerState {
     triggers: Vec<EventTrigger>,
     tag: String,
     before: Arc<CatalogSnapshot>,
+    /// The number of catalog changes that the transaction had made before the statement.
+    earlier_changes: usize,
 }
 
 /// Fires the `ddl_command_start` triggers. Returns `None` if event triggers do not apply to the statement.
@@ -183,7 +165,7 @@ pub(super) async fn begin(
     let mut triggers = before.event_triggers();
     triggers.retain(|one| sextant_catalog::should_fire(&one.state, ctx.has_replica_replication_role()));
     let Some(tag) = watched_tag(statement).filter(|_| !triggers.is_empty()) else { return Ok(None) };
-    let watched = EventTriggerState { triggers, tag, before };
+    let watched = EventTriggerState { triggers, tag, before, earlier_changes: db.catalog.change_count(txn) };
     let event = CatalogEvent { name: START.to_owned(), tag: watched.tag.clone(), ..CatalogEvent::default() };
     watched.fire(event, db, ctx, txn).await?;
     Ok(Some(watched))
@@ -199,29 +181,35 @@ impl EventTriggerState {
     ) -> SqlResult<()> {
         let is_wanted = |event: &str| self.triggers.iter().any(|one| one.applies_to(event, &self.tag));
         let now = db.catalog.view(Some(txn));
+        let oids = db.catalog.changed_oids(txn, self.earlier_changes, &self.before);
         let event = |name: &str| CatalogEvent {
             name: name.to_owned(),
             tag: self.tag.clone(),
             ..CatalogEvent::default()
         };
         if is_wanted(DROP) {
-            let gone = self.before.objects_changed_from(&now).into_iter().filter(|(is_gone, _)| *is_gone);
+            let gone =
+                self.before.objects_changed_among(&now, &oids).into_iter().filter(|(is_gone, _)| *is_gone);
             let dropped: Vec<_> = gone.map(|(_, object)| object).collect();
             if !dropped.is_empty() {
                 self.fire(CatalogEvent { dropped, ..event(DROP) }, db, ctx, txn).await?;
             }
         }
         if is_wanted(END) {
-            let changed = self.changed(&now);
+            let changed = self.changed(&now, &oids);
             self.fire(CatalogEvent { changed, ..event(END) }, db, ctx, txn).await?;
         }
         Ok(())
     }
 
     /// Returns the objects that the statement created or, if it created none, the changed objects of the kind in its command tag.
-    fn changed(&self, now: &CatalogSnapshot) -> Vec<(String, sextant_catalog::EventObject)> {
+    fn changed(
+        &self,
+        now: &CatalogSnapshot,
+        oids: &BTreeSet<u32>,
+    ) -> Vec<(String, sextant_catalog::EventObject)> {
         let (made, changed): (Vec<_>, Vec<_>) =
-            now.objects_changed_from(&self.before).into_iter().partition(|(is_new, _)| *is_new);
+            now.objects_changed_among(&self.before, oids).into_iter().partition(|(is_new, _)| *is_new);
         let Some((verb, kind)) = self.tag.split_once(' ') else { return Vec::new() };
         let kind = kind.trim_end_matches(" AS").to_lowercase();
         let is_named = |object: &sextant_catalog::EventObject| object.kind == kind;

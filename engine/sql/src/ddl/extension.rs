@@ -1,12 +1,12 @@
 //! CREATE, ALTER and DROP EXTENSION.
 
-use sextant_catalog::{Extension, ObjectAddress};
-use sextant_parser::ast::{
-    AlterExtension, CreateExtension, Drop, ExtensionChange, ObjectName, ObjectReference,
-};
+use sextant_catalog::{Extension, ObjectAddress, ObjectId, PLPGSQL};
+use sextant_parser::ast::{AlterExtension, CreateExtension, ExtensionChange, ObjectName};
 use sextant_query::Notice;
+use sextant_tables::txn::TableLock;
 use sextant_values::{SqlError, SqlResult, sqlstate};
 
+use super::drop::DropTarget;
 use super::{Ddl, undefined_schema};
 
 fn missing(name: &str) -> SqlError {
@@ -44,12 +44,38 @@ impl Ddl<'_> {
         self.db.catalog.set_comment(self.txn, on, Some(extension.description)).await
     }
 
-    /// Executes ALTER EXTENSION, which changes nothing: each extension has one version, and its contents are built in.
+    /// Returns an installed extension and the OID of its schema.
+    pub(super) fn installed_extension(&mut self, name: &str) -> SqlResult<(&'static Extension, u32)> {
+        let extension = Extension::by_name(name).ok_or_else(|| missing(name))?;
+        Ok((extension, self.view().extension_schema(extension).ok_or_else(|| missing(name))?))
+    }
+
+    /// Executes ALTER EXTENSION ... SET SCHEMA. Stored definitions name the members without a schema, so they follow.
+    pub(super) async fn move_extension(&mut self, name: &str, schema: &str) -> SqlResult<()> {
+        let (extension, _) = self.installed_extension(name)?;
+        self.lock_oid(extension.oid, TableLock::ShareUpdateExclusive).await?;
+        let ((_, from), view) = (self.installed_extension(name)?, self.view());
+        let to = view.namespace(schema).ok_or_else(|| undefined_schema(schema))?;
+        self.must_own_or_schema(ObjectAddress::Extension(extension.oid, from), from)?;
+        self.ctx.check_create_privilege(&view, to)?;
+        if from == to {
+            return Ok(());
+        }
+        if extension.oid == PLPGSQL.oid {
+            let message = format!("extension \"{name}\" does not support SET SCHEMA");
+            return Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message));
+        }
+        let comment = view.extension_comment(extension).unwrap_or_default();
+        self.db.catalog.set_comment(self.txn, ObjectAddress::Extension(extension.oid, from), None).await?;
+        self.db
+            .catalog
+            .set_comment(self.txn, ObjectAddress::Extension(extension.oid, to), Some(comment))
+            .await
+    }
+
+    /// Executes ALTER EXTENSION ... UPDATE, which changes nothing: each extension has one version, and its contents are built in.
     pub(super) fn alter_extension(&mut self, alter: &AlterExtension) -> SqlResult<()> {
-        let version = match Extension::by_name(&alter.name) {
-            Some(extension) if self.view().extension_schema(extension).is_some() => extension.version,
-            _ => return Err(missing(&alter.name)),
-        };
+        let version = self.installed_extension(&alter.name)?.0.version;
         match &alter.change {
             ExtensionChange::Update(wanted) if wanted.as_deref().is_none_or(|wanted| wanted == version) => {
                 let message =
@@ -68,16 +94,18 @@ impl Ddl<'_> {
         }
     }
 
-    pub(super) async fn drop_extensions(&mut self, drop: &Drop) -> SqlResult<&'static str> {
-        for object in &drop.objects {
-            let ObjectReference::Name(name) = object else { continue };
-            let made =
-                Extension::by_name(name.name()).and_then(|of| self.view().installed_extension_address(of));
-            match made {
-                Some(on) => self.db.catalog.set_comment(self.txn, on, None).await?,
-                None => self.skip_or_fail(missing(name.name()), drop.if_exists)?,
-            }
+    /// Resolves a name in DROP EXTENSION.
+    pub(super) fn extension_to_drop(&mut self, name: &str, cascade: bool) -> SqlResult<DropTarget> {
+        let view = self.view();
+        let installed =
+            Extension::by_name(name).and_then(|extension| view.installed_extension_address(extension));
+        let Some(address @ ObjectAddress::Extension(oid, namespace)) = installed else {
+            return Ok(Err(missing(name)));
+        };
+        // An extension has no stored owner. A role that could have created it may drop it, but not other roles' objects with it.
+        if cascade || self.ctx.check_create_privilege(&view, namespace).is_err() {
+            self.must_own_or_schema(address, namespace)?;
         }
-        Ok("DROP EXTENSION")
+        Ok(Ok(ObjectId::Extension(oid)))
     }
 }

@@ -2,7 +2,7 @@
 //! EXISTS.
 
 use sextant_catalog::identifiers;
-use sextant_parser::ast::{Drop, FunctionSignature, ObjectKind, ObjectName, ObjectReference, TypeName};
+use sextant_parser::ast::{FunctionSignature, ObjectKind, ObjectName, ObjectReference, TypeName};
 use sextant_query::Notice;
 use sextant_query::bind::undefined_table;
 use sextant_values::{SqlError, SqlResult, sqlstate};
@@ -19,15 +19,6 @@ fn word(kind: ObjectKind) -> String {
 }
 
 impl Ddl<'_> {
-    /// Reports each object as missing, in a notice with IF EXISTS. Returns the command tag.
-    pub(super) fn drop_missing(&mut self, drop: &Drop) -> SqlResult<&'static str> {
-        for object in &drop.objects {
-            let error = self.missing(drop.kind, object)?;
-            self.skip_or_fail(error, drop.if_exists)?;
-        }
-        Ok(tag(drop.kind))
-    }
-
     /// Returns `error`, or turns it into a "skipping" notice if `skip` is set.
     pub(super) fn skip_or_fail(&mut self, error: SqlError, skip: bool) -> SqlResult<()> {
         if !skip {
@@ -112,7 +103,7 @@ impl Ddl<'_> {
 }
 
 /// Returns the command tag for dropping an object of this kind, such as `DROP FUNCTION`.
-fn tag(kind: ObjectKind) -> &'static str {
+pub(super) fn drop_tag(kind: ObjectKind) -> &'static str {
     use ObjectKind as K;
     match kind {
         K::AccessMethod => "DROP ACCESS METHOD",
@@ -120,11 +111,16 @@ fn tag(kind: ObjectKind) -> &'static str {
         K::Cast => "DROP CAST",
         K::Collation => "DROP COLLATION",
         K::Conversion => "DROP CONVERSION",
+        K::Domain => "DROP DOMAIN",
+        K::EventTrigger => "DROP EVENT TRIGGER",
         K::Extension => "DROP EXTENSION",
         K::ForeignDataWrapper => "DROP FOREIGN DATA WRAPPER",
         K::ForeignTable => "DROP FOREIGN TABLE",
         K::Function => "DROP FUNCTION",
+        K::Index => "DROP INDEX",
         K::Language => "DROP LANGUAGE",
+        K::MaterializedView => "DROP MATERIALIZED VIEW",
+        K::Operator => "DROP OPERATOR",
         K::OperatorClass => "DROP OPERATOR CLASS",
         K::OperatorFamily => "DROP OPERATOR FAMILY",
         K::Policy => "DROP POLICY",
@@ -132,15 +128,20 @@ fn tag(kind: ObjectKind) -> &'static str {
         K::Publication => "DROP PUBLICATION",
         K::Routine => "DROP ROUTINE",
         K::Rule => "DROP RULE",
+        K::Schema => "DROP SCHEMA",
+        K::Sequence => "DROP SEQUENCE",
         K::Server => "DROP SERVER",
         K::Statistics => "DROP STATISTICS",
         K::Subscription => "DROP SUBSCRIPTION",
+        K::Table => "DROP TABLE",
         K::TextSearchConfiguration => "DROP TEXT SEARCH CONFIGURATION",
         K::TextSearchDictionary => "DROP TEXT SEARCH DICTIONARY",
         K::TextSearchParser => "DROP TEXT SEARCH PARSER",
         K::TextSearchTemplate => "DROP TEXT SEARCH TEMPLATE",
         K::Transform => "DROP TRANSFORM",
         K::Trigger => "DROP TRIGGER",
+        K::Type => "DROP TYPE",
+        K::View => "DROP VIEW",
         _ => "DROP",
     }
 }

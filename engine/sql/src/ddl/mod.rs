@@ -14,7 +14,7 @@
 //! | `collation` | collations and the COLLATE clause |
 //! | `extension`, `statistics`, `large_object` | extensions, extended statistics, large objects |
 //! | `object`, `rename`, `comment` | RENAME, SET SCHEMA, COMMENT |
-//! | `drop`, `cascade`, `missing` | DROP, messages about dependent objects, IF EXISTS |
+//! | `drop`, `cascade`, `remove`, `missing` | DROP: its names, its dependents, their removal, IF EXISTS |
 //! | `redefine` | edits to the text of all stored definitions |
 //! | `locks` | locking, and retrying after concurrent DDL has committed |
 //!
@@ -36,6 +36,7 @@ mod object;
 mod policy;
 mod privileges;
 mod redefine;
+mod remove;
 mod rename;
 mod routine;
 mod rule;
@@ -234,7 +235,7 @@ impl Ddl<'_> {
                 self.create_statistics(create).await.map(|()| "CREATE STATISTICS")
             }
             Statement::AlterStatistics(alter) => {
-                self.alter_statistics(&alter.name, alter.if_exists).map(|()| "ALTER STATISTICS")
+                self.alter_statistics(alter).await.map(|()| "ALTER STATISTICS")
             }
             Statement::CreateCollation(create) => {
                 self.create_collation(create).await.map(|()| "CREATE COLLATION")

@@ -162,6 +162,12 @@ impl Ddl<'_> {
 
     /// Executes ALTER ... SET SCHEMA and returns the command tag.
     pub(super) async fn set_schema(&mut self, set: &SetSchema) -> SqlResult<&'static str> {
+        if set.kind == ObjectKind::Extension {
+            return self
+                .move_extension(name_of(&set.object)?.name(), &set.schema)
+                .await
+                .map(|()| "ALTER EXTENSION");
+        }
         let tag = tag(set.kind)?;
         let routine = match &set.object {
             ObjectReference::Function(signature) => Some(self.require_owned_routine(set.kind, signature)?),

@@ -3,16 +3,16 @@
 use std::sync::Arc;
 
 use sextant_catalog::{
-    ObjectAddress, PolicyCommand as Command, PolicyCondition, PolicyInfo, RowSecurity, TableInfo,
+    ObjectAddress, ObjectId, PolicyCommand as Command, PolicyCondition, PolicyInfo, RowSecurity, TableInfo,
     policy_condition,
 };
-use sextant_parser::ast::{AlterPolicy, CreatePolicy, Drop, Expr, ObjectName, ObjectReference, RoleName};
+use sextant_parser::ast::{AlterPolicy, CreatePolicy, Expr, ObjectName, RoleName};
 use sextant_query::Notice;
 use sextant_tables::txn::TableLock;
 use sextant_values::{SqlError, SqlResult, sqlstate};
 
 use super::Ddl;
-use super::cascade::dependent_objects_error;
+use super::drop::DropTarget;
 
 fn missing(name: &str, table: &str) -> SqlError {
     let message = format!("policy \"{name}\" for table \"{table}\" does not exist");
@@ -121,19 +121,17 @@ impl Ddl<'_> {
         self.db.catalog.put_policy(self.txn, new).await
     }
 
-    pub(super) async fn drop_policies(&mut self, drop: &Drop) -> SqlResult<&'static str> {
-        for object in &drop.objects {
-            let ObjectReference::On { name, relation } = object else { continue };
-            if let Some(found) = self.find(relation)? {
-                // A nonzero column number makes the error say "relation" instead of "table".
-                self.must_own(ObjectAddress::Relation(found.oid(), 1))?;
-            }
-            match self.policy_on(name, relation).await {
-                Ok((_, policy)) => self.db.catalog.drop_policy(self.txn, policy.oid).await?,
-                Err(error) => self.skip_missing_on(error, drop.if_exists)?,
-            }
+    /// Resolves a name in DROP POLICY.
+    pub(super) async fn policy_to_drop(
+        &mut self,
+        name: &str,
+        relation: &ObjectName,
+    ) -> SqlResult<DropTarget> {
+        if let Some(found) = self.find(relation)? {
+            // A nonzero column number makes the error say "relation" instead of "table".
+            self.must_own(ObjectAddress::Relation(found.oid(), 1))?;
         }
-        Ok("DROP POLICY")
+        Ok(self.policy_on(name, relation).await.map(|(_, policy)| ObjectId::Policy(policy.table, policy.oid)))
     }
 
     /// Resolves the target of COMMENT ON POLICY.
@@ -155,45 +153,6 @@ impl Ddl<'_> {
         change(&mut changed.security);
         if changed.security != table.security {
             self.db.catalog.alter_table(self.txn, &table, changed).await?;
-        }
-        Ok(())
-    }
-
-    /// Drops the policies that depend on a dropped relation or column (0-based), or fails with 2BP01 without `cascade`. `what`
-    /// describes the dropped object. Ignores the policies of tables that are dropped too, including those in `along`.
-    pub(super) async fn drop_dependent_policies(
-        &mut self,
-        (oid, column): (u32, Option<usize>),
-        what: &str,
-        along: &[u32],
-        cascade: bool,
-    ) -> SqlResult<()> {
-        let view = self.view();
-        let goes =
-            |policy: &PolicyInfo| column.is_none() && policy.table == oid || along.contains(&policy.table);
-        let mut found: Vec<_> = view
-            .policies()
-            .filter(|policy| policy.depends_on(oid, column) && !goes(policy))
-            .cloned()
-            .collect();
-        if found.is_empty() {
-            return Ok(());
-        }
-        found.sort_by_key(|policy| policy.oid);
-        let shown: Vec<String> = found.iter().map(|policy| view.describe_policy(policy)).collect();
-        if !cascade {
-            return Err(dependent_objects_error(
-                what,
-                shown.iter().map(|one| format!("{one} depends on {what}")),
-            ));
-        }
-        self.note_cascade(&shown);
-        for policy in found {
-            self.lock_oid(policy.table, TableLock::AccessExclusive).await?;
-            // The policy may have been dropped before the lock was granted.
-            if self.view().policies_on(policy.table).iter().any(|other| other.oid == policy.oid) {
-                self.db.catalog.drop_policy(self.txn, policy.oid).await?;
-            }
         }
         Ok(())
     }

@@ -1,16 +1,18 @@
-//! Applies an edit to the text of all stored definitions: the renaming of an enum label, or the binding of definitions that release
+//! Applies an edit to the text of all stored definitions: the renaming of an enum label or a field, or the binding of definitions that release
 //! 0.2.0 stored with unresolved names.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use sextant_catalog::{
-    CacheSlot, CatalogSnapshot, FIRST_USER_OID, IndexExpr, KeySource, NameResolver, PolicyInfo, Relation,
-    RoutineBody, RoutineInfo, TableInfo, TriggerInfo, TypeInfo, TypeKind, ViewInfo,
+    CacheSlot, CatalogSnapshot, ExtendedStatistics, FIRST_USER_OID, IndexExpr, KeySource, NameResolver,
+    PartitionBound, PolicyInfo, RangeLimit, Relation, RoutineBody, RoutineInfo, TableInfo, TriggerInfo,
+    TypeInfo, TypeKind, ViewInfo,
 };
 use sextant_query::bind::{DefinitionEdit, Redefinition, Scope, Variables, rule_variables};
 use sextant_query::{OpenDatabase, SessionContext};
 use sextant_tables::txn::{Isolation, TableLock};
-use sextant_values::{SqlResult, SqlType};
+use sextant_values::{Datum, SqlError, SqlResult, SqlType};
 
 use super::Ddl;
 use crate::routines::apply_routine_search_path;
@@ -23,6 +25,7 @@ enum Rewritten {
     Policy(PolicyInfo),
     Domain(TypeInfo),
     Routine(Box<RoutineInfo>),
+    Statistics(ExtendedStatistics),
 }
 
 /// Binds the definitions that release 0.2.0 stored with unresolved names, in one transaction. It runs whenever a writer opens the
@@ -33,17 +36,32 @@ pub(crate) async fn bind_old_definitions(db: &Arc<OpenDatabase>) -> SqlResult<()
     if before.routines().next().is_none() {
         return Ok(());
     }
-    let all = rewritten(&edit, &before)?;
+    let oids = before.relations().map(Relation::oid).chain(before.types().map(|info| info.oid));
+    let oids = oids.chain(before.routines().map(|one| one.oid)).chain(before.triggers().map(|one| one.oid));
+    let oids = oids.chain(before.policies().map(|one| one.oid)).filter(|oid| *oid >= FIRST_USER_OID);
+    let all = rewritten(&edit, &oids.collect(), &before)?;
     if all.is_empty() {
         return Ok(());
     }
     let (count, mut notices) = (all.len(), Vec::new());
     let mut txn = db.txns.begin(Isolation::ReadCommitted);
     txn.begin_statement();
-    Ddl::new(db, &ctx, &mut txn, &mut notices).store_all(all).await?;
+    for one in all {
+        let (savepoint, oid) = (txn.set_savepoint(), one.lock_target());
+        if let Err(error) = Ddl::new(db, &ctx, &mut txn, &mut notices).store_all(vec![one]).await {
+            warn_unbound(oid, &error);
+            txn.retry_from_savepoint(savepoint);
+            txn.begin_statement();
+        }
+        txn.release_savepoint(savepoint);
+    }
     txn.commit().await?;
     tracing::info!(count, "bound the definitions of release 0.2.0");
     Ok(())
+}
+
+fn warn_unbound(oid: u32, error: &SqlError) {
+    tracing::warn!(oid, error = ?error.message, "cannot bind a definition of release 0.2.0; create it again");
 }
 
 impl Ddl<'_> {
@@ -55,14 +73,23 @@ impl Ddl<'_> {
         edit: DefinitionEdit,
     ) -> SqlResult<()> {
         let mut edit = Redefinition { db: self.db, ctx: self.ctx.clone(), before: self.view(), edit };
-        for one in rewritten(&edit, &Arc::new(edit.before.with_type(new.clone())))? {
+        let users = edit.before.definitions_reaching(old.oid);
+        for one in rewritten(&edit, &users, &Arc::new(edit.before.with_type(new.clone())))? {
             self.lock_oid(one.lock_target(), TableLock::AccessExclusive).await?;
         }
         // The definitions may have changed before the locks were granted.
         edit.before = self.view();
         self.db.catalog.alter_type(self.txn, old, new).await?;
-        let all = rewritten(&edit, &self.view())?;
+        let all = rewritten(&edit, &edit.before.definitions_reaching(old.oid), &self.view())?;
         self.store_all(all).await
+    }
+
+    /// Returns the name of an object whose definition has a row constructor or a literal of a composite type.
+    pub(super) fn definition_with_row_of(&mut self, info: &TypeInfo) -> SqlResult<Option<String>> {
+        let edit = DefinitionEdit::FindRows { row_type: info.value_type().oid };
+        let edit = Redefinition { db: self.db, ctx: self.ctx.clone(), before: self.view(), edit };
+        let found = rewritten(&edit, &edit.before.definitions_reaching(info.oid), &edit.before)?;
+        Ok(found.first().map(|one| one.name().to_owned()))
     }
 
     async fn store_all(&mut self, all: Vec<Rewritten>) -> SqlResult<()> {
@@ -90,12 +117,27 @@ impl Ddl<'_> {
                 Some(old) => catalog.alter_type(self.txn, old, new).await,
                 None => Ok(()),
             },
+            Rewritten::Statistics(new) => {
+                catalog.set_comment(self.txn, new.storage_address(), Some(&new.to_json())).await
+            }
             Rewritten::Routine(new) => catalog.alter_routine(self.txn, *new).await,
         }
     }
 }
 
 impl Rewritten {
+    fn name(&self) -> &str {
+        match self {
+            Rewritten::Table(table) => &table.name,
+            Rewritten::View(view) => &view.name,
+            Rewritten::Trigger(trigger) => &trigger.name,
+            Rewritten::Policy(policy) => &policy.name,
+            Rewritten::Domain(domain) => &domain.name,
+            Rewritten::Statistics(statistics) => &statistics.table.name,
+            Rewritten::Routine(routine) => &routine.name,
+        }
+    }
+
     /// Returns the OID of the object whose lock protects the definition.
     fn lock_target(&self) -> u32 {
         match self {
@@ -104,28 +146,41 @@ impl Rewritten {
             Rewritten::Trigger(trigger) => trigger.relation,
             Rewritten::Policy(policy) => policy.table,
             Rewritten::Domain(domain) => domain.oid,
+            Rewritten::Statistics(statistics) => statistics.table.oid,
             Rewritten::Routine(routine) => routine.rule().map_or(routine.oid, |rule| rule.relation),
         }
     }
 }
 
-/// Returns the definitions that the edit changes. `after` is the catalog that the new text must be valid in.
-fn rewritten(edit: &Redefinition<'_>, after: &Arc<CatalogSnapshot>) -> SqlResult<Vec<Rewritten>> {
+/// Returns the definitions among `oids` that the edit changes. `after` is the catalog that the new text must be valid in.
+fn rewritten(
+    edit: &Redefinition<'_>,
+    oids: &BTreeSet<u32>,
+    after: &Arc<CatalogSnapshot>,
+) -> SqlResult<Vec<Rewritten>> {
     let before = &edit.before;
     let mut all = Vec::new();
-    for relation in before.relations().filter(|relation| relation.oid() >= FIRST_USER_OID) {
+    for relation in oids.iter().filter_map(|oid| before.relation(*oid)) {
         match (relation, after.table(relation.oid())) {
-            (Relation::Table(old), Some(new)) => {
-                all.extend(in_table(edit, old, new, after)?.map(Rewritten::Table))
-            }
+            (Relation::Table(old), Some(new)) => match in_table(edit, old, new, after) {
+                Err(error) if matches!(edit.edit, DefinitionEdit::BindNames) => warn_unbound(old.oid, &error),
+                table => all.extend(table?.map(Rewritten::Table)),
+            },
             (Relation::View(view), _) => all.extend(in_view(edit, view).map(Rewritten::View)),
             _ => {}
         }
     }
-    all.extend(before.triggers().filter_map(|trigger| in_trigger(edit, trigger)).map(Rewritten::Trigger));
-    all.extend(before.policies().filter_map(|policy| in_policy(edit, policy)).map(Rewritten::Policy));
-    all.extend(before.types().filter_map(|info| in_domain(edit, info)).map(Rewritten::Domain));
-    all.extend(before.routines().filter_map(|routine| in_routine(edit, routine)).map(Rewritten::Routine));
+    all.extend(oids.iter().filter_map(|oid| in_trigger(edit, before.trigger(*oid)?)).map(Rewritten::Trigger));
+    all.extend(oids.iter().filter_map(|oid| in_policy(edit, before.policy(*oid)?)).map(Rewritten::Policy));
+    all.extend(oids.iter().filter_map(|oid| in_domain(edit, before.type_info(*oid)?)).map(Rewritten::Domain));
+    all.extend(oids.iter().filter_map(|oid| in_routine(edit, before.routine(*oid)?)).map(Rewritten::Routine));
+    all.extend(
+        before
+            .extended_statistics()
+            .into_iter()
+            .filter_map(|one| in_statistics(edit, one))
+            .map(Rewritten::Statistics),
+    );
     all.sort_by_key(Rewritten::lock_target);
     Ok(all)
 }
@@ -177,10 +232,27 @@ fn in_table(
             is_changed = true;
         }
     }
+    for value in table.partition_of.iter_mut().flat_map(|of| bound_values(&mut Arc::make_mut(of).bound)) {
+        let renamed = edit.in_value(value);
+        is_changed |= replace(value, renamed);
+    }
     if let (Some(state), Some(view)) = (&mut table.materialized, old.as_view()) {
         is_changed |= replace(&mut state.definition, edit.in_view(&view));
     }
     Ok(is_changed.then(|| Box::new(table)))
+}
+
+fn bound_values(bound: &mut PartitionBound) -> Vec<&mut Datum> {
+    match bound {
+        PartitionBound::In(values) => values.iter_mut().collect(),
+        PartitionBound::Range(from, to) => {
+            let limits = from.iter_mut().chain(to);
+            limits
+                .filter_map(|limit| if let RangeLimit::At(value) = limit { Some(value) } else { None })
+                .collect()
+        }
+        _ => Vec::new(),
+    }
 }
 
 fn in_view(edit: &Redefinition<'_>, old: &Arc<ViewInfo>) -> Option<ViewInfo> {
@@ -192,6 +264,15 @@ fn in_view(edit: &Redefinition<'_>, old: &Arc<ViewInfo>) -> Option<ViewInfo> {
         is_changed |= replace(&mut column.default, text.map(Some));
     }
     is_changed.then_some(view)
+}
+
+fn in_statistics(edit: &Redefinition<'_>, mut statistics: ExtendedStatistics) -> Option<ExtendedStatistics> {
+    let (scope, mut is_changed) = (Scope::for_table(&statistics.table, &statistics.table.name), false);
+    for text in &mut statistics.expressions {
+        let new = edit.in_expression(text, |binder, expr| binder.row_expression(expr, &scope));
+        is_changed |= replace(text, new);
+    }
+    is_changed.then_some(statistics)
 }
 
 fn in_trigger(edit: &Redefinition<'_>, old: &TriggerInfo) -> Option<TriggerInfo> {

@@ -65,6 +65,7 @@ impl Ddl<'_> {
         to.clone_into(&mut changed.columns[n].name);
         self.rename_in_expressions(table, &mut changed, Renaming::Column { from, to })?;
         self.db.catalog.alter_table(self.txn, table, changed).await?;
+        self.rename_in_statistics(table.oid, Renaming::Column { from, to }).await?;
         self.rename_column_in_triggers(table.oid, from, to).await?;
         self.rename_column_in_rules(table.oid, from, to).await
     }
@@ -74,8 +75,25 @@ impl Ddl<'_> {
         self.is_taken(table.namespace, to, false)?;
         let mut changed = (*table).clone();
         to.clone_into(&mut changed.name);
-        self.rename_in_expressions(&table, &mut changed, Renaming::Table { from: &table.name, to })?;
+        let from = &table.name;
+        let renaming = match table.column_position(from) {
+            Some(_) => Renaming::Table { from, to },
+            None => Renaming::TableAndRow { from, to },
+        };
+        self.rename_in_expressions(&table, &mut changed, renaming)?;
         self.db.catalog.alter_table(self.txn, &table, changed).await?;
+        self.rename_in_statistics(table.oid, renaming).await
+    }
+
+    /// Applies a rename to the expressions of a table's statistics objects.
+    async fn rename_in_statistics(&mut self, table: u32, what: Renaming<'_>) -> SqlResult<()> {
+        for mut one in
+            self.view().extended_statistics_on(table).into_iter().filter(|one| !one.expressions.is_empty())
+        {
+            one.expressions =
+                one.expressions.iter().map(|text| rename(text, what)).collect::<SqlResult<_>>()?;
+            self.db.catalog.set_comment(self.txn, one.storage_address(), Some(&one.to_json())).await?;
+        }
         Ok(())
     }
 
@@ -240,7 +258,8 @@ impl Ddl<'_> {
         let mut write = |text: &mut String| {
             let new = rename(text, what)?;
             let was = binder.row_expression(&stored_expr::parse_stored_expression(text)?, &before)?;
-            if new != *text
+            // The new name may also capture a whole-row reference.
+            if (new != *text || matches!(what, Renaming::Column { to, .. } if to == old.name))
                 && binder.row_expression(&stored_expr::parse_stored_expression(&new)?, &after).ok()
                     != Some(was)
             {

@@ -7,8 +7,7 @@ use sextant_catalog::{
     TriggerEventSet, stored_expr,
 };
 use sextant_parser::ast::{
-    Assignment, ColumnTarget, CreateRule, Drop, Expr, ExprKind, FiringState, ObjectName, ObjectReference,
-    Statement,
+    Assignment, ColumnTarget, CreateRule, Expr, ExprKind, FiringState, ObjectName, Statement,
 };
 use sextant_parser::{Node, walk_expression, walk_statement};
 use sextant_query::bind::rule_variables;
@@ -186,6 +185,11 @@ impl Ddl<'_> {
             let mut action = expand_rule_stars(action, &rule.known);
             refuse_rows(event, |visit| walk_statement(&mut action.clone(), visit))?;
             self.binder()?.check_rule_action(&action, rows.clone())?;
+            let qualified = self.binder()?.qualified_action(&action, rows.clone());
+            // A qualified name can be ambiguous, as under a join with an alias.
+            if self.binder()?.check_rule_action(&qualified, rows.clone()).is_ok() {
+                action = qualified;
+            }
             self.binder()?.add_insert_column_list(&mut action, rows.clone())?;
             let spelled = self.binder()?.expanded_returning(&action)?;
             if !spelled.is_empty() {
@@ -234,17 +238,6 @@ impl Ddl<'_> {
             let message = format!("rule \"{name}\" for relation \"{}\" does not exist", relation.name().1);
             SqlError::new(sqlstate::UNDEFINED_OBJECT, message)
         })
-    }
-
-    pub(super) async fn drop_rules(&mut self, drop: &Drop) -> SqlResult<&'static str> {
-        for object in &drop.objects {
-            let ObjectReference::On { name, relation } = object else { continue };
-            match self.rule_on(name, relation).await {
-                Ok(rule) => self.db.catalog.drop_routine(self.txn, rule.oid).await?,
-                Err(error) => self.skip_missing_on(error, drop.if_exists)?,
-            }
-        }
-        Ok("DROP RULE")
     }
 
     pub(super) async fn rename_rule(&mut self, name: &str, on: &ObjectName, to: &str) -> SqlResult<()> {

@@ -38,7 +38,15 @@ impl Ddl<'_> {
         }
         // Names in the schema elements resolve to the new schema first.
         ctx.update_session_info(|session| session.search_path.insert(0, name.clone()));
-        for element in &create.elements {
+        // As in PostgreSQL, an element can use one of an earlier kind that is written after it.
+        let mut elements: Vec<&Statement> = create.elements.iter().collect();
+        elements.sort_by_key(|element| match element {
+            Statement::CreateSequence(_) => 0,
+            Statement::CreateTable(_) => 1,
+            Statement::CreateView(_) => 2,
+            _ => 3,
+        });
+        for element in elements {
             if let Some(other) = made(element).and_then(ObjectName::schema).filter(|other| *other != name) {
                 let message = format!(
                     "CREATE specifies a schema ({other}) different from the one being created ({name})"
@@ -66,8 +74,7 @@ impl Ddl<'_> {
             let message = format!("schema \"{to}\" already exists");
             return Err(SqlError::new(sqlstate::DUPLICATE_SCHEMA, message));
         }
-        let inside = view.relations().filter(|relation| relation.name().0 == oid);
-        for relation in inside {
+        for relation in view.relations_in(oid) {
             if let Relation::Sequence(sequence) = relation {
                 self.reference_sequence_by_oid(sequence.oid).await?;
             }

@@ -3,10 +3,10 @@
 use std::sync::Arc;
 
 use sextant_catalog::{
-    NewColumn, NewSequence, ObjectAddress, Relation, SequenceInfo, TableInfo, identifiers, stored_expr,
+    NewColumn, NewSequence, ObjectAddress, ObjectId, Relation, SequenceInfo, TableInfo, identifiers,
+    stored_expr,
 };
-use sextant_parser::ast::{AlterSequence, CreateSequence, ObjectName, SequenceOption};
-use sextant_query::expr::Expr;
+use sextant_parser::ast::{AlterSequence, CreateSequence, ObjectName, Persistence, SequenceOption};
 use sextant_tables::txn::TableLock;
 use sextant_values::{SqlError, SqlResult, SqlType, oids, sqlstate};
 
@@ -177,6 +177,9 @@ impl Ddl<'_> {
         let new = options.apply(SqlType::INT8, None)?.named(namespace, name);
         let owner = self.new_owner(options.owner.flatten(), namespace).await?;
         let sequence = self.db.catalog.create_sequence(self.txn, new).await?;
+        if create.persistence == Persistence::Unlogged {
+            self.mark_unlogged(sequence.oid, true).await?;
+        }
         if let Some(restart) = options.restart.flatten() {
             refuse_outside("RESTART", restart, (sequence.min, sequence.max))?;
             self.db.catalog.sequences.restart_at(&sequence, Some(restart)).await?;
@@ -305,36 +308,13 @@ impl Ddl<'_> {
         Ok((format!("nextval('{}'::regclass)", sequence.oid), sequence))
     }
 
-    /// Returns the columns whose default calls `nextval` on a sequence.
-    pub(super) fn columns_using_sequence(
-        &mut self,
-        sequence: u32,
-    ) -> SqlResult<Vec<(Arc<TableInfo>, usize)>> {
-        let view = self.view();
-        let mut binder = self.binder()?;
-        let mut found = Vec::new();
-        for relation in view.relations() {
-            let Relation::Table(table) = relation else { continue };
-            let draws = |default: &String| default.contains("nextval");
-            for (n, column) in table.live_columns().filter(|(_, c)| c.default.as_ref().is_some_and(draws)) {
-                // A default that no longer binds is treated as using no sequence.
-                let Ok(default) = binder.bind_column_default(column) else { continue };
-                if default.any(&mut |part| matches!(part, Expr::NextVal(of) if of.oid == sequence)) {
-                    found.push((table.clone(), n));
-                }
-            }
-        }
-        found.sort_by_key(|(table, n)| (table.oid, *n));
-        Ok(found)
-    }
-
     /// Rewrites the defaults that refer to a sequence by name to use its OID, before the sequence is renamed or moved.
     pub(super) async fn reference_sequence_by_oid(&mut self, sequence: u32) -> SqlResult<()> {
-        for (table, n) in self.columns_using_sequence(sequence)? {
+        for edge in self.view().dependents(ObjectId::Relation(sequence)) {
+            let ObjectId::Default(table, n) = edge.dependent else { continue };
+            let Some(table) = self.view().table(table).cloned() else { continue };
             let Some(text) = table.columns[n].default.clone() else { continue };
             let by_number = self.binder()?.stored_expr_text(&stored_expr::parse_stored_expression(&text)?)?;
-            // Look the table up again, because an earlier iteration may have changed it.
-            let Some(table) = self.view().table(table.oid).cloned() else { continue };
             if by_number != text {
                 self.db.catalog.set_default(self.txn, &table, n, Some(by_number)).await?;
             }

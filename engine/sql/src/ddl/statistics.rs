@@ -1,13 +1,14 @@
 //! CREATE, ALTER and DROP STATISTICS.
 
-use sextant_catalog::{ExtendedStatistics, identifiers};
-use sextant_parser::ast::{CreateStatistics, Drop, ExprKind, FromItem, ObjectName, ObjectReference};
+use sextant_catalog::{ExtendedStatistics, Property, identifiers};
+use sextant_parser::ast::{AlterStatistics, CreateStatistics, ExprKind, FromItem, ObjectName};
 use sextant_query::Notice;
 use sextant_query::bind::{Scope, undefined_column};
 use sextant_tables::txn::TableLock;
 use sextant_values::{SqlError, SqlResult, sqlstate};
 
 use super::Ddl;
+use super::table::options::without_options;
 
 fn missing(name: &ObjectName) -> SqlError {
     let message = format!("statistics object \"{}\" does not exist", identifiers::display_name(name));
@@ -70,6 +71,8 @@ impl Ddl<'_> {
         }
         let oid = self.db.catalog.fresh_oid();
         let made = ExtendedStatistics { oid, table, namespace, name, kinds, columns, expressions };
+        // A dropped object may have had the same OID.
+        self.store_statistics_target(&made, "").await?;
         self.db.catalog.set_comment(self.txn, made.storage_address(), Some(&made.to_json())).await
     }
 
@@ -86,25 +89,30 @@ impl Ddl<'_> {
         Ok(namespaces.iter().find_map(find))
     }
 
-    /// Executes ALTER STATISTICS ... SET STATISTICS. The statistics target is accepted and ignored.
-    pub(super) fn alter_statistics(&mut self, name: &ObjectName, if_exists: bool) -> SqlResult<()> {
-        match self.statistics_named(name)? {
-            Some(_) => Ok(()),
-            None => self.skip_or_fail(missing(name), if_exists),
-        }
+    /// Executes ALTER STATISTICS ... SET STATISTICS. The target is stored but has no effect.
+    pub(super) async fn alter_statistics(&mut self, alter: &AlterStatistics) -> SqlResult<()> {
+        let target = self.statistics_target(alter.target)?;
+        let Some(found) = self.statistics_named(&alter.name)? else {
+            return self.skip_or_fail(missing(&alter.name), alter.if_exists);
+        };
+        self.must_own(sextant_catalog::ObjectAddress::Relation(found.table.oid, 0))?;
+        self.lock_oid(found.table.oid, TableLock::ShareUpdateExclusive).await?;
+        self.store_statistics_target(&found, &target).await
     }
 
-    pub(super) async fn drop_statistics(&mut self, drop: &Drop) -> SqlResult<&'static str> {
-        for object in &drop.objects {
-            let ObjectReference::Name(name) = object else { continue };
-            match self.statistics_named(name)? {
-                Some(one) => {
-                    self.must_own(sextant_catalog::ObjectAddress::Relation(one.table.oid, 0))?;
-                    self.db.catalog.set_comment(self.txn, one.storage_address(), None).await?;
-                }
-                None => self.skip_or_fail(missing(name), drop.if_exists)?,
-            }
-        }
-        Ok("DROP STATISTICS")
+    /// Stores the target of a statistics object, or resets it if `target` is empty.
+    async fn store_statistics_target(&mut self, of: &ExtendedStatistics, target: &str) -> SqlResult<()> {
+        let before = self.view().property_list(of.table.oid, 0, Property::ExtendedStatisticsTargets);
+        let mut targets = without_options(before, &[of.oid.to_string()]);
+        targets.extend((!target.is_empty()).then(|| format!("{}={target}", of.oid)));
+        self.db
+            .catalog
+            .set_property(
+                self.txn,
+                (of.table.oid, 0),
+                Property::ExtendedStatisticsTargets,
+                &targets.join(","),
+            )
+            .await
     }
 }

@@ -7,10 +7,7 @@ use sextant_catalog::{
     ColumnInfo, ObjectAddress, PrivilegeSet, Relation, TableInfo, TriggerEventSet, TriggerFiringTime,
     TriggerInfo, stored_expr,
 };
-use sextant_parser::ast::{
-    CreateTrigger, Drop, Expr, ExprKind, FiringState, ObjectName, ObjectReference, TriggerEvent, TriggerTime,
-};
-use sextant_parser::{Node, walk_expression};
+use sextant_parser::ast::{CreateTrigger, FiringState, ObjectName, TriggerEvent, TriggerTime};
 use sextant_query::bind::{SystemTrigger, undefined_table};
 use sextant_tables::txn::TableLock;
 use sextant_values::{SqlError, SqlResult, sqlstate};
@@ -143,22 +140,10 @@ impl Ddl<'_> {
     }
 
     /// Returns the named trigger of a relation. Fails with 42704 if it does not exist.
-    async fn trigger_on(&mut self, name: &str, on: &ObjectName) -> SqlResult<Arc<TriggerInfo>> {
+    pub(super) async fn trigger_on(&mut self, name: &str, on: &ObjectName) -> SqlResult<Arc<TriggerInfo>> {
         let relation = self.lock_trigger_relation(on, false).await?;
         let found = self.view().triggers_on(relation.oid()).iter().find(|one| one.name == name).cloned();
         found.ok_or_else(|| missing(name, relation.name().1))
-    }
-
-    pub(super) async fn drop_triggers(&mut self, drop: &Drop) -> SqlResult<&'static str> {
-        for object in &drop.objects {
-            let ObjectReference::On { name, relation } = object else { continue };
-            let found = self.trigger_on(name, relation).await;
-            match found {
-                Ok(trigger) => self.db.catalog.drop_trigger(self.txn, trigger.oid).await?,
-                Err(error) => self.skip_missing_on(error, drop.if_exists)?,
-            }
-        }
-        Ok("DROP TRIGGER")
     }
 
     /// Renames a column in the WHEN conditions of its table's triggers.
@@ -176,29 +161,6 @@ impl Ddl<'_> {
             self.db.catalog.put_trigger(self.txn, new, Some(old.oid)).await?;
         }
         Ok(())
-    }
-
-    /// Returns the OID and description of each trigger that uses one of `columns` in UPDATE OF or WHEN.
-    pub(super) fn triggers_using_columns(
-        &mut self,
-        table: &TableInfo,
-        columns: &[usize],
-    ) -> SqlResult<Vec<(u32, String)>> {
-        let (view, mut found) = (self.view(), Vec::new());
-        for trigger in view.triggers_on(table.oid) {
-            let mut is_named = trigger.columns.iter().any(|n| columns.contains(n));
-            if let Some(condition) = &trigger.condition {
-                walk_expression(&mut stored_expr::parse_stored_expression(condition)?, &mut |node| {
-                    if let Node::Expr(Expr { kind: ExprKind::Column(names), .. }) = node {
-                        is_named |= columns.iter().any(|n| names.last() == Some(&table.columns[*n].name));
-                    }
-                });
-            }
-            if is_named {
-                found.push((trigger.oid, format!("trigger {} on table {}", trigger.name, table.name)));
-            }
-        }
-        Ok(found)
     }
 
     pub(super) async fn rename_trigger(&mut self, name: &str, on: &ObjectName, to: &str) -> SqlResult<()> {

@@ -1,11 +1,10 @@
 //! CREATE VIEW, and the handling of views that depend on a dropped or altered object.
 
 use std::borrow::Cow;
-use std::collections::HashSet;
 use std::sync::Arc;
 
 use sextant_catalog::{
-    CatalogSnapshot, ColumnInfo, FIRST_USER_OID, ObjectAddress, Relation, ViewDefinition, ViewInfo,
+    ColumnInfo, FIRST_USER_OID, ObjectAddress, ObjectId, Relation, ViewDefinition, ViewInfo,
 };
 use sextant_parser::ast::{
     CommonTableExpr, CreateView, Expr, ExprKind, FromItem, ObjectName, Query, QueryBody, RelationName,
@@ -13,11 +12,9 @@ use sextant_parser::ast::{
 };
 use sextant_query::bind::view_columns;
 use sextant_tables::txn::TableLock;
-use sextant_values::types::ROW_TYPE_OID_OFFSET;
 use sextant_values::{SqlError, SqlResult, SqlType, sqlstate};
 
 use super::Ddl;
-use super::cascade::dependent_objects_error;
 use super::view_options::{check_option, view_options};
 use crate::prepare::lock_tables;
 
@@ -125,66 +122,24 @@ impl Ddl<'_> {
         self.db.catalog.alter_view(self.txn, changed).await
     }
 
-    /// Drops the views that depend, directly or indirectly, on a dropped object or column (0-based), or fails with 2BP01 without
-    /// `cascade`. `what` describes the dropped object. Ignores the views in `along`, which the same statement drops.
-    pub(super) async fn drop_dependent_views(
-        &mut self,
-        oid: u32,
-        column: Option<usize>,
-        what: &str,
-        along: &[u32],
-        cascade: bool,
-    ) -> SqlResult<()> {
-        let view = self.view();
-        if let (None, Some(relation)) = (column, view.relation(oid)) {
-            let (row, of) = (oid + ROW_TYPE_OID_OFFSET, format!("type {}", relation.name().1));
-            self.drop_dependent_routines(&[row], (what, &of), cascade).await?;
-            if let Relation::Table(table) = relation {
-                Box::pin(self.drop_row_type_dependents(table, what, along, cascade)).await?;
-            }
-        }
-        self.drop_dependent_policies((oid, column), what, along, cascade).await?;
-        let mut found = Vec::new();
-        let mut seen: HashSet<u32> = along.iter().copied().chain([oid]).collect();
-        dependents(&view, oid, column, what, &mut seen, &mut found);
-        if column.is_none() {
-            // Also find the views that use the relation's row type.
-            dependents(&view, oid.wrapping_add(ROW_TYPE_OID_OFFSET), None, what, &mut seen, &mut found);
-        }
-        found.reverse();
-        if found.is_empty() {
-            return Ok(());
-        }
-        if !cascade {
-            let lines = found.iter().map(|(view, on)| format!("{} depends on {on}", called(view)));
-            return Err(dependent_objects_error(what, lines));
-        }
-        let shown: Vec<String> = found.iter().map(|(view, _)| called(view)).collect();
-        self.note_cascade(&shown);
-        for (view, _) in found.iter().rev() {
-            self.lock_oid(view.oid(), TableLock::AccessExclusive).await?;
-            // The view may have been dropped before the lock was granted.
-            match self.view().relation(view.oid()) {
-                Some(Relation::Table(table)) => self.db.catalog.drop_table(self.txn, table).await?,
-                Some(other) => self.db.catalog.drop_view(self.txn, other.oid()).await?,
-                None => {}
-            }
+    /// Rejects changing the type of a column (0A000) if a view, rule, policy, trigger or function body uses it.
+    pub(super) fn refuse_column_in_use(&mut self, oid: u32, n: usize, name: &str) -> SqlResult<()> {
+        let catalog = self.view();
+        for edge in catalog.dependents(ObjectId::Column(oid, n)) {
+            let usage = match edge.dependent {
+                ObjectId::Rule(..) => "by a view or rule",
+                ObjectId::Policy(..) => "in a policy definition",
+                ObjectId::Trigger(..) => "in a trigger definition",
+                ObjectId::Routine(_) => "by a function or procedure",
+                _ => continue,
+            };
+            return Err(SqlError::new(
+                sqlstate::FEATURE_NOT_SUPPORTED,
+                format!("cannot alter type of a column used {usage}"),
+            )
+            .detail(format!("{} depends on column \"{name}\"", self.describe(&catalog, edge.dependent))));
         }
         Ok(())
-    }
-
-    /// Fails with 0A000 if a view or policy uses the column.
-    pub(super) fn refuse_column_used_by_view(&mut self, oid: u32, n: usize, name: &str) -> SqlResult<()> {
-        let catalog = self.view();
-        if let Some(policy) = catalog.policies().find(|policy| policy.depends_on(oid, Some(n))) {
-            let message = "cannot alter type of a column used in a policy definition";
-            return Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message)
-                .detail(format!("{} depends on column \"{name}\"", catalog.describe_policy(policy))));
-        }
-        let Some(view) = catalog.dependent_views(oid, Some(n)).into_iter().next() else { return Ok(()) };
-        let message = "cannot alter type of a column used by a view or rule";
-        Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message)
-            .detail(format!("rule _RETURN on {} depends on column \"{name}\"", called(&view))))
     }
 }
 
@@ -194,24 +149,6 @@ pub(super) fn refuse_system_view(view: &ViewInfo) -> SqlResult<()> {
     }
     let message = format!("permission denied: \"{}\" is a system view", view.name);
     Err(SqlError::new(sqlstate::INSUFFICIENT_PRIVILEGE, message))
-}
-
-/// Collects the dependent views, newest first, each with a description of what it depends on. A view is listed after its own
-/// dependents.
-fn dependents(
-    catalog: &CatalogSnapshot,
-    oid: u32,
-    column: Option<usize>,
-    on: &str,
-    seen: &mut HashSet<u32>,
-    found: &mut Vec<(Relation, String)>,
-) {
-    for view in catalog.dependent_views(oid, column).into_iter().rev() {
-        if seen.insert(view.oid()) {
-            dependents(catalog, view.oid(), None, &called(&view), seen, found);
-            found.push((view, on.to_owned()));
-        }
-    }
 }
 
 /// Fails with 42P16 unless the new columns start with all of the old columns.
@@ -240,11 +177,6 @@ fn refuse_change(
         }
     }
     Ok(())
-}
-
-/// Describes a view for messages, such as `view v`.
-fn called(view: &Relation) -> String {
-    format!("{} {}", view.kind_name(), view.name().1)
 }
 
 pub(super) fn refuse_locking(query: &Query) -> SqlResult<()> {

@@ -168,6 +168,9 @@ impl Execution {
             if matches!((&self.state, &self.prepared.task), (State::Start, Task::Query(_))) {
                 self.state = State::Done;
                 self.begin(txn).await?;
+                if let State::Query(node) = &mut self.state {
+                    node.hint_early_stop(false);
+                }
             }
             Ok(())
         })
@@ -184,7 +187,7 @@ impl Execution {
         if let Some(denied) = &prepared.denied {
             return Err(denied.clone());
         }
-        self.ctx.set_catalog_snapshot(prepared.view.clone());
+        self.ctx.set_catalog_snapshot(prepared.catalog_snapshot());
         self.opened_in = prepared.locks_rows().then(|| txn.suspend());
         match &prepared.task {
             Task::Query(plan) if prepared.before.is_empty() => {
@@ -315,10 +318,13 @@ impl Execution {
         if self.is_planned_for_other_role() {
             self.prepare_again(txn).await?;
         }
-        while !self.db.catalog.begin_statement(txn, self.prepared.view.version)? {
-            self.prepare_again(txn).await?;
+        loop {
+            if !self.prepared.validity.is_current(&self.db.catalog, Some(txn)) {
+                self.prepare_again(txn).await?;
+            } else if self.db.catalog.begin_statement(txn, self.prepared.validity.version())? {
+                return Ok(());
+            }
         }
-        Ok(())
     }
 
     /// Whether the plan was made for another role, `row_security` or `session_replication_role`, which affect privileges and

@@ -1,6 +1,6 @@
 //! The locks that a statement takes before it reads anything.
 
-use sextant_catalog::{CatalogSnapshot, ObjectAddress, PrivilegeSet, Relation, ViewInfo};
+use sextant_catalog::{CatalogSnapshot, ObjectAddress, PlanValidity, PrivilegeSet, Relation, ViewInfo};
 use sextant_parser::ast;
 use sextant_parser::ast::TableLockMode as Mode;
 use sextant_query::bind::{Binder, undefined_table};
@@ -81,13 +81,13 @@ pub(crate) async fn lock_tables(txn: &mut Transaction, tables: &[(u32, TableLock
     Ok(())
 }
 
-/// Locks the tables of a statement that was bound at catalog `version`. Returns false if the catalog has changed since.
+/// Locks the tables of a bound statement. Returns false if its plan is stale once the locks are held.
 pub(super) async fn lock_for_planning(
     db: &OpenDatabase,
     txn: &mut Transaction,
     kind: &StatementKind,
     tables: &[(u32, TableLock)],
-    version: u64,
+    validity: &PlanValidity,
 ) -> SqlResult<bool> {
     // LOCK TABLE takes its locks at execution. On a replica, DDL holds no locks.
     if tables.is_empty() || matches!(kind, StatementKind::Lock) || db.is_replica() {
@@ -99,5 +99,5 @@ pub(super) async fn lock_for_planning(
         txn.ensure_transaction_snapshot().await?;
     }
     lock_tables(txn, tables).await?;
-    Ok(db.catalog.version(Some(txn)) == version)
+    Ok(validity.is_current(&db.catalog, Some(txn)))
 }

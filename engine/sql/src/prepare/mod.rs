@@ -26,7 +26,9 @@ pub(crate) use lock::lock_tables;
 pub use own_transaction::{
     create_database, create_or_drop_database, rename_database, run_concurrent_index_ddl,
 };
-use sextant_catalog::{CatalogSnapshot, NameResolver, RoutineInfo, is_temporary};
+use sextant_catalog::{
+    CatalogSnapshot, LookupRecorder, NameResolver, PlanValidity, RoutineInfo, is_temporary,
+};
 use sextant_executor::subquery::InitPlans;
 use sextant_parser::ast;
 use sextant_query::bind::{Binder, VariableUse};
@@ -62,6 +64,7 @@ pub struct PreparedPlan {
     tally: Option<Arc<StatementStatsEntry>>,
     /// The catalog snapshot that the statement was planned with.
     view: Arc<CatalogSnapshot>,
+    pub(crate) validity: Arc<PlanValidity>,
     /// The session's state at planning time.
     session: Arc<SessionInfo>,
     statement: ParsedStatement,
@@ -88,12 +91,13 @@ impl PreparedPlan {
         matches!(self.task, Task::Ddl | Task::Do(_) | Task::Lock)
     }
 
-    /// Returns the catalog version that the statement was planned for.
-    pub(crate) fn version(&self) -> u64 {
-        self.view.version
+    /// Returns the latest catalog snapshot in which the plan was found to hold, for resolving names in parameter and result values.
+    #[must_use]
+    pub fn catalog_snapshot(&self) -> Arc<CatalogSnapshot> {
+        self.validity.view()
     }
 
-    /// Returns the name resolver for parsing parameter values that name catalog objects, using the search path `path`.
+    /// Returns a resolver for the catalog objects that existed at planning time, using the search path `path`.
     #[must_use]
     pub fn name_resolver<'a>(&'a self, path: &'a [String]) -> NameResolver<'a> {
         NameResolver::new(Some(&self.view), path)
@@ -186,19 +190,18 @@ impl PreparedPlan {
         }
     }
 
-    /// Whether the catalog has changed since planning. [`execute`] replans automatically, and fails with 0A000 if the result
+    /// Whether something that the plan depends on has changed in the catalog. [`execute`] replans automatically, and fails with 0A000 if the result
     /// columns have changed.
     pub fn is_stale(&self, db: &OpenDatabase, txn: Option<&Transaction>) -> bool {
-        !matches!(self.task, Task::Ddl) && db.catalog.version(txn) != self.view.version
+        !matches!(self.task, Task::Ddl) && !self.validity.is_current(&db.catalog, txn)
     }
 
-    /// Takes the locks that [`prepare`] takes, for a cached plan. Returns false if the catalog has changed, which makes the plan
-    /// stale.
+    /// Takes the locks that [`prepare`] takes, for a cached plan. Returns false if the plan has become stale.
     ///
     /// # Errors
     /// A lock timeout or a deadlock.
     pub async fn lock(&self, db: &OpenDatabase, txn: &mut Transaction) -> SqlResult<bool> {
-        lock_for_planning(db, txn, &self.kind, &self.tables, self.view.version).await
+        lock_for_planning(db, txn, &self.kind, &self.tables, &self.validity).await
     }
 
     /// Whether settings that affect planning have changed, so that names may resolve to other tables or literals to other times.
@@ -208,6 +211,7 @@ impl PreparedPlan {
         !Arc::ptr_eq(then, now)
             && (then.search_path != now.search_path
                 || then.styles != now.styles
+                || then.settings.get("transform_null_equals") != now.settings.get("transform_null_equals")
                 || then.settings.get(REWRITES_SETTING) != now.settings.get(REWRITES_SETTING))
     }
 
@@ -243,6 +247,7 @@ impl PreparedPlan {
             tables: Vec::new(),
             wait: LockWait::Block,
             tally: None,
+            validity: Arc::new(PlanValidity::until_any_change(view.clone())),
             view,
             session: ctx.shared_session().clone(),
             statement: statement.clone(),
@@ -259,7 +264,7 @@ impl PreparedPlan {
 /// infer a type, and may be shorter than the parameter list. `txn` is the session's transaction, if any; its catalog changes are
 /// visible.
 ///
-/// With a transaction, the statement's tables are locked, and it is bound again if the catalog changed before the locks were
+/// With a transaction, the statement's tables are locked, and it is bound again if its plan became stale before the locks were
 /// granted. So a statement that waits for DDL sees that DDL's result, even if it would have failed to bind without it.
 pub async fn prepare(
     db: &Arc<OpenDatabase>,
@@ -270,11 +275,18 @@ pub async fn prepare(
 ) -> SqlResult<Arc<PreparedPlan>> {
     loop {
         let view = db.catalog.view(txn.as_deref_mut());
-        let (version, mut named) = (view.version, Vec::new());
-        let bound = bind(db, ctx, (txn.as_deref_mut(), view), (statement, declared), &mut named).await;
+        let mut named = Vec::new();
+        let bound =
+            bind(db, ctx, (txn.as_deref_mut(), view.clone()), (statement, declared), &mut named).await;
         let Some(txn) = txn.as_deref_mut() else { return bound };
-        let tables = bound.as_ref().map_or(&named, |prepared| &prepared.tables);
-        if lock_for_planning(db, txn, &statement.kind, tables, version).await? {
+        let is_current = match &bound {
+            Ok(prepared) => prepared.lock(db, txn).await?,
+            Err(_) => {
+                lock_for_planning(db, txn, &statement.kind, &named, &PlanValidity::until_any_change(view))
+                    .await?
+            }
+        };
+        if is_current {
             return bound;
         }
     }
@@ -297,6 +309,7 @@ async fn bind(
     {
         return Ok(made);
     }
+    let recorder = LookupRecorder::start();
     let mut binder = Binder::new(db, ctx, view.clone(), declared)?.with_source(&statement.source);
     binder.variables = statement.variables.clone();
     let tree = statement.tree.as_deref();
@@ -347,6 +360,7 @@ async fn bind(
         source_row_locations: places,
         tables,
         wait,
+        validity: Arc::new(recorder.finish(view.clone())),
         view,
         session: ctx.shared_session().clone(),
         statement: statement.clone(),

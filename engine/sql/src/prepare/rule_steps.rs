@@ -119,6 +119,9 @@ fn parsed(tree: &Statement, fired: Arc<RuleExpansion>, of: &ParsedStatement) -> 
         _ => unread(),
     });
     let mut step = read?.into_iter().next().ok_or_else(unread)?;
+    if let Some(reparsed) = &mut step.tree {
+        sextant_catalog::stored_expr::copy_stored_marks(tree, Arc::make_mut(reparsed));
+    }
     step.rule_expansion = Some(fired);
     step.variables = of.variables.clone().map(|mut variables| {
         Arc::make_mut(&mut variables).conflict = VariableConflict::Column;

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use sextant_catalog::{DeclaredType, FIRST_USER_OID};
+use sextant_catalog::{DeclaredType, FIRST_USER_OID, LookupRecorder};
 use sextant_query::Column;
 use sextant_query::expr::DomainConstraints;
 use sextant_values::{Datum, SqlResult, SqlType};
@@ -31,12 +31,13 @@ impl Runner<'_> {
             return Ok(rules.clone());
         }
         let mut binder = self.binder(Arc::default())?;
-        let (version, declared) = (binder.view.version, binder.view.type_info(of.oid).cloned());
+        let (recorder, view) = (LookupRecorder::start(), binder.view.clone());
+        let declared = view.type_info(of.oid).cloned();
         let rules = binder.input_rules(of.ty, declared.as_deref())?;
         drop(binder);
         self.cache_plan(
             id,
-            version,
+            Arc::new(recorder.finish(view)),
             Vec::new(),
             FragmentPlan::Declared(SlotType::Value(of.ty, rules.clone())),
         );

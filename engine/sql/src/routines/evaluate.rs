@@ -5,7 +5,7 @@
 use std::borrow::Cow;
 use std::sync::Arc;
 
-use sextant_catalog::RowBatch;
+use sextant_catalog::{LookupRecorder, PlanValidity, RowBatch};
 use sextant_executor::Cx;
 use sextant_parser::ast::{ColumnTarget, PathStep, Statement};
 use sextant_parser::plpgsql::{DataType, SqlFragment};
@@ -89,9 +89,15 @@ impl Runner<'_> {
         // Transition tables are embedded in the plan, so such plans are not cached.
         let has_tables = !self.frame.tables.is_empty();
         let planned = if has_tables { None } else { Plans::of(&self.ctx).get((self.code.number, id)) }?;
-        let is_current = planned.version == self.db.catalog.version(Some(&*self.txn))
+        let is_current = planned.validity.is_current(&self.db.catalog, Some(&*self.txn))
             && is_same(&planned.session, self.ctx.shared_session())
             && self.frame.has_types(&planned.used, &planned.types);
+        // Functions in the fragment must see the objects that were created since it was planned.
+        if is_current
+            && self.ctx.catalog_snapshot().is_none_or(|view| view.version != planned.validity.version())
+        {
+            self.ctx.set_catalog_snapshot(planned.validity.view());
+        }
         is_current.then_some(planned)
     }
 
@@ -108,13 +114,13 @@ impl Runner<'_> {
     pub(super) fn cache_plan(
         &mut self,
         id: u32,
-        version: u64,
+        validity: Arc<PlanValidity>,
         used: Vec<VariableUse>,
         what: FragmentPlan,
     ) -> Arc<CachedFragment> {
         let types = self.frame.types_of(&used);
         let session = self.ctx.shared_session().clone();
-        let planned = Arc::new(CachedFragment { version, session, used, types, what });
+        let planned = Arc::new(CachedFragment { validity, session, used, types, what });
         if self.frame.tables.is_empty() {
             Plans::of(&self.ctx).put((self.code.number, id), planned.clone());
         }
@@ -155,7 +161,7 @@ impl Runner<'_> {
         let variables = Arc::new(self.frame.variables());
         if let Some(Statement::Query(query)) = statement.tree.as_deref() {
             let mut binder = self.binder(variables.clone())?;
-            let version = binder.view.version;
+            let (recorder, view) = (LookupRecorder::start(), binder.view.clone());
             if let Some(typed) = binder.query_as_expression(query)? {
                 let (expr, ty) = finish(&mut binder, typed)?;
                 let is_alone = binder.subqueries.is_empty() && binder.tables.is_empty();
@@ -163,7 +169,8 @@ impl Runner<'_> {
                     binder.check_privileges()?;
                     let used = std::mem::take(&mut binder.used_variables);
                     drop(binder);
-                    return Ok(self.cache_plan(id, version, used, FragmentPlan::Value(expr, ty)));
+                    let validity = Arc::new(recorder.finish(view));
+                    return Ok(self.cache_plan(id, validity, used, FragmentPlan::Value(expr, ty)));
                 }
             }
         }
@@ -173,7 +180,12 @@ impl Runner<'_> {
             let message = format!("query \"{text}\" returned {} columns", prepared.columns.len());
             return Err(SqlError::syntax(message));
         }
-        Ok(self.cache_plan(id, prepared.version(), prepared.used.clone(), FragmentPlan::Query(prepared)))
+        Ok(self.cache_plan(
+            id,
+            prepared.validity.clone(),
+            prepared.used.clone(),
+            FragmentPlan::Query(prepared),
+        ))
     }
 
     /// Evaluates an expression and returns its value and type.
@@ -442,14 +454,19 @@ impl Runner<'_> {
             };
         }
         let mut binder = self.binder(Arc::new(variables))?;
-        let version = binder.view.version;
+        let (recorder, view) = (LookupRecorder::start(), binder.view.clone());
         let (ty, rules) = binder.variable_type(ty)?;
         drop(binder);
         let holds = match (self.slot_type_for(ty), rules) {
             (SlotType::Value(ty, _), rules) => SlotType::Value(ty, rules),
             (other, _) => other,
         };
-        self.cache_plan(id, version, Vec::new(), FragmentPlan::Declared(holds.clone()));
+        self.cache_plan(
+            id,
+            Arc::new(recorder.finish(view)),
+            Vec::new(),
+            FragmentPlan::Declared(holds.clone()),
+        );
         Ok(holds)
     }
 

@@ -1,10 +1,11 @@
-//! The per-session cache of plans for routine statements. A plan stays valid while the catalog and the session's settings are
-//! unchanged.
+//! The per-session cache of plans for routine statements. A plan stays valid while the catalog objects that it uses and the
+//! session's settings are unchanged.
 
 use std::collections::HashMap;
 use std::sync::Arc;
 
 use parking_lot::Mutex;
+use sextant_catalog::PlanValidity;
 use sextant_query::bind::{VariableType, VariableUse};
 use sextant_query::expr::Expr;
 use sextant_query::{SessionContext, SessionInfo};
@@ -26,8 +27,8 @@ pub(crate) struct Plans(Mutex<HashMap<PlanKey, Arc<CachedFragment>>>);
 
 /// The plan of one statement, expression or declaration in a routine.
 pub(super) struct CachedFragment {
-    /// The catalog version at planning time. `session` holds the settings at that time.
-    pub(super) version: u64,
+    pub(super) validity: Arc<PlanValidity>,
+    /// The settings at planning time.
     pub(super) session: Arc<SessionInfo>,
     /// The variables that the plan uses. `types` holds their types at planning time.
     pub(super) used: Vec<VariableUse>,

@@ -103,8 +103,8 @@ impl Runner<'_> {
         statement.returns_row_ids = with_places;
         statement.variables = Some(Arc::new(self.frame.variables()));
         let prepared = prepare(self.db, &self.ctx, Some(self.txn), &statement, &[]).await?;
-        let (version, used) = (prepared.version(), prepared.used.clone());
-        Ok(Ok(self.cache_plan(fragment.id, version, used, FragmentPlan::Query(prepared))))
+        let (validity, used) = (prepared.validity.clone(), prepared.used.clone());
+        Ok(Ok(self.cache_plan(fragment.id, validity, used, FragmentPlan::Query(prepared))))
     }
 
     /// Runs a static SQL statement.

@@ -6,7 +6,7 @@ use sextant_catalog::{NameResolver, RoutineInfo, RowBatch};
 use sextant_query::bind::Variables;
 use sextant_query::expr::Callee;
 use sextant_query::{Column, ParsedStatement, StatementKind};
-use sextant_values::{Datum, RowShape, SqlError, SqlResult, SqlType, oids, sqlstate};
+use sextant_values::{Datum, RowShape, SqlError, SqlResult, SqlType, TypeCatalog, oids, sqlstate};
 
 use super::domains::FieldRules;
 use super::evaluate::coerce_value;
@@ -69,8 +69,8 @@ impl Runner<'_> {
                 let mut statement = statement.clone();
                 statement.variables = Some(variables.clone());
                 let prepared = prepare(self.db, &self.ctx, Some(self.txn), &statement, &[]).await?;
-                let (version, used) = (prepared.version(), prepared.used.clone());
-                self.cache_plan(n, version, used, FragmentPlan::Query(prepared))
+                let (validity, used) = (prepared.validity.clone(), prepared.used.clone());
+                self.cache_plan(n, validity, used, FragmentPlan::Query(prepared))
             }
         };
         let FragmentPlan::Query(prepared) = &planned.what else {
@@ -141,6 +141,15 @@ impl Runner<'_> {
                 _ => Ok(vec![Datum::Null; to.fields.len()]),
             };
         }
+        // A table may have gained or lost columns since the function was created.
+        if row.len() != to.fields.len() {
+            let result =
+                self.ctx.name_resolver().object_name(SqlType::REGTYPE, to.ty.oid).unwrap_or_default();
+            let amount = if row.len() < to.fields.len() { "few" } else { "many" };
+            let message = format!("return type mismatch in function declared to return {result}");
+            return Err(SqlError::new(sqlstate::INVALID_FUNCTION_DEFINITION, message)
+                .detail(format!("Final statement returns too {amount} columns.")));
+        }
         let fields = from.fields.iter().zip(&to.fields);
         row.into_iter()
             .zip(fields)
@@ -168,7 +177,6 @@ pub(crate) fn check_result(
     last: Option<&[Column]>,
     names: &NameResolver<'_>,
 ) -> SqlResult<()> {
-    use sextant_values::TypeCatalog;
     if routine.result.oid == oids::VOID || routine.is_procedure && routine.outputs().next().is_none() {
         return Ok(());
     }

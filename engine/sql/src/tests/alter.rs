@@ -113,7 +113,10 @@ async fn errors_say_what_depends_on_what() {
     let error = c.err("drop schema s").await;
     assert_eq!(
         error.detail.as_deref(),
-        Some("table s.a depends on schema s\nsequence s.q depends on schema s")
+        Some(
+            "table s.a depends on schema s\nconstraint to_a on table r depends on table s.a\n\
+             sequence s.q depends on schema s"
+        )
     );
     c.notices.clear();
     c.sql("drop schema s cascade").await;

@@ -87,6 +87,28 @@ async fn a_row_that_an_inverted_index_lacks_is_found() {
 }
 
 #[tokio::test]
+async fn domain_violations_are_found_inside_arrays_and_composite_values() {
+    let mut c = fresh().await;
+    c.run(&[
+        "create domain d as int check (value < 10)",
+        "create type pair as (x d)",
+        "create type lax as (x int)",
+        "create table list (x d[])",
+        "create table nested (x pair)",
+        "insert into list values ('{1,5}')",
+        "insert into nested values (row(5))",
+        "alter domain d add check (value < 2) not valid",
+    ])
+    .await;
+    for (table, values) in [("list", "array[1, 50]"), ("nested", "row(50)::lax")] {
+        let call = format!("sextant_check_rows('{table}', 0, 100)");
+        c.repair(&call, &[]).await;
+        c.smuggle(table, values, true).await;
+        c.repair(&call, &["domain_violation"]).await;
+    }
+}
+
+#[tokio::test]
 async fn a_misplaced_row_is_moved_without_losing_the_rows_that_refer_to_it() {
     let mut c = fresh().await;
     c.run(&[
@@ -186,21 +208,28 @@ async fn definitions_that_lost_their_function_or_type_fail_alone_and_can_be_drop
 }
 
 #[tokio::test]
-async fn attributes_do_not_change_under_definitions_that_would_break() {
+async fn definitions_follow_a_changed_attribute_or_the_change_is_rejected() {
     let mut c = fresh().await;
     c.run(&["create type pair as (a int)"]).await;
     let (add, rename) = ("alter type pair add attribute b int", "alter type pair rename attribute a to z");
-    for (table, change) in [
-        ("create table t (v pair) partition by list (v)", add),
-        ("create table t (v pair default '(1)')", add),
-        ("create table t (v pair) partition by list (((v).a))", rename),
-        ("create table t (v pair check ((v).a > 0))", rename),
-    ] {
-        c.run(&[table]).await;
-        assert_eq!(c.err(change).await.sqlstate, "0A000", "{table}");
-        c.run(&["drop table t"]).await;
-    }
-    c.run(&["create table t (v pair)", add, rename]).await;
+    c.run(&["create table t (v pair) partition by list (v)"]).await;
+    assert_eq!(c.err(add).await.sqlstate, "0A000");
+    c.run(&[
+        "drop table t",
+        "create table filled (v pair default '(1)')",
+        "create table keyed (v pair) partition by list (((v).a))",
+        "create table ones partition of keyed for values in (1)",
+        "create table checked (v pair check ((v).a > 0))",
+        rename,
+    ])
+    .await;
+    c.db.reload_catalog().await.unwrap();
+    c.check(&[("insert into keyed values ('(1)')", "INSERT 0 1"), ("select (v).z from ones", "1")]).await;
+    assert_eq!(c.err("insert into checked values ('(0)')").await.sqlstate, "23514");
+    c.run(&["drop table keyed", add]).await;
+    c.db.reload_catalog().await.unwrap();
+    c.check(&[("insert into filled default values", "INSERT 0 1"), ("select v from filled", "(1,)")]).await;
+    assert_eq!(c.db.broken_definitions(), []);
 }
 
 #[tokio::test]

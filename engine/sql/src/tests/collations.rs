@@ -138,7 +138,9 @@ async fn collations_outlive_a_crash() {
         "a\nb\nB"
     );
     let refused = client.err("drop schema s").await;
-    assert_eq!(refused.detail.as_deref(), Some("collation s.looser depends on schema s"));
+    let dependents = "collation s.looser depends on schema s\ntype word depends on collation s.looser\n\
+                      column w of table t depends on collation s.looser\nview v depends on collation s.looser";
+    assert_eq!(refused.detail.as_deref(), Some(dependents));
     client.run(&["drop schema s cascade"]).await;
     assert_eq!(
         client.sql("select * from t order by a").await,

@@ -4,6 +4,8 @@ mod alter;
 mod analyze;
 mod blocks;
 mod branches;
+mod catalog_changes;
+mod catalog_keys;
 mod check;
 mod checks;
 mod collations;

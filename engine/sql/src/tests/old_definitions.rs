@@ -51,6 +51,6 @@ async fn old_definitions_are_bound_once() {
     .await;
     let expected = [("select distinct d, name from u", "1|a"), ("select count_of(1)", "1")];
     c.check(&expected).await;
-    assert_eq!(c.err("select dangling()").await.sqlstate, sqlstate::UNDEFINED_TABLE);
+    assert_eq!(c.err("select dangling()").await.sqlstate, "42P01");
     open(&store.crash()).await.check(&expected).await;
 }

@@ -43,7 +43,8 @@ async fn details_and_hints_of_enums_are_postgresqls() {
     assert_eq!(
         e.detail.as_deref(),
         Some(
-            "column m of table t depends on type mood\ndefault value for column w of table t depends on type mood"
+            "column m of table t depends on type mood\nview v depends on column m of table t\n\
+             default value for column w of table t depends on type mood"
         )
     );
     let e = c.err(&format!("alter type mood add value '{}'", "x".repeat(64))).await;
@@ -211,7 +212,7 @@ async fn errors_of_domains_name_type_and_constraint() {
     assert_eq!(e.message, "cannot drop type d because other objects depend on it");
     assert_eq!(
         e.detail.as_deref(),
-        Some("type over depends on type d\ncolumn a of table t depends on type d")
+        Some("column a of table t depends on type d\ntype over depends on type d")
     );
     let e = c.err("insert into t values ('x'::text)").await;
     assert_eq!(e.message, "column \"a\" is of type d but expression is of type text");

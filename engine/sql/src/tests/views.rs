@@ -49,6 +49,20 @@ async fn details_and_hints_are_postgresqls() {
 }
 
 #[tokio::test]
+async fn a_write_that_would_skip_a_rule_is_rejected() {
+    let mut c = fresh().await;
+    c.run(&[
+        "create table t (a int)",
+        "create view v as select a from t",
+        "create rule keep as on delete to t do instead nothing",
+    ])
+    .await;
+    let e = c.err("delete from v").await;
+    assert_eq!(e.sqlstate, sqlstate::FEATURE_NOT_SUPPORTED);
+    assert_eq!(e.message, "DELETE through view \"v\" would skip rule \"keep\" on \"t\"");
+}
+
+#[tokio::test]
 async fn a_simple_view_has_the_plan_of_its_table() {
     let mut c = fresh().await;
     c.run(&[

@@ -1,4 +1,5 @@
 -- The constraints of an added column in partitions and heirs, and the text of partition bounds.
+-- Not run in mode dumped: a restore gives an inheritance child another column order, in PostgreSQL too.
 create table target (id int primary key);
 --> CREATE TABLE
 

@@ -131,8 +131,7 @@ drop schema answers3 cascade;
 --> DROP SCHEMA
 --. NOTICE: drop cascades to 2 other objects
 --. DETAIL: drop cascades to table answers3.t
---- DETAIL: drop cascades to view other.v
---+ DETAIL: drop cascades to view v
+--. DETAIL: drop cascades to view other.v
 
 select count(*) from other.v;
 --! 42P01 relation "other.v" does not exist

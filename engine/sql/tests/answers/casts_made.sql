@@ -89,11 +89,8 @@ drop cast if exists (bigint as mood);
 
 drop type mood cascade;
 --> DROP TYPE
---- NOTICE: drop cascades to 4 other objects
---- DETAIL: drop cascades to column m of table t
+--. NOTICE: drop cascades to 4 other objects
+--. DETAIL: drop cascades to column m of table t
 --. DETAIL: drop cascades to cast from character varying to mood
 --. DETAIL: drop cascades to function to_mood(integer)
 --. DETAIL: drop cascades to cast from integer to mood
---+ NOTICE: drop cascades to column m of table t
---+ NOTICE: drop cascades to 3 other objects
---+ NOTICE: drop cascades to cast from integer to mood

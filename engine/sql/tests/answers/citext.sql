@@ -50,6 +50,6 @@ select format_type(atttypid, atttypmod) from pg_attribute where attrelid = 'user
 
 drop extension citext cascade;
 --> DROP EXTENSION
---- NOTICE: drop cascades to 2 other objects
---- DETAIL: drop cascades to column nick of table users
---- DETAIL: drop cascades to column email of table users
+--. NOTICE: drop cascades to 2 other objects
+--. DETAIL: drop cascades to column nick of table users
+--. DETAIL: drop cascades to column email of table users

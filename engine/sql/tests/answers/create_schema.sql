@@ -46,17 +46,12 @@ drop schema nowhere;
 
 drop schema family, shop cascade;
 --> DROP SCHEMA
---- NOTICE: drop cascades to 5 other objects
---- DETAIL: drop cascades to sequence shop.numbers
+--. NOTICE: drop cascades to 5 other objects
+--. DETAIL: drop cascades to sequence shop.numbers
 --. DETAIL: drop cascades to table shop.item
 --. DETAIL: drop cascades to view shop.cheap
---- DETAIL: drop cascades to table family.parent
---- DETAIL: drop cascades to table family.child
---+ NOTICE: drop cascades to 2 other objects
---+ DETAIL: drop cascades to table family.parent
---+ DETAIL: drop cascades to table family.child
---+ NOTICE: drop cascades to 3 other objects
---+ DETAIL: drop cascades to sequence shop.numbers
+--. DETAIL: drop cascades to table family.parent
+--. DETAIL: drop cascades to table family.child
 
 select * from shop.item;
 --! 42P01 relation "shop.item" does not exist

@@ -184,10 +184,9 @@ select (p).why from holds order by id;
 
 drop type pair;
 --! 2BP01 cannot drop type pair because other objects depend on it
---- DETAIL: column many of table holds depends on type pair[]
+--. DETAIL: column many of table holds depends on type pair[]
 --. DETAIL: column p of table holds depends on type pair
 --. HINT: Use DROP ... CASCADE to drop the dependent objects too.
---+ DETAIL: column many of table holds depends on type pair
 
 drop table holds;
 --> DROP TABLE

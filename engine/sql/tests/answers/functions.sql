@@ -1,4 +1,5 @@
 -- Functions in SQL: how they are called, and what they give.
+-- Not run in mode dumped: an index calls a function that is made VOLATILE, so PostgreSQL cannot restore its own dump either.
 create function add(a int, b int default 10) returns int language sql immutable as 'select a + b';
 --> CREATE FUNCTION
 

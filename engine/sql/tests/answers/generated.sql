@@ -67,11 +67,9 @@ alter table g drop column a;
 
 alter table g drop column a cascade;
 --> ALTER TABLE
---- NOTICE: drop cascades to 2 other objects
---- DETAIL: drop cascades to column b of table g
---- DETAIL: drop cascades to column c of table g
---+ NOTICE: drop cascades to column b of table g
---+ NOTICE: drop cascades to column c of table g
+--. NOTICE: drop cascades to 2 other objects
+--. DETAIL: drop cascades to column b of table g
+--. DETAIL: drop cascades to column c of table g
 
 create table k (a int primary key, b int generated always as (a + 1) stored unique);
 --> CREATE TABLE

@@ -39,6 +39,6 @@ select 'a=>1, b=>2'::hstore = 'b=>2, a=>1';
 
 drop extension hstore cascade;
 --> DROP EXTENSION
---- NOTICE: drop cascades to 2 other objects
---- DETAIL: drop cascades to column old of table things
---- DETAIL: drop cascades to column tags of table things
+--. NOTICE: drop cascades to 2 other objects
+--. DETAIL: drop cascades to column old of table things
+--. DETAIL: drop cascades to column tags of table things

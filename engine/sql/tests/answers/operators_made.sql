@@ -89,7 +89,7 @@ select * from v order by n;
 drop function near(int, int);
 --! 2BP01 cannot drop function near(integer,integer) because other objects depend on it
 --. DETAIL: operator ===(integer,integer) depends on function near(integer,integer)
---- DETAIL: view v depends on operator ===(integer,integer)
+--. DETAIL: view v depends on operator ===(integer,integer)
 --. HINT: Use DROP ... CASCADE to drop the dependent objects too.
 
 drop operator === (int, int);
@@ -127,10 +127,9 @@ select 1 operator(other.===) 2;
 
 drop schema other cascade;
 --> DROP SCHEMA
---- NOTICE: drop cascades to 2 other objects
---- DETAIL: drop cascades to operator other.===(integer,integer)
---- DETAIL: drop cascades to view v
---+ NOTICE: drop cascades to view v
+--. NOTICE: drop cascades to 2 other objects
+--. DETAIL: drop cascades to operator other.===(integer,integer)
+--. DETAIL: drop cascades to view v
 
 drop operator @# (none, int);
 --> DROP OPERATOR

@@ -75,7 +75,8 @@ insert into parts values ('blue');
 
 insert into parts values ('sad');
 --! 23514 no partition of relation "parts" found for row
---. DETAIL: Partition key of the failing row contains ((m = 'blue'::mood)) = (f).
+--- DETAIL: Partition key of the failing row contains ((m = 'blue'::mood)) = (f).
+--+ DETAIL: Partition key of the failing row contains ((m = 'blue'::answers.mood)) = (f).
 
 select is_sad(), is_sad('sad');
 --> t|f

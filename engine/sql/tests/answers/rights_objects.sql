@@ -567,11 +567,10 @@ drop role rights_bert;
 
 drop schema rights_s cascade;
 --> DROP SCHEMA
---- NOTICE: drop cascades to 6 other objects
+--. NOTICE: drop cascades to 6 other objects
 --. DETAIL: drop cascades to table rights_s.t
 --. DETAIL: drop cascades to sequence rights_s.q
 --. DETAIL: drop cascades to table rights_s.serials
 --. DETAIL: drop cascades to table rights_s.identities
 --. DETAIL: drop cascades to table rights_s.parent
---- DETAIL: drop cascades to function rights_s.fired()
---+ NOTICE: drop cascades to 5 other objects
+--. DETAIL: drop cascades to function rights_s.fired()

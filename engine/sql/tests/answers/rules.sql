@@ -243,20 +243,15 @@ with changed as (delete from store returning item) select * from changed;
 
 drop table store;
 --! 2BP01 cannot drop table store because other objects depend on it
---- DETAIL: view cheap depends on table store
---- DETAIL: view totals depends on table store
+--. DETAIL: view cheap depends on table store
+--. DETAIL: view totals depends on table store
 --. HINT: Use DROP ... CASCADE to drop the dependent objects too.
---+ DETAIL: rule into_totals on view totals depends on type store
---+ DETAIL: rule of_totals on view totals depends on type store
 
 drop table store cascade;
 --> DROP TABLE
 --. NOTICE: drop cascades to 2 other objects
 --. DETAIL: drop cascades to view cheap
 --. DETAIL: drop cascades to view totals
---+ NOTICE: drop cascades to 2 other objects
---+ DETAIL: drop cascades to rule into_totals on view totals
---+ DETAIL: drop cascades to rule of_totals on view totals
 
 -- Parameters.
 -- Also run with partitions.

@@ -235,11 +235,9 @@ alter table watched drop column b;
 
 alter table watched drop column b cascade;
 --> ALTER TABLE
---- NOTICE: drop cascades to 2 other objects
---- DETAIL: drop cascades to trigger of_b on table watched
---- DETAIL: drop cascades to trigger when_b on table watched
---+ NOTICE: drop cascades to trigger of_b on table watched
---+ NOTICE: drop cascades to trigger when_b on table watched
+--. NOTICE: drop cascades to 2 other objects
+--. DETAIL: drop cascades to trigger of_b on table watched
+--. DETAIL: drop cascades to trigger when_b on table watched
 
 select count(*) from pg_trigger where tgrelid = 'watched'::regclass;
 --> 0

@@ -1,4 +1,5 @@
 -- DISABLE TRIGGER ALL turns off the end of a foreign key that is at the table.
+-- Not run in mode dumped: rows violate a foreign key that was disabled, so PostgreSQL cannot restore its own dump either.
 -- Also run with partitions.
 create table p (id int primary key);
 --> CREATE TABLE

@@ -123,12 +123,10 @@ select (a).xx from lines;
 
 drop table points;
 --! 2BP01 cannot drop table points because other objects depend on it
---- DETAIL: column all_of of table lines depends on type points[]
+--. DETAIL: column all_of of table lines depends on type points[]
 --. DETAIL: column b of table lines depends on type points
---- DETAIL: column a of table lines depends on type points
+--. DETAIL: column a of table lines depends on type points
 --. HINT: Use DROP ... CASCADE to drop the dependent objects too.
---+ DETAIL: column all_of of table lines depends on type points
---+ DETAIL: column a of table lines depends on type points
 
 drop table points cascade;
 --> DROP TABLE

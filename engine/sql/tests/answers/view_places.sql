@@ -1,4 +1,5 @@
 -- Views that show where rows are, and are written through.
+-- Not run in mode dumped: a view shows `ctid`, which a restore changes.
 create table item (id int primary key, label text default 'none');
 --> CREATE TABLE
 

@@ -354,6 +354,11 @@ impl Settings {
         table::find(name).map_or("", |at| self.value(&Key::Known(at)))
     }
 
+    /// Whether a setting has a value that the engine does not implement.
+    pub(super) fn has_ignored_value(&self, name: &str) -> bool {
+        value::is_ignored(&name.to_ascii_lowercase(), self.get(name))
+    }
+
     /// Returns all listed settings with their current values, for SHOW ALL and pg_settings.
     pub fn all(&self) -> impl Iterator<Item = SettingInfo> {
         let listed = TABLE.iter().enumerate().filter(|(_, setting)| setting.listed);

@@ -142,3 +142,24 @@ fn settings_are_listed_with_their_base_unit() {
     );
     assert_eq!((work_mem.reset_value.as_str(), work_mem.min.as_deref()), ("4096", Some("64")));
 }
+
+#[test]
+fn unimplemented_values_are_recognized() {
+    let mut settings = Settings::default();
+    for (name, ignored, implemented) in [
+        ("array_nulls", "off", "on"),
+        ("backslash_quote", "false", "on"),
+        ("exit_on_error", "true", "off"),
+        ("lc_monetary", "de_DE.UTF-8", "C.UTF-8"),
+        ("lc_numeric", "de_DE.UTF-8", "en_US.UTF-8"),
+        ("lc_time", "de_DE.UTF-8", "POSIX"),
+        ("lo_compat_privileges", "on", "off"),
+        ("password_encryption", "md5", "scram-sha-256"),
+        ("timezone_abbreviations", "India", "Default"),
+    ] {
+        for value in [ignored, implemented] {
+            settings.set(name, Some(value), false).unwrap();
+            assert_eq!(settings.has_ignored_value(name), value == ignored, "{name} = {value}");
+        }
+    }
+}

@@ -13,6 +13,21 @@ fn invalid(name: &str, value: &str) -> SqlError {
     )
 }
 
+/// Whether the engine ignores a canonical value that would change results in PostgreSQL. Earlier releases accepted these values, so
+/// they cause a warning instead of an error.
+pub(super) fn is_ignored(setting: &str, value: &str) -> bool {
+    match setting {
+        "array_nulls" | "backslash_quote" => value == "off",
+        "exit_on_error" | "lo_compat_privileges" => value == "on",
+        "lc_monetary" | "lc_numeric" | "lc_time" => {
+            !matches!(value.split('.').next(), Some("" | "C" | "POSIX" | "en_US"))
+        }
+        "password_encryption" => value == "md5",
+        "timezone_abbreviations" => value != "Default",
+        _ => false,
+    }
+}
+
 /// Returns the canonical form of `value`. `now` is the setting's current value, and `name` is its name as the client wrote it.
 pub(super) fn canonical(setting: &Setting, name: &str, value: &str, now: &str) -> SqlResult<String> {
     match &setting.kind {

@@ -50,6 +50,14 @@ async fn passes(system: Weak<TransactionSystem>, tables: ListTablesFn) {
     }
 }
 
+impl Table {
+    /// Whether the cleaner may have work in this table. It need not be listed otherwise.
+    #[must_use]
+    pub fn has_garbage(&self) -> bool {
+        self.shared.garbage.len() > 0 || self.shared.garbage.overflow_count() > 0
+    }
+}
+
 impl TransactionSystem {
     /// Starts background cleanup of the tables that `tables` lists. Call this only once.
     pub fn clean_in_background(self: &Arc<Self>, tables: ListTablesFn) {

@@ -72,7 +72,7 @@ impl<'p> Columns<'p> {
                     Some(format!("{}({distinct}{args})", call.aggregate.name))
                 }
             },
-            Plan::System(relation) => Some(relation.columns.get(column)?.0.to_owned()),
+            Plan::System(scan) => Some(scan.relation.columns.get(column)?.0.to_owned()),
             _ => None,
         }
     }

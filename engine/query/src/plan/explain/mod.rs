@@ -386,9 +386,14 @@ fn show(plan: &Plan, depth: usize, shown: &mut ExplainOutput<'_>) {
             shown.detail("One-Time Filter", Value::Text("false".into()));
         }
         Plan::Values(..) => shown.operator(depth, Name::new("Values Scan"), place),
-        Plan::System(relation) => {
-            let name = Name::new("Seq Scan").with("Relation Name", relation.name);
-            shown.operator(depth, name.spelled(format!("Seq Scan on {}", relation.name)), place);
+        Plan::System(scan) => {
+            let (relation, keys) = (scan.relation.name, scan.key_names());
+            let kind = if keys.is_empty() { "Seq Scan" } else { "Index Scan" };
+            let name = Name::new(kind).with("Relation Name", relation);
+            shown.operator(depth, name.spelled(format!("{kind} on {relation}")), place);
+            if !keys.is_empty() {
+                shown.detail("Catalog Key", Value::Texts(keys));
+            }
         }
         Plan::Functions(items, _) => {
             let names: Vec<&str> = items.iter().map(|item| item.source.name()).collect();

@@ -7,7 +7,9 @@
 //! | `equivalence` | equivalence classes of columns |
 //! | `graph` | row count estimates for joins |
 //! | `search` | finds the cheapest order |
+//! | `catalog` | the order for queries that read system relations |
 
+mod catalog;
 mod equivalence;
 mod graph;
 mod group;
@@ -20,11 +22,12 @@ use sextant_values::Datum;
 use self::equivalence::{Column, EquivalenceClasses};
 use self::graph::{Edge, Graph, Leaf, Lookup, Set};
 use self::group::JoinGroup;
-use self::search::{Tree, as_written, search};
+use self::search::{Tree, search, starting_with};
+use super::apply::parameterize_condition;
 use super::estimate::{self, estimate};
 use super::remapped::{RemappedPlan, narrowed_columns, with_columns};
 use super::selectivity::TableColumn;
-use super::{Join, Plan, Request, filtered, join, lookup, selectivity};
+use super::{Join, Plan, Request, filtered, join, lookup, selectivity, system_join};
 use crate::bind::{JoinKind, Rel};
 use crate::expr::{Comparison, Expr};
 
@@ -40,6 +43,8 @@ struct Planned {
     /// The width of the plan's output. `columns` maps the relation's columns to that output.
     width: usize,
     columns: Option<Vec<Expr>>,
+    /// Whether the relation is a query over system relations that a join can look up by key.
+    is_keyed_catalog: bool,
 }
 
 /// A partial join, with the group columns that its rows contain.
@@ -105,13 +110,21 @@ pub(super) fn build(left: Rel, right: Rel, on: Option<Expr>, mut request: Reques
         let needed = needed[first..first + width].to_vec();
         let request = Request { filters: filters.clone(), needed: Some(needed.clone()), order: Vec::new() };
         let RemappedPlan { plan, width, columns } = super::build_remapped(rel.clone(), request);
-        Planned { rel, first, filters, needed, plan, width, columns }
+        // A key lookup returns exactly the needed columns, and so does a relation with a column mapping.
+        let is_keyed_catalog = system_join::can_look_up(&rel);
+        let columns = columns.or_else(|| is_keyed_catalog.then(|| (0..width).map(Expr::Column).collect()));
+        Planned { rel, first, filters, needed, plan, width, columns, is_keyed_catalog }
     });
     let leaves: Vec<Planned> = leaves.collect();
     let graph = graph(&leaves, &classes, &several);
-    // Catalog queries keep their written order, because clients rely on the row order that PostgreSQL happens to produce.
-    let is_of_catalog = leaves.iter().any(|leaf| matches!(leaf.rel, Rel::System(_)));
-    let tree = if is_of_catalog { as_written(&graph) } else { search(&graph) };
+    let is_of_catalog = leaves.iter().any(|leaf| system_join::is_catalog(&leaf.rel));
+    let endless =
+        leaves.iter().position(|leaf| matches!(&leaf.rel, Rel::CteScan(cte, _) if cte.may_be_endless()));
+    let tree = match endless {
+        Some(first) => starting_with(&graph, first),
+        None if is_of_catalog => catalog::order(&graph),
+        None => search(&graph),
+    };
     let width = needed.len();
     let mut assembly =
         Assembly { leaves: leaves.into_iter().map(Some).collect(), classes, several, places: vec![0; width] };
@@ -205,7 +218,10 @@ fn graph(leaves: &[Planned], classes: &EquivalenceClasses, several: &[(Set, Expr
     let leaf = |(n, planned): (usize, &Planned)| {
         let known = estimate(&planned.plan);
         let of = table_of(&planned.rel).map(estimate::rows_of);
-        let (unique, lookups) = keys_and_lookups(n, planned, classes, &distinct);
+        let (unique, lookups) = match planned.is_keyed_catalog {
+            true => (Vec::new(), catalog_lookups(n, planned, classes, several)),
+            false => keys_and_lookups(n, planned, classes, &distinct),
+        };
         Leaf { rows: known.rows, cost: known.total, table_rows: of, unique, lookups }
     };
     Graph {
@@ -274,6 +290,36 @@ fn keys_and_lookups(
     (unique, lookups)
 }
 
+/// Returns the key lookups into a query over system relations that the join conditions allow.
+fn catalog_lookups(
+    leaf: usize,
+    planned: &Planned,
+    classes: &EquivalenceClasses,
+    several: &[(Set, Expr)],
+) -> Vec<Lookup> {
+    let Planned { rel, first, needed, .. } = planned;
+    let mut lookups = Vec::new();
+    for class in classes.all() {
+        let own = class.iter().filter(|column| column.leaf == leaf);
+        let share =
+            own.filter_map(|column| system_join::column_share(rel, column.place - first)).fold(1.0, f64::min);
+        let others = class.iter().filter(|other| other.leaf != leaf);
+        lookups.extend(others.map(|other| Lookup { from: 1 << other.leaf, share }));
+    }
+    for (on, condition) in several.iter().filter(|(on, _)| on & 1 << leaf != 0) {
+        // Number the other relations' columns first, so that they become the parameters.
+        let (mut condition, own) = (condition.clone(), *first..first + needed.len());
+        condition.shift_columns(&|n| if own.contains(&n) { n - first + 1 } else { 0 });
+        parameterize_condition(&mut condition, 1, &mut Vec::new());
+        lookups.extend(
+            system_join::condition_share(rel, &condition)
+                .map(|share| Lookup { from: on & !(1 << leaf), share }),
+        );
+    }
+    lookups.retain(|lookup| lookup.share < 1.0);
+    lookups
+}
+
 /// The state for building the plan of a chosen join tree.
 struct Assembly {
     leaves: Vec<Option<Planned>>,
@@ -304,7 +350,7 @@ impl Assembly {
         here.extend(now.into_iter().map(|(_, condition)| condition));
         let left_width = left.columns.len();
         self.place(&left.columns, 0);
-        let lookup = right.leaf.and_then(|leaf| self.lookup(leaf, &here, left_width));
+        let lookup = right.leaf.and_then(|leaf| self.lookup((leaf, &right.plan), &here, left_width));
         self.place(&right.columns, left_width);
         here.iter_mut().for_each(|condition| condition.shift_columns(&|n| self.places[n]));
         let (keys, rest) = join::keys(here, left_width);
@@ -315,9 +361,14 @@ impl Assembly {
         Part { plan, columns: [left.columns, right.columns].concat(), set, leaf: None }
     }
 
-    /// Plans the index lookup into the table `leaf`, used when there are few left rows.
-    fn lookup(&mut self, leaf: usize, here: &[Expr], left_width: usize) -> Option<super::IndexLookupJoin> {
-        let Planned { rel, first, filters, needed, .. } = self.leaves[leaf].take()?;
+    /// Plans the lookup into the relation `leaf`, which replaces the plan `whole` when there are few left rows.
+    fn lookup(
+        &mut self,
+        (leaf, whole): (usize, &Plan),
+        here: &[Expr],
+        left_width: usize,
+    ) -> Option<super::IndexLookupJoin> {
+        let Planned { rel, first, filters, needed, is_keyed_catalog, .. } = self.leaves[leaf].take()?;
         (first..first + rel.width()).for_each(|n| self.places[n] = left_width + n - first);
         let mut conditions = here.to_vec();
         conditions.iter_mut().for_each(|condition| condition.shift_columns(&|n| self.places[n]));
@@ -326,6 +377,9 @@ impl Assembly {
             filter.shift_columns(&|n| n + left_width);
             filter
         }));
+        if is_keyed_catalog {
+            return system_join::lookup(JoinKind::Inner, (&rel, whole), conditions, (left_width, &needed));
+        }
         lookup::build(JoinKind::Inner, &rel, &conditions, (left_width, &needed), has_keys)
     }
 

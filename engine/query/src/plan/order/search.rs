@@ -47,11 +47,11 @@ pub(super) fn search(graph: &Graph) -> Tree {
     search.tree(all)
 }
 
-/// Returns the join tree in the written order. A relation with no condition on the earlier ones is postponed to avoid a cross
-/// join.
-pub(super) fn as_written(graph: &Graph) -> Tree {
-    let mut rest: Vec<usize> = (1..graph.leaves.len()).collect();
-    let (mut tree, mut set): (Tree, Set) = (Tree::Leaf(0), 1);
+/// Returns the join tree with the relation `first` as the outermost input, whose rows stream through all joins. The others follow
+/// in the written order, but one with no condition on the earlier ones is postponed to avoid a cross join.
+pub(super) fn starting_with(graph: &Graph, first: usize) -> Tree {
+    let mut rest: Vec<usize> = (0..graph.leaves.len()).filter(|leaf| *leaf != first).collect();
+    let (mut tree, mut set): (Tree, Set) = (Tree::Leaf(first), 1 << first);
     while !rest.is_empty() {
         let tied = rest.iter().position(|leaf| graph.is_connected(set, 1 << leaf));
         let next = rest.remove(tied.unwrap_or(0));
@@ -261,7 +261,7 @@ mod tests {
         // Relation 0 joins 1, 2 joins 3, and 3 joins 0.
         graph.classes[1].members = vec![(0, 10.0), (3, 10.0)];
         let mut found = Vec::new();
-        leaves(&as_written(&graph), &mut found);
+        leaves(&starting_with(&graph, 0), &mut found);
         assert_eq!(found, [0, 1, 3, 2]);
     }
 

@@ -1,5 +1,6 @@
 //! CREATE INDEX, and creation of the indexes that back constraints.
 
+mod alter;
 pub(crate) mod concurrent;
 pub(crate) mod operator_class;
 pub(crate) mod reindex;
@@ -7,7 +8,7 @@ pub(crate) mod reindex_concurrently;
 
 use std::sync::Arc;
 
-use operator_class::{check_operator_class, explicit_class_name, inverted_class};
+use operator_class::{class_clauses, inverted_class};
 use sextant_catalog::{
     AccessMethod, ConstraintTiming, Exclusion, IndexColumn, IndexExpr, IndexInfo, KeySource, NewIndex,
     Partitioning, TableInfo, stored_expr,
@@ -16,13 +17,14 @@ use sextant_parser::ast;
 use sextant_parser::ast::ExprKind;
 use sextant_query::bind::implied_column_name;
 use sextant_tables::txn::TableLock;
+use sextant_values::collation::DEFAULT_COLLATION;
 use sextant_values::key::KeyOrder;
-use sextant_values::{SqlError, SqlResult, SqlType, sqlstate};
+use sextant_values::{Collation, SqlError, SqlResult, sqlstate};
 
 use super::Ddl;
 use super::collation::{collation_name_from_oid, operator_class_collation};
 use super::table::create::{no_key_column, refuse_tablespace};
-use super::table::options::merge_storage_options;
+use super::table::options::{ParameterOwner, merge_storage_options};
 
 /// The maximum number of columns in an index, as in PostgreSQL.
 const COLUMNS_MAX: usize = 32;
@@ -33,6 +35,7 @@ pub(super) struct KeyColumn {
     pub(super) name: String,
     expr: Option<ast::Expr>,
     class: Option<ast::ObjectName>,
+    class_options: Vec<ast::DefinitionOption>,
     order: KeyOrder,
     collation: Option<ast::ObjectName>,
 }
@@ -41,21 +44,28 @@ impl KeyColumn {
     /// Creates a key column for a plain table column.
     fn named(name: &str) -> KeyColumn {
         let order = KeyOrder::default();
-        KeyColumn { name: name.to_owned(), expr: None, class: None, order, collation: None }
+        KeyColumn {
+            name: name.to_owned(),
+            expr: None,
+            class: None,
+            class_options: Vec::new(),
+            order,
+            collation: None,
+        }
     }
 
     pub(super) fn of(column: &ast::IndexColumn) -> SqlResult<KeyColumn> {
         let collation = column.collation.clone();
-        let class = column.operator_class.clone();
+        let (class, class_options) = (column.operator_class.clone(), column.class_options.clone());
         let nulls_first = column.nulls_first.unwrap_or(column.descending);
         let order = KeyOrder { descending: column.descending, nulls_first };
         if let ExprKind::Column(names) = &column.value.kind
             && let [name] = &names[..]
         {
-            return Ok(KeyColumn { order, class, collation, ..KeyColumn::named(name) });
+            return Ok(KeyColumn { order, class, class_options, collation, ..KeyColumn::named(name) });
         }
         let name = implied_column_name(&column.value).unwrap_or_else(|| "expr".to_owned());
-        Ok(KeyColumn { name, expr: Some(column.value.clone()), class, order, collation })
+        Ok(KeyColumn { name, expr: Some(column.value.clone()), class, class_options, order, collation })
     }
 }
 
@@ -73,6 +83,8 @@ pub(super) struct KeySpec {
     timing: ConstraintTiming,
     include: Vec<String>,
     predicate: Option<ast::Expr>,
+    /// The storage parameters, as `name=value`.
+    options: Vec<String>,
 }
 
 impl KeySpec {
@@ -116,6 +128,7 @@ impl KeySpec {
             timing,
             include: Vec::new(),
             predicate: None,
+            options: Vec::new(),
         })
     }
 
@@ -146,12 +159,16 @@ impl KeySpec {
             timing,
             include: Vec::new(),
             predicate: filter.cloned(),
+            options: Vec::new(),
         })
     }
 
-    /// Sets the INCLUDE columns.
-    pub(super) fn including(self, columns: &[String]) -> KeySpec {
-        KeySpec { include: columns.to_vec(), ..self }
+    /// Applies the INCLUDE, WITH and USING INDEX TABLESPACE clauses of a constraint.
+    pub(super) fn with_parameters(self, parameters: &ast::IndexParameters) -> SqlResult<KeySpec> {
+        let options =
+            merge_storage_options(Vec::new(), &parameters.options, ParameterOwner::Index(self.method))?;
+        refuse_tablespace(parameters.tablespace.as_ref())?;
+        Ok(KeySpec { include: parameters.include.clone(), options, ..self })
     }
 
     /// Sets or clears NULLS NOT DISTINCT.
@@ -168,19 +185,28 @@ impl KeySpec {
     ) -> SqlResult<KeySpec> {
         let name = |n: &usize| table.columns[*n].name.clone();
         let tree = |formula: &IndexExpr| stored_expr::parse_stored_expression(&renamed(formula.text())?);
-        let collation =
-            |part: &IndexColumn| part.recollated.then(|| collation_name_from_oid(part.ty.collation.oid));
-        let columns = index.columns.iter().map(|part| match &part.source {
-            KeySource::Column(n) => {
-                let (class, collation) = (explicit_class_name(part), collation(part));
-                Ok(KeyColumn { order: part.order, class, collation, ..KeyColumn::named(&name(n)) })
-            }
-            KeySource::Expr(formula) => {
-                let expr = tree(formula)?;
-                let name = implied_column_name(&expr).unwrap_or_else(|| "expr".to_owned());
-                let (class, collation) = (explicit_class_name(part), collation(part));
-                Ok(KeyColumn { name, expr: Some(expr), class, order: part.order, collation })
-            }
+        let at = ast::SourcePosition(0);
+        let option = |entry: &String| {
+            let (name, value) = entry.split_once('=')?;
+            Some(ast::DefinitionOption {
+                name: name.to_owned(),
+                value: Some(ast::OptionValue::String(value.to_owned())),
+                at,
+            })
+        };
+        let columns = index.written_columns().into_iter().map(|part| {
+            let expr = part.expression().map(|formula| tree(formula)).transpose()?;
+            let name = part.column().map(|n| name(&n)).or_else(|| implied_column_name(expr.as_ref()?));
+            Ok(KeyColumn {
+                name: name.unwrap_or_else(|| "expr".to_owned()),
+                expr,
+                class: part
+                    .explicit_operator_class()
+                    .map(|class| ast::ObjectName { parts: vec![class.name.to_owned()], at }),
+                class_options: part.clauses.class_options.iter().filter_map(option).collect(),
+                order: part.order,
+                collation: part.explicit_collation().map(collation_name_from_oid),
+            })
         });
         Ok(KeySpec {
             name: None,
@@ -190,10 +216,15 @@ impl KeySpec {
             unique: index.unique,
             nulls_equal: index.nulls_equal,
             constraint: index.constraint,
-            operators: index.exclusion.as_ref().map(|of| of.operators.clone()).unwrap_or_default(),
+            operators: index
+                .exclusion
+                .iter()
+                .flat_map(|of| of.written.iter().map(|n| of.operators[*n].clone()))
+                .collect(),
             timing: index.timing,
             include: index.include.iter().map(name).collect(),
             predicate: index.predicate.as_deref().map(tree).transpose()?,
+            options: index.options.clone(),
         })
     }
 }
@@ -320,6 +351,7 @@ impl Ddl<'_> {
             timing: key.timing,
             columns,
             predicate,
+            options: key.options,
         })
     }
 
@@ -349,54 +381,32 @@ impl Ddl<'_> {
         part: &KeyColumn,
         (method, constraint): (AccessMethod, bool),
     ) -> SqlResult<IndexColumn> {
-        if let Some(expr) = &part.expr {
-            let formula = self.binder()?.index_expression(table, expr)?;
-            let (ty, source) = (formula.ty(), KeySource::Expr(Arc::new(formula)));
-            self.refuse_class(method, part.class.as_ref(), ty)?;
-            let class = inverted_class(method, part.class.as_ref(), ty);
-            let column = IndexColumn { source, ty, order: part.order, class, recollated: false };
-            return self.apply_key_collation(column, part);
-        }
-        let column = table.column_position(&part.name).ok_or_else(|| {
-            if constraint {
-                return no_key_column(&part.name);
+        let (source, ty) = match &part.expr {
+            Some(expr) => {
+                let formula = Arc::new(self.binder()?.index_expression(table, expr)?);
+                (KeySource::Expr(formula.clone()), formula.ty())
             }
-            let message = format!("column \"{}\" does not exist", part.name);
-            SqlError::new(sqlstate::UNDEFINED_COLUMN, message)
-        })?;
-        let ty = table.columns[column].ty;
-        self.refuse_class(method, part.class.as_ref(), ty)?;
-        let class = inverted_class(method, part.class.as_ref(), ty);
-        let column =
-            IndexColumn { class, ..IndexColumn::from_table_column(&table.columns, column, part.order) };
-        self.apply_key_collation(column, part)
-    }
-
-    /// Rejects an operator class that does not exist. The extensions `btree_gist` and `btree_gin` provide one for every sortable
-    /// type.
-    fn refuse_class(
-        &mut self,
-        method: AccessMethod,
-        class: Option<&ast::ObjectName>,
-        ty: SqlType,
-    ) -> SqlResult<()> {
-        let extension = match method {
-            AccessMethod::Gist => "btree_gist",
-            AccessMethod::Gin => "btree_gin",
-            _ => return check_operator_class(method, class, ty),
+            None => {
+                let column = table.column_position(&part.name).ok_or_else(|| {
+                    if constraint {
+                        return no_key_column(&part.name);
+                    }
+                    let message = format!("column \"{}\" does not exist", part.name);
+                    SqlError::new(sqlstate::UNDEFINED_COLUMN, message)
+                })?;
+                (KeySource::Column(column), table.columns[column].ty)
+            }
         };
-        if ty.is_comparable()
-            && class.is_none()
-            && !method.has_default_opclass(ty)
-            && self.view().has_extension(extension)
-        {
-            return Ok(());
-        }
-        check_operator_class(method, class, ty)
+        let clauses = class_clauses(&self.view(), method, (part.class.as_ref(), &part.class_options), ty)?;
+        let class = inverted_class(method, clauses.class, ty);
+        self.apply_key_collation(
+            IndexColumn { source, ty, order: part.order, class, recollated: false, clauses },
+            part,
+        )
     }
 
     /// Applies the collation of the COLLATE clause or operator class to an index column.
-    fn apply_key_collation(&mut self, column: IndexColumn, part: &KeyColumn) -> SqlResult<IndexColumn> {
+    fn apply_key_collation(&mut self, mut column: IndexColumn, part: &KeyColumn) -> SqlResult<IndexColumn> {
         let of_expression = part.expr.as_ref().and_then(|expr| match &expr.kind {
             ast::ExprKind::Collate { collation, .. } => Some(collation),
             _ => None,
@@ -405,6 +415,11 @@ impl Ddl<'_> {
             Some(name) => Some(self.with_collation(column.ty.without_modifier(), Some(name))?.collation),
             None => None,
         };
+        let own = column.ty.collation;
+        let is_new = |given: &Collation| given.oid != own.oid && !(given.is_default() && own.is_default());
+        column.clauses.collation = given
+            .filter(|given| part.collation.is_some() && is_new(given))
+            .map(|given| given.oid.max(DEFAULT_COLLATION));
         Ok(match operator_class_collation(part.class.as_ref()).or(given) {
             Some(collation) => column.with_collation(collation),
             None => column,
@@ -448,7 +463,7 @@ impl Ddl<'_> {
             create.access_method.as_deref().map_or(Ok(AccessMethod::Btree), AccessMethod::from_name)?;
         refuse_for_method(method, create)?;
         refuse_tablespace(create.tablespace.as_ref())?;
-        merge_storage_options(Vec::new(), &create.options, true)?;
+        let options = merge_storage_options(Vec::new(), &create.options, ParameterOwner::Index(method))?;
         let included = create.include.iter().map(|column| match &column.value.kind {
             ExprKind::Column(names) if names.len() == 1 => Ok(names[0].clone()),
             _ => Err(SqlError::new(
@@ -475,6 +490,7 @@ impl Ddl<'_> {
             timing: ConstraintTiming::Fixed,
             include,
             predicate: create.filter.clone(),
+            options,
         };
         self.new_index(table, key).map(Some)
     }

@@ -81,5 +81,6 @@ fn like(index: &IndexInfo) -> NewIndex {
         columns: index.columns.clone(),
         include: index.include.clone(),
         predicate: index.predicate.clone(),
+        options: index.options.clone(),
     }
 }

@@ -244,7 +244,7 @@ impl Ddl<'_> {
                     Relation::Sequence(_) => kind == ObjectKind::Sequence,
                     Relation::Index(_) => false,
                 };
-                let inside = view.relations().filter(|relation| relation.name().0 == schema);
+                let inside = view.relations_in(schema);
                 inside.filter(is_wanted).map(Relation::oid).collect()
             }
             _ => {
@@ -253,7 +253,7 @@ impl Ddl<'_> {
                     ObjectKind::Procedure => is_procedure,
                     _ => true,
                 };
-                let inside = view.routines().filter(|routine| routine.namespace == schema);
+                let inside = view.routines_in(schema);
                 inside.filter(|routine| is_wanted(routine.is_procedure)).map(|routine| routine.oid).collect()
             }
         };

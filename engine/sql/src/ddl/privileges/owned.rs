@@ -1,23 +1,21 @@
 //! REASSIGN OWNED and DROP OWNED, and the dependency check of DROP ROLE.
 
-use std::cmp::Reverse;
 use std::sync::Arc;
 
 use sextant_catalog::{
     Acl, AclObjectKind, BOOTSTRAP_SUPERUSER_OID, CatalogSnapshot, DefaultAclKey, NameResolver, ObjectAddress,
-    Relation,
+    ObjectId, Relation,
 };
 use sextant_executor::large_objects;
 use sextant_executor::large_objects::LargeObjectMetadata;
-use sextant_parser::ast::{
-    Drop, DropOwned, ObjectKind, ObjectName, ObjectReference, ReassignOwned, RoleName, SourcePosition,
-};
+use sextant_parser::ast::{DropOwned, ReassignOwned, RoleName};
 use sextant_query::expr::LargeObjectOp;
 use sextant_query::{OpenDatabase, SessionContext};
 use sextant_tables::txn::Isolation;
 use sextant_values::{SqlError, SqlResult, SqlType, TypeCatalog, sqlstate};
 
 use crate::ddl::Ddl;
+use crate::ddl::cascade::DropBehavior;
 
 /// The maximum number of dependent objects that the DROP ROLE error lists.
 const SHOWN_MAX: usize = 100;
@@ -216,70 +214,11 @@ impl Ddl<'_> {
             }
         }
         let view = self.view();
-        let mut all: Vec<ObjectAddress> = owners.iter().flat_map(|owner| owned(&view, *owner)).collect();
-        all.sort_by_key(|on| Reverse(on.object_key().1));
-        self.drop_relations(&all, drop.cascade).await?;
-        for on in all {
-            let view = self.view();
-            match on {
-                ObjectAddress::Routine(oid) => {
-                    if let Some(routine) = view.routine(oid).cloned() {
-                        self.drop_routine(&routine, drop.cascade).await?;
-                    }
-                }
-                ObjectAddress::Type(oid) => {
-                    if let Some(info) = view.type_info(oid).cloned() {
-                        self.drop_type(&info, drop.cascade).await?;
-                    }
-                }
-                ObjectAddress::Schema(oid) => {
-                    if let Some(schema) = view.namespace_name(oid).map(str::to_owned) {
-                        self.drop_schema(&schema, drop.cascade).await?;
-                    }
-                }
-                _ => {}
-            }
-        }
-        Ok(())
-    }
-
-    /// Drops views before the relations they read. Drops all tables in one statement, because their foreign keys may reference
-    /// each other.
-    async fn drop_relations(&mut self, all: &[ObjectAddress], cascade: bool) -> SqlResult<()> {
-        for kind in [ObjectKind::View, ObjectKind::MaterializedView, ObjectKind::Table, ObjectKind::Sequence]
-        {
-            let view = self.view();
-            let is_wanted = |relation: &&Relation| match relation {
-                Relation::View(_) => kind == ObjectKind::View,
-                Relation::Table(table) if table.materialized.is_some() => {
-                    kind == ObjectKind::MaterializedView
-                }
-                Relation::Table(_) => kind == ObjectKind::Table,
-                Relation::Sequence(sequence) => kind == ObjectKind::Sequence && sequence.owner.is_none(),
-                Relation::Index(_) => false,
-            };
-            let relations = all.iter().filter_map(|on| match on {
-                ObjectAddress::Relation(oid, _) => view.relation(*oid),
-                _ => None,
-            });
-            let named = |relation: &Relation| {
-                let (schema, name) = relation.name();
-                let schema = view.namespace_name(schema).unwrap_or_default().to_owned();
-                ObjectReference::Name(ObjectName {
-                    parts: vec![schema, name.to_owned()],
-                    at: SourcePosition(0),
-                })
-            };
-            let objects: Vec<ObjectReference> = relations.filter(is_wanted).map(named).collect();
-            if !objects.is_empty() {
-                // Use IF EXISTS, because dropping one relation may already have dropped another.
-                let drop = Drop { kind, concurrently: false, if_exists: true, objects, cascade };
-                let before = self.notices.len();
-                self.drop(&drop).await?;
-                self.notices.truncate(before);
-            }
-        }
-        Ok(())
+        let objects = owners.iter().flat_map(|owner| owned(&view, *owner)).filter_map(|on| match on {
+            ObjectAddress::Routine(oid) => view.routine(oid).map(|routine| ObjectId::of_routine(routine)),
+            other => view.object_at(other.object_key()),
+        });
+        self.drop_objects(&objects.collect::<Vec<_>>(), DropBehavior::of(drop.cascade)).await
     }
 
     /// Revokes all privileges granted to a role, and removes the role's default privileges.

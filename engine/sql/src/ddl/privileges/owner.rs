@@ -116,11 +116,8 @@ impl Ddl<'_> {
         self.set_object_owner(ObjectAddress::Relation(oid, 0), owner, Some(relation.name().0)).await?;
         let new = self.role(owner)?;
         let view = self.view();
-        let own = view.relations().filter(
-            |other| matches!(other, Relation::Sequence(s) if s.owner.is_some_and(|(table, _)| table == oid)),
-        );
-        for sequence in own {
-            self.db.catalog.set_owner(self.txn, ObjectAddress::Relation(sequence.oid(), 0), new).await?;
+        for sequence in view.owned_sequences(oid) {
+            self.db.catalog.set_owner(self.txn, ObjectAddress::Relation(sequence.oid, 0), new).await?;
         }
         Ok(())
     }

@@ -6,7 +6,7 @@ use sextant_catalog::{
     CAST_ROUTINE_NAME, CacheSlot, CastInfo, DeclaredType, Language, ObjectAddress, PG_CATALOG, Parameter,
     ParameterMode, RoutineBody, RoutineInfo,
 };
-use sextant_parser::ast::{CreateCast, Drop, ObjectReference, TypeName};
+use sextant_parser::ast::{CreateCast, TypeName};
 use sextant_query::Notice;
 use sextant_values::functions::Volatility;
 use sextant_values::{SqlError, SqlResult, TypeCategory, sqlstate};
@@ -104,22 +104,5 @@ impl Ddl<'_> {
     ) -> SqlResult<Option<Arc<RoutineInfo>>> {
         let (from, to) = (self.routine_type(from)?, self.routine_type(to)?);
         Ok(self.view().cast(from.ty.oid, to.ty.oid).cloned())
-    }
-
-    pub(crate) async fn drop_casts(&mut self, drop: &Drop) -> SqlResult<&'static str> {
-        for object in &drop.objects {
-            let ObjectReference::Cast(from, to) = object else { continue };
-            match self.find_cast(from, to)? {
-                Some(cast) => {
-                    self.must_own(ObjectAddress::Routine(cast.oid))?;
-                    self.drop_routine(&cast, drop.cascade).await?;
-                }
-                None => {
-                    let error = self.missing(drop.kind, object)?;
-                    self.skip_or_fail(error, drop.if_exists)?;
-                }
-            }
-        }
-        Ok("DROP CAST")
     }
 }

@@ -10,8 +10,8 @@ use std::sync::Arc;
 
 use body::check_sql_body;
 use sextant_catalog::{
-    CacheSlot, DeclaredType, Language, ObjectAddress, Parameter, ParameterMode, RoutineBody, RoutineInfo,
-    quote_if_needed,
+    CacheSlot, DeclaredType, Language, ObjectAddress, ObjectId, Parameter, ParameterMode, RoutineBody,
+    RoutineInfo,
 };
 use sextant_parser::ast;
 use sextant_parser::ast::{
@@ -20,15 +20,12 @@ use sextant_parser::ast::{
 };
 use sextant_query::SessionContext;
 use sextant_query::parse::setting_value;
-use sextant_tables::txn::TableLock;
 use sextant_values::functions::Volatility;
 use sextant_values::functions::resolve::can_infer_type;
-use sextant_values::types::ROW_TYPE_OID_OFFSET;
 use sextant_values::{SqlError, SqlResult, SqlType, oids, sqlstate};
-use sextant_volume::BoxFuture;
 
 use super::Ddl;
-use super::cascade::dependent_objects_error;
+use super::drop::DropTarget;
 use crate::prepare::{check_language_usage, undefined_language};
 use crate::routines::check_body;
 
@@ -591,177 +588,20 @@ impl Ddl<'_> {
         self.db.catalog.alter_routine(self.txn, new).await
     }
 
-    /// Executes DROP FUNCTION, PROCEDURE, AGGREGATE and ROUTINE.
-    pub(super) async fn drop_routines(&mut self, drop: &ast::Drop) -> SqlResult<&'static str> {
-        for object in &drop.objects {
-            let ast::ObjectReference::Function(signature) = object else { continue };
-            match self.find_routine(drop.kind, signature)? {
-                Some(routine) => {
-                    if drop.kind == ObjectKind::Function {
-                        let hint = "Use DROP AGGREGATE to drop aggregate functions.";
-                        refuse_aggregate(&routine).map_err(|error| error.hint(hint))?;
-                    }
-                    self.may_drop_routine(&routine, &signature.name)?;
-                    self.drop_routine(&routine, drop.cascade).await?;
-                }
-                None => {
-                    let error = self.missing_function(drop.kind, signature)?;
-                    self.skip_or_fail(error, drop.if_exists)?;
-                }
-            }
-        }
-        Ok(match drop.kind {
-            ObjectKind::Procedure => "DROP PROCEDURE",
-            ObjectKind::Aggregate => "DROP AGGREGATE",
-            ObjectKind::Routine => "DROP ROUTINE",
-            _ => "DROP FUNCTION",
-        })
-    }
-
-    /// Describes a routine for dependency messages, such as `function f(integer)`.
-    pub(super) fn describe_routine(&mut self, routine: &RoutineInfo) -> SqlResult<String> {
-        let signature = self.binder()?.signature(routine);
-        Ok(match routine.prokind() {
-            "o" => {
-                let types = signature.rsplit_once('(').map_or("", |(_, types)| types);
-                format!("operator {}({types}", routine.name)
-            }
-            "c" => {
-                let binder = self.binder()?;
-                let types: Vec<String> =
-                    routine.inputs().map(|input| binder.type_display_name(input.of.ty)).collect();
-                format!("cast from {}", types.join(" to "))
-            }
-            "p" => format!("procedure {signature}"),
-            "r" => {
-                let view = self.view();
-                let on = routine.rule().and_then(|rule| view.relation(rule.relation));
-                let on = on.map_or(String::new(), |on| {
-                    format!("{} {}", on.kind_name(), quote_if_needed(on.name().1))
-                });
-                format!("rule {} on {on}", quote_if_needed(routine.rule_name()))
-            }
-            _ => format!("function {signature}"),
-        })
-    }
-
-    /// Drops a routine. Dependent objects are dropped with `cascade`, and cause error 2BP01 without it.
-    pub(super) fn drop_routine<'s>(
-        &'s mut self,
-        routine: &'s RoutineInfo,
-        cascade: bool,
-    ) -> BoxFuture<'s, SqlResult<()>> {
-        Box::pin(self.drop_one_routine(routine, cascade))
-    }
-
-    async fn drop_one_routine(&mut self, routine: &RoutineInfo, cascade: bool) -> SqlResult<()> {
-        self.lock_oid(routine.oid, TableLock::AccessExclusive).await?;
-        let view = self.view();
-        let what = self.describe_routine(routine)?;
-        let asks = |condition: &str| sextant_catalog::stored_expr::references_routine(condition, routine.oid);
-        let triggers = view
-            .triggers()
-            .filter(|one| one.routine == routine.oid || one.condition.as_deref().is_some_and(asks));
-        let triggers: Vec<_> = triggers.cloned().collect();
-        let events = view.event_triggers().into_iter().filter(|one| one.function == routine.oid);
-        let events: Vec<_> = events.collect();
-        let mut others: Vec<_> = view
-            .routines()
-            .filter(|other| other.oid != routine.oid)
-            .filter(|other| {
-                other
-                    .expression_texts()
-                    .any(|text| sextant_catalog::stored_expr::references_routine(text, routine.oid))
-            })
-            .cloned()
-            .collect();
-        others.sort_by_key(|other| other.oid);
-        let needs = super::types::drop::dependents_by_text(&view, &|text| {
-            sextant_catalog::stored_expr::references_routine(text, routine.oid)
-        });
-        let mut shown = Vec::new();
-        for trigger in &triggers {
-            let on = view.relation(trigger.relation).map_or("", |relation| relation.name().1);
-            shown.push(format!("trigger {} on table {}", trigger.name, quote_if_needed(on)));
-        }
-        shown.extend(events.iter().map(|one| format!("event trigger {}", quote_if_needed(&one.name))));
-        for other in &others {
-            shown.push(self.describe_routine(other)?);
-        }
-        shown.extend(needs.iter().map(|(table, need)| need.shown(table)));
-        if !shown.is_empty() {
-            if !cascade {
-                let lines = shown.iter().map(|one| format!("{one} depends on {what}"));
-                return Err(dependent_objects_error(&what, lines));
-            }
-            self.note_cascade(&shown);
-        }
-        self.drop_dependent_views(routine.oid, None, &what, &[], cascade).await?;
-        for trigger in triggers {
-            self.db.catalog.drop_trigger(self.txn, trigger.oid).await?;
-        }
-        for one in events {
-            self.remove_event_trigger(one.oid).await?;
-        }
-        for (table, need) in needs {
-            self.drop_table_dependent(table.oid, &need).await?;
-        }
-        for other in others {
-            self.drop_routine(&other, true).await?;
-        }
-        self.db.catalog.drop_routine(self.txn, routine.oid).await
-    }
-
-    /// Drops the routines that use a dropped type, or fails with 2BP01 without `cascade`. `what` describes the dropped object, and
-    /// `on` the type that the routines depend on.
-    pub(super) fn drop_dependent_routines<'s>(
-        &'s mut self,
-        types: &'s [u32],
-        (what, on): (&'s str, &'s str),
-        cascade: bool,
-    ) -> BoxFuture<'s, SqlResult<()>> {
-        Box::pin(self.drop_routines_using_types(types, (what, on), cascade))
-    }
-
-    async fn drop_routines_using_types(
+    /// Resolves a name in DROP FUNCTION, PROCEDURE, AGGREGATE or ROUTINE.
+    pub(super) fn routine_to_drop(
         &mut self,
-        types: &[u32],
-        (what, on): (&str, &str),
-        cascade: bool,
-    ) -> SqlResult<()> {
-        let view = self.view();
-        // For a relation's row type, look for references to the relation, because stored SQL text names the relation and not its
-        // row type.
-        let names = |text: &str, oid: u32| {
-            oid.checked_sub(ROW_TYPE_OID_OFFSET)
-                .is_some_and(|relation| sextant_catalog::stored_expr::references_relation(text, relation))
+        kind: ObjectKind,
+        signature: &FunctionSignature,
+    ) -> SqlResult<DropTarget> {
+        let Some(routine) = self.find_routine(kind, signature)? else {
+            return self.missing_function(kind, signature).map(Err);
         };
-        let uses = |routine: &&Arc<RoutineInfo>| {
-            types.iter().any(|oid| {
-                routine.uses_type(*oid) || routine.expression_texts().any(|text| names(text, *oid))
-            })
-        };
-        // A dropped relation's own rules do not count as dependents.
-        let is_own = |routine: &RoutineInfo| {
-            routine.rule().is_some_and(|rule| types.contains(&(rule.relation + ROW_TYPE_OID_OFFSET)))
-        };
-        let mut using: Vec<_> = view.routines().filter(uses).filter(|one| !is_own(one)).cloned().collect();
-        using.sort_by_key(|routine| routine.oid);
-        if using.is_empty() {
-            return Ok(());
+        if kind == ObjectKind::Function {
+            refuse_aggregate(&routine)
+                .map_err(|error| error.hint("Use DROP AGGREGATE to drop aggregate functions."))?;
         }
-        let mut shown = Vec::new();
-        for routine in &using {
-            shown.push(self.describe_routine(routine)?);
-        }
-        if !cascade {
-            let lines = shown.iter().map(|one| format!("{one} depends on {on}"));
-            return Err(dependent_objects_error(what, lines));
-        }
-        self.note_cascade(&shown);
-        for routine in using {
-            self.drop_routine(&routine, true).await?;
-        }
-        Ok(())
+        self.may_drop_routine(&routine, &signature.name)?;
+        Ok(Ok(ObjectId::Routine(routine.oid)))
     }
 }

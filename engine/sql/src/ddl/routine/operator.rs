@@ -3,12 +3,13 @@
 use std::sync::Arc;
 
 use sextant_catalog::{
-    CacheSlot, Language, ObjectAddress, OperatorInfo, Parameter, ParameterMode, RoutineBody, RoutineInfo,
+    CacheSlot, Language, ObjectAddress, ObjectId, OperatorInfo, Parameter, ParameterMode, RoutineBody,
+    RoutineInfo,
 };
 use sextant_parser::ast;
 use sextant_parser::ast::{
-    AlterOperator, CreateOperator, DefinitionOption, Drop, ObjectName, ObjectReference, OperatorSignature,
-    OptionValue, SourcePosition,
+    AlterOperator, CreateOperator, DefinitionOption, ObjectName, OperatorSignature, OptionValue,
+    SourcePosition,
 };
 use sextant_query::Notice;
 use sextant_query::parse::boolean_option;
@@ -17,6 +18,7 @@ use sextant_values::{SqlError, SqlResult, SqlType, oids, sqlstate};
 use super::definition::{name_of, representative_type, type_of};
 use super::invalid;
 use crate::ddl::Ddl;
+use crate::ddl::drop::DropTarget;
 
 /// The recognized options of CREATE OPERATOR.
 const KNOWN: &[&str] = &[
@@ -186,21 +188,13 @@ impl Ddl<'_> {
         self.db.catalog.alter_routine(self.txn, new).await
     }
 
-    pub(crate) async fn drop_operators(&mut self, drop: &Drop) -> SqlResult<&'static str> {
-        for object in &drop.objects {
-            let ObjectReference::Operator(signature) = object else { continue };
-            match self.find_operator(signature)? {
-                Some(operator) => {
-                    self.must_own_or_schema(ObjectAddress::Routine(operator.oid), operator.namespace)?;
-                    self.drop_routine(&operator, drop.cascade).await?;
-                }
-                None => {
-                    let error = self.missing_operator(signature)?;
-                    self.skip_or_fail(error, drop.if_exists)?;
-                }
-            }
-        }
-        Ok("DROP OPERATOR")
+    /// Resolves a name in DROP OPERATOR.
+    pub(crate) fn operator_to_drop(&mut self, signature: &OperatorSignature) -> SqlResult<DropTarget> {
+        let Some(operator) = self.find_operator(signature)? else {
+            return self.missing_operator(signature).map(Err);
+        };
+        self.must_own_or_schema(ObjectAddress::Routine(operator.oid), operator.namespace)?;
+        Ok(Ok(ObjectId::Operator(operator.oid)))
     }
 }
 

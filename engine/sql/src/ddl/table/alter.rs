@@ -4,17 +4,16 @@ use std::sync::Arc;
 
 use sextant_catalog::{Relation, TableInfo};
 use sextant_parser::ast::{
-    AlterTable, AlterTableAction as Action, ObjectKind, ObjectName, ReplicaIdentity, TableConstraint,
-    TableConstraintKind,
+    AlterTable, AlterTableAction as Action, ObjectKind, ObjectName, TableConstraint, TableConstraintKind,
 };
 use sextant_query::Notice;
 use sextant_tables::table::{RowBatch, TableScan};
 use sextant_tables::txn::TableLock;
 use sextant_values::{SqlError, SqlResult, sqlstate};
 
-use super::create::{no_key_column, refuse_compression, refuse_storage, several_primary_keys, table_key};
+use super::create::{no_key_column, refuse_storage, several_primary_keys, table_key};
 use super::foreign_key::ForeignKeySpec;
-use super::options::merge_storage_options;
+
 use super::partition::name_of;
 use crate::ddl::object::{kind_accepts, wrong_kind_error};
 use crate::ddl::{Ddl, refuse_pending};
@@ -46,11 +45,15 @@ impl Ddl<'_> {
                     refuse_for_materialized(&table.name, &alter.actions)?;
                 }
             }
-            // SET LOGGED and SET UNLOGGED are accepted and ignored: every sequence is logged.
-            Some(Relation::Sequence(_))
+            Some(Relation::Sequence(sequence))
                 if matches!(alter.actions[..], [Action::SetLogged | Action::SetUnlogged]) =>
             {
-                return self.check_relation_kind(alter.kind, name).map(|()| tag);
+                self.check_relation_kind(alter.kind, name)?;
+                self.lock_sequence(name).await?;
+                return self
+                    .mark_unlogged(sequence.oid, alter.actions[0] == Action::SetUnlogged)
+                    .await
+                    .map(|()| tag);
             }
             _ => {}
         }
@@ -60,7 +63,18 @@ impl Ddl<'_> {
                     Action::AttachPartition { name: part, bound: None } => {
                         self.attach_index(&index, part).await?
                     }
-                    other => alter_index(&index.name, other)?,
+                    Action::SetOptions(options) => self.set_index_options(&index, options, &[]).await?,
+                    Action::ResetOptions(names) => self.set_index_options(&index, &[], names).await?,
+                    Action::SetTablespace(space) => refuse_storage(None, Some(space))?,
+                    Action::SetStatisticsByNumber { number, target } => {
+                        self.set_index_statistics_target(
+                            &index,
+                            usize::try_from(*number).unwrap_or(0),
+                            *target,
+                        )
+                        .await?;
+                    }
+                    other => return Err(refused(other, &index.name, "indexes")),
                 }
             }
             return Ok(tag);
@@ -156,31 +170,30 @@ impl Ddl<'_> {
             Action::AlterConstraint { name: constraint, timing } => {
                 self.alter_constraint(name, constraint, *timing).await
             }
-            Action::ReplicaIdentity(ReplicaIdentity::Index(index)) => {
-                let table = self.lock(name, TableLock::AccessExclusive).await?;
-                if table.indexes.iter().any(|known| known.name == *index) {
-                    return Ok(());
-                }
-                let message = format!("index \"{index}\" for table \"{}\" does not exist", table.name);
-                Err(SqlError::new(sqlstate::UNDEFINED_OBJECT, message))
-            }
-            // REPLICA IDENTITY has no effect, because there are no logical replication subscribers.
-            Action::ReplicaIdentity(_) => self.lock(name, TableLock::AccessExclusive).await.map(|_| ()),
+            Action::ReplicaIdentity(identity) => self.set_replica_identity(name, identity).await,
             Action::Inherit(parent) => self.inherit(name, parent).await,
             Action::NoInherit(parent) => self.disinherit(name, parent).await,
             Action::ClusterOn(index) => self.mark_clustered(name, Some(index)).await,
             Action::SetWithoutCluster => self.mark_clustered(name, None).await,
-            // These actions have no effect: all tables are stored the same way and are logged.
-            Action::SetWithoutOids | Action::SetLogged | Action::SetUnlogged => Ok(()),
+            Action::SetWithoutOids => Ok(()),
+            Action::SetLogged => self.set_unlogged(name, false).await,
+            Action::SetUnlogged => self.set_unlogged(name, true).await,
             Action::SetTablespace(space) => refuse_storage(None, Some(space)),
             Action::SetAccessMethod(method) => refuse_storage(Some(method), None),
             Action::SetCompression { column, method } => {
-                self.lock_column(name, column).await.and_then(|_| refuse_compression(method))
+                let (table, n) = self.lock_column(name, column).await?;
+                self.set_compression(&table, n, method).await
             }
-            Action::SetStatistics { column, .. }
-            | Action::SetStorage { column, .. }
-            | Action::SetColumnOptions { column, .. }
-            | Action::ResetColumnOptions { column, .. } => self.lock_column(name, column).await.map(|_| ()),
+            Action::SetStatistics { column, target } => {
+                self.set_statistics_target(name, column, *target).await
+            }
+            Action::SetStorage { column, storage } => self.set_storage(name, column, storage).await,
+            Action::SetColumnOptions { column, options } => {
+                self.set_column_options(name, column, options, &[]).await
+            }
+            Action::ResetColumnOptions { column, names } => {
+                self.set_column_options(name, column, &[], names).await
+            }
             other => Err(SqlError::unsupported(format!("ALTER TABLE ... {}", words(other)))),
         }
     }
@@ -284,16 +297,6 @@ impl Ddl<'_> {
         }
         self.db.catalog.alter_table(self.txn, &table, changed).await?;
         Ok(())
-    }
-}
-
-/// Validates an ALTER INDEX action. The accepted actions have no effect.
-fn alter_index(index: &str, action: &Action) -> SqlResult<()> {
-    match action {
-        Action::SetOptions(options) => merge_storage_options(Vec::new(), options, true).map(|_| ()),
-        Action::SetTablespace(space) => refuse_storage(None, Some(space)),
-        Action::ResetOptions(_) | Action::SetStatisticsByNumber { .. } => Ok(()),
-        other => Err(refused(other, index, "indexes")),
     }
 }
 

@@ -286,10 +286,7 @@ impl Ddl<'_> {
                 };
                 let new = self.definition(column, &table.name)?.column;
                 let (name, of) = (&column.name, &table.name);
-                if own.ty != new.ty {
-                    let message = format!("child table \"{of}\" has different type for column \"{name}\"");
-                    return Err(SqlError::new(sqlstate::DATATYPE_MISMATCH, message));
-                }
+                super::inherit::check_child_type(of, own, new.ty)?;
                 let message = format!("merging definition of column \"{name}\" for child \"{of}\"");
                 self.notices.push(Notice::new(message));
                 Ok(true)
@@ -399,6 +396,8 @@ fn is_inherited(action: &Action) -> bool {
         | Action::SetNotNull { .. }
         | Action::DropConstraint { .. }
         | Action::ValidateConstraint { .. }
+        | Action::SetStatistics { .. }
+        | Action::SetStorage { .. }
         | Action::DropExpression { .. }
         | Action::DropNotNull { .. } => true,
         // Key constraints are excluded: their indexes on partitions are created together with the parent's index.

@@ -13,7 +13,9 @@ use sextant_tables::txn::TableLock;
 use sextant_values::{SqlError, SqlResult, sqlstate};
 
 use crate::ddl::Ddl;
+use crate::ddl::cascade::DropBehavior;
 use crate::routines::plain_cx;
+use sextant_catalog::ObjectId;
 
 impl Ddl<'_> {
     /// Adds a CHECK constraint to a locked or new table. If `valid` is set, fails with 23514 when an existing row violates it.
@@ -76,17 +78,14 @@ impl Ddl<'_> {
         if_exists: bool,
         cascade: bool,
     ) -> SqlResult<()> {
-        let mut table = self.lock(table, TableLock::AccessExclusive).await?;
+        let table = self.lock(table, TableLock::AccessExclusive).await?;
         if table.checks.iter().any(|check| check.name == name) {
             self.db.catalog.drop_check(self.txn, &table, name).await?;
         } else if let Some(key) = table.foreign_keys.iter().find(|key| key.name == name) {
             self.db.catalog.drop_foreign_key(self.txn, &table, key).await?;
-        } else if let Some(index) = table.indexes.iter().find(|i| i.constraint && i.name == name).cloned() {
-            let (what, on) = (format!("constraint {name} on table {}", table.name), format!("index {name}"));
-            self.drop_referencing_keys(table.oid, Some(index.oid), &[], (&what, &on), cascade).await?;
-            // The cascade may have dropped one of this table's own foreign keys.
-            table = self.view().table(table.oid).cloned().unwrap_or(table);
-            self.drop_index_recursively(&table, &index, cascade).await?;
+        } else if let Some(index) = table.indexes.iter().find(|i| i.constraint && i.name == name) {
+            self.drop_objects(&[ObjectId::Constraint(table.oid, index.oid)], DropBehavior::of(cascade))
+                .await?;
         } else {
             let message = format!("constraint \"{name}\" of relation \"{}\" does not exist", table.name);
             if !if_exists {

@@ -31,7 +31,7 @@ impl Ddl<'_> {
         let definition = self.definition(column, &table.name)?;
         self.lock_used_type(definition.column.declared.as_ref()).await?;
         self.lock_collation(definition.column.ty).await?;
-        let mut new = definition.column;
+        let (mut new, compression) = (definition.column, column.compression.as_deref());
         if table.column_position(&new.name).is_some() {
             let message = format!("column \"{}\" of relation \"{}\" already exists", new.name, table.name);
             if if_not_exists {
@@ -75,6 +75,9 @@ impl Ddl<'_> {
             column.default = Some(self.generation_expression_text(&wider, &column)?);
         }
         table = self.with_column(table, column).await?;
+        if let Some(method) = compression {
+            self.set_compression(&table, table.columns.len() - 1, method).await?;
+        }
         if let Some(sequence) = sequence {
             let last = table.columns.len() - 1;
             self.db.catalog.set_sequence_owned_by(self.txn, &sequence, table.oid, last).await?;
@@ -139,6 +142,11 @@ impl Ddl<'_> {
         let (table, n) = self.lock_column(name, column).await?;
         if table.primary_key().is_some_and(|key| key.has_column(n)) {
             let message = format!("column \"{column}\" is in a primary key");
+            return Err(SqlError::new(sqlstate::INVALID_TABLE_DEFINITION, message));
+        }
+        let identity = self.view().replica_identity_index(table.oid);
+        if table.indexes.iter().any(|index| Some(index.oid) == identity && index.has_column(n)) {
+            let message = format!("column \"{column}\" is in index used as replica identity");
             return Err(SqlError::new(sqlstate::INVALID_TABLE_DEFINITION, message));
         }
         if table.columns[n].identity.is_some() {

@@ -44,19 +44,17 @@ impl Ddl<'_> {
         let mut changed = (**table).clone();
         let mut values: Vec<(usize, Expr)> = Vec::new();
         for new in all {
-            let (n, (to, value)) = (new.n, self.converted(table, new).await?);
+            let (n, (to, value, default)) = (new.n, self.converted(table, new).await?);
             if changed.columns[n].ty != table.columns[n].ty {
                 let message = format!("cannot alter type of column \"{}\" twice", table.columns[n].name);
                 return Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message));
             }
             (changed.columns[n].ty, changed.columns[n].declared) = (to.ty, to.user);
+            changed.columns[n].default = default;
             values.push((n, value));
         }
         changed.layout = TableInfo::row_layout_for(&changed.columns);
-        let view = self.view();
-        for index in &mut changed.indexes {
-            *index = index.rebind(&changed.name, &changed.columns, &view, &|text| Ok(text.to_owned()))?;
-        }
+        self.retype_expressions(table, &mut changed)?;
         for new in all {
             self.refuse_key_types(&changed, new.n)?;
         }
@@ -75,12 +73,35 @@ impl Ddl<'_> {
                 self.change_sequence(&sequence, &Options::of_type(column.ty)).await?;
             }
             self.revalidate_foreign_keys(&changed, *n).await?;
+            self.reset_storage(table.oid, *n).await?;
         }
         Ok(())
     }
 
-    /// Returns a column's new type, and the expression that computes its new value from the old row.
-    async fn converted(&mut self, table: &TableInfo, new: &NewType<'_>) -> SqlResult<(ResolvedType, Expr)> {
+    /// Binds the checks and indexes of `changed` to its new column types. Their literals keep the types that they have in `table`.
+    fn retype_expressions(&mut self, table: &TableInfo, changed: &mut TableInfo) -> SqlResult<()> {
+        let (view, new) = (self.view(), changed.clone());
+        let binder = self.binder()?;
+        for index in &mut changed.indexes {
+            let predicate = index.predicate.clone();
+            *index = index.rebind(&new.name, &new.columns, &view, &|text| {
+                let is_predicate = predicate.as_ref().is_some_and(|one| one.text() == text);
+                let what = if is_predicate { "index predicate" } else { "index expression" };
+                binder.retyped_index_expr(text, (table, &new), what)
+            })?;
+        }
+        for check in &mut changed.checks {
+            check.condition = binder.retyped_check(&check.condition, table, &new)?;
+        }
+        Ok(())
+    }
+
+    /// Returns a column's new type, the expression that computes its new value from the old row, and its new default.
+    async fn converted(
+        &mut self,
+        table: &TableInfo,
+        new: &NewType<'_>,
+    ) -> SqlResult<(ResolvedType, Expr, Option<String>)> {
         let NewType { n, ty, collation, using } = *new;
         refuse_partition_key_column(table, n, "alter")?;
         let to = self.binder()?.resolve_type_name(ty)?;
@@ -109,21 +130,17 @@ impl Ddl<'_> {
             }
             None => self.binder()?.column_type_conversion(table, n, &to, using)?,
         };
+        let column = ColumnInfo { default: self.binder()?.retyped_default(column, to.ty), ..column.clone() };
         if !column.generated {
-            self.binder()?.check_default_for_new_type(column, &to)?;
+            self.binder()?.check_default_for_new_type(&column, &to)?;
         }
-        Ok((to, value))
+        Ok((to, value, column.default))
     }
 
     /// Rejects a type change of a column that a view, trigger or generated column uses.
     fn refuse_dependents(&mut self, table: &TableInfo, n: usize) -> SqlResult<()> {
         let name = &table.columns[n].name;
-        self.refuse_column_used_by_view(table.oid, n, name)?;
-        if let Some((_, trigger)) = self.triggers_using_columns(table, &[n])?.first() {
-            let message = "cannot alter type of a column used in a trigger definition";
-            return Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message)
-                .detail(format!("{trigger} depends on column \"{name}\"")));
-        }
+        self.refuse_column_in_use(table.oid, n, name)?;
         let rules = self.binder()?.row_constraints(table)?;
         for (generated, value) in &rules.generated {
             let mut columns = Vec::new();

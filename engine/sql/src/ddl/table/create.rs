@@ -9,8 +9,8 @@ use sextant_catalog::{
 };
 use sextant_parser::ast;
 use sextant_parser::ast::{
-    ColumnConstraintKind as Kind, CreateTable, Expr, IndexParameters, SequenceOption, TableConstraint,
-    TableConstraintKind, TableElement, TypeName,
+    ColumnConstraintKind as Kind, CreateTable, Expr, SequenceOption, TableConstraint, TableConstraintKind,
+    TableElement, TypeName,
 };
 use sextant_query::Notice;
 use sextant_query::bind::{ResolvedType, is_system_column};
@@ -18,7 +18,7 @@ use sextant_tables::txn::TableLock;
 use sextant_values::{SqlError, SqlResult, SqlType, oids, sqlstate};
 
 use super::foreign_key::ForeignKeySpec;
-use super::options::merge_storage_options;
+use super::options::{ParameterOwner, merge_storage_options};
 use crate::ddl::Ddl;
 use crate::ddl::index::KeySpec;
 
@@ -66,7 +66,7 @@ pub(crate) fn duplicate_column_error(name: &str) -> SqlError {
 impl Ddl<'_> {
     pub(crate) async fn create_table(&mut self, create: &CreateTable) -> SqlResult<()> {
         check_storage_clauses(create)?;
-        let options = merge_storage_options(Vec::new(), &create.options, false)?;
+        let options = merge_storage_options(Vec::new(), &create.options, ParameterOwner::Table)?;
         let (namespace, name) = self.creation_namespace_for(create.persistence, &create.name).await?;
         if self.is_taken(namespace, &name, create.if_not_exists)? {
             return Ok(());
@@ -130,6 +130,7 @@ impl Ddl<'_> {
         if let Some(((parent, by), bound)) = parent {
             table = self.make_partition_of((&parent, &by), table, bound).await?;
         }
+        self.init_properties(&table, create).await?;
         self.note_on_commit(table.oid, create.on_commit, create.persistence)
     }
 
@@ -212,13 +213,12 @@ impl Ddl<'_> {
                     pieces.checks.push((constraint.name.clone(), Cow::Borrowed(condition)));
                 }
                 Kind::PrimaryKey(parameters) | Kind::Unique { parameters, .. } => {
-                    refuse_parameters(parameters)?;
                     let primary = matches!(constraint.kind, Kind::PrimaryKey(_));
                     let nulls = matches!(constraint.kind, Kind::Unique { nulls_not_distinct: true, .. });
                     let (name, timing) = (constraint.name.clone(), timing(constraint.timing));
                     let columns = std::slice::from_ref(&column.name);
                     let key = KeySpec::constraint(name, columns, primary, timing)?;
-                    pieces.keys.push(key.including(&parameters.include).with_nulls_equal(nulls));
+                    pieces.keys.push(key.with_parameters(parameters)?.with_nulls_equal(nulls));
                 }
                 Kind::References(references) => {
                     let columns = vec![column.name.clone()];
@@ -355,7 +355,7 @@ impl Ddl<'_> {
             return Err(SqlError::new(sqlstate::DUPLICATE_COLUMN, message));
         }
         let ty = column.ty.as_ref().ok_or_else(|| SqlError::unsupported("a column without a type"))?;
-        column.compression.as_deref().map_or(Ok(()), refuse_compression)?;
+
         if !column.foreign_options.is_empty() {
             return Err(SqlError::unsupported("OPTIONS of a column"));
         }
@@ -417,12 +417,10 @@ impl Ddl<'_> {
                     return Err(SqlError::syntax(message));
                 }
                 Kind::PrimaryKey(parameters) => {
-                    refuse_parameters(parameters)?;
-                    definition.keys.push(key(true)?.including(&parameters.include));
+                    definition.keys.push(key(true)?.with_parameters(parameters)?);
                 }
                 Kind::Unique { nulls_not_distinct, parameters } => {
-                    refuse_parameters(parameters)?;
-                    let key = key(false)?.including(&parameters.include);
+                    let key = key(false)?.with_parameters(parameters)?;
                     definition.keys.push(key.with_nulls_equal(*nulls_not_distinct));
                 }
                 Kind::Identity { always, options } => {
@@ -520,33 +518,18 @@ pub(crate) fn serial(ty: &TypeName) -> Option<SqlType> {
 pub(crate) fn table_key(constraint: &TableConstraint) -> SqlResult<KeySpec> {
     match &constraint.kind {
         TableConstraintKind::Key { primary, nulls_not_distinct, columns, parameters } => {
-            refuse_parameters(parameters)?;
             let timing = timing(constraint.timing);
             let key = KeySpec::constraint(constraint.name.clone(), columns, *primary, timing)?;
-            Ok(key.including(&parameters.include).with_nulls_equal(*nulls_not_distinct))
+            Ok(key.with_parameters(parameters)?.with_nulls_equal(*nulls_not_distinct))
         }
         TableConstraintKind::KeyUsingIndex { .. } => Err(SqlError::unsupported("a constraint USING INDEX")),
         TableConstraintKind::Exclude { access_method, elements, parameters, filter } => {
-            refuse_parameters(parameters)?;
             let (name, timing) = (constraint.name.clone(), timing(constraint.timing));
             let key = KeySpec::excluding(name, access_method.as_deref(), elements, filter.as_ref(), timing)?;
-            Ok(key.including(&parameters.include))
+            key.with_parameters(parameters)
         }
         _ => Err(SqlError::internal("expected a constraint that is backed by an index")),
     }
-}
-
-fn refuse_parameters(parameters: &IndexParameters) -> SqlResult<()> {
-    merge_storage_options(Vec::new(), &parameters.options, true)?;
-    refuse_tablespace(parameters.tablespace.as_ref())
-}
-
-/// Validates a compression method. PostgreSQL's methods are accepted and ignored.
-pub(crate) fn refuse_compression(method: &str) -> SqlResult<()> {
-    if ["default", "pglz", "lz4"].iter().any(|known| method.eq_ignore_ascii_case(known)) {
-        return Ok(());
-    }
-    Err(SqlError::new(sqlstate::INVALID_PARAMETER_VALUE, format!("invalid compression method \"{method}\"")))
 }
 
 pub(crate) fn refuse_tablespace(name: Option<&String>) -> SqlResult<()> {

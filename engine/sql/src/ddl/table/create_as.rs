@@ -6,13 +6,13 @@ use std::sync::Arc;
 use sextant_catalog::{FIRST_USER_OID, NewColumn, NewTable, TableInfo, ViewInfo, ViewReference, relation};
 use sextant_executor::subquery::InitPlans;
 use sextant_executor::{Cx, Node, SubplanCache};
-use sextant_parser::ast::{CreateTableAs, CreateTableSource, Query};
+use sextant_parser::ast::{CreateTableAs, CreateTableSource, Persistence, Query};
 use sextant_query::bind::Rel;
 use sextant_query::{Column, plan};
 use sextant_tables::txn::TableLock;
 use sextant_values::{SqlError, SqlResult, oids, sqlstate};
 
-use super::options::merge_storage_options;
+use super::options::{ParameterOwner, merge_storage_options};
 use crate::ddl::Ddl;
 use crate::ddl::collation::refuse_indeterminate;
 use crate::prepare::lock_tables;
@@ -47,7 +47,7 @@ impl Ddl<'_> {
         };
         let tag = if create.materialized_view { "CREATE MATERIALIZED VIEW" } else { "CREATE TABLE AS" };
         super::create::refuse_storage(create.access_method.as_deref(), create.tablespace.as_ref())?;
-        let options = merge_storage_options(Vec::new(), &create.options, false)?;
+        let options = merge_storage_options(Vec::new(), &create.options, ParameterOwner::Table)?;
         let (namespace, name) = self.creation_namespace_for(create.persistence, &create.name).await?;
         if self.is_taken(namespace, &name, create.if_not_exists)? {
             return Ok(Cow::Borrowed(tag));
@@ -63,6 +63,9 @@ impl Ddl<'_> {
         }
         let new = NewTable { namespace, name, columns, options, materialized, of_type: 0 };
         let table = self.db.catalog.create_table(self.txn, new).await?;
+        if create.persistence == Persistence::Unlogged {
+            self.mark_unlogged(table.oid, true).await?;
+        }
         self.note_on_commit(table.oid, create.on_commit, create.persistence)?;
         if !create.with_data {
             return Ok(Cow::Borrowed(tag));

@@ -15,7 +15,6 @@ use sextant_values::{Datum, SqlError, SqlResult, sqlstate};
 use super::check::name_of_constraint;
 use super::create::timing;
 use crate::ddl::Ddl;
-use crate::ddl::cascade::dependent_objects_error;
 use crate::routines::plain_cx;
 
 /// The specification of a foreign key to create.
@@ -158,43 +157,6 @@ impl Ddl<'_> {
                         .await?;
                     }
                 }
-            }
-        }
-        Ok(())
-    }
-
-    /// Drops the foreign keys that reference a dropped table or index, or fails with 2BP01 without `cascade`. `what` describes the
-    /// dropped object, and `on` the object that the keys depend on.
-    pub(crate) async fn drop_referencing_keys(
-        &mut self,
-        parent: u32,
-        index: Option<u32>,
-        along: &[u32],
-        (what, on): (&str, &str),
-        cascade: bool,
-    ) -> SqlResult<()> {
-        let concerns = |key: &sextant_catalog::ForeignKeyInfo| index.is_none_or(|index| key.index == index);
-        let keys = self.view().referencing_foreign_keys(parent);
-        let others: Vec<_> = keys
-            .iter()
-            .filter(|(child, key)| concerns(key) && (index.is_some() || child.oid != parent))
-            .collect();
-        let depend: Vec<String> = others
-            .iter()
-            .filter(|(child, _)| !along.contains(&child.oid))
-            .map(|(child, key)| format!("constraint {} on table {}", key.name, child.name))
-            .collect();
-        if !cascade && !depend.is_empty() {
-            let lines = depend.iter().map(|one| format!("{one} depends on {on}"));
-            return Err(dependent_objects_error(what, lines));
-        }
-        self.note_cascade(&depend);
-        for (child, key) in others {
-            self.lock_oid(child.oid, TableLock::AccessExclusive).await?;
-            // Look the table up again now that the lock is held.
-            let Some(child) = self.view().table(child.oid).cloned() else { continue };
-            if child.foreign_keys.iter().any(|other| other.oid == key.oid) {
-                self.db.catalog.drop_foreign_key(self.txn, &child, key).await?;
             }
         }
         Ok(())

@@ -1,6 +1,6 @@
 //! ALTER TABLE ... ALTER COLUMN for identity columns, and DROP EXPRESSION for generated columns.
 
-use sextant_catalog::{NewColumn, Relation, SequenceInfo, TableInfo};
+use sextant_catalog::{NewColumn, SequenceInfo, TableInfo};
 use sextant_parser::ast::{ObjectName, SequenceOption};
 use sextant_values::{SqlError, SqlResult, sqlstate};
 
@@ -111,11 +111,9 @@ impl Ddl<'_> {
 
     /// Returns the sequence that column `n` of a table owns.
     pub(crate) fn sequence_of(&mut self, table: u32, n: usize) -> Option<std::sync::Arc<SequenceInfo>> {
-        self.view().relations().find_map(|relation| match relation {
-            Relation::Sequence(sequence) if sequence.owner == Some((table, n as i16 + 1)) => {
-                Some(sequence.clone())
-            }
-            _ => None,
-        })
+        self.view()
+            .owned_sequences(table)
+            .find(|sequence| sequence.owner == Some((table, n as i16 + 1)))
+            .cloned()
     }
 }

@@ -227,12 +227,7 @@ pub(crate) fn check_child_columns(parent: &TableInfo, table: &TableInfo) -> SqlR
         let Some(own) = table.column_position(name).map(|n| &table.columns[n]) else {
             return Err(mismatch(format!("child table is missing column \"{name}\"")));
         };
-        if own.ty != column.ty {
-            let table = &table.name;
-            return Err(mismatch(format!(
-                "child table \"{table}\" has different type for column \"{name}\""
-            )));
-        }
+        check_child_type(&table.name, own, column.ty)?;
         let lacking = match () {
             () if column.not_null && !own.not_null => "must be marked NOT NULL",
             () if column.generated && !own.generated => "must be a generated column",
@@ -244,4 +239,22 @@ pub(crate) fn check_child_columns(parent: &TableInfo, table: &TableInfo) -> SqlR
         return Err(mismatch(format!("column \"{name}\" in child table {lacking}")));
     }
     Ok(())
+}
+
+/// Checks that a column of the child table `table` has the type and collation of its parent's column.
+pub(super) fn check_child_type(
+    table: &str,
+    own: &sextant_catalog::ColumnInfo,
+    parent: sextant_values::SqlType,
+) -> SqlResult<()> {
+    const COLLATION_MISMATCH: &str = "42P21";
+    let (code, what) = match own.ty {
+        ty if ty == parent => return Ok(()),
+        ty if ty.with_collation(parent.collation) == parent => (COLLATION_MISMATCH, "collation"),
+        _ => (sqlstate::DATATYPE_MISMATCH, "type"),
+    };
+    Err(SqlError::new(
+        code,
+        format!("child table \"{table}\" has different {what} for column \"{}\"", own.name),
+    ))
 }

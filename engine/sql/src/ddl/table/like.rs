@@ -39,7 +39,7 @@ impl Including {
                 "generated" => vec![generated],
                 "identity" => vec![identity],
                 "indexes" => vec![indexes],
-                // COMPRESSION, STORAGE and STATISTICS are ignored, because they are the same for all columns.
+                // `init_properties` copies COMPRESSION and STORAGE. STATISTICS is ignored.
                 _ => Vec::new(),
             };
             meant.into_iter().for_each(|one| *one = *included);

@@ -1,30 +1,114 @@
 //! Storage parameters, such as `WITH (fillfactor = 70)`. They are stored and displayed for compatibility, but have no effect.
 
+use sextant_catalog::{AccessMethod, OperatorClass};
 use sextant_parser::ast::{DefinitionOption, ObjectName};
 use sextant_tables::txn::TableLock;
 use sextant_values::{SqlError, SqlResult, sqlstate};
 
+use self::Values::{Boolean, Integer, Real, Switch};
 use crate::ddl::Ddl;
 
-/// The storage parameters of tables, in addition to those that start with `autovacuum_`.
-const OF_TABLES: &[&str] = &[
-    "fillfactor",
-    "toast_tuple_target",
-    "parallel_workers",
-    "user_catalog_table",
-    "vacuum_index_cleanup",
-    "vacuum_truncate",
-    "log_autovacuum_min_duration",
-];
+/// The kind of object that a list of parameters belongs to.
+#[derive(Clone, Copy)]
+pub(crate) enum ParameterOwner {
+    Table,
+    Column,
+    Index(AccessMethod),
+    OperatorClass(&'static OperatorClass),
+}
 
-/// The storage parameters of indexes.
-const OF_INDEXES: &[&str] = &["fillfactor", "deduplicate_items", "buffering"];
+/// The values that a parameter accepts.
+#[derive(Clone, Copy)]
+enum Values {
+    Boolean,
+    /// A Boolean or `auto`.
+    Switch,
+    Integer(i32, i32),
+    Real(f64, f64),
+}
 
-fn is_known(name: &str, of_index: bool) -> bool {
-    let bare = name.strip_prefix("toast.").unwrap_or(name);
-    match of_index {
-        true => OF_INDEXES.contains(&name),
-        false => OF_TABLES.contains(&bare) || bare.starts_with("autovacuum_"),
+impl ParameterOwner {
+    /// Returns the values that the named parameter accepts, or `None` if there is no such parameter.
+    fn values_of(self, name: &str) -> Option<Values> {
+        use AccessMethod as M;
+        use ParameterOwner::{Column, Index, OperatorClass, Table};
+        Some(match (self, name) {
+            (Table | Index(M::Btree | M::Hash | M::Gist | M::Spgist), "fillfactor") => Integer(10, 100),
+            (Table, _) => return table_values(name.strip_prefix("toast.").unwrap_or(name)),
+            (Column, "n_distinct" | "n_distinct_inherited") => Real(-1.0, f64::MAX),
+            (Index(M::Btree), "deduplicate_items")
+            | (Index(M::Gin), "fastupdate")
+            | (Index(M::Brin), "autosummarize") => Boolean,
+            (Index(M::Btree), "vacuum_cleanup_index_scale_factor") => Real(0.0, 1e10),
+            (Index(M::Gist), "buffering") => Switch,
+            (Index(M::Gin), "gin_pending_list_limit") => Integer(64, i32::MAX),
+            (Index(M::Brin), "pages_per_range") => Integer(1, 131_072),
+            (OperatorClass(class), _) => return class_values(class.method, class.name, name),
+            _ => return None,
+        })
+    }
+}
+
+fn table_values(name: &str) -> Option<Values> {
+    Some(match name {
+        "autovacuum_enabled" | "user_catalog_table" | "vacuum_truncate" => Boolean,
+        "vacuum_index_cleanup" => Switch,
+        "toast_tuple_target" => Integer(128, 8160),
+        "parallel_workers" => Integer(0, 1024),
+        "log_autovacuum_min_duration" | "autovacuum_vacuum_insert_threshold" => Integer(-1, i32::MAX),
+        "autovacuum_vacuum_threshold" | "autovacuum_analyze_threshold" => Integer(0, i32::MAX),
+        "autovacuum_vacuum_cost_limit" => Integer(1, 10_000),
+        "autovacuum_freeze_min_age" | "autovacuum_multixact_freeze_min_age" => Integer(0, 1_000_000_000),
+        "autovacuum_freeze_table_age" | "autovacuum_multixact_freeze_table_age" => Integer(0, 2_000_000_000),
+        "autovacuum_freeze_max_age" => Integer(100_000, 2_000_000_000),
+        "autovacuum_multixact_freeze_max_age" => Integer(10_000, 2_000_000_000),
+        "autovacuum_vacuum_cost_delay"
+        | "autovacuum_vacuum_scale_factor"
+        | "autovacuum_vacuum_insert_scale_factor"
+        | "autovacuum_analyze_scale_factor" => Real(0.0, 100.0),
+        _ => return None,
+    })
+}
+
+fn class_values(method: AccessMethod, class: &str, name: &str) -> Option<Values> {
+    let has_signatures =
+        method == AccessMethod::Gist && matches!(class, "tsvector_ops" | "gist_trgm_ops" | "gist_hstore_ops");
+    Some(match name {
+        "siglen" if has_signatures => Integer(1, 2024),
+        "n_distinct_per_range" if class.ends_with("_bloom_ops") => Real(-1.0, f64::from(i32::MAX)),
+        "false_positive_rate" if class.ends_with("_bloom_ops") => Real(0.0001, 0.25),
+        "values_per_range" if class.ends_with("_minmax_multi_ops") => Integer(8, 256),
+        _ => return None,
+    })
+}
+
+fn invalid(message: String) -> SqlError {
+    SqlError::new(sqlstate::INVALID_PARAMETER_VALUE, message)
+}
+
+fn is_boolean(value: &str) -> bool {
+    let value = value.to_ascii_lowercase();
+    let abbreviates = |word: &&str| !value.is_empty() && word.starts_with(&value);
+    matches!(value.as_str(), "on" | "of" | "off" | "1" | "0")
+        || ["true", "false", "yes", "no"].iter().any(abbreviates)
+}
+
+impl Values {
+    fn check(self, name: &str, value: &str) -> SqlResult<()> {
+        let malformed = |kind: &str| invalid(format!("invalid value for {kind} option \"{name}\": {value}"));
+        let (kind, min, max, digits) = match self {
+            Boolean | Switch if is_boolean(value) => return Ok(()),
+            Switch if value.eq_ignore_ascii_case("auto") => return Ok(()),
+            Boolean => return Err(malformed("boolean")),
+            Switch => return Err(malformed("enum").detail("Valid values are \"on\", \"off\", and \"auto\".")),
+            Integer(min, max) => ("integer", f64::from(min), f64::from(max), 0),
+            Real(min, max) => ("floating point", min, max, 6),
+        };
+        if (min..=max).contains(&value.trim().parse::<f64>().map_err(|_| malformed(kind))?) {
+            return Ok(());
+        }
+        Err(invalid(format!("value {value} out of bounds for option \"{name}\""))
+            .detail(format!("Valid values are between \"{min:.digits$}\" and \"{max:.digits$}\".")))
     }
 }
 
@@ -32,7 +116,7 @@ fn is_known(name: &str, of_index: bool) -> bool {
 pub(crate) fn merge_storage_options(
     mut before: Vec<String>,
     given: &[DefinitionOption],
-    of_index: bool,
+    owner: ParameterOwner,
 ) -> SqlResult<Vec<String>> {
     for option in given {
         let name = option.name.to_ascii_lowercase();
@@ -41,34 +125,19 @@ pub(crate) fn merge_storage_options(
         if name == "oids" && matches!(value.to_ascii_lowercase().as_str(), "false" | "off" | "0") {
             continue;
         }
-        if !is_known(&name, of_index) {
-            let message = format!("unrecognized parameter \"{name}\"");
-            return Err(SqlError::new(sqlstate::INVALID_PARAMETER_VALUE, message));
-        }
-        if name == "fillfactor" {
-            refuse_fillfactor(value)?;
-        }
-        without(&mut before, &name);
+        let values =
+            owner.values_of(&name).ok_or_else(|| invalid(format!("unrecognized parameter \"{name}\"")))?;
+        values.check(&name, value)?;
+        before = without_options(before, std::slice::from_ref(&name));
         before.push(format!("{name}={value}"));
     }
     Ok(before)
 }
 
-fn refuse_fillfactor(value: &str) -> SqlResult<()> {
-    let number = value.parse::<i64>().map_err(|_| {
-        let message = format!("invalid value for integer option \"fillfactor\": {value}");
-        SqlError::new(sqlstate::INVALID_PARAMETER_VALUE, message)
-    })?;
-    if (10..=100).contains(&number) {
-        return Ok(());
-    }
-    let message = format!("value {number} out of bounds for option \"fillfactor\"");
-    Err(SqlError::new(sqlstate::INVALID_PARAMETER_VALUE, message)
-        .detail("Valid values are between \"10\" and \"100\"."))
-}
-
-fn without(options: &mut Vec<String>, name: &str) {
-    options.retain(|option| option.split('=').next() != Some(name));
+/// Removes the named parameters from a list of `name=value` entries.
+pub(crate) fn without_options(mut options: Vec<String>, names: &[String]) -> Vec<String> {
+    options.retain(|option| !names.iter().any(|name| option.split('=').next() == Some(name)));
+    options
 }
 
 impl Ddl<'_> {
@@ -81,8 +150,8 @@ impl Ddl<'_> {
     ) -> SqlResult<()> {
         let table = self.lock(name, TableLock::ShareUpdateExclusive).await?;
         let mut changed = (*table).clone();
-        changed.options = merge_storage_options(changed.options, set, false)?;
-        reset.iter().for_each(|name| without(&mut changed.options, name));
+        changed.options =
+            without_options(merge_storage_options(changed.options, set, ParameterOwner::Table)?, reset);
         self.db.catalog.alter_table(self.txn, &table, changed).await.map(|_| ())
     }
 }
@@ -101,13 +170,21 @@ mod tests {
             at: SourcePosition(0),
         };
         let given = [option("autovacuum_enabled", "false"), option("fillfactor", "70")];
-        let options = merge_storage_options(vec!["fillfactor=90".to_owned()], &given, false).unwrap();
+        let options =
+            merge_storage_options(vec!["fillfactor=90".to_owned()], &given, ParameterOwner::Table).unwrap();
         assert_eq!(options, ["autovacuum_enabled=false", "fillfactor=70"]);
         let refusal = |given: DefinitionOption| {
-            merge_storage_options(Vec::new(), &[given], true).unwrap_err().message.clone()
+            merge_storage_options(Vec::new(), &[given], ParameterOwner::Index(AccessMethod::Btree))
+                .unwrap_err()
+                .message
+                .clone()
         };
         assert_eq!(refusal(option("nothing", "1")), "unrecognized parameter \"nothing\"");
         assert_eq!(refusal(option("fillfactor", "5")), "value 5 out of bounds for option \"fillfactor\"");
-        assert!(merge_storage_options(Vec::new(), &[option("oids", "false")], false).unwrap().is_empty());
+        assert!(
+            merge_storage_options(Vec::new(), &[option("oids", "false")], ParameterOwner::Table)
+                .unwrap()
+                .is_empty()
+        );
     }
 }

@@ -6,8 +6,8 @@ use std::sync::Arc;
 
 use sextant_catalog::stored_expr::{Renaming, rename};
 use sextant_catalog::{
-    AccessMethod, ForeignKeyInfo, IndexColumn, KeySource, NewForeignKey, PartitionBound, PartitionOf,
-    Partitioning, RangeLimit, Strategy, TableInfo, compare_limits, stored, stored_expr,
+    AccessMethod, ForeignKeyInfo, IndexColumn, KeyClauses, KeySource, NewForeignKey, PartitionBound,
+    PartitionOf, Partitioning, RangeLimit, Strategy, TableInfo, compare_limits, stored, stored_expr,
 };
 use sextant_parser::ast;
 use sextant_parser::ast::{ExprKind, ObjectName, SourcePosition};
@@ -93,7 +93,7 @@ impl Ddl<'_> {
                 true => {
                     Err(SqlError::unsupported("a partition key whose collation differs from its column's"))
                 }
-                false => Ok(key),
+                false => Ok(IndexColumn { clauses: KeyClauses::default(), ..key }),
             });
             key.map_err(|error| match error.sqlstate {
                 sqlstate::UNDEFINED_COLUMN => {

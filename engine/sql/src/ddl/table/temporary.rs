@@ -5,16 +5,16 @@
 
 use std::sync::Arc;
 
-use sextant_catalog::{BOOTSTRAP_SUPERUSER_OID, PrivilegeSet, TEMP_SCHEMA_PREFIX, is_temporary};
-use sextant_parser::ast::{CreateView, ObjectKind, ObjectName, OnCommit, Persistence, Query};
+use sextant_catalog::{BOOTSTRAP_SUPERUSER_OID, ObjectId, PrivilegeSet, TEMP_SCHEMA_PREFIX, is_temporary};
+use sextant_parser::ast::{CreateView, ObjectName, OnCommit, Persistence, Query};
 use sextant_query::{Notice, OpenDatabase, SessionContext};
 use sextant_tables::table::{RowBatch, TableScan};
 use sextant_tables::txn::{Isolation, Transaction};
 use sextant_values::{SqlError, SqlResult, sqlstate};
 use sextant_volume::BoxFuture;
 
-use super::partition::name_of;
 use crate::ddl::Ddl;
+use crate::ddl::cascade::DropBehavior;
 
 impl Ddl<'_> {
     /// Resolves the schema and name for a new relation that may be temporary. Creates the session's temporary schema if needed.
@@ -119,11 +119,12 @@ impl Ddl<'_> {
 
     /// Drops all temporary objects of this session.
     pub(crate) async fn drop_temporary(&mut self) -> SqlResult<()> {
-        let own = self.ctx.temporary_schema();
-        let before = self.notices.len();
-        self.drop_schema(own, true).await?;
-        self.notices.truncate(before);
-        Ok(())
+        self.drop_temporary_schema(self.ctx.temporary_schema()).await
+    }
+
+    async fn drop_temporary_schema(&mut self, name: &str) -> SqlResult<()> {
+        let Some(oid) = self.view().namespace(name) else { return Ok(()) };
+        self.drop_objects(&[ObjectId::Schema(oid)], DropBehavior::Quiet).await
     }
 
     /// Applies ON COMMIT DROP and ON COMMIT DELETE ROWS.
@@ -136,7 +137,7 @@ impl Ddl<'_> {
             let Some(table) = self.view().table(oid).cloned() else { continue };
             if action == OnCommit::Drop {
                 // Cascade to partitions and dependent objects.
-                self.drop_relation(ObjectKind::Table, &name_of(&table), &[], true).await?;
+                self.drop_objects(&[ObjectId::Relation(oid)], DropBehavior::Quiet).await?;
                 continue;
             }
             let mut scan = TableScan::new(self.txn.unbounded_snapshot());
@@ -181,7 +182,7 @@ pub fn drop_temporary_tables<'a>(
 pub fn has_temporary_relations(db: &OpenDatabase, ctx: &SessionContext) -> bool {
     let view = db.catalog.view(None);
     let own = view.namespace(ctx.temporary_schema());
-    own.is_some_and(|own| view.relations().any(|relation| relation.name().0 == own))
+    own.is_some_and(|own| view.relations_in(own).next().is_some())
 }
 
 /// Drops the temporary schemas left by sessions that were still open when the engine stopped.
@@ -199,7 +200,7 @@ async fn drop_schema_of(db: &Arc<OpenDatabase>, ctx: &SessionContext, schema: &s
     txn.begin_statement();
     let mut notices = Vec::new();
     let mut ddl = Ddl::new(db, ctx, &mut txn, &mut notices);
-    ddl.drop_schema(schema, true).await?;
+    ddl.drop_temporary_schema(schema).await?;
     txn.commit().await?;
     Ok(())
 }

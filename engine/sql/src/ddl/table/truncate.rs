@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use sextant_catalog::{Relation, TableInfo, TriggerEventSet, TriggerFiringTime};
+use sextant_catalog::{TableInfo, TriggerEventSet, TriggerFiringTime};
 use sextant_executor::FireTriggers;
 use sextant_parser::ast::Truncate;
 use sextant_query::Notice;
@@ -101,13 +101,9 @@ impl Ddl<'_> {
 
     async fn restart_sequences(&mut self, table: u32) -> SqlResult<()> {
         let view = self.view();
-        for relation in view.relations() {
-            if let Relation::Sequence(sequence) = relation
-                && sequence.owner.is_some_and(|(owner, _)| owner == table)
-            {
-                self.lock_oid(sequence.oid, TableLock::AccessExclusive).await?;
-                self.db.catalog.restart_sequence(self.txn, sequence).await?;
-            }
+        for sequence in view.owned_sequences(table) {
+            self.lock_oid(sequence.oid, TableLock::AccessExclusive).await?;
+            self.db.catalog.restart_sequence(self.txn, sequence).await?;
         }
         Ok(())
     }

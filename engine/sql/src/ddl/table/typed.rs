@@ -15,8 +15,6 @@ use super::column_type::NewType;
 use super::create::NewTableParts;
 use super::partition::name_of;
 use crate::ddl::Ddl;
-use crate::ddl::cascade::dependent_objects_error;
-use crate::ddl::types::drop::TableDependent;
 
 fn wrong_object(message: String) -> SqlError {
     SqlError::new(sqlstate::WRONG_OBJECT_TYPE, message)
@@ -50,7 +48,7 @@ fn has_rows_of(column: &ColumnInfo, table: u32) -> bool {
 
 /// Returns the typed tables of a composite type, oldest first.
 pub(crate) fn typed_tables_of(view: &CatalogSnapshot, oid: u32) -> Vec<Arc<TableInfo>> {
-    let tables = view.relations().filter_map(|relation| match relation {
+    let tables = view.relations_mentioning(oid).filter_map(|relation| match relation {
         Relation::Table(table) if table.of_type == oid => Some(table.clone()),
         _ => None,
     });
@@ -192,10 +190,8 @@ impl Ddl<'_> {
 
     /// Returns the columns whose type is, or contains, the row type of `table`.
     pub(crate) fn columns_using_row_type(&mut self, table: &TableInfo) -> Vec<(Arc<TableInfo>, usize)> {
-        let view = self.view();
         let mut found = Vec::new();
-        for relation in view.relations() {
-            let Relation::Table(other) = relation else { continue };
+        for other in self.view().tables_storing_type(table.oid) {
             let uses = other.live_columns().filter(|(_, column)| has_rows_of(column, table.oid));
             found.extend(uses.map(|(n, _)| (other.clone(), n)));
         }
@@ -203,45 +199,6 @@ impl Ddl<'_> {
         let row = table.oid + ROW_TYPE_OID_OFFSET;
         found.sort_by_key(|(other, n)| (other.columns[*n].ty.oid == row, other.oid, *n));
         found
-    }
-
-    /// Drops the columns that use a dropped table's row type, or fails with 2BP01 without `cascade`.
-    pub(crate) async fn drop_row_type_dependents(
-        &mut self,
-        table: &TableInfo,
-        what: &str,
-        along: &[u32],
-        cascade: bool,
-    ) -> SqlResult<()> {
-        let mut columns = self.columns_using_row_type(table);
-        columns.retain(|(other, _)| other.oid != table.oid && !along.contains(&other.oid));
-        let needs = columns.into_iter().map(|(other, n)| (other, TableDependent::Column(n)));
-        let needs: Vec<(Arc<TableInfo>, TableDependent)> = needs.collect();
-        let shown: Vec<String> = needs.iter().map(|(other, need)| need.shown(other)).collect();
-        let types: Vec<Arc<TypeInfo>> = self.view().types().cloned().collect();
-        let fields_of = |info: &Arc<TypeInfo>| match &info.kind {
-            TypeKind::Composite(fields) => fields.iter().position(|field| has_rows_of(field, table.oid)),
-            _ => None,
-        };
-        let fields: Vec<String> = types
-            .iter()
-            .filter_map(|info| {
-                let TypeKind::Composite(fields) = &info.kind else { return None };
-                let field = &fields[fields_of(info)?].name;
-                Some(format!("column {field} of composite type {}", info.name))
-            })
-            .collect();
-        // Fields of composite types are not dropped, even with CASCADE.
-        if !fields.is_empty() || !cascade && !shown.is_empty() {
-            let on = format!("type {}", table.name);
-            let lines = shown.iter().chain(&fields).map(|one| format!("{one} depends on {on}"));
-            return Err(dependent_objects_error(what, lines));
-        }
-        self.note_cascade(&shown);
-        for (other, need) in needs {
-            self.drop_table_dependent(other.oid, &need).await?;
-        }
-        Ok(())
     }
 
     /// Applies a change of a composite type to its typed tables, or fails with 2BP01 without CASCADE.

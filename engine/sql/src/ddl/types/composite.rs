@@ -7,14 +7,16 @@ use sextant_catalog::{
 };
 use sextant_parser::ast::{AlterCompositeType, AttributeChange, ColumnDeclaration, ObjectName};
 use sextant_query::Notice;
-use sextant_query::bind::undefined_type;
+use sextant_query::bind::{DefinitionEdit, undefined_type};
 use sextant_query::expr::Expr;
 use sextant_tables::txn::TableLock;
 use sextant_values::{Datum, SqlError, SqlResult, sqlstate};
 
 use crate::ddl::Ddl;
+use crate::ddl::cascade::DropBehavior;
 use crate::ddl::table::create::duplicate_column_error;
 use crate::ddl::table::partition::{name_of, refuse_partition_key_column};
+use sextant_catalog::ObjectId;
 
 impl Ddl<'_> {
     pub(crate) async fn create_composite(
@@ -43,7 +45,26 @@ impl Ddl<'_> {
     /// Executes ADD, DROP and ALTER ATTRIBUTE.
     pub(crate) async fn alter_composite(&mut self, alter: &AlterCompositeType) -> SqlResult<()> {
         let info = self.composite(&alter.name).await?;
-        let is_retyped = alter.changes.iter().any(|change| matches!(change, AttributeChange::SetType { .. }));
+        let dropped = alter.changes.iter().filter_map(|change| match change {
+            AttributeChange::Drop { name, cascade, .. } => Some((name, *cascade)),
+            _ => None,
+        });
+        let TypeKind::Composite(fields) = &info.kind else { return Ok(()) };
+        for (name, cascade) in dropped {
+            let Some(n) = fields.iter().position(|field| field.name == *name) else { continue };
+            self.typed_tables(&info, cascade)?;
+            self.drop_dependents(ObjectId::Column(info.oid, n), DropBehavior::of(cascade)).await?;
+        }
+        self.change_attributes(info, &alter.changes).await
+    }
+
+    /// Changes the attributes of a locked composite type, its typed tables and its stored values.
+    pub(crate) async fn change_attributes(
+        &mut self,
+        info: Arc<TypeInfo>,
+        changes: &[AttributeChange],
+    ) -> SqlResult<()> {
+        let is_retyped = changes.iter().any(|change| matches!(change, AttributeChange::SetType { .. }));
         self.refuse_used(&info, !is_retyped)?;
         let TypeKind::Composite(fields) = &info.kind else { return Ok(()) };
         let mut fields = fields.to_vec();
@@ -52,7 +73,7 @@ impl Ddl<'_> {
             SqlError::new(sqlstate::UNDEFINED_COLUMN, message)
         };
         // As in PostgreSQL, drops run first and additions last.
-        let mut changes: Vec<&AttributeChange> = alter.changes.iter().collect();
+        let mut changes: Vec<&AttributeChange> = changes.iter().collect();
         changes.sort_by_key(|change| match change {
             AttributeChange::Drop { .. } => 0,
             AttributeChange::SetType { .. } => 1,
@@ -60,7 +81,7 @@ impl Ddl<'_> {
         });
         for change in &changes {
             if let AttributeChange::Drop { name, .. } = change {
-                self.refuse_selected(&info, name, "dropping")?;
+                self.refuse_selected(&info, name)?;
             }
             self.alter_typed(&info, change).await?;
         }
@@ -108,9 +129,10 @@ impl Ddl<'_> {
         Ok(())
     }
 
-    /// Rejects dropping attributes while something depends on their positions: an array column, or the recorded field names of a
-    /// view, policy or function body.
+    /// Rejects dropping attributes while something depends on their positions: an array column, the recorded field names of a
+    /// view, policy or function body, or a row constructor or literal in a stored definition.
     fn refuse_shifted(&mut self, info: &TypeInfo, remaining: &[usize]) -> SqlResult<()> {
+        let with_row = self.definition_with_row_of(info)?;
         let view = self.view();
         let in_place = remaining.iter().enumerate().take_while(|(new, old)| new == *old).count();
         let is_moved = |one: &ViewReference| one.oid == info.oid && one.used.iter().any(|n| *n >= in_place);
@@ -120,17 +142,24 @@ impl Ddl<'_> {
             matches!(relation, Relation::Table(_)) && relation.columns().iter().any(is_array)
         };
         let relation = view
-            .relations()
+            .relations_mentioning(info.oid)
             .find(|one| has_array(one) || one.view_definition().is_some_and(|one| is_moved_in(one)));
+        let users = view.definitions_reaching(info.oid);
         let policy = || {
-            view.policies().find(|one| one.conditions().any(|condition| is_moved_in(&condition.definition)))
+            users
+                .iter()
+                .filter_map(|oid| view.policy(*oid))
+                .find(|one| one.conditions().any(|condition| is_moved_in(&condition.definition)))
         };
         let in_body = |text: &str| stored_expr::split_body_statement(text).1.iter().any(is_moved);
-        let routine = || view.routines().find(|one| one.expression_texts().any(in_body));
+        let routine = || {
+            users.iter().filter_map(|oid| view.routine(*oid)).find(|one| one.expression_texts().any(in_body))
+        };
         let user = relation
             .map(|one| one.name().1)
             .or_else(|| policy().map(|one| &*one.name))
-            .or_else(|| routine().map(|one| &*one.name));
+            .or_else(|| routine().map(|one| &*one.name))
+            .or(with_row.as_deref());
         user.map_or(Ok(()), |user| {
             let message = format!("cannot alter type \"{}\" because \"{user}\" uses it", info.name);
             Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message)
@@ -140,12 +169,9 @@ impl Ddl<'_> {
 
     /// Locks the tables that have a column of the type, and returns their definitions.
     async fn lock_tables_storing(&mut self, info: &TypeInfo) -> SqlResult<Vec<Arc<TableInfo>>> {
-        let view = self.view();
-        let mut oids: Vec<u32> = view.relations().map(Relation::oid).collect();
-        oids.retain(|oid| {
-            view.table(*oid).is_some_and(|table| columns_of_type(table, info).next().is_some())
-        });
-        oids.sort_unstable();
+        let mut stored = self.view().tables_storing_type(info.oid);
+        stored.retain(|table| columns_of_type(table, info).next().is_some());
+        let oids: Vec<u32> = stored.iter().map(|table| table.oid).collect();
         let mut tables = Vec::with_capacity(oids.len());
         for oid in oids {
             self.lock_oid(oid, TableLock::AccessExclusive).await?;
@@ -180,8 +206,7 @@ impl Ddl<'_> {
 
     /// Rejects the change if a column default lists the type's fields and no longer matches the type.
     fn refuse_stale_defaults(&mut self, info: &TypeInfo) -> SqlResult<()> {
-        for relation in self.view().relations() {
-            let Relation::Table(table) = relation else { continue };
+        for table in &self.view().tables_storing_type(info.oid) {
             for (_, column) in table.live_columns().filter(|(_, column)| !column.generated) {
                 if column.declared.as_ref().is_some_and(|declared| declared.oid == info.oid)
                     && self.binder()?.bind_column_default(column).is_err()
@@ -206,7 +231,6 @@ impl Ddl<'_> {
         cascade: bool,
     ) -> SqlResult<()> {
         let info = self.composite(name).await?;
-        self.refuse_selected(&info, from, "renaming")?;
         for table in self.typed_tables(&info, cascade)? {
             self.rename_column(&name_of(&table), (from, to), false).await?;
         }
@@ -221,27 +245,39 @@ impl Ddl<'_> {
         })?;
         to.clone_into(&mut field.name);
         let changed = TypeInfo { kind: TypeKind::Composite(fields.into()), ..(*info).clone() };
-        self.db.catalog.alter_type(self.txn, &info, changed).await
+        let edit = DefinitionEdit::RenameField {
+            row_type: info.value_type().oid,
+            old_name: from.to_owned(),
+            new_name: to.to_owned(),
+        };
+        self.alter_type_and_definitions(&info, changed, edit).await
     }
 
-    /// Rejects renaming or dropping a field that a table's stored expressions select, because they could not be loaded afterwards.
-    fn refuse_selected(&mut self, info: &TypeInfo, field: &str, action: &str) -> SqlResult<()> {
-        for relation in self.view().relations() {
-            let Relation::Table(table) = relation else { continue };
-            let uses = |column: &ColumnInfo| {
-                column.declared.as_ref().is_some_and(|declared| declared.uses_type(info.oid))
-            };
-            if table.live_columns().any(|(_, column)| uses(column))
-                && let Some(text) =
-                    table.expression_texts().find(|text| stored_expr::selects_field(text, field))
-            {
-                let message =
-                    format!("{action} attribute \"{field}\", which table \"{}\" uses in {text},", table.name);
-                return Err(SqlError::unsupported(message)
-                    .hint("Drop the index or constraint first, and create it again afterwards."));
-            }
-        }
-        Ok(())
+    /// Rejects dropping a field that a stored expression of a table or domain may select, because it could not be bound afterwards.
+    fn refuse_selected(&mut self, info: &TypeInfo, field: &str) -> SqlResult<()> {
+        let view = self.view();
+        let tables = view.tables_storing_type(info.oid);
+        let of_tables =
+            tables.iter().flat_map(|table| table.expression_texts().map(|text| (&table.name, text)));
+        let domains = view
+            .dependents(ObjectId::Type(info.oid))
+            .into_iter()
+            .filter_map(|edge| view.type_info(edge.dependent.base_oid()));
+        let of_domains = domains.flat_map(|one| {
+            one.domain()
+                .into_iter()
+                .flat_map(|domain| domain.expression_texts())
+                .map(|text| (&one.name, text))
+        });
+        let Some((user, text)) =
+            of_tables.chain(of_domains).find(|(_, text)| stored_expr::selects_field(text, field))
+        else {
+            return Ok(());
+        };
+        Err(SqlError::unsupported(format!(
+            "dropping attribute \"{field}\", which \"{user}\" uses in {text},"
+        ))
+        .hint("Drop the index or constraint first."))
     }
 
     async fn composite(&mut self, name: &ObjectName) -> SqlResult<Arc<TypeInfo>> {
@@ -260,8 +296,7 @@ impl Ddl<'_> {
     /// reads as NULL. That does not work for index keys, partition bounds or a column's missing value (`attmissingval`), so the
     /// change is also rejected if the type is used in one of those.
     fn refuse_used(&mut self, info: &TypeInfo, keeps_field_types: bool) -> SqlResult<()> {
-        for relation in self.view().relations() {
-            let Relation::Table(table) = relation else { continue };
+        for table in &self.view().tables_storing_type(info.oid) {
             let uses = |(_, column): &(usize, &ColumnInfo)| {
                 column.declared.as_ref().is_some_and(|declared| declared.uses_type(info.oid))
             };

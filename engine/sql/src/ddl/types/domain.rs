@@ -3,8 +3,7 @@
 use std::sync::Arc;
 
 use sextant_catalog::{
-    ColumnInfo, DomainCheck, DomainInfo, Relation, TableInfo, TypeInfo, TypeKind, identifiers, stored,
-    stored_expr,
+    ColumnInfo, DomainCheck, DomainInfo, TableInfo, TypeInfo, TypeKind, identifiers, stored, stored_expr,
 };
 use sextant_parser::ast::{
     AlterDomain, ColumnConstraintKind as Kind, CreateDomain, DomainChange, Expr as Tree, ObjectName,
@@ -181,15 +180,9 @@ impl Ddl<'_> {
             !column.dropped
                 && column.declared.as_ref().is_some_and(|declared| declared.is_or_has_base_type(info.oid))
         };
-        let mut tables: Vec<u32> = self
-            .view()
-            .relations()
-            .filter_map(|relation| match relation {
-                Relation::Table(table) if table.columns.iter().any(is_of) => Some(table.oid),
-                _ => None,
-            })
-            .collect();
-        tables.sort_unstable();
+        let storing = self.view().tables_storing_type(info.oid);
+        let tables: Vec<u32> =
+            storing.iter().filter(|table| table.columns.iter().any(is_of)).map(|table| table.oid).collect();
         for oid in tables {
             self.lock_oid(oid, TableLock::Share).await?;
             // Look the table up again now that the lock is held.

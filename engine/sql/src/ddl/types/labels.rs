@@ -19,7 +19,7 @@ impl Ddl<'_> {
             let message = format!("enum label \"{to}\" already exists");
             return Err(SqlError::new(sqlstate::DUPLICATE_OBJECT, message));
         }
-        let label = EnumLabel { name: to.into(), ..EnumLabel::clone(&old) };
+        let label = EnumLabel { name: to.into(), ..EnumLabel::clone(old) };
         let labels = of
             .labels()
             .iter()

@@ -2,6 +2,5 @@
 
 pub(crate) mod composite;
 pub(crate) mod domain;
-pub(crate) mod drop;
 pub(crate) mod enums;
 pub(crate) mod labels;

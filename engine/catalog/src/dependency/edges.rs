@@ -1,0 +1,427 @@
+//! Lists the dependencies that one stored definition creates, with the kinds that PostgreSQL records for them.
+
+use sextant_values::types::{ARRAY_TYPE_OID_OFFSET, ROW_TYPE_OID_OFFSET};
+use sextant_values::{SqlType, TypeCategory};
+
+use super::DependencyKind::{Auto, Internal, Normal, PartitionPrimary, PartitionSecondary};
+use super::object::defining_oid;
+use super::{Dependency, DependencyKind, ObjectId};
+use crate::objects::collation::PG_COLLATION;
+use crate::{
+    CatalogSnapshot, ColumnInfo, EXTENSIONS, Extension, FIRST_USER_OID, ForeignKeyInfo, IndexColumn,
+    IndexInfo, OperatorClass, PG_CATALOG, Relation, RoutineBody, RoutineInfo, TableInfo, TypeInfo, TypeKind,
+    matches_parent_index, operators,
+};
+
+/// How much of a definition's dependencies the caller needs.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Detail {
+    /// All edges, resolved in a complete catalog.
+    Exact,
+    /// Only the base OIDs of the referenced objects. They do not depend on other definitions, which may not be loaded yet.
+    Mentions,
+}
+
+/// Collects the edges of one definition.
+pub(super) struct Collector<'a> {
+    pub(super) catalog: &'a CatalogSnapshot,
+    pub(super) detail: Detail,
+    edges: Vec<Dependency>,
+}
+
+impl CatalogSnapshot {
+    /// Returns the dependencies of a stored definition and of its parts, or `None` if it is built in or does not exist.
+    pub(super) fn edges_of(&self, definition: ObjectId, detail: Detail) -> Option<Vec<Dependency>> {
+        let mut collector = Collector { catalog: self, detail, edges: Vec::new() };
+        collector.definition(definition)?;
+        collector.edges.sort_unstable();
+        collector.edges.dedup();
+        Some(collector.edges)
+    }
+}
+
+impl Collector<'_> {
+    pub(super) fn add(&mut self, dependent: ObjectId, referenced: ObjectId, kind: DependencyKind) {
+        if dependent != referenced {
+            self.edges.push(Dependency { dependent, referenced, kind });
+        }
+    }
+
+    fn definition(&mut self, object: ObjectId) -> Option<()> {
+        let catalog = self.catalog;
+        if object.key().1 < FIRST_USER_OID {
+            return None;
+        }
+        match object {
+            ObjectId::Relation(oid) => self.relation(catalog.relation(oid)?)?,
+            ObjectId::Type(oid) => self.user_type(catalog.type_info(oid)?),
+            ObjectId::Routine(oid) => self.routine(catalog.routine(oid)?),
+            ObjectId::Trigger(relation, oid) => {
+                let trigger = catalog.triggers_on(relation).iter().find(|one| one.oid == oid)?;
+                self.add(object, ObjectId::Relation(relation), Auto);
+                self.on_oid(object, trigger.routine);
+                self.on_columns(object, relation, trigger.columns.iter().copied(), Normal);
+                if let Some(text) = &trigger.condition {
+                    let columns = self.row_expression(object, relation, text);
+                    self.on_columns(object, relation, columns, Normal);
+                }
+            }
+            ObjectId::Policy(table, oid) => {
+                let policy = catalog.policies_on(table).iter().find(|one| one.oid == oid)?;
+                policy.conditions().for_each(|condition| self.query(object, &condition.definition));
+                // Each condition is stored as a query on the table, which is no dependency of its own.
+                self.edges.retain(|edge| edge.referenced != ObjectId::Relation(table));
+                self.add(object, ObjectId::Relation(table), Auto);
+            }
+            ObjectId::Statistics(table, oid) => self.statistics(table, oid)?,
+            ObjectId::Collation(oid) => {
+                let namespace =
+                    catalog.commented_subids(PG_COLLATION, oid).into_iter().find(|part| *part != 0)?;
+                self.in_schema(object, namespace.cast_unsigned());
+            }
+            ObjectId::Extension(oid) => {
+                let extension = EXTENSIONS.iter().find(|one| one.oid == oid)?;
+                self.in_schema(object, catalog.extension_schema(extension)?);
+                if self.detail == Detail::Exact {
+                    self.members(extension);
+                }
+            }
+            ObjectId::EventTrigger(oid) => {
+                self.on_oid(object, catalog.event_triggers().iter().find(|one| one.oid == oid)?.function);
+            }
+            _ => return None,
+        }
+        Some(())
+    }
+
+    fn relation(&mut self, relation: &Relation) -> Option<()> {
+        let (oid, object) = (relation.oid(), ObjectId::Relation(relation.oid()));
+        match relation {
+            // An index is part of its table's definition.
+            Relation::Index(_) => return None,
+            Relation::Table(table) => self.table(table),
+            Relation::Sequence(sequence) => {
+                if let Some((table, Ok(n))) =
+                    sequence.owner.map(|(table, number)| (table, usize::try_from(number - 1)))
+                {
+                    let column = self.catalog.table(table).and_then(|table| table.columns.get(n));
+                    let kind =
+                        if column.is_some_and(|column| column.identity.is_some()) { Internal } else { Auto };
+                    self.add(object, ObjectId::Column(table, n), kind);
+                }
+            }
+            Relation::View(_) => {}
+        }
+        self.in_schema(object, relation.name().0);
+        self.columns(oid, relation.columns());
+        if relation.has_row_type() {
+            let row = oid + ROW_TYPE_OID_OFFSET;
+            self.add(ObjectId::Type(row), object, Internal);
+            self.add(ObjectId::Type(row + ARRAY_TYPE_OID_OFFSET), ObjectId::Type(row), Internal);
+        }
+        if let Some(definition) = relation.view_definition() {
+            self.add(ObjectId::Rule(oid, oid), object, Internal);
+            self.add(ObjectId::Rule(oid, oid), object, Normal);
+            self.query(ObjectId::Rule(oid, oid), definition);
+        }
+        Some(())
+    }
+
+    fn columns(&mut self, relation: u32, columns: &[ColumnInfo]) {
+        for (n, column) in columns.iter().enumerate().filter(|(_, column)| !column.dropped) {
+            let object = ObjectId::Column(relation, n);
+            self.on_declared_type(object, column.ty, column.declared.as_deref());
+            let Some(text) = column.default.as_deref().filter(|_| column.identity.is_none()) else {
+                continue;
+            };
+            let default = ObjectId::Default(relation, n);
+            if column.generated {
+                self.add(default, object, Internal);
+                let inputs = self.row_expression(default, relation, text);
+                self.on_columns(default, relation, inputs, Normal);
+            } else {
+                self.add(default, object, Auto);
+                self.expression(default, text);
+            }
+        }
+    }
+
+    fn table(&mut self, table: &TableInfo) {
+        let object = ObjectId::Relation(table.oid);
+        self.on_type(object, table.of_type);
+        table.inherits.iter().for_each(|parent| self.add(object, ObjectId::Relation(*parent), Normal));
+        table.partition_of.iter().for_each(|of| self.add(object, ObjectId::Relation(of.parent), Auto));
+        for key in table.partitioning.iter().flat_map(|by| &by.keys) {
+            self.key(object, key);
+            let inputs = key.expression().into_iter().flat_map(|expr| expr.input_columns()).copied();
+            // A key column cannot be dropped alone, so whatever drops it drops the table.
+            inputs
+                .chain(key.column())
+                .for_each(|n| self.add(ObjectId::Column(table.oid, n), object, Internal));
+        }
+        for check in &table.checks {
+            let constraint = ObjectId::Constraint(table.oid, check.oid);
+            let inputs = self.row_expression(constraint, table.oid, &check.condition);
+            self.on_columns(constraint, table.oid, inputs.iter().copied(), Normal);
+            self.part_of_table(constraint, table.oid, inputs);
+        }
+        table.foreign_keys.iter().for_each(|key| self.foreign_key(table, key));
+        table.indexes.iter().for_each(|index| self.index(table, index));
+    }
+
+    fn foreign_key(&mut self, table: &TableInfo, key: &ForeignKeyInfo) {
+        let (catalog, object) = (self.catalog, ObjectId::Constraint(table.oid, key.oid));
+        self.on_columns(object, table.oid, key.columns.iter().copied(), Auto);
+        self.on_columns(object, key.parent, key.parent_columns.iter().copied(), Normal);
+        self.add(object, ObjectId::Relation(key.index), Normal);
+        if self.detail == Detail::Mentions {
+            return;
+        }
+        if let Some((of, above)) =
+            table.partition_of.as_ref().zip(catalog.parent_foreign_key(table.oid, key.oid))
+        {
+            self.partition_copy(object, ObjectId::Constraint(of.parent, above), table.oid);
+        } else if catalog.is_partitioned(key.parent) {
+            for partition in catalog.table_and_descendants(key.parent).into_iter().skip(1) {
+                self.add(object, ObjectId::Relation(partition), Normal);
+            }
+        }
+    }
+
+    fn index(&mut self, table: &TableInfo, index: &IndexInfo) {
+        let (object, constraint) =
+            (ObjectId::Relation(index.oid), ObjectId::Constraint(table.oid, index.oid));
+        let inputs = index.inputs.iter().chain(&index.include).copied();
+        if index.constraint {
+            self.add(object, constraint, Internal);
+            self.part_of_table(constraint, table.oid, inputs.collect());
+        } else {
+            self.on_columns(object, table.oid, inputs, Auto);
+            if index.include.is_empty() && index.columns.iter().all(|key| key.column().is_none()) {
+                self.add(object, ObjectId::Relation(table.oid), Auto);
+            }
+        }
+        index.columns.iter().for_each(|key| self.key(object, key));
+        index.predicate.iter().for_each(|predicate| self.expression(object, predicate.text()));
+        let Some(above) = self.parent_index(table, index) else { return };
+        let parent = ObjectId::Relation(above.oid);
+        let owner = if above.constraint { ObjectId::Constraint(above.table, above.oid) } else { parent };
+        let pairs = [(object, parent), (constraint, owner)];
+        for (copy, original) in pairs.into_iter().take(1 + usize::from(index.constraint)) {
+            // An incomplete index does not need its partitions' indexes yet.
+            match above.valid && index.valid {
+                true => self.partition_copy(copy, original, table.oid),
+                false => self.add(copy, original, Auto),
+            }
+        }
+    }
+
+    /// Returns the parent table's index to which a partition's index is attached. Attachment is not stored, so indexes with the
+    /// same definition are paired by age. An index that serves several of the parent's is attached to none, and outlives each.
+    fn parent_index(&self, table: &TableInfo, own: &IndexInfo) -> Option<std::sync::Arc<IndexInfo>> {
+        let of = table.partition_of.as_ref().filter(|_| self.detail == Detail::Exact)?;
+        let parent = self.catalog.table(of.parent)?;
+        let mut above: Vec<_> = parent
+            .indexes
+            .iter()
+            .filter(|index| matches_parent_index((table, own), (parent, index)))
+            .collect();
+        above.sort_by_key(|index| (!index.constraint, index.oid));
+        let first = *above.first()?;
+        let mut alike: Vec<_> = table
+            .indexes
+            .iter()
+            .filter(|index| matches_parent_index((table, index), (parent, first)))
+            .collect();
+        alike.sort_by_key(|index| (!index.valid, index.constraint != first.constraint, index.oid));
+        let position =
+            alike.iter().position(|index| index.oid == own.oid).filter(|_| alike.len() >= above.len())?;
+        above.get(position).copied().cloned()
+    }
+
+    fn partition_copy(&mut self, copy: ObjectId, original: ObjectId, partition: u32) {
+        self.add(copy, original, PartitionPrimary);
+        self.add(copy, ObjectId::Relation(partition), PartitionSecondary);
+    }
+
+    /// Adds what a column of an index or partition key uses, apart from the table's columns.
+    fn key(&mut self, object: ObjectId, key: &IndexColumn) {
+        key.expression().into_iter().for_each(|expr| self.expression(object, expr.text()));
+        self.on_collation(object, key.ty.collation.oid);
+        key.clauses.collation.into_iter().for_each(|oid| self.on_collation(object, oid));
+        if let Some(class) = key.explicit_operator_class()
+            && let Some(extension) = class.extension
+        {
+            self.on_member(object, Some(ObjectId::OperatorClass(class.oid)), extension);
+        }
+    }
+
+    fn statistics(&mut self, table: u32, oid: u32) -> Option<()> {
+        let object = ObjectId::Statistics(table, oid);
+        let (namespace, _, _, numbers, expressions) = self.catalog.stored_statistics_object(table, oid)?;
+        let mut columns: Vec<usize> =
+            numbers.iter().filter_map(|number| usize::try_from(number - 1).ok()).collect();
+        // Earlier versions left the entry behind when they dropped one of its columns.
+        let own = self.catalog.relation(table).map_or(&[][..], Relation::columns);
+        if columns.iter().any(|n| own.get(*n).is_some_and(|column| column.dropped)) {
+            return None;
+        }
+        expressions.iter().for_each(|text| columns.extend(self.row_expression(object, table, text)));
+        self.part_of_table(object, table, columns);
+        self.in_schema(object, namespace);
+        Some(())
+    }
+
+    fn user_type(&mut self, info: &TypeInfo) {
+        let object = ObjectId::Type(info.oid);
+        self.in_schema(object, info.namespace);
+        self.add(ObjectId::Type(info.oid + ARRAY_TYPE_OID_OFFSET), object, Internal);
+        match &info.kind {
+            TypeKind::Enum(_) => {}
+            TypeKind::Composite(fields) => {
+                self.add(ObjectId::Relation(info.oid), object, Internal);
+                self.columns(info.oid, fields);
+            }
+            TypeKind::Domain(domain) => {
+                self.on_declared_type(object, domain.base, domain.below.as_deref());
+                domain.default.iter().for_each(|text| self.expression(object, text));
+                for check in &domain.checks {
+                    self.add(ObjectId::Constraint(info.oid, check.oid), object, Auto);
+                    self.expression(ObjectId::Constraint(info.oid, check.oid), &check.condition);
+                }
+            }
+        }
+    }
+
+    fn routine(&mut self, routine: &RoutineInfo) {
+        let object = ObjectId::of_routine(routine);
+        self.in_schema(object, routine.namespace);
+        let states = routine.aggregate().into_iter().flat_map(|of| of.modes()).map(|mode| mode.state);
+        for declared in routine.parameters.iter().map(|one| one.of).chain([routine.result]).chain(states) {
+            if declared.ty.category() != TypeCategory::Pseudo {
+                self.on_type(object, declared.oid);
+            }
+        }
+        match &routine.body {
+            RoutineBody::Rule(rule) => {
+                self.add(object, ObjectId::Relation(rule.relation), Auto);
+                self.rule(object, rule);
+            }
+            RoutineBody::Statements(statements, _) => {
+                routine
+                    .parameters
+                    .iter()
+                    .flat_map(|one| &one.default)
+                    .for_each(|text| self.expression(object, text));
+                statements.iter().for_each(|text| self.body_statement(object, text));
+            }
+            _ => routine.expression_texts().for_each(|text| self.expression(object, text)),
+        }
+    }
+
+    fn in_schema(&mut self, object: ObjectId, namespace: u32) {
+        if namespace != PG_CATALOG {
+            self.add(object, ObjectId::Schema(namespace), Normal);
+        }
+    }
+
+    pub(super) fn on_columns(
+        &mut self,
+        object: ObjectId,
+        relation: u32,
+        columns: impl IntoIterator<Item = usize>,
+        kind: DependencyKind,
+    ) {
+        columns.into_iter().for_each(|n| self.add(object, ObjectId::Column(relation, n), kind));
+    }
+
+    /// Makes an object disappear with any of these columns, or with the table if it uses none.
+    fn part_of_table(&mut self, object: ObjectId, table: u32, columns: Vec<usize>) {
+        if columns.is_empty() {
+            self.add(object, ObjectId::Relation(table), Auto);
+        }
+        self.on_columns(object, table, columns, Auto);
+    }
+
+    fn on_collation(&mut self, object: ObjectId, oid: u32) {
+        if (FIRST_USER_OID..ROW_TYPE_OID_OFFSET).contains(&oid) {
+            self.add(object, ObjectId::Collation(oid), Normal);
+        }
+    }
+
+    /// Adds the type and collation of a column, or the base type and collation of a domain.
+    fn on_declared_type(&mut self, object: ObjectId, ty: SqlType, declared: Option<&TypeInfo>) {
+        let oid = match declared {
+            Some(info) if info.is_element_of(ty) => info.oid + ARRAY_TYPE_OID_OFFSET,
+            Some(info) => info.oid,
+            None => ty.oid,
+        };
+        self.on_type(object, oid);
+        self.on_collation(object, ty.collation.oid);
+    }
+
+    /// Adds a type, given by its own OID or by that of its values.
+    pub(super) fn on_type(&mut self, object: ObjectId, oid: u32) {
+        if defining_oid(oid) >= FIRST_USER_OID {
+            self.add(object, ObjectId::Type(self.catalog.type_oid(SqlType::from_oid_unchecked(oid))), Normal);
+        } else if let Some(extension) = Extension::of_type(oid) {
+            match self.detail {
+                Detail::Mentions => self.add(object, ObjectId::Extension(extension.oid), Normal),
+                Detail::Exact if self.catalog.has_extension(extension.name) => {
+                    self.add(object, ObjectId::Type(oid), Normal)
+                }
+                Detail::Exact => {}
+            }
+        }
+    }
+
+    /// Adds the membership of each type, function, operator and operator class of an extension.
+    fn members(&mut self, extension: &Extension) {
+        let is_own = |other: Option<&Extension>| other.is_some_and(|other| other.oid == extension.oid);
+        let functions = self.catalog.query_layer.into_iter().flat_map(|layer| layer.functions_of(extension));
+        let operators = operators::of_extensions().iter().filter(|operator| is_own(operator.extension));
+        let classes = OperatorClass::all().iter().filter(|class| is_own(class.extension));
+        let all = functions
+            .map(ObjectId::Routine)
+            .chain(operators.map(|operator| ObjectId::Operator(operator.oid)))
+            .chain(classes.map(|class| ObjectId::OperatorClass(class.oid)))
+            .chain(extension.own_type().map(|ty| ObjectId::Type(ty.oid)));
+        all.for_each(|member| {
+            self.add(member, ObjectId::Extension(extension.oid), DependencyKind::Extension)
+        });
+        if let Some((ty, array)) = extension.own_type().and_then(|ty| Some((ty, ty.array()?))) {
+            self.add(ObjectId::Type(array.oid), ObjectId::Type(ty.oid), Internal);
+        }
+    }
+
+    /// Adds a function or operator class of an extension. Without a `member`, the object depends on the extension directly.
+    pub(super) fn on_member(&mut self, object: ObjectId, member: Option<ObjectId>, extension: &Extension) {
+        if self.detail == Detail::Exact && !self.catalog.has_extension(extension.name) {
+            return;
+        }
+        let whole = ObjectId::Extension(extension.oid);
+        let member = member.filter(|_| self.detail == Detail::Exact).unwrap_or(whole);
+        self.add(object, member, Normal);
+        self.add(member, whole, DependencyKind::Extension);
+    }
+
+    /// Adds the user-defined relation, routine, collation, schema or type that has this OID.
+    pub(super) fn on_oid(&mut self, object: ObjectId, oid: u32) {
+        let catalog = self.catalog;
+        if oid >= ROW_TYPE_OID_OFFSET || catalog.type_info(oid).is_some() {
+            self.on_type(object, oid);
+        } else if oid >= FIRST_USER_OID {
+            let referenced = match catalog.routine(oid) {
+                Some(routine) => ObjectId::of_routine(routine),
+                None if self.detail == Detail::Mentions || catalog.relation(oid).is_some() => {
+                    ObjectId::Relation(oid)
+                }
+                None if catalog.collation_name(oid).is_some() => ObjectId::Collation(oid),
+                None if catalog.namespace_name(oid).is_some() => ObjectId::Schema(oid),
+                // The definition is broken, and must stay droppable.
+                None => return,
+            };
+            self.add(object, referenced, Normal);
+        }
+    }
+}

@@ -1,0 +1,282 @@
+//! Finds the objects and columns that stored SQL uses: in its syntax tree, and in the references that the binder recorded.
+
+use sextant_parser::ast::{Assignment, ExprKind, FunctionCall, Literal, ObjectName, Statement};
+use sextant_parser::{Node, walk_expression, walk_query, walk_statement};
+use sextant_values::SqlType;
+use sextant_values::types::ARRAY_TYPE_OID_OFFSET;
+
+use super::DependencyKind::Normal;
+use super::ObjectId;
+use super::edges::{Collector, Detail};
+use super::index::BY_NAME;
+use crate::stored_expr::{self, parse_stored_expression, parse_stored_statement};
+use crate::{
+    Extension, FIRST_USER_OID, PUBLIC_NAMESPACE, Relation, RuleInfo, ViewDefinition, ViewReference,
+    identifiers,
+};
+
+/// The names in a syntax tree that only the caller can resolve.
+#[derive(Default)]
+struct Names {
+    /// The parts of each column reference.
+    columns: Vec<Vec<String>>,
+    /// The name of each relation or CTE.
+    relations: Vec<ObjectName>,
+}
+
+/// Whether a text is worth parsing for objects other than columns. Most defaults and checks are not.
+fn may_name_object(text: &str) -> bool {
+    text.split(|c: char| !c.is_ascii_alphanumeric() && c != '_').any(|word| {
+        matches!(word, "pg_class" | "pg_collation" | "pg_proc" | "pg_type")
+            || matches!(word, "currval" | "nextval" | "setval")
+            || word.starts_with("reg") && SqlType::from_name(word).is_some()
+            || Extension::of_type_name(word).is_some()
+            || Extension::of_function_name(word).is_some()
+    })
+}
+
+fn relation_oid(name: &ObjectName) -> Option<u32> {
+    name.schema().and_then(stored_expr::relation_oid_in_schema)
+}
+
+impl Collector<'_> {
+    /// Adds the objects that a stored expression names.
+    pub(super) fn expression(&mut self, object: ObjectId, text: &str) {
+        if may_name_object(text) {
+            self.parsed_expression(object, text);
+        }
+    }
+
+    /// Adds the objects that an expression over a relation's row names, and returns the columns that it reads.
+    pub(super) fn row_expression(&mut self, object: ObjectId, relation: u32, text: &str) -> Vec<usize> {
+        if self.detail == Detail::Mentions {
+            self.expression(object, text);
+            return Vec::new();
+        }
+        let names = self.parsed_expression(object, text);
+        self.positions(relation, names.columns.iter().filter_map(|parts| parts.last()))
+    }
+
+    /// Adds the objects and columns that the query of a view or policy uses.
+    pub(super) fn query(&mut self, object: ObjectId, definition: &ViewDefinition) {
+        self.recorded(object, definition.references());
+        if may_name_object(definition.text())
+            && let Ok(query) = definition.query()
+        {
+            let (references, mut names) = (Some(definition.references()), Names::default());
+            walk_query(&mut query.clone(), &mut |node| self.node(object, node, references, &mut names));
+        }
+    }
+
+    /// Adds the objects and columns that a statement of a SQL-standard function body uses.
+    pub(super) fn body_statement(&mut self, object: ObjectId, text: &str) {
+        let (sql, references) = stored_expr::split_body_statement(text);
+        self.recorded(object, &references);
+        if may_name_object(sql)
+            && let Ok(mut statement) = parse_stored_statement(sql)
+        {
+            let mut names = Names::default();
+            walk_statement(&mut statement, &mut |node| {
+                self.node(object, node, Some(&references), &mut names)
+            });
+        }
+    }
+
+    /// Adds the objects and columns that the condition and actions of a rule use.
+    pub(super) fn rule(&mut self, object: ObjectId, rule: &RuleInfo) {
+        let mut columns = rule
+            .condition
+            .as_ref()
+            .map_or_else(Vec::new, |text| self.parsed_expression(object, text).columns);
+        for mut action in rule.actions.iter().flat_map(|text| parse_stored_statement(text)) {
+            let mut names = Names::default();
+            walk_statement(&mut action, &mut |node| self.node(object, node, None, &mut names));
+            self.action_columns(object, &action, &names);
+            columns.append(&mut names.columns);
+        }
+        for parts in &columns {
+            if let [row, name] = &parts[..]
+                && (row == "old" || row == "new")
+            {
+                self.on_columns(
+                    object,
+                    rule.relation,
+                    rule.known.iter().position(|known| known == name),
+                    Normal,
+                );
+            }
+        }
+    }
+
+    /// Adds the columns that a rule action assigns or names. A rule has no recorded references.
+    fn action_columns(&mut self, object: ObjectId, action: &Statement, names: &Names) {
+        let (target, alias, assigned): (_, _, Vec<&String>) = match action {
+            Statement::Insert(insert) => (
+                Some(&insert.table),
+                insert.alias.as_ref(),
+                insert.columns.iter().map(|column| &column.name).collect(),
+            ),
+            Statement::Update(update) => {
+                let columns = update.assignments.iter().flat_map(|assignment| match assignment {
+                    Assignment::Column(column, _) => std::slice::from_ref(column),
+                    Assignment::Columns(columns, _) => &columns[..],
+                });
+                let alias = update.alias.as_ref().map(|alias| &alias.name);
+                (Some(&update.table.name), alias, columns.map(|column| &column.name).collect())
+            }
+            Statement::Delete(delete) => {
+                (Some(&delete.table.name), delete.alias.as_ref().map(|alias| &alias.name), Vec::new())
+            }
+            _ => (None, None, Vec::new()),
+        };
+        for relation in &names.relations {
+            let Some(oid) = relation_oid(relation) else { continue };
+            let is_target = target.and_then(relation_oid) == Some(oid);
+            // The walk does not see aliases, so a name with an unknown qualifier counts for each relation that has such a column.
+            let is_other = |owner: &String| {
+                owner == "old"
+                    || owner == "new"
+                    || alias == Some(owner) && !is_target
+                    || names.relations.iter().any(|other| other.name() == owner)
+            };
+            let read = names.columns.iter().filter_map(|parts| match &parts[..] {
+                [name] if names.relations.len() == 1 => Some(name),
+                [.., owner, name] if owner == relation.name() || !is_other(owner) => Some(name),
+                _ => None,
+            });
+            let columns = self.positions(oid, read.chain(assigned.iter().copied().filter(|_| is_target)));
+            self.on_columns(object, oid, columns, Normal);
+        }
+    }
+
+    fn positions<'n>(&self, relation: u32, names: impl Iterator<Item = &'n String>) -> Vec<usize> {
+        let columns = self.catalog.relation(relation).map_or(&[][..], Relation::columns);
+        names
+            .filter_map(|name| columns.iter().position(|column| !column.dropped && column.name == *name))
+            .collect()
+    }
+
+    fn recorded(&mut self, object: ObjectId, references: &[ViewReference]) {
+        for one in references.iter().filter(|one| one.oid >= FIRST_USER_OID) {
+            if one.written == ViewReference::CONSTRAINT {
+                if let Some(Relation::Index(key)) = self.catalog.relation(one.oid) {
+                    self.add(object, ObjectId::Constraint(key.table, key.oid), Normal);
+                }
+                continue;
+            }
+            // A dependency on a column covers its relation, but not a composite type that the query also names.
+            if one.used.is_empty() || !one.written.is_empty() && self.catalog.relation(one.oid).is_none() {
+                self.on_oid(object, one.oid);
+            }
+            self.on_columns(object, ObjectId::Type(one.oid).base_oid(), one.used.iter().copied(), Normal);
+        }
+    }
+
+    /// Walks an expression. One that cannot be parsed depends on nothing.
+    fn parsed_expression(&mut self, object: ObjectId, text: &str) -> Names {
+        let mut names = Names::default();
+        if let Ok(mut expr) = parse_stored_expression(text) {
+            walk_expression(&mut expr, &mut |node| self.node(object, node, None, &mut names));
+        }
+        names
+    }
+
+    /// Adds the object that a node names. `recorded` has the references of a text whose names are stored as they were written.
+    fn node(
+        &mut self,
+        object: ObjectId,
+        node: Node<'_>,
+        recorded: Option<&[ViewReference]>,
+        names: &mut Names,
+    ) {
+        let is_recorded =
+            |written: String| recorded.is_some_and(|all| all.iter().any(|one| one.written == written));
+        match node {
+            Node::Relation(name) => {
+                relation_oid(name).into_iter().for_each(|oid| self.on_oid(object, oid));
+                names.relations.push(name.clone());
+            }
+            Node::Type(ty) => {
+                let is_array = !ty.array_bounds.is_empty();
+                if let Some(oid) = stored_expr::type_oid_in_name(&ty.name) {
+                    self.on_type(object, if is_array { oid | ARRAY_TYPE_OID_OFFSET } else { oid });
+                } else if let Some(oid) =
+                    Extension::of_type_name(ty.name.name()).and_then(Extension::own_type).map(|ty| ty.oid)
+                {
+                    let array = SqlType::from_oid_unchecked(oid).array().filter(|_| is_array);
+                    self.on_type(object, array.map_or(oid, |array| array.oid));
+                }
+            }
+            Node::Expr(expr) => {
+                if let Some(literal) = stored_expr::relation_name(expr) {
+                    match literal.parse() {
+                        Ok(oid) => self.on_oid(object, oid),
+                        Err(_) if recorded.is_none() => self.relation_by_name(object, literal),
+                        Err(_) => {}
+                    }
+                }
+                match &expr.kind {
+                    ExprKind::Column(parts) => names.columns.push(parts.clone()),
+                    ExprKind::Cast { arg, ty }
+                        if SqlType::from_name(ty.name.name()).is_some_and(stored_expr::names_objects) =>
+                    {
+                        if let ExprKind::Literal(Literal::String(text)) = &arg.kind {
+                            text.split(['{', ',', '}'])
+                                .flat_map(str::parse)
+                                .for_each(|oid| self.on_oid(object, oid));
+                        }
+                    }
+                    ExprKind::Collate { collation, .. } => {
+                        stored_expr::collation_oid_in_name(collation)
+                            .into_iter()
+                            .for_each(|oid| self.on_oid(object, oid));
+                    }
+                    ExprKind::Call(call) => match stored_expr::routine_oid_in_name(&call.name) {
+                        Some(oid) => self.on_oid(object, oid),
+                        None if is_recorded(format!("{}()", call.name)) => {}
+                        None => self.builtin_call(object, call),
+                    },
+                    _ => {}
+                }
+            }
+        }
+    }
+
+    /// Adds a function of an extension. Without argument types, the overload is chosen by its number of arguments.
+    fn builtin_call(&mut self, object: ObjectId, call: &FunctionCall) {
+        let Some(extension) = Extension::of_function_name(call.name.name()) else { return };
+        let layer = self.catalog.query_layer().ok().filter(|_| self.detail == Detail::Exact);
+        let function = layer.and_then(|layer| {
+            let has_other_arity = |oid: &u32| {
+                layer
+                    .function_signature(*oid)
+                    .is_none_or(|signature| signature.split(',').count() != call.args.len())
+            };
+            layer.functions_named(call.name.name()).into_iter().min_by_key(has_other_arity)
+        });
+        self.on_member(object, function.map(ObjectId::Routine), extension);
+    }
+
+    /// Adds a sequence that an early release stored by name, as in `nextval('s')`.
+    fn relation_by_name(&mut self, object: ObjectId, name: &str) {
+        if self.detail == Detail::Mentions {
+            return self.add(object, ObjectId::Relation(BY_NAME), Normal);
+        }
+        let catalog = self.catalog;
+        let found = match &identifiers::split_qualified_name(name).unwrap_or_default()[..] {
+            [schema, name] => {
+                catalog.namespace(schema).and_then(|namespace| catalog.find_relation(namespace, name))
+            }
+            [name] => {
+                let own = catalog.relation(object.base_oid()).map(|relation| relation.name().0);
+                own.into_iter()
+                    .chain([PUBLIC_NAMESPACE])
+                    .find_map(|namespace| catalog.find_relation(namespace, name))
+            }
+            _ => None,
+        };
+        if let Some(Relation::Sequence(sequence)) = found {
+            self.add(object, ObjectId::Relation(sequence.oid), Normal);
+        }
+    }
+}

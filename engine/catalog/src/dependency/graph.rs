@@ -1,0 +1,183 @@
+//! Reads the dependency graph around an object. Each definition's edges are derived once, when a search first needs them.
+
+use std::cmp::Reverse;
+use std::collections::{HashMap, HashSet};
+use std::sync::Arc;
+
+use sextant_values::types::{ARRAY_TYPE_OID_OFFSET, ROW_TYPE_OID_OFFSET};
+
+use super::edges::Detail;
+use super::index::BY_NAME;
+use super::object::defining_oid;
+use super::{Dependency, ObjectId};
+use crate::{CatalogSnapshot, ColumnInfo, Relation, SequenceInfo, TableInfo};
+
+/// The part of a snapshot's dependency graph that has been read so far.
+pub(super) struct Graph<'a> {
+    catalog: &'a CatalogSnapshot,
+    /// The definitions whose edges have been read.
+    loaded: HashSet<ObjectId>,
+    /// The OIDs for which all definitions that mention them have been read.
+    searched: HashSet<u32>,
+    outgoing: HashMap<ObjectId, Vec<Dependency>>,
+    /// The edges by referenced object. Those to a column are listed under its relation.
+    incoming: HashMap<ObjectId, Vec<Dependency>>,
+}
+
+/// Returns a key that orders objects as PostgreSQL's OIDs would, including those that have no OID of their own here.
+fn creation_order(object: ObjectId) -> (u32, u8, Reverse<usize>) {
+    let (oid, step, position) = match object {
+        ObjectId::Column(relation, n) => (relation, 0, n + 1),
+        ObjectId::Type(oid) if oid >= ARRAY_TYPE_OID_OFFSET => (object.base_oid(), 1, 0),
+        ObjectId::Type(oid) if oid >= ROW_TYPE_OID_OFFSET => (object.base_oid(), 2, 0),
+        ObjectId::Default(relation, n) => (relation, 3, usize::MAX - n),
+        ObjectId::Rule(_, oid) | ObjectId::Constraint(_, oid) => (oid, 4, 0),
+        other => (other.key().1, 0, 0),
+    };
+    (oid, step, Reverse(position))
+}
+
+impl<'a> Graph<'a> {
+    pub(super) fn new(catalog: &'a CatalogSnapshot) -> Graph<'a> {
+        Graph {
+            catalog,
+            loaded: HashSet::new(),
+            searched: HashSet::new(),
+            outgoing: HashMap::new(),
+            incoming: HashMap::new(),
+        }
+    }
+
+    fn load(&mut self, definition: ObjectId) {
+        if !self.loaded.insert(definition) {
+            return;
+        }
+        for edge in self.catalog.edges_of(definition, Detail::Exact).unwrap_or_default() {
+            self.outgoing.entry(edge.dependent).or_default().push(edge);
+            self.incoming.entry(edge.referenced.whole()).or_default().push(edge);
+        }
+    }
+
+    fn search(&mut self, oid: u32) {
+        if !self.searched.insert(oid) {
+            return;
+        }
+        let catalog = self.catalog;
+        catalog.dependencies.mentioning(oid).for_each(|definition| self.load(definition));
+        match catalog.relation(oid) {
+            // The indexes of partitions mention only the parent table.
+            Some(Relation::Index(index)) => self.search(index.table),
+            Some(Relation::Sequence(_)) => self.search(BY_NAME),
+            // A foreign key mentions only the root of the partitions that it refers to.
+            Some(Relation::Table(table)) if table.partition_of.is_some() => {
+                for (referencing, _) in catalog.referencing_foreign_keys(oid) {
+                    self.load(ObjectId::Relation(referencing.oid));
+                }
+            }
+            _ => {}
+        }
+    }
+
+    /// Returns the edges from an object, without those from its columns.
+    pub(super) fn dependencies(&mut self, object: ObjectId) -> Vec<Dependency> {
+        self.load(self.catalog.definition_of(object));
+        self.outgoing.get(&object).cloned().unwrap_or_default()
+    }
+
+    /// Returns the edges to an object and its columns from other objects, oldest dependent first.
+    pub(super) fn dependents(&mut self, object: ObjectId) -> Vec<Dependency> {
+        self.load(self.catalog.definition_of(object));
+        self.search(object.base_oid());
+        let is_wanted = |edge: &&Dependency| match object {
+            ObjectId::Column(..) => edge.referenced == object,
+            _ => edge.dependent.whole() != object,
+        };
+        let mut edges: Vec<Dependency> =
+            self.incoming.get(&object.whole()).into_iter().flatten().filter(is_wanted).copied().collect();
+        edges.sort_by_key(|edge| creation_order(edge.dependent));
+        edges
+    }
+}
+
+impl CatalogSnapshot {
+    /// Returns the direct dependencies on an object or its columns, oldest dependent first.
+    pub fn dependents(&self, object: ObjectId) -> Vec<Dependency> {
+        Graph::new(self).dependents(object)
+    }
+
+    /// Returns the direct dependencies of an object, including those of a relation's columns.
+    pub fn dependencies_of(&self, object: ObjectId) -> Vec<Dependency> {
+        let mut edges = self.edges_of(self.definition_of(object), Detail::Exact).unwrap_or_default();
+        edges.retain(|edge| edge.dependent == object || edge.dependent.whole() == object);
+        edges
+    }
+
+    /// Returns the tables with a column whose values contain the type `oid`, or the row type of the relation `oid`, oldest first.
+    pub fn tables_storing_type(&self, oid: u32) -> Vec<Arc<TableInfo>> {
+        let (mut types, mut pending, mut tables) = (HashSet::from([oid]), vec![oid], Vec::new());
+        while let Some(used) = pending.pop() {
+            let stores = |column: &ColumnInfo| {
+                !column.dropped
+                    && defining_oid(column.declared.as_ref().map_or(column.ty.oid, |info| info.oid)) == used
+            };
+            for definition in self.dependencies.mentioning(used) {
+                let user = definition.base_oid();
+                let table = self.table(user).filter(|table| {
+                    definition == ObjectId::Relation(user) && table.columns.iter().any(stores)
+                });
+                if (table.is_some() || matches!(definition, ObjectId::Type(_))) && types.insert(user) {
+                    pending.push(user);
+                    tables.extend(table.cloned());
+                }
+            }
+        }
+        tables.sort_by_key(|table| table.oid);
+        tables
+    }
+
+    /// Returns every edge of the dependency graph.
+    pub fn all_dependencies(&self) -> Vec<Dependency> {
+        self.edges_of_all(self.dependencies.definitions())
+    }
+
+    /// Returns the edges that the stored definitions with these OIDs create.
+    pub fn dependencies_of_definitions(&self, oids: &[u32]) -> Vec<Dependency> {
+        let keys = oids.iter().flat_map(|oid| ObjectId::CLASSES.map(|class| (class, *oid)));
+        self.edges_of_all(keys.filter_map(|key| self.dependencies.definition(key)))
+    }
+
+    /// Returns the OIDs of the stored definitions that may create an edge from or to one of these objects.
+    pub fn definitions_around(&self, objects: impl Iterator<Item = ObjectId>) -> Vec<u32> {
+        let mut graph = Graph::new(self);
+        for object in objects {
+            graph.load(self.definition_of(object));
+            graph.search(object.base_oid());
+        }
+        graph.loaded.into_iter().map(|definition| definition.key().1).collect()
+    }
+
+    fn edges_of_all(&self, definitions: impl Iterator<Item = ObjectId>) -> Vec<Dependency> {
+        let edges = definitions.filter_map(|definition| self.edges_of(definition, Detail::Exact));
+        let mut edges: Vec<Dependency> = edges.flatten().collect();
+        // Each user of an extension's function lists that function's membership.
+        edges.sort_unstable();
+        edges.dedup();
+        edges
+    }
+
+    /// Whether a definition uses a member of an extension, which need not be installed.
+    pub fn uses_extension(&self, extension: &crate::Extension) -> bool {
+        self.dependencies.mentioning(extension.oid).next().is_some()
+    }
+
+    /// Returns the sequences that the columns of a table own, oldest first.
+    pub fn owned_sequences(&self, table: u32) -> impl Iterator<Item = &Arc<SequenceInfo>> {
+        self.dependencies.mentioning(table).filter_map(move |definition| match definition {
+            ObjectId::Relation(oid) => match self.relation(oid)? {
+                Relation::Sequence(sequence) => Some(sequence),
+                _ => None,
+            },
+            _ => None,
+        })
+    }
+}

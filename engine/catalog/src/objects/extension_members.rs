@@ -1,0 +1,134 @@
+//! The types and functions that belong to each extension. Its operators are in [`crate::operators`], and its operator classes in
+//! [`super::operator_class`].
+//!
+//! Members are built in and work without CREATE EXTENSION. While their extension is installed, they are in its schema.
+
+use sextant_values::{SqlType, oids};
+
+use super::extension::Extension;
+
+/// The types. Each has the name of its extension.
+const TYPES: [SqlType; 2] = [SqlType::HSTORE, SqlType::CITEXT];
+
+/// The functions of `pg_catalog` to which `citext` adds overloads.
+const CITEXT_OVERLOADS: [&str; 11] = [
+    "max",
+    "min",
+    "regexp_match",
+    "regexp_matches",
+    "regexp_replace",
+    "regexp_split_to_array",
+    "regexp_split_to_table",
+    "replace",
+    "split_part",
+    "strpos",
+    "translate",
+];
+
+impl Extension {
+    /// Returns the type that the extension defines.
+    pub fn own_type(&self) -> Option<SqlType> {
+        TYPES.into_iter().find(|ty| ty.catalog_name() == self.name)
+    }
+
+    /// Returns the extension that has the type `oid`, which may be an array type.
+    pub fn of_type(oid: u32) -> Option<&'static Extension> {
+        let is_it = |ty: &SqlType| ty.oid == oid || ty.array().is_some_and(|array| array.oid == oid);
+        Extension::by_name(TYPES.into_iter().find(is_it)?.catalog_name())
+    }
+
+    /// Returns the extension that has a type or array type of this name.
+    pub fn of_type_name(name: &str) -> Option<&'static Extension> {
+        Extension::by_name(name.strip_prefix('_').unwrap_or(name))
+            .filter(|extension| extension.own_type().is_some())
+    }
+
+    /// Returns the extension that has all built-in functions of this name.
+    pub fn of_function_name(name: &str) -> Option<&'static Extension> {
+        Extension::by_name(match name {
+            "armor"
+            | "crypt"
+            | "dearmor"
+            | "decrypt"
+            | "decrypt_iv"
+            | "digest"
+            | "encrypt"
+            | "encrypt_iv"
+            | "gen_random_bytes"
+            | "gen_salt"
+            | "hmac"
+            | "pgp_armor_headers"
+            | "pgp_sym_decrypt"
+            | "pgp_sym_decrypt_bytea"
+            | "pgp_sym_encrypt"
+            | "pgp_sym_encrypt_bytea" => "pgcrypto",
+            "uuid_generate_v1" | "uuid_generate_v1mc" | "uuid_generate_v3" | "uuid_generate_v4"
+            | "uuid_generate_v5" | "uuid_nil" | "uuid_ns_dns" | "uuid_ns_oid" | "uuid_ns_url"
+            | "uuid_ns_x500" => "uuid-ossp",
+            "set_limit"
+            | "show_limit"
+            | "show_trgm"
+            | "similarity"
+            | "strict_word_similarity"
+            | "word_similarity" => "pg_trgm",
+            "unaccent" => "unaccent",
+            "difference" | "levenshtein" | "levenshtein_less_equal" | "soundex" | "text_soundex" => {
+                "fuzzystrmatch"
+            }
+            "_hstore_assign"
+            | "akeys"
+            | "avals"
+            | "defined"
+            | "delete"
+            | "each"
+            | "exist"
+            | "exists_all"
+            | "exists_any"
+            | "hstore"
+            | "hstore_to_array"
+            | "hstore_to_json"
+            | "hstore_to_json_loose"
+            | "hstore_to_jsonb"
+            | "hstore_to_jsonb_loose"
+            | "hstore_to_matrix"
+            | "populate_record"
+            | "skeys"
+            | "slice"
+            | "svals" => "hstore",
+            _ => return None,
+        })
+    }
+
+    /// Returns the extension that has the built-in function with this name and these parameter types.
+    pub fn of_function(name: &str, parameters: &[SqlType]) -> Option<&'static Extension> {
+        match parameters.first() {
+            Some(first) if first.oid == oids::CITEXT && CITEXT_OVERLOADS.contains(&name) => {
+                Extension::by_name("citext")
+            }
+            _ => Extension::of_function_name(name),
+        }
+    }
+
+    /// Returns the extension that has at least one function of this name, possibly beside those of `pg_catalog`.
+    pub fn with_function_named(name: &str) -> Option<&'static Extension> {
+        match name {
+            "gen_random_uuid" => Extension::by_name("pgcrypto"),
+            _ => Extension::of_function(name, &[SqlType::CITEXT]),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use sextant_values::functions::{all, all_set_returning, is_extension_function};
+
+    use super::*;
+
+    #[test]
+    fn every_extension_function_has_an_extension() {
+        let functions = all().filter(|function| !function.is_operator()).map(|function| function.name);
+        for name in functions.chain(all_set_returning().map(|rows| rows.function.name)) {
+            assert_eq!(Extension::with_function_named(name).is_some(), is_extension_function(name), "{name}");
+        }
+    }
+}

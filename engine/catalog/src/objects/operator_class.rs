@@ -1,0 +1,102 @@
+//! The operator classes of PostgreSQL and of the built-in extensions.
+//!
+//! `operator_classes.txt` has one line per class: OID, access method, name, input type, whether it is the type's default, and its
+//! extension, if any. Indexes store the OIDs, so these must not change.
+
+use std::sync::LazyLock;
+
+use sextant_values::{SqlType, TypeCategory, oids};
+
+use super::access_method::AccessMethod;
+use super::extension::Extension;
+
+/// A built-in operator class.
+#[derive(Debug)]
+pub struct OperatorClass {
+    pub oid: u32,
+    pub method: AccessMethod,
+    pub name: &'static str,
+    /// The type of the indexed values, which may be polymorphic.
+    pub input: SqlType,
+    pub is_default: bool,
+    pub extension: Option<&'static Extension>,
+}
+
+static ALL: LazyLock<Vec<OperatorClass>> =
+    LazyLock::new(|| include_str!("operator_classes.txt").lines().filter_map(read).collect());
+
+fn read(line: &'static str) -> Option<OperatorClass> {
+    let mut words = line.split(' ');
+    Some(OperatorClass {
+        oid: words.next()?.parse().ok()?,
+        method: AccessMethod::from_name(words.next()?).ok()?,
+        name: words.next()?,
+        input: SqlType::from_name(words.next()?)?,
+        is_default: words.next()? == "default",
+        extension: words.next().and_then(Extension::by_name),
+    })
+}
+
+/// Returns the OID of the input type of the classes that accept `ty` without being defined for it.
+fn substitute(ty: SqlType) -> u32 {
+    match ty.oid {
+        oids::CIDR => oids::INET,
+        oids::BIT => oids::VARBIT,
+        oids::VARBIT => oids::BIT,
+        _ if ty.is_string() => oids::TEXT,
+        _ if ty.is_oid() => oids::OID,
+        _ if ty.is_array() => oids::ANYARRAY,
+        _ if ty.is_enum() => oids::ANYENUM,
+        _ if ty.is_row() => oids::RECORD,
+        _ if ty.category() == TypeCategory::Range && ty.catalog_name().ends_with("multirange") => {
+            oids::ANYMULTIRANGE
+        }
+        _ if ty.category() == TypeCategory::Range => oids::ANYRANGE,
+        oid => oid,
+    }
+}
+
+impl OperatorClass {
+    /// Returns all operator classes, sorted by OID.
+    pub fn all() -> &'static [OperatorClass] {
+        &ALL
+    }
+
+    pub fn by_oid(oid: u32) -> Option<&'static OperatorClass> {
+        ALL.binary_search_by_key(&oid, |class| class.oid).ok().map(|n| &ALL[n])
+    }
+
+    pub fn by_name(method: AccessMethod, name: &str) -> Option<&'static OperatorClass> {
+        ALL.iter().find(|class| class.method == method && class.name == name)
+    }
+
+    /// Returns the class that an index uses for values of type `ty` if it names none.
+    pub fn default_for(method: AccessMethod, ty: SqlType) -> Option<&'static OperatorClass> {
+        let of = |input: u32| {
+            ALL.iter().find(|class| class.input.oid == input && class.method == method && class.is_default)
+        };
+        of(ty.oid).or_else(|| of(substitute(ty)))
+    }
+
+    /// Whether the class can index values of type `ty`.
+    pub fn accepts(&self, ty: SqlType) -> bool {
+        let is_for_strings = matches!(self.input.oid, oids::BPCHAR | oids::VARCHAR);
+        self.input.oid == ty.oid || self.input.oid == substitute(ty) || is_for_strings && ty.is_string()
+    }
+
+    /// Whether the class orders strings by their bytes, whatever their collation is.
+    pub fn compares_bytes(&self) -> bool {
+        self.name.ends_with("_pattern_ops")
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn every_line_is_read_in_oid_order() {
+        assert_eq!(OperatorClass::all().len(), include_str!("operator_classes.txt").lines().count());
+        assert!(OperatorClass::all().is_sorted_by_key(|class| class.oid));
+    }
+}

@@ -1,0 +1,310 @@
+//! Applies one change to a catalog snapshot. A change costs time for the objects that it touches, and for those that hold a copy of
+//! their definitions.
+
+use std::sync::Arc;
+
+use super::holders::{Cascade, held_by};
+use super::maps::Link;
+use super::{CatalogSnapshot, LinkKind, Lookup, name_hash};
+use crate::objects::database::DatabaseChange;
+use crate::privileges::ownership::OwnershipChange;
+use crate::privileges::role::RoleChange;
+use crate::system_tables::{PG_CLASS, PG_INDEX};
+use crate::{
+    FIRST_USER_OID, ObjectKey, PG_STATISTIC_EXT, PolicyInfo, Relation, RoutineInfo, TEMP_SCHEMA_PREFIX,
+    TriggerInfo, TypeInfo, TypeKind, is_enabled_state_entry, place_of_statistics,
+};
+
+/// The source of a [`LinkKind::BoundWith`] link to a table whose expressions call routines, which may use any type.
+pub(crate) const ANY_TYPE: u32 = 0;
+
+/// A single change to a catalog snapshot.
+#[derive(Debug, Clone)]
+pub(crate) enum Change {
+    Put(Relation),
+    Remove(u32),
+    /// Creates or renames the schema with this OID.
+    PutNamespace(String, u32),
+    RemoveNamespace(String),
+    Comment(ObjectKey, Option<Arc<str>>),
+    PutType(Arc<TypeInfo>),
+    RemoveType(u32),
+    PutRoutine(Arc<RoutineInfo>),
+    RemoveRoutine(u32),
+    PutTrigger(Arc<TriggerInfo>),
+    RemoveTrigger(u32),
+    PutPolicy(Arc<PolicyInfo>),
+    RemovePolicy(u32),
+    Role(RoleChange),
+    Ownership(OwnershipChange),
+    Database(DatabaseChange),
+}
+
+impl Change {
+    /// Returns the change as other transactions see it after the commit.
+    pub(crate) fn as_committed(&self) -> Change {
+        match self {
+            Change::PutType(info) => Change::PutType(Arc::new(info.to_committed())),
+            other => other.clone(),
+        }
+    }
+
+    /// Returns a number for the object that is changed. Changes with different subjects can be applied in either order.
+    pub(crate) fn subject(&self) -> u32 {
+        match self {
+            Change::Put(relation) => relation.oid(),
+            Change::PutType(info) => info.oid,
+            Change::PutRoutine(routine) => routine.oid,
+            Change::PutTrigger(trigger) => trigger.oid,
+            Change::PutPolicy(policy) => policy.oid,
+            Change::PutNamespace(name, _) | Change::RemoveNamespace(name) => name_hash(name),
+            Change::Role(RoleChange::Put(role)) => role.oid,
+            Change::Role(RoleChange::Grant(membership)) => membership.role,
+            Change::Database(DatabaseChange::Put(database)) => database.oid,
+            Change::Remove(oid)
+            | Change::RemoveType(oid)
+            | Change::RemoveRoutine(oid)
+            | Change::RemoveTrigger(oid)
+            | Change::RemovePolicy(oid)
+            | Change::Comment((_, oid, _), _)
+            | Change::Role(
+                RoleChange::Remove(oid) | RoleChange::Revoke(oid, _) | RoleChange::Settings((_, oid), _),
+            )
+            | Change::Ownership(
+                OwnershipChange::Object((_, oid, _), ..) | OwnershipChange::Default((oid, ..), _),
+            )
+            | Change::Database(DatabaseChange::Remove(oid)) => *oid,
+        }
+    }
+}
+
+impl CatalogSnapshot {
+    pub(crate) fn apply(&mut self, change: &Change) {
+        self.count_work(1);
+        self.stamp_change(change);
+        let mut cascade = Cascade::default();
+        match change {
+            Change::Put(relation) => {
+                self.put_relation(relation, &mut cascade);
+                // Another transaction may have altered a routine after this definition was bound.
+                self.rebind_expressions(relation.oid());
+            }
+            Change::Remove(oid) => self.store_relation(*oid, None),
+            Change::PutNamespace(name, oid) => self.put_namespace(name, *oid, &mut cascade),
+            Change::RemoveNamespace(name) => {
+                if let Some(oid) = self.namespaces.remove(name.as_str()) {
+                    self.namespace_names.remove(&oid);
+                }
+            }
+            Change::Comment(key, text) => self.put_comment(*key, text.as_ref()),
+            Change::PutType(info) => match self.new_schema_name(info.namespace, &info.schema) {
+                Some(schema) => {
+                    self.put_type(
+                        &info.with_qualified_name((info.namespace, &schema), &info.name),
+                        &mut cascade,
+                    );
+                }
+                None => self.put_type(info, &mut cascade),
+            },
+            Change::RemoveType(oid) => _ = self.store_type(*oid, None),
+            Change::PutRoutine(routine) => {
+                self.put_routine(routine);
+                self.rebind_tables_bound_with(routine.oid);
+            }
+            Change::RemoveRoutine(oid) => self.remove_routine(*oid),
+            Change::PutTrigger(trigger) => self.put_trigger(trigger),
+            Change::RemoveTrigger(oid) => self.remove_trigger(*oid),
+            Change::PutPolicy(policy) => self.put_policy(policy),
+            Change::RemovePolicy(oid) => self.remove_policy(*oid),
+            Change::Role(change) => Arc::make_mut(&mut self.roles).apply(change),
+            Change::Ownership(change) => Arc::make_mut(&mut self.ownership).apply(change),
+            Change::Database(change) => self.apply_to_databases(change),
+        }
+        self.rebind_tables_using_types(cascade.altered_types);
+        self.index_dependencies(change);
+        self.forget_repaired(change);
+    }
+
+    /// Invalidates the plans that a change may affect, which is all plans unless it concerns one relation or a temporary schema.
+    fn stamp_change(&mut self, change: &Change) {
+        match change {
+            // `store_relation` sees both the old and the new definition, and stamps them.
+            Change::Put(_) | Change::Remove(_) => {}
+            Change::Comment((class, oid, _), _)
+            | Change::Ownership(OwnershipChange::Object((class, oid, _), ..))
+                if [PG_CLASS.oid, PG_INDEX.oid, PG_STATISTIC_EXT].contains(class)
+                    && *oid >= FIRST_USER_OID =>
+            {
+                self.stamps.touch(Lookup::Relation(*oid));
+            }
+            Change::PutNamespace(name, _) | Change::RemoveNamespace(name)
+                if name.starts_with(TEMP_SCHEMA_PREFIX) =>
+            {
+                self.stamps.touch(Lookup::SchemaName(name));
+            }
+            _ => self.stamps.touch(Lookup::Everything),
+        }
+    }
+
+    /// Adds, replaces or removes a relation, and updates the indexes that list it.
+    pub(super) fn store_relation(&mut self, oid: u32, new: Option<Relation>) {
+        let old = match &new {
+            Some(relation) => self.relations.insert(oid, relation.clone()),
+            None => self.relations.remove(&oid),
+        };
+        let (old, new) = (old.as_ref(), new.as_ref());
+        self.relation_names.rename(oid, old.map(Relation::name), new.map(Relation::name));
+        let [before, after] = [old, new].map(|relation| relation.map(|relation| relation.name().1));
+        if before != after {
+            before
+                .into_iter()
+                .for_each(|name| _ = self.sorted_relation_names.remove(&(Arc::from(name), oid)));
+            self.sorted_relation_names.extend(after.map(|name| (Arc::<str>::from(name), oid)));
+        }
+        self.links.replace(relation_links(old), relation_links(new));
+        self.stamps.touch(if oid < FIRST_USER_OID { Lookup::Everything } else { Lookup::Relation(oid) });
+        for relation in old.into_iter().chain(new) {
+            let (namespace, name) = relation.name();
+            self.stamps.touch(Lookup::RelationName(namespace, name));
+            parents(relation).into_iter().for_each(|parent| self.stamps.touch(Lookup::Relation(parent)));
+        }
+    }
+
+    fn put_comment(&mut self, key: ObjectKey, text: Option<&Arc<str>>) {
+        self.put_statistics(key, text);
+        let (class, oid, part) = key;
+        if is_enabled_state_entry(key) {
+            self.links.set((LinkKind::EnabledState, part.cast_unsigned(), oid), text.is_some());
+        } else if class == PG_STATISTIC_EXT && key != place_of_statistics(oid).object_key() {
+            self.links.set((LinkKind::StatisticsTable, part.cast_unsigned(), oid), text.is_some());
+        }
+        match text {
+            Some(text) => self.comments.insert(key, text.clone()),
+            None => self.comments.remove(&key),
+        };
+    }
+
+    /// Returns the tables whose index expressions or partition key were bound with the definition of a routine or type.
+    pub(crate) fn tables_bound_with(&self, oid: u32) -> Vec<u32> {
+        self.linked(LinkKind::BoundWith, oid).collect()
+    }
+
+    fn rebind_tables_using_types(&mut self, altered: Vec<u32>) {
+        if !altered.is_empty() {
+            self.last_type_change = crate::fresh_version();
+            altered.into_iter().chain([ANY_TYPE]).for_each(|oid| self.rebind_tables_bound_with(oid));
+        }
+    }
+
+    fn rebind_tables_bound_with(&mut self, oid: u32) {
+        self.tables_bound_with(oid).into_iter().for_each(|table| self.rebind_expressions(table));
+    }
+
+    /// Binds a table's index expressions and partition key again if a routine or type that they use has been altered. If that
+    /// fails, they stay as they are, and [`crate::Catalog::alter_routine`] rejects the change.
+    fn rebind_expressions(&mut self, oid: u32) {
+        let Some(Ok(Some(table))) = self.table(oid).map(|table| table.with_current_routines(self)) else {
+            return;
+        };
+        for index in &table.indexes {
+            self.store_relation(index.oid, Some(Relation::Index(index.clone())));
+        }
+        self.store_relation(oid, Some(Relation::Table(Arc::new(table))));
+    }
+
+    /// Creates or renames a schema, and updates the schema name cached in its tables, views and types, and in index expressions.
+    fn put_namespace(&mut self, name: &str, oid: u32, cascade: &mut Cascade) {
+        let old = self.namespace_names.insert(oid, name.into());
+        if let Some(old) = old.as_deref().filter(|old| self.namespace(old) == Some(oid)) {
+            self.namespaces.remove(old);
+        }
+        self.namespaces.insert(name.into(), oid);
+        if old.is_none_or(|old| *old == *name) {
+            return;
+        }
+        self.stamps.touch(Lookup::Everything);
+        for relation in self.relations_in(oid).cloned().collect::<Vec<_>>() {
+            self.put_relation(&relation, cascade);
+        }
+        for info in self.types_in(oid).cloned().collect::<Vec<_>>() {
+            self.put_type(&info.with_qualified_name((oid, name), &info.name), cascade);
+        }
+        // Error messages show an index expression with the schemas of its functions. A new copy makes the expression stale.
+        for routine in self.routines_in(oid).cloned().collect::<Vec<_>>() {
+            self.put_routine(&Arc::new(RoutineInfo::clone(&routine)));
+            self.rebind_tables_bound_with(routine.oid);
+        }
+    }
+
+    /// Adds, replaces or removes a type, and updates the indexes that list it. Returns whether it existed before.
+    pub(super) fn store_type(&mut self, oid: u32, new: Option<Arc<TypeInfo>>) -> bool {
+        let old = match &new {
+            Some(info) => self.types.insert(oid, info.clone()),
+            None => self.types.remove(&oid),
+        };
+        let (old, new) = (old.as_deref(), new.as_deref());
+        let [before, after] = [old, new].map(|info| info.map(|info| (info.namespace, info.name.as_str())));
+        self.type_names.rename(oid, before, after);
+        self.links.replace(type_links(old), type_links(new));
+        old.is_some()
+    }
+}
+
+/// Returns the relations through which a plan can reach this one without naming it.
+fn parents(relation: &Relation) -> Vec<u32> {
+    match relation {
+        Relation::Table(table) => {
+            let referenced = table.foreign_keys.iter().map(|key| key.parent);
+            let partitioned = table.partition_of.iter().map(|of| of.parent);
+            referenced.chain(partitioned).chain(table.inherits.iter().copied()).collect()
+        }
+        Relation::Index(index) => vec![index.table],
+        Relation::Sequence(sequence) => sequence.owner.iter().map(|(table, _)| *table).collect(),
+        Relation::View(_) => Vec::new(),
+    }
+}
+
+fn relation_links(relation: Option<&Relation>) -> Vec<Link> {
+    let Some(relation) = relation else { return Vec::new() };
+    let (oid, namespace) = (relation.oid(), relation.name().0);
+    let mut links = vec![(LinkKind::RelationInSchema, namespace, oid)];
+    links.extend(relation.columns().iter().filter_map(held_by).map(|held| (LinkKind::HeldBy, held, oid)));
+    let Relation::Table(table) = relation else { return links };
+    links.extend(table.foreign_keys.iter().map(|key| (LinkKind::Referrer, key.parent, oid)));
+    links.extend(table.partition_of.iter().map(|of| (LinkKind::Partition, of.parent, oid)));
+    links.extend(table.inherits.iter().map(|parent| (LinkKind::Child, *parent, oid)));
+    let keys = table.indexes.iter().flat_map(|index| &index.columns);
+    let keys = keys.chain(table.partitioning.iter().flat_map(|by| &by.keys));
+    let predicates = table.indexes.iter().filter_map(|index| index.predicate.as_ref());
+    for expr in keys.filter_map(|key| key.expression()).chain(predicates) {
+        links.extend(expr.bound_with().into_iter().map(|used| (LinkKind::BoundWith, used, oid)));
+    }
+    let checks = table.checks.iter().map(|check| (check.oid, &check.name));
+    let foreign = table.foreign_keys.iter().map(|key| (key.oid, &key.name));
+    let indexed = table.indexes.iter().filter(|index| index.constraint).map(|index| (index.oid, &index.name));
+    links.extend(
+        checks.chain(foreign).chain(indexed).flat_map(|(own, name)| constraint_links(own, name, oid)),
+    );
+    links
+}
+
+fn type_links(info: Option<&TypeInfo>) -> Vec<Link> {
+    let Some(info) = info else { return Vec::new() };
+    let mut links = vec![
+        (LinkKind::TypeInSchema, info.namespace, info.oid),
+        (LinkKind::TypeNamed, name_hash(&info.name), info.oid),
+    ];
+    let held: Vec<u32> = match &info.kind {
+        TypeKind::Enum(_) => Vec::new(),
+        TypeKind::Domain(domain) => domain.below.iter().map(|below| below.oid).collect(),
+        TypeKind::Composite(fields) => fields.iter().filter_map(held_by).collect(),
+    };
+    links.extend(held.into_iter().map(|held| (LinkKind::HeldBy, held, info.oid)));
+    let checks = info.domain().into_iter().flat_map(|domain| &domain.checks);
+    links.extend(checks.flat_map(|check| constraint_links(check.oid, &check.name, info.oid)));
+    links
+}
+
+fn constraint_links(oid: u32, name: &str, owner: u32) -> [Link; 2] {
+    [(LinkKind::ConstraintOwner, oid, owner), (LinkKind::ConstraintNamed, name_hash(name), owner)]
+}

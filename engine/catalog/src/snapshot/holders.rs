@@ -1,0 +1,105 @@
+//! Keeps the copies of type definitions current. A column holds the definition of its type, a domain that of its base type, and a
+//! relation's row type is a copy of its columns. Storing a definition therefore also stores those that hold it, recursively.
+
+use std::sync::Arc;
+
+use sextant_values::Datum;
+use sextant_values::types::ROW_TYPE_OID_OFFSET;
+
+use super::{CatalogSnapshot, LinkKind, Lookup};
+use crate::{ColumnInfo, Relation, TableInfo, TypeInfo, TypeKind, ViewInfo};
+
+/// The progress of one change through the definitions that hold each other.
+#[derive(Default)]
+pub(super) struct Cascade {
+    /// The definitions whose holders are being updated. The list ends a cycle in a damaged catalog.
+    path: Vec<u32>,
+    /// The types that have been replaced.
+    pub(super) altered_types: Vec<u32>,
+}
+
+/// Returns the OID of the user-defined type of a column, or of the relation whose row type it has.
+pub(super) fn held_by(column: &ColumnInfo) -> Option<u32> {
+    let oid = column.declared.as_ref().map_or(column.ty.element().unwrap_or(column.ty).oid, |info| info.oid);
+    let is_user_defined = oid >= crate::FIRST_USER_OID && !column.dropped;
+    is_user_defined.then(|| oid.checked_sub(ROW_TYPE_OID_OFFSET).unwrap_or(oid))
+}
+
+impl CatalogSnapshot {
+    /// Returns a copy of the snapshot with the type `info` added or replaced.
+    #[must_use]
+    pub fn with_type(&self, info: TypeInfo) -> CatalogSnapshot {
+        let mut view = self.clone();
+        view.put_type(&info, &mut Cascade::default());
+        view
+    }
+
+    /// Stores a relation with the current name of its schema and the current definitions of its column types.
+    pub(super) fn put_relation(&mut self, relation: &Relation, cascade: &mut Cascade) {
+        let current = match (relation, self.with_current_types(relation.columns())) {
+            (Relation::Table(table), Some(columns)) => {
+                let layout = TableInfo::row_layout_for(&columns);
+                Relation::Table(Arc::new(TableInfo { columns, layout, ..TableInfo::clone(table) }))
+            }
+            (Relation::View(view), Some(columns)) => {
+                Relation::View(Arc::new(ViewInfo { columns, ..ViewInfo::clone(view) }))
+            }
+            _ => relation.clone(),
+        };
+        self.store_relation(relation.oid(), Some(self.with_schema_name(current)));
+        self.update_holders(relation.oid(), cascade);
+    }
+
+    /// Stores a type with the current definitions of its base type or field types.
+    pub(super) fn put_type(&mut self, info: &TypeInfo, cascade: &mut Cascade) {
+        let mut info = info.with_current_base(&|oid| self.type_info(oid).cloned());
+        if let TypeKind::Composite(fields) = &mut info.kind
+            && let Some(current) = self.with_current_types(fields)
+        {
+            *fields = current.into();
+        }
+        let oid = info.oid;
+        if self.store_type(oid, Some(Arc::new(info))) {
+            self.stamps.touch(Lookup::Everything);
+            cascade.altered_types.push(oid);
+        }
+        self.update_holders(oid, cascade);
+    }
+
+    fn update_holders(&mut self, oid: u32, cascade: &mut Cascade) {
+        cascade.path.push(oid);
+        for holder in self.links.targets(LinkKind::HeldBy, oid).collect::<Vec<_>>() {
+            self.count_work(1);
+            if cascade.path.contains(&holder) {
+                continue;
+            }
+            if let Some(info) = self.type_info(holder).cloned() {
+                self.put_type(&info, cascade);
+            } else if let Some(relation) = self.relation(holder).cloned() {
+                self.put_relation(&relation, cascade);
+            }
+        }
+        cascade.path.pop();
+    }
+
+    /// Returns the columns with their types as this snapshot defines them, or `None` if they already are.
+    fn with_current_types(&self, columns: &[ColumnInfo]) -> Option<Vec<ColumnInfo>> {
+        let mut changed: Option<Vec<ColumnInfo>> = None;
+        for (n, column) in columns.iter().enumerate() {
+            let current =
+                held_by(column).and_then(|oid| self.type_info(oid).cloned().or_else(|| self.row_type(oid)));
+            let is_held =
+                |new: &Arc<TypeInfo>| column.declared.as_ref().is_some_and(|old| Arc::ptr_eq(old, new));
+            let Some(new) = current.filter(|new| !is_held(new)) else { continue };
+            let column = &mut changed.get_or_insert_with(|| columns.to_vec())[n];
+            // The enum label may have been renamed.
+            if let (Datum::Enum(label), Some(of)) = (&column.missing, new.enum_type())
+                && let Some(label) = of.label_by_oid(label.oid)
+            {
+                column.missing = Datum::Enum(label);
+            }
+            column.declared = Some(new);
+        }
+        changed
+    }
+}

@@ -1,0 +1,172 @@
+//! Decides whether a plan that was made with one catalog snapshot still holds in another.
+//!
+//! While a statement is bound and planned, the snapshot's accessors record each relation, relation name and schema name that is
+//! looked up, whether it is found or not. A change to a relation gives new stamps to its OID, to its old and new name, and to the
+//! relations through which it can be reached. Every other change gives the whole snapshot a new stamp. A plan holds as long as that
+//! stamp and the stamps of its lookups are unchanged.
+//!
+//! Invariant: every accessor that reads relations or schema names records a [`Lookup`]. They record into a thread-local list, so
+//! that no caller can forget to pass a recorder on.
+
+use std::cell::{Cell, RefCell};
+use std::marker::PhantomData;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
+
+use imbl::OrdMap;
+use parking_lot::Mutex;
+use sextant_tables::txn::Transaction;
+
+use super::{CatalogSnapshot, name_hash};
+use crate::{Catalog, fresh_version};
+
+/// A question that a snapshot answers.
+#[derive(Clone, Copy)]
+pub(crate) enum Lookup<'a> {
+    /// A relation's definition, statistics, privileges and comments, and the list of its partitions, children and referrers.
+    Relation(u32),
+    /// The relation that has a name in a schema.
+    RelationName(u32, &'a str),
+    SchemaName(&'a str),
+    /// A list of objects, which any change can affect.
+    Everything,
+}
+
+/// Lookups are hashed to a fixed number of slots, so that the stamps of dropped objects need no cleanup. A collision only makes a
+/// statement be planned once more.
+type Slot = u16;
+
+thread_local! {
+    /// The number of running recorders.
+    static DEPTH: Cell<usize> = const { Cell::new(0) };
+    /// The lookups since the outermost recorder started. `None` stands for [`Lookup::Everything`].
+    static RECORDED: RefCell<Vec<Option<Slot>>> = const { RefCell::new(Vec::new()) };
+}
+
+impl Lookup<'_> {
+    fn slot(self) -> Option<Slot> {
+        let hash = match self {
+            Lookup::Relation(oid) => oid,
+            Lookup::RelationName(namespace, name) => name_hash(name) ^ namespace,
+            Lookup::SchemaName(name) => name_hash(name),
+            Lookup::Everything => return None,
+        };
+        Some((hash.wrapping_mul(0x9e37_79b9) >> 16) as Slot)
+    }
+
+    #[inline]
+    pub(crate) fn record(self) {
+        if DEPTH.get() > 0 {
+            RECORDED.with_borrow_mut(|recorded| recorded.push(self.slot()));
+        }
+    }
+}
+
+/// Identifies the last change that affected each lookup. No stamp is ever given twice, even after a rollback.
+#[derive(Debug, Clone, Default)]
+pub(crate) struct Stamps {
+    whole: u64,
+    slots: OrdMap<Slot, u64>,
+}
+
+impl Stamps {
+    pub(crate) fn touch(&mut self, lookup: Lookup<'_>) {
+        match lookup.slot() {
+            Some(slot) => _ = self.slots.insert(slot, fresh_version()),
+            // The slots no longer matter, because no earlier plan holds.
+            None => *self = Stamps { whole: fresh_version(), slots: OrdMap::new() },
+        }
+    }
+}
+
+/// Records the catalog lookups of the current thread. Recorders can be nested. A recorder cannot be sent to another thread, so the
+/// compiler rejects a task that holds one across an `await`.
+pub struct LookupRecorder {
+    first: usize,
+    thread: PhantomData<*const ()>,
+}
+
+impl LookupRecorder {
+    #[must_use]
+    pub fn start() -> LookupRecorder {
+        DEPTH.set(DEPTH.get() + 1);
+        LookupRecorder { first: RECORDED.with_borrow(Vec::len), thread: PhantomData }
+    }
+
+    /// Returns the validity of whatever was derived from `view` since the recorder started.
+    #[must_use]
+    pub fn finish(self, view: Arc<CatalogSnapshot>) -> PlanValidity {
+        let mut slots: Option<Vec<Slot>> =
+            RECORDED.with_borrow(|recorded| recorded[self.first..].iter().copied().collect());
+        if let Some(slots) = &mut slots {
+            slots.sort_unstable();
+            slots.dedup();
+        }
+        PlanValidity { slots, ..PlanValidity::until_any_change(view) }
+    }
+}
+
+impl Drop for LookupRecorder {
+    fn drop(&mut self) {
+        DEPTH.set(DEPTH.get() - 1);
+        if DEPTH.get() == 0 {
+            RECORDED.with_borrow_mut(Vec::clear);
+        }
+    }
+}
+
+/// Tracks whether a plan holds in later catalog snapshots.
+pub struct PlanValidity {
+    /// The plan's lookups, or `None` if any change invalidates it.
+    slots: Option<Vec<Slot>>,
+    /// The latest snapshot in which the plan was found to hold.
+    view: Mutex<Arc<CatalogSnapshot>>,
+    /// The version of `view`, readable without taking its lock.
+    version: AtomicU64,
+}
+
+impl PlanValidity {
+    /// Returns the validity of a plan whose lookups were not recorded.
+    #[must_use]
+    pub fn until_any_change(view: Arc<CatalogSnapshot>) -> PlanValidity {
+        PlanValidity { slots: None, version: AtomicU64::new(view.version), view: Mutex::new(view) }
+    }
+
+    /// Whether the plan holds in the snapshot that `txn` sees. While the catalog does not change, this compares two numbers.
+    pub fn is_current(&self, catalog: &Catalog, txn: Option<&Transaction>) -> bool {
+        self.version() == catalog.version(txn) || self.holds_in(&catalog.view_of(txn))
+    }
+
+    /// Whether the plan holds in a snapshot. If it does, that snapshot becomes [`PlanValidity::view`].
+    pub fn holds_in(&self, now: &Arc<CatalogSnapshot>) -> bool {
+        if self.version() == now.version {
+            return true;
+        }
+        let mut view = self.view.lock();
+        let is_same = |slot: &Slot| view.stamps.slots.get(slot) == now.stamps.slots.get(slot);
+        let holds = view.stamps.whole == now.stamps.whole
+            && self.slots.as_ref().is_some_and(|slots| slots.iter().all(is_same));
+        if holds {
+            *view = now.clone();
+            self.version.store(now.version, Ordering::Release);
+        }
+        holds
+    }
+
+    /// Returns the latest snapshot in which the plan was found to hold. The plan must run with this snapshot, because functions and
+    /// system relations read objects that were not looked up during planning.
+    pub fn view(&self) -> Arc<CatalogSnapshot> {
+        self.view.lock().clone()
+    }
+
+    /// Returns the version of [`PlanValidity::view`].
+    pub fn version(&self) -> u64 {
+        self.version.load(Ordering::Acquire)
+    }
+}
+
+impl std::fmt::Debug for PlanValidity {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_struct("PlanValidity").finish_non_exhaustive()
+    }
+}

@@ -1,0 +1,64 @@
+//! Resolves the schema-qualified names of the types, functions and operators of extensions.
+
+use sextant_catalog::stored_expr::is_stored_position;
+use sextant_catalog::{Extension, operators};
+use sextant_parser::ast::{ObjectName, Operator, SourcePosition};
+use sextant_values::{SqlResult, SqlType};
+
+use super::Binder;
+use super::operator::symbol_of;
+
+impl Binder<'_> {
+    /// Whether the qualifier `schema` at position `at` finds the members of an extension. In stored text it always does, because
+    /// the extension may have been moved since release 0.2.0 stored the qualifier.
+    pub(super) fn finds_extension(&self, extension: &Extension, schema: &str, at: SourcePosition) -> bool {
+        let namespace = self.view.namespace(self.ctx.resolve_schema_alias(schema));
+        is_stored_position(at)
+            || namespace.is_some_and(|namespace| self.view.is_schema_of(extension, namespace))
+    }
+
+    /// Records that the name at `at` is that of an extension's member, so that a definition is stored without its qualifier.
+    fn note_extension_member(&self, name: &str, at: SourcePosition) {
+        if let (Some(spellings), Some(_)) = (&self.spellings, self.source) {
+            spellings.record_extension_member(name, at);
+        }
+    }
+
+    /// Whether a schema-qualified function name is that of a function of an extension.
+    pub(super) fn names_extension_function(&self, name: &ObjectName) -> bool {
+        let extension = Extension::with_function_named(name.name()).zip(name.schema());
+        let is_member =
+            extension.is_some_and(|(extension, schema)| self.finds_extension(extension, schema, name.at));
+        if is_member {
+            self.note_extension_member(name.name(), name.at);
+        }
+        is_member
+    }
+
+    /// Returns the symbol of a built-in operator, which may be qualified by the schema of its extension. If the operands are not
+    /// bound yet, `operands` is empty.
+    pub(super) fn builtin_symbol<'o>(
+        &self,
+        op: &'o Operator,
+        at: SourcePosition,
+        operands: &[SqlType],
+    ) -> SqlResult<&'o str> {
+        let [schema] = &op.qualifier[..] else { return symbol_of(op) };
+        let is_in_schema = |operator: &operators::Operator| {
+            operator.extension.is_some_and(|extension| self.finds_extension(extension, schema, at))
+        };
+        let is_member = match operands {
+            [] => operators::of_extensions()
+                .iter()
+                .any(|operator| operator.symbol == op.symbol && is_in_schema(operator)),
+            _ => operators::resolve_in_extensions(&op.symbol, operands).is_some_and(is_in_schema),
+        };
+        if !is_member {
+            return symbol_of(op);
+        }
+        if !operands.is_empty() {
+            self.note_extension_member(&op.symbol, at);
+        }
+        Ok(&op.symbol)
+    }
+}

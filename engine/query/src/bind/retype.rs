@@ -1,0 +1,102 @@
+//! Preserves the meaning of a table's stored expressions when a column changes its type.
+//!
+//! Stored text leaves literals untyped and casts implicit, so binding it to the new type could change its meaning. As in
+//! PostgreSQL, such an expression is replaced with its deparsed text, which spells out the types that it had.
+
+use sextant_catalog::stored_expr::{BinderResolutions, parse_stored_expression};
+use sextant_catalog::{ColumnInfo, TableInfo};
+use sextant_values::{SqlResult, SqlType, oids};
+
+use super::constraints::refuse_mutable;
+use super::{Binder, Scope};
+use crate::deparse::{self, DeparseScope};
+use crate::expr::Expr;
+
+impl Binder<'_> {
+    /// Returns the default that a column has after its type is changed to `to`. An untyped literal keeps the old type.
+    #[must_use]
+    pub fn retyped_default(&self, column: &ColumnInfo, to: SqlType) -> Option<String> {
+        let typed = || {
+            let text =
+                deparse::shown_default(column).filter(|_| !column.generated && column.ty.oid != to.oid)?;
+            let cast = deparse::with_literal_type(&self.view, text, column.ty);
+            (cast != text).then(|| self.with_explicit_types(&cast, None))?
+        };
+        typed().or_else(|| column.default.clone())
+    }
+
+    /// Returns the condition that a CHECK constraint of `old` has in `new`, whose column types differ.
+    pub fn retyped_check(&self, text: &str, old: &TableInfo, new: &TableInfo) -> SqlResult<String> {
+        let retyped = self.retyped(text, old, new, |from, to| from != to)?;
+        Ok(retyped.map_or_else(|| text.to_owned(), |(text, _)| text))
+    }
+
+    /// Returns the text that a key or predicate of an index of `old` has in `new`. `what` names it in errors.
+    pub fn retyped_index_expr(
+        &self,
+        text: &str,
+        (old, new): (&TableInfo, &TableInfo),
+        what: &str,
+    ) -> SqlResult<String> {
+        // Queries are matched against an index's expressions, so these keep their form where no literal can change its meaning.
+        let is_text = |oid: u32| matches!(oid, oids::TEXT | oids::VARCHAR);
+        let differs =
+            |from: u32, to: u32| from != to && text.contains('\'') && !(is_text(from) && is_text(to));
+        let Some((retyped, bound)) = self.retyped(text, old, new, differs)? else {
+            return Ok(text.to_owned());
+        };
+        refuse_mutable(&bound, what)?;
+        Ok(retyped)
+    }
+
+    /// Returns an expression with explicit types, as text and bound to `new`, or `None` if `text` can stay. It can stay unless
+    /// `differs` holds for the old and new type OID of a column that it reads.
+    fn retyped(
+        &self,
+        text: &str,
+        old: &TableInfo,
+        new: &TableInfo,
+        differs: impl Fn(u32, u32) -> bool,
+    ) -> SqlResult<Option<(String, Expr)>> {
+        let bind = |text: &str, table: &TableInfo| -> SqlResult<Expr> {
+            let (expr, scope) = (parse_stored_expression(text)?, Scope::for_table(table, &table.name));
+            let mut binder = self.fresh_binder()?;
+            Ok(binder.bind_stored(|binder| binder.row_expression(&expr, &scope))?.0)
+        };
+        let Ok(bound) = bind(text, old) else { return Ok(None) };
+        let mut read = Vec::new();
+        bound.collect_columns(&mut read);
+        let mut pairs = old.columns.iter().zip(&new.columns).enumerate();
+        if !pairs.any(|(n, (from, to))| read.contains(&n) && differs(from.ty.oid, to.ty.oid)) {
+            return Ok(None);
+        }
+        let Some(explicit) = self.with_explicit_types(text, Some(old)) else { return Ok(None) };
+        let bound = bind(&explicit, new)?;
+        let is_same = self.deparsed(text, Some(new)) == self.deparsed(&explicit, Some(new));
+        Ok((!is_same).then_some((explicit, bound)))
+    }
+
+    /// Deparses a stored expression and returns the result as stored text, or `None` if the expression cannot be bound.
+    fn with_explicit_types(&self, text: &str, table: Option<&TableInfo>) -> Option<String> {
+        let shown = self.deparsed(text, table)?;
+        let expr = sextant_parser::parse_expression(&shown).ok()?;
+        let scope = table.map_or_else(Scope::default, |table| Scope::for_table(table, &table.name));
+        let mut binder = self.fresh_binder().ok()?.with_source(&shown);
+        binder.spellings = Some(BinderResolutions::default());
+        binder.row_expression(&expr, &scope).ok()?;
+        binder.stored_expr_text(&expr).ok()
+    }
+
+    /// Returns a binder that shares no state with the current statement.
+    fn fresh_binder(&self) -> SqlResult<Binder<'_>> {
+        match self.db {
+            Some(db) => Binder::new(db, self.ctx, self.view.clone(), &[]),
+            None => Ok(Binder::detached(self.ctx, self.view.clone())),
+        }
+    }
+
+    fn deparsed(&self, text: &str, table: Option<&TableInfo>) -> Option<String> {
+        let scope = table.map_or(DeparseScope::NONE, DeparseScope::table);
+        deparse::expression(&self.eval_cx(), &self.view, scope, text, false).ok()
+    }
+}

@@ -1,0 +1,135 @@
+//! Key lookups for joins with system relations. The right side may be a whole query over them, such as a view of
+//! `information_schema`: it is planned a second time with the left row's values as parameters, which its scans use as keys.
+
+use std::sync::Arc;
+
+use super::apply::parameterize_condition;
+use super::estimate::{COMPARE, estimate};
+use super::join::{Side, side};
+use super::lookup::LookupTarget;
+use super::system_scan::{conjuncts, key_column, tested_column};
+use super::{Apply, IndexLookupJoin, Plan, Request, build_remapped, filtered};
+use crate::bind::{JoinKind, Rel};
+use crate::expr::{Comparison, Expr};
+
+/// The maximum number of nested joins in a relation that is looked up. Each level may double the planning time.
+const JOIN_DEPTH_MAX: usize = 12;
+
+/// Whether a relation reads system relations and nothing else that is stored.
+pub(super) fn is_catalog(rel: &Rel) -> bool {
+    fn reads_nothing_else(rel: &Rel, has_system: &mut bool) -> bool {
+        match rel {
+            Rel::System(..) => {
+                *has_system = true;
+                true
+            }
+            Rel::Table { .. } | Rel::WorkTableScan(_) | Rel::Lock(..) | Rel::RowCopy(..) => false,
+            Rel::CteScan(query, _) => query.inlined().is_some_and(|rel| reads_nothing_else(rel, has_system)),
+            _ => {
+                let mut all = true;
+                rel.each_input(&mut |input| all = all && reads_nothing_else(input, has_system));
+                all
+            }
+        }
+    }
+    let mut has_system = false;
+    reads_nothing_else(rel, &mut has_system) && has_system
+}
+
+fn join_depth(rel: &Rel) -> usize {
+    let mut deepest = match rel {
+        Rel::CteScan(query, _) => query.inlined().map_or(0, join_depth),
+        _ => 0,
+    };
+    rel.each_input(&mut |input| deepest = deepest.max(join_depth(input)));
+    deepest + usize::from(matches!(rel, Rel::Join { .. }))
+}
+
+/// Whether a join may run `rel` once for each left row.
+pub(super) fn can_look_up(rel: &Rel) -> bool {
+    is_catalog(rel) && join_depth(rel) <= JOIN_DEPTH_MAX && !rel.is_volatile()
+}
+
+/// Estimates the fraction of a relation that must be computed to find one value of `column`, which is 1 if the column is no key.
+/// Returns `None` if a condition on the column does not reach the scan of a system relation.
+pub(super) fn column_share(rel: &Rel, column: usize) -> Option<f64> {
+    match rel {
+        Rel::System(relation, size) => {
+            Some(relation.key(column).map_or(1.0, |key| (key.rows(*size, false) / size.rows).min(1.0)))
+        }
+        Rel::Filter(input, _) | Rel::Sort(input, _) | Rel::Distinct(input, _) => column_share(input, column),
+        Rel::Project(input, exprs) => column_share(input, key_column(&exprs[column])?),
+        Rel::Aggregate { input, keys, always, .. } if always.is_empty() => {
+            column_share(input, key_column(&keys.get(column)?.0)?)
+        }
+        Rel::Join { kind: JoinKind::Full, .. } => None,
+        Rel::Join { left, .. } | Rel::Apply { left, .. } | Rel::ProjectSet(left, _)
+            if column < left.width() =>
+        {
+            column_share(left, column)
+        }
+        Rel::Join { left, right, .. } => column_share(right, column - left.width()),
+        Rel::Append(inputs) => {
+            inputs.iter().try_fold(0.0, |most: f64, input| Some(most.max(column_share(input, column)?)))
+        }
+        Rel::CteScan(query, args) if args.is_empty() => column_share(query.inlined()?, column),
+        _ => None,
+    }
+}
+
+/// Like [`column_share`], for a condition over the relation's columns.
+pub(super) fn condition_share(rel: &Rel, condition: &Expr) -> Option<f64> {
+    let of_way =
+        |way: &Expr| conjuncts(way).iter().filter_map(|part| condition_share(rel, part)).reduce(f64::min);
+    match condition {
+        Expr::Or(ways) => ways.iter().map(of_way).sum(),
+        _ => column_share(rel, tested_column(condition)?),
+    }
+}
+
+/// Plans the key lookup for a join's right side, if it is cheaper than `whole`, the plan that computes that side once.
+/// `conditions` refer to the columns of both sides. The plan returns exactly the `needed` columns.
+pub(super) fn lookup(
+    kind: JoinKind,
+    (right, whole): (&Rel, &Plan),
+    conditions: Vec<Expr>,
+    (left_width, needed): (usize, &[bool]),
+) -> Option<IndexLookupJoin> {
+    if conditions.iter().any(Expr::is_volatile) {
+        return None;
+    }
+    let mut args = right.outer_arguments();
+    let (mut filters, mut tests, mut above) = (Vec::new(), Vec::new(), Vec::new());
+    let (mut is_keyed, mut is_hashed) = (false, false);
+    for mut condition in conditions {
+        let side = side(&condition, left_width);
+        is_hashed |= side == Side::Both && matches!(condition, Expr::Compare(Comparison::Eq, ..));
+        parameterize_condition(&mut condition, left_width, &mut args);
+        match condition_share(right, &condition) {
+            _ if side == Side::Right => filters.push(condition),
+            Some(share) => {
+                is_keyed |= share < 1.0;
+                tests.push(condition);
+            }
+            // Pushed down, such a condition could fail for rows that the relation's own joins remove.
+            None => above.push(condition),
+        }
+    }
+    if !is_keyed {
+        return None;
+    }
+    filters.extend(tests);
+    let request = Request { filters, needed: Some(needed.to_vec()), order: Vec::new() };
+    let rows = build_remapped(right.clone(), request).only(needed);
+    above.iter_mut().for_each(|condition| rows.remap(condition));
+    let apply = Apply { kind, args, left_width, right_width: rows.width };
+    let (each, whole) = (estimate(&rows.plan), estimate(whole));
+    let always = !is_hashed && each.total < whole.rows * COMPARE;
+    let max_rows = (whole.total / each.total) as usize;
+    (max_rows > 0).then(|| IndexLookupJoin {
+        right: Arc::new(filtered(rows.plan, above)),
+        apply: Arc::new(apply),
+        target: LookupTarget::Catalog { rows: each.rows, cost: each.total, max_rows },
+        always,
+    })
+}
