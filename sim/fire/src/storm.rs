@@ -297,7 +297,7 @@ impl<'a> FaultInjector<'a> {
         match strike {
             InjectedFault::KillNodes(victims) => catch_up::done(self.cluster, victims, target).await,
             InjectedFault::PauseNode(victim) => catch_up::done(self.cluster, &[*victim], target).await,
-            // The receiver must have closed every connection that had a flipped bit.
+            // The receiver must have closed every connection that had a flipped bit outside a page image.
             InjectedFault::NodeLink(victim, _) => {
                 self.cluster.node_links[*victim].tainted() == 0
                     && catch_up::done(self.cluster, &[*victim], target).await

@@ -16,7 +16,7 @@ use super::{Counters, reset};
 /// The timeout for connecting to the target. On loopback a connection succeeds or is refused immediately.
 const CONNECT_LIMIT: Duration = Duration::from_secs(2);
 
-/// Marks a connection in which a bit was flipped, until it ends.
+/// Marks a connection in which a bit was flipped outside a page image, until it ends.
 pub(super) struct Taint {
     set: AtomicBool,
     counters: Arc<Counters>,
@@ -24,9 +24,9 @@ pub(super) struct Taint {
 
 impl Taint {
     /// Records that a bit was flipped.
-    pub(super) fn flip(&self) {
+    pub(super) fn flip(&self, in_page_image: bool) {
         self.counters.flips.fetch_add(1, Ordering::SeqCst);
-        if !self.set.swap(true, Ordering::SeqCst) {
+        if !in_page_image && !self.set.swap(true, Ordering::SeqCst) {
             self.counters.tainted.fetch_add(1, Ordering::SeqCst);
         }
     }

@@ -30,7 +30,7 @@ pub enum Fault {
     },
     /// Resets existing connections, and new ones as soon as they are accepted.
     Reset,
-    /// Occasionally flips one bit. The receiver must close the connection.
+    /// Occasionally flips one bit. The receiver must close the connection, unless the bit is in a page image.
     Corrupt {
         /// The mean distance between two flipped bits, in bytes.
         every_bytes: u64,

@@ -5,10 +5,11 @@
 //! | [`fault`] | the kinds of faults |
 //! | [`connection`] | one proxied connection |
 //! | [`pump`] | one direction of a connection |
+//! | [`frames`] | where a connection's page images are |
 //!
 //! Invariants: a connection's bytes arrive in order, complete and unchanged, or the connection ends. The only exception is
-//! [`Fault::Corrupt`], and each connection that it corrupts is counted until it closes ([`Proxy::tainted`]). A fault that has
-//! ended does not affect later connections.
+//! [`Fault::Corrupt`], and each connection that it corrupts outside a page image is counted until it closes
+//! ([`Proxy::tainted`]). A fault that has ended does not affect later connections.
 
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -21,6 +22,7 @@ use tokio::task::{JoinHandle, JoinSet};
 
 mod connection;
 mod fault;
+mod frames;
 mod pump;
 #[cfg(test)]
 mod tests;
@@ -36,7 +38,7 @@ pub(crate) struct Counters {
     pub(crate) resets: AtomicU64,
     /// Bits flipped.
     pub(crate) flips: AtomicU64,
-    /// The number of open connections in which a bit was flipped.
+    /// The number of open connections in which a bit was flipped outside a page image.
     pub(crate) tainted: AtomicU64,
 }
 
@@ -63,7 +65,7 @@ impl Proxy {
         self.fault.send_replace(fault);
     }
 
-    /// Returns the number of corrupted connections that the receiver has not closed yet.
+    /// Returns the number of corrupted connections that the receiver must close and has not closed yet.
     #[must_use]
     pub fn tainted(&self) -> u64 {
         self.counters.tainted.load(Ordering::SeqCst)

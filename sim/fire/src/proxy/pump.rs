@@ -1,6 +1,7 @@
 //! Forwards one direction of a connection. Each chunk waits in a short queue until its delivery time, so that a delay adds latency
 //! without dividing the throughput.
 
+use std::ops::Range;
 use std::time::Duration;
 
 use sextant_sim::rng::Rng;
@@ -11,6 +12,7 @@ use tokio::time::{Instant, sleep, sleep_until};
 
 use super::connection::Taint;
 use super::fault::{Fault, LinkDirection};
+use super::frames::FrameTracker;
 
 /// The maximum size of one read, in bytes.
 const READ_BYTES: usize = 16 * 1024;
@@ -41,6 +43,7 @@ impl Pump<'_> {
 
     async fn take(mut self, mut from: ReadHalf<'_>, queue: mpsc::Sender<Due>) -> Result<(), Broken> {
         let mut last_due = Instant::now();
+        let mut frames = FrameTracker::default();
         loop {
             let mut bytes = vec![0; READ_BYTES];
             let read = from.read(&mut bytes).await.map_err(|_| Broken)?;
@@ -48,17 +51,18 @@ impl Pump<'_> {
                 return Ok(());
             }
             bytes.truncate(read);
+            let pages = frames.page_ranges(&bytes);
             let way = self.way;
             wait_for(self.rules.clone(), |fault| !fault.silences(way)).await;
-            last_due = last_due.max(Instant::now()) + self.apply_fault(&mut bytes).await?;
+            last_due = last_due.max(Instant::now()) + self.apply_fault(&mut bytes, &pages).await?;
             if queue.send((last_due, bytes)).await.is_err() {
                 return Ok(());
             }
         }
     }
 
-    /// Applies the current fault to `bytes` and returns their delay relative to the previous chunk.
-    async fn apply_fault(&mut self, bytes: &mut [u8]) -> Result<Duration, Broken> {
+    /// Applies the current fault to `bytes`, in which `pages` are page images, and returns their delay relative to the previous chunk.
+    async fn apply_fault(&mut self, bytes: &mut [u8], pages: &[Range<usize>]) -> Result<Duration, Broken> {
         let fault = *self.rules.borrow();
         match fault {
             Fault::Delay { mean } => Ok(Duration::from_micros(self.rng.exponential(mean.as_micros() as u64))),
@@ -73,7 +77,7 @@ impl Pump<'_> {
                 if self.rng.below(every_bytes) < bytes.len() as u64 {
                     let at = self.rng.index(bytes.len());
                     bytes[at] ^= 1 << self.rng.below(8);
-                    self.taint.flip();
+                    self.taint.flip(pages.iter().any(|range| range.contains(&at)));
                 }
                 Ok(Duration::ZERO)
             }

@@ -193,6 +193,21 @@ async fn corruption_flips_single_bits_and_is_counted_until_the_connection_ends()
 }
 
 #[tokio::test]
+async fn a_flipped_bit_in_a_page_image_does_not_require_the_connection_to_end() {
+    let listen = free_port().await;
+    let proxy = Proxy::start(listen, echo_server().await, 1).await.expect("listens");
+    let mut stream = TcpStream::connect(listen).await.expect("connects");
+    let header = sextant_redo::frame::header_for_pages(1, 1, &[], 1);
+    assert_eq!(echo(&mut stream, &header).await.expect("echoes"), header);
+    proxy.set(Fault::Corrupt { every_bytes: 1 });
+    echo(&mut stream, &[0; sextant_redo::page::PAGE_SIZE]).await.expect("echoes");
+    assert!(proxy.flips() >= 2);
+    assert_eq!(proxy.tainted(), 0);
+    echo(&mut stream, &header).await.expect("echoes");
+    assert_eq!(proxy.tainted(), 1);
+}
+
+#[tokio::test]
 async fn a_target_that_is_not_there_resets_the_client() {
     let listen = free_port().await;
     let _proxy = Proxy::start(listen, free_port().await, 1).await.expect("listens");
