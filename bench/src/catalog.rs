@@ -9,7 +9,7 @@ use std::time::{Duration, Instant};
 use tokio_postgres::{Client, Error, SimpleQueryMessage};
 
 use crate::peer::{Crashable, Postgres, Replication, SextantCluster, SystemUnderTest};
-use crate::rounds::{Series, paired_ratio};
+use crate::rounds::{Series, ms, paired_ratio};
 use crate::table::ResultTable;
 use crate::workload::ConnectionParams;
 use crate::{BenchArgs, BenchError, command, process, restart, sql};
@@ -249,8 +249,4 @@ fn reopen(table: &mut ResultTable, cluster: &SextantCluster, size: u32) -> Resul
     table.figure(format!("catalog_memory_{size}_tables_mib"), opened, "MiB");
     table.figure(format!("catalog_memory_used_{size}_tables_mib"), used, "MiB");
     Ok(())
-}
-
-fn ms(time: Duration) -> f64 {
-    time.as_secs_f64() * 1e3
 }

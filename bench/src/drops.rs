@@ -9,7 +9,7 @@ use std::time::{Duration, Instant};
 use tokio_postgres::Error;
 
 use crate::peer::{Postgres, Replication, SextantCluster, SystemUnderTest};
-use crate::rounds::{Series, paired_ratio};
+use crate::rounds::{Series, ms, paired_ratio};
 use crate::table::ResultTable;
 use crate::workload::{ConnectionParams, buckets, percentile_ms};
 use crate::{BenchArgs, BenchError, sql};
@@ -183,8 +183,4 @@ async fn client(target: ConnectionParams, number: i32, stop: Arc<AtomicBool>) ->
 
 fn p99_ms(commits: &[Commit]) -> f64 {
     percentile_ms(&buckets(commits.iter().map(|commit| ms(commit.took))), 0.99)
-}
-
-fn ms(time: Duration) -> f64 {
-    time.as_secs_f64() * 1e3
 }

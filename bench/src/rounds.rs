@@ -32,6 +32,11 @@ impl Series {
     }
 }
 
+/// Converts a duration to milliseconds.
+pub(crate) fn ms(time: std::time::Duration) -> f64 {
+    time.as_secs_f64() * 1e3
+}
+
 /// Returns the median of the per-round ratios `ours / theirs`.
 #[must_use]
 pub fn paired_ratio(ours: &Series, theirs: &Series) -> f64 {

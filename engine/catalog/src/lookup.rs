@@ -75,8 +75,7 @@ impl<'a> NameResolver<'a> {
     /// Returns the quoted name of an extension's schema if the search path does not find the extension's members.
     pub fn extension_qualifier(&self, extension: Option<&Extension>) -> Option<String> {
         let view = self.view?;
-        let schema =
-            view.extension_schema(extension?).filter(|own| !self.namespaces(view).any(|one| one == *own))?;
+        let schema = view.extension_schema(extension?).filter(|own| !self.searches(*own))?;
         view.namespace_name(schema).map(quote_if_needed)
     }
 
@@ -239,7 +238,7 @@ impl<'a> NameResolver<'a> {
         };
         // Without operand types, the bare symbol is enough only if it identifies a single operator.
         let is_found = match signed {
-            true => namespace == PG_CATALOG || self.namespaces(view).any(|one| one == namespace),
+            true => namespace == PG_CATALOG || self.searches(namespace),
             false => self.operator_named(view, symbol, false).is_ok_and(|found| found == oid),
         };
         let schema = match is_found {

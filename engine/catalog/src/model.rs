@@ -380,9 +380,15 @@ impl TableInfo {
     /// Whether the table has a constraint with this name.
     #[must_use]
     pub fn has_constraint(&self, name: &str) -> bool {
-        self.checks.iter().any(|check| check.name == name)
-            || self.indexes.iter().any(|index| index.constraint && index.name == name)
-            || self.foreign_keys.iter().any(|key| key.name == name)
+        self.constraints().any(|(_, own)| own == name)
+    }
+
+    /// Returns the OID and name of each CHECK constraint, foreign key and constraint with an index.
+    pub(crate) fn constraints(&self) -> impl Iterator<Item = (u32, &str)> {
+        let checks = self.checks.iter().map(|check| (check.oid, check.name.as_str()));
+        let keys = self.foreign_keys.iter().map(|key| (key.oid, key.name.as_str()));
+        let indexes = self.indexes.iter().filter(|index| index.constraint);
+        checks.chain(keys).chain(indexes.map(|index| (index.oid, index.name.as_str())))
     }
 
     /// Returns the SQL text of all the table's stored expressions: defaults, checks, index expressions and partition keys.

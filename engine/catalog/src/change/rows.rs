@@ -5,13 +5,13 @@ use sextant_values::{Datum, FormatContext, SqlType, oids, row, to_text};
 
 use super::types::{domain_check_row, enum_label_row};
 use crate::model::{CheckInfo, ColumnInfo, ForeignKeyInfo, SequenceInfo, TableInfo};
-use crate::objects::index::{IndexColumn, IndexInfo, KeySource};
+use crate::objects::index::{IndexColumn, IndexInfo};
 use crate::objects::stored_type::to_stored_type;
 use crate::objects::types::{TypeInfo, TypeKind};
 use crate::objects::view::{ViewDefinition, ViewInfo};
 use crate::objects::{collation, index_clauses, inverted};
 use crate::partition::{PartitionOf, Partitioning, bound};
-use crate::stored_expr::to_stored;
+use crate::stored_expr::{list_to_stored, to_stored};
 use crate::system_tables::SystemTable;
 use crate::{PG_CATALOG, TEMP_SCHEMA_PREFIX, system_tables};
 
@@ -115,14 +115,12 @@ pub fn table_rows(table: &TableInfo) -> Vec<CatalogRow> {
 }
 
 fn of_partitioning(table: &TableInfo, by: &Partitioning) -> CatalogRow {
-    let texts = by.keys.iter().filter_map(|key| Some(to_stored(key.expression()?.text())));
-    let texts: Vec<String> = texts.collect();
     let row = system_tables::PG_PARTITIONED_TABLE.build_row(&[
         ("partrelid", Datum::Oid(table.oid)),
         ("partstrat", Datum::text(by.strategy.letter())),
         ("partnatts", Datum::Int2(by.keys.len() as i16)),
         ("partattrs", vector(by.keys.iter().map(|key| key.column().map_or(0, |n| n as i64 + 1)))),
-        ("partexprs", if texts.is_empty() { Datum::Null } else { Datum::text(text_list(texts)) }),
+        ("partexprs", key_expressions(&by.keys)),
     ]);
     (&system_tables::PG_PARTITIONED_TABLE, row)
 }
@@ -237,20 +235,17 @@ fn vector(numbers: impl Iterator<Item = i64>) -> Datum {
     Datum::text(numbers.map(|n| n.to_string()).collect::<Vec<_>>().join(" "))
 }
 
-/// Encodes a list of strings as a JSON array.
-fn text_list(texts: Vec<String>) -> String {
-    serde_json::Value::from(texts).to_string()
+/// Returns the `indexprs` or `partexprs` value of these keys, which is NULL if none of them is an expression.
+fn key_expressions(keys: &[IndexColumn]) -> Datum {
+    let texts: Vec<String> =
+        keys.iter().filter_map(|key| Some(key.expression()?.text().to_owned())).collect();
+    if texts.is_empty() { Datum::Null } else { Datum::text(list_to_stored(&texts)) }
 }
 
 /// Returns the pg_class and pg_index rows of an index, and the pg_constraint row of its constraint, if any.
 pub fn index_rows(index: &IndexInfo) -> Vec<CatalogRow> {
     // Attribute number 0 stands for an expression.
     let keys = || vector(index.columns.iter().map(|c| c.column().map_or(0, |n| n as i64 + 1)));
-    let texts = index.columns.iter().filter_map(|part| match &part.source {
-        KeySource::Column(_) => None,
-        KeySource::Expr(formula) => Some(to_stored(formula.text())),
-    });
-    let texts: Vec<String> = texts.collect();
     let predicate = index.predicate.as_ref();
     let count = index.columns.len();
     let included = index.include.iter().map(|n| *n as i64 + 1);
@@ -274,7 +269,7 @@ pub fn index_rows(index: &IndexInfo) -> Vec<CatalogRow> {
         ("indislive", Datum::Bool(true)),
         ("indkey", all),
         ("indoption", vector(index.columns.iter().map(option))),
-        ("indexprs", if texts.is_empty() { Datum::Null } else { Datum::text(text_list(texts)) }),
+        ("indexprs", key_expressions(&index.columns)),
         ("indpred", predicate.map_or(Datum::Null, |predicate| Datum::text(to_stored(predicate.text())))),
     ]);
     let mut rows = vec![index_pg_class_row(index), (&system_tables::PG_INDEX, row)];

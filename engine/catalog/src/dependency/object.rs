@@ -203,10 +203,6 @@ impl CatalogSnapshot {
             let check = self.type_info(owner)?.domain()?.checks.iter().find(|check| check.oid == oid)?;
             return Some(&check.name);
         };
-        let checks = table.checks.iter().map(|check| (check.oid, &check.name));
-        let keys = table.foreign_keys.iter().map(|key| (key.oid, &key.name));
-        let indexes =
-            table.indexes.iter().filter(|index| index.constraint).map(|index| (index.oid, &index.name));
-        checks.chain(keys).chain(indexes).find(|(own, _)| *own == oid).map(|(_, name)| name.as_str())
+        table.constraints().find(|(own, _)| *own == oid).map(|(_, name)| name)
     }
 }

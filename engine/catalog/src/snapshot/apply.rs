@@ -279,12 +279,7 @@ fn relation_links(relation: Option<&Relation>) -> Vec<Link> {
     for expr in keys.filter_map(|key| key.expression()).chain(predicates) {
         links.extend(expr.bound_with().into_iter().map(|used| (LinkKind::BoundWith, used, oid)));
     }
-    let checks = table.checks.iter().map(|check| (check.oid, &check.name));
-    let foreign = table.foreign_keys.iter().map(|key| (key.oid, &key.name));
-    let indexed = table.indexes.iter().filter(|index| index.constraint).map(|index| (index.oid, &index.name));
-    links.extend(
-        checks.chain(foreign).chain(indexed).flat_map(|(own, name)| constraint_links(own, name, oid)),
-    );
+    links.extend(table.constraints().flat_map(|(own, name)| constraint_links(own, name, oid)));
     links
 }
 

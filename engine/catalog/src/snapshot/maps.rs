@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use imbl::{HashMap, OrdMap, OrdSet};
 
-/// Returns the FNV-1a hash of a name. Whoever looks up by hash compares the names afterwards.
+/// Returns the FNV-1a hash of a name. Hashes can collide, so the caller must compare the names that a hash finds.
 pub(crate) fn name_hash(name: &str) -> u32 {
     name.bytes().fold(0x811c_9dc5, |hash, byte| (hash ^ u32::from(byte)).wrapping_mul(0x0100_0193))
 }

@@ -562,8 +562,13 @@ impl Scope {
         self.order = Some(order);
     }
 
+    /// Returns the scope of a trigger's WHEN condition: the row OLD, followed by the row NEW.
+    pub(crate) fn of_old_and_new(columns: &[ColumnInfo]) -> Scope {
+        Scope::of_columns(columns, "old", 0).beside(Scope::of_columns(columns, "new", 0))
+    }
+
     /// Concatenates the scopes of two relations.
-    pub(crate) fn beside(mut self, right: Scope) -> Scope {
+    fn beside(mut self, right: Scope) -> Scope {
         if self.order.is_some() || right.order.is_some() {
             let (width, mut order) = (self.columns.len(), self.star_columns());
             order.extend(right.star_columns().into_iter().map(|n| n + width));

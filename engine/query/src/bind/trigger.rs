@@ -207,7 +207,7 @@ impl Binder<'_> {
     /// Binds a trigger's WHEN condition over OLD and NEW.
     pub fn trigger_condition(&mut self, columns: &[ColumnInfo], condition: &ast::Expr) -> SqlResult<Expr> {
         let subqueries = self.subqueries.len();
-        let scope = Scope::of_columns(columns, "old", 0).beside(Scope::of_columns(columns, "new", 0));
+        let scope = Scope::of_old_and_new(columns);
         let typed = self.expr(condition, &scope)?;
         let condition = self.condition(typed, "WHEN")?;
         if self.subqueries.len() > subqueries || condition.has_subquery() {

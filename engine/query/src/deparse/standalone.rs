@@ -88,7 +88,7 @@ pub(crate) fn trigger_condition(
     pretty: bool,
 ) -> SqlResult<String> {
     let (expr, columns) = (stored_expr::parse_stored_expression(text)?, relation.columns());
-    let scope = Scope::of_columns(columns, "old", 0).beside(Scope::of_columns(columns, "new", 0));
+    let scope = Scope::of_old_and_new(columns);
     let notes = binder(cx, state)?.notes_of_expression(&expr, &scope)?;
     let mut deparser = Deparser::new(cx, state, notes, Style { pretty, wrap: 0 });
     deparser

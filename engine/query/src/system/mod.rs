@@ -184,6 +184,13 @@ impl std::fmt::Debug for SystemRelation {
     }
 }
 
+/// Sets the column `name` of a row.
+fn put(relation: &SystemRelation, row: &mut [Datum], name: &str, value: Datum) {
+    if let Some(n) = relation.position(name) {
+        row[n] = value;
+    }
+}
+
 impl SystemRelation {
     /// Computes the current rows of the objects `sources`, or of all objects. Only the `wanted` columns are reliable.
     pub(crate) fn compute_rows(

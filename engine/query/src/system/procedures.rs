@@ -268,11 +268,7 @@ fn of_user(
         stored[table.column_position(list)] = Datum::Null;
     }
     let mut row = relation.shown(table.columns, &stored)?;
-    let mut put = |name: &str, value: Datum| {
-        if let Some(n) = relation.columns.iter().position(|(column, _)| *column == name) {
-            row[n] = value;
-        }
-    };
+    let mut put = |name: &str, value: Datum| super::put(relation, &mut row, name, value);
     let vector = |oids: Vec<u32>| {
         let mut all = Array::from_items(SqlType::OID, oids.into_iter().map(Datum::Oid).collect());
         all.dims.iter_mut().for_each(|dim| dim.lower = 0);

@@ -3,14 +3,8 @@
 use sextant_catalog::{CatalogSnapshot, FIRST_USER_OID, Property, Relation};
 use sextant_values::{Array, Datum, SqlType};
 
-use super::{SystemRelation, char};
+use super::{SystemRelation, char, put};
 use crate::deparse::shown_default;
-
-fn put(relation: &SystemRelation, row: &mut [Datum], name: &str, value: Datum) {
-    if let Some(n) = relation.columns.iter().position(|(column, _)| *column == name) {
-        row[n] = value;
-    }
-}
 
 /// Returns an array of `name=value` entries, or NULL if there are none.
 fn options<'a>(entries: impl IntoIterator<Item = &'a String>) -> Datum {

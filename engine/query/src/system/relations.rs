@@ -18,7 +18,7 @@ use sextant_values::types::ROW_TYPE_OID_OFFSET;
 use sextant_values::{Array, Datum, SqlResult, SqlType, to_text};
 
 use super::types::collation_of;
-use super::{Definition, SystemRelation, SystemScanContext, all, char, properties};
+use super::{Definition, SystemRelation, SystemScanContext, all, char, properties, put};
 use crate::bind::{Binder, Scope, implied_column_name};
 use crate::deparse::{shown_default, with_literal_type};
 use crate::functions::{FIRST_MULTIXACT_ID, frozen_id};
@@ -165,13 +165,6 @@ fn of_system_view(relation: &SystemRelation, view: &ViewInfo) -> SqlResult<Arc<[
     })
 }
 
-/// Sets the column `name` of a row.
-fn put(relation: &SystemRelation, row: &mut [Datum], name: &str, value: Datum) {
-    if let Some(n) = relation.columns.iter().position(|(column, _)| *column == name) {
-        row[n] = value;
-    }
-}
-
 /// Computes `pg_rewrite`: the rules that define views, and user-defined rules.
 fn rules(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult<Vec<Vec<Datum>>> {
     let mut rows = stored(relation, seen)?;
@@ -263,8 +256,7 @@ fn classes(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult
         }
     }
     rows.extend(seen.builtin_rows(builtin_classes));
-    let (frozen, kind) =
-        (frozen_id(seen.cx)?, relation.columns.iter().position(|(name, _)| *name == "relkind"));
+    let (frozen, kind) = (frozen_id(seen.cx)?, relation.position("relkind"));
     for row in &mut rows {
         let has_rows = kind.is_some_and(|kind| matches!(row[kind].as_str(), Some("r" | "m")));
         put(relation, row, "relfrozenxid", Datum::Oid(if has_rows { frozen } else { 0 }));
@@ -294,7 +286,7 @@ fn builtin_classes(relation: &SystemRelation) -> Vec<Vec<Datum>> {
 
 fn attributes(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult<Vec<Vec<Datum>>> {
     let mut rows = stored(relation, seen)?;
-    let place = |name: &str| relation.columns.iter().position(|(column, _)| *column == name).unwrap_or(0);
+    let place = |name: &str| relation.position(name).unwrap_or(0);
     let (ty, dims, collation) = (place("atttypid"), place("attndims"), place("attcollation"));
 
     let (of, number, acl) = (place("attrelid"), place("attnum"), place("attacl"));
@@ -443,7 +435,7 @@ fn constraints(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlRe
             ("connoinherit", Datum::Bool(true)),
         ]));
     }
-    let place = |name: &str| relation.columns.iter().position(|(column, _)| *column == name).unwrap_or(0);
+    let place = |name: &str| relation.position(name).unwrap_or(0);
     let (kind, expression, on) = (place("contype"), place("conbin"), place("conrelid"));
     for row in &mut rows {
         let Datum::Oid(oid) = row[0] else { continue };

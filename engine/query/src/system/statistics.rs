@@ -207,11 +207,7 @@ fn tables(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult<
         Relation::Table(table) if table.namespace != PG_CATALOG => {
             let (schema, name) = (Datum::text(table.schema.as_str()), Datum::text(table.name.as_str()));
             let mut row = null_padded_row(relation, vec![Datum::Oid(table.oid), schema, name]);
-            let mut put = |column: &str, value: Datum| {
-                if let Some(n) = relation.columns.iter().position(|(name, _)| *name == column) {
-                    row[n] = value;
-                }
-            };
+            let mut put = |column: &str, value: Datum| super::put(relation, &mut row, column, value);
             put("n_live_tup", Datum::Int8(table.estimated_row_count() as i64));
             if let Some(known) = table.table_statistics() {
                 let since = table.store.allocated_row_id_count().saturating_sub(known.ids)

@@ -111,6 +111,12 @@ impl Runner<'_> {
         Ok(is_current.then_some(planned))
     }
 
+    /// Caches a fragment that runs as a prepared statement.
+    pub(super) fn cache_query(&mut self, id: u32, prepared: Arc<PreparedPlan>) -> Arc<CachedFragment> {
+        let (validity, used) = (prepared.validity.clone(), prepared.used.clone());
+        self.cache_plan(id, validity, used, FragmentPlan::Query(prepared))
+    }
+
     pub(super) fn cache_plan(
         &mut self,
         id: u32,
@@ -180,12 +186,7 @@ impl Runner<'_> {
             let message = format!("query \"{text}\" returned {} columns", prepared.columns.len());
             return Err(SqlError::syntax(message));
         }
-        Ok(self.cache_plan(
-            id,
-            prepared.validity.clone(),
-            prepared.used.clone(),
-            FragmentPlan::Query(prepared),
-        ))
+        Ok(self.cache_query(id, prepared))
     }
 
     /// Evaluates an expression and returns its value and type.

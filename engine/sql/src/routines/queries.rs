@@ -103,8 +103,7 @@ impl Runner<'_> {
         statement.returns_row_ids = with_places;
         statement.variables = Some(Arc::new(self.frame.variables()));
         let prepared = prepare(self.db, &self.ctx, Some(self.txn), &statement, &[]).await?;
-        let (validity, used) = (prepared.validity.clone(), prepared.used.clone());
-        Ok(Ok(self.cache_plan(fragment.id, validity, used, FragmentPlan::Query(prepared))))
+        Ok(Ok(self.cache_query(fragment.id, prepared)))
     }
 
     /// Runs a static SQL statement.

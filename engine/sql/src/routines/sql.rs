@@ -69,8 +69,7 @@ impl Runner<'_> {
                 let mut statement = statement.clone();
                 statement.variables = Some(variables.clone());
                 let prepared = prepare(self.db, &self.ctx, Some(self.txn), &statement, &[]).await?;
-                let (validity, used) = (prepared.validity.clone(), prepared.used.clone());
-                self.cache_plan(n, validity, used, FragmentPlan::Query(prepared))
+                self.cache_query(n, prepared)
             }
         };
         let FragmentPlan::Query(prepared) = &planned.what else {
