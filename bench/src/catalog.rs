@@ -133,15 +133,10 @@ pub(crate) fn run(args: &BenchArgs, sextant: &Path) -> Result<ResultTable, Bench
     Ok(table)
 }
 
-/// Returns the table counts in ascending order. The statements describe the second table, so there are at least two.
+/// Returns the two table counts, of which the first is a tenth of the second.
 fn sizes(args: &BenchArgs) -> Vec<u32> {
-    let mut sizes: Vec<u32> = args.table_counts.iter().map(|count| (*count).max(2)).collect();
-    if sizes.is_empty() {
-        sizes = if args.quick { vec![100, 1000] } else { vec![1000, 10_000] };
-    }
-    sizes.sort_unstable();
-    sizes.dedup();
-    sizes
+    let small = args.scale.clamp(1, 1000) * if args.quick { 10 } else { 100 };
+    vec![small, small * 10]
 }
 
 /// Creates the tables with these numbers. Each refers to the first table of its schema.

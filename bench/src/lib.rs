@@ -82,7 +82,7 @@ pub struct BenchArgs {
     /// Concurrent client connections.
     #[arg(long, default_value_t = 16)]
     pub clients: u32,
-    /// pgbench scale factor: 100,000 accounts each.
+    /// pgbench scale factor: 100,000 accounts each. For `catalog`, 1,000 tables each, or 100 with --quick.
     #[arg(long, default_value_t = 10)]
     pub scale: u32,
     /// Number of sysbench tables.
@@ -119,9 +119,6 @@ pub struct BenchArgs {
     /// (default 1024,4096; --quick 64,256). drop: table size (default 1024; --quick 128).
     #[arg(long, value_delimiter = ',')]
     pub mib: Vec<u32>,
-    /// Comma-separated numbers of tables for `catalog`. Default 1000,10000, with --quick 100,1000.
-    #[arg(long, value_name = "N", value_delimiter = ',')]
-    pub table_counts: Vec<u32>,
     /// Number of paused databases in `capacity`. Default 200, with --quick 10.
     #[arg(long, value_name = "N")]
     pub databases: Option<u16>,

@@ -16,7 +16,7 @@ use sextant_meta::{ClusterView, MetaClient, VolumeInfo, WriterInfo};
 use sextant_node::http_get;
 use sextant_redo::{VolumeEpoch, VolumeId};
 use sextant_volume::past::send_vdl_without_writer;
-use sextant_volume::{Candidacy, OpenOptions, Volume, VolumeError};
+use sextant_volume::{Candidacy, IfMissing, OpenOptions, Volume, VolumeError};
 use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep};
 
@@ -44,11 +44,10 @@ pub(crate) async fn open(
         advertise: NOWHERE.to_owned(),
         http: NOWHERE.to_owned(),
         standing: Candidacy::without_writer(TIER_MAX, 0),
-        must_exist: true,
         deadline,
         ..OpenOptions::new(client.clone(), name, instance)
     };
-    Ok(Volume::open_writer(options).await?.0)
+    Ok(Volume::open_writer_with(options, IfMissing::Fail).await?.0)
 }
 
 /// Runs the caretaker whenever metadata member `member` is the leader.

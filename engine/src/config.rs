@@ -85,9 +85,6 @@ pub struct EngineConfig {
     /// tail segments). It is fixed when the volume is created, and a different value for an existing volume is rejected.
     #[serde(default)]
     pub segments: Option<SegmentLayout>,
-    /// Refuse to start if there is no volume of that name, instead of creating an empty one.
-    #[serde(default)]
-    pub must_exist: bool,
     /// Place the volume's segments only on storage nodes that encrypt their disks. An existing volume without this property is
     /// rejected.
     #[serde(default)]
@@ -211,7 +208,6 @@ impl EngineConfig {
             cache_list: None,
             pages_per_pg: default_pages_per_pg(),
             segments: None,
-            must_exist: false,
             encrypted: false,
             archive: None,
             temp_dir: std::env::temp_dir(),

@@ -10,7 +10,7 @@ use sextant_node::{BoxFuture, disk_space, shutdown};
 use sextant_pages::buffer::BufferPool;
 use sextant_redo::{Lsn, VolumeId};
 use sextant_values::SqlError;
-use sextant_volume::{Candidacy, LogStore, OpenOptions, OpenReport, Volume, VolumeError};
+use sextant_volume::{Candidacy, IfMissing, LogStore, OpenOptions, OpenReport, Volume, VolumeError};
 
 use crate::audit::Trail;
 use crate::auth::Authenticator;
@@ -81,15 +81,35 @@ impl EngineError {
 /// # Errors
 /// See [`EngineError`]; the caller logs it and chooses the exit code.
 pub async fn run(config: EngineConfig, shutdown: impl Future<Output = ()>) -> Result<(), EngineError> {
-    shutdown::run_with_shutdown(shutdown, |stop| start(config, stop)).await
+    run_with(config, IfMissing::Create, shutdown).await
+}
+
+/// Like [`run`], but creates a missing volume only if `if_missing` allows it.
+///
+/// # Errors
+/// See [`EngineError`].
+pub async fn run_with(
+    config: EngineConfig,
+    if_missing: IfMissing,
+    shutdown: impl Future<Output = ()>,
+) -> Result<(), EngineError> {
+    shutdown::run_with_shutdown(shutdown, |stop| start(config, if_missing, stop)).await
 }
 
 /// Starts the engine. This function is not generic, so that the engine is compiled in this crate instead of the caller's.
-fn start(config: EngineConfig, stop: BoxFuture<'static, ()>) -> BoxFuture<'static, Result<(), EngineError>> {
-    Box::pin(run_until(config, stop))
+fn start(
+    config: EngineConfig,
+    if_missing: IfMissing,
+    stop: BoxFuture<'static, ()>,
+) -> BoxFuture<'static, Result<(), EngineError>> {
+    Box::pin(run_until(config, if_missing, stop))
 }
 
-async fn run_until(config: EngineConfig, mut stop: BoxFuture<'static, ()>) -> Result<(), EngineError> {
+async fn run_until(
+    config: EngineConfig,
+    if_missing: IfMissing,
+    mut stop: BoxFuture<'static, ()>,
+) -> Result<(), EngineError> {
     config.check().map_err(EngineError::Config)?;
     let trail = Trail::new(&config.instance, config.audit);
     let door = Authenticator::with_audit_trail(
@@ -102,7 +122,7 @@ async fn run_until(config: EngineConfig, mut stop: BoxFuture<'static, ()>) -> Re
     let capacity = Capacity::new(&config);
     let probe = EngineStatus::with_capacity(Arc::clone(&door), Arc::clone(&capacity));
     let ended = tokio::select! {
-        ended = serve(config, &meta, probe, &mut stop) => ended,
+        ended = serve(config, if_missing, &meta, probe, &mut stop) => ended,
         never = door.watch_files() => match never {},
         never = trail.send(&meta) => match never {},
     };
@@ -113,6 +133,7 @@ async fn run_until(config: EngineConfig, mut stop: BoxFuture<'static, ()>) -> Re
 
 async fn serve(
     config: EngineConfig,
+    if_missing: IfMissing,
     meta: &MetaClient,
     probe: EngineStatus,
     stop: &mut BoxFuture<'static, ()>,
@@ -124,7 +145,7 @@ async fn serve(
     // Detect a port conflict before taking the volume over from another engine.
     port.check().await?;
     loop {
-        let life = RoleCycle { config: &config, meta, probe: &probe, port: &port };
+        let life = RoleCycle { config: &config, if_missing, meta, probe: &probe, port: &port };
         match life.live(stop).await? {
             Next::Ends => return Ok(()),
             Next::Follows => tracing::info!("the volume was handed over; this engine is a replica now"),
@@ -150,6 +171,7 @@ enum Next {
 /// One cycle of an engine: first replica, then writer, until it stops, hands over or pauses.
 struct RoleCycle<'a> {
     config: &'a EngineConfig,
+    if_missing: IfMissing,
     meta: &'a MetaClient,
     probe: &'a EngineStatus,
     port: &'a Arc<Port>,
@@ -157,11 +179,11 @@ struct RoleCycle<'a> {
 
 impl RoleCycle<'_> {
     async fn live(&self, stop: &mut BoxFuture<'static, ()>) -> Result<Next, EngineError> {
-        let RoleCycle { config, meta, probe, port } = self;
+        let RoleCycle { config, if_missing, meta, probe, port } = self;
         let candidacy = config.candidacy();
         let replica = Replica::start(config, meta, probe, port, &candidacy).map_err(EngineError::Threads)?;
         let opened = tokio::select! {
-            opened = open_own(config, meta, probe, &candidacy) => opened,
+            opened = open_own(config, *if_missing, meta, probe, &candidacy) => opened,
             () = &mut *stop => {
                 // The engine has stopped waiting for the lease, so routers send it no new sessions.
                 probe.begin_shutdown(Duration::from_secs(config.drain_s)).await;
@@ -251,13 +273,14 @@ impl DescribeVolume for VolumeFacts {
 /// Opens the volume for client writes. While the volume follows another region, this first replicates from there until promotion.
 async fn open_own(
     config: &EngineConfig,
+    if_missing: IfMissing,
     meta: &MetaClient,
     probe: &EngineStatus,
     candidacy: &Candidacy,
 ) -> Result<(Arc<Volume>, OpenReport), EngineError> {
     let mut reach = Lsn::ZERO;
     loop {
-        let (volume, opened) = open(config, meta, candidacy, reach).await?;
+        let (volume, opened) = open(config, if_missing, meta, candidacy, reach).await?;
         match region::follow(config, meta, probe, &volume, &opened).await? {
             region::Next::Serve => return Ok((volume, opened)),
             region::Next::Open { reach: next } => reach = next,
@@ -271,13 +294,14 @@ async fn open_own(
 /// Opens the volume, retrying while another engine holds the lease or storage or metadata nodes are unavailable.
 async fn open(
     config: &EngineConfig,
+    if_missing: IfMissing,
     meta: &MetaClient,
     candidacy: &Candidacy,
     reach: Lsn,
 ) -> Result<(Arc<Volume>, OpenReport), EngineError> {
     let mut said = String::new();
     loop {
-        if config.must_exist {
+        if if_missing == IfMissing::Fail {
             match meta.volume(&config.volume).await {
                 Ok(_) => {}
                 Err(MetaError::UnknownVolume { name }) => {
@@ -303,7 +327,6 @@ async fn open(
             }
         }
         let options = OpenOptions {
-            must_exist: config.must_exist,
             geometry: config.geometry(),
             segments: config.segments,
             advertise: config.advertised_address(),
@@ -313,7 +336,7 @@ async fn open(
             deadline: ATTEMPT,
             ..OpenOptions::new(meta.clone(), &config.volume, &config.instance)
         };
-        match Volume::open_writer(options).await {
+        match Volume::open_writer_with(options, if_missing).await {
             Ok(opened) => return Ok(opened),
             Err(error) if error.is_retryable() => wait(&error, &mut said).await,
             Err(source) => return Err(EngineError::Open { volume: config.volume.clone(), source }),

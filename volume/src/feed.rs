@@ -271,7 +271,7 @@ impl Feed {
             begins: if goes_on { inner.begins } else { inner.last },
             last_of: inner.last_of.clone(),
             void: Lsn::ZERO,
-            members: Members::new(inner.members.clone()),
+            members: Members { groups: inner.members.clone() },
         };
         let follower = Follower {
             feed: Arc::clone(self),
@@ -350,7 +350,7 @@ impl Follower {
         let mut news = Vec::new();
         if self.memberships != inner.memberships {
             self.memberships = inner.memberships;
-            news.push(ToReplica::Members(Members::new(inner.members.clone())));
+            news.push(ToReplica::Members(Members { groups: inner.members.clone() }));
         }
         let from = self.next.checked_sub(inner.gone).ok_or(FollowerLagError)? as usize;
         let mut bytes = 0;

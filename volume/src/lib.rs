@@ -44,7 +44,7 @@ pub use candidacy::Candidacy;
 pub use error::VolumeError;
 pub use feed::{Feed, Follower, FollowerLagError};
 pub use images::{FilteredPagesFuture, PageImage};
-pub use open::{LAL_BYTES, OpenOptions, OpenReport, OpenResult, Opener, WriteGrant};
+pub use open::{IfMissing, LAL_BYTES, OpenOptions, OpenReport, OpenResult, Opener, WriteGrant};
 pub use sextant_node::{BoxFuture, statement};
 pub use store::{LogStore, OpenTransaction, Reservation};
 pub use tuning::Tuning;

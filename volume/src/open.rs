@@ -33,8 +33,6 @@ pub struct OpenOptions {
     pub meta: MetaClient,
     /// The volume's name.
     pub volume: String,
-    /// Fail if there is no such volume, instead of creating it.
-    pub must_exist: bool,
     /// The geometry to use if the volume must be created.
     pub geometry: Geometry,
     /// The required segment kinds, which an existing volume must match. If `None`, a new volume gets six full segments.
@@ -64,7 +62,6 @@ impl OpenOptions {
         OpenOptions {
             meta,
             volume: volume.into(),
-            must_exist: false,
             geometry: Geometry::DEFAULT,
             segments: None,
             instance: instance.into(),
@@ -77,6 +74,15 @@ impl OpenOptions {
             deadline: Duration::from_secs(60),
         }
     }
+}
+
+/// What opening a volume does if no volume has the name.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum IfMissing {
+    /// Create an empty volume.
+    Create,
+    /// Return an error.
+    Fail,
 }
 
 /// The right to write a volume, granted to an engine before it opens the volume.
@@ -111,8 +117,6 @@ pub type OpenResult = Result<(Arc<Volume>, OpenReport), VolumeError>;
 pub struct Opener {
     /// The volume's name.
     pub volume: String,
-    /// Fail if the volume does not exist, as in [`OpenOptions`].
-    pub must_exist: bool,
     /// The geometry to use if the volume must be created.
     pub geometry: Geometry,
     /// The required segment kinds, as in [`OpenOptions`].
@@ -140,10 +144,15 @@ impl Volume {
     /// [`VolumeError::Fenced`] if another writer opened the volume meanwhile; [`VolumeError::OtherSegments`] if the volume exists
     /// with other segment kinds than were requested.
     pub fn open_writer(options: OpenOptions) -> BoxFuture<'static, OpenResult> {
-        Box::pin(Volume::open(options))
+        Volume::open_writer_with(options, IfMissing::Create)
     }
 
-    async fn open(options: OpenOptions) -> OpenResult {
+    /// Like [`Volume::open_writer`], but creates a missing volume only if `if_missing` allows it.
+    pub fn open_writer_with(options: OpenOptions, if_missing: IfMissing) -> BoxFuture<'static, OpenResult> {
+        Box::pin(Volume::open(options, if_missing))
+    }
+
+    async fn open(options: OpenOptions, if_missing: IfMissing) -> OpenResult {
         let lal = options.lal_bytes;
         if lal == 0 || lal > LAL_BYTES {
             let what = format!("an LSN allocation limit of {lal} is not in 1..={LAL_BYTES}");
@@ -157,7 +166,6 @@ impl Volume {
         };
         let opener = Opener {
             volume: options.volume,
-            must_exist: options.must_exist,
             geometry: options.geometry,
             segments: options.segments,
             instance,
@@ -167,7 +175,7 @@ impl Volume {
             reach: options.reach,
             tuning: Tuning::default(),
         };
-        opener.open_on_thread(options.meta).await
+        opener.open_on_thread(options.meta, if_missing).await
     }
 
     /// Waits a few seconds at most until all appended log is durable, releases the lease and stops the driver. Nothing can be read
@@ -198,14 +206,18 @@ impl Volume {
 
 impl Opener {
     /// Opens the volume with the driver on its own thread. Dropping the future cancels the opening.
-    pub(crate) async fn open_on_thread(self, directory: impl MetadataService + Send + 'static) -> OpenResult {
+    pub(crate) async fn open_on_thread(
+        self,
+        directory: impl MetadataService + Send + 'static,
+        if_missing: IfMissing,
+    ) -> OpenResult {
         let (reply, opened) = oneshot::channel();
         let start = || {
             let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
             std::thread::Builder::new().name("volume-driver".to_owned()).spawn(move || {
                 let (host, directory) = (Rc::new(TokioHost), Rc::new(directory));
                 let local = tokio::task::LocalSet::new();
-                local.block_on(&runtime, self.run(host, directory, reply));
+                local.block_on(&runtime, self.run_with(host, directory, reply, if_missing));
             })
         };
         start().map_err(|error| {
@@ -220,12 +232,22 @@ impl Opener {
         self,
         host: Rc<dyn Host>,
         directory: Rc<dyn MetadataService>,
+        opened: oneshot::Sender<OpenResult>,
+    ) {
+        self.run_with(host, directory, opened, IfMissing::Create).await;
+    }
+
+    async fn run_with(
+        self,
+        host: Rc<dyn Host>,
+        directory: Rc<dyn MetadataService>,
         mut opened: oneshot::Sender<OpenResult>,
+        if_missing: IfMissing,
     ) {
         let answer = tokio::select! {
             biased;
             () = opened.closed() => return,
-            answer = self.open(host, directory) => answer,
+            answer = self.open(host, directory, if_missing) => answer,
         };
         let (commands, mut receiver) = mpsc::unbounded_channel();
         let driver = match answer {
@@ -249,13 +271,14 @@ impl Opener {
         self,
         host: Rc<dyn Host>,
         directory: Rc<dyn MetadataService>,
+        if_missing: IfMissing,
     ) -> Result<(Rc<Driver>, OpenReport), VolumeError> {
         let began = host.now();
         let deadline = began + self.deadline;
         let wanted = self.segments.unwrap_or_default();
-        let create = || match self.must_exist {
-            true => directory.volume(&self.volume),
-            false => directory.create_volume(&self.volume, self.geometry, wanted),
+        let create = || match if_missing {
+            IfMissing::Fail => directory.volume(&self.volume),
+            IfMissing::Create => directory.create_volume(&self.volume, self.geometry, wanted),
         };
         let info = retry(&*host, deadline, create).await?;
         if self.segments.is_some_and(|wanted| wanted != info.segments) {

@@ -12,6 +12,7 @@ use sextant_node::cluster_transport::Mode;
 use sextant_node::logging::Format;
 use sextant_node::{open_files, shutdown};
 use sextant_redo::SegmentLayout;
+use sextant_volume::IfMissing;
 
 use super::{
     RoleError, address, from_file, list, metadata, password, required, sessions_within, settings, token,
@@ -185,6 +186,11 @@ pub(crate) struct Options {
 }
 
 impl Options {
+    fn if_missing(&self) -> Result<IfMissing, RoleError> {
+        let file: Options = from_file(self.config.as_deref())?;
+        Ok(if self.must_exist || file.must_exist { IfMissing::Fail } else { IfMissing::Create })
+    }
+
     pub(super) fn resolve(self) -> Result<EngineConfig, RoleError> {
         let file: Options = from_file(self.config.as_deref())?;
         let defaults = EngineConfig::new(
@@ -209,7 +215,6 @@ impl Options {
             cache_list: self.cache_list.or(file.cache_list),
             pages_per_pg: self.pages_per_pg.or(file.pages_per_pg).unwrap_or(defaults.pages_per_pg),
             segments: self.segments.or(file.segments),
-            must_exist: self.must_exist || file.must_exist,
             encrypted: self.encrypted || file.encrypted,
             archive: self.archive.or(file.archive),
             log_min_duration_ms: self.log_min_duration_ms.or(file.log_min_duration_ms),
@@ -255,6 +260,7 @@ pub(crate) async fn run(options: Options) -> Result<(), RoleError> {
     options.tls.start(options.config.as_deref())?;
     options.archive_keys.start(options.config.as_deref()).await?;
     let file = options.config.clone();
+    let if_missing = options.if_missing()?;
     let config = options.resolve()?;
     let used = [
         ("advertise", config.advertised_address().into()),
@@ -273,7 +279,7 @@ pub(crate) async fn run(options: Options) -> Result<(), RoleError> {
     ];
     settings::publish("engine", file.as_deref(), used, config.http_token.clone());
     // SIGHUP does not stop the engine: it reloads the authentication and TLS files.
-    Ok(sextant_engine::run(config, shutdown::wait_for_signal()).await?)
+    Ok(sextant_engine::run_with(config, if_missing, shutdown::wait_for_signal()).await?)
 }
 
 #[cfg(test)]

@@ -106,15 +106,15 @@ fn a_dropped_table_gives_its_pages_back_beside_commits() {
 #[test]
 #[ignore = "in .ci/long benchmarks"]
 fn the_catalog_is_measured_at_each_size() {
-    let Some(printed) = run(&["catalog", "--quick", "--table-counts", "5,60"]) else { return };
+    let Some(printed) = run(&["catalog", "--quick", "--scale", "1"]) else { return };
     for step in
         ["create_table", "temporary_table", "columns", "standard_columns", "indexes", "constraints", "dump"]
     {
-        assert!(figure(&printed, &format!("catalog_{step}_60_tables_vs_pg")) > 0.0, "{printed}");
+        assert!(figure(&printed, &format!("catalog_{step}_100_tables_vs_pg")) > 0.0, "{printed}");
         assert!(figure(&printed, &format!("catalog_{step}_largest_vs_smallest")) > 0.0, "{printed}");
     }
-    assert!(figure(&printed, "catalog_open_60_tables_ms") > 0.0, "{printed}");
-    assert!(figure(&printed, "catalog_memory_60_tables_mib") > 0.0, "{printed}");
+    assert!(figure(&printed, "catalog_open_100_tables_ms") > 0.0, "{printed}");
+    assert!(figure(&printed, "catalog_memory_100_tables_mib") > 0.0, "{printed}");
 }
 
 #[test]

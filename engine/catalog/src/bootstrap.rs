@@ -147,7 +147,6 @@ pub(super) async fn tables(
                 ),
                 predicate: None,
                 inputs: index::inputs(&columns, None),
-                options: Vec::new(),
                 columns,
                 include: Vec::new(),
                 version: None,
@@ -164,7 +163,7 @@ pub(super) fn describe<'t>(tables: impl Iterator<Item = &'t TableInfo>) -> Vec<R
     for table in tables {
         all.extend(rows::table_rows(table));
         for index in &table.indexes {
-            all.extend(rows::index_rows(index));
+            all.extend(rows::index_rows(index, &crate::IndexClauses::default()));
         }
     }
     all

@@ -79,7 +79,7 @@ pub use objects::extended_statistics::{ExtendedStatistics, PG_STATISTIC_EXT};
 pub use objects::extension::{EXTENSIONS, Extension, PG_EXTENSION, PLPGSQL};
 pub use objects::firing::{TRIGGER_FIRES_ON_ORIGIN, is_enabled_state_entry, should_fire};
 pub use objects::index::{IndexColumn, IndexInfo, KeySource};
-pub use objects::index_clauses::KeyClauses;
+pub use objects::index_clauses::{IndexClauses, KeyClauses};
 pub use objects::index_expr::IndexExpr;
 pub use objects::inverted::{OVERSIZED_VALUE_KEY, inverted_key};
 pub use objects::large_objects::large_object_tables;
@@ -103,7 +103,6 @@ pub use objects::view::{MaterializedViewState, ViewDefinition, ViewInfo, ViewRef
 use parking_lot::{Mutex, RwLock};
 pub use partition::bound::UnreadableBound;
 pub use partition::hash::{fold_int8_for_hash, hash_seeded};
-pub use partition::indexes::matches_parent_index;
 pub use partition::{
     PartitionBound, PartitionColumnMap, PartitionEntry, PartitionOf, Partitioning, Partitions, RangeLimit,
     Strategy, compare_limits, compare_to_range_bound, is_identity_mapping,

@@ -114,11 +114,9 @@ fn new_index(name: &str) -> NewIndex {
             order: KeyOrder::default(),
             class: None,
             recollated: false,
-            clauses: crate::KeyClauses::default(),
         }],
         include: Vec::new(),
         predicate: None,
-        options: Vec::new(),
     }
 }
 

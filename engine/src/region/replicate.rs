@@ -309,7 +309,6 @@ impl RegionFollower<'_> {
             has: Some(self.volume.last()),
             floor: self.source.follower_horizons().horizon(self.volume.vdl()),
             region: true,
-            unpacks: true,
         };
         let link = Link::open(&writer.http, self.config.http_token.as_deref(), follow).await;
         let link = link.map_err(|why| format!("the writer at {}: {why}", writer.http))?;

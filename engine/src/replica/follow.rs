@@ -174,8 +174,7 @@ impl ReplicaTask {
     ) -> Result<(Following, FollowResponse, VolumeInfo), String> {
         let (info, address) = self.writer().await?;
         let instance = self.config.instance.clone();
-        let follow =
-            FollowRequest { cluster, volume: info.id, instance, has, floor, region: false, unpacks: true };
+        let follow = FollowRequest { cluster, volume: info.id, instance, has, floor, region: false };
         let opened = Link::open(&address, self.config.http_token.as_deref(), follow).await;
         let (link, write, welcome) = opened.map_err(|why| format!("the writer at {address}: {why}"))?;
         *self.follows.lock() = address;

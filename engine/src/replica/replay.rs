@@ -132,7 +132,7 @@ mod tests {
         let store = ReplicaStore::new(memory.clone(), begins, vec![begins]);
         let pool = BufferPool::new(Arc::clone(&store) as Arc<dyn LogStore>, 1 << 20).unwrap();
         drop(pool.fetch(page).await.unwrap());
-        let members = Members::new(Vec::new());
+        let members = Members { groups: Vec::new() };
         let epoch = VolumeEpoch(1);
         let welcome =
             FollowResponse { epoch, goes_on: false, begins, last_of: vec![begins], void: Lsn(0), members };

@@ -25,7 +25,7 @@ use sextant_sql::{FollowerState, ReceiverState, Replication};
 use sextant_tables::txn::{ReplicaRegistration, ReplicaRegistry, TransactionSystem};
 use sextant_values::{SqlError, SqlResult};
 use sextant_volume::follow::{
-    FollowRequest, FollowResponse, ReplayProgress, ToReplica, ToWriter, WriterState,
+    FollowRequest, FollowResponse, MemberEncoding, ReplayProgress, ToReplica, ToWriter, WriterState,
 };
 use sextant_volume::{BoxFuture, Feed, Follower, LogStore};
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
@@ -260,13 +260,13 @@ async fn feed_one(
 ) {
     let (mut read, write) = tokio::io::split(stream);
     let mut buffer = BytesMut::new();
-    let follow = match timeout(SILENCE, next(&mut read, &mut buffer)).await {
-        Ok(Ok(ToWriter::Follow(follow))) => follow,
+    let (follow, encoding) = match timeout(SILENCE, next(&mut read, &mut buffer)).await {
+        Ok(Ok((ToWriter::Follow(follow), frame))) => (follow, MemberEncoding::requested_by(&frame)),
         Ok(Err(why)) => return tracing::warn!(%peer, why, "invalid handshake from a replica"),
         _ => return tracing::warn!(%peer, "a replica did not send its handshake"),
     };
     let (welcome, follower) = source.feed.add_follower(follow.has);
-    let ended = match Connection::begin(&source, &follow, welcome, peer) {
+    let ended = match Connection::begin(&source, (&follow, encoding), welcome, peer) {
         Ok((connection, welcome)) => connection.run((read, buffer), write, (welcome, follower)).await,
         Err(why) => why,
     };
@@ -278,8 +278,7 @@ struct Connection<'a> {
     source: &'a ReplicationSource,
     joined: ReplicaRegistration,
     number: u64,
-    /// Whether the replica understands the compact message form ([`ToReplica::into_compact`]).
-    unpacks: bool,
+    encoding: MemberEncoding,
 }
 
 impl Drop for Connection<'_> {
@@ -291,7 +290,7 @@ impl Drop for Connection<'_> {
 impl<'a> Connection<'a> {
     fn begin(
         source: &'a ReplicationSource,
-        follow: &FollowRequest,
+        (follow, encoding): (&FollowRequest, MemberEncoding),
         welcome: FollowResponse,
         peer: SocketAddr,
     ) -> Result<(Connection<'a>, FollowResponse), String> {
@@ -320,10 +319,7 @@ impl<'a> Connection<'a> {
         replicas.insert(number, known);
         drop(replicas);
         tracing::info!(replica = follow.instance, %peer, goes_on = welcome.goes_on, "a replica follows");
-        Ok((
-            Connection { source, joined, number, unpacks: follow.unpacks },
-            FollowResponse { void, ..welcome },
-        ))
+        Ok((Connection { source, joined, number, encoding }, FollowResponse { void, ..welcome }))
     }
 
     /// Serves the replica until the connection ends, and returns the reason.
@@ -338,7 +334,7 @@ impl<'a> Connection<'a> {
             let mut hold = SnapshotRetention::new(HOLD);
             loop {
                 let progress = match timeout(SILENCE, next(&mut read, &mut buffer)).await {
-                    Ok(Ok(ToWriter::Progress(progress))) => progress,
+                    Ok(Ok((ToWriter::Progress(progress), _))) => progress,
                     Ok(Ok(_)) => break "the replica sent its handshake twice".to_owned(),
                     Ok(Err(why)) => break why,
                     Err(_) => break format!("the replica was silent for {SILENCE:?}"),
@@ -367,8 +363,7 @@ impl<'a> Connection<'a> {
         let mut out = Vec::new();
         let mut void = welcome.void;
         let mut told = None;
-        let fitted = |message: ToReplica| if self.unpacks { message.into_compact() } else { message };
-        fitted(ToReplica::Welcome(welcome)).encode(&mut out);
+        ToReplica::Welcome(welcome).encode_with(self.encoding, &mut out);
         loop {
             let state =
                 WriterState { can_commit: self.source.feed.can_commit(), ..*self.source.state.lock() };
@@ -392,7 +387,7 @@ impl<'a> Connection<'a> {
                 void = self.source.void();
                 ToReplica::Void(void).encode(&mut out);
             }
-            news.into_iter().for_each(|message| fitted(message).encode(&mut out));
+            news.into_iter().for_each(|message| message.encode_with(self.encoding, &mut out));
             if let Err(error) = write.write_all(&out).await {
                 return error.to_string();
             }
@@ -423,12 +418,15 @@ impl ReplicationSource {
     }
 }
 
-/// Reads the next message from a replica.
-async fn next(read: &mut (impl AsyncRead + Unpin), buffer: &mut BytesMut) -> Result<ToWriter, String> {
+/// Reads the next message from a replica, and returns it with its frame.
+async fn next(
+    read: &mut (impl AsyncRead + Unpin),
+    buffer: &mut BytesMut,
+) -> Result<(ToWriter, frame::Frame), String> {
     loop {
         while let Some(frame) = frame::decode(buffer).map_err(|error| error.to_string())? {
             if let Some(message) = ToWriter::decode(&frame).map_err(|error| error.to_string())? {
-                return Ok(message);
+                return Ok((message, frame));
             }
         }
         match read.read_buf(buffer).await {

@@ -478,7 +478,6 @@ fn opener(task: &Task, profile: &Profile, mutant: Option<Mutant>) -> Opener {
         ..Tuning::default()
     };
     Opener {
-        must_exist: false,
         volume: task.name.clone(),
         geometry: Geometry { pages_per_pg: profile.pages_per_pg },
         segments: None,

@@ -47,9 +47,42 @@ pub struct FollowRequest {
     /// there.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub region: bool,
-    /// Whether the replica understands [`ToReplica::into_compact`] messages.
+}
+
+/// The field that a replica adds to its [`FollowRequest`] if it can decode [`MemberEncoding::Packed`].
+#[derive(Serialize, Deserialize)]
+struct MemberSupport {
     #[serde(default)]
-    pub unpacks: bool,
+    unpacks: bool,
+}
+
+/// Serializes the fields of two structs as one JSON object.
+#[derive(Serialize)]
+struct Merged<A, B> {
+    #[serde(flatten)]
+    first: A,
+    #[serde(flatten)]
+    second: B,
+}
+
+/// How a writer encodes [`Members`] for a replica.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum MemberEncoding {
+    /// One JSON object for each group, which every version can decode.
+    Plain,
+    /// [`PackedGroups`], with which many thousands of groups fit in a frame.
+    Packed,
+}
+
+impl MemberEncoding {
+    /// Returns the best encoding for the replica that sent this frame with its [`FollowRequest`].
+    #[must_use]
+    pub fn requested_by(frame: &Frame) -> MemberEncoding {
+        match serde_json::from_slice::<MemberSupport>(&frame.payload) {
+            Ok(MemberSupport { unpacks: true }) => MemberEncoding::Packed,
+            _ => MemberEncoding::Plain,
+        }
+    }
 }
 
 /// The writer's first message, in response to a [`FollowRequest`].
@@ -74,26 +107,41 @@ pub struct FollowResponse {
 pub struct Members {
     /// The groups, in order.
     pub groups: Vec<PgInfo>,
-    /// The compact encoding that replaces `groups` on the wire.
+}
+
+/// [`Members`] on the wire, in either encoding.
+#[derive(Serialize, Deserialize)]
+struct WireMembers {
+    groups: Vec<PgInfo>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     packed: Option<PackedGroups>,
 }
 
-impl Members {
-    /// Wraps `groups`, which must be in order.
-    #[must_use]
-    pub fn new(groups: Vec<PgInfo>) -> Members {
-        Members { groups, packed: None }
+impl WireMembers {
+    fn encode(members: &Members, encoding: MemberEncoding) -> WireMembers {
+        match encoding {
+            MemberEncoding::Plain => WireMembers { groups: members.groups.clone(), packed: None },
+            MemberEncoding::Packed => {
+                WireMembers { groups: Vec::new(), packed: Some(PackedGroups::pack(&members.groups)) }
+            }
+        }
     }
 
-    fn packed(self) -> Members {
-        Members { groups: Vec::new(), packed: Some(PackedGroups::pack(&self.groups)) }
+    fn decode(self) -> Result<Members, MessageError> {
+        let groups = self.packed.map_or(Some(self.groups), |packed| packed.unpack());
+        Ok(Members { groups: groups.ok_or(DecodeError::OutOfRange { what: "protection groups" })? })
     }
+}
 
-    fn unpacked(self) -> Result<Members, MessageError> {
-        let Some(packed) = &self.packed else { return Ok(self) };
-        packed.unpack().map(Members::new).ok_or(DecodeError::OutOfRange { what: "protection groups" }.into())
-    }
+/// A [`FollowResponse`] on the wire.
+#[derive(Serialize, Deserialize)]
+struct WireResponse {
+    epoch: VolumeEpoch,
+    goes_on: bool,
+    begins: Lsn,
+    last_of: Vec<Lsn>,
+    void: Lsn,
+    members: WireMembers,
 }
 
 /// A message that reports the VDL. It also serves as a heartbeat.
@@ -190,28 +238,30 @@ fn put_numbers<const N: usize>(out: &mut Vec<u8>, kind: u8, numbers: [u64; N]) {
 }
 
 impl ToReplica {
-    /// Converts the message to the compact form for a replica that set [`FollowRequest::unpacks`]. Otherwise the members of many
-    /// thousands of groups would not fit in a frame.
-    #[must_use]
-    pub fn into_compact(self) -> ToReplica {
-        match self {
-            ToReplica::Welcome(welcome) => {
-                ToReplica::Welcome(FollowResponse { members: welcome.members.packed(), ..welcome })
-            }
-            ToReplica::Members(members) => ToReplica::Members(members.packed()),
-            other => other,
-        }
+    /// Appends the message's frame to `out`, in the encoding that every version can decode.
+    pub fn encode(&self, out: &mut Vec<u8>) {
+        self.encode_with(MemberEncoding::Plain, out);
     }
 
     /// Appends the message's frame to `out`.
-    pub fn encode(&self, out: &mut Vec<u8>) {
+    pub fn encode_with(&self, encoding: MemberEncoding, out: &mut Vec<u8>) {
         match self {
-            ToReplica::Welcome(welcome) => put_json(out, WELCOME, welcome),
+            &ToReplica::Welcome(FollowResponse {
+                epoch,
+                goes_on,
+                begins,
+                ref last_of,
+                void,
+                ref members,
+            }) => {
+                let (last_of, members) = (last_of.clone(), WireMembers::encode(members, encoding));
+                put_json(out, WELCOME, &WireResponse { epoch, goes_on, begins, last_of, void, members });
+            }
             ToReplica::Batch(batch) => frame::encode(out, BATCH, 0, batch),
             ToReplica::Durable(DurablePoint { vdl, catalog, at }) => {
                 put_numbers(out, DURABLE, [vdl.0, catalog.0, at.cast_unsigned()]);
             }
-            ToReplica::Members(members) => put_json(out, MEMBERS, members),
+            ToReplica::Members(members) => put_json(out, MEMBERS, &WireMembers::encode(members, encoding)),
             ToReplica::Void(mark) => put_numbers(out, VOID, [mark.0]),
             ToReplica::Writer(state) => put_json(out, WRITER, state),
         }
@@ -225,8 +275,16 @@ impl ToReplica {
         let mut reader = Reader::new(&frame.payload);
         Ok(Some(match frame.kind {
             WELCOME => {
-                let welcome: FollowResponse = serde_json::from_slice(&frame.payload)?;
-                ToReplica::Welcome(FollowResponse { members: welcome.members.unpacked()?, ..welcome })
+                let WireResponse { epoch, goes_on, begins, last_of, void, members } =
+                    serde_json::from_slice(&frame.payload)?;
+                ToReplica::Welcome(FollowResponse {
+                    epoch,
+                    goes_on,
+                    begins,
+                    last_of,
+                    void,
+                    members: members.decode()?,
+                })
             }
             BATCH => ToReplica::Batch(frame.payload.clone()),
             DURABLE => ToReplica::Durable(DurablePoint {
@@ -234,7 +292,7 @@ impl ToReplica {
                 catalog: Lsn(reader.u64()?),
                 at: reader.u64()?.cast_signed(),
             }),
-            MEMBERS => ToReplica::Members(serde_json::from_slice::<Members>(&frame.payload)?.unpacked()?),
+            MEMBERS => ToReplica::Members(serde_json::from_slice::<WireMembers>(&frame.payload)?.decode()?),
             VOID => ToReplica::Void(Lsn(reader.u64()?)),
             WRITER => ToReplica::Writer(serde_json::from_slice(&frame.payload)?),
             kind if kind > VOID => return Ok(None),
@@ -247,7 +305,9 @@ impl ToWriter {
     /// Appends the message's frame to `out`.
     pub fn encode(&self, out: &mut Vec<u8>) {
         match self {
-            ToWriter::Follow(follow) => put_json(out, FOLLOW, follow),
+            ToWriter::Follow(follow) => {
+                put_json(out, FOLLOW, &Merged { first: follow, second: MemberSupport { unpacks: true } })
+            }
             ToWriter::Progress(ReplayProgress { applied, visible, floor, reads, at }) => {
                 let numbers = [applied.0, visible.0, floor.0, reads.0, at.cast_unsigned()];
                 put_numbers(out, PROGRESS, numbers);
@@ -296,13 +356,13 @@ mod tests {
             begins: Lsn(9),
             last_of: vec![Lsn(8)],
             void: Lsn(3),
-            members: Members::new(Vec::new()),
+            members: Members { groups: Vec::new() },
         };
         let messages = [
             ToReplica::Welcome(welcome),
             ToReplica::Batch(Bytes::from_static(b"log")),
             ToReplica::Durable(DurablePoint { vdl: Lsn(5), catalog: Lsn(4), at: -3 }),
-            ToReplica::Members(Members::new(Vec::new())),
+            ToReplica::Members(Members { groups: Vec::new() }),
             ToReplica::Void(Lsn(6)),
             ToReplica::Writer(WriterState {
                 cache_bytes: 1 << 30,
@@ -313,7 +373,7 @@ mod tests {
         ];
         for message in messages {
             let frame = frame_of(|out| message.encode(out));
-            let packed = frame_of(|out| message.clone().into_compact().encode(out));
+            let packed = frame_of(|out| message.encode_with(MemberEncoding::Packed, out));
             assert_eq!(ToReplica::decode(&packed).expect("valid").as_ref(), Some(&message));
             assert_eq!(ToReplica::decode(&frame).expect("valid"), Some(message));
         }
@@ -326,8 +386,11 @@ mod tests {
             has: None,
             floor: Lsn(0),
             region: true,
-            unpacks: true,
         };
+        let sent = frame_of(|out| ToWriter::Follow(follow.clone()).encode(out));
+        assert_eq!(MemberEncoding::requested_by(&sent), MemberEncoding::Packed);
+        let of_old_release = frame_of(|out| put_json(out, FOLLOW, &follow));
+        assert_eq!(MemberEncoding::requested_by(&of_old_release), MemberEncoding::Plain);
         for message in [ToWriter::Progress(progress), ToWriter::Follow(follow)] {
             let frame = frame_of(|out| message.encode(out));
             assert_eq!(ToWriter::decode(&frame).expect("valid"), Some(message));

@@ -21,7 +21,8 @@ use sextant_redo::{Geometry, Lsn, Page, PageId, VolumeEpoch};
 use crate::{BoxFuture, FilteredPagesFuture, PageImage, VolumeError, images};
 
 pub use message::{
-    DurablePoint, FollowRequest, FollowResponse, Members, ReplayProgress, ToReplica, ToWriter, WriterState,
+    DurablePoint, FollowRequest, FollowResponse, MemberEncoding, Members, ReplayProgress, ToReplica,
+    ToWriter, WriterState,
 };
 pub use order::{EncodedRecord, ReorderBuffer, ReorderError};
 pub use reader::PageReader;

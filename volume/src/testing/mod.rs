@@ -44,7 +44,6 @@ impl Cluster {
             ..Tuning::default()
         };
         Opener {
-            must_exist: false,
             volume: "test".to_owned(),
             geometry: Geometry { pages_per_pg: PAGES_PER_PG },
             segments: None,
@@ -63,7 +62,7 @@ impl Cluster {
     }
 
     pub(crate) fn open_with(&self, opener: Opener) -> impl Future<Output = OpenResult> + use<> {
-        opener.open_on_thread(Arc::clone(&self.directory))
+        opener.open_on_thread(Arc::clone(&self.directory), crate::IfMissing::Create)
     }
 
     pub(crate) async fn open(&self, instance: &str) -> OpenResult {

@@ -13,6 +13,7 @@ use crate::broken::DefinitionId;
 use crate::model::{Change, Relation, TableInfo};
 use crate::objects::exclusion::validate_exclusion;
 use crate::objects::index::IndexInfo;
+use crate::objects::index_clauses::IndexClauses;
 use crate::system_tables::SystemTable;
 
 /// The identity of a catalog row: the system table's OID and the encoded key. It sorts deterministically.
@@ -46,7 +47,9 @@ impl Catalog {
                 view.require_loaded(definition)?;
             }
         }
-        let written = self.write_changes(txn, rows::all_table_rows(old), rows::all_table_rows(&new)).await;
+        let written = self
+            .write_changes(txn, rows::all_table_rows(old, &view), rows::all_table_rows(&new, &view))
+            .await;
         written.map_err(|error| name_taken(error, &new.name))?;
         for index in &old.indexes {
             if !new.indexes.iter().any(|other| other.oid == index.oid) {
@@ -57,6 +60,10 @@ impl Catalog {
         }
         for index in &new.indexes {
             self.put(txn, Relation::Index(index.clone()));
+            // A column's new type may not accept its operator class or collation.
+            let clauses =
+                IndexClauses::from_stored(view.index_clauses(index.oid).to_stored(), &index.columns);
+            self.set_index_clauses(txn, index, clauses).await?;
         }
         let new = Arc::new(new);
         self.put(txn, Relation::Table(new.clone()));

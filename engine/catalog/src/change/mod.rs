@@ -33,6 +33,7 @@ use super::{
 };
 use crate::objects::exclusion::Exclusion;
 use crate::objects::index::{IndexColumn, IndexInfo};
+use crate::objects::index_clauses::IndexClauses;
 use crate::objects::{collation, exclusion, index};
 use crate::system_tables::SystemTable;
 use crate::{IndexExpr, system_tables};
@@ -90,8 +91,6 @@ pub struct NewIndex {
     pub include: Vec<usize>,
     /// The WHERE clause of a partial index.
     pub predicate: Option<Arc<IndexExpr>>,
-    /// See [`IndexInfo::options`].
-    pub options: Vec<String>,
 }
 
 /// The definition of a new sequence.
@@ -159,7 +158,7 @@ impl Catalog {
     }
 
     /// Replaces the single catalog row whose index columns equal `key`.
-    async fn replace(
+    pub(crate) async fn replace(
         &self,
         txn: &mut Transaction,
         index: usize,
@@ -294,7 +293,6 @@ impl Catalog {
             columns: new.columns,
             include: new.include,
             predicate: new.predicate,
-            options: new.options,
             store,
         }))
     }
@@ -306,7 +304,7 @@ impl Catalog {
         table: &TableInfo,
         index: Arc<IndexInfo>,
     ) -> SqlResult<Arc<TableInfo>> {
-        let added = self.add(txn, rows::index_rows(&index)).await;
+        let added = self.add(txn, rows::index_rows(&index, &IndexClauses::default())).await;
         added.map_err(|e| name_taken(e, &index.name))?;
         let mut changed = table.clone();
         changed.indexes.push(index.clone());
@@ -400,7 +398,8 @@ impl Catalog {
         for index in &mut changed.indexes {
             let tree = self.fresh_tree(txn, index.store.tree).await?;
             *index = index.with_root_and_columns(tree.root, &table.columns);
-            self.replace(txn, 0, &[Datum::Oid(index.oid)], rows::index_pg_class_row(index)).await?;
+            let row = rows::index_pg_class_row(index, self.view(Some(txn)).index_clauses(index.oid));
+            self.replace(txn, 0, &[Datum::Oid(index.oid)], row).await?;
         }
         self.replace(txn, 0, &[Datum::Oid(table.oid)], rows::table_pg_class_row(&changed)).await?;
         for index in &changed.indexes {

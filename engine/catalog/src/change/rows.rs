@@ -9,11 +9,11 @@ use crate::objects::index::{IndexColumn, IndexInfo};
 use crate::objects::stored_type::to_stored_type;
 use crate::objects::types::{TypeInfo, TypeKind};
 use crate::objects::view::{ViewDefinition, ViewInfo};
-use crate::objects::{collation, index_clauses, inverted};
+use crate::objects::{collation, inverted};
 use crate::partition::{PartitionOf, Partitioning, bound};
 use crate::stored_expr::{list_to_stored, to_stored};
 use crate::system_tables::SystemTable;
-use crate::{PG_CATALOG, TEMP_SCHEMA_PREFIX, system_tables};
+use crate::{CatalogSnapshot, IndexClauses, PG_CATALOG, TEMP_SCHEMA_PREFIX, system_tables};
 
 /// The OID written to the owner columns of catalog rows, which is that of PostgreSQL's bootstrap superuser.
 pub const BOOTSTRAP_OWNER: u32 = 10;
@@ -84,18 +84,18 @@ fn options(options: &[String]) -> Option<(&'static str, Datum)> {
 }
 
 /// Returns the pg_class row of an index.
-pub fn index_pg_class_row(index: &IndexInfo) -> CatalogRow {
+pub fn index_pg_class_row(index: &IndexInfo, clauses: &IndexClauses) -> CatalogRow {
     let root = index.store.tree.root.0;
     let mut set = class(index.oid, &index.name, index.namespace, "i", index.columns.len(), root);
     set.push(("relam", Datum::Oid(index.method.oid())));
-    set.extend(options(&index_clauses::to_stored(index)));
+    set.extend(options(&clauses.to_stored()));
     (&system_tables::PG_CLASS, system_tables::PG_CLASS.build_row(&set))
 }
 
 /// Returns the catalog rows of a table, including its indexes and constraints.
-pub(crate) fn all_table_rows(table: &TableInfo) -> Vec<CatalogRow> {
+pub(crate) fn all_table_rows(table: &TableInfo, view: &CatalogSnapshot) -> Vec<CatalogRow> {
     let mut rows = table_rows(table);
-    rows.extend(table.indexes.iter().flat_map(|index| index_rows(index)));
+    rows.extend(table.indexes.iter().flat_map(|index| index_rows(index, view.index_clauses(index.oid))));
     rows.extend(table.checks.iter().map(|check| check_constraint_row(table, check)));
     rows.extend(table.foreign_keys.iter().map(|key| foreign_key_row(table, key)));
     rows
@@ -243,7 +243,7 @@ fn key_expressions(keys: &[IndexColumn]) -> Datum {
 }
 
 /// Returns the pg_class and pg_index rows of an index, and the pg_constraint row of its constraint, if any.
-pub fn index_rows(index: &IndexInfo) -> Vec<CatalogRow> {
+pub fn index_rows(index: &IndexInfo, clauses: &IndexClauses) -> Vec<CatalogRow> {
     // Attribute number 0 stands for an expression.
     let keys = || vector(index.columns.iter().map(|c| c.column().map_or(0, |n| n as i64 + 1)));
     let predicate = index.predicate.as_ref();
@@ -272,7 +272,7 @@ pub fn index_rows(index: &IndexInfo) -> Vec<CatalogRow> {
         ("indexprs", key_expressions(&index.columns)),
         ("indpred", predicate.map_or(Datum::Null, |predicate| Datum::text(to_stored(predicate.text())))),
     ]);
-    let mut rows = vec![index_pg_class_row(index), (&system_tables::PG_INDEX, row)];
+    let mut rows = vec![index_pg_class_row(index, clauses), (&system_tables::PG_INDEX, row)];
     rows.extend(collation::index_collations_row(index));
     if index.constraint {
         let kind = match (index.primary, &index.exclusion) {

@@ -9,8 +9,8 @@ use super::{Dependency, DependencyKind, ObjectId};
 use crate::objects::collation::PG_COLLATION;
 use crate::{
     CatalogSnapshot, ColumnInfo, EXTENSIONS, Extension, FIRST_USER_OID, ForeignKeyInfo, IndexColumn,
-    IndexInfo, OperatorClass, PG_CATALOG, Relation, RoutineBody, RoutineInfo, TableInfo, TypeInfo, TypeKind,
-    matches_parent_index, operators,
+    IndexInfo, KeyClauses, OperatorClass, PG_CATALOG, Relation, RoutineBody, RoutineInfo, TableInfo,
+    TypeInfo, TypeKind, operators,
 };
 
 /// How much of a definition's dependencies the caller needs.
@@ -152,7 +152,7 @@ impl Collector<'_> {
         table.inherits.iter().for_each(|parent| self.add(object, ObjectId::Relation(*parent), Normal));
         table.partition_of.iter().for_each(|of| self.add(object, ObjectId::Relation(of.parent), Auto));
         for key in table.partitioning.iter().flat_map(|by| &by.keys) {
-            self.key(object, key);
+            self.key(object, key, &KeyClauses::default());
             let inputs = key.expression().into_iter().flat_map(|expr| expr.input_columns()).copied();
             // A key column cannot be dropped alone, so whatever drops it drops the table.
             inputs
@@ -201,7 +201,8 @@ impl Collector<'_> {
                 self.add(object, ObjectId::Relation(table.oid), Auto);
             }
         }
-        index.columns.iter().for_each(|key| self.key(object, key));
+        let clauses = self.catalog.index_clauses(index.oid);
+        index.columns.iter().enumerate().for_each(|(n, key)| self.key(object, key, clauses.key(n)));
         index.predicate.iter().for_each(|predicate| self.expression(object, predicate.text()));
         let Some(above) = self.parent_index(table, index) else { return };
         let parent = ObjectId::Relation(above.oid);
@@ -224,14 +225,14 @@ impl Collector<'_> {
         let mut above: Vec<_> = parent
             .indexes
             .iter()
-            .filter(|index| matches_parent_index((table, own), (parent, index)))
+            .filter(|index| self.catalog.matches_parent_index((table, own), (parent, index)))
             .collect();
         above.sort_by_key(|index| (!index.constraint, index.oid));
         let first = *above.first()?;
         let mut alike: Vec<_> = table
             .indexes
             .iter()
-            .filter(|index| matches_parent_index((table, index), (parent, first)))
+            .filter(|index| self.catalog.matches_parent_index((table, index), (parent, first)))
             .collect();
         alike.sort_by_key(|index| (!index.valid, index.constraint != first.constraint, index.oid));
         let position =
@@ -245,11 +246,11 @@ impl Collector<'_> {
     }
 
     /// Adds what a column of an index or partition key uses, apart from the table's columns.
-    fn key(&mut self, object: ObjectId, key: &IndexColumn) {
+    fn key(&mut self, object: ObjectId, key: &IndexColumn, clauses: &KeyClauses) {
         key.expression().into_iter().for_each(|expr| self.expression(object, expr.text()));
         self.on_collation(object, key.ty.collation.oid);
-        key.clauses.collation.into_iter().for_each(|oid| self.on_collation(object, oid));
-        if let Some(class) = key.explicit_operator_class()
+        clauses.collation.into_iter().for_each(|oid| self.on_collation(object, oid));
+        if let Some(class) = clauses.explicit_operator_class(key)
             && let Some(extension) = class.extension
         {
             self.on_member(object, Some(ObjectId::OperatorClass(class.oid)), extension);

@@ -10,7 +10,7 @@ use super::edges::Detail;
 use crate::model::Change;
 use crate::objects::collation::PG_COLLATION;
 use crate::objects::event_trigger::PG_EVENT_TRIGGER;
-use crate::{CatalogSnapshot, PG_EXTENSION, PG_STATISTIC_EXT, place_of_statistics};
+use crate::{CatalogSnapshot, PG_EXTENSION, PG_STATISTIC_EXT, Relation, place_of_statistics};
 
 /// The OID that a definition mentions in place of a sequence that it refers to by name.
 pub(super) const BY_NAME: u32 = 0;
@@ -99,7 +99,15 @@ impl DependencyIndex {
 impl CatalogSnapshot {
     /// Updates the reverse index for a change that has just been applied.
     pub(crate) fn index_dependencies(&mut self, change: &Change) {
-        let Some(definition) = changed_definition(change) else { return };
+        let definition = match change {
+            // An index is part of its table's definition.
+            Change::IndexClauses(index, _) => match self.relation(*index) {
+                Some(Relation::Index(index)) => Some(ObjectId::Relation(index.table)),
+                _ => None,
+            },
+            _ => changed_definition(change),
+        };
+        let Some(definition) = definition else { return };
         let oids = self.edges_of(definition, Detail::Mentions).map(|edges| {
             let all = edges.iter().map(|edge| edge.referenced.base_oid());
             let mut oids: Vec<u32> = all.filter(|oid| *oid != definition.key().1).collect();

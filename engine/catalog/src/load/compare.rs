@@ -67,6 +67,7 @@ fn describe(view: &CatalogSnapshot) -> Descriptions {
         let found = view.find_type(info.namespace, &info.name).map(|found| found.oid);
         add("type", &(info.oid, &info.name), format!("{found:?} {}", user_type(info)));
     }
+    view.index_clauses.iter().for_each(|(oid, clauses)| add("clauses", oid, clauses.to_stored().join(",")));
     view.routines().for_each(|routine| add("routine", &routine.oid, format!("{routine:?}")));
     view.triggers().for_each(|trigger| add("trigger", &trigger.oid, format!("{trigger:?}")));
     view.policies().for_each(|policy| add("policy", &policy.oid, format!("{:?}", policy.to_catalog_row().1)));

@@ -14,10 +14,10 @@ use crate::model::{CatalogSnapshot, ColumnInfo, ConstraintTiming};
 use crate::objects::access_method::{AccessMethod, IndexEntryKind};
 use crate::objects::exclusion::Exclusion;
 use crate::objects::index::{IndexColumn, IndexInfo, KeySource};
-use crate::objects::{index, index_clauses, inverted};
+use crate::objects::{index, inverted};
 use crate::stored_expr::from_stored;
 use crate::system_tables::SystemRow;
-use crate::{IndexExpr, KeyClauses, system_tables};
+use crate::{IndexExpr, system_tables};
 
 /// Returns the indexes by table OID.
 pub(super) fn indexes(
@@ -75,7 +75,6 @@ pub(super) fn indexes(
         let nulls_equal = row.flag("indnullsnotdistinct");
         let method = AccessMethod::from_oid(class.oid("relam"));
         let entries = inverted::read_options(method, &options, &mut parts);
-        let parameters = index_clauses::from_stored(super::options(class), &mut parts);
         let exclusion = exclusions.get(&oid).map(|text| Exclusion::from_json(text, &parts, view));
         let exclusion = exclusion.and_then(|read| loader.attempt(definition, read)).map(Arc::new);
         // Neither queries nor vacuum touch the entries of an index whose keys cannot be computed.
@@ -101,7 +100,6 @@ pub(super) fn indexes(
             inputs,
             include: included(&row, of_table),
             columns: parts,
-            options: parameters,
             predicate,
             version,
         };
@@ -151,14 +149,7 @@ pub(super) fn key_columns(
         if *attnum == 0 {
             let formula = bind(texts.next()?);
             let (ty, source) = (formula.ty(), KeySource::Expr(formula));
-            parts.push(IndexColumn {
-                source,
-                ty,
-                order,
-                class: None,
-                recollated: false,
-                clauses: KeyClauses::default(),
-            });
+            parts.push(IndexColumn { source, ty, order, class: None, recollated: false });
             continue;
         }
         let column = usize::try_from(*attnum - 1).ok().filter(|n| *n < columns.len())?;

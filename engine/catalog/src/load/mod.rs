@@ -210,6 +210,9 @@ fn build(loader: &Loader<'_>, pg_class: PageId, view: &mut CatalogSnapshot) -> S
     let mut partitions = partitions(loader, &partitionings, view);
     let mut heirs = inheritance_parents(loader);
     let mut indexes = indexes(loader, &columns, &Arc::new(CatalogSnapshot::clone(view)), &relations)?;
+    let of_indexes = loader.rows(&system_tables::PG_CLASS).filter(|row| row.text("relkind") == "i");
+    let mut index_options: HashMap<u32, Vec<String>> =
+        of_indexes.map(|row| (row.oid("oid"), options(&row))).collect();
     let mut checks = checks(loader, &constraints);
     let mut foreign_keys = foreign_keys(loader, &constraints)?;
     let sequences: HashMap<u32, SystemRow<'_>> =
@@ -234,6 +237,9 @@ fn build(loader: &Loader<'_>, pg_class: PageId, view: &mut CatalogSnapshot) -> S
                 own.sort_by_key(|i| (!i.primary, i.oid));
                 for index in &own {
                     view.apply(&Change::Put(Relation::Index(index.clone())));
+                    let stored = index_options.remove(&index.oid).unwrap_or_default();
+                    let clauses = crate::IndexClauses::from_stored(stored, &index.columns);
+                    view.apply(&Change::IndexClauses(index.oid, Arc::new(clauses)));
                 }
                 let materialized = match kind {
                     "m" => {

@@ -15,7 +15,6 @@ use sextant_values::{Collation, Datum, SqlResult, SqlType, key};
 
 use super::access_method::{AccessMethod, IndexEntryKind};
 use super::exclusion::Exclusion;
-use super::index_clauses::KeyClauses;
 use super::{collation, inverted};
 use crate::model::{CatalogSnapshot, ColumnInfo, ConstraintTiming, TableInfo};
 use crate::{IndexExpr, quote_if_needed};
@@ -40,8 +39,6 @@ pub struct IndexColumn {
     pub class: Option<GinOperatorClass>,
     /// Whether the index specifies a collation that differs from that of the source values.
     pub recollated: bool,
-    /// The collation and operator class as they were written.
-    pub clauses: KeyClauses,
 }
 
 /// The definition of an index.
@@ -87,8 +84,6 @@ pub struct IndexInfo {
     pub store: Index,
     /// The collation version that the index was built with, or `None` if its text sorts by bytes.
     pub version: Option<String>,
-    /// The storage parameters, such as `fillfactor=70`.
-    pub options: Vec<String>,
 }
 
 impl IndexColumn {
@@ -96,7 +91,7 @@ impl IndexColumn {
     #[must_use]
     pub fn from_table_column(columns: &[ColumnInfo], column: usize, order: KeyOrder) -> IndexColumn {
         let (source, ty) = (KeySource::Column(column), columns[column].ty);
-        IndexColumn { source, ty, order, class: None, recollated: false, clauses: KeyClauses::default() }
+        IndexColumn { source, ty, order, class: None, recollated: false }
     }
 
     /// Returns the column with the given collation, or unchanged if that does not affect its sort order.
@@ -264,7 +259,6 @@ impl IndexInfo {
                 part.class = GinOperatorClass::from_name(class.name(), part.ty)
                     .or(GinOperatorClass::default_for_type(part.ty));
             }
-            part.retain_applicable_clauses();
         }
         new.predicate = self.predicate.as_deref().map(again).transpose()?;
         if let Some(of) = &self.exclusion {

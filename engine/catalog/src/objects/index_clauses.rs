@@ -1,14 +1,22 @@
-//! The clauses of an index column that definitions must show, whether or not they affect the entries: its collation and its
-//! operator class.
+//! The clauses of an index that definitions must show, whether or not they affect the entries: its storage parameters, and the
+//! collation and operator class of each column.
 //!
-//! They are stored in the index's `reloptions`, after the column's number: `{fillfactor=70,2.class=4217}`. Release 0.2.0 ignores
-//! that column for indexes.
+//! They are stored in the index's `reloptions`, those of a column after its number: `{fillfactor=70,2.class=4217}`. Release 0.2.0
+//! ignores that column for indexes. The clauses of a partition key are a [`Property`] in the same encoding.
+
+use std::sync::Arc;
+
+use sextant_tables::txn::Transaction;
+use sextant_values::{Datum, SqlResult};
 
 use super::access_method::AccessMethod;
 use super::index::{IndexColumn, IndexInfo};
 use super::operator_class::OperatorClass;
+use super::property::Property;
+use crate::model::Change;
+use crate::{Catalog, CatalogSnapshot, TableInfo, rows};
 
-/// The clauses that were written after an index column.
+/// The clauses that were written after a column of an index or partition key.
 #[derive(Debug, Clone, Default)]
 pub struct KeyClauses {
     /// The OID of the collation, if it is not that of the column or expression.
@@ -19,68 +27,124 @@ pub struct KeyClauses {
     pub class_options: Vec<String>,
 }
 
-impl IndexColumn {
-    /// Returns the operator class that the column's definition must name.
-    pub fn explicit_operator_class(&self) -> Option<&'static OperatorClass> {
-        self.clauses.class.or_else(|| OperatorClass::by_name(AccessMethod::Gin, self.non_default_opclass()?))
+impl KeyClauses {
+    /// Returns the operator class that the definition of `column` must name.
+    pub fn explicit_operator_class(&self, column: &IndexColumn) -> Option<&'static OperatorClass> {
+        self.class.or_else(|| OperatorClass::by_name(AccessMethod::Gin, column.non_default_opclass()?))
     }
 
-    /// Returns the OID of the collation that the column's definition must name.
-    pub fn explicit_collation(&self) -> Option<u32> {
-        let is_implied = self.clauses.class.is_some_and(OperatorClass::compares_bytes);
-        self.clauses.collation.or((self.recollated && !is_implied).then_some(self.ty.collation.oid))
+    /// Returns the OID of the collation that the definition of `column` must name.
+    pub fn explicit_collation(&self, column: &IndexColumn) -> Option<u32> {
+        let is_implied = self.class.is_some_and(OperatorClass::compares_bytes);
+        self.collation.or((column.recollated && !is_implied).then_some(column.ty.collation.oid))
+    }
+}
+
+/// The clauses of an index or partition key.
+#[derive(Debug, Clone, Default)]
+pub struct IndexClauses {
+    /// The storage parameters, such as `fillfactor=70`.
+    pub options: Vec<String>,
+    /// The clauses of the key columns. Columns after the end of the list have none.
+    pub keys: Vec<KeyClauses>,
+}
+
+static NO_CLAUSES: IndexClauses = IndexClauses { options: Vec::new(), keys: Vec::new() };
+static NO_KEY_CLAUSES: KeyClauses = KeyClauses { collation: None, class: None, class_options: Vec::new() };
+
+impl IndexClauses {
+    /// Returns the clauses of the zero-based key column `n`.
+    pub fn key(&self, n: usize) -> &KeyClauses {
+        self.keys.get(n).unwrap_or(&NO_KEY_CLAUSES)
     }
 
-    /// Removes the clauses that do not apply to the column's type.
-    pub(crate) fn retain_applicable_clauses(&mut self) {
-        if self.clauses.class.is_some_and(|class| !class.accepts(self.ty)) {
-            (self.clauses.class, self.clauses.class_options) = (None, Vec::new());
+    /// Returns the stored form: a list of `name=value` entries.
+    pub fn to_stored(&self) -> Vec<String> {
+        let mut stored = self.options.clone();
+        for (number, KeyClauses { collation, class, class_options }) in (1..).zip(&self.keys) {
+            stored.extend(collation.map(|oid| format!("{number}.collation={oid}")));
+            stored.extend(class.map(|class| format!("{number}.class={}", class.oid)));
+            stored.extend(class_options.iter().map(|option| format!("{number}.{option}")));
         }
-        if !self.ty.is_collatable() {
-            self.clauses.collation = None;
+        stored
+    }
+
+    /// Parses the stored form, without the clauses that no longer apply to the types of `columns`.
+    pub(crate) fn from_stored(mut stored: Vec<String>, columns: &[IndexColumn]) -> IndexClauses {
+        let mut keys = vec![KeyClauses::default(); columns.len()];
+        for (number, (key, column)) in (1..).zip(keys.iter_mut().zip(columns)) {
+            let prefix = format!("{number}.");
+            stored.retain(|entry| {
+                let Some(clause) = entry.strip_prefix(&prefix) else { return true };
+                match clause.split_once('=') {
+                    Some(("collation", oid)) => key.collation = oid.parse().ok(),
+                    Some(("class", oid)) => key.class = oid.parse().ok().and_then(OperatorClass::by_oid),
+                    _ => key.class_options.push(clause.to_owned()),
+                }
+                false
+            });
+            if key.class.is_some_and(|class| !class.accepts(column.ty)) {
+                (key.class, key.class_options) = (None, Vec::new());
+            }
+            if !column.ty.is_collatable() {
+                key.collation = None;
+            }
         }
+        IndexClauses { options: stored, keys }
     }
 }
 
 impl IndexInfo {
-    /// Returns the key columns in the order in which they were written. An exclusion constraint stores them in another order.
-    pub fn written_columns(&self) -> Vec<&IndexColumn> {
+    /// Returns the positions of the key columns in the order in which they were written. An exclusion constraint stores them in
+    /// another order.
+    pub fn written_order(&self) -> Vec<usize> {
         match &self.exclusion {
-            Some(exclusion) => exclusion.written.iter().map(|n| &self.columns[*n]).collect(),
-            None => self.columns.iter().collect(),
+            Some(exclusion) => exclusion.written.clone(),
+            None => (0..self.columns.len()).collect(),
         }
     }
+
+    /// Returns the key columns in the order in which they were written.
+    pub fn written_columns(&self) -> Vec<&IndexColumn> {
+        self.written_order().into_iter().map(|n| &self.columns[n]).collect()
+    }
 }
 
-/// Returns the entries of an index's `reloptions`.
-pub(crate) fn to_stored(index: &IndexInfo) -> Vec<String> {
-    let mut stored = index.options.clone();
-    for (number, column) in (1..).zip(&index.columns) {
-        let KeyClauses { collation, class, class_options } = &column.clauses;
-        stored.extend(collation.map(|oid| format!("{number}.collation={oid}")));
-        stored.extend(class.map(|class| format!("{number}.class={}", class.oid)));
-        stored.extend(class_options.iter().map(|option| format!("{number}.{option}")));
+impl CatalogSnapshot {
+    /// Returns the clauses of the index with this OID.
+    pub fn index_clauses(&self, index: u32) -> &IndexClauses {
+        self.index_clauses.get(&index).map_or(&NO_CLAUSES, |clauses| clauses)
     }
-    stored
+
+    /// Returns the clauses of a table's partition key.
+    pub fn partition_key_clauses(&self, table: &TableInfo) -> IndexClauses {
+        let keys = table.partitioning.as_ref().map_or(&[][..], |by| &by.keys);
+        IndexClauses::from_stored(self.property_list(table.oid, 0, Property::PartitionKeyClauses), keys)
+    }
+
+    pub(crate) fn put_index_clauses(&mut self, index: u32, clauses: &Arc<IndexClauses>) {
+        match clauses.to_stored().is_empty() {
+            true => self.index_clauses.remove(&index),
+            false => self.index_clauses.insert(index, clauses.clone()),
+        };
+    }
 }
 
-/// Sets the clauses of `columns` from the entries of `reloptions`, and returns the other entries, the storage parameters.
-pub(crate) fn from_stored(mut stored: Vec<String>, columns: &mut [IndexColumn]) -> Vec<String> {
-    for (number, column) in (1..).zip(columns) {
-        let prefix = format!("{number}.");
-        stored.retain(|entry| {
-            let Some(clause) = entry.strip_prefix(&prefix) else { return true };
-            match clause.split_once('=') {
-                Some(("collation", oid)) => column.clauses.collation = oid.parse().ok(),
-                Some(("class", oid)) => {
-                    column.clauses.class = oid.parse().ok().and_then(OperatorClass::by_oid)
-                }
-                _ => column.clauses.class_options.push(clause.to_owned()),
-            }
-            false
-        });
-        // Release 0.2.0 can change the column's type without rewriting the row.
-        column.retain_applicable_clauses();
+impl Catalog {
+    /// Replaces the clauses of an index. The caller holds a lock on its table that conflicts with itself.
+    pub async fn set_index_clauses(
+        &self,
+        txn: &mut Transaction,
+        index: &IndexInfo,
+        clauses: IndexClauses,
+    ) -> SqlResult<()> {
+        if self.view(Some(txn)).index_clauses(index.oid).to_stored() == clauses.to_stored() {
+            return Ok(());
+        }
+        txn.begin_statement();
+        self.replace(txn, 0, &[Datum::Oid(index.oid)], rows::index_pg_class_row(index, &clauses)).await?;
+        self.change(txn, Change::IndexClauses(index.oid, Arc::new(clauses)));
+        txn.begin_statement();
+        Ok(())
     }
-    stored
 }

@@ -27,6 +27,8 @@ pub enum Property {
     Compression = 5,
     /// The `attoptions` of a column, as a comma-separated list of `name=value`.
     Options = 6,
+    /// The collations and operator classes of a table's partition key. See [`crate::IndexClauses`].
+    PartitionKeyClauses = 7,
 }
 
 impl Property {

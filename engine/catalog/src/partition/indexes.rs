@@ -9,17 +9,12 @@ use crate::model::{CatalogSnapshot, ForeignKeyInfo, Relation, TableInfo};
 use crate::objects::index::{IndexColumn, IndexInfo};
 use crate::stored_expr::{Renaming, rename};
 
-/// Whether a partition's index matches the definition of an index on its parent table.
-pub fn matches_parent_index(
-    (table, own): (&TableInfo, &IndexInfo),
-    (parent, index): (&TableInfo, &IndexInfo),
-) -> bool {
+/// Whether a partition's index matches the definition of an index on its parent table, apart from the operator classes.
+fn has_same_keys((table, own): (&TableInfo, &IndexInfo), (parent, index): (&TableInfo, &IndexInfo)) -> bool {
     let names = |of: &TableInfo, index: &IndexInfo| -> Vec<String> {
         index.columns.iter().map(|part| part.display_text(&of.columns)).collect()
     };
     let order = |part: &IndexColumn| part.ty.text_order();
-    let class =
-        |part: &IndexColumn| part.clauses.class.filter(|_| part.class.is_none()).map(|class| class.oid);
     let moved = Renaming::Table { from: &parent.name, to: &table.name };
     let predicate = index.predicate.as_ref().and_then(|predicate| rename(predicate.text(), moved).ok());
     own.unique == index.unique
@@ -33,17 +28,15 @@ pub fn matches_parent_index(
             .eq(index.include.iter().map(|n| &parent.columns[*n].name))
         && own.primary == index.primary
         && own.method == index.method
-        // Release 0.2.0 copies no operator class to a new partition, whose unique index must match all the same.
-        && (own.unique || own.columns.iter().map(class).eq(index.columns.iter().map(class)))
         && own.columns.iter().map(order).eq(index.columns.iter().map(order))
         && own.columns.iter().map(|part| part.class).eq(index.columns.iter().map(|part| part.class))
         && names(table, own) == names(parent, index)
 }
 
 impl TableInfo {
-    /// Returns the partition's valid index that matches `index` on its ancestor `above`.
-    pub fn matching_index(&self, above: &TableInfo, index: &IndexInfo) -> Option<&Arc<IndexInfo>> {
-        self.indexes.iter().find(|own| own.valid && matches_parent_index((self, own), (above, index)))
+    /// Returns the partition's valid index that matches the unique index `index` on its ancestor `above`.
+    pub fn matching_unique_index(&self, above: &TableInfo, index: &IndexInfo) -> Option<&Arc<IndexInfo>> {
+        self.indexes.iter().find(|own| own.valid && has_same_keys((self, own), (above, index)))
     }
 
     /// Returns the partition's copy of a foreign key of its parent. Earlier versions gave the copy a different name.
@@ -68,6 +61,32 @@ impl TableInfo {
 }
 
 impl CatalogSnapshot {
+    /// Whether a partition's index matches the definition of an index on its parent table.
+    pub fn matches_parent_index(
+        &self,
+        own: (&TableInfo, &IndexInfo),
+        above: (&TableInfo, &IndexInfo),
+    ) -> bool {
+        let classes = |index: &IndexInfo| -> Vec<Option<u32>> {
+            let clauses = self.index_clauses(index.oid);
+            let class =
+                |(n, part): (usize, &IndexColumn)| clauses.key(n).class.filter(|_| part.class.is_none());
+            index.columns.iter().enumerate().map(|key| class(key).map(|class| class.oid)).collect()
+        };
+        // Release 0.2.0 copies no operator class to a new partition, whose unique index must match all the same.
+        has_same_keys(own, above) && (own.1.unique || classes(own.1) == classes(above.1))
+    }
+
+    /// Returns the valid index of the partition `table` that matches `index` on its ancestor `above`.
+    pub fn matching_index<'t>(
+        &self,
+        table: &'t TableInfo,
+        above: &TableInfo,
+        index: &IndexInfo,
+    ) -> Option<&'t Arc<IndexInfo>> {
+        table.indexes.iter().find(|own| own.valid && self.matches_parent_index((table, own), (above, index)))
+    }
+
     /// Returns the parent of a partition or of a partition's index.
     pub fn partition_parent(&self, relation: u32) -> Option<u32> {
         match self.relation(relation)? {
@@ -75,7 +94,8 @@ impl CatalogSnapshot {
             Relation::Index(own) => {
                 let table = self.table(own.table)?;
                 let parent = self.table(table.partition_of.as_ref()?.parent)?;
-                let is_it = |index: &&Arc<IndexInfo>| matches_parent_index((table, own), (parent, index));
+                let is_it =
+                    |index: &&Arc<IndexInfo>| self.matches_parent_index((table, own), (parent, index));
                 parent.indexes.iter().find(is_it).map(|index| index.oid)
             }
             _ => None,
@@ -99,13 +119,13 @@ impl CatalogSnapshot {
         let above: Vec<_> = parent
             .indexes
             .iter()
-            .filter(|index| index.valid && matches_parent_index((table, own), (parent, index)))
+            .filter(|index| index.valid && self.matches_parent_index((table, own), (parent, index)))
             .collect();
         let first = *above.first()?;
         let like = table
             .indexes
             .iter()
-            .filter(|index| index.valid && matches_parent_index((table, index), (parent, first)));
+            .filter(|index| index.valid && self.matches_parent_index((table, index), (parent, first)));
         (like.count() <= above.len()).then_some(first)
     }
 

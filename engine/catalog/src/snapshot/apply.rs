@@ -11,8 +11,8 @@ use crate::privileges::ownership::OwnershipChange;
 use crate::privileges::role::RoleChange;
 use crate::system_tables::{PG_CLASS, PG_INDEX};
 use crate::{
-    FIRST_USER_OID, ObjectKey, PG_STATISTIC_EXT, PolicyInfo, Relation, RoutineInfo, TEMP_SCHEMA_PREFIX,
-    TriggerInfo, TypeInfo, TypeKind, is_enabled_state_entry, place_of_statistics,
+    FIRST_USER_OID, IndexClauses, ObjectKey, PG_STATISTIC_EXT, PolicyInfo, Relation, RoutineInfo,
+    TEMP_SCHEMA_PREFIX, TriggerInfo, TypeInfo, TypeKind, is_enabled_state_entry, place_of_statistics,
 };
 
 /// The source of a [`LinkKind::BoundWith`] link to a table whose expressions call routines, which may use any type.
@@ -23,6 +23,8 @@ pub(crate) const ANY_TYPE: u32 = 0;
 pub(crate) enum Change {
     Put(Relation),
     Remove(u32),
+    /// Replaces the clauses of the index with this OID.
+    IndexClauses(u32, Arc<IndexClauses>),
     /// Creates or renames the schema with this OID.
     PutNamespace(String, u32),
     RemoveNamespace(String),
@@ -62,6 +64,7 @@ impl Change {
             Change::Role(RoleChange::Grant(membership)) => membership.role,
             Change::Database(DatabaseChange::Put(database)) => database.oid,
             Change::Remove(oid)
+            | Change::IndexClauses(oid, _)
             | Change::RemoveType(oid)
             | Change::RemoveRoutine(oid)
             | Change::RemoveTrigger(oid)
@@ -89,7 +92,11 @@ impl CatalogSnapshot {
                 // Another transaction may have altered a routine after this definition was bound.
                 self.rebind_expressions(relation.oid());
             }
-            Change::Remove(oid) => self.store_relation(*oid, None),
+            Change::Remove(oid) => {
+                self.store_relation(*oid, None);
+                self.index_clauses.remove(oid);
+            }
+            Change::IndexClauses(oid, clauses) => self.put_index_clauses(*oid, clauses),
             Change::PutNamespace(name, oid) => self.put_namespace(name, *oid, &mut cascade),
             Change::RemoveNamespace(name) => {
                 if let Some(oid) = self.namespaces.remove(name.as_str()) {
@@ -130,6 +137,7 @@ impl CatalogSnapshot {
         match change {
             // `store_relation` sees both the old and the new definition, and stamps them.
             Change::Put(_) | Change::Remove(_) => {}
+            Change::IndexClauses(oid, _) => self.stamps.touch(Lookup::Relation(*oid)),
             Change::Comment((class, oid, _), _)
             | Change::Ownership(OwnershipChange::Object((class, oid, _), ..))
                 if [PG_CLASS.oid, PG_INDEX.oid, PG_STATISTIC_EXT].contains(class)

@@ -39,7 +39,10 @@ use crate::objects::database::Databases;
 use crate::privileges::ownership::Ownership;
 use crate::privileges::role::Roles;
 use crate::query_layer::QueryLayer;
-use crate::{ForeignKeyInfo, ObjectId, PolicyInfo, Relation, RoutineInfo, TableInfo, TriggerInfo, TypeInfo};
+use crate::{
+    ForeignKeyInfo, IndexClauses, ObjectId, PolicyInfo, Relation, RoutineInfo, TableInfo, TriggerInfo,
+    TypeInfo,
+};
 
 /// An immutable in-memory snapshot of a database's catalog.
 #[derive(Debug, Clone, Default)]
@@ -66,6 +69,8 @@ pub struct CatalogSnapshot {
     pub(crate) policies: OrdMap<u32, Arc<PolicyInfo>>,
     pub(crate) policies_by_table: Groups<u32, PolicyInfo>,
     pub(crate) comments: Comments,
+    /// The clauses of the indexes that have any.
+    pub(crate) index_clauses: OrdMap<u32, Arc<IndexClauses>>,
     pub(crate) roles: Arc<Roles>,
     pub(crate) ownership: Arc<Ownership>,
     /// The OID of the database that this catalog describes.

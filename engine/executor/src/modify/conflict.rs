@@ -186,7 +186,7 @@ pub(crate) fn arbiters_of(
         Some(named) => {
             let named = table.indexes.iter().filter(|index| named.contains(&index.oid));
             named
-                .map(|index| leaf.matching_index(table, index).ok_or_else(no_arbiter_error))
+                .map(|index| leaf.matching_unique_index(table, index).ok_or_else(no_arbiter_error))
                 .collect::<SqlResult<_>>()?
         }
         None => {

@@ -4,8 +4,9 @@ use std::sync::Arc;
 
 use sextant_catalog::{
     CatalogSnapshot, CheckInfo, ConstraintTiming, DomainInfo, Exclusion, ExtendedStatistics, FIRST_USER_OID,
-    ForeignAction, ForeignKeyInfo, IndexColumn, IndexExpr, IndexInfo, Relation, TableInfo, TriggerEventSet,
-    TriggerFiringTime, ViewInfo, operators, parse_policy_condition, quote_if_needed, stored_expr,
+    ForeignAction, ForeignKeyInfo, IndexColumn, IndexExpr, IndexInfo, KeyClauses, Relation, TableInfo,
+    TriggerEventSet, TriggerFiringTime, ViewInfo, operators, parse_policy_condition, quote_if_needed,
+    stored_expr,
 };
 use sextant_values::{Datum, SqlResult, SqlType, TypeCatalog, function};
 
@@ -63,23 +64,24 @@ pub(super) fn key(
     }
 }
 
-/// Formats an index column with its collation, operator class and sort order.
-fn key_with_clauses(
+/// Formats a column of an index or partition key with its collation, operator class and sort order.
+pub(super) fn key_with_clauses(
     cx: &EvalCx<'_>,
     view: &Arc<CatalogSnapshot>,
     table: &TableInfo,
-    part: &IndexColumn,
+    (part, clauses): (&IndexColumn, &KeyClauses),
     pretty: bool,
 ) -> SqlResult<String> {
     let mut text = key(cx, view, table, part, pretty)?;
-    if let Some(name) = part.explicit_collation().and_then(|oid| cx.names.collation_display_name(oid)) {
+    if let Some(name) = clauses.explicit_collation(part).and_then(|oid| cx.names.collation_display_name(oid))
+    {
         text += &format!(" COLLATE {name}");
     }
-    if let Some(class) = part.explicit_operator_class() {
+    if let Some(class) = clauses.explicit_operator_class(part) {
         text += &format!(
             " {}{}",
             cx.names.qualify_builtin(class.extension, class.name),
-            parameters("", &part.clauses.class_options)
+            parameters("", &clauses.class_options)
         );
     }
     Ok(text
@@ -123,8 +125,9 @@ fn definition(
     (table, on): (&TableInfo, &str),
     pretty: bool,
 ) -> SqlResult<String> {
-    let parts =
-        index.written_columns().into_iter().map(|part| key_with_clauses(cx, view, table, part, pretty));
+    let clauses = view.index_clauses(index.oid);
+    let part = |n: usize| key_with_clauses(cx, view, table, (&index.columns[n], clauses.key(n)), pretty);
+    let parts = index.written_order().into_iter().map(part);
     let parts: Vec<String> = parts.collect::<SqlResult<_>>()?;
     let unique = if index.unique { "UNIQUE " } else { "" };
     let predicate = predicate(cx, view, (index, table), pretty)?;
@@ -136,7 +139,7 @@ fn definition(
         parts.join(", "),
         included(index, table),
         if index.nulls_equal { " NULLS NOT DISTINCT" } else { "" },
-        parameters(" WITH", &index.options),
+        parameters(" WITH", &clauses.options),
         predicate.unwrap_or_default()
     ))
 }
@@ -193,9 +196,10 @@ fn exclusion_definition(
     (table, of): (&TableInfo, &Exclusion),
     pretty: bool,
 ) -> SqlResult<String> {
+    let clauses = view.index_clauses(index.oid);
     let part = |n: &usize| {
         let (column, symbol) = (&index.columns[*n], &of.operators[*n]);
-        let key = key_with_clauses(cx, view, table, column, pretty)?;
+        let key = key_with_clauses(cx, view, table, (column, clauses.key(*n)), pretty)?;
         let extension =
             operators::resolve_in_extensions(symbol, &[column.ty; 2]).and_then(|operator| operator.extension);
         Ok(match cx.names.extension_qualifier(extension) {
@@ -211,7 +215,7 @@ fn exclusion_definition(
         of.method.name(),
         parts.join(", "),
         included(index, table),
-        parameters(" WITH", &index.options),
+        parameters(" WITH", &clauses.options),
         predicate.unwrap_or_default(),
         shown_timing(index.timing)
     ))

@@ -10,7 +10,7 @@ use sextant_values::functions::Function;
 use sextant_values::{Array, Datum, SqlError, SqlResult, SqlType, function, sqlstate};
 
 use super::SessionFunction;
-use super::definitions::key;
+use super::definitions::key_with_clauses;
 use super::privileges::may_signal;
 use crate::deparse::builtin_type_name;
 use crate::expr::EvalCx;
@@ -63,7 +63,12 @@ fn partition_key(cx: &EvalCx<'_>, table: u32) -> SqlResult<Datum> {
         Strategy::List => "LIST",
         Strategy::Hash => "HASH",
     };
-    let keys = by.keys.iter().map(|part| key(cx, &view, table, part, false));
+    let clauses = view.partition_key_clauses(table);
+    let keys = by
+        .keys
+        .iter()
+        .enumerate()
+        .map(|(n, part)| key_with_clauses(cx, &view, table, (part, clauses.key(n)), false));
     let keys: Vec<String> = keys.collect::<SqlResult<_>>()?;
     Ok(Datum::text(format!("{way} ({})", keys.join(", "))))
 }

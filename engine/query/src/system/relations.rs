@@ -8,7 +8,7 @@ use parking_lot::Mutex;
 use sextant_catalog::rows::CatalogRow;
 use sextant_catalog::stored_expr::to_stored;
 use sextant_catalog::{
-    AccessMethod, EXTENSIONS, FIRST_USER_OID, IndexColumn, IndexInfo, ObjectAddress, ObjectKey,
+    AccessMethod, EXTENSIONS, FIRST_USER_OID, IndexClauses, IndexInfo, ObjectAddress, ObjectKey,
     OperatorClass, PG_CATALOG, PG_EXTENSION, PG_STATISTIC_EXT, PUBLIC_NAMESPACE, PartitionBound, Relation,
     TEMP_SCHEMA_PREFIX, TableInfo, ViewInfo, default_oid, from_stored_type, is_enabled_state_entry,
     is_property_entry, is_shared, is_stored_definition, operators, rows, stored_expr,
@@ -114,8 +114,12 @@ fn described(seen: &SystemScanContext<'_>) -> impl Iterator<Item = CatalogRow> {
         {
             rows::table_rows(table)
         }
-        (Relation::Index(index), "pg_class") => vec![rows::index_pg_class_row(index)],
-        (Relation::Index(index), "pg_index" | "pg_constraint") => rows::index_rows(index),
+        (Relation::Index(index), "pg_class") => {
+            vec![rows::index_pg_class_row(index, &IndexClauses::default())]
+        }
+        (Relation::Index(index), "pg_index" | "pg_constraint") => {
+            rows::index_rows(index, &IndexClauses::default())
+        }
         (Relation::Sequence(sequence), "pg_class" | "pg_sequence") => rows::sequence_rows(sequence),
         (Relation::View(view), "pg_class" | "pg_attribute" | "pg_rewrite") => rows::view_rows(view),
         _ => Vec::new(),
@@ -509,17 +513,19 @@ fn indexes(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult
     for row in &mut rows {
         let Datum::Oid(oid) = row[0] else { continue };
         let Some(Relation::Index(index)) = seen.view.relation(oid) else { continue };
-        let vector = |element: SqlType, of: &dyn Fn(&IndexColumn) -> Datum| {
-            let mut array = Array::from_items(element, index.written_columns().into_iter().map(of).collect());
+        let clauses = seen.view.index_clauses(oid);
+        let vector = |element: SqlType, of: &dyn Fn(usize) -> Datum| {
+            let mut array = Array::from_items(element, index.written_order().into_iter().map(of).collect());
             array.dims.iter_mut().for_each(|dim| dim.lower = 0);
             Datum::array(array)
         };
-        let class = |part: &IndexColumn| {
+        let class = |n: usize| {
+            let part = &index.columns[n];
             let default = || OperatorClass::default_for(index.display_method(), part.ty);
-            part.explicit_operator_class().or_else(default).map_or(0, |class| class.oid)
+            clauses.key(n).explicit_operator_class(part).or_else(default).map_or(0, |class| class.oid)
         };
         let collation =
-            |part: &IndexColumn| part.clauses.collation.map_or_else(|| collation_of(part.ty), Datum::Oid);
+            |n: usize| clauses.key(n).collation.map_or_else(|| collation_of(index.columns[n].ty), Datum::Oid);
         put(
             relation,
             row,
@@ -528,7 +534,7 @@ fn indexes(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult
         );
         put(relation, row, "indisexclusion", Datum::Bool(index.exclusion.is_some()));
         if seen.reads("indclass") {
-            put(relation, row, "indclass", vector(SqlType::OID, &|part| Datum::Oid(class(part))));
+            put(relation, row, "indclass", vector(SqlType::OID, &|n| Datum::Oid(class(n))));
         }
         put(relation, row, "indcollation", vector(SqlType::OID, &collation));
         if index.method == AccessMethod::Gin {

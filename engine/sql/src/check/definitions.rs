@@ -137,7 +137,8 @@ impl Checker<'_> {
         // Release 0.2.0 marked an index as valid although ON ONLY had left the partitions without it.
         let partitions = view.direct_partitions(table.oid);
         for index in table.indexes.iter().filter(|index| index.valid) {
-            let Some(partition) = partitions.iter().find(|one| one.matching_index(table, index).is_none())
+            let Some(partition) =
+                partitions.iter().find(|one| view.matching_index(one, table, index).is_none())
             else {
                 continue;
             };

@@ -29,12 +29,12 @@ impl Ddl<'_> {
         reset: &[String],
     ) -> SqlResult<()> {
         let (table, position) = self.lock_table_of(index).await?;
-        let mut changed = (*table).clone();
-        let own = Arc::make_mut(&mut changed.indexes[position]);
+        let own = &table.indexes[position];
+        let mut clauses = self.view().index_clauses(own.oid).clone();
         let options =
-            merge_storage_options(own.options.clone(), set, ParameterOwner::Index(own.display_method()))?;
-        own.options = without_options(options, reset);
-        self.db.catalog.alter_table(self.txn, &table, changed).await.map(|_| ())
+            merge_storage_options(clauses.options, set, ParameterOwner::Index(own.display_method()))?;
+        clauses.options = without_options(options, reset);
+        self.db.catalog.set_index_clauses(self.txn, own, clauses).await
     }
 
     /// Executes ALTER INDEX ... ALTER COLUMN `number` SET STATISTICS.

@@ -10,8 +10,8 @@ use std::sync::Arc;
 
 use operator_class::{class_clauses, inverted_class};
 use sextant_catalog::{
-    AccessMethod, ConstraintTiming, Exclusion, IndexColumn, IndexExpr, IndexInfo, KeySource, NewIndex,
-    Partitioning, TableInfo, stored_expr,
+    AccessMethod, CatalogSnapshot, ConstraintTiming, Exclusion, IndexClauses, IndexColumn, IndexExpr,
+    IndexInfo, KeyClauses, KeySource, NewIndex, Partitioning, Relation, TableInfo, stored_expr,
 };
 use sextant_parser::ast;
 use sextant_parser::ast::ExprKind;
@@ -179,6 +179,7 @@ impl KeySpec {
     /// Copies the definition of another table's index. `renamed` rewrites its expressions for the new table. The copy gets a
     /// generated name.
     pub(super) fn like(
+        view: &CatalogSnapshot,
         index: &IndexInfo,
         table: &TableInfo,
         renamed: &dyn Fn(&str) -> SqlResult<String>,
@@ -194,18 +195,20 @@ impl KeySpec {
                 at,
             })
         };
-        let columns = index.written_columns().into_iter().map(|part| {
+        let clauses = view.index_clauses(index.oid);
+        let columns = index.written_order().into_iter().map(|n| {
+            let (part, clauses) = (&index.columns[n], clauses.key(n));
             let expr = part.expression().map(|formula| tree(formula)).transpose()?;
             let name = part.column().map(|n| name(&n)).or_else(|| implied_column_name(expr.as_ref()?));
             Ok(KeyColumn {
                 name: name.unwrap_or_else(|| "expr".to_owned()),
                 expr,
-                class: part
-                    .explicit_operator_class()
+                class: clauses
+                    .explicit_operator_class(part)
                     .map(|class| ast::ObjectName { parts: vec![class.name.to_owned()], at }),
-                class_options: part.clauses.class_options.iter().filter_map(option).collect(),
+                class_options: clauses.class_options.iter().filter_map(option).collect(),
                 order: part.order,
-                collation: part.explicit_collation().map(collation_name_from_oid),
+                collation: clauses.explicit_collation(part).map(collation_name_from_oid),
             })
         });
         Ok(KeySpec {
@@ -224,7 +227,7 @@ impl KeySpec {
             timing: index.timing,
             include: index.include.iter().map(name).collect(),
             predicate: index.predicate.as_deref().map(tree).transpose()?,
-            options: index.options.clone(),
+            options: clauses.options.clone(),
         })
     }
 }
@@ -279,10 +282,12 @@ fn check_key_covers_partition_key(
 
 impl Ddl<'_> {
     /// Resolves a key specification into an index definition, generating a name if necessary.
-    fn new_index(&mut self, table: &TableInfo, key: KeySpec) -> SqlResult<NewIndex> {
+    fn new_index(&mut self, table: &TableInfo, key: KeySpec) -> SqlResult<(NewIndex, IndexClauses)> {
+        let mut keys = Vec::new();
         let mut columns: Vec<IndexColumn> = Vec::with_capacity(key.columns.len());
         for part in &key.columns {
-            let column = self.index_column(table, part, (key.method, key.constraint))?;
+            let (column, clauses) = self.index_column(table, part, (key.method, key.constraint))?;
+            keys.push(clauses);
             let twice = |other: &IndexColumn| other.column().is_some() && other.column() == column.column();
             if key.unique && key.constraint && columns.iter().any(twice) {
                 let which = if key.primary { "primary key" } else { "unique" };
@@ -337,9 +342,9 @@ impl Ddl<'_> {
                 let message = "exclusion constraints are not supported on partitioned tables";
                 return Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message));
             }
-            (method, exclusion) = self.exclusion(key.method, &key.operators, &mut columns)?;
+            (method, exclusion) = self.exclusion(key.method, &key.operators, (&mut columns, &mut keys))?;
         }
-        Ok(NewIndex {
+        let index = NewIndex {
             include,
             name,
             method,
@@ -351,21 +356,22 @@ impl Ddl<'_> {
             timing: key.timing,
             columns,
             predicate,
-            options: key.options,
-        })
+        };
+        Ok((index, IndexClauses { options: key.options, keys }))
     }
 
-    /// Returns the access method and definition for an EXCLUDE constraint. Reorders `columns` so that those compared with `=` come
+    /// Returns the access method and definition for an EXCLUDE constraint. Reorders the columns and their clauses so that those compared with `=` come
     /// first.
     fn exclusion(
         &mut self,
         method: AccessMethod,
         operators: &[String],
-        columns: &mut Vec<IndexColumn>,
+        (columns, clauses): (&mut Vec<IndexColumn>, &mut Vec<KeyClauses>),
     ) -> SqlResult<(AccessMethod, Option<Arc<Exclusion>>)> {
         let mut places: Vec<usize> = (0..columns.len()).collect();
         places.sort_by_key(|n| operators[*n] != "=");
         *columns = places.iter().map(|n| columns[*n].clone()).collect();
+        *clauses = places.iter().map(|n| clauses[*n].clone()).collect();
         let operators = places.iter().map(|n| operators[*n].clone()).collect();
         let written =
             (0..columns.len()).filter_map(|n| places.iter().position(|place| *place == n)).collect();
@@ -380,7 +386,7 @@ impl Ddl<'_> {
         table: &TableInfo,
         part: &KeyColumn,
         (method, constraint): (AccessMethod, bool),
-    ) -> SqlResult<IndexColumn> {
+    ) -> SqlResult<(IndexColumn, KeyClauses)> {
         let (source, ty) = match &part.expr {
             Some(expr) => {
                 let formula = Arc::new(self.binder()?.index_expression(table, expr)?);
@@ -400,13 +406,19 @@ impl Ddl<'_> {
         let clauses = class_clauses(&self.view(), method, (part.class.as_ref(), &part.class_options), ty)?;
         let class = inverted_class(method, clauses.class, ty);
         self.apply_key_collation(
-            IndexColumn { source, ty, order: part.order, class, recollated: false, clauses },
+            IndexColumn { source, ty, order: part.order, class, recollated: false },
+            clauses,
             part,
         )
     }
 
     /// Applies the collation of the COLLATE clause or operator class to an index column.
-    fn apply_key_collation(&mut self, mut column: IndexColumn, part: &KeyColumn) -> SqlResult<IndexColumn> {
+    fn apply_key_collation(
+        &mut self,
+        column: IndexColumn,
+        mut clauses: KeyClauses,
+        part: &KeyColumn,
+    ) -> SqlResult<(IndexColumn, KeyClauses)> {
         let of_expression = part.expr.as_ref().and_then(|expr| match &expr.kind {
             ast::ExprKind::Collate { collation, .. } => Some(collation),
             _ => None,
@@ -417,12 +429,12 @@ impl Ddl<'_> {
         };
         let own = column.ty.collation;
         let is_new = |given: &Collation| given.oid != own.oid && !(given.is_default() && own.is_default());
-        column.clauses.collation = given
+        clauses.collation = given
             .filter(|given| part.collation.is_some() && is_new(given))
             .map(|given| given.oid.max(DEFAULT_COLLATION));
         Ok(match operator_class_collation(part.class.as_ref()).or(given) {
-            Some(collation) => column.with_collation(collation),
-            None => column,
+            Some(collation) => (column.with_collation(collation), clauses),
+            None => (column, clauses),
         })
     }
 
@@ -444,13 +456,32 @@ impl Ddl<'_> {
         self.make_index(table, index).await
     }
 
-    async fn make_index(&mut self, table: &TableInfo, index: NewIndex) -> SqlResult<Arc<TableInfo>> {
+    async fn make_index(
+        &mut self,
+        table: &TableInfo,
+        (index, clauses): (NewIndex, IndexClauses),
+    ) -> SqlResult<Arc<TableInfo>> {
         for part in &index.columns {
             self.lock_collation(part.ty).await?;
         }
         let (memory, name) = (self.ctx.maintenance_memory(), index.name.clone());
         let table = self.db.catalog.create_index(self.txn, table, index, memory).await?;
+        self.store_clauses(&table, &name, clauses).await?;
         self.index_partitions(table, &name).await
+    }
+
+    /// Stores the clauses of the new index `name` on `table`.
+    pub(super) async fn store_clauses(
+        &mut self,
+        table: &TableInfo,
+        name: &str,
+        clauses: IndexClauses,
+    ) -> SqlResult<()> {
+        let view = self.view();
+        match view.find_relation(table.namespace, name) {
+            Some(Relation::Index(index)) => self.db.catalog.set_index_clauses(self.txn, index, clauses).await,
+            _ => Err(SqlError::internal(format!("the new index \"{name}\" is not in the catalog"))),
+        }
     }
 
     /// Returns the index definition for CREATE INDEX, or `None` if IF NOT EXISTS applies.
@@ -458,7 +489,7 @@ impl Ddl<'_> {
         &mut self,
         table: &TableInfo,
         create: &ast::CreateIndex,
-    ) -> SqlResult<Option<NewIndex>> {
+    ) -> SqlResult<Option<(NewIndex, IndexClauses)>> {
         let method =
             create.access_method.as_deref().map_or(Ok(AccessMethod::Btree), AccessMethod::from_name)?;
         refuse_for_method(method, create)?;

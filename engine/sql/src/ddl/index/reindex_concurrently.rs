@@ -81,6 +81,5 @@ fn like(index: &IndexInfo) -> NewIndex {
         columns: index.columns.clone(),
         include: index.include.clone(),
         predicate: index.predicate.clone(),
-        options: index.options.clone(),
     }
 }

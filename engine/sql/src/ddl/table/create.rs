@@ -5,7 +5,8 @@ use std::sync::Arc;
 
 use sextant_catalog::stored_expr::{Renaming, rename};
 use sextant_catalog::{
-    ColumnInfo, ConstraintTiming, NewColumn, NewTable, ObjectAddress, SequenceInfo, TableInfo, stored_expr,
+    ColumnInfo, ConstraintTiming, NewColumn, NewTable, ObjectAddress, Property, SequenceInfo, TableInfo,
+    stored_expr,
 };
 use sextant_parser::ast;
 use sextant_parser::ast::{
@@ -314,9 +315,14 @@ impl Ddl<'_> {
         let new = NewTable { columns: pieces.columns, ..new };
         let mut table = self.db.catalog.create_table(self.txn, new).await?;
         if let Some(by) = pieces.partition_by {
-            let partitioning = Some(Arc::new(self.partitioning(&table, by)?));
-            let changed = TableInfo { partitioning, ..(*table).clone() };
+            let (partitioning, clauses) = self.partitioning(&table, by)?;
+            let changed = TableInfo { partitioning: Some(Arc::new(partitioning)), ..(*table).clone() };
             table = self.db.catalog.alter_table(self.txn, &table, changed).await?;
+            let stored = clauses.to_stored().join(",");
+            self.db
+                .catalog
+                .set_property(self.txn, (table.oid, 0), Property::PartitionKeyClauses, &stored)
+                .await?;
         }
         table = self.store_generation_expressions(table).await?;
         pieces.keys.sort_by_key(|k| !k.primary);

@@ -117,7 +117,7 @@ impl Ddl<'_> {
         }
         if including.indexes {
             for index in table.indexes.iter().filter(|index| index.valid) {
-                pieces.keys.push(KeySpec::like(index, &table, &renamed)?);
+                pieces.keys.push(KeySpec::like(&self.view(), index, &table, &renamed)?);
             }
         }
         Ok(())

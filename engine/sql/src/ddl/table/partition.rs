@@ -6,8 +6,9 @@ use std::sync::Arc;
 
 use sextant_catalog::stored_expr::{Renaming, rename};
 use sextant_catalog::{
-    AccessMethod, ForeignKeyInfo, IndexColumn, KeyClauses, KeySource, NewForeignKey, PartitionBound,
-    PartitionOf, Partitioning, RangeLimit, Strategy, TableInfo, compare_limits, stored, stored_expr,
+    AccessMethod, ForeignKeyInfo, IndexClauses, IndexColumn, KeyClauses, KeySource, NewForeignKey,
+    PartitionBound, PartitionOf, Partitioning, RangeLimit, Strategy, TableInfo, compare_limits, stored,
+    stored_expr,
 };
 use sextant_parser::ast;
 use sextant_parser::ast::{ExprKind, ObjectName, SourcePosition};
@@ -66,12 +67,12 @@ fn refuse_other_checks(parent: &TableInfo, table: &TableInfo) -> SqlResult<()> {
 }
 
 impl Ddl<'_> {
-    /// Resolves the PARTITION BY clause of a new table.
+    /// Resolves the PARTITION BY clause of a new table, and returns it with the clauses of its columns.
     pub(crate) fn partitioning(
         &mut self,
         table: &TableInfo,
         by: &ast::PartitionBy,
-    ) -> SqlResult<Partitioning> {
+    ) -> SqlResult<(Partitioning, IndexClauses)> {
         let strategy = match by.strategy.to_ascii_lowercase().as_str() {
             "range" => Strategy::Range,
             "list" => Strategy::List,
@@ -89,11 +90,11 @@ impl Ddl<'_> {
         let keys = by.columns.iter().map(|column| {
             let part = KeyColumn::of(column)?;
             let key = self.index_column(table, &part, (AccessMethod::Btree, false));
-            let key = key.and_then(|key| match key.recollated {
+            let key = key.and_then(|(key, clauses)| match key.recollated {
                 true => {
                     Err(SqlError::unsupported("a partition key whose collation differs from its column's"))
                 }
-                false => Ok(IndexColumn { clauses: KeyClauses::default(), ..key }),
+                false => Ok((key, clauses)),
             });
             key.map_err(|error| match error.sqlstate {
                 sqlstate::UNDEFINED_COLUMN => {
@@ -103,7 +104,7 @@ impl Ddl<'_> {
                 _ => error,
             })
         });
-        let keys: Vec<IndexColumn> = keys.collect::<SqlResult<_>>()?;
+        let (keys, clauses): (Vec<IndexColumn>, Vec<KeyClauses>) = keys.collect::<SqlResult<_>>()?;
         for key in &keys {
             let inputs = match &key.source {
                 KeySource::Column(n) => std::slice::from_ref(n),
@@ -118,7 +119,7 @@ impl Ddl<'_> {
             };
             return Err(SqlError::new(sqlstate::INVALID_OBJECT_DEFINITION, message));
         }
-        Ok(Partitioning { strategy, keys })
+        Ok((Partitioning { strategy, keys }, IndexClauses { options: Vec::new(), keys: clauses }))
     }
 
     /// Locks a partitioned table that is about to gain or lose a partition, and also its default partition.

@@ -7,7 +7,7 @@
 use std::sync::Arc;
 
 use sextant_catalog::stored_expr::{Renaming, rename};
-use sextant_catalog::{IndexInfo, Relation, TableInfo, matches_parent_index};
+use sextant_catalog::{IndexInfo, Relation, TableInfo};
 use sextant_parser::ast::ObjectName;
 use sextant_query::bind::undefined_table;
 use sextant_tables::txn::TableLock;
@@ -46,11 +46,11 @@ impl Ddl<'_> {
         mut table: Arc<TableInfo>,
     ) -> BoxFuture<'s, SqlResult<Arc<TableInfo>>> {
         Box::pin(async move {
-            if table.matching_index(parent, index).is_some() {
+            if self.view().matching_index(&table, parent, index).is_some() {
                 return Ok(table);
             }
             let renamed = |text: &str| rename(text, Renaming::Table { from: &parent.name, to: &table.name });
-            let key = KeySpec::like(index, parent, &renamed)?;
+            let key = KeySpec::like(&self.view(), index, parent, &renamed)?;
             if key.primary {
                 if table.primary_key().is_some() {
                     return Err(super::create::several_primary_keys(&table.name));
@@ -91,9 +91,9 @@ impl Ddl<'_> {
             );
             return Err(SqlError::new(sqlstate::OBJECT_NOT_IN_STATE, message).detail(detail));
         }
-        if !matches_parent_index((table, &own), (parent, index)) {
+        if !view.matches_parent_index((table, &own), (parent, index)) {
             let plain = IndexInfo { primary: index.primary, ..(*own).clone() };
-            if !matches_parent_index((table, &plain), (parent, index)) {
+            if !view.matches_parent_index((table, &plain), (parent, index)) {
                 let error = SqlError::new(sqlstate::INVALID_OBJECT_DEFINITION, message);
                 return Err(error.detail("The index definitions do not match."));
             }
@@ -116,7 +116,7 @@ impl Ddl<'_> {
                     .view()
                     .direct_partitions(table.oid)
                     .iter()
-                    .all(|part| part.matching_index(&table, index).is_some())
+                    .all(|part| self.view().matching_index(part, &table, index).is_some())
                 {
                     return Ok(());
                 }
