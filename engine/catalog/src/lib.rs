@@ -41,6 +41,7 @@ pub mod stored_expr;
 pub mod system_tables;
 #[cfg(test)]
 mod tests;
+mod transaction_snapshot;
 
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, OnceLock};

@@ -85,8 +85,8 @@ impl State {
         changes.iter().for_each(|change| view.apply(change));
         let version = super::fresh_version();
         self.recent.lock().push(std::mem::replace(&mut view.version, version), version, changes);
-        *self.committed.write() = Arc::new(view);
         self.lsn.fetch_max(lsn.0, Ordering::AcqRel);
+        *self.committed.write() = Arc::new(view);
         self.version.store(version, Ordering::Release);
     }
 }

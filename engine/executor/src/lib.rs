@@ -50,6 +50,7 @@ mod spill;
 mod subplan_cache;
 pub mod subquery;
 mod ties;
+mod transaction_status;
 pub mod vectorized;
 mod window;
 
@@ -70,6 +71,7 @@ use sextant_query::bind::Cte;
 use sextant_query::expr::{
     ASSIGNED_XID_MEMO_KEY, CURRENT_SNAPSHOT_MEMO_KEY, EXPORT_SNAPSHOT_MEMO_KEY, EvalCx, PendingCall,
     SubplanResults, SubqueryResult, VolatileMemo, crypt_memo_key, encode_values, large_object_memo_key,
+    transaction_status_memo_key,
 };
 use sextant_query::{OpenDatabase, SessionContext};
 use sextant_tables::spill::Spill;
@@ -246,6 +248,11 @@ impl<'a> Cx<'a> {
                 Attempt::Wait(PendingCall::TransactionId) => {
                     drawn.record_transaction_id(self.txn.assign_id().await?.0)
                 }
+                Attempt::Wait(PendingCall::TransactionStatus(id)) => {
+                    let status =
+                        Box::pin(transaction_status::transaction_status(id, self.db, self.txn)).await?;
+                    drawn.record_call_result(transaction_status_memo_key(id), status);
+                }
                 Attempt::Wait(PendingCall::WriteId) => {
                     drawn.record_write_id(self.txn.id_for_write().await?.0)
                 }
@@ -253,10 +260,10 @@ impl<'a> Cx<'a> {
                     let name = self.txn.export_snapshot();
                     drawn.record_call_result(EXPORT_SNAPSHOT_MEMO_KEY, Datum::text(name));
                 }
-                Attempt::Wait(PendingCall::LargeObject(wish)) => {
-                    let call = large_object_memo_key(&wish);
+                Attempt::Wait(PendingCall::LargeObject(request)) => {
+                    let call = large_object_memo_key(&request);
                     let run: BoxFuture<'_, _> =
-                        Box::pin(large_objects::run(wish, self.db, self.ctx, self.txn));
+                        Box::pin(large_objects::run(request, self.db, self.ctx, self.txn));
                     drawn.record_call_result(call, run.await?);
                 }
                 Attempt::Wait(PendingCall::Routine(callee, args)) => {
@@ -289,6 +296,7 @@ impl<'a> Cx<'a> {
                 | Attempt::Wait(
                     PendingCall::Subquery(..)
                     | PendingCall::TransactionId
+                    | PendingCall::TransactionStatus(_)
                     | PendingCall::WriteId
                     | PendingCall::ExportSnapshot
                     | PendingCall::LargeObject(_)
@@ -344,9 +352,9 @@ impl<'a> Cx<'a> {
                     let bytes = self.db.database_size(database).await?;
                     drawn.record_database_size(database, bytes);
                 }
-                Attempt::Wait(PendingCall::Lock(wish)) => {
+                Attempt::Wait(PendingCall::Lock(request)) => {
                     if let Some(locks) = self.ctx.advisory_locks() {
-                        locks.wait(wish, self.txn.lock_timeout()).await?;
+                        locks.wait(request, self.txn.lock_timeout()).await?;
                     }
                 }
             }

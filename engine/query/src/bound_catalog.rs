@@ -1,6 +1,5 @@
 //! Connects the catalog to the binder and to the built-in relations and functions.
 
-use std::ops::Deref;
 use std::sync::Arc;
 
 use sextant_catalog::query_layer::{BoundRowExpr, QueryLayer, RowExpr, SystemView};
@@ -11,14 +10,12 @@ use sextant_tables::txn::TransactionSystem;
 use sextant_values::{SqlError, SqlResult, SqlType, oids, sqlstate};
 
 use crate::bind::{Binder, Scope, SystemTrigger, view_columns};
+use crate::database::BoundCatalog;
 use crate::deparse::DeparseScope;
 use crate::expr::immutable::DETACHED_SESSION;
 use crate::expr::{EvalCx, Expr};
 use crate::system::{privilege_views, procedures, typed_views, usage_views, views};
 use crate::{deparse, system};
-
-/// The catalog of one database, with its stored expressions bound by this crate's binder.
-pub struct BoundCatalog(pub Catalog);
 
 impl BoundCatalog {
     /// Opens the catalog, or creates it in a new volume.
@@ -29,14 +26,6 @@ impl BoundCatalog {
     /// Opens the catalog of a replica as of `at`.
     pub async fn open_replica(system: Arc<TransactionSystem>, at: Lsn) -> SqlResult<BoundCatalog> {
         Catalog::open_replica(system, at, &Builtins).await.map(BoundCatalog)
-    }
-}
-
-impl Deref for BoundCatalog {
-    type Target = Catalog;
-
-    fn deref(&self) -> &Catalog {
-        &self.0
     }
 }
 
@@ -54,8 +43,9 @@ fn collect_routines(expr: &Expr, routines: &mut Vec<Arc<RoutineInfo>>) {
     });
 }
 
+/// This crate's binder and built-in objects, as the catalog uses them.
 #[derive(Debug)]
-struct Builtins;
+pub struct Builtins;
 
 impl QueryLayer for Builtins {
     fn bind_row_expr(

@@ -7,10 +7,10 @@
 //! | --- | --- | --- |
 //! | parsed statements | `encoding`, `transaction_modes`, `variables`, `statement` | |
 //! | text to statements | `parse`, `routine_body` | |
-//! | state that statements read | `database`, `session` | `database` imports `bound_catalog`, because loading a catalog binds its stored expressions. |
+//! | state that statements read | `database`, `session` | |
 //! | expressions | `expr` | `expr` imports `subquery`, because an expression can contain a query. |
 //! | built-in functions | `functions`, `aggregates` | `functions` imports `bind`, `deparse` and `system`, because its static registry includes functions that describe the catalog, such as `pg_get_viewdef`. |
-//! | name and type resolution | `bind` | `bind` imports `subquery` and `plan`, because bound subqueries and CTEs cache their plans; `rewrite`, because rules apply to a data-modifying CTE; and `system`, because a name can resolve to a system relation. |
+//! | name and type resolution | `bind` | `bind` imports `subquery` and `plan`, because bound subqueries and CTEs cache their plans; `rewrite`, because rules apply to a data-modifying CTE; `system`, because a name can resolve to a system relation; and `deparse`, because ALTER COLUMN TYPE compares printed expressions. |
 //! | rules (CREATE RULE) | `rewrite` | |
 //! | `pg_catalog` and `information_schema` | `system` | |
 //! | plans | `plan`, `subquery` | `plan` imports `subquery`, because a plan contains subqueries, which have plans of their own. |
@@ -37,10 +37,10 @@ pub mod system;
 mod transaction_modes;
 mod variables;
 
-pub use bound_catalog::BoundCatalog;
-pub use database::OpenDatabase;
+pub use bound_catalog::Builtins;
 pub use database::sessions::SessionSlot;
 pub use database::statement_stats::StatementStatsTable;
+pub use database::{BoundCatalog, OpenDatabase};
 pub use encoding::CopyEncoding;
 pub use parse::{parse, parse_with_backslashes};
 pub use session::audit::{AuditTrail, AuditedChange, ChangeClass, failure_outcome as audited_failure};

@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use sextant_executor::analyze;
 use sextant_pages::buffer::BufferPool;
-use sextant_query::{OpenDatabase, SessionSlot};
+use sextant_query::{Builtins, OpenDatabase, SessionSlot};
 use sextant_redo::Lsn;
 use sextant_tables::txn::TxnError;
 use sextant_values::SqlResult;
@@ -71,9 +71,9 @@ impl Database {
         pool: Arc<BufferPool>,
         temp_dir: PathBuf,
     ) -> BoxFuture<'static, SqlResult<Arc<Database>>> {
-        Box::pin(
-            async move { Ok(Arc::new(Database(OpenDatabase::open_writer(pool, temp_dir, on_open).await?))) },
-        )
+        Box::pin(async move {
+            Ok(Arc::new(Database(OpenDatabase::open_writer(pool, temp_dir, &Builtins, on_open).await?)))
+        })
     }
 
     /// Opens the database on a read replica. `pool` has applied the writer's log up to `at`, and continues to receive it.
@@ -83,7 +83,7 @@ impl Database {
         at: Lsn,
     ) -> BoxFuture<'static, SqlResult<Arc<Database>>> {
         Box::pin(async move {
-            Ok(Arc::new(Database(OpenDatabase::open_replica(pool, temp_dir, at, on_open).await?)))
+            Ok(Arc::new(Database(OpenDatabase::open_replica(pool, temp_dir, at, &Builtins, on_open).await?)))
         })
     }
 

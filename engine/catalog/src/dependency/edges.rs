@@ -203,12 +203,22 @@ impl Collector<'_> {
         }
         let clauses = self.catalog.index_clauses(index.oid);
         index.columns.iter().enumerate().for_each(|(n, key)| self.key(object, key, clauses.key(n)));
+        let method = index.display_method();
+        for (n, key) in index.columns.iter().enumerate() {
+            if clauses.key(n).class.is_none()
+                && !method.has_default_opclass(key.ty)
+                && let Some(class) = OperatorClass::default_for(method, key.ty)
+                && let Some(extension) = class.extension
+            {
+                self.on_member(object, Some(ObjectId::OperatorClass(class.oid)), extension);
+            }
+        }
         index.predicate.iter().for_each(|predicate| self.expression(object, predicate.text()));
         let Some(above) = self.parent_index(table, index) else { return };
         let parent = ObjectId::Relation(above.oid);
-        let owner = if above.constraint { ObjectId::Constraint(above.table, above.oid) } else { parent };
-        let pairs = [(object, parent), (constraint, owner)];
-        for (copy, original) in pairs.into_iter().take(1 + usize::from(index.constraint)) {
+        let pairs = [(object, parent), (constraint, ObjectId::Constraint(above.table, above.oid))];
+        for (copy, original) in pairs.into_iter().take(1 + usize::from(index.constraint && above.constraint))
+        {
             // An incomplete index does not need its partitions' indexes yet.
             match above.valid && index.valid {
                 true => self.partition_copy(copy, original, table.oid),
@@ -217,22 +227,22 @@ impl Collector<'_> {
         }
     }
 
-    /// Returns the parent table's index to which a partition's index is attached. Attachment is not stored, so indexes with the
-    /// same definition are paired by age. An index that serves several of the parent's is attached to none, and outlives each.
+    /// Returns the parent table's index to which a partition's index is attached. Indexes of release 0.2.0 with the same
+    /// definition are paired by age. One that serves several of the parent's is attached to none, and outlives each.
     fn parent_index(&self, table: &TableInfo, own: &IndexInfo) -> Option<std::sync::Arc<IndexInfo>> {
         let of = table.partition_of.as_ref().filter(|_| self.detail == Detail::Exact)?;
         let parent = self.catalog.table(of.parent)?;
         let mut above: Vec<_> = parent
             .indexes
             .iter()
-            .filter(|index| self.catalog.matches_parent_index((table, own), (parent, index)))
+            .filter(|index| self.catalog.is_attached((table, own), (parent, index)))
             .collect();
         above.sort_by_key(|index| (!index.constraint, index.oid));
         let first = *above.first()?;
         let mut alike: Vec<_> = table
             .indexes
             .iter()
-            .filter(|index| self.catalog.matches_parent_index((table, index), (parent, first)))
+            .filter(|index| self.catalog.is_attached((table, index), (parent, first)))
             .collect();
         alike.sort_by_key(|index| (!index.valid, index.constraint != first.constraint, index.oid));
         let position =

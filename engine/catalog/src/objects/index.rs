@@ -224,6 +224,12 @@ impl IndexInfo {
         self.unique && self.predicate.is_none() && self.columns.iter().all(|part| part.column().is_some())
     }
 
+    /// Returns a sort key by which a foreign key prefers an index that is not deferrable, and then one in its columns' collations.
+    #[must_use]
+    pub fn rank_for_foreign_key(&self) -> (bool, bool) {
+        (!self.is_always_unique(), self.columns.iter().any(|part| part.recollated))
+    }
+
     /// Whether the given table column is one of the key columns.
     #[must_use]
     pub fn has_column(&self, column: usize) -> bool {

@@ -1,4 +1,4 @@
-//! Properties of relations and columns that have no effect in Sextant, but that the catalogs show and dumps preserve.
+//! Properties of relations and columns for which the system tables of release 0.2.0 have no column.
 //!
 //! Each is stored in `pg_description` under its relation, with a negative `objsubid`. Release 0.2.0 only shows these entries in
 //! `pg_description`, and removes them together with the relation's comments. A property that has its default value has no entry.
@@ -29,6 +29,8 @@ pub enum Property {
     Options = 6,
     /// The collations and operator classes of a table's partition key. See [`crate::IndexClauses`].
     PartitionKeyClauses = 7,
+    /// The OID of the parent table's index to which a partition's index is attached, or 0 for none.
+    ParentIndex = 8,
 }
 
 impl Property {

@@ -1,5 +1,7 @@
-//! Navigates the partition hierarchy of tables and of their indexes. A partition's index belongs to a parent index if their
-//! definitions match.
+//! Navigates the partition hierarchy of tables and of their indexes.
+//!
+//! A partition's index records the parent index to which it is attached, as [`Property::ParentIndex`]. Release 0.2.0 recorded none. An
+//! index that it created is attached to every parent index with the same keys that has no other index in the partition.
 
 use std::sync::Arc;
 
@@ -7,9 +9,10 @@ use sextant_values::PartitionMember;
 
 use crate::model::{CatalogSnapshot, ForeignKeyInfo, Relation, TableInfo};
 use crate::objects::index::{IndexColumn, IndexInfo};
+use crate::objects::property::Property;
 use crate::stored_expr::{Renaming, rename};
 
-/// Whether a partition's index matches the definition of an index on its parent table, apart from the operator classes.
+/// Whether a partition's index has the same entries and uniqueness as an index on an ancestor.
 fn has_same_keys((table, own): (&TableInfo, &IndexInfo), (parent, index): (&TableInfo, &IndexInfo)) -> bool {
     let names = |of: &TableInfo, index: &IndexInfo| -> Vec<String> {
         index.columns.iter().map(|part| part.display_text(&of.columns)).collect()
@@ -26,7 +29,6 @@ fn has_same_keys((table, own): (&TableInfo, &IndexInfo), (parent, index): (&Tabl
             .iter()
             .map(|n| &table.columns[*n].name)
             .eq(index.include.iter().map(|n| &parent.columns[*n].name))
-        && own.primary == index.primary
         && own.method == index.method
         && own.columns.iter().map(order).eq(index.columns.iter().map(order))
         && own.columns.iter().map(|part| part.class).eq(index.columns.iter().map(|part| part.class))
@@ -36,10 +38,12 @@ fn has_same_keys((table, own): (&TableInfo, &IndexInfo), (parent, index): (&Tabl
 impl TableInfo {
     /// Returns the partition's valid index that matches the unique index `index` on its ancestor `above`.
     pub fn matching_unique_index(&self, above: &TableInfo, index: &IndexInfo) -> Option<&Arc<IndexInfo>> {
-        self.indexes.iter().find(|own| own.valid && has_same_keys((self, own), (above, index)))
+        let alike = self.indexes.iter().filter(|own| own.valid && has_same_keys((self, own), (above, index)));
+        alike.min_by_key(|own| own.timing.is_deferrable())
     }
 
-    /// Returns the partition's copy of a foreign key of its parent. Earlier versions gave the copy a different name.
+    /// Returns the partition's copy of a foreign key of its parent. Keys with the same definition are paired by name, and the
+    /// remaining ones by age, so no copy serves two keys.
     pub fn inherited_foreign_key(
         &self,
         above: &TableInfo,
@@ -56,35 +60,73 @@ impl TableInfo {
                 && has_same_columns(own)
         };
         let like = || self.foreign_keys.iter().filter(is_it);
-        like().find(|own| own.name == key.name).or_else(|| like().next())
+        let twins = || {
+            above.foreign_keys.iter().filter(|other| {
+                (other.parent, &other.parent_columns, &other.columns)
+                    == (key.parent, &key.parent_columns, &key.columns)
+                    && (other.on_delete, other.on_update) == (key.on_delete, key.on_update)
+            })
+        };
+        like().find(|own| own.name == key.name).or_else(|| {
+            let unpaired = twins().filter(|other| like().all(|own| own.name != other.name));
+            let rank = unpaired.take_while(|other| other.oid != key.oid).count();
+            like().filter(|own| twins().all(|other| other.name != own.name)).nth(rank)
+        })
     }
 }
 
 impl CatalogSnapshot {
-    /// Whether a partition's index matches the definition of an index on its parent table.
-    pub fn matches_parent_index(
+    /// Whether a partition's index has the definition that attaching it to an index of its parent table requires.
+    pub fn has_same_definition(
         &self,
         own: (&TableInfo, &IndexInfo),
         above: (&TableInfo, &IndexInfo),
     ) -> bool {
-        let classes = |index: &IndexInfo| -> Vec<Option<u32>> {
-            let clauses = self.index_clauses(index.oid);
-            let class =
-                |(n, part): (usize, &IndexColumn)| clauses.key(n).class.filter(|_| part.class.is_none());
-            index.columns.iter().enumerate().map(|key| class(key).map(|class| class.oid)).collect()
+        let clauses = |index: &IndexInfo| -> Vec<(Option<u32>, Option<u32>)> {
+            let all = self.index_clauses(index.oid);
+            let of = |(n, part): (usize, &IndexColumn)| {
+                (
+                    all.key(n).explicit_collation(part),
+                    all.key(n).explicit_operator_class(part).map(|class| class.oid),
+                )
+            };
+            index.columns.iter().enumerate().map(of).collect()
         };
-        // Release 0.2.0 copies no operator class to a new partition, whose unique index must match all the same.
-        has_same_keys(own, above) && (own.1.unique || classes(own.1) == classes(above.1))
+        has_same_keys(own, above) && clauses(own.1) == clauses(above.1)
     }
 
-    /// Returns the valid index of the partition `table` that matches `index` on its ancestor `above`.
-    pub fn matching_index<'t>(
+    /// Returns the OID that a partition's index records as its parent index, which is 0 if it is not attached.
+    pub fn recorded_parent_index(&self, index: u32) -> Option<u32> {
+        self.property(index, 0, Property::ParentIndex)?.parse().ok()
+    }
+
+    /// Whether a partition's index is attached to this index of its parent table.
+    pub fn is_attached(
+        &self,
+        (table, own): (&TableInfo, &IndexInfo),
+        (parent, index): (&TableInfo, &IndexInfo),
+    ) -> bool {
+        match self.recorded_parent_index(own.oid) {
+            Some(recorded) => recorded == index.oid,
+            None => {
+                own.primary == index.primary
+                    && has_same_keys((table, own), (parent, index))
+                    && table
+                        .indexes
+                        .iter()
+                        .all(|other| self.recorded_parent_index(other.oid) != Some(index.oid))
+            }
+        }
+    }
+
+    /// Returns the valid index of the partition `table` that is attached to `index` on its parent.
+    pub fn attached_index<'t>(
         &self,
         table: &'t TableInfo,
-        above: &TableInfo,
+        parent: &TableInfo,
         index: &IndexInfo,
     ) -> Option<&'t Arc<IndexInfo>> {
-        table.indexes.iter().find(|own| own.valid && self.matches_parent_index((table, own), (above, index)))
+        table.indexes.iter().find(|own| own.valid && self.is_attached((table, own), (parent, index)))
     }
 
     /// Returns the parent of a partition or of a partition's index.
@@ -94,8 +136,7 @@ impl CatalogSnapshot {
             Relation::Index(own) => {
                 let table = self.table(own.table)?;
                 let parent = self.table(table.partition_of.as_ref()?.parent)?;
-                let is_it =
-                    |index: &&Arc<IndexInfo>| self.matches_parent_index((table, own), (parent, index));
+                let is_it = |index: &&Arc<IndexInfo>| self.is_attached((table, own), (parent, index));
                 parent.indexes.iter().find(is_it).map(|index| index.oid)
             }
             _ => None,
@@ -119,13 +160,13 @@ impl CatalogSnapshot {
         let above: Vec<_> = parent
             .indexes
             .iter()
-            .filter(|index| index.valid && self.matches_parent_index((table, own), (parent, index)))
+            .filter(|index| index.valid && self.is_attached((table, own), (parent, index)))
             .collect();
         let first = *above.first()?;
         let like = table
             .indexes
             .iter()
-            .filter(|index| index.valid && self.matches_parent_index((table, index), (parent, first)));
+            .filter(|index| index.valid && self.is_attached((table, index), (parent, first)));
         (like.count() <= above.len()).then_some(first)
     }
 

@@ -1,6 +1,7 @@
 //! Keeps the copies of type definitions current. A column holds the definition of its type, a domain that of its base type, and a
-//! relation's row type is a copy of its columns. Storing a definition therefore also stores those that hold it, recursively.
+//! relation's row type is a copy of its columns. Storing a definition therefore also stores all that hold it, each once.
 
+use std::collections::HashSet;
 use std::sync::Arc;
 
 use sextant_values::Datum;
@@ -12,8 +13,6 @@ use crate::{ColumnInfo, Relation, TableInfo, TypeInfo, TypeKind, ViewInfo};
 /// The progress of one change through the definitions that hold each other.
 #[derive(Default)]
 pub(super) struct Cascade {
-    /// The definitions whose holders are being updated. The list ends a cycle in a damaged catalog.
-    path: Vec<u32>,
     /// The types that have been replaced.
     pub(super) altered_types: Vec<u32>,
 }
@@ -34,8 +33,20 @@ impl CatalogSnapshot {
         view
     }
 
-    /// Stores a relation with the current name of its schema and the current definitions of its column types.
+    /// Stores a relation, and updates the definitions that hold its row type.
     pub(super) fn put_relation(&mut self, relation: &Relation, cascade: &mut Cascade) {
+        self.store_current_relation(relation);
+        self.update_holders(relation.oid(), cascade);
+    }
+
+    /// Stores a type, and updates the definitions that hold it.
+    pub(super) fn put_type(&mut self, info: &TypeInfo, cascade: &mut Cascade) {
+        self.store_current_type(info, cascade);
+        self.update_holders(info.oid, cascade);
+    }
+
+    /// Stores a relation with the current name of its schema and the current definitions of its column types.
+    fn store_current_relation(&mut self, relation: &Relation) {
         let current = match (relation, self.with_current_types(relation.columns())) {
             (Relation::Table(table), Some(columns)) => {
                 let layout = TableInfo::row_layout_for(&columns);
@@ -47,11 +58,10 @@ impl CatalogSnapshot {
             _ => relation.clone(),
         };
         self.store_relation(relation.oid(), Some(self.with_schema_name(current)));
-        self.update_holders(relation.oid(), cascade);
     }
 
     /// Stores a type with the current definitions of its base type or field types.
-    pub(super) fn put_type(&mut self, info: &TypeInfo, cascade: &mut Cascade) {
+    fn store_current_type(&mut self, info: &TypeInfo, cascade: &mut Cascade) {
         let mut info = info.with_current_base(&|oid| self.type_info(oid).cloned());
         if let TypeKind::Composite(fields) = &mut info.kind
             && let Some(current) = self.with_current_types(fields)
@@ -63,23 +73,33 @@ impl CatalogSnapshot {
             self.stamps.touch(Lookup::Everything);
             cascade.altered_types.push(oid);
         }
-        self.update_holders(oid, cascade);
     }
 
     fn update_holders(&mut self, oid: u32, cascade: &mut Cascade) {
-        cascade.path.push(oid);
-        for holder in self.links.targets(LinkKind::HeldBy, oid).collect::<Vec<_>>() {
+        for holder in self.holders_in_order(oid) {
             self.count_work(1);
-            if cascade.path.contains(&holder) {
-                continue;
-            }
             if let Some(info) = self.type_info(holder).cloned() {
-                self.put_type(&info, cascade);
+                self.store_current_type(&info, cascade);
             } else if let Some(relation) = self.relation(holder).cloned() {
-                self.put_relation(&relation, cascade);
+                self.store_current_relation(&relation);
             }
         }
-        cascade.path.pop();
+    }
+
+    /// Returns the direct and indirect holders of a definition, each after all definitions that it holds.
+    fn holders_in_order(&self, oid: u32) -> Vec<u32> {
+        let (mut seen, mut postorder) = (HashSet::from([oid]), Vec::new());
+        let mut path = vec![(oid, self.links.targets(LinkKind::HeldBy, oid))];
+        while let Some((held, holders)) = path.last_mut() {
+            match holders.find(|holder| seen.insert(*holder)) {
+                Some(holder) => path.push((holder, self.links.targets(LinkKind::HeldBy, holder))),
+                None => {
+                    postorder.push(*held);
+                    path.pop();
+                }
+            }
+        }
+        postorder.into_iter().rev().skip(1).collect()
     }
 
     /// Returns the columns with their types as this snapshot defines them, or `None` if they already are.

@@ -11,7 +11,7 @@ pub enum Renaming<'a> {
     Column { from: &'a str, to: &'a str },
     /// Renames the expression's table.
     Table { from: &'a str, to: &'a str },
-    /// Renames the expression's table also where its name stands for the whole row. No column may have the old name.
+    /// Renames the expression's table also where its name stands for the whole row, which becomes `to.*`. No column may have the old name.
     TableAndRow { from: &'a str, to: &'a str },
 }
 
@@ -20,15 +20,17 @@ pub fn rename(text: &str, what: Renaming<'_>) -> SqlResult<String> {
     let mut expr = super::parse_stored_expression(text)?;
     walk_expression(&mut expr, &mut |node| {
         let Node::Expr(Expr { kind, .. }) = node else { return };
+        if let Renaming::TableAndRow { from, .. } = what {
+            spell_out_whole_row(kind, from);
+        }
         let is_star = matches!(kind, ExprKind::Star(_));
         let (ExprKind::Column(names) | ExprKind::Star(names)) = kind else { return };
         // The last part of a column reference is the column name, and the one before it is the table name.
         let parts = names.len() + usize::from(is_star);
         let (place, from, to) = match what {
             Renaming::Column { from, to } => (parts.checked_sub(1).filter(|_| !is_star), from, to),
-            Renaming::Table { from, to } => (parts.checked_sub(2), from, to),
-            Renaming::TableAndRow { from, to } => {
-                ((!names.is_empty()).then(|| parts.saturating_sub(2)), from, to)
+            Renaming::Table { from, to } | Renaming::TableAndRow { from, to } => {
+                (parts.checked_sub(2), from, to)
             }
         };
         if let Some(name) = place.map(|place| &mut names[place]).filter(|name| *name == from) {
@@ -36,6 +38,19 @@ pub fn rename(text: &str, what: Renaming<'_>) -> SqlResult<String> {
         }
     });
     Ok(expr.to_string())
+}
+
+/// Rewrites the bare name of `table` as `table.*`.
+fn spell_out_whole_row(kind: &mut ExprKind, table: &str) {
+    let is_whole_row = |kind: &ExprKind| matches!(kind, ExprKind::Column(names) if names[..] == [table]);
+    if is_whole_row(kind) {
+        *kind = ExprKind::Star(vec![table.to_owned()]);
+    } else if let ExprKind::Row { fields, .. } = kind {
+        // A row constructor would expand the star.
+        for field in fields.iter_mut().filter(|field| is_whole_row(&field.kind)) {
+            field.kind = ExprKind::Coalesce(vec![field.clone()]);
+        }
+    }
 }
 
 #[cfg(test)]
@@ -56,6 +71,6 @@ mod tests {
         let table = Renaming::Table { from: "a", to: "z" };
         assert_eq!(rename("a.a + a", table).unwrap(), "z.a + a");
         let with_row = Renaming::TableAndRow { from: "a", to: "z" };
-        assert_eq!(rename("f(a, a.*, a.b)", with_row).unwrap(), "f(z, z.*, z.b)");
+        assert_eq!(rename("f(a, a.*, a.b)", with_row).unwrap(), "f(z.*, z.*, z.b)");
     }
 }

@@ -161,13 +161,17 @@ impl ModifyTable {
     }
 }
 
-/// Fails with a serialization error if DO NOTHING, at REPEATABLE READ or above, conflicts with a row that the snapshot cannot see.
+/// Fails with a serialization error if DO NOTHING, at REPEATABLE READ or above, conflicts with a row version that the snapshot cannot see.
 async fn check_conflict_visible(table: &TableInfo, other: RowId, cx: &mut Cx<'_>) -> SqlResult<()> {
     if cx.txn.isolation().uses_transaction_snapshot() {
         let mut snapshot = cx.txn.snapshot();
         // The current statement may have inserted the conflicting row itself.
         snapshot.command = u32::MAX;
-        if !table.store.get(&snapshot, other, &mut Vec::new()).await? {
+        let mut newest = cx.txn.unbounded_snapshot();
+        newest.command = u32::MAX;
+        let (mut seen, mut conflicting) = (Vec::new(), Vec::new());
+        let is_visible = table.store.get(&snapshot, other, &mut seen).await?;
+        if !is_visible || table.store.get(&newest, other, &mut conflicting).await? && seen != conflicting {
             return Err(TxnError::Serialization.into());
         }
     }

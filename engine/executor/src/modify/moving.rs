@@ -1,7 +1,7 @@
 //! Moves rows between partitions when an update changes their partition key.
 
 use sextant_catalog::{TableInfo, TriggerEventSet, TriggerFiringTime, relation};
-use sextant_query::bind::{ForeignKeyGraph, RowConstraints, Triggers};
+use sextant_query::bind::{ForeignKeyGraph, ForeignKeyLink, RowConstraints, Triggers};
 use sextant_tables::table::RowId;
 use sextant_values::{Datum, SqlError, SqlResult, sqlstate};
 
@@ -29,6 +29,7 @@ pub(crate) async fn move_row(
     {
         return Ok(None);
     }
+    refuse_leaving_referenced_table(referential, from, to, cx)?;
     from.store.delete_for_partition_move(cx.txn, id).await?;
     if let Some(triggers) = before(to, TriggerEventSet::INSERT) {
         let seen = triggers.before_row(TriggerEventSet::INSERT, None, Some(new), None, cx).await?;
@@ -43,6 +44,36 @@ pub(crate) async fn move_row(
     let id = relation::insert(cx.txn, to, &new).await?;
     made.record_row_move(referential, (from.oid, old), (to.oid, &new))?;
     Ok(Some((id, new)))
+}
+
+/// Rejects moving a row out of a partitioned partition that a foreign key references. For that key the row would be deleted.
+fn refuse_leaving_referenced_table(
+    referential: &ForeignKeyGraph,
+    from: &TableInfo,
+    to: &TableInfo,
+    cx: &Cx<'_>,
+) -> SqlResult<()> {
+    let incoming = |table: &TableInfo| {
+        referential.tables.get(&table.oid).into_iter().flat_map(|linked| &linked.incoming)
+    };
+    // The link's own key describes the leaf partition.
+    let referenced = |link: &ForeignKeyLink| {
+        link.child.foreign_keys.iter().find(|key| key.oid == link.key.oid).map_or(from.oid, |key| key.parent)
+    };
+    let mut of_ancestors = incoming(from).filter(|link| referenced(link) != from.oid);
+    let Some(left) = of_ancestors.find(|link| incoming(to).all(|other| other.key.oid != link.key.oid)) else {
+        return Ok(());
+    };
+    let view = cx.db.catalog.view_of(Some(cx.txn));
+    let name = |oid: u32| view.table(oid).map_or_else(String::new, |table| table.name.clone());
+    let (ancestor, root) =
+        (name(referenced(left)), name(view.partition_ancestors(from.oid).pop().unwrap_or_default()));
+    let message = "cannot move tuple across partitions when a non-root ancestor of the source partition is directly referenced in a foreign key";
+    Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message)
+        .detail(format!(
+            "A foreign key points to ancestor \"{ancestor}\" but not the root ancestor \"{root}\"."
+        ))
+        .hint(format!("Consider defining the foreign key on table \"{root}\".")))
 }
 
 /// Builds the error for a new row that a BEFORE trigger has moved outside its partition: 0A000 if one of the triggers is inherited

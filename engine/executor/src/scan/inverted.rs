@@ -6,9 +6,11 @@
 use sextant_catalog::{OVERSIZED_VALUE_KEY, RowBatch, inverted_key};
 use sextant_pages::btree::PositionHint;
 use sextant_query::expr::EvalCx;
+use sextant_query::functions::similarity_threshold;
 use sextant_query::plan::{InvertedAccess, InvertedQuery, Scan};
 use sextant_tables::table::{PostingCursor, RowId, SeekResult};
 use sextant_values::SqlResult;
+use sextant_values::inverted::GinStrategy;
 use sextant_values::inverted::KeyCondition;
 use sextant_values::row::has_large_values;
 
@@ -138,6 +140,10 @@ fn search(
         parts.iter().map(|part| search(access, part, cx)).collect()
     };
     Ok(match asked {
+        // With a threshold of 0, strings without a common trigram are similar too.
+        InvertedQuery::One(_, GinStrategy::IsAlike, _) if similarity_threshold(cx)? <= 0.0 => {
+            KeyCondition::Everything
+        }
         InvertedQuery::One(column, question, about) => match access.index.columns[*column].class {
             Some(class) => {
                 let about = about.eval(&[], cx)?;

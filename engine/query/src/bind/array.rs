@@ -298,11 +298,11 @@ impl Binder<'_> {
             return Ok(None);
         }
         match self.routine_for(&call, &routines, vec![row.clone()], false)? {
-            RoutineResolution::Routine(callee, args) => {
+            RoutineResolution::Routine(callee, args, collation) => {
                 self.note_in(|notes| {
                     notes.row_calls.push((name.to_owned(), row.ty.oid, Some(callee.routine.oid)))
                 });
-                self.build_routine_call(callee, args).map(Some)
+                self.build_routine_call(callee, args, collation).map(Some)
             }
             RoutineResolution::Other(args) => match functions::find(name, &[row.ty]) {
                 Ok(found) => {

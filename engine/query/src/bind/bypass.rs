@@ -75,7 +75,7 @@ impl Binder<'_> {
     }
 
     /// Describes the first rule of a relation that fires for `event`.
-    fn firing_rule(&self, relation: u32, event: TriggerEventSet) -> Option<String> {
+    pub(super) fn firing_rule(&self, relation: u32, event: TriggerEventSet) -> Option<String> {
         let found = self.view.rules_on(relation).iter().find(|routine| {
             routine.rule().is_some_and(|rule| rule.event == event && self.should_fire(&rule.state))
         })?;

@@ -41,7 +41,9 @@ impl Binder<'_> {
         let args = match routines.is_empty() {
             true => None,
             false => match self.routine_or_args(call, &routines, scope, false)? {
-                RoutineResolution::Routine(callee, args) => return self.build_routine_call(callee, args),
+                RoutineResolution::Routine(callee, args, collation) => {
+                    return self.build_routine_call(callee, args, collation);
+                }
                 RoutineResolution::Other(args) => Some(args),
             },
         };

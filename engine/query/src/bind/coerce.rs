@@ -1,6 +1,7 @@
 //! Type coercion: assigns types to untyped literals and parameters, and casts values to the type that their context requires.
 
 use sextant_catalog::{NameResolver, identifiers, row_shape};
+use sextant_parser::ast::{self, ExprKind, Literal, SourcePosition};
 use sextant_values::types::ROW_TYPE_OID_OFFSET;
 use sextant_values::{
     Collation, Datum, RowField, RowShape, SqlError, SqlResult, SqlType, TypeCatalog, decode_text, oids,
@@ -26,7 +27,7 @@ impl Binder<'_> {
             return Ok(row);
         }
         if let (Expr::Row(shape, fields), true) = (&typed.expr, to.is_composite() && typed.ty != to) {
-            return self.row_as(&shape.clone(), fields.clone(), to, context);
+            return self.row_as(&shape.clone(), (fields.clone(), typed.at), to, context);
         }
         if typed.ty.oid != to.oid
             && let Some(made) = self.apply_user_cast(&typed, to, context)?
@@ -77,11 +78,22 @@ impl Binder<'_> {
         ))
     }
 
-    /// Coerces `ROW(a, b)` to a named composite type.
+    /// Records where the literals and nested rows of a row constructor are, so that the values they are coerced to can be traced to them.
+    pub(super) fn note_untyped_fields(&mut self, row: SourcePosition, fields: &[ast::Expr]) {
+        let position = |field: &ast::Expr| {
+            matches!(field.kind, ExprKind::Literal(Literal::String(_)) | ExprKind::Row { .. })
+                .then(|| field.start_position())
+        };
+        if self.notes.is_some() || self.spellings.is_some() {
+            self.untyped_fields.insert(row.0, fields.iter().map(position).collect());
+        }
+    }
+
+    /// Coerces `ROW(a, b)`, which starts at `at`, to a named composite type.
     fn row_as(
         &mut self,
         given: &RowShape,
-        values: Vec<Expr>,
+        (values, at): (Vec<Expr>, Option<SourcePosition>),
         to: SqlType,
         context: Context,
     ) -> SqlResult<TypedExpr> {
@@ -91,7 +103,11 @@ impl Binder<'_> {
         };
         let shape =
             NameResolver::new(Some(&self.view), &[]).row_shape(to.oid).ok_or_else(|| refused(self))?;
-        self.note_in(|notes| notes.constructed_rows.push(to.oid));
+        self.note_in(|notes| notes.constructed_rows.extend(at.map(|at| (at.0, to.oid))));
+        // The positions do not line up with the values if a `*` was expanded.
+        let positions =
+            at.and_then(|at| self.untyped_fields.get(&at.0)).filter(|all| all.len() == values.len());
+        let mut positions = positions.cloned().unwrap_or_default().into_iter();
         let is_padded = values.len() < shape.fields.len() && self.is_in_stored_text();
         if shape.fields.len() != values.len() && !is_padded {
             let which = if values.len() < shape.fields.len() { "few" } else { "many" };
@@ -103,7 +119,11 @@ impl Binder<'_> {
             // A literal is parsed as the field's type.
             let is_literal = matches!(value, Expr::Const(Datum::Text(_) | Datum::Null));
             let from = if is_literal { SqlType::UNKNOWN } else { from.ty };
-            let value = self.coerce(TypedExpr::new(value, from), wanted.ty, context)?;
+            let value = self.coerce(
+                TypedExpr { at: positions.next().flatten(), ..TypedExpr::new(value, from) },
+                wanted.ty,
+                context,
+            )?;
             fields.push(self.coerce_to_domain(value, declared.next().flatten().as_deref())?.expr);
         }
         fields.resize(shape.fields.len(), Expr::Const(Datum::Null));

@@ -30,6 +30,17 @@ pub(super) struct DerivedCollation {
     explicit: Option<SourcePosition>,
 }
 
+impl DerivedCollation {
+    /// Returns the type of a function's result with this collation, unless it has another that is not the default.
+    pub(super) fn apply_to(self, result: SqlType) -> SqlType {
+        if self.collation.oid != 0 && result.collation.is_default() {
+            result.with_collation(self.collation)
+        } else {
+            result
+        }
+    }
+}
+
 /// Looks up a collation in the named schema, or else along the search path.
 pub fn find_collation(
     view: &CatalogSnapshot,
@@ -95,7 +106,7 @@ impl Binder<'_> {
     }
 
     /// Resolves a collation name. Inside a view, the name resolves as it did when the view was created.
-    fn collation_named(&self, name: &ast::ObjectName) -> SqlResult<Collation> {
+    pub(super) fn collation_named(&self, name: &ast::ObjectName) -> SqlResult<Collation> {
         if let Some(meant) = self.recorded_collation(name) {
             return self.view.collation(meant);
         }
@@ -169,6 +180,12 @@ impl Binder<'_> {
             }
         }
         Ok(found)
+    }
+
+    /// Derives the collation of a user-defined routine's result. There is none in index expressions and partition keys, which are bound
+    /// without a database, so that their stored keys keep their order.
+    pub(super) fn collation_for_routine(&self, args: &[TypedExpr]) -> SqlResult<DerivedCollation> {
+        if self.db.is_some() { self.common_collation(args) } else { Ok(DerivedCollation::default()) }
     }
 
     /// Returns the implicit collation that a value of this type contributes to an expression. The type `name` has the collation

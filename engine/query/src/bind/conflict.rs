@@ -2,9 +2,10 @@
 
 use std::sync::Arc;
 
-use sextant_catalog::{IndexColumn, IndexInfo, KeySource, PrivilegeSet};
+use sextant_catalog::{IndexClauses, IndexInfo, KeySource, OperatorClass, PrivilegeSet};
 use sextant_parser::ast;
 use sextant_parser::ast::ConflictTarget;
+use sextant_values::collation::DEFAULT_COLLATION;
 use sextant_values::{SqlError, SqlResult, sqlstate};
 
 use super::Binder;
@@ -36,6 +37,32 @@ pub fn deferrable_arbiter_error() -> SqlError {
 pub fn no_arbiter_error() -> SqlError {
     let message = "there is no unique or exclusion constraint matching the ON CONFLICT specification";
     SqlError::new(sqlstate::INVALID_COLUMN_REFERENCE, message)
+}
+
+/// A column or expression of a conflict target, with the collation and operator class that its index must have.
+struct InferenceElement<'a> {
+    expr: Expr,
+    collation: Option<u32>,
+    class: Option<&'a str>,
+}
+
+impl InferenceElement<'_> {
+    /// Whether the zero-based column `n` of an index is what this element describes.
+    fn matches(&self, index: &IndexInfo, clauses: &IndexClauses, n: usize) -> bool {
+        let (part, key) = (&index.columns[n], clauses.key(n));
+        let is_same = match &part.source {
+            KeySource::Column(n) => self.expr == Expr::Column(*n),
+            KeySource::Expr(formula) => *index_expr_tree(formula) == self.expr,
+        };
+        let collation = key.explicit_collation(part).unwrap_or(part.ty.collation.oid).max(DEFAULT_COLLATION);
+        let class = || key.class.or_else(|| OperatorClass::default_for(index.method, part.ty));
+        // The classes for varchar are those for text under another name.
+        let is_class = |name: &str| {
+            class()
+                .is_some_and(|class| class.name.replace("varchar", "text") == name.replace("varchar", "text"))
+        };
+        is_same && self.collation.is_none_or(|wanted| wanted == collation) && self.class.is_none_or(is_class)
+    }
 }
 
 impl Binder<'_> {
@@ -111,22 +138,27 @@ impl Binder<'_> {
             }
             Some(ConflictTarget::Columns(parts, predicate)) => (parts, predicate),
         };
-        let mut wanted: Vec<Expr> = Vec::with_capacity(parts.len());
+        let mut wanted = Vec::with_capacity(parts.len());
         for part in parts {
             let typed = self.expr(&part.value, &target.scope)?;
-            wanted.push(target.over_table(typed.expr));
+            let collation = part.collation.as_ref().map(|name| self.collation_named(name)).transpose()?;
+            wanted.push(InferenceElement {
+                expr: target.over_table(typed.expr),
+                collation: collation.map(|collation| collation.oid),
+                class: part.operator_class.as_ref().map(ast::ObjectName::name),
+            });
         }
         let mut given = Vec::new();
         if let Some(condition) = self.filter(predicate.as_ref(), &target.scope)? {
             target.over_table(condition).collect_conjuncts(&mut given);
         }
-        let is_part = |expr: &Expr, part: &IndexColumn| match &part.source {
-            KeySource::Column(n) => *expr == Expr::Column(*n),
-            KeySource::Expr(formula) => index_expr_tree(formula) == expr,
-        };
         let fits = |index: &&Arc<IndexInfo>| {
-            index.columns.iter().all(|part| wanted.iter().any(|expr| is_part(expr, part)))
-                && wanted.iter().all(|expr| index.columns.iter().any(|part| is_part(expr, part)))
+            let columns = || 0..index.columns.len();
+            let is_part = |element: &InferenceElement<'_>, n| {
+                element.matches(index, self.view.index_clauses(index.oid), n)
+            };
+            columns().all(|n| wanted.iter().any(|element| is_part(element, n)))
+                && wanted.iter().all(|element| columns().any(|n| is_part(element, n)))
                 && index
                     .predicate
                     .as_ref()

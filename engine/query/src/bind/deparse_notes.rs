@@ -21,8 +21,10 @@ pub(crate) struct DeparseNotes {
     pub(crate) types: HashMap<u32, SqlType>,
     /// The value and type that each untyped literal was resolved to.
     pub(crate) literals: HashMap<u32, (Datum, SqlType)>,
-    /// The OID of each type that a row constructor was coerced to.
-    pub(crate) constructed_rows: Vec<u32>,
+    /// The OID of the type that each row constructor was coerced to, by the constructor's start.
+    pub(crate) constructed_rows: HashMap<u32, u32>,
+    /// The source and target type of each explicit cast whose meaning the definition has not recorded, by its type name.
+    pub(crate) open_casts: HashMap<u32, (u32, u32)>,
     /// The calls that are written as `row.name`: the name, the OID of the row's type, and that of the routine unless it is built in.
     pub(crate) row_calls: Vec<(String, u32, Option<u32>)>,
     /// The current name of each renamed field, by the OID of its row type and its name in the definition.

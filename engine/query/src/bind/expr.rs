@@ -87,7 +87,10 @@ impl Binder<'_> {
             ExprKind::AllFields(row) => self.expr(row, scope),
             ExprKind::Star(names) if !names.is_empty() => self.star(names, scope),
             ExprKind::Subscript { arg, subscripts } => self.subscript(arg, subscripts, scope),
-            ExprKind::Row { fields, .. } => self.row(fields, scope),
+            ExprKind::Row { fields, .. } => {
+                self.note_untyped_fields(expr.start_position(), fields);
+                self.row(fields, scope)
+            }
             ExprKind::Grouping(args) => self.grouping_call(args, scope),
             ExprKind::Field { arg, field } => self.field(arg, field, scope),
             other => self.predicate(other, scope),
@@ -200,6 +203,7 @@ impl Binder<'_> {
             (ExprKind::Array(items), Some(element)) => self.array_as(items, element, scope)?,
             _ => self.expr(arg, scope)?,
         };
+        self.note_cast(ty.name.at, typed.ty, of.ty);
         let typed = self.coerce(typed, of.ty, Context::Explicit)?;
         let typed = self.fold(typed);
         self.coerce_to_domain(typed, of.user.as_deref())

@@ -6,9 +6,10 @@ use std::sync::Arc;
 
 use sextant_catalog::{
     ForeignAction, ForeignKeyInfo, IndexInfo, LookupRecorder, Partitions, PlanValidity, TableInfo,
+    TriggerEventSet,
 };
 use sextant_tables::txn::TableLock;
-use sextant_values::{Datum, FormatContext, SqlError, SqlResult, SqlType, TextOrder, oids};
+use sextant_values::{Datum, FormatContext, SqlError, SqlResult, SqlType, TextOrder, oids, sqlstate};
 
 use super::{Binder, RowConstraints, Triggers};
 use crate::expr::Expr;
@@ -48,6 +49,8 @@ pub struct ForeignKeyLink {
     pub child_index: Option<Arc<IndexInfo>>,
     /// The DEFAULT of each of the key's columns, for SET DEFAULT.
     pub defaults: Vec<Expr>,
+    /// The description of a rule on `owner` that a referential action would have to fire for DELETE, and of one for UPDATE.
+    rules: [Option<String>; 2],
     /// Set if the referenced table is partitioned.
     below: Option<ReferencedPartitions>,
     /// Tells whether these table descriptions still hold in a later catalog snapshot.
@@ -102,6 +105,16 @@ impl ForeignKeyLink {
     /// release could lose a partition's bound and then misroute rows.
     pub fn partition_links(&self) -> impl Iterator<Item = &ForeignKeyLink> + Send {
         self.below.iter().flat_map(|below| below.links.values()).map(|link| &**link)
+    }
+
+    /// Fails with 0A000 if the referential action would skip a rule of the referencing table.
+    pub fn refuse_skipped_rule(&self, deletes: bool) -> SqlResult<()> {
+        let Some(rule) = &self.rules[usize::from(!deletes)] else { return Ok(()) };
+        let (key, table) = (&self.key.name, &self.owner.name);
+        let message = format!("the action of foreign key \"{key}\" would skip {rule} on table \"{table}\"");
+        Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message)
+            .detail("Referential actions do not support rules.")
+            .hint("Change the referencing rows first, or replace the rule with a trigger."))
     }
 
     fn actions(&self) -> [ForeignAction; 2] {
@@ -246,6 +259,8 @@ impl Binder<'_> {
         let orders: Vec<_> =
             key.parent_columns.iter().map(|n| parent.columns[*n].ty.collation.order).collect();
         let child_index = comparable.then(|| index_over(&child, &key.columns, &orders)).flatten();
+        let rules = [TriggerEventSet::DELETE, TriggerEventSet::UPDATE]
+            .map(|event| self.firing_rule(owner.oid, event));
         let (key, validity) = (key.clone(), recorder.finish(self.view.clone()));
         Ok(Arc::new(ForeignKeyLink {
             key,
@@ -255,6 +270,7 @@ impl Binder<'_> {
             index,
             child_index,
             defaults,
+            rules,
             below,
             validity,
         }))
@@ -308,7 +324,13 @@ impl Binder<'_> {
                     && index.columns.len() == parent_columns.len()
                     && has_all
             };
-            let index = leaf.indexes.iter().find(fits).ok_or_else(missing)?.oid;
+            let index = leaf
+                .indexes
+                .iter()
+                .filter(fits)
+                .min_by_key(|index| index.rank_for_foreign_key())
+                .ok_or_else(missing)?
+                .oid;
             self.tables.push((leaf.oid, TableLock::RowShare));
             let own = ForeignKeyInfo { parent: leaf.oid, parent_columns, index, ..(**key).clone() };
             links.insert(leaf.oid, self.bind_foreign_key(child.clone(), &Arc::new(own))?);

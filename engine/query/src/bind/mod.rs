@@ -99,7 +99,7 @@ mod window;
 mod with;
 
 use std::cell::{OnceCell, RefCell};
-use std::collections::{BTreeMap, HashSet};
+use std::collections::{BTreeMap, HashMap, HashSet};
 use std::sync::Arc;
 
 pub use aggregate::AggregateCall;
@@ -246,6 +246,8 @@ pub struct Binder<'a> {
     from_base: usize,
     /// The names that may be whole-row references in queries with outer joins.
     whole_rows: HashSet<String>,
+    /// For each row constructor, by its start, the positions of the fields that take their type from the row's type.
+    untyped_fields: HashMap<u32, Vec<Option<SourcePosition>>>,
     /// The current nesting depth of subqueries in expressions.
     within_expressions: usize,
     /// Whether the current expression is inside CASE or COALESCE, and so may never be evaluated.
@@ -340,6 +342,7 @@ impl<'a> Binder<'a> {
             around: Vec::new(),
             from_base: 0,
             whole_rows: HashSet::new(),
+            untyped_fields: HashMap::new(),
             within_expressions: 0,
             is_conditional: false,
             modifying_ctes: Vec::new(),

@@ -145,7 +145,9 @@ impl Binder<'_> {
         }
         let call = placeholder_call(name, sides.len());
         match self.routine_for(&call, &made, sides, false)? {
-            RoutineResolution::Routine(callee, args) => self.build_routine_call(callee, args).map(Ok),
+            RoutineResolution::Routine(callee, args, collation) => {
+                self.build_routine_call(callee, args, collation).map(Ok)
+            }
             RoutineResolution::Other(sides) => Ok(Err(sides)),
         }
     }

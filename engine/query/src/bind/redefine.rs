@@ -4,10 +4,12 @@
 use std::sync::Arc;
 
 use sextant_catalog::stored_expr::{self, BinderResolutions, body_statement_text, split_body_statement};
-use sextant_catalog::{CatalogSnapshot, PolicyCondition, TableInfo, ViewDefinition, ViewInfo};
-use sextant_parser::ast::{Expr, ExprKind, Literal, Query, QueryBody, Statement};
+use sextant_catalog::{CastInfo, CatalogSnapshot, PolicyCondition, TableInfo, ViewDefinition, ViewInfo};
+use sextant_parser::ast::{Expr, ExprKind, Literal, Query, QueryBody, SourcePosition, Statement};
 use sextant_parser::{Node, walk_expression, walk_query, walk_statement};
-use sextant_values::{Array, Datum, EnumLabel, FormatContext, SqlError, SqlResult, SqlType, to_text};
+use sextant_values::{
+    Array, Datum, EnumLabel, FormatContext, RowShape, SqlError, SqlResult, SqlType, oids, to_text,
+};
 
 use super::{Binder, DeparseNotes, Variables};
 use crate::{OpenDatabase, SessionContext};
@@ -19,8 +21,11 @@ pub enum DefinitionEdit {
     RenameLabel { old_name: String, label: Arc<EnumLabel> },
     /// Renames a field of the composite type whose values have the OID `row_type`.
     RenameField { row_type: u32, old_name: String, new_name: String },
-    /// Changes nothing, but reports a definition as changed if it lists the fields of this composite type by position.
-    FindRows { row_type: u32 },
+    /// Adapts the row constructors and literals of a composite type that gains or loses fields. `sources` has the old position of
+    /// each new field, or `None` for an added one.
+    MoveFields { row_type: u32, sources: Vec<Option<usize>> },
+    /// Spells out the present meaning of the explicit casts between two types, before a user-defined cast is created or dropped.
+    PinCast { from: SqlType, to: SqlType },
     /// Binds the names that release 0.2.0 stored unresolved.
     BindNames,
 }
@@ -141,7 +146,7 @@ impl<'a> Redefinition<'a> {
     ) -> Option<Arc<ViewDefinition>> {
         // Every release has recorded the names in these definitions.
         let is_concerned =
-            matches!(self.edit, DefinitionEdit::RenameLabel { .. } | DefinitionEdit::FindRows { .. })
+            !matches!(self.edit, DefinitionEdit::RenameField { .. } | DefinitionEdit::BindNames)
                 && self.may_concern(definition.text());
         let mut binder = is_concerned.then(|| self.binder(definition.text()))??;
         let mut query = stored_expr::parse_stored_query(definition.text()).ok()?;
@@ -158,7 +163,8 @@ impl<'a> Redefinition<'a> {
             DefinitionEdit::RenameLabel { old_name, .. } | DefinitionEdit::RenameField { old_name, .. } => {
                 old_name.split(|c: char| !c.is_alphanumeric()).all(|part| text.contains(part))
             }
-            DefinitionEdit::FindRows { .. } => true,
+            DefinitionEdit::MoveFields { .. } => text.contains(['(', '{']),
+            DefinitionEdit::PinCast { .. } => text.contains("::") || text.contains("CAST("),
             DefinitionEdit::BindNames => {
                 let is_routine = |word: &str| !self.before.routines_named(word).is_empty();
                 text.split([' ', '(', ')', ',', '.', '[', '"']).chain(text.split('"')).any(is_routine)
@@ -172,37 +178,60 @@ impl<'a> Redefinition<'a> {
         Some(binder)
     }
 
-    /// Rewrites a selection of the field, or a literal whose value contains the label. Returns whether it did.
+    /// Applies the edit to one node. Returns whether it changed.
     fn rewrite(&self, node: Node<'_>, notes: &DeparseNotes) -> bool {
-        if let DefinitionEdit::FindRows { row_type } = self.edit {
-            let Node::Expr(expr) = node else { return false };
-            return match expr.kind {
-                ExprKind::Row { .. } => notes.constructed_rows.contains(&row_type),
-                _ => notes
-                    .literals
-                    .get(&expr.at.0)
-                    .is_some_and(|(value, ty)| contains_row(value, *ty, row_type)),
-            };
-        }
-        if let DefinitionEdit::RenameField { row_type, old_name, new_name } = &self.edit {
-            let Node::Expr(Expr { kind: ExprKind::Field { arg, field }, .. }) = node else { return false };
-            let is_selected =
-                field == old_name && notes.selections.contains(&(arg.at.0, old_name.clone(), *row_type));
-            if is_selected {
-                field.clone_from(new_name);
+        let Node::Expr(expr) = node else { return false };
+        match &self.edit {
+            DefinitionEdit::RenameField { row_type, old_name, new_name } => {
+                let ExprKind::Field { arg, field } = &mut expr.kind else { return false };
+                let is_selected =
+                    field == old_name && notes.selections.contains(&(arg.at.0, old_name.clone(), *row_type));
+                if is_selected {
+                    field.clone_from(new_name);
+                }
+                is_selected
             }
-            return is_selected;
+            DefinitionEdit::MoveFields { row_type, sources } if matches!(expr.kind, ExprKind::Row { .. }) => {
+                notes.constructed_rows.get(&expr.start_position().0) == Some(row_type)
+                    && move_fields(expr, sources)
+            }
+            DefinitionEdit::PinCast { from, to } => {
+                let ExprKind::Cast { arg, ty } = &mut expr.kind else { return false };
+                notes.open_casts.get(&ty.name.at.0) == Some(&(from.oid, to.oid))
+                    && self.pin_cast(arg, *from, *to).is_some()
+            }
+            _ => {
+                let ExprKind::Literal(Literal::String(text)) = &mut expr.kind else { return false };
+                let Some((value, ty)) = notes.literals.get(&expr.at.0) else { return false };
+                let Some(value) = self.in_value(value) else { return false };
+                *text = to_text(&value, *ty, &FormatContext::default());
+                true
+            }
         }
-        let Node::Expr(Expr { kind: ExprKind::Literal(Literal::String(text)), at }) = node else {
-            return false;
-        };
-        let Some((value, ty)) = notes.literals.get(&at.0) else { return false };
-        let Some(value) = self.in_value(value) else { return false };
-        *text = to_text(&value, *ty, &FormatContext::default());
-        true
     }
 
-    /// Returns the value with the label replaced, or `None` if it does not contain the label.
+    /// Wraps the argument of a cast, so that the result no longer depends on a cast from `from` to `to`. The wrapper is a call of the
+    /// cast's function, or else a cast to a third type that is a string.
+    fn pin_cast(&self, arg: &mut Expr, from: SqlType, to: SqlType) -> Option<()> {
+        let has_string = from.is_string() || to.is_string();
+        let wrapper = match self.before.cast(from.oid, to.oid).and_then(|routine| routine.cast()) {
+            Some(CastInfo { call: Some(call), .. }) => call,
+            // A cast through text keeps working without the user-defined cast if one side is a string.
+            cast if cast.is_some() == has_string => return None,
+            _ if [from.oid, to.oid].contains(&oids::TEXT) => "$1::varchar",
+            _ => "$1::text",
+        };
+        let mut wrapper = stored_expr::parse_stored_expression(wrapper).ok()?;
+        match &mut wrapper.kind {
+            ExprKind::Call(call) => call.args.first_mut()?.value = arg.clone(),
+            ExprKind::Cast { arg: inner, ty } => (**inner, ty.name.at) = (arg.clone(), UNNOTED),
+            _ => return None,
+        }
+        *arg = wrapper;
+        Some(())
+    }
+
+    /// Returns the value with the label replaced or the fields moved, or `None` if the edit does not change it.
     pub fn in_value(&self, value: &Datum) -> Option<Datum> {
         let in_all = |values: &[Datum]| {
             let renamed: Vec<Option<Datum>> = values.iter().map(|value| self.in_value(value)).collect();
@@ -211,28 +240,43 @@ impl<'a> Redefinition<'a> {
                 renamed.into_iter().zip(values).map(|(new, old)| new.unwrap_or_else(|| old.clone())).collect()
             })
         };
-        let DefinitionEdit::RenameLabel { label: new, .. } = &self.edit else { return None };
-        match value {
-            Datum::Enum(label) if label.oid == new.oid => Some(Datum::Enum(new.clone())),
-            Datum::Array(array) => {
+        match (value, &self.edit) {
+            (Datum::Enum(label), DefinitionEdit::RenameLabel { label: new, .. }) if label.oid == new.oid => {
+                Some(Datum::Enum(new.clone()))
+            }
+            (Datum::Record(record), DefinitionEdit::MoveFields { row_type, sources })
+                if record.shape.ty.oid == *row_type =>
+            {
+                let field = |source: &Option<usize>| {
+                    let old = source
+                        .and_then(|n| Some((record.shape.fields.get(n)?.ty, record.values.get(n)?.clone())));
+                    old.unwrap_or((SqlType::TEXT, Datum::Null))
+                };
+                let (types, values): (Vec<SqlType>, Vec<Datum>) = sources.iter().map(field).unzip();
+                Some(Datum::record(Arc::new(RowShape::anonymous(&types)), values))
+            }
+            (Datum::Array(array), _) => {
                 Some(Datum::array(Array { items: in_all(&array.items)?, ..Array::clone(array) }))
             }
-            Datum::Record(record) => Some(Datum::record(record.shape.clone(), in_all(&record.values)?)),
+            (Datum::Record(record), _) => Some(Datum::record(record.shape.clone(), in_all(&record.values)?)),
             _ => None,
         }
     }
 }
 
-/// Whether a value of type `ty` is or contains a row of the type `row_type`.
-fn contains_row(value: &Datum, ty: SqlType, row_type: u32) -> bool {
-    match value {
-        Datum::Array(array) => {
-            array.items.iter().any(|item| contains_row(item, ty.element().unwrap_or(ty), row_type))
-        }
-        Datum::Record(record) => {
-            let mut fields = record.values.iter().zip(&record.shape.fields);
-            ty.oid == row_type || fields.any(|(value, field)| contains_row(value, field.ty, row_type))
-        }
-        _ => false,
+/// The position of a node that an edit has added, for which there are no notes.
+const UNNOTED: SourcePosition = SourcePosition(u32::MAX);
+
+/// Rearranges the fields of a row constructor. Returns false for one with a `*`, whose fields are not written out.
+fn move_fields(row: &mut Expr, sources: &[Option<usize>]) -> bool {
+    let ExprKind::Row { fields, explicit } = &mut row.kind else { return false };
+    let is_star = |field: &Expr| field.to_string().ends_with(".*");
+    if fields.iter().any(is_star) {
+        return false;
     }
+    let null = Expr { kind: ExprKind::Literal(Literal::Null), at: UNNOTED };
+    *fields =
+        sources.iter().map(|source| source.and_then(|n| fields.get(n)).unwrap_or(&null).clone()).collect();
+    *explicit |= fields.len() < 2;
+    true
 }

@@ -11,6 +11,7 @@ use sextant_parser::plpgsql::DataType;
 use sextant_values::functions::resolve::{Callable, PolymorphicTypes, Unresolved, resolve};
 use sextant_values::{RowField, RowShape, SqlError, SqlResult, SqlType, oids, sqlstate};
 
+use super::collation::DerivedCollation;
 use super::inline_body::body_as_query;
 use super::set::is_bare;
 use super::types::ResolvedType;
@@ -29,8 +30,8 @@ const INLINE_DEPTH_MAX: usize = 12;
 
 /// The result of resolving a call against user-defined routines.
 pub(super) enum RoutineResolution {
-    /// The chosen routine and its coerced arguments.
-    Routine(Arc<Callee>, Vec<Expr>),
+    /// The chosen routine, its coerced arguments, and the collation that they give to its result.
+    Routine(Arc<Callee>, Vec<Expr>, DerivedCollation),
     /// No routine matched. Holds the arguments unchanged.
     Other(Vec<TypedExpr>),
 }
@@ -233,13 +234,14 @@ impl Binder<'_> {
             };
             return Err(SqlError::new(sqlstate::WRONG_OBJECT_TYPE, message).hint(hint));
         }
+        let collation = self.collation_for_routine(&args)?;
         let (args, input_types) = self.placed_arguments(candidate, &types, args)?;
         let callee = self.bind_callee(&candidate.routine, input_types, result)?;
         if !candidate.routine.is_builtin() {
             self.use_routine(&candidate.routine);
             self.note_routine(&call.name, &candidate.routine);
         }
-        Ok(RoutineResolution::Routine(callee, args))
+        Ok(RoutineResolution::Routine(callee, args, collation))
     }
 
     /// Whether a call refers to a user-defined aggregate. If plain functions of that name also fit, the argument types decide.
@@ -289,6 +291,7 @@ impl Binder<'_> {
             Err(why) => return Err(self.unresolved(name, &given, why)),
         };
         let (candidate, types, result) = (chosen.function, chosen.types, chosen.result);
+        let result = self.collation_for_routine(&args)?.apply_to(result);
         let (args, types) = self.placed_arguments(candidate, &types, args)?;
         self.use_routine(&candidate.routine);
         self.note_routine(&call.name, &candidate.routine);
@@ -432,15 +435,17 @@ impl Binder<'_> {
         &mut self,
         callee: Arc<Callee>,
         args: Vec<Expr>,
+        collation: DerivedCollation,
     ) -> SqlResult<TypedExpr> {
         let routine = &callee.routine;
         if routine.is_trigger_function() || routine.is_event_trigger_function() {
             let message = "trigger functions can only be called as triggers";
             return Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message));
         }
-        let ty = callee.result;
+        let ty = collation.apply_to(callee.result);
         if !routine.gives_rows {
-            return Ok(TypedExpr::new(Expr::Routine(Box::new(RoutineCall { callee, args })), ty));
+            let call = TypedExpr::new(Expr::Routine(Box::new(RoutineCall { callee, args })), ty);
+            return Ok(if ty.collation == collation.collation { call.collated(collation) } else { call });
         }
         if self.sets.is_none() {
             return Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, self.no_sets));
@@ -485,8 +490,8 @@ impl Binder<'_> {
         let bound = self.without_sets(AT_TOP, |binder| {
             binder.routine_or_args(call, &routines, &Scope::default(), false)
         })?;
-        let (callee, args) = match bound {
-            RoutineResolution::Routine(callee, args) => (callee, args),
+        let (callee, args, collation) = match bound {
+            RoutineResolution::Routine(callee, args, collation) => (callee, args, collation),
             RoutineResolution::Other(_)
                 if functions::is_set_returning(call.name.name()) || functions::exists(call.name.name()) =>
             {
@@ -519,7 +524,10 @@ impl Binder<'_> {
             Some(shape) => RowShape::clone(shape),
             None => {
                 let own = callee.routine.outputs().next().and_then(|output| output.name.clone());
-                let field = RowField { name: own.unwrap_or_else(|| name.to_owned()), ty: callee.result };
+                let field = RowField {
+                    name: own.unwrap_or_else(|| name.to_owned()),
+                    ty: collation.apply_to(callee.result),
+                };
                 RowShape { ty: SqlType::RECORD, fields: vec![field] }
             }
         };
@@ -561,7 +569,7 @@ impl Binder<'_> {
         let procedures = routines.iter().filter(|routine| routine.is_procedure);
         inner.args = procedures.filter_map(kept).next().unwrap_or_else(|| call.args.clone());
         match self.routine_or_args(&inner, &routines, &Scope::default(), true)? {
-            RoutineResolution::Routine(callee, args) => Ok(RoutineCall { callee, args }),
+            RoutineResolution::Routine(callee, args, _) => Ok(RoutineCall { callee, args }),
             RoutineResolution::Other(args) => {
                 let types: Vec<String> = args.iter().map(|arg| self.type_display_name(arg.ty)).collect();
                 if functions::exists(&name) || !aggregates::overloads(&name).is_empty() {

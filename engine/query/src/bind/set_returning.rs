@@ -152,7 +152,13 @@ impl Binder<'_> {
             return Ok(None);
         }
         let field = |column: &ColumnDeclaration| {
-            Ok(RowField { name: column.name.clone(), ty: self.resolve_type_name(&column.ty)?.ty })
+            let ty = self.resolve_type_name(&column.ty)?.ty;
+            let ty = match &column.collation {
+                Some(_) if !ty.is_collatable() => return Err(self.not_collatable_error(ty)),
+                Some(name) => ty.with_collation(self.collation_named(name)?),
+                None => ty,
+            };
+            Ok(RowField { name: column.name.clone(), ty })
         };
         let fields = columns.iter().map(field).collect::<SqlResult<_>>()?;
         Ok(Some(Arc::new(RowShape { ty: SqlType::RECORD, fields })))
@@ -218,6 +224,7 @@ impl Binder<'_> {
             'static,
             &'static SetReturningFunction,
         > = found;
+        let result = self.common_collation(&args)?.apply_to(result);
         let args = args.into_iter().zip(&types);
         let args = args.map(|(arg, ty)| self.coerce(arg, *ty, Context::Implicit).map(|typed| typed.expr));
         let args = args.collect::<SqlResult<_>>()?;

@@ -3,14 +3,30 @@
 use std::sync::Arc;
 
 use sextant_catalog::{RoutineInfo, stored_expr};
-use sextant_parser::ast::ExprKind;
+use sextant_parser::ast::{ExprKind, SourcePosition};
 use sextant_values::{Datum, SqlResult, SqlType, TypeCategory, oids};
 
 use super::{Binder, TypedExpr};
 use crate::expr::cast::Context;
 use crate::expr::{Expr, RoutineCall};
 
+/// Returns the name under which a definition records the outcome of a cast.
+fn cast_reference(from: SqlType, to: SqlType, context: Context) -> String {
+    let kind = if context == Context::Explicit { "cast" } else { "coercion" };
+    format!("{kind} from {} to {}", from.oid, to.oid)
+}
+
 impl Binder<'_> {
+    /// Notes an explicit cast that CREATE CAST or DROP CAST would change, because the definition has not recorded its outcome.
+    pub(super) fn note_cast(&self, at: SourcePosition, from: SqlType, to: SqlType) {
+        self.note_in(|notes| {
+            let written = cast_reference(from, to, Context::Explicit);
+            if !self.recorded_references().is_some_and(|all| all.iter().any(|one| one.written == written)) {
+                notes.open_casts.insert(at.0, (from.oid, to.oid));
+            }
+        });
+    }
+
     /// Returns the user-defined cast that applies, or its function. A view, policy or function body records the outcome, so that
     /// casts that are created or dropped later do not change it.
     fn resolve_user_cast(&self, from: SqlType, to: SqlType, context: Context) -> Option<Arc<RoutineInfo>> {
@@ -23,12 +39,7 @@ impl Binder<'_> {
         if current.is_none() && !has_user_type || references.is_none() && self.recorder.is_none() {
             return current.cloned();
         }
-        let written = format!(
-            "{} from {} to {}",
-            if context == Context::Explicit { "cast" } else { "coercion" },
-            from.oid,
-            to.oid
-        );
+        let written = cast_reference(from, to, context);
         if let Some(recorded) = references.and_then(|all| all.iter().find(|one| one.written == written)) {
             return self.view.routine(recorded.oid).cloned();
         }

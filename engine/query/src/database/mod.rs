@@ -4,10 +4,12 @@ pub(crate) mod name;
 pub mod sessions;
 pub mod statement_stats;
 
+use std::ops::Deref;
 use std::path::PathBuf;
 use std::sync::{Arc, OnceLock};
 
 use parking_lot::RwLock;
+use sextant_catalog::query_layer::QueryLayer;
 use sextant_catalog::replication::Replication;
 use sextant_catalog::{BrokenDefinition, Catalog, DatabaseInfo, Relation};
 use sextant_pages::buffer::BufferPool;
@@ -19,7 +21,6 @@ use sextant_tables::txn::{TransactionSystem, TxnError};
 use sextant_values::{SqlError, SqlResult, now_micros, sqlstate};
 use sextant_volume::BoxFuture;
 
-use crate::bound_catalog::BoundCatalog;
 use crate::database::sessions::{Connections, DatabaseSiblings, Databases};
 use crate::database::statement_stats::StatementStatsTable;
 
@@ -45,11 +46,23 @@ pub struct OpenDatabase {
     on_open: OnOpen,
 }
 
+/// The catalog of one database, with its stored expressions bound by this crate's binder.
+pub struct BoundCatalog(pub Catalog);
+
+impl Deref for BoundCatalog {
+    type Target = Catalog;
+
+    fn deref(&self) -> &Catalog {
+        &self.0
+    }
+}
+
 impl OpenDatabase {
     /// Opens the database of a writer, and formats a new volume.
     pub async fn open_writer(
         pool: Arc<BufferPool>,
         temp_dir: PathBuf,
+        query_layer: &'static dyn QueryLayer,
         on_open: OnOpen,
     ) -> SqlResult<Arc<OpenDatabase>> {
         space::format_if_new(&pool).await.map_err(TxnError::from)?;
@@ -59,7 +72,7 @@ impl OpenDatabase {
         let name = name::read(&pool).await?.map(Arc::from);
         let spill = Spill::new(temp_dir);
         let txns = TransactionSystem::open_with(pool, spill.clone()).await?;
-        let catalog = BoundCatalog::open(txns.clone()).await?;
+        let catalog = BoundCatalog(Catalog::open(txns.clone(), query_layer).await?);
         let database = Arc::new(OpenDatabase {
             txns,
             catalog,
@@ -177,13 +190,14 @@ impl OpenDatabase {
         pool: Arc<BufferPool>,
         temp_dir: PathBuf,
         at: Lsn,
+        query_layer: &'static dyn QueryLayer,
         on_open: OnOpen,
     ) -> BoxFuture<'static, SqlResult<Arc<OpenDatabase>>> {
         Box::pin(async move {
             let name = name::read(&pool).await?.map(Arc::from);
             let spill = Spill::new(temp_dir);
             let txns = TransactionSystem::open_replica(pool, spill.clone()).await?;
-            let catalog = BoundCatalog::open_replica(txns.clone(), at).await?;
+            let catalog = BoundCatalog(Catalog::open_replica(txns.clone(), at, query_layer).await?);
             let statements = StatementStatsTable::default();
             let (name, replication, started) = (RwLock::new(name), OnceLock::new(), now_micros());
             let (around, users) = (DatabaseSiblings::First(Databases::default()), Connections::default());

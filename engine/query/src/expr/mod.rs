@@ -46,7 +46,7 @@ pub(crate) use switch::Arm;
 pub use switch::SimpleCase;
 pub use volatile_memo::{
     ASSIGNED_XID_MEMO_KEY, CURRENT_SNAPSHOT_MEMO_KEY, EXPORT_SNAPSHOT_MEMO_KEY, VolatileMemo, crypt_memo_key,
-    large_object_memo_key, sequence_position,
+    large_object_memo_key, sequence_position, transaction_status_memo_key,
 };
 pub(crate) use volatile_memo::{next_value, set_value};
 
@@ -203,6 +203,8 @@ pub enum PendingCall {
     TransactionIdIfAssigned,
     /// Get the statement's snapshot, for `pg_current_snapshot`.
     CurrentSnapshot,
+    /// Look up the outcome of the transaction with this ID.
+    TransactionStatus(u64),
     /// Export the transaction's snapshot and get the name under which other sessions can import it.
     ExportSnapshot,
     /// Run `crypt` on a password and a salt, which may take seconds.

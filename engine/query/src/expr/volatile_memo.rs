@@ -259,6 +259,17 @@ pub(crate) fn current_snapshot(cx: &EvalCx<'_>) -> SqlResult<Datum> {
     known.map_or_else(|| wait(cx, PendingCall::CurrentSnapshot), Ok)
 }
 
+/// Implements `pg_xact_status`.
+pub(crate) fn transaction_status(cx: &EvalCx<'_>, id: u64) -> SqlResult<Datum> {
+    let known = cx.volatile_memo.borrow_mut().replay_call(&transaction_status_memo_key(id));
+    known.map_or_else(|| wait(cx, PendingCall::TransactionStatus(id)), Ok)
+}
+
+/// Returns the memo key of `pg_xact_status`. It uses an OID that no routine has.
+pub fn transaction_status_memo_key(id: u64) -> MemoKey {
+    (9, id.to_le_bytes().to_vec())
+}
+
 /// Returns the result of a large-object function.
 pub(crate) fn large_object(cx: &EvalCx<'_>, wish: LargeObjectOp) -> SqlResult<Datum> {
     let known = cx.volatile_memo.borrow_mut().replay_call(&large_object_memo_key(&wish));

@@ -40,6 +40,7 @@ use sextant_values::{
     Datum, SqlError, SqlResult, SqlType, function, functions, like, matches, oids, sqlstate,
 };
 pub(crate) use transactions::{FIRST_MULTIXACT_ID, frozen_id};
+pub use trigrams::similarity_threshold;
 
 use crate::expr::SessionBody;
 pub use crate::expr::{Function, FunctionImpl};

@@ -1,8 +1,7 @@
 //! Transaction ID and snapshot functions.
 
-use sextant_tables::txn::Outcome;
 use sextant_values::xid::{xid8_from_stored, xid8_to_datum};
-use sextant_values::{Datum, SqlError, SqlResult, function, sqlstate};
+use sextant_values::{Datum, SqlError, SqlResult, function};
 
 use super::SessionFunction;
 use crate::expr::{EvalCx, volatile_memo};
@@ -36,22 +35,6 @@ fn running(cx: &EvalCx<'_>) -> SqlResult<Datum> {
     volatile_memo::current_snapshot(cx)
 }
 
-/// Implements `pg_xact_status`. Returns NULL for a transaction from before the engine started, or more than about a million
-/// transactions ago.
-fn status(cx: &EvalCx<'_>, id: u64) -> SqlResult<Datum> {
-    let txns = &cx.db()?.txns;
-    if id >= txns.next_id() {
-        let message = format!("transaction ID {id} is in the future");
-        return Err(SqlError::new(sqlstate::INVALID_PARAMETER_VALUE, message));
-    }
-    Ok(match txns.outcome_of(id) {
-        Some(Outcome::Committed(_)) => Datum::text("committed"),
-        Some(Outcome::Aborted) => Datum::text("aborted"),
-        Some(Outcome::InProgress) => Datum::text("in progress"),
-        None => Datum::Null,
-    })
-}
-
 pub(super) static ALL: &[SessionFunction] = &[
     function!(stable "pg_current_xact_id", [] -> XID8, |cx, _| {
         volatile_memo::transaction_id(cx).map(|id| xid8_to_datum(id as u64))
@@ -59,7 +42,7 @@ pub(super) static ALL: &[SessionFunction] = &[
     function!(stable "pg_current_xact_id_if_assigned", [] -> XID8, |cx, _| volatile_memo::transaction_id_if_assigned(cx)),
     function!(stable "pg_current_snapshot", [] -> PG_SNAPSHOT, |cx, _| running(cx)),
     function!(volatile "pg_xact_status", [XID8] -> TEXT, |cx, a| {
-        status(cx, xid8_from_stored(a[0].as_i64().unwrap_or_default()))
+        volatile_memo::transaction_status(cx, xid8_from_stored(a[0].as_i64().unwrap_or_default()))
     }),
     function!(stable "age", [XID] -> INT4, |cx, a| Ok(age(&a[0], FIRST_ID, frozen_id(cx)?))),
     function!(stable "mxid_age", [XID] -> INT4, |_, a| Ok(age(&a[0], FIRST_MULTIXACT_ID, FIRST_MULTIXACT_ID))),
@@ -67,6 +50,6 @@ pub(super) static ALL: &[SessionFunction] = &[
     function!(stable "txid_current_if_assigned", [] -> INT8, |cx, _| Ok(as_integer(&volatile_memo::transaction_id_if_assigned(cx)?))),
     function!(stable "txid_current_snapshot", [] -> TXID_SNAPSHOT, |cx, _| running(cx)),
     function!(volatile "txid_status", [INT8] -> TEXT, |cx, a| {
-        status(cx, a[0].as_i64().unwrap_or_default() as u64)
+        volatile_memo::transaction_status(cx, a[0].as_i64().unwrap_or_default() as u64)
     }),
 ];

@@ -31,6 +31,11 @@ fn threshold(cx: &EvalCx<'_>, (name, default): Threshold) -> SqlResult<f64> {
     cx.ctx.setting(name).filter(|value| !value.is_empty()).map_or(Ok(default), |value| read(name, &value))
 }
 
+/// Returns the session's threshold for the operator `%`.
+pub fn similarity_threshold(cx: &EvalCx<'_>) -> SqlResult<f64> {
+    threshold(cx, WHOLE)
+}
+
 fn reaches(cx: &EvalCx<'_>, likeness: f32, least: Threshold) -> SqlResult<Datum> {
     Ok(Datum::Bool(f64::from(likeness) >= threshold(cx, least)?))
 }

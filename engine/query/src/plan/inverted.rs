@@ -52,11 +52,13 @@ fn index_query(index: &IndexInfo, filter: &Expr) -> Option<InvertedQuery> {
         Expr::Or(ways) => {
             ways.iter().map(|way| index_query(index, way)).collect::<Option<_>>().map(InvertedQuery::Any)
         }
+        // The keys of an index are hashes of bytes, but a nondeterministic collation equates different bytes.
+        Expr::Call(call) if call.types.iter().any(|ty| !ty.collation.order.is_deterministic()) => None,
         Expr::Call(call) => match &call.args[..] {
             [left, right] => one(index, GinStrategy::from_symbol(call.function.name)?, left, right),
             _ => None,
         },
-        Expr::Compare(Comparison::Eq, ty, pair) if ty.is_array() => {
+        Expr::Compare(Comparison::Eq, ty, pair) if ty.is_array() && ty.collation.order.is_deterministic() => {
             one(index, GinStrategy::Equals, &pair.0, &pair.1)
         }
         _ => None,

@@ -138,7 +138,7 @@ impl Checker<'_> {
         let partitions = view.direct_partitions(table.oid);
         for index in table.indexes.iter().filter(|index| index.valid) {
             let Some(partition) =
-                partitions.iter().find(|one| view.matching_index(one, table, index).is_none())
+                partitions.iter().find(|one| view.attached_index(one, table, index).is_none())
             else {
                 continue;
             };

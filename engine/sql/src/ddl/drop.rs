@@ -173,7 +173,7 @@ impl Ddl<'_> {
     }
 
     /// Rejects dropping a partition's index without the parent's index that needs it. The dependency graph does not cover this
-    /// if the parent has several indexes with the same definition, which share one index of the partition.
+    /// if the parent has several indexes with the same definition, which share an index that release 0.2.0 created.
     fn refuse_shared_partition_indexes(&mut self, named: &[ObjectId]) -> SqlResult<()> {
         let catalog = self.view();
         for object in named {

@@ -1,17 +1,18 @@
-//! Applies an edit to the text of all stored definitions: the renaming of an enum label or a field, or the binding of definitions that release
-//! 0.2.0 stored with unresolved names.
+//! Applies an edit to the text of stored definitions, so that they keep their meaning when a label, field or cast changes. It also binds
+//! the definitions that release 0.2.0 stored with unresolved names.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use sextant_catalog::{
-    CacheSlot, CatalogSnapshot, ExtendedStatistics, FIRST_USER_OID, IndexExpr, KeySource, NameResolver,
-    PartitionBound, PolicyInfo, RangeLimit, Relation, RoutineBody, RoutineInfo, TableInfo, TriggerInfo,
-    TypeInfo, TypeKind, ViewInfo,
+    CacheSlot, CatalogSnapshot, DependencyKind, ExtendedStatistics, FIRST_USER_OID, IndexExpr, KeySource,
+    NameResolver, ObjectId, PartitionBound, PolicyInfo, RangeLimit, Relation, RoutineBody, RoutineInfo,
+    TableInfo, TriggerInfo, TypeInfo, TypeKind, ViewInfo,
 };
 use sextant_query::bind::{DefinitionEdit, Redefinition, Scope, Variables, rule_variables};
 use sextant_query::{OpenDatabase, SessionContext};
 use sextant_tables::txn::{Isolation, TableLock};
+use sextant_values::types::{ARRAY_TYPE_OID_OFFSET, ROW_TYPE_OID_OFFSET};
 use sextant_values::{Datum, SqlError, SqlResult, SqlType};
 
 use super::Ddl;
@@ -36,10 +37,7 @@ pub(crate) async fn bind_old_definitions(db: &Arc<OpenDatabase>) -> SqlResult<()
     if before.routines().next().is_none() {
         return Ok(());
     }
-    let oids = before.relations().map(Relation::oid).chain(before.types().map(|info| info.oid));
-    let oids = oids.chain(before.routines().map(|one| one.oid)).chain(before.triggers().map(|one| one.oid));
-    let oids = oids.chain(before.policies().map(|one| one.oid)).filter(|oid| *oid >= FIRST_USER_OID);
-    let all = rewritten(&edit, &oids.collect(), &before)?;
+    let all = rewritten(&edit, &all_definitions(&before), &before)?;
     if all.is_empty() {
         return Ok(());
     }
@@ -58,6 +56,13 @@ pub(crate) async fn bind_old_definitions(db: &Arc<OpenDatabase>) -> SqlResult<()
     txn.commit().await?;
     tracing::info!(count, "bound the definitions of release 0.2.0");
     Ok(())
+}
+
+/// Returns the OIDs of all user-defined objects that can have SQL text.
+fn all_definitions(view: &CatalogSnapshot) -> BTreeSet<u32> {
+    let oids = view.relations().map(Relation::oid).chain(view.types().map(|info| info.oid));
+    let oids = oids.chain(view.routines().map(|one| one.oid)).chain(view.triggers().map(|one| one.oid));
+    oids.chain(view.policies().map(|one| one.oid)).filter(|oid| *oid >= FIRST_USER_OID).collect()
 }
 
 fn warn_unbound(oid: u32, error: &SqlError) {
@@ -84,12 +89,37 @@ impl Ddl<'_> {
         self.store_all(all).await
     }
 
-    /// Returns the name of an object whose definition has a row constructor or a literal of a composite type.
-    pub(super) fn definition_with_row_of(&mut self, info: &TypeInfo) -> SqlResult<Option<String>> {
-        let edit = DefinitionEdit::FindRows { row_type: info.value_type().oid };
-        let edit = Redefinition { db: self.db, ctx: self.ctx.clone(), before: self.view(), edit };
-        let found = rewritten(&edit, &edit.before.definitions_reaching(info.oid), &edit.before)?;
-        Ok(found.first().map(|one| one.name().to_owned()))
+    /// Adapts the row constructors and literals of a table's row type, after columns were added or dropped. `before` is the catalog
+    /// from before that change.
+    pub(super) async fn move_row_fields(
+        &mut self,
+        before: Arc<CatalogSnapshot>,
+        table: u32,
+    ) -> SqlResult<()> {
+        let (after, row_type) = (self.view(), table + ROW_TYPE_OID_OFFSET);
+        let (Some(old), Some(new)) = (before.table(table), after.table(table)) else { return Ok(()) };
+        let is_used = |oid: u32| {
+            after.dependents(ObjectId::Type(oid)).iter().any(|edge| edge.kind != DependencyKind::Internal)
+        };
+        if !is_used(row_type) && !is_used(row_type + ARRAY_TYPE_OID_OFFSET) {
+            return Ok(());
+        }
+        let sources =
+            new.live_columns().map(|(n, _)| old.live_columns().position(|(was, _)| was == n)).collect();
+        let edit = DefinitionEdit::MoveFields { row_type, sources };
+        let edit = Redefinition { db: self.db, ctx: self.ctx.clone(), before, edit };
+        self.store_all(rewritten(&edit, &after.definitions_reaching(table), &after)?).await
+    }
+
+    /// Makes the explicit casts from `from` to `to` in stored definitions independent of the cast that is being created or dropped.
+    pub(super) async fn pin_casts(&mut self, from: SqlType, to: SqlType) -> SqlResult<()> {
+        let edit = DefinitionEdit::PinCast { from, to };
+        let mut edit = Redefinition { db: self.db, ctx: self.ctx.clone(), before: self.view(), edit };
+        for one in rewritten(&edit, &all_definitions(&edit.before), &edit.before)? {
+            self.lock_oid(one.lock_target(), TableLock::AccessExclusive).await?;
+        }
+        edit.before = self.view();
+        self.store_all(rewritten(&edit, &all_definitions(&edit.before), &edit.before)?).await
     }
 
     async fn store_all(&mut self, all: Vec<Rewritten>) -> SqlResult<()> {
@@ -126,18 +156,6 @@ impl Ddl<'_> {
 }
 
 impl Rewritten {
-    fn name(&self) -> &str {
-        match self {
-            Rewritten::Table(table) => &table.name,
-            Rewritten::View(view) => &view.name,
-            Rewritten::Trigger(trigger) => &trigger.name,
-            Rewritten::Policy(policy) => &policy.name,
-            Rewritten::Domain(domain) => &domain.name,
-            Rewritten::Statistics(statistics) => &statistics.table.name,
-            Rewritten::Routine(routine) => &routine.name,
-        }
-    }
-
     /// Returns the OID of the object whose lock protects the definition.
     fn lock_target(&self) -> u32 {
         match self {

@@ -245,6 +245,17 @@ impl Ddl<'_> {
         Ok(())
     }
 
+    /// Writes the whole-row references in a table's expressions as `table.*`, so that a column of the table's name cannot capture them.
+    pub(super) async fn spell_out_whole_rows(&mut self, table: &TableInfo) -> SqlResult<Arc<TableInfo>> {
+        let mut changed = table.clone();
+        self.rename_in_expressions(
+            table,
+            &mut changed,
+            Renaming::TableAndRow { from: &table.name, to: &table.name },
+        )?;
+        self.db.catalog.alter_table(self.txn, table, changed).await
+    }
+
     /// Substitutes a new table or column name in all stored expressions of a table.
     fn rename_in_expressions(
         &mut self,

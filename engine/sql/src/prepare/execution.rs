@@ -297,7 +297,7 @@ impl Execution {
                 | Task::Instead(_)
                 | Task::Rules(_)
         ) {
-            txn.ensure_transaction_snapshot().await?;
+            self.db.catalog.ensure_transaction_snapshot(txn).await?;
         }
         self.lock_tables(txn).await?;
         // The catalog may have changed during a lock wait.

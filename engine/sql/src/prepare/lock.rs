@@ -96,7 +96,7 @@ pub(super) async fn lock_for_planning(
     // As in PostgreSQL, a transaction-level snapshot is taken before waiting for locks.
     if txn.isolation().uses_transaction_snapshot() {
         db.txns.ensure_current_writer().await?;
-        txn.ensure_transaction_snapshot().await?;
+        db.catalog.ensure_transaction_snapshot(txn).await?;
     }
     lock_tables(txn, tables).await?;
     Ok(validity.is_current(&db.catalog, Some(txn)))

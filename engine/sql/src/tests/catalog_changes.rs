@@ -308,3 +308,16 @@ async fn a_followed_catalog_equals_a_loaded_one() {
     populate(&mut c, 60..70).await;
     follow(&c, "a vacuum and a rollback").await;
 }
+
+#[tokio::test]
+async fn a_type_that_is_held_along_many_paths_is_updated_once() {
+    let mut c = fresh().await;
+    c.run(&["create type a0 as enum ('x')", "create type b0 as enum ('x')"]).await;
+    for n in 1..=12 {
+        for name in ["a", "b"] {
+            c.run(&[&format!("create type {name}{n} as (a a{0}, b b{0})", n - 1)]).await;
+        }
+    }
+    let work = work_of(&mut c, &["alter type a0 add value 'y'"]).await;
+    assert!(work < 500, "{work}");
+}

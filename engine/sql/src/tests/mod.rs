@@ -35,6 +35,7 @@ mod queries;
 mod serializable;
 mod spill;
 mod tpch;
+mod transaction_status;
 mod types;
 mod upsert;
 mod vectors;

@@ -105,3 +105,21 @@ async fn a_crash_keeps_views() {
     assert_eq!(again.err("drop table t").await.sqlstate, sqlstate::DEPENDENT_OBJECTS);
     again.check(&[("select renamed from t where a = 3", "c")]).await;
 }
+
+#[tokio::test]
+async fn a_referential_action_that_would_skip_a_rule_is_rejected() {
+    let mut c = fresh().await;
+    c.run(&[
+        "create table p (id int primary key)",
+        "create table t (p int references p on delete cascade on update cascade)",
+        "create rule keep as on delete to t do instead nothing",
+        "insert into p values (1), (2)",
+        "insert into t values (1)",
+        "delete from p where id = 2",
+        "update p set id = 3",
+    ])
+    .await;
+    let e = c.err("delete from p").await;
+    assert_eq!(e.sqlstate, sqlstate::FEATURE_NOT_SUPPORTED);
+    assert_eq!(e.message, "the action of foreign key \"t_p_fkey\" would skip rule \"keep\" on table \"t\"");
+}

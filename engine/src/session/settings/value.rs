@@ -18,11 +18,12 @@ fn invalid(name: &str, value: &str) -> SqlError {
 pub(super) fn is_ignored(setting: &str, value: &str) -> bool {
     match setting {
         "array_nulls" | "backslash_quote" => value == "off",
-        "exit_on_error" | "lo_compat_privileges" => value == "on",
+        "exit_on_error" | "lo_compat_privileges" | "quote_all_identifiers" => value == "on",
         "lc_monetary" | "lc_numeric" | "lc_time" => {
             !matches!(value.split('.').next(), Some("" | "C" | "POSIX" | "en_US"))
         }
         "password_encryption" => value == "md5",
+        "temp_file_limit" => value != "-1",
         "timezone_abbreviations" => value != "Default",
         _ => false,
     }

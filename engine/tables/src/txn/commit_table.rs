@@ -240,6 +240,23 @@ impl CommitTable {
         Ok(outcome)
     }
 
+    /// Returns the outcome of any id, or `None` if it is above all ids that an engine may have assigned. An id that was skipped at a
+    /// restart counts as aborted.
+    pub(crate) fn outcome_of_any(&self, pool: &BufferPool, id: TxId) -> Step<Option<Outcome>> {
+        let is_writer = self.unwritten == Outcome::Aborted;
+        let end = if is_writer {
+            self.next_id_synchronized()
+        } else {
+            RootSlots::get(pool, RootSlots::TXID_HIGH_WATER)?
+        };
+        if id.0 >= end {
+            return Ok(None);
+        }
+        let has_page =
+            self.directory.lookup(pool, &(id.0 / IDS_PER_PAGE).to_be_bytes(), |page| page.is_some())?;
+        if has_page { self.outcome(pool, id).map(Some) } else { Ok(Some(self.unwritten)) }
+    }
+
     fn slot(&self, pool: &BufferPool, id: TxId) -> Step<u64> {
         let page = self.page_of(pool, id)?;
         let at = slot_offset(id);

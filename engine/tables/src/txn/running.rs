@@ -101,6 +101,12 @@ impl TransactionSystem {
         self.cached_outcome(TxId(number)).filter(|_| number < self.commits.next_id())
     }
 
+    /// Returns the outcome of a transaction id, also from before a restart, or `None` if the id is in the future. On a replica, a
+    /// transaction without a commit record counts as in progress.
+    pub async fn read_outcome(&self, number: u64) -> Result<Option<Outcome>, TxnError> {
+        Ok(self.pool().run(|| self.commits.outcome_of_any(self.pool(), TxId(number))).await?)
+    }
+
     /// Returns the next transaction id to be assigned.
     #[must_use]
     pub fn next_id(&self) -> u64 {

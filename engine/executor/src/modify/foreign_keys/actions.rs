@@ -32,6 +32,7 @@ pub(super) async fn apply_action(
     let deletes = action == ForeignAction::Cascade && new.is_none();
     let following = ActionContext { link, linked, new, action, newest: cx.txn.unbounded_snapshot() };
     for (id, _) in child_rows(link, old, &following.newest, usize::MAX).await? {
+        link.refuse_skipped_rule(deletes)?;
         if deletes {
             let Some(row) = following.lock(id, RowLock::Update, cx).await? else { continue };
             let before = referential.triggers.get(&child.oid);

@@ -1,6 +1,6 @@
 //! Finds the referenced and referencing rows of a foreign key, and compares key values.
 
-use sextant_catalog::{IndexInfo, relation, stored};
+use sextant_catalog::{IndexColumn, IndexInfo, TableInfo, relation, stored};
 use sextant_query::bind::ForeignKeyLink;
 use sextant_tables::table::{RowBatch, RowId, TableScan};
 use sextant_tables::txn::Snapshot;
@@ -12,6 +12,16 @@ pub(super) async fn parent_rows(
     key: &[Datum],
     snapshot: &Snapshot,
 ) -> SqlResult<Vec<(RowId, Vec<Datum>)>> {
+    // An index with its own collation may miss a key that the column's collation considers equal, or find one that it does not.
+    let has_columns_equality = |part: &IndexColumn| {
+        part.column()
+            .is_some_and(|n| link.parent.columns[n].ty.text_order().has_same_equality(part.ty.text_order()))
+    };
+    let is_match = |row: &[Datum]| Ok(same_key(link, &link.key_from_referenced_row(row), key));
+    if !link.index.columns.iter().all(has_columns_equality) {
+        return Box::pin(scan_for(&link.parent, &link.key.parent_columns, snapshot, usize::MAX, &is_match))
+            .await;
+    }
     let Some(values) = in_order(&link.index, &link.key.parent_columns, key) else {
         return Ok(Vec::new());
     };
@@ -30,13 +40,24 @@ pub(super) async fn child_rows(
         let Some(values) = in_order(index, &link.key.columns, key) else { return Ok(Vec::new()) };
         return relation::find_by_key_limited(snapshot, child, index, &values, limit).await;
     }
+    let is_match = |row: &[Datum]| Ok(same_key(link, &link.key_from_referencing_row(row)?, key));
+    scan_for(child, &link.key.columns, snapshot, limit, &is_match).await
+}
+
+/// Scans a table for up to `limit` matching rows. `is_match` reads only `columns`.
+async fn scan_for(
+    table: &TableInfo,
+    columns: &[usize],
+    snapshot: &Snapshot,
+    limit: usize,
+    is_match: &(dyn Fn(&[Datum]) -> SqlResult<bool> + Sync),
+) -> SqlResult<Vec<(RowId, Vec<Datum>)>> {
     let mut scan = TableScan::new(snapshot.clone());
     let (mut batch, mut found) = (RowBatch::new(), Vec::new());
-    while scan.next_batch(&child.store, &mut batch).await? {
+    while scan.next_batch(&table.store, &mut batch).await? {
         for (id, bytes) in batch.iter() {
-            let wanted = |n| link.key.columns.contains(&n);
-            let row = stored::decode(child, id, bytes, wanted).await?;
-            if same_key(link, &link.key_from_referencing_row(&row)?, key) {
+            let row = stored::decode(table, id, bytes, |n| columns.contains(&n)).await?;
+            if is_match(&row)? {
                 found.push((id, row));
                 if found.len() >= limit {
                     return Ok(found);

@@ -40,7 +40,7 @@ pub(crate) async fn create_concurrently(
     let Some((new, clauses)) = ddl.index_definition(&table, create)? else { return Ok(()) };
     let name = new.name.clone();
     let index = db.catalog.register_concurrent_index(ddl.txn, &table, new).await?;
-    ddl.store_clauses(&table, &name, clauses).await?;
+    ddl.complete_index(&table, &name, clauses).await?;
     txn.commit().await?;
     // Wait for transactions that locked the table earlier: they may write rows without maintaining the new index.
     guard.wait_for_table(table.oid, TableLock::Share).await?;

@@ -8,7 +8,7 @@ pub(crate) mod reindex_concurrently;
 
 use std::sync::Arc;
 
-use operator_class::{class_clauses, inverted_class};
+use operator_class::{class_clauses, inverted_class, refuse_other_equality};
 use sextant_catalog::{
     AccessMethod, CatalogSnapshot, ConstraintTiming, Exclusion, IndexClauses, IndexColumn, IndexExpr,
     IndexInfo, KeyClauses, KeySource, NewIndex, Partitioning, Relation, TableInfo, stored_expr,
@@ -287,6 +287,9 @@ impl Ddl<'_> {
         let mut columns: Vec<IndexColumn> = Vec::with_capacity(key.columns.len());
         for part in &key.columns {
             let (column, clauses) = self.index_column(table, part, (key.method, key.constraint))?;
+            if key.unique {
+                refuse_other_equality(clauses.class, column.ty)?;
+            }
             keys.push(clauses);
             let twice = |other: &IndexColumn| other.column().is_some() && other.column() == column.column();
             if key.unique && key.constraint && columns.iter().any(twice) {
@@ -466,22 +469,25 @@ impl Ddl<'_> {
         }
         let (memory, name) = (self.ctx.maintenance_memory(), index.name.clone());
         let table = self.db.catalog.create_index(self.txn, table, index, memory).await?;
-        self.store_clauses(&table, &name, clauses).await?;
+        self.complete_index(&table, &name, clauses).await?;
         self.index_partitions(table, &name).await
     }
 
-    /// Stores the clauses of the new index `name` on `table`.
-    pub(super) async fn store_clauses(
+    /// Stores the clauses of the new index `name` on `table`. On a partition, it also records that the index is not attached.
+    pub(super) async fn complete_index(
         &mut self,
         table: &TableInfo,
         name: &str,
         clauses: IndexClauses,
     ) -> SqlResult<()> {
         let view = self.view();
-        match view.find_relation(table.namespace, name) {
-            Some(Relation::Index(index)) => self.db.catalog.set_index_clauses(self.txn, index, clauses).await,
-            _ => Err(SqlError::internal(format!("the new index \"{name}\" is not in the catalog"))),
+        let Some(Relation::Index(index)) = view.find_relation(table.namespace, name) else {
+            return Err(SqlError::internal(format!("the new index \"{name}\" is not in the catalog")));
+        };
+        if table.partition_of.is_some() {
+            self.set_parent_index(index, None).await?;
         }
+        self.db.catalog.set_index_clauses(self.txn, index, clauses).await
     }
 
     /// Returns the index definition for CREATE INDEX, or `None` if IF NOT EXISTS applies.

@@ -68,8 +68,7 @@ pub(super) fn class_clauses(
         SqlError::new(sqlstate::UNDEFINED_OBJECT, message)
     })?;
     if !class.accepts(ty) {
-        let message = format!("operator class \"{shown}\" does not accept data type {}", ty.name());
-        return Err(SqlError::new(sqlstate::DATATYPE_MISMATCH, message));
+        return Err(wrong_type(&shown, ty));
     }
     let class_options = merge_storage_options(Vec::new(), options, ParameterOwner::OperatorClass(class))?;
     let is_default = OperatorClass::default_for(method, ty).is_some_and(|default| default.oid == class.oid);
@@ -91,4 +90,39 @@ pub(super) fn inverted_class(
         Some(class) => GinOperatorClass::from_name(class.name, ty),
         None => GinOperatorClass::default_for_type(ty),
     }
+}
+
+/// Rejects a class of a unique index whose equality differs from that of the column's type, which is what the index would enforce.
+pub(super) fn refuse_other_equality(class: Option<&OperatorClass>, ty: SqlType) -> SqlResult<()> {
+    let Some(class) = class else { return Ok(()) };
+    let is_special = |ty: SqlType| ty.is_bpchar_or_citext();
+    let differs = ty.is_string() && class.input.oid != ty.oid && (is_special(ty) || is_special(class.input));
+    if differs || class.name == "record_image_ops" {
+        return Err(SqlError::unsupported(format!(
+            "a unique index on type {} with operator class {}",
+            ty.name(),
+            class.name
+        ))
+        .hint("Index an expression that casts the column to the type of the operator class."));
+    }
+    Ok(())
+}
+
+/// Checks that an index column's operator class, or else the default one, exists for the column's new type.
+pub(crate) fn check_retyped_class(
+    view: &CatalogSnapshot,
+    method: AccessMethod,
+    class: Option<&OperatorClass>,
+    ty: SqlType,
+) -> SqlResult<()> {
+    match class {
+        Some(class) if !class.accepts(ty) => Err(wrong_type(class.name, ty)),
+        Some(_) => Ok(()),
+        None => check_default_class(view, method, ty),
+    }
+}
+
+fn wrong_type(class: &str, ty: SqlType) -> SqlError {
+    let message = format!("operator class \"{class}\" does not accept data type {}", ty.name());
+    SqlError::new(sqlstate::DATATYPE_MISMATCH, message)
 }

@@ -137,7 +137,9 @@ impl Ddl<'_> {
         let Some(table) = view.table(table) else { return Ok(()) };
         for index in indexes.iter().filter(|index| index.valid) {
             for partition in self.view().direct_partitions(table.oid) {
-                self.copy_index_to_partition(table, index, partition).await?;
+                if self.view().attached_index(&partition, table, index).is_none() {
+                    self.copy_index_to_partition(table, index, partition).await?;
+                }
             }
         }
         Ok(())

@@ -67,6 +67,9 @@ impl Ddl<'_> {
             }
             (call, volatility) = (Some(found.text), found.volatility);
         }
+        if call.is_some() {
+            self.pin_casts(from.ty, to.ty).await?;
+        }
         let side = |of| Parameter { name: None, way: ParameterMode::In, of, default: None };
         let is_same = create.function.is_none() && !create.inout;
         let new = RoutineInfo {

@@ -74,7 +74,13 @@ impl Ddl<'_> {
             wider.columns.push(column.clone());
             column.default = Some(self.generation_expression_text(&wider, &column)?);
         }
+        if column.name == table.name {
+            table = self.spell_out_whole_rows(&table).await?;
+        }
+        let before = self.view();
         table = self.with_column(table, column).await?;
+        self.move_row_fields(before, table.oid).await?;
+        table = self.view().table(table.oid).cloned().unwrap_or(table);
         if let Some(method) = compression {
             self.set_compression(&table, table.columns.len() - 1, method).await?;
         }

@@ -2,17 +2,21 @@
 
 use std::sync::Arc;
 
-use sextant_catalog::{ColumnInfo, TableInfo, stored_expr};
+use sextant_catalog::{
+    CatalogSnapshot, ColumnInfo, IndexColumn, IndexInfo, OperatorClass, TableInfo, stored_expr,
+};
 use sextant_parser::ast;
 use sextant_parser::ast::{AlterTableAction as Action, ObjectName};
 use sextant_query::bind::ResolvedType;
 use sextant_query::expr::Expr;
 use sextant_tables::txn::TableLock;
+use sextant_values::collation::DEFAULT_COLLATION;
 use sextant_values::{SqlError, SqlResult, sqlstate};
 
 use super::foreign_key::check_foreign_key_types;
 use super::partition::refuse_partition_key_column;
 use crate::ddl::Ddl;
+use crate::ddl::index::operator_class::check_retyped_class;
 use crate::ddl::sequence::{Options, check_identity_type};
 
 /// The clauses of one ALTER COLUMN TYPE action.
@@ -23,6 +27,32 @@ pub(crate) struct NewType<'t> {
     pub(crate) ty: &'t ast::TypeName,
     pub(crate) collation: Option<&'t ObjectName>,
     pub(crate) using: Option<&'t ast::Expr>,
+}
+
+/// Checks the operator classes of an index whose columns were retyped, and applies their COLLATE clauses to the new types.
+fn with_retyped_keys(
+    view: &CatalogSnapshot,
+    old: &IndexInfo,
+    new: &IndexInfo,
+    columns: &[ColumnInfo],
+) -> SqlResult<Arc<IndexInfo>> {
+    let (mut new, clauses) = (new.clone(), view.index_clauses(old.oid));
+    for (n, (part, was)) in new.columns.iter_mut().zip(&old.columns).enumerate() {
+        let class = clauses.key(n).explicit_operator_class(was);
+        if part.ty.oid != was.ty.oid {
+            check_retyped_class(view, old.display_method(), class, part.ty)?;
+        }
+        let explicit = clauses.key(n).explicit_collation(was);
+        if let (Some(column), Some(oid)) = (part.column(), explicit)
+            && !class.is_some_and(OperatorClass::compares_bytes)
+        {
+            let collation =
+                if oid == DEFAULT_COLLATION { view.default_collation() } else { view.collation(oid)? };
+            *part = IndexColumn { ty: columns[column].ty, recollated: false, ..part.clone() }
+                .with_collation(collation);
+        }
+    }
+    Ok(new.with_root_and_columns(new.store.tree.root, columns))
 }
 
 impl Ddl<'_> {
@@ -67,6 +97,7 @@ impl Ddl<'_> {
             } else {
                 self.rewrite(table, changed, &values).await?
             };
+        self.forget_redundant_collations(&changed).await?;
         for NewType { n, .. } in all {
             let column = &changed.columns[*n];
             if let Some(sequence) = column.identity.and_then(|_| self.sequence_of(table.oid, *n)) {
@@ -78,17 +109,31 @@ impl Ddl<'_> {
         Ok(())
     }
 
+    /// Removes the COLLATE clauses of index columns that now name the column's own collation, so that they follow its next change.
+    async fn forget_redundant_collations(&mut self, table: &TableInfo) -> SqlResult<()> {
+        for index in &table.indexes {
+            let mut clauses = self.view().index_clauses(index.oid).clone();
+            for (key, part) in clauses.keys.iter_mut().zip(&index.columns) {
+                let own = part.column().map(|n| table.columns[n].ty.collation.oid.max(DEFAULT_COLLATION));
+                key.collation = key.collation.filter(|oid| Some(*oid) != own);
+            }
+            self.db.catalog.set_index_clauses(self.txn, index, clauses).await?;
+        }
+        Ok(())
+    }
+
     /// Binds the checks and indexes of `changed` to its new column types. Their literals keep the types that they have in `table`.
     fn retype_expressions(&mut self, table: &TableInfo, changed: &mut TableInfo) -> SqlResult<()> {
         let (view, new) = (self.view(), changed.clone());
         let binder = self.binder()?;
         for index in &mut changed.indexes {
-            let predicate = index.predicate.clone();
+            let (old, predicate) = (index.clone(), index.predicate.clone());
             *index = index.rebind(&new.name, &new.columns, &view, &|text| {
                 let is_predicate = predicate.as_ref().is_some_and(|one| one.text() == text);
                 let what = if is_predicate { "index predicate" } else { "index expression" };
                 binder.retyped_index_expr(text, (table, &new), what)
             })?;
+            *index = with_retyped_keys(&view, &old, index, &new.columns)?;
         }
         for check in &mut changed.checks {
             check.condition = binder.retyped_check(&check.condition, table, &new)?;

@@ -2,10 +2,11 @@
 
 use std::sync::Arc;
 
-use sextant_catalog::{IndexInfo, TableInfo};
+use sextant_catalog::{IndexColumn, IndexInfo, TableInfo};
 use sextant_parser::ast::{ConstraintTiming, ObjectName, TableConstraint};
 use sextant_query::Notice;
 use sextant_tables::txn::TableLock;
+use sextant_values::key::KeyOrder;
 use sextant_values::{SqlError, SqlResult, sqlstate};
 
 use super::create::{several_primary_keys, timing};
@@ -62,6 +63,17 @@ impl Ddl<'_> {
             () if columns.is_none() => return refused(format!("index \"{index}\" contains expressions")),
             () if primary && table.primary_key().is_some() => return Err(several_primary_keys(&table.name)),
             () => {}
+        }
+        let view = self.view();
+        let is_special = |(n, part): (usize, &IndexColumn)| {
+            let key = view.index_clauses(own.oid).key(n);
+            key.explicit_collation(part).is_some() || key.class.is_some() || part.order != KeyOrder::default()
+        };
+        if let Some(n) = own.columns.iter().enumerate().position(is_special) {
+            let message =
+                format!("index \"{index}\" column number {} does not have default sorting behavior", n + 1);
+            return Err(SqlError::new(sqlstate::WRONG_OBJECT_TYPE, message)
+                .detail("Cannot create a primary key or unique constraint using such an index."));
         }
         if primary {
             let names: Vec<String> =

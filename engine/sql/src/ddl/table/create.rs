@@ -37,6 +37,8 @@ pub(crate) struct ColumnSpec<'a> {
     /// The CHECK constraints that are marked NO INHERIT.
     pub(crate) no_inherit_checks: Vec<(Option<String>, &'a Expr)>,
     pub(crate) foreign_keys: Vec<ForeignKeySpec<'a>>,
+    /// A default that names a missing relation, which may be the table that is being created.
+    late_default: Option<&'a Expr>,
 }
 
 /// The columns, constraints and other parts collected for a new table.
@@ -55,6 +57,8 @@ pub(crate) struct NewTableParts<'a> {
     pub(crate) no_inherit_checks: Vec<(Option<String>, &'a Expr)>,
     pub(crate) foreign_keys: Vec<ForeignKeySpec<'a>>,
     pub(crate) partition_by: Option<&'a ast::PartitionBy>,
+    /// The defaults to bind once the table exists, with 0-based column numbers.
+    pub(crate) late_defaults: Vec<(usize, &'a Expr)>,
     /// The column comments, with 0-based column numbers.
     pub(crate) comments: Vec<(usize, Arc<str>)>,
 }
@@ -243,7 +247,7 @@ impl Ddl<'_> {
         (namespace, table): (u32, &str),
         pieces: &mut NewTableParts<'a>,
     ) -> SqlResult<()> {
-        let mut definition = self.definition(column, table)?;
+        let mut definition = self.column_spec(column, table, true)?;
         self.lock_used_type(definition.column.declared.as_ref()).await?;
         self.lock_collation(definition.column.ty).await?;
         let inherited = self.merge_local_column(&definition.column, pieces)?;
@@ -275,6 +279,7 @@ impl Ddl<'_> {
             definition.column.default = Some(default);
             pieces.sequences.push((at, sequence));
         }
+        pieces.late_defaults.extend(definition.late_default.map(|value| (at, value)));
         pieces.keys.append(&mut definition.keys);
         let checks = definition.checks.into_iter();
         pieces.checks.extend(checks.map(|(name, condition)| (name, Cow::Borrowed(condition))));
@@ -312,8 +317,14 @@ impl Ddl<'_> {
                 own.ok_or_else(|| no_key_column(&column.name))?.not_null = true;
             }
         }
+        let late: Vec<_> =
+            pieces.late_defaults.iter().map(|(n, value)| (*n, pieces.columns[*n].clone(), *value)).collect();
         let new = NewTable { columns: pieces.columns, ..new };
         let mut table = self.db.catalog.create_table(self.txn, new).await?;
+        for (n, column, value) in late {
+            let text = self.default_expression_text(&column, value)?;
+            table = self.db.catalog.set_default(self.txn, &table, n, Some(text)).await?;
+        }
         if let Some(by) = pieces.partition_by {
             let (partitioning, clauses) = self.partitioning(&table, by)?;
             let changed = TableInfo { partitioning: Some(Arc::new(partitioning)), ..(*table).clone() };
@@ -355,6 +366,15 @@ impl Ddl<'_> {
         column: &'a ast::ColumnDefinition,
         table: &str,
     ) -> SqlResult<ColumnSpec<'a>> {
+        self.column_spec(column, table, false)
+    }
+
+    fn column_spec<'a>(
+        &mut self,
+        column: &'a ast::ColumnDefinition,
+        table: &str,
+        is_new_table: bool,
+    ) -> SqlResult<ColumnSpec<'a>> {
         let name = &column.name;
         if is_system_column(name) {
             let message = format!("column name \"{name}\" conflicts with a system column name");
@@ -391,6 +411,7 @@ impl Ddl<'_> {
             checks: Vec::new(),
             no_inherit_checks: Vec::new(),
             foreign_keys: Vec::new(),
+            late_default: None,
         };
         let (mut generation, mut nullable) = (None, None);
         for constraint in &column.constraints {
@@ -414,7 +435,13 @@ impl Ddl<'_> {
                 }
                 Kind::Default(value) => {
                     definition.column.default =
-                        Some(self.default_expression_text(&definition.column, value)?);
+                        Some(match self.default_expression_text(&definition.column, value) {
+                            Err(error) if is_new_table && error.sqlstate == sqlstate::UNDEFINED_TABLE => {
+                                definition.late_default = Some(value);
+                                "NULL".to_owned()
+                            }
+                            text => text?,
+                        });
                 }
                 Kind::Identity { .. } if definition.column.identity.is_some() => {
                     let message = format!(

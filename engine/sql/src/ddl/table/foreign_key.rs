@@ -239,14 +239,16 @@ fn referred(parent: &TableInfo, named: &[String]) -> SqlResult<(Arc<IndexInfo>, 
             && index.columns.len() == columns.len()
             && columns.iter().all(|column| index.has_column(*column))
     };
-    let always = parent.indexes.iter().filter(fits).find(|index| index.is_always_unique());
-    let index = always.or_else(|| parent.indexes.iter().find(fits)).ok_or_else(|| {
-        let message = format!(
-            "there is no unique constraint matching given keys for referenced table \"{}\"",
-            parent.name
-        );
-        SqlError::new(sqlstate::INVALID_FOREIGN_KEY, message)
-    })?;
+    let index =
+        parent.indexes.iter().filter(fits).min_by_key(|index| index.rank_for_foreign_key()).ok_or_else(
+            || {
+                let message = format!(
+                    "there is no unique constraint matching given keys for referenced table \"{}\"",
+                    parent.name
+                );
+                SqlError::new(sqlstate::INVALID_FOREIGN_KEY, message)
+            },
+        )?;
     refuse_deferrable(index, "unique constraint", parent)?;
     Ok((index.clone(), columns))
 }

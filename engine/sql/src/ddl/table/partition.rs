@@ -282,6 +282,9 @@ impl Ddl<'_> {
         let of = PartitionOf { parent: parent.oid, types, bound };
         let changed = TableInfo { partition_of: Some(Arc::new(of)), ..(*table).clone() };
         let mut table = self.db.catalog.alter_table(self.txn, &table, changed).await?;
+        for own in &table.indexes {
+            self.set_parent_index(own, None).await?;
+        }
         for index in &parent.indexes {
             table = self.copy_index_to_partition(parent, index, table).await?;
         }

@@ -7,7 +7,7 @@
 use std::sync::Arc;
 
 use sextant_catalog::stored_expr::{Renaming, rename};
-use sextant_catalog::{IndexInfo, Relation, TableInfo};
+use sextant_catalog::{CatalogSnapshot, IndexInfo, Property, Relation, TableInfo};
 use sextant_parser::ast::ObjectName;
 use sextant_query::bind::undefined_table;
 use sextant_tables::txn::TableLock;
@@ -16,6 +16,15 @@ use sextant_volume::BoxFuture;
 
 use crate::ddl::Ddl;
 use crate::ddl::index::KeySpec;
+
+/// Returns an index of the parent table, other than `index`, to which a partition's index is attached.
+fn other_parent_index<'p>(
+    view: &CatalogSnapshot,
+    own: (&TableInfo, &IndexInfo),
+    (parent, index): (&'p TableInfo, &IndexInfo),
+) -> Option<&'p Arc<IndexInfo>> {
+    parent.indexes.iter().find(|other| other.oid != index.oid && view.is_attached(own, (parent, other)))
+}
 
 impl Ddl<'_> {
     /// Creates a copy of a table's new index on each partition, unless ONLY was specified. Returns the updated table.
@@ -38,7 +47,18 @@ impl Ddl<'_> {
         Ok(table)
     }
 
-    /// Creates a copy of the parent's index on a partition and its subpartitions, unless a valid matching index exists.
+    /// Records the parent index to which a partition's index is attached.
+    pub(crate) async fn set_parent_index(
+        &mut self,
+        own: &IndexInfo,
+        parent: Option<&IndexInfo>,
+    ) -> SqlResult<()> {
+        let oid = parent.map_or(0, |parent| parent.oid).to_string();
+        self.db.catalog.set_property(self.txn, (own.oid, 0), Property::ParentIndex, &oid).await
+    }
+
+    /// Attaches an equivalent unattached index of a partition to the parent's index, or else creates a copy on the partition and its
+    /// subpartitions.
     pub(crate) fn copy_index_to_partition<'s>(
         &'s mut self,
         parent: &'s TableInfo,
@@ -46,7 +66,15 @@ impl Ddl<'_> {
         mut table: Arc<TableInfo>,
     ) -> BoxFuture<'s, SqlResult<Arc<TableInfo>>> {
         Box::pin(async move {
-            if self.view().matching_index(&table, parent, index).is_some() {
+            let view = self.view();
+            let can_attach = |own: &&Arc<IndexInfo>| {
+                own.valid
+                    && (own.constraint || !index.constraint)
+                    && view.has_same_definition((&table, own), (parent, index))
+                    && other_parent_index(&view, (&table, own), (parent, index)).is_none()
+            };
+            if let Some(own) = table.indexes.iter().filter(can_attach).min_by_key(|own| own.oid) {
+                self.set_parent_index(own, Some(index)).await?;
                 return Ok(table);
             }
             let renamed = |text: &str| rename(text, Renaming::Table { from: &parent.name, to: &table.name });
@@ -62,7 +90,11 @@ impl Ddl<'_> {
             let alone = std::mem::take(&mut self.only);
             let made = self.add_index(&table, key).await;
             self.only = alone;
-            made
+            let made = made?;
+            for own in made.indexes.iter().filter(|own| table.indexes.iter().all(|old| old.oid != own.oid)) {
+                self.set_parent_index(own, Some(index)).await?;
+            }
+            Ok(made)
         })
     }
 
@@ -91,20 +123,32 @@ impl Ddl<'_> {
             );
             return Err(SqlError::new(sqlstate::OBJECT_NOT_IN_STATE, message).detail(detail));
         }
-        if !view.matches_parent_index((table, &own), (parent, index)) {
-            let plain = IndexInfo { primary: index.primary, ..(*own).clone() };
-            if !view.matches_parent_index((table, &plain), (parent, index)) {
-                let error = SqlError::new(sqlstate::INVALID_OBJECT_DEFINITION, message);
-                return Err(error.detail("The index definitions do not match."));
-            }
-            // A primary key and a plain unique index are not interchangeable here, so create an exact match.
+        let refused = |detail: String| {
+            Err(SqlError::new(sqlstate::OBJECT_NOT_IN_STATE, message.clone()).detail(detail))
+        };
+        let is_other = |other: &Arc<IndexInfo>| {
+            other.oid != own.oid && view.recorded_parent_index(other.oid) == Some(index.oid)
+        };
+        if view.is_attached((table, &own), (parent, index)) {
+            return self.validate_upward(index.oid).await;
+        } else if table.indexes.iter().any(is_other) {
+            return refused(format!("Another index is already attached for partition \"{}\".", table.name));
+        } else if other_parent_index(&view, (table, &own), (parent, index)).is_some() {
+            return refused(format!("Index \"{}\" is already attached to another index.", own.name));
+        } else if !view.has_same_definition((table, &own), (parent, index)) {
+            let error = SqlError::new(sqlstate::INVALID_OBJECT_DEFINITION, message);
+            return Err(error.detail("The index definitions do not match."));
+        } else if index.constraint && !own.constraint {
+            // Dumps of release 0.2.0 attach a plain index to a constraint, which needs a constraint in the partition.
             self.lock_tree(table.oid, TableLock::ShareRowExclusive).await?;
             self.copy_index_to_partition(parent, index, table.clone()).await?;
+        } else {
+            self.set_parent_index(&own, Some(index)).await?;
         }
         self.validate_upward(index.oid).await
     }
 
-    /// Marks a partitioned index valid if every partition has a valid matching index, and then does the same for its parent index.
+    /// Marks a partitioned index valid if every partition has a valid attached index, and then does the same for its parent index.
     async fn validate_upward(&mut self, mut oid: u32) -> SqlResult<()> {
         loop {
             let view = self.view();
@@ -116,7 +160,7 @@ impl Ddl<'_> {
                     .view()
                     .direct_partitions(table.oid)
                     .iter()
-                    .all(|part| self.view().matching_index(part, &table, index).is_some())
+                    .all(|part| self.view().attached_index(part, &table, index).is_some())
                 {
                     return Ok(());
                 }

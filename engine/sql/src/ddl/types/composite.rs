@@ -115,13 +115,15 @@ impl Ddl<'_> {
                 }
             }
         }
+        let sources = (0..fields.len()).map(|n| remaining.get(n).copied()).collect();
         let changed = TypeInfo { kind: TypeKind::Composite(fields.into()), ..(*info).clone() };
         let has_dropped = info.row_shape().is_some_and(|shape| shape.fields.len() > remaining.len());
         if has_dropped {
             self.refuse_shifted(&info, &remaining)?;
         }
         let tables = if has_dropped { self.lock_tables_storing(&info).await? } else { Vec::new() };
-        self.db.catalog.alter_type(self.txn, &info, changed.clone()).await?;
+        let edit = DefinitionEdit::MoveFields { row_type: info.value_type().oid, sources };
+        self.alter_type_and_definitions(&info, changed.clone(), edit).await?;
         self.refuse_stale_defaults(&info)?;
         for table in tables {
             self.rewrite_values(&table, &changed, &remaining).await?;
@@ -129,10 +131,9 @@ impl Ddl<'_> {
         Ok(())
     }
 
-    /// Rejects dropping attributes while something depends on their positions: an array column, the recorded field names of a
-    /// view, policy or function body, or a row constructor or literal in a stored definition.
+    /// Rejects dropping attributes while something depends on their positions: an array column, or the recorded field names of
+    /// a view, policy or function body.
     fn refuse_shifted(&mut self, info: &TypeInfo, remaining: &[usize]) -> SqlResult<()> {
-        let with_row = self.definition_with_row_of(info)?;
         let view = self.view();
         let in_place = remaining.iter().enumerate().take_while(|(new, old)| new == *old).count();
         let is_moved = |one: &ViewReference| one.oid == info.oid && one.used.iter().any(|n| *n >= in_place);
@@ -158,8 +159,7 @@ impl Ddl<'_> {
         let user = relation
             .map(|one| one.name().1)
             .or_else(|| policy().map(|one| &*one.name))
-            .or_else(|| routine().map(|one| &*one.name))
-            .or(with_row.as_deref());
+            .or_else(|| routine().map(|one| &*one.name));
         user.map_or(Ok(()), |user| {
             let message = format!("cannot alter type \"{}\" because \"{user}\" uses it", info.name);
             Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message)

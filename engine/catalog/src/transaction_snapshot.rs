@@ -1,0 +1,51 @@
+//! The catalog that system relations show at REPEATABLE READ and SERIALIZABLE.
+//!
+//! As in PostgreSQL, statements are always bound with the latest catalog, but a query on `pg_class` or another system relation
+//! sees the definitions as of the transaction's snapshot. `pg_dump` relies on that.
+
+use std::sync::Arc;
+use std::sync::atomic::Ordering;
+
+use sextant_redo::Lsn;
+use sextant_tables::txn::{Transaction, TransactionAttachment};
+use sextant_values::SqlResult;
+
+use crate::snapshot::Overlay;
+use crate::{Catalog, CatalogSnapshot};
+
+/// The committed catalog at the time of a transaction's snapshot.
+struct CatalogAtSnapshot(Arc<CatalogSnapshot>);
+
+impl TransactionAttachment for CatalogAtSnapshot {
+    fn committed(&mut self, _: Lsn) {}
+
+    fn mark(&self) -> usize {
+        0
+    }
+
+    fn rollback_to(&mut self, _: usize) {}
+}
+
+impl Catalog {
+    /// Takes the snapshot of a transaction that uses only one, unless it has it already, and keeps the catalog that matches it.
+    pub async fn ensure_transaction_snapshot(&self, txn: &mut Transaction) -> SqlResult<()> {
+        if !txn.isolation().uses_transaction_snapshot() || txn.current_snapshot_lsn().is_some() {
+            return Ok(());
+        }
+        let before = self.view(None);
+        self.settled().await?;
+        txn.ensure_transaction_snapshot().await?;
+        // DDL may have committed meanwhile. Its LSN is published before its catalog.
+        let after = self.view(None);
+        let is_visible = Some(Lsn(self.state.lsn.load(Ordering::Acquire))) <= txn.current_snapshot_lsn();
+        txn.attach(Box::new(CatalogAtSnapshot(if is_visible { after } else { before })));
+        Ok(())
+    }
+
+    /// Returns the catalog that system relations must show to `txn`, or `None` if that is the statement's own. A transaction that
+    /// has changed the catalog sees the latest one.
+    pub fn view_at_snapshot(&self, txn: &Transaction) -> Option<Arc<CatalogSnapshot>> {
+        let has_changes = txn.attached::<Overlay>().is_some_and(|overlay| !overlay.changes.is_empty());
+        txn.attached::<CatalogAtSnapshot>().filter(|_| !has_changes).map(|kept| kept.0.clone())
+    }
+}
