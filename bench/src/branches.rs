@@ -13,8 +13,8 @@ use crate::workload::pgbench::{Pgbench, Script};
 use crate::{BenchArgs, BenchError, sql};
 
 /// Timeout for the first row.
-const PATIENCE: Duration = Duration::from_secs(60);
-const LOOK: Duration = Duration::from_millis(5);
+const TIMEOUT: Duration = Duration::from_secs(60);
+const POLL_INTERVAL: Duration = Duration::from_millis(5);
 
 pub(crate) fn run(args: &BenchArgs, sextant: &Path) -> Result<ResultTable, BenchError> {
     let mut table = ResultTable::new("Clones and restores: from the command to the first row");
@@ -71,10 +71,10 @@ fn first_row(engine: &ExtraEngine) -> Result<(), BenchError> {
             };
             match asked.await {
                 Ok(_) => return Ok(()),
-                Err(error) if began.elapsed() > PATIENCE => {
+                Err(error) if began.elapsed() > TIMEOUT => {
                     return Err(sql::failed("the new volume does not answer")(error));
                 }
-                Err(_) => tokio::time::sleep(LOOK).await,
+                Err(_) => tokio::time::sleep(POLL_INTERVAL).await,
             }
         }
     })

@@ -22,9 +22,9 @@ const FOLLOWS_WITHIN: u32 = 3;
 /// Options that make an engine pause after one idle second.
 const RESTS: [&str; 2] = ["--pause-after-s", "1"];
 /// Timeout for an engine to start or to pause.
-const PATIENCE: Duration = Duration::from_secs(60);
+const TIMEOUT: Duration = Duration::from_secs(60);
 /// Interval between samples of an engine's memory use.
-const LOOK: Duration = Duration::from_millis(250);
+const POLL_INTERVAL: Duration = Duration::from_millis(250);
 /// Number of engines started concurrently.
 const AT_ONCE: usize = 8;
 /// Period over which the CPU time of paused engines is measured.
@@ -56,7 +56,7 @@ fn watched<T>(engine: &ExtraEngine, work: impl FnOnce() -> T) -> (T, ResourceUsa
             let mut seen = Vec::new();
             while !is_over.load(Relaxed) {
                 seen.extend(process::private_bytes(pid));
-                std::thread::sleep(LOOK);
+                std::thread::sleep(POLL_INTERVAL);
             }
             seen.iter().sum::<u64>() as f64 / seen.len().max(1) as f64 / f64::from(1 << 20)
         });
@@ -79,7 +79,7 @@ fn follow(args: &BenchArgs, on: (&SextantCluster, &Path), table: &mut ResultTabl
     let many = Pgbench::new(Script::TpcB, args)?;
     let one = Pgbench::new(Script::TpcB, &BenchArgs { clients: 1, ..args.clone() })?;
     for engine in &engines {
-        engine.wait_for("writer", PATIENCE)?;
+        engine.wait_for("writer", TIMEOUT)?;
         many.load(&engine.target())?;
     }
     table.configuration.push(format!("{}, after one client; {rounds} rounds of {seconds} s", many.title()));
@@ -126,10 +126,10 @@ fn resume(args: &BenchArgs, on: (&SextantCluster, &Path), table: &mut ResultTabl
         "resumed",
         &[&RESTS[..], &["--cache-list", ""]].concat(),
     )?;
-    engine.wait_for("writer", PATIENCE)?;
+    engine.wait_for("writer", TIMEOUT)?;
     let mut times = Vec::new();
     for _ in 0..rounds {
-        engine.wait_for("paused", PATIENCE)?;
+        engine.wait_for("paused", TIMEOUT)?;
         let began = Instant::now();
         select(&engine)?;
         times.push((began.elapsed().as_secs_f64() * 1e3, 1));
@@ -152,10 +152,10 @@ fn rest(args: &BenchArgs, on: (&SextantCluster, &Path), table: &mut ResultTable)
         let options = [&RESTS[..], &["--cache-list", ""]].concat();
         engines.push(on.0.start_engine_on_ports([port, http], on.1, &format!("resting{at}"), &options)?);
         if let Some(engine) = engines.len().checked_sub(AT_ONCE).and_then(|at| engines.get(at)) {
-            engine.wait_for("paused", PATIENCE)?;
+            engine.wait_for("paused", TIMEOUT)?;
         }
     }
-    engines.iter().try_for_each(|engine| engine.wait_for("paused", PATIENCE))?;
+    engines.iter().try_for_each(|engine| engine.wait_for("paused", TIMEOUT))?;
     let used = || {
         engines
             .iter()

@@ -17,7 +17,7 @@ use crate::{BenchArgs, BenchError, sql};
 /// Pause between two probe commits.
 const PAUSE: Duration = Duration::from_millis(5);
 /// Interval between polls of the replica.
-const LOOK: Duration = Duration::from_millis(1);
+const POLL_INTERVAL: Duration = Duration::from_millis(1);
 /// The "usual" load as a fraction of the maximum rate. It leaves the machine some headroom.
 const USUAL: f64 = 0.7;
 /// Timeout for the writer and its replicas to start.
@@ -166,7 +166,7 @@ pub(crate) async fn measure(
         let acknowledged = Instant::now();
         // Poll once per millisecond, because a busy loop would take CPU time from the workload.
         while reads.query_one(&read, &[]).await?.get::<_, i64>(0) < n {
-            tokio::time::sleep(LOOK).await;
+            tokio::time::sleep(POLL_INTERVAL).await;
         }
         lags.push(acknowledged.elapsed());
         tokio::time::sleep(PAUSE).await;

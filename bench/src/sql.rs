@@ -30,7 +30,7 @@ pub(crate) async fn connect(target: &ConnectionParams) -> Result<Client, Error> 
 pub(crate) fn failed(what: impl Into<String>) -> impl FnOnce(Error) -> BenchError {
     let what = what.into();
     move |error| match error.as_db_error() {
-        Some(said) => BenchError::Peer(format!("{what}: {} {}", said.code().code(), said.message())),
+        Some(printed) => BenchError::Peer(format!("{what}: {} {}", printed.code().code(), printed.message())),
         None => BenchError::Peer(format!("{what}: {error}")),
     }
 }

@@ -22,9 +22,9 @@ use tokio::time::{Instant, sleep};
 
 /// Placeholder address: the caretaker serves neither SQL nor HTTP.
 const NOWHERE: &str = "-";
-/// Interval between polls of the cluster on the leader; `LOOK_ELSEWHERE` applies on other members.
-const LOOK: Duration = Duration::from_secs(1);
-const LOOK_ELSEWHERE: Duration = Duration::from_secs(5);
+/// Interval between polls of the cluster on the leader; `FOLLOWER_POLL_INTERVAL` applies on other members.
+const POLL_INTERVAL: Duration = Duration::from_secs(1);
+const FOLLOWER_POLL_INTERVAL: Duration = Duration::from_secs(5);
 /// Polling interval while the caretaker has a volume open.
 const WATCH: Duration = Duration::from_millis(200);
 /// Timeout for opening a volume, and the delay after a failed attempt.
@@ -56,9 +56,9 @@ pub(crate) async fn run(client: MetaClient, member: u64) -> Infallible {
     let (mut tasks, mut repairing) = (JoinSet::new(), BTreeMap::new());
     let mut settled = BTreeMap::<VolumeId, VolumeEpoch>::new();
     loop {
-        sleep(LOOK).await;
+        sleep(POLL_INTERVAL).await;
         let Some(view) = client.cluster().await.ok().filter(|view| view.leader == Some(member)) else {
-            sleep(LOOK_ELSEWHERE - LOOK).await;
+            sleep(FOLLOWER_POLL_INTERVAL - POLL_INTERVAL).await;
             continue;
         };
         while tasks.try_join_next().is_some() {}
@@ -120,7 +120,7 @@ async fn repair(client: MetaClient, info: VolumeInfo, instance: String) {
     tracing::info!(volume = info.name, "opened a volume that has no engine in order to replace its copies");
     // A drain replaces copies one at a time, so wait briefly for the next replacement.
     let mut needed = Instant::now();
-    while needed.elapsed() < LOOK && volume.status().lost.is_none() {
+    while needed.elapsed() < POLL_INTERVAL && volume.status().lost.is_none() {
         sleep(WATCH).await;
         let Ok(view) = client.cluster().await else { break };
         if is_wanted(&view, info.id, &instance) {

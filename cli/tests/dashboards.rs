@@ -65,10 +65,10 @@ fn dashboards_keep_to_the_schema_of_grafana() {
         (output.status.success(), String::from_utf8_lossy(&output.stdout).into_owned())
     };
     let wrong = text.replacen("\"gridPos\"", "\"gridPoz\"", 1);
-    let (good, said) = check("boards.ts", text);
-    assert!(good, "{said}");
-    let (good, said) = check("wrong.ts", wrong);
-    assert!(!good && said.contains("gridPoz"), "a wrong name is found: {said}");
+    let (good, printed) = check("boards.ts", text);
+    assert!(good, "{printed}");
+    let (good, printed) = check("wrong.ts", wrong);
+    assert!(!good && printed.contains("gridPoz"), "a wrong name is found: {printed}");
 }
 
 #[test]
@@ -98,7 +98,7 @@ fn promtool_accepts_and_tests_the_rules() {
         let mut promtool = Command::new("promtool");
         promtool.args(arguments).current_dir(root().join("dashboards/prometheus"));
         let output = promtool.output().expect("runs");
-        let said = [output.stdout, output.stderr].concat();
-        assert!(output.status.success(), "{arguments:?}: {}", String::from_utf8_lossy(&said));
+        let printed = [output.stdout, output.stderr].concat();
+        assert!(output.status.success(), "{arguments:?}: {}", String::from_utf8_lossy(&printed));
     }
 }

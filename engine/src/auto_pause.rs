@@ -25,7 +25,7 @@ use crate::port::Port;
 use crate::server::Server;
 
 /// The interval between checks for connected clients.
-const LOOK: Duration = Duration::from_millis(250);
+const POLL_INTERVAL: Duration = Duration::from_millis(250);
 /// The timeout for requests to the metadata group.
 const TOLD: Duration = Duration::from_secs(2);
 /// How long to wait for the paused writer to resume before continuing without it.
@@ -65,7 +65,7 @@ pub(crate) async fn wait_until_idle(config: &EngineConfig, server: &Server, is_n
     };
     let mut since = Instant::now();
     loop {
-        sleep(LOOK).await;
+        sleep(POLL_INTERVAL).await;
         if is_needed() {
             since = Instant::now();
         }

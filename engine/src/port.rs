@@ -180,9 +180,9 @@ mod tests {
             };
             assert_eq!(Some(peer), client.local_addr().ok());
             if Some(peer) == clients[1].local_addr().ok() {
-                let mut said = [0; 5];
-                stream.read_exact(&mut said).await.expect("read");
-                assert_eq!(&said, b"hello");
+                let mut reported = [0; 5];
+                stream.read_exact(&mut reported).await.expect("read");
+                assert_eq!(&reported, b"hello");
             }
         }
     }

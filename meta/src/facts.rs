@@ -89,9 +89,9 @@ pub fn renamed_at_ms(events: &[Event], volume: VolumeId, name: &str) -> Option<u
 }
 
 /// Returns the current facts, keyed by subject.
-pub(crate) fn current_facts(state: &MetaState, hearing: &LeaderObservations) -> BTreeMap<String, String> {
+pub(crate) fn current_facts(state: &MetaState, liveness: &LeaderObservations) -> BTreeMap<String, String> {
     let mut facts = BTreeMap::new();
-    let (leader, term) = hearing.leader;
+    let (leader, term) = liveness.leader;
     facts.insert("metadata leader".to_owned(), format!("member {leader}, term {term}"));
     if !state.level.is_zero() {
         facts.insert("cluster".to_owned(), format!("uses level {}, older builds are refused", state.level));
@@ -104,14 +104,14 @@ pub(crate) fn current_facts(state: &MetaState, hearing: &LeaderObservations) -> 
         };
         facts.extend(now.map(|now| (subject, now)));
     };
-    for (id, (addr, life)) in &hearing.members {
+    for (id, (addr, life)) in &liveness.members {
         living(format!("metadata member {id}"), *life, format!("up at {addr}"), format!("silent at {addr}"));
     }
     for (id, node) in &state.nodes {
         let drains = if state.leaving.draining.contains(id) { ", being drained" } else { "" };
         let paused = if state.maintenance.contains_key(id) { ", under maintenance" } else { "" };
         let place = format!("at {}, az {}{drains}{paused}", node.addr, node.az);
-        let life = node_liveness(&hearing.nodes, *id);
+        let life = node_liveness(&liveness.nodes, *id);
         living(format!("storage node {id}"), life, format!("up {place}"), format!("silent {place}"));
     }
     for (id, volume) in &state.volumes {
@@ -124,17 +124,17 @@ pub(crate) fn current_facts(state: &MetaState, hearing: &LeaderObservations) -> 
             (None, None) => living(subject, Some(true), "none".to_owned(), String::new()),
             (Some(writer), _) => {
                 let who = format!("{} at {}", writer.instance, writer.advertise);
-                let life = hearing.writers.get(id).copied().flatten();
+                let life = liveness.writers.get(id).copied().flatten();
                 living(subject, life, format!("{who}, epoch {}", writer.epoch), format!("{who}, silent"));
             }
         }
     }
     for (id, volume) in &state.volumes {
         let subject = format!("last takeover of volume \"{}\"", volume.name);
-        let last = hearing.takeovers.get(id).or_else(|| state.history.facts.get(&subject)).cloned();
+        let last = liveness.takeovers.get(id).or_else(|| state.history.facts.get(&subject)).cloned();
         facts.extend(last.map(|how| (subject, how)));
         let subject = format!("replicas of volume \"{}\"", volume.name);
-        let replicas = match &hearing.waiting {
+        let replicas = match &liveness.waiting {
             Some(waiting) => waiting.get(id).map(|names| names.join(", ")),
             None => state.history.facts.get(&subject).cloned(),
         };
@@ -220,12 +220,12 @@ mod tests {
     }
 
     fn node_at(state: &MetaState, silence: Option<u64>) -> Option<String> {
-        let mut hearing = LeaderObservations::default();
+        let mut liveness = LeaderObservations::default();
         match silence {
-            None => _ = hearing.nodes.alive.insert(NodeId(2)),
-            Some(s) => _ = hearing.nodes.silent.insert(NodeId(2), Duration::from_secs(s)),
+            None => _ = liveness.nodes.alive.insert(NodeId(2)),
+            Some(s) => _ = liveness.nodes.silent.insert(NodeId(2), Duration::from_secs(s)),
         }
-        current_facts(state, &hearing).remove("storage node 2")
+        current_facts(state, &liveness).remove("storage node 2")
     }
 
     #[test]

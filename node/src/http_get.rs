@@ -14,13 +14,13 @@ use crate::cluster_transport;
 const ANSWER_BYTES_MAX: u64 = 64 << 20;
 
 /// Fetches `/health` from `host:port`, regardless of the status code. The error explains why there is no usable response.
-pub async fn health(address: &str, patience: Duration) -> Result<serde_json::Value, String> {
-    get_json(address, "/health", patience).await
+pub async fn health(address: &str, max_wait: Duration) -> Result<serde_json::Value, String> {
+    get_json(address, "/health", max_wait).await
 }
 
 /// Fetches the JSON at `path`, regardless of the status code.
-pub async fn get_json(address: &str, path: &str, patience: Duration) -> Result<serde_json::Value, String> {
-    parse(&body(TcpStream::connect(address), address, path, None, patience).await?)
+pub async fn get_json(address: &str, path: &str, max_wait: Duration) -> Result<serde_json::Value, String> {
+    parse(&body(TcpStream::connect(address), address, path, None, max_wait).await?)
 }
 
 /// Fetches JSON from a protected endpoint ([`crate::access`]), using the cluster certificate and the token if there is one.
@@ -28,9 +28,9 @@ pub async fn get_json_authenticated(
     address: &str,
     path: &str,
     token: Option<&str>,
-    patience: Duration,
+    max_wait: Duration,
 ) -> Result<serde_json::Value, String> {
-    parse(&body(cluster_transport::connect(address), address, path, token, patience).await?)
+    parse(&body(cluster_transport::connect(address), address, path, token, max_wait).await?)
 }
 
 /// Posts JSON to a protected endpoint and returns the response.
@@ -39,14 +39,14 @@ pub async fn post_json(
     path: &str,
     token: Option<&str>,
     json: &serde_json::Value,
-    patience: Duration,
+    max_wait: Duration,
 ) -> Result<serde_json::Value, String> {
     let json = json.to_string();
     let head = format!(
         "POST {path} HTTP/1.0\r\nContent-Type: application/json\r\nContent-Length: {}\r\n",
         json.len()
     );
-    parse(&exchange(cluster_transport::connect(address), address, (&head, &json), token, patience).await?)
+    parse(&exchange(cluster_transport::connect(address), address, (&head, &json), token, max_wait).await?)
 }
 
 fn parse(body: &str) -> Result<serde_json::Value, String> {
@@ -54,14 +54,14 @@ fn parse(body: &str) -> Result<serde_json::Value, String> {
 }
 
 /// Fetches `/metrics` from `host:port`.
-pub async fn metrics(address: &str, patience: Duration) -> Result<String, String> {
-    body(TcpStream::connect(address), address, "/metrics", None, patience).await
+pub async fn metrics(address: &str, max_wait: Duration) -> Result<String, String> {
+    body(TcpStream::connect(address), address, "/metrics", None, max_wait).await
 }
 
 /// Fetches the value of one series, written as `name{label="value"}`, from `/metrics` at `host:port`. Returns `None` if the
 /// process has no such series yet.
-pub async fn metric(address: &str, series: &str, patience: Duration) -> Result<Option<f64>, String> {
-    let body = metrics(address, patience).await?;
+pub async fn metric(address: &str, series: &str, max_wait: Duration) -> Result<Option<f64>, String> {
+    let body = metrics(address, max_wait).await?;
     let value = |line: &str| line.strip_prefix(series)?.strip_prefix(' ')?.trim().parse().ok();
     Ok(body.lines().find_map(value))
 }
@@ -71,10 +71,10 @@ async fn body<S: AsyncRead + AsyncWrite + Unpin>(
     address: &str,
     path: &str,
     token: Option<&str>,
-    patience: Duration,
+    max_wait: Duration,
 ) -> Result<String, String> {
     let head = format!("GET {path} HTTP/1.0\r\n");
-    exchange(connecting, address, (&head, ""), token, patience).await
+    exchange(connecting, address, (&head, ""), token, max_wait).await
 }
 
 /// Sends one request and returns the response body. It uses HTTP/1.0, so that the body is not chunked and ends with the
@@ -84,7 +84,7 @@ async fn exchange<S: AsyncRead + AsyncWrite + Unpin>(
     address: &str,
     (head, sent): (&str, &str),
     token: Option<&str>,
-    patience: Duration,
+    max_wait: Duration,
 ) -> Result<String, String> {
     let token = token.map(|token| format!("Authorization: Bearer {token}\r\n")).unwrap_or_default();
     let request = format!("{head}Host: {address}\r\n{token}\r\n{sent}");
@@ -95,7 +95,7 @@ async fn exchange<S: AsyncRead + AsyncWrite + Unpin>(
         stream.take(ANSWER_BYTES_MAX).read_to_string(&mut answer).await?;
         io::Result::Ok(answer)
     };
-    let answer = timeout(patience, get).await.map_err(|_| format!("no answer within {patience:?}"))?;
+    let answer = timeout(max_wait, get).await.map_err(|_| format!("no answer within {max_wait:?}"))?;
     let answer = answer.map_err(|error| error.to_string())?;
     let (_, body) = answer.split_once("\r\n\r\n").ok_or("the answer is not HTTP")?;
     Ok(body.to_owned())
@@ -123,12 +123,12 @@ mod tests {
         counter.inc_by(7);
         let detail = serde_json::json!({ "vdl": 42 });
         http::serve(addr, move || Health { ok: false, detail: detail.clone() }).await.expect("serves");
-        let (addr, patience) = (addr.to_string(), Duration::from_secs(5));
-        let seen = health(&addr, patience).await.expect("answers");
+        let (addr, max_wait) = (addr.to_string(), Duration::from_secs(5));
+        let seen = health(&addr, max_wait).await.expect("answers");
         assert_eq!(seen["detail"]["vdl"], 42);
         assert_eq!(seen["ok"], false);
-        assert_eq!(metric(&addr, "http_get_test_total", patience).await, Ok(Some(7.0)));
-        assert_eq!(metric(&addr, "http_get_test", patience).await, Ok(None));
+        assert_eq!(metric(&addr, "http_get_test_total", max_wait).await, Ok(Some(7.0)));
+        assert_eq!(metric(&addr, "http_get_test", max_wait).await, Ok(None));
     }
 
     #[tokio::test]

@@ -57,18 +57,18 @@ pub(crate) fn changed_settings() -> BTreeMap<&'static str, Value> {
 }
 
 /// Applies a change request and returns the value to display.
-pub(crate) fn apply_change(wish: &SettingChange) -> Result<Value, (StatusCode, String)> {
+pub(crate) fn apply_change(request: &SettingChange) -> Result<Value, (StatusCode, String)> {
     let mut live = live();
     let keys: Vec<&str> = live.keys().copied().collect();
-    let Some(found) = live.get_mut(wish.key.as_str()) else {
+    let Some(found) = live.get_mut(request.key.as_str()) else {
         let keys = keys.join(", ");
         let why = format!(
             "{} cannot change while this process runs: set it in the configuration file and start the process again. Settings that can change at run time: {keys}",
-            wish.key
+            request.key
         );
         return Err((StatusCode::NOT_FOUND, why));
     };
-    let value = (found.set)(&wish.value).map_err(|why| (StatusCode::BAD_REQUEST, why))?;
+    let value = (found.set)(&request.value).map_err(|why| (StatusCode::BAD_REQUEST, why))?;
     found.now = Some(value.clone());
     Ok(value)
 }
@@ -97,18 +97,18 @@ mod tests {
         let rate = Arc::new(AtomicU64::new(0));
         let taken = rate.clone();
         register_numeric_setting("test_rate", 10, move |value| taken.store(value, Ordering::Relaxed));
-        let wish = |key: &str, value: &str| {
+        let request = |key: &str, value: &str| {
             apply_change(&SettingChange { key: key.to_owned(), value: value.to_owned() })
         };
-        assert_eq!(wish("test_rate", "20"), Ok(20.into()));
+        assert_eq!(request("test_rate", "20"), Ok(20.into()));
         assert_eq!(
             (rate.load(Ordering::Relaxed), changed_settings().get("test_rate")),
             (20, Some(&20.into()))
         );
-        let (status, why) = wish("test_rate", "9").expect_err("too small");
+        let (status, why) = request("test_rate", "9").expect_err("too small");
         assert_eq!((status, rate.load(Ordering::Relaxed)), (StatusCode::BAD_REQUEST, 20));
         assert!(why.contains("at least 10"), "{why}");
-        let (_, why) = wish("listen", "1").expect_err("fixed");
+        let (_, why) = request("listen", "1").expect_err("fixed");
         assert!(why.contains("test_rate"), "{why}");
     }
 }

@@ -168,8 +168,8 @@ pub(crate) async fn set(
     // Require JSON, because a web page cannot send that content type cross-origin without a preflight.
     let is_json =
         headers.get(header::CONTENT_TYPE).is_some_and(|kind| kind.as_bytes() == b"application/json");
-    let wish: SettingChange = match serde_json::from_slice(&body) {
-        Ok(wish) if is_json => wish,
+    let request: SettingChange = match serde_json::from_slice(&body) {
+        Ok(request) if is_json => request,
         Ok(_) => {
             return json(
                 StatusCode::UNSUPPORTED_MEDIA_TYPE,
@@ -178,11 +178,11 @@ pub(crate) async fn set(
         }
         Err(error) => return json(StatusCode::BAD_REQUEST, &json!({ "error": error.to_string() })),
     };
-    match live::apply_change(&wish) {
+    match live::apply_change(&request) {
         Ok(value) => {
-            tracing::info!(target: "audit", class = "config", address = %caller.addr.ip().to_canonical(), key = wish.key, %value,
+            tracing::info!(target: "audit", class = "config", address = %caller.addr.ip().to_canonical(), key = request.key, %value,
                 "a setting was changed at run time");
-            json(StatusCode::OK, &json!({ "key": wish.key, "value": value }))
+            json(StatusCode::OK, &json!({ "key": request.key, "value": value }))
         }
         Err((status, why)) => json(status, &json!({ "error": why })),
     }

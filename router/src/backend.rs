@@ -18,7 +18,7 @@ use crate::{packet, session_state};
 
 /// Timeout for connecting, and for each reply during startup. It is needed because a paused engine's port still accepts
 /// connections.
-const PATIENCE: Duration = Duration::from_secs(1);
+const TIMEOUT: Duration = Duration::from_secs(1);
 /// Timeout for an engine to check a password. It is long because engines delay clients that guess passwords.
 const JUDGEMENT: Duration = Duration::from_secs(30);
 /// Maximum size of an engine's message during startup, which can carry the text of a prepared statement.
@@ -120,8 +120,8 @@ impl Backend {
     ) -> io::Result<StartupOutcome> {
         let (mut makeup, mut greeting, mut was_asked) = (SessionState::default(), Vec::new(), false);
         loop {
-            let patience = if was_asked { JUDGEMENT } else { PATIENCE };
-            let answer = match timeout(patience, self.conn.message(ANSWER_MAX)).await {
+            let max_wait = if was_asked { JUDGEMENT } else { TIMEOUT };
+            let answer = match timeout(max_wait, self.conn.message(ANSWER_MAX)).await {
                 Ok(Ok(answer)) => answer,
                 _ if was_asked => return Ok(StartupOutcome::Refused(lost_while_asking().response("FATAL"))),
                 Ok(Err(error)) => return Err(error),
@@ -160,10 +160,10 @@ impl Backend {
                         return Ok(StartupOutcome::ClientGone);
                     }
                     if asks_client(kind) {
-                        let Ok(said) = client.message(packet::STARTUP_BYTES_MAX).await else {
+                        let Ok(reported) = client.message(packet::STARTUP_BYTES_MAX).await else {
                             return Ok(StartupOutcome::ClientGone);
                         };
-                        self.conn.send(said);
+                        self.conn.send(reported);
                         // Ignore a send error here, because the next read fails too.
                         let _ = self.conn.flush().await;
                     }
@@ -218,7 +218,7 @@ impl Backend {
         }
         self.conn.flush().await?;
         while answers > 0 {
-            let answer = timeout(PATIENCE, self.conn.message(ANSWER_MAX)).await??;
+            let answer = timeout(TIMEOUT, self.conn.message(ANSWER_MAX)).await??;
             let body = &answer[HEADER..];
             match answer[0] {
                 b'S' => _ = fresh.record_parameter_status(body),
@@ -237,7 +237,7 @@ impl Backend {
 
 /// Connects to `host:port`. Returns `None` on timeout.
 pub(crate) async fn connect(address: &str) -> io::Result<Option<TcpStream>> {
-    match timeout(PATIENCE, TcpStream::connect(address)).await {
+    match timeout(TIMEOUT, TcpStream::connect(address)).await {
         Ok(stream) => {
             let stream = stream?;
             stream.set_nodelay(true)?;

@@ -20,11 +20,11 @@ use tokio::sync::{Notify, watch};
 use tokio::time::{sleep, timeout};
 
 /// Interval between checks of whether a newly promoted engine is serving.
-const LOOK: Duration = Duration::from_millis(5);
+const POLL_INTERVAL: Duration = Duration::from_millis(5);
 /// Interval between replica lag measurements.
 const MEASURE: Duration = Duration::from_millis(250);
 /// Timeout for an engine's health check.
-const PATIENCE: Duration = Duration::from_millis(500);
+const TIMEOUT: Duration = Duration::from_millis(500);
 /// Timeout for a paused engine to resume.
 const WAKES: Duration = Duration::from_secs(5);
 /// Interval between requests to a metadata group that is failing or runs an older build.
@@ -306,9 +306,9 @@ impl Engines {
                 });
                 if !is_found {
                     // Also watch for another engine being granted the volume in the meantime.
-                    let patience = if writer.is_some() { LOOK } else { Duration::MAX };
+                    let max_wait = if writer.is_some() { POLL_INTERVAL } else { Duration::MAX };
                     tokio::select! {
-                        _ = timeout(patience, known.changed()) => {}
+                        _ = timeout(max_wait, known.changed()) => {}
                         () = self.wake(paused.as_ref()) => {}
                     }
                     continue;
@@ -332,7 +332,7 @@ impl Engines {
             };
             let is_there = !standbys.is_empty() && self.state.borrow().writer.is_some();
             let said = match writer.filter(|_| is_there) {
-                Some(writer) => http_get::health(&writer.http, PATIENCE).await.ok(),
+                Some(writer) => http_get::health(&writer.http, TIMEOUT).await.ok(),
                 None => None,
             };
             let before = self.state.borrow().clone();
@@ -392,7 +392,7 @@ async fn still_there(before: &State, now: &[Replica]) -> Vec<Replica> {
         let is_listed = now.iter().any(|other| other.engine.instance == replica.engine.instance);
         if !is_listed
             && replica.engine.sessions() > 0
-            && http_get::health(&replica.http, PATIENCE).await.is_ok()
+            && http_get::health(&replica.http, TIMEOUT).await.is_ok()
         {
             there.push(replica.clone());
         }
@@ -402,7 +402,7 @@ async fn still_there(before: &State, now: &[Replica]) -> Vec<Replica> {
 
 /// Whether the engine's health endpoint reports `role`.
 async fn has_role(http: &str, role: &str) -> bool {
-    http_get::health(http, PATIENCE).await.is_ok_and(|health| health["detail"]["role"] == role)
+    http_get::health(http, TIMEOUT).await.is_ok_and(|health| health["detail"]["role"] == role)
 }
 
 /// Extracts a replica's lag in milliseconds from the writer's health report.

@@ -15,7 +15,7 @@ use tokio::time::timeout;
 use crate::packet;
 
 /// Timeout for an engine to process a cancel request.
-const PATIENCE: Duration = Duration::from_secs(3);
+const TIMEOUT: Duration = Duration::from_secs(3);
 
 /// The destination of a session's cancel requests.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -35,7 +35,7 @@ impl CancelTarget {
             // The engine closes the connection once it has processed the request.
             stream.read_u8().await
         };
-        let _ = timeout(PATIENCE, ask).await;
+        let _ = timeout(TIMEOUT, ask).await;
     }
 }
 

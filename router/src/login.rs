@@ -99,8 +99,8 @@ impl Login {
         let transcript = format!("{},{challenge},{last}", self.first());
         let mut proof = hmac_sha256(&hash(&self.key), &[transcript.as_bytes()]);
         proof.iter_mut().zip(self.key).for_each(|(byte, key)| *byte ^= key);
-        let said = format!("{last},p={}", BASE64.encode(proof));
-        Some(message(b'p', |out| out.put_slice(said.as_bytes())))
+        let reported = format!("{last},p={}", BASE64.encode(proof));
+        Some(message(b'p', |out| out.put_slice(reported.as_bytes())))
     }
 }
 

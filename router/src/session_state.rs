@@ -276,12 +276,12 @@ mod tests {
         assert_eq!(session.unmovable_state(), None);
         let fresh = made(&[("server_version", "16"), ("TimeZone", "UTC"), ("sextant.kept", "")]);
         let (messages, answers) = session.restore(&fresh);
-        let said = shown(&messages);
-        assert_eq!(answers, 5, "{said}");
+        let reported = shown(&messages);
+        assert_eq!(answers, 5, "{reported}");
         let order = ["Asia/Tokyo", "8MB", "role", "select $1, $2", "P(select)"];
-        let places: Vec<_> = order.iter().map(|word| said.find(word).expect(word)).collect();
-        assert!(places.is_sorted(), "{said}");
-        assert!(!said.contains("server_version") && !said.contains("select 2"), "{said}");
+        let places: Vec<_> = order.iter().map(|word| reported.find(word).expect(word)).collect();
+        assert!(places.is_sorted(), "{reported}");
+        assert!(!reported.contains("server_version") && !reported.contains("select 2"), "{reported}");
         let news = session.replace(made(&[("server_version", "16"), ("TimeZone", "Asia/Tokyo")]));
         assert_eq!(news.iter().map(|one| shown(one)).collect::<String>(), "S(server_version|16) ");
         assert!(session.unnamed.is_some());

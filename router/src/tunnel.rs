@@ -11,7 +11,7 @@ use crate::engines::Advice;
 use crate::run::{Router, RouterPort};
 
 /// Timeout for an engine to answer the encryption request.
-const PATIENCE: Duration = Duration::from_secs(1);
+const TIMEOUT: Duration = Duration::from_secs(1);
 
 /// Forwards the client's encryption request. If encryption is declined, returns the client, which may continue unencrypted.
 /// Otherwise relays the connection until it ends.
@@ -34,7 +34,7 @@ pub(crate) async fn relay_encrypted(
             if let Some(engine) = engine
                 && let Ok(Some(mut stream)) = connect(&engine.address).await
                 && stream.write_all(&first).await.is_ok()
-                && let Ok(Ok(answer)) = timeout(PATIENCE, stream.read_u8()).await
+                && let Ok(Ok(answer)) = timeout(TIMEOUT, stream.read_u8()).await
             {
                 return (engine, stream, answer);
             }

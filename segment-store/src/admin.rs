@@ -39,21 +39,21 @@ pub enum AdminError {
 pub struct AdminClient {
     read: FrameReader<ReadHalf>,
     write: WriteHalf,
-    patience: Duration,
+    max_wait: Duration,
     requests: u64,
 }
 
 impl AdminClient {
-    /// Connects to `addr` and verifies that the peer is `node` of `cluster`. `patience` is the timeout for connecting and for each
+    /// Connects to `addr` and verifies that the peer is `node` of `cluster`. `max_wait` is the timeout for connecting and for each
     /// request.
     pub async fn connect(
         addr: SocketAddr,
         cluster: ClusterId,
         node: NodeId,
-        patience: Duration,
+        max_wait: Duration,
     ) -> Result<AdminClient, AdminError> {
-        let (read, write) = cluster_transport::connect_within(addr, patience).await?.into_split();
-        let mut client = AdminClient { read: FrameReader::new(read), write, patience, requests: 0 };
+        let (read, write) = cluster_transport::connect_within(addr, max_wait).await?.into_split();
+        let mut client = AdminClient { read: FrameReader::new(read), write, max_wait, requests: 0 };
         match client.call(&Request::Hello { cluster, node, peer: PeerKind::Admin }).await? {
             Reply::Hello { .. } => Ok(client),
             other => Err(unexpected(&other)),
@@ -125,13 +125,13 @@ impl AdminClient {
         self.requests += 1;
         let mut out = Vec::new();
         frame::encode(&mut out, request.kind(), self.requests, &request.payload());
-        let patience = self.patience;
+        let max_wait = self.max_wait;
         let exchange = async {
             self.write.write_all(&out).await.map_err(NetError::from)?;
             self.read.expect_next().await
         };
         let answer =
-            timeout(patience, exchange).await.map_err(|_| NetError::TimedOut { after: patience })??;
+            timeout(max_wait, exchange).await.map_err(|_| NetError::TimedOut { after: max_wait })??;
         match Reply::decode(answer.kind, &answer.payload)? {
             Reply::Error(error) => Err(AdminError::Refused(error)),
             reply => Ok(reply),

@@ -26,7 +26,7 @@ use crate::{
 };
 
 /// How long shutdown waits for file operations in progress.
-const FILES_PATIENCE: Duration = Duration::from_secs(2);
+const FILES_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// Runs a storage node until `shutdown` resolves or a fatal error occurs. It creates its own runtime, so the calling thread must
 /// not be inside one. On error, the process must exit with a non-zero code.
@@ -50,10 +50,10 @@ fn run_until(config: &SegmentConfig, shutdown: Pin<&mut dyn Future<Output = ()>>
 }
 
 /// Shuts down the runtime after the blocking threads have finished creating, renaming or deleting files, so that they cannot
-/// interfere with a node restarted on the same folder in this process. A stuck device delays this by at most [`FILES_PATIENCE`],
+/// interfere with a node restarted on the same folder in this process. A stuck device delays this by at most [`FILES_TIMEOUT`],
 /// which is safe because none of those files is in use.
 fn end(runtime: tokio::runtime::Runtime) {
-    runtime.shutdown_timeout(FILES_PATIENCE);
+    runtime.shutdown_timeout(FILES_TIMEOUT);
 }
 
 async fn serve(config: &SegmentConfig) -> Result<std::convert::Infallible, NodeError> {
@@ -179,10 +179,7 @@ mod tests {
     fn the_end_waits_for_files_being_made_but_not_for_ever() {
         let (made, _) = end_while_making(Duration::from_millis(100));
         assert!(made, "the next node would meet the thread that makes it");
-        let (made, took) = end_while_making(FILES_PATIENCE + Duration::from_secs(3));
-        assert!(
-            !made && took >= FILES_PATIENCE && took < FILES_PATIENCE + Duration::from_secs(2),
-            "{took:?}"
-        );
+        let (made, took) = end_while_making(FILES_TIMEOUT + Duration::from_secs(3));
+        assert!(!made && took >= FILES_TIMEOUT && took < FILES_TIMEOUT + Duration::from_secs(2), "{took:?}");
     }
 }

@@ -19,7 +19,7 @@ use crate::log::LogIdentity;
 /// The file in the data folder that records the node's last address.
 const NOTE: &str = "address.json";
 /// A process that does not reply within this time is considered gone.
-const PATIENCE: Duration = Duration::from_secs(1);
+const TIMEOUT: Duration = Duration::from_secs(1);
 
 #[derive(Debug, Serialize, Deserialize)]
 struct Note {
@@ -33,7 +33,7 @@ pub(crate) async fn claim(dir: &Path, identity: LogIdentity, address: SocketAddr
         return Ok(());
     }
     if let Some(elsewhere) = last
-        && AdminClient::connect(elsewhere, identity.cluster, identity.node, PATIENCE).await.is_ok()
+        && AdminClient::connect(elsewhere, identity.cluster, identity.node, TIMEOUT).await.is_ok()
     {
         return Err(NodeError::ServedElsewhere { dir: dir.to_owned(), node: identity.node, elsewhere });
     }

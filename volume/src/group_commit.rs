@@ -31,7 +31,7 @@ const FOR_OPEN: u32 = 2;
 /// Clients with think time are not back by then, so they delay each other little.
 const FOR_BACK: u32 = 1;
 /// The maximum time that a commit waits for other commits, however slow the rounds are.
-const PATIENCE_MAX: Duration = Duration::from_millis(4);
+const TIMEOUT_MAX: Duration = Duration::from_millis(4);
 /// The fraction of the expected commits that the next round waits for, in quarters. The expected commits are those that the last
 /// round acknowledged or left waiting. Waiting for all would mean waiting for the slowest.
 const MOST: usize = 3;
@@ -127,7 +127,7 @@ impl GroupCommit {
             return self.gather(now, log.bytes);
         }
         let since = self.wait.as_ref().map_or(now, |wait| wait.since);
-        let for_open = (log.waiting < log.open).then(|| since + self.patience(FOR_OPEN));
+        let for_open = (log.waiting < log.open).then(|| since + self.max_wait(FOR_OPEN));
         if self.wait.is_none() {
             self.committers.take_if(|committers| committers.until <= now);
         }
@@ -145,8 +145,8 @@ impl GroupCommit {
         self.committers.as_ref().filter(|of| of.until > now).map_or(0, |of| of.most)
     }
 
-    fn patience(&self, rounds: u32) -> Duration {
-        self.usual.map_or(Duration::ZERO, |usual| (rounds * usual).min(PATIENCE_MAX))
+    fn max_wait(&self, rounds: u32) -> Duration {
+        self.usual.map_or(Duration::ZERO, |usual| (rounds * usual).min(TIMEOUT_MAX))
     }
 
     fn gather(&mut self, now: Moment, bytes: u64) -> SendDecision {
@@ -175,7 +175,7 @@ impl GroupCommit {
         let took = now.saturating_sub(sent);
         self.usual = Some(self.usual.map_or(took, |usual| (usual * 7 + took) / 8));
         let most = ((answered + waiting) * MOST).div_ceil(4);
-        self.committers = Some(Committers { most, until: now + self.patience(FOR_BACK) });
+        self.committers = Some(Committers { most, until: now + self.max_wait(FOR_BACK) });
         took
     }
 }
@@ -232,7 +232,7 @@ mod tests {
         assert_eq!(commits.next(now + MS, gathered(8, 8)), SendDecision::Now(SendReason::EnoughCommits));
         assert_eq!(commits.next(now + 2 * MS, gathered(3, 9)), SendDecision::Now(SendReason::WaitExpired));
         let mut slow = used_to(50 * MS, now);
-        assert_eq!(slow.next(now, gathered(1, 15)), SendDecision::At(now + PATIENCE_MAX));
+        assert_eq!(slow.next(now, gathered(1, 15)), SendDecision::At(now + TIMEOUT_MAX));
         let mut first = GroupCommit::default();
         assert_eq!(
             first.next(now, gathered(1, 15)),

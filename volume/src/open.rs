@@ -24,7 +24,7 @@ pub const LAL_BYTES: u64 = 64 * 1024 * 1024;
 const PAUSE: Duration = Duration::from_millis(50);
 
 /// An opening that has made progress within this time continues past its deadline, because starting over would take as long.
-const PROGRESS_PATIENCE: Duration = Duration::from_secs(2);
+const PROGRESS_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// Options for opening a volume for writing.
 #[derive(Debug, Clone)]
@@ -326,7 +326,7 @@ impl Opener {
             let (granted, epoch, follows) = (host.now(), grant.epoch, grant.volume.region.follows.clone());
             tracing::info!(volume = %driver.setup.name, %epoch, "opening the volume under a new epoch");
             driver.begin_epoch(&grant, asked);
-            match driver.recover(deadline, PROGRESS_PATIENCE.min(self.deadline)).await? {
+            match driver.recover(deadline, PROGRESS_TIMEOUT.min(self.deadline)).await? {
                 Attempt::Again => {
                     tracing::warn!(volume = %driver.setup.name, "retrying to open the volume under another epoch");
                     driver.notify_renewer(true);

@@ -33,7 +33,7 @@ const GONE: Duration = Duration::from_secs(1);
 /// Service counts as restored once the last acknowledged commit is more recent than this.
 const SERVED: Duration = Duration::from_millis(50);
 /// Interval between checks for restored service.
-const LOOK: Duration = Duration::from_millis(10);
+const POLL_INTERVAL: Duration = Duration::from_millis(10);
 /// Timeout for a new writer to take over, and for the old one to rejoin.
 const LIMIT: Duration = Duration::from_secs(60);
 
@@ -171,7 +171,7 @@ fn series(
                 let why = format!("nothing was committed within {LIMIT:?} after: {}", change.words());
                 return Err(BenchError::Peer(why));
             }
-            std::thread::sleep(LOOK);
+            std::thread::sleep(POLL_INTERVAL);
         }
         drop(lost);
         let next = cluster.wait_for_writer(LIMIT)?;

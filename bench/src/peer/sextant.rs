@@ -75,9 +75,9 @@ impl ExtraEngine {
 
     /// Waits until the engine's `/health` endpoint reports `role`.
     pub(crate) fn wait_for(&self, role: &str, limit: Duration) -> Result<(), BenchError> {
-        let (started, said) = (Instant::now(), format!("\"role\":\"{role}\""));
+        let (started, printed) = (Instant::now(), format!("\"role\":\"{role}\""));
         while started.elapsed() < limit {
-            if get(self.http, "/health").is_ok_and(|health| health.contains(&said)) {
+            if get(self.http, "/health").is_ok_and(|health| health.contains(&printed)) {
                 return Ok(());
             }
             std::thread::sleep(Duration::from_millis(20));

@@ -14,7 +14,7 @@ use crate::workload::ConnectionParams;
 const PORTS: u16 = 60;
 /// Timeout for a region to become healthy or to catch up with its source.
 const LIMIT: Duration = Duration::from_secs(300);
-const LOOK: Duration = Duration::from_millis(100);
+const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
 /// One region's cluster. It is stopped on drop.
 pub(super) struct Region {
@@ -66,7 +66,7 @@ impl Region {
     pub(super) fn verb(&self, words: &[&str]) -> Result<String, BenchError> {
         let mut command = Command::new(&self.sextant);
         command.arg("region").args(words).arg("--data").arg(self.data());
-        command::output(&mut command).map(|said| said.stdout)
+        command::output(&mut command).map(|printed| printed.stdout)
     }
 
     pub(super) fn bound(&self, bound: Duration) -> Result<(), BenchError> {
@@ -79,8 +79,8 @@ impl Region {
             let mut command = Command::new(&self.sextant);
             command.args(["status", "--output", "json", "--data"]).arg(self.data());
             // `sextant status` exits with an error while the cluster is unhealthy, but still prints its report.
-            let said = command.output().map_err(BenchError::io("cannot run sextant status"))?.stdout;
-            let report: Value = serde_json::from_slice(&said).unwrap_or_default();
+            let printed = command.output().map_err(BenchError::io("cannot run sextant status"))?.stdout;
+            let report: Value = serde_json::from_slice(&printed).unwrap_or_default();
             let nodes = report["nodes"].as_array();
             let is_whole = nodes.is_some_and(|nodes| nodes.iter().all(|node| node["alive"] == true));
             Ok((is_whole, report["problems"].to_string()))
@@ -90,8 +90,8 @@ impl Region {
     /// Waits until this region's volume is streaming the other region's log.
     pub(super) fn until_follows(&self) -> Result<(), BenchError> {
         until("the secondary region is not replicating", || {
-            let said = self.verb(&["status", "--output", "json"])?;
-            Ok((said.contains("\"state\": \"follows\""), said))
+            let printed = self.verb(&["status", "--output", "json"])?;
+            Ok((printed.contains("\"state\": \"follows\""), printed))
         })
     }
 }
@@ -105,7 +105,7 @@ fn until(not: &str, look: impl Fn() -> Result<(bool, String), BenchError>) -> Re
             (false, seen) if began.elapsed() > LIMIT => {
                 return Err(BenchError::Peer(format!("{not} after {LIMIT:?}: {seen}")));
             }
-            (false, _) => std::thread::sleep(LOOK),
+            (false, _) => std::thread::sleep(POLL_INTERVAL),
         }
     }
 }

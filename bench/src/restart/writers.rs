@@ -27,7 +27,7 @@ pub(super) const WRITE: &str = "update restart_probe set n = n + 1";
 pub(super) const READ: &str = "select n from restart_probe";
 
 /// Interval at which the commit counters are polled to detect stalls.
-const LOOK_EVERY: Duration = Duration::from_millis(1);
+const POLL_INTERVAL: Duration = Duration::from_millis(1);
 
 /// A handle to the running clients.
 pub(super) struct Writers {
@@ -76,7 +76,7 @@ impl Writers {
         let started = Instant::now();
         let (mut sum, mut since, mut longest) = (self.shared.sum(), started, Duration::ZERO);
         while started.elapsed() < time {
-            std::thread::sleep(LOOK_EVERY);
+            std::thread::sleep(POLL_INTERVAL);
             longest = longest.max(since.elapsed());
             if self.shared.sum() != sum {
                 (sum, since) = (self.shared.sum(), Instant::now());
@@ -135,19 +135,19 @@ async fn client(target: ConnectionParams, shared: Arc<Shared>, number: usize) ->
         ))
         .await?;
     let update = client.prepare("update restart set filler = $3 where client = $1 and n = $2").await?;
-    let mut dice = fastrand::Rng::with_seed(number as u64);
+    let mut rng = fastrand::Rng::with_seed(number as u64);
     let me = number as i32;
     for transaction in 0.. {
         if shared.stop.load(Ordering::Relaxed) {
             break;
         }
-        let filler: String = (0..WIDTH).map(|_| dice.alphanumeric()).collect();
+        let filler: String = (0..WIDTH).map(|_| rng.alphanumeric()).collect();
         let first = transaction * INSERTS;
         let txn = client.transaction().await?;
         txn.execute(&insert, &[&me, &first, &filler]).await?;
         let rows = first + INSERTS;
         for _ in 0..UPDATES {
-            txn.execute(&update, &[&me, &dice.i64((rows - RECENT).max(0)..rows), &filler]).await?;
+            txn.execute(&update, &[&me, &rng.i64((rows - RECENT).max(0)..rows), &filler]).await?;
         }
         txn.commit().await?;
         shared.answered[number].store(transaction as u64 + 1, Ordering::Relaxed);

@@ -48,7 +48,7 @@ const QUERIES: [&str; 22] = [
 ];
 
 /// The statement timeout for each query.
-const PATIENCE: Duration = Duration::from_secs(120);
+const TIMEOUT: Duration = Duration::from_secs(120);
 
 /// A query's result rows as text.
 type Answer = Vec<Vec<Option<String>>>;
@@ -102,7 +102,7 @@ async fn load(client: &Client, scale: f64) -> Result<(), BenchError> {
     let _ = scale;
     client.batch_execute(INDEXES).await.map_err(failed("cannot create the TPC-H indexes"))?;
     client.batch_execute("ANALYZE").await.map_err(failed("cannot analyze TPC-H's tables"))?;
-    let limit = format!("SET statement_timeout = '{}s'", PATIENCE.as_secs());
+    let limit = format!("SET statement_timeout = '{}s'", TIMEOUT.as_secs());
     client.batch_execute(&limit).await.map_err(failed("cannot set statement_timeout"))
 }
 

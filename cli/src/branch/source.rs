@@ -18,7 +18,7 @@ use super::{BranchError, BranchPoint};
 use crate::caretaker;
 
 /// How long storage may take to fence a writer.
-const PATIENCE: Duration = Duration::from_secs(20);
+const TIMEOUT: Duration = Duration::from_secs(20);
 /// Interval between progress messages while waiting for the archive.
 const REPORT: Duration = Duration::from_secs(5);
 /// Retention in hours if the archive records none. This is the storage nodes' default; they correct it later.
@@ -182,7 +182,7 @@ impl ArchiveLocation {
 
 /// Fences the writer of the volume that a rewind set aside. A writer cut off from the metadata group would otherwise keep writing.
 pub(super) async fn fence(client: &MetaClient, left: &str) {
-    match caretaker::open(client, left, "sextant rewind", PATIENCE).await {
+    match caretaker::open(client, left, "sextant rewind", TIMEOUT).await {
         Ok(volume) => volume.close().await,
         Err(error) => eprintln!(
             "sextant: the names are exchanged, but storage has not fenced the writer of \"{left}\": {error}. An engine that cannot reach \

@@ -83,7 +83,7 @@ pub(crate) enum CheckError {
 /// Formats the server's error message or the connection error.
 fn describe(error: &tokio_postgres::Error) -> String {
     match (error.as_db_error(), std::error::Error::source(error)) {
-        (Some(said), _) => crate::table::printable(said.message()),
+        (Some(reported), _) => crate::table::printable(reported.message()),
         (None, Some(cause)) => format!("{error}: {cause}"),
         (None, None) => error.to_string(),
     }

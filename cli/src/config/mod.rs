@@ -18,7 +18,7 @@ use crate::target::{self, TargetError};
 mod set;
 
 /// How long a process may take to answer.
-const PATIENCE: Duration = Duration::from_secs(2);
+const TIMEOUT: Duration = Duration::from_secs(2);
 /// Prefix of a storage node's display name, followed by its ID.
 const NODE: &str = "storage node ";
 /// The process argument that selects all storage nodes.
@@ -248,7 +248,7 @@ impl Ask {
             let token = token.clone();
             asking.spawn(async move {
                 let answer =
-                    http_get::get_json_authenticated(&address, "/config", token.as_deref(), PATIENCE).await;
+                    http_get::get_json_authenticated(&address, "/config", token.as_deref(), TIMEOUT).await;
                 let told = answer
                     .and_then(understand)
                     .map(|told| ProcessSettings { process: process.clone(), ..told });

@@ -15,7 +15,7 @@ use sextant_node::http_get;
 use sextant_node::live::SettingChange;
 use tokio::task::JoinSet;
 
-use super::{Ask, ConfigError, PATIENCE, shown};
+use super::{Ask, ConfigError, TIMEOUT, shown};
 use crate::table::{Table, or_dash};
 use crate::target::operator;
 
@@ -80,7 +80,7 @@ pub(super) async fn run(
     for (n, (process, address)) in found.into_iter().enumerate() {
         let (token, json, key) = (token.clone(), json.clone(), wish.key.clone());
         asking.spawn(async move {
-            let answer = http_get::post_json(&address, "/config", token.as_deref(), &json, PATIENCE).await;
+            let answer = http_get::post_json(&address, "/config", token.as_deref(), &json, TIMEOUT).await;
             let (value, error) = match answer {
                 Ok(answer) => (answer["value"].clone(), answer["error"].as_str().map(str::to_owned)),
                 Err(error) => (Value::Null, Some(error)),
@@ -115,7 +115,7 @@ async fn note(wish: &SettingChange, outcome: &Outcome, ask: &Ask) {
         outcome: taken.error.clone().unwrap_or_else(|| "done".to_owned()),
         times: 1,
     };
-    let client = MetaClient::new(addresses).with_deadline(PATIENCE);
+    let client = MetaClient::new(addresses).with_deadline(TIMEOUT);
     if let Err(error) = client.append_audit_records(outcome.0.iter().map(record).collect()).await {
         eprintln!("the change was not recorded in the audit log: {error}");
     }

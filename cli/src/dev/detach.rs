@@ -16,10 +16,10 @@ use super::layout::Layout;
 use super::supervisor::{postgres_url, print_line};
 
 /// Timeout for the cluster to accept SQL connections. Startup normally takes one or two seconds.
-const READY_PATIENCE: Duration = Duration::from_secs(60);
+const READY_TIMEOUT: Duration = Duration::from_secs(60);
 /// Timeout for a cluster to stop. The three roles stop in sequence, and each is killed after ten seconds.
-const STOP_PATIENCE: Duration = Duration::from_secs(40);
-const LOOK_EVERY: Duration = Duration::from_millis(50);
+const STOP_TIMEOUT: Duration = Duration::from_secs(40);
+const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
 /// Starts a supervisor in a new process session and returns once the cluster accepts SQL connections.
 pub(crate) async fn start(dir: &Path, layout: &Layout) -> Result<(), DevError> {
@@ -38,7 +38,7 @@ pub(crate) async fn start(dir: &Path, layout: &Layout) -> Result<(), DevError> {
         .and_then(|mut command| command.spawn())
         .map_err(|source| DevError::Spawn { name: "the supervisor".to_owned(), source })?;
     let pid = process.id();
-    let deadline = Instant::now() + READY_PATIENCE;
+    let deadline = Instant::now() + READY_TIMEOUT;
     while Instant::now() < deadline {
         if let Ok(Some(_)) = process.try_wait() {
             return Err(DevError::NotStarted { reason: said_since(&mut log, from) });
@@ -52,9 +52,9 @@ pub(crate) async fn start(dir: &Path, layout: &Layout) -> Result<(), DevError> {
             print_line(&format!("ready: {url}\n{router}stop:  sextant dev stop --data {dir}"));
             return Ok(());
         }
-        sleep(LOOK_EVERY).await;
+        sleep(POLL_INTERVAL).await;
     }
-    Err(DevError::NotReady { dir: dir.to_owned(), seconds: READY_PATIENCE.as_secs() })
+    Err(DevError::NotReady { dir: dir.to_owned(), seconds: READY_TIMEOUT.as_secs() })
 }
 
 /// Builds the current command line without `--detach`.
@@ -77,9 +77,9 @@ fn command(log: &File) -> std::io::Result<Command> {
 }
 
 fn said_since(log: &mut File, from: u64) -> String {
-    let mut said = String::new();
-    match log.seek(SeekFrom::Start(from)).and_then(|_| log.read_to_string(&mut said)) {
-        Ok(_) => said.trim().to_owned(),
+    let mut reported = String::new();
+    match log.seek(SeekFrom::Start(from)).and_then(|_| log.read_to_string(&mut reported)) {
+        Ok(_) => reported.trim().to_owned(),
         Err(error) => format!("and its log cannot be read: {error}"),
     }
 }
@@ -94,12 +94,12 @@ pub(crate) async fn stop(dir: &Path) -> Result<(), DevError> {
     };
     // SAFETY: kill touches no memory. The folder's lock is held, so the process named in it is the supervisor.
     unsafe { libc::kill(target, libc::SIGTERM) };
-    let deadline = Instant::now() + STOP_PATIENCE;
+    let deadline = Instant::now() + STOP_TIMEOUT;
     while is_running(dir) {
         if Instant::now() >= deadline {
-            return Err(DevError::NotStopped { pid, seconds: STOP_PATIENCE.as_secs() });
+            return Err(DevError::NotStopped { pid, seconds: STOP_TIMEOUT.as_secs() });
         }
-        sleep(LOOK_EVERY).await;
+        sleep(POLL_INTERVAL).await;
     }
     print_line("stopped");
     Ok(())

@@ -24,10 +24,10 @@ use crate::region;
 mod scaling;
 
 /// How long to wait for a port to become free: the processes of a killed cluster take a moment to exit.
-const PORT_PATIENCE: Duration = Duration::from_secs(3);
+const PORT_TIMEOUT: Duration = Duration::from_secs(3);
 /// How long a process may take to stop by itself before it is killed. The engine flushes its log in that time; a killed
 /// process loses nothing that was acknowledged.
-const STOP_PATIENCE: Duration = Duration::from_secs(10);
+const STOP_TIMEOUT: Duration = Duration::from_secs(10);
 /// Interval between probes of the SQL port.
 const PROBE_EVERY: Duration = Duration::from_millis(50);
 /// Interval between attempts to start following another region.
@@ -141,12 +141,12 @@ impl Supervisor<'_> {
         let client = MetaClient::new(meta.map(|child| child.spec.address).collect());
         let encrypted = self.layout.encryption_key.is_some();
         let follow = async move || {
-            let mut said = String::new();
+            let mut reported = String::new();
             while let Err(error) = region::begin(&client, &other, encrypted).await {
                 let why = error.to_string();
-                if why != said {
+                if why != reported {
                     print_line(&format!("the volume does not follow {} yet: {why}", other.display()));
-                    said = why;
+                    reported = why;
                 }
                 sleep(FOLLOW_EVERY).await;
             }
@@ -301,7 +301,7 @@ impl Supervisor<'_> {
                 // A paused process would not see the first signal.
                 child.signal(libc::SIGCONT);
             }
-            if timeout(STOP_PATIENCE, self.all_ended(role, exited)).await.is_err() {
+            if timeout(STOP_TIMEOUT, self.all_ended(role, exited)).await.is_err() {
                 for child in self.children.iter().filter(|child| child.spec.role == role) {
                     if child.pid.is_some() {
                         print_line(&format!("{} did not stop in time; killing it", child.spec.name));
@@ -420,7 +420,7 @@ pub(crate) fn print_line(line: &str) {
 
 /// Checks that all ports are free before starting anything. The error names the process that needs the port.
 async fn check_ports(layout: &Layout) -> Result<(), DevError> {
-    let deadline = Instant::now() + PORT_PATIENCE;
+    let deadline = Instant::now() + PORT_TIMEOUT;
     for (addr, what) in layout.ports() {
         while let Err(error) = net::bind(addr, &what).await {
             if Instant::now() >= deadline || error.source.kind() != std::io::ErrorKind::AddrInUse {

@@ -12,7 +12,7 @@ use crate::status::problems::Problem;
 use crate::status::report::Report;
 
 /// Timeout for the TLS handshake with a process.
-const PATIENCE: Duration = Duration::from_secs(2);
+const TIMEOUT: Duration = Duration::from_secs(2);
 /// A certificate is reported if it expires within this time.
 const SOON: Duration = Duration::from_secs(14 * 86_400);
 
@@ -33,7 +33,7 @@ pub(super) async fn find(report: &Report) -> Vec<Problem> {
     let mut asking = JoinSet::new();
     for (who, address) in members.chain(nodes).chain(writers).chain(standbys) {
         asking.spawn(async move {
-            let stream = timeout(PATIENCE, cluster_transport::connect(&address)).await.ok()?.ok()?;
+            let stream = timeout(TIMEOUT, cluster_transport::connect(&address)).await.ok()?.ok()?;
             ends_soon(format!("{who} at {address}"), stream.peer_certificate_expiry()?, SystemTime::now())
         });
     }

@@ -10,7 +10,7 @@ use tokio::time::timeout;
 use crate::status::problems::{Problem, Severity};
 
 /// How long a member may take to answer.
-const PATIENCE: Duration = Duration::from_secs(2);
+const TIMEOUT: Duration = Duration::from_secs(2);
 
 /// Probes each member directly. Returns a summary of what was checked and a single problem.
 pub(crate) async fn explain(members: &[SocketAddr], error: &MetaError) -> (String, Vec<Problem>) {
@@ -19,7 +19,7 @@ pub(crate) async fn explain(members: &[SocketAddr], error: &MetaError) -> (Strin
     for addr in members.iter().copied() {
         let client = client.clone();
         asking.spawn(async move {
-            (addr, matches!(timeout(PATIENCE, client.member_status(addr)).await, Ok(Ok(_))))
+            (addr, matches!(timeout(TIMEOUT, client.member_status(addr)).await, Ok(Ok(_))))
         });
     }
     let answers = asking.join_all().await;

@@ -22,9 +22,9 @@ pub(crate) mod autoscale;
 
 /// Timeout for the new writer to take over. In a forced promotion the old writer gets four seconds, and then its lease must
 /// expire.
-const PATIENCE: Duration = Duration::from_secs(20);
+const TIMEOUT: Duration = Duration::from_secs(20);
 /// Polling interval while waiting for the new writer.
-const LOOK: Duration = Duration::from_millis(20);
+const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Verb {
@@ -37,7 +37,7 @@ pub(crate) enum Verb {
         #[arg(long, value_name = "NAME")]
         to: Option<String>,
         #[command(flatten)]
-        wish: Wish,
+        autoscale_args: Wish,
     },
     /// Make the engine NAME the volume's writer, even if the current writer does not respond
     Promote {
@@ -45,7 +45,7 @@ pub(crate) enum Verb {
         #[arg(value_name = "NAME")]
         name: String,
         #[command(flatten)]
-        wish: Wish,
+        autoscale_args: Wish,
     },
     Autoscale(Autoscale),
 }
@@ -133,30 +133,30 @@ impl Display for Done {
 
 /// Runs `sextant instance`.
 pub(crate) async fn run(verb: Verb) -> Result<(), InstanceError> {
-    let (to, force, wish) = match verb {
+    let (to, force, autoscale_args) = match verb {
         Verb::List(ask) => return Ok(inventory::instances(ask).await?),
-        Verb::Switchover { to, wish } => (to, false, wish),
-        Verb::Promote { name, wish } => (Some(name), true, wish),
+        Verb::Switchover { to, autoscale_args } => (to, false, autoscale_args),
+        Verb::Promote { name, autoscale_args } => (Some(name), true, autoscale_args),
         Verb::Autoscale(asked) => return autoscale::run(asked).await,
     };
-    let client = wish.change.client()?;
-    let volume = client.volume(&wish.volume).await?;
+    let client = autoscale_args.change.client()?;
+    let volume = client.volume(&autoscale_args.volume).await?;
     let began = Instant::now();
-    let planned = client.switch_over(volume.id, to.as_deref(), force, wish.change.dry_run).await?;
+    let planned = client.switch_over(volume.id, to.as_deref(), force, autoscale_args.change.dry_run).await?;
     let mut done = Done {
-        volume: wish.volume,
+        volume: autoscale_args.volume,
         from: planned.from,
         to: planned.to,
         epoch: planned.epoch,
         state: State::Planned,
         took_ms: 0,
     };
-    if !wish.change.dry_run {
+    if !autoscale_args.change.dry_run {
         done.epoch = wait(&client, &done, began).await?;
         done.state = State::Done;
         done.took_ms = u64::try_from(began.elapsed().as_millis()).unwrap_or(u64::MAX);
     }
-    Ok(wish.change.ask.output.print(&done)?)
+    Ok(autoscale_args.change.ask.output.print(&done)?)
 }
 
 /// Waits until the new writer serves the volume, and returns its epoch.
@@ -169,15 +169,15 @@ async fn wait(client: &MetaClient, wished: &Done, began: Instant) -> Result<Volu
         {
             return Ok(*epoch);
         }
-        if began.elapsed() >= PATIENCE {
+        if began.elapsed() >= TIMEOUT {
             return Err(InstanceError::NotDone {
                 volume: wished.volume.clone(),
                 to: wished.to.clone(),
                 now: writer.map_or_else(|| "nobody".to_owned(), |writer| writer.instance),
-                seconds: PATIENCE.as_secs(),
+                seconds: TIMEOUT.as_secs(),
             });
         }
-        tokio::time::sleep(LOOK).await;
+        tokio::time::sleep(POLL_INTERVAL).await;
     }
 }
 

@@ -71,19 +71,19 @@ impl Instance {
         });
         let standbys = report.standbys.iter().map(|standby| {
             let volume = report.volumes.iter().find(|volume| volume.id == standby.volume);
-            let said = waiting.get(&standby.http).unwrap_or(&Value::Null);
+            let reported = waiting.get(&standby.http).unwrap_or(&Value::Null);
             Instance {
                 instance: standby.instance.clone(),
-                role: if said["role"] == "replica" { "replica" } else { "standby" },
+                role: if reported["role"] == "replica" { "replica" } else { "standby" },
                 volume: volume.map_or_else(|| standby.volume.to_string(), |volume| volume.name.clone()),
                 address: standby.advertise.clone(),
                 http: Some(standby.http.clone()),
                 alive: true,
                 silent_s: None,
                 epoch: None,
-                connections: said["connections"].as_u64(),
+                connections: reported["connections"].as_u64(),
                 tier: standby.tier.map(u64::from),
-                lag_ms: said["lag_ms"].as_f64(),
+                lag_ms: reported["lag_ms"].as_f64(),
             }
         });
         writers.chain(paused).chain(standbys).collect()
@@ -132,9 +132,9 @@ mod tests {
         };
         let replica =
             Standby { instance: "engine-3".to_owned(), http: "10.0.0.3:5491".to_owned(), ..standby.clone() };
-        let said = serde_json::json!({ "role": "replica", "connections": 4, "lag_ms": 2.5 });
-        let said = BTreeMap::from([(replica.http.clone(), said)]);
-        let all = Instance::all(&Report { standbys: vec![standby, replica], ..samples::report() }, &said);
+        let reported = serde_json::json!({ "role": "replica", "connections": 4, "lag_ms": 2.5 });
+        let reported = BTreeMap::from([(replica.http.clone(), reported)]);
+        let all = Instance::all(&Report { standbys: vec![standby, replica], ..samples::report() }, &reported);
         let text = table(&all).to_string();
         assert!(
             text.contains("engine-1  writer   main    127.0.0.1:5440  up     3      3         1     -"),

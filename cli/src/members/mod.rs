@@ -19,7 +19,7 @@ use crate::target::{Ask, Change, Output, TargetError};
 mod list;
 
 /// Polling interval while waiting for a membership change.
-const LOOK: Duration = Duration::from_millis(300);
+const POLL_INTERVAL: Duration = Duration::from_millis(300);
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Verb {
@@ -193,7 +193,7 @@ async fn follow(client: &MetaClient, wanted: &[u64]) -> Result<(), MembersError>
             eprintln!("{now} ...");
             told = now;
         }
-        tokio::time::sleep(LOOK).await;
+        tokio::time::sleep(POLL_INTERVAL).await;
     }
 }
 

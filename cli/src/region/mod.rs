@@ -29,9 +29,9 @@ use crate::target::{Ask, TargetError};
 pub(crate) use follow::begin;
 
 /// Timeout for an engine's `/health` response.
-const PATIENCE: Duration = Duration::from_secs(2);
+const TIMEOUT: Duration = Duration::from_secs(2);
 /// Polling interval while waiting for a step to complete.
-const LOOK: Duration = Duration::from_millis(50);
+const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Verb {
@@ -101,7 +101,7 @@ pub(crate) async fn run(verb: Verb) -> Result<(), RegionError> {
 /// Returns the `/health` details of the volume's writer; null if there is none or it does not respond.
 async fn engine_of(volume: &VolumeInfo) -> Value {
     let Some(writer) = &volume.writer else { return Value::Null };
-    http_get::health(&writer.http, PATIENCE).await.map(|health| health["detail"].clone()).unwrap_or_default()
+    http_get::health(&writer.http, TIMEOUT).await.map(|health| health["detail"].clone()).unwrap_or_default()
 }
 
 /// Returns the named volume and the upstream volume that it follows.

@@ -13,7 +13,7 @@ use sextant_meta::MetaClient;
 use sextant_meta::region::{RegionChange, Upstream};
 use tokio::time::sleep;
 
-use super::{LOOK, RegionError, engine_of, follower};
+use super::{POLL_INTERVAL, RegionError, engine_of, follower};
 use crate::branch::BranchError;
 use crate::branch::source::ArchiveLocation;
 use crate::target::Change;
@@ -199,7 +199,7 @@ async fn until_equal(
             let what = format!("volume \"{name}\" did not receive all of the other region's log");
             return Err(RegionError::NotDone { what, seconds: STEP.as_secs(), now });
         }
-        sleep(LOOK).await;
+        sleep(POLL_INTERVAL).await;
     }
 }
 
@@ -217,6 +217,6 @@ async fn until_written(client: &MetaClient, name: &str) -> Result<(), RegionErro
             let what = format!("volume \"{name}\" is promoted, but has no writer engine yet");
             return Err(RegionError::NotDone { what, seconds: STEP.as_secs(), now });
         }
-        sleep(LOOK).await;
+        sleep(POLL_INTERVAL).await;
     }
 }

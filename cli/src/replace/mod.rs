@@ -17,7 +17,7 @@ use plan::{Plan, State};
 mod plan;
 
 /// Polling interval while waiting for a replacement.
-const LOOK: Duration = Duration::from_millis(500);
+const POLL_INTERVAL: Duration = Duration::from_millis(500);
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Verb {
@@ -216,6 +216,6 @@ pub(crate) async fn wait_for_replacement(
         if told.replace(now) != Some(now) {
             eprintln!("{now} ...");
         }
-        tokio::time::sleep(LOOK).await;
+        tokio::time::sleep(POLL_INTERVAL).await;
     }
 }

@@ -20,7 +20,7 @@ use super::report::{
 };
 
 /// How long any one process may take to answer.
-const PATIENCE: Duration = Duration::from_secs(2);
+const TIMEOUT: Duration = Duration::from_secs(2);
 /// A process counts as unresponsive if the metadata leader has not heard from it for this long.
 pub(crate) const UNRESPONSIVE_AFTER_MS: u64 = 3000;
 
@@ -28,7 +28,7 @@ pub(crate) type States = Result<Vec<SegmentState>, String>;
 
 /// Queries the cluster's processes concurrently and builds the report.
 pub(crate) async fn collect(meta: Vec<SocketAddr>) -> Result<Report, StatusError> {
-    let client = MetaClient::new(meta).with_deadline(PATIENCE * 2);
+    let client = MetaClient::new(meta).with_deadline(TIMEOUT * 2);
     let view = client.cluster().await?;
     let (states, healths, members) =
         tokio::join!(fetch_segment_states(&view), ask_healths(&view), ask_members(&client, &view));
@@ -157,7 +157,7 @@ fn protection_group(
 
 /// Returns the writer's status and, by protection group number, the reasons that it cannot write.
 async fn ask_writer(info: &WriterInfo, silent_ms: Option<u64>) -> (Writer, BTreeMap<u64, String>) {
-    let (detail, error) = match http_get::health(&info.http, PATIENCE).await {
+    let (detail, error) = match http_get::health(&info.http, TIMEOUT).await {
         Ok(health) => (health["detail"].clone(), None),
         Err(error) => (serde_json::Value::Null, Some(error)),
     };
@@ -191,7 +191,7 @@ pub(crate) async fn fetch_standby_health(standbys: &[Standby]) -> BTreeMap<Strin
     let mut asking = JoinSet::new();
     for Standby { http, .. } in standbys.iter().cloned() {
         asking.spawn(async move {
-            let health = http_get::health(&http, PATIENCE).await;
+            let health = http_get::health(&http, TIMEOUT).await;
             (http, health.map(|health| health["detail"].clone()).unwrap_or_default())
         });
     }
@@ -204,12 +204,12 @@ async fn ask_members(client: &MetaClient, view: &ClusterView) -> Vec<Member> {
     for MetaMember { id, addr, silent_ms, joining, .. } in view.members.clone() {
         let client = client.clone();
         asking.spawn(async move {
-            let answer = match timeout(PATIENCE, client.member_status(addr)).await {
+            let answer = match timeout(TIMEOUT, client.member_status(addr)).await {
                 Ok(answer) => answer.map_err(|error| match error {
                     MetaError::Unavailable { reason } => reason.replace(&format!("{addr}: "), ""),
                     other => other.to_string(),
                 }),
-                Err(_) => Err(format!("no answer within {PATIENCE:?}")),
+                Err(_) => Err(format!("no answer within {TIMEOUT:?}")),
             };
             // An older leader does not report `silent_ms`; then only the member's own response counts.
             let alive = silent_ms.map_or(answer.is_ok(), |ms| ms < UNRESPONSIVE_AFTER_MS);
@@ -240,9 +240,9 @@ pub(crate) async fn fetch_segment_states(view: &ClusterView) -> BTreeMap<NodeId,
     for NodeInfo { id, addr, .. } in &view.nodes {
         let (cluster, id, addr) = (view.cluster, *id, *addr);
         asking.spawn(async move {
-            let states = match timeout(PATIENCE, ask_node(cluster, id, addr)).await {
+            let states = match timeout(TIMEOUT, ask_node(cluster, id, addr)).await {
                 Ok(states) => states.map_err(|error| error.to_string()),
-                Err(_) => Err(format!("no answer within {PATIENCE:?}")),
+                Err(_) => Err(format!("no answer within {TIMEOUT:?}")),
             };
             (id, states)
         });
@@ -297,7 +297,7 @@ async fn ask_healths(view: &ClusterView) -> BTreeMap<NodeId, Health> {
         let (id, http) = (*id, http.to_string());
         asking.spawn(async move {
             let (health, metrics) =
-                tokio::join!(http_get::health(&http, PATIENCE), http_get::metrics(&http, PATIENCE));
+                tokio::join!(http_get::health(&http, TIMEOUT), http_get::metrics(&http, TIMEOUT));
             Some((id, Health::read(&health.ok()?["detail"], &metrics.unwrap_or_default())))
         });
     }
@@ -318,7 +318,7 @@ async fn ask_node(
     node: NodeId,
     addr: SocketAddr,
 ) -> Result<Vec<SegmentState>, AdminError> {
-    let mut states = AdminClient::connect(addr, cluster, node, PATIENCE).await?.status().await?;
+    let mut states = AdminClient::connect(addr, cluster, node, TIMEOUT).await?.status().await?;
     states.sort_unstable_by_key(|state| state.segment);
     Ok(states)
 }

@@ -10,7 +10,7 @@ use crate::status::report::Report;
 use crate::status::{StatusError, collect};
 
 /// How long an engine may take to answer.
-const PATIENCE: Duration = Duration::from_secs(1);
+const TIMEOUT: Duration = Duration::from_secs(1);
 
 /// The metadata addresses and HTTP token to sample with.
 #[derive(Debug, Clone)]
@@ -74,8 +74,8 @@ impl Sample {
         let (mut counts, mut sessions, mut refused) = (Counts::default(), Vec::new(), None);
         for writer in report.volumes.iter().filter_map(|volume| volume.writer.as_ref()) {
             let (metrics, activity) = tokio::join!(
-                http_get::metrics(&writer.http, PATIENCE),
-                http_get::get_json_authenticated(&writer.http, "/activity", asked.token.as_deref(), PATIENCE)
+                http_get::metrics(&writer.http, TIMEOUT),
+                http_get::get_json_authenticated(&writer.http, "/activity", asked.token.as_deref(), TIMEOUT)
             );
             counts.add(&metrics.unwrap_or_default());
             match activity {

@@ -26,9 +26,9 @@ mod snapshot;
 mod states;
 
 /// How long any one process may take to answer.
-const PATIENCE: Duration = Duration::from_secs(2);
+const TIMEOUT: Duration = Duration::from_secs(2);
 /// Timeout for the metadata group, long enough for an election.
-const META_PATIENCE: Duration = Duration::from_secs(10);
+const META_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// Check the invariants of a running cluster: durability, fencing, convergence, page checksums, equal pages on all copies.
 /// Exit code 1 when one is violated
@@ -45,15 +45,15 @@ pub(crate) struct Verify {
     /// Seconds allowed for each copy to catch up with the most complete copy's initial position. Default 60, the convergence
     /// deadline that the simulator enforces
     #[arg(long, value_name = "SECONDS", default_value_t = 60)]
-    patience: u64,
+    max_wait: u64,
 }
 
 /// Verifies all volumes, or one, and prints the report. Returns whether no invariant is violated.
 pub(crate) async fn run(verify: Verify, volume: Option<String>) -> Result<bool, StatusError> {
-    let meta = MetaClient::new(verify.ask.target.meta()?).with_deadline(META_PATIENCE);
+    let meta = MetaClient::new(verify.ask.target.meta()?).with_deadline(META_TIMEOUT);
     let scope = Scope { meta, volume };
     let mut report = Report::default();
-    let last = states::check(&scope, Duration::from_secs(verify.patience), &mut report).await?;
+    let last = states::check(&scope, Duration::from_secs(verify.max_wait), &mut report).await?;
     pages::check(&last, verify.pages, &mut report).await;
     let report = report.finished(last.view.cluster);
     verify.ask.output.print(&report)?;

@@ -10,7 +10,7 @@ use sextant_segment_store::admin::{AdminClient, AdminError};
 use sextant_volume::quorum::QuorumSet;
 use tokio::task::JoinSet;
 
-use super::PATIENCE;
+use super::TIMEOUT;
 
 /// One node's segment states, or the error from querying it.
 pub(crate) type States = Result<Vec<SegmentState>, String>;
@@ -27,7 +27,7 @@ impl Nodes {
         for NodeInfo { id, addr, .. } in &view.nodes {
             let (cluster, id, addr) = (view.cluster, *id, *addr);
             connecting.spawn(async move {
-                let client = AdminClient::connect(addr, cluster, id, PATIENCE).await;
+                let client = AdminClient::connect(addr, cluster, id, TIMEOUT).await;
                 (id, client.map_err(|error| error.to_string()))
             });
         }
@@ -136,7 +136,7 @@ pub(crate) fn groups<'a>(
             let segment = SegmentId { volume: volume.id, pg: info.pg };
             let (mut copies, mut silent) = (Vec::new(), Vec::new());
             for member in &info.members {
-                let said = match states.get(&member.node) {
+                let reported = match states.get(&member.node) {
                     None => Err("it is not registered".to_owned()),
                     Some(Err(why)) => Err(why.clone()),
                     Some(Ok(states)) => states
@@ -144,7 +144,7 @@ pub(crate) fn groups<'a>(
                         .find(|state| state.segment == segment)
                         .ok_or_else(|| format!("it has no segment of group {}", info.pg)),
                 };
-                match said {
+                match reported {
                     Ok(state) => copies.push((member.node, state.clone())),
                     Err(why) => silent.push(format!("node {}: {why}", member.node)),
                 }

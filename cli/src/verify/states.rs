@@ -11,7 +11,7 @@ use sextant_node::http_get;
 use sextant_redo::{AzId, Lsn, NodeId, VolumeId};
 use tokio::time::sleep;
 
-use super::PATIENCE;
+use super::TIMEOUT;
 use super::report::Report;
 use super::snapshot::{ClusterSnapshot, Group, Nodes, Scope};
 
@@ -21,7 +21,7 @@ const PAUSE: Duration = Duration::from_millis(250);
 /// Runs the checks and returns the last snapshot.
 pub(crate) async fn check(
     scope: &Scope,
-    patience: Duration,
+    max_wait: Duration,
     report: &mut Report,
 ) -> Result<ClusterSnapshot, MetaError> {
     let first = ClusterSnapshot::take(scope).await?;
@@ -36,7 +36,7 @@ pub(crate) async fn check(
             Err(why) => report.unchecked("I1", format!("volume {}: {why}", group.volume.name)),
         }
     }
-    convergence(scope, second, patience, report).await
+    convergence(scope, second, max_wait, report).await
 }
 
 /// Returns each volume's VDL as reported by its writer, or the reason that it is unavailable.
@@ -45,7 +45,7 @@ async fn what_writers_say(look: &ClusterSnapshot) -> Vec<(VolumeId, Result<Lsn, 
     for volume in &look.view.volumes {
         let said = match &volume.writer {
             None => Err("it has no writer".to_owned()),
-            Some(writer) => match http_get::health(&writer.http, PATIENCE).await {
+            Some(writer) => match http_get::health(&writer.http, TIMEOUT).await {
                 Ok(health) => {
                     health["detail"]["vdl"].as_u64().map(Lsn).ok_or("its writer is opening it".to_owned())
                 }
@@ -134,10 +134,10 @@ async fn durability(group: &Group<'_>, vdl: Lsn, nodes: &mut Nodes, report: &mut
 async fn convergence(
     scope: &Scope,
     start: ClusterSnapshot,
-    patience: Duration,
+    max_wait: Duration,
     report: &mut Report,
 ) -> Result<ClusterSnapshot, MetaError> {
-    let deadline = Instant::now() + patience;
+    let deadline = Instant::now() + max_wait;
     let mut look = ClusterSnapshot::take(scope).await?;
     while !start.groups().all(|group| lagging(&group, &look).is_empty()) && Instant::now() < deadline {
         sleep(PAUSE).await;

@@ -24,7 +24,7 @@ use plan::{Plan, State};
 mod plan;
 
 /// Polling interval while waiting for storage nodes to free their copies.
-const LOOK: Duration = Duration::from_millis(500);
+const POLL_INTERVAL: Duration = Duration::from_millis(500);
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Verb {
@@ -179,7 +179,7 @@ async fn wait(view: &ClusterView, plan: &mut Plan) {
         if told.replace(holding.len()) != Some(holding.len()) {
             eprintln!("{} storage nodes still have copies ...", holding.len());
         }
-        tokio::time::sleep(LOOK).await;
+        tokio::time::sleep(POLL_INTERVAL).await;
     }
 }
 

@@ -26,7 +26,7 @@ fn is(what: &str, wanted: &str, got: &str) -> Outcome {
 /// Runs a program and checks that it fails with an error that contains `words`.
 fn refused(program: &mut Command, words: &str) -> Outcome {
     match output(program) {
-        Err(said) if said.contains(words) => Ok(()),
+        Err(printed) if printed.contains(words) => Ok(()),
         other => Err(format!("{program:?} is not refused with \"{words}\": {other:?}")),
     }
 }

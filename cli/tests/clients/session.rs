@@ -87,9 +87,9 @@ fn play(port: u16, commands: &str) -> Result<String, String> {
         return Err(format!("psql did not end in time:\n{commands}"));
     }
     // Capture stdout and stderr separately, because psql buffers one of them.
-    let said = [output.stdout, output.stderr].map(|stream| String::from_utf8_lossy(&stream).into_owned());
-    let said = said.concat().replace(&port.to_string(), "PORT");
-    Ok(said.lines().filter_map(lasting).collect())
+    let printed = [output.stdout, output.stderr].map(|stream| String::from_utf8_lossy(&stream).into_owned());
+    let printed = printed.concat().replace(&port.to_string(), "PORT");
+    Ok(printed.lines().filter_map(lasting).collect())
 }
 
 /// Removes the server-specific parts of a line: sizes and PostgreSQL source locations.
@@ -117,11 +117,11 @@ pub(crate) fn psql_prints_what_postgresql_does(servers: &Servers) -> Outcome {
     if let Some(port) = servers.postgres()? {
         set_up_business(port)?;
         for case in cases.iter_mut().filter(|case| !case.commands.is_empty()) {
-            let said = play(port, &case.commands)?;
+            let printed = play(port, &case.commands)?;
             if is_update {
-                case.postgresql = said;
-            } else if said != case.postgresql {
-                let _ = writeln!(wrong, "{}PostgreSQL says:\n{said}", case.commands);
+                case.postgresql = printed;
+            } else if printed != case.postgresql {
+                let _ = writeln!(wrong, "{}PostgreSQL says:\n{printed}", case.commands);
             }
         }
     }
@@ -129,21 +129,21 @@ pub(crate) fn psql_prints_what_postgresql_does(servers: &Servers) -> Outcome {
     let port = servers.sextant()?;
     set_up_business(port)?;
     for case in cases.iter_mut().filter(|case| !case.commands.is_empty()) {
-        let said = play(port, &case.commands)?;
-        let is_right = said == case.postgresql;
+        let printed = play(port, &case.commands)?;
+        let is_right = printed == case.postgresql;
         if is_update {
             if is_right {
                 (case.reason, case.sextant) = (String::new(), String::new());
             } else {
-                case.sextant = said;
+                case.sextant = printed;
                 if case.reason.is_empty() {
                     case.reason = format!("{NO_REASON}\n");
                 }
             }
         } else if is_right && !case.reason.is_empty() {
             eprintln!("closed gap: {}take out its --? and --< (UPDATE_ANSWERS=1)", case.commands);
-        } else if !is_right && said != case.wanted() {
-            let _ = writeln!(wrong, "{}wanted:\n{}got:\n{said}", case.commands, case.wanted());
+        } else if !is_right && printed != case.wanted() {
+            let _ = writeln!(wrong, "{}wanted:\n{}got:\n{printed}", case.commands, case.wanted());
         }
     }
 

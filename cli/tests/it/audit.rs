@@ -11,7 +11,7 @@ use tokio_postgres::{Client, Config, Error, NoTls};
 use crate::cluster::{Cluster, SEXTANT, output, signal};
 use crate::replicas::{run, text};
 
-const PATIENCE: Duration = Duration::from_secs(30);
+const TIMEOUT: Duration = Duration::from_secs(30);
 
 /// Logs in from the source address `from`. Every address in 127.0.0.0/8 belongs to this host.
 async fn log_in(port: u16, from: [u8; 4], user: &str, password: &str) -> Result<Client, Error> {
@@ -28,9 +28,9 @@ async fn log_in(port: u16, from: [u8; 4], user: &str, password: &str) -> Result<
 fn sextant(cluster: &Cluster, arguments: &[&str]) -> String {
     let mut command = Command::new(SEXTANT);
     command.args(arguments).arg("--data").arg(cluster.data()).env("SUDO_USER", "olga");
-    let (status, said) = output(&mut command, Duration::from_secs(40));
-    assert!(status.success(), "{arguments:?}: {said}");
-    said
+    let (status, printed) = output(&mut command, Duration::from_secs(40));
+    assert!(status.success(), "{arguments:?}: {printed}");
+    printed
 }
 
 /// Waits until the audit log has a matching record, and returns the log.
@@ -43,7 +43,7 @@ pub(crate) async fn trail_with(cluster: &Cluster, what: &str, fits: impl Fn(&Val
         if trail.iter().any(&fits) {
             return trail;
         }
-        assert!(began.elapsed() < PATIENCE, "no {what} in {trail:#?}");
+        assert!(began.elapsed() < TIMEOUT, "no {what} in {trail:#?}");
         tokio::time::sleep(Duration::from_millis(100)).await;
     }
 }

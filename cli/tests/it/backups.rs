@@ -9,7 +9,7 @@ use crate::branching::sextant;
 use crate::cluster::{Cluster, connect_to, wait_until};
 use crate::replicas::{run, text};
 
-const PATIENCE: Duration = Duration::from_secs(60);
+const TIMEOUT: Duration = Duration::from_secs(60);
 const ROWS: &str = "select coalesce(string_agg(a::text, ',' order by a), '') from t";
 
 async fn now(client: &Client) -> String {
@@ -33,7 +33,7 @@ async fn rows_of(cluster: &Cluster, volume: &str) -> String {
 /// Rewinds `main`, and connects to the volume that has the name afterwards.
 async fn rewind(cluster: &Cluster, old: Client, how: &[&str]) -> Client {
     sextant(cluster, &[&["rewind", "main", "--yes"], how].concat()).expect("rewound");
-    wait_until(PATIENCE, "the old writer is gone", || old.is_closed());
+    wait_until(TIMEOUT, "the old writer is gone", || old.is_closed());
     cluster.connect().await
 }
 
@@ -56,8 +56,9 @@ async fn a_time_is_exact_across_groups_and_before_it_is_archived() {
         assert_eq!(&rows_as_of(&client, time).await, rows, "{time}");
     }
     client.batch_execute("set sextant.as_of = '2099-01-01'").await.expect_err("that is the future");
-    let said = sextant(&cluster, &["restore", "main", "--to", "back", "--output", "json"]).expect("restored");
-    let made: serde_json::Value = serde_json::from_str(&said).expect("JSON");
+    let output_text =
+        sextant(&cluster, &["restore", "main", "--to", "back", "--output", "json"]).expect("restored");
+    let made: serde_json::Value = serde_json::from_str(&output_text).expect("JSON");
     let printed = format!("{}+00", made["at"].as_str().expect("a time"));
     assert_eq!(
         rows_as_of(&client, &printed).await,
@@ -98,7 +99,7 @@ async fn a_name_leads_to_its_history_through_rewinds() {
     sextant(&cluster, &["volume", "drop", "early", "--yes", "--no-wait"]).expect("dropped");
     assert!(!pins().contains("\"early\"") && pins().contains("\"newest\""), "{}", pins());
     let (mut engine, _) = cluster.engine_for("early", "early", 1, &["--must-exist"]);
-    assert_eq!(engine.ended(PATIENCE).code(), Some(2), "no empty volume is made");
+    assert_eq!(engine.ended(TIMEOUT).code(), Some(2), "no empty volume is made");
     cluster.stop();
 }
 
@@ -129,7 +130,7 @@ async fn the_first_clone_works_with_the_zone_down_that_archives() {
     let client = cluster.connect().await;
     run(&client, "create table t as select 1 as a").await;
     sextant(&cluster, &["history", "keep", "main", "--name", "begun"]).expect("archived");
-    wait_until(PATIENCE, "the cluster uses branches", || {
+    wait_until(TIMEOUT, "the cluster uses branches", || {
         sextant(&cluster, &["events"]).is_ok_and(|events| events.contains("uses level"))
     });
     let groups = sextant(&cluster, &["history", "status", "--output", "json"]).expect("a status");
@@ -190,13 +191,14 @@ async fn an_archive_that_is_unmounted_is_named_and_a_lost_one_is_begun_anew() {
     std::fs::rename(&archive, cluster.data().join("unmounted")).expect("moved");
     std::fs::create_dir(&archive).expect("an empty mount point");
     run(&client, "insert into t values (2)").await;
-    let is_named = || sextant(&cluster, &["health"]).is_err_and(|said| said.contains("marker is missing"));
-    wait_until(PATIENCE, "health names the archive", is_named);
+    let is_named =
+        || sextant(&cluster, &["health"]).is_err_and(|output_text| output_text.contains("marker is missing"));
+    wait_until(TIMEOUT, "health names the archive", is_named);
     assert_eq!(std::fs::read_dir(&archive).expect("a folder").count(), 0, "nothing is written there");
     sextant(&cluster, &["history", "init", "--yes"]).expect("begun anew");
     sextant(&cluster, &["clone", "main", "--to", "test"]).expect("cloned");
     assert_eq!(rows_of(&cluster, "test").await, "1,2");
-    wait_until(PATIENCE, "health is content", || !is_named());
+    wait_until(TIMEOUT, "health is content", || !is_named());
     cluster.stop();
 }
 

@@ -87,10 +87,10 @@ fn an_unknown_key_is_refused_by_every_role() {
         let path = dir.path().join(format!("{role}.toml"));
         std::fs::write(&path, "listen = \"127.0.0.1:1\"\nlisen = \"127.0.0.1:2\"\n").expect("write");
         let mut command = Command::new(SEXTANT);
-        let (status, said) = output(command.arg(role).arg("--config").arg(&path), Duration::from_secs(5));
+        let (status, printed) = output(command.arg(role).arg("--config").arg(&path), Duration::from_secs(5));
         assert!(!status.success(), "{role}");
         for part in ["lisen", "line 2", &format!("{role}.toml")] {
-            assert!(said.contains(part), "{role}: {part} in {said}");
+            assert!(printed.contains(part), "{role}: {part} in {printed}");
         }
     }
 }
@@ -98,10 +98,10 @@ fn an_unknown_key_is_refused_by_every_role() {
 #[test]
 fn a_missing_key_is_named() {
     for role in ["meta", "segment", "engine", "router"] {
-        let (status, said) = output(Command::new(SEXTANT).arg(role), Duration::from_secs(5));
+        let (status, printed) = output(Command::new(SEXTANT).arg(role), Duration::from_secs(5));
         assert!(
-            !status.success() && said.contains("is not set") && said.contains("--config"),
-            "{role}: {said}"
+            !status.success() && printed.contains("is not set") && printed.contains("--config"),
+            "{role}: {printed}"
         );
     }
 }
@@ -111,13 +111,16 @@ fn a_taken_port_is_named_with_who_wanted_it() {
     let cluster = Cluster::new();
     let port = cluster.port() + 33;
     let _taken = TcpListener::bind(("127.0.0.1", port)).expect("free");
-    let (status, said) = output(&mut cluster.command(&[]), Duration::from_secs(20));
+    let (status, printed) = output(&mut cluster.command(&[]), Duration::from_secs(20));
     assert!(!status.success());
     for part in [&port.to_string(), "segment-3", "in use"] {
-        assert!(said.contains(part), "{part} in {said}");
+        assert!(printed.contains(part), "{part} in {printed}");
     }
-    let (status, said) = output(&mut cluster.command(&["--detach"]), Duration::from_secs(20));
-    assert!(!status.success() && said.contains(&port.to_string()) && said.contains("segment-3"), "{said}");
+    let (status, printed) = output(&mut cluster.command(&["--detach"]), Duration::from_secs(20));
+    assert!(
+        !status.success() && printed.contains(&port.to_string()) && printed.contains("segment-3"),
+        "{printed}"
+    );
 }
 
 #[test]
@@ -128,8 +131,8 @@ fn a_role_alone_names_a_taken_port() {
     let mut command = Command::new(SEXTANT);
     command.args(["meta", "--id", "1", "--peer", &format!("1={addr}"), "--listen", &addr]);
     command.args(["--http", &format!("127.0.0.1:{}", ports.base + 1), "--data"]).arg(dir.path().join("meta"));
-    let (status, said) = output(&mut command, Duration::from_secs(10));
-    assert!(!status.success() && said.contains(&addr) && said.contains("in use"), "{said}");
+    let (status, printed) = output(&mut command, Duration::from_secs(10));
+    assert!(!status.success() && printed.contains(&addr) && printed.contains("in use"), "{printed}");
 }
 
 #[test]
@@ -140,16 +143,16 @@ fn a_folder_of_another_role_or_of_nobody_is_refused() {
     let before = identity(&segment);
     let mut command = Command::new(SEXTANT);
     command.args(["meta", "--id", "1", "--peer", "1=127.0.0.1:1", "--listen", "127.0.0.1:1"]);
-    let (status, said) =
+    let (status, printed) =
         output(command.args(["--http", "127.0.0.1:2", "--data"]).arg(&segment), Duration::from_secs(10));
-    assert!(!status.success() && said.contains("belongs to role"), "{said}");
+    assert!(!status.success() && printed.contains("belongs to role"), "{printed}");
     assert_eq!(before, identity(&segment));
 
     let dir = tempfile::tempdir().expect("tempdir");
     std::fs::write(dir.path().join("thesis.tex"), "years of work").expect("write");
     let mut command = Command::new(SEXTANT);
-    let (status, said) = output(command.args(["dev", "--data"]).arg(dir.path()), Duration::from_secs(10));
-    assert!(!status.success() && said.contains("thesis.tex"), "{said}");
+    let (status, printed) = output(command.args(["dev", "--data"]).arg(dir.path()), Duration::from_secs(10));
+    assert!(!status.success() && printed.contains("thesis.tex"), "{printed}");
     assert_eq!(
         std::fs::read_dir(dir.path())
             .expect("list")

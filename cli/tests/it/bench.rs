@@ -14,12 +14,13 @@ fn run(arguments: &[&str]) -> Option<String> {
     let _turn = ClusterPermit::alone();
     let output = Command::new(SEXTANT).arg("bench").args(arguments).stdin(Stdio::null()).output();
     let output = output.expect("the program starts");
-    let (printed, said) = (String::from_utf8_lossy(&output.stdout), String::from_utf8_lossy(&output.stderr));
-    if let Some(missing) = said.lines().find(|line| line.contains("is not installed")) {
+    let (printed, output_text) =
+        (String::from_utf8_lossy(&output.stdout), String::from_utf8_lossy(&output.stderr));
+    if let Some(missing) = output_text.lines().find(|line| line.contains("is not installed")) {
         println!("skipped: {missing}");
         return None;
     }
-    assert!(output.status.success(), "{arguments:?}: {}\n{printed}\n{said}", output.status);
+    assert!(output.status.success(), "{arguments:?}: {}\n{printed}\n{output_text}", output.status);
     Some(printed.into_owned())
 }
 

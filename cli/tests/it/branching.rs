@@ -10,15 +10,15 @@ use tokio_postgres::Client;
 
 use crate::cluster::{Cluster, SEXTANT, connect_to, output, wait_until};
 
-const PATIENCE: Duration = Duration::from_secs(60);
+const TIMEOUT: Duration = Duration::from_secs(60);
 const ROWS: &str = "SELECT count(*) || ' ' || coalesce(sum(a), 0) || ' ' || coalesce(min(b), '-') FROM t";
 
 /// Runs `sextant` on the cluster and returns its output.
 pub(crate) fn sextant(cluster: &Cluster, words: &[&str]) -> Result<String, String> {
     let mut command = Command::new(SEXTANT);
     command.args(words).arg("--data").arg(cluster.data());
-    let (ended, said) = output(&mut command, PATIENCE);
-    if ended.success() { Ok(said) } else { Err(said) }
+    let (ended, printed) = output(&mut command, TIMEOUT);
+    if ended.success() { Ok(printed) } else { Err(printed) }
 }
 
 async fn rows(client: &Client) -> String {
@@ -46,7 +46,7 @@ async fn a_clone_goes_its_own_way_and_can_be_cloned() {
     assert!(planned.contains("would begin"), "{planned}");
     sextant(&cluster, &["clone", "main", "--to", "test"]).expect("cloned");
     // `health` may fail because of unrelated warnings about the host.
-    let health = sextant(&cluster, &["health"]).unwrap_or_else(|said| said);
+    let health = sextant(&cluster, &["health"]).unwrap_or_else(|printed| printed);
     assert!(!health.contains("volume \"test\""), "a volume that nobody has opened is no fault: {health}");
     let (test_engine, port) = cluster.engine_for("test", "test", 1, &[]);
     let test = connect_to(port).await;
@@ -60,7 +60,7 @@ async fn a_clone_goes_its_own_way_and_can_be_cloned() {
     let second = connect_to(port).await;
     assert_eq!(rows(&second).await, "5000 12502500 a test");
     let log = cluster.data().join("logs/second.log");
-    wait_until(PATIENCE, "all pages are copied", || {
+    wait_until(TIMEOUT, "all pages are copied", || {
         std::fs::read_to_string(&log).is_ok_and(|log| log.contains("no longer depends on the archive"))
     });
     // The volume no longer needs the volumes that it was created from, or their archive.
@@ -81,7 +81,7 @@ async fn a_volume_is_rewound_and_comes_back() {
     let refused = sextant(&cluster, &["rewind", "main", "--to", &time]).expect_err("it was not confirmed");
     assert!(refused.contains("--yes"), "{refused}");
     sextant(&cluster, &["rewind", "main", "--to", &time, "--yes"]).expect("rewound");
-    wait_until(PATIENCE, "the old writer is gone", || main.is_closed());
+    wait_until(TIMEOUT, "the old writer is gone", || main.is_closed());
     assert_eq!(rows(&cluster.connect().await).await, before);
     sextant(&cluster, &["rewind", "main", "--undo", "--yes"]).expect("forward again");
     let has_table = "SELECT to_regclass('t') IS NOT NULL";
@@ -188,8 +188,8 @@ async fn an_archive_is_enough_once_the_cluster_is_gone() {
     let (_engine, port) = cluster.engine_for("old", "old", 1, &[]);
     assert_eq!(rows(&connect_to(port).await).await, "0 0 -");
     let mut verify = Command::new(SEXTANT);
-    let (ended, said) = output(verify.args(["history", "verify", "--archive", at]), PATIENCE);
-    assert!(ended.success() && said.contains("everything can be read"), "{said}");
+    let (ended, printed) = output(verify.args(["history", "verify", "--archive", at]), TIMEOUT);
+    assert!(ended.success() && printed.contains("everything can be read"), "{printed}");
     cluster.stop();
 }
 
@@ -214,7 +214,7 @@ async fn a_copied_volume_looks_back_without_the_archive_that_it_came_from() {
     std::thread::sleep(Duration::from_millis(1100));
     run(&client, "UPDATE t SET b = 'old'").await;
     let log = cluster.data().join("logs/old.log");
-    wait_until(PATIENCE, "all pages are copied", || {
+    wait_until(TIMEOUT, "all pages are copied", || {
         std::fs::read_to_string(&log).is_ok_and(|log| log.contains("no longer depends on the archive"))
     });
     let late = next_second(&client).await;

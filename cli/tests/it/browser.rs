@@ -10,7 +10,7 @@ use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
 
 /// Timeout for the page to update on a busy machine. The page polls every two seconds.
-const PATIENCE: Duration = Duration::from_secs(20);
+const TIMEOUT: Duration = Duration::from_secs(20);
 /// Width and height of a screen.
 const DESK: (u32, u32) = (1100, 860);
 const TELEPHONE: (u32, u32) = (390, 844);
@@ -33,16 +33,16 @@ impl Browser {
             println!("skipped: chromedriver is not installed (apt-get install chromium chromium-driver)");
             return None;
         };
-        let mut said = BufReader::new(driver.stdout.take().expect("piped"));
-        let port = (&mut said).lines().map_while(Result::ok).find_map(|line| {
+        let mut printed = BufReader::new(driver.stdout.take().expect("piped"));
+        let port = (&mut printed).lines().map_while(Result::ok).find_map(|line| {
             line.split_once("successfully on port ")?.1.trim_end_matches('.').parse::<u16>().ok()
         });
         let address = format!("127.0.0.1:{}", port.expect("it says where it listens"));
-        let mut browser = Browser { driver, _said: said, address, session: String::new() };
+        let mut browser = Browser { driver, _said: printed, address, session: String::new() };
         // Chromium's sandbox does not start inside a container or as root.
         let arguments = ["--headless=new", "--no-sandbox", "--disable-gpu", "--disable-dev-shm-usage"];
-        let wish = json!({"capabilities": {"alwaysMatch": {"goog:chromeOptions": {"args": arguments}}}});
-        let session = browser.call("", wish).await;
+        let requested = json!({"capabilities": {"alwaysMatch": {"goog:chromeOptions": {"args": arguments}}}});
+        let session = browser.call("", requested).await;
         browser.session = format!("/{}", session["sessionId"].as_str().expect("a session"));
         Some(browser)
     }
@@ -58,15 +58,17 @@ impl Browser {
         let mut stream = TcpStream::connect(address).await.expect("chromedriver listens");
         stream.write_all(request.as_bytes()).await.expect("sent");
         // chromedriver keeps the connection open, so read until the JSON is complete.
-        let mut said = Vec::new();
+        let mut printed = Vec::new();
         let mut answer: Value = loop {
-            let more = tokio::time::timeout(PATIENCE, stream.read_buf(&mut said)).await;
+            let more = tokio::time::timeout(TIMEOUT, stream.read_buf(&mut printed)).await;
             let is_over = more.expect("an answer in time").expect("an answer") == 0;
-            let body =
-                said.windows(4).position(|end| end == b"\r\n\r\n").map_or(&[][..], |at| &said[at + 4..]);
+            let body = printed
+                .windows(4)
+                .position(|end| end == b"\r\n\r\n")
+                .map_or(&[][..], |at| &printed[at + 4..]);
             match serde_json::from_slice(body) {
                 Ok(answer) => break answer,
-                Err(error) => assert!(!is_over, "{error}: {}", String::from_utf8_lossy(&said)),
+                Err(error) => assert!(!is_over, "{error}: {}", String::from_utf8_lossy(&printed)),
             }
         };
         assert!(answer["value"]["error"].is_null(), "{command}: {answer:#}");
@@ -93,7 +95,7 @@ impl Browser {
             if missing.is_empty() {
                 return;
             }
-            assert!(began.elapsed() < PATIENCE, "{missing:?} is not in\n{text}");
+            assert!(began.elapsed() < TIMEOUT, "{missing:?} is not in\n{text}");
             tokio::time::sleep(Duration::from_millis(200)).await;
         }
     }

@@ -13,8 +13,8 @@ use crate::kept_data::{check as expect_rows, database, unpacked};
 fn run(cluster: &Cluster, arguments: &[&str]) -> (Option<i32>, Value) {
     let mut command = Command::new(SEXTANT);
     command.args(arguments).args(["--output", "json", "--data"]).arg(cluster.data());
-    let (status, said) = output(&mut command, Duration::from_secs(60));
-    (status.code(), serde_json::from_str(&said).unwrap_or_else(|error| panic!("{error}: {said}")))
+    let (status, printed) = output(&mut command, Duration::from_secs(60));
+    (status.code(), serde_json::from_str(&printed).unwrap_or_else(|error| panic!("{error}: {printed}")))
 }
 
 fn findings(cluster: &Cluster) -> Vec<Value> {

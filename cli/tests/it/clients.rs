@@ -24,9 +24,9 @@ fn client_at(port: u16, program: &str, arguments: &[&str]) -> String {
     command.args(["-h", "127.0.0.1", "-p", &port.to_string(), "-U", "postgres"]);
     // Ignore the developer's own psql configuration.
     command.env("PGCONNECT_TIMEOUT", "10").env("PSQLRC", "/dev/null").args(arguments).arg("postgres");
-    let (status, said) = output(&mut command, Duration::from_secs(300));
-    assert!(status.success(), "{program} {arguments:?}: {said}");
-    said
+    let (status, printed) = output(&mut command, Duration::from_secs(300));
+    assert!(status.success(), "{program} {arguments:?}: {printed}");
+    printed
 }
 
 #[test]
@@ -134,8 +134,11 @@ async fn pgbench_runs_in_every_mode() {
     for mode in ["simple", "extended", "prepared"] {
         for (script, transactions) in [("tpcb-like", "50"), ("select-only", "250")] {
             let arguments = ["-n", "-M", mode, "-b", script, "-c", "4", "-j", "2", "-t", transactions];
-            let said = client(&cluster, "pgbench", &arguments);
-            assert!(said.contains("number of failed transactions: 0 (0.000%)"), "{mode} {script}: {said}");
+            let printed = client(&cluster, "pgbench", &arguments);
+            assert!(
+                printed.contains("number of failed transactions: 0 (0.000%)"),
+                "{mode} {script}: {printed}"
+            );
         }
     }
     expect_balanced(cluster.port(), 3 * 4 * 50).await;

@@ -215,10 +215,10 @@ impl Cluster {
     pub(crate) fn status(&self) -> serde_json::Value {
         let mut command = Command::new(SEXTANT);
         command.args(["status", "--output", "json", "--data"]).arg(self.data());
-        let (status, said) = output(&mut command, Duration::from_secs(20));
+        let (status, printed) = output(&mut command, Duration::from_secs(20));
         // Exit code 1 means that a volume is not writable; the report is still printed.
-        assert!(matches!(status.code(), Some(0 | 1)), "{status}: {said}");
-        serde_json::from_str(&said).unwrap_or_else(|error| panic!("{error}: {said}"))
+        assert!(matches!(status.code(), Some(0 | 1)), "{status}: {printed}");
+        serde_json::from_str(&printed).unwrap_or_else(|error| panic!("{error}: {printed}"))
     }
 
     /// Returns the first engine.
@@ -309,8 +309,8 @@ impl StandaloneProcess {
     }
 
     /// Waits until the process exits on its own.
-    pub(crate) fn ended(&mut self, patience: Duration) -> ExitStatus {
-        wait(&mut self.0, patience)
+    pub(crate) fn ended(&mut self, max_wait: Duration) -> ExitStatus {
+        wait(&mut self.0, max_wait)
     }
 
     /// Stops the process with SIGTERM and asserts a clean exit.
@@ -334,12 +334,12 @@ pub(crate) fn wait_gone(pid: u32) {
 }
 
 /// Waits until `done`, or fails the test.
-pub(crate) fn wait_until(patience: Duration, what: &str, mut done: impl FnMut() -> bool) {
-    let deadline = Instant::now() + patience;
+pub(crate) fn wait_until(max_wait: Duration, what: &str, mut done: impl FnMut() -> bool) {
+    let deadline = Instant::now() + max_wait;
     while !done() {
         if Instant::now() >= deadline {
             // Also called while a failed test cleans up.
-            assert!(std::thread::panicking(), "after {patience:?} still not: {what}");
+            assert!(std::thread::panicking(), "after {max_wait:?} still not: {what}");
             return;
         }
         std::thread::sleep(Duration::from_millis(20));
@@ -347,8 +347,8 @@ pub(crate) fn wait_until(patience: Duration, what: &str, mut done: impl FnMut() 
 }
 
 /// Waits for a child of this process, and kills it when it takes too long.
-pub(crate) fn wait(child: &mut Child, patience: Duration) -> ExitStatus {
-    let deadline = Instant::now() + patience;
+pub(crate) fn wait(child: &mut Child, max_wait: Duration) -> ExitStatus {
+    let deadline = Instant::now() + max_wait;
     loop {
         if let Some(status) = child.try_wait().expect("status") {
             return status;
@@ -356,21 +356,21 @@ pub(crate) fn wait(child: &mut Child, patience: Duration) -> ExitStatus {
         if Instant::now() >= deadline {
             child.kill().expect("killed");
             child.wait().expect("reaped");
-            panic!("still running after {patience:?}");
+            panic!("still running after {max_wait:?}");
         }
         std::thread::sleep(Duration::from_millis(20));
     }
 }
 
-/// Runs a command that must exit within `patience`, and returns its exit status and all its output.
-pub(crate) fn output(command: &mut Command, patience: Duration) -> (ExitStatus, String) {
-    let said = tempfile::NamedTempFile::new().expect("temporary file");
-    let handle = || said.reopen().expect("second handle");
+/// Runs a command that must exit within `max_wait`, and returns its exit status and all its output.
+pub(crate) fn output(command: &mut Command, max_wait: Duration) -> (ExitStatus, String) {
+    let printed = tempfile::NamedTempFile::new().expect("temporary file");
+    let handle = || printed.reopen().expect("second handle");
     // Appending handles, so that stdout and stderr do not overwrite each other.
-    let file = File::options().append(true).open(said.path()).expect("append");
+    let file = File::options().append(true).open(printed.path()).expect("append");
     command.stdin(Stdio::null()).stdout(file.try_clone().expect("handle")).stderr(file);
     let mut child = command.spawn().expect("starts");
-    let status = wait(&mut child, patience);
+    let status = wait(&mut child, max_wait);
     let text = std::io::read_to_string(handle()).expect("text");
     (status, text)
 }

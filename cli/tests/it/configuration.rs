@@ -7,8 +7,8 @@ use crate::cluster::{Ports, SEXTANT, output};
 
 /// Runs `sextant` and returns its exit code and output.
 fn start(arguments: &[&str]) -> (Option<i32>, String) {
-    let (status, said) = output(Command::new(SEXTANT).args(arguments), Duration::from_secs(20));
-    (status.code(), said)
+    let (status, printed) = output(Command::new(SEXTANT).args(arguments), Duration::from_secs(20));
+    (status.code(), printed)
 }
 
 #[test]
@@ -49,9 +49,9 @@ fn wrong_configurations_end_every_role_with_code_2() {
         (vec!["dev", "--data", &dev, "--base-port", "65535"], "base port"),
     ];
     for (arguments, part) in wrong {
-        let (code, said) = start(&arguments);
-        assert_eq!(code, Some(2), "{arguments:?}: {said}");
-        assert!(said.contains(part), "{part} in {arguments:?}: {said}");
+        let (code, printed) = start(&arguments);
+        assert_eq!(code, Some(2), "{arguments:?}: {printed}");
+        assert!(printed.contains(part), "{part} in {arguments:?}: {printed}");
     }
     assert!(!dir.path().join("data/identity.json").exists(), "no folder was taken");
 }
@@ -72,8 +72,11 @@ fn localhost_is_an_address() {
     std::fs::write(&path, text).expect("written");
     let line = ["meta".to_owned(), "--config".to_owned(), path.display().to_string()];
     let member = crate::cluster::StandaloneProcess::start(&line, &dir.path().join("log"));
-    let (code, said) = start(&["status", "--meta", &at(0)]);
-    assert_eq!(code, Some(0), "{said}");
-    assert!(said.contains("leader 1") && said.contains(&format!("127.0.0.1:{}", ports.base)), "{said}");
+    let (code, printed) = start(&["status", "--meta", &at(0)]);
+    assert_eq!(code, Some(0), "{printed}");
+    assert!(
+        printed.contains("leader 1") && printed.contains(&format!("127.0.0.1:{}", ports.base)),
+        "{printed}"
+    );
     member.stop();
 }

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use crate::cluster::{Cluster, Ports, Process, StandaloneProcess, signal, wait_gone, wait_until};
 
-const PATIENCE: Duration = Duration::from_secs(60);
+const TIMEOUT: Duration = Duration::from_secs(60);
 
 /// Copies a data folder except its lock and `address.json`, which older builds do not write. Starts over if the live process
 /// renames a file during the copy.
@@ -67,14 +67,14 @@ async fn a_copy_of_a_storage_nodes_folder_does_not_take_its_place() {
     copy(&node.data, &twin);
     let twin_log = cluster.data().join("logs/copy.log");
     let mut started = segment(&cluster, &node, &twin, (ports.base, ports.base + 1), &twin_log);
-    let code = started.ended(PATIENCE);
+    let code = started.ended(TIMEOUT);
     assert!(!code.success(), "{code}");
-    let said = log(&twin_log);
+    let printed = log(&twin_log);
     assert!(
-        said.contains("has a copy of its data folder") && said.contains(&node.address.to_string()),
-        "{said}"
+        printed.contains("has a copy of its data folder") && printed.contains(&node.address.to_string()),
+        "{printed}"
     );
-    wait_until(PATIENCE, "the one that serves says so, too", || {
+    wait_until(TIMEOUT, "the one that serves says so, too", || {
         log(&node.log).contains("a copy of this storage node's")
     });
     assert_eq!(id(&cluster).expect("where it was")["id"], before);
@@ -92,8 +92,8 @@ async fn a_copy_of_a_storage_nodes_folder_does_not_take_its_place() {
             .iter()
             .any(|known| known["id"] == before && known["address"] == *address && known["alive"] == true)
     };
-    wait_until(PATIENCE, "the node is known at its new address", has_moved);
-    wait_until(PATIENCE, "all six copies answer", || cluster.status()["volumes"][0]["pgs"][0]["up"] == 6);
+    wait_until(TIMEOUT, "the node is known at its new address", has_moved);
+    wait_until(TIMEOUT, "all six copies answer", || cluster.status()["volumes"][0]["pgs"][0]["up"] == 6);
     cluster.stop();
     moved.stop();
 }
@@ -126,11 +126,13 @@ async fn a_copy_of_a_metadata_members_folder_does_not_vote() {
     let itself = [format!("127.0.0.1:{}", ports.base), known[1].clone(), known[2].clone()];
     // Try both the group's real member list and a list that has the duplicate's address.
     for peers in [&known[..], &itself] {
-        let code = StandaloneProcess::start(&line(peers), &twin_log).ended(PATIENCE);
-        let said = log(&twin_log);
+        let code = StandaloneProcess::start(&line(peers), &twin_log).ended(TIMEOUT);
+        let printed = log(&twin_log);
         assert!(
-            !code.success() && said.contains("member 1 is already running at") && said.contains(&known[0]),
-            "{said}"
+            !code.success()
+                && printed.contains("member 1 is already running at")
+                && printed.contains(&known[0]),
+            "{printed}"
         );
         std::fs::remove_file(&twin_log).expect("removed");
     }

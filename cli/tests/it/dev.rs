@@ -81,10 +81,10 @@ fn a_killed_supervisor_leaves_no_orphans() {
 #[test]
 fn a_second_supervisor_is_refused() {
     let cluster = Cluster::started();
-    let (status, said) = output(&mut cluster.command(&[]), Duration::from_secs(10));
+    let (status, printed) = output(&mut cluster.command(&[]), Duration::from_secs(10));
     assert!(!status.success());
     let pid = cluster.file().supervisor_pid.expect("runs").to_string();
-    assert!(said.contains("in use") && said.contains(&pid), "{said}");
+    assert!(printed.contains("in use") && printed.contains(&pid), "{printed}");
     assert!(cluster.file().children.iter().all(|child| child.pid.is_some_and(is_running)));
 }
 
@@ -92,27 +92,27 @@ fn a_second_supervisor_is_refused() {
 fn a_detached_cluster_outlives_the_command_and_stops_on_request() {
     let cluster = Cluster::new();
     let (began, for_engines) = (Instant::now(), ["--pause-after-s", "3600", "--cache-bytes", "8388608"]);
-    let (status, said) =
+    let (status, printed) =
         output(&mut cluster.command(&[&["--detach"], &for_engines[..]].concat()), Duration::from_secs(70));
-    assert!(status.success(), "{said}");
+    assert!(status.success(), "{printed}");
     let file = cluster.file();
-    assert!(file.ready && said.contains(&file.postgres_url), "{said}");
+    assert!(file.ready && printed.contains(&file.postgres_url), "{printed}");
     let supervisor = file.supervisor_pid.expect("runs");
     assert!(is_running(supervisor), "started in {:?} and gone", began.elapsed());
     let engine = cluster.role("engine").remove(0).pid.expect("runs");
     let arguments = std::fs::read_to_string(format!("/proc/{engine}/cmdline")).expect("it runs");
     assert!(arguments.contains(&for_engines.join("\0")), "{arguments}");
 
-    let stop = |patience| {
+    let stop = |max_wait| {
         let mut command = Command::new(SEXTANT);
-        output(command.args(["dev", "stop", "--data"]).arg(cluster.data()), patience)
+        output(command.args(["dev", "stop", "--data"]).arg(cluster.data()), max_wait)
     };
-    let (status, said) = stop(Duration::from_secs(45));
-    assert!(status.success() && said.contains("stopped"), "{said}");
+    let (status, printed) = stop(Duration::from_secs(45));
+    assert!(status.success() && printed.contains("stopped"), "{printed}");
     assert!(!is_running(supervisor));
     assert!(file.children.iter().all(|child| !child.pid.is_some_and(is_running)));
-    let (status, said) = stop(Duration::from_secs(5));
-    assert!(status.success() && said.contains("no cluster runs"), "{said}");
+    let (status, printed) = stop(Duration::from_secs(5));
+    assert!(status.success() && printed.contains("no cluster runs"), "{printed}");
 }
 
 #[test]
@@ -121,7 +121,7 @@ fn another_base_port_for_existing_data_is_refused() {
     cluster.stop();
     let mut command = Command::new(SEXTANT);
     command.args(["dev", "--base-port", "9000", "--data"]).arg(cluster.data());
-    let (status, said) = output(&mut command, Duration::from_secs(10));
+    let (status, printed) = output(&mut command, Duration::from_secs(10));
     assert!(!status.success());
-    assert!(said.contains("9000") && said.contains(&cluster.port().to_string()), "{said}");
+    assert!(printed.contains("9000") && printed.contains(&cluster.port().to_string()), "{printed}");
 }

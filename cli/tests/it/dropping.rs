@@ -7,13 +7,13 @@ use std::time::Duration;
 use crate::cluster::{Cluster, SEXTANT, output, signal, wait_gone, wait_until};
 use crate::faults::start_node;
 
-const PATIENCE: Duration = Duration::from_secs(60);
+const TIMEOUT: Duration = Duration::from_secs(60);
 
 /// Runs `sextant volume drop`. Returns whether it succeeded, and its output.
 fn drop_volume(cluster: &Cluster, name: &str, options: &[&str]) -> (bool, String) {
     let mut command = Command::new(SEXTANT);
     command.args(["volume", "drop", name]).args(options).arg("--data").arg(cluster.data());
-    let (ended, said) = output(&mut command, PATIENCE);
+    let (ended, said) = output(&mut command, TIMEOUT);
     (ended.success(), said)
 }
 
@@ -64,7 +64,7 @@ async fn a_dropped_volume_leaves_nothing_and_its_engine_ends() {
     assert_eq!(cluster.status()["volumes"][0]["name"], name.as_str(), "nothing was changed so far");
 
     let mut done = String::new();
-    wait_until(PATIENCE, "the lease is over, and the volume dropped", || {
+    wait_until(TIMEOUT, "the lease is over, and the volume dropped", || {
         let (dropped, said) = drop_volume(&cluster, &name, &["--yes", "--output", "json"]);
         assert!(dropped || said.contains("is open at"), "{said}");
         done = said;
@@ -79,7 +79,7 @@ async fn a_dropped_volume_leaves_nothing_and_its_engine_ends() {
     let status = cluster.status();
     assert_eq!(status["volumes"].as_array().map(Vec::len), Some(0), "{status:#}");
     assert_eq!(status["leftovers"].as_array().map(Vec::len), Some(0), "{status:#}");
-    wait_until(PATIENCE, "pages and log are gone", || {
+    wait_until(TIMEOUT, "pages and log are gone", || {
         let held = held(&cluster.status());
         // All that may remain is one page store slot for a list, and the active log file.
         held.len() == 5 && held.iter().all(|(pages, log)| *pages <= 8192 && *log <= 64 << 20)
@@ -91,7 +91,7 @@ async fn a_dropped_volume_leaves_nothing_and_its_engine_ends() {
     assert!(log.contains("was dropped") && !log.contains("panicked"), "{log}");
 
     let returned = start_node(&cluster, &away);
-    wait_until(PATIENCE, "the node that was away drops its copy too", || {
+    wait_until(TIMEOUT, "the node that was away drops its copy too", || {
         let status = cluster.status();
         let answers =
             status["nodes"].as_array().is_some_and(|nodes| nodes.iter().all(|n| n["error"].is_null()));

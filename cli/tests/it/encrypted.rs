@@ -84,10 +84,10 @@ async fn an_encrypted_cluster_keeps_rows_and_no_plain_text() {
         &node.http.to_string(),
     ]);
     line.args(["--data", &node.data.display().to_string()]).args(cluster.meta_flags());
-    let (status, said) = output(&mut line, Duration::from_secs(20));
+    let (status, printed) = output(&mut line, Duration::from_secs(20));
     assert!(
-        !status.success() && said.contains("encrypted") && said.contains("encryption_key_file"),
-        "{said}"
+        !status.success() && printed.contains("encrypted") && printed.contains("encryption_key_file"),
+        "{printed}"
     );
 
     // Rotate the key of every node, and check that all rows are still readable.
@@ -97,10 +97,10 @@ async fn an_encrypted_cluster_keeps_rows_and_no_plain_text() {
         let mut line = Command::new(SEXTANT);
         line.args(["segment", "change-key", "--data"]).arg(&node.data);
         line.arg("--key-file").arg(&key).arg("--new-key-file").arg(&new);
-        let (status, said) = output(&mut line, Duration::from_secs(20));
-        assert!(status.success(), "{said}");
-        let (status, said) = output(&mut line, Duration::from_secs(20));
-        assert!(!status.success() && said.contains("not the one that protects"), "{said}");
+        let (status, printed) = output(&mut line, Duration::from_secs(20));
+        assert!(status.success(), "{printed}");
+        let (status, printed) = output(&mut line, Duration::from_secs(20));
+        assert!(!status.success() && printed.contains("not the one that protects"), "{printed}");
     }
     std::fs::rename(&new, &key).expect("exchanged");
     // The cluster stays encrypted when it is restarted without `--encrypt`.
@@ -118,9 +118,9 @@ async fn a_plain_cluster_has_the_text_on_every_disk_and_stays_plain() {
     for node in cluster.role("segment") {
         assert!(found.iter().any(|path| path.starts_with(&node.data)), "{}: {found:?}", node.name);
     }
-    let (status, said) = output(&mut cluster.command(&["--encrypt"]), Duration::from_secs(20));
-    assert_eq!(status.code(), Some(2), "{said}");
-    assert!(said.contains("without encryption"), "{said}");
+    let (status, printed) = output(&mut cluster.command(&["--encrypt"]), Duration::from_secs(20));
+    assert_eq!(status.code(), Some(2), "{printed}");
+    assert!(printed.contains("without encryption"), "{printed}");
 }
 
 /// Returns the unencrypted archive objects and the total number of objects. Wrapped volume keys, probes and the marker are exempt.
@@ -182,9 +182,9 @@ async fn the_archive_of_an_encrypted_cluster_takes_its_key() {
         )
     };
     let [old_key, new_key] = [&old, &new].map(|key| ["--archive-key-file", key.to_str().expect("UTF-8")]);
-    for (more, said) in [(&[][..], "--archive-key-file"), (&new_key[..], "another key")] {
+    for (more, printed) in [(&[][..], "--archive-key-file"), (&new_key[..], "another key")] {
         let (status, text) = history("verify", more);
-        assert!(!status.success() && text.contains(said), "{text}");
+        assert!(!status.success() && text.contains(printed), "{text}");
     }
     let (status, text) = history("verify", &old_key);
     assert!(status.success() && text.contains("everything can be read"), "{text}");
@@ -214,6 +214,9 @@ fn a_volume_that_no_node_has_a_key_for_is_named() {
     std::fs::write(volume.join("refused-0000000000000003"), "").expect("written");
     let mut status = Command::new(SEXTANT);
     status.args(["history", "status", "--archive"]).arg(folder.path());
-    let (status, said) = output(&mut status, Duration::from_secs(20));
-    assert!(status.success() && said.contains("NOT ARCHIVED") && said.contains("archive_key_file"), "{said}");
+    let (status, printed) = output(&mut status, Duration::from_secs(20));
+    assert!(
+        status.success() && printed.contains("NOT ARCHIVED") && printed.contains("archive_key_file"),
+        "{printed}"
+    );
 }

@@ -12,7 +12,7 @@ use crate::cluster::{Cluster, SEXTANT, StandaloneProcess, connect_to, output, si
 use crate::faults::{create_bank, some, verify};
 use crate::replicas::{any_engine, run, text, until};
 
-const PATIENCE: Duration = Duration::from_secs(60);
+const TIMEOUT: Duration = Duration::from_secs(60);
 
 /// Starts an extra engine whose SQL port is `number` above that of the cluster's own engine.
 fn start_engine(cluster: &Cluster, name: &str, number: u16, tier: &str) -> StandaloneProcess {
@@ -26,13 +26,13 @@ fn start_engine(cluster: &Cluster, name: &str, number: u16, tier: &str) -> Stand
 fn sextant(cluster: &Cluster, arguments: &[&str]) -> (bool, String) {
     let mut command = Command::new(SEXTANT);
     command.args(arguments).arg("--data").arg(cluster.data());
-    let (status, said) = output(&mut command, Duration::from_secs(40));
-    (status.success(), said)
+    let (status, printed) = output(&mut command, Duration::from_secs(40));
+    (status.success(), printed)
 }
 
 fn json(cluster: &Cluster, arguments: &[&str]) -> Value {
-    let (_, said) = sextant(cluster, &[arguments, &["--output", "json"]].concat());
-    serde_json::from_str(&said).unwrap_or_else(|error| panic!("{arguments:?}: {error}: {said}"))
+    let (_, printed) = sextant(cluster, &[arguments, &["--output", "json"]].concat());
+    serde_json::from_str(&printed).unwrap_or_else(|error| panic!("{arguments:?}: {error}: {printed}"))
 }
 
 /// Names of the engines in that role.
@@ -49,13 +49,13 @@ async fn the_lowest_tier_follows_a_dead_writer_and_hands_over_when_asked() {
     create_bank(&cluster).await;
     // The preferred engine starts last and sorts last, so only its tier can favour it.
     let reserve = start_engine(&cluster, "a-reserve", 1, "1");
-    wait_until(PATIENCE, "one waits", || engines(&cluster, "replica") == ["a-reserve"]);
+    wait_until(TIMEOUT, "one waits", || engines(&cluster, "replica") == ["a-reserve"]);
     let heir = start_engine(&cluster, "heir", 2, "0");
-    wait_until(PATIENCE, "two wait", || engines(&cluster, "replica") == ["a-reserve", "heir"]);
+    wait_until(TIMEOUT, "two wait", || engines(&cluster, "replica") == ["a-reserve", "heir"]);
 
     let ports = [0, 1, 2].map(|above| cluster.port() + above);
     let load =
-        BankWorkload::start(&ports, LoadConfig { first: 0, tellers: 4, readers: 1, patience: PATIENCE });
+        BankWorkload::start(&ports, LoadConfig { first: 0, tellers: 4, readers: 1, patience: TIMEOUT });
     some(&load).await;
     signal(cluster.engine().pid.expect("runs"), libc::SIGKILL);
     some(&load).await;
@@ -64,20 +64,20 @@ async fn the_lowest_tier_follows_a_dead_writer_and_hands_over_when_asked() {
     println!("result failover: longest time without a commit {} ms", outcome.as_millis());
     let killed = load.stop().await;
 
-    let (planned, said) = sextant(&cluster, &["instance", "switchover", "--dry-run"]);
+    let (planned, printed) = sextant(&cluster, &["instance", "switchover", "--dry-run"]);
     assert!(
-        planned && said.contains("a-reserve would write it") && said.contains("nothing was changed"),
-        "{said}"
+        planned && printed.contains("a-reserve would write it") && printed.contains("nothing was changed"),
+        "{printed}"
     );
-    let (wrong, said) = sextant(&cluster, &["instance", "switchover", "--to", "nobody"]);
+    let (wrong, printed) = sextant(&cluster, &["instance", "switchover", "--to", "nobody"]);
     assert!(
-        !wrong && said.contains("engine nobody is not a standby") && said.contains("a-reserve"),
-        "{said}"
+        !wrong && printed.contains("engine nobody is not a standby") && printed.contains("a-reserve"),
+        "{printed}"
     );
     assert_eq!(engines(&cluster, "writer"), ["heir"]);
 
     let load =
-        BankWorkload::start(&ports, LoadConfig { first: 4, tellers: 4, readers: 1, patience: PATIENCE });
+        BankWorkload::start(&ports, LoadConfig { first: 4, tellers: 4, readers: 1, patience: TIMEOUT });
     some(&load).await;
     let done = json(&cluster, &["instance", "switchover", "--to", "a-reserve"]);
     assert_eq!((done["state"].as_str(), done["from"].as_str()), (Some("done"), Some("heir")), "{done}");
@@ -91,9 +91,9 @@ async fn the_lowest_tier_follows_a_dead_writer_and_hands_over_when_asked() {
     verify(&outcome, cluster.port() + 1).await;
 
     // The old writer is a standby again, and is promoted while the current writer does not respond.
-    wait_until(PATIENCE, "the old writer waits", || engines(&cluster, "replica") == ["heir"]);
+    wait_until(TIMEOUT, "the old writer waits", || engines(&cluster, "replica") == ["heir"]);
     let history = || json(&cluster, &["events"]).to_string();
-    wait_until(PATIENCE, "the history tells why", || {
+    wait_until(TIMEOUT, "the history tells why", || {
         let history = history();
         history.contains("heir follows engine-1") && history.contains(": switchover")
     });
@@ -121,7 +121,7 @@ async fn a_writer_that_a_replica_hears_outlives_its_lease() {
 
     // Cut the writer off from the metadata leader for several lease periods. The leader then hears only from the replica.
     link.set(Fault::HalfOpen(BlockedDirection::Both));
-    wait_until(PATIENCE, "the lease is not renewed", || {
+    wait_until(TIMEOUT, "the lease is not renewed", || {
         std::fs::read_to_string(&log).expect("a log").contains("the lease could not be renewed")
     });
     tokio::time::sleep(Duration::from_secs(2)).await;

@@ -11,7 +11,7 @@ use crate::cluster::{
 const CLIENTS: i32 = 8;
 /// Number of commits that each phase waits for. They take at most a few seconds on a slow machine.
 const SOME: u64 = 200;
-const PATIENCE: Duration = Duration::from_secs(60);
+const TIMEOUT: Duration = Duration::from_secs(60);
 
 async fn bank() -> Cluster {
     let cluster = Cluster::started();
@@ -25,12 +25,12 @@ pub(crate) async fn create_bank(cluster: &Cluster) {
 
 /// Starts the bank workload: writing clients numbered from `first`, and one reader.
 pub(crate) fn start_load(port: u16, first: i32) -> BankWorkload {
-    BankWorkload::start(&[port], LoadConfig { first, tellers: CLIENTS, readers: 1, patience: PATIENCE })
+    BankWorkload::start(&[port], LoadConfig { first, tellers: CLIENTS, readers: 1, patience: TIMEOUT })
 }
 
 /// Asserts that commits continue.
 pub(crate) async fn some(load: &BankWorkload) {
-    assert!(load.wait_for_acks(SOME, PATIENCE).await, "fewer than {SOME} commits within {PATIENCE:?}");
+    assert!(load.wait_for_acks(SOME, TIMEOUT).await, "fewer than {SOME} commits within {TIMEOUT:?}");
 }
 
 /// Asserts that the bank at `port` matches what its clients recorded, and that no reader saw an inconsistency.
@@ -82,7 +82,7 @@ async fn commits_go_on_without_a_zone_and_after_its_return() {
     let vdl = cluster.status()["volumes"][0]["writer"]["vdl"].as_u64().expect("VDL");
     let returned: Vec<_> = lost.iter().map(|node| start_node(&cluster, node)).collect();
     some(&load).await;
-    wait_until(PATIENCE, "the returned copies have what they missed", || {
+    wait_until(TIMEOUT, "the returned copies have what they missed", || {
         lowest_scl(&cluster.status()) >= Some(vdl)
     });
 
@@ -105,7 +105,7 @@ async fn a_killed_engine_comes_back_with_every_acknowledged_commit() {
         let engine = cluster.engine().pid.expect("runs");
         signal(engine, libc::SIGKILL);
         wait_gone(engine);
-        wait_until(PATIENCE, "the engine is back", || cluster.engine().restarts == round);
+        wait_until(TIMEOUT, "the engine is back", || cluster.engine().restarts == round);
     }
     some(&load).await;
     let outcome = load.stop().await;

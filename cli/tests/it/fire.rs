@@ -13,8 +13,8 @@ const UNDER_FIRE: Duration = Duration::from_secs(25);
 #[test]
 fn a_bank_under_fire_loses_nothing() {
     let _turn = ClusterPermit::alone();
-    let wish = FireConfig { sextant: SEXTANT.into(), limit: StopCondition::Time(UNDER_FIRE), seed: 1 };
-    let report = sextant_fire::run(&wish).expect("a verdict");
+    let request = FireConfig { sextant: SEXTANT.into(), limit: StopCondition::Time(UNDER_FIRE), seed: 1 };
+    let report = sextant_fire::run(&request).expect("a verdict");
     assert!(report.is_clean(), "{report}");
     assert!(report.verdicts[0].acked > 0 && report.kills + report.whole_kills > 0, "{report}");
     assert!(report.reads.snapshots > 0, "{report}");

@@ -16,7 +16,7 @@ use tokio::net::tcp::{OwnedReadHalf, OwnedWriteHalf};
 
 use crate::cluster::{Cluster, Process, StandaloneProcess, signal, wait_gone, wait_until};
 
-const PATIENCE: Duration = Duration::from_secs(90);
+const TIMEOUT: Duration = Duration::from_secs(90);
 const REPAIRED: &str = "sextant_segment_damage_repaired_total";
 /// Options that give a node the smallest allowed log.
 const SHORT_LOG: [&str; 8] = [
@@ -183,7 +183,7 @@ async fn nodes_heal_without_an_engine() {
     let mut running: Vec<StandaloneProcess> = nodes.iter().map(|node| start(&cluster, node)).collect();
     let client = cluster.connect().await;
     client.batch_execute("create table t (id bigint primary key, body text)").await.expect("created");
-    wait_until(PATIENCE, "all copies answer", || scls(&cluster).iter().all(Option::is_some));
+    wait_until(TIMEOUT, "all copies answer", || scls(&cluster).iter().all(Option::is_some));
 
     let view = sextant_meta::MetaClient::new(cluster.role("meta").iter().map(|m| m.address).collect());
     let view = view.cluster().await.expect("answers");
@@ -203,14 +203,14 @@ async fn nodes_heal_without_an_engine() {
     }
     signal(cluster.engine().pid.expect("runs"), libc::SIGKILL);
     for node in &nodes[..5] {
-        let deadline = Instant::now() + PATIENCE;
+        let deadline = Instant::now() + TIMEOUT;
         while storage(node).await.state().await.log_start.0 <= before {
             assert!(Instant::now() < deadline, "a node keeps more log than it may");
             tokio::time::sleep(Duration::from_millis(50)).await;
         }
     }
     running.push(start(&cluster, &nodes[5]));
-    wait_until(PATIENCE, "equal SCLs without an engine", || all_equal(&scls(&cluster)));
+    wait_until(TIMEOUT, "equal SCLs without an engine", || all_equal(&scls(&cluster)));
     assert!(metric(nodes[5].http, "sextant_segment_copies_done_total").await >= 1.0, "pages were copied");
 
     let pages = storage(&nodes[0]).await.pages().await;
@@ -226,7 +226,7 @@ async fn nodes_heal_without_an_engine() {
     let repaired_before = metric(pages_of.http, REPAIRED).await;
     rot(&pages_of.data.join("pages.sxp"), 3000, PAGE_SIZE as u64, 64);
     let mut rotten = BTreeSet::new();
-    let deadline = tokio::time::Instant::now() + PATIENCE;
+    let deadline = tokio::time::Instant::now() + TIMEOUT;
     loop {
         // A damaged file may be freed before scrubbing reaches it, so keep damaging files until damage is found.
         let found = damage_in_log(log_of).await - found_before;
@@ -256,6 +256,6 @@ async fn nodes_heal_without_an_engine() {
     // A restart must not encounter the damaged log.
     drop(running.remove(1));
     running.push(start(&cluster, log_of));
-    wait_until(PATIENCE, "equal SCLs after a restart", || all_equal(&scls(&cluster)));
+    wait_until(TIMEOUT, "equal SCLs after a restart", || all_equal(&scls(&cluster)));
     assert!(storage(log_of).await.pages().await == pages, "the node starts with other pages");
 }

@@ -14,12 +14,12 @@ use crate::clients::installed;
 use crate::cluster::{Cluster, Ports, Process, SEXTANT, StandaloneProcess, output, wait_until};
 use crate::replicas::{any_engine, until};
 
-const PATIENCE: Duration = Duration::from_secs(30);
+const TIMEOUT: Duration = Duration::from_secs(30);
 
 /// Runs `sextant`. Returns whether it succeeded, and its output.
 fn sextant(arguments: &[&str]) -> (bool, String) {
-    let (status, said) = output(Command::new(SEXTANT).args(arguments), PATIENCE);
-    (status.success(), said)
+    let (status, printed) = output(Command::new(SEXTANT).args(arguments), TIMEOUT);
+    (status.success(), printed)
 }
 
 /// A certificate that another cluster's authority has signed.
@@ -28,8 +28,8 @@ fn stranger(dir: &Path) -> PathBuf {
     for arguments in
         [&["certs", "init", "--dir", &name][..], &["certs", "issue", "--dir", &name, "--name", "x"]]
     {
-        let (made, said) = sextant(arguments);
-        assert!(made, "{said}");
+        let (made, printed) = sextant(arguments);
+        assert!(made, "{printed}");
     }
     dir.join("x")
 }
@@ -51,7 +51,7 @@ async fn strangers_neither_join_nor_read() {
         let ca = cluster.data().join("certs/ca.crt");
         let at = format!("host=127.0.0.1 port={} user=postgres dbname=postgres", cluster.port());
         let at = format!("{at} sslmode=verify-ca sslrootcert={}", ca.display());
-        let shown = output(Command::new("psql").args(["-XAtc", "show ssl", &at]), PATIENCE);
+        let shown = output(Command::new("psql").args(["-XAtc", "show ssl", &at]), TIMEOUT);
         assert_eq!((shown.0.success(), shown.1.trim()), (true, "on"));
     }
 
@@ -60,8 +60,8 @@ async fn strangers_neither_join_nor_read() {
     let meta = cluster.role("meta")[0].address.to_string();
     let ask = ["status", "--output", "json", "--meta", &meta];
     for tls in [&[][..], &["--tls-dir", &other]] {
-        let (_, said) = sextant(&[&ask[..], tls].concat());
-        assert!(serde_json::from_str::<serde_json::Value>(&said).is_err(), "{tls:?}: {said}");
+        let (_, printed) = sextant(&[&ask[..], tls].concat());
+        assert!(serde_json::from_str::<serde_json::Value>(&printed).is_err(), "{tls:?}: {printed}");
     }
     let status = cluster.status();
     let id: ClusterId = serde_json::from_value(status["cluster"].clone()).expect("its id");
@@ -91,7 +91,7 @@ async fn strangers_neither_join_nor_read() {
         joining.push((StandaloneProcess::start(&line, &log), log, ports));
     }
     for (_, log, _) in &joining {
-        wait_until(PATIENCE, "it was refused", || {
+        wait_until(TIMEOUT, "it was refused", || {
             std::fs::read_to_string(log).unwrap_or_default().contains("cannot register")
         });
     }
@@ -143,7 +143,7 @@ async fn garbage_slow_and_half_open_connections_disturb_nobody() {
         for _ in 0..50 {
             id += 1;
             let insert = async { client.execute("INSERT INTO t VALUES ($1)", &[&id]).await };
-            tokio::time::timeout(PATIENCE, insert).await.expect("in time").expect("clients are served");
+            tokio::time::timeout(TIMEOUT, insert).await.expect("in time").expect("clients are served");
             let slow = half_open.iter_mut().skip(3).step_by(beginnings.len());
             // Writes fail on connections that the server has already closed.
             slow.for_each(|stream| _ = stream.write_all(&[0]));
@@ -156,7 +156,7 @@ async fn garbage_slow_and_half_open_connections_disturb_nobody() {
             let inner = |addr| children.iter().any(|child| child.role != "engine" && child.address == addr);
             for mut stream in half_open {
                 if inner(stream.peer_addr().unwrap_or(ports[0])) {
-                    stream.set_read_timeout(Some(PATIENCE)).expect("option");
+                    stream.set_read_timeout(Some(TIMEOUT)).expect("option");
                     let mut rest = Vec::new();
                     if let Err(error) = stream.read_to_end(&mut rest) {
                         assert_ne!(error.kind(), std::io::ErrorKind::WouldBlock, "it is held for ever");
@@ -168,7 +168,7 @@ async fn garbage_slow_and_half_open_connections_disturb_nobody() {
         }
         let first = after_first.get_or_insert_with(|| children.iter().map(held).collect());
         for ((child, busy), (files, memory)) in children.iter().zip(busy).zip(first) {
-            wait_until(PATIENCE, &format!("{} has closed what was left open", child.name), || {
+            wait_until(TIMEOUT, &format!("{} has closed what was left open", child.name), || {
                 held(child).0 <= *files + HELD / 3
             });
             let most = *memory + SLACK_KIB;
@@ -199,17 +199,17 @@ async fn certificates_are_replaced_while_it_runs() {
     let (data, certs) =
         (cluster.data().display().to_string(), cluster.data().join("certs").display().to_string());
     let renew = |days: &str| {
-        let (made, said) =
+        let (made, printed) =
             sextant(&["certs", "issue", "--dir", &certs, "--name", "all", "--renew", "--days", days]);
-        assert!(made, "{said}");
+        assert!(made, "{printed}");
     };
     // Count the expiry warnings for the certificates presented to new connections.
     let warned = || sextant(&["health", "--data", &data]).1.matches("its certificate expires on").count();
     assert_eq!(warned(), 0);
     renew("10");
-    wait_until(PATIENCE, "all ten processes show the new one", || warned() == 10);
+    wait_until(TIMEOUT, "all ten processes show the new one", || warned() == 10);
     client.batch_execute("CREATE TABLE t (id int)").await.expect("open connections go on");
     renew("300");
-    wait_until(PATIENCE, "and the next", || warned() == 0);
+    wait_until(TIMEOUT, "and the next", || warned() == 0);
     cluster.stop();
 }

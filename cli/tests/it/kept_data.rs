@@ -282,9 +282,9 @@ async fn a_data_folder_of_format_9_has_its_past() {
     let mut cluster = unpacked("format-9.tar.gz", 6500);
     let data = cluster.data();
     let sextant = |words: &[&str]| {
-        let (ended, said) = output(Command::new(SEXTANT).args(words), Duration::from_secs(60));
-        assert!(ended.success(), "{words:?}: {said}");
-        said
+        let (ended, printed) = output(Command::new(SEXTANT).args(words), Duration::from_secs(60));
+        assert!(ended.success(), "{words:?}: {printed}");
+        printed
     };
     let archive = data.join("archive").display().to_string();
     assert!(sextant(&["history", "verify", "--archive", &archive]).contains("everything can be read"));
@@ -408,9 +408,9 @@ async fn a_data_folder_of_format_14_has_its_properties_and_archived_groups() {
     let mut cluster = unpacked("format-14.tar.gz", 23300);
     let archive = cluster.data().join("archive").display().to_string();
     let mut verify = Command::new(SEXTANT);
-    let (ended, said) =
+    let (ended, printed) =
         output(verify.args(["history", "verify", "--archive", &archive]), Duration::from_secs(60));
-    assert!(ended.success(), "{said}");
+    assert!(ended.success(), "{printed}");
     cluster.start(&[]);
     check(&cluster.connect().await, FORMAT_14).await;
     cluster.stop();

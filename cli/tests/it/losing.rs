@@ -13,7 +13,7 @@ use crate::cluster::{Cluster, Process, SEXTANT, connect_to, output, signal, wait
 use crate::prometheus::Prometheus;
 use crate::{browser, panels};
 
-const PATIENCE: Duration = Duration::from_secs(5);
+const TIMEOUT: Duration = Duration::from_secs(5);
 /// Timeout for `sextant health` to report a fault.
 const NAMED_WITHIN: Duration = Duration::from_secs(10);
 /// Timeout for a fault's alert to fire and for a panel to show it, with a scrape every second on a busy machine.
@@ -34,13 +34,13 @@ impl Watched {
         loop {
             let mut command = Command::new(SEXTANT);
             command.arg("health").args(arguments).arg("--data").arg(self.cluster.data());
-            let (status, said) = output(&mut command, Duration::from_secs(20));
-            if said.contains(part) {
-                assert_eq!(status.code(), Some(1), "a problem: {said}");
+            let (status, printed) = output(&mut command, Duration::from_secs(20));
+            if printed.contains(part) {
+                assert_eq!(status.code(), Some(1), "a problem: {printed}");
                 println!("named after {:.1} s: {part}", began.elapsed().as_secs_f64());
                 return;
             }
-            assert!(began.elapsed() < NAMED_WITHIN, "{part} is not in\n{said}");
+            assert!(began.elapsed() < NAMED_WITHIN, "{part} is not in\n{printed}");
         }
     }
 
@@ -106,7 +106,7 @@ async fn write_until_full(client: &Client, node: &Process) {
     client.batch_execute("CREATE TABLE fat (text text)").await.expect("made");
     let http = node.http.to_string();
     let began = Instant::now();
-    while http_get::metric(&http, "sextant_segment_device_full", PATIENCE).await != Ok(Some(1.0)) {
+    while http_get::metric(&http, "sextant_segment_device_full", TIMEOUT).await != Ok(Some(1.0)) {
         assert!(began.elapsed() < Duration::from_secs(60), "the disk is full, and the node does not say so");
         let write = "INSERT INTO fat SELECT repeat(md5(n::text), 16000) FROM generate_series(1, 10) n";
         client.batch_execute(write).await.expect("five copies take it");

@@ -9,7 +9,7 @@ use crate::cluster::{Cluster, Ports, StandaloneProcess, signal, wait_gone, wait_
 use crate::faults::{create_bank, some, start_load, verify};
 use crate::operating::sextant;
 
-const PATIENCE: Duration = Duration::from_secs(60);
+const TIMEOUT: Duration = Duration::from_secs(60);
 
 fn numbers(list: &Value, key: &str) -> Vec<u64> {
     list.as_array().into_iter().flatten().filter_map(|one| one[key].as_u64()).collect()
@@ -24,7 +24,7 @@ async fn a_metadata_member_that_is_lost_for_good_is_replaced_under_load() {
     some(&load).await;
     let told = |arguments: &[&str]| {
         let (ended, value) = sextant(&cluster, arguments);
-        (ended, value.unwrap_or_else(|said| panic!("{arguments:?}: {said}")))
+        (ended, value.unwrap_or_else(|printed| panic!("{arguments:?}: {printed}")))
     };
     let (_, before) = told(&["meta", "list"]);
     assert_eq!((numbers(&before["members"], "id"), before["may_fail"].as_u64()), (vec![1, 2, 3], Some(1)));
@@ -59,7 +59,7 @@ async fn a_metadata_member_that_is_lost_for_good_is_replaced_under_load() {
     .concat();
     let joins = StandaloneProcess::start(&line, &data.with_extension("log"));
     let new = format!("4={address}");
-    wait_until(PATIENCE, "the new member answers", || {
+    wait_until(TIMEOUT, "the new member answers", || {
         sextant(&cluster, &["meta", "replace", "3", &new, "--dry-run"]).0
     });
     let (ended, replaced) = told(&["meta", "replace", "3", &new]);
@@ -72,7 +72,7 @@ async fn a_metadata_member_that_is_lost_for_good_is_replaced_under_load() {
     );
 
     let (ended, refused) = sextant(&cluster, &["meta", "remove", "4"]);
-    assert!(!ended && refused.as_ref().is_err_and(|said| said.contains("--yes")), "{refused:?}");
+    assert!(!ended && refused.as_ref().is_err_and(|printed| printed.contains("--yes")), "{refused:?}");
     let (_, trail) = told(&["audit", "--class", "admin"]);
     assert!(trail.to_string().contains("member 3 by member 4"), "{trail:#}");
     some(&load).await;
@@ -90,12 +90,12 @@ async fn what_can_change_while_a_cluster_runs() {
     cluster.connect().await.batch_execute("CREATE TABLE t (id int)").await.expect("a commit");
     let told = |arguments: &[&str]| {
         let (ended, value) = sextant(&cluster, arguments);
-        (ended, value.unwrap_or_else(|said| panic!("{arguments:?}: {said}")))
+        (ended, value.unwrap_or_else(|printed| panic!("{arguments:?}: {printed}")))
     };
     let (_, places) = told(&["node", "placement"]);
     let places = places.as_array().expect("places").clone();
     assert!(places.len() == 6 && places.iter().all(|place| place["is_next"] == true), "{places:?}");
-    wait_until(PATIENCE, "disks are known", || {
+    wait_until(TIMEOUT, "disks are known", || {
         told(&["node", "placement"])
             .1
             .as_array()
@@ -116,7 +116,7 @@ async fn what_can_change_while_a_cluster_runs() {
     let wanted =
         [&["node", "maintenance"], &others.iter().map(String::as_str).collect::<Vec<_>>()[..]].concat();
     let (_, refused) = sextant(&cluster, &wanted);
-    assert!(refused.as_ref().is_err_and(|said| said.contains("--yes")), "three of six: {refused:?}");
+    assert!(refused.as_ref().is_err_and(|printed| printed.contains("--yes")), "three of six: {refused:?}");
     told(&["node", "resume", &id]);
     assert_eq!(paused(), None);
 
@@ -124,7 +124,7 @@ async fn what_can_change_while_a_cluster_runs() {
     assert_eq!(zones.as_array().map(Vec::len), Some(3), "{zones:#}");
     assert!(told(&["az", "can-stop", "1"]).0);
     let (_, refused) = sextant(&cluster, &["az", "require", "1"]);
-    assert!(refused.is_err_and(|said| said.contains("fewer than three zones")));
+    assert!(refused.is_err_and(|printed| printed.contains("fewer than three zones")));
     assert!(told(&["volume", "verify", "main", "--pages", "20"]).0);
     assert!(!sextant(&cluster, &["volume", "verify", "none"]).0);
 

@@ -12,19 +12,19 @@ use crate::cluster::{Cluster, SEXTANT, output, wait_until};
 use crate::panels;
 use crate::prometheus::{self, Prometheus};
 
-const PATIENCE: Duration = Duration::from_secs(5);
+const TIMEOUT: Duration = Duration::from_secs(5);
 
 fn sextant(cluster: &Cluster, arguments: &[&str]) -> (bool, String) {
     let mut command = Command::new(SEXTANT);
     command.args(arguments).arg("--data").arg(cluster.data());
-    let (status, said) = output(&mut command, Duration::from_secs(20));
-    assert!(matches!(status.code(), Some(0 | 1)), "{arguments:?}: {status}: {said}");
-    (status.success(), said)
+    let (status, printed) = output(&mut command, Duration::from_secs(20));
+    assert!(matches!(status.code(), Some(0 | 1)), "{arguments:?}: {status}: {printed}");
+    (status.success(), printed)
 }
 
 fn json(cluster: &Cluster, arguments: &[&str]) -> Value {
-    let (_, said) = sextant(cluster, &[arguments, &["--output", "json"]].concat());
-    serde_json::from_str(&said).unwrap_or_else(|error| panic!("{arguments:?}: {error}: {said}"))
+    let (_, printed) = sextant(cluster, &[arguments, &["--output", "json"]].concat());
+    serde_json::from_str(&printed).unwrap_or_else(|error| panic!("{arguments:?}: {error}: {printed}"))
 }
 
 fn words(text: &str) -> impl Iterator<Item = &str> {
@@ -40,20 +40,23 @@ async fn a_healthy_cluster_has_every_metric_panel_and_list() {
     let up = || cluster.status()["volumes"][0]["pgs"][0]["up"].as_u64();
     wait_until(Duration::from_secs(30), "all six copies are there", || up() == Some(6));
 
-    let (healthy, said) = sextant(&cluster, &["health", "--disk-free", "0"]);
-    assert!(healthy && said.starts_with("healthy: 3 metadata members, 6 storage nodes, 1 volumes"), "{said}");
+    let (healthy, printed) = sextant(&cluster, &["health", "--disk-free", "0"]);
+    assert!(
+        healthy && printed.starts_with("healthy: 3 metadata members, 6 storage nodes, 1 volumes"),
+        "{printed}"
+    );
     assert_eq!(json(&cluster, &["node", "list"]).as_array().map(Vec::len), Some(6));
     assert_eq!(json(&cluster, &["instance", "list"])[0]["role"], "writer");
     assert_eq!(json(&cluster, &["volume", "list"])[0]["name"], "main");
     assert!(sextant(&cluster, &["volume", "show", "main"]).1.contains("6/6 copies, healthy"));
     assert!(sextant(&cluster, &["top"]).1.contains("main by engine-1"));
     let events = || json(&cluster, &["events"]).to_string();
-    wait_until(PATIENCE, "the engine is in the history", || events().contains("engine-1 at 127.0.0.1"));
+    wait_until(TIMEOUT, "the engine is in the history", || events().contains("engine-1 at 127.0.0.1"));
 
     // A copy reports its archive position only after it has first checked the archive.
     let segment = cluster.role("segment").remove(0).http.to_string();
-    let deadline = std::time::Instant::now() + PATIENCE * 6;
-    while !http_get::metrics(&segment, PATIENCE)
+    let deadline = std::time::Instant::now() + TIMEOUT * 6;
+    while !http_get::metrics(&segment, TIMEOUT)
         .await
         .is_ok_and(|metrics| metrics.contains("archive_lag_seconds{"))
     {
@@ -63,7 +66,7 @@ async fn a_healthy_cluster_has_every_metric_panel_and_list() {
 
     let mut shown = BTreeSet::new();
     for process in cluster.file().children {
-        let metrics = http_get::metrics(&process.http.to_string(), PATIENCE).await.expect("metrics");
+        let metrics = http_get::metrics(&process.http.to_string(), TIMEOUT).await.expect("metrics");
         prometheus::check_metrics(&process.name, &metrics);
         shown.extend(
             metrics
@@ -83,7 +86,7 @@ async fn a_healthy_cluster_has_every_metric_panel_and_list() {
 
     // The console's page, and what it shows.
     let member = cluster.role("meta").remove(0).http.to_string();
-    let state = http_get::get_json(&member, "/console/state", PATIENCE).await.expect("state");
+    let state = http_get::get_json(&member, "/console/state", TIMEOUT).await.expect("state");
     let writer = state["writers"].as_object().and_then(|writers| writers.values().next()).expect("a writer");
     assert!(writer["sessions"].to_string().contains("generate_series(1, 2000)"), "{state:#}");
     assert_eq!(state["nodes"].as_object().map(serde_json::Map::len), Some(6), "{state:#}");
@@ -153,7 +156,7 @@ async fn a_statement_has_one_id_in_all_logs() {
         logs(role).iter().filter(|line| line.contains(word) && line.contains(text)).count()
     };
     let batch = word("WHERE id = 7", "batches=");
-    wait_until(PATIENCE, "the batch is in the logs of a quorum and of the engine", || {
+    wait_until(TIMEOUT, "the batch is in the logs of a quorum and of the engine", || {
         having("segment", &batch, "written") >= 4 && having("engine", &batch, "durable") == 1
     });
     let id = word("count(a)", "statement=");
@@ -163,7 +166,7 @@ async fn a_statement_has_one_id_in_all_logs() {
         lines.filter_map(|line| line.split_once("pages=")?.1.split(' ').next()?.parse::<usize>().ok()).sum()
     };
     // Some pages are requested from two nodes.
-    wait_until(PATIENCE, "the pages are in the logs of both sides", || {
+    wait_until(TIMEOUT, "the pages are in the logs of both sides", || {
         let asked = pages("engine", "pages came from storage");
         asked > 20 && pages("segment", "pages are served") >= asked
     });

@@ -10,18 +10,18 @@ use crate::cluster::{Cluster, SEXTANT, output, wait_gone, wait_until};
 use crate::faults::{create_bank, some, start_load, verify};
 use crate::replacing::{group, kill};
 
-const PATIENCE: Duration = Duration::from_secs(60);
+const TIMEOUT: Duration = Duration::from_secs(60);
 
 /// Runs `sextant`. Returns whether it succeeded, and its JSON output or else its text.
 pub(crate) fn sextant(cluster: &Cluster, arguments: &[&str]) -> (bool, Result<Value, String>) {
     let mut command = Command::new(SEXTANT);
     command.args(arguments).args(["--output", "json", "--data"]).arg(cluster.data());
-    let (ended, said) = output(&mut command, PATIENCE);
+    let (ended, printed) = output(&mut command, TIMEOUT);
     // Skip the progress lines before the JSON.
-    let value = said.find(['{', '[']).and_then(|at| {
-        serde_json::Deserializer::from_str(&said[at..]).into_iter().next().and_then(Result::ok)
+    let value = printed.find(['{', '[']).and_then(|at| {
+        serde_json::Deserializer::from_str(&printed[at..]).into_iter().next().and_then(Result::ok)
     });
-    (ended.success(), value.ok_or(said))
+    (ended.success(), value.ok_or(printed))
 }
 
 fn nodes_of(cluster: &Cluster) -> Vec<u64> {
@@ -41,7 +41,7 @@ async fn a_node_is_taken_out_of_service_under_load() {
     let id = old.to_string();
 
     let (_, refused) = sextant(&cluster, &["node", "remove", &id]);
-    assert!(refused.as_ref().is_err_and(|said| said.contains("sextant node drain")), "{refused:?}");
+    assert!(refused.as_ref().is_err_and(|printed| printed.contains("sextant node drain")), "{refused:?}");
     let (_, planned) = sextant(&cluster, &["node", "drain", &id, "--dry-run"]);
     let planned = planned.expect("a plan");
     assert_eq!((planned["state"].as_str(), nodes_of(&cluster)[5]), (Some("planned"), old), "{planned:#}");
@@ -62,7 +62,7 @@ async fn a_node_is_taken_out_of_service_under_load() {
     assert!(ended && removed.as_ref().is_ok_and(|removed| removed["state"] == "removed"), "{removed:?}");
     wait_gone(process.pid.expect("runs"));
     let mut again = crate::faults::start_node(&cluster, &process);
-    assert!(!again.ended(PATIENCE).success());
+    assert!(!again.ended(TIMEOUT).success());
     let log = std::fs::read_to_string(&process.log).expect("a log");
     assert!(log.contains("was removed from this cluster"), "{log}");
     let outcome = load.stop().await;
@@ -126,7 +126,7 @@ async fn processes_tell_their_settings_and_who_may_not_know_them_learns_nothing(
     let connections = find(&told, "connections_max");
     assert!(connections["value"].as_u64().is_some() && connections["source"] == "default", "{connections}");
     // These processes have no configuration files.
-    wait_until(PATIENCE, "nothing differs", || sextant(&cluster, &["config", "diff"]).0);
+    wait_until(TIMEOUT, "nothing differs", || sextant(&cluster, &["config", "diff"]).0);
     let (_, unknown) = sextant(&cluster, &["config", "get", "nobody"]);
     assert!(unknown.expect_err("no such process").contains("instance list"));
 }

@@ -83,8 +83,8 @@ pub(crate) fn check_metrics(process: &str, metrics: &str) {
     };
     promtool.stdin.take().expect("piped").write_all(metrics.as_bytes()).expect("read");
     let output = promtool.wait_with_output().expect("ends");
-    let said = String::from_utf8_lossy(&output.stderr);
-    assert!(output.status.success() && said.is_empty(), "{process}: {said}");
+    let printed = String::from_utf8_lossy(&output.stderr);
+    assert!(output.status.success() && printed.is_empty(), "{process}: {printed}");
 }
 
 impl Drop for Prometheus {

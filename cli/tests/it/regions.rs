@@ -10,20 +10,20 @@ use tokio_postgres::Client;
 use crate::cluster::{Cluster, SEXTANT, connect_to, output, signal, wait_until};
 use crate::replicas::{any_engine, run, text, until};
 
-const PATIENCE: Duration = Duration::from_secs(90);
+const TIMEOUT: Duration = Duration::from_secs(90);
 
 /// Runs `sextant region` on the cluster and returns its output.
 fn region(cluster: &Cluster, words: &[&str]) -> Result<String, String> {
     let mut command = Command::new(SEXTANT);
     command.arg("region").args(words).arg("--data").arg(cluster.data());
-    let (ended, said) = output(&mut command, PATIENCE);
-    if ended.success() { Ok(said) } else { Err(said) }
+    let (ended, printed) = output(&mut command, TIMEOUT);
+    if ended.success() { Ok(printed) } else { Err(printed) }
 }
 
 /// Returns the `region status` entry of volume "main".
 fn standing(cluster: &Cluster) -> Value {
-    let said = region(cluster, &["status", "--output", "json"]).expect("a status");
-    serde_json::from_str::<Value>(&said).expect("JSON")["volumes"][0].clone()
+    let printed = region(cluster, &["status", "--output", "json"]).expect("a status");
+    serde_json::from_str::<Value>(&printed).expect("JSON")["volumes"][0].clone()
 }
 
 /// A cluster whose volume follows that of `first`.
@@ -35,7 +35,7 @@ fn following(first: &Cluster) -> Cluster {
 
 /// Waits until the cluster's `region status` entry contains `what`.
 fn until_says(cluster: &Cluster, what: &str) {
-    wait_until(PATIENCE, what, || standing(cluster).to_string().contains(what));
+    wait_until(TIMEOUT, what, || standing(cluster).to_string().contains(what));
 }
 
 async fn count(client: &Client) -> String {
@@ -151,7 +151,7 @@ async fn a_region_is_lost_and_comes_back_as_a_follower() {
     while seen != "1003 504503" {
         // The engine of the replaced volume may still answer briefly.
         seen = count(&any_engine(first.port()).await).await;
-        assert!(began.elapsed() < PATIENCE, "{seen}");
+        assert!(began.elapsed() < TIMEOUT, "{seen}");
         tokio::time::sleep(Duration::from_millis(100)).await;
     }
     let volumes = first.status()["volumes"].to_string();
@@ -233,8 +233,8 @@ async fn regions_with_certificates_and_a_token_change_places() {
     run(&writer, "insert into t values (1001)").await;
     until(&reader, "select max(id) from t", "1001").await;
 
-    wait_until(PATIENCE, "it is close behind", || {
-        region(&second, &["status"]).is_ok_and(|said| said.contains("follows"))
+    wait_until(TIMEOUT, "it is close behind", || {
+        region(&second, &["status"]).is_ok_and(|printed| printed.contains("follows"))
     });
     println!("{}", region(&second, &["switchover", "shop"]).expect("changed places"));
     let writer = connect_to(port_2).await;

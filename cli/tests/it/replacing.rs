@@ -12,7 +12,7 @@ use tokio::io::AsyncWriteExt;
 use crate::cluster::{Cluster, Process, SEXTANT, StandaloneProcess, output, signal, wait_gone, wait_until};
 use crate::faults::{create_bank, some, start_load, start_node, verify};
 
-const PATIENCE: Duration = Duration::from_secs(60);
+const TIMEOUT: Duration = Duration::from_secs(60);
 
 /// The first protection group as `sextant status` shows it.
 pub(crate) fn group(cluster: &Cluster) -> serde_json::Value {
@@ -64,7 +64,7 @@ fn replace_after(cluster: &Cluster, seconds: u64) -> Vec<StandaloneProcess> {
 }
 
 pub(crate) fn segment(cluster: &Cluster, verb: &str, node: u64, options: &[&str]) -> serde_json::Value {
-    try_segment(cluster, verb, node, options).unwrap_or_else(|said| panic!("{said}"))
+    try_segment(cluster, verb, node, options).unwrap_or_else(|printed| panic!("{printed}"))
 }
 
 /// Runs a `sextant segment` subcommand and returns its output, or its error message if it fails.
@@ -79,11 +79,11 @@ fn try_segment(
     let mut command = Command::new(SEXTANT);
     command.args(["segment", verb, "--volume", &volume, "--pg", "0", "--node", &node.to_string()]);
     command.args(["--output", "json"]).args(options).arg("--data").arg(cluster.data());
-    let (ended, said) = output(&mut command, PATIENCE);
+    let (ended, printed) = output(&mut command, TIMEOUT);
     if !ended.success() {
-        return Err(said);
+        return Err(printed);
     }
-    let json = said.find('{').map(|at| &said[at..]).expect("JSON");
+    let json = printed.find('{').map(|at| &printed[at..]).expect("JSON");
     Ok(serde_json::Deserializer::from_str(json).into_iter().next().expect("a value").expect("JSON"))
 }
 
@@ -94,7 +94,7 @@ async fn ask_log(cluster: &Cluster, node: u64, membership: u64) -> Reply {
     let id = u128::from_str_radix(&text(&status["cluster"]), 16).expect("an id");
     let volume = &status["volumes"][0];
     let process = process(cluster, node);
-    let (read, mut write) = net::connect(process.address, PATIENCE).await.expect("listens").into_split();
+    let (read, mut write) = net::connect(process.address, TIMEOUT).await.expect("listens").into_split();
     let mut read = FrameReader::new(read);
     let hello = Request::Hello { cluster: ClusterId(id), node: NodeId(node), peer: PeerKind::Storage };
     let epochs = Epochs {
@@ -144,7 +144,7 @@ async fn a_node_lost_for_good_is_replaced_under_load_and_then_others_may_go() {
     let now = members(&cluster);
     assert_eq!(now[..5], before[..5]);
     assert_eq!(Some(now[5]), done["new"].as_u64());
-    wait_until(PATIENCE, "all six copies answer", || group(&cluster)["up"] == 6);
+    wait_until(TIMEOUT, "all six copies answer", || group(&cluster)["up"] == 6);
 
     // Kill two other copies, so that the write quorum of four needs the new copy.
     kill(&cluster, now[0]);
@@ -179,11 +179,11 @@ async fn a_node_lost_for_good_is_replaced_with_nobodys_help() {
     let lost = before[5];
     kill(&cluster, lost);
     let ended = || group(&cluster)["membership"].as_u64() == Some(3);
-    wait_until(PATIENCE, "the silent node has a successor", ended);
+    wait_until(TIMEOUT, "the silent node has a successor", ended);
     let now = members(&cluster);
     assert_eq!(now[..5], before[..5]);
     assert!(now.len() == 6 && !before.contains(&now[5]), "{now:?}");
-    wait_until(PATIENCE, "all six copies answer", || group(&cluster)["up"] == 6);
+    wait_until(TIMEOUT, "all six copies answer", || group(&cluster)["up"] == 6);
 
     // Kill two other copies, so that the write quorum of four needs the new copy.
     kill(&cluster, now[0]);
@@ -207,10 +207,10 @@ async fn a_replaced_node_returns_while_the_same_engine_writes() {
     let new = segment(&cluster, "replace", old, &[])["new"].as_u64().expect("a node");
     // The spare node is chosen again once it has dropped its copy and the writer has confirmed the members.
     let plan = || try_segment(&cluster, "replace", new, &["--dry-run"]);
-    wait_until(PATIENCE, "the old node may return", || plan().is_ok_and(|plan| plan["new"] == old));
+    wait_until(TIMEOUT, "the old node may return", || plan().is_ok_and(|plan| plan["new"] == old));
     let done = segment(&cluster, "replace", new, &[]);
     assert_eq!((done["state"].as_str(), members(&cluster)[5]), (Some("finished"), old));
-    wait_until(PATIENCE, "all six copies answer", || group(&cluster)["up"] == 6);
+    wait_until(TIMEOUT, "all six copies answer", || group(&cluster)["up"] == 6);
     client.batch_execute("INSERT INTO t VALUES (1)").await.expect("a commit");
     assert_eq!(epoch(&cluster), opened, "by the same writer");
     cluster.stop();

@@ -8,17 +8,17 @@ use tokio_postgres::Client;
 use crate::cluster::{Cluster, signal};
 
 /// Timeout on a busy machine for a commit to reach a replica, or for a new writer to take over.
-const PATIENCE: Duration = Duration::from_secs(30);
+const TIMEOUT: Duration = Duration::from_secs(30);
 
 /// A connection to the engine at `port`, writer or replica.
 pub(crate) async fn any_engine(port: u16) -> Client {
-    let client = connect_to_engine(port, PATIENCE).await;
-    client.unwrap_or_else(|| panic!("no SQL at port {port} after {PATIENCE:?}"))
+    let client = connect_to_engine(port, TIMEOUT).await;
+    client.unwrap_or_else(|| panic!("no SQL at port {port} after {TIMEOUT:?}"))
 }
 
 /// Repeats `query` until it returns `expected`.
 pub(crate) async fn until(client: &Client, query: &str, expected: &str) {
-    let deadline = Instant::now() + PATIENCE;
+    let deadline = Instant::now() + TIMEOUT;
     loop {
         let answer = text(client, query).await;
         if answer == expected {
@@ -95,7 +95,7 @@ async fn replicas_follow_the_writer_and_outlive_it() {
     let killed = Instant::now();
     let (ports, mut taken) = ([cluster.port() + 1, cluster.port() + 2], None);
     while taken.is_none() {
-        assert!(killed.elapsed() < PATIENCE, "nobody took over");
+        assert!(killed.elapsed() < TIMEOUT, "nobody took over");
         for port in ports {
             let client = any_engine(port).await;
             if client.batch_execute("insert into later values (8)").await.is_ok() {

@@ -9,14 +9,14 @@ use tokio_postgres::Client;
 use crate::cluster::{Cluster, StandaloneProcess, connect_to};
 use crate::replicas::{any_engine, run, text};
 
-const PATIENCE: Duration = Duration::from_secs(60);
+const TIMEOUT: Duration = Duration::from_secs(60);
 const RESTS: [&str; 6] = ["--pause-after-s", "1", "--cache-bytes-min", "8388608", "--cache-list", ""];
 const SUM: &str = "select sum(a) from t";
 
 /// Returns the role that the cluster's `nth` engine reports.
 async fn role(cluster: &Cluster, nth: u16) -> String {
     let http = format!("127.0.0.1:{}", cluster.port() + 50 + nth);
-    match http_get::health(&http, PATIENCE).await {
+    match http_get::health(&http, TIMEOUT).await {
         Ok(health) => health["detail"]["role"].as_str().unwrap_or_default().to_owned(),
         Err(_) => String::new(),
     }
@@ -25,7 +25,7 @@ async fn role(cluster: &Cluster, nth: u16) -> String {
 async fn until_role(cluster: &Cluster, nth: u16, wanted: &str) {
     let began = Instant::now();
     while role(cluster, nth).await != wanted {
-        assert!(began.elapsed() < PATIENCE, "engine {nth} is no {wanted}");
+        assert!(began.elapsed() < TIMEOUT, "engine {nth} is no {wanted}");
         tokio::time::sleep(Duration::from_millis(20)).await;
     }
 }
@@ -39,7 +39,7 @@ async fn fill(client: &Client) {
 /// Memory of an engine in MiB.
 async fn memory(cluster: &Cluster, nth: u16) -> f64 {
     let http = format!("127.0.0.1:{}", cluster.port() + 50 + nth);
-    let bytes = http_get::metric(&http, "process_resident_memory_bytes", PATIENCE).await.expect("metrics");
+    let bytes = http_get::metric(&http, "process_resident_memory_bytes", TIMEOUT).await.expect("metrics");
     bytes.expect("on Linux") / f64::from(1 << 20)
 }
 

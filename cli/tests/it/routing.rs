@@ -10,7 +10,7 @@ use crate::cluster::{Cluster, SEXTANT, output, signal, wait_until};
 use crate::replicas::{any_engine, run, text, until};
 
 /// Timeout for a new writer to take over on a busy machine.
-const PATIENCE: Duration = Duration::from_secs(30);
+const TIMEOUT: Duration = Duration::from_secs(30);
 
 /// A mostly idle client whose session state is one setting and one prepared statement.
 struct Idler {
@@ -52,9 +52,9 @@ impl Idler {
 fn sextant(cluster: &Cluster, arguments: &[&str]) -> String {
     let mut command = Command::new(SEXTANT);
     command.args(arguments).arg("--data").arg(cluster.data());
-    let (status, said) = output(&mut command, Duration::from_secs(40));
-    assert!(status.success(), "{arguments:?}: {said}");
-    said
+    let (status, printed) = output(&mut command, Duration::from_secs(40));
+    assert!(status.success(), "{arguments:?}: {printed}");
+    printed
 }
 
 /// Switches the writer. After an earlier switchover, the old writer needs a moment to become a standby.
@@ -63,11 +63,11 @@ async fn switch_over(cluster: &Cluster) {
     loop {
         let mut command = Command::new(SEXTANT);
         command.args(["instance", "switchover", "--data"]).arg(cluster.data());
-        let (status, said) = output(&mut command, Duration::from_secs(40));
+        let (status, printed) = output(&mut command, Duration::from_secs(40));
         if status.success() {
             return;
         }
-        assert!(said.contains("no other engine waits") && began.elapsed() < PATIENCE, "{said}");
+        assert!(printed.contains("no other engine waits") && began.elapsed() < TIMEOUT, "{printed}");
         tokio::time::sleep(Duration::from_millis(50)).await;
     }
 }
@@ -128,9 +128,9 @@ async fn idle_sessions_outlive_a_switchover_and_a_killed_writer() {
     let (stop, stopped) = tokio::sync::oneshot::channel();
     let load = tokio::spawn(write_until(writers, stopped));
 
-    let said = sextant(&cluster, &["instance", "switchover"]);
+    let printed = sextant(&cluster, &["instance", "switchover"]);
     let stall = idlers[0].goes_on("a").await;
-    println!("result router_switchover_first_statement {} ms; {}", stall.as_millis(), said.trim());
+    println!("result router_switchover_first_statement {} ms; {}", stall.as_millis(), printed.trim());
     // A statement too long for the router to buffer still reaches the next engine.
     let long = format!("select length('{}')", "x".repeat(3 << 20));
     assert_eq!(text(&idlers[1].client, &long).await, (3 << 20).to_string());
@@ -144,13 +144,13 @@ async fn idle_sessions_outlive_a_switchover_and_a_killed_writer() {
     let killed = Instant::now();
     // Wait until the router has noticed the engine's death: the outcome of a statement sent earlier would be unknown.
     let process = std::path::PathBuf::from(format!("/proc/{writer}"));
-    wait_until(PATIENCE, "the engine is dead", || !process.exists());
+    wait_until(TIMEOUT, "the engine is dead", || !process.exists());
     tokio::time::sleep(Duration::from_millis(100)).await;
     for (idler, tenant) in idlers.iter().zip(["a", "b"]) {
         let stall = idler.goes_on(tenant).await;
         println!("result router_failover_first_statement {} ms", stall.as_millis());
     }
-    assert!(killed.elapsed() < PATIENCE);
+    assert!(killed.elapsed() < TIMEOUT);
     assert_eq!(text(&open, "insert into t values (-2, 'lost')").await, "40001");
     assert_eq!(text(&open, "select 1").await, "25P02");
     run(&open, "rollback").await;
@@ -210,7 +210,7 @@ async fn reader_at(port: u16) -> Client {
         if text(&client, "select pg_is_in_recovery()").await == "t" {
             return client;
         }
-        assert!(began.elapsed() < PATIENCE, "no replica for readers");
+        assert!(began.elapsed() < TIMEOUT, "no replica for readers");
         tokio::time::sleep(Duration::from_millis(50)).await;
     }
 }

@@ -15,14 +15,14 @@ use crate::cluster::{Cluster, SEXTANT, output, signal, wait, wait_until};
 use crate::replicas::{any_engine, run, text, until};
 
 /// How long a busy machine may take to start or stop a replica.
-const PATIENCE: Duration = Duration::from_secs(60);
+const TIMEOUT: Duration = Duration::from_secs(60);
 
 fn sextant(cluster: &Cluster, arguments: &[&str]) -> String {
     let mut command = Command::new(SEXTANT);
     command.args(arguments).arg("--data").arg(cluster.data());
-    let (status, said) = output(&mut command, Duration::from_secs(20));
-    assert!(status.success(), "{arguments:?}: {said}");
-    said
+    let (status, printed) = output(&mut command, Duration::from_secs(20));
+    assert!(status.success(), "{arguments:?}: {printed}");
+    printed
 }
 
 fn autoscale(cluster: &Cluster, options: &[&str]) -> String {
@@ -75,7 +75,7 @@ fn reads(client: Client, pause: Duration, stop: &Arc<AtomicBool>) -> JoinHandle<
 async fn replicas_come_and_go_and_clients_go_on() {
     let mut cluster = Cluster::alone();
     cluster.start(&["--replicas", "0..3", "--replica-load", "100"]);
-    wait_until(PATIENCE, "it is said", || {
+    wait_until(TIMEOUT, "it is said", || {
         cluster.supervisor_output().contains("autoscaled by load: 0 to 3 replicas, each at 100 %")
     });
     run(&cluster.connect().await, "create table t (i int); insert into t select generate_series(1, 1000)")
@@ -100,7 +100,7 @@ async fn replicas_come_and_go_and_clients_go_on() {
     assert_eq!(replicas(&cluster)[0], ["engine-2"]);
     autoscale(&cluster, &["--min", "2"]);
     let shared = async || sessions(&cluster).await.into_iter().all(|count| count >= 4);
-    let deadline = std::time::Instant::now() + PATIENCE;
+    let deadline = std::time::Instant::now() + TIMEOUT;
     while sessions(&cluster).await.len() < 2 || !shared().await {
         assert!(std::time::Instant::now() < deadline, "{:?}", sessions(&cluster).await);
         tokio::time::sleep(Duration::from_millis(100)).await;
@@ -111,7 +111,7 @@ async fn replicas_come_and_go_and_clients_go_on() {
 
     // One replica is stopped and is not treated as crashed.
     autoscale(&cluster, &["--min", "0", "--max", "1"]);
-    wait_until(PATIENCE, "one has stopped", || replicas(&cluster).map(|names| names.len()) == [1, 1]);
+    wait_until(TIMEOUT, "one has stopped", || replicas(&cluster).map(|names| names.len()) == [1, 1]);
     for client in &idle {
         assert_eq!(text(client, "show app.tenant").await, "a");
         assert_eq!(text(client, "select count(*) from t").await, "1000");
@@ -121,12 +121,12 @@ async fn replicas_come_and_go_and_clients_go_on() {
     // The policy survives a restart, until it is turned off or a fixed number is given.
     autoscale(&cluster, &["--min", "1"]);
     cluster.stop();
-    let said = autoscale(&cluster, &[]);
-    assert!(said.contains("1 to 1 replicas") && said.contains("next start"), "{said}");
+    let printed = autoscale(&cluster, &[]);
+    assert!(printed.contains("1 to 1 replicas") && printed.contains("next start"), "{printed}");
     cluster.start(&[]);
-    wait_until(PATIENCE, "the replica is there again", || replicas(&cluster)[0] == ["engine-2"]);
+    wait_until(TIMEOUT, "the replica is there again", || replicas(&cluster)[0] == ["engine-2"]);
     assert!(autoscale(&cluster, &["--off"]).contains("autoscaling is off"));
-    wait_until(PATIENCE, "it has ended", || {
+    wait_until(TIMEOUT, "it has ended", || {
         cluster.supervisor_output().contains("replica autoscaling is now off")
     });
     assert_eq!(replicas(&cluster)[0], ["engine-2"]);
@@ -140,7 +140,7 @@ async fn load_brings_replicas_and_quiet_lets_them_go() {
     run(&cluster.connect().await, "create table t (i int); insert into t select generate_series(1, 1000)")
         .await;
     autoscale(&cluster, &["--up-after", "1s", "--down-after", "5s"]);
-    wait_until(PATIENCE, "the first is there", || replicas(&cluster)[0].len() == 1);
+    wait_until(TIMEOUT, "the first is there", || replicas(&cluster)[0].len() == 1);
     let stop = Arc::new(AtomicBool::new(false));
     let mut load = Vec::new();
     for _ in 0..4 {
@@ -148,7 +148,7 @@ async fn load_brings_replicas_and_quiet_lets_them_go() {
         run(&client, "set app.tenant = 'a'").await;
         load.push(reads(client, Duration::ZERO, &stop));
     }
-    wait_until(PATIENCE, "another one comes", || replicas(&cluster)[0].len() == 2);
+    wait_until(TIMEOUT, "another one comes", || replicas(&cluster)[0].len() == 2);
     assert!(
         cluster.supervisor_output().contains("above the target of 25 %: starting a second, engine-3"),
         "{}",
@@ -165,11 +165,11 @@ async fn load_brings_replicas_and_quiet_lets_them_go() {
     for reads in load {
         assert!(reads.await.expect("no error") > 0);
     }
-    wait_until(PATIENCE, "one is stopped", || {
+    wait_until(TIMEOUT, "one is stopped", || {
         cluster.supervisor_output().contains("one fewer is enough for 5 s: stopping engine-")
     });
     run(&open, "select count(*) from t; commit").await;
-    wait_until(PATIENCE, "one has gone", || replicas(&cluster).map(|names| names.len()) == [1, 1]);
+    wait_until(TIMEOUT, "one has gone", || replicas(&cluster).map(|names| names.len()) == [1, 1]);
     assert_eq!(text(&open, "select count(*) from t").await, "1000");
     end.store(true, Ordering::Relaxed);
     assert!(calm.await.expect("no error") > 0);
@@ -183,7 +183,7 @@ impl Scaler {
     fn start(cluster: &Cluster, options: &[&str]) -> Scaler {
         let folder = cluster.data().join("elsewhere");
         std::fs::create_dir_all(&folder).expect("a folder");
-        let said = File::options().create(true).append(true).open(folder.join("said")).expect("a file");
+        let printed = File::options().create(true).append(true).open(folder.join("said")).expect("a file");
         let mut command = Command::new(SEXTANT);
         // This command stands in for a systemd unit on another host.
         let start = "sh -c 'cd \"$FOLDER\"; \"$SEXTANT\" engine --instance \"$SEXTANT_INSTANCE\" --meta \"${SEXTANT_META%%,*}\" \
@@ -193,7 +193,7 @@ impl Scaler {
         command.args(["instance", "autoscale", "--start-command", start, "--stop-command", stop]);
         command.args(cluster.meta_flags()).args(options);
         command.env("FOLDER", &folder).env("SEXTANT", SEXTANT).env("BASE", cluster.port().to_string());
-        command.stdin(Stdio::null()).stdout(said.try_clone().expect("a handle")).stderr(said);
+        command.stdin(Stdio::null()).stdout(printed.try_clone().expect("a handle")).stderr(printed);
         Scaler(command.spawn().expect("starts"))
     }
 
@@ -228,7 +228,7 @@ impl Drop for Engines {
 fn commands_start_and_stop_replicas_elsewhere() {
     let cluster = Cluster::started();
     let _engines = Engines(cluster.data().join("elsewhere"));
-    let said = || std::fs::read_to_string(cluster.data().join("elsewhere/said")).unwrap_or_default();
+    let printed = || std::fs::read_to_string(cluster.data().join("elsewhere/said")).unwrap_or_default();
     let names = || -> Vec<String> {
         let list = sextant(&cluster, &["instance", "list", "--output", "json"]);
         let list: Value = serde_json::from_str(&list).expect("JSON");
@@ -237,15 +237,19 @@ fn commands_start_and_stop_replicas_elsewhere() {
     };
     let scaler =
         Scaler::start(&cluster, &["--min", "2", "--max", "3", "--instances", "a b,c,d", "--up-after", "0s"]);
-    wait_until(PATIENCE, "both are there", || names() == ["a b", "c"]);
-    assert!(said().contains("no replica, below the minimum of 2: starting 2 more, a b, c"), "{}", said());
+    wait_until(TIMEOUT, "both are there", || names() == ["a b", "c"]);
+    assert!(
+        printed().contains("no replica, below the minimum of 2: starting 2 more, a b, c"),
+        "{}",
+        printed()
+    );
     scaler.stop();
     assert_eq!(names(), ["a b", "c"], "they stay without it");
 
     // A new autoscaler recognizes the running replicas by name.
     let scaler = Scaler::start(&cluster, &["--max", "1", "--instances", "a b,c,d", "--output", "json"]);
-    wait_until(PATIENCE, "one is left", || names().len() == 1);
-    let step: Value = serde_json::from_str(said().lines().last().expect("a line")).expect("JSON");
+    wait_until(TIMEOUT, "one is left", || names().len() == 1);
+    let step: Value = serde_json::from_str(printed().lines().last().expect("a line")).expect("JSON");
     assert_eq!(step["why"], "2 replicas, above the maximum of 1: stopping c");
     assert_eq!(step["tasks"][0]["action"], "stop");
     scaler.stop();

@@ -8,9 +8,9 @@ use sextant_node::http_get;
 use crate::cluster::{Cluster, Process, SEXTANT, output, signal, wait_gone, wait_until};
 
 fn status(cluster: &Cluster, options: &[&str]) -> String {
-    let (code, said) = status_and_code(cluster, options);
-    assert_eq!(code, Some(0), "{said}");
-    said
+    let (code, printed) = status_and_code(cluster, options);
+    assert_eq!(code, Some(0), "{printed}");
+    printed
 }
 
 fn status_and_code(cluster: &Cluster, options: &[&str]) -> (Option<i32>, String) {
@@ -19,8 +19,8 @@ fn status_and_code(cluster: &Cluster, options: &[&str]) -> (Option<i32>, String)
     if !options.contains(&"--meta") {
         command.arg("--data").arg(cluster.data());
     }
-    let (status, said) = output(&mut command, Duration::from_secs(20));
-    (status.code(), said)
+    let (status, printed) = output(&mut command, Duration::from_secs(20));
+    (status.code(), printed)
 }
 
 fn kill(process: &Process) {
@@ -96,9 +96,11 @@ async fn one_screen_shows_members_zones_epochs_vdl_and_quorums() {
 fn a_cluster_that_does_not_answer_is_told_so() {
     let dir = tempfile::tempdir().expect("tempdir");
     let mut command = Command::new(SEXTANT);
-    let (status, said) = output(command.arg("status").arg("--data").arg(dir.path()), Duration::from_secs(5));
-    assert!(!status.success() && said.contains("cluster.json"), "{said}");
+    let (status, printed) =
+        output(command.arg("status").arg("--data").arg(dir.path()), Duration::from_secs(5));
+    assert!(!status.success() && printed.contains("cluster.json"), "{printed}");
     let mut command = Command::new(SEXTANT);
-    let (status, said) = output(command.args(["status", "--meta", "127.0.0.1:1"]), Duration::from_secs(20));
-    assert!(!status.success() && said.contains("unavailable"), "{said}");
+    let (status, printed) =
+        output(command.args(["status", "--meta", "127.0.0.1:1"]), Duration::from_secs(20));
+    assert!(!status.success() && printed.contains("unavailable"), "{printed}");
 }

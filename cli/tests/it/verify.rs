@@ -11,8 +11,8 @@ use crate::cluster::{Cluster, SEXTANT, output, signal, wait_gone};
 pub(crate) fn verify(cluster: &Cluster, options: &[&str]) -> (Option<i32>, Value) {
     let mut command = Command::new(SEXTANT);
     command.args(["verify", "--output", "json"]).args(options).arg("--data").arg(cluster.data());
-    let (status, said) = output(&mut command, Duration::from_secs(90));
-    let report = serde_json::from_str(&said).unwrap_or_else(|error| panic!("{error}: {said}"));
+    let (status, printed) = output(&mut command, Duration::from_secs(90));
+    let report = serde_json::from_str(&printed).unwrap_or_else(|error| panic!("{error}: {printed}"));
     (status.code(), report)
 }
 

@@ -11,7 +11,7 @@ use tokio_postgres::Client;
 use crate::cluster::{Cluster, Process, SEXTANT, output, signal, wait_until};
 use crate::replicas::{any_engine, run, text, until};
 
-const PATIENCE: Duration = Duration::from_secs(60);
+const TIMEOUT: Duration = Duration::from_secs(60);
 /// Creates a table of about 20 MB, a tenth of the cache.
 const ROWS: &str = "create table t (id int primary key, a int, v text); \
                     insert into t select n, n % 7, repeat('x', 700) from generate_series(1, 25000) n";
@@ -20,7 +20,7 @@ const READ: &str = "select sum(a), sum(length(v)) from t";
 const SUM: &str = "74997";
 
 async fn metric(http: SocketAddr, name: &str) -> f64 {
-    let value = http_get::metric(&http.to_string(), name, PATIENCE).await.expect("metrics");
+    let value = http_get::metric(&http.to_string(), name, TIMEOUT).await.expect("metrics");
     value.unwrap_or_else(|| panic!("no {name}"))
 }
 
@@ -49,7 +49,7 @@ async fn warm(http: SocketAddr) -> f64 {
         if seconds > 0.0 {
             return seconds;
         }
-        assert!(began.elapsed() < PATIENCE, "it does not get warm");
+        assert!(began.elapsed() < TIMEOUT, "it does not get warm");
         tokio::time::sleep(Duration::from_millis(10)).await;
     }
 }
@@ -58,7 +58,7 @@ async fn warm(http: SocketAddr) -> f64 {
 async fn again(cluster: &Cluster) -> (Client, Process, f64) {
     let pid = cluster.engine().pid.expect("it runs");
     signal(pid, libc::SIGKILL);
-    wait_until(PATIENCE, "another one runs", || cluster.engine().pid.is_some_and(|new| new != pid));
+    wait_until(TIMEOUT, "another one runs", || cluster.engine().pid.is_some_and(|new| new != pid));
     let (client, engine) = (cluster.connect().await, cluster.engine());
     let seconds = warm(engine.http).await;
     (client, engine, seconds)
@@ -73,7 +73,7 @@ async fn a_killed_engine_has_its_pages_again_and_starts_cold_without_a_good_list
     ratio(&client, engine.http).await;
     let before = ratio(&client, engine.http).await;
     let noted = || std::fs::metadata(list(&cluster)).and_then(|list| list.modified());
-    wait_until(PATIENCE, "its pages are noted", || noted().is_ok_and(|at| at > loaded));
+    wait_until(TIMEOUT, "its pages are noted", || noted().is_ok_and(|at| at > loaded));
 
     let (client, engine, seconds) = again(&cluster).await;
     let pages = metric(engine.http, "sextant_cache_warmed_pages_total").await;
@@ -97,7 +97,7 @@ async fn a_killed_engine_has_its_pages_again_and_starts_cold_without_a_good_list
     ];
     for (bytes, why) in bad {
         let noted = || std::fs::read(&engine.log).expect("a log").len();
-        let said = noted();
+        let printed = noted();
         std::fs::write(list(&cluster), bytes).expect("written");
         let (client, engine, _) = again(&cluster).await;
         let warmed = metric(engine.http, "sextant_cache_warmed_pages_total").await;
@@ -105,7 +105,7 @@ async fn a_killed_engine_has_its_pages_again_and_starts_cold_without_a_good_list
         // The scan prefetches, so it has few cache misses, but at least one.
         assert!(warmed == 0.0 && cold < 1.0, "{warmed}, {cold} with a list that is of no use: {why}");
         let log = std::fs::read_to_string(&engine.log).expect("a log");
-        let lines = log[said..].lines().filter(|line| line.contains("the list of cached pages"));
+        let lines = log[printed..].lines().filter(|line| line.contains("the list of cached pages"));
         let lines: Vec<&str> = lines.collect();
         assert!(matches!(lines[..], [line] if line.contains(why)), "{why}: {lines:?}");
     }
@@ -124,9 +124,9 @@ async fn a_promoted_replica_keeps_its_pages() {
     let before = ratio(&replica, engines[1].http).await;
 
     let mut switch = Command::new(SEXTANT);
-    let (status, said) =
-        output(switch.args(["instance", "switchover", "--data"]).arg(cluster.data()), PATIENCE);
-    assert!(status.success(), "{said}");
+    let (status, printed) =
+        output(switch.args(["instance", "switchover", "--data"]).arg(cluster.data()), TIMEOUT);
+    assert!(status.success(), "{printed}");
     let client = crate::cluster::connect_to(cluster.port() + 1).await;
     let after = ratio(&client, engines[1].http).await;
     println!("result switchover: hits {before:.4} before, {after:.4} after");

@@ -93,11 +93,11 @@ impl DeferredChecks {
 
     /// Whether a constraint is currently deferred until COMMIT.
     pub fn is_deferred(&self, constraint: u32, timing: ConstraintTiming) -> bool {
-        let said = self.settings.iter().rev().find_map(|at| match self.entries[*at] {
+        let reported = self.settings.iter().rev().find_map(|at| match self.entries[*at] {
             Entry::Set(of, deferred) if of.is_none_or(|of| of == constraint) => Some(deferred),
             _ => None,
         });
-        timing.is_deferrable() && said.unwrap_or(timing.is_deferred())
+        timing.is_deferrable() && reported.unwrap_or(timing.is_deferred())
     }
 
     /// Removes and returns the checks that must run at the end of the current statement.

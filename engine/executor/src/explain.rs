@@ -61,8 +61,8 @@ impl Explain {
     fn summary(&self, took: Duration) -> Vec<(&'static str, String)> {
         let ExplainOptions { analyze, summary, .. } = self.options;
         let all = [(true, "Planning Time", self.planning), (analyze, "Execution Time", took)];
-        let said = all.into_iter().filter(|(was, ..)| summary && *was);
-        said.map(|(_, name, time)| (name, format_millis(time))).collect()
+        let reported = all.into_iter().filter(|(was, ..)| summary && *was);
+        reported.map(|(_, name, time)| (name, format_millis(time))).collect()
     }
 
     async fn run(&self, before: &InitPlans, cx: &mut Cx<'_>, watch: &Instrumentation) -> SqlResult<()> {

@@ -92,8 +92,8 @@ async fn run(
 
 /// Collects and stores statistics for a table. Returns false if the table lock was not available.
 async fn analyze_table(db: &Arc<OpenDatabase>, table: &TableInfo, skip_locked: bool) -> SqlResult<bool> {
-    let patience = if skip_locked { Duration::from_millis(1) } else { ANALYZE_LOCK_TIMEOUT };
-    match compute_statistics(db, table.oid, Some(patience)).await? {
+    let max_wait = if skip_locked { Duration::from_millis(1) } else { ANALYZE_LOCK_TIMEOUT };
+    match compute_statistics(db, table.oid, Some(max_wait)).await? {
         Some(learned) => store_statistics(db, &[learned]).await.map(|()| true),
         None => Ok(false),
     }

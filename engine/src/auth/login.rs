@@ -22,8 +22,8 @@ use crate::wire::{Wire, backend};
 
 /// The number of retries, and the delay between them, when too many login attempts are already being throttled. A successful login
 /// in the meantime clears the throttle.
-const LOOKS: u32 = 10;
-const LOOK: Duration = Duration::from_millis(100);
+const POLLS_MAX: u32 = 10;
+const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
 /// The unauthenticated identity and origin of a client, from its startup packet.
 #[derive(Debug, Clone, Copy)]
@@ -232,12 +232,12 @@ impl Authenticator {
 
     /// Returns how long to delay the rejection of a wrong password, or `None` if too many attempts are already being delayed.
     async fn turn(&self, address: IpAddr, user: &str) -> Option<Duration> {
-        for _ in 0..LOOKS {
+        for _ in 0..POLLS_MAX {
             let wait = self.tries.lock().wait(address, user, self.opened.elapsed());
             if wait.is_some() {
                 return wait;
             }
-            tokio::time::sleep(LOOK).await;
+            tokio::time::sleep(POLL_INTERVAL).await;
         }
         None
     }

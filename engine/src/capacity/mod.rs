@@ -31,7 +31,7 @@ use cgroup::Cgroup;
 use plan::{Bounds, Plan, ResourceUsage, ScaledResource, Size};
 
 /// The interval between load samples.
-const LOOK: Duration = Duration::from_secs(1);
+const POLL_INTERVAL: Duration = Duration::from_secs(1);
 /// The number of samples over which the reported load is averaged.
 const MEAN: usize = 3;
 
@@ -167,7 +167,7 @@ impl Capacity {
         let mut applied = None;
         self.apply(&mut applied, pool, server).await;
         loop {
-            sleep(LOOK).await;
+            sleep(POLL_INTERVAL).await;
             let now = Measured::now(pool, server);
             let used = now.since(&before);
             before = now;

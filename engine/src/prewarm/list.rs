@@ -143,8 +143,8 @@ mod tests {
         let good = encode(OURS, &pages);
         let refused = |bytes: &[u8], why: &str| {
             std::fs::write(&path, bytes).unwrap();
-            let said = read(&path, OURS).unwrap_err();
-            assert!(said.contains(why), "{said}, not {why}");
+            let reported = read(&path, OURS).unwrap_err();
+            assert!(reported.contains(why), "{reported}, not {why}");
         };
         for other in [(ClusterId(1), OURS.1), (OURS.0, VolumeId(4))] {
             refused(&encode(other, &pages), "another cluster");

@@ -27,7 +27,7 @@ use crate::replica::{Link, ReplicationSource, now_micros};
 /// The delay before a retry.
 const PAUSE: Duration = Duration::from_millis(100);
 /// The interval between checks for a promotion or a changed upstream.
-const LOOK: Duration = Duration::from_millis(250);
+const POLL_INTERVAL: Duration = Duration::from_millis(250);
 /// The interval between progress reports.
 const REPORT: Duration = Duration::from_millis(10);
 /// The interval between advances of the read floor, below which storage may discard page versions.
@@ -92,7 +92,7 @@ impl RegionFollower<'_> {
     /// Returns when the volume is to be promoted or its upstream has changed.
     async fn watch(&self) -> Stop {
         loop {
-            sleep(LOOK).await;
+            sleep(POLL_INTERVAL).await;
             let Ok(info) = self.meta.volume(&self.config.volume).await else { continue };
             match info.region.follows {
                 Some(follows) if !follows.ends => {

@@ -41,7 +41,7 @@ const PAUSE: Duration = Duration::from_millis(100);
 /// How long a replica keeps serving stale reads after losing the writer, before it starts over.
 const ALONE: Duration = Duration::from_secs(60);
 /// The interval between checks for progress to report, and the maximum interval between reports.
-const LOOK: Duration = Duration::from_millis(10);
+const POLL_INTERVAL: Duration = Duration::from_millis(10);
 const REPORT: Duration = Duration::from_millis(100);
 /// The interval between updates of the lag metric.
 const MEASURE: Duration = Duration::from_secs(1);
@@ -140,14 +140,14 @@ impl ReplicaTask {
     /// Follows the writer, restarting after each failure. The state is stored in `replay`, so that it survives cancellation of
     /// this future.
     async fn run(self, replay: &mut Option<Replay>) {
-        let mut said = String::new();
+        let mut reported = String::new();
         loop {
             let Err(why) = self.follow(replay).await;
             *replay = None;
             self.candidacy.record_progress(Lsn::ZERO, None);
-            if why != said {
+            if why != reported {
                 tracing::info!(why, "not a replica now");
-                said = why;
+                reported = why;
             }
             sleep(PAUSE).await;
         }
@@ -214,7 +214,7 @@ impl ReplicaTask {
         serving: &Serving,
         durable: &watch::Sender<Lsn>,
     ) -> Result<String, String> {
-        let mut look = interval(LOOK);
+        let mut look = interval(POLL_INTERVAL);
         look.set_missed_tick_behavior(MissedTickBehavior::Skip);
         let (mut told, mut at) = (ReplayProgress::default(), Instant::now());
         // Count the writer's silence in timer ticks instead of clock time, so that a suspended replica does not blame the writer.
@@ -226,7 +226,7 @@ impl ReplicaTask {
                     tokio::select! {
                         message = &mut next => break message,
                         _ = look.tick() => {
-                            unheard = unheard.map(|time| time + LOOK);
+                            unheard = unheard.map(|time| time + POLL_INTERVAL);
                             self.candidacy.record_progress(replay.newest(), unheard);
                             let progress = ReplayProgress { reads: told.applied, ..serving.progress(replay) };
                             if progress == told && at.elapsed() < REPORT {

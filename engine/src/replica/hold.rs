@@ -11,13 +11,13 @@ const EVERY: Duration = Duration::from_secs(5);
 /// A history of the VDL over time, used to expire old replica snapshots.
 #[derive(Debug)]
 pub(super) struct SnapshotRetention {
-    patience: Duration,
+    max_wait: Duration,
     notes: VecDeque<(Instant, Lsn)>,
 }
 
 impl SnapshotRetention {
-    pub(super) fn new(patience: Duration) -> SnapshotRetention {
-        SnapshotRetention { patience, notes: VecDeque::new() }
+    pub(super) fn new(max_wait: Duration) -> SnapshotRetention {
+        SnapshotRetention { max_wait, notes: VecDeque::new() }
     }
 
     /// Records the current VDL. Snapshots below the returned LSN have exceeded the retention time.
@@ -26,7 +26,7 @@ impl SnapshotRetention {
             self.notes.push_back((now, vdl));
         }
         let mut mark = None;
-        while let Some((_, lsn)) = self.notes.pop_front_if(|(at, _)| *at + self.patience <= now) {
+        while let Some((_, lsn)) = self.notes.pop_front_if(|(at, _)| *at + self.max_wait <= now) {
             mark = Some(lsn);
         }
         mark

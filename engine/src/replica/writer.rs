@@ -21,7 +21,7 @@ use crate::front::EngineStatus;
 use crate::session::codes;
 
 /// The timeout for the writer's response, and the delay before a retry.
-const PATIENCE: Duration = Duration::from_secs(2);
+const TIMEOUT: Duration = Duration::from_secs(2);
 const PAUSE: Duration = Duration::from_millis(20);
 /// The number of attempts before the statement fails. Retrying leaves time for a failover.
 const TRIES: u32 = 50;
@@ -75,9 +75,9 @@ impl Writer {
 
 /// Asks the engine at the HTTP `address` for the LSN that covers all acknowledged commits.
 pub(super) async fn fetch_commit_lsn(address: &str) -> Result<Lsn, String> {
-    let said = http_get::get_json(address, "/newest", PATIENCE).await?;
-    said["newest"].as_u64().map(Lsn).ok_or_else(|| {
-        said["error"].as_str().unwrap_or("its version does not support this request").to_owned()
+    let reported = http_get::get_json(address, "/newest", TIMEOUT).await?;
+    reported["newest"].as_u64().map(Lsn).ok_or_else(|| {
+        reported["error"].as_str().unwrap_or("its version does not support this request").to_owned()
     })
 }
 
@@ -129,9 +129,9 @@ async fn newest(State(probe): State<EngineStatus>) -> Response {
         Some(source) => source.newest().await.map_err(|error| error.to_string()),
         None => Err("the engine is not the volume's writer".to_owned()),
     };
-    let (status, said) = match told {
+    let (status, reported) = match told {
         Ok(lsn) => (StatusCode::OK, serde_json::json!({ "newest": lsn.0 })),
         Err(why) => (StatusCode::SERVICE_UNAVAILABLE, serde_json::json!({ "error": why })),
     };
-    (status, [(header::CONTENT_TYPE, "application/json")], said.to_string()).into_response()
+    (status, [(header::CONTENT_TYPE, "application/json")], reported.to_string()).into_response()
 }

@@ -215,17 +215,17 @@ impl Server {
 
     /// Keeps the session metrics up to date, and warns if the port accepts unauthenticated remote clients. Never returns.
     pub async fn run_metrics_loop(&self) {
-        let mut said = None;
+        let mut reported = None;
         loop {
             self.registry.measure();
             let open = self.is_open_to_all();
-            if let Some(why) = open.as_ref().filter(|_| open != said) {
+            if let Some(why) = open.as_ref().filter(|_| open != reported) {
                 tracing::warn!(
                     "{why}. Anyone who can connect can read and change all data. Give the superuser a password (ALTER ROLE postgres \
                      PASSWORD '...'), or listen on 127.0.0.1. See docs/security.md"
                 );
             }
-            said = open;
+            reported = open;
             tokio::time::sleep(MEASURE).await;
         }
     }

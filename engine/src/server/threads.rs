@@ -269,7 +269,7 @@ mod tests {
     #[tokio::test]
     async fn sessions_are_spread_evenly_stay_where_they_are_and_end_with_their_threads() {
         let threads = Threads::start().expect("threads");
-        let (say, said) = mpsc::channel();
+        let (say, reported) = mpsc::channel();
         let mut clients = Vec::new();
         let count = 3 * threads.homes.len();
         for _ in 0..count {
@@ -284,13 +284,13 @@ mod tests {
         }
         let mut on = BTreeMap::new();
         for _ in 0..count {
-            let (first, then) = said.recv_timeout(Duration::from_secs(20)).expect("served");
+            let (first, then) = reported.recv_timeout(Duration::from_secs(20)).expect("served");
             assert_eq!(first, then);
             *on.entry(format!("{first:?}")).or_insert(0) += 1;
         }
         assert!(on.values().all(|sessions| *sessions == 3), "{on:?}");
         drop(say);
         drop(threads);
-        assert_eq!(said.recv_timeout(Duration::from_secs(20)), Err(mpsc::RecvTimeoutError::Disconnected));
+        assert_eq!(reported.recv_timeout(Duration::from_secs(20)), Err(mpsc::RecvTimeoutError::Disconnected));
     }
 }

@@ -107,15 +107,15 @@ impl Mailbox {
 
     /// Takes the commit order lock and reserves queue space for the transaction's notifications. Returns `None` if there are none.
     pub(super) async fn prepare(&self) -> SqlResult<Option<Outgoing>> {
-        if !self.wishes.lock().iter().any(|wish| matches!(wish, PendingAction::Notify(..))) {
+        if !self.wishes.lock().iter().any(|request| matches!(request, PendingAction::Notify(..))) {
             return Ok(None);
         }
         let order = self.hub.order.clone().lock_owned().await;
         let wishes = self.wishes.lock();
         let (mut seen, mut all) = (HashSet::new(), Vec::new());
-        for wish in wishes.iter() {
+        for request in wishes.iter() {
             // Duplicate notifications are delivered only once.
-            if let PendingAction::Notify(channel, payload) = wish
+            if let PendingAction::Notify(channel, payload) = request
                 && seen.insert((channel, payload))
             {
                 all.push(Arc::new(Notification {
@@ -136,8 +136,8 @@ impl Mailbox {
             return;
         }
         let mut listens = self.listens.lock();
-        for wish in wishes {
-            match wish {
+        for request in wishes {
+            match request {
                 PendingAction::Listen(channel) => {
                     self.hub.enter((self.database, &channel), self.process, &self.inbox);
                     listens.insert(channel);

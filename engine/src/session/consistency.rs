@@ -14,7 +14,7 @@ use super::{Session, Settings};
 use crate::wire::Wire;
 
 /// The wait limit when there is no `statement_timeout`, so that an LSN that is never reached cannot block a session forever.
-const PATIENCE: Duration = Duration::from_secs(30);
+const TIMEOUT: Duration = Duration::from_secs(30);
 /// The wait ends this long before the statement timeout, so that the error can name what it waited for.
 const BEFORE_TIMEOUT: Duration = Duration::from_millis(2);
 
@@ -59,7 +59,7 @@ impl Session {
     async fn wait_for_commits(&self, wire: &Wire) -> SqlResult<()> {
         let ends = match self.guard.deadline() {
             Some(deadline) => deadline - BEFORE_TIMEOUT,
-            None => Instant::now() + PATIENCE,
+            None => Instant::now() + TIMEOUT,
         };
         let Consistency { mut after, is_global } = self.derived.consistency;
         if is_global {

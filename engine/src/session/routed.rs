@@ -14,13 +14,13 @@ use sextant_redo::Lsn;
 
 use super::Session;
 use super::portal::Statement;
-use super::settings::Told;
+use super::settings::ReportedSettings;
 use crate::wire::backend::parameter_status;
 
 /// The session state last reported to the router.
 #[derive(Default)]
 pub(super) struct Routed {
-    settings: Told,
+    settings: ReportedSettings,
     kept: Option<String>,
     commit: Lsn,
     /// A catalog version, and whether the session had temporary tables at that version.

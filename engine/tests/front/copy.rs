@@ -13,13 +13,13 @@ async fn copy_in(raw: &mut Raw, sql: &str, data: &[u8]) -> Message {
     }
     let mut bytes: Vec<u8> = data.chunks(7).flat_map(|piece| message('d', piece)).collect();
     bytes.extend(message('c', b""));
-    let (_, said) = raw.ask(&bytes).await;
-    said.into_iter().find(|m| m.tag != 'N').expect("an answer")
+    let (_, reported) = raw.ask(&bytes).await;
+    reported.into_iter().find(|m| m.tag != 'N').expect("an answer")
 }
 
 async fn rows(raw: &mut Raw, sql: &str) -> String {
-    let (_, said) = raw.ask(&query(&format!("copy ({sql}) to stdout"))).await;
-    said.iter().filter(|m| m.tag == 'd').map(Message::text).collect()
+    let (_, reported) = raw.ask(&query(&format!("copy ({sql}) to stdout"))).await;
+    reported.iter().filter(|m| m.tag == 'd').map(Message::text).collect()
 }
 
 /// Starts a server, creates the table and returns a session.
@@ -56,13 +56,13 @@ async fn errors_name_table_line_column_and_value() {
         ("copy t (a) from stdin", "1\n2\n1\n3\n", "23505", "COPY t, line 3"),
         ("copy t (a) from stdin with (header match)", "b\n", "22P04", "COPY t, line 1: \"b\""),
     ] {
-        let said = copy_in(&mut raw, sql, data.as_bytes()).await;
-        let told = (said.field('C').unwrap_or_default(), said.field('W').unwrap_or_default());
-        assert_eq!(told, (code.to_owned(), context.to_owned()), "{sql}: {data:?}: {}", said.text());
+        let reported = copy_in(&mut raw, sql, data.as_bytes()).await;
+        let told = (reported.field('C').unwrap_or_default(), reported.field('W').unwrap_or_default());
+        assert_eq!(told, (code.to_owned(), context.to_owned()), "{sql}: {data:?}: {}", reported.text());
     }
     // Foreign keys are checked for all rows together, so the error has no line number.
-    let said = copy_in(&mut raw, "copy t (a, d) from stdin", b"1\t1\n").await;
-    assert_eq!((said.field('C').as_deref(), said.field('W')), (Some("23503"), None));
+    let reported = copy_in(&mut raw, "copy t (a, d) from stdin", b"1\t1\n").await;
+    assert_eq!((reported.field('C').as_deref(), reported.field('W')), (Some("23503"), None));
     assert_eq!(rows(&mut raw, "select count(*) from t").await, "0\n");
 }
 
@@ -72,10 +72,10 @@ async fn files_of_other_systems_are_read_or_refused() {
     let sql = "copy t from stdin csv header";
     assert_eq!(copy_in(&mut raw, sql, "a,b\r1,Zoë\r2,José\r".as_bytes()).await.text(), "COPY 2");
     let utf16: Vec<u8> = "\u{feff}a,b\r\n1,x\r\n".encode_utf16().flat_map(u16::to_le_bytes).collect();
-    let said = copy_in(&mut raw, sql, &utf16).await;
+    let reported = copy_in(&mut raw, sql, &utf16).await;
     let message = "invalid byte sequence for encoding \"UTF8\": 0xff";
     assert_eq!(
-        (said.field('M').as_deref(), said.field('W').as_deref()),
+        (reported.field('M').as_deref(), reported.field('W').as_deref()),
         (Some(message), Some("COPY t, line 1"))
     );
     let latin = "copy t from stdin with (format csv, encoding 'latin1')";
@@ -83,8 +83,8 @@ async fn files_of_other_systems_are_read_or_refused() {
     let windows = "copy t from stdin with (format csv, encoding 'WIN1252')";
     assert_eq!(copy_in(&mut raw, windows, b"4,\x80 12\n").await.text(), "COPY 1");
     assert_eq!(rows(&mut raw, "select b from t order by a").await, "Zoë\nJosé\nCafé\n€ 12\n");
-    let (_, said) = raw.ask(&query("copy (select 'é€') to stdout with (encoding 'win1252')")).await;
-    assert_eq!(said[1].body, b"\xe9\x80\n");
+    let (_, reported) = raw.ask(&query("copy (select 'é€') to stdout with (encoding 'win1252')")).await;
+    assert_eq!(reported[1].body, b"\xe9\x80\n");
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -95,14 +95,14 @@ async fn the_options_do_what_they_say() {
         ("(format csv, header match)", "a,b,c\n2,x,y\n"),
         ("(format csv) where a > 3 and c <> ''", "3,x,y\n4,x,y\n"),
     ] {
-        let said = copy_in(&mut raw, &format!("copy t from stdin with {options}"), data.as_bytes()).await;
-        assert_eq!(said.text(), "COPY 1", "{options}");
+        let reported = copy_in(&mut raw, &format!("copy t from stdin with {options}"), data.as_bytes()).await;
+        assert_eq!(reported.text(), "COPY 1", "{options}");
     }
     assert_eq!(rows(&mut raw, "select * from t order by a").await, "1\t\\N\t\n2\tx\ty\n4\tx\ty\n");
-    let (_, said) = raw
+    let (_, reported) = raw
         .ask(&query("copy (select 1 as a, 'x' as b, null, '') to stdout with (format csv, force_quote *)"))
         .await;
-    assert_eq!(said[1].body, b"\"1\",\"x\",,\"\"\n");
+    assert_eq!(reported[1].body, b"\"1\",\"x\",,\"\"\n");
     for (sql, code, message) in [
         ("copy t from stdin (format csv, format csv)", "42601", "conflicting or redundant options"),
         ("copy t from stdin (delimiter 'a')", "22023", "COPY delimiter cannot be \"a\""),
@@ -125,9 +125,9 @@ async fn the_options_do_what_they_say() {
         ),
         ("copy t to stdout (header match)", "0A000", "cannot use \"match\" with HEADER in COPY TO"),
     ] {
-        let (_, said) = raw.ask(&query(sql)).await;
+        let (_, reported) = raw.ask(&query(sql)).await;
         assert_eq!(
-            (said[0].field('C').as_deref(), said[0].field('M').as_deref()),
+            (reported[0].field('C').as_deref(), reported[0].field('M').as_deref()),
             (Some(code), Some(message)),
             "{sql}"
         );
@@ -138,17 +138,17 @@ async fn the_options_do_what_they_say() {
 async fn the_binary_header_shares_a_message_with_the_first_row() {
     let (_front, mut raw) = session("create table t (a int, b text)").await;
     let header = b"PGCOPY\n\xff\r\n\0\0\0\0\0\0\0\0\0";
-    let (tags, said) = raw.ask(&query("copy (select 1) to stdout (format binary)")).await;
+    let (tags, reported) = raw.ask(&query("copy (select 1) to stdout (format binary)")).await;
     assert_eq!(tags, "HddcCZ");
-    assert_eq!(said[1].body, [&header[..], b"\0\x01\0\0\0\x04\0\0\0\x01"].concat());
-    assert_eq!(said[2].body, b"\xff\xff");
-    let (tags, said) = raw.ask(&query("copy (select 1 where false) to stdout (format binary)")).await;
-    assert_eq!((tags.as_str(), &said[1].body[..]), ("HdcCZ", &[&header[..], b"\xff\xff"].concat()[..]));
+    assert_eq!(reported[1].body, [&header[..], b"\0\x01\0\0\0\x04\0\0\0\x01"].concat());
+    assert_eq!(reported[2].body, b"\xff\xff");
+    let (tags, reported) = raw.ask(&query("copy (select 1 where false) to stdout (format binary)")).await;
+    assert_eq!((tags.as_str(), &reported[1].body[..]), ("HdcCZ", &[&header[..], b"\xff\xff"].concat()[..]));
     // COPY TO output loads again, and a value of the wrong length is reported with its location.
     let row = b"\0\x02\0\0\0\x04\0\0\0\x07\0\0\0\x01x";
     let sql = "copy t from stdin (format binary)";
     assert_eq!(copy_in(&mut raw, sql, &[&header[..], row, b"\xff\xff"].concat()).await.text(), "COPY 1");
     let short = b"\0\x02\0\0\0\x02\0\x07\0\0\0\x01x";
-    let said = copy_in(&mut raw, sql, &[&header[..], row, short].concat()).await;
-    assert_eq!(said.field('W').as_deref(), Some("COPY t, line 2, column a"));
+    let reported = copy_in(&mut raw, sql, &[&header[..], row, short].concat()).await;
+    assert_eq!(reported.field('W').as_deref(), Some("COPY t, line 2, column a"));
 }

@@ -22,9 +22,9 @@ async fn a_statement_is_described_after_the_ddl_that_it_waited_for() {
             tokio::time::sleep(Duration::from_millis(5)).await;
         }
         migration.batch_execute("commit").await.unwrap();
-        let said = raw.until_ready().await;
-        assert_eq!(said.iter().map(|message| message.tag).collect::<String>(), "12TDCZ");
-        assert_eq!((said[2].body[1], said[3].body[1]), (columns, columns));
+        let reported = raw.until_ready().await;
+        assert_eq!(reported.iter().map(|message| message.tag).collect::<String>(), "12TDCZ");
+        assert_eq!((reported[2].body[1], reported[3].body[1]), (columns, columns));
     }
 }
 

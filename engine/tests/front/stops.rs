@@ -73,8 +73,8 @@ async fn a_timeout_ends_a_statement_wherever_it_is() {
                 false => code(&client, sql).await,
                 true => {
                     let (mut raw, _) = Raw::session(front.addr, &[("statement_timeout", "100")]).await;
-                    let (_, said) = raw.ask(&query(sql)).await;
-                    said[said.len() - 2].field('C').unwrap_or_default()
+                    let (_, reported) = raw.ask(&query(sql)).await;
+                    reported[reported.len() - 2].field('C').unwrap_or_default()
                 }
             };
             (code, started)

@@ -76,7 +76,7 @@ pub enum PageHistoryError {
         point: Lsn,
         source: ReadError,
     },
-    /// Like [`PageHistoryError::Broken`], but during a scan of all pages.
+    /// A scan of all pages found that the runs' entries for one page are inconsistent.
     #[error("{page:?} as of {point:?} cannot be reconstructed from the group's runs: {source}")]
     Unfit {
         page: PageId,

@@ -11,13 +11,13 @@ use tokio::task::JoinSet;
 use crate::{ClusterView, FAILOVER_ALERT_THRESHOLD, MetaClient, Result, WriterInfo, recent_failover_counts};
 
 /// The timeout for a request to a storage node or an engine.
-const PATIENCE: Duration = Duration::from_secs(1);
+const TIMEOUT: Duration = Duration::from_secs(1);
 /// The timeout for a request to the metadata group.
-const GROUP_PATIENCE: Duration = Duration::from_secs(3);
+const GROUP_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// Collects everything that the console shows, as JSON. A process that does not respond appears as null.
 pub(super) async fn gather(client: &MetaClient, token: Option<&str>) -> Result<Value> {
-    let client = client.with_deadline(GROUP_PATIENCE);
+    let client = client.with_deadline(GROUP_TIMEOUT);
     let view = client.cluster().await?;
     // A leader of an older build has no event history.
     let events = client.events().await.unwrap_or_default();
@@ -35,7 +35,7 @@ async fn ask_nodes(view: &ClusterView) -> BTreeMap<NodeId, Value> {
     for node in view.nodes.iter().filter(|node| node.alive) {
         let (id, http) = (node.id, node.http.to_string());
         asking
-            .spawn(async move { Some((id, http_get::health(&http, PATIENCE).await.ok()?["detail"].take())) });
+            .spawn(async move { Some((id, http_get::health(&http, TIMEOUT).await.ok()?["detail"].take())) });
     }
     asking.join_all().await.into_iter().flatten().collect()
 }
@@ -52,9 +52,9 @@ async fn ask_writers(view: &ClusterView, token: Option<&str>) -> BTreeMap<Volume
 
 async fn ask_writer(http: &str, token: Option<&str>) -> Value {
     let (health, metrics, activity) = tokio::join!(
-        http_get::health(http, PATIENCE),
-        http_get::metrics(http, PATIENCE),
-        http_get::get_json_authenticated(http, "/activity", token, PATIENCE),
+        http_get::health(http, TIMEOUT),
+        http_get::metrics(http, TIMEOUT),
+        http_get::get_json_authenticated(http, "/activity", token, TIMEOUT),
     );
     let metrics = metrics.unwrap_or_default();
     let metric = |name: &str| {

@@ -58,9 +58,9 @@ impl EventRecorder {
         {
             return;
         }
-        let hearing = observe::collect_observations(member, group, term, since);
+        let liveness = observe::collect_observations(member, group, term, since);
         let (after, changes) = member.store.read(|state| {
-            (state.history.count, state.history.diff_facts(&facts::current_facts(state, &hearing)))
+            (state.history.count, state.history.diff_facts(&facts::current_facts(state, &liveness)))
         });
         if changes.is_empty() {
             return;

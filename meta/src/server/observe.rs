@@ -52,12 +52,12 @@ pub(super) fn collect_observations(
 /// Updates the liveness gauges on /metrics. `since` is when this leader started observing; `None` (not the leader) clears them.
 pub(super) fn update_gauges(member: &Member, group: &Group, since: Option<MonotonicTime>) {
     let Some(since) = since else { return show_nothing() };
-    let hearing = collect_observations(member, group, 0, since);
-    let members = hearing.members.iter().map(|(id, (_, life))| (vec![id.to_string()], up(*life)));
+    let liveness = collect_observations(member, group, 0, since);
+    let members = liveness.members.iter().map(|(id, (_, life))| (vec![id.to_string()], up(*life)));
     METRICS.member_up.set_all(members);
     member.store.read(|state| {
-        show_nodes(state, &hearing);
-        show_volumes(state, &hearing);
+        show_nodes(state, &liveness);
+        show_volumes(state, &liveness);
         let now = member.now();
         let opened = state.volumes.iter().filter(|(_, volume)| volume.writer.is_some());
         METRICS.lease_age.set_all(opened.map(|(id, volume)| {
@@ -78,19 +78,19 @@ fn show_nothing() {
     METRICS.lease_age.set_all([]);
 }
 
-fn show_nodes(state: &MetaState, hearing: &LeaderObservations) {
+fn show_nodes(state: &MetaState, liveness: &LeaderObservations) {
     let segments = state.segments_per_node();
     let labels = |(id, node): (&NodeId, &NodeRecord)| vec![id.to_string(), node.az.to_string()];
-    METRICS.node_up.set_all(state.nodes.iter().map(|node| (labels(node), node_up(hearing, *node.0))));
+    METRICS.node_up.set_all(state.nodes.iter().map(|node| (labels(node), node_up(liveness, *node.0))));
     let held = |id: &NodeId| number(segments.get(id).map_or(0, |count| *count as u64));
     METRICS.node_segments.set_all(state.nodes.iter().map(|node| (labels(node), held(node.0))));
 }
 
-fn show_volumes(state: &MetaState, hearing: &LeaderObservations) {
+fn show_volumes(state: &MetaState, liveness: &LeaderObservations) {
     let name = |volume: &VolumeRecord| vec![volume.name.clone()];
     let copies_up_min = |volume: &VolumeRecord| {
         let members = volume.identical_group_runs().map(|(pg, _)| &pg.members);
-        let copies_up = members.map(|members| members.iter().map(|m| node_up(hearing, m.node)).sum());
+        let copies_up = members.map(|members| members.iter().map(|m| node_up(liveness, m.node)).sum());
         copies_up.min().unwrap_or(0)
     };
     METRICS.copies_up_min.set_all(state.volumes.values().map(|volume| (name(volume), copies_up_min(volume))));
@@ -102,7 +102,7 @@ fn show_volumes(state: &MetaState, hearing: &LeaderObservations) {
     METRICS.recent_failovers.set_all(state.volumes.values().map(|volume| (name(volume), failovers(volume))));
     METRICS.writer_up.set_all(state.volumes.iter().filter_map(|(id, volume)| {
         let engine = volume.writer.as_ref()?.instance.clone();
-        Some((vec![volume.name.clone(), engine], up(hearing.writers.get(id).copied().flatten())))
+        Some((vec![volume.name.clone(), engine], up(liveness.writers.get(id).copied().flatten())))
     }));
 }
 
@@ -111,8 +111,8 @@ fn up(life: Liveness) -> i64 {
     i64::from(life != Some(false))
 }
 
-fn node_up(hearing: &LeaderObservations, node: NodeId) -> i64 {
-    up(hearing.nodes.silent.get(&node).and_then(|silence| liveness_from_silence(false, *silence)))
+fn node_up(liveness: &LeaderObservations, node: NodeId) -> i64 {
+    up(liveness.nodes.silent.get(&node).and_then(|silence| liveness_from_silence(false, *silence)))
 }
 
 fn number(value: u64) -> i64 {

@@ -41,7 +41,7 @@ use crate::{names, pem};
 /// The timeout for a complete TLS handshake.
 pub const HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(10);
 /// The interval between checks for changed certificate files.
-const LOOK: Duration = Duration::from_secs(2);
+const POLL_INTERVAL: Duration = Duration::from_secs(2);
 /// How long to use plain connections to a peer that did not support TLS, before trying TLS again.
 const PLAIN_FOR: Duration = Duration::from_secs(5);
 /// The first byte of a TLS connection. Neither our frames nor HTTP begin with it.
@@ -102,7 +102,7 @@ pub fn enable_tls(dir: &Path, mode: Mode) -> Result<(), TlsError> {
         let watch = move || {
             let mut seen = inside.stamps();
             loop {
-                std::thread::sleep(LOOK);
+                std::thread::sleep(POLL_INTERVAL);
                 seen = inside.look(seen);
             }
         };

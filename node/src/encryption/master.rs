@@ -52,17 +52,17 @@ impl KeySource {
         if keys.is_empty() { Err(KeyError::Malformed { origin }) } else { Ok(keys) }
     }
 
-    async fn read_within(&self, patience: Duration) -> Result<MasterKey, KeyError> {
-        let (text, origin) = self.text(patience).await?;
+    async fn read_within(&self, max_wait: Duration) -> Result<MasterKey, KeyError> {
+        let (text, origin) = self.text(max_wait).await?;
         MasterKey::parse(&text, &origin)
     }
 
     /// Returns the source's raw content, and a description of the source for error messages.
-    async fn text(&self, patience: Duration) -> Result<(Zeroizing<Vec<u8>>, String), KeyError> {
+    async fn text(&self, max_wait: Duration) -> Result<(Zeroizing<Vec<u8>>, String), KeyError> {
         match self {
             KeySource::File(path) => Ok((read_file(path)?, path.display().to_string())),
             KeySource::Command(command) => {
-                let output = output(command, patience).await.map_err(|what| KeyError::Command { what })?;
+                let output = output(command, max_wait).await.map_err(|what| KeyError::Command { what })?;
                 Ok((output, "the output of the command for the encryption key".to_owned()))
             }
         }
@@ -78,7 +78,7 @@ fn read_file(path: &Path) -> Result<Zeroizing<Vec<u8>>, KeyError> {
 }
 
 /// Runs the command and returns its output. An error never includes that output.
-async fn output(command: &str, patience: Duration) -> Result<Zeroizing<Vec<u8>>, String> {
+async fn output(command: &str, max_wait: Duration) -> Result<Zeroizing<Vec<u8>>, String> {
     let mut shell = Command::new("sh");
     // Use a new process group, so that the shell's children can be killed with it.
     shell.args(["-c", command]).process_group(0).kill_on_drop(true);
@@ -92,7 +92,7 @@ async fn output(command: &str, patience: Duration) -> Result<Zeroizing<Vec<u8>>,
         }
         running.wait().await
     };
-    match tokio::time::timeout(patience, finished).await {
+    match tokio::time::timeout(max_wait, finished).await {
         Ok(Ok(status)) if status.success() => Ok(text),
         Ok(Ok(status)) => Err(format!("failed ({status})")),
         Ok(Err(error)) => Err(format!("failed: {error}")),
@@ -101,7 +101,7 @@ async fn output(command: &str, patience: Duration) -> Result<Zeroizing<Vec<u8>>,
                 // SAFETY: the arguments are plain integers. The shell has not been reaped, so its ID has not been reused.
                 unsafe { libc::killpg(group, libc::SIGKILL) };
             }
-            Err(format!("has not ended after {} s", patience.as_secs()))
+            Err(format!("has not ended after {} s", max_wait.as_secs()))
         }
     }
 }
@@ -138,7 +138,7 @@ mod tests {
 
     use super::*;
 
-    const PATIENCE: Duration = Duration::from_secs(20);
+    const TIMEOUT: Duration = Duration::from_secs(20);
 
     fn parse(text: &str) -> Result<MasterKey, KeyError> {
         MasterKey::parse(text.as_bytes(), "the test")
@@ -177,15 +177,15 @@ mod tests {
     #[tokio::test]
     async fn a_command_gives_the_key_in_time_or_is_ended() {
         let run =
-            async |command: &str, patience| KeySource::Command(command.into()).read_within(patience).await;
-        let key = run("printf '%064d' 0", PATIENCE).await.expect("zeros");
+            async |command: &str, max_wait| KeySource::Command(command.into()).read_within(max_wait).await;
+        let key = run("printf '%064d' 0", TIMEOUT).await.expect("zeros");
         assert_eq!(*key.bytes(), [0; 32]);
-        let error = run("echo top-secret; echo top-secret >&2; exit 3", PATIENCE)
+        let error = run("echo top-secret; echo top-secret >&2; exit 3", TIMEOUT)
             .await
             .expect_err("it fails")
             .to_string();
         assert!(error.contains('3') && !error.contains("top-secret"), "{error}");
-        let error = run("echo top-secret", PATIENCE).await.expect_err("no key").to_string();
+        let error = run("echo top-secret", TIMEOUT).await.expect_err("no key").to_string();
         assert!(!error.contains("top-secret"), "{error}");
         let root = tempfile::tempdir().expect("a folder");
         let late = root.path().join("late");

@@ -65,7 +65,7 @@ pub enum SegmentError {
         ours: ClusterId,
     },
     /// The node has a different ID than the caller expected.
-    #[error("this is {ours:?}")]
+    #[error("the request is for another node; this node is {ours:?}")]
     WrongNode {
         /// The node's id.
         ours: NodeId,

@@ -12,10 +12,10 @@ use crate::recovery::RecoveryError;
 use crate::testing::{Clock, block_on, encrypted};
 
 fn names_the_file(error: &NodeError) -> bool {
-    let said = error.to_string();
+    let reported = error.to_string();
     let names = [".sxl", "page store", "checkpoint", "data folder", "pages.sxp"];
     let typed = matches!(error, NodeError::Disk { .. } | NodeError::Recovery(RecoveryError::Io { .. }));
-    typed && names.iter().any(|name| said.contains(name))
+    typed && names.iter().any(|name| reported.contains(name))
 }
 
 /// Returns two states of the disk: with all writes, and with only the flushed ones.

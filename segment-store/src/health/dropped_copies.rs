@@ -20,20 +20,20 @@ use super::Health;
 use crate::metrics::METRICS;
 
 /// The interval between checks.
-const LOOK: Duration = Duration::from_secs(1);
+const POLL_INTERVAL: Duration = Duration::from_secs(1);
 /// The maximum number of segments per check. A node with more checks them round-robin.
-const SEGMENTS_A_LOOK: usize = 1024;
+const SEGMENTS_PER_POLL: usize = 1024;
 
 /// Drops obsolete segments periodically until the node fails.
 pub(super) async fn run(health: Rc<Health>) {
     let mut after = None;
     while !health.context.has_failed() {
-        health.context.host.sleep(LOOK).await;
+        health.context.host.sleep(POLL_INTERVAL).await;
         let mut segments = health.segments();
         let first = segments.partition_point(|segment| Some(*segment) <= after);
         segments.rotate_left(first);
-        segments.truncate(SEGMENTS_A_LOOK);
-        after = segments.last().copied().filter(|_| segments.len() == SEGMENTS_A_LOOK);
+        segments.truncate(SEGMENTS_PER_POLL);
+        after = segments.last().copied().filter(|_| segments.len() == SEGMENTS_PER_POLL);
         for segment in &segments {
             if let Some(why) = why_obsolete(&health, *segment) {
                 drop_copy(&health, *segment, why).await;

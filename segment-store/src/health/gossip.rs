@@ -27,7 +27,7 @@ const STEPS_MAX: usize = 64;
 /// Bytes of log per request.
 const FETCH_BYTES: u32 = 1 << 20;
 /// How long an exchange waits for fetched log to be admitted.
-const ROOM_PATIENCE: Duration = Duration::from_secs(1);
+const ROOM_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// Gossips until the node fails.
 pub(super) async fn run(health: Rc<Health>) {
@@ -248,7 +248,7 @@ async fn append_log(
         Box::pin(health.loopback.send_request(Request::Append(Append { segment, epochs, batch })))
     });
     // Stop waiting after a timeout so that other segments can gossip. The delayed appends stay queued.
-    let appended = host::timeout(&*health.context.host, ROOM_PATIENCE, join_all(appends.collect())).await;
+    let appended = host::timeout(&*health.context.host, ROOM_TIMEOUT, join_all(appends.collect())).await;
     appended.ok_or(PeerSyncError::NoRoom)?.into_iter().try_for_each(|appended| appended.map(|_| ()))?;
     Ok(())
 }

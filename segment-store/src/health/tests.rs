@@ -27,7 +27,7 @@ use crate::testing::{IDENTITY, SEGMENT, Writer, append, block_on, create, epochs
 mod tails;
 
 /// The timeout for every wait in these tests.
-const PATIENCE: Duration = Duration::from_secs(20);
+const TIMEOUT: Duration = Duration::from_secs(20);
 
 struct Answer(RefCell<Option<oneshot::Sender<Reply>>>);
 
@@ -65,7 +65,7 @@ impl Group {
         let (sender, receiver) = oneshot::channel();
         node.connect(connection, Rc::new(Answer(RefCell::new(Some(sender)))));
         node.on_request(ReplyAddress { connection, request: 0 }, request);
-        let reply = tokio::time::timeout(PATIENCE, receiver).await.expect("in time").expect("answered");
+        let reply = tokio::time::timeout(TIMEOUT, receiver).await.expect("in time").expect("answered");
         node.disconnect(connection);
         reply
     }
@@ -185,7 +185,7 @@ async fn until(what: &str, done: impl Fn() -> bool) {
             tokio::time::sleep(Duration::from_millis(5)).await;
         }
     };
-    tokio::time::timeout(PATIENCE, wait).await.unwrap_or_else(|_| panic!("still not: {what}"));
+    tokio::time::timeout(TIMEOUT, wait).await.unwrap_or_else(|_| panic!("still not: {what}"));
 }
 
 async fn same_pages(group: &Group, id: u64, writer: &Writer) {

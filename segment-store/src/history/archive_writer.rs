@@ -268,9 +268,9 @@ impl ArchiveWriter {
                 Ok(())
             }
             Err(error) if error.is_key_error() => {
-                let said = self.refused.borrow().get(&volume).copied();
+                let reported = self.refused.borrow().get(&volume).copied();
                 let now = (self.clock)();
-                if said.is_none_or(|at| now >= at + MISSING_KEY_RENEWAL_SECS) {
+                if reported.is_none_or(|at| now >= at + MISSING_KEY_RENEWAL_SECS) {
                     tracing::error!(
                         %volume, "cannot archive this encrypted volume on this node: {error}"
                     );

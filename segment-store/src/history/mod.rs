@@ -61,7 +61,7 @@ use crate::peers::{Peers, TcpPeers};
 use crate::{NodeError, SegmentConfig};
 
 /// The interval between checks of all segments.
-const LOOK: Duration = Duration::from_secs(1);
+const POLL_INTERVAL: Duration = Duration::from_secs(1);
 /// The maximum steps per segment in one check, so that reading the list, claiming it and writing a run need no pause between them.
 const STEPS: usize = 4;
 /// The interval between audits of the archive.
@@ -230,7 +230,7 @@ impl Archiver {
                 tokio::select! {
                     biased;
                     () = self.node.log.hold.archiving_requested() => {}
-                    () = self.node.context.host.sleep(LOOK) => {}
+                    () = self.node.context.host.sleep(POLL_INTERVAL) => {}
                 }
             }
         }
@@ -487,7 +487,7 @@ async fn watch_space(node: Rc<Node>, has_room: Box<dyn Fn() -> bool>) {
     while !node.context.has_failed() {
         let is_full = node.preallocator.no_space.is_on() || node.pages.device_full_for().is_some();
         node.log.hold.set_no_space(is_full || !has_room());
-        node.context.host.sleep(LOOK).await;
+        node.context.host.sleep(POLL_INTERVAL).await;
     }
 }
 

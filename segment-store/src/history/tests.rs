@@ -159,7 +159,7 @@ impl Copies {
 }
 
 /// Returns an archive writer that can describe the volume.
-fn desk_of(archive: &Rc<MemoryArchive>) -> ArchiveWriter {
+fn archive_writer_of(archive: &Rc<MemoryArchive>) -> ArchiveWriter {
     let (name, geometry, segments) = ("main".to_owned(), Geometry::DEFAULT, SegmentLayout::Full);
     let about = VolumeDescription {
         format: DESCRIPTION_FORMAT,
@@ -240,7 +240,7 @@ fn the_list_of_group_0_says_how_far_the_volume_is_whole() {
     block_on(async {
         let (archive, segment) = (Rc::new(MemoryArchive::new()), SegmentId { pg: PgId(0), ..SEGMENT });
         let (group, mut writer) = (Group { segment, ..GROUP }, Writer::of(segment, 1));
-        let desk = desk_of(&archive);
+        let desk = archive_writer_of(&archive);
         let listed =
             async || read_newest::<RunList>(&*archive, &group).await.expect("readable").expect("a list");
         desk.claim(segment, 0, Lsn::ZERO).await.expect("claimed");
@@ -265,7 +265,8 @@ fn a_gap_in_a_group_that_is_seldom_written_takes_no_point_from_before() {
     block_on(async {
         let archive = Rc::new(MemoryArchive::new());
         let [first, second, third] = [0, 1, 2].map(|pg| SegmentId { pg: PgId(pg), ..SEGMENT });
-        let (desk, of, mut writer) = (desk_of(&archive), (GROUP.cluster, first.volume), Writer::of(first, 1));
+        let (desk, of, mut writer) =
+            (archive_writer_of(&archive), (GROUP.cluster, first.volume), Writer::of(first, 1));
         desk.claim(first, 0, Lsn::ZERO).await.expect("claimed");
         let mut points = Vec::new();
         for _ in 0..3 {
@@ -466,7 +467,8 @@ fn a_group_whose_folder_is_lost_is_not_taken_for_idle() {
     block_on(async {
         let archive = Rc::new(MemoryArchive::new());
         let [first, second] = [0, 1].map(|pg| SegmentId { pg: PgId(pg), ..SEGMENT });
-        let (desk, of, mut writer) = (desk_of(&archive), (GROUP.cluster, first.volume), Writer::of(first, 1));
+        let (desk, of, mut writer) =
+            (archive_writer_of(&archive), (GROUP.cluster, first.volume), Writer::of(first, 1));
         desk.claim(first, 0, Lsn::ZERO).await.expect("claimed");
         let batch = writer.batch(&[(1, 1), (2, 2)]);
         let marked = writer.last;
@@ -488,7 +490,8 @@ fn the_keeper_of_group_0_records_the_groups_so_that_a_lost_folder_is_noticed() {
         block_on(async {
             let archive = Rc::new(MemoryArchive::new());
             let segments = [0, 1].map(|pg| SegmentId { pg: PgId(pg), ..SEGMENT });
-            let (desk, of, mut last) = (desk_of(&archive), (GROUP.cluster, SEGMENT.volume), Lsn::ZERO);
+            let (desk, of, mut last) =
+                (archive_writer_of(&archive), (GROUP.cluster, SEGMENT.volume), Lsn::ZERO);
             for segment in segments {
                 let mut writer = Writer::of(segment, 1);
                 desk.claim(segment, 0, Lsn::ZERO).await.expect("claimed");

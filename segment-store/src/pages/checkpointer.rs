@@ -32,9 +32,9 @@ const SCAN_PER_LISTED: u64 = 4;
 /// The number of records to list before yielding to other tasks.
 const RECORDS_A_STEP: usize = 8192;
 /// Longest wait for a requested checkpoint.
-const REQUEST_PATIENCE: Duration = Duration::from_secs(60);
+const REQUEST_TIMEOUT: Duration = Duration::from_secs(60);
 /// How often a waiter checks whether the node has failed.
-const LOOK: Duration = Duration::from_millis(250);
+const POLL_INTERVAL: Duration = Duration::from_millis(250);
 
 /// The newest list of pending records on the device.
 #[derive(Debug, Clone)]
@@ -88,9 +88,9 @@ impl Checkpointer {
         let Context { host, .. } = &*self.context;
         self.request();
         let wanted = self.requested.get();
-        let deadline = host.now() + REQUEST_PATIENCE;
+        let deadline = host.now() + REQUEST_TIMEOUT;
         while self.met.get() < wanted && !self.context.has_failed() && host.now() < deadline {
-            host::timeout(&**host, LOOK, self.written.notified()).await;
+            host::timeout(&**host, POLL_INTERVAL, self.written.notified()).await;
         }
         self.met.get() >= wanted
     }

@@ -37,7 +37,7 @@ use super::read::PageReader;
 use super::write_throttle::WritePressure;
 
 /// The number of pages processed between checks of the write pressure.
-const PAGES_A_LOOK: usize = 4 * PAGES_AT_ONCE_URGENT;
+const PAGES_PER_POLL: usize = 4 * PAGES_AT_ONCE_URGENT;
 /// The task runs this often when nothing wakes it.
 const IDLE: Duration = Duration::from_millis(250);
 /// The interval between scans of all segments grows by one [`IDLE`] per this many segments.
@@ -278,7 +278,7 @@ impl Materializer {
             let urgent = hot || self.pressure.is_urgent();
             let some;
             (some, pages) =
-                pages.split_at(if urgent { PAGES_A_LOOK } else { PAGES_AT_ONCE }.min(pages.len()));
+                pages.split_at(if urgent { PAGES_PER_POLL } else { PAGES_AT_ONCE }.min(pages.len()));
             let all: PageFilter<'_> = &|_| true;
             done = if urgent {
                 self.materialize(some, PAGES_AT_ONCE_URGENT, all).await

@@ -34,7 +34,7 @@ impl ReplySink for Replies {
 }
 
 /// A node with a small record index, and a client connected to it.
-struct Talk {
+struct ConnectedNode {
     node: Rc<Node>,
     disk: Rc<MemoryDisk>,
     clock: Clock,
@@ -45,21 +45,21 @@ struct Talk {
     asked: u64,
 }
 
-impl Talk {
-    async fn on(image: Image, writer: Writer) -> Talk {
+impl ConnectedNode {
+    async fn on(image: Image, writer: Writer) -> ConnectedNode {
         let disk = Rc::new(MemoryDisk::from_image(image));
         let options = NodeOptions { pending_records_max: ROOM, ..options() };
         let clock = Clock::default();
         let node = open_with(disk.clone(), &clock, options).await.expect("opens");
         let replies = Rc::new(Replies::default());
         node.connect(CONNECTION, replies.clone());
-        Talk { node, disk, clock, replies, writer, most: 0, asked: 0 }
+        ConnectedNode { node, disk, clock, replies, writer, most: 0, asked: 0 }
     }
 
-    async fn new() -> Talk {
-        let talk = Talk::on(Image::new(), Writer::new(1)).await;
-        submit(&talk.node, vec![create(1)]).await.expect("created");
-        talk
+    async fn new() -> ConnectedNode {
+        let connected = ConnectedNode::on(Image::new(), Writer::new(1)).await;
+        submit(&connected.node, vec![create(1)]).await.expect("created");
+        connected
     }
 
     /// Builds a batch that advances the VDL past all earlier batches, and the PGMRPL too if `old` is set.
@@ -154,32 +154,36 @@ impl Talk {
 #[test]
 fn log_waits_while_pages_lag_and_the_bound_is_never_passed() {
     block_on(async {
-        let mut talk = Talk::new().await;
-        let asked = talk.ask_batches(0..20, true).await;
-        assert_eq!(talk.taken(&asked), asked[..3], "only three batches fit before pages are materialized");
+        let mut connected = ConnectedNode::new().await;
+        let asked = connected.ask_batches(0..20, true).await;
+        assert_eq!(
+            connected.taken(&asked),
+            asked[..3],
+            "only three batches fit before pages are materialized"
+        );
         assert!(
-            talk.waits() && talk.replies.0.borrow().len() == 3,
+            connected.waits() && connected.replies.0.borrow().len() == 3,
             "the other batches are neither acknowledged nor rejected"
         );
         // Other requests are not delayed.
-        let (scl, epochs) = (talk.scl(), epochs(1));
-        let (segment, page, read_point) = (SEGMENT, PageId(3), talk.writer.last);
+        let (scl, epochs) = (connected.scl(), epochs(1));
+        let (segment, page, read_point) = (SEGMENT, PageId(3), connected.writer.last);
         let page = Request::ReadPage { segment, epochs, page, read_point, required_scl: scl };
         for request in [page, Request::Gossip { segment: SEGMENT, epochs }, Request::Status] {
             let kind = request.kind();
-            let asked = talk.ask(request).await;
+            let asked = connected.ask(request).await;
             for _ in 0..20 {
                 tokio::task::yield_now().await;
             }
-            let good = talk.answer(asked).is_some_and(|reply| !matches!(reply, Reply::Error(_)));
+            let good = connected.answer(asked).is_some_and(|reply| !matches!(reply, Reply::Error(_)));
             assert!(good, "a request of kind {kind} is blocked by delayed appends");
         }
-        talk.rounds(60).await;
-        assert_eq!(talk.taken(&asked), asked, "all batches are acknowledged in arrival order");
-        assert!(!talk.waits() && talk.scl() == talk.writer.last);
-        assert!(talk.most <= ROOM, "{} records were pending at the same time", talk.most);
-        talk.check_pages().await;
-        let again = Talk::on(talk.disk.image(), talk.writer.clone()).await;
+        connected.rounds(60).await;
+        assert_eq!(connected.taken(&asked), asked, "all batches are acknowledged in arrival order");
+        assert!(!connected.waits() && connected.scl() == connected.writer.last);
+        assert!(connected.most <= ROOM, "{} records were pending at the same time", connected.most);
+        connected.check_pages().await;
+        let again = ConnectedNode::on(connected.disk.image(), connected.writer.clone()).await;
         assert_eq!(again.scl(), again.writer.last, "acknowledged batches are durable");
         again.check_pages().await;
     });
@@ -188,95 +192,103 @@ fn log_waits_while_pages_lag_and_the_bound_is_never_passed() {
 #[test]
 fn log_that_nobody_may_make_pages_of_yet_waits_until_the_writer_tells_that_they_may_be_made() {
     block_on(async {
-        let mut talk = Talk::new().await;
-        let asked = talk.ask_batches(0..6, false).await;
-        talk.rounds(20).await;
-        assert_eq!(talk.taken(&asked), asked[..3], "an old read point blocks materialization");
-        let told = talk.writer.last;
+        let mut connected = ConnectedNode::new().await;
+        let asked = connected.ask_batches(0..6, false).await;
+        connected.rounds(20).await;
+        assert_eq!(connected.taken(&asked), asked[..3], "an old read point blocks materialization");
+        let told = connected.writer.last;
         let advance = Request::Advance { segment: SEGMENT, epochs: epochs(1), vdl: told, pgmrpl: told };
-        let answered = talk.ask(advance).await;
-        assert!(matches!(talk.answer(answered), Some(Reply::State(state)) if state.vdl == told));
-        talk.rounds(20).await;
-        assert_eq!(talk.taken(&asked), asked);
-        assert!(talk.most <= ROOM, "{} records were pending at the same time", talk.most);
-        talk.check_pages().await;
+        let answered = connected.ask(advance).await;
+        assert!(matches!(connected.answer(answered), Some(Reply::State(state)) if state.vdl == told));
+        connected.rounds(20).await;
+        assert_eq!(connected.taken(&asked), asked);
+        assert!(connected.most <= ROOM, "{} records were pending at the same time", connected.most);
+        connected.check_pages().await;
     });
 }
 
 #[test]
 fn log_that_fills_a_hole_is_taken_when_everything_behind_it_fills_the_room() {
     block_on(async {
-        let mut talk = Talk::new().await;
-        let missing = talk.batch(0, true);
-        let mut asked = talk.ask_batches(1..6, true).await;
-        talk.rounds(5).await;
-        assert_eq!((talk.taken(&asked).len(), talk.scl()), (3, Lsn::ZERO));
-        asked.push(talk.ask(missing).await);
-        talk.rounds(20).await;
-        let mut taken = talk.taken(&asked);
+        let mut connected = ConnectedNode::new().await;
+        let missing = connected.batch(0, true);
+        let mut asked = connected.ask_batches(1..6, true).await;
+        connected.rounds(5).await;
+        assert_eq!((connected.taken(&asked).len(), connected.scl()), (3, Lsn::ZERO));
+        asked.push(connected.ask(missing).await);
+        connected.rounds(20).await;
+        let mut taken = connected.taken(&asked);
         taken.sort_unstable();
-        assert_eq!((taken, talk.scl()), (asked, talk.writer.last));
-        assert!(talk.most <= ROOM + BATCH, "{} records were pending at the same time", talk.most);
-        talk.check_pages().await;
+        assert_eq!((taken, connected.scl()), (asked, connected.writer.last));
+        assert!(connected.most <= ROOM + BATCH, "{} records were pending at the same time", connected.most);
+        connected.check_pages().await;
     });
 }
 
 #[test]
 fn what_the_vdl_waits_for_is_taken_little_by_little() {
     block_on(async {
-        let mut talk = Talk::new().await;
+        let mut connected = ConnectedNode::new().await;
         let mut asked = Vec::new();
         for n in 0..6 {
-            let batch = talk.more(n);
-            asked.push(talk.ask(batch).await);
+            let batch = connected.more(n);
+            asked.push(connected.ask(batch).await);
         }
         for taken in 4..=6 {
-            talk.rounds(10).await;
+            connected.rounds(10).await;
             assert_eq!(
-                talk.taken(&asked),
+                connected.taken(&asked),
                 asked[..taken],
                 "one batch is admitted, then the node waits for the writer to report a VDL"
             );
-            talk.clock.pass(Duration::from_millis(500));
+            connected.clock.pass(Duration::from_millis(500));
         }
-        assert_eq!(talk.scl(), talk.writer.last);
-        talk.check_pages().await;
+        assert_eq!(connected.scl(), connected.writer.last);
+        connected.check_pages().await;
     });
 }
 
 #[test]
 fn log_that_comes_from_two_sides_is_answered_to_both() {
     block_on(async {
-        let mut talk = Talk::new().await;
+        let mut connected = ConnectedNode::new().await;
         let peer = Rc::new(Replies::default());
-        talk.node.connect(2, peer.clone());
-        let batches: Vec<Request> = (0..6).map(|n| talk.more(n)).collect();
+        connected.node.connect(2, peer.clone());
+        let batches: Vec<Request> = (0..6).map(|n| connected.more(n)).collect();
         let mut asked = Vec::new();
         for batch in &batches {
-            asked.push(talk.ask(batch.clone()).await);
+            asked.push(connected.ask(batch.clone()).await);
         }
-        talk.node.on_request(ReplyAddress { connection: 2, request: 7 }, batches[3].clone());
-        talk.rounds(5).await;
-        assert_eq!(talk.taken(&asked), asked[..4], "the batch that the writer is waiting for is admitted");
+        connected.node.on_request(ReplyAddress { connection: 2, request: 7 }, batches[3].clone());
+        connected.rounds(5).await;
+        assert_eq!(
+            connected.taken(&asked),
+            asked[..4],
+            "the batch that the writer is waiting for is admitted"
+        );
         assert!(matches!(peer.0.borrow()[..], [(7, Reply::Appended { .. })]));
         // Append the next batch directly, bypassing back-pressure.
-        submit(&talk.node, vec![batches[4].clone()]).await.expect("written");
-        talk.rounds(5).await;
-        assert_eq!(talk.taken(&asked), asked[..5], "a duplicate batch needs no room in the record index");
-        assert!(talk.waits());
+        submit(&connected.node, vec![batches[4].clone()]).await.expect("written");
+        connected.rounds(5).await;
+        assert_eq!(
+            connected.taken(&asked),
+            asked[..5],
+            "a duplicate batch needs no room in the record index"
+        );
+        assert!(connected.waits());
     });
 }
 
 #[test]
 fn a_node_opens_with_more_log_than_it_would_take_and_takes_more_once_there_is_room() {
     block_on(async {
-        let mut talk = Talk::new().await;
+        let mut connected = ConnectedNode::new().await;
         for n in 0..10 {
-            let batch = talk.batch(n, true);
+            let batch = connected.batch(n, true);
             // Bypass back-pressure, so that all batches are written.
-            submit(&talk.node, vec![batch]).await.expect("written");
+            submit(&connected.node, vec![batch]).await.expect("written");
         }
-        let mut again = Talk::on(talk.disk.image(), talk.writer.clone()).await;
+        let mut again = ConnectedNode::on(connected.disk.image(), connected.writer.clone()).await;
         assert_eq!(again.node.segments.borrow().pending_record_count(), 10 * BATCH);
         let batch = again.batch(10, true);
         let asked = again.ask(batch).await;
@@ -291,15 +303,15 @@ fn a_node_opens_with_more_log_than_it_would_take_and_takes_more_once_there_is_ro
 #[test]
 fn an_opener_passes_log_that_waits_which_is_refused_then() {
     block_on(async {
-        let mut talk = Talk::new().await;
-        let asked = talk.ask_batches(0..5, true).await;
-        let opened = talk.ask(Request::OpenSegment { segment: SEGMENT, epochs: epochs(2) }).await;
-        assert!(matches!(talk.answer(opened), Some(Reply::State(state)) if state.epochs == epochs(2)));
-        let scl = talk.scl();
-        talk.rounds(20).await;
-        assert_eq!(talk.scl(), scl, "the SCL does not change after it was reported to a new writer");
+        let mut connected = ConnectedNode::new().await;
+        let asked = connected.ask_batches(0..5, true).await;
+        let opened = connected.ask(Request::OpenSegment { segment: SEGMENT, epochs: epochs(2) }).await;
+        assert!(matches!(connected.answer(opened), Some(Reply::State(state)) if state.epochs == epochs(2)));
+        let scl = connected.scl();
+        connected.rounds(20).await;
+        assert_eq!(connected.scl(), scl, "the SCL does not change after it was reported to a new writer");
         for waited in &asked[3..] {
-            assert!(matches!(talk.answer(*waited), Some(Reply::Error(SegmentError::Fenced { .. }))));
+            assert!(matches!(connected.answer(*waited), Some(Reply::Error(SegmentError::Fenced { .. }))));
         }
     });
 }
@@ -307,40 +319,44 @@ fn an_opener_passes_log_that_waits_which_is_refused_then() {
 #[test]
 fn log_that_waits_is_refused_while_the_device_is_full_and_taken_once_there_is_space() {
     block_on(async {
-        let mut talk = Talk::new().await;
-        let batches: Vec<Request> = (0..6).map(|n| talk.batch(n, true)).collect();
+        let mut connected = ConnectedNode::new().await;
+        let batches: Vec<Request> = (0..6).map(|n| connected.batch(n, true)).collect();
         let mut asked = Vec::new();
         for batch in &batches[..5] {
-            asked.push(talk.ask(batch.clone()).await);
+            asked.push(connected.ask(batch.clone()).await);
         }
-        assert!(talk.waits() && talk.answer(asked[3]).is_none());
-        talk.disk.set_full(true);
-        talk.round().await;
+        assert!(connected.waits() && connected.answer(asked[3]).is_none());
+        connected.disk.set_full(true);
+        connected.round().await;
         let full = |reply: Option<Reply>| matches!(reply, Some(Reply::Error(SegmentError::DeviceFull)));
         assert!(
-            full(talk.answer(asked[3])) && full(talk.answer(asked[4])),
+            full(connected.answer(asked[3])) && full(connected.answer(asked[4])),
             "delayed appends are rejected because the device is full"
         );
-        assert!(!talk.waits());
-        let scl = talk.scl();
+        assert!(!connected.waits());
+        let scl = connected.scl();
         for page in 0..42 {
-            assert_eq!(read(&talk.node, page, scl).await, talk.writer.page(page, scl), "reads continue");
+            assert_eq!(
+                read(&connected.node, page, scl).await,
+                connected.writer.page(page, scl),
+                "reads continue"
+            );
         }
-        let again = talk.ask(batches[3].clone()).await;
-        talk.round().await;
-        assert!(full(talk.answer(again)) && talk.scl() == scl, "an early retry is rejected too");
-        talk.disk.set_full(false);
+        let again = connected.ask(batches[3].clone()).await;
+        connected.round().await;
+        assert!(full(connected.answer(again)) && connected.scl() == scl, "an early retry is rejected too");
+        connected.disk.set_full(false);
         // The node does not check for space again until this delay has passed.
-        talk.clock.pass(log_reclaim::PINNED_RETRY);
+        connected.clock.pass(log_reclaim::PINNED_RETRY);
         let mut asked = Vec::new();
         for batch in &batches[3..] {
-            asked.push(talk.ask(batch.clone()).await);
+            asked.push(connected.ask(batch.clone()).await);
         }
-        talk.rounds(20).await;
-        assert_eq!((talk.taken(&asked), talk.scl()), (asked, talk.writer.last));
-        assert!(talk.most <= ROOM, "{} records were pending at the same time", talk.most);
-        talk.check_pages().await;
-        let again = Talk::on(talk.disk.image(), talk.writer.clone()).await;
+        connected.rounds(20).await;
+        assert_eq!((connected.taken(&asked), connected.scl()), (asked, connected.writer.last));
+        assert!(connected.most <= ROOM, "{} records were pending at the same time", connected.most);
+        connected.check_pages().await;
+        let again = ConnectedNode::on(connected.disk.image(), connected.writer.clone()).await;
         again.check_pages().await;
     });
 }
@@ -348,10 +364,10 @@ fn log_that_waits_is_refused_while_the_device_is_full_and_taken_once_there_is_sp
 #[test]
 fn who_has_gone_leaves_nothing_that_waits() {
     block_on(async {
-        let mut talk = Talk::new().await;
-        talk.ask_batches(0..5, true).await;
-        assert!(talk.waits());
-        talk.node.disconnect(CONNECTION);
-        assert!(!talk.waits());
+        let mut connected = ConnectedNode::new().await;
+        connected.ask_batches(0..5, true).await;
+        assert!(connected.waits());
+        connected.node.disconnect(CONNECTION);
+        assert!(!connected.waits());
     });
 }

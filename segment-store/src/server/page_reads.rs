@@ -19,7 +19,7 @@ use crate::pages::read_many::PageOutcome;
 use super::ReadServer;
 
 /// How long a read waits for a page repair. The reader meanwhile tries another copy, which is usually faster.
-const REPAIR_PATIENCE: Duration = Duration::from_millis(500);
+const REPAIR_TIMEOUT: Duration = Duration::from_millis(500);
 
 /// The number of pages to filter before yielding to appends and other reads.
 const CUT_AT_ONCE: usize = 16;
@@ -122,7 +122,7 @@ impl ReadServer {
     /// repair continues.
     async fn build_after_repair(&self, wanted: PageReadRequest) -> Option<Result<PageBuf, SegmentError>> {
         let repaired = self.reader.repairs.request(wanted.segment, wanted.page)?;
-        if !host::timeout(&*self.host, REPAIR_PATIENCE, repaired).await?.ok()? {
+        if !host::timeout(&*self.host, REPAIR_TIMEOUT, repaired).await?.ok()? {
             return None;
         }
         let pin = self.pages.pins.pin();

@@ -10,7 +10,7 @@ use tokio::task::JoinSet;
 use crate::cluster::{Cluster, STORAGE_NODE_COUNT};
 
 /// The timeout for a health request.
-pub(crate) const PATIENCE: Duration = Duration::from_millis(500);
+pub(crate) const TIMEOUT: Duration = Duration::from_millis(500);
 
 /// A segment, as volume and protection group.
 type Segment = (u64, u64);
@@ -33,7 +33,7 @@ pub(crate) async fn done(cluster: &Cluster, victims: &[usize], target: &mut Opti
     // In a run with backups, copies move and volumes are created and dropped, so ask the metadata service which copies each node
     // must have. Copies that were never created are skipped, because only an engine creates them.
     let view = match &cluster.tools {
-        Some(tools) => Some(tools.meta.with_deadline(PATIENCE).cluster().await),
+        Some(tools) => Some(tools.meta.with_deadline(TIMEOUT).cluster().await),
         None => None,
     };
     let Ok(view) = view.transpose() else { return false };
@@ -64,7 +64,7 @@ async fn fetch_positions(cluster: &Cluster) -> BTreeMap<usize, Target> {
     let mut asking = JoinSet::new();
     for node in 0..STORAGE_NODE_COUNT {
         let address = cluster.node_http_address(node);
-        asking.spawn(async move { (node, http_get::health(&address, PATIENCE).await) });
+        asking.spawn(async move { (node, http_get::health(&address, TIMEOUT).await) });
     }
     let answers = asking.join_all().await.into_iter();
     answers.filter_map(|(node, health)| Some((node, places(&health.ok()?)?))).collect()

@@ -37,7 +37,7 @@ pub const SMALL_DISK_NODE: usize = STORAGE_NODE_COUNT - 1;
 pub const SMALL_DISK_BYTES: u64 = 512 << 20;
 
 /// How long a process may take to stop before it is killed.
-const STOP_PATIENCE: Duration = Duration::from_secs(5);
+const STOP_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// The log file size. This and the following limits are small, so that a short run fills log files, materializes pages, overflows
 /// the page cache and grows the volume.
@@ -63,7 +63,7 @@ pub struct Cluster {
     pub meta_links: Vec<Proxy>,
     /// The proxies for the storage nodes.
     pub node_links: Vec<Proxy>,
-    /// The simulated operator's access to the cluster, if it has an archive.
+    /// The binary, flags and ports with which the test runs `sextant` commands, or `None` if the cluster has no archive.
     pub(crate) tools: Option<Tools>,
     /// The flag that specifies the certificate, if TLS is used.
     tls: Vec<String>,
@@ -173,7 +173,7 @@ impl Cluster {
             .iter_mut()
             .chain(&mut self.nodes)
             .chain(&mut self.meta)
-            .for_each(|r| r.stop(STOP_PATIENCE));
+            .for_each(|r| r.stop(STOP_TIMEOUT));
     }
 
     /// Clears the faults on all proxies.

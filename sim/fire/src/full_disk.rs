@@ -12,7 +12,7 @@ use sextant_segment_store::admin::{AdminClient, AdminError};
 use tokio::time::sleep;
 
 use crate::bank;
-use crate::catch_up::PATIENCE;
+use crate::catch_up::TIMEOUT;
 use crate::cluster::SMALL_DISK_NODE;
 use crate::storm::FaultInjector;
 
@@ -22,7 +22,7 @@ const REFUSED_LIMIT: Duration = Duration::from_secs(20);
 const ACCEPTED_LIMIT: Duration = Duration::from_secs(30);
 /// The timeout for each statement of `fill_log`.
 const STATEMENT_LIMIT: Duration = Duration::from_secs(5);
-const LOOK_EVERY: Duration = Duration::from_millis(100);
+const POLL_INTERVAL: Duration = Duration::from_millis(100);
 /// The number of pages to read while the disk is full.
 const PAGES: u64 = 32;
 /// The node's metric that counts [`SegmentError::DeviceFull`] errors.
@@ -58,18 +58,18 @@ pub(crate) async fn strike(storm: &mut FaultInjector<'_>, lasts: Duration) -> io
             storm.report.finding(what);
             break;
         }
-        sleep(LOOK_EVERY).await;
+        sleep(POLL_INTERVAL).await;
     }
     Ok(())
 }
 
 async fn refusals(storm: &FaultInjector<'_>) -> f64 {
     let http = storm.cluster.node_http_address(SMALL_DISK_NODE);
-    http_get::metric(&http, REFUSALS, PATIENCE).await.ok().flatten().unwrap_or(0.0)
+    http_get::metric(&http, REFUSALS, TIMEOUT).await.ok().flatten().unwrap_or(0.0)
 }
 
 async fn is_well(storm: &FaultInjector<'_>) -> bool {
-    let health = http_get::health(&storm.cluster.node_http_address(SMALL_DISK_NODE), PATIENCE).await;
+    let health = http_get::health(&storm.cluster.node_http_address(SMALL_DISK_NODE), TIMEOUT).await;
     health.is_ok_and(|health| health["ok"] == true && health["detail"]["device_full"] == false)
 }
 
@@ -81,7 +81,7 @@ async fn refuses(storm: &FaultInjector<'_>) -> bool {
     let deadline = Instant::now() + REFUSED_LIMIT;
     let mut refused = false;
     while !refused && Instant::now() < deadline {
-        sleep(LOOK_EVERY).await;
+        sleep(POLL_INTERVAL).await;
         refused = refusals(storm).await > before;
     }
     filling.abort();
@@ -115,7 +115,7 @@ async fn read_pages(storm: &FaultInjector<'_>) -> Result<u64, String> {
     let http = storm.cluster.node_http_address(SMALL_DISK_NODE);
     let known = view.nodes.iter().find(|node| node.http.to_string() == http);
     let node = known.ok_or("it is not registered")?.id;
-    let mut client = AdminClient::connect(address, view.cluster, node, PATIENCE * 4).await.map_err(text)?;
+    let mut client = AdminClient::connect(address, view.cluster, node, TIMEOUT * 4).await.map_err(text)?;
     let states = client.status().await.map_err(text)?;
     let state = states.iter().min_by_key(|state| state.segment.pg).ok_or("it has no segment")?;
     let read_point = state.vdl.min(state.scl);

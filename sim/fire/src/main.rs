@@ -38,8 +38,9 @@ fn main() -> ExitCode {
         Some(kills) => StopCondition::Kills(kills),
         None => StopCondition::Time(Duration::from_secs(arguments.seconds)),
     };
-    let wish = FireConfig { sextant: arguments.sextant.unwrap_or_else(beside), limit, seed: arguments.seed };
-    match sextant_fire::run_with(&wish, ExtraOptions { backups: arguments.backups, tls: arguments.tls }) {
+    let config =
+        FireConfig { sextant: arguments.sextant.unwrap_or_else(beside), limit, seed: arguments.seed };
+    match sextant_fire::run_with(&config, ExtraOptions { backups: arguments.backups, tls: arguments.tls }) {
         Ok(report) => {
             println!("\n{report}");
             if report.is_clean() { ExitCode::SUCCESS } else { ExitCode::FAILURE }

@@ -10,7 +10,7 @@ use crate::storm::FaultInjector;
 
 /// How long a resumed engine may take to detect that it was replaced and exit.
 const FENCED_LIMIT: Duration = Duration::from_secs(20);
-const LOOK_EVERY: Duration = Duration::from_millis(20);
+const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
 /// Pauses the writer and starts the other engine. Once the new writer accepts connections, waits for `lasts` and resumes the old
 /// writer.
@@ -36,7 +36,7 @@ pub(crate) async fn strike(storm: &mut FaultInjector<'_>, lasts: Duration) -> io
             }
             return Ok(());
         }
-        sleep(LOOK_EVERY).await;
+        sleep(POLL_INTERVAL).await;
     }
     if zombie.kill() {
         storm

@@ -91,17 +91,17 @@ impl From<tokio_postgres::Error> for FireError {
 
 /// Runs the test on the calling thread, which must live until this returns: the kernel kills the cluster's processes when that
 /// thread exits.
-pub fn run(wish: &FireConfig) -> Result<Report, FireError> {
-    run_with(wish, ExtraOptions::default())
+pub fn run(config: &FireConfig) -> Result<Report, FireError> {
+    run_with(config, ExtraOptions::default())
 }
 
 /// Like `run`, with the optional features in `extras`.
-pub fn run_with(wish: &FireConfig, extras: ExtraOptions) -> Result<Report, FireError> {
-    if !wish.sextant.is_file() {
-        return Err(FireError::NoSextant { path: wish.sextant.clone() });
+pub fn run_with(config: &FireConfig, extras: ExtraOptions) -> Result<Report, FireError> {
+    if !config.sextant.is_file() {
+        return Err(FireError::NoSextant { path: config.sextant.clone() });
     }
     let folder = TempDir::with_prefix("sextant-fire-")?;
-    let mut report = Report { seed: wish.seed, ..Report::default() };
+    let mut report = Report { seed: config.seed, ..Report::default() };
     // Mount the disk before starting any thread that must see it.
     let small = folder.path().join("small");
     let disk = match SmallDisk::mount(&small, SMALL_DISK_BYTES) {
@@ -116,17 +116,17 @@ pub fn run_with(wish: &FireConfig, extras: ExtraOptions) -> Result<Report, FireE
     let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(2).enable_all().build()?;
     let outcome = runtime.block_on(async {
         let place = disk.as_ref().map(|_| small.as_path());
-        let mut rng = Rng::new(wish.seed).fork();
+        let mut rng = Rng::new(config.seed).fork();
         let mut cluster =
-            Cluster::new(&wish.sextant, folder.path(), place, Ports::reserve(), &mut rng).await?;
+            Cluster::new(&config.sextant, folder.path(), place, Ports::reserve(), &mut rng).await?;
         if extras.tls {
-            cluster.use_tls(&certificate(&wish.sextant, folder.path())?);
+            cluster.use_tls(&certificate(&config.sextant, folder.path())?);
         }
         if extras.backups {
-            cluster.use_archive(&wish.sextant, folder.path())?;
+            cluster.use_archive(&config.sextant, folder.path())?;
         }
         tokio::select! {
-            outcome = under_fire(wish, &mut cluster, disk.as_ref(), &mut report) => outcome,
+            outcome = under_fire(config, &mut cluster, disk.as_ref(), &mut report) => outcome,
             () = shutdown::wait_for_signal() => Err(FireError::Interrupted),
         }
         // Dropping the cluster kills its remaining processes.
@@ -163,7 +163,7 @@ fn keep_logs(folder: &Path) {
 }
 
 async fn under_fire(
-    wish: &FireConfig,
+    config: &FireConfig,
     cluster: &mut Cluster,
     disk: Option<&SmallDisk>,
     report: &mut Report,
@@ -176,14 +176,14 @@ async fn under_fire(
     bank::create_tables(&client).await?;
     drop(client);
     let mut operator = match cluster.tools.clone() {
-        Some(tools) => Some(Operator::start(tools, Rng::new(!wish.seed)).await.map_err(FireError::Bank)?),
+        Some(tools) => Some(Operator::start(tools, Rng::new(!config.seed)).await.map_err(FireError::Bank)?),
         None => None,
     };
     let load = BankWorkload::start(&ports, CREW);
     let mut storm = FaultInjector::new(cluster, disk, report, load.commit_progress().clone());
     let is_over = Cell::new(false);
     let faults = async {
-        strike(wish, disk.is_some(), &mut storm).await?;
+        strike(config, disk.is_some(), &mut storm).await?;
         is_over.set(true);
         let lasted = storm.elapsed();
         storm.print_progress("fault injection finished; waiting for the cluster to recover");
@@ -212,11 +212,11 @@ async fn under_fire(
     if let Some(operator) = operator {
         operator.finish(storm.report).await;
     }
-    verify(wish, &mut storm, &outcome).await?;
+    verify(config, &mut storm, &outcome).await?;
     storm.print_progress("killing everything once more");
     storm.kill_and_restart_all(Duration::ZERO).await?;
     storm.heal_all().await?;
-    verify(wish, &mut storm, &outcome).await?;
+    verify(config, &mut storm, &outcome).await?;
     report.flips = cluster.links().map(|link| link.flips()).sum();
     for link in cluster.links() {
         let (connections, resets) = link.connections();
@@ -227,15 +227,19 @@ async fn under_fire(
 }
 
 /// Injects faults until the run's limit is reached.
-async fn strike(wish: &FireConfig, full_disk: bool, storm: &mut FaultInjector<'_>) -> Result<(), FireError> {
-    let mut plan = FaultGenerator::new(wish.seed, full_disk);
+async fn strike(
+    config: &FireConfig,
+    full_disk: bool,
+    storm: &mut FaultInjector<'_>,
+) -> Result<(), FireError> {
+    let mut plan = FaultGenerator::new(config.seed, full_disk);
     let mut first =
         initial_faults().into_iter().filter(|drawn| full_disk || !drawn.strike.needs_small_disk()).peekable();
-    let limit = match wish.limit {
+    let limit = match config.limit {
         StopCondition::Time(limit) => limit,
         StopCondition::Kills(kills) => TIME_A_KILL * u32::try_from(kills).unwrap_or(u32::MAX),
     };
-    let enough = |kills: u64| matches!(wish.limit, StopCondition::Kills(wanted) if kills >= wanted);
+    let enough = |kills: u64| matches!(config.limit, StopCondition::Kills(wanted) if kills >= wanted);
     let mut next = Instant::now();
     while storm.elapsed() < limit && !enough(storm.kill_count()) && !storm.is_stuck() {
         storm.tick().await?;
@@ -263,7 +267,7 @@ async fn strike(wish: &FireConfig, full_disk: bool, storm: &mut FaultInjector<'_
 
 /// Checks the bank against the clients' records, and the cluster against its invariants.
 async fn verify(
-    wish: &FireConfig,
+    config: &FireConfig,
     storm: &mut FaultInjector<'_>,
     outcome: &WorkloadResult,
 ) -> Result<(), FireError> {
@@ -273,12 +277,12 @@ async fn verify(
     let verdict = outcome.verify(&client).await?;
     storm.print_progress(&format!("the bank: {verdict}"));
     storm.report.verdicts.push(verdict);
-    let (clean, said) = sextant_verify(&wish.sextant, storm.cluster)?;
-    storm.print_progress(&format!("sextant verify: {said}"));
+    let (clean, printed) = sextant_verify(&config.sextant, storm.cluster)?;
+    storm.print_progress(&format!("sextant verify: {printed}"));
     if !clean {
-        storm.report.finding(format!("sextant verify: {said}"));
+        storm.report.finding(format!("sextant verify: {printed}"));
     }
-    storm.report.verified.push(said);
+    storm.report.verified.push(printed);
     Ok(())
 }
 
@@ -287,9 +291,9 @@ fn sextant_verify(sextant: &Path, cluster: &Cluster) -> std::io::Result<(bool, S
     let mut command = Command::new(sextant);
     command.args(["verify", "--output", "json", "--pages", "1000"]);
     command.args(cluster.flags());
-    let said = tempfile::tempfile()?;
+    let printed = tempfile::tempfile()?;
     let mut child =
-        command.stdin(Stdio::null()).stdout(said.try_clone()?).stderr(said.try_clone()?).spawn()?;
+        command.stdin(Stdio::null()).stdout(printed.try_clone()?).stderr(printed.try_clone()?).spawn()?;
     let deadline = Instant::now() + VERIFY_LIMIT;
     let status = loop {
         if let Some(status) = child.try_wait()? {
@@ -302,7 +306,7 @@ fn sextant_verify(sextant: &Path, cluster: &Cluster) -> std::io::Result<(bool, S
         }
         std::thread::sleep(Duration::from_millis(20));
     };
-    let text = read_from_start(said)?;
+    let text = read_from_start(printed)?;
     let Ok(report) = serde_json::from_str::<serde_json::Value>(&text) else {
         return Ok((false, format!("{status}: {}", text.trim())));
     };

@@ -309,7 +309,7 @@ impl<'a> FaultInjector<'a> {
             | InjectedFault::PauseMeta(victim)
             | InjectedFault::MetaLink(victim, _) => {
                 let health =
-                    http_get::health(&self.cluster.meta_http_address(*victim), catch_up::PATIENCE).await;
+                    http_get::health(&self.cluster.meta_http_address(*victim), catch_up::TIMEOUT).await;
                 self.cluster.meta_links[*victim].tainted() == 0
                     && health.is_ok_and(|health| health["ok"] == true)
             }

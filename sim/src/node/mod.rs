@@ -385,7 +385,8 @@ impl StorageNode {
 
     /// Reads this copy's version of a page at LSN `at` without an epoch check, for comparing copies.
     pub(crate) fn page_at(&self, segment: SegmentId, page: PageId, at: Lsn) -> Result<Page, SegmentError> {
-        let down = || SegmentError::Damaged { what: "the node is not up".into() };
+        let down =
+            || SegmentError::Damaged { what: "the page cannot be read because the node is down".into() };
         let node = self.node.clone().ok_or_else(down)?;
         let made = Rc::new(Cell::new(None));
         let tell = made.clone();

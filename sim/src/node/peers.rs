@@ -19,7 +19,7 @@ use super::sabotage;
 use crate::mutant::Mutant;
 
 /// The timeout for a peer's response.
-const PATIENCE: Duration = Duration::from_secs(1);
+const TIMEOUT: Duration = Duration::from_secs(1);
 
 /// A request to another node.
 pub(crate) struct Call {
@@ -151,7 +151,7 @@ impl Peers for SimPeers {
     fn call(&self, node: NodeId, request: Request) -> LocalFuture<'_, Result<Reply, PeerError>> {
         Box::pin(async move {
             let (id, told) = self.ask(node, request);
-            let came = host::timeout(&*self.host, PATIENCE, told).await;
+            let came = host::timeout(&*self.host, TIMEOUT, told).await;
             self.waiting.borrow_mut().remove(&id);
             match came {
                 Some(Ok(Reply::Error(error))) => Err(PeerError::Refused { node, error }),

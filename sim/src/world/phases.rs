@@ -38,7 +38,7 @@ const WORK_AFTER: Time = SECOND / 2;
 /// The deadline for archiving all log. It allows for the minutes that it takes to detect a lost archiver.
 const ARCHIVE_DEADLINE: Time = 900 * SECOND;
 /// The interval between convergence checks.
-const LOOK: Time = 50 * MS;
+const POLL_INTERVAL: Time = 50 * MS;
 
 impl World {
     /// Starts a writer if none is running, and performs the world's other periodic work.
@@ -102,7 +102,7 @@ impl World {
             committed: false,
             acked: at,
         };
-        self.schedule.schedule_after(LOOK, Event::Look);
+        self.schedule.schedule_after(POLL_INTERVAL, Event::Look);
         Ok(())
     }
 
@@ -123,7 +123,7 @@ impl World {
         let now = self.schedule.now();
         let Phase::Healed { at, committed, acked, .. } = self.phase else { return Ok(()) };
         self.take_the_serving_writer();
-        self.schedule.schedule_after(LOOK, Event::Look);
+        self.schedule.schedule_after(POLL_INTERVAL, Event::Look);
         let since = now - at;
         if self.is_dropped() {
             return self.look_for_leftovers(since);

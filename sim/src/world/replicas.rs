@@ -14,7 +14,7 @@ use crate::schedule::{MS, SECOND, Time};
 use crate::writer::Writer;
 
 /// The mean interval at which a writer's feed is polled for a replica.
-const LOOK: Time = 3 * MS;
+const POLL_INTERVAL: Time = 3 * MS;
 /// One in this many polls breaks the connection.
 const BREAKS: u64 = 300;
 /// One in this many polls kills the replica.
@@ -67,7 +67,7 @@ impl World {
             self.start_replica();
             return Ok(());
         }
-        let after = 1 + self.followers.exponential(LOOK);
+        let after = 1 + self.followers.exponential(POLL_INTERVAL);
         self.schedule.schedule_after(after, Event::Follow { replica });
         let Some(at) = self.following.iter().position(|following| following.replica == replica) else {
             return Ok(());

@@ -24,7 +24,7 @@ use crate::meta::{CLUSTER, LEASE, MetaCall, MetaReply, MetaRequest};
 use crate::mutant::Mutant;
 
 /// The timeout for a metadata request.
-const PATIENCE: Duration = Duration::from_millis(400);
+const TIMEOUT: Duration = Duration::from_millis(400);
 
 type Heard = Result<MetaReply, MetaError>;
 
@@ -77,7 +77,7 @@ impl SimDirectory {
         let (tell, told) = oneshot::channel();
         self.waiting.borrow_mut().insert(id, tell);
         self.machine.send(Sent::ToMeta { id, request });
-        let came = timeout(&DriverHost(Rc::clone(&self.machine)), PATIENCE, told).await;
+        let came = timeout(&DriverHost(Rc::clone(&self.machine)), TIMEOUT, told).await;
         self.waiting.borrow_mut().remove(&id);
         match came {
             Some(Ok(reply)) => reply,

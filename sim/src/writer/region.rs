@@ -197,8 +197,8 @@ impl FollowerTask {
                 (ToReplica::Batch(batch), Some(order)) => {
                     let Ok(()) = order.push(&batch) else { break };
                 }
-                (ToReplica::Durable(said), Some(order)) => {
-                    while order.next_mtr(said.vdl, &mut mtr).is_ok_and(|is_next| is_next) {
+                (ToReplica::Durable(reported), Some(order)) => {
+                    while order.next_mtr(reported.vdl, &mut mtr).is_ok_and(|is_next| is_next) {
                         self.append(append, &mtr).await?;
                     }
                 }

@@ -164,15 +164,15 @@ impl Driver {
         nodes.reverse();
         let started = self.host.now();
         let mut flying: Vec<InFlightRequest> = Vec::with_capacity(2);
-        let mut patience = ROUND;
+        let mut max_wait = ROUND;
         loop {
             if flying.is_empty() {
                 let node = nodes.pop()?;
-                patience = self.send_read(node, question, &mut flying, failure).unwrap_or(patience);
+                max_wait = self.send_read(node, question, &mut flying, failure).unwrap_or(max_wait);
                 continue;
             }
             let left = ROUND.saturating_sub(self.since(started));
-            let wait = if nodes.is_empty() { left } else { patience.min(left) };
+            let wait = if nodes.is_empty() { left } else { max_wait.min(left) };
             match timeout(&*self.host, wait, next_reply(&mut flying)).await {
                 Some((node, reply)) => {
                     let answer = CopyResponse { node, reply, time: self.since(started) };
@@ -191,7 +191,7 @@ impl Driver {
                     self.record_slow(&flying, self.since(started), question);
                     self.core.borrow_mut().hedges.spend();
                     METRICS.hedges.inc();
-                    patience = self.send_read(node, question, &mut flying, failure).unwrap_or(patience);
+                    max_wait = self.send_read(node, question, &mut flying, failure).unwrap_or(max_wait);
                 }
             }
         }

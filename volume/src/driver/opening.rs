@@ -20,7 +20,7 @@ const PAUSE: Duration = Duration::from_millis(50);
 const STUCK: Duration = Duration::from_secs(2);
 
 /// How long an opening waits for all copies to report which truncation ranges no longer cover any of their log.
-const OBSOLETE_PATIENCE: Duration = Duration::from_millis(100);
+const OBSOLETE_TIMEOUT: Duration = Duration::from_millis(100);
 
 /// The result of an attempt to open the volume under one epoch.
 pub(crate) enum Attempt {
@@ -32,11 +32,11 @@ pub(crate) enum Attempt {
 
 impl Driver {
     /// Recovers the volume before it serves: records the epoch, finds the VDL and truncates (P18 section 2.4). Gives up once
-    /// `deadline` has passed and there has been no progress for `patience`.
+    /// `deadline` has passed and there has been no progress for `max_wait`.
     pub(crate) async fn recover(
         self: &Rc<Self>,
         deadline: Moment,
-        patience: Duration,
+        max_wait: Duration,
     ) -> Result<Attempt, VolumeError> {
         let group = |g: &super::state::Group| (g.membership.quorums().clone(), g.members.len());
         let groups = self.core.borrow().groups.iter().map(group).collect();
@@ -69,7 +69,7 @@ impl Driver {
                 tracing::warn!("the members of a protection group changed since the epoch was granted");
                 return Ok(Attempt::Again);
             }
-            if recovery.waits_for_obsolete() && *asking_since.get_or_insert(now) + OBSOLETE_PATIENCE <= now {
+            if recovery.waits_for_obsolete() && *asking_since.get_or_insert(now) + OBSOLETE_TIMEOUT <= now {
                 recovery.keep_ranges().map_err(|e| VolumeError::Protocol(e.to_string()))?;
             }
             match recovery.stuck() {
@@ -85,7 +85,7 @@ impl Driver {
             if recovery.remaining() < progress.0 {
                 progress = (recovery.remaining(), now);
             }
-            if now >= deadline.max(progress.1 + patience) {
+            if now >= deadline.max(progress.1 + max_wait) {
                 return Err(self.no_quorum(&recovery));
             }
         }
@@ -172,7 +172,7 @@ impl Driver {
         if !is_known {
             return Vec::new();
         }
-        match timeout(&*self.host, OBSOLETE_PATIENCE, self.call(node, &request)).await {
+        match timeout(&*self.host, OBSOLETE_TIMEOUT, self.call(node, &request)).await {
             Some(Ok(Reply::ObsoleteRanges(epochs))) => epochs,
             _ => Vec::new(),
         }

@@ -28,7 +28,7 @@ pub struct ReplicaStore {
     visible: AtomicU64,
     /// The timestamp of the writer's report for the visible LSN, in microseconds of the writer's clock.
     visible_lsn_time: AtomicI64,
-    sight: Mutex<CatalogLsns>,
+    dml_scope: Mutex<CatalogLsns>,
     /// A counter that wakes waiters when one of the LSNs advances.
     moved: watch::Sender<u64>,
     /// The reason why replication has ended, once it has.
@@ -62,7 +62,7 @@ impl ReplicaStore {
             applied_lsn: AtomicU64::new(begins.0),
             visible: AtomicU64::new(begins.0),
             visible_lsn_time: AtomicI64::new(0),
-            sight: Mutex::new(CatalogLsns { changed: Lsn::ZERO, read: begins }),
+            dml_scope: Mutex::new(CatalogLsns { changed: Lsn::ZERO, read: begins }),
             moved: watch::Sender::new(0),
             ended: watch::Sender::new(None),
         })
@@ -102,13 +102,13 @@ impl ReplicaStore {
     /// Records that all log that was durable at `said.at` is applied. The visible LSN advances only once the last catalog change
     /// in that log has been loaded.
     pub fn mark_caught_up(&self, said: DurablePoint) {
-        let mut sight = self.sight.lock();
-        sight.changed = sight.changed.max(said.catalog);
-        if sight.changed <= sight.read {
+        let mut dml_scope = self.dml_scope.lock();
+        dml_scope.changed = dml_scope.changed.max(said.catalog);
+        if dml_scope.changed <= dml_scope.read {
             self.visible_lsn_time.store(said.at, SeqCst);
             self.visible.fetch_max(self.applied_lsn().0, SeqCst);
         }
-        drop(sight);
+        drop(dml_scope);
         self.moved.send_modify(|count| *count = count.wrapping_add(1));
     }
 
@@ -120,11 +120,11 @@ impl ReplicaStore {
 
     /// Records that the catalog was reloaded as of `lsn`, which lets the visible LSN advance.
     pub fn mark_catalog_loaded(&self, lsn: Lsn) {
-        let mut sight = self.sight.lock();
-        sight.read = sight.read.max(lsn);
-        let seen = if sight.changed <= sight.read { self.applied_lsn() } else { lsn };
+        let mut dml_scope = self.dml_scope.lock();
+        dml_scope.read = dml_scope.read.max(lsn);
+        let seen = if dml_scope.changed <= dml_scope.read { self.applied_lsn() } else { lsn };
         self.visible.fetch_max(seen.0, SeqCst);
-        drop(sight);
+        drop(dml_scope);
         self.moved.send_modify(|count| *count = count.wrapping_add(1));
     }
 
@@ -132,8 +132,8 @@ impl ReplicaStore {
     pub async fn wait_for_catalog_change(&self) {
         let mut moved = self.moved.subscribe();
         loop {
-            let sight = *self.sight.lock();
-            if sight.changed > sight.read {
+            let dml_scope = *self.dml_scope.lock();
+            if dml_scope.changed > dml_scope.read {
                 return;
             }
             // This cannot fail, because `self` owns the sender.

@@ -148,7 +148,7 @@ proptest! {
         let (mut seats, mut epoch, mut next_node) = (plain(), 1, 6);
         let mut membership = Membership::new(&info(1, &seats));
         // The metadata service's memberships so far, by epoch. Members are the writer's indices where it knows them.
-        let mut said = BTreeMap::from([(1, seats.clone())]);
+        let mut reported = BTreeMap::from([(1, seats.clone())]);
         let mut may_finish = BTreeSet::new();
         for step in steps {
             match step {
@@ -182,7 +182,7 @@ proptest! {
                 }
             }
             epoch += 1;
-            said.insert(epoch, seats.clone());
+            reported.insert(epoch, seats.clone());
             // Node numbers serve as member indices, which suffices only for a short history.
             if next_node >= 30 {
                 break;
@@ -190,7 +190,7 @@ proptest! {
             let by_node = |node: NodeId| node.0 as usize;
             let opener = QuorumSet::for_group(&info(epoch, &seats), by_node);
             // The writer's quorums over node numbers: the minimum that the latest epoch it has learned requires.
-            let known = QuorumSet::for_group(&info(membership.epoch().0, &said[&membership.epoch().0]), by_node);
+            let known = QuorumSet::for_group(&info(membership.epoch().0, &reported[&membership.epoch().0]), by_node);
             prop_assert!(meet(&opener.write, &known.write), "{:?} {:?}", opener, known);
         }
     }

@@ -15,12 +15,12 @@ use super::point::{PointError, open_history};
 use super::settle::{Copies, settle};
 
 /// How long to wait while an incomplete archive makes no progress.
-const PATIENCE: Duration = Duration::from_secs(20);
+const TIMEOUT: Duration = Duration::from_secs(20);
 /// How long to wait for the writer to report the VDL to storage, which it does five times a second, before determining it without
 /// the writer.
 const UNTOLD: Duration = Duration::from_millis(500);
 /// The bounds of the archive polling interval, which is a quarter of the time waited so far.
-const LOOK: (Duration, Duration) = (Duration::from_millis(5), Duration::from_millis(250));
+const POLL_INTERVAL: (Duration, Duration) = (Duration::from_millis(5), Duration::from_millis(250));
 
 /// A running cluster, which can archive the log that its archive still lacks.
 #[derive(Clone, Copy)]
@@ -97,13 +97,13 @@ pub(super) async fn catch_up<'a>(
         }
         let highest = volume.pgs.iter().map(reached).max().unwrap_or(Lsn::ZERO).max(begins);
         (live.progress)(began.elapsed(), goal.map_or(0, |goal| goal.0.saturating_sub(highest.0)));
-        if moved.0.elapsed() > PATIENCE {
+        if moved.0.elapsed() > TIMEOUT {
             let name = volume.name.clone();
             return Err(match goal {
                 None => PointError::NoQuorum { name },
                 Some(_) => PointError::Behind { name, archived: highest },
             });
         }
-        sleep((began.elapsed() / 4).clamp(LOOK.0, LOOK.1)).await;
+        sleep((began.elapsed() / 4).clamp(POLL_INTERVAL.0, POLL_INTERVAL.1)).await;
     }
 }

@@ -14,7 +14,7 @@ use tokio::io::AsyncWriteExt;
 use tokio::time::timeout;
 
 /// The timeout for connecting to a node, and for each reply.
-const PATIENCE: Duration = Duration::from_secs(1);
+const TIMEOUT: Duration = Duration::from_secs(1);
 
 /// The states of a volume's copies.
 pub(super) type States = BTreeMap<(PgId, NodeId), SegmentState>;
@@ -68,7 +68,7 @@ impl Nodes {
 
     async fn ask_node(&self, node: NodeId, requests: &[Request]) -> Option<Vec<Reply>> {
         let (read, mut write) =
-            cluster_transport::connect_within(*self.addrs.get(&node)?, PATIENCE).await.ok()?.into_split();
+            cluster_transport::connect_within(*self.addrs.get(&node)?, TIMEOUT).await.ok()?.into_split();
         let hello = Request::Hello { cluster: self.cluster, node, peer: PeerKind::Admin };
         let mut out = Vec::new();
         for (id, request) in (1..).zip(std::iter::once(&hello).chain(requests)) {
@@ -77,8 +77,7 @@ impl Nodes {
         let receive = async {
             let (mut read, mut replies) = (FrameReader::new(read), Vec::new());
             while replies.len() <= requests.len() {
-                let answer =
-                    timeout(PATIENCE, read.expect_next()).await.ok().and_then(Result::ok).ok_or(())?;
+                let answer = timeout(TIMEOUT, read.expect_next()).await.ok().and_then(Result::ok).ok_or(())?;
                 replies.push(Reply::decode(answer.kind, &answer.payload).map_err(drop)?);
             }
             Ok::<_, ()>(replies)

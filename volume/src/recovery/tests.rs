@@ -15,9 +15,9 @@ const MEMBERS: usize = 6;
 const LAL: u64 = 1000;
 
 /// A small seeded generator that chooses event orders and failures.
-struct Dice(u64);
+struct Prng(u64);
 
-impl Dice {
+impl Prng {
     fn below(&mut self, n: usize) -> usize {
         self.0 ^= self.0 << 13;
         self.0 ^= self.0 >> 7;
@@ -132,7 +132,7 @@ impl Writer {
 }
 
 struct World {
-    dice: Dice,
+    rng: Prng,
     segments: Vec<Vec<Segment>>,
     /// The member slots of each group, according to the metadata service.
     seats: Vec<Vec<MemberSlot>>,
@@ -151,7 +151,7 @@ struct World {
 impl World {
     fn new(seed: u64, groups: usize, segments: SegmentLayout) -> World {
         World {
-            dice: Dice(seed | 1),
+            rng: Prng(seed | 1),
             segments: vec![vec![Segment::default(); MEMBERS]; groups],
             seats: vec![seats_of(segments, &[]); groups],
             writers: Vec::new(),
@@ -166,8 +166,8 @@ impl World {
     /// Performs one replacement step. A replacement is finished only when the newest writer knows both members and sees that the
     /// successor has all durable log.
     fn change_members(&mut self) {
-        let group = self.dice.below(self.segments.len());
-        let seat = self.dice.below(MEMBERS);
+        let group = self.rng.below(self.segments.len());
+        let seat = self.rng.below(MEMBERS);
         let pending = self.seats[group].iter().filter(|seat| seat.successor.is_some()).count();
         match self.seats[group][seat].successor {
             None if pending < 2 && self.segments[group].len() < 12 => {
@@ -182,7 +182,7 @@ impl World {
                 });
                 if hydrated {
                     self.seats[group][seat] = self.seats[group][seat].with_holder(new);
-                } else if self.dice.one_in(2) {
+                } else if self.rng.one_in(2) {
                     self.seats[group][seat].successor = None;
                 }
             }
@@ -199,12 +199,12 @@ impl World {
         if self.writers.is_empty() {
             return;
         }
-        let at = self.dice.below(self.writers.len());
+        let at = self.rng.below(self.writers.len());
         let writer = &mut self.writers[at];
         if writer.undelivered.is_empty() {
             return;
         }
-        let message = self.dice.below(writer.undelivered.len());
+        let message = self.rng.below(writer.undelivered.len());
         let (place, links) = writer.undelivered.swap_remove(message);
         let vdl = writer.vdl();
         let segment = &mut self.segments[place.group][place.member];
@@ -225,10 +225,10 @@ impl World {
         let groups = self.segments.len();
         let Some(writer) = self.writers.last_mut() else { return };
         let mut next = writer.log.last().map_or(Lsn::ZERO, |(_, l)| l.lsn).max(writer.base);
-        for _ in 0..self.dice.below(6) {
-            let records = 1 + self.dice.below(4);
+        for _ in 0..self.rng.below(6) {
+            let records = 1 + self.rng.below(4);
             for n in 0..records {
-                let group = self.dice.below(groups);
+                let group = self.rng.below(groups);
                 next = next.advance(1);
                 let prev_pg =
                     writer.log.iter().rev().find(|(g, _)| *g == group).map_or(Lsn::ZERO, |(_, l)| l.lsn);
@@ -240,7 +240,7 @@ impl World {
                 }
             }
         }
-        for _ in 0..self.dice.below(60) {
+        for _ in 0..self.rng.below(60) {
             self.deliver();
         }
     }
@@ -287,20 +287,17 @@ impl World {
         let quorums =
             (0..groups).map(|g| (QuorumSet::from_slots(&self.seats[g]), self.segments[g].len())).collect();
         for segment in self.segments.iter_mut().flatten() {
-            if self.dice.one_in(2) {
+            if self.rng.one_in(2) {
                 segment.free_log();
             }
         }
         let mut recovery = Recovery::new(VolumeEpoch(self.epoch), LAL, self.few, quorums);
-        let crash_after = if self.dice.one_in(2) { self.dice.below(60) } else { usize::MAX };
+        let crash_after = if self.rng.one_in(2) { self.rng.below(60) } else { usize::MAX };
         let away: Vec<MemberSet> = (0..groups)
             .map(|group| {
                 let members = self.segments[group].len();
                 let left = (0..members).filter(|m| !self.is_member(group, *m)).collect::<Vec<_>>();
-                (0..self.dice.below(self.away_max + 1))
-                    .map(|_| self.dice.below(members))
-                    .chain(left)
-                    .collect()
+                (0..self.rng.below(self.away_max + 1)).map(|_| self.rng.below(members)).chain(left).collect()
             })
             .collect();
         let mut waiting: Vec<Action> = Vec::new();
@@ -313,7 +310,7 @@ impl World {
                 self.start_writer(&outcome, joined.collect());
                 return Some(outcome);
             }
-            if recovery.waits_for_obsolete() && self.dice.one_in(20) {
+            if recovery.waits_for_obsolete() && self.rng.one_in(20) {
                 recovery.keep_ranges().expect("no conflict");
             }
             if step == crash_after {
@@ -322,15 +319,15 @@ impl World {
             waiting.extend(
                 recovery.actions().into_iter().filter(|a| !away[a.place().group].contains(a.place().member)),
             );
-            if self.dice.one_in(4) {
+            if self.rng.one_in(4) {
                 self.deliver();
             }
             if waiting.is_empty() {
                 continue;
             }
-            let pick = self.dice.below(waiting.len());
+            let pick = self.rng.below(waiting.len());
             let action = waiting.swap_remove(pick);
-            let lost_answer = self.dice.one_in(12);
+            let lost_answer = self.rng.one_in(12);
             let event = match self.perform(&action) {
                 Some(event) if !lost_answer => event,
                 _ => {
@@ -392,14 +389,14 @@ proptest! {
         let mut world = World::new(seed, groups, segments);
         let mut last: Option<Outcome> = None;
         for _ in 0..8 {
-            let quiet = world.dice.one_in(3);
+            let quiet = world.rng.one_in(3);
             if !quiet {
                 world.write();
             }
             if quiet {
                 world.writers.clear();
             }
-            let steps = if changes { world.dice.below(4) } else { 0 };
+            let steps = if changes { world.rng.below(4) } else { 0 };
             (0..steps).for_each(|_| world.change_members());
             let Some(outcome) = world.open() else { continue };
             let newest = world.acked.keys().next_back().copied().unwrap_or(Lsn::ZERO);
@@ -460,8 +457,8 @@ fn a_range_is_forgotten_only_if_every_member_says_so() {
                 let event = match (&action, obsolete) {
                     (_, None) => continue,
                     (Action::Open(_), _) => Event::State(place, segment.state(place.group)),
-                    (Action::AskObsolete(_), Some(said)) => {
-                        Event::Obsolete(place, said.iter().copied().map(VolumeEpoch).collect())
+                    (Action::AskObsolete(_), Some(reported)) => {
+                        Event::Obsolete(place, reported.iter().copied().map(VolumeEpoch).collect())
                     }
                     (Action::Truncate(_, ranges), _) => return ranges.iter().map(|r| r.epoch.0).collect(),
                     _ => panic!("there is no log: {action:?}"),

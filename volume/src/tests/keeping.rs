@@ -18,9 +18,9 @@ async fn take(source: &Volume, copy: &Arc<Volume>) -> Result<(), Lsn> {
     for message in news {
         match message {
             ToReplica::Batch(batch) => order.push(&batch).expect("whole"),
-            ToReplica::Durable(said) => {
-                copy.relay_durable_point(said);
-                while order.next_mtr(said.vdl, &mut log).expect("nothing is missing") {
+            ToReplica::Durable(reported) => {
+                copy.relay_durable_point(reported);
+                while order.next_mtr(reported.vdl, &mut log).expect("nothing is missing") {
                     let mut mtr = Mtr::new();
                     log.iter().for_each(|located| mtr.add_record(&located.record().expect("whole")));
                     let end = log.last().expect("records").lsn.advance(mtr.max_log_bytes() as u64);

@@ -134,8 +134,8 @@ mod tests {
         for (condition, spoil) in spoilt {
             let mut state = consistent();
             spoil(&mut state);
-            let said = violated(&state).unwrap_or_default();
-            assert!(said.contains(condition), "{condition}: {said}");
+            let printed = violated(&state).unwrap_or_default();
+            assert!(printed.contains(condition), "{condition}: {printed}");
         }
     }
 }

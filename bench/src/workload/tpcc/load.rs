@@ -7,7 +7,7 @@ use bytes::Bytes;
 use futures_util::SinkExt;
 use tokio_postgres::{Client, CopyInSink, Error};
 
-use super::dice::TpccRandom;
+use super::rng::TpccRandom;
 use super::schema::{DROP, KEYS, TABLES};
 use super::size::{DISTRICTS, Size};
 use crate::workload::ConnectionParams;
@@ -26,13 +26,13 @@ pub(super) async fn load(target: &ConnectionParams, size: Size) -> Result<(), Be
         for statement in TABLES {
             client.batch_execute(statement).await?;
         }
-        let mut dice = TpccRandom::new(1);
-        items(&client, &mut dice, size).await?;
+        let mut rng = TpccRandom::new(1);
+        items(&client, &mut rng, size).await?;
         for w_id in 1..=size.warehouses {
-            warehouse(&client, &mut dice, w_id).await?;
-            stock(&client, &mut dice, w_id, size).await?;
-            customers(&client, &mut dice, w_id, size).await?;
-            orders(&client, &mut dice, w_id, size).await?;
+            warehouse(&client, &mut rng, w_id).await?;
+            stock(&client, &mut rng, w_id, size).await?;
+            customers(&client, &mut rng, w_id, size).await?;
+            orders(&client, &mut rng, w_id, size).await?;
         }
         for statement in KEYS {
             client.batch_execute(statement).await?;
@@ -76,54 +76,54 @@ impl CopyWriter {
 }
 
 /// Returns random address columns: two streets, city, state and zip code.
-fn address(dice: &mut TpccRandom) -> String {
-    let (streets, city) = ((dice.text(10, 20), dice.text(10, 20)), dice.text(10, 20));
-    format!("{}\t{}\t{city}\t{}\t{}", streets.0, streets.1, dice.text(2, 2), dice.zip())
+fn address(rng: &mut TpccRandom) -> String {
+    let (streets, city) = ((rng.text(10, 20), rng.text(10, 20)), rng.text(10, 20));
+    format!("{}\t{}\t{city}\t{}\t{}", streets.0, streets.1, rng.text(2, 2), rng.zip())
 }
 
 /// Returns a random rate from 0.0000 to `most` / 10,000.
-fn rate(dice: &mut TpccRandom, most: i32) -> String {
-    format!("0.{:04}", dice.between(0, most))
+fn rate(rng: &mut TpccRandom, most: i32) -> String {
+    format!("0.{:04}", rng.between(0, most))
 }
 
-async fn items(client: &Client, dice: &mut TpccRandom, size: Size) -> Result<(), Error> {
+async fn items(client: &Client, rng: &mut TpccRandom, size: Size) -> Result<(), Error> {
     let mut rows = CopyWriter::of(client, "item").await?;
     for i_id in 1..=size.items {
-        let (image, name, price) = (dice.between(1, 10_000), dice.text(14, 24), dice.between(100, 10_000));
+        let (image, name, price) = (rng.between(1, 10_000), rng.text(14, 24), rng.between(100, 10_000));
         let price = format!("{}.{:02}", price / 100, price % 100);
-        rows.add(format_args!("{i_id}\t{image}\t{name}\t{price}\t{}", dice.data()));
+        rows.add(format_args!("{i_id}\t{image}\t{name}\t{price}\t{}", rng.data()));
         rows.send_full().await?;
     }
     rows.finish().await
 }
 
-async fn warehouse(client: &Client, dice: &mut TpccRandom, w_id: i32) -> Result<(), Error> {
+async fn warehouse(client: &Client, rng: &mut TpccRandom, w_id: i32) -> Result<(), Error> {
     let mut rows = CopyWriter::of(client, "warehouse").await?;
-    let (name, address, tax) = (dice.text(6, 10), address(dice), rate(dice, 2000));
+    let (name, address, tax) = (rng.text(6, 10), address(rng), rate(rng, 2000));
     rows.add(format_args!("{w_id}\t{name}\t{address}\t{tax}\t300000.00"));
     rows.finish().await
 }
 
-async fn stock(client: &Client, dice: &mut TpccRandom, w_id: i32, size: Size) -> Result<(), Error> {
+async fn stock(client: &Client, rng: &mut TpccRandom, w_id: i32, size: Size) -> Result<(), Error> {
     let mut rows = CopyWriter::of(client, "stock").await?;
     for i_id in 1..=size.items {
-        let quantity = dice.between(10, 100);
-        let districts: Vec<String> = (0..DISTRICTS).map(|_| dice.text(24, 24)).collect();
+        let quantity = rng.between(10, 100);
+        let districts: Vec<String> = (0..DISTRICTS).map(|_| rng.text(24, 24)).collect();
         let districts = districts.join("\t");
-        rows.add(format_args!("{w_id}\t{i_id}\t{quantity}\t{districts}\t0\t0\t0\t{}", dice.data()));
+        rows.add(format_args!("{w_id}\t{i_id}\t{quantity}\t{districts}\t0\t0\t0\t{}", rng.data()));
         rows.send_full().await?;
     }
     rows.finish().await
 }
 
 /// Loads a warehouse's customers, with one history row for each.
-async fn customers(client: &Client, dice: &mut TpccRandom, w_id: i32, size: Size) -> Result<(), Error> {
+async fn customers(client: &Client, rng: &mut TpccRandom, w_id: i32, size: Size) -> Result<(), Error> {
     let mut rows = CopyWriter::of(client, "customer").await?;
     for (d_id, c_id) in each(size) {
-        let (first, last) = (dice.text(8, 16), dice.last_name_at_load(c_id));
-        let (address, phone) = (address(dice), dice.phone());
-        let credit = if dice.percent(10) { "BC" } else { "GC" };
-        let (discount, data) = (rate(dice, 5000), dice.text(300, 500));
+        let (first, last) = (rng.text(8, 16), rng.last_name_at_load(c_id));
+        let (address, phone) = (address(rng), rng.phone());
+        let credit = if rng.percent(10) { "BC" } else { "GC" };
+        let (discount, data) = (rate(rng, 5000), rng.text(300, 500));
         rows.add(format_args!(
             "{w_id}\t{d_id}\t{c_id}\t{first}\tOE\t{last}\t{address}\t{phone}\t{THEN}\t{credit}\t50000.00\t\
              {discount}\t-10.00\t10.00\t1\t0\t{data}"
@@ -133,7 +133,7 @@ async fn customers(client: &Client, dice: &mut TpccRandom, w_id: i32, size: Size
     rows.finish().await?;
     let mut rows = CopyWriter::of(client, "history").await?;
     for (d_id, c_id) in each(size) {
-        let data = dice.text(12, 24);
+        let data = rng.text(12, 24);
         rows.add(format_args!("{c_id}\t{d_id}\t{w_id}\t{d_id}\t{w_id}\t{THEN}\t10.00\t{data}"));
         rows.send_full().await?;
     }
@@ -146,11 +146,11 @@ fn each(size: Size) -> impl Iterator<Item = (i32, i32)> {
 }
 
 /// Loads a warehouse's districts and one order per customer. The newest orders are undelivered.
-async fn orders(client: &Client, dice: &mut TpccRandom, w_id: i32, size: Size) -> Result<(), Error> {
+async fn orders(client: &Client, rng: &mut TpccRandom, w_id: i32, size: Size) -> Result<(), Error> {
     let first_new = size.customers - size.undelivered() + 1;
     let mut districts = CopyWriter::of(client, "district").await?;
     for d_id in 1..=DISTRICTS {
-        let (name, address, tax) = (dice.text(6, 10), address(dice), rate(dice, 2000));
+        let (name, address, tax) = (rng.text(6, 10), address(rng), rate(rng, 2000));
         let next = size.customers + 1;
         districts.add(format_args!("{w_id}\t{d_id}\t{name}\t{address}\t{tax}\t30000.00\t{next}"));
     }
@@ -164,9 +164,9 @@ async fn orders(client: &Client, dice: &mut TpccRandom, w_id: i32, size: Size) -
     let mut lines_of = Vec::new();
     let mut rows = CopyWriter::of(client, "orders").await?;
     for d_id in 1..=DISTRICTS {
-        for (o_id, c_id) in (1..).zip(dice.permutation(size.customers)) {
-            let lines = dice.between(5, 15);
-            let carrier = if o_id < first_new { dice.between(1, 10).to_string() } else { "\\N".into() };
+        for (o_id, c_id) in (1..).zip(rng.permutation(size.customers)) {
+            let lines = rng.between(5, 15);
+            let carrier = if o_id < first_new { rng.between(1, 10).to_string() } else { "\\N".into() };
             rows.add(format_args!("{w_id}\t{d_id}\t{o_id}\t{c_id}\t{THEN}\t{carrier}\t{lines}\t1"));
             lines_of.push((d_id, o_id, lines));
             rows.send_full().await?;
@@ -177,8 +177,8 @@ async fn orders(client: &Client, dice: &mut TpccRandom, w_id: i32, size: Size) -
     for (d_id, o_id, number) in
         lines_of.into_iter().flat_map(|(d, o, lines)| (1..=lines).map(move |n| (d, o, n)))
     {
-        let (i_id, info) = (dice.between(1, size.items), dice.text(24, 24));
-        let cents = dice.between(1, 999_999);
+        let (i_id, info) = (rng.between(1, size.items), rng.text(24, 24));
+        let cents = rng.between(1, 999_999);
         let (delivered, amount) = match o_id < first_new {
             true => (THEN, "0.00".to_owned()),
             false => ("\\N", format!("{}.{:02}", cents / 100, cents % 100)),

@@ -4,7 +4,7 @@
 //! | module | purpose |
 //! | --- | --- |
 //! | [`size`] | the data size, which can be smaller than the standard's |
-//! | [`dice`] | the standard's random numbers, strings and last names |
+//! | [`rng`] | the standard's random numbers, strings and last names |
 //! | [`decimal`] | the wire format of `numeric` with four decimal places |
 //! | [`schema`], [`load`] | the tables and their initial contents |
 //! | [`transactions`] | the five transactions |
@@ -16,8 +16,8 @@
 
 mod consistency;
 mod decimal;
-mod dice;
 mod load;
+mod rng;
 mod schema;
 mod size;
 mod terminal;

@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 use tokio_postgres::error::SqlState;
 use tokio_postgres::{Client, Error};
 
-use super::dice::TpccRandom;
+use super::rng::TpccRandom;
 use super::size::{DISTRICTS, Size};
 use super::transactions::{Job, NAMES, Prepared};
 use crate::workload::{ConnectionParams, Measurements, TransactionTypeStats, buckets};
@@ -19,7 +19,7 @@ const TRIES: u32 = 100;
 pub(super) struct Terminal {
     client: Client,
     prepared: Prepared,
-    dice: TpccRandom,
+    rng: TpccRandom,
     size: Size,
     w_id: i32,
     d_id: i32,
@@ -40,14 +40,14 @@ impl Terminal {
         let (client, prepared) = connected.await.map_err(sql::failed("cannot prepare TPC-C's statements"))?;
         let turn = number as i32;
         let (w_id, d_id) = (turn % size.warehouses + 1, turn / size.warehouses % DISTRICTS + 1);
-        Ok(Terminal { client, prepared, dice: TpccRandom::new(1000 + u64::from(number)), size, w_id, d_id })
+        Ok(Terminal { client, prepared, rng: TpccRandom::new(1000 + u64::from(number)), size, w_id, d_id })
     }
 
     /// Runs transactions until `until` has elapsed since `started`.
     pub(super) async fn run(mut self, started: Instant, until: Duration) -> Result<Tally, BenchError> {
         let mut tally = Tally::new(until);
         while started.elapsed() < until {
-            let job = Job::draw(&mut self.dice, self.size, self.w_id, self.d_id);
+            let job = Job::draw(&mut self.rng, self.size, self.w_id, self.d_id);
             let began = started.elapsed();
             self.succeed(&job, &mut tally).await?;
             tally.count(job.kind(), began, started.elapsed());

@@ -19,7 +19,7 @@ use crate::instance::autoscale::poll::Watcher;
 /// The volume of a development cluster.
 const VOLUME: &str = "main";
 /// Timeout for a replica to shut down. It lets running statements and transactions finish first.
-const DRAIN_PATIENCE: Duration = Duration::from_secs(30);
+const DRAIN_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// The result of polling the policy file and the engines.
 pub(super) enum PollResult {
@@ -150,7 +150,7 @@ impl Supervisor<'_> {
                 self.scaling.leaving.insert(index, task);
                 let events = self.events.clone();
                 tokio::spawn(async move {
-                    sleep(DRAIN_PATIENCE).await;
+                    sleep(DRAIN_TIMEOUT).await;
                     // The channel is closed only when the supervisor is stopping.
                     let _ = events.send(Event::Kill(index, pid)).await;
                 });

@@ -39,15 +39,15 @@ impl FromStr for Command {
 }
 
 impl Command {
-    /// Runs the command for an instance, with the timeout `patience`. Its output goes to stderr.
+    /// Runs the command for an instance, with the timeout `max_wait`. Its output goes to stderr.
     pub(super) async fn run(
         &self,
         task: &Task,
         cluster: &[(&str, String)],
-        patience: Duration,
+        max_wait: Duration,
     ) -> Result<(), String> {
         let mut child = self.start(task, cluster).map_err(|error| format!("{}: {error}", self.program))?;
-        match timeout(patience, child.wait()).await {
+        match timeout(max_wait, child.wait()).await {
             Ok(Ok(status)) if status.success() => Ok(()),
             Ok(status) => Err(format!("{}: {}", self.program, ended(status))),
             Err(_) => {
@@ -56,7 +56,7 @@ impl Command {
                     signal(&child, libc::SIGKILL);
                     let _ = child.wait().await;
                 }
-                Err(format!("{}: it was killed after {} s", self.program, patience.as_secs()))
+                Err(format!("{}: it was killed after {} s", self.program, max_wait.as_secs()))
             }
         }
     }

@@ -149,7 +149,7 @@ enum State {
 impl Display for Kept {
     fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
         match &self.autoscale {
-            Some(wish) => write!(f, "{wish}")?,
+            Some(autoscale_args) => write!(f, "{autoscale_args}")?,
             None => write!(f, "replica autoscaling is off")?,
         }
         if self.autoscale.is_some() && !self.running {
@@ -164,12 +164,12 @@ impl Display for Kept {
 
 impl Autoscale {
     /// Merges the options into the previous policy, `before`.
-    fn wish(&self, before: Option<AutoscalePolicy>) -> Result<AutoscalePolicy, AutoscaleError> {
+    fn autoscale_args(&self, before: Option<AutoscalePolicy>) -> Result<AutoscalePolicy, AutoscaleError> {
         if before.is_none() && self.max.is_none() {
             return Err(AutoscaleError::NoMaximum);
         }
         let before = before.unwrap_or_default();
-        let wish = AutoscalePolicy {
+        let autoscale_args = AutoscalePolicy {
             min: self.min.unwrap_or(before.min),
             max: self.max.unwrap_or(before.max),
             load_percent: self.load.unwrap_or(before.load_percent),
@@ -177,11 +177,11 @@ impl Autoscale {
             down_after_s: self.down_after.unwrap_or(before.down_after_s),
             start_within_s: self.start_within.unwrap_or(before.start_within_s),
         };
-        match wish {
+        match autoscale_args {
             AutoscalePolicy { min, max, .. } if min > max => {
                 Err(AutoscaleError::MinimumAboveMaximum { min, max })
             }
-            wish => Ok(wish),
+            autoscale_args => Ok(autoscale_args),
         }
     }
 
@@ -207,11 +207,11 @@ pub(super) async fn run(asked: Autoscale) -> Result<(), InstanceError> {
         (None, State::Changed)
     } else {
         // An unreadable policy file is replaced.
-        (Some(asked.wish(before.ok().flatten())?), State::Changed)
+        (Some(asked.autoscale_args(before.ok().flatten())?), State::Changed)
     };
     match (&autoscale, state) {
         (_, State::Changed) if asked.change.dry_run => state = State::Planned,
-        (Some(wish), State::Changed) => wish.write(dir).map_err(AutoscaleError::from)?,
+        (Some(autoscale_args), State::Changed) => autoscale_args.write(dir).map_err(AutoscaleError::from)?,
         (None, State::Changed) => _ = AutoscalePolicy::remove(dir).map_err(AutoscaleError::from)?,
         _ => {}
     }
@@ -221,13 +221,13 @@ pub(super) async fn run(asked: Autoscale) -> Result<(), InstanceError> {
 
 async fn elsewhere(asked: &Autoscale) -> Result<(), InstanceError> {
     let Elsewhere { volume, instances, start_command, stop_command } = &asked.elsewhere;
-    let wish = asked.wish(None)?;
+    let autoscale_args = asked.autoscale_args(None)?;
     let commands = match (start_command, stop_command) {
         (Some(start), Some(stop)) => [start.clone(), stop.clone()],
         _ => return Err(AutoscaleError::NoCommands.into()),
     };
     let names = match instances.is_empty() {
-        true => (1..=wish.max).map(|n| format!("autoscaled-{n}")).collect(),
+        true => (1..=autoscale_args.max).map(|n| format!("autoscaled-{n}")).collect(),
         false => instances.clone(),
     };
     check(&names)?;
@@ -237,7 +237,7 @@ async fn elsewhere(asked: &Autoscale) -> Result<(), InstanceError> {
     let scaler = run::Scaler {
         meta,
         volume: volume.clone(),
-        wish,
+        autoscale_args,
         names,
         commands,
         cluster: asked.change.ask.target.meta_argument(),
@@ -282,8 +282,10 @@ mod tests {
 
     #[test]
     fn what_is_not_said_stays_as_it_was() {
-        let wish = |line, before| asked(line).expect("valid").wish(before).map_err(|error| error.to_string());
-        let first = wish("--min 1 --max 4 --load 70 --down-after 10m", None).expect("complete");
+        let autoscale_args = |line, before| {
+            asked(line).expect("valid").autoscale_args(before).map_err(|error| error.to_string())
+        };
+        let first = autoscale_args("--min 1 --max 4 --load 70 --down-after 10m", None).expect("complete");
         assert_eq!(
             first,
             AutoscalePolicy {
@@ -294,10 +296,10 @@ mod tests {
                 ..AutoscalePolicy::default()
             }
         );
-        let next = wish("--max 2 --up-after 10s", Some(first.clone())).expect("complete");
+        let next = autoscale_args("--max 2 --up-after 10s", Some(first.clone())).expect("complete");
         assert_eq!(next, AutoscalePolicy { max: 2, up_after_s: 10, ..first.clone() });
-        assert!(wish("--min 1", None).expect_err("no maximum").contains("--max"));
-        assert!(wish("--min 5", Some(first)).expect_err("too many").contains("above the maximum"));
+        assert!(autoscale_args("--min 1", None).expect_err("no maximum").contains("--max"));
+        assert!(autoscale_args("--min 5", Some(first)).expect_err("too many").contains("above the maximum"));
         assert!(
             asked("").expect("valid").changes_nothing() && !asked("--off").expect("valid").changes_nothing()
         );

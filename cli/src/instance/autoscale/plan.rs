@@ -136,12 +136,12 @@ pub(crate) struct Plan {
 
 impl Plan {
     /// Creates a planner for the instances `names`, in order of preference. All are assumed to be stopped.
-    pub(crate) fn new(wish: AutoscalePolicy, names: impl IntoIterator<Item = String>) -> Plan {
+    pub(crate) fn new(autoscale_args: AutoscalePolicy, names: impl IntoIterator<Item = String>) -> Plan {
         let away = State::Away { from: Duration::ZERO };
         let own =
             names.into_iter().map(|name| ManagedInstance { name, state: away, is_busy: false, failures: 0 });
         Plan {
-            set_policy: wish,
+            set_policy: autoscale_args,
             own: own.collect(),
             clock: Duration::ZERO,
             looked: Some(Duration::ZERO),
@@ -159,9 +159,9 @@ impl Plan {
     }
 
     /// Replaces the autoscaling policy.
-    pub(crate) fn set_policy(&mut self, wish: AutoscalePolicy) {
-        if wish != self.set_policy {
-            (self.set_policy, self.above, self.below, self.told) = (wish, None, None, "");
+    pub(crate) fn set_policy(&mut self, autoscale_args: AutoscalePolicy) {
+        if autoscale_args != self.set_policy {
+            (self.set_policy, self.above, self.below, self.told) = (autoscale_args, None, None, "");
         }
     }
 
@@ -223,7 +223,7 @@ impl Plan {
 
     /// Updates the state of one instance from a poll.
     fn note(&mut self, place: usize, seen: &EngineSnapshot) -> Option<Step> {
-        let (clock, patience) = (self.clock, self.set_policy.start_timeout());
+        let (clock, max_wait) = (self.clock, self.set_policy.start_timeout());
         let own = self.own.get_mut(place).filter(|own| !own.is_busy)?;
         let there = seen.others.iter().find(|other| other.instance == own.name);
         let serves = there.is_some_and(|engine| engine.serves);
@@ -244,10 +244,10 @@ impl Plan {
             _ if serves => (own.state, own.failures) = (State::Serving, 0),
             State::Away { .. } if there.is_none() => {}
             State::Coming { since } => {
-                if clock.saturating_sub(since) >= patience {
+                if clock.saturating_sub(since) >= max_wait {
                     own.failures += 1;
                     own.state = State::Leaving { again: Duration::MAX };
-                    let (since, pause) = (Since(Some(patience.as_secs())), own.pause().as_secs());
+                    let (since, pause) = (Since(Some(max_wait.as_secs())), own.pause().as_secs());
                     let why = format!(
                         "{} is not serving reads{since}: stopping it, not tried again for {pause} s",
                         own.name

@@ -62,7 +62,7 @@ impl AutoscalePolicy {
         let path = dir.join(FILE);
         match std::fs::read(&path) {
             Ok(bytes) => match serde_json::from_slice(&bytes) {
-                Ok(wish) => Ok(Some(wish)),
+                Ok(autoscale_args) => Ok(Some(autoscale_args)),
                 Err(error) => Err(PolicyFileError { what: "understand", path, source: error.into() }),
             },
             Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(None),
@@ -110,11 +110,11 @@ mod tests {
     fn a_wish_is_kept_until_it_is_removed() {
         let dir = tempfile::tempdir().expect("tempdir");
         assert_eq!(AutoscalePolicy::read(dir.path()).expect("nothing there"), None);
-        let wish = AutoscalePolicy { min: 1, max: 4, ..AutoscalePolicy::default() };
-        wish.write(dir.path()).expect("written");
-        assert_eq!(AutoscalePolicy::read(dir.path()).expect("there"), Some(wish.clone()));
+        let autoscale_args = AutoscalePolicy { min: 1, max: 4, ..AutoscalePolicy::default() };
+        autoscale_args.write(dir.path()).expect("written");
+        assert_eq!(AutoscalePolicy::read(dir.path()).expect("there"), Some(autoscale_args.clone()));
         assert_eq!(
-            wish.to_string(),
+            autoscale_args.to_string(),
             "1 to 4 replicas, each at 60 % CPU load at most; scale up after 3 s, scale down after 5 min"
         );
         std::fs::write(dir.path().join(FILE), "{").expect("written");

@@ -10,7 +10,7 @@ use tokio::task::JoinSet;
 use super::plan::{Engine, EngineSnapshot};
 
 /// Timeout for each request to the metadata group or an engine.
-const PATIENCE: Duration = Duration::from_secs(2);
+const TIMEOUT: Duration = Duration::from_secs(2);
 
 /// A poller of one volume's engines.
 pub(crate) struct Watcher {
@@ -20,7 +20,7 @@ pub(crate) struct Watcher {
 
 impl Watcher {
     pub(crate) fn new(meta: &MetaClient, volume: &str) -> Watcher {
-        Watcher { meta: meta.with_deadline(PATIENCE), volume: volume.to_owned() }
+        Watcher { meta: meta.with_deadline(TIMEOUT), volume: volume.to_owned() }
     }
 
     /// Returns the current engines and their load.
@@ -36,9 +36,8 @@ impl Watcher {
         let waiting = waiting.filter(|(instance, _)| Some(instance) != writer_is.as_ref());
         for (instance, http) in writer.map(|writer| (writer.instance, writer.http)).into_iter().chain(waiting)
         {
-            asking.spawn(
-                async move { engine(instance, http_get::health(&http, PATIENCE).await.ok().as_ref()) },
-            );
+            asking
+                .spawn(async move { engine(instance, http_get::health(&http, TIMEOUT).await.ok().as_ref()) });
         }
         let mut others = asking.join_all().await;
         others.sort_unstable_by(|a, b| a.instance.cmp(&b.instance));
@@ -100,7 +99,7 @@ mod tests {
             (json!({ "role": "stopping", "load": { "used": "much" } }), false, None, None),
         ] {
             let address = says(detail.clone()).await.to_string();
-            let said = http_get::health(&address, PATIENCE).await.expect("an answer");
+            let said = http_get::health(&address, TIMEOUT).await.expect("an answer");
             let expected = Engine { instance: "a".to_owned(), serves, load, sessions };
             assert_eq!(engine("a".to_owned(), Some(&said)), expected, "{detail}");
         }

@@ -23,7 +23,7 @@ use crate::target::Output;
 pub(super) struct Scaler {
     pub(super) meta: MetaClient,
     pub(super) volume: String,
-    pub(super) wish: AutoscalePolicy,
+    pub(super) autoscale_args: AutoscalePolicy,
     /// Instances that may be started and stopped.
     pub(super) names: Vec<String>,
     /// The start command and the stop command.
@@ -54,7 +54,7 @@ impl Scaler {
     /// Prints the steps that the current load would cause if it persisted.
     pub(super) async fn dry_run(self, output: Output) -> Result<(), InstanceError> {
         let seen = Watcher::new(&self.meta, &self.volume).poll().await?;
-        let at_once = AutoscalePolicy { up_after_s: 0, down_after_s: 0, ..self.wish };
+        let at_once = AutoscalePolicy { up_after_s: 0, down_after_s: 0, ..self.autoscale_args };
         let steps = Plan::new(at_once, self.names).on_poll(Duration::ZERO, Ok(&seen));
         Ok(output.print(&Rehearsed { steps })?)
     }
@@ -62,14 +62,14 @@ impl Scaler {
     /// Runs until SIGINT or SIGTERM. Replicas and commands in progress keep running afterwards.
     pub(super) async fn run(self, output: Output) -> Result<(), InstanceError> {
         let watcher = Watcher::new(&self.meta, &self.volume);
-        let mut plan = Plan::new(self.wish.clone(), self.names.clone());
+        let mut plan = Plan::new(self.autoscale_args.clone(), self.names.clone());
         let (told, mut ended) = mpsc::channel(self.names.len().max(1));
         let (began, mut look) = (Instant::now(), interval(POLL_INTERVAL));
         look.set_missed_tick_behavior(MissedTickBehavior::Delay);
         let mut stop = std::pin::pin!(shutdown::wait_for_signal());
         print(
             output,
-            &Step { why: format!("volume \"{}\": {}", self.volume, self.wish), tasks: Vec::new() },
+            &Step { why: format!("volume \"{}\": {}", self.volume, self.autoscale_args), tasks: Vec::new() },
         )?;
         loop {
             tokio::select! {
@@ -96,9 +96,9 @@ impl Scaler {
         let [start, stop] = self.commands.clone();
         let command = if task.action == Action::Start { start } else { stop };
         let cluster = [("SEXTANT_VOLUME", self.volume.clone()), ("SEXTANT_META", self.cluster.clone())];
-        let patience = self.wish.start_timeout();
+        let max_wait = self.autoscale_args.start_timeout();
         tokio::spawn(async move {
-            let outcome = command.run(&task, &cluster, patience).await;
+            let outcome = command.run(&task, &cluster, max_wait).await;
             // The channel is closed only when the program is exiting.
             let _ = told.send((task, outcome)).await;
         });

@@ -153,7 +153,7 @@ impl CatalogSnapshot {
         self.comments.range(own).find_map(|(place, text)| CollationInfo::read(*place, text))
     }
 
-    /// Returns the description entries that store the user-defined collations.
+    /// Returns the `pg_description` rows that store the user-defined collations.
     pub(crate) fn stored_collation_entries(&self) -> Comments {
         let all = (PG_COLLATION, 0, i32::MIN)..=(PG_COLLATION, u32::MAX, i32::MAX);
         self.comments.range(all).map(|(place, text)| (*place, text.clone())).collect()
@@ -213,7 +213,7 @@ impl ObjectAddress {
     pub(crate) const DEFINITION_SUBID: i32 = PART;
 }
 
-/// Whether a description entry stores a collation, locale or event trigger definition rather than a comment.
+/// Whether a `pg_description` row stores a collation, locale or event trigger definition rather than a comment.
 pub fn is_stored_definition((class, oid, part): ObjectKey) -> bool {
     event_trigger::is_event_trigger_definition((class, oid, part))
         || (class == PG_COLLATION && part != 0)

@@ -138,13 +138,13 @@ impl CatalogSnapshot {
         self.comments.get(&place)
     }
 
-    /// Returns all description entries with their keys.
+    /// Returns all `pg_description` rows with their keys.
     pub fn comments(&self) -> impl Iterator<Item = (&ObjectKey, &Arc<str>)> {
         self.count_scan(self.comments.len());
         self.comments.iter()
     }
 
-    /// Returns the description entries of all objects in the system table `class`.
+    /// Returns the `pg_description` rows of all objects in the system table `class`.
     pub(crate) fn comments_in_class(&self, class: u32) -> impl Iterator<Item = (&ObjectKey, &Arc<str>)> {
         self.comments.range((class, 0, i32::MIN)..=(class, u32::MAX, i32::MAX))
     }
@@ -155,7 +155,7 @@ impl CatalogSnapshot {
         self.comments_on(oid).find(|((.., part), _)| *part == 0).map(|(_, text)| text)
     }
 
-    /// Returns the description entries of the objects with this OID, in all system tables.
+    /// Returns the `pg_description` rows of the objects with this OID, in all system tables.
     pub fn comments_on(&self, oid: u32) -> impl Iterator<Item = (&ObjectKey, &Arc<str>)> {
         Lookup::Relation(oid).record();
         let class_from =

@@ -45,7 +45,7 @@ impl EventTrigger {
     }
 }
 
-/// Whether a description entry stores an event trigger's definition rather than a comment on it.
+/// Whether a `pg_description` row stores an event trigger's definition rather than a comment on it.
 pub(crate) fn is_event_trigger_definition((class, _, part): ObjectKey) -> bool {
     class == PG_EVENT_TRIGGER && part != 0
 }

@@ -25,7 +25,7 @@ pub fn should_fire(state: &str, is_replica: bool) -> bool {
     }
 }
 
-/// Whether a description entry stores the enabled state of a trigger or foreign key rather than a comment.
+/// Whether a `pg_description` row stores the enabled state of a trigger or foreign key rather than a comment.
 pub fn is_enabled_state_entry((class, _, part): ObjectKey) -> bool {
     part != 0 && (class == system_tables::PG_CONSTRAINT.oid || class == system_tables::PG_TRIGGER.oid)
 }

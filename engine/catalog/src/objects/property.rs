@@ -40,7 +40,7 @@ impl Property {
     }
 }
 
-/// Whether a description entry stores a property rather than a comment.
+/// Whether a `pg_description` row stores a property rather than a comment.
 pub fn is_property_entry((class, _, part): ObjectKey) -> bool {
     class == system_tables::PG_CLASS.oid && part < 0
 }

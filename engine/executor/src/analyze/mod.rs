@@ -39,16 +39,16 @@ pub fn is_analyzable(table: &TableInfo) -> bool {
     !table.is_system() && table.partitioning.is_none()
 }
 
-/// Computes a table's statistics. Returns `None` if the table was dropped or cannot be locked within the timeout `patience`.
+/// Computes a table's statistics. Returns `None` if the table was dropped or cannot be locked within the timeout `max_wait`.
 /// Automatic ANALYZE passes no timeout and does not wait for the lock.
 pub async fn compute_statistics(
     db: &Arc<OpenDatabase>,
     oid: u32,
-    patience: Option<Duration>,
+    max_wait: Option<Duration>,
 ) -> SqlResult<Option<ComputedStatistics>> {
     let mut txn = db.txns.begin(Isolation::RepeatableRead);
-    txn.set_lock_timeout(patience);
-    let wait = if patience.is_some() { LockWait::Block } else { LockWait::NoWait };
+    txn.set_lock_timeout(max_wait);
+    let wait = if max_wait.is_some() { LockWait::Block } else { LockWait::NoWait };
     match txn.lock_table(oid, TableLock::ShareUpdateExclusive, wait).await {
         Err(TxnError::LockNotAvailable | TxnError::LockTimeout) => return Ok(None),
         other => other?,
@@ -58,7 +58,7 @@ pub async fn compute_statistics(
     let Some(table) = view.table(oid).filter(|table| is_analyzable(table)).cloned() else { return Ok(None) };
     let seen = TableSample::of(table, txn.snapshot()).await?;
     txn.rollback();
-    seen.learned(patience.is_none()).await.map(Some)
+    seen.learned(max_wait.is_none()).await.map(Some)
 }
 
 /// A sample of a table under one snapshot, with the table's counters at that time.

@@ -83,7 +83,7 @@ impl BufferPool {
         self.fetch_patiently(page, FRAME_WAIT_WITH_PINS).await
     }
 
-    async fn fetch_patiently(&self, page: PageId, patience: Duration) -> Result<Pin<'_>, StorageError> {
+    async fn fetch_patiently(&self, page: PageId, max_wait: Duration) -> Result<Pin<'_>, StorageError> {
         let _waits = WaitTimer::for_page();
         loop {
             match self.turn(page) {
@@ -97,7 +97,7 @@ impl BufferPool {
                     }
                 }
                 Turn::Lead(loading) => {
-                    let loaded = self.load(page, patience).await;
+                    let loaded = self.load(page, max_wait).await;
                     if let Err(error) = &loaded {
                         loading.fail(error);
                     }
@@ -141,11 +141,11 @@ impl BufferPool {
     }
 
     /// Reads a page for which the caller is the registered fetcher, and makes it resident.
-    pub(super) async fn load(&self, page: PageId, patience: Duration) -> Result<Pinned<'_>, StorageError> {
+    pub(super) async fn load(&self, page: PageId, max_wait: Duration) -> Result<Pinned<'_>, StorageError> {
         loop {
             let image = self.store.read_page(page).await?;
             verify(page, &image.0)?;
-            let claimed = self.claim_frame(patience).await?;
+            let claimed = self.claim_frame(max_wait).await?;
             if let Some(pinned) = self.place(page, &image.0, claimed).await? {
                 return Ok(pinned);
             }
@@ -189,7 +189,7 @@ impl BufferPool {
 
     /// Claims a frame for a page. If none is available, waits for the VDL to pass the oldest non-durable page, or sleeps briefly
     /// if all frames are pinned.
-    pub(super) async fn claim_frame(&self, patience: Duration) -> Result<Claimed<'_>, StorageError> {
+    pub(super) async fn claim_frame(&self, max_wait: Duration) -> Result<Claimed<'_>, StorageError> {
         let mut deadline = None;
         loop {
             let undurable = match self.sweep() {
@@ -198,7 +198,7 @@ impl BufferPool {
                 Sweep::Pinned => None,
             };
             Counters::add(&self.counters.full_waits, 1);
-            if Instant::now() > *deadline.get_or_insert_with(|| Instant::now() + patience) {
+            if Instant::now() > *deadline.get_or_insert_with(|| Instant::now() + max_wait) {
                 return Err(StorageError::CacheFull { frames: self.arena.len() });
             }
             let Some(lsn) = undurable else {

@@ -344,9 +344,9 @@ impl<'a> Pinned<'a> {
         got.then(|| Shared { pinned: self, not_send: PhantomData })
     }
 
-    /// Takes the shared latch with a timeout. `patience` is called for the timeout only if the latch is not immediately available.
-    pub(super) fn read_within(self, patience: impl FnOnce() -> Duration) -> Option<Shared<'a>> {
-        let got = self.latch().try_lock_shared() || self.latch().try_lock_shared_for(patience());
+    /// Takes the shared latch with a timeout. `max_wait` is called for the timeout only if the latch is not immediately available.
+    pub(super) fn read_within(self, max_wait: impl FnOnce() -> Duration) -> Option<Shared<'a>> {
+        let got = self.latch().try_lock_shared() || self.latch().try_lock_shared_for(max_wait());
         got.then(|| Shared { pinned: self, not_send: PhantomData })
     }
 
@@ -362,10 +362,10 @@ impl<'a> Pinned<'a> {
         got.then(|| Exclusive { pinned: self, not_send: PhantomData })
     }
 
-    /// Takes the exclusive latch with a timeout. `patience` is called for the timeout only if the latch is not immediately
+    /// Takes the exclusive latch with a timeout. `max_wait` is called for the timeout only if the latch is not immediately
     /// available.
-    pub(super) fn write_within(self, patience: impl FnOnce() -> Duration) -> Option<Exclusive<'a>> {
-        let got = self.latch().try_lock_exclusive() || self.latch().try_lock_exclusive_for(patience());
+    pub(super) fn write_within(self, max_wait: impl FnOnce() -> Duration) -> Option<Exclusive<'a>> {
+        let got = self.latch().try_lock_exclusive() || self.latch().try_lock_exclusive_for(max_wait());
         got.then(|| Exclusive { pinned: self, not_send: PhantomData })
     }
 }

@@ -259,7 +259,7 @@ impl BufferPool {
 
     /// Like [`BufferPool::read`], but with a timeout, for callers that already hold latches.
     pub(crate) fn read_with_timeout(&self, page: PageId) -> Step<ReadGuard<'_>> {
-        let shared = self.pin(page)?.read_within(|| self.patience());
+        let shared = self.pin(page)?.read_within(|| self.max_wait());
         Ok(ReadGuard { shared: shared.ok_or_else(|| self.contended(page))? })
     }
 
@@ -285,7 +285,7 @@ impl BufferPool {
     ) -> Step<Exclusive<'a>> {
         let latched = match wait {
             Wait::Forever => return Ok(pinned.write()),
-            Wait::Bounded => pinned.write_within(|| self.patience()),
+            Wait::Bounded => pinned.write_within(|| self.max_wait()),
             Wait::Never => pinned.try_write(),
         };
         latched.ok_or_else(|| self.contended(page))
@@ -293,7 +293,7 @@ impl BufferPool {
 
     /// Returns the timeout for a latch requested while holding others. Consecutive timeouts differ, so that one of two deadlocked
     /// tasks yields and the other proceeds.
-    fn patience(&self) -> Duration {
+    fn max_wait(&self) -> Duration {
         let n = self.waits.fetch_add(1, Ordering::Relaxed);
         Duration::from_micros(2000 + 700 * (n * 5 % 16))
     }

@@ -51,12 +51,12 @@ impl Binder<'_> {
         &mut self,
         assignments: &[Assignment],
         target: &DmlTarget,
-        sight: &DmlScope,
+        dml_scope: &DmlScope,
     ) -> SqlResult<Vec<(usize, Expr)>> {
         let mut sets: Vec<(usize, Expr)> = Vec::new();
         // The columns in which only elements or fields are assigned.
         let mut parts: Vec<usize> = Vec::new();
-        for (column, value) in self.assigned(assignments, &sight.scope)? {
+        for (column, value) in self.assigned(assignments, &dml_scope.scope)? {
             let set = (|| {
                 let place = target.find(&column.name);
                 let place = place.ok_or_else(|| undefined_column_in(&column.name, &target.name))?;
@@ -68,7 +68,7 @@ impl Binder<'_> {
                     return Err(SqlError::syntax(message));
                 }
                 let base = before.map_or(Expr::Column(n), |at| sets[at].1.clone());
-                Ok((n, before, self.set(column, value, (n, base), target, sight)?))
+                Ok((n, before, self.set(column, value, (n, base), target, dml_scope)?))
             })();
             let (n, before, value) = set.map_err(|error| self.with_position(error, column.at))?;
             if !column.path.is_empty() && !parts.contains(&n) {
@@ -133,15 +133,17 @@ impl Binder<'_> {
         value: Value<'_>,
         (n, base): (usize, Expr),
         target: &DmlTarget,
-        sight: &DmlScope,
+        dml_scope: &DmlScope,
     ) -> SqlResult<Expr> {
         let table = &target.table;
         let info = &table.columns[n];
-        let placed =
-            |typed: TypedExpr| TypedExpr { expr: sight.to_runtime_row(target, typed.expr.clone()), ..typed };
+        let placed = |typed: TypedExpr| TypedExpr {
+            expr: dml_scope.to_runtime_row(target, typed.expr.clone()),
+            ..typed
+        };
         let typed = match value {
             Value::Bound(typed) => placed(typed),
-            Value::Written(tree) => match self.value_or_default(tree, &sight.scope)? {
+            Value::Written(tree) => match self.value_or_default(tree, &dml_scope.scope)? {
                 ValueOrDefault::Value(typed) => placed(typed),
                 ValueOrDefault::Default => return self.default_for(column, info, target),
             },
@@ -151,7 +153,8 @@ impl Binder<'_> {
             return self.set_to(typed, info, table);
         }
         let base = TypedExpr::new(base, info.ty);
-        let whole = self.assign_at_path(base, &column.path, typed, &column.name, Some((target, sight)))?;
+        let whole =
+            self.assign_at_path(base, &column.path, typed, &column.name, Some((target, dml_scope)))?;
         Ok(self.coerce_to_domain(TypedExpr::new(whole, info.ty), info.declared.as_deref())?.expr)
     }
 
@@ -221,9 +224,9 @@ impl Binder<'_> {
         }
         if array.oid == oids::HSTORE && rest.is_empty() {
             let key = match seen {
-                Some((target, sight)) => {
-                    let key = self.hstore_step(subscripts, &sight.scope)?;
-                    TypedExpr::new(sight.to_runtime_row(target, key.expr), key.ty)
+                Some((target, dml_scope)) => {
+                    let key = self.hstore_step(subscripts, &dml_scope.scope)?;
+                    TypedExpr::new(dml_scope.to_runtime_row(target, key.expr), key.ty)
                 }
                 None => self.hstore_step(subscripts, &Scope::default())?,
             };
@@ -243,12 +246,12 @@ impl Binder<'_> {
             let (expr, ty) = match bound {
                 Some(bound) => {
                     let typed = match seen {
-                        Some((_, sight)) => binder.expr(bound, &sight.scope)?,
+                        Some((_, dml_scope)) => binder.expr(bound, &dml_scope.scope)?,
                         None => binder.expr(bound, &Scope::default())?,
                     };
                     let index = binder.coerce(typed, SqlType::INT4, Context::Assignment)?.expr;
                     let index = match seen {
-                        Some((target, sight)) => sight.to_runtime_row(target, index),
+                        Some((target, dml_scope)) => dml_scope.to_runtime_row(target, index),
                         None => index,
                     };
                     (index, SqlType::INT4)
@@ -302,14 +305,14 @@ impl Binder<'_> {
         let (mut args, mut types) = (vec![base.expr, value], vec![base.ty, base.ty]);
         for subscript in subscripts {
             let step = match seen {
-                Some((_, sight)) => self.json_step(subscript, &sight.scope)?,
+                Some((_, dml_scope)) => self.json_step(subscript, &dml_scope.scope)?,
                 None => self.json_step(subscript, &Scope::default())?,
             };
             let is_number = matches!(step.ty.oid, oids::INT2 | oids::INT4 | oids::INT8);
             let ty = if is_number { SqlType::INT4 } else { SqlType::TEXT };
             let step = self.coerce(step, ty, Context::Assignment)?.expr;
             args.push(match seen {
-                Some((target, sight)) => sight.to_runtime_row(target, step),
+                Some((target, dml_scope)) => dml_scope.to_runtime_row(target, step),
                 None => step,
             });
             types.push(ty);

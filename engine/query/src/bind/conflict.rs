@@ -93,10 +93,10 @@ impl Binder<'_> {
             None => None,
             Some(update) => {
                 self.require_on_target(&target.write_path, PrivilegeSet::UPDATE);
-                let sight = target.with_excluded();
-                let sets = self.assignments(&update.assignments, target, &sight)?;
-                let filter = self.filter(update.filter.as_ref(), &sight.scope)?;
-                Some((sets, filter.map(|filter| sight.to_runtime_row(target, filter))))
+                let dml_scope = target.with_excluded();
+                let sets = self.assignments(&update.assignments, target, &dml_scope)?;
+                let filter = self.filter(update.filter.as_ref(), &dml_scope.scope)?;
+                Some((sets, filter.map(|filter| dml_scope.to_runtime_row(target, filter))))
             }
         };
         Ok(OnConflict {

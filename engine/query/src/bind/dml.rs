@@ -84,10 +84,10 @@ impl Binder<'_> {
             target.apply_only(update.table.only);
             let view_checks = target.view_checks();
             binder.uses_system_columns |= target.uses_system_columns();
-            let (sight, others) = binder.bind_extra_relations(&target, &update.from)?;
-            let sets = binder.assignments(&update.assignments, &target, &sight)?;
-            let wanted = binder.wanted(update.filter.as_ref(), &target, &sight, &others)?;
-            let returning = binder.returning(&update.returning, &target, &sight)?;
+            let (dml_scope, others) = binder.bind_extra_relations(&target, &update.from)?;
+            let sets = binder.assignments(&update.assignments, &target, &dml_scope)?;
+            let wanted = binder.wanted(update.filter.as_ref(), &target, &dml_scope, &others)?;
+            let returning = binder.returning(&update.returning, &target, &dml_scope)?;
             let guards = binder.apply_target_policies(&mut target, Command::Update)?;
             let found = binder.found(wanted, &target, others);
             let leaves = binder.bind_leaf_tables(&target.table, target.parts.clone())?;
@@ -104,9 +104,9 @@ impl Binder<'_> {
             let mut target = binder.target(&delete.table.name, alias, DmlKind::Delete)?;
             target.apply_only(delete.table.only);
             binder.uses_system_columns |= target.uses_system_columns();
-            let (sight, others) = binder.bind_extra_relations(&target, &delete.using)?;
-            let wanted = binder.wanted(delete.filter.as_ref(), &target, &sight, &others)?;
-            let returning = binder.returning(&delete.returning, &target, &sight)?;
+            let (dml_scope, others) = binder.bind_extra_relations(&target, &delete.using)?;
+            let wanted = binder.wanted(delete.filter.as_ref(), &target, &dml_scope, &others)?;
+            let returning = binder.returning(&delete.returning, &target, &dml_scope)?;
             binder.apply_target_policies(&mut target, Command::Delete)?;
             let found = binder.found(wanted, &target, others);
             let leaves = binder.bind_leaf_tables(&target.table, target.parts.clone())?;
@@ -122,7 +122,7 @@ impl Binder<'_> {
         target: &DmlTarget,
         from: &[FromItem],
     ) -> SqlResult<(DmlScope, Option<Rel>)> {
-        let (mut sight, others) = match from.is_empty() {
+        let (mut dml_scope, others) = match from.is_empty() {
             true => (DmlScope::for_target(target), None),
             false => {
                 let (rel, others) =
@@ -133,21 +133,21 @@ impl Binder<'_> {
         if self.uses_system_columns && !target.is_view() {
             let alias = target.scope.columns.first().map_or("", |column| &column.table);
             let width = target.table.columns.len();
-            sight.scope.columns.push(id_column(&target.table, alias));
-            sight.extra_columns.push(Expr::Column(width));
+            dml_scope.scope.columns.push(id_column(&target.table, alias));
+            dml_scope.extra_columns.push(Expr::Column(width));
             if target.parts.is_some() {
-                sight.scope.columns.push(table_column(&target.table, alias));
-                sight.extra_columns.push(Expr::Column(width + 1));
+                dml_scope.scope.columns.push(table_column(&target.table, alias));
+                dml_scope.extra_columns.push(Expr::Column(width + 1));
             }
         }
-        Ok((sight, others))
+        Ok((dml_scope, others))
     }
 
     fn wanted(
         &mut self,
         condition: Option<&ast::Expr>,
         target: &DmlTarget,
-        sight: &DmlScope,
+        dml_scope: &DmlScope,
         others: &Option<Rel>,
     ) -> SqlResult<Wanted> {
         if let Some(ast::Expr { kind: ExprKind::CurrentOf(cursor), .. }) = condition {
@@ -159,7 +159,9 @@ impl Binder<'_> {
             }
             return Ok(Wanted::Current(cursor.clone()));
         }
-        Ok(Wanted::Rows(self.filter(condition, &sight.scope)?.map(|own| sight.to_runtime_row(target, own))))
+        Ok(Wanted::Rows(
+            self.filter(condition, &dml_scope.scope)?.map(|own| dml_scope.to_runtime_row(target, own)),
+        ))
     }
 
     fn found(&mut self, wanted: Wanted, target: &DmlTarget, others: Option<Rel>) -> TargetRowSource {
@@ -225,14 +227,14 @@ impl Binder<'_> {
         &mut self,
         items: &[ast::Target],
         target: &DmlTarget,
-        sight: &DmlScope,
+        dml_scope: &DmlScope,
     ) -> SqlResult<Returning> {
         if items.is_empty() {
             return Ok(Returning::default());
         }
-        let outputs: Vec<Output> = self.outputs(items, &sight.scope)?;
-        let columns = returning_columns(&outputs, &sight.scope);
-        let exprs = outputs.into_iter().map(|o| sight.to_runtime_row(target, o.typed.expr)).collect();
+        let outputs: Vec<Output> = self.outputs(items, &dml_scope.scope)?;
+        let columns = returning_columns(&outputs, &dml_scope.scope);
+        let exprs = outputs.into_iter().map(|o| dml_scope.to_runtime_row(target, o.typed.expr)).collect();
         Ok(Returning { exprs, columns })
     }
 }

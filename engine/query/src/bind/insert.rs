@@ -85,7 +85,7 @@ impl<'a> InsertColumns<'a> {
         row: &mut [Expr],
         at: usize,
         typed: TypedExpr,
-        sight: &DmlScope,
+        dml_scope: &DmlScope,
     ) -> SqlResult<()> {
         let (place, path) = self.columns[at];
         let n = self.target.column(place)?;
@@ -104,7 +104,7 @@ impl<'a> InsertColumns<'a> {
         let is_first = self.columns[..at].iter().all(|(other, _)| *other != place);
         let base = if is_first { Expr::Const(Datum::Null) } else { row[n].clone() };
         let base = TypedExpr::new(base, column.ty);
-        let whole = binder.assign_at_path(base, path, typed, &column.name, Some((self.target, sight)))?;
+        let whole = binder.assign_at_path(base, path, typed, &column.name, Some((self.target, dml_scope)))?;
         let whole = TypedExpr::new(whole, column.ty);
         row[n] = binder.coerce_to_domain(whole, column.declared.as_deref())?.expr;
         Ok(())
@@ -115,10 +115,10 @@ impl<'a> InsertColumns<'a> {
         &self,
         binder: &mut Binder<'_>,
         values: &[ast::Expr],
-        sight: &DmlScope,
+        dml_scope: &DmlScope,
     ) -> SqlResult<Vec<Expr>> {
-        let given = binder.all_given(values, &sight.scope)?;
-        self.row_of(binder, (values, given), sight)
+        let given = binder.all_given(values, &dml_scope.scope)?;
+        self.row_of(binder, (values, given), dml_scope)
     }
 
     /// Builds a full table row from values that are already bound.
@@ -126,7 +126,7 @@ impl<'a> InsertColumns<'a> {
         &self,
         binder: &mut Binder<'_>,
         (values, given): (&[ast::Expr], Vec<ValueOrDefault>),
-        sight: &DmlScope,
+        dml_scope: &DmlScope,
     ) -> SqlResult<Vec<Expr>> {
         let at = values.get(self.columns.len()).map(ast::Expr::start_position);
         self.check_width(given.len()).map_err(|error| binder.with_position(error, at))?;
@@ -134,8 +134,8 @@ impl<'a> InsertColumns<'a> {
         for (at, value) in given.into_iter().enumerate() {
             match value {
                 ValueOrDefault::Value(typed) => {
-                    let expr = sight.to_runtime_row(self.target, typed.expr);
-                    self.set(binder, &mut row, at, TypedExpr { expr, ..typed }, sight)?;
+                    let expr = dml_scope.to_runtime_row(self.target, typed.expr);
+                    self.set(binder, &mut row, at, TypedExpr { expr, ..typed }, dml_scope)?;
                 }
                 // Even for DEFAULT, a view column must map to a table column.
                 ValueOrDefault::Default => match self.columns[at] {
@@ -250,10 +250,10 @@ impl Binder<'_> {
         &mut self,
         values: &[ast::Expr],
         into: &InsertColumns<'_>,
-        sight: &DmlScope,
+        dml_scope: &DmlScope,
     ) -> SqlResult<InsertSource> {
         let outer = self.sets.replace(Vec::new());
-        let row = into.row(self, values, sight);
+        let row = into.row(self, values, dml_scope);
         let mut sets = SetReturningCalls::new(std::mem::replace(&mut self.sets, outer).unwrap_or_default());
         let mut row = row?;
         if sets.is_empty() {

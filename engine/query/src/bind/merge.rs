@@ -75,13 +75,13 @@ impl Binder<'_> {
             DmlScope { scope: hidden(&both.scope, &target), extra_columns: both.extra_columns.clone() };
         let mut whens = Vec::with_capacity(merge.whens.len());
         for when in &merge.whens {
-            let sight = if when.matched { &both } else { &source_alone };
-            let bound = self.filter(when.condition.as_ref(), &sight.scope).and_then(|condition| {
-                let action = self.merge_action(&when.action, &target, sight)?;
+            let dml_scope = if when.matched { &both } else { &source_alone };
+            let bound = self.filter(when.condition.as_ref(), &dml_scope.scope).and_then(|condition| {
+                let action = self.merge_action(&when.action, &target, dml_scope)?;
                 Ok((condition, action))
             });
             let (condition, action) = bound.map_err(|error| add_not_matched_hint(error, &target))?;
-            let condition = condition.map(|condition| sight.to_runtime_row(&target, condition));
+            let condition = condition.map(|condition| dml_scope.to_runtime_row(&target, condition));
             whens.push(MergeWhenClause { matched: when.matched, condition, action });
         }
         let (seen, guards) = self.merge_policy_checks(&target.table)?;
@@ -105,13 +105,13 @@ impl Binder<'_> {
         &mut self,
         action: &ast::MergeAction,
         target: &DmlTarget,
-        sight: &DmlScope,
+        dml_scope: &DmlScope,
     ) -> SqlResult<MergeAction> {
         Ok(match action {
             ast::MergeAction::Insert { columns, overriding_system, values } => {
                 let into = InsertColumns::new(self, target, columns, *overriding_system)?;
                 MergeAction::Insert(match values {
-                    Some(values) => into.row(self, values, sight)?,
+                    Some(values) => into.row(self, values, dml_scope)?,
                     None => {
                         into.defaults.iter().for_each(|value| self.use_calls(value));
                         into.defaults
@@ -119,7 +119,7 @@ impl Binder<'_> {
                 })
             }
             ast::MergeAction::Update(assignments) => {
-                MergeAction::Update(self.assignments(assignments, target, sight)?)
+                MergeAction::Update(self.assignments(assignments, target, dml_scope)?)
             }
             ast::MergeAction::Delete => MergeAction::Delete,
             ast::MergeAction::Nothing => MergeAction::Nothing,

@@ -103,11 +103,11 @@ mod tests {
         let holds = |op: C, n: i32, bound: i32| op.is_satisfied_by(n.cmp(&bound));
         for (op, other) in all.iter().flat_map(|op| all.iter().map(move |other| (*op, *other))) {
             for bound in -2..=2 {
-                let said = implies(&[condition(op, 0)], &condition(other, bound));
+                let reported = implies(&[condition(op, 0)], &condition(other, bound));
                 let really = (-9..=9).filter(|n| holds(op, *n, 0)).all(|n| holds(other, n, bound));
                 // Check only that every proved implication is true. For integers, some true implications cannot be proved
                 // syntactically.
-                assert!(really || !said, "{op:?} 0 => {other:?} {bound}");
+                assert!(really || !reported, "{op:?} 0 => {other:?} {bound}");
             }
         }
         assert!(implies(&[condition(C::Eq, 3)], &condition(C::Gt, 2)));

@@ -271,14 +271,14 @@ pub fn transaction_status_memo_key(id: u64) -> MemoKey {
 }
 
 /// Returns the result of a large-object function.
-pub(crate) fn large_object(cx: &EvalCx<'_>, wish: LargeObjectOp) -> SqlResult<Datum> {
-    let known = cx.volatile_memo.borrow_mut().replay_call(&large_object_memo_key(&wish));
-    known.map_or_else(|| wait(cx, PendingCall::LargeObject(wish)), Ok)
+pub(crate) fn large_object(cx: &EvalCx<'_>, request: LargeObjectOp) -> SqlResult<Datum> {
+    let known = cx.volatile_memo.borrow_mut().replay_call(&large_object_memo_key(&request));
+    known.map_or_else(|| wait(cx, PendingCall::LargeObject(request)), Ok)
 }
 
 /// Returns the memo key of a large-object call. It uses an OID that no routine has.
-pub fn large_object_memo_key(wish: &LargeObjectOp) -> MemoKey {
-    (4, wish.fingerprint())
+pub fn large_object_memo_key(request: &LargeObjectOp) -> MemoKey {
+    (4, request.fingerprint())
 }
 
 /// The memo key of the lookup of an already assigned transaction ID. It uses an OID that no routine has.

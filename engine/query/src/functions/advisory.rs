@@ -21,20 +21,20 @@ fn lock_request(args: &[Datum], shared: bool, scope: Scope) -> AdvisoryLockReque
     AdvisoryLockRequest { number, is_pair, shared, scope }
 }
 
-fn lock(cx: &EvalCx<'_>, wish: AdvisoryLockRequest) -> SqlResult<Datum> {
-    if locks(cx)?.try_lock(wish) {
+fn lock(cx: &EvalCx<'_>, request: AdvisoryLockRequest) -> SqlResult<Datum> {
+    if locks(cx)?.try_lock(request) {
         return Ok(Datum::text(""));
     }
-    *cx.pending_call.borrow_mut() = Some(PendingCall::Lock(wish));
+    *cx.pending_call.borrow_mut() = Some(PendingCall::Lock(request));
     Err(SqlError::unsupported("waiting for an advisory lock in this context"))
 }
 
-fn try_lock(cx: &EvalCx<'_>, wish: AdvisoryLockRequest) -> SqlResult<Datum> {
-    Ok(Datum::Bool(locks(cx)?.try_lock(wish)))
+fn try_lock(cx: &EvalCx<'_>, request: AdvisoryLockRequest) -> SqlResult<Datum> {
+    Ok(Datum::Bool(locks(cx)?.try_lock(request)))
 }
 
-fn unlock(cx: &EvalCx<'_>, wish: AdvisoryLockRequest) -> SqlResult<Datum> {
-    Ok(Datum::Bool(locks(cx)?.unlock(wish)))
+fn unlock(cx: &EvalCx<'_>, request: AdvisoryLockRequest) -> SqlResult<Datum> {
+    Ok(Datum::Bool(locks(cx)?.unlock(request)))
 }
 
 fn unlock_all(cx: &EvalCx<'_>) -> SqlResult<Datum> {

@@ -24,8 +24,8 @@ fn bytes(datum: &Datum) -> Arc<[u8]> {
     }
 }
 
-fn run_operation(cx: &EvalCx<'_>, wish: LargeObjectOp) -> SqlResult<Datum> {
-    volatile_memo::large_object(cx, wish)
+fn run_operation(cx: &EvalCx<'_>, request: LargeObjectOp) -> SqlResult<Datum> {
+    volatile_memo::large_object(cx, request)
 }
 
 /// Narrows an offset to `integer` for the 32-bit functions. Fails if the offset is 2 GiB or more.

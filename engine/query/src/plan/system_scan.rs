@@ -29,8 +29,9 @@ pub struct SystemScan {
     conditions: Vec<KeyCondition>,
     /// The columns that the query reads. The others may have any value.
     wanted: Vec<bool>,
-    /// The estimated number of computed rows, and the fraction of them that passes the conditions.
+    /// The estimated number of rows that the scan generates before filtering.
     pub(super) rows: f64,
+    /// The estimated fraction of those rows that passes the conditions.
     pub(super) share: f64,
 }
 

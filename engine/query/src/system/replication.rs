@@ -71,7 +71,7 @@ fn receiver(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResul
     let state = seen.cx.db()?.replication().and_then(|others| others.receiver());
     let row = |ReceiverState { from, applied, visible, said_at }: ReceiverState| {
         let (host, port) = from.rsplit_once(':').unwrap_or((from.as_str(), ""));
-        let said = Datum::TimestampTz(unix_to_pg_micros(said_at));
+        let reported = Datum::TimestampTz(unix_to_pg_micros(said_at));
         relation.row(&[
             ("pid", Datum::Int4(1)),
             ("status", Datum::text("streaming")),
@@ -80,10 +80,10 @@ fn receiver(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResul
             ("written_lsn", lsn(applied)),
             ("flushed_lsn", lsn(applied)),
             ("received_tli", Datum::Int4(1)),
-            ("last_msg_send_time", said.clone()),
-            ("last_msg_receipt_time", said.clone()),
+            ("last_msg_send_time", reported.clone()),
+            ("last_msg_receipt_time", reported.clone()),
             ("latest_end_lsn", lsn(visible)),
-            ("latest_end_time", said),
+            ("latest_end_time", reported),
             ("slot_name", Datum::Null),
             ("sender_host", Datum::text(host)),
             ("sender_port", port.parse().map_or(Datum::Null, Datum::Int4)),

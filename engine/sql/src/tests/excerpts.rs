@@ -1,6 +1,6 @@
 //! Tests that scans with filter pushdown to storage return the same results as scans of whole pages.
 
-use super::vectors::Dice;
+use super::vectors::Prng;
 use super::*;
 
 const ROWS: u32 = 12_000;
@@ -56,10 +56,10 @@ async fn both(store: &MemoryStore, c: &mut Client, query: &str) -> (Option<Strin
 #[tokio::test]
 async fn random_reports_have_the_same_answers() {
     let (store, mut c) = filled().await;
-    let (mut dice, mut filtered) = (Dice(0xe8ce_0001), 0);
+    let (mut rng, mut filtered) = (Prng(0xe8ce_0001), 0);
     for n in 0..40 {
-        let list = if n % 4 == 0 { "b, t, arr".to_owned() } else { dice.aggregate() };
-        let query = format!("select {list} from v where {} and {}", dice.condition(0), dice.condition(1));
+        let list = if n % 4 == 0 { "b, t, arr".to_owned() } else { rng.aggregate() };
+        let query = format!("select {list} from v where {} and {}", rng.condition(0), rng.condition(1));
         filtered += u32::from(both(&store, &mut c, &query).await.1);
     }
     assert!(filtered >= 20, "{filtered}");

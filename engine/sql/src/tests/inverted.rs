@@ -8,9 +8,9 @@ use sextant_tables::table::{IndexScan, RowBatch as Stored};
 use super::*;
 
 /// A simple pseudo-random number generator. The tests need variety, not statistical quality.
-struct Dice(u64);
+struct Prng(u64);
 
-impl Dice {
+impl Prng {
     fn roll(&mut self, sides: usize) -> usize {
         self.0 = self.0.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1_442_695_040_888_963_407);
         (self.0 >> 33) as usize % sides
@@ -67,8 +67,8 @@ const TABLE: [&str; 4] = [
 ];
 
 /// Asserts that a query returns the same rows with and without the index, in one snapshot.
-async fn compare(c: &mut Client, dice: &mut Dice) {
-    let condition = dice.condition();
+async fn compare(c: &mut Client, rng: &mut Prng) {
+    let condition = rng.condition();
     let rows = |condition: &str| format!("select array_agg(id order by id) from d where {condition}");
     let explained = c.sql(&format!("explain (costs off) {}", rows(&condition))).await;
     assert!(explained.contains("Bitmap Index Scan"), "{explained}");
@@ -77,18 +77,18 @@ async fn compare(c: &mut Client, dice: &mut Dice) {
 }
 
 async fn write(mut c: Client, seed: u64) {
-    let mut dice = Dice(seed);
+    let mut rng = Prng(seed);
     for _ in 0..60 {
         c.begin(Isolation::ReadCommitted);
         let mut goes_on = true;
-        for _ in 0..=dice.roll(3) {
-            if let Err(error) = c.try_sql(&dice.statement()).await {
+        for _ in 0..=rng.roll(3) {
+            if let Err(error) = c.try_sql(&rng.statement()).await {
                 assert_eq!(error.sqlstate, "40P01", "{error}");
                 goes_on = false;
                 break;
             }
         }
-        if goes_on && dice.roll(4) > 0 {
+        if goes_on && rng.roll(4) > 0 {
             c.commit().await;
         } else {
             c.rollback();
@@ -142,14 +142,14 @@ async fn rows_are_found_beside_writers_and_after_a_crash() {
                 })
             })
             .collect();
-        let mut dice = Dice(seed + 1000);
+        let mut rng = Prng(seed + 1000);
         while running.load(Ordering::Relaxed) > 0 {
             c.begin(Isolation::RepeatableRead);
             for _ in 0..4 {
-                compare(&mut c, &mut dice).await;
+                compare(&mut c, &mut rng).await;
             }
             c.commit().await;
-            if dice.roll(4) == 0 {
+            if rng.roll(4) == 0 {
                 c.sql("vacuum d").await;
             }
         }
@@ -158,11 +158,11 @@ async fn rows_are_found_beside_writers_and_after_a_crash() {
         }
         c.sql("vacuum d").await;
         for _ in 0..40 {
-            compare(&mut c, &mut dice).await;
+            compare(&mut c, &mut rng).await;
         }
         let mut c = open(&store.crash()).await;
         for _ in 0..40 {
-            compare(&mut c, &mut dice).await;
+            compare(&mut c, &mut rng).await;
         }
         // After VACUUM, each index has the same entries as a freshly built one.
         c.sql("vacuum d").await;

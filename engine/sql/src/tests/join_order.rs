@@ -3,9 +3,9 @@
 use super::*;
 
 /// A generator of small pseudo-random numbers.
-struct Dice(u64);
+struct Prng(u64);
 
-impl Dice {
+impl Prng {
     fn below(&mut self, bound: u64) -> u64 {
         self.0 = self.0.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1_442_695_040_888_963_407);
         (self.0 >> 33) % bound
@@ -55,7 +55,7 @@ fn joined(tables: &[Rows], conditions: &[Condition]) -> usize {
 #[tokio::test]
 async fn any_order_gives_the_same_rows() {
     let mut c = fresh().await;
-    let mut dice = Dice(7);
+    let mut rng = Prng(7);
     let sizes = [3, 40, 12, 25, 8, 30];
     let mut tables: Vec<Rows> = Vec::new();
     for (n, size) in sizes.into_iter().enumerate() {
@@ -63,7 +63,7 @@ async fn any_order_gives_the_same_rows() {
         c.run(&[&format!("create table t{n} (id int {key}, a int, b bigint)")]).await;
         let mut rows = Rows::new();
         for id in 0..size {
-            let mut value = |bound| Some(dice.below(bound) as i64).filter(|n| *n > 0);
+            let mut value = |bound| Some(rng.below(bound) as i64).filter(|n| *n > 0);
             rows.push([value(8), value(15)]);
             let [a, b] = rows[id].map(|value| value.map_or("null".to_owned(), |n| n.to_string()));
             c.run(&[&format!("insert into t{n} values ({id}, {a}, {b})")]).await;
@@ -77,16 +77,16 @@ async fn any_order_gives_the_same_rows() {
         if round == 30 {
             c.run(&["analyze"]).await;
         }
-        let count = 2 + dice.below(4) as usize;
+        let count = 2 + rng.below(4) as usize;
         let mut of: Vec<usize> = (0..sizes.len()).collect();
-        (0..of.len()).for_each(|n| of.swap(n, dice.below(6) as usize));
+        (0..of.len()).for_each(|n| of.swap(n, rng.below(6) as usize));
         of.truncate(count);
         let mut conditions: Vec<Condition> = Vec::new();
         for t in 1..count {
-            let other = dice.below(t as u64) as usize;
-            let (c, d) = (dice.below(2) as usize, dice.below(2) as usize);
-            conditions.push(((t, c), dice.below(5) > 0, (other, d)));
-            if dice.below(3) == 0 {
+            let other = rng.below(t as u64) as usize;
+            let (c, d) = (rng.below(2) as usize, rng.below(2) as usize);
+            conditions.push(((t, c), rng.below(5) > 0, (other, d)));
+            if rng.below(3) == 0 {
                 conditions.push(((t, 1 - c), true, (other, d)));
             }
         }

@@ -15,7 +15,7 @@ use super::*;
 
 const SCALE: f64 = 0.01;
 /// The timeout for a query. With a bad join order, some would take hours.
-const PATIENCE: Duration = Duration::from_secs(60);
+const TIMEOUT: Duration = Duration::from_secs(60);
 
 fn file(path: &str) -> String {
     let folder: PathBuf = Path::new(env!("CARGO_MANIFEST_DIR")).join("../..");
@@ -63,7 +63,7 @@ async fn all_queries_are_answered_as_postgresql_does() {
         let sql = file(&format!("bench/src/tpch/queries/{n:02}.sql")).replace("{fraction}", "0.01");
         let wanted = file(&format!("engine/sql/src/tests/tpch/{n:02}.txt"));
         let began = Instant::now();
-        let found = tokio::time::timeout(PATIENCE, c.try_sql(&sql)).await;
+        let found = tokio::time::timeout(TIMEOUT, c.try_sql(&sql)).await;
         println!("query {n}: {:?}", began.elapsed());
         // psql prints NULL as an empty string.
         let found = found.map(|found| found.map(|found| if found == "-" { String::new() } else { found }));
@@ -72,7 +72,7 @@ async fn all_queries_are_answered_as_postgresql_does() {
             Ok(Ok(found)) => wrong.push(format!("query {n} gave\n{found}\ninstead of\n{wanted}")),
             Ok(Err(error)) => wrong.push(format!("query {n}: {error}")),
             Err(_) => wrong.push(format!(
-                "query {n} took longer than {PATIENCE:?}:\n{}",
+                "query {n} took longer than {TIMEOUT:?}:\n{}",
                 c.sql(&format!("explain {sql}")).await
             )),
         }

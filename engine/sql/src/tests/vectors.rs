@@ -6,9 +6,9 @@ use super::*;
 const ROWS: u32 = 3000;
 
 /// A deterministic xorshift random number generator.
-pub(super) struct Dice(pub(super) u64);
+pub(super) struct Prng(pub(super) u64);
 
-impl Dice {
+impl Prng {
     pub(super) fn below(&mut self, n: usize) -> usize {
         self.0 ^= self.0 << 13;
         self.0 ^= self.0 >> 7;
@@ -129,20 +129,20 @@ async fn both(c: &mut Client, list: &str, rest: &str) {
 #[tokio::test]
 async fn random_aggregations_have_the_same_answers_by_columns_and_by_rows() {
     let mut c = filled(ROWS).await;
-    let mut dice = Dice(0x5eed_1234_abcd_0001);
+    let mut rng = Prng(0x5eed_1234_abcd_0001);
     for _ in 0..200 {
-        let mut list = vec![dice.aggregate()];
-        while dice.chance(2) {
-            list.push(dice.aggregate());
+        let mut list = vec![rng.aggregate()];
+        while rng.chance(2) {
+            list.push(rng.aggregate());
         }
         let mut rest = String::new();
-        if dice.chance(2) {
-            rest += &format!(" where {}", dice.condition(2));
+        if rng.chance(2) {
+            rest += &format!(" where {}", rng.condition(2));
         }
-        if dice.chance(2) {
-            let mut keys = vec![dice.of(&["k", "t", "c", "d", "o", "m", "s", "n", "f", "k + 1"])];
-            if dice.chance(2) {
-                keys.push(dice.of(&["late", "a % 3", "b"]));
+        if rng.chance(2) {
+            let mut keys = vec![rng.of(&["k", "t", "c", "d", "o", "m", "s", "n", "f", "k + 1"])];
+            if rng.chance(2) {
+                keys.push(rng.of(&["late", "a % 3", "b"]));
             }
             list.splice(0..0, keys.iter().map(|key| (*key).to_owned()));
             rest += &format!(" group by {}", keys.join(", "));
@@ -154,9 +154,9 @@ async fn random_aggregations_have_the_same_answers_by_columns_and_by_rows() {
 #[tokio::test]
 async fn random_filters_keep_the_same_rows() {
     let mut c = filled(ROWS).await;
-    let mut dice = Dice(77);
+    let mut rng = Prng(77);
     for _ in 0..100 {
-        let condition = dice.condition(2);
+        let condition = rng.condition(2);
         both(&mut c, "*", &format!("where {condition}")).await;
     }
 }

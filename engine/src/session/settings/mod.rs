@@ -28,7 +28,7 @@ use sextant_values::{
     DateOrder, DateStyle, FormatSettings, IntervalStyle, SqlError, SqlResult, TimeZone, sqlstate,
 };
 
-pub(super) use routed::Told;
+pub(super) use routed::ReportedSettings;
 pub(super) use shared::SharedSettings;
 pub use table::SERVER_VERSION;
 use table::{Context, Kind, Setting, TABLE, Unit};

@@ -6,12 +6,12 @@ use super::{Key, Settings, Value};
 
 /// The setting values last reported to the router.
 #[derive(Debug, Default)]
-pub(in crate::session) struct Told {
+pub(in crate::session) struct ReportedSettings {
     values: BTreeMap<Key, Value>,
     generation: Option<u64>,
 }
 
-impl Told {
+impl ReportedSettings {
     /// Calls `report` for each setting that changed since the last call, or at first for each non-default one. Skips the settings
     /// that are reported to every client and those that belong to a transaction.
     pub(in crate::session) fn report(&mut self, settings: &Settings, mut report: impl FnMut(&str, &str)) {
@@ -45,7 +45,7 @@ mod tests {
 
     #[test]
     fn each_change_is_told_once() {
-        let (mut settings, mut told) = (Settings::default(), Told::default());
+        let (mut settings, mut told) = (Settings::default(), ReportedSettings::default());
         settings.start_with("work_mem", "1MB").unwrap();
         let mut news = |settings: &Settings| {
             let mut news = Vec::new();

@@ -264,12 +264,12 @@ impl Drop for Budget {
 fn failed(what: &str, error: &io::Error) -> SqlError {
     let full = matches!(error.kind(), io::ErrorKind::StorageFull | io::ErrorKind::QuotaExceeded);
     let code = if full { sqlstate::DISK_FULL } else { sqlstate::IO_ERROR };
-    let said = SqlError::new(code, format!("could not {what} a temporary file: {error}"));
+    let reported = SqlError::new(code, format!("could not {what} a temporary file: {error}"));
     match full {
-        true => said.hint(
+        true => reported.hint(
             "The local disk is full. Free some space, set temp_dir to a larger disk, or raise work_mem.",
         ),
-        false => said,
+        false => reported,
     }
 }
 

@@ -120,7 +120,7 @@ impl Table {
         }
         let key = row_key(row.0);
         let mut value = Vec::new();
-        let sight = self
+        let dml_scope = self
             .system
             .pool()
             .run(|| {
@@ -149,10 +149,10 @@ impl Table {
                 }
             })
             .await?;
-        if let (Some(tracked), Some(by)) = (&snapshot.tracked, sight.skipped_writer) {
+        if let (Some(tracked), Some(by)) = (&snapshot.tracked, dml_scope.skipped_writer) {
             tracked.skipped_version(self.oid, by)?;
         }
-        Ok(sight.visible.is_some())
+        Ok(dml_scope.visible.is_some())
     }
 
     /// Returns the transaction and command that wrote the row version that a statement is working with. That is the transaction's

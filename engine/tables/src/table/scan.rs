@@ -257,15 +257,15 @@ impl TableScan {
         let mut version = Vec::new();
         for at in self.unsettled.drain(..) {
             let (row, value) = out.get(at);
-            let sight = table
+            let dml_scope = table
                 .system
                 .pool()
                 .run(|| table.system.visible(&self.snapshot, &table.tree, row.0, value, &mut version))
                 .await?;
-            if let (Some(tracked), Some(by)) = (&self.snapshot.tracked, sight.skipped_writer) {
+            if let (Some(tracked), Some(by)) = (&self.snapshot.tracked, dml_scope.skipped_writer) {
                 tracked.skipped_version(table.oid, by)?;
             }
-            if sight.visible.is_some() {
+            if dml_scope.visible.is_some() {
                 out.replace(at, &version);
             } else {
                 gone.push(at);

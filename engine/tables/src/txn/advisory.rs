@@ -96,24 +96,29 @@ impl SessionLocks {
     }
 
     /// Acquires the lock if that is possible without waiting, and returns whether it did.
-    pub fn try_lock(&self, wish: AdvisoryLockRequest) -> bool {
+    pub fn try_lock(&self, request: AdvisoryLockRequest) -> bool {
         self.used.store(true, Ordering::Relaxed);
         let mut counts = self.counts.lock();
-        if let Some(at) = counts.credits.iter().position(|credit| *credit == wish) {
+        if let Some(at) = counts.credits.iter().position(|credit| *credit == request) {
             counts.credits.swap_remove(at);
-            counts.given.push(wish);
+            counts.given.push(request);
             return true;
         }
-        let is_given = self.system.locks.try_acquire(self.owner, wish.key(self.system.number), wish.mode());
+        let is_given =
+            self.system.locks.try_acquire(self.owner, request.key(self.system.number), request.mode());
         if is_given {
-            counts.held.push(wish);
-            counts.given.push(wish);
+            counts.held.push(request);
+            counts.given.push(request);
         }
         is_given
     }
 
     /// Waits for a lock that [`SessionLocks::try_lock`] could not acquire. The caller must then evaluate the current row again.
-    pub async fn wait(&self, wish: AdvisoryLockRequest, timeout: Option<Duration>) -> Result<(), TxnError> {
+    pub async fn wait(
+        &self,
+        request: AdvisoryLockRequest,
+        timeout: Option<Duration>,
+    ) -> Result<(), TxnError> {
         {
             let mut counts = self.counts.lock();
             let given = std::mem::take(&mut counts.given);
@@ -121,13 +126,13 @@ impl SessionLocks {
         }
         let locks = &self.system.locks;
         let got = locks
-            .acquire(self.owner, wish.key(self.system.number), wish.mode(), LockWait::Block, timeout)
+            .acquire(self.owner, request.key(self.system.number), request.mode(), LockWait::Block, timeout)
             .await;
         let mut counts = self.counts.lock();
         match got {
             Ok(_) => {
-                counts.held.push(wish);
-                counts.credits.push(wish);
+                counts.held.push(request);
+                counts.credits.push(request);
                 Ok(())
             }
             Err(error) => {
@@ -147,9 +152,9 @@ impl SessionLocks {
     }
 
     /// Releases one acquisition of a session-level lock. Returns false if the session does not hold it.
-    pub fn unlock(&self, wish: AdvisoryLockRequest) -> bool {
+    pub fn unlock(&self, request: AdvisoryLockRequest) -> bool {
         let mut counts = self.counts.lock();
-        let Some(at) = counts.held.iter().rposition(|held| *held == wish) else {
+        let Some(at) = counts.held.iter().rposition(|held| *held == request) else {
             return false;
         };
         let gone = counts.held.remove(at);

@@ -107,10 +107,10 @@ impl TxnError {
 
 impl From<TxnError> for SqlError {
     fn from(error: TxnError) -> SqlError {
-        let said = SqlError::new(error.sqlstate(), error.to_string());
+        let reported = SqlError::new(error.sqlstate(), error.to_string());
         match error {
-            TxnError::Dependencies => said.hint("The transaction might succeed if retried."),
-            _ => said,
+            TxnError::Dependencies => reported.hint("The transaction might succeed if retried."),
+            _ => reported,
         }
     }
 }

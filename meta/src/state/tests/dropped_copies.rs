@@ -32,12 +32,12 @@ pub(super) fn check_step(before: &MetaState, after: &MetaState, command: &Comman
                 let left = old.left.get(&member.node);
                 assert!(left.is_none_or(|left| *left < epoch), "{member:?} left under this very epoch");
             }
-            let said = |gone: &NodeId| match command {
+            let reported = |gone: &NodeId| match command {
                 Command::CopyGone { membership, node, .. } => (node, membership) == (gone, &old.membership),
                 Command::RemoveNode { node } => node == gone,
                 _ => false,
             };
-            assert!(old.former.difference(&new.former).all(said), "taken off by {command}");
+            assert!(old.former.difference(&new.former).all(reported), "taken off by {command}");
         }
     }
     assert!(after.volumes.keys().all(|id| !after.dropped.contains(id)));

@@ -34,21 +34,21 @@ impl Tools {
     /// Runs a `sextant` command. On failure, the error contains the last line of its stderr.
     pub(super) async fn command(&self, words: &[&str]) -> Result<(), String> {
         let run = async {
-            let said = tempfile::tempfile()?;
+            let printed = tempfile::tempfile()?;
             let mut command = Command::new(&self.sextant);
             command.arg("--supervisor").arg(std::process::id().to_string()).args(words).args(&self.flags);
             let mut child =
-                command.stdin(Stdio::null()).stdout(Stdio::null()).stderr(said.try_clone()?).spawn()?;
+                command.stdin(Stdio::null()).stdout(Stdio::null()).stderr(printed.try_clone()?).spawn()?;
             let deadline = Instant::now() + COMMAND_LIMIT;
             while child.try_wait()?.is_none() && Instant::now() < deadline {
                 sleep(Duration::from_millis(20)).await;
             }
             child.kill()?;
-            Ok::<_, std::io::Error>((child.wait()?, crate::run::read_from_start(said)?))
+            Ok::<_, std::io::Error>((child.wait()?, crate::run::read_from_start(printed)?))
         };
         match run.await.map_err(|error| error.to_string())? {
             (status, _) if status.success() => Ok(()),
-            (status, said) => Err(format!("{status}: {}", said.lines().last().unwrap_or_default())),
+            (status, printed) => Err(format!("{status}: {}", printed.lines().last().unwrap_or_default())),
         }
     }
 

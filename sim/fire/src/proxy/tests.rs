@@ -11,7 +11,7 @@ use super::*;
 
 const ANY: SocketAddr = SocketAddr::new(std::net::IpAddr::V4(std::net::Ipv4Addr::LOCALHOST), 0);
 /// A timeout generous enough for a busy machine. Only a failing test waits this long.
-const PATIENCE: Duration = Duration::from_secs(10);
+const TIMEOUT: Duration = Duration::from_secs(10);
 /// How long to wait before concluding that no data arrives.
 const SILENCE: Duration = Duration::from_millis(200);
 
@@ -46,13 +46,13 @@ async fn echoing() -> (Proxy, SocketAddr, TcpStream) {
 async fn echo(stream: &mut TcpStream, bytes: &[u8]) -> std::io::Result<Vec<u8>> {
     stream.write_all(bytes).await?;
     let mut back = vec![0; bytes.len()];
-    timeout(PATIENCE, stream.read_exact(&mut back)).await.expect("in time")?;
+    timeout(TIMEOUT, stream.read_exact(&mut back)).await.expect("in time")?;
     Ok(back)
 }
 
 /// Whether the connection closes without delivering more data.
 async fn ends(stream: &mut TcpStream) -> bool {
-    let read = timeout(PATIENCE, stream.read(&mut [0; 64])).await.expect("in time");
+    let read = timeout(TIMEOUT, stream.read(&mut [0; 64])).await.expect("in time");
     matches!(read, Ok(0) | Err(_))
 }
 
@@ -99,7 +99,7 @@ async fn a_healed_link_delivers_at_once() {
     assert!(is_silent(&mut stream).await);
     proxy.set(Fault::None);
     let mut back = [0; 3000];
-    timeout(PATIENCE, stream.read_exact(&mut back)).await.expect("not after 50 minutes").expect("echoes");
+    timeout(TIMEOUT, stream.read_exact(&mut back)).await.expect("not after 50 minutes").expect("echoes");
     assert_eq!(back, [7; 3000]);
 }
 
@@ -139,7 +139,7 @@ async fn half_open_accepts_keeps_silent_and_delivers_when_it_is_over() {
         proxy.set(Fault::None);
         for stream in [&mut old, &mut new] {
             let mut back = [0; 8];
-            timeout(PATIENCE, stream.read_exact(&mut back)).await.expect("in time").expect("echoes");
+            timeout(TIMEOUT, stream.read_exact(&mut back)).await.expect("in time").expect("echoes");
             assert_eq!(&back, b"anybody?");
         }
     }
@@ -156,7 +156,7 @@ async fn half_open_one_way_passes_the_other() {
     let (mut server, _) = listener.accept().await.expect("connected");
     client.write_all(b"question").await.expect("sent");
     let mut question = [0; 8];
-    timeout(PATIENCE, server.read_exact(&mut question)).await.expect("in time").expect("arrives");
+    timeout(TIMEOUT, server.read_exact(&mut question)).await.expect("in time").expect("arrives");
     server.write_all(b"answer").await.expect("sent");
     assert!(is_silent(&mut client).await);
 }
@@ -185,7 +185,7 @@ async fn corruption_flips_single_bits_and_is_counted_until_the_connection_ends()
     assert!(proxy.flips() >= 2);
     assert_eq!(proxy.tainted(), 1);
     drop(stream);
-    let deadline = Instant::now() + PATIENCE;
+    let deadline = Instant::now() + TIMEOUT;
     while proxy.tainted() > 0 {
         assert!(Instant::now() < deadline, "still counted");
         tokio::time::sleep(Duration::from_millis(10)).await;

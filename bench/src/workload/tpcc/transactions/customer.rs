@@ -3,7 +3,7 @@
 
 use tokio_postgres::{Client, Error, Statement, Transaction};
 
-use super::super::dice::TpccRandom;
+use super::super::rng::TpccRandom;
 use super::super::size::Size;
 
 /// How a transaction identifies its customer: by ID or by last name.
@@ -14,11 +14,11 @@ pub(super) enum CustomerKey {
 }
 
 impl CustomerKey {
-    pub(super) fn draw(dice: &mut TpccRandom, size: Size) -> CustomerKey {
-        if dice.percent(60) {
-            CustomerKey::Last(dice.last_name(size))
+    pub(super) fn draw(rng: &mut TpccRandom, size: Size) -> CustomerKey {
+        if rng.percent(60) {
+            CustomerKey::Last(rng.last_name(size))
         } else {
-            CustomerKey::Number(dice.customer(size))
+            CustomerKey::Number(rng.customer(size))
         }
     }
 }

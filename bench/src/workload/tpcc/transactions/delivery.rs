@@ -4,7 +4,7 @@
 use tokio_postgres::{Client, Error, Statement, Transaction};
 
 use super::super::decimal::Decimal;
-use super::super::dice::TpccRandom;
+use super::super::rng::TpccRandom;
 use super::super::size::DISTRICTS;
 
 #[derive(Debug, Clone)]
@@ -14,8 +14,8 @@ pub(in super::super) struct Input {
 }
 
 impl Input {
-    pub(super) fn draw(dice: &mut TpccRandom, w_id: i32) -> Input {
-        Input { w_id, carrier: dice.between(1, 10) }
+    pub(super) fn draw(rng: &mut TpccRandom, w_id: i32) -> Input {
+        Input { w_id, carrier: rng.between(1, 10) }
     }
 }
 

@@ -11,7 +11,7 @@ mod stock_level;
 
 use tokio_postgres::{Client, Error};
 
-use super::dice::TpccRandom;
+use super::rng::TpccRandom;
 use super::size::Size;
 pub(super) use delivery::Delivery;
 pub(super) use new_order::NewOrder;
@@ -37,13 +37,13 @@ pub(super) enum Job {
 
 impl Job {
     /// Picks a random transaction for a terminal of warehouse `w_id`. Stock-Level always uses the terminal's district `d_id`.
-    pub(super) fn draw(dice: &mut TpccRandom, size: Size, w_id: i32, d_id: i32) -> Job {
-        match kind(dice.between(1, 100)) {
-            0 => Job::NewOrder(new_order::Input::draw(dice, size, w_id)),
-            1 => Job::Payment(payment::Input::draw(dice, size, w_id)),
-            2 => Job::OrderStatus(order_status::Input::draw(dice, size, w_id)),
-            3 => Job::Delivery(delivery::Input::draw(dice, w_id)),
-            _ => Job::StockLevel(stock_level::Input::draw(dice, w_id, d_id)),
+    pub(super) fn draw(rng: &mut TpccRandom, size: Size, w_id: i32, d_id: i32) -> Job {
+        match kind(rng.between(1, 100)) {
+            0 => Job::NewOrder(new_order::Input::draw(rng, size, w_id)),
+            1 => Job::Payment(payment::Input::draw(rng, size, w_id)),
+            2 => Job::OrderStatus(order_status::Input::draw(rng, size, w_id)),
+            3 => Job::Delivery(delivery::Input::draw(rng, w_id)),
+            _ => Job::StockLevel(stock_level::Input::draw(rng, w_id, d_id)),
         }
     }
 
@@ -101,11 +101,11 @@ impl Prepared {
 }
 
 /// Returns a warehouse other than `w_id` with a probability of `of_hundred` percent, if there is one, and otherwise `w_id`.
-fn remote(dice: &mut TpccRandom, size: Size, w_id: i32, of_hundred: i32) -> i32 {
-    if size.warehouses == 1 || !dice.percent(of_hundred) {
+fn remote(rng: &mut TpccRandom, size: Size, w_id: i32, of_hundred: i32) -> i32 {
+    if size.warehouses == 1 || !rng.percent(of_hundred) {
         return w_id;
     }
-    let other = dice.between(1, size.warehouses - 1);
+    let other = rng.between(1, size.warehouses - 1);
     if other < w_id { other } else { other + 1 }
 }
 
@@ -122,9 +122,9 @@ mod tests {
 
     #[test]
     fn a_remote_warehouse_is_another_one() {
-        let (mut dice, size) = (TpccRandom::new(1), Size { warehouses: 3, items: 100, customers: 10 });
-        let drawn: Vec<i32> = (0..300).map(|_| remote(&mut dice, size, 2, 100)).collect();
+        let (mut rng, size) = (TpccRandom::new(1), Size { warehouses: 3, items: 100, customers: 10 });
+        let drawn: Vec<i32> = (0..300).map(|_| remote(&mut rng, size, 2, 100)).collect();
         assert!(drawn.contains(&1) && drawn.contains(&3) && !drawn.contains(&2));
-        assert_eq!(remote(&mut dice, Size { warehouses: 1, ..size }, 1, 100), 1);
+        assert_eq!(remote(&mut rng, Size { warehouses: 1, ..size }, 1, 100), 1);
     }
 }

@@ -4,7 +4,7 @@
 use tokio_postgres::{Client, Error, Statement, Transaction};
 
 use super::super::decimal::Decimal;
-use super::super::dice::TpccRandom;
+use super::super::rng::TpccRandom;
 use super::super::size::{DISTRICTS, Size};
 use super::remote;
 
@@ -27,17 +27,17 @@ struct Line {
 }
 
 impl Input {
-    pub(super) fn draw(dice: &mut TpccRandom, size: Size, w_id: i32) -> Input {
-        let line = |dice: &mut TpccRandom| Line {
-            i_id: dice.item(size),
-            supply_w_id: remote(dice, size, w_id, 1),
-            quantity: dice.between(1, 10),
+    pub(super) fn draw(rng: &mut TpccRandom, size: Size, w_id: i32) -> Input {
+        let line = |rng: &mut TpccRandom| Line {
+            i_id: rng.item(size),
+            supply_w_id: remote(rng, size, w_id, 1),
+            quantity: rng.between(1, 10),
         };
-        let mut lines: Vec<Line> = (0..dice.between(5, 15)).map(|_| line(dice)).collect();
-        if dice.percent(1) {
+        let mut lines: Vec<Line> = (0..rng.between(5, 15)).map(|_| line(rng)).collect();
+        if rng.percent(1) {
             lines.iter_mut().last().into_iter().for_each(|last| last.i_id = UNUSED_ITEM);
         }
-        Input { w_id, d_id: dice.between(1, DISTRICTS), c_id: dice.customer(size), lines }
+        Input { w_id, d_id: rng.between(1, DISTRICTS), c_id: rng.customer(size), lines }
     }
 }
 
@@ -149,9 +149,9 @@ mod tests {
 
     #[test]
     fn one_order_in_a_hundred_names_an_item_that_does_not_exist() {
-        let (mut dice, size) = (TpccRandom::new(1), Size { warehouses: 1, items: 100, customers: 10 });
+        let (mut rng, size) = (TpccRandom::new(1), Size { warehouses: 1, items: 100, customers: 10 });
         let unused = (0..20_000)
-            .map(|_| Input::draw(&mut dice, size, 1))
+            .map(|_| Input::draw(&mut rng, size, 1))
             .filter(|input| input.lines.iter().any(|line| line.i_id == UNUSED_ITEM))
             .count();
         assert!((140..260).contains(&unused), "{unused}");

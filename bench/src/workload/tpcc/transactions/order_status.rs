@@ -2,7 +2,7 @@
 
 use tokio_postgres::{Client, Error, Statement};
 
-use super::super::dice::TpccRandom;
+use super::super::rng::TpccRandom;
 use super::super::size::{DISTRICTS, Size};
 use super::customer::{CustomerKey, CustomerLookup};
 
@@ -14,8 +14,8 @@ pub(in super::super) struct Input {
 }
 
 impl Input {
-    pub(super) fn draw(dice: &mut TpccRandom, size: Size, w_id: i32) -> Input {
-        Input { w_id, d_id: dice.between(1, DISTRICTS), customer: CustomerKey::draw(dice, size) }
+    pub(super) fn draw(rng: &mut TpccRandom, size: Size, w_id: i32) -> Input {
+        Input { w_id, d_id: rng.between(1, DISTRICTS), customer: CustomerKey::draw(rng, size) }
     }
 }
 

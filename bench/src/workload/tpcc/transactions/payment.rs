@@ -4,7 +4,7 @@
 use tokio_postgres::{Client, Error, Statement};
 
 use super::super::decimal::Decimal;
-use super::super::dice::TpccRandom;
+use super::super::rng::TpccRandom;
 use super::super::size::{DISTRICTS, Size};
 use super::customer::{CustomerKey, CustomerLookup};
 use super::remote;
@@ -20,12 +20,12 @@ pub(in super::super) struct Input {
 }
 
 impl Input {
-    pub(super) fn draw(dice: &mut TpccRandom, size: Size, w_id: i32) -> Input {
-        let d_id = dice.between(1, DISTRICTS);
-        let customer_w_id = remote(dice, size, w_id, 15);
-        let customer_d_id = if customer_w_id == w_id { d_id } else { dice.between(1, DISTRICTS) };
-        let amount = Decimal::cents(i64::from(dice.between(100, 500_000)));
-        Input { w_id, d_id, customer_w_id, customer_d_id, customer: CustomerKey::draw(dice, size), amount }
+    pub(super) fn draw(rng: &mut TpccRandom, size: Size, w_id: i32) -> Input {
+        let d_id = rng.between(1, DISTRICTS);
+        let customer_w_id = remote(rng, size, w_id, 15);
+        let customer_d_id = if customer_w_id == w_id { d_id } else { rng.between(1, DISTRICTS) };
+        let amount = Decimal::cents(i64::from(rng.between(100, 500_000)));
+        Input { w_id, d_id, customer_w_id, customer_d_id, customer: CustomerKey::draw(rng, size), amount }
     }
 }
 

@@ -6,7 +6,7 @@
 use tokio_postgres::types::ToSql;
 use tokio_postgres::{Client, Error, Statement};
 
-use super::super::dice::TpccRandom;
+use super::super::rng::TpccRandom;
 
 /// Number of items looked up per statement. The last chunk is padded with duplicates, which do not affect the count.
 const AT_ONCE: usize = 40;
@@ -19,8 +19,8 @@ pub(in super::super) struct Input {
 }
 
 impl Input {
-    pub(super) fn draw(dice: &mut TpccRandom, w_id: i32, d_id: i32) -> Input {
-        Input { w_id, d_id, threshold: dice.between(10, 20) }
+    pub(super) fn draw(rng: &mut TpccRandom, w_id: i32, d_id: i32) -> Input {
+        Input { w_id, d_id, threshold: rng.between(10, 20) }
     }
 }
 

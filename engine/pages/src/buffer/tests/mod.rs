@@ -172,9 +172,9 @@ async fn what_storage_answers_is_checked() {
 #[tokio::test]
 async fn a_commit_says_its_lsn_once_and_an_empty_one_has_none() {
     let (store, pool) = small().await;
-    let mut said = Vec::new();
-    let ((), lsn) = pool.write_with(step(3, 1), |lsn| said.push(lsn)).await.unwrap();
-    assert_eq!(said, [lsn]);
+    let mut reported = Vec::new();
+    let ((), lsn) = pool.write_with(step(3, 1), |lsn| reported.push(lsn)).await.unwrap();
+    assert_eq!(reported, [lsn]);
     assert_eq!(pool.read(PageId(3)).map(|p| page::lsn(&p)).ok(), Some(lsn));
     let latch_only = |mtr: &mut MiniTxn<'_>| mtr.latch(PageId(3)).map(drop);
     let never = |_| unreachable!("nothing was staged");

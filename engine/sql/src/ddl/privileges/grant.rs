@@ -276,8 +276,8 @@ impl Ddl<'_> {
         let of = view.acl_object_kind(on);
         // `ON t` does not specify the kind of relation. A sequence gets those of the listed privileges that apply to sequences.
         let names_rights = !grant.privileges.is_empty();
-        let said = if names_rights && kind == ObjectKind::Table { AclObjectKind::Table } else { of };
-        let mut wanted = RequestedPrivileges::of(&grant.privileges, kind, said)?;
+        let reported = if names_rights && kind == ObjectKind::Table { AclObjectKind::Table } else { of };
+        let mut wanted = RequestedPrivileges::of(&grant.privileges, kind, reported)?;
         let name = match on {
             ObjectAddress::Database(oid) => self.ctx.database_name(&view, oid).to_owned(),
             on => view.kind_and_name(on).1,
@@ -285,7 +285,7 @@ impl Ddl<'_> {
         if of == AclObjectKind::Table && wanted.whole.contains(PrivilegeSet::USAGE) {
             return Err(invalid("invalid privilege type USAGE for table".to_owned()));
         }
-        if said != of && !of.all_privileges().contains(wanted.whole) {
+        if reported != of && !of.all_privileges().contains(wanted.whole) {
             let message = format!("sequence \"{name}\" only supports USAGE, SELECT, and UPDATE privileges");
             self.warn(INVALID_GRANT, message);
             wanted.whole = wanted.whole & of.all_privileges();

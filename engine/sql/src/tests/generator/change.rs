@@ -13,7 +13,7 @@ impl Generator {
         let table = self.pick(&tables);
         let (name, own) = (&table.name, qualified("target", &table.columns));
         self.budget /= table.cost;
-        let kind = self.dice.below(5);
+        let kind = self.rng.below(5);
         let sql = match kind {
             0 => {
                 let query = self.query(&[Family::Int], &[], 1);
@@ -44,13 +44,13 @@ impl Generator {
             sql: format!("{sql} returning {}", canonical(&own)),
             contents: format!("select * from {name}"),
             // Most deletions are rolled back, or the tables would soon be empty.
-            commits: kind < 3 || self.dice.chance(6),
+            commits: kind < 3 || self.rng.chance(6),
         }
     }
 
     /// Generates the clauses that select the rows to change, sometimes with a join introduced by `keyword`.
     fn rows_to_change(&mut self, keyword: &str, own: &[Column]) -> String {
-        if !self.dice.chance(3) {
+        if !self.rng.chance(3) {
             return format!(" where {}", self.condition(own, 2));
         }
         let (from, others) = self.from(&[], 1);

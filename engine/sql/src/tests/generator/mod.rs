@@ -25,7 +25,7 @@ use std::ops::Range;
 
 use self::compare::{Databases, Statement};
 use self::schema::Relation;
-use super::vectors::Dice;
+use super::vectors::Prng;
 
 /// The seeds of an ordinary test run.
 const SEEDS: Range<u64> = 0..8;
@@ -36,7 +36,7 @@ const ROW_BUDGET: usize = 6000;
 
 /// The generator's state for one seed.
 struct Generator {
-    dice: Dice,
+    rng: Prng,
     /// The available relations: tables, then views, then the CTEs of the query being generated.
     relations: Vec<Relation>,
     /// The number of aliases generated so far.
@@ -48,12 +48,12 @@ struct Generator {
 impl Generator {
     fn new(seed: u64) -> Generator {
         // Neighbouring seeds must give unrelated sequences, and xorshift must not start at zero.
-        let dice = Dice(seed.wrapping_add(1).wrapping_mul(0x9e37_79b9_7f4a_7c15) | 1);
-        Generator { dice, relations: Vec::new(), aliases: 0, budget: ROW_BUDGET }
+        let rng = Prng(seed.wrapping_add(1).wrapping_mul(0x9e37_79b9_7f4a_7c15) | 1);
+        Generator { rng, relations: Vec::new(), aliases: 0, budget: ROW_BUDGET }
     }
 
     fn pick<T: Clone>(&mut self, items: &[T]) -> T {
-        items[self.dice.below(items.len())].clone()
+        items[self.rng.below(items.len())].clone()
     }
 
     fn alias(&mut self) -> String {
@@ -63,7 +63,7 @@ impl Generator {
 
     fn statement(&mut self) -> Statement {
         (self.aliases, self.budget) = (0, ROW_BUDGET);
-        match self.dice.below(20) {
+        match self.rng.below(20) {
             0..=2 => self.change(),
             3 => Statement::Fallible(self.fallible_query()),
             4..=7 => Statement::Query(self.report()),

@@ -28,13 +28,13 @@ impl Generator {
         let known: Vec<Column> =
             self.relations.iter().flat_map(|relation| relation.columns.clone()).collect();
         let mut families = vec![Family::Int];
-        families.extend((0..=self.dice.below(3)).map(|_| self.family(&known)));
+        families.extend((0..=self.rng.below(3)).map(|_| self.family(&known)));
         families
     }
 
     /// Generates a complete top-level query.
     pub(super) fn top_query(&mut self) -> String {
-        if self.dice.chance(2) {
+        if self.rng.chance(2) {
             let (from, own) = self.from(&[], 2);
             let shown: Vec<Column> = (0..4).map(|_| self.pick(&own)).collect();
             return format!("select {} from {from}{}", canonical(&shown), self.filter(&own, 2));
@@ -55,7 +55,7 @@ impl Generator {
         let (computed, columns) = self.computed(&[]);
         let nullable = format!("({other} join {computed} on {})", self.equality(&inner, &columns));
         inner.extend(columns.clone());
-        let joined = match self.dice.below(3) {
+        let joined = match self.rng.below(3) {
             0 => format!("{kept} left join {nullable}"),
             1 => format!("{nullable} right join {kept}"),
             _ => format!("{nullable} full join {kept}"),
@@ -78,13 +78,13 @@ impl Generator {
     /// Generates an aggregation over one table or a join, in a form that the vectorized executor supports.
     pub(super) fn report(&mut self) -> String {
         let (mut from, mut own) = self.relation(true);
-        for _ in 0..self.dice.below(3) {
+        for _ in 0..self.rng.below(3) {
             let (right, columns) = self.relation(true);
-            let kind = self.dice.of(&["join", "join", "left join"]);
+            let kind = self.rng.of(&["join", "join", "left join"]);
             from = format!("{from} {kind} {right} on {}", self.equality(&own, &columns));
             own.extend(columns);
         }
-        let families: Vec<Family> = (0..=self.dice.below(3)).map(|_| self.family(&own)).collect();
+        let families: Vec<Family> = (0..=self.rng.below(3)).map(|_| self.family(&own)).collect();
         let rows = format!("from {from}{}", self.filter(&own, 0));
         let sql = self.grouped(&families, &rows, &own);
         format!("select {} from ({sql}) top", canonical(&outputs(&families)))
@@ -94,12 +94,12 @@ impl Generator {
     pub(super) fn fallible_query(&mut self) -> String {
         let ((outer, around), (inner, own)) = (self.relation(true), self.relation(true));
         let value = self.operand(Family::Int, &own);
-        let failing = self.dice.of(&["ln($)", "sqrt($)", "10 / $", "$ * 1000000000", "power($, 0.5)"]);
-        let (argument, condition) = match self.dice.chance(2) {
+        let failing = self.rng.of(&["ln($)", "sqrt($)", "10 / $", "$ * 1000000000", "power($, 0.5)"]);
+        let (argument, condition) = match self.rng.chance(2) {
             true => (failing.replace('$', &value), String::new()),
             false => (value.clone(), format!(" and {} > 0", failing.replace('$', &value))),
         };
-        let (key, wanted) = (&own[1].name, self.dice.of(Family::Int.values()));
+        let (key, wanted) = (&own[1].name, self.rng.of(Family::Int.values()));
         let (id, outer_key) = (&around[0].name, &around[1].name);
         // The subquery's extra condition follows the key equality, so it is evaluated only for rows with a matching key.
         format!(
@@ -110,27 +110,27 @@ impl Generator {
     }
 
     pub(super) fn filter(&mut self, scope: &[Column], depth: usize) -> String {
-        if self.dice.chance(3) { String::new() } else { format!(" where {}", self.condition(scope, depth)) }
+        if self.rng.chance(3) { String::new() } else { format!(" where {}", self.condition(scope, depth)) }
     }
 
     /// Generates a query with columns of these type families. It may reference the columns of `outer`.
     pub(super) fn query(&mut self, families: &[Family], outer: &[Column], depth: usize) -> Query {
         let columns = outputs(families);
-        match self.dice.below(14) {
+        match self.rng.below(14) {
             0 if depth > 0 => {
                 let (left, right) =
                     (self.query(families, outer, depth - 1), self.query(families, outer, depth - 1));
                 let operation =
-                    self.dice.of(&["union", "union all", "union all", "intersect", "except", "except all"]);
+                    self.rng.of(&["union", "union all", "union all", "intersect", "except", "except all"]);
                 Query { sql: format!("({}) {operation} ({})", left.sql, right.sql), columns }
             }
             1 if depth > 0 => self.with(families, outer, depth - 1),
             2 => {
                 let query = self.select(families, outer, depth);
                 let order: Vec<String> = (1..=families.len())
-                    .map(|n| format!("{n}{}", self.dice.of(&["", " desc", " nulls first"])))
+                    .map(|n| format!("{n}{}", self.rng.of(&["", " desc", " nulls first"])))
                     .collect();
-                let limit = self.dice.of(&["limit 1", "limit 3", "limit 4 offset 1", "offset 2"]);
+                let limit = self.rng.of(&["limit 1", "limit 3", "limit 4 offset 1", "offset 2"]);
                 Query { sql: format!("{} order by {} {limit}", query.sql, order.join(", ")), columns }
             }
             _ => self.select(families, outer, depth),
@@ -148,26 +148,26 @@ impl Generator {
         self.relations.extend(std::iter::repeat_n(relation, known));
         let main = self.select(families, outer, depth + 1);
         self.relations.truncate(known);
-        let how = self.dice.of(&["", "", "materialized ", "not materialized "]);
+        let how = self.rng.of(&["", "", "materialized ", "not materialized "]);
         Query { sql: format!("with {name} as {how}({}) {}", common.sql, main.sql), columns: main.columns }
     }
 
     fn select(&mut self, families: &[Family], outer: &[Column], depth: usize) -> Query {
         let (from, own) = self.from(outer, depth);
-        let scope = if self.dice.chance(2) { own.clone() } else { [outer, &own].concat() };
+        let scope = if self.rng.chance(2) { own.clone() } else { [outer, &own].concat() };
         let rows = format!("from {from}{}", self.filter(&scope, depth));
         let mut columns = outputs(families);
-        if self.dice.chance(4) {
+        if self.rng.chance(4) {
             return Query { sql: self.grouped(families, &rows, &own), columns };
         }
         let mut values: Vec<String> =
             families.iter().map(|family| self.value(*family, &scope, depth.max(1))).collect();
-        let distinct = self.dice.chance(7);
-        if families[0] == Family::Int && self.dice.chance(6) {
+        let distinct = self.rng.chance(7);
+        if families[0] == Family::Int && self.rng.chance(6) {
             // Partition by a result column where possible, so that conditions on it can be pushed below the window.
             let key = if values.len() > 1 { self.operand(families[1], &own) } else { self.pick(&own).name };
             let (function, order) =
-                (self.dice.of(&["count(*)", "rank()", "dense_rank()"]), self.pick(&own).name);
+                (self.rng.of(&["count(*)", "rank()", "dense_rank()"]), self.pick(&own).name);
             values[0] = format!("{function} over (partition by {key} order by {order})");
             values.iter_mut().skip(1).take(1).for_each(|value| value.clone_from(&key));
         }
@@ -181,7 +181,7 @@ impl Generator {
     fn grouped(&mut self, families: &[Family], rows: &str, own: &[Column]) -> String {
         let (mut keys, mut values) = (Vec::new(), Vec::new());
         for family in families {
-            let aggregate = self.aggregate(*family, own).filter(|_| !self.dice.chance(3));
+            let aggregate = self.aggregate(*family, own).filter(|_| !self.rng.chance(3));
             values.push(match (aggregate, self.column(*family, own)) {
                 (Some(aggregate), _) => aggregate,
                 (None, Some(key)) => {
@@ -191,12 +191,12 @@ impl Generator {
                 (None, None) => self.literal(*family),
             });
         }
-        let grouping = match (keys.join(", "), self.dice.chance(8)) {
+        let grouping = match (keys.join(", "), self.rng.chance(8)) {
             (keys, _) if keys.is_empty() => "()".to_owned(),
             (keys, true) => format!("rollup ({keys})"),
             (keys, false) => keys,
         };
-        let having = self.dice.of(&["", "", "", " having count(*) > 1"]);
+        let having = self.rng.of(&["", "", "", " having count(*) > 1"]);
         format!("select {} {rows} group by {grouping}{having}", named(&values))
     }
 
@@ -211,11 +211,11 @@ impl Generator {
         if joins == 0 || self.budget <= 1 {
             return self.item(outer, depth, "");
         }
-        let on_left = self.dice.below(joins);
+        let on_left = self.rng.below(joins);
         let (left, mut columns) = self.joined(on_left, outer, depth);
         let kind =
-            self.dice.of(&["join", "join", "join", "left join", "left join", "right join", "full join"]);
-        let (right, right_columns) = match matches!(kind, "join" | "left join") && self.dice.chance(5) {
+            self.rng.of(&["join", "join", "join", "left join", "left join", "right join", "full join"]);
+        let (right, right_columns) = match matches!(kind, "join" | "left join") && self.rng.chance(5) {
             true => self.item(&[outer, &columns].concat(), depth.max(1), "lateral "),
             false => self.joined(joins - 1 - on_left, outer, depth),
         };
@@ -223,7 +223,7 @@ impl Generator {
         columns.extend(right_columns);
         // A full join does not support a subquery in its condition.
         let depth = if kind == "full join" { 0 } else { depth };
-        match self.dice.below(6) {
+        match self.rng.below(6) {
             0 if kind != "full join" => on = self.condition(&columns, depth),
             1 => on = format!("{on} and {}", self.condition(&[outer, &columns].concat(), depth)),
             _ => {}
@@ -232,11 +232,11 @@ impl Generator {
     }
 
     fn item(&mut self, outer: &[Column], depth: usize, lateral: &str) -> (String, Vec<Column>) {
-        if depth == 0 || (lateral.is_empty() && !self.dice.chance(3)) {
+        if depth == 0 || (lateral.is_empty() && !self.rng.chance(3)) {
             return self.relation(false);
         }
         let (families, alias) = (self.families(), self.alias());
-        let query = match self.dice.below(6) {
+        let query = match self.rng.below(6) {
             0 => {
                 let values: Vec<String> =
                     families.iter().map(|family| self.value(*family, outer, 0)).collect();

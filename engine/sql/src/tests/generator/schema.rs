@@ -53,7 +53,7 @@ impl Generator {
         DEFINITIONS.iter().for_each(|definition| schema.both((*definition).to_owned()));
         for n in 0..4 {
             let rows =
-                if n == 0 && self.dice.chance(4) { LARGE } else { self.pick(&[0, 1, 3, 5, 6, 8, 8, 12]) };
+                if n == 0 && self.rng.chance(4) { LARGE } else { self.pick(&[0, 1, 3, 5, 6, 8, 8, 12]) };
             self.table(format!("t{n}"), rows, &mut schema);
         }
         for n in 0..3 {
@@ -61,7 +61,7 @@ impl Generator {
             let families = self.families();
             let query = self.query(&families, &[], 1);
             let name = format!("v{n}");
-            let barrier = if self.dice.chance(5) { " with (security_barrier)" } else { "" };
+            let barrier = if self.rng.chance(5) { " with (security_barrier)" } else { "" };
             schema.both(format!("create view {name}{barrier} as {}", query.sql));
             let cost = ROW_BUDGET / 60 / self.budget.max(1);
             self.relations.push(Relation { name, columns: query.columns, cost, is_table: false });
@@ -73,9 +73,9 @@ impl Generator {
         let column = |name: String, family| Column { name, family, is_stored: true };
         let mut columns = vec![column("id".to_owned(), Family::Int), column("k".to_owned(), Family::Int)];
         let mut declared = vec!["id int".to_owned(), "k int".to_owned()];
-        for n in 0..3 + self.dice.below(4) {
+        for n in 0..3 + self.rng.below(4) {
             let family = self.pick(&FAMILIES);
-            declared.push(format!("c{n} {}", self.dice.of(family.declarations())));
+            declared.push(format!("c{n} {}", self.rng.of(family.declarations())));
             columns.push(column(format!("c{n}"), family));
         }
         let create = format!("create table {name} ({})", declared.join(", "));
@@ -88,22 +88,22 @@ impl Generator {
                 values.join(", ")
             ));
         }
-        if self.dice.chance(2) {
+        if self.rng.chance(2) {
             schema.plain.push(format!("create unique index on {name} (id)"));
         }
-        for _ in 0..self.dice.below(3) {
-            let keys: Vec<String> = (0..=self.dice.below(2))
-                .map(|_| self.pick(&columns).name + self.dice.of(&["", "", " desc", " nulls first"]))
+        for _ in 0..self.rng.below(3) {
+            let keys: Vec<String> = (0..=self.rng.below(2))
+                .map(|_| self.pick(&columns).name + self.rng.of(&["", "", " desc", " nulls first"]))
                 .collect();
-            let predicate = self.dice.of(&["", "", "", " where k > 0", " where c0 is not null"]);
+            let predicate = self.rng.of(&["", "", "", " where k > 0", " where c0 is not null"]);
             schema.both(format!("create index on {name} ({}){predicate}", keys.join(", ")));
         }
-        if self.dice.chance(3) {
+        if self.rng.chance(3) {
             // The rows inserted so far predate this column.
             schema.both(format!("alter table {name} add column late int default 2"));
             columns.push(column("late".to_owned(), Family::Int));
         }
-        if self.dice.chance(2) {
+        if self.rng.chance(2) {
             schema.both(format!("analyze {name}"));
         }
         self.relations.push(Relation { name, columns, cost: rows.max(2), is_table: true });
@@ -112,9 +112,9 @@ impl Generator {
     /// Generates an expression over `n` that cycles through random values of a type family, and NULL.
     fn cycle(&mut self, family: Family) -> String {
         let count = self.pick(&[5, 7, 8, 9, 11]);
-        let mut value = || match self.dice.chance(6) {
+        let mut value = || match self.rng.chance(6) {
             true => "null".to_owned(),
-            false => format!("'{}'", self.dice.of(family.values())),
+            false => format!("'{}'", self.rng.of(family.values())),
         };
         let values: Vec<String> = (0..count).map(|_| value()).collect();
         let ty = match family {
@@ -126,7 +126,7 @@ impl Generator {
     }
 
     fn partitions(&mut self, name: &str, create: &str, out: &mut Vec<String>) {
-        let (method, bounds): (&str, [&str; 3]) = match self.dice.below(3) {
+        let (method, bounds): (&str, [&str; 3]) = match self.rng.below(3) {
             0 => ("range", ["for values from (minvalue) to (1)", "for values from (1) to (3)", "default"]),
             1 => ("list", ["for values in (0, 2, null)", "for values in (1)", "default"]),
             _ => (
@@ -138,10 +138,10 @@ impl Generator {
                 ],
             ),
         };
-        out.push(format!("{create} partition by {method} ({})", self.dice.of(&["k", "k", "id"])));
+        out.push(format!("{create} partition by {method} ({})", self.rng.of(&["k", "k", "id"])));
         for (n, bound) in bounds.iter().enumerate() {
             let part = format!("create table {name}_{n} partition of {name} {bound}");
-            if !self.dice.chance(4) {
+            if !self.rng.chance(4) {
                 out.push(part);
                 continue;
             }

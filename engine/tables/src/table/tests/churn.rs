@@ -7,19 +7,19 @@ use std::time::Duration;
 
 use sextant_pages::btree::Direction;
 
-use super::stress::Dice;
+use super::stress::Prng;
 use super::*;
 use crate::table::{CleanupTarget, IndexScan, ListTablesFn};
 
 const KEYS: usize = 60;
 
 /// Runs one random transaction, which changes a row's key, deletes a row or inserts one.
-async fn step(bed: &Bed, index: &Index, dice: &mut Dice) -> Result<(), TxnError> {
+async fn step(bed: &Bed, index: &Index, rng: &mut Prng) -> Result<(), TxnError> {
     let mut txn = bed.begin();
     let rows = bed.scan(&txn.snapshot()).await;
-    let key = 1 + dice.roll(KEYS) as u8;
-    let row = (!rows.is_empty()).then(|| rows[dice.roll(rows.len())].0);
-    match (dice.roll(4), row) {
+    let key = 1 + rng.roll(KEYS) as u8;
+    let row = (!rows.is_empty()).then(|| rows[rng.roll(rows.len())].0);
+    match (rng.roll(4), row) {
         (0, _) | (_, None) => {
             bed.insert_indexed(&mut txn, index, &[key, 7]).await?;
         }
@@ -33,7 +33,7 @@ async fn step(bed: &Bed, index: &Index, dice: &mut Dice) -> Result<(), TxnError>
             }
         }
     }
-    match dice.roll(5) {
+    match rng.roll(5) {
         0 => txn.rollback(),
         _ => {
             txn.commit().await?;
@@ -70,9 +70,9 @@ async fn an_index_leads_to_every_live_row_however_keys_move() {
     for task in 0..6 {
         let (bed, index) = (bed.clone(), index.clone());
         writers.push(tokio::spawn(async move {
-            let mut dice = Dice(task);
+            let mut rng = Prng(task);
             for _ in 0..1500 {
-                match step(&bed, &index, &mut dice).await {
+                match step(&bed, &index, &mut rng).await {
                     Ok(()) | Err(TxnError::UniqueViolation { .. } | TxnError::Deadlock) => {}
                     Err(error) => panic!("{error}"),
                 }

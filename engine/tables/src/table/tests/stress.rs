@@ -17,9 +17,9 @@ fn row(balance: i64) -> Vec<u8> {
 }
 
 /// A simple pseudo-random generator. The tests need variety, not statistical quality.
-pub(super) struct Dice(pub(super) u64);
+pub(super) struct Prng(pub(super) u64);
 
-impl Dice {
+impl Prng {
     pub(super) fn roll(&mut self, sides: usize) -> usize {
         self.0 = self.0.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1_442_695_040_888_963_407);
         (self.0 >> 33) as usize % sides
@@ -66,10 +66,10 @@ async fn bank(isolation: Isolation, cache: usize) {
     for writer in 0..8 {
         let (bed, ids, refused) = (bed.clone(), ids.clone(), refused.clone());
         writers.push(tokio::spawn(async move {
-            let mut dice = Dice(writer);
+            let mut rng = Prng(writer);
             for _ in 0..300 {
-                let (from, to) = (dice.roll(ACCOUNTS), dice.roll(ACCOUNTS));
-                let amount = 1 + dice.roll(50) as i64;
+                let (from, to) = (rng.roll(ACCOUNTS), rng.roll(ACCOUNTS));
+                let amount = 1 + rng.roll(50) as i64;
                 if from != to && !transfer(&bed, isolation, ids[from], ids[to], amount).await {
                     refused.fetch_add(1, Ordering::Relaxed);
                 }
@@ -181,15 +181,15 @@ async fn a_cache_much_smaller_than_the_data_only_costs_time() {
     for task in 0..4u64 {
         let (bed, ids) = (bed.clone(), ids.clone());
         tasks.push(tokio::spawn(async move {
-            let mut dice = Dice(task);
+            let mut rng = Prng(task);
             for _ in 0..300 {
                 let mut txn = bed.begin();
-                let id = ids[dice.roll(ids.len())];
+                let id = ids[rng.roll(ids.len())];
                 let (outcome, mut new) = bed.lock(&mut txn, id).await.unwrap();
                 assert!(matches!(outcome, LockOutcome::Locked | LockOutcome::Updated));
                 new[100] = new[100].wrapping_add(1);
                 bed.table.update(&mut txn, id, &new).await.unwrap();
-                match dice.roll(4) {
+                match rng.roll(4) {
                     0 => txn.rollback(),
                     _ => {
                         txn.commit().await.unwrap();

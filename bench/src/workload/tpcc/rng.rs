@@ -60,7 +60,7 @@ impl TpccRandom {
 
     /// Returns a random alphanumeric string of `least` to `most` characters.
     pub(super) fn text(&mut self, least: i32, most: i32) -> String {
-        let letter = |dice: &mut fastrand::Rng| LETTERS[dice.usize(..LETTERS.len())] as char;
+        let letter = |rng: &mut fastrand::Rng| LETTERS[rng.usize(..LETTERS.len())] as char;
         (0..self.between(least, most)).map(|_| letter(&mut self.0)).collect()
     }
 
@@ -114,11 +114,11 @@ mod tests {
 
     #[test]
     fn uneven_numbers_stay_within_bounds_at_any_size() {
-        let mut dice = TpccRandom::new(1);
+        let mut rng = TpccRandom::new(1);
         let names: Vec<String> = (1..=30).map(|c_id| TpccRandom::new(2).last_name_at_load(c_id)).collect();
         for _ in 0..10_000 {
-            assert!((1..=30).contains(&dice.customer(SMALL)) && (1..=100).contains(&dice.item(SMALL)));
-            assert!(names.contains(&dice.last_name(SMALL)), "a name that nobody has");
+            assert!((1..=30).contains(&rng.customer(SMALL)) && (1..=100).contains(&rng.item(SMALL)));
+            assert!(names.contains(&rng.last_name(SMALL)), "a name that nobody has");
         }
     }
 
@@ -130,8 +130,8 @@ mod tests {
 
     #[test]
     fn a_tenth_of_data_is_original() {
-        let mut dice = TpccRandom::new(3);
-        let original = (0..10_000).filter(|_| dice.data().contains("ORIGINAL")).count();
+        let mut rng = TpccRandom::new(3);
+        let original = (0..10_000).filter(|_| rng.data().contains("ORIGINAL")).count();
         assert!((850..1150).contains(&original), "{original}");
     }
 }
