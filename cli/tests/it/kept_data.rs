@@ -416,6 +416,20 @@ async fn a_data_folder_of_format_14_has_its_properties_and_archived_groups() {
     cluster.stop();
 }
 
+#[tokio::test(flavor = "multi_thread")]
+async fn a_data_folder_of_format_15_has_its_attached_indexes() {
+    let mut cluster = unpacked("format-15.tar.gz", 23400);
+    cluster.start(&[]);
+    let attached = "select inhrelid::regclass::text from pg_inherits where inhparent = 'parts_key'::regclass";
+    let answers = [
+        (attached, "parts_a_name_n_key"),
+        ("select relispartition from pg_class where relname = 'own_key'", "f"),
+        ("select pg_get_partkeydef('parts'::regclass), sum(n) from parts", "LIST (name COLLATE \"C\")|1"),
+    ];
+    check(&cluster.connect().await, &answers).await;
+    cluster.stop();
+}
+
 pub(crate) async fn database(cluster: &Cluster, name: &str) -> Client {
     let url = format!("postgresql://postgres@127.0.0.1:{}/{name}", cluster.port());
     let (client, connection) = tokio_postgres::connect(&url, NoTls).await.expect(name);
