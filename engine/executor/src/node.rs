@@ -544,9 +544,7 @@ fn system_rows(
 ) -> SqlResult<Option<RowBatch>> {
     let rows = match rows {
         Some(rows) => rows,
-        None => rows.insert(
-            scan.compute_rows(cx.db.catalog.view_at_snapshot(cx.txn), &cx.eval_context())?.into_iter(),
-        ),
+        None => rows.insert(scan.compute_rows(&cx.eval_context())?.into_iter()),
     };
     let mut out = RowBatch::new(scan.relation.columns.len());
     rows.by_ref().take(BATCH).for_each(|row| out.push(row));

@@ -381,7 +381,11 @@ impl Session {
 
     /// Materializes WITH HOLD cursors and prepares notifications. Both can still fail the commit.
     async fn before_commit(&mut self, wire: &Wire) -> SqlResult<Option<Outgoing>> {
-        self.hold_cursors(wire).await?;
+        if !self.portals.to_hold().is_empty() {
+            self.hold_cursors(wire).await?;
+            // The cursors' queries may have written rows, whose deferred checks are still pending.
+            self.run_deferred(wire).await?;
+        }
         let ready = pin!(self.mailbox.prepare());
         self.guard.run(wire, ready).await
     }

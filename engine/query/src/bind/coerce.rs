@@ -32,7 +32,11 @@ impl Binder<'_> {
         if typed.ty.oid != to.oid
             && let Some(made) = self.apply_user_cast(&typed, to, context)?
         {
-            return Ok(made);
+            return if to.typmod >= 0 && made.ty.oid == to.oid {
+                self.coerce(made, to, context)
+            } else {
+                Ok(made)
+            };
         }
         match cast::context(typed.ty, to) {
             Some(needed) if needed <= context => {

@@ -17,8 +17,8 @@ use crate::expr::Expr;
 /// Annotations for deparsing, each keyed by the position of the node's main token in the definition's text.
 #[derive(Debug, Default)]
 pub(crate) struct DeparseNotes {
-    /// The types of expressions, before coercion.
-    pub(crate) types: HashMap<u32, SqlType>,
+    /// The types of expressions, before coercion, by [`type_key`].
+    pub(crate) types: HashMap<(u32, usize), SqlType>,
     /// The value and type that each untyped literal was resolved to.
     pub(crate) literals: HashMap<u32, (Datum, SqlType)>,
     /// The OID of the type that each row constructor was coerced to, by the constructor's start.
@@ -51,6 +51,17 @@ pub(crate) struct DeparseNotes {
     pub(crate) stars: HashMap<u32, Vec<(String, String)>>,
     /// Each `(row).field`: the position of the row, the field's name and the OID of the row's type.
     pub(crate) selections: Vec<(u32, String, u32)>,
+}
+
+/// Returns the position of an expression, and how many subscripts and field selections share that position with their operand.
+pub(crate) fn type_key(expr: &ast::Expr) -> (u32, usize) {
+    let operands = std::iter::successors(Some(expr), |expr| match &expr.kind {
+        ast::ExprKind::Subscript { arg, .. }
+        | ast::ExprKind::Field { arg, .. }
+        | ast::ExprKind::AllFields(arg) => Some(&**arg),
+        _ => None,
+    });
+    (expr.at.0, operands.count() - 1)
 }
 
 /// Returns the position of a FROM item in the text.

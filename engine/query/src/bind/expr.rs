@@ -16,7 +16,7 @@ impl Binder<'_> {
         match self.expr_of_kind(expr, scope) {
             Ok(typed) => {
                 self.note_in(|notes| {
-                    notes.types.insert(expr.at.0, typed.ty);
+                    notes.types.insert(super::type_key(expr), typed.ty);
                     if let (ExprKind::Column(names), Some((owner, name))) =
                         (&expr.kind, notes.last_column.take())
                         && names[..] == [name]

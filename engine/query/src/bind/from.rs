@@ -209,6 +209,11 @@ impl Binder<'_> {
             if let Some(alias) = alias {
                 locks.refuse(&alias.name, "a join")?;
                 locks.refuse_above("a join with an alias")?;
+                // The names go by position, so a definition depends on every column that they cover.
+                for n in left.1.star_columns().into_iter().take(alias.columns.len()) {
+                    let column = &left.1.columns[n];
+                    (column.attnum as usize).checked_sub(1).inspect(|n| self.note_used(column.table_oid, *n));
+                }
                 left = aliased(left, Some(alias))?;
             }
         }
@@ -387,7 +392,15 @@ impl Binder<'_> {
         }
         let (rel, mut scope) = self.rows_of_table((name, only), &shown, locks)?;
         self.apply_recorded_column_names(found.oid(), &mut scope);
-        aliased((rel, scope), alias)
+        aliased((rel, scope), alias.map(|alias| self.without_dropped_columns(alias, &found)).as_ref())
+    }
+
+    /// Returns a table's alias without the names of the columns that were dropped after the current view was created.
+    fn without_dropped_columns(&self, alias: &Alias, table: &Relation) -> Alias {
+        let Some(then) = self.recorded_columns(table.oid()) else { return alias.clone() };
+        let named = then.iter().zip(table.columns()).filter(|(name, _)| !name.is_empty());
+        let remaining = alias.columns.iter().zip(named).filter(|(_, (_, column))| !column.dropped);
+        Alias { name: alias.name.clone(), columns: remaining.map(|(name, _)| name.clone()).collect() }
     }
 
     /// Binds the large object catalogs, which are read from their underlying tables.

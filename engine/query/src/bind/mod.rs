@@ -109,7 +109,7 @@ pub use column_names::implied_column_name;
 pub use conflict::{OnConflict, deferrable_arbiter_error, no_arbiter_error};
 pub use constraints::{BoundCheck, PartitionAncestor, PartitionConstraint, RowConstraints};
 pub use cte::Cte;
-pub(crate) use deparse_notes::{DeparseNotes, from_item_position};
+pub(crate) use deparse_notes::{DeparseNotes, from_item_position, type_key};
 pub use dml::{BoundDelete, BoundUpdate, TargetRowSource};
 pub use foreign_keys::{ForeignKeyGraph, ForeignKeyLink, TableForeignKeys, are_key_compatible};
 pub use frame::{Frame, FrameEdge, FrameOffset, RangeOffsetExprs};

@@ -36,7 +36,7 @@ impl Binder<'_> {
             let result = self.infix_of_two(op, *op_at, left, right);
             left = TypedExpr { at, ..result.map_err(|error| self.with_position(error, *op_at))? };
             self.note_in(|notes| {
-                notes.types.insert(op_at.0, left.ty);
+                notes.types.insert((op_at.0, 0), left.ty);
             });
         }
         Ok(left)

@@ -24,6 +24,8 @@ pub enum DefinitionEdit {
     /// Adapts the row constructors and literals of a composite type that gains or loses fields. `sources` has the old position of
     /// each new field, or `None` for an added one.
     MoveFields { row_type: u32, sources: Vec<Option<usize>> },
+    /// Changes nothing, but reports a definition as changed if it casts a row to this type without listing the fields, as in `ROW(t.*)`.
+    FindUnlistedRows { row_type: u32 },
     /// Spells out the present meaning of the explicit casts between two types, before a user-defined cast is created or dropped.
     PinCast { from: SqlType, to: SqlType },
     /// Binds the names that release 0.2.0 stored unresolved.
@@ -164,6 +166,7 @@ impl<'a> Redefinition<'a> {
                 old_name.split(|c: char| !c.is_alphanumeric()).all(|part| text.contains(part))
             }
             DefinitionEdit::MoveFields { .. } => text.contains(['(', '{']),
+            DefinitionEdit::FindUnlistedRows { .. } => true,
             DefinitionEdit::PinCast { .. } => text.contains("::") || text.contains("CAST("),
             DefinitionEdit::BindNames => {
                 let is_routine = |word: &str| !self.before.routines_named(word).is_empty();
@@ -195,6 +198,14 @@ impl<'a> Redefinition<'a> {
                 notes.constructed_rows.get(&expr.start_position().0) == Some(row_type)
                     && move_fields(expr, sources)
             }
+            DefinitionEdit::FindUnlistedRows { row_type } => {
+                let is_unlisted = match &expr.kind {
+                    ExprKind::Row { fields, .. } => fields.iter().any(is_star),
+                    ExprKind::Column(_) | ExprKind::Star(_) => true,
+                    _ => false,
+                };
+                is_unlisted && notes.constructed_rows.get(&expr.start_position().0) == Some(row_type)
+            }
             DefinitionEdit::PinCast { from, to } => {
                 let ExprKind::Cast { arg, ty } = &mut expr.kind else { return false };
                 notes.open_casts.get(&ty.name.at.0) == Some(&(from.oid, to.oid))
@@ -218,8 +229,16 @@ impl<'a> Redefinition<'a> {
             Some(CastInfo { call: Some(call), .. }) => call,
             // A cast through text keeps working without the user-defined cast if one side is a string.
             cast if cast.is_some() == has_string => return None,
-            _ if [from.oid, to.oid].contains(&oids::TEXT) => "$1::varchar",
-            _ => "$1::text",
+            _ => {
+                let is_plain = |via: u32| {
+                    ![from.oid, to.oid].contains(&via)
+                        && self.before.cast(from.oid, via).is_none()
+                        && self.before.cast(via, to.oid).is_none()
+                };
+                let strings =
+                    [(oids::TEXT, "$1::text"), (oids::VARCHAR, "$1::varchar"), (oids::BPCHAR, "$1::bpchar")];
+                strings.into_iter().find(|(via, _)| is_plain(*via))?.1
+            }
         };
         let mut wrapper = stored_expr::parse_stored_expression(wrapper).ok()?;
         match &mut wrapper.kind {
@@ -267,10 +286,13 @@ impl<'a> Redefinition<'a> {
 /// The position of a node that an edit has added, for which there are no notes.
 const UNNOTED: SourcePosition = SourcePosition(u32::MAX);
 
+fn is_star(field: &Expr) -> bool {
+    matches!(field.kind, ExprKind::Star(_) | ExprKind::AllFields(_))
+}
+
 /// Rearranges the fields of a row constructor. Returns false for one with a `*`, whose fields are not written out.
 fn move_fields(row: &mut Expr, sources: &[Option<usize>]) -> bool {
     let ExprKind::Row { fields, explicit } = &mut row.kind else { return false };
-    let is_star = |field: &Expr| field.to_string().ends_with(".*");
     if fields.iter().any(is_star) {
         return false;
     }

@@ -71,6 +71,8 @@ impl Binder<'_> {
         let scope = Scope { columns, ..Scope::default() };
         let (rel, scope) = aliased((Rel::Functions(items, from.ordinality), scope), from.alias)?;
         self.note_function(&scope, &known);
+        // Column aliases go by position, so a definition depends on every field that they cover.
+        self.note_fields(known.iter().take(from.alias.map_or(0, |alias| alias.columns.len())).flatten());
         Ok((rel, scope))
     }
 

@@ -33,15 +33,16 @@ impl Binder<'_> {
         let is_allowed =
             |routine: &&Arc<RoutineInfo>| routine.cast().is_some_and(|of| of.coercion_context() <= context);
         let current = self.view.cast(from.oid, to.oid).filter(is_allowed);
-        let has_user_type =
-            from.oid != oids::UNKNOWN && [from, to].iter().any(|ty| SqlType::from_oid(ty.oid).is_none());
         let references = self.recorded_references();
-        if current.is_none() && !has_user_type || references.is_none() && self.recorder.is_none() {
+        if from.oid == oids::UNKNOWN || references.is_none() && self.recorder.is_none() {
             return current.cloned();
         }
         let written = cast_reference(from, to, context);
         if let Some(recorded) = references.and_then(|all| all.iter().find(|one| one.written == written)) {
             return self.view.routine(recorded.oid).cloned();
+        }
+        if current.is_none() && [from, to].iter().all(|ty| SqlType::from_oid(ty.oid).is_some()) {
+            return None;
         }
         self.note(written, current.map_or(0, |cast| self.plain_cast_function(cast).unwrap_or(cast.oid)));
         current.cloned()

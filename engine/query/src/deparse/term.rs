@@ -166,7 +166,7 @@ pub(super) fn has_function(from: SqlType, to: SqlType) -> bool {
 
 impl Deparser<'_> {
     pub(super) fn term<'q>(&self, expr: &'q Expr) -> Term<'q> {
-        let ty = self.notes.types.get(&expr.at.0).copied();
+        let ty = self.notes.types.get(&crate::bind::type_key(expr)).copied();
         let known = ty.filter(|ty| ty.oid != oids::UNKNOWN).unwrap_or(SqlType::TEXT);
         match &expr.kind {
             ExprKind::Column(_) if self.is_of_domain => Term::new(Kind::Word("VALUE".to_owned()), known),
@@ -235,7 +235,6 @@ impl Deparser<'_> {
             }
             ExprKind::Field { arg, field } => {
                 let row = self.term(arg);
-                // A selection has the position of its argument, so the type recorded there may be that of the field.
                 let is_it = |(at, name, _): &&(u32, String, u32)| *at == arg.at.0 && name == field;
                 if let Some((.., of)) = self.notes.selections.iter().find(is_it) {
                     return self.field(row, *of, field, known);
@@ -446,7 +445,7 @@ impl Deparser<'_> {
     fn infix<'q>(&self, first: &'q Expr, rest: &'q [InfixOperation]) -> Term<'q> {
         let mut left = self.term(first);
         for InfixOperation { op, at, right } in rest {
-            let ty = self.notes.types.get(&at.0).copied().unwrap_or(SqlType::BOOL);
+            let ty = self.notes.types.get(&(at.0, 0)).copied().unwrap_or(SqlType::BOOL);
             left = match (&left.kind, &right.kind) {
                 (Kind::Row(fields), ExprKind::Row { fields: others, .. }) => {
                     let others = self.fields(others);

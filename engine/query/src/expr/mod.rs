@@ -268,6 +268,11 @@ impl<'a> EvalCx<'a> {
         }
     }
 
+    /// Returns the catalog that system relations show. The functions that interpret their rows use it too.
+    pub(crate) fn visible_catalog(&self) -> SqlResult<Arc<CatalogSnapshot>> {
+        self.ctx.catalog_at_snapshot().map_or_else(|| self.catalog_snapshot(), |view| Ok(view.clone()))
+    }
+
     pub fn db(&self) -> SqlResult<&'a OpenDatabase> {
         self.db.ok_or_else(|| {
             SqlError::internal("an expression needs the database but was evaluated without one")

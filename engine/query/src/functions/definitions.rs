@@ -154,7 +154,7 @@ fn included(index: &IndexInfo, table: &TableInfo) -> String {
 
 /// Implements `pg_get_constraintdef`. A constraint backed by an index has the index's OID.
 fn of_constraint(cx: &EvalCx<'_>, constraint: u32, pretty: bool) -> SqlResult<Datum> {
-    let view = cx.catalog_snapshot()?;
+    let view = cx.visible_catalog()?;
     if let Some(Relation::Index(index)) = view.relation(constraint)
         && let Some(table) = view.table(index.table)
         && index.constraint
@@ -287,7 +287,7 @@ fn shown_timing(timing: ConstraintTiming) -> &'static str {
 
 /// Implements `pg_get_expr` for the stored expressions, lists of expressions and partition bounds that the catalogs show.
 fn of_expression(cx: &EvalCx<'_>, stored: &Datum, relation: u32, pretty: bool) -> SqlResult<Datum> {
-    let (view, stored) = (cx.catalog_snapshot()?, stored.as_str().unwrap_or_default());
+    let (view, stored) = (cx.visible_catalog()?, stored.as_str().unwrap_or_default());
     let table = view.table(relation);
     if let Some((table, condition)) = table.zip(parse_policy_condition(relation, stored)) {
         return deparse::policy(cx, &view, table, &condition, pretty).map(Datum::text);
@@ -295,9 +295,7 @@ fn of_expression(cx: &EvalCx<'_>, stored: &Datum, relation: u32, pretty: bool) -
     let mut shown = Vec::new();
     for text in stored_expr::list_from_stored(stored) {
         let over = match table {
-            Some(table)
-                if table.partition_of.is_some() && (text == "DEFAULT" || text.starts_with("FOR VALUES ")) =>
-            {
+            Some(_) if text == "DEFAULT" || text.starts_with("FOR VALUES ") => {
                 return Ok(Datum::text(text));
             }
             Some(table) => DeparseScope::table(table),

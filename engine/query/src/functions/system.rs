@@ -104,13 +104,13 @@ fn described(cx: &EvalCx<'_>, a: &[Datum]) -> SqlResult<Datum> {
         "pg_trigger" => ObjectAddress::Trigger(oid),
         "pg_largeobject" => ObjectAddress::LargeObject(oid),
         "pg_extension" => {
-            let view = view(cx)?;
+            let view = cx.visible_catalog()?;
             let text = EXTENSIONS.iter().find(|of| of.oid == oid).and_then(|of| view.extension_comment(of));
             return Ok(text.map_or(Datum::Null, Datum::text));
         }
         _ => return Ok(Datum::Null),
     };
-    Ok(comment(view(cx)?.comment(on.object_key())))
+    Ok(comment(cx.visible_catalog()?.comment(on.object_key())))
 }
 
 /// Returns a role's name as the session sees it.
@@ -220,12 +220,12 @@ pub(super) static ALL: &[SessionFunction] = &[
         Ok(found(builtin.or_else(|| cx.names.type_is_visible(ty))))
     }),
     function!(stable "pg_tablespace_location", [OID] -> TEXT, |_, _| Ok(Datum::text(""))),
-    function!(stable "obj_description", [OID] -> TEXT, |cx, a| Ok(comment(view(cx)?.comment_on(oid(&a[0]))))),
+    function!(stable "obj_description", [OID] -> TEXT, |cx, a| Ok(comment(cx.visible_catalog()?.comment_on(oid(&a[0]))))),
     function!(stable "obj_description", [OID, NAME] -> TEXT, |cx, a| described(cx, a)),
     function!(stable "shobj_description", [OID, NAME] -> TEXT, |cx, a| described(cx, a)),
     function!(stable "col_description", [OID, INT4] -> TEXT, |cx, a| {
         let column = a[1].as_i64().map_or(0, |n| n as i32);
-        Ok(comment(view(cx)?.comment(ObjectAddress::Relation(oid(&a[0]), column).object_key())))
+        Ok(comment(cx.visible_catalog()?.comment(ObjectAddress::Relation(oid(&a[0]), column).object_key())))
     }),
     function!(volatile "pg_cancel_backend", [INT4] -> BOOL, |cx, a| {
         may_signal(cx, pid(&a[0]), "cancel")?;

@@ -274,13 +274,9 @@ fn key_columns(conditions: &[KeyCondition], columns: &mut Vec<usize>) {
 }
 
 impl SystemScan {
-    /// Computes the rows that may pass the scan's conditions, from the catalog `view` or else from the statement's.
-    pub fn compute_rows(
-        &self,
-        view: Option<Arc<CatalogSnapshot>>,
-        cx: &EvalCx<'_>,
-    ) -> SqlResult<Vec<Vec<Datum>>> {
-        let view = view.map_or_else(|| cx.catalog_snapshot(), Ok)?;
+    /// Computes the rows that may pass the scan's conditions.
+    pub fn compute_rows(&self, cx: &EvalCx<'_>) -> SqlResult<Vec<Vec<Datum>>> {
+        let view = cx.visible_catalog()?;
         let sources = find(&self.conditions, &view, cx);
         self.relation.compute_rows(view, cx, sources.as_deref(), &self.wanted)
     }

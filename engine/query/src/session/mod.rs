@@ -264,6 +264,8 @@ pub struct SessionContext {
     own: Arc<SharedSessionState>,
     /// The catalog snapshot of the running statement.
     catalog_snapshot: Option<Arc<CatalogSnapshot>>,
+    /// The older catalog that system relations show at REPEATABLE READ, if any.
+    catalog_at_snapshot: Option<Arc<CatalogSnapshot>>,
     /// The execution paths, parsed from the session's settings.
     execution_paths: ExecutionPaths,
     cursors: Arc<[CursorInfo]>,
@@ -417,6 +419,7 @@ impl SessionContext {
             }),
             execution_paths: ExecutionPaths::default(),
             catalog_snapshot: None,
+            catalog_at_snapshot: None,
             cursors: Arc::default(),
             may_end_transaction: false,
             calls: 0,
@@ -432,12 +435,21 @@ impl SessionContext {
 
     /// Sets the catalog snapshot of the running statement.
     pub fn set_catalog_snapshot(&mut self, view: Arc<CatalogSnapshot>) {
-        self.catalog_snapshot = Some(view);
+        (self.catalog_snapshot, self.catalog_at_snapshot) = (Some(view), None);
+    }
+
+    /// Sets the catalog that system relations show to the running statement, or `None` for the statement's own.
+    pub fn set_catalog_at_snapshot(&mut self, view: Option<Arc<CatalogSnapshot>>) {
+        self.catalog_at_snapshot = view;
+    }
+
+    pub(crate) fn catalog_at_snapshot(&self) -> Option<&Arc<CatalogSnapshot>> {
+        self.catalog_at_snapshot.as_ref()
     }
 
     /// Returns a copy of this context that uses the given catalog snapshot.
     pub fn with_catalog(&self, view: Arc<CatalogSnapshot>) -> SessionContext {
-        SessionContext { catalog_snapshot: Some(view), ..self.clone() }
+        SessionContext { catalog_snapshot: Some(view), catalog_at_snapshot: None, ..self.clone() }
     }
 
     pub fn catalog_snapshot(&self) -> Option<&Arc<CatalogSnapshot>> {

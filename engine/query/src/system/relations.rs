@@ -459,6 +459,15 @@ fn constraints(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlRe
             }
             continue;
         }
+        if matches!(row[kind].as_str(), Some("p" | "u"))
+            && let Some(Relation::Index(above)) =
+                seen.view.partition_parent(oid).and_then(|above| seen.view.relation(above))
+            && above.constraint
+        {
+            put(relation, row, "conparentid", Datum::Oid(above.oid));
+            put(relation, row, "conislocal", Datum::Bool(false));
+            put(relation, row, "coninhcount", Datum::Int4(1));
+        }
         if let Some(Relation::Index(index)) = seen.view.relation(oid)
             && let Some(of) = &index.exclusion
         {

@@ -13,7 +13,7 @@ use sextant_query::bind::{DefinitionEdit, Redefinition, Scope, Variables, rule_v
 use sextant_query::{OpenDatabase, SessionContext};
 use sextant_tables::txn::{Isolation, TableLock};
 use sextant_values::types::{ARRAY_TYPE_OID_OFFSET, ROW_TYPE_OID_OFFSET};
-use sextant_values::{Datum, SqlError, SqlResult, SqlType};
+use sextant_values::{Datum, SqlError, SqlResult, SqlType, sqlstate};
 
 use super::Ddl;
 use crate::routines::apply_routine_search_path;
@@ -65,6 +65,15 @@ fn all_definitions(view: &CatalogSnapshot) -> BTreeSet<u32> {
     oids.chain(view.policies().map(|one| one.oid)).filter(|oid| *oid >= FIRST_USER_OID).collect()
 }
 
+/// Whether any object uses a table's row type, or its array type.
+fn is_row_type_used(view: &CatalogSnapshot, table: u32) -> bool {
+    let row_type = table + ROW_TYPE_OID_OFFSET;
+    let mut users = [row_type, row_type + ARRAY_TYPE_OID_OFFSET]
+        .into_iter()
+        .flat_map(|oid| view.dependents(ObjectId::Type(oid)));
+    users.any(|edge| edge.kind != DependencyKind::Internal)
+}
+
 fn warn_unbound(oid: u32, error: &SqlError) {
     tracing::warn!(oid, error = ?error.message, "cannot bind a definition of release 0.2.0; create it again");
 }
@@ -98,10 +107,7 @@ impl Ddl<'_> {
     ) -> SqlResult<()> {
         let (after, row_type) = (self.view(), table + ROW_TYPE_OID_OFFSET);
         let (Some(old), Some(new)) = (before.table(table), after.table(table)) else { return Ok(()) };
-        let is_used = |oid: u32| {
-            after.dependents(ObjectId::Type(oid)).iter().any(|edge| edge.kind != DependencyKind::Internal)
-        };
-        if !is_used(row_type) && !is_used(row_type + ARRAY_TYPE_OID_OFFSET) {
+        if !is_row_type_used(&after, table) {
             return Ok(());
         }
         let sources =
@@ -109,6 +115,21 @@ impl Ddl<'_> {
         let edit = DefinitionEdit::MoveFields { row_type, sources };
         let edit = Redefinition { db: self.db, ctx: self.ctx.clone(), before, edit };
         self.store_all(rewritten(&edit, &after.definitions_reaching(table), &after)?).await
+    }
+
+    /// Rejects dropping a field of the type or table `owner` while a definition casts a row to it without listing the fields.
+    pub(super) fn refuse_unlisted_rows(&mut self, owner: u32, name: &str) -> SqlResult<()> {
+        let edit = DefinitionEdit::FindUnlistedRows { row_type: owner + ROW_TYPE_OID_OFFSET };
+        let edit = Redefinition { db: self.db, ctx: self.ctx.clone(), before: self.view(), edit };
+        if edit.before.table(owner).is_some() && !is_row_type_used(&edit.before, owner) {
+            return Ok(());
+        }
+        let found = rewritten(&edit, &edit.before.definitions_reaching(owner), &edit.before)?;
+        found.first().map_or(Ok(()), |user| {
+            let message = format!("cannot alter type \"{name}\" because \"{}\" casts a whole row to it", user.name());
+            Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message)
+                .hint("List the fields in that object's ROW(...), or drop the object and create it again afterwards."))
+        })
     }
 
     /// Makes the explicit casts from `from` to `to` in stored definitions independent of the cast that is being created or dropped.
@@ -156,6 +177,18 @@ impl Ddl<'_> {
 }
 
 impl Rewritten {
+    fn name(&self) -> &str {
+        match self {
+            Rewritten::Table(table) => &table.name,
+            Rewritten::View(view) => &view.name,
+            Rewritten::Trigger(trigger) => &trigger.name,
+            Rewritten::Policy(policy) => &policy.name,
+            Rewritten::Domain(domain) => &domain.name,
+            Rewritten::Statistics(statistics) => &statistics.table.name,
+            Rewritten::Routine(routine) => &routine.name,
+        }
+    }
+
     /// Returns the OID of the object whose lock protects the definition.
     fn lock_target(&self) -> u32 {
         match self {

@@ -87,6 +87,7 @@ impl Ddl<'_> {
             },
             ObjectId::Column(oid, n) => {
                 if let Some(table) = view.table(oid).filter(|table| !table.columns[n].dropped) {
+                    self.refuse_unlisted_rows(oid, &table.name)?;
                     catalog.alter_table(self.txn, table, without_column(table, n)).await?;
                     self.txn.begin_statement();
                     self.move_row_fields(view.clone(), oid).await?;

@@ -187,7 +187,14 @@ impl Execution {
         if let Some(denied) = &prepared.denied {
             return Err(denied.clone());
         }
-        self.ctx.set_catalog_snapshot(prepared.catalog_snapshot());
+        // A prepared DDL statement is never planned again, so its own catalog may be old.
+        let is_ddl = matches!(prepared.task, Task::Ddl);
+        self.ctx.set_catalog_snapshot(if is_ddl {
+            self.db.catalog.view_of(Some(txn))
+        } else {
+            prepared.catalog_snapshot()
+        });
+        self.ctx.set_catalog_at_snapshot(self.db.catalog.view_at_snapshot(txn).filter(|_| !is_ddl));
         self.opened_in = prepared.locks_rows().then(|| txn.suspend());
         match &prepared.task {
             Task::Query(plan) if prepared.before.is_empty() => {

@@ -69,4 +69,44 @@ select n, '7'::text::bigint from parsed;
 --> 7|1
 
 drop cast (text as bigint);
+-- A view keeps a dropped cast between built-in types, and the type modifier.
+create function day_first(text) returns date language sql immutable as $$select to_date($1, 'DD.MM.YYYY')$$;
 --> DROP CAST
+--> CREATE FUNCTION
+
+create function fraction(grade) returns numeric language sql immutable as 'select 1.5';
+--> CREATE FUNCTION
+
+create cast (text as date) with function day_first(text);
+--> CREATE CAST
+
+create cast (grade as numeric) with function fraction(grade);
+--> CREATE CAST
+
+create view converted as select '01.02.2020'::text::date as day, '1'::grade::numeric(3, 0) as rounded;
+--> CREATE VIEW
+
+drop cast (text as date);
+--> DROP CAST
+
+drop cast (grade as numeric);
+--> DROP CAST
+
+select * from converted;
+--> 2020-02-01|2
+
+-- A conversion through text does not pass through an earlier cast.
+-- Also run with partitions.
+create table named (g grade check (g::varchar <> '1'));
+--> CREATE TABLE
+
+create function grade_name(grade) returns varchar language sql immutable as $$select 'name'$$;
+--> CREATE FUNCTION
+
+create cast (grade as varchar) with function grade_name(grade);
+--> CREATE CAST
+
+insert into named values ('1');
+drop view converted;
+--! 23514 new row for relation "named" violates check constraint "named_g_check"
+--. DETAIL: Failing row contains (1).

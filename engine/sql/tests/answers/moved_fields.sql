@@ -110,4 +110,54 @@ create table other_name (source regclass default 'missing');
 --! 42P01 relation "missing" does not exist
 
 select to_regclass('other_name');
+-- Column aliases stay with their columns.
+create table wide (id int, old int, n int, z int);
 --> -
+--> CREATE TABLE
+
+insert into wide values (1, 2, 3, 4);
+--> INSERT 0 1
+
+create view some_aliases as select b from wide f (a, o, b);
+--> CREATE VIEW
+
+create view all_aliases as select c from wide f (a, o, b, c);
+--> CREATE VIEW
+
+create function n_of(r wide) returns int language sql immutable as 'select r.n';
+--> CREATE FUNCTION
+
+create materialized view refreshed as select n_of(wide) from wide;
+--> SELECT 1
+
+refresh materialized view refreshed;
+--> REFRESH MATERIALIZED VIEW
+
+refresh materialized view refreshed;
+--> REFRESH MATERIALIZED VIEW
+
+alter table wide drop old;
+--> ALTER TABLE
+
+select * from some_aliases, all_aliases;
+--> 3|4
+
+-- A statement that the session has run before sees the new row type.
+refresh materialized view refreshed;
+--> REFRESH MATERIALIZED VIEW
+
+select * from refreshed;
+--> 3
+
+-- The operand of a subscript or field selection is printed with its own type.
+-- Also run with partitions.
+create table lists (a int[], p pair, q pair, check ((coalesce(a, '{3}'))[1] > 0));
+--> CREATE TABLE
+
+create view picked as select (coalesce(a, '{3}'))[1] as first, (coalesce(p, q)).y from lists;
+--> CREATE VIEW
+
+select pg_get_viewdef('picked');
+-->  SELECT (COALESCE(lists.a, '{3}'::integer[]))[1] AS first,
+-->     (COALESCE(lists.p, lists.q)).y AS y
+-->    FROM lists;

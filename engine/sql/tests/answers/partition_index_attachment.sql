@@ -197,5 +197,7 @@ alter table twice drop constraint old_key;
 --> ALTER TABLE
 
 insert into twice values (1, 7);
+-- A partition's key shows the constraint that it is attached to.
+select conislocal, coninhcount, conparentid = (select oid from pg_constraint where conname = 'a_pkey') from pg_constraint where conname = 'a3_pkey';
 --! 23503 insert or update on table "twice1" violates foreign key constraint "new_key"
 --. DETAIL: Key (id)=(7) is not present in table "target".

@@ -5,7 +5,9 @@
 
 use std::sync::Arc;
 
-use sextant_catalog::{BOOTSTRAP_SUPERUSER_OID, ObjectId, PrivilegeSet, TEMP_SCHEMA_PREFIX, is_temporary};
+use sextant_catalog::{
+    BOOTSTRAP_SUPERUSER_OID, ObjectId, PrivilegeSet, TEMP_SCHEMA_PREFIX, TableInfo, is_temporary,
+};
 use sextant_parser::ast::{CreateView, ObjectName, OnCommit, Persistence, Query};
 use sextant_query::{Notice, OpenDatabase, SessionContext};
 use sextant_tables::table::{RowBatch, TableScan};
@@ -127,6 +129,23 @@ impl Ddl<'_> {
         self.drop_objects(&[ObjectId::Schema(oid)], DropBehavior::Quiet).await
     }
 
+    /// Rejects emptying a table at commit while a table that keeps its rows references it.
+    fn refuse_keeping_references(&mut self, table: &TableInfo) -> SqlResult<()> {
+        let (actions, referencing) =
+            (self.ctx.on_commit_actions(), self.view().referencing_foreign_keys(table.oid));
+        let keeps_rows = |other: &TableInfo| actions.iter().all(|(oid, _)| *oid != other.oid);
+        let Some((other, _)) = referencing.iter().find(|(other, _)| keeps_rows(other)) else { return Ok(()) };
+        let detail = format!(
+            "Table \"{}\" references \"{}\", but they do not have the same ON COMMIT setting.",
+            other.name, table.name
+        );
+        Err(SqlError::new(
+            sqlstate::FEATURE_NOT_SUPPORTED,
+            "unsupported ON COMMIT and foreign key combination",
+        )
+        .detail(detail))
+    }
+
     /// Applies ON COMMIT DROP and ON COMMIT DELETE ROWS.
     async fn end_temporary(&mut self) -> SqlResult<()> {
         let (committed, own) = (self.db.catalog.view(None), self.view());
@@ -140,6 +159,7 @@ impl Ddl<'_> {
                 self.drop_objects(&[ObjectId::Relation(oid)], DropBehavior::Quiet).await?;
                 continue;
             }
+            self.refuse_keeping_references(&table)?;
             let mut scan = TableScan::new(self.txn.unbounded_snapshot());
             if scan.next_batch(&table.store, &mut RowBatch::new()).await? {
                 self.db.catalog.truncate(self.txn, &table).await?;

@@ -120,6 +120,7 @@ impl Ddl<'_> {
         let has_dropped = info.row_shape().is_some_and(|shape| shape.fields.len() > remaining.len());
         if has_dropped {
             self.refuse_shifted(&info, &remaining)?;
+            self.refuse_unlisted_rows(info.oid, &info.name)?;
         }
         let tables = if has_dropped { self.lock_tables_storing(&info).await? } else { Vec::new() };
         let edit = DefinitionEdit::MoveFields { row_type: info.value_type().oid, sources };
