@@ -26,10 +26,11 @@ impl Binder<'_> {
         if let Some(test) = self.transform_null_equals(first, rest) {
             return self.predicate(&test, scope);
         }
-        if let Some(compared) = self.infix_rows(first, rest, scope)? {
-            return Ok(compared);
-        }
-        let mut left = self.expr(first, scope)?;
+        // The chain may begin with a row comparison, as in `((a, b) < (c, d)) = true`.
+        let (mut left, rest) = match self.infix_rows(first, rest, scope)? {
+            Some(compared) => (compared, &rest[1..]),
+            None => (self.expr(first, scope)?, rest),
+        };
         let at = left.at;
         for InfixOperation { op, at: op_at, right } in rest {
             let right = self.expr(right, scope)?;
@@ -59,7 +60,7 @@ impl Binder<'_> {
         stored_expr::null_test(first, rest)
     }
 
-    /// Binds a row comparison such as `(a, b) < (c, d)`, where one side may be a subquery. Returns `None` for other expressions.
+    /// Binds the first operation of a chain if it is a row comparison such as `(a, b) < (c, d)`, where one side may be a subquery.
     fn infix_rows(
         &mut self,
         first: &ast::Expr,
@@ -67,7 +68,7 @@ impl Binder<'_> {
         scope: &Scope,
     ) -> SqlResult<Option<TypedExpr>> {
         let is_row = |expr: &ast::Expr| matches!(expr.kind, ExprKind::Row { .. });
-        let [InfixOperation { op, at, right }] = rest else { return Ok(None) };
+        let [InfixOperation { op, at, right }, ..] = rest else { return Ok(None) };
         if !is_row(first) && !is_row(right) {
             return Ok(None);
         }

@@ -69,9 +69,10 @@ select n, '7'::text::bigint from parsed;
 --> 7|1
 
 drop cast (text as bigint);
+--> DROP CAST
+
 -- A view keeps a dropped cast between built-in types, and the type modifier.
 create function day_first(text) returns date language sql immutable as $$select to_date($1, 'DD.MM.YYYY')$$;
---> DROP CAST
 --> CREATE FUNCTION
 
 create function fraction(grade) returns numeric language sql immutable as 'select 1.5';
@@ -107,6 +108,8 @@ create cast (grade as varchar) with function grade_name(grade);
 --> CREATE CAST
 
 insert into named values ('1');
-drop view converted;
 --! 23514 new row for relation "named" violates check constraint "named_g_check"
 --. DETAIL: Failing row contains (1).
+
+drop view converted;
+--> DROP VIEW

@@ -110,9 +110,11 @@ create table other_name (source regclass default 'missing');
 --! 42P01 relation "missing" does not exist
 
 select to_regclass('other_name');
--- Column aliases stay with their columns.
-create table wide (id int, old int, n int, z int);
 --> -
+
+-- Column aliases stay with their columns.
+-- Also run with partitions.
+create table wide (id int, old int, n int, z int);
 --> CREATE TABLE
 
 insert into wide values (1, 2, 3, 4);

@@ -182,9 +182,11 @@ update a set g = 3;
 --. HINT: Consider defining the foreign key on table "a".
 
 select * from f;
--- Two equal foreign keys of a parent have a copy each.
-create table target (id int primary key);
 --> 1|1
+
+-- Two equal foreign keys of a parent have a copy each.
+-- Also run with partitions.
+create table target (id int primary key);
 --> CREATE TABLE
 
 create table twice (g int, id int, constraint old_key foreign key (id) references target, constraint new_key foreign key (id) references target) partition by list (g);
@@ -197,7 +199,9 @@ alter table twice drop constraint old_key;
 --> ALTER TABLE
 
 insert into twice values (1, 7);
--- A partition's key shows the constraint that it is attached to.
-select conislocal, coninhcount, conparentid = (select oid from pg_constraint where conname = 'a_pkey') from pg_constraint where conname = 'a3_pkey';
 --! 23503 insert or update on table "twice1" violates foreign key constraint "new_key"
 --. DETAIL: Key (id)=(7) is not present in table "target".
+
+-- A partition's key shows the constraint that it is attached to.
+select conislocal, coninhcount, conparentid = (select oid from pg_constraint where conname = 'a_pkey') from pg_constraint where conname = 'a3_pkey';
+--> f|1|t

@@ -124,3 +124,7 @@ select check_clause from information_schema.check_constraints natural join infor
 select * from json_populate_recordset(row(1, 2), '[]') as u (a int);
 --! 42804 function return row and query-specified return row do not match
 --. DETAIL: Returned row contains 2 attributes, but query expects 1.
+
+-- A row comparison with a NULL field is NULL, also as the operand of another operator.
+select ((1, x) < (1, 2)) < true, ((1, x) = (1, 2)) = false, ((1, x) <> (2, 2)) = true, ((1, x) = (select 1, 2)) <> true from (values (null::int)) v (x);
+--> -|-|t|-
