@@ -95,12 +95,10 @@ impl Catalog {
                 made.insert(definition.base_oid());
             }
             let old = before.dependencies.mentioned_by(definition);
-            new.extend(
-                now.dependencies
-                    .mentioned_by(definition)
-                    .iter()
-                    .filter(|oid| old.binary_search(oid).is_err()),
-            );
+            // The changed text may contain a label of an enum type that the definition already used.
+            let is_enum = |oid: u32| now.type_info(oid).is_some_and(|info| info.enum_type().is_some());
+            let is_needed = |oid: &&u32| old.binary_search(oid).is_err() || is_enum(**oid);
+            new.extend(now.dependencies.mentioned_by(definition).iter().filter(is_needed));
         }
         new.retain(|oid| !made.contains(oid));
         let needed = new.into_iter().filter_map(|oid| before.object(oid).or_else(|| now.object(oid)));

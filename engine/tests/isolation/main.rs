@@ -6,7 +6,7 @@
 //! level. `UPDATE_SCRIPTS=1` records the results instead of comparing them; review the diff before committing it. A blocked step
 //! is detected from the engine's count of waiting transactions, so the tests do not depend on timing.
 //!
-//! PostgreSQL 15 runs `scripts/` in the same way. `stricter/` has the scenarios in which PostgreSQL corrupts its catalog and
+//! PostgreSQL 15 runs `scripts/` in the same way. `stricter/` has the scenarios in which PostgreSQL corrupts its catalog or needs no lock, and
 //! Sextant waits instead.
 
 mod answers;

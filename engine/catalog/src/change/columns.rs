@@ -14,6 +14,11 @@ fn key(table: &TableInfo, n: usize) -> [Datum; 2] {
 }
 
 impl Catalog {
+    /// Fails for a column that could not be loaded, because its type is a placeholder that must not be stored.
+    fn require_column_loaded(&self, txn: &Transaction, table: &TableInfo, n: usize) -> SqlResult<()> {
+        self.view_of(Some(txn)).require_loaded(crate::DefinitionId::Column(table.oid, n))
+    }
+
     /// Sets or clears NOT NULL on the given zero-based columns and returns the changed table. Before setting it, the caller
     /// validates the existing rows.
     pub async fn set_not_null(
@@ -25,6 +30,7 @@ impl Catalog {
     ) -> SqlResult<Arc<TableInfo>> {
         let mut changed = table.clone();
         for n in columns {
+            self.require_column_loaded(txn, table, *n)?;
             changed.columns[*n].not_null = not_null;
             let row = rows::attribute(table.oid, *n, &changed.columns[*n]);
             self.replace(txn, 0, &key(table, *n), row).await?;
@@ -42,6 +48,7 @@ impl Catalog {
         n: usize,
         default: Option<String>,
     ) -> SqlResult<Arc<TableInfo>> {
+        self.require_column_loaded(txn, table, n)?;
         let mut changed = table.clone();
         changed.columns[n].default = default;
         self.delete(txn, &system_tables::PG_ATTRDEF, 0, &key(table, n)).await?;

@@ -8,11 +8,11 @@ use sextant_values::{
 };
 
 use super::Loader;
+use super::value_types::ValueTypes;
 use crate::broken::DefinitionId;
 use crate::long_names::ShortNames;
 use crate::model::{CatalogSnapshot, ColumnInfo};
 use crate::objects::stored_type::{from_stored_type, to_stored_type};
-use crate::objects::types::TypeInfo;
 use crate::stored_expr::from_stored;
 use crate::system_tables::SystemRow;
 use crate::{FIRST_USER_OID, system_tables};
@@ -73,6 +73,26 @@ impl<'l> Attributes<'l> {
                 )));
             }
         }
+        // A missing value may be a row of any of these relations, so all columns must be known first.
+        for ((table, number), row) in &self.rows {
+            let (n, Some(text)) = (*number as usize - 1, row.get("attmissingval").as_str()) else { continue };
+            let definition = DefinitionId::Column(*table, n);
+            if loader.has_failed(definition) {
+                continue;
+            }
+            let column = &by_table[table][n];
+            let value = missing(text, column, &ValueTypes { columns: &by_table, view }).map_err(|error| {
+                let name = &column.name;
+                SqlError::corrupt(format!("cannot read the stored default of column \"{name}\" for rows that predate the column: {error}"))
+            });
+            let Some(column) = by_table.get_mut(table).and_then(|columns| columns.get_mut(n)) else {
+                continue;
+            };
+            match loader.attempt(definition, value) {
+                Some(value) => column.missing = value,
+                None => *column = self.placeholder(*table, row),
+            }
+        }
         Ok(by_table)
     }
 
@@ -112,9 +132,6 @@ impl<'l> Attributes<'l> {
         };
         // System tables have the same collations in all databases.
         let ty = if table < FIRST_USER_OID { ty } else { view.apply_collation(ty, row.oid("attcollation"))? };
-        let missing = missing(row.get("attmissingval"), ty, declared.as_deref()).map_err(|error| {
-            SqlError::corrupt(format!("cannot read the stored default of column \"{name}\" for rows that predate the column: {error}"))
-        })?;
         Ok(ColumnInfo {
             name,
             ty,
@@ -123,7 +140,7 @@ impl<'l> Attributes<'l> {
             default: self.defaults.get(&(table, number)).cloned(),
             generated: row.text("attgenerated") == "s",
             identity: row.text("attidentity").chars().next(),
-            missing,
+            missing: Datum::Null,
             dropped: row.flag("attisdropped"),
             merged: row.number("attinhcount") > 0,
         })
@@ -145,16 +162,15 @@ pub(super) fn type_of_width(len: i64) -> SqlType {
 }
 
 /// Decodes `attmissingval`, the value of a column in rows written before the column was added.
-fn missing(stored: &Datum, ty: SqlType, declared: Option<&TypeInfo>) -> SqlResult<Datum> {
-    let Datum::Text(text) = stored else { return Ok(Datum::Null) };
+fn missing(text: &str, column: &ColumnInfo, types: &ValueTypes<'_>) -> SqlResult<Datum> {
+    let (ty, declared) = (column.ty, column.declared.as_deref());
     let of = declared.and_then(|declared| declared.enum_type());
-    if let (Some(declared), true) = (declared, ty.is_array() || ty.is_row()) {
+    // The column of a relation's row type has no `declared` type yet.
+    if (declared.is_some() || text.starts_with("\\x")) && (ty.is_array() || ty.is_row()) {
         let Datum::Bytea(bytes) = decode_text(text, SqlType::BYTEA, &FormatContext::default())? else {
             return Ok(Datum::Null);
         };
-        let (mut enums, mut rows_of) = (Vec::new(), Vec::new());
-        declared.collect_decoding_types(&mut enums, &mut rows_of);
-        return rows::decode_value(&bytes, ty, &UserTypes::new(enums, rows_of));
+        return rows::decode_value(&bytes, ty, &UserTypes::collect_from([ty], types));
     }
     match of {
         Some(of) => {

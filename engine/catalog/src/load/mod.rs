@@ -22,6 +22,7 @@ mod roles;
 pub(crate) mod routines;
 mod stored_catalog;
 mod types;
+mod value_types;
 
 use std::cell::{Cell, RefCell};
 use std::collections::HashMap;
@@ -207,7 +208,8 @@ fn build(loader: &Loader<'_>, pg_class: PageId, view: &mut CatalogSnapshot) -> S
     let mut columns = attributes.columns(loader, view)?;
     let mut partitionings =
         partitionings(loader, &columns, &Arc::new(CatalogSnapshot::clone(view)), &relations)?;
-    let mut partitions = partitions(loader, &partitionings, view);
+    let mut partitions =
+        partitions(loader, &partitionings, &value_types::ValueTypes { columns: &columns, view });
     let mut heirs = inheritance_parents(loader);
     let mut indexes = indexes(loader, &columns, &Arc::new(CatalogSnapshot::clone(view)), &relations)?;
     let of_indexes = loader.rows(&system_tables::PG_CLASS).filter(|row| row.text("relkind") == "i");

@@ -7,9 +7,9 @@ use sextant_values::{SqlError, SqlResult, SqlType, UserTypes};
 
 use super::Loader;
 use super::indexes::key_columns;
+use super::value_types::ValueTypes;
 use crate::broken::DefinitionId;
 use crate::long_names::ShortNames;
-use crate::lookup::NameResolver;
 use crate::model::{CatalogSnapshot, ColumnInfo};
 use crate::partition::{PartitionBound, PartitionOf, Partitioning, Strategy, bound};
 use crate::system_tables;
@@ -52,8 +52,9 @@ pub(super) fn partitionings(
 pub(super) fn partitions(
     loader: &Loader<'_>,
     partitionings: &HashMap<u32, Arc<Partitioning>>,
-    view: &CatalogSnapshot,
+    value_types: &ValueTypes<'_>,
 ) -> HashMap<u32, Arc<PartitionOf>> {
+    let view = value_types.view;
     let mut found = HashMap::new();
     for row in loader.rows(&system_tables::PG_INHERITS).filter(|row| !row.get("inhbound").is_null()) {
         let (oid, parent, stored) = (row.oid("inhrelid"), row.oid("inhparent"), row.text("inhbound"));
@@ -63,7 +64,7 @@ pub(super) fn partitions(
             continue;
         };
         let types: Vec<SqlType> = by.keys.iter().map(|key| key.ty).collect();
-        let user_types = UserTypes::collect_from(types.iter().copied(), &NameResolver::new(Some(view), &[]));
+        let user_types = UserTypes::collect_from(types.iter().copied(), value_types);
         let bound = match loader.has_failed(DefinitionId::PartitionKey(parent)) {
             // Without the partition key, the types of the bound's values are unknown.
             true => None,

@@ -4,11 +4,11 @@
 use std::collections::HashSet;
 use std::sync::Arc;
 
-use sextant_values::Datum;
 use sextant_values::types::ROW_TYPE_OID_OFFSET;
+use sextant_values::{UserTypes, row};
 
 use super::{CatalogSnapshot, LinkKind, Lookup};
-use crate::{ColumnInfo, Relation, TableInfo, TypeInfo, TypeKind, ViewInfo};
+use crate::{ColumnInfo, IndexInfo, Relation, TableInfo, TypeInfo, TypeKind, ViewInfo};
 
 /// The progress of one change through the definitions that hold each other.
 #[derive(Default)]
@@ -50,7 +50,14 @@ impl CatalogSnapshot {
         let current = match (relation, self.with_current_types(relation.columns())) {
             (Relation::Table(table), Some(columns)) => {
                 let layout = TableInfo::row_layout_for(&columns);
-                Relation::Table(Arc::new(TableInfo { columns, layout, ..TableInfo::clone(table) }))
+                // An index decodes rows with its own copy of the layout, and finds no key in a row that it cannot decode.
+                let current =
+                    |index: &Arc<IndexInfo>| index.with_root_and_columns(index.store.tree.root, &columns);
+                let indexes: Vec<_> = table.indexes.iter().map(current).collect();
+                indexes
+                    .iter()
+                    .for_each(|index| self.store_relation(index.oid, Some(Relation::Index(index.clone()))));
+                Relation::Table(Arc::new(TableInfo { columns, layout, indexes, ..TableInfo::clone(table) }))
             }
             (Relation::View(view), Some(columns)) => {
                 Relation::View(Arc::new(ViewInfo { columns, ..ViewInfo::clone(view) }))
@@ -112,11 +119,14 @@ impl CatalogSnapshot {
                 |new: &Arc<TypeInfo>| column.declared.as_ref().is_some_and(|old| Arc::ptr_eq(old, new));
             let Some(new) = current.filter(|new| !is_held(new)) else { continue };
             let column = &mut changed.get_or_insert_with(|| columns.to_vec())[n];
-            // The enum label may have been renamed.
-            if let (Datum::Enum(label), Some(of)) = (&column.missing, new.enum_type())
-                && let Some(label) = of.label_by_oid(label.oid)
-            {
-                column.missing = Datum::Enum(label);
+            // The value in older rows may contain a renamed label, or lack an added field.
+            if !column.missing.is_null() {
+                let (mut enums, mut rows) = (Vec::new(), Vec::new());
+                new.collect_decoding_types(&mut enums, &mut rows);
+                let stored = row::encode_value(&column.missing, column.ty);
+                if let Ok(value) = row::decode_value(&stored, column.ty, &UserTypes::new(enums, rows)) {
+                    column.missing = value;
+                }
             }
             column.declared = Some(new);
         }

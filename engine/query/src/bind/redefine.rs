@@ -201,7 +201,10 @@ impl<'a> Redefinition<'a> {
             DefinitionEdit::FindUnlistedRows { row_type } => {
                 let is_unlisted = match &expr.kind {
                     ExprKind::Row { fields, .. } => fields.iter().any(is_star),
-                    ExprKind::Column(_) | ExprKind::Star(_) => true,
+                    // The rows of a trigger or rule follow their table.
+                    ExprKind::Column(names) | ExprKind::Star(names) => {
+                        !matches!(&names[..], [name] if name == "new" || name == "old")
+                    }
                     _ => false,
                 };
                 is_unlisted && notes.constructed_rows.get(&expr.start_position().0) == Some(row_type)

@@ -117,6 +117,21 @@ impl Ddl<'_> {
         self.store_all(rewritten(&edit, &after.definitions_reaching(table), &after)?).await
     }
 
+    /// Renames a field in the definitions that select it from a row of a table or view, before the column itself is renamed.
+    pub(super) async fn rename_row_field(&mut self, relation: u32, from: &str, to: &str) -> SqlResult<()> {
+        let before = self.view();
+        if !is_row_type_used(&before, relation) {
+            return Ok(());
+        }
+        let (row_type, old_name, new_name) = (relation + ROW_TYPE_OID_OFFSET, from.to_owned(), to.to_owned());
+        let edit = DefinitionEdit::RenameField { row_type, old_name, new_name };
+        let edit = Redefinition { db: self.db, ctx: self.ctx.clone(), before, edit };
+        let mut users = edit.before.definitions_reaching(relation);
+        // The relation's own expressions are checked when its column is renamed.
+        users.remove(&relation);
+        self.store_all(rewritten(&edit, &users, &edit.before)?).await
+    }
+
     /// Rejects dropping a field of the type or table `owner` while a definition casts a row to it without listing the fields.
     pub(super) fn refuse_unlisted_rows(&mut self, owner: u32, name: &str) -> SqlResult<()> {
         let edit = DefinitionEdit::FindUnlistedRows { row_type: owner + ROW_TYPE_OID_OFFSET };

@@ -61,6 +61,8 @@ impl Ddl<'_> {
             let message = format!("column \"{to}\" of relation \"{}\" already exists", table.name);
             return Err(SqlError::new(sqlstate::DUPLICATE_COLUMN, message));
         }
+        self.rename_row_field(table.oid, from, to).await?;
+        let table = &self.view().table(table.oid).unwrap_or(table).clone();
         let mut changed = (**table).clone();
         to.clone_into(&mut changed.columns[n].name);
         self.rename_in_expressions(table, &mut changed, Renaming::Column { from, to })?;

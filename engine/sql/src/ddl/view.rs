@@ -119,6 +119,7 @@ impl Ddl<'_> {
             SqlError::new(sqlstate::UNDEFINED_COLUMN, format!("column \"{from}\" does not exist"))
         })?;
         to.clone_into(&mut column.name);
+        self.rename_row_field(view.oid, from, to).await?;
         self.db.catalog.alter_view(self.txn, changed).await
     }
 

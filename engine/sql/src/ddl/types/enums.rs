@@ -97,7 +97,12 @@ impl Ddl<'_> {
 
     /// Executes ALTER TYPE ... ADD VALUE and RENAME VALUE.
     pub(crate) async fn alter_enum(&mut self, alter: &AlterEnum) -> SqlResult<()> {
-        let info = self.lock_own_type(&alter.name, TableLock::ShareUpdateExclusive).await?;
+        let lock = match alter.change {
+            // Renaming must wait for uncommitted definitions, whose literals it rewrites too.
+            EnumChange::Rename { .. } => TableLock::AccessExclusive,
+            _ => TableLock::ShareUpdateExclusive,
+        };
+        let info = self.lock_own_type(&alter.name, lock).await?;
         let info = info.ok_or_else(|| undefined_type(alter.name.schema(), alter.name.name()))?;
         match &alter.change {
             EnumChange::Add { if_not_exists, label, beside } => {
