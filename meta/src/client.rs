@@ -112,10 +112,21 @@ impl MetaClient {
         if self.is_feature_enabled(feature) {
             return Ok(());
         }
-        match self.call(&Request::Adopt { level: feature.level() }).await? {
+        self.raise_cluster_level(feature.level()).await.map(drop)
+    }
+
+    /// Asks the metadata leader for the cluster's feature level, without raising it.
+    pub async fn fetch_cluster_level(&self) -> Result<FeatureLevel> {
+        self.raise_cluster_level(FeatureLevel::default()).await
+    }
+
+    /// Raises the cluster's feature level to at least `level`, irreversibly, and returns the level that the cluster then has. Fails
+    /// like [`MetaClient::enable_feature`].
+    pub async fn raise_cluster_level(&self, level: FeatureLevel) -> Result<FeatureLevel> {
+        match self.call(&Request::Adopt { level }).await? {
             Reply::Level(level) => {
                 self.record_cluster_level(level);
-                Ok(())
+                Ok(level)
             }
             other => Err(unexpected(&other)),
         }

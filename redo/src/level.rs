@@ -2,7 +2,8 @@
 //!
 //! Every [`crate::frame`] carries its sender's [`FeatureLevel`]. Builds that predate levels send zero, and so count as the oldest.
 //!
-//! Each new message, field, Raft command or stored format is a new [`Feature`], and is used only if every reader supports it:
+//! Each new message, field, Raft command or stored format gets a new level, and is used only if every reader supports it. Levels up to
+//! 26 are the variants of [`Feature`]. Release 0.2.0 exported that enum as exhaustive, so later levels are constants of [`FeatureLevel`].
 //!
 //! | what is new | when it may be used |
 //! | --- | --- |
@@ -97,9 +98,6 @@ pub enum Feature {
 }
 
 impl Feature {
-    /// The newest feature, which is the last variant above.
-    const NEWEST: Feature = Feature::HeavyLoad;
-
     /// Returns the lowest level that supports this feature.
     #[must_use]
     pub const fn level(self) -> FeatureLevel {
@@ -113,8 +111,12 @@ impl Feature {
 pub struct FeatureLevel(pub u16);
 
 impl FeatureLevel {
-    /// The feature level of this build.
-    pub const CURRENT: FeatureLevel = Feature::NEWEST.level();
+    /// Each kind of catalog object is stored in its own system table. Only engines read these tables, and older engines refuse the
+    /// volume based on its control page.
+    pub const CATALOG_TABLES: FeatureLevel = FeatureLevel(27);
+
+    /// The feature level of this build, which is the highest one above.
+    pub const CURRENT: FeatureLevel = FeatureLevel::CATALOG_TABLES;
 
     /// Whether a build of this level supports `feature`.
     #[must_use]
@@ -146,10 +148,13 @@ mod tests {
     #[test]
     fn a_build_knows_its_own_features_and_a_silent_one_none() {
         assert!(
-            FeatureLevel::CURRENT.supports(Feature::NEWEST)
+            FeatureLevel::CURRENT.supports(Feature::HeavyLoad)
                 && FeatureLevel::CURRENT.supports(Feature::ClusterLevel)
         );
         assert!(!FeatureLevel::default().supports(Feature::ClusterLevel));
-        assert!(FeatureLevel(u16::MAX).supports(Feature::NEWEST), "a later build knows what this one does");
+        assert!(
+            FeatureLevel(u16::MAX).supports(Feature::HeavyLoad),
+            "a later build knows what this one does"
+        );
     }
 }
