@@ -48,6 +48,8 @@ pub const FORMAT_WITH_DATABASES: u32 = 4;
 pub const FORMAT_WITH_COLLATIONS: u32 = 5;
 /// The format version of a volume with large objects, or with other catalog objects that earlier builds would lose.
 pub const FORMAT_WITH_LARGE_OBJECTS: u32 = 6;
+/// The format version of a volume whose catalog has a table for each kind of object. Earlier builds would not read these tables.
+pub const FORMAT_WITH_OBJECT_TABLES: u32 = 7;
 
 const FORMAT_AT: usize = 28;
 const MAGIC_AT: usize = 32;
@@ -135,6 +137,13 @@ pub fn usage(pool: &BufferPool) -> Step<Usage> {
     let page = pool.read(CONTROL)?;
     check(&page)?;
     Ok(Usage { pages: u64_at(&page, NEXT_AT), free: u64_at(&page, FREE_AT) })
+}
+
+/// Reads the volume's format version from the control page.
+pub fn format_version(pool: &BufferPool) -> Step<u32> {
+    let page = pool.read(CONTROL)?;
+    check(&page)?;
+    Ok(format_of(&page))
 }
 
 /// Formats the control page of a new volume, or checks that of an existing one. Returns whether the volume was new. A clone or
@@ -261,8 +270,8 @@ fn check(page: &[u8; PAGE_SIZE]) -> Result<(), StorageError> {
         return corrupt("it is not a control page");
     }
     match format_of(page) {
-        INITIAL_FORMAT_VERSION..=FORMAT_WITH_LARGE_OBJECTS => Ok(()),
-        found => Err(StorageError::Format { found, known: FORMAT_WITH_LARGE_OBJECTS }),
+        INITIAL_FORMAT_VERSION..=FORMAT_WITH_OBJECT_TABLES => Ok(()),
+        found => Err(StorageError::Format { found, known: FORMAT_WITH_OBJECT_TABLES }),
     }
 }
 
@@ -446,6 +455,7 @@ mod tests {
     async fn a_volume_of_a_later_format_is_refused_by_name() {
         let pool = pool().await;
         let known = [
+            FORMAT_WITH_OBJECT_TABLES,
             FORMAT_WITH_LARGE_OBJECTS,
             FORMAT_WITH_COLLATIONS,
             FORMAT_WITH_DATABASES,
@@ -457,9 +467,9 @@ mod tests {
             raise_format(&pool, version).await.unwrap();
             assert!(!format_if_new(&pool).await.unwrap());
         }
-        raise_format(&pool, FORMAT_WITH_LARGE_OBJECTS + 1).await.unwrap();
+        raise_format(&pool, FORMAT_WITH_OBJECT_TABLES + 1).await.unwrap();
         let refused = format_if_new(&pool).await.unwrap_err();
-        assert!(matches!(refused, StorageError::Format { found: 7, known: 6 }), "{refused}");
+        assert!(matches!(refused, StorageError::Format { found: 8, known: 7 }), "{refused}");
     }
 
     #[tokio::test]
