@@ -139,7 +139,7 @@ fn sizes(args: &BenchArgs) -> Vec<u32> {
     vec![small, small * 10]
 }
 
-/// Creates the tables with these numbers. Each refers to the first table of its schema.
+/// Creates the tables with these numbers. Each has a foreign key to the first table of its schema.
 async fn grow(target: &ConnectionParams, numbers: Range<u32>) -> Result<(), Error> {
     let client = sql::connect(target).await?;
     for number in numbers {

@@ -51,7 +51,7 @@ impl ValueEnum for Class {
 /// An audit record with its formatted time.
 #[derive(Debug, Serialize)]
 struct Shown {
-    /// UTC.
+    /// The time of the record, in UTC.
     at: String,
     #[serde(flatten)]
     record: AuditRecord,

@@ -24,7 +24,7 @@ pub(crate) struct Events {
 /// An event with its formatted time.
 #[derive(Debug, Serialize)]
 struct Shown {
-    /// UTC.
+    /// The time of the event, in UTC.
     at: String,
     #[serde(flatten)]
     event: Event,

@@ -105,7 +105,7 @@ pub(crate) fn operator() -> String {
 }
 
 impl Target {
-    /// Addresses of metadata processes.
+    /// Returns the addresses of the metadata processes.
     pub(crate) fn meta(self) -> Result<Vec<SocketAddr>, TargetError> {
         self.addresses()
     }

@@ -30,8 +30,8 @@ const POLL_INTERVAL: Duration = Duration::from_millis(250);
 const TOLD: Duration = Duration::from_secs(2);
 /// How long to wait for the paused writer to resume before continuing without it.
 const WAKES: Duration = Duration::from_secs(3);
-/// The highest promotion tier whose replicas must be able to replace the writer within a second. They match the writer's cache
-/// size and CPU allowance, and pause only when the writer is idle.
+/// The highest promotion tier whose replicas must be able to replace the writer within a second. These replicas match the
+/// writer's cache size and CPU allowance, and pause only when the writer is idle.
 pub(crate) const HOT_STANDBY_TIER_MAX: u8 = 1;
 
 static RESTS: LazyLock<IntGauge> = LazyLock::new(|| {

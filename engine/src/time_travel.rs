@@ -28,7 +28,7 @@ pub(crate) const EPOCH: i64 = 946_684_800;
 const IO_ERROR: &str = "58030";
 const INSUFFICIENT_RESOURCES: &str = "53000";
 
-/// A log position in this volume or in one of its ancestors.
+/// A log position in this volume or in a volume from which it was cloned or restored, with that volume's identity.
 type Point = ((ClusterId, VolumeId), Lsn);
 
 /// The past versions of one volume's database that are currently open.

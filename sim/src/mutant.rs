@@ -124,7 +124,7 @@ mutants! {
     PastFromUnclearedCopy = "past-from-uncleared-copy",
     /// Merging archive runs drops the records of their last page.
     FoldDropsRecords = "fold-drops-records",
-    /// An archiver assumes that its list of archive runs is the newest because the list's number was unused.
+    /// An archiver assumes that its run list is the newest because no list with that number existed when it wrote it.
     CountOldListNumber = "count-old-list-number",
     /// A clone's branch point is not marked for retention in the archive.
     OriginNotKept = "origin-not-kept",

@@ -76,7 +76,8 @@ pub(crate) fn run_plan(plan: Plan, options: Options) -> bool {
     let mut out = std::io::stdout().lock();
     for line in &found.trace {
         if writeln!(out, "{line}").is_err() {
-            break; // the reader has seen enough
+            // The output pipe was closed, for example by `head`.
+            break;
         }
     }
     drop(out);

@@ -66,8 +66,8 @@ pub(super) fn run(args: &BenchArgs, sextant: &Path) -> Result<ResultTable, Bench
     Ok(table)
 }
 
-/// Gets an image of every page into the page store, by writing to a second segment until the first segment's records are pushed
-/// out of the log.
+/// Makes the node materialize an image of every page in its page store. It writes to a second segment until the first segment's
+/// records are pushed out of the log.
 fn fill(node: &Node, writer: &mut Writer) -> Result<(), BenchError> {
     eprintln!("writing {PAGES} pages ...");
     writer.run(Load::Images(16), 4, PAGES / 16, SETTLE)?;

@@ -96,7 +96,7 @@ impl Region {
     }
 }
 
-/// Polls `look` until it returns true. On timeout, the error contains `not` and the last state that `look` described.
+/// Polls `look` until it returns true. On timeout, the error contains the message `not` and the last state that `look` described.
 fn until(not: &str, look: impl Fn() -> Result<(bool, String), BenchError>) -> Result<(), BenchError> {
     let began = Instant::now();
     loop {

@@ -131,7 +131,7 @@ impl Zone {
         let nodes = || report.nodes.iter().filter(|node| node.az == az);
         let elsewhere: BTreeSet<IpAddr> =
             report.nodes.iter().filter(|node| node.az != az).map(|node| node.address.ip()).collect();
-        // Ignore hosts that have nodes in several zones, as on a laptop.
+        // Ignore hosts that have nodes in several zones, as when a whole cluster runs on one machine.
         let hosts: BTreeSet<IpAddr> =
             nodes().map(|node| node.address.ip()).filter(|host| !elsewhere.contains(host)).collect();
         let is_here = |address: &str| address.parse::<SocketAddr>().is_ok_and(|at| hosts.contains(&at.ip()));

@@ -34,7 +34,7 @@ use crate::target::{Change, TargetError};
 use moment::Moment;
 use source::{ArchiveLocation, now};
 
-/// Separates the volume name from the rewind time in the name of the volume that a rewind sets aside.
+/// The text between the volume name and the time in the name that a rewind gives to the replaced volume.
 const LEFT: &str = ".before-rewind-";
 
 /// Clone a volume as it is now or at any retained time. The clone is available immediately, whatever its size

@@ -97,7 +97,8 @@ impl ArchiveLocation {
             Ok(entry) if entry.of.0 == view.cluster => unrecorded.unwrap_or(entry),
             Ok(entry) => entry,
             Err(ResolveError::Ambiguous(candidates)) => {
-                // The cluster itself knows which of its volumes has the name now.
+                // Several archived volumes have had this name. If no time is given and all belong to this cluster, choose the one
+                // that has the name now.
                 let is_here = at.is_none() && candidates.iter().all(|entry| entry.of.0 == view.cluster);
                 let live = find(view, text).ok().filter(|_| is_here);
                 live.and_then(|live| catalog.get((view.cluster, live.id)))
@@ -118,7 +119,8 @@ impl ArchiveLocation {
             match locate(&self.address, entry.of, at, at.map(|_| LiveCluster { view, progress: &progress }))
                 .await
             {
-                // A restore must work when storage is down. The printed time shows how far the archive reaches.
+                // A restore must work when storage is down, so fall back to what the archive already has. The printed time shows
+                // how far the archive reaches.
                 Err(PointError::Behind { .. } | PointError::NoQuorum { .. }) => {
                     locate(&self.address, entry.of, at, None).await
                 }

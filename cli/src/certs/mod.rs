@@ -89,7 +89,7 @@ struct Made {
     /// Folder of the files.
     dir: PathBuf,
     files: Vec<&'static str>,
-    /// The expiry date, UTC.
+    /// The expiry date, in UTC.
     ends: String,
     #[serde(skip)]
     next: String,

@@ -64,7 +64,7 @@ impl Engine {
         Ok(Engine { address, config, tls })
     }
 
-    /// The databases that accept connections.
+    /// Returns the names of the databases that accept connections.
     pub(super) async fn databases(&self) -> Result<Vec<String>, CheckError> {
         let query = "SELECT datname::text FROM pg_catalog.pg_database WHERE datallowconn ORDER BY 1";
         let rows = self.connect("postgres").await?.query(query, &[]).await?;

@@ -7,7 +7,7 @@
 //! | [`progress`] | the progress line on stderr |
 //! | [`report`] | the findings, as text and as JSON |
 //!
-//! The engine does the checking, in the functions `sextant_check_definitions` and `sextant_check_rows`. What must hold: the command
+//! The engine does the checking, in the functions `sextant_check_definitions` and `sextant_check_rows`. Invariants: the command
 //! changes nothing, holds no snapshot for longer than one batch of rows, and reports what it could not check.
 
 use std::collections::BTreeSet;

@@ -153,7 +153,8 @@ impl Differences {
             found.problems.extend(file_problem.map(|why| format!("{process}: {why}")));
             for Setting { key, value: running, source, differs, .. } in settings {
                 let Some(Difference { file, why }) = differs else { continue };
-                // A flag is not a difference if the file omits the key: host-specific settings are often passed as flags.
+                // A setting given as a flag does not count as a difference if the file omits the key, because host-specific
+                // settings are often passed as flags.
                 if source == Source::Flag && file.is_null() {
                     continue;
                 }

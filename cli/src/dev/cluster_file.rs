@@ -86,7 +86,7 @@ impl ClusterFile {
             .map_err(|source| DevError::Io { what: "write", path, source })
     }
 
-    /// Addresses of the metadata processes.
+    /// Returns the addresses of the metadata processes.
     pub(crate) fn meta(&self) -> Vec<SocketAddr> {
         self.children.iter().filter(|child| child.role == Role::Meta).map(|child| child.address).collect()
     }

@@ -2,20 +2,20 @@
 //!
 //! All ports lie in one block of [`PORTS`] above the base port `N`:
 //!
-//! | port | who |
+//! | port | use |
 //! | --- | --- |
 //! | `N` | SQL (PostgreSQL protocol) |
 //! | `N+1` to `N+9` | SQL of the replicas |
-//! | `N+10`, `N+20` | the router's, for clients that write and for those that read; `N+30` its `/metrics` and `/health` |
+//! | `N+10`, `N+20` | SQL of the router, for clients that write and for those that read; `N+30` is its `/metrics` and `/health` |
 //! | `N+11` to `N+13` | metadata processes 1 to 3 |
-//! | `N+14` to `N+19` | SQL of the replicas from the tenth on; `N+24` to `N+29` their `/metrics` and `/health` |
+//! | `N+14` to `N+19` | SQL of the replicas from the tenth on; `N+24` to `N+29` are their `/metrics` and `/health` |
 //! | `N+21` to `N+23` | the metadata processes' `/metrics` and `/health` |
-//! | `N+31` to `N+36`, with spare ones to `N+39` | storage nodes 1 to 6, to 9 |
-//! | `N+41` to `N+46`, `N+49` | their `/metrics` and `/health` |
+//! | `N+31` to `N+39` | storage nodes 1 to 6, and spare nodes 7 to 9 |
+//! | `N+41` to `N+49` | the storage nodes' `/metrics` and `/health` |
 //! | `N+50` | the writer's `/metrics` and `/health` |
-//! | `N+51` to `N+59` | the replicas' |
+//! | `N+51` to `N+59` | the replicas' `/metrics` and `/health` |
 //!
-//! The gaps are for more instances of each.
+//! The unused ports in between are reserved for more instances of each role.
 
 use std::ffi::OsString;
 use std::net::{Ipv4Addr, SocketAddr};
@@ -197,7 +197,7 @@ impl Layout {
         spec
     }
 
-    /// Storage nodes in each zone.
+    /// Returns the number of storage nodes in each zone.
     pub(crate) fn nodes_per_az(&self) -> u16 {
         self.of(Role::Segment).count() as u16 / ZONES
     }
@@ -229,7 +229,7 @@ impl Layout {
         of_children.chain(self.router().map(|[_, reader]| (reader, "router-1 (SQL, readers)".to_owned())))
     }
 
-    /// The command line of `child`, without the program.
+    /// Returns the command-line arguments of `child`, without the program name.
     pub(crate) fn arguments(&self, child: &ChildSpec) -> Vec<OsString> {
         let mut out: Vec<OsString> = vec![child.role.verb().into()];
         let mut option = |name: &str, value: OsString| out.extend([name.into(), value]);

@@ -253,7 +253,7 @@ async fn start(start: Start, logs: Logs) -> Result<(), DevError> {
     {
         key::make_for_archive(key, follow.as_deref())?;
     }
-    // The supervisor polls the autoscaling file from now on.
+    // Write or remove the autoscaling policy file, which the supervisor polls from now on.
     match &by_load {
         Some(wish) => wish.write(&dir)?,
         None => _ = AutoscalePolicy::remove(&dir)?,
@@ -266,7 +266,7 @@ async fn start(start: Start, logs: Logs) -> Result<(), DevError> {
         log_format: logs.log_format,
     };
     if start.detach {
-        // The detached supervisor takes the lock itself.
+        // Release the folder's lock, because the detached supervisor takes it itself.
         drop(lock);
         return detach::start(&dir, &layout).await;
     }

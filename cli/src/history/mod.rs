@@ -112,7 +112,7 @@ pub(crate) enum HistoryError {
 struct Status {
     groups: Vec<GroupSummary>,
     volumes: Vec<Summary>,
-    /// Encrypted volumes with the nodes that do not archive them.
+    /// The encrypted volumes that some storage nodes do not archive, each with those nodes.
     refused: Vec<(VolumeId, Vec<NodeId>)>,
     /// Whether some volumes cannot be decrypted with the given key.
     is_locked: bool,

@@ -92,7 +92,7 @@ impl InstanceError {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "snake_case")]
 enum State {
-    /// Nothing was changed.
+    /// Only planned so far, as in a dry run. Nothing was changed.
     Planned,
     /// The new writer has taken over.
     Done,
@@ -181,7 +181,7 @@ async fn wait(client: &MetaClient, wished: &Done, began: Instant) -> Result<Volu
     }
 }
 
-/// Whether the engine reports that it is the writer. An engine unreachable from this host is assumed to be.
+/// Whether the engine reports that it is the writer. An engine that this host cannot reach is assumed to be the writer.
 async fn serves(http: &str) -> bool {
     match http_get::health(http, Duration::from_secs(1)).await {
         Ok(health) => health["detail"]["role"] == "writer",

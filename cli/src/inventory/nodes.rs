@@ -18,7 +18,7 @@ pub(super) struct Listed {
     pub(super) copies: usize,
 }
 
-/// How many copies are placed on each node.
+/// Returns the number of copies on each node.
 pub(super) fn copies(report: &Report) -> BTreeMap<NodeId, usize> {
     let mut copies = BTreeMap::new();
     for segment in report.volumes.iter().flat_map(|volume| &volume.pgs).flat_map(|pg| &pg.segments) {

@@ -93,7 +93,7 @@ pub(crate) enum MembersError {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "snake_case")]
 enum State {
-    /// Nothing was changed.
+    /// Only planned so far, as in a dry run. Nothing was changed.
     Planned,
     /// The leader is carrying out the change.
     Begun,

@@ -27,7 +27,7 @@ struct Plan {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "snake_case")]
 enum State {
-    /// Nothing was changed.
+    /// Only planned so far, as in a dry run. Nothing was changed.
     Planned,
     /// The node holds no copy any more.
     Drained,
@@ -42,7 +42,7 @@ struct DrainedCopy {
     #[serde(skip)]
     id: VolumeId,
     pg: PgId,
-    /// The node that received the copy, or that would if this copy moved first.
+    /// The node that received the copy. In a dry run, the node that would receive it if it were the first copy to move.
     to: Option<NodeId>,
     /// Why the copy cannot move.
     problem: Option<String>,

@@ -62,7 +62,8 @@ async fn change(which: Which, to: State) -> Result<(), NodeError> {
     let view = client.cluster().await?;
     let az = match find(&view, id) {
         Ok(node) => Some(node.az),
-        // The metadata group knows whether an unlisted node was already removed.
+        // An unlisted node may already have been removed. Send the request anyway, because the metadata group knows whether it
+        // was.
         Err(_) if to == State::Removed && !dry_run => None,
         Err(error) => return Err(error),
     };

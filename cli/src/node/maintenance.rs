@@ -46,7 +46,7 @@ struct Outcome {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "snake_case")]
 enum State {
-    /// Nothing was changed.
+    /// Only planned so far, as in a dry run. Nothing was changed.
     Planned,
     /// Maintenance has begun.
     Begun,

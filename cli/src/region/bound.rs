@@ -46,7 +46,7 @@ fn parse(text: &str) -> Result<Bound, String> {
 #[derive(Debug, Serialize)]
 struct Set {
     volume: String,
-    /// `None`: no bound.
+    /// The lag bound in milliseconds, or `None` if there is no bound.
     bound_ms: Option<u64>,
     is_set: bool,
 }

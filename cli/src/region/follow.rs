@@ -19,10 +19,10 @@ use crate::dev::cluster_file::ClusterFile;
 use crate::events::time;
 use crate::target::{Change, TargetError};
 
-/// Separates the name from the timestamp in the name of a volume set aside by `--anew`.
+/// The text between the volume name and the time in the name that `--anew` gives to the replaced volume.
 const LEFT: &str = ".before-follow-";
 
-/// The volume of a cluster of `sextant dev`.
+/// The name of the volume in a `sextant dev` cluster.
 const VOLUME: &str = "main";
 
 /// Replicate a volume from another cluster: the local follower copies every page, then streams the log, and serves reads
@@ -53,7 +53,7 @@ pub(crate) struct Options {
     change: Change,
 }
 
-/// The other region.
+/// The cluster in the other region, from which the volume is replicated.
 struct Source {
     client: MetaClient,
     meta: Vec<SocketAddr>,

@@ -155,7 +155,7 @@ pub(super) async fn switchover(options: Switchover) -> Result<(), RegionError> {
         };
         other.change_region_state(there.id, RegionChange::Follow(us)).await.map_err(RegionError::Other)?;
         if let Err(error) = until_equal(&client, &name, &other, &follows.name).await {
-            // Nothing was written here, so restore the other region as the primary.
+            // The switchover failed before anything was written in this region, so restore the other region as the primary.
             other.change_region_state(there.id, RegionChange::Promote).await.map_err(RegionError::Other)?;
             return Err(error);
         }

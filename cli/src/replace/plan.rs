@@ -10,7 +10,7 @@ use sextant_redo::{MembershipEpoch, NodeId, PgId};
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "snake_case")]
 pub(super) enum State {
-    /// Nothing was changed.
+    /// Only planned so far, as in a dry run. Nothing was changed.
     Planned,
     /// Both nodes are members.
     Begun,

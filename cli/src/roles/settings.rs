@@ -28,7 +28,7 @@ pub(crate) fn record_flags(program: &Command, given: &ArgMatches) {
         Some(values.map(|value| value.to_string_lossy()).collect::<Vec<_>>().join(","))
     };
     let keys = OF_ALL.into_iter().chain(ids).map(|id| (id.to_owned(), flag(id)));
-    // Set once: a process has one command line.
+    // `KEYS` is set only once, because a process has one command line.
     let _ = KEYS.set(keys.collect());
 }
 

@@ -282,7 +282,7 @@ impl Health {
             damaged_log_files: metric("sextant_segment_damaged_log_files "),
             archive_problems: serde_json::from_value(detail["archive"]["problems"].clone())
                 .unwrap_or_default(),
-            // A healthy node also delays appends briefly, so only a reported problem counts.
+            // A healthy node also delays appends briefly, so a node counts as refusing log only if it also reports a problem.
             takes_log: problem.is_none() || detail["takes_log"].as_bool().unwrap_or(!is_full),
             problem,
             problem_s: seconds("device_full_s").or(seconds("append_held_s")),

@@ -60,7 +60,7 @@ impl Nodes {
         states
     }
 
-    /// The connection to a node.
+    /// Returns the connection to a node.
     pub(crate) fn client(&mut self, node: NodeId) -> Option<&mut AdminClient> {
         self.clients.get_mut(&node)?.as_mut().ok()
     }
@@ -172,7 +172,7 @@ impl Group<'_> {
         Some(quorums.write.quorum_lsn(&scls)).filter(|point| *point < Lsn::MAX)
     }
 
-    /// The most complete copy.
+    /// Returns the copy with the highest SCL among those at the newest volume epoch.
     pub(crate) fn best(&self) -> Option<&(NodeId, SegmentState)> {
         self.current().max_by_key(|(_, state)| state.scl)
     }

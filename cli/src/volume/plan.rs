@@ -11,7 +11,7 @@ use sextant_redo::{NodeId, VolumeEpoch, VolumeId};
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "snake_case")]
 pub(super) enum State {
-    /// Nothing was changed.
+    /// Only planned so far, as in a dry run. Nothing was changed.
     Planned,
     /// The volume is dropped; no engine can open it.
     Dropped,

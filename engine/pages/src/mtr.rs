@@ -4,9 +4,9 @@
 //! applies the same encoded patches to the latched frames with the redo code, stamps the page LSNs and releases the latches. A
 //! cached page therefore always equals the page that storage builds from its records. Dropping an MTR changes nothing.
 //!
-//! The latch order, which avoids deadlocks between MTRs, is: tree pages from leaf to root and left to right, then other pages, and
-//! the control page last. It matters for speed, not for safety: an MTR that holds a latch waits only a few milliseconds for the
-//! next, and then releases all and restarts ([`StepInterruption::Contended`]).
+//! The latch order, which avoids deadlocks between MTRs, is: tree pages from leaf to root and left to right, then other pages,
+//! and the control page last. The order matters for speed, not for safety: an MTR that holds a latch waits only a few
+//! milliseconds for the next, and then releases all and restarts ([`StepInterruption::Contended`]).
 
 use std::cell::RefCell;
 use std::ops::Deref;

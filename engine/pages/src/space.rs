@@ -204,7 +204,7 @@ pub async fn copy_origin_pages(
 }
 
 /// Prefetches the free pages that will be allocated next. A previously used page must be read before it is reused, and reading
-/// them one at a time takes longer than filling them. Call it before allocating `soon` pages.
+/// them one at a time takes longer than filling them. `soon` is the number of pages that the caller is about to allocate.
 pub async fn prefetch_free_pages(pool: &BufferPool, soon: usize) -> Result<(), StorageError> {
     let pages = pool.run(|| next_free(pool, FREE_PAGE_PREFETCH_COUNT)).await?;
     if pages.iter().take(soon).all(|page| pool.read_resident(*page).is_some()) {

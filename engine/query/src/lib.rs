@@ -1,7 +1,7 @@
 //! Turns SQL text into plans: parsing, binding, rewriting and planning, and the evaluation of expressions.
 //!
 //! The modules form layers, listed from the lowest up. A module imports only the modules that are listed before it, with the
-//! exceptions in the last column. Each exception closes a cycle.
+//! exceptions in the last column. Each exception creates an import cycle.
 //!
 //! | layer | modules | upward imports |
 //! | --- | --- | --- |

@@ -20,8 +20,8 @@ use crate::session::{Failure, codes};
 use crate::wire::cursor::Cursor;
 use crate::wire::{Wire, backend};
 
-/// The number of retries, and the delay between them, when too many login attempts are already being throttled. A successful login
-/// in the meantime clears the throttle.
+/// The number of times that a login checks the throttle again when too many attempts are already being delayed. A successful
+/// login in the meantime clears the throttle. `POLL_INTERVAL` is the delay between the checks.
 const POLLS_MAX: u32 = 10;
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
 

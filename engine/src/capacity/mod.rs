@@ -148,7 +148,8 @@ impl Capacity {
         pool.resize(plan.current_size().cache_bytes);
     }
 
-    /// Makes the writer's cache size and CPU allowance this replica's minimum, because the replica may be promoted.
+    /// Sets this replica's minimum cache size and CPU allowance to the writer's current ones, because the replica may be
+    /// promoted.
     pub(crate) fn follow(&self, writer: WriterState) {
         let cache_bytes = usize::try_from(writer.cache_bytes).unwrap_or(usize::MAX);
         let processors = f64::from(writer.processors_m) / 1000.0;

@@ -30,7 +30,7 @@ const PAUSE: Duration = Duration::from_millis(100);
 const POLL_INTERVAL: Duration = Duration::from_millis(250);
 /// The interval between progress reports.
 const REPORT: Duration = Duration::from_millis(10);
-/// The interval between advances of the read floor, below which storage may discard page versions.
+/// The interval between advances of the minimum read point, below which storage may discard page versions.
 const FLOOR: Duration = Duration::from_millis(250);
 /// How long the other region may be unreachable before its archive is checked for newer log.
 const SILENT: Duration = Duration::from_secs(5);
@@ -134,7 +134,7 @@ impl RegionFollower<'_> {
         VolumeError::Fenced { ours: self.epoch, current }
     }
 
-    /// Periodically advances the storage read floor and updates the status. Never returns.
+    /// Periodically advances the minimum read point and updates the status. Never returns.
     async fn tend(&self) -> std::convert::Infallible {
         let mut before = self.volume.vdl();
         loop {
@@ -244,8 +244,8 @@ impl RegionFollower<'_> {
         Ok(Ok(()))
     }
 
-    /// Waits until the other region's volume has been promoted and has all the log written here. Only then may this former source
-    /// volume start to follow it.
+    /// Waits until the other region's volume has been promoted and has all the log written here. Only then may this volume, which
+    /// used to be the source, start to follow that one.
     async fn agree(&self, end: Lsn) -> Result<(), Stop> {
         let cluster = loop {
             match self.meta.cluster().await {

@@ -117,7 +117,7 @@ struct ReplicaTask {
     config: EngineConfig,
     meta: MetaClient,
     probe: EngineStatus,
-    /// The runtime that accepts sessions.
+    /// The runtime on which the task that serves SQL clients is spawned.
     sessions: Handle,
     port: Arc<Port>,
     holds_port: mpsc::Sender<()>,
@@ -157,7 +157,7 @@ impl ReplicaTask {
     async fn writer(&self) -> Result<(VolumeInfo, String), String> {
         let info = self.meta.volume(&self.config.volume).await.map_err(|error| error.to_string())?;
         match &info.writer {
-            // An engine that replicates from another region serves reads as its own replica.
+            // An engine follows itself only during cross-region replication, where it serves reads as its own replica.
             Some(writer) if writer.instance != self.config.instance || info.region.follows.is_some() => {
                 let http = writer.http.clone();
                 Ok((info, http))
@@ -329,8 +329,8 @@ impl Drop for Serving {
 }
 
 impl Serving {
-    /// Spawns the serving task. `heard` holds a channel with the durable LSN, and the LSN that it must reach before the task
-    /// starts serving.
+    /// Spawns the serving task. `heard` is a pair: a channel that reports the writer's durable LSN, and the value that this LSN
+    /// must reach before the task starts serving.
     fn start(
         life: &ReplicaTask,
         identity: Identity,

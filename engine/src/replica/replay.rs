@@ -79,7 +79,7 @@ impl Replay {
                 self.last_durable = durable;
                 self.store.mark_caught_up(durable);
             }
-            // `Welcome` is only the first message, and the caller handles the others.
+            // `Welcome` is valid only as the first message, and the caller handles the other two.
             ToReplica::Welcome(_) | ToReplica::Void(_) | ToReplica::Writer(_) => {}
         }
         Ok(())

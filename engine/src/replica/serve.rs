@@ -190,7 +190,7 @@ impl Replication for ReplicationSource {
         Box::pin(async {
             match &self.newest {
                 Newest::Here(txns) => {
-                    // Another engine may have become the writer and acknowledged later commits.
+                    // Confirm that this engine is still the writer, because a newer one may have acknowledged later commits.
                     txns.ensure_current_writer().await?;
                     Ok(self.feed.vdl())
                 }

@@ -269,7 +269,7 @@ async fn converse(
                 None => return Ok(()),
             },
         };
-        // A session that must end runs nothing more, even if the message arrived earlier.
+        // A session that must end runs no further message, even one that arrived before the termination request.
         if let Some(end) = ticket.interrupt.termination_between_statements(session.is_in_block_or_pipeline())
             && !session.is_bare_sync(&frame)
         {

@@ -31,7 +31,7 @@ pub(super) struct Gate {
 struct Queue {
     allowed: usize,
     working: usize,
-    /// The next ticket number to hand out. `next` is the ticket to admit next.
+    /// The next ticket number to give to a waiting thread. `next` is the number of the ticket to admit next.
     drawn: u64,
     next: u64,
 }

@@ -1,8 +1,8 @@
 //! Busy polling: an idle session thread polls briefly for work before it sleeps.
 //!
 //! Waking a sleeping thread takes the kernel 5 us if its CPU is awake, and ten times as long on a virtual CPU that has been
-//! returned to its host. A client's next statement arrives in 10 to 20 us. So a thread polls for up to [`WINDOW`], as the kernel
-//! does in guests with `guest_halt_poll_ns` set. Invariants:
+//! returned to its host. A client's next statement arrives in 10 to 20 us. A thread therefore polls for up to [`WINDOW`], as the
+//! kernel does in guests with `guest_halt_poll_ns` set. Invariants:
 //! - Polling takes no CPU from other work. The thread yields between polls, and sleeps as soon as another thread takes the CPU.
 //! - If polling finds nothing or meets contention, it backs off, down to one attempt in 128.
 //!

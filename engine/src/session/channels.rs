@@ -19,7 +19,7 @@ use tokio::sync::{Notify, OwnedMutexGuard};
 const ROOM: usize = 64 << 20;
 /// The bytes charged for each notification in addition to its text.
 const OVERHEAD: usize = 128;
-/// The payload and channel name limits are PostgreSQL's.
+/// The maximum length of a payload in bytes. This limit and that for channel names are PostgreSQL's.
 const PAYLOAD_BYTES_MAX: usize = 7999;
 const CHANNEL_BYTES_MAX: usize = 63;
 

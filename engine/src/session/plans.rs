@@ -51,7 +51,7 @@ impl Plans {
             return;
         }
         if self.plans.len() >= PLANS_MAX {
-            // Clearing keeps the cache simple and bounded. Plans in use are cached again within two executions.
+            // Clearing the whole cache keeps it simple and bounded. Plans in use are cached again within two executions.
             self.plans.clear();
         }
         self.plans.insert(sql.into(), Arc::clone(plan));

@@ -95,7 +95,7 @@ impl Session {
         self.activity.set_application(settings.get("application_name"));
         self.stopwatch.limit = settings.threshold("log_min_duration_statement");
         if self.block.txn.is_some() && settings.get("transaction_read_only") == "on" {
-            // A function may have set `transaction_read_only`.
+            // A function may have set `transaction_read_only`, so copy that setting to the transaction block.
             self.block.read_only = Some(true);
         }
         drop(settings);
@@ -112,7 +112,7 @@ impl Session {
             let message = "LOCK TABLE can only be used in transaction blocks";
             return Err(SqlError::new(sqlstate::NO_ACTIVE_TRANSACTION, message));
         }
-        // The first statement uses the transaction's start time.
+        // A transaction's first statement uses the transaction's start time, so only later statements read the clock.
         if !std::mem::take(&mut self.block.only_planned) && self.block.txn.is_some() {
             self.context.start_statement();
         }
@@ -133,7 +133,7 @@ impl Session {
         self.context.set_cursors(cursors);
         let read_only = self.read_only();
         if self.context.session().read_only != read_only {
-            // Statements inside functions check this flag themselves.
+            // Publish the read-only flag in the context, where statements inside functions check it.
             self.context.update_session_info(|session| session.read_only = read_only);
         }
         if let Some(txn) = self.block.txn.as_mut() {

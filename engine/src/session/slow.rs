@@ -27,7 +27,7 @@ pub(super) enum Part {
 /// The timings collected since the last ReadyForQuery.
 #[derive(Debug, Default)]
 pub(super) struct Stopwatch {
-    /// The duration from which a statement is logged. `None` disables measuring.
+    /// Statements that take at least this long are logged. `None` disables measuring.
     pub(super) limit: Option<Duration>,
     /// The LSN of the last commit.
     committed: Lsn,

@@ -38,8 +38,8 @@ impl std::fmt::Debug for EnumLabel {
     }
 }
 
-/// The labels, by OID, of every version of a type since startup. A plan built before a label was added can still encounter that
-/// label in the newest version of a row.
+/// The labels, by OID, of every version of an enum type since startup. They are shared because a plan built before a label was
+/// added can still encounter that label in the newest version of a row.
 type LabelsByOid = RwLock<BTreeMap<u32, Arc<EnumLabel>>>;
 
 /// One version of the definition of an enum type.

@@ -128,7 +128,7 @@ async fn read_pages(storm: &FaultInjector<'_>) -> Result<u64, String> {
                 page::verify(bytes, id).map_err(|error| error.to_string())?;
                 pages += 1;
             }
-            // The minimum read point has since advanced past this LSN.
+            // Skip the page: the minimum read point has advanced past the chosen LSN in the meantime.
             Err(AdminError::Refused(SegmentError::ReadPointTooOld { .. })) => {}
             Err(error) => return Err(format!("page {id}: {error}")),
         }

@@ -107,7 +107,8 @@ pub fn check_membership_transition(before: &Membership, now: &Membership) -> Che
         });
     }
     if now.epoch.0 > before.epoch.0 + 1 {
-        return Ok(()); // the steps between were not seen
+        // The epochs in between were not observed, so there is no single transition to check.
+        return Ok(());
     }
     let apart = apart((before, &before.quorums.write), (now, &now.quorums.write));
     check("I8", apart.is_none(), || {

@@ -37,8 +37,8 @@ pub fn check_archived_point_readable(
     })
 }
 
-/// Checks that an archiver that lost a race to publish its list of archive runs continues from the winning list, `newest`: its
-/// next list `number` must be higher.
+/// Checks that an archiver continues from the winning run list after it lost a race to publish its own. The `number` of its next
+/// list must be higher than `newest`, the number of the winning list.
 pub fn check_archiver_continues_from_newest_list(number: u64, newest: u64) -> CheckResult {
     check("I14", number > newest, || {
         format!(

@@ -22,7 +22,8 @@ pub fn check_page_matches_origin(
     check("I15", own == Lsn::ZERO, || {
         format!("{id:?} was returned in the origin's version, but the branch changed it at {own}")
     })?;
-    // A branch that logs its origin's page returns it with the LSN of the branch point.
+    // The LSNs are not compared, because a branch that has logged a copy of its origin's page returns it with the LSN of the
+    // branch point.
     let is_written = image.lsn() > Lsn::ZERO;
     check("I15", has_body_of(image, origin) && is_written == origin.is_some(), || {
         format!(

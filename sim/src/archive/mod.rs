@@ -125,7 +125,7 @@ pub(crate) struct ProcessArchive {
     operations: Cell<u64>,
     /// For each folder in which this process's last list lost a race, the newest list number at that time.
     beaten: RefCell<BTreeMap<String, u64>>,
-    /// The number of the list that this process just wrote, until it next lists a folder.
+    /// The number of the run list that this process just wrote. It is cleared when the process next reads a folder's contents.
     made: Cell<Option<u64>>,
 }
 

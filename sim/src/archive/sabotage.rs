@@ -44,7 +44,8 @@ impl Sabotage {
         }
     }
 
-    /// Hides newer lists from an archiver that has just written list `own`.
+    /// Under the mutant `CountOldListNumber`, removes newer run lists from the folder listing of an archiver that has just
+    /// written run list `own`.
     pub(super) fn hide_lists_above(&self, own: u64, listing: &mut Listing) {
         if self.mutant == Some(Mutant::CountOldListNumber) {
             listing.objects.retain(|object| list_number(&object.name).is_none_or(|number| number <= own));
@@ -91,7 +92,8 @@ impl Sabotage {
         [&spoiled[..], &bytes[len..]].concat().into()
     }
 
-    /// Replaces page images with earlier ones, where no other entry in the run would reveal it.
+    /// Replaces page images with outdated ones. Only a page that has no other entry in the run is changed, because such an entry
+    /// would expose the mismatch.
     fn exchange_images(&self, entries: &mut [Entry], from: Lsn) {
         let mut images = self.images.borrow_mut();
         for at in 0..entries.len() {
@@ -108,7 +110,8 @@ impl Sabotage {
         }
     }
 
-    /// Adds records that storage nodes received but the run lacks, where no later entry in the run would reveal it.
+    /// Adds the records that storage nodes received but the run lacks. A record is added only if it continues its page's chain in
+    /// the run, so that the run still looks consistent.
     fn add_void_records(&self, RunId { group, from, to }: RunId, entries: &mut Vec<Entry>) {
         let sent = self.sent.borrow();
         let of_run = sent.range((group.segment, from)..=(group.segment, to));

@@ -1,5 +1,6 @@
-//! The writer keeps logging while no copy responds. It must stop at VDL + LAL, because the next recovery truncates only that far
-//! and a late batch above that range would be treated as valid. Detects the mutant `no-allocation-limit`.
+//! The writer keeps logging while no copy responds. It must stop at the LSN allocation limit (VDL + LAL), because the next
+//! recovery truncates only that far and a late batch above that range would be treated as valid. Detects the mutant
+//! `no-allocation-limit`.
 
 use sextant_redo::wire::Request;
 

@@ -1,5 +1,6 @@
-//! Creates a clone of the current state, a clone of that clone's past, and a full copy of the second clone. Each source keeps
-//! being written and is finally dropped. Some pages of the last volume are resolved through all three sources' archives.
+//! Clones a volume at its current state, clones that clone at an earlier time, and makes a full copy of the second clone. Each
+//! source keeps being written and is finally dropped. Some pages of the last volume are resolved through all three sources'
+//! archives.
 
 use sextant_redo::BranchCopyMode;
 

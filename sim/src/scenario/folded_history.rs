@@ -15,15 +15,16 @@ pub(super) const SCENARIO: Scenario = Scenario {
         // With this many pages, many are unchanged from one archive run to the next.
         profile.pages_per_pg = 24;
         profile.commit_gap = 40 * MS;
-        // At this clock rate, page images are swept into the archive every few seconds.
+        // At this clock rate, a sweep archives an image of every page every few seconds.
         profile.calendar = 600;
         profile.fault_time = 120 * SECOND;
     },
     steps: || {
         vec![
             Step::new("runs were folded", |w| w.folded_runs() > 0, |_| ()),
-            // A fold sorts an outdated image to its right place in the page's history, which hides it from the checks. The
-            // first run after a fold is long and changes every page, so only a later sweep has images of unchanged pages.
+            // Merging (folding) runs sorts an outdated image into its right place in the page's history, which hides the injected
+            // bug from the checks. The first run after a merge is long and changes every page, so only a later sweep has images
+            // of unchanged pages.
             Step::new(
                 "pages were swept into runs that are not folded",
                 |w| w.sweeps_since_fold() > 1,

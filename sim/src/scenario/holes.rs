@@ -10,7 +10,7 @@ pub(super) const SCENARIO: Scenario = Scenario {
     name: "holes",
     shows: "a copy's log counts only up to its first gap, and the missing batches are resent",
     catches: &[Mutant::AckHighest],
-    // Otherwise the nodes would fill each other's gaps.
+    // Disable gossip, or the nodes would fill each other's gaps.
     profile: |profile| profile.peers_silent = true,
     steps: || {
         vec![

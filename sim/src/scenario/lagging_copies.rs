@@ -11,7 +11,7 @@ pub(super) const SCENARIO: Scenario = Scenario {
     name: "lagging-copies",
     shows: "recovery finds the last commits even if half of the reachable copies lack them",
     catches: &[Mutant::LaggingChain],
-    // Otherwise the nodes would bring each other up to date.
+    // Disable gossip, or the nodes would bring each other up to date.
     profile: |profile| profile.peers_silent = true,
     steps: || {
         vec![

@@ -16,7 +16,7 @@ pub(super) const SCENARIO: Scenario = Scenario {
     catches: &[Mutant::MergeRanges],
     profile: |profile| {
         profile.groups = 1;
-        // Otherwise the peers would send node 2 the latest truncation list before the writer does.
+        // Disable gossip, or the peers would send node 2 the latest truncation list before the writer does.
         profile.peers_silent = true;
     },
     steps: || {

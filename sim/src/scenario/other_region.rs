@@ -1,7 +1,7 @@
-//! A follower replicates a volume that was opened three times, starting before the resulting LSN jumps. Before the first jump,
-//! only one node receives the follower's log and the follower's writer dies. The next recovery must truncate that log, and the
-//! same LSNs are logged again. The follower then catches up, streams new log, and is promoted. Detects the mutant
-//! `follow-over-a-jump`.
+//! A follower replicates a volume that was opened three times. Reopening a volume makes its LSNs jump past the new truncation
+//! range, and the follower starts before those jumps. Before the first jump, only one node receives the follower's log and the
+//! follower's writer dies. The next recovery must truncate that log, and the same LSNs are logged again. The follower then
+//! catches up, streams new log, and is promoted. Detects the mutant `follow-over-a-jump`.
 
 use sextant_redo::wire::Request;
 
@@ -18,7 +18,7 @@ pub(super) const SCENARIO: Scenario = Scenario {
         profile.archive = true;
         profile.commit_gap = 20 * MS;
         profile.calendar = 10;
-        // Otherwise the nodes would gossip the log to each other.
+        // Disable gossip, or the nodes would copy the log to each other.
         profile.peers_silent = true;
         profile.fault_time = 30 * SECOND;
     },

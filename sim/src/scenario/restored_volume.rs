@@ -12,7 +12,8 @@ pub(super) const SCENARIO: Scenario = Scenario {
     profile: |profile| {
         profile.archive = true;
         profile.restores = true;
-        // With few pages, the workload rewrites all of them by itself, which hides an early release of the origin.
+        // Use many pages: with only a few, the workload would rewrite all of them by itself, which hides an early release of the
+        // origin.
         profile.pages_per_pg = 60;
         profile.commit_gap = 10 * MS;
         profile.fault_time = 60 * SECOND;

@@ -17,7 +17,7 @@ pub(super) const SCENARIO: Scenario = Scenario {
         profile.write_time = 10 * MS;
         profile.mtr_pages = 6;
         profile.commit_gap = MS;
-        // The writer waits a second before it reconnects to a node that keeps failing.
+        // The scenario needs this long, because the writer waits a second before it reconnects to a node that keeps failing.
         profile.fault_time = 90 * SECOND;
     },
     steps: || {

@@ -15,7 +15,7 @@ pub(super) const SCENARIO: Scenario = Scenario {
     catches: &[Mutant::NoAlign],
     profile: |profile| {
         profile.fault_time = 3 * SECOND;
-        // Otherwise the nodes would gossip the truncation ranges.
+        // Disable gossip, or the nodes would send each other the truncation ranges.
         profile.peers_silent = true;
     },
     steps: || {

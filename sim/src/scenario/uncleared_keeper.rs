@@ -33,7 +33,7 @@ pub(super) const SCENARIO: Scenario = Scenario {
         // With this many pages, many are unchanged from one archive run to the next.
         profile.pages_per_pg = 24;
         profile.commit_gap = 50 * MS;
-        // Otherwise the nodes would gossip the log and the truncation ranges.
+        // Disable gossip, or the nodes would send each other the log and the truncation ranges.
         profile.peers_silent = true;
     },
     steps: || {

@@ -14,7 +14,7 @@ pub(super) const SCENARIO: Scenario = Scenario {
     catches: &[Mutant::ReplicaKeepsVoidLog, Mutant::ReplicaToldEarly],
     profile: |profile| {
         profile.replicas = 2;
-        // A restarted replica would count as having kept its cache.
+        // Replicas must not be killed here, because a restarted one would count as having kept its cache.
         profile.replicas_die = false;
         profile.commit_gap = 2 * MS;
     },

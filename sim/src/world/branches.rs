@@ -236,8 +236,8 @@ impl World {
         own.filter(|commit| commit.acked).count()
     }
 
-    /// Returns how many of its source's recoveries the follower's durable log has passed, or `None` until it has all pages and
-    /// some log.
+    /// Returns the number of the source volume's recoveries whose LSNs the follower's durable log has passed. Returns `None`
+    /// until the follower has all pages and some log.
     pub(crate) fn leaps_followed(&self) -> Option<usize> {
         let (line, (source, begins)) = (self.tested_volume(), self.tested_volume().source?);
         let openings = self.lines[&source].model.openings.iter();

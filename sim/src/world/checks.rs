@@ -165,7 +165,8 @@ impl World {
 
     /// Records a mini-transaction that a follower volume logged. The expected pages come from the source's model.
     fn copied(&mut self, (volume, epoch): Writing, changes: &[(PageId, Lsn)]) -> CheckResult {
-        // Once the volume has its own writes, ignore anything that a follower still logs, because that log is truncated.
+        // Once the volume is promoted and has its own writes, ignore anything that its former follower process still logs,
+        // because that log is truncated.
         let (Some((source, _)), Some((_, cpl))) = (self.lines[&volume].source, changes.last()) else {
             return Ok(());
         };
@@ -177,7 +178,8 @@ impl World {
             (*page, *lsn, source.expected_page_version(*page, *lsn, NEWEST_EPOCH).1)
         };
         let changes: Vec<_> = changes.iter().map(version).collect();
-        // A follower's records lie inside its own truncation range, which invalidates only older epochs.
+        // A follower's records lie inside its own truncation range, which invalidates only older epochs. Passing `Lsn::MAX` as
+        // the first LSN skips that part of the check.
         i03_fencing::check_lsn_allocation_disjoint(&self.lines[&volume].model, epoch, Lsn::MAX, *cpl)?;
         let pages_per_pg = self.profile.pages_per_pg;
         self.line_mut(volume).model.record_mtr(epoch, *cpl, pages_per_pg, &changes);

@@ -45,7 +45,7 @@ impl World {
     pub(super) fn tend_archive(&mut self) -> CheckResult {
         let Some(archive) = self.archive.clone() else { return Ok(()) };
         archive.violation.take().map_or(Ok(()), Err)?;
-        // Only scenarios use the cached list of archive runs.
+        // Refresh the cached run list only in scenarios, because nothing else uses it.
         if self.script.is_some() && self.phase == Phase::Faults {
             self.line_mut(self.meta.volume).list = list_of(&archive, self.meta.volume, PgId(0))?;
         }
@@ -92,7 +92,7 @@ impl World {
                 return Ok(false);
             }
         }
-        // Readers of the archive must also reach that point, by following the record chain through all groups.
+        // Also check that a reader of the archive reaches `vdl` when it follows the record chain through all groups.
         let newest = async {
             VolumeHistory::open(&archive.objects, (CLUSTER, self.meta.volume)).await?.newest_point().await
         };

@@ -16,7 +16,8 @@ use crate::invariants::{CheckResult, Violation, i14_history, i15_branches};
 use crate::meta::CLUSTER;
 use crate::model::NEWEST_EPOCH;
 
-/// The number of random commits, of random LSNs, and of the newest sweeps, checked per group in addition to the first and last point.
+/// The number of points of each kind at which a group's archive is checked: random commits, random LSNs and the newest sweeps.
+/// The first and last point are checked in addition.
 const POINTS: usize = 6;
 
 impl World {
@@ -52,7 +53,8 @@ impl World {
         let Some(list) = list_of(archive, volume, pg)? else { return Ok(()) };
         let line = &self.lines[&volume];
         let floor = self.floor(archive, line);
-        // An abandoned volume may have log that was never reported to its archiver as durable.
+        // Skip a volume that is no longer under test if its archive ends too early. It may have log that was never reported to
+        // its archiver as durable.
         if volume != self.meta.volume && line.model.last_record_lsn(pg, floor, NEWEST_EPOCH) > list.archived {
             return Ok(());
         }
@@ -64,7 +66,8 @@ impl World {
             points.push(Lsn(floor.0 + self.archivist.below(archived.bytes_since(floor) + 1)));
             points.extend(commits.get(self.archivist.index(commits.len())));
         }
-        // A sweep's image is read only until the page's next image, so random points can miss it.
+        // Also check at the end of each sweep. A page image from a sweep is used only until the page's next image, so random
+        // points can miss it.
         let swept = list.sweeps.iter().rev().map(|sweep| sweep.to.max(sweep.highest));
         points.extend(swept.filter(|point| (floor..=archived).contains(point)).take(POINTS));
         let beginning =

@@ -101,7 +101,7 @@ impl World {
         let serving = self.writers.iter().filter(|(_, process)| serves(&process.writer));
         let newest = serving.max_by_key(|(_, process)| process.writer.epoch);
         let heard = self.writers.get(&self.following[at].replica).map(|process| process.writer.epoch);
-        // Epochs of different volumes are not comparable.
+        // Ignore a follower's own epoch, because epochs of different volumes are not comparable.
         let heard = heard.filter(|_| source.is_none());
         // The replica rejects a writer that was replaced but has not noticed.
         let may_follow =

@@ -168,8 +168,8 @@ impl Client {
         grown && self.waiting.is_empty() && self.reading == 0 && self.snapshot.is_none()
     }
 
-    /// Returns the oldest read point in use. Reads at the VDL do not hold it back, because they are retried if storage has
-    /// collected their version.
+    /// Returns the oldest read point in use. Reads at the VDL do not count, because they are retried if storage has discarded the
+    /// page version that they need.
     pub(super) fn oldest_read(&self) -> Lsn {
         self.snapshot.as_ref().map_or(self.volume.vdl(), |snapshot| snapshot.at)
     }

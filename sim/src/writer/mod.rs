@@ -385,7 +385,8 @@ impl Writer {
                 self.follower =
                     Some(Follower::start(volume, upstream, &self.machine, &self.directory, &self.profile));
             }
-            // A follower's client gets no groups, so it only advances the minimum read point.
+            // Only a volume that follows no other one adds groups for the client. A follower's client gets none, so it only
+            // advances the minimum read point.
             None => client.grow(),
         }
         self.client = Some(client);

@@ -175,7 +175,7 @@ impl FollowerTask {
             let streamed = self.stream(&mut append, news).await;
             self.listens.set(false);
             streamed?;
-            // Reading the archive also gives the world time to notice that the connection is closed.
+            // Catch up from the archive. The time that this takes also lets the simulator notice that the connection is closed.
             while let Ok(log) = past::read_log(&*self.archive, of, self.volume.last()).await
                 && !log.is_empty()
             {

@@ -37,7 +37,7 @@ struct Follower {
     cache: BTreeMap<PageId, Page>,
     /// Records buffered for pages that are being loaded.
     beside: BTreeMap<PageId, Vec<EncodedRecord>>,
-    /// Whether all log before `begins` is durable, so that pages can be read.
+    /// Whether the log up to `begins`, where this replica's stream started, is durable, so that pages can be read.
     is_ready: bool,
     begins: Lsn,
 }

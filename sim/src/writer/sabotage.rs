@@ -49,7 +49,7 @@ pub(super) struct Sabotage {
     copies: BTreeMap<SegmentId, BTreeMap<usize, Copy>>,
     /// The batches sent to each node, by first LSN.
     sent: BTreeSet<(usize, SegmentId, Lsn)>,
-    /// The last LSN sent for each segment, and under `None` for the whole volume.
+    /// The last LSN sent for each segment. The key `None` holds the last LSN sent for the whole volume.
     last: BTreeMap<Option<SegmentId>, Lsn>,
     /// The peer from which the log above each LSN was first requested.
     peers: BTreeMap<(SegmentId, Lsn), usize>,

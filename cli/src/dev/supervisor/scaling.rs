@@ -16,7 +16,7 @@ use crate::instance::autoscale::plan::{Action, EngineSnapshot, Plan, Task};
 use crate::instance::autoscale::policy::AutoscalePolicy;
 use crate::instance::autoscale::poll::Watcher;
 
-/// The volume of a development cluster.
+/// The name of the volume in a development cluster.
 const VOLUME: &str = "main";
 /// Timeout for a replica to shut down. It lets running statements and transactions finish first.
 const DRAIN_TIMEOUT: Duration = Duration::from_secs(30);
@@ -138,7 +138,7 @@ impl Supervisor<'_> {
                 self.has_done(&task, outcome);
             }
             (Action::Start, Some(_)) => {
-                // If the process is about to exit, it is restarted as after a crash.
+                // The process is still running, so cancel its shutdown. If it exits anyway, it is restarted as after a crash.
                 self.scaling.leaving.remove(&index);
                 self.has_done(&task, Ok(()));
             }

@@ -255,7 +255,8 @@ impl Plan {
                     return Some(Step { why, tasks: vec![own.task(Action::Stop, place)] });
                 }
             }
-            // An operator or service manager may be starting the instance.
+            // The instance does not serve reads. It counts as starting, because an operator or service manager may be starting
+            // it.
             State::Away { .. } | State::Serving | State::Writer => own.state = State::Coming { since: clock },
         }
         None

@@ -28,7 +28,7 @@ pub(super) struct Scaler {
     pub(super) names: Vec<String>,
     /// The start command and the stop command.
     pub(super) commands: [Command; 2],
-    /// The metadata processes, as they were given.
+    /// The addresses of the metadata processes, as given on the command line.
     pub(super) cluster: String,
 }
 

@@ -27,8 +27,9 @@ const LEAF_LOG: usize = 256;
 pub enum RunFilter<'r> {
     /// Skips entries whose key already exists. The old value remains.
     New,
-    /// Like `New`, but also skips an entry if an adjacent key differs, or may differ, from it only in the given number of trailing
-    /// bytes. The positions of those entries in the run are added to the list.
+    /// Like `New`, but for a unique index, whose keys end in a row id of the given length in bytes. An entry is also skipped if
+    /// an adjacent key is, or may be, the same apart from that suffix. The positions of those entries in the run are added to the
+    /// list.
     Alone(usize, &'r mut Vec<usize>),
 }
 
@@ -109,9 +110,9 @@ impl Tree {
         self.split(mtr, leaf, incoming)
     }
 
-    /// Appends the first entries of a run to the tree in new leaves. The caller has found that the first entry does not fit in the
-    /// last leaf. Returns the number of entries appended, or 0 if that would take more than adding entries to the leaf's parent,
-    /// such as a split.
+    /// Appends the first entries of a run to the tree in new leaves. The caller has found that the first entry does not fit in
+    /// the last leaf. Returns the number of entries appended, or 0 if appending needs a larger change than new entries in the
+    /// leaf's parent, such as a split.
     fn extend(
         &self,
         mtr: &mut MiniTxn<'_>,
@@ -275,7 +276,8 @@ fn separator<'k>(before: &[u8], key: &'k [u8]) -> &'k [u8] {
     &key[..key.len().min(common_prefix(before, key) + 1)]
 }
 
-/// Divides the start of a run into leaves. Each keeps a tenth free, like other leaves that fill up at the end of the tree.
+/// Divides the start of a run into new leaves. Each leaf keeps a tenth of its space free, like other leaves that fill up at the
+/// end of the tree.
 fn cut<'r>(before: &[u8], run: &[RunEntry<'r>], admit: &RunFilter<'_>) -> Vec<NewLeaf<'r>> {
     let run = &run[..usable(run, admit)];
     let (mut leaves, mut from, mut low) = (Vec::new(), 0, separator(before, run[0].0));

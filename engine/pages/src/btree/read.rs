@@ -105,7 +105,8 @@ impl Tree {
                 return Ok((above, None));
             }
             match node.level() {
-                // Either the tree is a single leaf, or the page was a parent of leaves and has become a leaf.
+                // Either the root is the tree's only leaf, or the page `from` was a parent of leaves in the previous call and is
+                // now a leaf.
                 0 => return Ok((above + u64::from(from.is_none()), None)),
                 1 => return Ok((above + 1 + node.count() as u64, node.right())),
                 _ => {

@@ -77,7 +77,8 @@ impl<'a> Overfull<'a> {
             let separator = self.separator(left).len();
             low + separator + bytes <= CAPACITY && separator + high + total - bytes <= CAPACITY
         };
-        // Move one more entry if the page has no room for the new fence.
+        // An entry at either end of the node splits it there. The second candidate is one entry further in, for when the first
+        // leaves no room for the new fence.
         let at_edge = match self.incoming.at {
             _ if self.incoming.replaces => [None, None],
             at if at + 1 == count => [count.checked_sub(1), count.checked_sub(2)],

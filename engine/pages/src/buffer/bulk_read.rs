@@ -1,13 +1,13 @@
-//! Bulk-read pages ("guests"), which a large scan reads without evicting the working set.
+//! Bulk-read pages, which a large scan reads without evicting the working set. Some identifiers call them "guests".
 //!
 //! A scan that is larger than the cache would evict everything, including its own pages, so the next scan would find nothing
 //! cached. Most pages that such a scan prefetches are therefore bulk-read pages: when the scan is done with one, its frame is
 //! reused for the next, unless another reader has used the page meanwhile. PostgreSQL reads large tables through a ring buffer for
 //! the same reason.
 //!
-//! A page stays in the cache if a frame is free, and occasionally if the clock hand points at a page that has not been used since
-//! its last pass. Scans of a table up to about five times the cache size thus find cached as much as fits, and unused pages make
-//! room for it within a few scans.
+//! A page of such a scan stays in the cache if a frame is free, and occasionally if the clock hand points at a page that has not
+//! been used since its last pass. For a table of up to about five times the cache size, repeated scans thus keep as much of it
+//! cached as fits, and evict unused pages to make room for it within a few scans.
 
 use super::fetch::FRAME_WAIT_WITH_PINS;
 use super::frame::Claimed;

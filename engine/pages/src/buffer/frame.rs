@@ -29,8 +29,8 @@ const CLAIMED: u32 = 1 << 31;
 const NO_PAGE: u64 = u64::MAX;
 /// The page id of a frame whose memory was released to the operating system.
 const GIVEN_BACK: u64 = u64::MAX - 1;
-/// The number of pins on a bulk-read page that can come from its own scan, which may wait for the page and then look it up again.
-/// More pins mean that another reader uses the page.
+/// The number of times that the scan which loaded a bulk-read page may pin it itself, because the scan may wait for the page and
+/// then look it up again. More pins mean that another reader uses the page.
 const PINS_OF_A_SCAN: u8 = 2;
 
 /// The descriptor of one frame, which occupies half a CPU cache line.

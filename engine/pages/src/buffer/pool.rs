@@ -268,7 +268,7 @@ impl BufferPool {
         self.latch_pinned(page, self.pin(page)?, wait)
     }
 
-    /// Like [`BufferPool::latch`], for a page that was never written. The page is zero-filled without reading from storage.
+    /// Like [`BufferPool::latch`], but for a page that was never written. The page is zero-filled without reading from storage.
     pub(crate) fn latch_new(&self, page: PageId, wait: Wait) -> Step<Exclusive<'_>> {
         let pinned = match self.pin_resident(page) {
             Some(pinned) => pinned,

@@ -123,7 +123,8 @@ impl BufferPool {
 
     fn replay_mtr(&self, records: &[Record<'_>]) -> Result<(), StorageError> {
         let mut latched = loop {
-            // The retries are brief, because readers hold a latch for microseconds, and never while they wait for anything else.
+            // This loop retries only briefly, because readers hold a latch for microseconds, and never while they wait for
+            // anything else.
             match self.latch_for_replay(records) {
                 Ok(latched) => break latched,
                 Err(StepInterruption::Failed(error)) => return Err(error),

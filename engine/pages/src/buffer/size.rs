@@ -1,7 +1,7 @@
 //! Resizes the cache while it is in use.
 //!
-//! Frames are mapped for the cache's maximum size. Those beyond the current size hold no page, and their memory is released to the
-//! operating system. When the cache shrinks, pages in use move to the remaining frames and evict others.
+//! Frames are mapped for the cache's maximum size. Those beyond the current size hold no page, and their memory is released to
+//! the operating system. When the cache shrinks, pages in use move to the remaining frames and evict other pages there.
 
 use sextant_redo::{Lsn, PAGE_SIZE};
 

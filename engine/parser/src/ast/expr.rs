@@ -35,7 +35,7 @@ impl Expr {
                 | ExprKind::AllFields(arg)
                 | ExprKind::Collate { arg, .. } => arg,
                 ExprKind::Quantified(comparison) => &comparison.left,
-                // `x AT TIME ZONE z` is `timezone(z, x)`.
+                // `x AT TIME ZONE z` is parsed as `timezone(z, x)`, so the last argument comes first in the text.
                 ExprKind::Call(call) if call.spelled.is_some() => match call.args.last() {
                     Some(last) => &last.value,
                     None => return at,

@@ -584,7 +584,7 @@ impl Cast {
         }
         let result = cast::cast(value.as_ref(), self.from, self.to, self.explicit, &cx.formatting());
         match result {
-            // `i64::MAX` is infinity.
+            // A value beyond the range of timestamps becomes `i64::MAX - 1`, which sorts just before infinity (`i64::MAX`).
             Err(_) if self.is_compared => Ok(Cow::Owned(match self.to.oid {
                 sextant_values::oids::TIMESTAMP => Datum::Timestamp(i64::MAX - 1),
                 _ => Datum::TimestampTz(i64::MAX - 1),

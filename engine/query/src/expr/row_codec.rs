@@ -199,7 +199,8 @@ impl<'b> Rest<'b> {
                 key: self.string()?.into(),
                 name: self.text()?.into(),
                 of: self.text()?.into(),
-                // The label was already in use as a value when the row was encoded, so it need not be treated as newly added.
+                // The enum label was already in use as a value when the row was encoded, so it does not count as an uncommitted
+                // label.
                 fresh: false,
             })),
             16 => Datum::Uuid(self.fixed()?),

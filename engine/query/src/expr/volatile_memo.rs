@@ -231,7 +231,7 @@ pub(crate) fn database_size(cx: &EvalCx<'_>, database: u32) -> SqlResult<i64> {
     }
 }
 
-/// Returns the total size in bytes of the B+trees of the relation `what`.
+/// Returns the total size in bytes of a relation's B+trees. `what` identifies the request in the memo.
 pub(crate) fn size(cx: &EvalCx<'_>, what: u32, trees: Vec<Tree>) -> SqlResult<i64> {
     match cx.volatile_memo.borrow_mut().all().sequences.again(&Call::Size(what)) {
         Some(bytes) => Ok(bytes),

@@ -300,7 +300,7 @@ fn of_expression(cx: &EvalCx<'_>, stored: &Datum, relation: u32, pretty: bool) -
             }
             Some(table) => DeparseScope::table(table),
             None if relation == 0 => domain_scope(&view, &text).unwrap_or(DeparseScope::NONE),
-            // The defaults of views, domains and parameters refer to no column.
+            // The default expressions of views, domains and parameters refer to no column, so they need no scope.
             None if relation < FIRST_USER_OID || view.relation(relation).is_some() => DeparseScope::NONE,
             None => return Ok(Datum::Null),
         };
@@ -309,7 +309,7 @@ fn of_expression(cx: &EvalCx<'_>, stored: &Datum, relation: u32, pretty: bool) -
     Ok(Datum::text(shown.join(", ")))
 }
 
-/// Returns the scope of a domain that has a constraint with this text.
+/// Returns the deparse scope of a domain that has a CHECK constraint with this text. The scope gives VALUE its type.
 fn domain_scope(view: &CatalogSnapshot, text: &str) -> Option<DeparseScope<'static>> {
     let has_it = |domain: &DomainInfo| domain.checks.iter().any(|check| check.condition == text);
     let domains = view.types().filter(|info| info.domain().is_some_and(|domain| has_it(domain)));

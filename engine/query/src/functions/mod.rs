@@ -80,7 +80,8 @@ static BY_NAME: LazyLock<HashMap<&'static str, Vec<Function>>> = LazyLock::new(|
 pub fn find(name: &str, given: &[SqlType]) -> Result<ResolvedBuiltin<'static, FunctionImpl>, Unresolved> {
     let named = || BY_NAME.get(name).into_iter().flatten();
     match resolve(named(), given) {
-        // An untyped literal is never resolved to `hstore` or `xid` if that makes the call ambiguous.
+        // If the call is ambiguous, retry without the `hstore` and `xid` overloads, so that an untyped literal does not resolve
+        // to those types.
         Err(Unresolved::Ambiguous) => resolve(
             named().filter(|f| f.args.iter().all(|ty| !matches!(ty.oid, oids::HSTORE | oids::XID))),
             given,

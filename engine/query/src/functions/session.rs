@@ -145,7 +145,7 @@ pub(super) static ALL: &[SessionFunction] = &[
     function!(volatile "pg_notification_queue_usage", [] -> FLOAT8, |cx, _| {
         Ok(Datum::Float8(cx.ctx.channels().map_or(0.0, |channels| channels.usage())))
     }),
-    // This returns an array, which the binder expands into rows.
+    // `pg_listening_channels` returns an array here, which the binder expands into rows.
     Function {
         result: TEXT_ARRAY,
         ..function!(stable "pg_listening_channels", [] -> TEXT, |cx, _| listening(cx))
@@ -194,11 +194,12 @@ pub(super) static ALL: &[SessionFunction] = &[
     function!(volatile "_xmin_of_new_row", [] -> XID, |cx, _| volatile_memo::write_id(cx).map(Datum::Oid)),
     // The `tableoid` of a new row. The arguments are the partitioned table and the row's values.
     function!(stable "_table_of_new_row", variadic [OID, ANY] -> OID, |cx, a| table_of_row(cx, a)),
-    // An INSERT assigns row IDs only after it has collected its rows.
+    // The `ctid` of a new row is not available, because an INSERT assigns row IDs only after it has collected its rows.
     function!(volatile "_ctid_of_new_row", [] -> TID, |_, _| {
         Err(SqlError::unsupported("reading the ctid of a row that is being inserted"))
     }),
-    // This is 0 for a row that INSERT ... ON CONFLICT inserts. The executor replaces the call for an updated row.
+    // The `xmax` of a new row is 0 if INSERT ... ON CONFLICT inserts it. For a row that is updated instead, the executor replaces
+    // the call.
     function!(volatile "_xmax_of_new_row", [] -> XID, |_, _| Ok(Datum::Oid(0))),
     function!(volatile "pg_export_snapshot", [] -> TEXT, |cx, _| volatile_memo::export_snapshot(cx)),
     function!(stable "pg_relation_filenode", [REGCLASS] -> OID, |cx, a| {

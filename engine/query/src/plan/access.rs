@@ -217,7 +217,8 @@ pub(super) fn choose(table: &TableInfo, filters: &[Expr], order: &[OrderedBy]) -
         }
         access => access,
     };
-    // An equality is assumed to be more selective than a containment test. A range or ordered scan may return every row.
+    // Prefer a B-tree scan with an equality, which is assumed to be more selective than a GIN condition. Otherwise prefer a GIN
+    // index, because a range or ordered scan may return every row.
     match ordered.index() {
         Some(access) if !access.fixed.is_empty() => ordered,
         _ => inverted::choose(table, filters).map_or(ordered, AccessPath::Inverted),

@@ -16,8 +16,8 @@ pub(super) fn build(input: Rel, mut of: Aggregation, mut request: Request) -> Pl
     let columns = drop_unread(&mut of, &request);
     let of_calls = of.calls.iter_mut().flat_map(AggregateCall::exprs_mut);
     let input = precompute_in_projection(input, of.keys.iter_mut().map(|(key, _)| key).chain(of_calls));
-    // Push no condition down if some group is returned even for empty input, because filtering the input would not remove that
-    // group.
+    // Push no condition down if the aggregation returns a group even for empty input, as an empty grouping set does. Filtering
+    // the input would not remove that group.
     let key_type = |n: usize| of.keys.get(n).map(|(_, ty)| *ty).filter(|_| of.empty_input_groups.is_empty());
     let (mut below, above): (Vec<Expr>, Vec<Expr>) = filters
         .into_iter()

@@ -160,7 +160,8 @@ pub(crate) fn estimate(plan: &Plan) -> Estimate {
     }
 }
 
-/// Estimates the right side of a join. Beside a system relation, a function expands a short list such as the columns of a key.
+/// Estimates the right side of a join. If that is a set-returning function and the left side starts with a system relation, the
+/// function is assumed to expand a short array, such as the columns of a key.
 fn estimate_beside(left: &Plan, right: &Plan) -> Estimate {
     fn leftmost(plan: &Plan) -> &Plan {
         match plan {

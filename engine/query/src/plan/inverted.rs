@@ -52,7 +52,8 @@ fn index_query(index: &IndexInfo, filter: &Expr) -> Option<InvertedQuery> {
         Expr::Or(ways) => {
             ways.iter().map(|way| index_query(index, way)).collect::<Option<_>>().map(InvertedQuery::Any)
         }
-        // The keys of an index are hashes of bytes, but a nondeterministic collation equates different bytes.
+        // GIN keys are hashes of bytes, so they cannot serve a nondeterministic collation, under which different bytes may be
+        // equal.
         Expr::Call(call) if call.types.iter().any(|ty| !ty.collation.order.is_deterministic()) => None,
         Expr::Call(call) => match &call.args[..] {
             [left, right] => one(index, GinStrategy::from_symbol(call.function.name)?, left, right),

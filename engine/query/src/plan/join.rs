@@ -53,13 +53,15 @@ pub(super) fn build(
     }
     let (left_width, right_width) = (left.width(), right.width());
     let width = left_width + right_width;
-    // A key test rejects the NULLs of unmatched rows. As an inner join, the query can start from that key.
+    // A WHERE condition that tests a column of the right side rejects the NULLs of unmatched rows. A left join with system
+    // relations can then be planned as an inner join, which may start with a key lookup on that column.
     let tests_right = |filter: &Expr| tested_column(filter).is_some_and(|column| column >= left_width);
     if kind == JoinKind::Left && system_join::is_catalog(&right) && request.filters.iter().any(tests_right) {
         return order::build(left, right, on, request);
     }
     if on.as_ref().is_some_and(Expr::has_subplan) {
-        // A condition that may wait for a subquery or routine must be evaluated in the right side of a nested loop.
+        // A join condition with a subquery or routine may suspend evaluation, so it must be evaluated in the right side of a
+        // nested loop.
         let args = right.outer_arguments();
         let plan = apply::build(Lateral { kind, left, right, args, on }, request);
         return RemappedPlan::whole(plan, if kind.outputs_left_only() { left_width } else { width });

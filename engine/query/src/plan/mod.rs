@@ -438,14 +438,14 @@ fn secured(input: Rel, condition: Expr, mut request: Request) -> Plan {
     let width = input.width();
     let asked = std::mem::take(&mut request.filters);
     asked.iter().chain([&condition]).for_each(|filter| request.mark(width, filter));
-    // A security barrier view has no condition here (only TRUE), because its filters may be anywhere inside its own query.
+    // For a security barrier view, `condition` is just TRUE, because the view's filters may be anywhere inside its own query.
     let is_table = matches!(input, Rel::Table { .. } | Rel::Partitions { .. });
     let is_barrier = !is_table && condition == Expr::Const(Datum::Bool(true));
     if !is_barrier {
         condition.collect_conjuncts(&mut request.filters);
     }
-    // A policy with a subquery is evaluated above the scan, so other conditions must be too. Only plain comparisons, which leak
-    // nothing, are pushed down.
+    // A policy with a subquery is evaluated above the scan, so the query's own conditions must be evaluated there too. Only plain
+    // comparisons, which leak nothing, are pushed down.
     let is_late = is_barrier || request.filters.iter().any(Expr::has_subplan);
     let is_plain = |part: &Expr| matches!(part, Expr::Column(_)) || part.is_stable();
     let is_silent = |filter: &Expr| match filter {
@@ -568,8 +568,8 @@ fn project(input: Rel, mut exprs: Vec<Expr>, mut request: Request) -> Plan {
     filtered(Plan::Project(Box::new(input.plan), Arc::new(exprs)), kept)
 }
 
-/// Takes the conditions that test a plain column of a catalog query, so that they reach its keys although another column is
-/// volatile, as in `pg_sequences`.
+/// Removes from `request` and returns the conditions that test a plain column of a query over system relations. They are pushed
+/// below the projection even if it has a volatile column, as in `pg_sequences`, so that the scan can use them for key lookups.
 fn take_catalog_keys(input: &Rel, exprs: &[Expr], request: &mut Request) -> Vec<Expr> {
     let is_key_test = |filter: &mut Expr| {
         system_scan::tested_column(filter).is_some_and(|n| matches!(exprs[n], Expr::Column(_)))
@@ -602,8 +602,8 @@ fn has_only_columns(expr: &Expr) -> bool {
     !expr.is_volatile() && !expr.any(&mut |part| matches!(part, Expr::Aggregate(_)))
 }
 
-/// Moves the expressions that are volatile, or may wait for a subquery or routine, into a projection over `input`, and replaces
-/// them with column references.
+/// Moves the expressions that are volatile, or may suspend evaluation to run a subquery or routine, into a projection over
+/// `input`, and replaces them with column references.
 fn precompute_in_projection<'e>(input: Rel, exprs: impl Iterator<Item = &'e mut Expr>) -> Rel {
     let width = input.width();
     let mut columns: Vec<Expr> = (0..width).map(Expr::Column).collect();

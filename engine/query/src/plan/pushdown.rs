@@ -4,8 +4,8 @@ use sextant_values::{SqlType, oids};
 
 use crate::expr::{Comparison, Expr};
 
-/// Whether a condition has the same result for all rows of a group, so that it may be applied before the groups are formed. `key_type`
-/// gives the type by which a column is grouped, or `None` for a column that is no key.
+/// Whether a condition has the same result for all rows of a group, so that it may be applied before the groups are formed.
+/// `key_type` gives the type by which a column is grouped, or `None` for a column that is not a grouping key.
 pub(super) fn keeps_groups_whole(filter: &Expr, key_type: &dyn Fn(usize) -> Option<SqlType>) -> bool {
     let mut columns = Vec::new();
     filter.collect_columns(&mut columns);

@@ -70,8 +70,8 @@ impl RemappedPlan {
         }
     }
 
-    /// Evaluates every computed column inside the plan. The nullable side of an outer join needs this: computed above the join, a
-    /// constant or a COALESCE would not be NULL for a row without a match.
+    /// Evaluates every computed column inside the plan. The nullable side of an outer join needs this: if a constant or a
+    /// COALESCE were computed above the join, it would not be NULL for a row without a match.
     pub(super) fn materialized(self) -> RemappedPlan {
         let is_computed = |expr: &Expr| !matches!(expr, Expr::Column(_) | Expr::Const(Datum::Null));
         let mut columns = match self.columns {

@@ -50,8 +50,8 @@ pub(super) fn can_look_up(rel: &Rel) -> bool {
     is_catalog(rel) && join_depth(rel) <= JOIN_DEPTH_MAX && !rel.is_volatile()
 }
 
-/// Estimates the fraction of a relation that must be computed to find one value of `column`, which is 1 if the column is no key.
-/// Returns `None` if a condition on the column does not reach the scan of a system relation.
+/// Estimates the fraction of a relation that must be computed to find one value of `column`, which is 1 if the column is not a
+/// key. Returns `None` if a condition on the column does not reach the scan of a system relation.
 pub(super) fn column_share(rel: &Rel, column: usize) -> Option<f64> {
     match rel {
         Rel::System(relation, size) => {
@@ -111,7 +111,8 @@ pub(super) fn lookup(
                 is_keyed |= share < 1.0;
                 tests.push(condition);
             }
-            // Pushed down, such a condition could fail for rows that the relation's own joins remove.
+            // A condition that does not reach the scan of a system relation stays above `right`. If it were pushed down, it could
+            // fail for rows that the joins inside `right` remove.
             None => above.push(condition),
         }
     }

@@ -1,7 +1,7 @@
 //! Scans of system relations. The conditions on a relation's keys select the catalog objects whose rows are computed.
 //!
-//! Invariant: a key only narrows the candidates. Every condition is still applied above the scan, so a key that cannot be
-//! evaluated is simply not used.
+//! Invariant: a key lookup only narrows the set of candidate rows. Every condition is still applied above the scan, so a key that
+//! cannot be evaluated is simply not used.
 
 use std::borrow::Cow;
 use std::sync::Arc;
@@ -44,7 +44,8 @@ struct KeyCondition {
 
 #[derive(Debug)]
 enum Search {
-    /// A test of one key, with the values of the key's scope column if a condition lists them.
+    /// A test of one key. The last field holds the values that a condition lists for the key's scope column, which narrows the
+    /// search further, as the schema does for a name.
     Key(&'static Key, Test, Option<KeyValues>),
     /// The branches of an OR, each with its usable conditions.
     AnyOf(Vec<Vec<KeyCondition>>),
@@ -150,7 +151,7 @@ fn test_of(filter: &Expr) -> Option<(usize, Test)> {
             let is = |function| std::ptr::eq(call.function, function) && is_known(pattern);
             let like = is(&LIKE).then(|| Test::Like(pattern.clone()));
             let test = like.or_else(|| is(&MATCH).then(|| Test::Regex(pattern.clone())))?;
-            // A pattern without a literal start, such as the `%` of JDBC, selects nothing by key.
+            // A pattern without a literal prefix, such as the `%` that JDBC drivers send, cannot narrow a key lookup.
             let is_open = matches!(pattern, Expr::Const(Datum::Text(text)) if test.pattern(text).is_none());
             return (!is_open).then_some((*column, test));
         }
@@ -165,7 +166,7 @@ fn test_of(filter: &Expr) -> Option<(usize, Test)> {
     }
 }
 
-/// Returns the literal text with which every match of a regular expression starts, and whether that is the whole match. It
+/// Returns the literal text with which every match of a regular expression starts, and whether that text is the whole match. It
 /// understands the forms that psql and pg_dump generate: `^(name)$` and `^(prefix.*)$`.
 fn regex_start(pattern: &str) -> Option<(&str, bool)> {
     let body = pattern.strip_prefix('^')?;
@@ -206,7 +207,7 @@ impl Test {
         (is_whole || !start.is_empty()).then_some(NamePattern { start, is_whole, like })
     }
 
-    /// Evaluates the test's values. Returns `None` if one of them fails or is no valid key.
+    /// Evaluates the test's values. Returns `None` if one of them fails or is not a valid key.
     fn key_values(&self, cx: &EvalCx<'_>) -> Option<Vec<KeyValue>> {
         let values = match self {
             Test::Oids(values) => return Some(oids_of(values, cx)?.into_iter().map(KeyValue::Oid).collect()),

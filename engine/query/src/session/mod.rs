@@ -264,7 +264,7 @@ pub struct SessionContext {
     own: Arc<SharedSessionState>,
     /// The catalog snapshot of the running statement.
     catalog_snapshot: Option<Arc<CatalogSnapshot>>,
-    /// The older catalog that system relations show at REPEATABLE READ, if any.
+    /// The older catalog snapshot that system relations show at REPEATABLE READ, if any.
     catalog_at_snapshot: Option<Arc<CatalogSnapshot>>,
     /// The execution paths, parsed from the session's settings.
     execution_paths: ExecutionPaths,
@@ -276,8 +276,9 @@ pub struct SessionContext {
     triggers: u32,
     /// The event that fired the running event trigger.
     event: Option<Arc<CatalogEvent>>,
-    /// The number of logged setting changes that the running routine has applied. `routine_path` holds the routine's own
-    /// `search_path`, together with the value that this counter had when the path was set.
+    /// The number of entries of the session's `ChangedSettings` log that the running routine has applied. The next field,
+    /// `routine_path`, holds the routine's own `search_path`, together with the value that this counter had when the path was
+    /// set.
     pub changes_seen: u64,
     pub(crate) routine_path: Option<(u64, Arc<str>)>,
     /// The settings undo log of the innermost block with EXCEPTION.
@@ -438,7 +439,8 @@ impl SessionContext {
         (self.catalog_snapshot, self.catalog_at_snapshot) = (Some(view), None);
     }
 
-    /// Sets the catalog that system relations show to the running statement, or `None` for the statement's own.
+    /// Sets the catalog that system relations show to the running statement, or `None` to show the statement's own catalog
+    /// snapshot.
     pub fn set_catalog_at_snapshot(&mut self, view: Option<Arc<CatalogSnapshot>>) {
         self.catalog_at_snapshot = view;
     }

@@ -171,7 +171,7 @@ impl SessionContext {
         Err(SqlError::new(sqlstate::INSUFFICIENT_PRIVILEGE, message))
     }
 
-    /// Whether this is the session's initial value from ALTER ROLE or ALTER DATABASE.
+    /// Whether `value` is the session's initial value of `setting`, as given by ALTER ROLE or ALTER DATABASE.
     fn begins_with(&self, view: &CatalogSnapshot, setting: &str, value: &str) -> bool {
         let places = settings_places(view.current_database_oid(), self.session().login_role);
         let all = places.into_iter().flat_map(|place| view.role_settings(place));

@@ -111,7 +111,7 @@ pub struct ConnectionAttempt<'a> {
 
 /// The server state that rule matching needs: role memberships and network interfaces.
 pub trait MatchContext {
-    /// Whether the caller's role is a direct or indirect member of role `of`.
+    /// Whether the connecting client's role is a direct or indirect member of role `of`.
     fn is_member(&self, of: &str) -> bool;
     /// Returns the server's own addresses with their netmasks.
     fn networks(&self) -> Vec<Network>;

@@ -168,8 +168,9 @@ impl Index {
         Ok(())
     }
 
-    /// Builds the index without temporary files. Returns `None` if that needs more memory, or if rows can have several keys.
-    /// Entries already written may stay, because the fallback writes them again.
+    /// Builds the index without temporary files, and returns the number of entries. Returns `None` if that needs more than
+    /// `memory` bytes, or if rows can have several keys. Entries already written may stay, because the caller's external sort
+    /// writes them again.
     async fn build_in_memory(&self, table: &Table, memory: usize) -> Result<Option<u64>, BuildError> {
         let KeyExtractor::One(key_of) = &self.key_of else { return Ok(None) };
         let (mut leaf, mut from) = (LeafRows::default(), Some(Bound::Unbounded));

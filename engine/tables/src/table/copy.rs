@@ -1,8 +1,8 @@
 //! Filling a table's new tree so that snapshots older than the filling transaction still see rows in it.
 //!
 //! CLUSTER copies each row with the versions that a snapshot may still see, under the ids of their original writers. REFRESH
-//! MATERIALIZED VIEW inserts frozen rows, which name a writer that every snapshot sees. Both are safe because other transactions cannot
-//! reach the new tree before the filling transaction commits, and a rollback frees it.
+//! MATERIALIZED VIEW inserts frozen rows, which carry the id of a transaction that every snapshot sees as committed. Both are
+//! safe because other transactions cannot reach the new tree before the filling transaction commits, and a rollback frees it.
 
 use std::ops::Bound;
 

@@ -117,7 +117,8 @@ impl TreePrefetch {
     /// Prefetches more leaves if needed. Call this before reading each leaf.
     pub(super) fn next(&mut self, system: &TransactionSystem, tree: &Tree, from: &Bound<Vec<u8>>) {
         if self.asked <= REQUEST / 2 {
-            // These are not bulk reads, because the caller looks the rows up again and needs their leaf to stay cached.
+            // These leaves are not fetched as bulk-read pages, because the caller looks the rows up again and needs their leaf to
+            // stay cached.
             system.shared_pool().prefetch(&leaves_from(system, tree, (from, None), REQUEST).pages, 0);
             self.asked = REQUEST;
         }

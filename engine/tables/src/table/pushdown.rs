@@ -92,7 +92,7 @@ impl PushdownScan {
             let excerpts = match (self.is_forced, pages.is_empty()) {
                 (false, _) => pool.request_filtered_pages(&pages, in_all, &self.selection),
                 (true, false) => pool.request_all_filtered_pages(&pages, &self.selection),
-                // The root of a small table is its only leaf.
+                // A small table has no inner node that lists leaves, because its root is its only leaf.
                 (true, true) => pool.request_all_filtered_pages(&[table.tree.root], &self.selection),
             };
             self.coming.push_back(Stretch { ids, in_all, excerpts });

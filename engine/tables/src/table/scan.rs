@@ -29,7 +29,7 @@ pub struct TableScan {
     ahead: ReadAhead,
     /// The pushdown state, which replaces normal prefetching while storage nodes filter the leaves.
     selecting: Option<Box<PushdownScan>>,
-    /// Whether the caller has already been asked which columns and conditions to push down.
+    /// Whether [`TableScan::offer_pushdown`] has already asked the caller which columns and conditions to push down.
     is_told: bool,
 }
 

@@ -29,7 +29,8 @@ pub(super) enum SweepOutcome {
     Busy,
 }
 
-/// The context for removing dead items from a table. Its user must hold a snapshot, and nothing newer than `horizon` is removed.
+/// The context for removing dead items from a table. The caller must hold a snapshot while it uses this context. Nothing newer
+/// than `horizon` is removed.
 pub(super) struct Sweep<'a> {
     pub(super) table: &'a Table,
     pub(super) owner: LockOwner,

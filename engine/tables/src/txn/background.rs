@@ -86,8 +86,8 @@ impl TransactionSystem {
         let age = self.ages.lock().observe(std::time::Instant::now(), oldest, next);
         METRICS.oldest_snapshot_age.set(age.as_secs_f64());
         METRICS.waiting.set(i64::try_from(self.waiter_count()).unwrap_or(i64::MAX));
-        // Pages are always read at the VDL, and old snapshots use undo records. So the minimum read point can advance to the VDL
-        // of the previous pass: earlier reads have been answered by now, or are retried at a newer read point.
+        // Pages are always read at the VDL, and old snapshots use undo records. The minimum read point can therefore advance to
+        // the VDL of the previous pass: earlier reads have been answered by now, or are retried at a newer read point.
         store.set_read_floor(self.replica_registry().min_read_point(*before));
         *before = store.vdl();
         self.forget_moves().await?;

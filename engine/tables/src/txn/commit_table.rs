@@ -49,7 +49,7 @@ pub(crate) struct CommitTable {
     /// The cached directory entries.
     blocks: Mutex<HashMap<u64, PageId>>,
     next: AtomicU64,
-    /// Held shared while an id is assigned and added to `recent`.
+    /// Held in shared mode while an id is assigned and added to `recent`.
     handing_out: RwLock<()>,
     /// Ids below this limit may be assigned, because their block's page exists.
     limit: AtomicU64,

@@ -13,7 +13,8 @@ use super::{Isolation, Transaction};
 struct Exported {
     name: String,
     pin: Weak<Pin>,
-    /// The LSN up to which the snapshot sees commits, if that is beyond the LSN at which the snapshot is registered.
+    /// The LSN up to which the snapshot sees commits, if that is above the LSN of `pin`. This is a copy of the exporting
+    /// transaction's `visible_lsn`.
     behind: Lsn,
 }
 
@@ -35,8 +36,8 @@ impl Transaction {
         name
     }
 
-    /// Adopts a snapshot that another transaction exported. Must be called before the first statement, at REPEATABLE READ. Returns
-    /// false if the snapshot no longer exists.
+    /// Imports a snapshot that another transaction exported. Must be called before the first statement, at REPEATABLE READ.
+    /// Returns false if the snapshot no longer exists.
     pub fn import_snapshot(&mut self, name: &str) -> bool {
         debug_assert_eq!(self.isolation(), Isolation::RepeatableRead);
         let found = {

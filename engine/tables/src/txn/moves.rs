@@ -1,7 +1,7 @@
 //! Rows that were deleted because an UPDATE moved them to another partition.
 //!
-//! A stored deletion does not say why it happened. Only a statement that began before the mover committed needs to know, and such a
-//! statement runs in this process. So moves are kept in memory until every snapshot sees the mover's commit.
+//! A stored deletion does not say why it happened. Only a statement that began before the moving transaction committed needs to
+//! know, and such a statement runs in this process. Moves are therefore kept in memory until every snapshot sees that commit.
 
 use foldhash::{HashMap, HashSet};
 use parking_lot::Mutex;

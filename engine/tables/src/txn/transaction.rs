@@ -44,8 +44,8 @@ pub struct Transaction {
     pub(super) visible_lsn: Lsn,
     /// The snapshots that this transaction has exported.
     pub(super) exported: Vec<Arc<Pin>>,
-    /// Whether the transaction has acquired a lock that an earlier holder may have released at commit. Its snapshots must then see
-    /// that commit, even if it is not durable yet.
+    /// Whether the transaction has acquired a lock that an earlier holder may have released at commit. This transaction's
+    /// snapshots must then see that commit, even if it is not durable yet.
     has_locked: bool,
     read_only: bool,
     /// Whether the transaction waits for a safe snapshot (DEFERRABLE).

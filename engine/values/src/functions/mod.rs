@@ -113,8 +113,8 @@ pub type SetReturningBody = fn(&CallContext<'_>, &[Datum]) -> SqlResult<Rows>;
 #[derive(Debug, Clone, Copy)]
 pub struct SetReturningFunction {
     /// The signature and body. The result type is the type of the single column, or `record` if there are several. A `record`
-    /// result with empty `columns` takes its columns from the query ([`CallContext::declared`]). Functions that return just one such row
-    /// also use this type.
+    /// result with empty `columns` takes its columns from the query ([`CallContext::declared`]). A function that returns a single
+    /// such `record` is also declared as set-returning.
     pub function: Function<SetReturningBody>,
     /// The names and types of the output columns. If empty, there is one column, named after the function.
     pub columns: &'static [(&'static str, SqlType)],

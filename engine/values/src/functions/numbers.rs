@@ -161,7 +161,7 @@ fn size(bytes: i64) -> String {
     if bytes.unsigned_abs() < 10 << 10 {
         return format!("{bytes} bytes");
     }
-    // Keep one extra bit for rounding.
+    // Compute twice the size in each unit, which keeps one extra bit for rounding.
     let mut twice = bytes / (1 << 9);
     for unit in ["kB", "MB", "GB", "TB"] {
         if twice.unsigned_abs() < (20 << 10) - 1 {

@@ -214,7 +214,7 @@ impl<'t> Scanner<'t> {
     /// Validates the escape sequence at `at` and returns the offset after it.
     fn escape(&mut self, at: usize) -> SqlResult<usize> {
         let bytes = self.text.as_bytes();
-        // The preceding byte is ASCII, so the offset is a character boundary.
+        // Returns the offset after the character at `at`. The preceding byte is ASCII, so `at` is a character boundary.
         let behind = |at: usize| at + self.text[at..].chars().next().map_or(0, char::len_utf8);
         match bytes.get(at + 1) {
             None => Err(self.invalid_token(at + 1)),

@@ -182,7 +182,8 @@ impl<'a> PathEvaluation<'a> {
                 let mut any = false;
                 for value in self.values(of, true, scope)? {
                     let signed = match self.signed(*is_minus, value, scope) {
-                        // An existence check skips non-numeric items, because one number is enough.
+                        // An existence check skips non-numeric items instead of failing, because it needs to find only one
+                        // number.
                         Err(_) if rest.is_empty() && out.0.is_none() => continue,
                         signed => signed?,
                     };

@@ -249,7 +249,7 @@ pub(crate) fn write_date(at: &BrokenDownTime, pattern: &str) -> SqlResult<String
             FieldValue::Nothing => {}
             FieldValue::Text(text) => out.push_str(&text),
             FieldValue::Number(n, width) => {
-                // Fractional seconds keep their leading zeros, which are significant.
+                // Fractional seconds keep their leading zeros even in fill mode, because the zeros are significant.
                 let keeps = matches!(
                     field.part,
                     DateTimeField::Milliseconds

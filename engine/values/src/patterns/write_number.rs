@@ -302,7 +302,7 @@ impl<'p> Writer<'p> {
             if digit == Some(b'.') {
                 self.out.push('.');
             } else if self.last.is_some_and(|last| self.next > last) && key != Key::Zero {
-                // Fill mode omits trailing zeros.
+                // Fill mode omits trailing zeros, so this branch writes nothing.
             } else if self.is_hidden_zero() {
                 if filled {
                     self.out.push(' ');

@@ -284,7 +284,7 @@ fn exponent(text: &str, at: usize) -> Option<usize> {
 fn signed(text: &str) -> Option<(TokenKind, usize)> {
     let (kind, len) = number(&text[1..]).or_else(|| match digits(&text[1..]) {
         0 => None,
-        // Letters after a signed integer form a separate word.
+        // The digits are followed by letters, which form a separate word after the signed integer.
         len => Some((TokenKind::Unsigned, len)),
     })?;
     match kind {

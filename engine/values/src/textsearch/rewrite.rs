@@ -92,7 +92,7 @@ impl Tree {
             Tree::Operation(operator, distance, operands) => (operator, distance, operands),
         };
         let mut nodes: Vec<Node> = operands.into_iter().filter_map(Tree::into_node).collect();
-        // PostgreSQL pairs the first two operands and puts the others before them.
+        // Reorder the operands as PostgreSQL does: it swaps the first two and moves them after all the others.
         if let [first, second, ..] = &mut nodes[..] {
             std::mem::swap(first, second);
             nodes.rotate_left(2);

@@ -149,7 +149,7 @@ impl Operator {
             Action::ClonePast => self.branch(&["clone", "--copy", "--at", &time], &then).await,
             Action::CloneStalled => self.clone_stalled().await,
             Action::RestorePast | Action::RestoreNewest => {
-                // A restore reads only the archive, and `history keep` archives everything up to now.
+                // A restore reads only the archive, so first run `history keep`, which archives everything up to now.
                 self.counter += 1;
                 self.tools
                     .with_archive(&["history", "keep", VOLUME, "--name", &self.counter.to_string()])
@@ -247,7 +247,8 @@ impl Operator {
         let after = self.tools.volume(VOLUME).await;
         self.engine.resume();
         let (before, after) = (before?, after?);
-        // The epoch may rise during a segment replacement, which opens the volume if its engine has long been unresponsive.
+        // A higher epoch is a failure unless a segment replacement is in progress, which opens the volume if its engine has long
+        // been unresponsive.
         if before.epoch != after.epoch && before.pgs.iter().all(|pg| pg.replacements.is_empty()) {
             self.report.finding(format!(
                 "cloning changed the source volume's epoch from {} to {}",

@@ -14,7 +14,7 @@ use crate::process::RoleProcess;
 /// Timeouts for a command and for a SQL statement.
 const COMMAND_LIMIT: Duration = Duration::from_secs(60);
 const STATEMENT_LIMIT: Duration = Duration::from_secs(30);
-/// Small enough that the ledger has several protection groups from the start.
+/// The pages per protection group. The number is small, so that the ledger has several groups from the start.
 const PAGES_PER_PG: &str = "32";
 
 /// The paths, flags and ports that the operator needs to reach the cluster.

@@ -1,5 +1,5 @@
-//! Forwards one direction of a connection. Each chunk waits in a short queue until its delivery time, so that a delay adds latency
-//! without dividing the throughput.
+//! Forwards one direction of a connection. Each chunk waits in a short queue until its delivery time, so that an injected delay
+//! adds latency without reducing the throughput.
 
 use std::ops::Range;
 use std::time::Duration;

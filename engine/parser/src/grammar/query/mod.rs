@@ -28,7 +28,7 @@ impl Parser<'_> {
 
     /// Parses a query, with or without parentheses around it (SelectStmt).
     pub(crate) fn query(&mut self) -> Parse<Box<Query>> {
-        // Parsing a query needs twice as much stack as parsing an expression.
+        // A query counts as two nesting levels, because parsing it needs twice as much stack as parsing an expression.
         let beside = self.enter(2)?;
         let with = if self.is(K::With) { Some(self.with()?) } else { None };
         let query = self.query_after_with(with)?;

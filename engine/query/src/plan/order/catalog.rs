@@ -1,19 +1,21 @@
 //! Orders the joins of a query that reads system relations. This module is pure.
 //!
-//! Clients rely on the row order that PostgreSQL happens to produce, such as a table's columns by number. The tree is therefore
-//! left-deep, and leaves the written order only to reach a key.
+//! Clients rely on the row order that PostgreSQL happens to produce, such as a table's columns by number. The join tree is
+//! therefore left-deep, and departs from the written order only where that allows a key lookup.
 
 use super::super::estimate::{BUILD, COMPARE, EMIT, LOOKUP, PROBE};
 use super::graph::{Graph, Set};
 use super::search::Tree;
 
-/// The number of relations that are tried as the first one, besides the one that is written first.
+/// The number of relations that are tried as the start of the join order, in addition to the one that is written first.
 const STARTS: usize = 4;
-/// Another relation comes first only if that reduces the cost to this fraction.
+/// The join starts with another relation than the one written first only if that reduces the cost below this fraction.
 const GAIN: f64 = 0.7;
-/// A relation waits for a key that is this many times as selective as those that are available.
+/// A relation is postponed if joining other relations first would allow a key lookup that is more than this many times as
+/// selective as any that is possible now.
 const BETTER_KEY: f64 = 10.0;
-/// A relation with at most this many rows never waits for a key. No join condition is assumed to match more rows either.
+/// A relation with at most this many rows is never postponed for a better key lookup. A join condition without a key lookup is
+/// also assumed to match at most this many rows for each left row.
 const FEW_ROWS: f64 = 10.0;
 
 /// Returns the join tree for a graph, which must have at least one relation.
@@ -65,11 +67,12 @@ fn best_share(graph: &Graph, set: Set, leaf: usize) -> Option<f64> {
     usable.map(|lookup| lookup.share).reduce(f64::min)
 }
 
-/// Chooses the relation to join with `set` next. It is the first in the written order that passes the most demanding test.
+/// Returns the position in `rest` of the relation to join with `set` next. Four criteria are tried, from the most to the least
+/// desirable. The first relation in the written order that meets the current criterion wins.
 fn next_position(graph: &Graph, set: Set, rest: &[usize]) -> usize {
     let share = |leaf: usize| best_share(graph, set, leaf);
     let is_connected = |leaf: usize| is_joinable(graph, set, leaf);
-    // Such a join cannot change the row order, and may supply further keys.
+    // A lookup that finds at most one row cannot change the row order, and its columns may allow further key lookups.
     let adds_no_rows = |leaf: usize| share(leaf).is_some_and(|share| graph.leaves[leaf].rows * share <= 1.0);
     let is_ready = |leaf: usize| {
         let has_good_key = best_share(graph, Set::MAX, leaf)

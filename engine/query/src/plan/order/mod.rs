@@ -65,7 +65,7 @@ pub(super) fn build(left: Rel, right: Rel, on: Option<Expr>, mut request: Reques
     }
     let shared: Vec<Expr> = conditions.iter().flat_map(shared).collect();
     conditions.extend(shared);
-    // Conditions that may wait for a subquery or routine are evaluated last, above the joins.
+    // Conditions that may suspend evaluation to run a subquery or routine are evaluated last, above the joins.
     let (above, conditions): (Vec<Expr>, Vec<Expr>) = conditions.into_iter().partition(Expr::has_subplan);
     let outputs: Vec<Option<Expr>> =
         outputs.into_iter().enumerate().map(|(n, expr)| request.needs(n).then_some(expr)).collect();
@@ -88,8 +88,8 @@ pub(super) fn build(left: Rel, right: Rel, on: Option<Expr>, mut request: Reques
             several.push((set, condition));
         }
     }
-    // Add implied conditions only to relations that are not plain tables, such as subqueries. These would otherwise compute
-    // unneeded rows and might fail on them. A plain table needs none, because the join looks up its rows.
+    // Add implied conditions only to relations that are not plain tables, such as subqueries. Such relations would otherwise
+    // compute unneeded rows and might fail on them. A plain table needs none, because the join looks up its rows.
     let implied = classes.implied(&alone, &|leaf| table_of(&group.leaves[leaf].1).is_none());
     for (leaf, condition) in classes.within().into_iter().chain(implied) {
         alone[leaf].push(condition);
@@ -391,7 +391,7 @@ impl Assembly {
         let plan = std::mem::replace(&mut planned.plan, Plan::One);
         let first = planned.first;
         let (plan, columns) = match planned.columns.take() {
-            // This must produce the same columns as `lookup`.
+            // The plan must produce the same columns as the one that `lookup` builds for this relation.
             None => match narrowed_columns(&planned.needed) {
                 Some(kept) => (with_columns(plan, &kept), kept),
                 None => (plan, (0..planned.width).collect()),

@@ -15,8 +15,8 @@ pub(crate) struct SsiManager {
     pub(super) core: Mutex<Ssi>,
     /// Notified when a transaction ends while a safe-snapshot check is pending.
     pub(super) ended: Notify,
-    /// The `Arc`'s reference count tracks the waiters for a safe snapshot, each of which holds a clone. The `Arc` is replaced when
-    /// they are woken.
+    /// Counts the waiters for a safe snapshot: each holds a clone of this `Arc`, so its reference count gives their number. The
+    /// `Arc` is replaced when they are woken.
     pub(super) round: Mutex<Arc<()>>,
 }
 

@@ -1,9 +1,9 @@
-//! Reclaims undo pages, and repairs rows whose newest version (their head) was rolled back.
+//! Reclaims undo pages, and repairs rows whose newest version (the *head* of their version chain) was rolled back.
 //!
-//! A sealed page is reusable once (1) all transactions that wrote records into it have ended, (2) every snapshot in use sees those
-//! that committed, so no reader needs the versions they replaced, and (3) no version of those that rolled back is reachable, and
-//! every reader that may have reached one has finished. For (3), a rolled-back head is overwritten here with the version that it
-//! hides. Repeating any of this after a crash has no further effect.
+//! A sealed (full) page is reusable once (1) all transactions that wrote records into it have ended, (2) every snapshot in use
+//! sees those that committed, so no reader needs the versions they replaced, and (3) no version of those that rolled back is
+//! reachable, and every reader that may have reached one has finished. For (3), a rolled-back head is overwritten here with the
+//! version that it hides. Repeating any of this after a crash has no further effect.
 //!
 //! Invariant for (3): a rolled-back version is reachable only through a rolled-back head, because writers link past such versions.
 //! That head may have another id, such as a subtransaction's version on top of its transaction's. A transaction ends after its
