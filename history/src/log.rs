@@ -88,7 +88,8 @@ impl VolumeHistory<'_> {
         let mut ends: Vec<Lsn> = self.groups().iter().flat_map(ends).collect();
         ends.sort_unstable();
         ends.dedup();
-        // A mini-transaction may continue in the next run of another group.
+        // A mini-transaction may continue in a later run of another group, so extend the range one run
+        // boundary at a time until a complete one is found.
         for upto in ends {
             let mut lowest = LowestRecords { records: BTreeMap::new(), bytes: 0, room: bytes, upto };
             for group in self.groups() {

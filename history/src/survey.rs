@@ -218,7 +218,8 @@ async fn missing_groups(history: &VolumeHistory<'_>, is_intact: bool) -> Vec<(Pg
     let lost = |pg| Some((pg, history.loss_of(pg, |_| true)?.to_string()));
     let mut faults: Vec<_> = groups.iter().map(GroupHistory::pg).filter_map(lost).collect();
     if faults.is_empty() && is_intact {
-        // Every volume's log begins in group 0. A group without a list has no keeper.
+        // Every volume's log begins in group 0, so group 0 must have a run list if any group has runs. A
+        // missing list is represented by an empty one with the default keeper ID.
         let fault = if first.archived == Lsn::ZERO
             && first.keeper == NodeId::default()
             && groups.iter().any(|group| !group.list().runs.is_empty())
@@ -242,7 +243,7 @@ async fn missing_description_or_origin(
 ) -> Result<Option<String>, DocumentError> {
     let Some(about) = read_newest::<VolumeDescription>(archive, &of).await? else {
         let folder = volume_folder(of.0, of.1);
-        // The groups are recorded only after the description.
+        // `groups-N.json` is written only after the description, so if it exists, the description was lost.
         let is_record =
             |object: &ObjectInfo| matches!(ObjectName::parse(&object.name), Some(ObjectName::Groups { .. }));
         return Ok(archive.list(&folder).await?.objects.iter().any(is_record).then(|| {

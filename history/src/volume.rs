@@ -121,7 +121,8 @@ impl<'a> VolumeHistory<'a> {
             lists,
         )
         .await?;
-        // The folders of the last groups may be lost.
+        // The highest-numbered groups may have lost their folders, so extend the list to every group that
+        // `groups-N.json` records.
         if let Some(last) = extents.newest.as_ref().and_then(GroupExtents::last_group) {
             lists.resize(lists.len().max(last.0 as usize + 1), (None, false));
         }

@@ -54,8 +54,8 @@ pub struct MetaClient {
 }
 
 impl MetaClient {
-    /// Creates a client for the group with these member addresses. One address is enough, but all are better. It connects on first
-    /// use.
+    /// Creates a client for the group with these member addresses. One reachable address is enough, but
+    /// listing all members tolerates failures. The client connects on first use.
     #[must_use]
     pub fn new(addrs: Vec<SocketAddr>) -> MetaClient {
         MetaClient {

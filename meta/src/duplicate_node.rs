@@ -18,8 +18,9 @@ use crate::{MetaError, Result};
 
 /// The silence after which a process is presumed dead: four missed heartbeats.
 const GONE: Duration = Duration::from_secs(2);
-/// The number of heartbeats that the registered process must send after a duplicate's first attempt to prove that both are alive.
-/// One is not enough: it may have been in flight when its sender was killed.
+/// The number of heartbeats that the registered process must send after a duplicate's first attempt, to prove
+/// that both processes are alive. One is not enough, because that heartbeat may have been in flight when its
+/// sender was killed.
 const PROOF: u32 = 2;
 /// The longest gap between two registration attempts that are attributed to the same process. A waiting process retries much
 /// sooner; a later attempt from the same address may come from a different process.

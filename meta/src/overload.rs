@@ -138,9 +138,9 @@ impl WriterRecord {
         gap.inspect(|gap| self.raise((*gap * 3).max(self.back_off(now) * 2), now)).is_some()
     }
 
-    /// Records that a storage node saw the VDL of the writer of `epoch` advance at time `at`, which briefly protects that writer
-    /// from failover. The protection ends before a punctually renewed lease would expire, so it never delays the failover from a
-    /// dead writer.
+    /// Records that a storage node saw the VDL of the writer of `epoch` advance at time `at`, which briefly
+    /// protects that writer from failover. The protection ends before a lease that was renewed on time would
+    /// expire, so it never delays the failover from a dead writer.
     pub(crate) fn record_commit_report(&mut self, epoch: VolumeEpoch, lease: Duration, at: MonotonicTime) {
         self.protected = self.protected.max(Some((epoch, at + lease * 3 / 5)));
     }

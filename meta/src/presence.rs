@@ -66,7 +66,8 @@ impl Presence {
         now: MonotonicTime,
     ) -> Result<()> {
         let said = self.nodes.get(&node);
-        // Two processes cannot listen on one address, so the same address means the same node.
+        // Two processes cannot listen on one address, so a process at the recorded address is not a
+        // duplicate.
         if addr == record.addr || (process.is_some() && said.is_some_and(|said| said.process == process)) {
             return Ok(());
         }

@@ -135,7 +135,7 @@ struct WriterElection {
 #[derive(Debug)]
 struct Candidate {
     standing: CandidateStatus,
-    /// The number of the request that reported `standing`.
+    /// The sequence number of the long-poll request that reported `standing`.
     word: u64,
     said: MonotonicTime,
     /// The time until which the candidate counts as present.
@@ -358,7 +358,8 @@ impl PromotionCoordinator {
             if candidate.said >= free.since {
                 return candidate.writer_contact_until().is_none() && rank < our_rank;
             }
-            // This candidate's reported status is stale, so its current log position is unknown.
+            // The other candidate's status is from before the lease ended. If it followed the writer, its log
+            // position may have advanced, so compare only recent lease loss and tier.
             match candidate.standing.unheard_ms {
                 Some(_) => (rank.lost, rank.tier) <= (our_rank.lost, our_rank.tier),
                 None => rank < our_rank,

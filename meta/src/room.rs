@@ -170,7 +170,8 @@ pub(crate) fn best_successor(
     let zone = state.nodes.get(&old).map(|node| node.az);
     let alive = || ranked.iter().filter(|place| place.fitness != PlacementFitness::Silent);
     let candidates = alive().filter(|place| Some(place.az) == zone).map(|place| BTreeSet::from([place.node]));
-    // Each candidate is checked on its own, so node loads are irrelevant here.
+    // Each candidate is checked on its own, so the number of segments per node does not matter, and an empty
+    // map is passed.
     let mut able = candidates.filter(|one| state.successor_with_load(&BTreeMap::new(), at, old, one).is_ok());
     able.next().unwrap_or_else(|| alive().map(|place| place.node).collect())
 }

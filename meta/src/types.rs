@@ -65,8 +65,9 @@ pub struct PgInfo {
     /// Six members on distinct nodes, two in each availability zone, followed by the successors of members that are being
     /// replaced.
     pub members: Vec<Member>,
-    /// The replacements in progress, at most two. They determine the write quorum: 4 of 6 in *every* combination of old and new
-    /// members (P18 section 4.1), or all full segments of that combination.
+    /// The replacements in progress, at most two. They determine the write quorum: for *every* combination of
+    /// old and new members, a write needs 4 of the 6 (P18 section 4.1) or, in a volume with tail segments,
+    /// all full segments of that combination.
     #[serde(default)]
     pub replacements: Vec<Replacement>,
     /// Former members that have not yet reported that their segment is deleted.

@@ -80,7 +80,8 @@ impl AccessPolicy {
     }
 }
 
-/// Whether a Host header such as `localhost:5461` or `[::1]:5461` names this host in a way that DNS cannot spoof.
+/// Whether a Host header names this host in a way that DNS rebinding cannot spoof, such as `localhost:5461`
+/// or `[::1]:5461`.
 fn names_this_host(host: &str) -> bool {
     let name = match host.strip_prefix('[') {
         Some(rest) => rest.split(']').next().unwrap_or_default(),

@@ -24,7 +24,7 @@ pub struct DiskSpace {
 pub fn measure(path: &Path) -> io::Result<DiskSpace> {
     let path = CString::new(path.as_os_str().as_bytes())?;
     let mut found = MaybeUninit::<libc::statvfs>::uninit();
-    // SAFETY: reads the path, which ends with a zero byte, and fills the structure; both outlive the call.
+    // SAFETY: the call reads the NUL-terminated path and fills the structure, and both outlive the call.
     if unsafe { libc::statvfs(path.as_ptr(), found.as_mut_ptr()) } != 0 {
         return Err(io::Error::last_os_error());
     }

@@ -30,8 +30,8 @@ pub struct Health {
 
 type Probe = Arc<dyn Fn() -> Health + Send + Sync>;
 
-/// Binds `listen`, serves `/metrics` and `/health` from a task of its own, and returns once the port is open. A bind
-/// error names the address. `health` is called once per request and must not block.
+/// Binds `listen`, serves `/metrics` and `/health` in a separate task, and returns once the port is open. A
+/// bind error names the address. `health` is called once per request and must not block.
 pub async fn serve(
     listen: SocketAddr,
     health: impl Fn() -> Health + Send + Sync + 'static,

@@ -20,7 +20,7 @@ const LOCK: &str = "lock";
 pub struct Identity {
     /// The kind of process: "meta", "segment", "engine", "dev".
     pub role: String,
-    /// The cluster, once known: a new folder belongs to none until its process has joined one.
+    /// The cluster, once known. A new folder has none until its process has joined a cluster.
     pub cluster: Option<ClusterId>,
     /// The node's number in that cluster, where the role has one.
     pub node: Option<NodeId>,
@@ -91,7 +91,6 @@ pub enum IdentityError {
         /// The parser's error message.
         reason: String,
     },
-    /// An I/O error.
     #[error("cannot use {path} as data folder: {source}")]
     Io {
         /// The affected file or folder.
@@ -105,7 +104,7 @@ pub enum IdentityError {
 pub struct DataDir {
     dir: PathBuf,
     identity: Identity,
-    /// Held for its lock.
+    /// The open lock file. The lock is held until the file is closed.
     _lock: File,
 }
 

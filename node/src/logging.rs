@@ -64,7 +64,8 @@ pub fn init(filter: Option<&str>) {
     init_with_format(filter, Format::Text);
 }
 
-/// Starts logging to stderr. `RUST_LOG` overrides `filter`; without both, level `info` and above is shown. A filter that cannot be parsed is reported and replaced by the default. A second call changes
+/// Starts logging to stderr. `RUST_LOG` overrides `filter`. If neither is set, level `info` and above is
+/// shown. A filter that cannot be parsed is reported and replaced by the default. A second call changes
 /// nothing.
 pub fn init_with_format(filter: Option<&str>, format: Format) {
     let wanted = std::env::var("RUST_LOG")

@@ -21,19 +21,18 @@ const READ_CHUNK: usize = 64 * 1024;
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum NetError {
-    /// An I/O error.
     #[error("connection failed: {0}")]
     Io(#[from] std::io::Error),
     /// The received bytes are not a valid frame.
     #[error(transparent)]
     Frame(#[from] FrameError),
-    /// The peer closed between two frames.
+    /// The peer closed the connection between two frames.
     #[error("the peer closed the connection")]
     Closed,
-    /// The peer closed in the middle of a frame.
+    /// The peer closed the connection in the middle of a frame.
     #[error("the peer closed the connection after {received} bytes of an unfinished frame")]
     Truncated {
-        /// Bytes of the frame that did arrive.
+        /// The number of bytes of the incomplete frame that were received.
         received: usize,
     },
     /// The peer did not prove that it belongs to the cluster.
@@ -51,7 +50,7 @@ pub enum NetError {
 }
 
 impl NetError {
-    /// Whether a new connection may succeed where this one did not.
+    /// Whether retrying on a new connection may succeed.
     #[must_use]
     pub fn is_retryable(&self) -> bool {
         !matches!(self, NetError::Frame(_))
@@ -87,7 +86,7 @@ impl From<BindError> for std::io::Error {
     }
 }
 
-/// A connection that was accepted.
+/// The result of accepting a connection.
 #[derive(Debug)]
 pub enum AcceptOutcome {
     /// A connection to serve.
@@ -96,8 +95,9 @@ pub enum AcceptOutcome {
     TooMany(TcpStream, SocketAddr),
 }
 
-/// A listener that keeps accepting when the process is out of file descriptors, so that clients get an error instead of hanging.
-/// It holds one descriptor in reserve and releases it for the connection to be refused.
+/// A listener that keeps accepting when the process is out of file descriptors, so that clients get an error
+/// instead of hanging. It holds one descriptor in reserve, and closes that descriptor when it needs one to
+/// accept and refuse a connection.
 #[derive(Debug)]
 pub struct Acceptor {
     listener: TcpListener,

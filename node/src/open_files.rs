@@ -9,7 +9,7 @@ use std::io;
 pub fn raise_limit() -> u64 {
     let raised = get().and_then(|mut limit| {
         limit.rlim_cur = limit.rlim_max;
-        // SAFETY: reads the structure, which outlives the call.
+        // SAFETY: the call only reads the structure, which outlives it.
         if unsafe { libc::setrlimit(libc::RLIMIT_NOFILE, &limit) } == 0 {
             Ok(())
         } else {
@@ -32,7 +32,7 @@ pub fn limit() -> u64 {
 
 fn get() -> io::Result<libc::rlimit> {
     let mut limit = libc::rlimit { rlim_cur: 0, rlim_max: 0 };
-    // SAFETY: fills the structure, which outlives the call.
+    // SAFETY: the call only fills the structure, which outlives it.
     if unsafe { libc::getrlimit(libc::RLIMIT_NOFILE, &mut limit) } == 0 {
         Ok(limit)
     } else {

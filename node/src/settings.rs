@@ -46,7 +46,7 @@ pub struct Setting {
     pub said: Value,
     /// The source of the value.
     pub source: Source,
-    /// The file's current value, if it differs.
+    /// The configuration file's current value, if it differs from the value in use.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub differs: Option<Difference>,
     /// Whether the setting was changed at run time.
@@ -82,7 +82,7 @@ static SETTINGS: OnceLock<Settings> = OnceLock::new();
 
 /// Publishes the settings at `/config`. Only the first call has an effect.
 pub fn publish(settings: Settings) {
-    // Later calls fail, which is harmless.
+    // Setting the cell again fails, which is harmless.
     let _ = SETTINGS.set(settings);
 }
 

@@ -7,8 +7,8 @@ use tokio::sync::oneshot;
 
 use crate::BoxFuture;
 
-/// Waits for the first SIGINT or SIGTERM after the first poll. From then on these signals no longer kill the process, so the
-/// caller must shut down.
+/// Waits for SIGINT or SIGTERM. The signal handlers are installed when the future is first polled. From then
+/// on these signals no longer kill the process, so the caller must shut down.
 pub async fn wait_for_signal() {
     let (interrupt, terminate) = (listen(SignalKind::interrupt()), listen(SignalKind::terminate()));
     match (interrupt, terminate) {
@@ -43,7 +43,7 @@ pub async fn wait_for_server_signal() {
 
 /// Keeps SIGHUP from ending a server before [`wait_for_server_signal`] is first polled.
 pub fn ignore_hangups() {
-    // SAFETY: sets a disposition and touches no memory of this process.
+    // SAFETY: the call only sets the signal's disposition, and accesses no memory of this process.
     unsafe { libc::signal(libc::SIGHUP, libc::SIG_IGN) };
 }
 
@@ -56,7 +56,7 @@ pub async fn run_with_shutdown<T>(
 ) -> T {
     let (stop, stopped) = oneshot::channel::<()>();
     let mut service = start(Box::pin(async move {
-        // This completes when the sender is dropped.
+        // The receiver completes when the sender is dropped.
         let _ = stopped.await;
     }));
     tokio::select! {
@@ -75,7 +75,8 @@ pub async fn run_with_shutdown<T>(
 pub fn die_with_parent(parent: u32) -> bool {
     // SAFETY: prctl with PR_SET_PDEATHSIG takes one integer and touches no memory of this process.
     let set = unsafe { libc::prctl(libc::PR_SET_PDEATHSIG, libc::SIGKILL as libc::c_ulong) };
-    // Check after prctl, because a parent that exited earlier has left this process reparented.
+    // Check the parent after calling prctl. If the parent exited before the call, no signal will come, but
+    // this process has been reparented.
     set == 0 && std::os::unix::process::parent_id() == parent
 }
 

@@ -7,7 +7,7 @@ use tokio::net::{TcpStream, ToSocketAddrs};
 
 use crate::net::NetError;
 
-/// Length and code of PostgreSQL's SSLRequest: the shortest message that a server answers.
+/// The length and code of PostgreSQL's SSLRequest, which is the shortest message that a server answers.
 const SSL_REQUEST: [u8; 8] = [0, 0, 0, 8, 0x04, 0xd2, 0x16, 0x2f];
 
 /// Sends an SSLRequest and waits up to `within` for the response.

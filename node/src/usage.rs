@@ -8,7 +8,7 @@ use std::time::Duration;
 #[must_use]
 pub fn cpu_time() -> Duration {
     let mut usage = MaybeUninit::<libc::rusage>::uninit();
-    // SAFETY: fills the structure, which outlives the call; it cannot fail for the process itself.
+    // SAFETY: the call only fills the structure, which outlives it. It cannot fail for the calling process.
     let usage = unsafe {
         if libc::getrusage(libc::RUSAGE_SELF, usage.as_mut_ptr()) != 0 {
             return Duration::ZERO;

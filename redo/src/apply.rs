@@ -12,7 +12,6 @@ pub enum ApplyError {
     /// The page already holds this record's change, or a later one.
     #[error("record already applied: page is at {page_lsn:?}, at or above the record's {record:?}")]
     AlreadyApplied {
-        /// Page LSN.
         page_lsn: Lsn,
         /// The record's LSN.
         record: Lsn,
@@ -20,7 +19,6 @@ pub enum ApplyError {
     /// A record between the page's LSN and this record is missing from the page's chain.
     #[error("record {record:?} expects its page to be at {expected:?}, but the page is at {page_lsn:?}")]
     Gap {
-        /// Page LSN.
         page_lsn: Lsn,
         /// The LSN of the page's previous record, according to this record.
         expected: Lsn,

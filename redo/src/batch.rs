@@ -1,5 +1,5 @@
-//! A batch: a run of records of one protection group, consecutive in its segment chain. The writer encodes it once, and the same
-//! bytes go to all six segments, onto their disks, and later to peers.
+//! A batch: consecutive records of one protection group. The writer encodes a batch once, and the same bytes
+//! are sent to all six segments, written to their disks, and later sent to peers that catch up.
 //!
 //! ```text
 //! 0..4    magic "SXB1"
@@ -32,7 +32,7 @@ use crate::{Lsn, PageId, PgId, SegmentId, VolumeEpoch, VolumeId};
 pub const BATCH_MAGIC: [u8; 4] = *b"SXB1";
 /// The size of the batch header, in bytes.
 pub const BATCH_HEADER_SIZE: usize = 80;
-/// Largest accepted batch, header included. A writer seals well below it.
+/// The maximum size of a batch, including its header. The writer seals batches well below this size.
 pub const MAX_BATCH_SIZE: usize = 4 * 1024 * 1024;
 
 const CRC_AT: usize = 76;
@@ -55,7 +55,7 @@ pub enum BatchError {
     /// The checksum does not match.
     #[error("batch checksum is {stored:#010x} but the computed checksum is {computed:#010x}")]
     Checksum { stored: u32, computed: u32 },
-    /// Too short, too long or malformed.
+    /// The batch is truncated, too long or malformed.
     #[error("malformed batch: {0}")]
     Malformed(#[from] DecodeError),
     /// Header and records contradict each other.
@@ -98,7 +98,8 @@ impl BatchHeader {
         BATCH_HEADER_SIZE + self.body_len as usize
     }
 
-    /// Reads a header and checks magic and size, but not the checksum: that needs the records too.
+    /// Reads a header and checks its magic number and size. The checksum also covers the records, so it is
+    /// not checked here.
     pub fn decode(bytes: &[u8]) -> Result<BatchHeader, BatchError> {
         let mut reader = Reader::new(bytes);
         let magic = reader.bytes(4)?;
@@ -162,7 +163,8 @@ pub struct RecordLocation {
     pub start: u32,
     /// The record's size, in bytes.
     pub len: u32,
-    /// CRC32C of these bytes, so that one record can be read back and trusted without its whole batch.
+    /// The CRC32C of the record's bytes, so that a single record can be read back and verified without
+    /// reading its whole batch.
     pub crc: u32,
 }
 
@@ -339,7 +341,6 @@ impl BatchBuilder {
         }
     }
 
-    /// Whether the batch has no records.
     #[must_use]
     pub fn is_empty(&self) -> bool {
         self.records == 0
@@ -357,7 +358,8 @@ impl BatchBuilder {
         self.last_lsn
     }
 
-    /// Encodes one record and returns its length in bytes of log: the next record's LSN is at least that much higher.
+    /// Encodes one record and returns its encoded length in bytes. The next record's LSN must be at least
+    /// that much higher.
     pub fn push(&mut self, links: RecordLinks, change: &PageChange) -> usize {
         if self.records == 0 {
             (self.first, self.prev_pg) = (links.lsn, links.prev_pg);

@@ -8,15 +8,15 @@ pub enum DecodeError {
     /// The input ended inside a value.
     #[error("input ends inside a value")]
     Truncated,
-    /// A varint runs over 64 bits.
+    /// A varint exceeds 64 bits.
     #[error("a variable-length number exceeds 64 bits")]
     VarintTooLong,
-    /// A tag that no version of the format has.
+    /// The input has an unknown tag.
     #[error("unknown {what} tag {tag}")]
     UnknownTag {
         /// The name of the item being decoded.
         what: &'static str,
-        /// The tag found.
+        /// The unknown tag.
         tag: u64,
     },
     /// A value outside its allowed range.
@@ -156,7 +156,7 @@ impl<'a> Reader<'a> {
         self.bytes(len)
     }
 
-    /// Fails unless everything was read.
+    /// Fails if any input is left unread.
     pub fn finish(self) -> Result<(), DecodeError> {
         match self.rest.len() {
             0 => Ok(()),

@@ -50,7 +50,6 @@ pub enum FrameError {
         /// The payload size declared in the header.
         len: usize,
     },
-    /// Malformed header.
     #[error("malformed frame header: {0}")]
     Malformed(#[from] DecodeError),
 }

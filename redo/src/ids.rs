@@ -93,8 +93,8 @@ impl<'de> Deserialize<'de> for ClusterId {
 }
 
 impl Lsn {
-    /// The LSN that means "no record". It is the previous-record link of a first record, and the LSN of a page that was never
-    /// written.
+    /// The LSN that means "no record". The first record of a chain links to it, and a page that was never
+    /// written has it as its page LSN.
     pub const ZERO: Lsn = Lsn(0);
     /// An LSN higher than that of any record.
     pub const MAX: Lsn = Lsn(u64::MAX);
@@ -123,7 +123,8 @@ pub struct SegmentId {
 /// How a volume's pages are spread over its protection groups.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Geometry {
-    /// Pages in one protection group. 1,310,720 (10 GiB) unless a test asks for less.
+    /// The number of pages in one protection group: 1,310,720 (10 GiB), except in tests that use smaller
+    /// groups.
     pub pages_per_pg: u64,
 }
 

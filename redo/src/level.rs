@@ -21,13 +21,15 @@ use serde::{Deserialize, Serialize};
 pub enum Feature {
     /// The metadata group agrees on a level for the whole cluster: `Request::Adopt` and `Command::RaiseLevel`.
     ClusterLevel = 1,
-    /// Storage nodes identify their process to the metadata group, so that two nodes with copies of one data folder can be
-    /// distinguished: `process` in `Request::RegisterNode` and `Request::Heartbeat`, and the reply `Reply::Heard`.
+    /// Storage nodes send a process ID to the metadata group, which distinguishes two processes that run on
+    /// copies of one data folder: `process` in `Request::RegisterNode` and `Request::Heartbeat`, and the
+    /// reply `Reply::Heard`.
     NodeProcess = 2,
     /// A metadata member can send another member a copy of its state: `Request::State`.
     StateCopy = 3,
-    /// A writer confirms that it knows a protection group's members, so that a node that left may return under the same
-    /// writer: `Request::MembersKnown` and the command of that name.
+    /// A writer confirms that it knows a protection group's current members, so that a former member can
+    /// rejoin the group without waiting for the next writer: `Request::MembersKnown` and the command of that
+    /// name.
     MembersKnown = 4,
     /// The metadata group stores an event history: `Request::Events` and the command that records events. Only the metadata
     /// members must support it.
@@ -35,9 +37,9 @@ pub enum Feature {
     /// A storage node reports which truncation ranges no longer void anything in its log: `Request::ObsoleteRanges`. Opening a
     /// volume drops the ranges that all copies report.
     ObsoleteRanges = 6,
-    /// Engines that want a volume register as candidates with the metadata leader, which chooses one, and a writer can hand over
-    /// its volume on request: `Request::Attend` and `Request::SwitchOver`, and `successor` in `Request::Release` and in the reply
-    /// to `Request::Renew`.
+    /// Engines that want to become a volume's writer register as candidates with the metadata leader, which
+    /// chooses one, and a writer can hand over its volume on request: `Request::Attend` and
+    /// `Request::SwitchOver`, and `successor` in `Request::Release` and in the reply to `Request::Renew`.
     Attend = 7,
     /// Routers can list the engines and are notified immediately of a new writer: `Request::Engines`.
     Engines = 8,
@@ -47,8 +49,8 @@ pub enum Feature {
     /// Storage nodes report that they encrypt their disks, and volumes can be restricted to such nodes: `Request::NodeEncrypts`,
     /// `CreateEncrypted` and `EncryptVolume`, and the commands with these names.
     EncryptedVolumes = 10,
-    /// Batches record the second in which they were sealed, and the control page records the current second, so that a time can be
-    /// located in the log. Older builds ignore both.
+    /// Batches record the second in which they were sealed, and the control page records the current second,
+    /// so that a time can be mapped to an LSN. Older builds ignore both.
     Seconds = 11,
     /// Volumes can start as a branch of another volume at a point in time: a volume's `origin`, and the metadata service's
     /// `Request::CreateBranch` and related messages. An older engine would treat such a volume as empty. Storage nodes archive
@@ -92,8 +94,9 @@ pub enum Feature {
     EncryptedBranches = 24,
     /// Storage nodes filter table leaves for scans (pushdown): `selection` in `Request::ReadPages`, and `Reply::Excerpts`.
     Excerpts = 25,
-    /// Storage nodes tell the metadata leader that a writer still commits (`Request::WriterCommits`), and messages do not grow with the
-    /// number of protection groups (`Request::AddGroup`, `Request::MarkCopy`, `Reply::Packed`, packed members for replicas).
+    /// Storage nodes tell the metadata leader that a writer is still committing (`Request::WriterCommits`).
+    /// Messages no longer grow with the number of protection groups (`Request::AddGroup`,
+    /// `Request::MarkCopy`, `Reply::Packed`, and packed member lists for replicas).
     HeavyLoad = 26,
 }
 

@@ -1,5 +1,5 @@
-//! The 8 KiB page. A page that was never written is all zero with page LSN 0: the zero page on which its chain of
-//! records starts.
+//! The 8 KiB page. A page that was never written is all zeros and has page LSN 0. This is the "zero page", to
+//! which a page's first record is applied.
 //!
 //! ```text
 //! 0..8    page LSN, u64 LE: LSN of the last record applied

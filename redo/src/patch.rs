@@ -10,7 +10,7 @@
 //! | 4 | image | varint length, bytes; the rest of the body becomes zero (offset is 0) |
 //! | 5 | stamp | nothing: the record's own LSN, 8 bytes LE, is written at offset |
 //!
-//! Offsets count from the start of the page and lie in `PAGE_HEADER..PAGE_SIZE`.
+//! Offsets count from the start of the page and lie in `PAGE_HEADER_SIZE..PAGE_SIZE`.
 
 use crate::codec::{DecodeError, Reader, put_byte_string, put_varint};
 use crate::{Lsn, PAGE_BODY_SIZE, PAGE_HEADER_SIZE, PAGE_SIZE};
@@ -21,7 +21,7 @@ const FILL: u64 = 3;
 const IMAGE: u64 = 4;
 const STAMP: u64 = 5;
 
-/// One change of one page's body.
+/// A single change to the body of a page.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Patch<'a> {
     /// Overwrites bytes from `offset` on.
@@ -146,8 +146,8 @@ impl<'a> Patch<'a> {
         }
     }
 
-    /// Changes the page. `lsn` is that of the record that carries the patch. The patch must have passed
-    /// [`Patch::check`], as every decoded one has.
+    /// Applies the patch to the page. `lsn` is the LSN of the record that contains the patch. The patch must
+    /// have passed [`Patch::check`], which is true of every decoded patch.
     pub fn apply(&self, page: &mut [u8; PAGE_SIZE], lsn: Lsn) {
         debug_assert!(self.check().is_ok());
         match *self {

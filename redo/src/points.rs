@@ -36,7 +36,7 @@ impl GroupLog {
 pub struct ContiguousChain {
     /// The LSN of the last record in the unbroken chain.
     last: Lsn,
-    /// The highest consistency point.
+    /// The LSN of the last consistency point in the unbroken chain.
     pub point: Lsn,
 }
 

@@ -1,11 +1,11 @@
-//! A redo record: one page, its patches, and the three back-links (P18 section 2.2): to the record before it in the
-//! volume, in its protection group (the segment chain, which shows holes) and on its page (the page chain, which
-//! materialises one page).
+//! A redo record: the patches for one page, and three back-links (P18 section 2.2). The links point to the
+//! previous record in the volume, in the protection group (the segment chain, which reveals missing records)
+//! and for the same page (the page chain, from which the page is built).
 //!
-//! Encoding inside a batch, all numbers varints: `length` of all that follows; `flags` (one byte, bit 0: consistency
-//! point); `lsn - before.lsn`, where `before` is the record before it in the batch (the batch's first LSN for the
-//! first record: 0); `lsn - prev_volume`; `lsn - prev_pg`; `lsn - prev_page` (0: the page's first record); `page`;
-//! then the patches to the end.
+//! Encoding inside a batch, with all numbers as varints: the `length` of everything that follows; `flags`
+//! (one byte, bit 0: consistency point); `lsn - before.lsn`, where `before` is the previous record in the
+//! batch (0 for the batch's first record); `lsn - prev_volume`; `lsn - prev_pg`; `lsn - prev_page` (0 for the
+//! page's first record); `page`; and the patches, which fill the rest.
 
 use crate::codec::{DecodeError, Reader, put_varints, varint_len};
 use crate::mtr::PageChange;
@@ -15,7 +15,8 @@ use crate::{Lsn, PageId};
 const FLAG_CPL: u8 = 1;
 /// The maximum size of a record without its patches, in bytes.
 pub const MAX_RECORD_OVERHEAD: usize = 10 * 6 + 1;
-/// Longest accepted record, header included. An MTR logs a page at most as one image and some patches.
+/// The maximum size of a record, including its header. An MTR logs at most one image and a few patches for a
+/// page.
 pub const MAX_RECORD_SIZE: usize = 64 * 1024;
 
 /// A record's position in the volume and segment chains, which is enough to find holes and to compute VCL and VDL.
@@ -98,7 +99,7 @@ impl<'a> Record<'a> {
 pub(crate) fn encode(out: &mut Vec<u8>, links: RecordLinks, before: Lsn, change: &PageChange) -> usize {
     let lsn = links.lsn;
     let prev_page = if change.prev_page == Lsn::ZERO { 0 } else { lsn.bytes_since(change.prev_page) };
-    // A flag below 128 is a varint of one byte.
+    // The flags are below 128, so their varint encoding is the single byte that the format specifies.
     let flags = u64::from(if links.is_cpl { FLAG_CPL } else { 0 });
     let (in_volume, in_pg) = (lsn.bytes_since(links.prev_volume), lsn.bytes_since(links.prev_pg));
     let mut numbers = [0, flags, lsn.bytes_since(before), in_volume, in_pg, prev_page, change.page.0];

@@ -13,7 +13,7 @@ pub enum SegmentKind {
     /// The segment stores log and pages.
     #[default]
     Full,
-    /// The segment stores only the log, until every full segment of its group has it.
+    /// The segment stores only the log, and retains each record until every full segment of its group has it.
     Tail,
 }
 

@@ -6,7 +6,8 @@
 
 use crate::{Lsn, VolumeEpoch};
 
-/// Everything in `(from, to]` that was written under a lower epoch is void.
+/// A range of LSNs that an opening has voided: every record in `(from, to]` that was written under a lower
+/// epoch is void.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct TruncationRange {
     /// The epoch of the opening that wrote the range.

@@ -69,7 +69,7 @@ pub(crate) fn is_engine_shutdown(body: &[u8]) -> bool {
 
 /// Whether the client must reply to an authentication request of this kind.
 fn asks_client(kind: i32) -> bool {
-    // Cleartext password, MD5, GSS and SSPI, SASL.
+    // These request types are cleartext password (3), MD5 (5), GSS and SSPI (7 to 9), and SASL (10 and 11).
     matches!(kind, 3 | 5 | 7..=11)
 }
 

@@ -94,7 +94,7 @@ pub(crate) struct Replica {
     pub(crate) lag_ms: Option<f64>,
     /// The `host:port` of the replica's HTTP endpoint.
     http: String,
-    /// Whether the replica has, since it joined, been seen serving reads within the lag limit.
+    /// Whether the replica has been seen serving reads within the lag limit at least once since it joined.
     is_known: bool,
 }
 
@@ -225,7 +225,7 @@ impl Engines {
     /// Resumes the paused writer as soon as a session is waiting for an engine.
     async fn wake(&self, resting: Option<&WriterInfo>) {
         let Some(engine) = resting else { return std::future::pending().await };
-        // The sender lives as long as `self`.
+        // Waiting cannot fail, because `self` owns the sender.
         let _ = self.waiting.subscribe().wait_for(|waiting| *waiting > 0).await;
         match sql_port::probe(&engine.advertise, WAKES).await {
             Ok(()) => tracing::info!(instance = engine.instance, "paused engine resumed"),
@@ -315,7 +315,7 @@ impl Engines {
                 }
             }
             tokio::select! {
-                // The sender lives as long as `self`.
+                // Waiting cannot fail, because `self` owns the sender.
                 _ = known.changed() => {}
                 () = self.doubted.notified() => {
                     self.state.send_modify(|state| state.writer = None);

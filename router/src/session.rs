@@ -488,7 +488,7 @@ impl Session {
             let engine = self.side.engine(&engines.borrow_and_update(), &self.router.config, &tried);
             let Some(engine) = engine else {
                 let _waits = self.router.engines.register_waiter();
-                // The sender lives as long as the router.
+                // The wait can only time out or succeed, because the router owns the sender.
                 let _ = timeout(left, engines.changed()).await;
                 continue;
             };

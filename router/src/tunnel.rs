@@ -22,7 +22,7 @@ pub(crate) async fn relay_encrypted(
     packet: Bytes,
 ) -> Option<Conn> {
     if !client.input.is_empty() {
-        // Reject data sent before the client could know whether the connection is encrypted.
+        // Reject a client that sent more data without waiting for the answer to its encryption request.
         return None;
     }
     let mut first = router.proxy_header(&client, false);
@@ -44,8 +44,8 @@ pub(crate) async fn relay_encrypted(
         }
     });
     let Ok((engine, mut stream, answer)) = found.await else {
-        // Decline encryption. If the client continues unencrypted, its session also waits for an engine and then gets a proper
-        // error.
+        // Decline encryption. If the client continues unencrypted, its session waits for an engine in the
+        // usual way, and gets an error message if none becomes available.
         return said(client, b'N').await;
     };
     if answer != b'S' && answer != b'G' {

@@ -60,7 +60,7 @@ impl AdminClient {
         }
     }
 
-    /// The state of every segment on the node.
+    /// Returns the state of every segment on the node.
     pub async fn status(&mut self) -> Result<Vec<SegmentState>, AdminError> {
         match self.call(&Request::Status).await? {
             Reply::Status(states) => Ok(states),

@@ -216,8 +216,8 @@ impl SlowAppends {
     }
 }
 
-/// Builds the reply action for a duplicate request of the same append. Like `action`, it replies either immediately or once the
-/// append is durable.
+/// Builds the reply action for a duplicate of an append request. If `action` replies immediately, so does the
+/// result; otherwise the result replies once the append is durable.
 fn same_answer(action: &Action, ticket: ReplyAddress) -> Option<Action> {
     match action {
         Action::Reply(_, reply) => Some(Action::Reply(ticket, reply.clone())),

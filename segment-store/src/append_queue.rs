@@ -19,7 +19,7 @@ pub(crate) struct AppendQueue {
     entries: RefCell<VecDeque<QueuedWrite>>,
     /// When the queue last became non-empty. No entry has waited longer.
     since: Cell<Duration>,
-    /// Bytes of the queued entries.
+    /// The total size of the queued entries, in bytes.
     bytes: Cell<u64>,
     filled: Notify,
     pub(crate) backpressure: RefCell<AppendBackpressure>,

@@ -19,7 +19,7 @@ pub(crate) struct Context {
     pub(crate) options: NodeOptions,
     pub(crate) disk: Rc<dyn Disk>,
     pub(crate) host: Rc<dyn Host>,
-    /// Stays set from the first failure on.
+    /// Whether the node has failed. It is never cleared.
     failed: Cell<bool>,
     failure: RefCell<Option<NodeError>>,
     failure_reported: Notify,

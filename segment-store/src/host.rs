@@ -39,7 +39,7 @@ pub struct TokioHost {
 }
 
 impl TokioHost {
-    /// A host whose time starts now.
+    /// Creates a host whose clock starts at zero now.
     #[must_use]
     pub fn new() -> TokioHost {
         TokioHost { started: Instant::now(), worker: Worker::default() }
@@ -70,7 +70,8 @@ impl Host for TokioHost {
     }
 }
 
-/// Runs `work` on another thread, where that is possible, and returns its result. If it panics, so does this.
+/// Runs `work` on the worker thread, if the host has one, and returns its result. A panic in `work`
+/// propagates to the caller.
 pub async fn run_on_worker<T: Send + 'static>(
     host: &dyn Host,
     work: impl FnOnce() -> T + Send + 'static,
@@ -78,7 +79,7 @@ pub async fn run_on_worker<T: Send + 'static>(
     let (sender, done) = oneshot::channel();
     host.work(Box::new(move || {
         let result = work();
-        // The receiver is gone when the caller has given up.
+        // Sending fails only if the caller has stopped waiting.
         Box::new(move || drop(sender.send(result)))
     }));
     done.await.expect("work ends unless it panics")

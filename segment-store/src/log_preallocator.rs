@@ -17,7 +17,7 @@ use crate::log::{self, NodeLog};
 use crate::metrics::METRICS;
 use crate::outage::Outage;
 
-/// Pause between two attempts on a full device.
+/// The delay before retrying to create a log file on a full device.
 const FULL_RETRY: Duration = Duration::from_secs(1);
 
 /// Creates or recycles the next log file in the background.
@@ -29,7 +29,7 @@ pub(crate) struct LogPreallocator {
     settled: Notify,
     /// Controls how much of the new file should be zero-filled by now.
     pacer: RefCell<ZeroFillPacer>,
-    /// The device has no space for another log file.
+    /// The outage during which the device has no space for another log file.
     pub(crate) no_space: Outage,
 }
 
@@ -54,7 +54,7 @@ impl LogPreallocator {
         }
     }
 
-    /// Waits until an empty file is ready. False when the device is full.
+    /// Waits until an empty file is ready. Returns false if the device is full.
     pub(crate) async fn file_ready(&self) -> bool {
         self.keep_up();
         if !self.no_space.is_on() {

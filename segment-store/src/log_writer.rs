@@ -81,7 +81,7 @@ impl LogWriter {
             Some(Ok(PreparedWrite::Group(group))) => {
                 let mut written = pin!(self.write_group(group, since));
                 let mut durable = durable;
-                // The first poll hands the write to the disk.
+                // The first poll submits the write, so the previous group is applied while the disk works.
                 poll_fn(|context| {
                     let polled = written.as_mut().poll(context);
                     self.apply_and_reply(durable.take());
@@ -201,7 +201,7 @@ impl LogWriter {
         connections.into_iter().for_each(|connection| self.replies.flush(connection));
     }
 
-    /// Refuses everything that is queued: the device has no space for more log.
+    /// Rejects everything that is queued, because the device has no space for more log.
     fn refuse_queued(&self) {
         let refused = self.queue.take_all();
         self.segments.borrow_mut().discard_unwritten();

@@ -29,7 +29,8 @@ pub(crate) struct Registration {
 }
 
 impl Registration {
-    /// Registers, trying until the metadata service is reachable. Fails only when it refuses.
+    /// Registers the node, retrying until the metadata service is reachable. Fails only if the service
+    /// rejects the node.
     pub(crate) async fn register(
         &self,
         cluster: Option<ClusterId>,

@@ -275,7 +275,7 @@ impl Metrics {
         self.archive_lag.with_label_values(&labels).set(lag.as_secs() as i64);
     }
 
-    /// Counts an error.
+    /// Increments the error counter for `kind`.
     pub(crate) fn error(&self, kind: &str) {
         self.errors.with_label_values(&[kind]).inc();
     }

@@ -43,11 +43,11 @@ pub(crate) type Segments = Rc<RefCell<Store>>;
 /// The size limits of a running node, derived from its configuration.
 #[derive(Debug, Clone, Copy)]
 pub struct NodeOptions {
-    /// Bytes of one log file.
+    /// The size of one log file, in bytes.
     pub log_file_bytes: u64,
     /// The log size in bytes above which records are materialized into pages to free log files.
     pub log_budget_bytes: u64,
-    /// Bytes of the newest log kept in memory.
+    /// The capacity of the log cache, in bytes.
     pub log_cache_bytes: u64,
     /// The maximum bytes of appends waiting to be written.
     pub queue_bytes: u64,
@@ -255,7 +255,7 @@ impl Node {
         self.context.failure().await
     }
 
-    /// Where the log ends.
+    /// Returns the address of the end of the log.
     #[must_use]
     pub fn log_position(&self) -> LogAddress {
         self.log.hot.borrow().position().address()

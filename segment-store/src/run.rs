@@ -34,7 +34,8 @@ pub fn run(config: SegmentConfig, shutdown: impl Future<Output = ()>) -> Result<
     run_until(&config, pin!(shutdown))
 }
 
-/// Not generic, so that a storage node is compiled in this crate and not in the one that starts it.
+/// This function is not generic, so that the storage node is compiled in this crate rather than in the
+/// caller's.
 fn run_until(config: &SegmentConfig, shutdown: Pin<&mut dyn Future<Output = ()>>) -> Result<(), NodeError> {
     config.check()?;
     let runtime =

@@ -43,7 +43,7 @@ pub(crate) fn options() -> NodeOptions {
     }
 }
 
-/// A pending record of `len` bytes that starts at `at` in a log file.
+/// Returns a pending record of `len` bytes at offset `at` of log file `file`.
 pub(crate) fn record_at(file: u32, at: u32, len: u32) -> PendingRecord {
     let batch = LogAddress::new(file, at - 40);
     PendingRecord { lsn: Lsn(1), batch, batch_len: len + 40, offset: 40, len, crc: 0 }
@@ -184,7 +184,7 @@ pub(crate) async fn open_on(disk: Rc<MemoryDisk>) -> Result<Rc<Node>, NodeError>
     Node::open(seam(disk), Rc::new(TokioHost::new()), FlushMethod::DsyncWrite, IDENTITY, options()).await
 }
 
-/// A node in virtual time.
+/// Opens a node that runs on the virtual clock `clock`.
 pub(crate) async fn open_with(
     disk: Rc<MemoryDisk>,
     clock: &Clock,

@@ -1,8 +1,8 @@
 //! A worker thread for CPU-bound jobs, such as building pages from many records, so that the node's thread can keep serving. There
 //! is only one, so that background work uses at most one CPU.
 //!
-//! A task on the node's thread delivers the results. Waking waiters directly from the worker would queue each after about 30 local
-//! tasks, because a `LocalSet` prefers tasks woken by its own thread.
+//! A task on the node's thread delivers the results. If the worker woke the waiting tasks directly, each
+//! would run only after about 30 local tasks, because a `LocalSet` prefers tasks woken by its own thread.
 
 use std::cell::OnceCell;
 use std::sync::mpsc::{SendError, Sender, channel};

@@ -15,9 +15,9 @@ use tokio::sync::Notify;
 
 use crate::node::Node;
 
-/// How long a report may take.
+/// The timeout for one report.
 const DEADLINE: Duration = Duration::from_secs(1);
-/// The pause after a report that failed, for example at a leader of an older build.
+/// The delay after a failed report, for example because the metadata leader runs an older build.
 const RETRY: Duration = Duration::from_millis(500);
 
 /// What this node has seen of each volume's writer.
@@ -36,7 +36,8 @@ struct Progress {
 }
 
 impl WriterProgress {
-    /// Notes the epoch and the VDL in a request of the volume's writer.
+    /// Records the epoch and VDL from a writer's request. If they are the highest so far, the volume has
+    /// progress to report.
     pub(crate) fn note(&self, volume: VolumeId, told: (VolumeEpoch, Lsn), now: impl FnOnce() -> Duration) {
         let mut volumes = self.volumes.borrow_mut();
         let progress = volumes.entry(volume).or_insert(Progress { highest: told, unreported: None });
@@ -48,7 +49,8 @@ impl WriterProgress {
         }
     }
 
-    /// Takes the progress that was not reported yet: volume, epoch and time.
+    /// Takes the unreported progress: for each volume, the writer's epoch and the time at which its VDL last
+    /// advanced.
     fn take(&self) -> Vec<(VolumeId, VolumeEpoch, Duration)> {
         let mut volumes = self.volumes.borrow_mut();
         volumes

@@ -1,5 +1,6 @@
-//! The failover ranking data of an engine that waits for a volume. Its replica updates the data, and each request to the metadata
-//! leader includes the latest values ([`sextant_meta::promotion`]).
+//! The status by which an engine that waits for a volume is ranked as a failover candidate. The engine
+//! updates the status while it runs as a replica, and each request to the metadata leader includes the latest
+//! values ([`sextant_meta::promotion`]).
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -8,18 +9,19 @@ use parking_lot::Mutex;
 use sextant_meta::promotion::CandidateStatus;
 use sextant_redo::Lsn;
 
-/// An engine's current standing as a failover candidate. Clones share the same state.
+/// An engine's current status as a failover candidate. Clones share the same state.
 #[derive(Debug, Clone)]
 pub struct Candidacy(Arc<Mutex<CandidateStatus>>);
 
 impl Candidacy {
-    /// Creates the standing of an engine that follows no writer yet. `capacity` is the size of its page cache in bytes.
+    /// Creates the status of an engine that follows no writer yet. `capacity` is the size of its page cache
+    /// in bytes.
     #[must_use]
     pub fn without_writer(tier: u8, capacity: u64) -> Candidacy {
         Candidacy(Arc::new(Mutex::new(CandidateStatus::not_following(tier, capacity))))
     }
 
-    /// Returns the current standing, to be sent to the metadata leader.
+    /// Returns the current status, to be sent to the metadata leader.
     #[must_use]
     pub fn standing(&self) -> CandidateStatus {
         *self.0.lock()

@@ -26,7 +26,7 @@ pub struct Instance {
     pub advertise: String,
     /// The `host:port` of the engine's `/metrics` and `/health`.
     pub http: String,
-    /// The engine's ranking data as a failover candidate for the volume.
+    /// The status by which the engine is ranked as a failover candidate.
     pub standing: Candidacy,
 }
 
@@ -52,8 +52,8 @@ pub trait MetadataService {
     /// Requests the right to write, which comes with the next volume epoch.
     fn acquire<'a>(&'a self, volume: VolumeId, instance: &'a Instance) -> MetaFuture<'a, LeaseGrant>;
 
-    /// Requests the right to write as one of several candidates, among which the metadata service chooses. Waits for a while, and
-    /// then fails with [`MetaError::LeaseHeld`].
+    /// Requests the right to write as one of several candidates, among which the metadata service chooses. If
+    /// this engine is not chosen, the request waits for a while and then fails with [`MetaError::LeaseHeld`].
     fn attend<'a>(&'a self, volume: VolumeId, instance: &'a Instance) -> MetaFuture<'a, LeaseGrant> {
         self.acquire(volume, instance)
     }
@@ -138,7 +138,8 @@ pub trait MetadataService {
         Box::pin(std::future::ready(Err(MetaError::UnknownVolumeId { id: volume })))
     }
 
-    /// Confirms that the writer knows the group's members under `membership`, so that former members may rejoin while it writes.
+    /// Confirms that the writer knows the group's members under `membership`, so that former members may
+    /// rejoin the group without waiting for the next writer.
     fn members_known(
         &self,
         volume: VolumeId,

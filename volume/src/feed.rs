@@ -37,8 +37,8 @@ pub struct Feed {
     lag_bound: LagBound,
     /// Notified when a follower needs log that is no longer retained here.
     archive: Notify,
-    /// A timer that is valid while the driver finds a write quorum in every group. It expires by itself, so a hung driver does not
-    /// appear writable.
+    /// A deadline that the driver extends while every group has a write quorum. It expires unless extended,
+    /// so a hung driver does not appear writable.
     writable: Lease,
 }
 
@@ -64,20 +64,20 @@ struct Inner {
     memberships: u64,
     /// Whether the volume was closed, so that nothing more is added.
     ended: bool,
-    /// Present if the log is copied from another volume.
+    /// The source writer's VDL reports, if this volume's log is copied from another volume.
     relayed: Option<Relayed>,
 }
 
 /// The VDL reports of the source volume's writer, for the log that this volume copies.
 #[derive(Debug, Default)]
 struct Relayed {
-    /// The latest reported point that is also durable here.
+    /// The latest reported VDL that is also durable in this volume.
     passed: Option<DurablePoint>,
-    /// The reported points after `passed`.
+    /// The reports that follow `passed`, oldest first.
     next: VecDeque<DurablePoint>,
 }
 
-/// Log up to a consistency point.
+/// The batches of one round, which ends at a consistency point.
 #[derive(Debug)]
 struct Round {
     batches: Vec<Bytes>,
@@ -120,8 +120,8 @@ impl Feed {
         })
     }
 
-    /// Whether every protection group had a write quorum a moment ago. While that holds, replicas do not take over from this
-    /// writer.
+    /// Whether every protection group had a write quorum at the driver's last check. While that holds,
+    /// replicas do not take over from this writer.
     #[must_use]
     pub fn can_commit(&self) -> bool {
         self.writable.is_running()
@@ -224,7 +224,8 @@ impl Feed {
     /// Updates the group memberships.
     pub(crate) fn set_members(&self, members: &[PgInfo]) {
         let mut inner = self.inner.lock();
-        // A response from before the last group was added must not remove that group.
+        // `members` may have been fetched before the latest groups were added, so keep any groups beyond its
+        // end.
         if inner.members.get(..members.len()) != Some(members) {
             let newer = inner.members.get(members.len()..).unwrap_or_default();
             inner.members = [members, newer].concat();
@@ -307,7 +308,7 @@ impl Inner {
         while let Some(next) = relayed.next.pop_front_if(|next| next.vdl <= self.vdl) {
             relayed.passed = Some(next);
         }
-        // Nothing has been relayed since this opening, so report the oldest possible time.
+        // If no report has been relayed since this opening, use time 0, which means the largest possible lag.
         relayed.passed.unwrap_or(DurablePoint { vdl: self.begins, catalog: Lsn::ZERO, at: 0 })
     }
 

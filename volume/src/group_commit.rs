@@ -27,8 +27,9 @@ const GATHER: Duration = Duration::from_millis(10);
 pub(crate) const GATHERED_BYTES: u64 = 64 * 1024;
 /// How long a commit waits for open transactions, in average round times.
 const FOR_OPEN: u32 = 2;
-/// How long a commit waits for the sessions that the previous round acknowledged, in average round times from that round's end.
-/// Clients with think time are not back by then, so they delay each other little.
+/// How long a commit waits for the sessions that the previous round acknowledged, in average round times from
+/// that round's end. Clients with think time take longer than this to send their next commit, so they delay
+/// each other little.
 const FOR_BACK: u32 = 1;
 /// The maximum time that a commit waits for other commits, however slow the rounds are.
 const TIMEOUT_MAX: Duration = Duration::from_millis(4);
@@ -96,7 +97,7 @@ struct Wait {
 /// The sessions that are expected to commit again in the next round.
 #[derive(Debug)]
 struct Committers {
-    /// The number of waiting commits at which most of these sessions are considered to have committed again.
+    /// The number of waiting commits that counts as most of these sessions having committed again.
     most: usize,
     /// The time until which the next round waits for these sessions.
     until: Moment,

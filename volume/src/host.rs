@@ -1,5 +1,6 @@
-//! The driver's interface to its machine: a clock, timers, tasks and connections. The driver needs only this and
-//! [`MetadataService`](crate::directory::Directory), so the simulator can run the same driver in virtual time.
+//! The driver's interface to its machine: a clock, timers, tasks and connections. The driver needs only this
+//! and [`MetadataService`](crate::directory::MetadataService), so the simulator can run the same driver in
+//! virtual time.
 //!
 //! Invariants: apart from these two traits, the driver depends on no clock, thread, hash order or randomness. Its tasks wait only
 //! for the traits' futures, or for each other through `tokio::sync`, which needs no runtime. Every `select!` is `biased`, because

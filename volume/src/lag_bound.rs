@@ -1,9 +1,9 @@
-//! Bounds the data that could be lost with the region: commits wait while no follower in another region has all log older than the
-//! configured bound.
+//! Bounds the data that would be lost if this region failed: commits wait until some follower in another
+//! region has all log that is older than the configured bound.
 //!
-//! The VDL is sampled over time. Each sample (a note) records a time and the VDL just before it advanced. A follower that has
-//! reached that LSN has all log older than the note, so its lag follows from the notes alone. [`Notes`] is pure: time is passed as
-//! an argument.
+//! The VDL is sampled over time. Each sample records a time and the VDL just before it advanced. A follower
+//! that has reached that LSN has all log older than the sample, so its lag can be computed from the samples
+//! alone. [`Notes`], which holds the samples, is pure: time is passed as an argument.
 
 use std::collections::VecDeque;
 use std::sync::atomic::AtomicU64;
@@ -18,7 +18,7 @@ use tokio::sync::watch;
 const EVERY: Duration = Duration::from_millis(10);
 /// The maximum number of VDL samples. A follower that has not reached the oldest one counts as exceeding any bound.
 const NOTES_MAX: usize = 100_000;
-/// The value that means that no bound is set.
+/// The sentinel value for "no bound".
 const NONE: u64 = u64::MAX;
 
 #[derive(Debug, Default)]
@@ -45,7 +45,8 @@ impl Notes {
         self.forget();
     }
 
-    /// Drops the VDL samples before the newest one that the follower has reached, which alone determines its lag.
+    /// Drops the samples that are no longer needed. Of the samples that the follower has reached, only the
+    /// newest determines its lag.
     fn forget(&mut self) {
         while self.notes.get(1).is_some_and(|(_, next)| *next <= self.has) {
             self.notes.pop_front();

@@ -28,7 +28,7 @@ pub(crate) struct Log {
     next: AtomicU64,
     epoch: VolumeEpoch,
     geometry: Geometry,
-    /// A batch over this size is closed and another one opened.
+    /// A batch that exceeds this size is closed, and a new one is started.
     batch_bytes: usize,
     /// The number of open transactions, which may commit.
     pub(crate) open: Arc<AtomicUsize>,
@@ -258,7 +258,8 @@ impl Log {
 }
 
 impl Inner {
-    /// Appends a mini-transaction. If `keeps` is set, its changes already have LSNs and `next` only counts bytes.
+    /// Appends a mini-transaction. If `keeps` is set, its changes keep the LSNs that they already have, and
+    /// `next` serves only to count the log's bytes.
     fn append(
         &mut self,
         geometry: Geometry,

@@ -99,7 +99,8 @@ impl LogQuota {
             let (granted, wait) = oneshot::channel();
             queue.waiters.push_back(Waiter { bytes, granted });
             self.waiting.store(queue.waiters.len(), SeqCst);
-            // The limit may have advanced before `waiting` became visible.
+            // Serve the queue now, because `advance` may have raised the limit before it could see this
+            // waiter in `waiting`.
             self.serve(&mut queue);
             wait
         };

@@ -6,8 +6,9 @@
 //!
 //! Invariants:
 //! - the quorums in use are never weaker than the newest recorded quorum;
-//! - a newer quorum takes over only once a write quorum of it rejects writers that know only an older membership. Quorums of
-//!   consecutive epochs intersect, so such writers can then complete nothing under the older one;
+//! - a newer quorum takes over only once a write quorum of it rejects writers that know only an older
+//!   membership. Quorums of consecutive epochs intersect, so such writers can then no longer reach the older
+//!   quorum;
 //! - a member keeps its index while it is a member, so that calls in flight stay valid. An index is reused only when no quorum
 //!   refers to it and no task uses it.
 

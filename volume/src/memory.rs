@@ -38,7 +38,7 @@ pub struct MemoryStore {
     filtered_page_count: std::sync::atomic::AtomicU64,
     /// The epoch of a newer writer, once there is one.
     newer: Mutex<Option<VolumeEpoch>>,
-    /// The LSN above which this volume's own log lies.
+    /// The LSN after which this volume's own log begins.
     begins: Lsn,
 }
 

@@ -43,7 +43,7 @@ pub struct OpenOptions {
     pub advertise: String,
     /// The `host:port` of the engine's `/metrics` and `/health`. Must not be empty.
     pub http: String,
-    /// The engine's ranking data as a failover candidate for the volume.
+    /// The status by which the engine is ranked as a failover candidate.
     pub standing: Candidacy,
     /// A lease grant that this engine has already obtained, if any.
     pub granted: Option<WriteGrant>,
@@ -307,7 +307,8 @@ impl Opener {
                     let ask = || {
                         asked.set(host.now());
                         let (volume, instance) = (info.id, &driver.setup.instance);
-                        // The current holder gets the next epoch directly, without competing as a candidate.
+                        // An engine that is retrying its opening already holds the lease, so it gets the next
+                        // epoch directly, without competing as a candidate.
                         let is_holder = driver.epoch.get() != VolumeEpoch(0);
                         if is_holder {
                             directory.acquire(volume, instance)
@@ -358,7 +359,7 @@ async fn retry<'a, T>(
             return Err(from_meta(&error, VolumeEpoch(0)));
         }
         let pause = match &error {
-            // No pause is needed, because the metadata service has already delayed its response for longer than the pause.
+            // The metadata service held the request for longer than the maximum pause, so retry immediately.
             MetaError::LeaseHeld { .. } if host.now() - asked > PAUSE * 5 => Duration::ZERO,
             MetaError::LeaseHeld { remaining_ms, .. } => {
                 Duration::from_millis(*remaining_ms).clamp(PAUSE, PAUSE * 5)

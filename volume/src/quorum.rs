@@ -237,7 +237,8 @@ impl Choice {
     fn write(&self) -> Quorum {
         let four = Quorum::AtLeast { needed: WRITE_QUORUM, of: self.members };
         match self.has_tails() {
-            // Require at least three, as in P18: two full copies would not intersect a read that includes only the third.
+            // Require at least three full copies, as in P18. A write to only two would not intersect a read
+            // quorum whose only full copy is the third.
             true => Quorum::Any(vec![
                 four,
                 Quorum::AtLeast { needed: self.full.len().max(FULL_COPY_QUORUM), of: self.full },

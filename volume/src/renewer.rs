@@ -32,7 +32,8 @@ const DRIVER_HUNG: Duration = Duration::from_secs(10);
 pub(crate) struct DriverHeartbeat {
     /// The most recently granted epoch.
     pub(crate) epoch: VolumeEpoch,
-    /// Whether the driver is requesting the next epoch itself, in which case being fenced is not a loss.
+    /// Whether the driver is itself requesting the next epoch. A `Fenced` reply to a renewal then does not
+    /// mean that the volume is lost.
     pub(crate) reopens: bool,
     /// When the driver last ran.
     pub(crate) at: Moment,
@@ -81,7 +82,8 @@ impl Renewer {
     ) -> std::io::Result<oneshot::Receiver<VolumeError>> {
         let (mut tell, ended) = oneshot::channel();
         std::thread::Builder::new().name("lease".to_owned()).spawn(move || {
-            // Without a runtime the sender is dropped, and the driver renews the lease itself.
+            // If the runtime cannot be created, the thread exits and drops the sender. The driver then renews
+            // the lease itself.
             let Ok(runtime) = tokio::runtime::Builder::new_current_thread().enable_all().build() else {
                 return;
             };

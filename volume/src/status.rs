@@ -13,9 +13,7 @@ pub struct VolumeStatus {
     pub name: String,
     /// This writer's epoch.
     pub epoch: VolumeEpoch,
-    /// Volume durable LSN.
     pub vdl: Lsn,
-    /// Volume complete LSN.
     pub vcl: Lsn,
     /// The next LSN to be allocated.
     pub next_lsn: Lsn,
@@ -35,7 +33,7 @@ pub struct GroupStatus {
     pub pg: PgId,
     /// Protection group complete LSN.
     pub pgcl: Lsn,
-    /// Membership epoch.
+    /// The group's membership epoch.
     pub membership: MembershipEpoch,
     /// Whether a write quorum has recorded the membership epoch. Until then, writes also need the older quorum.
     pub settled: bool,

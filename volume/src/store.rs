@@ -68,7 +68,7 @@ pub trait LogStore: Send + Sync + 'static {
         false
     }
 
-    /// Releases the origin. Call it once all inherited pages are logged.
+    /// Stops using the origin. Call it once all pages inherited from the origin are logged.
     fn forget_origin(&self) -> BoxFuture<'_, Result<(), VolumeError>> {
         Box::pin(std::future::ready(Ok(())))
     }

@@ -20,7 +20,8 @@ pub struct Tuning {
     /// The amount of durable log retained for lagging segments, in bytes. Log that is not durable is always retained, and is
     /// bounded by the LSN allocation limit.
     pub retained_bytes: usize,
-    /// A batch over this size is closed and another one opened. Well below what a segment accepts.
+    /// A batch that exceeds this size is closed, and a new one is started. The value is well below the
+    /// maximum batch size that a segment accepts.
     pub batch_bytes: usize,
     /// The amount of log per request when copying between segments, in bytes. It is well below the maximum frame size.
     pub copy_bytes: u32,

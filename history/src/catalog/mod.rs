@@ -92,8 +92,8 @@ impl Catalog {
         if holders.iter().map(|entry| entry.of.0).collect::<BTreeSet<_>>().len() > 1 {
             return Err(ResolveError::Ambiguous(holders));
         }
-        // The new name that a volume received when it was replaced always refers to that volume, even for times before the
-        // renaming, so ignore the time.
+        // A replaced volume is renamed to a name that contains one of these substrings. Such a name always
+        // refers to that volume, even at times before the renaming, so ignore the time.
         let at = at.filter(|_| !SET_ASIDE.iter().any(|part| text.contains(part))).unwrap_or(u64::MAX);
         let periods = || {
             let all =

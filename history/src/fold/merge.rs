@@ -128,8 +128,9 @@ impl Fold {
 
     /// Supplies the bytes that a [`Step::Read`] requested.
     pub fn supply_input(&mut self, run: usize, bytes: &Bytes) -> Result<(), FoldError> {
-        // Record how far the sweep (the pass that archives an image of every page) has progressed. That is the newest non-empty
-        // sweep range, and headers arrive newest run first.
+        // Record how far the sweep (the pass that archives an image of every page) has progressed, which is
+        // the sweep range of the newest run that has one. Headers arrive newest run first, so keep the first
+        // non-empty range.
         if let Some(header) = self.merge.supply_input(run, bytes)?
             && self.sweep.is_empty()
         {

@@ -67,8 +67,8 @@ impl RunInfo {
     /// Whether the run may contain records up to `point`, or page images of a [`Sweep`] that was complete by then.
     #[must_use]
     pub fn is_needed_at(&self, point: Lsn) -> bool {
-        // A run that starts exactly at `point` has only later records. It is needed only if it is an image-only run, or if one may
-        // have been merged into it.
+        // A run that starts exactly at `point` has only later records. It is needed only if it is an
+        // image-only run, or if an image-only run may have been merged into it.
         self.from < point || self.to <= point || (self.from == point && self.folds > 0)
     }
 }
@@ -96,7 +96,8 @@ impl Sweep {
     /// Whether the run may contain images of this sweep, or records logged since the sweep started.
     #[must_use]
     pub fn overlaps_run(&self, run: &RunInfo) -> bool {
-        // A run that ends where the sweep starts is not part of it, unless it is an image-only run or has one merged into it.
+        // A run that ends where the sweep starts is not part of it, unless it is an image-only run or an
+        // image-only run may have been merged into it.
         run.to > self.from || (run.to == self.from && (run.from == run.to || run.folds > 0))
     }
 }

@@ -2,10 +2,11 @@
 //!
 //! A group without a run list looks like a group that was never written. There are two proofs that it was written:
 //!
-//! - The volume's `groups-N.json` lists it. The node that archives group 0 updates this document before it advances
-//!   [`crate::list::RunList::whole`] over the records of other groups.
-//! - The chain of the volume's records has a break below a point that was once archived. This proof reads the log and does not
-//!   reach past a gap, so readers use it only above `whole`, and for archives without the document.
+//! - The volume's `groups-N.json` lists it. The node that archives group 0 updates this document before it
+//!   advances [`crate::list::RunList::whole`] past the records of other groups.
+//! - The chain of the volume's records has a break below an LSN that was once archived. This check reads the
+//!   log and cannot continue past a gap, so readers use it only above `whole`, and for archives that have no
+//!   `groups-N.json`.
 
 use sextant_redo::{ClusterId, Lsn, PgId, VolumeId};
 
@@ -77,7 +78,8 @@ impl StoredExtents {
         };
         let newest = match read_newest_in::<GroupExtents>(archive, &of, folder).await {
             Ok(found) => found.map(|found| found.document),
-            // Without the document, readers follow the record chain, and the next update replaces it.
+            // Treat a missing or damaged document as absent. Readers then follow the record chain, and the
+            // next update writes a new document.
             Err(DocumentError::Archive(ArchiveError::Missing { .. })) => None,
             Err(error) if error.corrupt_version().is_some() => None,
             Err(error) => return Err(error),
@@ -137,8 +139,9 @@ impl VolumeHistory<'_> {
         self.loss_of(PgId(0), |_| is_gone).map_or(Ok(()), Err)
     }
 
-    /// Fails if a group has lost log at or below `point`, or directly above it: the search for a time or for the newest point
-    /// stops where log is lost, and must not pass off that earlier point as its result.
+    /// Fails if a group has lost log at or below `point`, or directly above it. The latter matters because a
+    /// search for a time or for the newest point stops where log is lost, and that earlier point must not be
+    /// returned as if it were the result.
     pub(crate) fn check_no_group_lost(&self, point: Lsn) -> Result<(), MissingLog> {
         let lost = self.groups().iter().find_map(|group| self.loss_of(group.pg(), |after| after <= point));
         lost.map_or(Ok(()), Err)
@@ -152,7 +155,7 @@ impl VolumeHistory<'_> {
         }
         let first = &self.groups()[0];
         if self.archived_lsn(pg) > Lsn::ZERO {
-            // A point is the LSN of a record, so some group must reach it.
+            // `point` is the LSN of a record, so at least one group must be archived up to it.
             let is_reached = point <= first.beginning()
                 || self.groups().iter().any(|group| group.list().archived >= point);
             let end = || self.groups().iter().map(|group| group.list().archived).max();

@@ -201,7 +201,8 @@ impl<'a> GroupHistory<'a> {
         let reached = self.list.runs.get(runs.start).filter(|_| !runs.is_empty()).map(|run| run.from);
         let sweep = self.list.sweep_at(point);
         let is_swept = sweep.is_some_and(|sweep| reached.is_some_and(|reached| reached <= sweep.from));
-        // If there are no runs, the group must have no record up to `point`.
+        // Unless a sweep is covered, the runs must reach back to the start of the volume. If there are no
+        // runs, the group must have no record up to `point`.
         if !is_swept && reached.unwrap_or(last) > self.beginning.lsn() {
             let below = runs.start.checked_sub(1).map(|below| self.list.runs[below].to);
             return Err(self.gap(page, point, below, runs.start));

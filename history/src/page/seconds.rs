@@ -31,7 +31,8 @@ impl GroupHistory<'_> {
         let timed = |run: usize| self.list.runs[run].seconds.map(|seconds| (run, seconds));
         let (mut points, mut before) = (Vec::new(), None::<(usize, [u32; 2])>);
         for (run, [first, last]) in (0..self.list.runs.len()).filter_map(timed) {
-            // The second can end in this run only if this run or the previous one has a time at or before it.
+            // The requested second can end in this run only if this run has a later time, and this run or the
+            // previous one starts at or before that second.
             if last > second && (first <= second || before.is_some_and(|(_, [first, _])| first <= second)) {
                 let before: Option<Rc<Run>> = match before {
                     Some((run, _)) => Some(self.run(run).await?),

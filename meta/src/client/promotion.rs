@@ -12,8 +12,9 @@ use crate::{Candidate, CandidateReply, Result, Switchover, VolumeEngines, Writer
 const ATTENDED: Duration = Duration::from_secs(1);
 
 impl MetaClient {
-    /// Long-polls as a candidate to become a volume's writer. Returns when there is news, or after at most half a second, so call
-    /// it in a loop. Fails with [`crate::MetaError::NotKnownYet`] if the leader runs an older build; use
+    /// Long-polls as a candidate to become a volume's writer. Returns when the leader has something to
+    /// report, or after at most half a second, so call it in a loop. Fails with
+    /// [`crate::MetaError::NotKnownYet`] if the leader runs an older build; use
     /// [`MetaClient::acquire_writer`] then. The other errors are the same as for that method.
     pub async fn poll_as_candidate(&self, candidate: &Candidate) -> Result<CandidateReply> {
         let client = self.with_attempt_timeout(ATTENDED);

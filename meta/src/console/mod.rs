@@ -3,7 +3,7 @@
 //! | path | contents |
 //! | --- | --- |
 //! | `/` | the page, with `console.js` and `console.css`; these contain no cluster data |
-//! | `/console/state` | the data as JSON, for callers that [`Access`] admits |
+//! | `/console/state` | the data as JSON, for callers that [`AccessPolicy`] admits |
 //!
 //! Invariants: user-supplied text reaches the page as JSON and is inserted as text; the page loads no external resources and runs
 //! only its own script, which the browser enforces; the cluster's processes are polled at most once a second, however many viewers

@@ -71,7 +71,7 @@ impl Member {
         }
     }
 
-    /// Sends a `MemberStatus` to each address concurrently, and returns the replies.
+    /// Sends a `Hello` request to each address concurrently, and returns the replies.
     pub(super) async fn hello_all(&self, addresses: BTreeSet<SocketAddr>) -> Vec<(SocketAddr, MemberStatus)> {
         let mut asking = JoinSet::new();
         for addr in addresses {

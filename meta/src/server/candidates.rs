@@ -82,7 +82,8 @@ impl Member {
         self.attending.notify_waiters();
         let here =
             LongPollGuard { member: self, volume: id, instance: &writer.instance, word, is_answered: false };
-        // True if this request has not waited since a quorum last confirmed this member's leadership.
+        // Whether the last confirmation of this member's leadership is still current. It becomes false when
+        // the request waits or loses a race for the grant.
         let mut is_confirmed = true;
         loop {
             let changed = self.attending.notified();

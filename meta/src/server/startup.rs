@@ -196,7 +196,8 @@ async fn check_cluster(member: &Member, dir: &DataDir) -> Result<()> {
     let (config, peers) = (&member.config, member.peers());
     let mut waiting: Vec<u64> = peers.keys().copied().filter(|id| *id != config.id).collect();
     let mut foreign = BTreeMap::new();
-    // A majority (including this member) that agrees is enough; waiting for the rest would only delay startup.
+    // It is enough that a majority, including this member, belongs to the same cluster. Waiting for the rest
+    // would only delay startup.
     let enough = peers.len() / 2;
     let mut agreeing = 0;
     while agreeing < enough && !waiting.is_empty() {

@@ -206,8 +206,8 @@ pub enum Command {
         #[serde(default, skip_serializing_if = "std::ops::Not::not")]
         encrypted: bool,
     },
-    /// Records that a branch has copied all pages from its origin. From then on, only the origin's archive is needed, for earlier
-    /// points in time.
+    /// Records that a branch has copied all pages from its origin. From then on, the origin is needed only
+    /// for earlier points in time, which are read from its archive.
     ForgetOrigin {
         volume: VolumeId,
         /// The volume epoch granted to the writer.

@@ -28,7 +28,8 @@ pub(super) enum LivenessRequirement {
 }
 
 impl MetaState {
-    /// Chooses six members, in zone order. Ties go to the lower id, so that every replica of the state makes the same choice.
+    /// Chooses six members, in zone order. Ties go to the lower id, so that every metadata member makes the
+    /// same choice.
     pub(super) fn place(
         &self,
         (volume, segments): (VolumeId, SegmentLayout),

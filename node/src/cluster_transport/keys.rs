@@ -140,7 +140,8 @@ fn check(
                 "has expired, or its certificate authority has. Renew it: `sextant certs issue --renew`"
                     .to_owned()
             }
-            // The CAs of different clusters have the same name but different keys, which shows up as a bad signature.
+            // The CAs of different clusters have the same name but different keys, so a certificate from
+            // another cluster is reported as having a bad signature.
             CertificateError::UnknownIssuer | CertificateError::BadSignature => {
                 format!("was not issued by the authority in {CA_FILE} in the same folder")
             }

@@ -1,5 +1,5 @@
-//! The operator's key, which protects the keys of data folders. It comes from a file, or from a command that asks a key
-//! management service.
+//! The master key, which the operator supplies and which protects the keys of data folders. It comes from a
+//! file, or from a command that queries a key management service.
 
 use std::path::{Path, PathBuf};
 use std::process::Stdio;
@@ -111,7 +111,7 @@ impl MasterKey {
     fn parse(text: &[u8], origin: &str) -> Result<MasterKey, KeyError> {
         let text = text.trim_ascii();
         let mut key = Zeroizing::new([0; KEY_BYTES]);
-        // The decoder needs a larger buffer than it fills.
+        // The base64 decoder needs a buffer that is larger than the decoded key.
         let mut decoded = Zeroizing::new([0; KEY_BYTES + 3]);
         let is_key = match text.len() {
             64 => hex::decode_to_slice(text, &mut *key).is_ok(),

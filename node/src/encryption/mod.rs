@@ -76,7 +76,6 @@ pub enum KeyError {
         /// A description of the damage.
         what: String,
     },
-    /// An I/O error.
     #[error("cannot use {path}: {source}")]
     Io { path: PathBuf, source: io::Error },
 }

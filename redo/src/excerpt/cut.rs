@@ -60,7 +60,8 @@ impl<'s> PageFilter<'s> {
         let more_digits =
             |id: u64, bytes: &[u8]| bytes.iter().fold(id, |id, byte| id << 8 | u64::from(*byte));
         let (base, shape) = (more_digits(0, prefix), &self.selection.shape);
-        // Bound the work, because the cells of a damaged page may overlap and add up to many times its size.
+        // Limit the total bytes processed, because the cells of a damaged page may overlap and add up to many
+        // times the page size.
         let mut room = PAGE_SIZE;
         for slot in 0..u16_at(page, ENTRY_COUNT_OFFSET) {
             let cell = Cell::locate(page, slot);

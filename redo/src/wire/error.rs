@@ -19,7 +19,8 @@ pub enum SegmentError {
         /// The segment's epoch.
         current: VolumeEpoch,
     },
-    /// The protection group has other members now. Ask the metadata service and try again.
+    /// The protection group's members have changed. Fetch the current members from the metadata service and
+    /// retry.
     #[error("membership epoch is {current} now; refresh the members of the protection group and try again")]
     StaleMembership {
         /// The segment's membership epoch.
@@ -31,13 +32,13 @@ pub enum SegmentError {
     /// The segment lacks log below the read point. Try another copy.
     #[error("segment is complete only up to LSN {scl}; read from another copy")]
     NotComplete {
-        /// Segment complete LSN.
+        /// The segment's SCL.
         scl: Lsn,
     },
     /// The page versions at this read point have been garbage collected.
     #[error("read point is below {pgmrpl}, the oldest LSN that is still retained")]
     ReadPointTooOld {
-        /// Lowest LSN that can be read.
+        /// The lowest LSN at which pages can still be read.
         pgmrpl: Lsn,
     },
     /// The stored bytes are damaged. The copy is not served; ask another one.
@@ -67,7 +68,7 @@ pub enum SegmentError {
     /// The node has a different ID than the caller expected.
     #[error("the request is for another node; this node is {ours:?}")]
     WrongNode {
-        /// The node's id.
+        /// The node's actual ID.
         ours: NodeId,
     },
     /// The node is stopping, as it does after a failed write or flush.

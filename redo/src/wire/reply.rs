@@ -13,13 +13,13 @@ use crate::{
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct SegmentState {
     pub segment: SegmentId,
-    /// Durable epochs.
+    /// The epochs that the segment has recorded durably.
     pub epochs: Epochs,
     /// Segment complete LSN.
     pub scl: Lsn,
     /// Highest LSN received; above the SCL when there is a hole.
     pub highest: Lsn,
-    /// Highest VDL seen in a batch: a lower bound of the volume's VDL.
+    /// The highest VDL that the segment has seen in a batch, which is a lower bound on the volume's VDL.
     pub vdl: Lsn,
     /// Lowest LSN whose record links are still in the log: [`super::Request::ReadChain`] and
     /// [`super::Request::ReadLog`] answer only above it.
@@ -49,7 +49,7 @@ pub enum Reply {
     /// The result for each page of a read with a selection: its filtered form ([`crate::excerpt`]), or `None` if the page must be
     /// read whole.
     Excerpts(Vec<Option<Bytes>>),
-    /// State of one segment.
+    /// The state of the requested segment.
     State(SegmentState),
     /// Record links in chain order.
     Chain {
@@ -120,7 +120,8 @@ const IMAGE: u8 = 0;
 const ZERO: u8 = 1;
 const FAILED: u8 = 2;
 
-/// Shortest encoding of one [`SegmentState`], to bound what a length field can make us allocate.
+/// The minimum encoded size of a [`SegmentState`]. It limits the allocation that an untrusted length field
+/// can cause.
 const MIN_STATE: usize = 64;
 
 impl Reply {

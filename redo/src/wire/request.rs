@@ -36,10 +36,11 @@ pub enum PeerKind {
 pub struct Append {
     /// The target segment.
     pub segment: SegmentId,
-    /// Epochs of the sender, checked against the segment's. The batch's header names the volume epoch under which its
-    /// records were written, which is lower when a later writer brings a copy up to date from another one.
+    /// The sender's epochs, which are checked against the segment's. The batch's header has the volume epoch
+    /// under which its records were written. That epoch is lower than the sender's when a later writer copies
+    /// old log to a lagging segment.
     pub epochs: Epochs,
-    /// An encoded [`crate::Batch`], unchecked.
+    /// An encoded [`crate::Batch`], not validated yet.
     pub batch: Bytes,
 }
 
@@ -72,7 +73,8 @@ pub enum Request {
         /// The kind of caller.
         peer: PeerKind,
     },
-    /// Appends a batch. Reply once durable: `Appended` with the SCL, which may cover several appends.
+    /// Appends a batch. The reply, `Appended`, is sent once the batch is durable. It carries the SCL, which
+    /// may acknowledge several appends at once.
     Append(Append),
     /// Reads a page as of `read_point`. Reply: `Page`.
     ReadPage {
@@ -110,7 +112,8 @@ pub enum Request {
         /// The kind of segment. `Full` is encoded by omission, for compatibility with builds that predate tail segments.
         kind: SegmentKind,
     },
-    /// Records a new volume epoch durably: from now on everything with a lower one is refused. Reply: `State`.
+    /// Records a new volume epoch durably. Afterwards the segment refuses every request with a lower epoch.
+    /// Reply: `State`.
     OpenSegment {
         segment: SegmentId,
         /// The epochs of the engine that is opening the volume.
@@ -148,7 +151,8 @@ pub enum Request {
         /// All ranges that the opening engine knows, with its own range last.
         ranges: Vec<TruncationRange>,
     },
-    /// Asks for the state of every segment on the node. Needs no epoch: it changes nothing. Reply: `Status`.
+    /// Asks for the state of every segment on the node. The request changes nothing, so it needs no epoch.
+    /// Reply: `Status`.
     Status,
     /// One storage node asks a peer for the state of its copy. The sender has stored these epochs durably. A receiver with higher
     /// epochs refuses with [`super::SegmentError::Fenced`] or [`super::SegmentError::StaleMembership`], from which the sender
@@ -158,9 +162,9 @@ pub enum Request {
         /// The sender's epochs.
         epochs: Epochs,
     },
-    /// One storage node reads page images from a peer, in page order. Each image includes every record of its page at or below
-    /// `at`, and possibly newer records that are not above any reader's read point. Both copies must have the same epochs and know
-    /// the current opening's truncation range. Reply: `Pages`.
+    /// One storage node reads page images from a peer, in page order. Each image includes every record of its
+    /// page at or below `at`, and possibly newer records, but none above any reader's read point. Both copies
+    /// must have the same epochs and know the current opening's truncation range. Reply: `Pages`.
     CopyPages {
         segment: SegmentId,
         /// The sender's epochs.

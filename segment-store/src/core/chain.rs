@@ -17,9 +17,9 @@ use super::{Coverage, LogAddress};
 pub struct StoredBatch {
     /// The LSN of the record that precedes this batch in the segment chain.
     pub prev: Lsn,
-    /// LSN of its first record.
+    /// The LSN of the batch's first record.
     pub first: Lsn,
-    /// LSN of its last record that is not void.
+    /// The LSN of the batch's last record that is not void.
     pub last: Lsn,
     /// The writer's volume epoch.
     pub epoch: VolumeEpoch,
@@ -55,7 +55,8 @@ pub struct Chain {
     /// LSNs of the live records of each batch that ends above the known VDL, by the batch's first LSN.
     fresh: BTreeMap<Lsn, Box<[Lsn]>>,
     log_start: Lsn,
-    /// A lower bound on the log addresses of all batches. It lets the many checkpoints that free no batch skip a full scan.
+    /// A lower bound on the log addresses of all batches. Most checkpoints free no batch, and this bound lets
+    /// them skip scanning all batches.
     floor: LogAddress,
 }
 
@@ -66,13 +67,13 @@ impl Chain {
         Chain { coverage, log_start, ..Chain::default() }
     }
 
-    /// Segment complete LSN.
+    /// Returns the segment complete LSN.
     #[must_use]
     pub fn scl(&self) -> Lsn {
         self.coverage.complete_lsn()
     }
 
-    /// Highest LSN received.
+    /// Returns the highest LSN received.
     #[must_use]
     pub fn highest_lsn(&self) -> Lsn {
         self.coverage.highest_lsn()
@@ -122,8 +123,8 @@ impl Chain {
         }
     }
 
-    /// Returns how many of the batch's known LSNs stay live under `ranges`, and the known LSNs. For a batch at or below the VDL
-    /// only the last LSN is known, since such a batch is live or void as a whole.
+    /// Returns the batch's known record LSNs, preceded by the number of them that `ranges` do not void. For a
+    /// batch at or below the VDL only the last LSN is known, since such a batch is live or void as a whole.
     fn live_under<'a>(&'a self, batch: &'a StoredBatch, ranges: &Truncations) -> (usize, &'a [Lsn]) {
         let lsns = self.fresh.get(&batch.first).map_or(std::slice::from_ref(&batch.last), |l| &l[..]);
         let live = lsns.iter().take_while(|lsn| !ranges.is_record_void(batch.epoch, **lsn)).count();
@@ -190,13 +191,13 @@ impl Chain {
         self.start_above(self.log_start.max(point));
     }
 
-    /// The last live record at or below `to` whose LSN is known here.
+    /// Returns the highest LSN at or below `to` that is known to belong to a live record.
     #[must_use]
     pub fn last_record(&self, to: Lsn) -> Lsn {
         self.last_live_record(Lsn::ZERO, to)
     }
 
-    /// The last live record in `(from, to]`, or `from`.
+    /// Returns the LSN of the last live record in `(from, to]`, or `from` if none is known.
     fn last_live_record(&self, from: Lsn, to: Lsn) -> Lsn {
         let in_log = self
             .batches
@@ -262,7 +263,7 @@ impl Chain {
         self.fresh.extend(before.1.into_iter().filter(|(_, lsns)| lsns.last() > Some(&start)));
     }
 
-    /// The highest LSN among batches whose bytes start below `floor`.
+    /// Returns the highest LSN among the batches that are stored below the log address `floor`.
     #[must_use]
     pub fn highest_lsn_below(&self, floor: LogAddress) -> Lsn {
         if floor <= self.floor {
@@ -272,7 +273,8 @@ impl Chain {
         below.map(|batch| batch.last).max().unwrap_or(Lsn::ZERO)
     }
 
-    /// All batches that the log holds, in order, with the LSNs of the live records of those that end above the known VDL.
+    /// Returns all batches in the hot log, in order. Each batch that ends above the known VDL comes with the
+    /// LSNs of its live records.
     pub fn checkpoint_batches(&self) -> impl Iterator<Item = (&StoredBatch, &[Lsn])> + '_ {
         let fresh = |batch: &StoredBatch| self.fresh.get(&batch.first).map_or(&[][..], |lsns| &lsns[..]);
         self.batches.values().map(move |batch| (batch, fresh(batch)))
@@ -289,12 +291,11 @@ impl Chain {
         self.add(batch);
     }
 
-    /// The batches that the log holds.
+    /// Iterates over this segment's batches in the hot log.
     pub fn batches(&self) -> impl Iterator<Item = &StoredBatch> + '_ {
         self.batches.values()
     }
 
-    /// How many batches the log holds.
     #[must_use]
     pub fn batch_count(&self) -> usize {
         self.batches.len()

@@ -153,14 +153,14 @@ impl Chains {
         }
     }
 
-    /// The chains of the pages from `from` on, in page order.
+    /// Iterates over the chains of the pages at or after `from`, in page order.
     pub(super) fn from(&self, from: PageId) -> impl Iterator<Item = (PageId, &PageChain)> + '_ {
         let (first, bit) = place(from);
         let leaves = self.leaves.range(first..);
         leaves.flat_map(move |(number, leaf)| leaf.from(*number, if *number == first { bit } else { 1 }))
     }
 
-    /// All chains, in page order.
+    /// Iterates over all chains in page order.
     pub(super) fn iter(&self) -> impl Iterator<Item = (PageId, &PageChain)> + '_ {
         self.from(PageId(0))
     }

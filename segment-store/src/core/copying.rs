@@ -61,7 +61,7 @@ pub struct CopyRequest {
 pub struct CopyPlan {
     /// The copy point: the images contain all records at or below this LSN.
     pub point: Lsn,
-    /// Highest VDL seen here.
+    /// The highest VDL that this segment has seen.
     pub vdl: Lsn,
     /// The segment's PGMRPL. No image in the reply is newer.
     pub pgmrpl: Lsn,
@@ -78,7 +78,7 @@ impl CopyPlan {
         let limit = (max_bytes as usize / PAGE_SIZE).clamp(1, PAGES_MAX);
         let (pages, next) = slot.pages.pages_from(from, limit)?;
         let plans = pages.into_iter().map(|page| slot.pages.plan(page, point));
-        // Skip pages created after the copy point: the log above it creates them.
+        // Skip pages created after the copy point. The receiver builds them from the log above that point.
         let pages = plans.filter(|plan| plan.base.is_some() || !plan.records.is_empty()).collect();
         let (vdl, pgmrpl) = (slot.segment.vdl(), slot.segment.pgmrpl());
         Ok(CopyPlan { point, vdl, pgmrpl, pages, next })

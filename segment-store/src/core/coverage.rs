@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 
 use sextant_redo::Lsn;
 
-/// Disjoint ranges `(from, to]` that do not touch each other.
+/// A set of LSN ranges `(from, to]` that neither overlap nor adjoin.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Coverage {
     spans: BTreeMap<Lsn, Lsn>,
@@ -50,7 +50,8 @@ impl Coverage {
         from >= to || self.spans.range(..=from).next_back().is_some_and(|(_, end)| *end >= to)
     }
 
-    /// The end of the range that starts at the beginning of the log: the segment complete LSN.
+    /// Returns the segment complete LSN, which is the end of the range that starts at the beginning of the
+    /// log.
     #[must_use]
     pub fn complete_lsn(&self) -> Lsn {
         self.spans.get(&Lsn::ZERO).copied().unwrap_or(Lsn::ZERO)
@@ -62,18 +63,18 @@ impl Coverage {
         self.spans.range(..=from).next_back().map_or(from, |(_, end)| from.max(*end))
     }
 
-    /// The end of the last range.
+    /// Returns the end of the last range.
     #[must_use]
     pub fn highest_lsn(&self) -> Lsn {
         self.spans.last_key_value().map_or(Lsn::ZERO, |(_, to)| *to)
     }
 
-    /// The ranges in order.
+    /// Iterates over the ranges in order.
     pub fn spans(&self) -> impl Iterator<Item = (Lsn, Lsn)> + '_ {
         self.spans.iter().map(|(from, to)| (*from, *to))
     }
 
-    /// How many holes lie below the highest LSN.
+    /// Returns the number of holes below the highest LSN.
     #[must_use]
     pub fn hole_count(&self) -> usize {
         let first_is_missing = self.spans.first_key_value().is_some_and(|(from, _)| *from > Lsn::ZERO);

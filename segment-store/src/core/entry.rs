@@ -34,13 +34,12 @@ impl LogAddress {
         LogAddress(u64::from(file) << 32 | u64::from(offset))
     }
 
-    /// File number.
     #[must_use]
     pub fn file(self) -> u32 {
         (self.0 >> 32) as u32
     }
 
-    /// Byte offset in the file.
+    /// Returns the byte offset in the file.
     #[must_use]
     pub fn offset(self) -> u32 {
         self.0 as u32
@@ -116,7 +115,7 @@ impl Entry {
         }
     }
 
-    /// Bytes in the log, header included.
+    /// Returns the entry's size in the log, in bytes, including its header.
     #[must_use]
     pub fn encoded_len(&self) -> usize {
         Entry::HEADER_SIZE

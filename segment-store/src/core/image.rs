@@ -2,7 +2,8 @@
 //! startup replays only the log after that address. The list is built incrementally while the node serves requests.
 //!
 //! Invariants:
-//! - The address is before the end of the log when the list is started, so the part that it describes does not grow meanwhile.
+//! - The address is before the end of the log when the list is started, so the log that the list describes
+//!   does not grow while the list is built.
 //! - The checkpoint that refers to the list is written after the list's last step, with no truncation in between
 //!   ([`Store::truncation_generation`]). Every live record in the list is then either pending or in a page image of that same checkpoint.
 //! - Entries that point into freed log are skipped when the list is read.

@@ -32,13 +32,14 @@ pub struct PendingRecord {
     pub lsn: Lsn,
     /// The log address of the record's batch.
     pub batch: LogAddress,
-    /// Bytes of the batch.
+    /// The size of the record's batch, in bytes.
     pub batch_len: u32,
-    /// Where the record starts in the batch.
+    /// The record's byte offset in its batch.
     pub offset: u32,
-    /// Bytes of the record.
+    /// The record's size, in bytes.
     pub len: u32,
-    /// CRC32C of the record's bytes, so that one record can be read back and trusted without its whole batch.
+    /// The CRC32C of the record's bytes, so that a single record can be read back and verified without
+    /// reading its whole batch.
     pub crc: u32,
 }
 
@@ -96,7 +97,7 @@ pub struct PageIndex {
     pending: Chains,
     map: PageMap,
     pending_record_count: usize,
-    /// How many pending records lie in each log file.
+    /// The number of pending records in each log file.
     per_file: BTreeMap<u32, usize>,
 }
 
@@ -108,9 +109,10 @@ impl PageIndex {
         PageIndex { map: PageMap::restore(blocks), ..PageIndex::default() }
     }
 
-    /// Adds the live records of one batch in log file `file`, and calls `grew` with each page's new count of pending records. A
-    /// record that the page's image already contains is ignored. `counts` means that this copy of the batch supersedes any earlier
-    /// copy, so records that are already pending are updated to point to it.
+    /// Adds the live records of one batch in log file `file`, and calls `grew` with each page's new count of
+    /// pending records. A record that the page's image already contains is ignored. If `counts` is set, this
+    /// copy of the batch supersedes any earlier copy, so records that are already pending are updated to
+    /// point to it.
     pub fn insert(
         &mut self,
         records: impl Iterator<Item = (PageId, PendingRecord)>,
@@ -120,7 +122,8 @@ impl PageIndex {
     ) {
         let mut all = 0;
         for (page, record) in records {
-            // A record that is newer than a pending one is also newer than the image.
+            // A record that is newer than a pending record is also newer than the page's image, so the
+            // image's LSN need not be checked.
             let pushed = self.pending.get_mut(page).and_then(|chain| chain.push_if_newest(record));
             let (added, pending) = match pushed {
                 Some(pending) => (true, pending),
@@ -202,7 +205,7 @@ impl PageIndex {
         }
     }
 
-    /// Drops the records that truncation cut off.
+    /// Drops the pending records that the truncations in `cuts` have voided.
     pub fn truncate(&mut self, cuts: &[BatchTruncation]) {
         if cuts.is_empty() {
             return;
@@ -214,7 +217,7 @@ impl PageIndex {
         self.recount();
     }
 
-    /// The pending records of `page` at or below `lsn`.
+    /// Returns the pending records of `page` at or below `lsn`.
     #[must_use]
     pub fn pending_up_to(&self, page: PageId, lsn: Lsn) -> &[PendingRecord] {
         self.pending.get(page).map_or(&[], |chain| records_up_to(chain, lsn))
@@ -331,7 +334,6 @@ impl PageIndex {
         self.pending.iter().filter_map(|(page, chain)| Some((page, last(chain)?))).collect()
     }
 
-    /// How many records are pending.
     #[must_use]
     pub fn pending_record_count(&self) -> usize {
         self.pending_record_count

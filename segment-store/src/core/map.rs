@@ -106,7 +106,7 @@ impl BlockBytes {
         entry[8..].copy_from_slice(&base.slot.0.to_le_bytes());
     }
 
-    /// All images of the block numbered `number`, in page order.
+    /// Iterates over the images that this block lists, in page order. `number` is the block's number.
     pub fn images(&self, number: u64) -> impl Iterator<Item = (PageId, PageBase)> + '_ {
         let page = move |at: usize| PageId(number.saturating_mul(PAGES_PER_BLOCK).saturating_add(at as u64));
         (0..PAGES_PER_BLOCK as usize).filter_map(move |at| Some((page(at), self.entry(at)?)))
@@ -170,7 +170,7 @@ impl PageMap {
         PageMap { places, ..PageMap::default() }
     }
 
-    /// Looks a page up.
+    /// Looks up the newest image of `page`.
     #[must_use]
     pub fn get(&self, page: PageId) -> MapLookup {
         let number = block_of(page);
@@ -222,7 +222,7 @@ impl PageMap {
         }
     }
 
-    /// The images of a block that is in memory.
+    /// Iterates over the images that block `number` lists, if the block is cached.
     pub fn images(&self, number: u64) -> impl Iterator<Item = (PageId, PageBase)> + '_ {
         let cached = self.cached.get(&number);
         cached.into_iter().flat_map(move |cached| cached.bytes.images(number))
@@ -279,7 +279,8 @@ impl PageMap {
         self.places.values().copied()
     }
 
-    /// The numbers of all blocks from `number` on, on the device or only in memory.
+    /// Iterates over the numbers of all blocks at or after `number`, whether they are on disk or only in
+    /// memory.
     pub fn block_numbers_from(&self, number: u64) -> impl Iterator<Item = u64> + '_ {
         let mut on_device = self.places.range(number..).map(|(number, _)| *number).peekable();
         let mut in_memory = self.cached.range(number..).map(|(number, _)| *number).peekable();
@@ -300,7 +301,7 @@ impl PageMap {
         self.places.get(&number).copied()
     }
 
-    /// True when a block is in memory.
+    /// Whether the block is cached.
     #[must_use]
     pub fn is_loaded(&self, number: u64) -> bool {
         self.cached.contains_key(&number)

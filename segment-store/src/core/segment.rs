@@ -7,8 +7,8 @@
 //! - Batches are admitted only from a sender with exactly the segment's volume epoch, and only if the segment knows that epoch's
 //!   truncation range or was created in that epoch. Without the range, an older writer's void records below the new writer's first
 //!   batch would look live.
-//! - A truncation list replaces the previous one. A range unknown to the opening engine belongs to an open that never completed,
-//!   and the records that it voided may since have been found durable.
+//! - A truncation list replaces the previous one. A range unknown to the opening engine belongs to an opening
+//!   that never completed, and the records that it voided may since have been found durable.
 //! - The VDL and PGMRPL learned from batches only increase.
 //! - A tail segment neither stores nor serves pages. It discards only log that every full segment has ([`super::tail`]).
 
@@ -42,15 +42,14 @@ pub enum Admission {
 pub struct SegmentCheckpoint {
     /// Whether this is a full or a tail segment.
     pub kind: SegmentKind,
-    /// Volume epoch at creation.
+    /// The volume epoch under which the segment was created.
     pub created: VolumeEpoch,
-    /// Durable epochs.
+    /// The epochs that the segment has recorded durably.
     pub epochs: Epochs,
-    /// Known truncation ranges.
     pub truncations: Truncations,
-    /// Highest VDL seen.
+    /// The highest VDL that the segment has seen.
     pub vdl: Lsn,
-    /// Highest PGMRPL seen.
+    /// The highest PGMRPL that the segment has seen.
     pub pgmrpl: Lsn,
     /// Every live record above this LSN is in the hot log.
     pub log_start: Lsn,
@@ -80,7 +79,7 @@ pub struct Segment {
 }
 
 impl Segment {
-    /// A new, empty segment.
+    /// Creates an empty segment.
     #[must_use]
     pub fn create(id: SegmentId, epochs: Epochs, kind: SegmentKind) -> Segment {
         let parts =
@@ -179,13 +178,13 @@ impl Segment {
         }
     }
 
-    /// Segment complete LSN.
+    /// Returns the segment complete LSN.
     #[must_use]
     pub fn scl(&self) -> Lsn {
         self.chain.scl()
     }
 
-    /// The epochs that are durable.
+    /// Returns the epochs that the segment has recorded durably.
     #[must_use]
     pub fn epochs(&self) -> Epochs {
         self.epochs
@@ -197,13 +196,13 @@ impl Segment {
         self.admission_epochs
     }
 
-    /// Highest VDL seen.
+    /// Returns the highest VDL that the segment has seen.
     #[must_use]
     pub fn vdl(&self) -> Lsn {
         self.vdl
     }
 
-    /// Lowest LSN that can still be read.
+    /// Returns the lowest LSN at which pages can still be read.
     #[must_use]
     pub fn pgmrpl(&self) -> Lsn {
         self.pgmrpl
@@ -317,7 +316,8 @@ impl Segment {
         Ok(if known { Admission::Known } else { Admission::Write })
     }
 
-    /// Validates an open with `epochs`, and returns true if they must be logged. Older epochs are rejected from now on.
+    /// Validates an `OpenSegment` request with `epochs`, and returns true if they must be logged. Older
+    /// epochs are rejected from now on.
     pub fn admit_open(&mut self, epochs: Epochs) -> Result<bool, SegmentError> {
         self.check_not_fenced(epochs.volume)?;
         if epochs.membership < self.admission_epochs.membership {
@@ -363,7 +363,8 @@ impl Segment {
         self.check_membership(epochs.membership)?;
         self.check_has_pages()?;
         let scl = self.scl();
-        // This segment has not seen the newer open, so it does not know what was truncated. Another segment must answer.
+        // A segment that missed the latest opening does not know what was truncated, so another segment must
+        // answer.
         let unknown = epochs.volume > self.epochs.volume || !self.has_current_truncations();
         // During a page copy, some pages are newer than the SCL.
         if unknown || self.copy_in_progress.is_some() || scl < required {
@@ -419,8 +420,9 @@ impl Segment {
         }
     }
 
-    /// Whether the VDL and PGMRPL reported by the writer of `epoch` may be accepted before any of its batches is durable here. The
-    /// segment must know what that epoch voids, so that nothing declared durable can still be truncated.
+    /// Whether the VDL and PGMRPL reported by the writer of `epoch` may be accepted before any of its batches
+    /// is durable here. The segment must have that epoch's truncation list, so that nothing declared durable
+    /// can still be truncated.
     fn may_advance(&self, epoch: VolumeEpoch) -> bool {
         let current = epoch == self.admission_epochs.volume && epoch == self.epochs.volume;
         current && self.waiting.is_none() && self.has_current_truncations()
@@ -461,8 +463,9 @@ impl Segment {
             && (header.prev_pg <= self.materialize_limit() || (vdl_stands_still && self.pgmrpl >= self.vdl))
     }
 
-    /// Whether the batch is log of an earlier writer that cannot be materialized yet. An open of the volume that is in progress,
-    /// or has just finished, needs this log on a quorum before any writer can report it durable.
+    /// Whether the batch is log of an earlier writer that cannot be materialized yet. An opening of the
+    /// volume that is in progress, or has just finished, needs this log on a quorum before any writer can
+    /// report it durable.
     #[must_use]
     pub fn is_needed_for_recovery(&self, header: &BatchHeader) -> bool {
         let earlier = header.epoch < self.admission_epochs.volume;

@@ -57,7 +57,7 @@ pub struct LogPlan {
     pub after: Lsn,
     /// The inclusive upper bound, which is at most the SCL.
     pub up_to: Lsn,
-    /// Segment complete LSN.
+    /// The segment's SCL.
     pub scl: Lsn,
     /// Whether to return links or batches, and how many.
     pub wanted: LogReadLimit,
@@ -77,7 +77,7 @@ pub enum Action {
     ReadPage(ReplyAddress, PageReadRequest, PagePlan),
     /// Build several pages and reply with all of them.
     ReadPages(ReplyAddress, MultiPageReadRequest),
-    /// Read the log and answer from it.
+    /// Read the planned batches from the log and reply with them or their links.
     ReadLog(ReplyAddress, LogPlan),
     /// More records can now be materialized into pages.
     Ready,
@@ -297,7 +297,7 @@ impl Store {
                 out.push(Action::Write(None, Some((ticket, DeferredReply::ObsoleteRanges(segment)))));
                 Ok(())
             }
-            // The archiver has already been notified: see `Node::on_request`.
+            // `Node::on_request` has already passed this request to the archiver, so only the reply remains.
             Request::Archive { segment } => {
                 let state = self.slot(segment)?.segment.state();
                 out.push(Action::Reply(ticket, Reply::State(state)));
@@ -508,7 +508,7 @@ impl Store {
         batches.filter(|batch| batch.at.file() < file).count()
     }
 
-    /// How many records are in no page image yet.
+    /// Returns the number of records that are not in a page image yet.
     #[must_use]
     pub fn pending_record_count(&self) -> usize {
         self.totals.get(&self.segments).pending_records
@@ -573,7 +573,7 @@ impl SegmentSlot {
         }
     }
 
-    /// The batches in log files up to `file` that must be kept, with their lengths.
+    /// Returns the address and length of each batch in log files up to `file` that must be retained.
     #[must_use]
     pub fn batches_needed(&self, file: u32) -> BTreeMap<LogAddress, u32> {
         match self.segment.kind() {

@@ -2,10 +2,11 @@
 //! at or below an LSN up to which *every* full segment of the group is complete and that no truncation can void (decision 23).
 //!
 //! Invariants:
-//! - A full segment's report counts only if it was made under the tail's own epochs and truncation list, and only up to the VDL.
-//!   Both segments then mean the same records, and the full segment has them permanently.
-//! - A report is valid only while the membership epoch is unchanged, because in another membership the node may hold a different
-//!   copy. Within one membership it stays valid across volume opens.
+//! - A full segment's report counts only if it was made under the tail's own epochs and truncation list, and
+//!   only up to the VDL. Both segments then agree on which records are live, and the full segment has them
+//!   permanently.
+//! - A report is valid only while the membership epoch is unchanged, because in another membership the node
+//!   may hold a different copy. Within one membership it stays valid across openings of the volume.
 
 use std::collections::BTreeMap;
 
@@ -48,7 +49,7 @@ impl PeerReports {
         known.log_start = known.log_start.max(theirs.log_start);
     }
 
-    /// The highest VDL reported.
+    /// Returns the highest VDL that the peers have reported.
     #[must_use]
     pub fn vdl(&self) -> Lsn {
         self.vdl

@@ -47,7 +47,7 @@ pub(super) struct Totals {
 }
 
 impl Totals {
-    /// Counts all segments.
+    /// Computes the totals over all segments.
     pub(super) fn of(slots: &Slots) -> Totals {
         let add = |sum: Counts, slot| sum.combine(Counts::of(slot), usize::saturating_add);
         Totals { others: slots.values().fold(Counts::default(), add), changing: None }

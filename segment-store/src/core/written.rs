@@ -1,6 +1,6 @@
-//! Tracks the highest LSN that each epoch's writer has in a segment's log files, including void records. This shows which
-//! truncation ranges still void something here, so that the others can be forgotten. Startup replays the log, and without its
-//! range a void record would look live.
+//! Tracks the highest LSN that each epoch's writer has in a segment's log files, including void records. This
+//! shows which truncation ranges still void a local record. Those ranges must be kept, because startup
+//! replays the log and would otherwise treat the void records as live. The other ranges can be forgotten.
 //!
 //! Invariant: a range is obsolete only if no retained log file holds a record that it voids, even within a partly truncated batch
 //! that was relocated to a newer file. The log before the start of the last replay is unknown, so every range is needed while any

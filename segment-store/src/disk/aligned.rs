@@ -10,16 +10,16 @@ use std::sync::Arc;
 
 use super::slab::Slab;
 
-/// Alignment and block size of direct I/O here. Every block device in use accepts 4096.
+/// The alignment and block size for direct I/O. Every block device in use accepts 4096.
 pub const ALIGN: usize = 4096;
 
-/// The next multiple of [`ALIGN`] at or above `n`.
+/// Rounds `n` up to a multiple of [`ALIGN`].
 #[must_use]
 pub const fn align_up(n: usize) -> usize {
     n.next_multiple_of(ALIGN)
 }
 
-/// The multiple of [`ALIGN`] at or below `n`.
+/// Rounds `n` down to a multiple of [`ALIGN`].
 #[must_use]
 pub const fn align_down(n: u64) -> u64 {
     n - n % ALIGN as u64

@@ -16,7 +16,7 @@ const ZERO_CHUNK: usize = 256 << 10;
 /// The extension of a file that is still being created.
 const MAKING: &str = "new";
 
-/// Open files of one folder.
+/// The open files of one data folder.
 #[derive(Debug)]
 pub(super) struct Files {
     dir: PathBuf,
@@ -144,7 +144,7 @@ pub(super) fn release(file: &File, offset: u64, len: u64) -> io::Result<()> {
 fn fallocate(file: &File, mode: libc::c_int, offset: u64, len: u64) -> io::Result<()> {
     let [offset, len] = [offset, len].map(libc::off_t::try_from);
     let (Ok(offset), Ok(len)) = (offset, len) else { return Err(io::ErrorKind::FileTooLarge.into()) };
-    // SAFETY: plain integers and a descriptor that `file` keeps open.
+    // SAFETY: the arguments are plain integers and a descriptor that `file` keeps open.
     let code = unsafe { libc::fallocate(file.as_raw_fd(), mode, offset, len) };
     if code == 0 { Ok(()) } else { Err(io::Error::last_os_error()) }
 }

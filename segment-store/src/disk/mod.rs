@@ -74,7 +74,7 @@ pub(crate) async fn join_all<T>(futures: Vec<LocalFuture<'_, T>>) -> Vec<T> {
     slots.into_iter().filter_map(done).collect()
 }
 
-/// A file that was opened or created. Numbers are not reused.
+/// The handle of an open file. IDs are never reused.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct FileId(pub u32);
 
@@ -117,10 +117,10 @@ pub trait Disk {
         false
     }
 
-    /// The names of all files.
+    /// Returns the names of all files in the folder.
     fn list(&self) -> io::Result<Vec<String>>;
 
-    /// Opens a file for transfers.
+    /// Opens an existing file for reading and writing.
     fn open(&self, name: &str) -> io::Result<FileId>;
 
     /// Returns a file's length in bytes.
@@ -134,8 +134,8 @@ pub trait Disk {
     /// [`io::ErrorKind::StorageFull`] or [`io::ErrorKind::QuotaExceeded`] and leaves nothing behind.
     fn create<'a>(&'a self, name: &'a str, len: u64) -> LocalFuture<'a, io::Result<FileId>>;
 
-    /// Like [`Disk::create`], for a file that is not needed yet: zero-fills it no faster than the [`ZeroFillLimit`] allows. Backends may
-    /// ignore the pace.
+    /// Like [`Disk::create`], for a file that is not needed yet: zero-fills it no faster than the
+    /// [`ZeroFillLimit`] allows. Backends may ignore that limit.
     fn create_in_step<'a>(
         &'a self,
         name: &'a str,
@@ -158,7 +158,7 @@ pub trait Disk {
     /// Renames a file durably. Its contents become undefined, so the caller must write them before reading.
     fn rename<'a>(&'a self, from: &'a str, to: &'a str) -> LocalFuture<'a, io::Result<()>>;
 
-    /// Deletes durably.
+    /// Deletes a file durably.
     fn delete<'a>(&'a self, name: &'a str) -> LocalFuture<'a, io::Result<()>>;
 
     /// Replaces a whole file atomically and durably: writes a temporary file, flushes it and renames it.

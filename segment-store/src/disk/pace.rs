@@ -5,8 +5,8 @@ use std::sync::Arc;
 
 use parking_lot::{Condvar, Mutex};
 
-/// The progress limit shared by the thread that zero-fills a file and the task that will need the file. Dropping the [`ZeroFillPacer`]
-/// cancels the file.
+/// The progress limit shared by the thread that zero-fills a file and the task that will need the file.
+/// Dropping the [`ZeroFillPacer`] cancels the file's creation.
 #[derive(Debug, Default)]
 pub struct ZeroFillLimit {
     state: Mutex<State>,
@@ -52,7 +52,8 @@ impl Drop for ZeroFillPacer {
 }
 
 impl ZeroFillLimit {
-    /// Blocks until more than `made` bytes are due. Fails if the file was cancelled.
+    /// Blocks the zero-filling thread, which has written `made` bytes, until the target exceeds that. Fails
+    /// if the file's creation was cancelled.
     pub(super) fn wait(&self, made: u64) -> io::Result<()> {
         let mut state = self.state.lock();
         while state.due <= made {

@@ -33,9 +33,10 @@ pub(super) type Finished = (io::Result<usize>, Option<AlignedBuf>);
 /// When an operation is submitted to the kernel.
 #[derive(Debug, Clone, Copy)]
 pub(super) enum SubmitTiming {
-    /// Immediately, because a commit waits for it.
+    /// Submit immediately, because a commit waits for the operation.
     Now,
-    /// Together with the other operations of this event loop iteration, so that the device is notified once for many.
+    /// Submit together with the other operations of this event loop iteration, so that the device is notified
+    /// only once for all of them.
     EndOfTurn,
 }
 
@@ -282,7 +283,7 @@ impl Ring {
         if let Some(finished) = table.remove(slot) {
             drop(table);
             self.in_flight.set(self.in_flight.get() - 1);
-            // The receiver is gone when the future was dropped.
+            // Sending fails only if the waiting future was dropped.
             let _ = finished.done.send((finished.failed.map_or(Ok(finished.moved), Err), finished.buffer));
         }
     }

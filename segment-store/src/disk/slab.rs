@@ -28,7 +28,7 @@ pub(super) struct Slab {
     pub(super) registration: OnceLock<Option<Registration>>,
 }
 
-// SAFETY: the slab owns its memory, and hands out none of it by itself.
+// SAFETY: the slab owns its memory, and does not itself create references to it.
 unsafe impl Send for Slab {}
 // SAFETY: as for `Send`.
 unsafe impl Sync for Slab {}

@@ -98,7 +98,7 @@ async fn serve(mut reads: mpsc::Receiver<Read>) {
         };
         tokio_uring::spawn(async move {
             let transfer = transfer(&read.file, read.offset, read.into).await;
-            // The receiver is gone when the caller has given up.
+            // Sending fails only if the caller has stopped waiting.
             let _ = read.done.send(transfer);
             drop(slot);
         });

@@ -68,7 +68,8 @@ fn write_dsync(file: &std::fs::File, mut bytes: &[u8], mut offset: u64) -> io::R
     while !bytes.is_empty() {
         let part = libc::iovec { iov_base: bytes.as_ptr().cast_mut().cast(), iov_len: bytes.len() };
         let at = libc::off_t::try_from(offset).map_err(|_| io::ErrorKind::FileTooLarge)?;
-        // SAFETY: one iovec over `bytes`, which outlives the call and is only read; the descriptor is open.
+        // SAFETY: the single iovec covers `bytes`, which outlives the call and is only read. The descriptor
+        // is open.
         let written = unsafe { libc::pwritev2(file.as_raw_fd(), &part, 1, at, libc::RWF_DSYNC) };
         match usize::try_from(written) {
             Ok(0) => return Err(io::ErrorKind::WriteZero.into()),

@@ -49,7 +49,8 @@ impl UringDisk {
         let ring = Rc::new(Ring::new()?);
         let fd = ring.fd();
         let watched = RingFd { ring: ring.clone(), fd };
-        // SAFETY: `watched` keeps the ring, and so this very descriptor, open as long as it lives.
+        // SAFETY: `watched` holds the ring, so the ring's descriptor stays open for as long as `watched`
+        // lives.
         let ready = unsafe { AsyncFd::register_with_interest(watched, Interest::READABLE) }?;
         let driver = tokio::task::spawn_local(drive(ready));
         Ok(Rc::new(UringDisk { files, ring, driver, stream: OnceCell::new() }))

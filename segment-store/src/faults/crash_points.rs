@@ -80,7 +80,8 @@ const KINDS: [Kind; 8] = [
     ("sync", |o| matches!(o, Operation::Sync { .. })),
 ];
 
-/// The points to crash at: every one, or some spread over the trace and the first and last of each kind.
+/// Returns the crash points: either all of them, or a sample spread over the trace plus the first and last
+/// operation of each kind.
 fn points(trace: &[Operation]) -> BTreeSet<usize> {
     let step = if every_point() { 1 } else { (trace.len() / POINTS).max(1) };
     let ends = KINDS.iter().flat_map(|(name, is)| {

@@ -1,5 +1,6 @@
-//! The workload for the disk fault tests, with a record of what was acknowledged. It covers appends, recycling of log files, a
-//! volume open with truncation, page materialization, page store growth, checkpoints and relocated batches.
+//! The workload for the disk fault tests, with a record of what was acknowledged. It covers appends,
+//! recycling of log files, a volume opening with truncation, page materialization, page store growth,
+//! checkpoints and relocated batches.
 
 use std::ops::Range;
 use std::rc::Rc;
@@ -57,13 +58,13 @@ pub(super) struct Load {
     pub(super) writer: Writer,
     /// The model before the truncation, once there is one.
     pub(super) before: Option<Writer>,
-    /// Last LSNs of the batches so far.
+    /// The last LSN of each batch written so far.
     points: Vec<Lsn>,
     /// The acknowledged states in order, starting with the initial state.
     acknowledged: Vec<Acknowledged>,
     /// The state that the request in flight would produce.
     sent: Option<Acknowledged>,
-    /// Page reads that came back with an error.
+    /// The number of page reads that returned an error.
     pub(super) refused_reads: usize,
 }
 
@@ -166,7 +167,8 @@ impl Load {
         self.acknowledged[self.acknowledged.len() - 1]
     }
 
-    /// Returns the last acknowledged state with this SCL and the writer's epoch.
+    /// Returns a copy of the last acknowledged state, with its SCL set to `scl` and its epoch set to the
+    /// writer's.
     fn then(&self, scl: Lsn) -> Acknowledged {
         Acknowledged { scl, epoch: self.writer.epoch, ..self.last() }
     }

@@ -79,8 +79,8 @@ impl HealthOptions {
         set_or(&COPY_BYTES_PER_S, self.copy_bytes_per_s)
     }
 
-    /// Returns how many bytes may be fetched from a peer without pausing: 1/64 of a second's allowance. At least one part is
-    /// always fetched.
+    /// Returns how many bytes may be fetched from a peer without pausing: the amount that the copy rate
+    /// allows in 1/64 of a second. At least one part is always fetched.
     fn burst(&self) -> usize {
         usize::try_from(self.copy_rate() / 64).unwrap_or(usize::MAX).min(BURST_MAX)
     }
@@ -116,7 +116,7 @@ pub(crate) struct Health {
     /// The progress of each page copy since it was last made durable.
     copies: RefCell<BTreeMap<SegmentId, copy::Progress>>,
     repairs: repair::Repairs,
-    /// Blocks of page maps that are being rebuilt.
+    /// The page map blocks that are being rebuilt, by segment and block number.
     rebuilding: RefCell<BTreeSet<(SegmentId, u64)>>,
     /// A round-robin counter that selects the first peer to try for a repair.
     turn: Cell<usize>,
@@ -168,7 +168,7 @@ impl Health {
         if tail { SegmentKind::Tail } else { SegmentKind::Full }
     }
 
-    /// The segments of this node.
+    /// Returns the IDs of this node's segments.
     fn segments(&self) -> Vec<SegmentId> {
         self.segments.borrow().segments().keys().copied().collect()
     }

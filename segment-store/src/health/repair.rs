@@ -75,7 +75,7 @@ pub(super) fn start(health: &Rc<Health>, key: RepairKey) -> Option<oneshot::Rece
     health.context.host.spawn(Box::pin(async move {
         let mended = repair_and_report(&task, key).await;
         task.repairs.running.borrow_mut().remove(&key);
-        // The receiver is gone when the caller did not wait.
+        // Sending fails only if the caller is not waiting for the result.
         let _ = sender.send(mended);
     }));
     Some(done)
@@ -146,7 +146,8 @@ async fn plan_page(
     Ok(plan)
 }
 
-/// Gets an image with every record at or below `at` from the first peer that has a good one.
+/// Replaces the page's image with one from the first peer that has an intact image with every record at or
+/// below `at`.
 async fn replace_image(
     health: &Rc<Health>,
     segment: SegmentId,

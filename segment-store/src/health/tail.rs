@@ -53,7 +53,7 @@ pub(super) async fn skip_ahead(
     };
     let Some((point, vdl)) = beginning else { return Ok(false) };
     tracing::info!(?segment, %point, "no peer retains the missing log; the tail segment skips to an LSN that all full segments have reached");
-    // The PGMRPL only limits page reads, and a tail has no pages.
+    // The peer's PGMRPL is not needed, because it only limits page reads and a tail has no pages.
     let copied = CopyProgress { point, vdl, pgmrpl: sextant_redo::Lsn::ZERO, next: None };
     health.record_copied((segment, health.birth(segment)?), copied).await?;
     METRICS.tails_begun.inc();

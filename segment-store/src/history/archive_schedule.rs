@@ -34,7 +34,8 @@ pub(crate) const SMALL_BACKLOG_BYTES: u64 = 256 << 10;
 const ARRIVAL_STEP: Duration = Duration::from_secs(5);
 /// The maximum number of arrival times to remember.
 const ARRIVALS_MAX: usize = 64;
-/// The interval for rereading the list while much log is retained only because its archive status is unknown.
+/// The interval for rereading the list while this node retains much log only because it does not know whether
+/// that log is archived.
 const PRESSED: Duration = Duration::from_secs(10);
 /// A list that was read within this time is assumed to be the newest.
 const FRESH: Duration = Duration::from_secs(15);
@@ -146,12 +147,12 @@ impl ArchiveSchedule {
         self.expects_list && self.is_sure && self.known.is_none()
     }
 
-    /// True from a failure until the next step that succeeds.
+    /// Whether a step has failed and none has succeeded since.
     pub(crate) fn is_failing(&self) -> bool {
         self.failures > 0
     }
 
-    /// The newest list, as far as it is known.
+    /// Returns the newest list that this segment knows of.
     pub(crate) fn known(&self) -> Option<ListSummary> {
         self.known
     }

@@ -93,7 +93,7 @@ pub(crate) struct RunLog {
 }
 
 impl RunLog {
-    /// Bytes of the batches.
+    /// Returns the total size of the batches, in bytes.
     pub(crate) fn bytes(&self) -> u64 {
         self.batches.iter().map(|(batch, _)| batch.len() as u64).sum()
     }
@@ -152,7 +152,7 @@ pub(crate) struct ArchiveWriter {
     cluster: ClusterId,
     pub(super) node: NodeId,
     open: Opener,
-    /// Unix time in seconds.
+    /// Returns the current Unix time in seconds.
     clock: Box<dyn Fn() -> u64>,
     random: Cell<u64>,
     archive: RefCell<Option<Rc<dyn Archive>>>,
@@ -212,7 +212,7 @@ impl ArchiveWriter {
         ArchiveWriter { identity: Some(identity), ..self }
     }
 
-    /// Unix time in seconds.
+    /// Returns the current Unix time in seconds.
     pub(super) fn now(&self) -> u64 {
         (self.clock)()
     }
@@ -310,7 +310,7 @@ impl ArchiveWriter {
         ListSummary { number, keeper, archived, sweeps_from, needs_sweep }
     }
 
-    /// Reads a group's newest list; `None` where it has none.
+    /// Reads a group's newest list. Returns `None` if the group has none.
     pub(crate) async fn newest(&self, segment: SegmentId) -> Result<Option<ListSummary>, HistoryError> {
         self.lists.borrow_mut().remove(&segment);
         self.ensure_encryption(segment.volume).await?;
@@ -495,7 +495,8 @@ impl ArchiveWriter {
         let followed = async {
             let history = VolumeHistory::open(&*archive, of).await?;
             let point = history.newest_point_within_budget(FOLLOWED_BYTES).await?;
-            // Readers do not follow the chain below `whole`, so the groups that it passes through must be recorded first.
+            // Readers do not check the record chain below `whole`, so `groups-N.json` must list all groups
+            // with records up to that LSN before `whole` advances.
             self.record_groups(&history, segment.volume, point).await.map(|is_done| is_done.then_some(point))
         };
         match followed.await {
@@ -550,7 +551,7 @@ impl ArchiveWriter {
     }
 }
 
-/// The links of a batch's records in `(from, to]`.
+/// Iterates over the links of a batch's records in `(from, to]`.
 fn links_of(batch: &Batch, (from, to): (Lsn, Lsn)) -> impl Iterator<Item = RecordLinks> {
     let links = batch.records().flatten().map(|(_, record)| record.links);
     links.filter(move |links| from < links.lsn && links.lsn <= to)

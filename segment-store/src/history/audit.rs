@@ -49,7 +49,7 @@ struct Findings {
     known: ListSummary,
     /// Runs that are missing or damaged, each with the reason.
     lost: Vec<(RunInfo, String)>,
-    /// Bytes of runs that were read.
+    /// The number of bytes of runs that the audit read.
     read: u64,
 }
 
@@ -149,8 +149,9 @@ impl ArchiveWriter {
         Ok(list::read_newest(archive, &group).await?)
     }
 
-    /// Publishes a first list whose runs begin after `from`. Unlike [`ArchiveWriter::claim`], this never records the time before as
-    /// idle, which would make restores of that time return empty pages.
+    /// Publishes a first list whose runs begin after `from`, for a group that has lost its lists. Unlike
+    /// [`ArchiveWriter::claim`], this never records that the group was idle before `from`, because a restore
+    /// to that period would then return empty pages.
     async fn start_list_again(
         &self,
         segment: SegmentId,
@@ -268,8 +269,8 @@ impl Archiver {
         Ok(known)
     }
 
-    /// Starts a new list for a group that has lost all of its lists, and has the log after `from` archived at once. Returns `None`
-    /// if another node did so first.
+    /// Starts a new list for a group that has lost all of its lists, and requests immediate archiving of the
+    /// log after `from`. Returns `None` if another node started a list first.
     pub(super) async fn replace_lost_folder(
         &self,
         id: SegmentId,

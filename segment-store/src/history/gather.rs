@@ -132,8 +132,9 @@ impl Archiver {
         Ok((!pages.is_empty()).then_some(Swept { pages, is_complete: false }))
     }
 
-    /// Returns how many page images the next run includes for the sweep: as many bytes of images as the run has log, and enough to
-    /// finish the sweep in a day. While runs are full, the log has priority.
+    /// Returns how many page images the next run includes for the sweep, within [`SWEEP_PAGES`]: as many
+    /// bytes of images as the run has log, or enough to finish the sweep in a day if that is more. A run that
+    /// is full of log gets only the latter amount, so that archiving keeps up with the log.
     fn pages_to_sweep(&self, id: SegmentId, known: &ListSummary, log_bytes: u64) -> usize {
         let store = self.node.store();
         let blocks =

@@ -21,7 +21,7 @@ use crate::node::NodeOptions;
 /// Tracks which log files are retained only for the archive.
 #[derive(Debug, Default)]
 pub(crate) struct ArchiveHold {
-    /// Bytes of released log that may be held; 0 without an archive.
+    /// The maximum bytes of released log to retain for the archive, or 0 if there is no archive.
     bytes_max: Cell<u64>,
     /// Whether the disk is short of space.
     no_space: Cell<bool>,
@@ -31,7 +31,7 @@ pub(crate) struct ArchiveHold {
     batches: Cell<usize>,
     /// The LSN up to which each group is known to be archived.
     archived: RefCell<BTreeMap<SegmentId, Lsn>>,
-    /// Whether the freeable range must be recomputed.
+    /// Whether the first log file that must be retained for the archive has to be recomputed.
     is_changed: Cell<bool>,
     /// The groups for which a client is waiting until their log is archived.
     wanted: RefCell<BTreeSet<SegmentId>>,
@@ -56,7 +56,7 @@ impl ArchiveHold {
         self.released.get()
     }
 
-    /// Batches in released files.
+    /// Returns the number of batches in released files.
     pub(crate) fn batches(&self) -> usize {
         self.batches.get()
     }

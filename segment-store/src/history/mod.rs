@@ -110,7 +110,7 @@ impl Options {
 pub struct ArchiverSetup {
     /// The archive to write to.
     pub archive: Rc<dyn Archive>,
-    /// Unix time in seconds.
+    /// Returns the current Unix time in seconds.
     pub clock: Box<dyn Fn() -> u64>,
     /// A random seed, which must differ at each startup.
     pub random: u64,
@@ -281,7 +281,8 @@ impl Archiver {
         kept.rotate_left(first);
         let mut budget = AUDIT_BYTES;
         for id in kept.into_iter().take(AUDIT_GROUPS) {
-            // For another node's group this returns `None`, so the list is read again and its loss is noticed.
+            // For a group that another node archives, `audit` returns `None`. That makes the schedule reread
+            // the group's list, which reveals whether the list is lost.
             let outcome = self.audit(id, &mut budget).await;
             // A clean audit has only read the archive, so it does not prove that writes work.
             self.conclude(
@@ -476,7 +477,7 @@ fn archivable_lsn(segment: &Segment) -> Lsn {
     segment.vdl().min(segment.scl())
 }
 
-/// The batches above `after` that may be archived, in order and without a hole.
+/// Iterates over the batches above `after` that may be archived, in order and without a hole.
 fn archivable(segment: &Segment, after: Lsn) -> impl Iterator<Item = &StoredBatch> {
     let safe = archivable_lsn(segment);
     segment.chain().batches_after(after).take_while(move |batch| batch.last <= safe)

@@ -143,7 +143,8 @@ pub(crate) async fn idle_until(
         if is_unbroken { history.newest_point().await.map(Some) } else { Ok(None) }
     };
     match followed.await {
-        // The chain has passed the lost log, so that log was archived, and the group's folder has been lost since.
+        // The record chain is unbroken beyond the lost log. That log was therefore archived once, and the
+        // group's folder was lost afterwards.
         Ok(Some(newest)) if list.archived == Lsn::ZERO && newest >= lost => return Ok(None),
         Ok(newest) => points.extend(newest),
         // A problem with another group must not stop this group from being archived.

@@ -32,7 +32,7 @@ impl LogCache {
         }
     }
 
-    /// The last group that starts at or before `at`, and where it starts.
+    /// Returns the last cached group that starts at or before `at`, with its start address.
     #[must_use]
     pub fn group(&self, at: LogAddress) -> Option<(LogAddress, &Bytes)> {
         self.groups.range(..=at).next_back().map(|(start, group)| (*start, group))
@@ -53,8 +53,8 @@ impl LogCache {
         self.groups.first_key_value().map(|(at, _)| *at)
     }
 
-    /// Returns the address below which log is in the oldest quarter of the cache, and so will be evicted within the next quarter
-    /// budget of writes.
+    /// Returns the end address of the oldest quarter of the cache. The log below it is evicted by the time
+    /// that another quarter of the cache's budget has been written.
     #[must_use]
     pub fn eviction_horizon(&self) -> LogAddress {
         let mut left = self.bytes.saturating_sub(self.budget / 4 * 3);

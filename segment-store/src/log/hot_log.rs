@@ -22,10 +22,10 @@ pub struct QueuedWrite {
     pub answer: Option<(ReplyAddress, DeferredReply)>,
 }
 
-/// Where the next group goes.
+/// A position in the hot log, such as where the next write group goes.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct LogPosition {
-    /// File number.
+    /// The log file number.
     pub file: u32,
     /// The byte offset in the file. It is below the first group's offset until the file header has been written.
     pub offset: u64,
@@ -82,7 +82,8 @@ pub struct HotLog {
     first_sequences: BTreeMap<u32, u64>,
     first_file: u32,
     next: LogPosition,
-    /// The size of the active file, which may be smaller if it was created under a different setting.
+    /// The size of the active file. It may be smaller than the configured size if the file was created under
+    /// a different setting.
     active_bytes: u64,
     /// Whether an entry is waiting for a new log file because it did not fit.
     needs_file: bool,
@@ -116,13 +117,13 @@ impl HotLog {
         }
     }
 
-    /// The handle of file `number`.
+    /// Returns the handle of log file `number`.
     #[must_use]
     pub fn file(&self, number: u32) -> Option<FileId> {
         self.files.get(&number).copied()
     }
 
-    /// Where the next group goes.
+    /// Returns the position of the next write group.
     #[must_use]
     pub fn position(&self) -> LogPosition {
         self.next
@@ -140,7 +141,7 @@ impl HotLog {
         self.files.range(self.next.file + 1..).count()
     }
 
-    /// The number that the next new file gets.
+    /// Returns the number for the next new log file.
     #[must_use]
     pub fn next_file_number(&self) -> u32 {
         self.files.last_key_value().map_or(1, |(number, _)| number + 1)
@@ -152,7 +153,7 @@ impl HotLog {
         self.needs_file = false;
     }
 
-    /// True while an entry waits for another file.
+    /// Whether an entry is waiting for a new log file.
     #[must_use]
     pub fn needs_file(&self) -> bool {
         self.needs_file
@@ -169,19 +170,19 @@ impl HotLog {
         u64::try_from(part / u128::from(self.active_bytes.max(1))).unwrap_or(u64::MAX)
     }
 
-    /// The oldest file whose log is kept.
+    /// Returns the number of the oldest retained log file.
     #[must_use]
     pub fn first_file(&self) -> u32 {
         self.first_file
     }
 
-    /// Bytes of the files that hold log.
+    /// Returns the total size of the files that hold log, in bytes.
     #[must_use]
     pub fn bytes_used(&self) -> u64 {
         self.bytes_from(self.first_file)
     }
 
-    /// Bytes of the files from `first` on that hold log.
+    /// Returns the total size, in bytes, of the files at or after `first` that hold log.
     #[must_use]
     pub fn bytes_from(&self, first: u32) -> u64 {
         let first = first.max(self.first_file).min(self.next.file);

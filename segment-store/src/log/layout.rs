@@ -26,9 +26,9 @@ const VERSION: u32 = 1;
 const FILE_CRC_AT: usize = 48;
 const GROUP_CRC_AT: usize = 32;
 
-/// Bytes before the first group.
+/// The size of a log file's header block, which precedes the first write group.
 pub(crate) const FILE_HEADER: usize = ALIGN;
-/// Bytes of a group before its entries.
+/// The size of a write group's header, which precedes its entries.
 pub(crate) const GROUP_HEADER: usize = 40;
 
 /// The cluster and node that a log belongs to.
@@ -42,13 +42,13 @@ pub struct LogIdentity {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum LayoutError {
-    /// No header starts here.
+    /// The data does not start with the header's magic number.
     #[error("no log header at this offset")]
     Magic,
     /// The header or its group is truncated.
     #[error("malformed: {0}")]
     Malformed(#[from] DecodeError),
-    /// Damaged, or never completely written.
+    /// The checksum does not match: the data is damaged or was never completely written.
     #[error("checksum is {stored:#010x} but the computed checksum is {computed:#010x}")]
     Checksum {
         /// The checksum stored in the header.
@@ -134,7 +134,7 @@ pub struct GroupHeader {
 }
 
 impl GroupHeader {
-    /// Bytes that the group takes in its file.
+    /// Returns the number of bytes that the group occupies in its file.
     #[must_use]
     pub fn size_on_disk(&self) -> usize {
         align_up(GROUP_HEADER + self.payload as usize)

@@ -26,7 +26,7 @@ pub use hot_log::{HotLog, LogFull, LogPosition, PreparedWrite, QueuedWrite, Writ
 pub use layout::{FileHeader, GroupHeader, LayoutError, LogIdentity};
 pub(crate) use node_log::NodeLog;
 
-/// Name of log file `number`.
+/// Returns the name of log file `number`.
 #[must_use]
 pub fn file_name(number: u32) -> String {
     format!("log-{number:06}.sxl")

@@ -76,7 +76,7 @@ impl NodeLog {
         self.hot.borrow().bytes_from(self.hold.released())
     }
 
-    /// Reads `len` bytes at an address from the disk, unchecked.
+    /// Reads `len` bytes at a log address from disk, without verifying them.
     async fn read_disk(&self, at: LogAddress, len: usize) -> Result<Bytes, SegmentError> {
         let file =
             self.hot.borrow().file(at.file()).ok_or_else(|| damaged(at, "the log file no longer exists"))?;
@@ -174,7 +174,7 @@ impl NodeLog {
         Some(bytes.slice(head..(end - start) as usize))
     }
 
-    /// Reads part of a log file as a background read, unchecked. `None` when the disk fails.
+    /// Reads part of a log file as a background read, without verifying it. Returns `None` if the read fails.
     pub(crate) async fn read_part(&self, at: LogAddress, len: usize) -> Option<Bytes> {
         debug_assert!(len.is_multiple_of(ALIGN));
         let file = self.hot.borrow().file(at.file())?;

@@ -66,7 +66,7 @@ impl NodePages {
         }
     }
 
-    /// Keeps a block in memory, within the budget.
+    /// Caches a page map block, evicting others to stay within the budget.
     fn cache_block(&self, segment: SegmentId, block: MapBlock, bytes: BlockBytes) {
         let mut segments = self.segments.borrow_mut();
         // Evict first, so that the new block is not the one evicted.
@@ -137,7 +137,7 @@ impl NodePages {
         changed
     }
 
-    /// Writes every changed block of the page maps to a new slot. False when the device is full.
+    /// Writes every dirty page map block to a new slot. Returns false if the device is full.
     pub(super) async fn write_changed_blocks(&self) -> Result<bool, NodeError> {
         loop {
             let changed = self.changed_blocks();
@@ -203,7 +203,7 @@ impl NodePages {
         Ok(Some(pieces))
     }
 
-    /// Writes each of `parts` to a free slot, all at once. `None` when the device is full.
+    /// Writes each of `parts` to a free slot, concurrently. Returns `None` if the device is full.
     async fn write_slots(&self, parts: &[&[u8]]) -> Result<Option<Vec<Slot>>, NodeError> {
         let (mut slots, mut writes) = (Vec::new(), Vec::new());
         for part in parts {

@@ -31,7 +31,7 @@ const SCAN_SHARE: u64 = 16;
 const SCAN_PER_LISTED: u64 = 4;
 /// The number of records to list before yielding to other tasks.
 const RECORDS_A_STEP: usize = 8192;
-/// Longest wait for a requested checkpoint.
+/// The timeout for waiting for a requested checkpoint.
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(60);
 /// How often a waiter checks whether the node has failed.
 const POLL_INTERVAL: Duration = Duration::from_millis(250);
@@ -138,7 +138,7 @@ impl Checkpointer {
             let list = list.as_ref().map(|saved| &saved.list);
             list.map_or((LogStart::BEGINNING.scan, 0), |list| (list.from, list.bytes))
         };
-        // A list covers whole files, so replay may start up to one file earlier than necessary.
+        // A list covers only whole log files, so allow for one extra file of replay.
         let begun = self.unlisted_log_bytes() + self.context.options.log_file_bytes;
         self.log_bytes_since(from) > begun + begun.max(listed * SCAN_PER_LISTED)
     }
@@ -188,7 +188,8 @@ impl Checkpointer {
         }
     }
 
-    /// Writes a checkpoint; then log files below `first` and superseded slots are free. False when the device is full.
+    /// Writes a checkpoint, after which the log files below `first` and the superseded slots are free.
+    /// Returns false if the device is full.
     pub(super) async fn write(&self, first: u32) -> Result<bool, NodeError> {
         let renew_list = self.is_list_due();
         self.write_with(first, renew_list).await

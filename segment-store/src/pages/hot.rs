@@ -20,17 +20,19 @@ use super::materializer::Materializer;
 const CHAIN_LONG: usize = 64;
 /// A page with this many pending records is materialized immediately, because every read of it must apply them all.
 const CHAIN_TOO_LONG: usize = 512;
-/// The number of scans for hot pages in the time that new log takes to replace the whole log cache.
+/// The number of hot page scans per turnover of the log cache. A turnover is the time that new log takes to
+/// replace the whole cache.
 const SCANS_PER_TURNOVER: usize = 16;
 /// Every hot page is materialized within this many scans, even if its records are not about to be evicted.
 const SCANS_PER_IMAGE: usize = 8;
 /// The number of hot pages materialized concurrently. It is high because each one waits for the busy event loop, the device and
 /// the worker thread.
 const HOT_PAGES_AT_ONCE: usize = 512;
-/// The minimum records per disk read that justify materializing a single page. Below that, the batch pass over whole log files is
-/// cheaper, and happens anyway.
+/// The minimum number of records per disk read for which it pays to materialize a page individually. With
+/// fewer, it is cheaper to leave the page to the pass over whole log files, which happens anyway.
 const RECORDS_PER_TRANSFER: usize = 8;
-/// Up to this many cold pages have their records read individually. More are read as one batch.
+/// Cold pages are hot pages whose records have left the log cache. Up to this many have their records read
+/// individually; more are read as one batch.
 const COLD_PAGES: usize = 64;
 
 /// The hot pages, and when to scan them. The log writer reports growth here; the materializer scans.
@@ -71,7 +73,8 @@ impl HotPages {
         due
     }
 
-    /// The share of the log cache that was replaced since the last scan, if there are hot pages.
+    /// Returns the fraction of the log cache that was replaced since the last scan, or zero if there are no
+    /// hot pages.
     pub(super) fn scan_lag(&self) -> f64 {
         if self.pages.borrow().is_empty() {
             0.0
@@ -88,7 +91,7 @@ impl HotPages {
     }
 }
 
-/// The records pending on a hot page.
+/// A summary of a hot page's pending records.
 struct Chain {
     /// The log address of the batch with the first pending record.
     first: LogAddress,
@@ -111,7 +114,8 @@ fn select_due(hot: &[Chain], scans: usize, leaving: LogAddress) -> Vec<PageKey> 
 }
 
 impl Materializer {
-    /// The chains of all hot pages, oldest first. Pages with nothing pending stop being hot.
+    /// Returns the chains of all hot pages, oldest first. Pages without pending records are removed from the
+    /// hot set.
     fn hot_chains(&self) -> Vec<Chain> {
         let (mut chains, segments) = (Vec::new(), self.segments.borrow());
         self.hot_pages.pages.borrow_mut().retain(|page| {
@@ -152,14 +156,14 @@ impl Materializer {
         Ok(())
     }
 
-    /// True when every pending record of the page is in memory.
+    /// Whether all of the page's pending records are in memory.
     fn is_in_memory(&self, (segment, page): PageKey) -> bool {
         let (segments, cache) = (self.segments.borrow(), self.log.cache.borrow());
         let chain = segments.segments().get(&segment).and_then(|slot| slot.pages.pending_summary(page));
         chain.zip(cache.oldest_address()).is_some_and(|((first, _), oldest)| first >= oldest)
     }
 
-    /// Makes images of hot pages if a scan is due. Called in the middle of longer work.
+    /// Materializes hot pages if a scan is due. Long-running work calls this between its steps.
     pub(super) async fn materialize_hot_if_due(self: &Rc<Self>) -> Result<(), NodeError> {
         if self.hot_pages.scans_due.get() > 0 { self.materialize_hot_pages(false).await } else { Ok(()) }
     }

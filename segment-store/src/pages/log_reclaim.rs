@@ -118,7 +118,7 @@ impl Materializer {
         Ok(())
     }
 
-    /// Makes an image of every page whose pending records `filter` accepts.
+    /// Materializes every page whose pending records `filter` accepts.
     async fn materialize_matching(self: &Rc<Self>, filter: PageFilter<'_>) -> Result<(), NodeError> {
         let mut from = Some(FIRST);
         while let Some(at) = from
@@ -146,7 +146,7 @@ impl Materializer {
         }
     }
 
-    /// The batches in log files up to `number` that must be kept.
+    /// Returns the address and length of each batch in log files up to `number` that must be retained.
     fn batches_needed(&self, number: u32) -> BTreeMap<LogAddress, (SegmentId, u32)> {
         let segments = self.segments.borrow();
         if segments.oldest_file_needed().is_none_or(|file| file > number) {

@@ -1,8 +1,9 @@
 //! Chooses the pages to materialize when the log or the record index exceeds its limit, and reads their records back together.
 //!
-//! An image costs one 8 KiB write whether it absorbs one record or thirty, so it absorbs all pending records of its page, not only
-//! those in the oldest log. Those records are spread over the whole log. A batch therefore has as many pages as memory can hold
-//! the records of, and one pass over the log reads them all.
+//! An image costs one 8 KiB write whether it includes one new record or thirty, so it includes all pending
+//! records of its page, not only those in the oldest log. Those records are spread over the whole log. Pages
+//! are therefore materialized in batches, each as large as memory allows for its records, and one pass over
+//! the log reads the records of the whole batch.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::{Bound, Range};
@@ -44,7 +45,7 @@ pub(super) const FIRST: PageKey = (SegmentId { volume: VolumeId(0), pg: PgId(0) 
 /// The size limits of a batch of pages to materialize.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct BatchLimits {
-    /// The number of pending records that the batch absorbs.
+    /// The maximum number of pending records that the batch applies.
     pub(super) records: usize,
     /// The total size of those records, which are all in memory at once.
     pub(super) bytes: u64,
@@ -247,7 +248,8 @@ impl Lengths {
         of.bytes += chain.iter().map(|record| u64::from(record.len)).sum::<u64>();
     }
 
-    /// Returns the largest length such that the chains of at least that length fill `limits`, or 1 if all chains fit.
+    /// Returns the minimum chain length for a page to be selected: the largest length such that the chains of
+    /// at least that length fill `limits`, or 1 if all chains fit.
     fn shortest_within(&self, limits: BatchLimits) -> usize {
         let (mut records, mut bytes) = (0, 0);
         for (length, of) in self.0.iter().enumerate().rev() {
@@ -261,7 +263,7 @@ impl Lengths {
     }
 }
 
-/// Sorts records by their place in the log, and makes a builder with enough room for the records of each page.
+/// Sorts records by log address, and creates a builder for each page with enough capacity for its records.
 fn sort_by_address(mut records: Vec<PageRecord>, pages: usize) -> (Vec<PageRecord>, Vec<PageRecordsBuilder>) {
     let mut sizes = vec![(0, 0); pages];
     for PageRecord { record, page } in &records {
@@ -274,7 +276,7 @@ fn sort_by_address(mut records: Vec<PageRecord>, pages: usize) -> (Vec<PageRecor
     (records, sizes.into_iter().map(builder).collect())
 }
 
-/// Copies the records out of `bytes`, which start with the first of them.
+/// Copies each record from `bytes` into its page's builder. `bytes` must start at the first record.
 fn copy_records(builders: &mut [PageRecordsBuilder], records: &[PageRecord], bytes: &Bytes) {
     let Some(start) = records.first().map(|first| first.record.address().0) else { return };
     for PageRecord { record, page } in records {

@@ -130,7 +130,7 @@ impl Materializer {
         self.wake.notify_one();
     }
 
-    /// Works until the node fails.
+    /// Runs the background work until the node fails.
     pub(crate) async fn run(self: Rc<Self>) {
         while !self.context.has_failed() {
             let woken = host::timeout(&*self.context.host, IDLE, self.wake.notified()).await;
@@ -138,7 +138,8 @@ impl Materializer {
             if let Err(error) = self.run_once(woken.is_none()).await {
                 self.context.fail(error);
             } else if self.exceeded_bounds().record_index && self.images_made.get() > made {
-                // There is more to do.
+                // The record index is still too full, and the last round made progress, so start another
+                // round immediately.
                 self.wake.notify_one();
             }
         }
@@ -227,8 +228,8 @@ impl Materializer {
         }
     }
 
-    /// Makes images of the pages on which the most records are pending until half of the record index is free. Stops early when
-    /// other work is due.
+    /// Materializes the pages with the most pending records until half of the record index is free. Stops
+    /// early when other work is due.
     async fn shrink_record_index(self: &Rc<Self>) -> Result<(), NodeError> {
         let max = self.context.options.pending_records_max;
         loop {

@@ -66,17 +66,17 @@ impl NodePages {
         })
     }
 
-    /// The file of the page store, once there is one.
+    /// Returns the page store's file, if it has been created.
     pub(super) fn file(&self) -> Option<FileId> {
         self.store.borrow().file()
     }
 
-    /// True while the device has no space for images, as far as is known.
+    /// Whether the device was recently found to have no space for page images.
     pub(crate) fn is_device_full(&self) -> bool {
         self.full_until.get().is_some_and(|at| self.context.host.now() < at)
     }
 
-    /// For how long the device has had no space for images or checkpoints.
+    /// Returns how long the device has had no space for images or checkpoints.
     pub(crate) fn device_full_for(&self) -> Option<Duration> {
         let now = self.context.host.now();
         self.no_space_for_images.duration(now).max(self.no_space_for_checkpoint.duration(now))
@@ -91,7 +91,7 @@ impl NodePages {
         self.full_until.set(Some(self.context.host.now() + FULL_RETRY));
     }
 
-    /// Takes a free slot; `None` when the device is full.
+    /// Allocates a free slot. Returns `None` if the device is full.
     pub(super) async fn allocate_slot(&self) -> Result<Option<(FileId, Slot)>, NodeError> {
         let disk = &*self.context.disk;
         let _turn = self.growing.lock().await;

@@ -13,7 +13,7 @@ use crate::disk::AlignedBuf;
 pub(crate) struct PageBuf(AlignedBuf);
 
 impl PageBuf {
-    /// The zero page.
+    /// Returns the all-zero page.
     pub(crate) fn zero() -> PageBuf {
         PageBuf(AlignedBuf::zeroed(PAGE_SIZE))
     }

@@ -42,7 +42,7 @@ pub(crate) struct PageReader {
     pub(super) read_back: RefCell<BTreeMap<(SegmentId, PageId), Rc<PageRecords>>>,
 }
 
-/// What a page is built from.
+/// The inputs for building a page: its plan, its base image and its records.
 type Parts = (PagePlan, Base, Records);
 
 impl PageReader {
@@ -74,8 +74,8 @@ impl PageReader {
         }
     }
 
-    /// Builds the page with its checksum set, and returns the name of the slowest source used. The caller must hold a pin taken
-    /// before the plan was made.
+    /// Builds the page with its checksum set, and returns the name of the slowest data source that it used,
+    /// such as "memory" or "page_store". The caller must hold a pin taken before the plan was made.
     pub(crate) async fn build_page(
         &self,
         segment: SegmentId,
@@ -93,7 +93,7 @@ impl PageReader {
         self.build(segment, plan, WORKER_MIN_RECORDS_BACKGROUND).await.0
     }
 
-    /// Builds the page, on the worker thread if it has `aside` records or more.
+    /// Builds the page. If it has at least `aside` records, they are applied on the worker thread.
     async fn build(
         &self,
         segment: SegmentId,
@@ -154,7 +154,8 @@ impl PageReader {
         }
     }
 
-    /// Applies the records. Those with a wrong checksum are read once more, one by one.
+    /// Applies the records. Any record that is missing or fails its checksum is reread from disk
+    /// individually, and the page is then built again.
     async fn replay(&self, parts: Parts, aside: bool) -> Result<PageBuf, SegmentError> {
         let (replayed, plan, mut records) = self.replay_once(parts, aside).await;
         let base = match replayed {

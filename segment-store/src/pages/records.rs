@@ -18,7 +18,8 @@ pub(super) struct Records {
 
 /// The prefetch distance in records, chosen to cover memory latency.
 const AHEAD: usize = 6;
-/// The CPU cache line size, and (`LINES`) the number of lines to prefetch per record. The hardware prefetcher handles the rest.
+/// The CPU cache line size in bytes. `LINES` is the number of lines to prefetch per record; the hardware
+/// prefetcher handles the rest.
 const LINE: usize = 64;
 const LINES: usize = 4;
 

@@ -10,7 +10,7 @@ use super::page_buf::PageBuf;
 use super::records::Records;
 use super::store;
 
-/// What a page starts from.
+/// The initial contents of a page, to which its records are applied.
 #[derive(Debug)]
 pub(super) enum Base {
     /// The zero page.

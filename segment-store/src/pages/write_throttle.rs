@@ -22,7 +22,7 @@ const RECORD_INDEX: (f64, f64) = (0.75, 1.0);
 /// The fraction of the log cache replaced since the last hot page scan at which throttling starts and at which it is strongest.
 /// Records evicted before they are materialized must be read back, which costs ten times as much.
 const HOT_PAGES: (f64, f64) = (0.2, 0.6);
-/// Longest pause for a mebibyte of log.
+/// The pause per MiB of log written, at maximum pressure.
 const PAUSE_PER_MIB: Duration = Duration::from_millis(60);
 /// The longest pause before one write group, whose senders are waiting for a reply.
 const PAUSE_MAX: Duration = Duration::from_millis(200);
@@ -84,7 +84,7 @@ pub(crate) struct WriteThrottle {
 }
 
 impl WriteThrottle {
-    /// How long to pause now that a group of `bytes` was written.
+    /// Returns how long to pause after writing a group of `bytes` bytes.
     pub(crate) fn pause_after(&mut self, bytes: usize, pressure: &WritePressure) -> Duration {
         let mib = bytes as f64 / f64::from(1 << 20);
         let pause = PAUSE_PER_MIB.mul_f64(pressure.total().clamp(0.0, 1.0) * mib);

@@ -94,7 +94,7 @@ impl Loopback {
 impl ReplySink for Pending {
     fn push(&self, request: u64, reply: &Reply) {
         if let Some(waiting) = self.waiting.borrow_mut().remove(&request) {
-            // The receiver is gone when the caller has given up.
+            // Sending fails only if the caller has stopped waiting.
             let _ = waiting.send(reply.clone());
         }
     }

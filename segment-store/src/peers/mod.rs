@@ -32,7 +32,7 @@ pub enum PeerError {
     /// The connection could not be established or was lost.
     #[error("{node} cannot be reached: {why}")]
     Unreachable {
-        /// The peer.
+        /// The peer that could not be reached.
         node: NodeId,
         /// The cause of the connection failure.
         why: String,
@@ -40,13 +40,13 @@ pub enum PeerError {
     /// The peer did not reply in time.
     #[error("{node} did not answer in time")]
     TimedOut {
-        /// The peer.
+        /// The peer that did not reply.
         node: NodeId,
     },
     /// The peer rejected the request.
     #[error("{node} refuses: {error}")]
     Refused {
-        /// The peer.
+        /// The peer that rejected the request.
         node: NodeId,
         /// The error that the peer returned.
         error: SegmentError,
@@ -54,7 +54,7 @@ pub enum PeerError {
     /// The reply does not match the request or violates the protocol.
     #[error("{node} sent an invalid reply: {what}")]
     Wrong {
-        /// The peer.
+        /// The peer that sent the reply.
         node: NodeId,
         /// What is wrong with the reply.
         what: String,

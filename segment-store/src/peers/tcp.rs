@@ -96,7 +96,8 @@ impl TcpPeers {
     }
 
     async fn look(&self) {
-        // If the service is unreachable, keep the last view. A node that is no longer a member will reject requests.
+        // If the service is unreachable, keep the last view. That is safe, because a node that is no longer a
+        // member rejects requests.
         let Ok(view) = self.meta.cluster().await else { return };
         if view.cluster != self.cluster {
             return tracing::warn!(theirs = %view.cluster, "the metadata service belongs to another cluster; ignoring it");
@@ -184,7 +185,7 @@ async fn read_replies(mut reader: FrameReader<ReadHalf>, calls: Rc<Calls>) {
         let Ok(reply) = Reply::decode(frame.kind, &frame.payload) else { break };
         let waiting = calls.waiting.borrow_mut().remove(&frame.request);
         if let Some(waiting) = waiting {
-            // The receiver is gone when the caller has given up.
+            // Sending fails only if the caller has stopped waiting.
             let _ = waiting.send(reply);
         }
     }

@@ -23,13 +23,13 @@ pub(crate) struct DataFolder {
     pub(crate) empty_files: Vec<(u32, FileId)>,
     pub(crate) pages: PageStore,
     pub(crate) list: Option<SavedList>,
-    /// The number of write groups, and (`entries`) of log entries, that were replayed.
+    /// The number of write groups that were replayed. `entries` is the number of log entries in them.
     pub(crate) groups: u64,
     pub(crate) entries: u64,
 }
 
 impl DataFolder {
-    /// Reads the folder, and makes the first log file when there is none.
+    /// Recovers the folder's state, and creates the first log file if there is none.
     pub(crate) async fn open(
         disk: &dyn Disk,
         identity: LogIdentity,

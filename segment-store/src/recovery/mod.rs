@@ -74,7 +74,7 @@ pub enum RecoveryError {
 /// Where recovery starts.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct LogStart {
-    /// The oldest log file kept.
+    /// The number of the oldest retained log file.
     pub file: u32,
     /// The write group sequence number that the log must reach, because it was durable when the checkpoint was written.
     pub reached: u64,
@@ -106,7 +106,7 @@ pub struct RecoveryOutcome {
     pub first_sequences: BTreeMap<u32, u64>,
     /// The number of write groups read.
     pub groups: u64,
-    /// Entries applied.
+    /// The number of entries applied.
     pub entries: u64,
     /// The address of a torn, unacknowledged group that was discarded, if any.
     pub torn: Option<LogAddress>,

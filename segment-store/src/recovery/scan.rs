@@ -12,7 +12,7 @@ use crate::log::{FileHeader, GroupHeader, LayoutError, LogIdentity, LogPosition,
 
 use super::{LogStart, RecoveryError};
 
-/// Called with every entry and the address of its bytes.
+/// A callback that receives each entry and its log address.
 type Apply<'a> = dyn FnMut(&Entry, LogAddress) -> Result<(), RecoveryError> + 'a;
 
 /// The result of scanning the log to its end.
@@ -24,7 +24,7 @@ pub struct ScanEnd {
     pub first_sequences: BTreeMap<u32, u64>,
     /// The number of write groups read.
     pub groups: u64,
-    /// Entries applied.
+    /// The number of entries applied.
     pub entries: u64,
     /// The address of a partly written group at the end of the log, if any.
     pub torn: Option<LogAddress>,
@@ -101,7 +101,7 @@ impl LogScan {
         self.groups(number, bytes, apply)
     }
 
-    /// True when the first group of the file is whole and the next in sequence.
+    /// Whether the file's first write group is intact and has the next sequence number.
     fn goes_on_in(&self, number: u32, bytes: &Bytes) -> bool {
         let first = GroupHeader::decode(bytes.get(FILE_HEADER..).unwrap_or_default());
         first.is_ok_and(|group| {

@@ -25,7 +25,7 @@ pub(crate) use replies::Replies;
 
 /// The destination for one connection's replies.
 pub trait ReplySink {
-    /// Adds the reply to request `request`; [`ReplySink::flush`] sends it.
+    /// Buffers the reply to request `request`. [`ReplySink::flush`] sends it.
     fn push(&self, request: u64, reply: &Reply);
 
     /// Sends the buffered replies.

@@ -165,7 +165,7 @@ impl ReplySink for Outbox {
         }
     }
 
-    /// Sends as much as the socket takes now.
+    /// Sends as much as the socket accepts without blocking.
     fn flush(&self) {
         match self.try_send() {
             Ok(true) => {}

@@ -37,7 +37,7 @@ async fn excerpts(pages: &[PageResult], selection: &Selection) -> Vec<Option<Byt
 }
 
 impl ReadServer {
-    /// Serves a page.
+    /// Serves a single-page read.
     pub(crate) fn serve_page(self: &Rc<Self>, ticket: ReplyAddress, wanted: PageReadRequest, plan: PagePlan) {
         let started = self.host.now();
         if let Some(page) = self.reader.try_in_memory(wanted.segment, &plan) {

@@ -27,7 +27,7 @@ impl Replies {
         self.sinks.borrow_mut().remove(&id);
     }
 
-    /// Adds a reply to those that the next flush of its connection sends.
+    /// Buffers a reply until the next flush of its connection.
     pub(crate) fn push(&self, ticket: ReplyAddress, reply: &Reply) {
         if let Reply::Error(error) = reply {
             METRICS.error(error_kind(error));
@@ -37,7 +37,7 @@ impl Replies {
         }
     }
 
-    /// Sends the replies of a connection.
+    /// Sends a connection's buffered replies.
     pub(crate) fn flush(&self, connection: u64) {
         if let Some(sink) = self.sinks.borrow().get(&connection) {
             sink.flush();
@@ -57,7 +57,7 @@ impl Replies {
     }
 }
 
-/// The label of an error in metrics.
+/// Returns the metric label for an error.
 fn error_kind(error: &SegmentError) -> &'static str {
     match error {
         SegmentError::Fenced { .. } => "fenced",

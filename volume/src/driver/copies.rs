@@ -60,7 +60,8 @@ pub(super) type InFlightRequest = (usize, oneshot::Receiver<Reply>);
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct ReadPoint {
     pub(crate) lsn: Lsn,
-    /// The last record of the page's group at or below `lsn`.
+    /// The SCL that a segment needs to serve the read: the LSN of the last record of the page's group at or
+    /// below `lsn`.
     pub(crate) required_scl: Lsn,
 }
 

@@ -102,7 +102,7 @@ impl Driver {
                 Reply::Appended { scl, .. } => scl,
                 other => return Err(unexpected(&other)),
             },
-            // No probe is needed for log from a peer, which is sent in small pieces anyway.
+            // The segment's next log comes from a peer, in small pieces, so no probe is needed.
             None => scl,
         };
         self.core.borrow_mut().member(at).refused = false;

@@ -38,7 +38,7 @@ impl Driver {
         lagging.into_iter().for_each(|at| self.spawn_join(at));
         let mut core = self.core.borrow_mut();
         let Some(shared) = self.shared.get() else { return };
-        // A follower's log has the source volume's LSNs, so `next_lsn` does not apply.
+        // A follower's records keep the source volume's LSNs, so `next_lsn` does not mark the end of its log.
         let end = if shared.feed.is_relayed() { shared.log.last() } else { shared.log.next_lsn() };
         METRICS.vdl_distance.set(end.bytes_since(shared.commits.vdl()) as i64);
         core.active.sort_unstable();
@@ -48,7 +48,8 @@ impl Driver {
         drop(core);
         shared.second.store(second, SeqCst);
         if groups.iter().all(|group| group.writable) {
-            // Allow for the next tick being late.
+            // The record stays valid for several ticks, so that a late tick does not make the writer appear
+            // unable to commit.
             shared.feed.record_write_quorum(self.host.now(), 3 * TICK);
         }
         for line in self.outages.borrow_mut().note(&mut groups, &nodes, self.host.now()) {
@@ -63,7 +64,8 @@ impl Driver {
         }
         let mut published = shared.members.lock();
         published.1 = nodes;
-        // The groups are sorted and a new group is always active, so pushing keeps the indices right.
+        // `published` is indexed by group number. The groups are sorted and a new group is always active, so
+        // `push` puts each new group at the right index.
         for group in groups {
             let (index, counts) = (group.pg.0 as usize, gauges_of(&group));
             if published.0.get(index).is_none_or(|known| gauges_of(known) != counts) {
@@ -151,9 +153,9 @@ impl Core {
         lagging
     }
 
-    /// Sends the VDL and PGMRPL to segments that do not know that their log is durable and below the minimum read point. Batches
-    /// carry both values too, but the next batch may never come, or may be blocked at the node until this update lets it write
-    /// page images.
+    /// Sends the VDL and PGMRPL to segments that do not know yet that their log is durable and below the
+    /// minimum read point. Batches carry both values too, but the next batch may never come, or the node may
+    /// be delaying it until this update lets the node write page images.
     fn send_points(&mut self, epoch: VolumeEpoch, read_floor: Lsn) {
         let Some(vdl) = self.tracker.as_ref().map(Tracker::vdl) else { return };
         let points = (vdl, read_floor.min(vdl));

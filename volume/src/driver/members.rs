@@ -6,9 +6,9 @@
 //! segment: it is created, receives the truncation ranges, and catches up from a peer. Once it has all durable data, the driver
 //! records that and the old member leaves.
 //!
-//! When the membership is stable, the driver confirms to the metadata service that it knows it. Without that, a node that left
-//! could not rejoin before the next opening, because a driver that missed its departure would count log that only its earlier copy
-//! held.
+//! When the membership is stable, the driver tells the metadata service that it knows the current members.
+//! Only then may a former member rejoin before the next opening. Otherwise a driver that missed the node's
+//! departure would credit its new, empty segment with the log of its old one.
 
 use std::rc::Rc;
 use std::time::Duration;
@@ -50,8 +50,9 @@ impl Driver {
                 None => None,
             };
             let asked = match taken {
-                // If an operator changed the membership meanwhile, a rejected step would be rejected forever, so refresh the
-                // membership before choosing the next step. A step that an older version does not know is retried.
+                // If an operator changed the membership meanwhile, a rejected step would be rejected forever,
+                // so refresh the membership before choosing the next step. A step is retried if the metadata
+                // leader's build does not support it yet.
                 None
                 | Some(Err(
                     MetaError::Refused { .. }
@@ -106,7 +107,8 @@ impl Driver {
             shared.feed.set_members(&info.pgs);
             shared.feed.lag_bound().set(info.region.rpo_ms);
             if info.region.follows.is_some() && !shared.feed.is_relayed() {
-                // The volume has become a follower, so this writer must stop. The next opening takes the other region's log.
+                // The volume has become a follower, so this writer must stop. The engine that opens the
+                // volume next replicates the other region's log.
                 self.hand_over.request(self.setup.instance.name.clone());
             }
         }
@@ -247,7 +249,7 @@ impl Core {
 
     /// Notes that the segment on `node` has durably recorded a membership epoch.
     pub(super) fn on_recorded(&mut self, at: Place, node: usize, epoch: MembershipEpoch) {
-        // The index may belong to another member by now.
+        // The member index may have been reused for another node since the request was sent.
         if self.node_of(at) == node && self.groups[at.group].membership.mark_epoch_recorded(at.member, epoch)
         {
             self.count_by_members(at.group);

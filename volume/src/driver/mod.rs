@@ -99,7 +99,8 @@ pub(crate) struct Setup {
 }
 
 impl Setup {
-    /// Returns the LSN above which the volume's own log lies: the branch point, or zero.
+    /// Returns the LSN after which the volume's own log begins: the branch point, or zero if the volume is
+    /// not a branch.
     pub(crate) fn begins(&self) -> Lsn {
         self.origin.as_ref().map_or(Lsn::ZERO, |origin| origin.point())
     }
@@ -158,11 +159,11 @@ pub(crate) enum Command {
         pg: PgId,
         reply: oneshot::Sender<Result<(), VolumeError>>,
     },
-    /// Have storage confirm that no newer writer has the volume.
+    /// Asks storage to confirm that no newer writer has opened the volume.
     Confirm {
         reply: oneshot::Sender<Result<(), VolumeError>>,
     },
-    /// Releases the volume's origin, because storage now has every page.
+    /// Stops reading from the volume's origin, because the volume's own segments now have every page.
     ForgetOrigin {
         reply: oneshot::Sender<Result<(), VolumeError>>,
     },
@@ -192,7 +193,7 @@ pub(crate) struct Driver {
     /// The heartbeat channel to the lease renewal thread.
     pulse: watch::Sender<DriverHeartbeat>,
     pub(crate) confirmations: RefCell<Confirmations>,
-    /// Present once the volume is open.
+    /// The state shared with other threads. It is set once the volume is open.
     pub(crate) shared: OnceCell<Arc<Shared>>,
     pub(crate) growing: tokio::sync::Mutex<()>,
     /// The protection groups from the latest grant, for this writer's replicas.

@@ -16,7 +16,8 @@ use crate::recovery::{Action, Event, Place, Recovery};
 
 /// The pause after a failure.
 const PAUSE: Duration = Duration::from_millis(50);
-/// How long the only segment that has some record may be unreachable before the opening restarts without it.
+/// How long to wait for an unreachable segment that has the only copy of a needed record. After that, the
+/// opening restarts without the segment.
 const STUCK: Duration = Duration::from_secs(2);
 
 /// How long an opening waits for all copies to report which truncation ranges no longer cover any of their log.

@@ -44,7 +44,8 @@ impl Driver {
             if let Some(image) = self.read_round(wanted, &mut failure).await {
                 return Ok(image);
             }
-            // Only an explicit read point fails for good. A read at the VDL retries with a newer one.
+            // Only a read at an explicit read point fails permanently. A read at the VDL is retried at a
+            // newer VDL.
             if let (Some(at), Some(oldest)) = (at, failure.collected) {
                 return Err(VolumeError::ReadPointGone { page, read_point: at.lsn, oldest });
             }

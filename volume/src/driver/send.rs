@@ -161,7 +161,8 @@ impl Core {
                 node_state.dirty.pop_front();
                 continue;
             };
-            // The segment already has the batches that were dropped meanwhile, from a peer.
+            // Skip the batches that were dropped meanwhile: the segment has already received them from a
+            // peer.
             member.next = member.next.max(base);
             if !member.live || member.next >= end {
                 member.queued = false;

@@ -276,7 +276,7 @@ pub(crate) struct Core {
     /// The groups that have changed since the last tick or still had work then. Periodic work skips all others.
     pub(crate) active: Vec<usize>,
     pub(crate) nodes: Vec<Node>,
-    /// Present once the volume is open.
+    /// The tracker of acknowledgements. It is set once the volume is open.
     pub(crate) tracker: Option<Tracker>,
     /// The truncation ranges that the opening settled on.
     pub(crate) ranges: Vec<TruncationRange>,
@@ -448,7 +448,7 @@ impl Core {
         }
         self.record_scl(at, scl);
         if seamless {
-            // The acknowledgement may have dropped batches, but none that this member lacks.
+            // `record_scl` may have dropped retained batches, but none that this member lacks.
             self.enqueue(at);
         }
         seamless

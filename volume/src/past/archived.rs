@@ -109,7 +109,8 @@ impl<'a> Archived<'a> {
         let history = open(origin, archive).await?;
         let about = history.description();
         let mut earlier = about.origin.clone();
-        // If the archive has moved, the origin's history has moved with it.
+        // The origin may be recorded under an old archive address. If this archive contains the origin, read
+        // it from here.
         if let Some(earlier) = earlier.as_mut().filter(|earlier| earlier.archive != origin.archive) {
             let of = (earlier.cluster, earlier.volume);
             if of != (origin.cluster, origin.volume) && matches!(read_entry(archive, of).await, Ok(Some(_))) {

@@ -77,7 +77,8 @@ pub(super) async fn catch_up<'a>(
         let behind = states.iter().filter(|((pg, _), state)| state.scl > archived_of(*pg));
         let requests = behind.map(|((_, node), state)| (*node, Request::Archive { segment: state.segment }));
         let requests: Vec<_> = requests.collect();
-        // Following the record chain reads archive runs, so skip it while a group obviously lacks log.
+        // Following the record chain reads archive runs, so skip it while the segments' SCLs show that some
+        // group is not fully archived.
         let lacks = |goal: Lsn| {
             states.iter().any(|((pg, _), state)| archived_of(*pg) < state.scl && state.scl <= goal.min(told))
         };

@@ -156,7 +156,8 @@ pub async fn locate_live(
     if let Some(at) = at {
         let catalog = Catalog::read(&archive::open(address)?, Some(of.0)).await?;
         match catalog.predecessor(of, &volume.name, at) {
-            // Older versions did not record names. Prefer the volume's own lineage if it covers exactly that time.
+            // Older versions did not record a volume's past names, so the name can be ambiguous. In that
+            // case, use this volume or one of its origins, if its archive covers exactly that time.
             Err(ResolveError::Ambiguous(all)) => {
                 let own = locate(address, of, Some(at), Some(live)).await?;
                 return if own.time == Some(at) {
@@ -318,7 +319,7 @@ pub async fn point_at(
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
         runtime.map(|runtime| runtime.block_on(find()))
     };
-    // The error for a failure to start the thread or runtime.
+    // Builds the error for a failure to start the thread or the runtime.
     let unread = |why: String| ArchiveError::Unclear { object: address.clone(), why };
     let looked = tokio::task::spawn_blocking(look).await.map_err(|error| unread(error.to_string()))?;
     looked.map_err(|error| unread(error.to_string()))?

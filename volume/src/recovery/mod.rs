@@ -15,8 +15,8 @@
 //! Invariants:
 //! - A range is decided once per epoch and never recomputed. If the only segment with some record dies after that, the driver
 //!   reopens under another epoch ([`Recovery::stuck`]).
-//! - Only the VDLs in batch headers are known to be durable. The start of a range is not, because its opening may have died before
-//!   copying the log that it meant to keep.
+//! - Only the VDLs in batch headers are known to be durable. The start of a truncation range is not, because
+//!   the opening that wrote the range may have died before it copied the preceding log to a write quorum.
 //! - The newest truncation list is authoritative. An older range that it lacks was either forgotten, or belongs to an opening that
 //!   never completed and covers log that may have been kept since. A segment must drop such a range, so a new list replaces the
 //!   old one instead of being merged.
@@ -191,7 +191,7 @@ pub struct Recovery {
     /// The truncation list that every segment should have at this stage.
     ranges: Vec<TruncationRange>,
     low: Lsn,
-    /// The LSN above which the volume's own log lies.
+    /// The LSN after which the volume's own log begins.
     begins: Lsn,
     /// The LSN that this opening's truncation range must extend beyond.
     reach: Lsn,

@@ -1,17 +1,21 @@
 //! Gossip: a segment compares its state with a peer's and fetches what it is missing, without involving the writer.
 //!
-//! Gossip does only what the engine that opens or writes the volume could have done at the same moment:
-//! - **Epochs.** A peer's higher epoch came, directly or through other peers, from an engine that was opening the volume.
-//!   Recording it has the effect of that engine's `OpenSegment`: it promises nothing, and only fences older writers.
-//! - **Truncation list.** A list is adopted only under the epoch of the open that wrote it, that is, when its last range has the
-//!   volume epoch recorded here. An open chooses its list once, so this equals that open's own `Truncate`, whether or not its
-//!   engine is still alive. An older list is never adopted under a newer epoch: the open in progress has counted this segment with
-//!   its current records, and will itself declare what is void. A range that is missing from the newest list belongs to an open
-//!   that never completed, and is dropped when that list is adopted.
-//! - **Log.** Log is fetched only between segments with equal epochs and equal lists that include the current open's range. Both
-//!   then regard the same records as live, and everything below the peer's SCL is either at or below the VDL that the open found,
-//!   or was written by the current writer for all six segments. Fetched log is admitted as if it came from the writer, under the
-//!   epochs of the request, so it is fenced if another engine has opened the volume meanwhile.
+//! Gossip makes only changes that the engine that opens or writes the volume could have made at the same
+//! moment:
+//! - **Epochs.** A peer's higher epoch came, directly or through other peers, from an engine that was opening
+//!   the volume. Recording it has the same effect as that engine's `OpenSegment`, which only fences older
+//!   writers.
+//! - **Truncation list.** A list is adopted only under the epoch of the opening that wrote it, that is, when
+//!   its last range has the volume epoch recorded here. An opening chooses its list once, so adopting the
+//!   list is equivalent to receiving that opening's own `Truncate`, whether or not its engine is still alive.
+//!   An older list is never adopted under a newer epoch: the opening in progress has counted this segment
+//!   with its current records, and will itself declare what is void. A range that is missing from the newest
+//!   list belongs to an opening that never completed, and is dropped when that list is adopted.
+//! - **Log.** Log is fetched only between segments with equal epochs and equal lists that include the current
+//!   opening's range. Both then regard the same records as live, and everything below the peer's SCL is
+//!   either at or below the VDL that the opening found, or was written by the current writer for all six
+//!   segments. Fetched log is admitted as if it came from the writer, under the epochs of the request, so it
+//!   is fenced if another engine has opened the volume meanwhile.
 //! - **Pages.** Pages are copied only if no peer's log reaches back far enough ([`super::copying`]), and only from full segments.
 //!   A tail segment has no pages, and skips ahead instead ([`super::tail`]).
 
@@ -27,8 +31,8 @@ pub const CATCH_UP_INTERVAL: Duration = Duration::from_millis(100);
 /// The gossip interval for an up-to-date full segment.
 pub const HEALTHY_INTERVAL: Duration = Duration::from_secs(2);
 
-/// Up to this many idle segments of a node each gossip once per [`HEALTHY_INTERVAL`] interval. If there are more, they share the same total
-/// rate.
+/// The number of idle segments per node that can each gossip once per [`HEALTHY_INTERVAL`]. If there are
+/// more, each gossips less often, so that the total rate stays the same.
 const QUIET_COPIES: usize = 32;
 /// A segment that agrees with this many consecutive peers forms a read quorum with them, so it is missing no durable record.
 const AGREEING_PEERS: usize = 2;
@@ -219,7 +223,8 @@ impl Gossip {
             Comparison::LogGone => {
                 (self.in_vain, self.log_gone) = (self.in_vain + 1, true);
                 self.ahead = self.ahead.max(theirs.scl);
-                // Another peer may still have the log, which is far cheaper than all pages.
+                // Ask every peer before copying pages, because another peer may still have the log, and
+                // fetching log is far cheaper than copying all pages.
                 match (mine.kind, peer) {
                     _ if self.in_vain < peers => self.copy_on(mine, peer, Step::Rest),
                     (SegmentKind::Tail, _) => Step::Begin,
@@ -235,8 +240,8 @@ impl Gossip {
                 } else if mine.reach < known {
                     step
                 } else {
-                    // This is the first time that a peer is seen ahead, so the writer's batch is most likely still in flight to
-                    // this segment.
+                    // This is the first time that a peer is seen ahead of this segment. The writer's batch is
+                    // most likely still in flight, so wait instead of fetching it.
                     self.begin_round();
                     Step::Rest
                 }
@@ -283,10 +288,10 @@ impl Gossip {
     pub fn on_progress(&mut self, now: Duration, pause: Duration) {
         (self.asked, self.pause) = (Some(now), pause);
         if std::mem::take(&mut self.asks_anew) {
-            // Reset the count of unhelpful replies only now that data has arrived, not when it was requested. Otherwise, after a
-            // peer failed to deliver, the segment would go through all peers again and end up at the same one, instead of asking
-            // the next peer for pages. Also, a peer that claims to have the log may be unable to deliver it: its copy may be
-            // corrupt, and the other peers may have discarded theirs.
+            // Reset the count of unhelpful replies when data arrives, not when it is requested. A peer that
+            // claims to have the log may be unable to deliver it: its copy may be corrupt, and the other
+            // peers may have discarded theirs. If the request reset the count, the segment would go through
+            // all peers again and end up at the same one, instead of asking the next peer for pages.
             self.begin_round();
         }
     }

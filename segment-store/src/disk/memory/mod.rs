@@ -19,7 +19,7 @@ pub(crate) struct MemoryDisk {
     files: RefCell<Image>,
     open: RefCell<BTreeMap<FileId, String>>,
     trace_len: RefCell<Vec<Operation>>,
-    /// Countdown to an operation that fails.
+    /// The number of operations left until the injected failure, if one is set.
     fail_after: Cell<Option<u64>>,
     /// If set, operations that need space fail with this error.
     full: Cell<Option<io::ErrorKind>>,
@@ -43,7 +43,7 @@ impl MemoryDisk {
         self.trace_len.take()
     }
 
-    /// How many operations have changed the disk so far.
+    /// Returns the number of modifying operations recorded so far.
     pub(crate) fn trace_len(&self) -> usize {
         self.trace_len.borrow().len()
     }
@@ -78,17 +78,17 @@ impl MemoryDisk {
         self.misread.borrow().is_none()
     }
 
-    /// True once the operation that [`MemoryDisk::fail_nth`] named has failed.
+    /// Whether the failure set up by [`MemoryDisk::fail_nth`] has happened.
     pub(crate) fn has_failed(&self) -> bool {
         self.fail_after.get().is_none()
     }
 
-    /// How many operations there were so far, reads included.
+    /// Returns the number of operations so far, including reads.
     pub(crate) fn operations(&self) -> u64 {
         self.operation_names.borrow().len() as u64
     }
 
-    /// The operations so far by name, reads included.
+    /// Returns the names of all operations so far, including reads.
     pub(crate) fn operation_names(&self) -> Vec<&'static str> {
         self.operation_names.borrow().clone()
     }
