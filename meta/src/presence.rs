@@ -219,7 +219,7 @@ impl Presence {
         state: &MetaState,
         now: MonotonicTime,
     ) -> Option<String> {
-        let old = |known: FeatureLevel| format!("runs a build that knows level {known}");
+        let old = |known: FeatureLevel| format!("runs a build that supports only feature level {known}");
         let holds_copies = state.segments_per_node();
         for (id, node) in &state.nodes {
             let said = self.nodes.get(id).filter(|said| said.is_fresh(now));

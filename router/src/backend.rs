@@ -172,7 +172,9 @@ impl Backend {
                 b'S' => {
                     let (name, value) = packet::text(body);
                     if writes && name == "in_hot_standby" && packet::text(value).0 == "on" && !was_asked {
-                        return Ok(StartupOutcome::Unavailable("it is still a replica".to_owned()));
+                        return Ok(StartupOutcome::Unavailable(
+                            "the engine has not been promoted to writer yet".to_owned(),
+                        ));
                     }
                     if makeup.record_parameter_status(body) == ParameterKind::ForClient {
                         greeting.push(answer);

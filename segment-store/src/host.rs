@@ -82,7 +82,7 @@ pub async fn run_on_worker<T: Send + 'static>(
         // Sending fails only if the caller has stopped waiting.
         Box::new(move || drop(sender.send(result)))
     }));
-    done.await.expect("work ends unless it panics")
+    done.await.expect("a job on the worker thread panicked")
 }
 
 /// Awaits `future` for at most `time`. Returns `None` on timeout.

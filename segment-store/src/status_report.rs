@@ -60,14 +60,14 @@ impl AppendStatus {
     /// Returns a message that describes the current problem, its effect and the remedy.
     fn problem(&self) -> Option<&'static str> {
         if self.no_log_file_for.is_some() && self.is_log_full {
-            Some("the device is full: log writes are refused, reads continue. Give it space")
+            Some("the device is full: log writes are refused, reads continue. Free disk space")
         } else if self.no_log_file_for.is_some() {
             Some(
-                "the device is full: log writes will be refused once the active log file is full. Give it space",
+                "the device is full: log writes will be refused once the active log file is full. Free disk space",
             )
         } else if self.no_images_for.is_some() {
             Some(
-                "the device has no space for page images: log is retained, and writes will be refused once memory is full. Give it space",
+                "the device has no space for page images: log is retained, and writes will be refused once memory is full. Free disk space",
             )
         } else if self.held_for.is_some_and(|time| time > HELD_TOO_LONG) {
             Some(

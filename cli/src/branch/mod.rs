@@ -457,7 +457,7 @@ impl Display for BranchOutput {
         let when = match at {
             Some(at) => format!("was at {at} UTC"),
             None if *is_present => "is now".to_owned(),
-            None => "was at a time that the archive does not know".to_owned(),
+            None => "was at an unknown time (the archive has no timestamp for it)".to_owned(),
         };
         writeln!(f, "volume \"{volume}\" {would} as \"{from}\" {when} (LSN {lsn})")?;
         match (left, id) {

@@ -98,7 +98,7 @@ struct Made {
 impl Display for Made {
     fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
         let Made { dir, files, ends, next } = self;
-        write!(f, "{}: {}, good until {ends}\n{next}", dir.display(), files.join(", "))
+        write!(f, "{}: {}, valid until {ends}\n{next}", dir.display(), files.join(", "))
     }
 }
 

@@ -35,7 +35,7 @@ fn full_disk(node: &Node, limits: Limits) -> Option<Problem> {
             [
                 "Writes continue. Once the disk is full, this node rejects new log, and writes rely on the other copies",
                 "Nothing is lost: a full node keeps and serves what it has",
-                "Give it space, or move the node to another disk: stop it, copy its data folder and start it there",
+                "Free disk space, or move the node to another disk: stop it, copy its data folder and start it there",
             ],
         )
     })

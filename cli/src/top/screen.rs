@@ -64,7 +64,7 @@ fn heading(report: &Report) -> Line<'static> {
         None => format!("{}, no engine", volume.name),
     });
     let volumes = volumes.collect::<Vec<_>>().join("; ");
-    Line::from(vec![Span::from("sextant").bold(), Span::from(format!("  {volumes}  (q ends)"))])
+    Line::from(vec![Span::from("sextant").bold(), Span::from(format!("  {volumes}  (press q to quit)"))])
 }
 
 fn figures(sample: &Sample, before: Option<&Sample>) -> Line<'static> {

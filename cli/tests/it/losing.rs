@@ -147,7 +147,7 @@ async fn health_alerts_and_panels_name_what_is_lost() {
         disk.fill().expect("full");
         write_until_full(&client, &nodes[5]).await;
         watched.health_names(&[], &format!("at {}, az 2", nodes[5].address));
-        watched.health_names(&[], "Give it space");
+        watched.health_names(&[], "Free disk space");
         watched.is_shown("SextantDiskFull", "Sextant: storage nodes: Full disks", |full| full == 1.0).await;
         disk.remove_ballast().expect("space");
         let began = Instant::now();

@@ -167,7 +167,7 @@ async fn a_statement_has_one_id_in_all_logs() {
     };
     // Some pages are requested from two nodes.
     wait_until(TIMEOUT, "the pages are in the logs of both sides", || {
-        let asked = pages("engine", "pages came from storage");
+        let asked = pages("engine", "pages read from storage");
         asked > 20 && pages("segment", "pages are served") >= asked
     });
     cluster.stop();

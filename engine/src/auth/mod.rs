@@ -227,7 +227,7 @@ impl Authenticator {
                 format!("line {} of {} requires no password", rules.first_open_access_line()?, path.display())
             }
             _ if needs_passwords(database) => return None,
-            _ => "no superuser has a password, and there are no rules".to_owned(),
+            _ => "no superuser has a password, and hba_file is not set".to_owned(),
         };
         Some(format!("anyone who can reach {} can connect without authentication: {why}", self.listen))
     }

@@ -146,7 +146,7 @@ impl ReplicaTask {
             *replay = None;
             self.candidacy.record_progress(Lsn::ZERO, None);
             if why != reported {
-                tracing::info!(why, "not a replica now");
+                tracing::info!(why, "not serving as a replica");
                 reported = why;
             }
             sleep(PAUSE).await;

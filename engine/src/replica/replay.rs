@@ -111,7 +111,7 @@ impl Replay {
                 Err(shared) => shared,
             };
             if began.elapsed() > LET_GO {
-                return Err("a session that still uses the cache is slow to end".to_owned());
+                return Err("timed out waiting for a session to release the page cache".to_owned());
             }
             tokio::time::sleep(Duration::from_millis(1)).await;
         }

@@ -235,7 +235,7 @@ impl NotifyChannels for Mailbox {
 
 fn full() -> SqlError {
     SqlError::new(sqlstate::PROGRAM_LIMIT, "too many notifications in the NOTIFY queue").hint(
-        "A listening session is not reading its notifications or is in a long transaction. End that session.",
+        "A listening session is not reading its notifications or is in a long transaction. Find it in pg_stat_activity and end it with pg_terminate_backend().",
     )
 }
 

@@ -58,7 +58,7 @@ impl Session {
         let path = &self.context.session().search_path;
         let values = parameters(&bind, &statement, &self.derived, path, self.began())?;
         let plan = statement.plan.as_ref().map(Arc::clone);
-        let plan = plan.ok_or_else(|| SqlError::internal("a call without a plan"))?;
+        let plan = plan.ok_or_else(|| SqlError::internal("the function call has no plan"))?;
         let mut running = self.start(&plan, &StatementKind::Query, values)?;
         let mut result = Datum::Null;
         while self.pull(&mut running, wire).await? {

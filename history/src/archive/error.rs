@@ -76,7 +76,7 @@ pub enum ArchiveError {
     },
     /// The location lacks the marker object of the expected archive, for example because a share is not mounted.
     #[error(
-        "the expected archive is not at its address: {why}, so nothing is written there. Mount it again. If it is lost for good, \
+        "the configured location does not contain this cluster's archive: {why}, so nothing is written there. Mount it again. If it is lost for good, \
          `sextant history init` creates a new archive"
     )]
     Unidentified {

@@ -57,7 +57,9 @@ impl Member {
         for node in over {
             match group.propose(Command::PauseNode { node, until_ms: None }).await {
                 Ok(_) => tracing::info!(%node, "the maintenance of a storage node is over"),
-                Err(error) => tracing::debug!(%node, %error, "maintenance could not be ended now"),
+                Err(error) => {
+                    tracing::debug!(%node, %error, "could not end an expired maintenance window; retrying")
+                }
             }
         }
     }

@@ -382,7 +382,9 @@ impl Member {
         let mut leases = self.leases();
         leases.become_leader(term, now);
         if leases.has_pending_grant(id, epoch) {
-            return Err(MetaError::unavailable("the volume's lease is about to be granted again"));
+            return Err(MetaError::unavailable(
+                "the lease was not renewed: a grant of the next epoch is pending",
+            ));
         }
         leases.record_renewal(id, epoch, now);
         METRICS.renewals.inc();

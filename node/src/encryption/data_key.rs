@@ -46,7 +46,7 @@ impl DataKey {
     #[must_use]
     pub fn random() -> DataKey {
         let mut bytes = Zeroizing::new([0; BYTES]);
-        aws_lc_rs::rand::fill(&mut *bytes).expect("the system gives random bytes from its start on");
+        aws_lc_rs::rand::fill(&mut *bytes).expect("the system random number generator failed");
         DataKey(bytes)
     }
 

@@ -263,7 +263,7 @@ impl<'a> FaultInjector<'a> {
             match status.code() {
                 Some(code) if code == i32::from(exit::FENCED) => self.report.event("engine ended as fenced"),
                 Some(1) => {
-                    self.report.event("engine gave up and was started again");
+                    self.report.event("engine exited and was restarted");
                     self.report.note(format!("{name} gave up: {}", log.lines().last().unwrap_or_default()));
                 }
                 _ => self.report.finding(format!("{name} ended with {status}; its log ends with\n{log}")),

@@ -97,7 +97,7 @@ impl SimArchive {
 
     /// Returns the numbers of the lists in a protection group's folder.
     pub(crate) fn lists(&self, folder: &str) -> Vec<u64> {
-        let listing = expect_ready(self.objects.list(folder)).expect("only processes find it away");
+        let listing = expect_ready(self.objects.list(folder)).expect("direct archive access cannot fail");
         listing.objects.iter().filter_map(|object| list_number(&object.name)).collect()
     }
 }

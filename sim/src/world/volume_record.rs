@@ -67,6 +67,6 @@ impl World {
     }
 
     pub(super) fn line_mut(&mut self, volume: VolumeId) -> &mut VolumeRecord {
-        self.lines.get_mut(&volume).expect("every volume has a line from its creation on")
+        self.lines.get_mut(&volume).expect("every volume has a record")
     }
 }

@@ -166,7 +166,7 @@ impl Driver {
         if state.truncations != ranges {
             let known = state.truncations.len();
             return Err(CallError::Unexpected(format!(
-                "the segment keeps a list of {known} truncation ranges where {} were sent",
+                "the segment reports {known} truncation ranges, but {} were sent",
                 ranges.len()
             )));
         }

@@ -119,7 +119,7 @@ impl Driver {
         if time >= SLOW_OPERATION_THRESHOLD {
             tracing::warn!(statement, node = %id, %page, ms, "slow page read from storage");
         } else {
-            tracing::debug!(statement, node = %id, %page, ms, "a page came from storage");
+            tracing::debug!(statement, node = %id, %page, ms, "page read from storage");
         }
         Ok(image)
     }

@@ -99,7 +99,7 @@ impl Driver {
         if time >= SLOW_OPERATION_THRESHOLD {
             tracing::warn!(statement, node = %from, pages = count, ms, "slow multi-page read from storage");
         } else {
-            tracing::debug!(statement, node = %from, pages = count, ms, "pages came from storage");
+            tracing::debug!(statement, node = %from, pages = count, ms, "pages read from storage");
         }
         Ok(PagesReply { from, reply })
     }

@@ -221,7 +221,7 @@ impl LogStore for ReplicaStore {
     fn release(&self, _: Reservation) {}
 
     fn append(&self, _: Reservation, _: &mut Mtr, _: &mut dyn FnMut(Lsn)) -> Lsn {
-        unreachable!("a replica gives no reservations")
+        unreachable!("a replica cannot reserve log space")
     }
 
     fn durable(&self, lsn: Lsn) -> BoxFuture<'_, Result<(), VolumeError>> {

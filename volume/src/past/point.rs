@@ -35,7 +35,7 @@ pub enum PointError {
     #[error(transparent)]
     Meta(#[from] MetaError),
     /// The requested time is in the future.
-    #[error("that time is {} s in the future. Commands take a time without an offset as UTC", .ahead.as_secs())]
+    #[error("that time is {} s in the future. A time without a UTC offset is interpreted as UTC", .ahead.as_secs())]
     Future {
         /// How far in the future the time is.
         ahead: Duration,

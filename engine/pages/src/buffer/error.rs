@@ -11,9 +11,7 @@ pub enum StorageError {
     #[error(transparent)]
     Volume(#[from] VolumeError),
     /// A page has contents that no version of the engine writes. It was not modified, and other pages are unaffected.
-    #[error(
-        "{page:?} is damaged: {what}. Nothing was changed; compare its copies with `sextant admin verify`"
-    )]
+    #[error("{page:?} is damaged: {what}. Nothing was changed; compare its copies with `sextant verify`")]
     Corrupt {
         page: PageId,
         /// A description of the damage.

@@ -391,7 +391,7 @@ impl Transaction {
         if self.undo.is_none() {
             self.undo = Some(self.system.undo.take(self.system.pool()).await?);
         }
-        Ok(self.undo.as_ref().expect("it was just put there"))
+        Ok(self.undo.as_ref().expect("the value was set just above"))
     }
 
     /// Gives up the current undo page because it is full.

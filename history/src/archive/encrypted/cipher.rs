@@ -106,7 +106,7 @@ impl ObjectEncryptor {
     /// Starts an object: derives a unique key from a random salt and appends the header to `out`.
     pub(super) fn begin(key: &VolumeKey, object: &str, out: &mut Vec<u8>) -> ObjectEncryptor {
         let mut salt = [0; SALT];
-        aws_lc_rs::rand::fill(&mut salt).expect("the system gives random bytes from its start on");
+        aws_lc_rs::rand::fill(&mut salt).expect("the system random number generator failed");
         out.extend_from_slice(&MAGIC_AND_VERSION);
         out.extend_from_slice(&salt);
         ObjectEncryptor {

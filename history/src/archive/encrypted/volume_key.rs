@@ -76,7 +76,7 @@ impl VolumeKey {
             return Err(ArchiveError::NoKey { folder: volume_folder(volume.0, volume.1) });
         };
         let mut bytes = Zeroizing::new([0; BYTES]);
-        aws_lc_rs::rand::fill(&mut *bytes).expect("the system gives random bytes from its start on");
+        aws_lc_rs::rand::fill(&mut *bytes).expect("the system random number generator failed");
         let key = VolumeKey(Rc::new(bytes));
         if publish(archive, &volume, 1, &first.wrap(&key)).await.map_err(to_archive_error)? {
             return Ok(key);
