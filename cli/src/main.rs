@@ -28,6 +28,7 @@
 //! | [`verify`] | `sextant verify`: checks the invariants of a live cluster |
 //! | [`check`] | `sextant check`: checks tables, indexes, constraints and stored definitions |
 //! | [`replace`] | `sextant segment replace` and `revert`: moves a copy to another storage node |
+//! | [`upgrade`] | `sextant finish-upgrade`: raises the cluster's feature level |
 //! | [`volume`] | `sextant volume drop`: deletes a volume |
 //! | `sextant_bench` | `sextant bench`: comparative benchmarks |
 //!
@@ -71,6 +72,7 @@ mod table;
 mod target;
 mod tls;
 mod top;
+mod upgrade;
 mod verify;
 mod volume;
 
@@ -100,6 +102,7 @@ enum Verb {
     Clone(branch::CloneOf),
     Restore(branch::Restore),
     Rewind(branch::Rewind),
+    FinishUpgrade(upgrade::FinishUpgrade),
     /// Replicate volumes across regions, and switch or fail over between regions
     #[command(subcommand)]
     Region(region::Verb),
@@ -218,6 +221,9 @@ fn main() -> ExitCode {
         }
         Verb::Rewind(rewind) => {
             on(Builder::new_current_thread(), |runtime| report(runtime.block_on(branch::rewind(rewind))))
+        }
+        Verb::FinishUpgrade(finish) => {
+            on(Builder::new_current_thread(), |runtime| report(runtime.block_on(upgrade::run(finish))))
         }
         Verb::Region(verb) => {
             on(Builder::new_current_thread(), |runtime| report(runtime.block_on(region::run(verb))))

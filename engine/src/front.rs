@@ -32,7 +32,7 @@ use crate::server::Server;
 use crate::server::activity::SessionActivity;
 use crate::session::TerminationReason;
 use crate::time_travel::TimeTravel;
-use crate::{auto_pause, metrics, prewarm};
+use crate::{auto_pause, feature_level, metrics, prewarm};
 
 /// How long open transactions may continue during a switchover.
 const SWITCHOVER_GRACE_PERIOD: Duration = Duration::from_secs(1);
@@ -343,7 +343,8 @@ pub(crate) async fn serve_with_pool(
     let (copied, sized) = (Arc::clone(&pool), Arc::clone(&pool));
     let warmth =
         store.feed().and_then(|feed| Prewarmer::new(config, feed.identity(), &pool, probe.capacity()));
-    let database = Database::open_with_pool(pool, config.temp_dir.clone()).await?;
+    let level = feature_level::for_writer(&pool, &config.meta).await?;
+    let database = Database::open_at_level(pool, config.temp_dir.clone(), level).await?;
     name(&database, config.database.as_deref()).await?;
     if let Some(password) = &config.superuser_password
         && sextant_sql::set_first_password(&database, password).await?

@@ -17,6 +17,7 @@ mod capacity;
 pub mod config;
 mod copying;
 mod deprecated;
+mod feature_level;
 pub mod front;
 mod http;
 mod metrics;

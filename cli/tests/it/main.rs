@@ -12,6 +12,7 @@
 //! | [`fire`] | half a minute of fault injection, followed by a correctness check |
 //! | [`observing`], [`panels`] | metrics, dashboards, lists and logs of a healthy cluster |
 //! | [`losing`], [`prometheus`], [`browser`] | health, alerts, panels and the console during a series of failures |
+//! | [`upgrading`] | `sextant finish-upgrade` and the migration of the catalog |
 //! | [`verify`] | `sextant verify` on a healthy cluster and on one that lost a zone |
 //! | [`replacing`] | replacing a permanently lost storage node under load |
 //! | [`operating`] | checking, draining and removing storage nodes; showing the settings of processes |
@@ -76,5 +77,6 @@ mod scaling;
 mod status;
 mod tails;
 mod turn;
+mod upgrading;
 mod verify;
 mod warming;

@@ -76,15 +76,16 @@ pub(super) async fn add_missing_system_objects(
     Ok(true)
 }
 
-/// Creates the catalog of an additional, empty database that refers to the existing `shared` tables. Returns the root page of its
+/// Creates the catalog of an additional, empty database that refers to the shared tables of `view`. Returns the root page of its
 /// pg_class.
 pub(super) async fn create_additional_database(
     txn: &mut Transaction,
-    shared: &[Arc<TableInfo>],
+    view: &CatalogSnapshot,
 ) -> SqlResult<PageId> {
-    let own: Vec<&'static SystemTable> = system_tables::per_database_tables().collect();
+    let own = system_tables::per_database_tables(view.has_object_tables());
     let tables = tables(txn, &own).await?;
-    let mut all = describe(tables.values().chain(shared.iter().map(|table| &**table)));
+    let shared = system_tables::SHARED.iter().filter_map(|def| view.table(def.oid)).map(|table| &**table);
+    let mut all = describe(tables.values().chain(shared));
     all.extend(types());
     all.extend(schemas());
     for (def, row) in all {

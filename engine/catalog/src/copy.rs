@@ -21,7 +21,7 @@ use super::model::{Relation, TableInfo};
 use super::{Catalog, bootstrap, relation, stored};
 use crate::objects::index::IndexInfo;
 use crate::system_tables;
-use crate::system_tables::{SystemRow, SystemTable};
+use crate::system_tables::SystemRow;
 
 /// The root pages of a copied database.
 #[derive(Debug, Clone, Copy)]
@@ -45,9 +45,8 @@ impl Catalog {
                 self.copy_table(txn, table, memory, &mut roots).await?;
             }
         }
-        let own =
-            system_tables::per_database_tables().filter(|def| !system_tables::is_read_on_demand(def.oid));
-        let own: Vec<&'static SystemTable> = own.collect();
+        let mut own = system_tables::per_database_tables(view.has_object_tables());
+        own.retain(|def| !system_tables::is_read_on_demand(def.oid));
         let tables = bootstrap::tables(txn, &own).await?;
         for table in tables.values() {
             roots.insert(table.oid, table.store.tree.root);

@@ -24,6 +24,7 @@ mod load;
 mod long_names;
 mod lookup;
 mod model;
+mod object_tables;
 mod objects;
 pub mod operators;
 mod partition;
@@ -69,7 +70,7 @@ pub use objects::builtin_routines::{CHECK_DEFINITIONS_OID, CHECK_ROWS_OID, built
 pub use objects::cast::{CAST_ROUTINE_NAME, CastInfo};
 pub use objects::collation::{
     CollationInfo, DatabaseLocale, icu_locale_for_libc, is_byte_order_locale, is_name_type,
-    is_stored_definition, undefined_collation,
+    undefined_collation,
 };
 pub use objects::comment::{ObjectAddress, ObjectKey, is_shared};
 pub use objects::database::DatabaseInfo;
@@ -78,7 +79,7 @@ pub use objects::event_trigger::EventTrigger;
 pub use objects::exclusion::{Exclusion, check_exclusion, is_excluded_by_earlier_row, validate_exclusion};
 pub use objects::extended_statistics::{ExtendedStatistics, PG_STATISTIC_EXT};
 pub use objects::extension::{EXTENSIONS, Extension, PG_EXTENSION, PLPGSQL};
-pub use objects::firing::{TRIGGER_FIRES_ON_ORIGIN, is_enabled_state_entry, should_fire};
+pub use objects::firing::{TRIGGER_FIRES_ON_ORIGIN, should_fire};
 pub use objects::index::{IndexColumn, IndexInfo, KeySource};
 pub use objects::index_clauses::{IndexClauses, KeyClauses};
 pub use objects::index_expr::IndexExpr;
@@ -90,14 +91,12 @@ pub use objects::policy::{
     PolicyCommand, PolicyCondition, PolicyInfo, RowSecurity, condition_text,
     new_policy_condition as policy_condition, parse_policy_condition,
 };
-pub use objects::property::{Property, is_property_entry};
+pub use objects::property::Property;
 pub use objects::routine::{DeclaredType, Language, Parameter, ParameterMode, RoutineBody, RoutineInfo};
 pub use objects::rule::RuleInfo;
 pub use objects::sequence::Sequences;
 pub use objects::stored_type::from_stored_type;
-pub use objects::table_statistics::{
-    ColumnStatistics, StoredStatistics, TableStatistics, statistics_address as place_of_statistics,
-};
+pub use objects::table_statistics::{ColumnStatistics, StoredStatistics, TableStatistics};
 pub use objects::trigger::{TriggerEventSet, TriggerFiringTime, TriggerInfo};
 pub use objects::types::{TypeInfo, TypeKind};
 pub use objects::view::{MaterializedViewState, ViewDefinition, ViewInfo, ViewReference};
@@ -120,7 +119,7 @@ pub use races::{DependencyTarget, concurrent_ddl_error, is_concurrent_ddl};
 pub use replica::recovery_conflict;
 pub use replication::{FollowerState, ReceiverState, Replication};
 pub use row_batch::{RetainProgress, RowBatch};
-use sextant_redo::Lsn;
+use sextant_redo::{FeatureLevel, Lsn};
 use sextant_tables::txn::{Transaction, TransactionSystem, TxnError};
 use sextant_values::SqlResult;
 use shared::SharedCatalog;
@@ -158,14 +157,30 @@ fn fresh_version() -> u64 {
 }
 
 impl Catalog {
-    /// Opens the catalog, creating it first in a new volume.
+    /// Opens the catalog, creating it first in a new volume. No engine of an earlier build may use the volume.
     pub async fn open(
         system: Arc<TransactionSystem>,
         query_layer: &'static dyn QueryLayer,
     ) -> SqlResult<Catalog> {
+        Catalog::open_at_level(system, query_layer, FeatureLevel::CURRENT).await
+    }
+
+    /// Like [`Catalog::open`], but migrates the catalog only to the format that every build of the feature level `level` reads.
+    pub async fn open_at_level(
+        system: Arc<TransactionSystem>,
+        query_layer: &'static dyn QueryLayer,
+        level: FeatureLevel,
+    ) -> SqlResult<Catalog> {
         let root = bootstrap::ensure(&system).await?;
         let mut stored = StoredCatalog::load(&system, root, None, query_layer).await?;
         if bootstrap::add_missing_system_objects(&system, &stored.view).await? {
+            stored = StoredCatalog::load(&system, root, None, query_layer).await?;
+        }
+        if level >= FeatureLevel::CATALOG_TABLES && !stored.view.has_object_tables() {
+            // Both formats hold the same objects, so a damaged database need not keep the others from opening.
+            if let Err(error) = Box::pin(object_tables::migration::migrate(&system, &stored)).await {
+                tracing::warn!(%error, "cannot migrate the catalog to format 16; no data is affected, and the next writer tries again");
+            }
             stored = StoredCatalog::load(&system, root, None, query_layer).await?;
         }
         Catalog::with(system, stored, SharedCatalog::new(None)).await

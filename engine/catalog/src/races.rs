@@ -193,6 +193,7 @@ fn roles_and_targets(change: &Change) -> Vec<u32> {
     match change {
         Change::PutPolicy(policy) => policy.roles.clone(),
         Change::Comment((_, oid, _), Some(_)) => vec![*oid],
+        Change::ObjectRow(key, Some(_)) => vec![key.ids[0]],
         Change::Ownership(OwnershipChange::Object((_, oid, _), owner, acl))
             if *owner != 0 || acl.is_some() =>
         {

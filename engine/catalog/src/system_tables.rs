@@ -3,9 +3,11 @@
 //! These columns do not exist in PostgreSQL: `pg_class.relroot` (the root page of the relation's tree), `pg_sequence.seqowner` and
 //! `seqownatt` (the column that owns the sequence, which PostgreSQL records in pg_depend), and `pg_enum.enumkey` (a label's
 //! encoding in index keys). Columns that are arrays in PostgreSQL are stored as text, and `sextant_query::system` presents them as
-//! PostgreSQL does.
+//! PostgreSQL does. The tables that format 16 added are in `object_tables`.
 
 use sextant_values::{Datum, SqlType};
+
+use crate::object_tables;
 
 /// The static definition of a system table.
 #[derive(Debug)]
@@ -24,18 +26,18 @@ pub struct SystemIndex {
     pub columns: &'static [&'static str],
 }
 
-const fn index(oid: u32, name: &'static str, columns: &'static [&'static str]) -> SystemIndex {
+pub(crate) const fn index(oid: u32, name: &'static str, columns: &'static [&'static str]) -> SystemIndex {
     SystemIndex { oid, name, columns }
 }
 
-const BOOL: SqlType = SqlType::BOOL;
-const CHAR: SqlType = SqlType::CHAR;
-const NAME: SqlType = SqlType::NAME;
-const OID: SqlType = SqlType::OID;
-const INT2: SqlType = SqlType::INT2;
+pub(crate) const BOOL: SqlType = SqlType::BOOL;
+pub(crate) const CHAR: SqlType = SqlType::CHAR;
+pub(crate) const NAME: SqlType = SqlType::NAME;
+pub(crate) const OID: SqlType = SqlType::OID;
+pub(crate) const INT2: SqlType = SqlType::INT2;
 const INT4: SqlType = SqlType::INT4;
 const INT8: SqlType = SqlType::INT8;
-const TEXT: SqlType = SqlType::TEXT;
+pub(crate) const TEXT: SqlType = SqlType::TEXT;
 
 pub static PG_CLASS: SystemTable = SystemTable {
     oid: 1259,
@@ -500,12 +502,23 @@ pub(crate) static PG_SHDESCRIPTION: SystemTable = SystemTable {
 pub(crate) static MULTI_DATABASE_TABLES: [&SystemTable; 2] = [&PG_DATABASE, &PG_SHDESCRIPTION];
 
 /// The system tables that all databases share. Every database's catalog points to the same trees for them.
-pub(crate) static SHARED: [&SystemTable; 5] =
-    [&PG_AUTHID, &PG_AUTH_MEMBERS, &PG_DB_ROLE_SETTING, &PG_DATABASE, &PG_SHDESCRIPTION];
+pub(crate) static SHARED: [&SystemTable; 6] = [
+    &PG_AUTHID,
+    &PG_AUTH_MEMBERS,
+    &PG_DB_ROLE_SETTING,
+    &PG_DATABASE,
+    &PG_SHDESCRIPTION,
+    &object_tables::DATABASE_LOCALES,
+];
+
+pub(crate) fn is_shared_table(oid: u32) -> bool {
+    SHARED.iter().any(|shared| shared.oid == oid)
+}
 
 /// Returns the system tables of which each database has its own copy.
-pub(crate) fn per_database_tables() -> impl Iterator<Item = &'static SystemTable> {
-    ALL.into_iter().filter(|table| !SHARED.iter().any(|shared| shared.oid == table.oid))
+pub(crate) fn per_database_tables(has_object_tables: bool) -> Vec<&'static SystemTable> {
+    let later = object_tables::ALL.into_iter().filter(|_| has_object_tables);
+    ALL.into_iter().chain(later).filter(|table| !is_shared_table(table.oid)).collect()
 }
 
 /// The system tables that every volume has, starting with pg_class, in the order in which they were introduced.
@@ -572,19 +585,38 @@ fn nothing(ty: SqlType) -> Datum {
     }
 }
 
+/// Returns the value of a nullable text column.
+pub(crate) fn optional_text(text: &Option<String>) -> Datum {
+    text.as_deref().map_or(Datum::Null, Datum::text)
+}
+
+/// Returns the value of a text column that holds JSON.
+pub(crate) fn json_text(value: impl Into<serde_json::Value>) -> Datum {
+    Datum::text(value.into().to_string())
+}
+
 /// A system table row with access to its columns by name.
 pub(crate) struct SystemRow<'a> {
     pub(crate) table: &'static SystemTable,
     pub(crate) row: &'a [Datum],
 }
 
-impl SystemRow<'_> {
-    pub(crate) fn get(&self, name: &str) -> &Datum {
+impl<'a> SystemRow<'a> {
+    pub(crate) fn get(&self, name: &str) -> &'a Datum {
         self.row.get(self.table.column_position(name)).unwrap_or(&Datum::Null)
     }
 
     pub(crate) fn text(&self, name: &str) -> String {
         self.get(name).as_str().unwrap_or_default().to_owned()
+    }
+
+    pub(crate) fn optional_text(&self, name: &str) -> Option<String> {
+        self.get(name).as_str().map(str::to_owned)
+    }
+
+    /// Decodes a column that stores a list of strings as JSON.
+    pub(crate) fn texts(&self, name: &str) -> Vec<String> {
+        serde_json::from_str(self.get(name).as_str().unwrap_or_default()).unwrap_or_default()
     }
 
     pub(crate) fn oid(&self, name: &str) -> u32 {

@@ -7,7 +7,7 @@ use std::sync::Arc;
 use sextant_executor::analyze;
 use sextant_pages::buffer::BufferPool;
 use sextant_query::{Builtins, OpenDatabase, SessionSlot};
-use sextant_redo::Lsn;
+use sextant_redo::{FeatureLevel, Lsn};
 use sextant_tables::txn::TxnError;
 use sextant_values::SqlResult;
 use sextant_volume::{BoxFuture, LogStore};
@@ -71,8 +71,20 @@ impl Database {
         pool: Arc<BufferPool>,
         temp_dir: PathBuf,
     ) -> BoxFuture<'static, SqlResult<Arc<Database>>> {
+        Database::open_at_level(pool, temp_dir, FeatureLevel::CURRENT)
+    }
+
+    /// Like [`Database::open_with_pool`], for a volume that engines of earlier builds may use. It migrates the catalog only to the
+    /// format that every build of the feature level `level` reads. The other functions migrate it to the newest one.
+    pub fn open_at_level(
+        pool: Arc<BufferPool>,
+        temp_dir: PathBuf,
+        level: FeatureLevel,
+    ) -> BoxFuture<'static, SqlResult<Arc<Database>>> {
         Box::pin(async move {
-            Ok(Arc::new(Database(OpenDatabase::open_writer(pool, temp_dir, &Builtins, on_open).await?)))
+            Ok(Arc::new(Database(
+                OpenDatabase::open_writer(pool, temp_dir, level, &Builtins, on_open).await?,
+            )))
         })
     }
 

@@ -28,9 +28,12 @@ mod session;
 use std::fmt::Write as _;
 use std::net::TcpStream;
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 
 use libtest_mimic::{Arguments, Failed, Trial};
 use sextant_engine::server::{Limits, Server};
+use sextant_pages::buffer::BufferPool;
+use sextant_redo::{Feature, FeatureLevel};
 use sextant_sql::Database;
 use sextant_volume::memory::MemoryStore;
 use tokio::net::TcpListener;
@@ -72,11 +75,29 @@ fn main() {
     libtest_mimic::run(&arguments, trials).exit();
 }
 
+/// The feature level of release 0.2.0.
+const OLD_LEVEL: FeatureLevel = Feature::Excerpts.level();
+
+async fn open(store: Arc<MemoryStore>, level: FeatureLevel) -> Result<Arc<Database>, Failed> {
+    Ok(Database::open_at_level(BufferPool::new(store, 32 << 20)?, std::env::temp_dir(), level).await?)
+}
+
+/// Restarts a volume with and without migrating its catalog, and describes the objects that then differ.
+async fn migration_differences(store: &MemoryStore) -> Result<Vec<String>, Failed> {
+    let store = store.crash();
+    let before = open(store.branch(), OLD_LEVEL).await?;
+    let after = open(store, FeatureLevel::CURRENT).await?;
+    assert!(!before.catalog.view(None).has_object_tables() && after.catalog.view(None).has_object_tables());
+    Ok(before.catalog.compare_with(&after.catalog))
+}
+
 fn play(name: &str, cases: &[Case], mode: Mode) -> Result<(), Failed> {
     let mut builder = tokio::runtime::Builder::new_multi_thread();
     let runtime =
         builder.worker_threads(1).thread_stack_size(sextant_sql::STACK_BYTES).enable_all().build()?;
-    let database = runtime.block_on(Database::open(MemoryStore::new(), 32 << 20))?;
+    let (store, level) =
+        (MemoryStore::new(), if mode == Mode::Migrated { OLD_LEVEL } else { FeatureLevel::CURRENT });
+    let database = runtime.block_on(open(store.clone(), level))?;
     let listener = runtime.block_on(TcpListener::bind("127.0.0.1:0"))?;
     let address = listener.local_addr()?;
     let server = runtime.block_on(async { Server::new(database.clone(), Limits::default()) })?;
@@ -88,7 +109,7 @@ fn play(name: &str, cases: &[Case], mode: Mode) -> Result<(), Failed> {
     session.run_or_panic(file::SETUP);
     let (mut differences, mut loaded) = (String::new(), 0);
     for case in cases {
-        if mode == Mode::Reloaded && database.catalog.version(None) != loaded {
+        if matches!(mode, Mode::Reloaded | Mode::Migrated) && database.catalog.version(None) != loaded {
             for difference in runtime.block_on(database.catalog.reload_and_compare())? {
                 writeln!(differences, "before {}{difference}\n", case.sql)?;
             }
@@ -105,6 +126,9 @@ fn play(name: &str, cases: &[Case], mode: Mode) -> Result<(), Failed> {
         if !mode.accepts(case, &answer) {
             writeln!(differences, "{}{answer}instead of\n{}", case.sql, case.answer)?;
         }
+    }
+    if mode == Mode::Migrated {
+        differences += &runtime.block_on(migration_differences(&store))?.join("\n");
     }
     if mode == Mode::Dumped {
         // A dump would wait for the locks of an open transaction, and does not contain temporary objects.

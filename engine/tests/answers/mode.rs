@@ -6,12 +6,29 @@ use crate::file::{Answer, Case};
 use crate::partitioned;
 use crate::session::Session;
 
+/// Parts of the statements whose catalog rows the migration to format 16 moves.
+const MIGRATED: [&str; 11] = [
+    "create cast",
+    "create collation",
+    "create database",
+    "create event trigger",
+    "create extension",
+    "create operator",
+    "create rule",
+    "create statistics",
+    "disable trigger",
+    "set statistics",
+    "pg_stats",
+];
+
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Mode {
     /// The default settings, as a client would use them.
     Plain,
     /// The catalog is read back from its rows after every committed change, as after a restart or on a replica.
     Reloaded,
+    /// Like `Reloaded`, but the catalog has the format of release 0.2.0, and is migrated after the file.
+    Migrated,
     /// The vectorized executor and storage filters work on tables of any size.
     Vectorized,
     /// Like `Vectorized`, but with parallel workers and with spilling from the first row.
@@ -25,9 +42,10 @@ pub(crate) enum Mode {
 }
 
 impl Mode {
-    pub(crate) const ALL: [Mode; 7] = [
+    pub(crate) const ALL: [Mode; 8] = [
         Mode::Plain,
         Mode::Reloaded,
+        Mode::Migrated,
         Mode::Vectorized,
         Mode::Forced,
         Mode::Literal,
@@ -47,6 +65,10 @@ impl Mode {
             && match self {
                 Mode::Partitioned => cases.iter().any(|case| case.is_partitioned),
                 Mode::Dumped => cases.iter().any(|case| case.sql.to_lowercase().contains("create ")),
+                Mode::Migrated => cases
+                    .iter()
+                    .map(|case| case.sql.to_lowercase())
+                    .any(|sql| MIGRATED.iter().any(|words| sql.contains(words))),
                 _ => true,
             }
     }
@@ -54,7 +76,7 @@ impl Mode {
     /// The session's settings. They are start-up parameters, so that RESET ALL keeps them.
     pub(crate) fn settings(self) -> &'static [(&'static str, &'static str)] {
         match self {
-            Mode::Plain | Mode::Reloaded | Mode::Partitioned | Mode::Dumped => &[],
+            Mode::Plain | Mode::Reloaded | Mode::Migrated | Mode::Partitioned | Mode::Dumped => &[],
             Mode::Vectorized => {
                 &[("sextant.debug_vectorized", "force"), ("sextant.debug_storage_filters", "force")]
             }
@@ -92,7 +114,7 @@ impl Mode {
     /// Whether `actual` matches the recorded answer closely enough for this mode.
     pub(crate) fn accepts(self, case: &Case, actual: &Answer) -> bool {
         let expected = &case.answer;
-        if matches!(self, Mode::Plain | Mode::Reloaded | Mode::Dumped) {
+        if matches!(self, Mode::Plain | Mode::Reloaded | Mode::Migrated | Mode::Dumped) {
             return (&expected.rows, &expected.error) == (&actual.rows, &actual.error)
                 && expected.expects_notes(&actual.notes);
         }

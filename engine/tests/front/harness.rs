@@ -36,6 +36,11 @@ impl Front {
     /// Starts a server over an existing volume.
     pub(crate) async fn over(store: Arc<MemoryStore>, limits: Limits) -> Front {
         let database = Database::open(store.clone(), 64 << 20).await.expect("the volume opens");
+        Front::serving(database, store, limits).await
+    }
+
+    /// Starts a server for a database that is open on `store`.
+    pub(crate) async fn serving(database: Arc<Database>, store: Arc<MemoryStore>, limits: Limits) -> Front {
         let server = Server::new(database, limits).expect("threads");
         let listener = TcpListener::bind("127.0.0.1:0").await.expect("a port");
         let addr = listener.local_addr().expect("an address");

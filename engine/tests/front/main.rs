@@ -1,5 +1,6 @@
 //! Tests of the engine's SQL server over an in-memory volume, with raw protocol messages, real drivers and PostgreSQL's tools.
 
+mod catalog_format;
 mod channels;
 mod commits;
 mod copy;

@@ -14,13 +14,12 @@ use crate::model::{Change, Relation, TableInfo};
 use crate::objects::exclusion::validate_exclusion;
 use crate::objects::index::IndexInfo;
 use crate::objects::index_clauses::IndexClauses;
-use crate::system_tables::SystemTable;
 
 /// The identity of a catalog row: the system table's OID and the encoded key. It sorts deterministically.
-type CatalogRowKey = (u32, Vec<u8>);
+pub(crate) type CatalogRowKey = (u32, Vec<u8>);
 
 /// Returns the identity of a row and its key values in the system table's first index, which is unique.
-fn catalog_row_key(row: &CatalogRow) -> (CatalogRowKey, Vec<Datum>) {
+pub(crate) fn catalog_row_key(row: &CatalogRow) -> (CatalogRowKey, Vec<Datum>) {
     let (def, row) = row;
     let values: Vec<Datum> =
         def.indexes[0].columns.iter().map(|column| row[def.column_position(column)].clone()).collect();
@@ -92,12 +91,10 @@ impl Catalog {
         }
         // Delete first, because an added row may reuse the name of a deleted one.
         for gone in before.into_values() {
-            let def: &'static SystemTable = gone.0;
-            self.delete(txn, def, 0, &catalog_row_key(&gone).1).await?;
+            self.delete_row(txn, gone).await?;
         }
         for row in changed {
-            let key = catalog_row_key(&row).1;
-            self.replace(txn, 0, &key, row).await?;
+            self.replace_row(txn, row).await?;
         }
         self.add(txn, added).await
     }

@@ -7,7 +7,7 @@ use sextant_values::{Datum, SqlResult};
 
 use super::Catalog;
 use crate::model::Change;
-use crate::objects::comment::{ObjectAddress, description_table_for};
+use crate::objects::comment::{ObjectAddress, description_row, description_table_for};
 
 impl Catalog {
     /// Sets the comment on an object, or removes it if `text` is `None`.
@@ -22,20 +22,15 @@ impl Catalog {
         let table = description_table_for(&self.view(Some(txn)), class);
         self.delete(txn, table, 0, &key).await?;
         if let Some(text) = text {
-            let row = table.build_row(&[
-                ("objoid", Datum::Oid(oid)),
-                ("classoid", Datum::Oid(class)),
-                ("objsubid", Datum::Int4(part)),
-                ("description", Datum::text(text)),
-            ]);
-            self.add_again(txn, (table, row)).await?;
+            let row = description_row(&self.view(Some(txn)), on.object_key(), text);
+            self.add_again(txn, row).await?;
         }
         self.change(txn, Change::Comment(on.object_key(), text.map(Arc::from)));
         txn.begin_statement();
         Ok(())
     }
 
-    /// Removes the comments, ownership and privileges of a dropped object and of its columns.
+    /// Removes the comments, ownership and privileges of a dropped object and of its columns, and its rows in the object tables.
     pub async fn drop_comments_and_privileges(
         &self,
         txn: &mut Transaction,
@@ -43,6 +38,7 @@ impl Catalog {
     ) -> SqlResult<()> {
         self.drop_owner_and_acl(txn, on).await?;
         let (class, oid, _) = on.object_key();
+        self.drop_object_rows(txn, class, oid).await?;
         let view = self.view(Some(txn));
         let parts = view.commented_subids(class, oid);
         if parts.is_empty() {

@@ -18,7 +18,8 @@ use crate::privileges::acl::{Acl, AclItem, PUBLIC_GRANTEE};
 use crate::privileges::kinds::{AclObjectKind, PrivilegeSet};
 use crate::privileges::ownership::OwnershipChange;
 use crate::privileges::role::BOOTSTRAP_SUPERUSER_OID;
-use crate::{DatabaseLocale, ObjectAddress, bootstrap, system_tables};
+use crate::system_tables::SystemRow;
+use crate::{DatabaseLocale, ObjectAddress, bootstrap, relation, system_tables};
 
 /// The template databases: OID, name, whether connections are allowed, and comment.
 const TEMPLATES: [(u32, &str, bool, &str); 2] = [
@@ -35,11 +36,10 @@ impl Catalog {
     /// Returns the B-trees that belong to this database alone, which excludes those of shared catalogs.
     pub fn database_local_trees(&self) -> Vec<Tree> {
         let view = self.view(None);
-        let is_shared = |oid: u32| system_tables::SHARED.iter().any(|shared| shared.oid == oid);
         let mut trees = vec![self.sequences.tree()];
         for relation in view.relations() {
             if let Relation::Table(table) = relation
-                && !is_shared(table.oid)
+                && !system_tables::is_shared_table(table.oid)
             {
                 trees.push(table.store.tree);
                 trees.extend(table.indexes.iter().map(|index| index.store.tree));
@@ -73,18 +73,14 @@ impl Catalog {
             }
             self.put(txn, Relation::Table(Arc::new(table)));
         }
-        for ((class, oid, part), text) in
-            before.comments().filter(|((class, ..), _)| comment::is_shared(*class))
-        {
-            let key = [Datum::Oid(*oid), Datum::Oid(*class), Datum::Int4(*part)];
-            self.delete(txn, &system_tables::PG_DESCRIPTION, 0, &key).await?;
-            let row = system_tables::PG_SHDESCRIPTION.build_row(&[
-                ("objoid", Datum::Oid(*oid)),
-                ("classoid", Datum::Oid(*class)),
-                ("objsubid", Datum::Int4(*part)),
-                ("description", Datum::text(&**text)),
-            ]);
-            self.add(txn, vec![(&system_tables::PG_SHDESCRIPTION, row)]).await?;
+        let descriptions = self.system_table(&system_tables::PG_DESCRIPTION, txn)?;
+        for row in relation::scan(txn.unbounded_snapshot(), &descriptions).await? {
+            if comment::is_shared(
+                SystemRow { table: &system_tables::PG_DESCRIPTION, row: &row }.oid("classoid"),
+            ) {
+                self.delete_row(txn, (&system_tables::PG_DESCRIPTION, row.clone())).await?;
+                self.add(txn, vec![(&system_tables::PG_SHDESCRIPTION, row)]).await?;
+            }
         }
         let on = before.current_database_address();
         let (class, oid, part) = on.object_key();
@@ -106,8 +102,7 @@ impl Catalog {
         txn.begin_statement();
         for (oid, name, allows_connections, about) in TEMPLATES {
             let view = self.view(Some(txn));
-            let shared = system_tables::SHARED.iter().filter_map(|def| view.table(def.oid).cloned());
-            let catalog = bootstrap::create_additional_database(txn, &shared.collect::<Vec<_>>()).await?;
+            let catalog = bootstrap::create_additional_database(txn, &view).await?;
             let sequences = txn.create_tree().await?.root;
             let template = DatabaseInfo {
                 oid,
@@ -176,7 +171,7 @@ impl Catalog {
         if *locale == self.view(Some(txn)).database_locale(database) {
             return Ok(());
         }
-        self.set_comment(txn, ObjectAddress::Locale(database), Some(&locale.to_json())).await
+        self.put_object(txn, locale.to_catalog_row(database)).await
     }
 
     /// Replaces the definition of a database with `changed`.
@@ -222,7 +217,7 @@ impl Catalog {
             self.set_role_settings(txn, place, Vec::new()).await?;
         }
         self.set_comment(txn, on, None).await?;
-        self.set_comment(txn, ObjectAddress::Locale(database.oid), None).await?;
+        self.drop_object_rows(txn, system_tables::PG_DATABASE.oid, database.oid).await?;
         self.delete(txn, &system_tables::PG_DATABASE, 0, &[Datum::Oid(database.oid)]).await?;
         let owned = OwnershipChange::Object(on.object_key(), 0, None);
         self.change(txn, Change::Ownership(owned));

@@ -2,7 +2,6 @@
 
 mod alter;
 mod checks;
-mod collations;
 pub(crate) mod columns;
 mod comments;
 mod concurrent;
@@ -18,6 +17,7 @@ mod views;
 
 use std::sync::Arc;
 
+pub(crate) use alter::catalog_row_key;
 pub use databases::is_template;
 pub use foreign::NewForeignKey;
 use rows::CatalogRow;
@@ -31,6 +31,7 @@ use super::races::{concurrent_ddl_error, lock_unchanged};
 use super::{
     AccessMethod, Catalog, MaterializedViewState, ObjectAddress, RowSecurity, TypeInfo, relation, stored,
 };
+use crate::object_tables::legacy;
 use crate::objects::exclusion::Exclusion;
 use crate::objects::index::{IndexColumn, IndexInfo};
 use crate::objects::index_clauses::IndexClauses;
@@ -124,7 +125,8 @@ impl Catalog {
         if rows.iter().any(|(def, row)| collation::needs_icu_support(def, row)) {
             self.enable_icu_collations().await?;
         }
-        for (def, row) in rows {
+        for row in rows {
+            let (def, row) = legacy::place(&self.view(Some(txn)), row);
             let table = self.system_table(def, txn)?;
             relation::insert(txn, &table, &row).await?;
         }
@@ -133,14 +135,27 @@ impl Catalog {
 
     /// Inserts a catalog row after the previous version, if any, was deleted. A duplicate key can therefore only come from
     /// concurrent DDL.
-    async fn add_again(&self, txn: &mut Transaction, row: CatalogRow) -> SqlResult<()> {
+    pub(crate) async fn add_again(&self, txn: &mut Transaction, row: CatalogRow) -> SqlResult<()> {
         self.add(txn, vec![row]).await.map_err(|error| match error.sqlstate {
             sqlstate::UNIQUE_VIOLATION => concurrent_ddl_error(),
             _ => error,
         })
     }
 
-    /// Deletes the rows of a system table whose leading index columns are `key`.
+    /// Deletes the stored row that has the same key as `row`, if there is one.
+    pub(crate) async fn delete_row(&self, txn: &mut Transaction, row: CatalogRow) -> SqlResult<()> {
+        let row = legacy::place(&self.view(Some(txn)), row);
+        self.delete(txn, row.0, 0, &catalog_row_key(&row).1).await
+    }
+
+    /// Replaces the stored row that has the same key as `row`.
+    async fn replace_row(&self, txn: &mut Transaction, row: CatalogRow) -> SqlResult<()> {
+        let row = legacy::place(&self.view(Some(txn)), row);
+        let key = catalog_row_key(&row).1;
+        self.replace(txn, 0, &key, row).await
+    }
+
+    /// Deletes the rows of a system table whose leading index columns are `key`. The table must be one that every format has.
     async fn delete(
         &self,
         txn: &mut Transaction,
@@ -157,7 +172,7 @@ impl Catalog {
         Ok(())
     }
 
-    /// Replaces the single catalog row whose index columns equal `key`.
+    /// Replaces the single catalog row whose index columns equal `key`. The table must be one that every format has.
     pub(crate) async fn replace(
         &self,
         txn: &mut Transaction,
@@ -433,7 +448,6 @@ impl Catalog {
             self.delete_foreign_key(txn, key).await?;
         }
         self.drop_comments_and_privileges(txn, ObjectAddress::Relation(table.oid, 0)).await?;
-        self.drop_comments_and_privileges(txn, ObjectAddress::Statistics(table.oid, 0)).await?;
         self.drop_triggers(txn, table.oid).await?;
         self.drop_enabled_states(txn, table.oid).await?;
         self.drop_policies(txn, table.oid).await?;
@@ -466,9 +480,8 @@ impl Catalog {
             self.drop_comments_and_privileges(txn, ObjectAddress::Constraint(index.oid)).await?;
             self.delete(txn, &system_tables::PG_CONSTRAINT, 0, &oid).await?;
         }
-        if let Some((def, _)) = collation::index_collations_row(index) {
-            self.delete(txn, def, 0, &[Datum::Oid(index.oid), Datum::Oid(system_tables::PG_INDEX.oid)])
-                .await?;
+        if let Some(row) = collation::index_collations_row(index) {
+            self.delete_row(txn, row).await?;
         }
         self.delete(txn, &system_tables::PG_INDEX, 0, &oid).await?;
         self.delete(txn, &system_tables::PG_CLASS, 0, &oid).await?;

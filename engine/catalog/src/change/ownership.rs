@@ -12,6 +12,7 @@ use crate::objects::comment::{ObjectAddress, ObjectKey};
 use crate::privileges::acl::Acl;
 use crate::privileges::ownership::{DefaultAclKey, OwnershipChange};
 use crate::privileges::role::BOOTSTRAP_SUPERUSER_OID;
+use crate::rows::CatalogRow;
 use crate::system_tables;
 
 /// The role that owns the objects that a transaction creates.
@@ -27,6 +28,17 @@ impl TransactionAttachment for CreatingRole {
     fn rollback_to(&mut self, _: usize) {}
 }
 
+fn ownership_row((class, oid, part): ObjectKey, owner: u32, acl: Option<&Acl>) -> CatalogRow {
+    let row = system_tables::PG_SHDEPEND.build_row(&[
+        ("classid", Datum::Oid(class)),
+        ("objid", Datum::Oid(oid)),
+        ("objsubid", Datum::Int4(part)),
+        ("owner", Datum::Oid(owner)),
+        ("acl", acl.map_or(Datum::Null, |acl| Datum::text(acl.to_stored()))),
+    ]);
+    (&system_tables::PG_SHDEPEND, row)
+}
+
 impl Catalog {
     /// Makes `role` the owner of the objects that the transaction creates from now on.
     pub fn set_creating_role(&self, txn: &mut Transaction, role: u32) {
@@ -38,7 +50,7 @@ impl Catalog {
     }
 
     /// Records the owner of a new object and applies that owner's default privileges.
-    pub(super) async fn init_owner_and_acl(
+    pub(crate) async fn init_owner_and_acl(
         &self,
         txn: &mut Transaction,
         on: ObjectAddress,
@@ -78,31 +90,23 @@ impl Catalog {
         self.set_owner_and_acl(txn, on.object_key(), owner, acl).await
     }
 
-    async fn set_owner_and_acl(
+    pub(crate) async fn set_owner_and_acl(
         &self,
         txn: &mut Transaction,
         place: ObjectKey,
         owner: u32,
         acl: Option<Acl>,
     ) -> SqlResult<()> {
-        let (class, oid, part) = place;
-        let key = [Datum::Oid(oid), Datum::Oid(class), Datum::Int4(part)];
+        let (class, oid, _) = place;
         let view = self.view(Some(txn));
         let database = view.database(oid).filter(|_| class == system_tables::PG_DATABASE.oid);
         if let Some(database) = database {
             self.replace(txn, 0, &[Datum::Oid(oid)], database.to_catalog_row(owner, acl.as_ref())).await?;
         } else {
-            self.delete(txn, &system_tables::PG_SHDEPEND, 0, &key).await?;
+            self.delete_row(txn, ownership_row(place, 0, None)).await?;
         }
         if database.is_none() && (owner != 0 || acl.is_some()) {
-            let row = system_tables::PG_SHDEPEND.build_row(&[
-                ("classid", Datum::Oid(class)),
-                ("objid", Datum::Oid(oid)),
-                ("objsubid", Datum::Int4(part)),
-                ("owner", Datum::Oid(owner)),
-                ("acl", acl.as_ref().map_or(Datum::Null, |acl| Datum::text(acl.to_stored()))),
-            ]);
-            self.add_again(txn, (&system_tables::PG_SHDEPEND, row)).await?;
+            self.add_again(txn, ownership_row(place, owner, acl.as_ref())).await?;
         }
         self.change(txn, Change::Ownership(OwnershipChange::Object(place, owner, acl.map(Arc::new))));
         txn.begin_statement();
@@ -118,11 +122,8 @@ impl Catalog {
         if view.stored_owner(on.object_key()) != 0 || view.has_acl(on.object_key()) {
             places.push(on.object_key());
         }
-        if places.is_empty() {
-            return Ok(());
-        }
-        self.delete(txn, &system_tables::PG_SHDEPEND, 0, &[Datum::Oid(oid), Datum::Oid(class)]).await?;
         for place in places {
+            self.delete_row(txn, ownership_row(place, 0, None)).await?;
             self.change(txn, Change::Ownership(OwnershipChange::Object(place, 0, None)));
         }
         Ok(())

@@ -3,11 +3,11 @@
 use std::sync::Arc;
 
 use sextant_tables::txn::Transaction;
-use sextant_values::functions::Volatility;
 use sextant_values::{Datum, SqlError, SqlResult, sqlstate};
 
 use super::rows::{BOOTSTRAP_OWNER, CatalogRow};
 use crate::model::Change;
+use crate::objects::routine_row::{self, catalog_row, volatility_letter};
 use crate::stored_expr::to_stored;
 use crate::{Catalog, ObjectAddress, RoutineBody, RoutineInfo, TriggerInfo, system_tables};
 
@@ -16,7 +16,7 @@ impl Catalog {
     pub async fn create_routine(&self, txn: &mut Transaction, new: RoutineInfo) -> SqlResult<u32> {
         let new = RoutineInfo { oid: self.fresh_oid(), ..new };
         let (oid, namespace) = (new.oid, new.namespace);
-        let added = self.add(txn, vec![pg_proc_row(&new)]).await;
+        let added = self.add(txn, vec![catalog_row(&new)]).await;
         added.map_err(|error| routine_taken(error, &new.name))?;
         self.change(txn, Change::PutRoutine(Arc::new(new)));
         txn.begin_statement();
@@ -26,7 +26,7 @@ impl Catalog {
 
     /// Replaces the definition of a routine with `new`.
     pub async fn alter_routine(&self, txn: &mut Transaction, new: RoutineInfo) -> SqlResult<()> {
-        let written = self.replace(txn, 0, &[Datum::Oid(new.oid)], pg_proc_row(&new)).await;
+        let written = self.replace_row(txn, catalog_row(&new)).await;
         written.map_err(|error| routine_taken(error, &new.name))?;
         let (oid, name) = (new.oid, new.name.clone());
         self.change(txn, Change::PutRoutine(Arc::new(new)));
@@ -46,7 +46,10 @@ impl Catalog {
     /// Removes a routine that nothing depends on.
     pub async fn drop_routine(&self, txn: &mut Transaction, oid: u32) -> SqlResult<()> {
         self.drop_comments_and_privileges(txn, ObjectAddress::Routine(oid)).await?;
-        self.delete(txn, &system_tables::PG_PROC, 0, &[Datum::Oid(oid)]).await?;
+        let row = self.view(Some(txn)).routine(oid).map(|routine| catalog_row(routine));
+        if let Some(row) = row {
+            self.delete_row(txn, row).await?;
+        }
         self.change(txn, Change::RemoveRoutine(oid));
         txn.begin_statement();
         Ok(())
@@ -93,7 +96,8 @@ impl Catalog {
 }
 
 fn routine_taken(error: SqlError, name: &str) -> SqlError {
-    if error.constraint.as_deref() == Some(system_tables::PG_PROC.indexes[1].name) {
+    let mut tables = routine_row::TABLES.into_iter().chain([&system_tables::PG_PROC]);
+    if tables.any(|table| error.constraint.as_deref() == Some(table.indexes[1].name)) {
         let message = format!("function \"{name}\" already exists with same argument types");
         return SqlError::new(sqlstate::DUPLICATE_FUNCTION, message);
     }
@@ -124,18 +128,14 @@ pub fn pg_proc_row(routine: &RoutineInfo) -> CatalogRow {
     let (source, statements) = match &routine.body {
         RoutineBody::Text(text) => (text.clone(), Datum::Null),
         RoutineBody::Aggregate(of) => (of.to_json(), Datum::Null),
-        RoutineBody::Operator(of) => (of.to_json(), Datum::Null),
-        RoutineBody::Cast(of) => (of.to_json(), Datum::Null),
-        RoutineBody::Rule(of) => (of.to_json(), Datum::Null),
+        // These kinds have their own tables.
+        RoutineBody::Operator(_) | RoutineBody::Cast(_) | RoutineBody::Rule(_) => {
+            (String::new(), Datum::Null)
+        }
         RoutineBody::Statements(all, is_return) => {
             let all: Vec<String> = all.iter().map(|text| to_stored(text)).collect();
             (String::new(), Datum::text(serde_json::json!([all, is_return]).to_string()))
         }
-    };
-    let volatile = match routine.volatility {
-        Volatility::Immutable => "i",
-        Volatility::Stable => "s",
-        Volatility::Volatile => "v",
     };
     let row = system_tables::PG_PROC.build_row(&[
         ("oid", Datum::Oid(routine.oid)),
@@ -150,7 +150,7 @@ pub fn pg_proc_row(routine: &RoutineInfo) -> CatalogRow {
         ("proleakproof", Datum::Bool(routine.leakproof)),
         ("proisstrict", Datum::Bool(routine.strict)),
         ("proretset", Datum::Bool(routine.gives_rows)),
-        ("provolatile", Datum::text(volatile)),
+        ("provolatile", Datum::text(volatility_letter(routine.volatility))),
         ("proparallel", Datum::text(routine.parallel.as_str())),
         ("pronargs", Datum::Int2(inputs.len() as i16)),
         ("pronargdefaults", Datum::Int2(defaults.len() as i16)),

@@ -6,7 +6,6 @@ use sextant_values::{SqlType, TypeCategory};
 use super::DependencyKind::{Auto, Internal, Normal, PartitionPrimary, PartitionSecondary};
 use super::object::defining_oid;
 use super::{Dependency, DependencyKind, ObjectId};
-use crate::objects::collation::PG_COLLATION;
 use crate::{
     CatalogSnapshot, ColumnInfo, EXTENSIONS, Extension, FIRST_USER_OID, ForeignKeyInfo, IndexColumn,
     IndexInfo, KeyClauses, OperatorClass, PG_CATALOG, Relation, RoutineBody, RoutineInfo, TableInfo,
@@ -74,11 +73,7 @@ impl Collector<'_> {
                 self.add(object, ObjectId::Relation(table), Auto);
             }
             ObjectId::Statistics(table, oid) => self.statistics(table, oid)?,
-            ObjectId::Collation(oid) => {
-                let namespace =
-                    catalog.commented_subids(PG_COLLATION, oid).into_iter().find(|part| *part != 0)?;
-                self.in_schema(object, namespace.cast_unsigned());
-            }
+            ObjectId::Collation(oid) => self.in_schema(object, catalog.user_collation(oid)?.namespace),
             ObjectId::Extension(oid) => {
                 let extension = EXTENSIONS.iter().find(|one| one.oid == oid)?;
                 self.in_schema(object, catalog.extension_schema(extension)?);

@@ -10,7 +10,7 @@ use super::edges::Detail;
 use crate::model::Change;
 use crate::objects::collation::PG_COLLATION;
 use crate::objects::event_trigger::PG_EVENT_TRIGGER;
-use crate::{CatalogSnapshot, PG_EXTENSION, PG_STATISTIC_EXT, Relation, place_of_statistics};
+use crate::{CatalogSnapshot, PG_EXTENSION, PG_STATISTIC_EXT, Relation};
 
 /// The OID that a definition mentions in place of a sequence that it refers to by name.
 pub(super) const BY_NAME: u32 = 0;
@@ -44,14 +44,13 @@ pub(crate) fn changed_definition(change: &Change) -> Option<ObjectId> {
         // The relation is not part of the key.
         Change::RemoveTrigger(oid) => ObjectId::Trigger(0, *oid),
         Change::RemovePolicy(oid) => ObjectId::Policy(0, *oid),
-        Change::Comment((PG_COLLATION, oid, _), _) => ObjectId::Collation(*oid),
-        Change::Comment((PG_EXTENSION, oid, _), _) => ObjectId::Extension(*oid),
-        Change::Comment((PG_EVENT_TRIGGER, oid, _), _) => ObjectId::EventTrigger(*oid),
-        Change::Comment(key @ (PG_STATISTIC_EXT, table, oid), _)
-            if *key != place_of_statistics(*table).object_key() =>
-        {
-            ObjectId::Statistics(*table, oid.cast_unsigned())
-        }
+        Change::ObjectRow(key, _) => match key.table {
+            PG_COLLATION => ObjectId::Collation(key.ids[0]),
+            PG_EXTENSION => ObjectId::Extension(key.ids[0]),
+            PG_EVENT_TRIGGER => ObjectId::EventTrigger(key.ids[0]),
+            PG_STATISTIC_EXT => ObjectId::Statistics(key.ids[0], key.ids[1]),
+            _ => return None,
+        },
         _ => return None,
     })
 }

@@ -7,7 +7,7 @@ use std::sync::Arc;
 use sextant_values::SqlResult;
 
 use super::StoredCatalog;
-use crate::system_tables::{PG_CLASS, PG_INDEX};
+use crate::system_tables::PG_CLASS;
 use crate::{
     Catalog, CatalogSnapshot, ColumnInfo, DomainInfo, FIRST_USER_OID, IndexColumn, IndexExpr, IndexInfo,
     KeySource, Relation, TableInfo, TypeInfo, TypeKind,
@@ -30,6 +30,11 @@ impl Catalog {
         let mut found = differences("DDL", &describe(&written), &stored);
         found.extend(differences("replica", &describe(&self.view(None)), &stored));
         Ok(found)
+    }
+
+    /// Describes each object in which the catalog differs from `other`, which is the same database after a restart. For tests only.
+    pub fn compare_with(&self, other: &Catalog) -> Vec<String> {
+        differences("before", &describe(&self.view(None)), &describe(&other.view(None)))
     }
 }
 
@@ -71,9 +76,10 @@ fn describe(view: &CatalogSnapshot) -> Descriptions {
     view.routines().for_each(|routine| add("routine", &routine.oid, format!("{routine:?}")));
     view.triggers().for_each(|trigger| add("trigger", &trigger.oid, format!("{trigger:?}")));
     view.policies().for_each(|policy| add("policy", &policy.oid, format!("{:?}", policy.to_catalog_row().1)));
-    // The entry with an index's collations is only read while the index is loaded.
-    for (key, text) in view.comments().filter(|((class, ..), _)| *class != PG_INDEX.oid) {
-        add("comment", key, text.to_string());
+    view.comments().for_each(|(key, text)| add("comment", key, text.to_string()));
+    // A property of pg_class is recorded by the restart itself.
+    for (key, row) in view.object_rows.iter().filter(|(key, _)| key.ids[0] != PG_CLASS.oid) {
+        add("row", key, format!("{row:?}"));
     }
     // The first database has a stored owner only once it is listed.
     for (object, owner) in view.owners().filter(|(_, owner)| *owner != crate::BOOTSTRAP_SUPERUSER_OID) {

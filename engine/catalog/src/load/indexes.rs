@@ -14,10 +14,10 @@ use crate::model::{CatalogSnapshot, ColumnInfo, ConstraintTiming};
 use crate::objects::access_method::{AccessMethod, IndexEntryKind};
 use crate::objects::exclusion::Exclusion;
 use crate::objects::index::{IndexColumn, IndexInfo, KeySource};
-use crate::objects::{index, inverted};
+use crate::objects::{collation, index, inverted};
 use crate::stored_expr::from_stored;
 use crate::system_tables::SystemRow;
-use crate::{IndexExpr, system_tables};
+use crate::{IndexExpr, object_tables, system_tables};
 
 /// Returns the indexes by table OID.
 pub(super) fn indexes(
@@ -40,6 +40,10 @@ pub(super) fn indexes(
         .map(|row| (row.oid("conindid"), row.text("conbin")))
         .collect();
     let mut by_table: HashMap<u32, Vec<Arc<IndexInfo>>> = HashMap::new();
+    let mut stored_collations: HashMap<u32, _> = loader
+        .rows(&object_tables::INDEX_COLLATIONS)
+        .map(|row| (row.oid("indexrelid"), collation::index_collations_from_row(&row)))
+        .collect();
     for row in loader.rows(&system_tables::PG_INDEX) {
         let (oid, table) = (row.oid("indexrelid"), row.oid("indrelid"));
         if !classes.contains_key(&table) {
@@ -58,7 +62,7 @@ pub(super) fn indexes(
         let options = row.numbers("indoption");
         let parts = key_columns((&row.numbers("indkey"), &options), &row.text("indexprs"), of_table, &bind);
         let mut parts = parts.ok_or_else(damaged)?;
-        let (version, collations) = view.collations_of_index(oid);
+        let (version, collations) = stored_collations.remove(&oid).unwrap_or_default();
         for (part, own) in parts.iter_mut().zip(collations) {
             if let Some(collation) = own.and_then(|own| loader.attempt(definition, view.collation(own))) {
                 part.ty = part.ty.with_collation(collation);

@@ -48,14 +48,13 @@ use super::long_names::ShortNames;
 use super::model::{CatalogSnapshot, Change, ColumnInfo, Relation, SequenceInfo, TableInfo};
 use crate::objects::database::{DatabaseChange, DatabaseInfo};
 use crate::objects::index::IndexInfo;
+use crate::objects::object_row::{self, RowKey};
 use crate::objects::policy::{PolicyInfo, RowSecurity};
-use crate::objects::table_statistics;
-use crate::objects::table_statistics::StoredStatistics;
 use crate::objects::view::{MaterializedViewState, ViewDefinition, ViewInfo};
 use crate::privileges::ownership::OwnershipChange;
 use crate::privileges::role::RoleChange;
-use crate::system_tables;
 use crate::system_tables::{SystemRow, SystemTable};
+use crate::{PG_EXTENSION, object_tables, system_tables};
 
 type Rows = Vec<Vec<Datum>>;
 
@@ -161,8 +160,10 @@ fn build(loader: &Loader<'_>, pg_class: PageId, view: &mut CatalogSnapshot) -> S
     for change in ownership(loader) {
         let change = change?;
         // Another build may have dropped the object but left this entry. A new object must not reuse its OID and inherit its
-        // privileges.
-        if let OwnershipChange::Object((_, oid, _), ..) = &change {
+        // privileges. The fixed OID of an extension lies above all that are allocated.
+        if let OwnershipChange::Object((class, oid, _), ..) = &change
+            && *class != PG_EXTENSION
+        {
             last_oid = last_oid.max(*oid);
         }
         view.apply(&Change::Ownership(change));
@@ -175,12 +176,15 @@ fn build(loader: &Loader<'_>, pg_class: PageId, view: &mut CatalogSnapshot) -> S
         }
         view.apply(&Change::PutPolicy(Arc::new(policy)));
     }
-    // The description tables also store collations.
     for row in
         loader.rows(&system_tables::PG_DESCRIPTION).chain(loader.rows(&system_tables::PG_SHDESCRIPTION))
     {
         let place = (row.oid("classoid"), row.oid("objoid"), row.number("objsubid") as i32);
         view.apply(&Change::Comment(place, Some(row.text("description").into())));
+    }
+    for row in object_row::KINDS.iter().flat_map(|(table, _)| loader.rows(table)) {
+        let Some(key) = RowKey::of(&row) else { continue };
+        view.apply(&Change::ObjectRow(key, Some(row.row.into())));
     }
     let order = view.database_locale(view.database).sort_order()?;
     if !order.is_byte_order() {
@@ -240,8 +244,10 @@ fn build(loader: &Loader<'_>, pg_class: PageId, view: &mut CatalogSnapshot) -> S
                 for index in &own {
                     view.apply(&Change::Put(Relation::Index(index.clone())));
                     let stored = index_options.remove(&index.oid).unwrap_or_default();
-                    let clauses = crate::IndexClauses::from_stored(stored, &index.columns);
-                    view.apply(&Change::IndexClauses(index.oid, Arc::new(clauses)));
+                    if !stored.is_empty() || view.index_clauses.contains_key(&index.oid) {
+                        let clauses = crate::IndexClauses::from_stored(stored, &index.columns);
+                        view.apply(&Change::IndexClauses(index.oid, Arc::new(clauses)));
+                    }
                 }
                 let materialized = match kind {
                     "m" => {
@@ -272,9 +278,7 @@ fn build(loader: &Loader<'_>, pg_class: PageId, view: &mut CatalogSnapshot) -> S
                         enabled: row.flag("relrowsecurity"),
                         forced: row.flag("relforcerowsecurity"),
                     },
-                    statistics: view
-                        .comment(table_statistics::statistics_address(oid).object_key())
-                        .map(|text| StoredStatistics::new(text.clone())),
+                    statistics: view.stored_statistics(oid),
                     activity: Arc::default(),
                 };
                 view.apply(&Change::Put(Relation::Table(Arc::new(table))));
@@ -312,6 +316,7 @@ fn add_missing_schemas(loader: &Loader<'_>, view: &mut CatalogSnapshot) -> u32 {
         (&system_tables::PG_CLASS, "relnamespace"),
         (&system_tables::PG_TYPE, "typnamespace"),
         (&system_tables::PG_PROC, "pronamespace"),
+        (&object_tables::OPERATORS, "oprnamespace"),
     ];
     let mut highest = 0;
     for (table, column) in places {
@@ -332,11 +337,6 @@ fn definition(loader: &Loader<'_>, rules: &HashMap<u32, String>, view: u32) -> V
     let definition = ViewDefinition::from_stored(rules.get(&view).map_or("", String::as_str));
     loader.attempt(DefinitionId::View(view), definition.query());
     definition
-}
-
-/// Decodes a catalog column that stores a list of strings as JSON.
-fn list(row: &SystemRow<'_>, column: &str) -> Vec<String> {
-    serde_json::from_str(&row.text(column)).unwrap_or_default()
 }
 
 /// Parses the storage parameters in `reloptions`, such as `{a=1,b=2}`.

@@ -2,8 +2,11 @@
 
 use sextant_values::types::ROW_TYPE_OID_OFFSET;
 
+use crate::object_tables::legacy;
 use crate::objects::collation::PG_COLLATION;
 use crate::objects::database::DatabaseChange;
+use crate::objects::object_row::RowKey;
+use crate::objects::routine_row;
 use crate::privileges::ownership::OwnershipChange;
 use crate::privileges::role::RoleChange;
 use crate::snapshot::{ANY_TYPE, Change};
@@ -16,11 +19,13 @@ use crate::{
 /// The object that a stored row describes.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum RowOwner {
-    /// A relation, type, routine, trigger or policy, with its parts. An index owns only its row in pg_class, and is loaded with its
-    /// table.
+    /// A relation, type, routine, trigger or policy, with its parts. An index owns only its rows in pg_class and
+    /// pg_index_collation, and is loaded with its table.
     Definition(u32),
     Schema(u32),
     Comment(ObjectKey),
+    /// An object that consists of one row.
+    Row(RowKey),
     /// An object's owner and ACL.
     Privileges(ObjectKey),
     DefaultPrivileges(DefaultAclKey),
@@ -33,12 +38,19 @@ pub(super) enum RowOwner {
 
 impl RowOwner {
     pub(super) fn of(row: &SystemRow<'_>) -> RowOwner {
+        if let Some((table, values)) = legacy::upgrade(row) {
+            return RowOwner::of(&SystemRow { table, row: &values });
+        }
+        if let Some(key) = RowKey::of(row) {
+            return RowOwner::Row(key);
+        }
         let definition = |column| RowOwner::Definition(row.oid(column));
         let key = |class, oid| (row.oid(class), row.oid(oid), row.number("objsubid") as i32);
         match row.table.name {
             "pg_attribute" => definition("attrelid"),
             "pg_attrdef" => definition("adrelid"),
             "pg_index" => definition("indrelid"),
+            "pg_index_collation" => definition("indexrelid"),
             "pg_constraint" if row.oid("contypid") != 0 => definition("contypid"),
             "pg_constraint" => definition("conrelid"),
             "pg_sequence" => definition("seqrelid"),
@@ -67,7 +79,8 @@ impl RowOwner {
     pub(super) fn is_defined_by(self, table: u32) -> bool {
         let defining =
             [&tables::PG_CLASS, &tables::PG_TYPE, &tables::PG_PROC, &tables::PG_TRIGGER, &tables::PG_POLICY];
-        !matches!(self, RowOwner::Definition(_)) || defining.iter().any(|def| def.oid == table)
+        !matches!(self, RowOwner::Definition(_))
+            || defining.iter().chain(&routine_row::TABLES).any(|def| def.oid == table)
     }
 
     /// Returns the objects in `view` that must be loaded again with this one, because they hold something of its definition.
@@ -80,8 +93,9 @@ impl RowOwner {
             view.dependencies.mentioning(oid).filter(is_stored_by_oid).map(|user| user.key().1).collect()
         };
         let oids = match self {
-            RowOwner::Comment((class, index, _)) if class == tables::PG_INDEX.oid => vec![index],
-            RowOwner::Comment((PG_COLLATION, oid, 1..)) | RowOwner::Schema(oid) => mentioning(oid),
+            RowOwner::Row(RowKey { table: PG_COLLATION, ids: [oid, ..] }) | RowOwner::Schema(oid) => {
+                mentioning(oid)
+            }
             RowOwner::Definition(oid) if view.type_info(oid).is_some() => {
                 [mentioning(oid), view.tables_bound_with(oid), view.tables_bound_with(ANY_TYPE)].concat()
             }
@@ -122,6 +136,7 @@ impl RowOwner {
                 Vec::from_iter(view.namespace_name(oid).map(|name| Change::RemoveNamespace(name.to_owned())))
             }
             RowOwner::Comment(key) => vec![Change::Comment(key, None)],
+            RowOwner::Row(key) => vec![Change::ObjectRow(key, None)],
             RowOwner::Privileges(key) => vec![disowned(key)],
             RowOwner::DefaultPrivileges(key) => vec![Change::Ownership(OwnershipChange::Default(key, None))],
             RowOwner::Role(oid) => vec![Change::Role(RoleChange::Remove(oid))],

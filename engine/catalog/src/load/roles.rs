@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use sextant_values::{Datum, SqlError, SqlResult};
 
-use super::{Loader, list};
+use super::Loader;
 use crate::privileges::acl::Acl;
 use crate::privileges::kinds::AclObjectKind;
 use crate::privileges::ownership::OwnershipChange;
@@ -17,7 +17,7 @@ pub(super) fn roles<'a>(loader: &'a Loader<'_>) -> impl Iterator<Item = RoleChan
     let roles = loader.rows(&system_tables::PG_AUTHID);
     let members = loader.rows(&system_tables::PG_AUTH_MEMBERS);
     let settings = loader.rows(&system_tables::PG_DB_ROLE_SETTING).map(|row| {
-        RoleChange::Settings((row.oid("setdatabase"), row.oid("setrole")), list(&row, "setconfig"))
+        RoleChange::Settings((row.oid("setdatabase"), row.oid("setrole")), row.texts("setconfig"))
     });
     let roles = roles.map(|row| RoleChange::Put(Arc::new(RoleInfo::from_row(&row))));
     roles.chain(members.map(|row| RoleChange::Grant(Membership::from_row(&row)))).chain(settings)

@@ -15,6 +15,7 @@ use sextant_values::{Datum, SqlError, SqlResult};
 use super::leaves::{Reader, TableLeaves};
 use super::owner::RowOwner;
 use super::{Loader, build, system_table};
+use crate::object_tables::{self, legacy};
 use crate::query_layer::QueryLayer;
 use crate::snapshot::Change;
 use crate::system_tables::{self, PG_CLASS, PG_INDEX, SystemRow};
@@ -91,8 +92,8 @@ impl StoredCatalog {
         view.count_work(reader.rows_read);
         reader.finish();
         let last_oid = stored.build(system, batch, &mut view)?;
-        let others = view.collations().map(|made| made.oid).chain(view.types().map(|info| info.oid));
-        stored.next_oid = others.fold(last_oid, u32::max).max(view.max_oid_in_enabled_states()) + 1;
+        let types = view.types().map(|info| info.oid);
+        stored.next_oid = types.fold(last_oid, u32::max).max(view.max_oid_in_object_rows()) + 1;
         stored.set_view(builtin::add(view)?);
         Ok(stored)
     }
@@ -152,9 +153,9 @@ impl StoredCatalog {
         let roots: HashMap<u32, PageId> =
             listed.map(|row| (row.oid("oid"), PageId(row.number("relroot") as u64))).collect();
         // A volume may predate a system table, which is then created after loading.
-        let optional =
-            [system_tables::added_after_first_format(), &system_tables::MULTI_DATABASE_TABLES].concat();
-        for def in system_tables::ALL.into_iter().chain(system_tables::MULTI_DATABASE_TABLES) {
+        let later = [&system_tables::MULTI_DATABASE_TABLES[..], &object_tables::ALL].concat();
+        let optional = [system_tables::added_after_first_format(), &later].concat();
+        for def in system_tables::ALL.into_iter().chain(later) {
             match roots.get(&def.oid) {
                 Some(_) if def.oid == PG_CLASS.oid || system_tables::is_read_on_demand(def.oid) => {}
                 Some(root) => self.tables.push(TableLeaves::new(def, system_table(system, def, *root))),
@@ -217,11 +218,18 @@ impl StoredCatalog {
     fn build(
         &mut self,
         system: &Arc<TransactionSystem>,
-        batch: Batch,
+        mut batch: Batch,
         view: &mut CatalogSnapshot,
     ) -> SqlResult<u32> {
-        let rows = batch.rows.into_iter().map(|(table, rows)| (table, rows.into_values().collect()));
-        let loader = Loader::new(system, rows.collect());
+        let mut rows: HashMap<u32, Vec<Vec<Datum>>> = HashMap::new();
+        for def in self.tables.iter().map(|table| table.def) {
+            for values in batch.rows.remove(&def.oid).into_iter().flat_map(BTreeMap::into_values) {
+                let upgraded = legacy::upgrade(&SystemRow { table: def, row: &values });
+                let (def, values) = upgraded.unwrap_or((def, values));
+                rows.entry(def.oid).or_default().push(values);
+            }
+        }
+        let loader = Loader::new(system, rows);
         let last_oid = build(&loader, self.root, view)?;
         self.is_irregular = loader.has_long_names.get() || !view.load_failures.is_empty();
         Ok(last_oid)

@@ -1,14 +1,12 @@
-//! User-defined casts. Each is stored as a routine whose name no call can use, and whose two parameters have the source and target
+//! User-defined casts. In memory, each is a routine whose name no call can use, and whose two parameters have the source and target
 //! types.
 
-use serde_json::json;
 use sextant_values::cast::Context;
 
 use super::routine::RoutineInfo;
 use crate::CatalogSnapshot;
-use crate::stored_expr::{from_stored, to_stored};
 
-/// The routine name under which all user-defined casts are stored.
+/// The routine name of all user-defined casts.
 pub const CAST_ROUTINE_NAME: &str = "::";
 
 /// The definition of a user-defined cast, apart from its source and target types.
@@ -23,16 +21,6 @@ pub struct CastInfo {
 }
 
 impl CastInfo {
-    /// Serializes the definition as JSON for `pg_proc.prosrc`.
-    pub fn to_json(&self) -> String {
-        json!([self.call.as_deref().map(to_stored), self.is_same, self.context]).to_string()
-    }
-
-    pub fn from_json(text: &str) -> Option<CastInfo> {
-        let (call, is_same, context): (Option<String>, bool, char) = serde_json::from_str(text).ok()?;
-        Some(CastInfo { call: call.as_deref().map(from_stored), is_same, context })
-    }
-
     /// Returns the context in which the cast may be applied.
     pub fn coercion_context(&self) -> Context {
         match self.context {

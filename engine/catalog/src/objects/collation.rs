@@ -1,26 +1,23 @@
 //! User-defined collations and database locales, in addition to the built-in collations ([`sextant_values::collation::known`]).
 //!
-//! Both are stored like comments, with the class OID of pg_collation or pg_database. The collations of an index's keys are stored
-//! likewise under pg_index. Before the first such row is written, the control page's format is raised, so that older builds refuse
-//! the volume.
+//! Before the first row of a collation, a locale or an index's collations is written, the control page's format is raised, so that
+//! older builds refuse the volume.
 
-use serde_json::json;
 use sextant_pages::space;
-use sextant_tables::txn::TxnError;
+use sextant_tables::txn::{Transaction, TxnError};
 use sextant_values::collation::{ICU_VERSION, known};
 use sextant_values::{Collation, Datum, SqlError, SqlResult, SqlType, TextOrder, oids, sqlstate};
 
-use super::comment::{Comments, ObjectAddress, ObjectKey};
-use super::event_trigger;
+use super::comment::ObjectAddress;
 use super::index::{IndexColumn, IndexInfo};
 use crate::model::CatalogSnapshot;
-use crate::system_tables::SystemTable;
+use crate::object_tables::{COLLATIONS, DATABASE_LOCALES, EVENT_TRIGGERS, INDEX_COLLATIONS};
+use crate::rows::CatalogRow;
+use crate::system_tables::{SystemRow, SystemTable, json_text, optional_text};
 use crate::{Catalog, PG_CATALOG, system_tables};
 
 /// The OID of pg_collation.
 pub(crate) const PG_COLLATION: u32 = 3456;
-/// The `objsubid` under which an index's collations or a database's locale are stored. No real comment uses it.
-const PART: i32 = 1;
 
 /// A user-defined collation.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -37,27 +34,28 @@ pub struct CollationInfo {
 }
 
 impl CollationInfo {
-    /// Returns the address under which the definition is stored.
-    pub fn storage_address(&self) -> ObjectAddress {
-        ObjectAddress::CollationDefinition(self.oid, self.namespace)
+    /// Returns the row for [`Catalog::put_object`].
+    pub fn to_catalog_row(&self) -> CatalogRow {
+        let row = COLLATIONS.build_row(&[
+            ("oid", Datum::Oid(self.oid)),
+            ("collname", Datum::text(self.name.as_str())),
+            ("collnamespace", Datum::Oid(self.namespace)),
+            ("colliculocale", optional_text(&self.locale)),
+            ("collisdeterministic", Datum::Bool(self.deterministic)),
+            ("collversion", optional_text(&self.version)),
+        ]);
+        (&COLLATIONS, row)
     }
 
-    /// Serializes the definition as JSON for storage.
-    pub fn to_json(&self) -> String {
-        json!([self.name, self.locale, self.deterministic, self.version]).to_string()
-    }
-
-    fn read((class, oid, namespace): ObjectKey, text: &str) -> Option<CollationInfo> {
-        let (name, locale, deterministic, version) = serde_json::from_str(text).ok()?;
-        let is_kept = class == PG_COLLATION && namespace != 0;
-        is_kept.then_some(CollationInfo {
-            oid,
-            namespace: namespace as u32,
-            name,
-            locale,
-            deterministic,
-            version,
-        })
+    fn from_row(row: SystemRow<'_>) -> CollationInfo {
+        CollationInfo {
+            oid: row.oid("oid"),
+            namespace: row.oid("collnamespace"),
+            name: row.text("collname"),
+            locale: row.optional_text("colliculocale"),
+            deterministic: row.flag("collisdeterministic"),
+            version: row.optional_text("collversion"),
+        }
     }
 
     /// Returns the collation with its resolved sort order.
@@ -108,14 +106,26 @@ impl Default for DatabaseLocale {
 }
 
 impl DatabaseLocale {
-    /// Serializes the locale as JSON for storage.
-    pub fn to_json(&self) -> String {
-        json!([self.provider, self.collate, self.ctype, self.icu, self.version]).to_string()
+    pub(crate) fn to_catalog_row(&self, database: u32) -> CatalogRow {
+        let row = DATABASE_LOCALES.build_row(&[
+            ("datid", Datum::Oid(database)),
+            ("datlocprovider", Datum::text(self.provider.to_string())),
+            ("datcollate", Datum::text(self.collate.as_str())),
+            ("datctype", Datum::text(self.ctype.as_str())),
+            ("daticulocale", optional_text(&self.icu)),
+            ("datcollversion", optional_text(&self.version)),
+        ]);
+        (&DATABASE_LOCALES, row)
     }
 
-    fn read(text: &str) -> Option<DatabaseLocale> {
-        let (provider, collate, ctype, icu, version) = serde_json::from_str(text).ok()?;
-        Some(DatabaseLocale { provider, collate, ctype, icu, version })
+    fn from_row(row: SystemRow<'_>) -> DatabaseLocale {
+        DatabaseLocale {
+            provider: row.text("datlocprovider").chars().next().unwrap_or('c'),
+            collate: row.text("datcollate"),
+            ctype: row.text("datctype"),
+            icu: row.optional_text("daticulocale"),
+            version: row.optional_text("datcollversion"),
+        }
     }
 
     /// Returns the ICU locale used for sorting, or `None` for byte order.
@@ -143,20 +153,12 @@ impl DatabaseLocale {
 impl CatalogSnapshot {
     /// Returns the user-defined collations, oldest first.
     pub fn collations(&self) -> impl Iterator<Item = CollationInfo> {
-        let all = (PG_COLLATION, 0, i32::MIN)..=(PG_COLLATION, u32::MAX, i32::MAX);
-        self.comments.range(all).filter_map(|(place, text)| CollationInfo::read(*place, text))
+        self.object_rows_from(&COLLATIONS, &[]).map(CollationInfo::from_row)
     }
 
     /// Looks up a user-defined collation by OID.
     pub fn user_collation(&self, oid: u32) -> Option<CollationInfo> {
-        let own = (PG_COLLATION, oid, i32::MIN)..=(PG_COLLATION, oid, i32::MAX);
-        self.comments.range(own).find_map(|(place, text)| CollationInfo::read(*place, text))
-    }
-
-    /// Returns the `pg_description` rows that store the user-defined collations.
-    pub(crate) fn stored_collation_entries(&self) -> Comments {
-        let all = (PG_COLLATION, 0, i32::MIN)..=(PG_COLLATION, u32::MAX, i32::MAX);
-        self.comments.range(all).map(|(place, text)| (*place, text.clone())).collect()
+        self.object_row(&COLLATIONS, &[oid]).map(CollationInfo::from_row)
     }
 
     /// Returns the database's default collation.
@@ -204,48 +206,28 @@ impl CatalogSnapshot {
 
     /// Returns the locale of a database.
     pub fn database_locale(&self, database: u32) -> DatabaseLocale {
-        let kept = self.comments.get(&ObjectAddress::Locale(database).object_key());
-        kept.and_then(|text| DatabaseLocale::read(text)).unwrap_or_default()
+        self.object_row(&DATABASE_LOCALES, &[database]).map(DatabaseLocale::from_row).unwrap_or_default()
     }
 }
 
-impl ObjectAddress {
-    pub(crate) const DEFINITION_SUBID: i32 = PART;
-}
-
-/// Whether a `pg_description` row stores a collation, locale or event trigger definition rather than a comment.
-pub fn is_stored_definition((class, oid, part): ObjectKey) -> bool {
-    event_trigger::is_event_trigger_definition((class, oid, part))
-        || (class == PG_COLLATION && part != 0)
-        || class == system_tables::PG_INDEX.oid
-        || (class == system_tables::PG_DATABASE.oid && part == PART)
-}
-
-/// Returns the pg_description row that records an index's collations, or `None` if the index needs none.
-pub(crate) fn index_collations_row(index: &IndexInfo) -> Option<(&'static SystemTable, Vec<Datum>)> {
+/// Returns the row that records an index's collations, or `None` if the index needs none.
+pub(crate) fn index_collations_row(index: &IndexInfo) -> Option<CatalogRow> {
     let own = |part: &IndexColumn| part.recollated.then_some(part.ty.collation.oid);
     let collations: Vec<Option<u32>> = index.columns.iter().map(own).collect();
     if index.version.is_none() && collations.iter().all(Option::is_none) {
         return None;
     }
-    let row = system_tables::PG_DESCRIPTION.build_row(&[
-        ("objoid", Datum::Oid(index.oid)),
-        ("classoid", Datum::Oid(system_tables::PG_INDEX.oid)),
-        ("objsubid", Datum::Int4(PART)),
-        ("description", Datum::text(json!([index.version, collations]).to_string())),
+    let row = INDEX_COLLATIONS.build_row(&[
+        ("indexrelid", Datum::Oid(index.oid)),
+        ("indcollversion", optional_text(&index.version)),
+        ("indcollation", json_text(collations)),
     ]);
-    Some((&system_tables::PG_DESCRIPTION, row))
+    Some((&INDEX_COLLATIONS, row))
 }
 
-/// The collation data stored for an index: the collation version, and each column's explicit collation OID.
-pub(crate) type StoredIndexCollations = (Option<String>, Vec<Option<u32>>);
-
-impl CatalogSnapshot {
-    /// Returns the collation version and explicit column collations stored for an index.
-    pub(crate) fn collations_of_index(&self, oid: u32) -> StoredIndexCollations {
-        let kept = self.comments.get(&ObjectAddress::IndexCollations(oid).object_key());
-        kept.and_then(|text| serde_json::from_str(text).ok()).unwrap_or_default()
-    }
+/// Returns the collation version in a row of [`index_collations_row`], and each column's explicit collation OID.
+pub(crate) fn index_collations_from_row(row: &SystemRow<'_>) -> (Option<String>, Vec<Option<u32>>) {
+    (row.optional_text("indcollversion"), serde_json::from_str(&row.text("indcollation")).unwrap_or_default())
 }
 
 /// Returns the collation version for new keys of these columns, or `None` if they all sort by bytes.
@@ -264,15 +246,18 @@ pub(crate) fn needs_icu_support(def: &SystemTable, row: &[Datum]) -> bool {
     match def.oid {
         oid if oid == system_tables::PG_ATTRIBUTE.oid => orders("attcollation"),
         oid if oid == system_tables::PG_TYPE.oid => orders("typcollation"),
-        oid if oid == system_tables::PG_DESCRIPTION.oid || oid == system_tables::PG_SHDESCRIPTION.oid => {
-            let number = |column: &str| row[def.column_position(column)].as_i64().unwrap_or_default();
-            is_stored_definition((number("classoid") as u32, 0, number("objsubid") as i32))
+        oid => {
+            [COLLATIONS.oid, DATABASE_LOCALES.oid, INDEX_COLLATIONS.oid, EVENT_TRIGGERS.oid].contains(&oid)
         }
-        _ => false,
     }
 }
 
 impl Catalog {
+    pub async fn create_collation(&self, txn: &mut Transaction, made: &CollationInfo) -> SqlResult<()> {
+        self.put_object(txn, made.to_catalog_row()).await?;
+        self.init_owner_and_acl(txn, ObjectAddress::Collation(made.oid), made.namespace).await
+    }
+
     /// Raises the volume format to exclude builds without ICU collations. Call it before the first use of such a collation.
     pub(crate) async fn enable_icu_collations(&self) -> SqlResult<()> {
         if let Some(others) = self.other_engines.get() {

@@ -3,13 +3,13 @@
 use std::sync::Arc;
 
 use imbl::OrdMap;
+use sextant_values::Datum;
 
 use super::collation::PG_COLLATION;
 use super::event_trigger::PG_EVENT_TRIGGER;
-use super::extended_statistics::PG_STATISTIC_EXT;
 use super::extension::PG_EXTENSION;
-use super::property::Property;
 use crate::model::CatalogSnapshot;
+use crate::rows::CatalogRow;
 use crate::snapshot::Lookup;
 use crate::system_tables;
 use crate::system_tables::SystemTable;
@@ -26,8 +26,7 @@ pub(crate) const INITIAL_DATABASE_OID: u32 = 5;
 /// The OID of pg_language.
 const LANGUAGES: u32 = 2612;
 
-/// The address of a catalog object that can have a comment, an owner or privileges. Some variants address definitions that are
-/// stored like comments.
+/// The address of a catalog object that can have a comment, an owner or privileges.
 #[derive(Debug, Clone, Copy)]
 pub enum ObjectAddress {
     /// A relation's OID and a column number, or 0 for the whole relation.
@@ -40,28 +39,11 @@ pub enum ObjectAddress {
     Role(u32),
     Policy(u32),
     Language(u32),
-    /// An extension's OID and the OID of the schema that it was created in.
-    Extension(u32, u32),
-    /// An extended statistics object: the OID of its table, then its own OID.
-    Statistics(u32, u32),
+    Extension(u32),
     Database(u32),
     Collation(u32),
     LargeObject(u32),
     EventTrigger(u32),
-    /// The stored definition of an event trigger.
-    EventTriggerDefinition(u32),
-    /// The stored definition of a collation: its OID and that of its schema.
-    CollationDefinition(u32, u32),
-    /// The stored locale of a database.
-    Locale(u32),
-    /// The stored collations of an index.
-    IndexCollations(u32),
-    /// The enabled state of a foreign key for changes to one table: constraint OID and table OID.
-    ForeignKeyState(u32, u32),
-    /// The enabled state of a trigger on one partition: trigger OID and partition OID.
-    TriggerState(u32, u32),
-    /// A stored property: the OID of a relation, and a column number or 0 for the whole relation.
-    Property(u32, u16, Property),
 }
 
 impl ObjectAddress {
@@ -75,6 +57,8 @@ impl ObjectAddress {
             ObjectAddress::Language(oid),
             ObjectAddress::Database(oid),
             ObjectAddress::Collation(oid),
+            ObjectAddress::Extension(oid),
+            ObjectAddress::EventTrigger(oid),
         ];
         all.into_iter().find(|on| on.object_key() == (class, oid, part))
     }
@@ -82,9 +66,6 @@ impl ObjectAddress {
     pub fn object_key(self) -> ObjectKey {
         match self {
             ObjectAddress::Relation(oid, column) => (system_tables::PG_CLASS.oid, oid, column),
-            ObjectAddress::Property(oid, column, property) => {
-                (system_tables::PG_CLASS.oid, oid, property.subid(column))
-            }
             ObjectAddress::Schema(oid) => (system_tables::PG_NAMESPACE.oid, oid, 0),
             ObjectAddress::Type(oid) => (system_tables::PG_TYPE.oid, oid, 0),
             ObjectAddress::Constraint(oid) => (system_tables::PG_CONSTRAINT.oid, oid, 0),
@@ -93,26 +74,11 @@ impl ObjectAddress {
             ObjectAddress::Role(oid) => (system_tables::PG_AUTHID.oid, oid, 0),
             ObjectAddress::Policy(oid) => (system_tables::PG_POLICY.oid, oid, 0),
             ObjectAddress::Language(oid) => (LANGUAGES, oid, 0),
-            ObjectAddress::Extension(oid, namespace) => (PG_EXTENSION, oid, namespace as i32),
-            ObjectAddress::Statistics(table, oid) => (PG_STATISTIC_EXT, table, oid as i32),
+            ObjectAddress::Extension(oid) => (PG_EXTENSION, oid, 0),
             ObjectAddress::Database(oid) => (system_tables::PG_DATABASE.oid, oid, 0),
             ObjectAddress::Collation(oid) => (PG_COLLATION, oid, 0),
             ObjectAddress::LargeObject(oid) => (system_tables::PG_LARGEOBJECT.oid, oid, 0),
             ObjectAddress::EventTrigger(oid) => (PG_EVENT_TRIGGER, oid, 0),
-            ObjectAddress::EventTriggerDefinition(oid) => {
-                (PG_EVENT_TRIGGER, oid, ObjectAddress::DEFINITION_SUBID)
-            }
-            ObjectAddress::CollationDefinition(oid, namespace) => (PG_COLLATION, oid, namespace as i32),
-            ObjectAddress::IndexCollations(oid) => {
-                (system_tables::PG_INDEX.oid, oid, ObjectAddress::DEFINITION_SUBID)
-            }
-            ObjectAddress::ForeignKeyState(oid, table) => {
-                (system_tables::PG_CONSTRAINT.oid, oid, table as i32)
-            }
-            ObjectAddress::TriggerState(oid, table) => (system_tables::PG_TRIGGER.oid, oid, table as i32),
-            ObjectAddress::Locale(oid) => {
-                (system_tables::PG_DATABASE.oid, oid, ObjectAddress::DEFINITION_SUBID)
-            }
         }
     }
 }
@@ -123,6 +89,22 @@ pub(crate) fn description_table_for(view: &CatalogSnapshot, class: u32) -> &'sta
         true => &system_tables::PG_SHDESCRIPTION,
         false => &system_tables::PG_DESCRIPTION,
     }
+}
+
+/// Returns the row that stores `text` under a key.
+pub(crate) fn description_row(
+    view: &CatalogSnapshot,
+    (class, oid, part): ObjectKey,
+    text: &str,
+) -> CatalogRow {
+    let table = description_table_for(view, class);
+    let row = table.build_row(&[
+        ("objoid", Datum::Oid(oid)),
+        ("classoid", Datum::Oid(class)),
+        ("objsubid", Datum::Int4(part)),
+        ("description", Datum::text(text)),
+    ]);
+    (table, row)
 }
 
 /// Whether objects of this class, namely roles and databases, are shared by all databases.
@@ -142,11 +124,6 @@ impl CatalogSnapshot {
     pub fn comments(&self) -> impl Iterator<Item = (&ObjectKey, &Arc<str>)> {
         self.count_scan(self.comments.len());
         self.comments.iter()
-    }
-
-    /// Returns the `pg_description` rows of all objects in the system table `class`.
-    pub(crate) fn comments_in_class(&self, class: u32) -> impl Iterator<Item = (&ObjectKey, &Arc<str>)> {
-        self.comments.range((class, 0, i32::MIN)..=(class, u32::MAX, i32::MAX))
     }
 
     /// Returns the comment on the object with this OID, in any system table.

@@ -13,6 +13,7 @@ use sextant_values::Datum;
 
 use super::comment::{INITIAL_DATABASE_OID, ObjectAddress, ObjectKey, is_shared};
 use crate::model::{CatalogSnapshot, Change};
+use crate::object_tables::DATABASE_LOCALES;
 use crate::privileges::acl::Acl;
 use crate::privileges::ownership::OwnershipChange;
 use crate::rows::CatalogRow;
@@ -84,6 +85,7 @@ impl Change {
             Change::Comment((class, ..), _) | Change::Ownership(OwnershipChange::Object((class, ..), ..)) => {
                 is_shared(*class)
             }
+            Change::ObjectRow(key, _) => is_shared(key.class()),
             _ => false,
         }
     }
@@ -145,6 +147,7 @@ impl CatalogSnapshot {
         self.roles = other.roles.clone();
         self.databases = other.databases.clone();
         copy_shared_entries(&mut self.comments, &other.comments);
+        self.copy_object_rows_from(other, &DATABASE_LOCALES);
         Arc::make_mut(&mut self.ownership).copy_shared_from(&other.ownership);
         self.stamps.touch(Lookup::Everything);
     }

@@ -1,10 +1,11 @@
-//! Event triggers, which call a function when a statement changes the catalog. Their definitions are stored in `pg_description`,
-//! with the class OID of pg_event_trigger.
+//! Event triggers, which call a function when a statement changes the catalog.
 
-use serde_json::{from_str, json};
+use sextant_values::Datum;
 
-use super::comment::{ObjectAddress, ObjectKey};
 use crate::model::CatalogSnapshot;
+use crate::object_tables::EVENT_TRIGGERS;
+use crate::rows::CatalogRow;
+use crate::system_tables::{SystemRow, json_text};
 
 /// The OID of pg_event_trigger.
 pub(crate) const PG_EVENT_TRIGGER: u32 = 3466;
@@ -24,19 +25,28 @@ pub struct EventTrigger {
 }
 
 impl EventTrigger {
-    /// Returns the address under which the definition is stored.
-    pub fn storage_address(&self) -> ObjectAddress {
-        ObjectAddress::EventTriggerDefinition(self.oid)
+    /// Returns the row for [`crate::Catalog::put_object`].
+    pub fn to_catalog_row(&self) -> CatalogRow {
+        let row = EVENT_TRIGGERS.build_row(&[
+            ("oid", Datum::Oid(self.oid)),
+            ("evtname", Datum::text(self.name.as_str())),
+            ("evtevent", Datum::text(self.event.as_str())),
+            ("evttags", json_text(self.tags.clone())),
+            ("evtfoid", Datum::Oid(self.function)),
+            ("evtenabled", Datum::text(self.state.as_str())),
+        ]);
+        (&EVENT_TRIGGERS, row)
     }
 
-    /// Serializes the definition as JSON for storage.
-    pub fn to_json(&self) -> String {
-        json!([self.name, self.event, self.tags, self.function, self.state]).to_string()
-    }
-
-    fn read(oid: u32, text: &str) -> Option<EventTrigger> {
-        let (name, event, tags, function, state) = from_str(text).ok()?;
-        Some(EventTrigger { oid, name, event, tags, function, state })
+    fn from_row(row: SystemRow<'_>) -> EventTrigger {
+        EventTrigger {
+            oid: row.oid("oid"),
+            name: row.text("evtname"),
+            event: row.text("evtevent"),
+            tags: row.texts("evttags"),
+            function: row.oid("evtfoid"),
+            state: row.text("evtenabled"),
+        }
     }
 
     /// Whether the trigger applies to this event and command tag.
@@ -45,18 +55,11 @@ impl EventTrigger {
     }
 }
 
-/// Whether a `pg_description` row stores an event trigger's definition rather than a comment on it.
-pub(crate) fn is_event_trigger_definition((class, _, part): ObjectKey) -> bool {
-    class == PG_EVENT_TRIGGER && part != 0
-}
-
 impl CatalogSnapshot {
     /// Returns all event triggers in firing order, which is by name.
     pub fn event_triggers(&self) -> Vec<EventTrigger> {
-        let kept = self
-            .comments_in_class(PG_EVENT_TRIGGER)
-            .filter(|(place, _)| is_event_trigger_definition(**place));
-        let mut all: Vec<_> = kept.filter_map(|((_, oid, _), text)| EventTrigger::read(*oid, text)).collect();
+        let mut all: Vec<_> =
+            self.object_rows_from(&EVENT_TRIGGERS, &[]).map(EventTrigger::from_row).collect();
         all.sort_by(|a, b| a.name.cmp(&b.name));
         all
     }

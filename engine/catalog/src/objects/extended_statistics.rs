@@ -1,14 +1,16 @@
 //! Extended statistics objects (CREATE STATISTICS). They are stored and displayed, but the planner does not use them.
-//!
-//! The definitions are stored in `pg_description`, with the class OID of pg_statistic_ext and the OID of their table.
 
 use std::sync::Arc;
 
-use serde_json::{from_str, json};
+use sextant_tables::txn::Transaction;
+use sextant_values::{Datum, SqlResult};
 
-use super::comment::ObjectAddress;
+use crate::Catalog;
 use crate::model::{CatalogSnapshot, TableInfo};
-use crate::snapshot::LinkKind;
+use crate::object_tables::STATISTICS_OBJECTS;
+use crate::rows::CatalogRow;
+use crate::snapshot::{LinkKind, Lookup};
+use crate::system_tables::json_text;
 
 /// The OID of pg_statistic_ext.
 pub const PG_STATISTIC_EXT: u32 = 3381;
@@ -29,19 +31,18 @@ pub struct ExtendedStatistics {
 }
 
 impl ExtendedStatistics {
-    /// Returns the address under which the definition is stored.
-    pub fn storage_address(&self) -> ObjectAddress {
-        ObjectAddress::Statistics(self.table.oid, self.oid)
-    }
-
-    /// Serializes the definition as JSON for storage.
-    pub fn to_json(&self) -> String {
-        json!([self.namespace, self.name, self.kinds, self.columns, self.expressions]).to_string()
-    }
-
-    fn read(table: &Arc<TableInfo>, oid: u32, text: &str) -> Option<ExtendedStatistics> {
-        let (namespace, name, kinds, columns, expressions): StoredStatisticsObject = from_str(text).ok()?;
-        Some(ExtendedStatistics { oid, table: table.clone(), namespace, name, kinds, columns, expressions })
+    /// Returns the row for [`Catalog::put_object`].
+    pub fn to_catalog_row(&self) -> CatalogRow {
+        let row = STATISTICS_OBJECTS.build_row(&[
+            ("oid", Datum::Oid(self.oid)),
+            ("stxrelid", Datum::Oid(self.table.oid)),
+            ("stxnamespace", Datum::Oid(self.namespace)),
+            ("stxname", Datum::text(self.name.as_str())),
+            ("stxkind", Datum::text(self.kinds.as_str())),
+            ("stxkeys", json_text(self.columns.clone())),
+            ("stxexprs", json_text(self.expressions.clone())),
+        ]);
+        (&STATISTICS_OBJECTS, row)
     }
 
     /// Whether all its columns still exist. Dropping a column implicitly drops the statistics object.
@@ -60,7 +61,15 @@ type StoredStatisticsObject = (u32, String, String, Vec<i16>, Vec<String>);
 impl CatalogSnapshot {
     /// Returns the stored definition of a statistics object, even if its table is not loaded yet.
     pub(crate) fn stored_statistics_object(&self, table: u32, oid: u32) -> Option<StoredStatisticsObject> {
-        from_str(self.comment(ObjectAddress::Statistics(table, oid).object_key())?).ok()
+        let row = self.object_row(&STATISTICS_OBJECTS, &[table, oid])?;
+        let columns = serde_json::from_str(&row.text("stxkeys")).ok()?;
+        Some((
+            row.oid("stxnamespace"),
+            row.text("stxname"),
+            row.text("stxkind"),
+            columns,
+            row.texts("stxexprs"),
+        ))
     }
 
     /// Returns all extended statistics objects, oldest first.
@@ -70,14 +79,24 @@ impl CatalogSnapshot {
 
     /// Returns the extended statistics objects of one table, oldest first.
     pub fn extended_statistics_on(&self, table: u32) -> Vec<ExtendedStatistics> {
-        let oids = self.commented_subids(PG_STATISTIC_EXT, table);
-        oids.into_iter().filter_map(|oid| self.statistics_object(oid.cast_unsigned())).collect()
+        Lookup::Relation(table).record();
+        let rows = self.object_rows_from(&STATISTICS_OBJECTS, &[table]);
+        rows.filter_map(|row| self.statistics_object(row.oid("oid"))).collect()
     }
 
     /// Looks up an extended statistics object by OID.
     pub fn statistics_object(&self, oid: u32) -> Option<ExtendedStatistics> {
         let table = self.table(self.linked(LinkKind::StatisticsTable, oid).next()?)?;
-        let text = self.comment(ObjectAddress::Statistics(table.oid, oid).object_key())?;
-        ExtendedStatistics::read(table, oid, text).filter(ExtendedStatistics::is_whole)
+        let (namespace, name, kinds, columns, expressions) = self.stored_statistics_object(table.oid, oid)?;
+        let found =
+            ExtendedStatistics { oid, table: table.clone(), namespace, name, kinds, columns, expressions };
+        found.is_whole().then_some(found)
+    }
+}
+
+impl Catalog {
+    /// Drops the extended statistics object `oid` of a table.
+    pub async fn drop_statistics_object(&self, txn: &mut Transaction, table: u32, oid: u32) -> SqlResult<()> {
+        self.remove_object_rows(txn, &STATISTICS_OBJECTS, &[table, oid]).await
     }
 }

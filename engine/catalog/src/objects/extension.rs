@@ -1,9 +1,12 @@
-//! Extensions. The features of the supported PostgreSQL extensions are built in, and work with or without CREATE EXTENSION. A
-//! created extension is recorded as its comment in `pg_description`, with the OID of its schema as `objsubid`. An empty text stands for no comment.
+//! Extensions. The features of the supported PostgreSQL extensions are built in, and work with or without CREATE EXTENSION.
+
+use sextant_tables::txn::Transaction;
+use sextant_values::{Datum, SqlResult};
 
 use super::comment::ObjectAddress;
-use crate::PG_CATALOG;
 use crate::model::CatalogSnapshot;
+use crate::rows::CatalogRow;
+use crate::{Catalog, PG_CATALOG, object_tables};
 
 /// The OID of pg_extension.
 pub const PG_EXTENSION: u32 = 3079;
@@ -52,6 +55,16 @@ impl Extension {
     pub fn by_name(name: &str) -> Option<&'static Extension> {
         EXTENSIONS.iter().find(|extension| extension.name == name)
     }
+
+    /// Returns the row for [`Catalog::put_object`]. An empty comment stands for none.
+    pub fn to_catalog_row(&self, namespace: u32, comment: &str) -> CatalogRow {
+        let row = object_tables::EXTENSIONS.build_row(&[
+            ("oid", Datum::Oid(self.oid)),
+            ("extnamespace", Datum::Oid(namespace)),
+            ("extcomment", Datum::text(comment)),
+        ]);
+        (&object_tables::EXTENSIONS, row)
+    }
 }
 
 impl CatalogSnapshot {
@@ -60,7 +73,7 @@ impl CatalogSnapshot {
         if extension.oid == PLPGSQL.oid {
             return Some(PG_CATALOG);
         }
-        self.commented_subids(PG_EXTENSION, extension.oid).first().map(|namespace| *namespace as u32)
+        self.object_row(&object_tables::EXTENSIONS, &[extension.oid]).map(|row| row.oid("extnamespace"))
     }
 
     /// Whether the named extension is installed.
@@ -80,14 +93,34 @@ impl CatalogSnapshot {
 
     /// Returns the comment on an installed extension.
     pub fn extension_comment(&self, extension: &Extension) -> Option<&str> {
-        let address = ObjectAddress::Extension(extension.oid, self.extension_schema(extension)?);
-        Some(self.comment(address.object_key()).map_or(extension.description, |text| text))
+        self.extension_schema(extension)?;
+        let row = self.object_row(&object_tables::EXTENSIONS, &[extension.oid]);
+        row.map_or(Some(extension.description), |row| row.get("extcomment").as_str())
             .filter(|text| !text.is_empty())
     }
 
-    /// Returns the object address of an extension installed with CREATE EXTENSION.
-    pub fn installed_extension_address(&self, extension: &Extension) -> Option<ObjectAddress> {
-        let namespace = self.extension_schema(extension).filter(|_| extension.oid != PLPGSQL.oid)?;
-        Some(ObjectAddress::Extension(extension.oid, namespace))
+    /// Whether an extension has an owner. One that was created before format 16 has none.
+    pub fn has_extension_owner(&self, extension: &Extension) -> bool {
+        extension.oid == PLPGSQL.oid
+            || self.stored_owner(ObjectAddress::Extension(extension.oid).object_key()) != 0
+    }
+}
+
+impl Catalog {
+    /// Installs an extension in a schema.
+    pub async fn create_extension(
+        &self,
+        txn: &mut Transaction,
+        extension: &Extension,
+        namespace: u32,
+        owner: u32,
+    ) -> SqlResult<()> {
+        self.put_object(txn, extension.to_catalog_row(namespace, extension.description)).await?;
+        // Release 0.2.0 would allocate OIDs above that of an extension with an owner, and leave the owner behind on DROP.
+        if !self.view(Some(txn)).has_object_tables() {
+            return Ok(());
+        }
+        // The bootstrap superuser is stored too, which distinguishes it from the unknown owner of an older extension.
+        self.set_owner_and_acl(txn, ObjectAddress::Extension(extension.oid).object_key(), owner, None).await
     }
 }

@@ -1,16 +1,15 @@
 //! Properties of relations and columns for which the system tables of release 0.2.0 have no column.
 //!
-//! Each is stored in `pg_description` under its relation, with a negative `objsubid`. Release 0.2.0 only shows these entries in
-//! `pg_description`, and removes them together with the relation's comments. A property that has its default value has no entry.
+//! Each is a row of `pg_relation_property`. A property that has its default value has no row.
 
 use sextant_tables::txn::Transaction;
-use sextant_values::SqlResult;
+use sextant_values::{Datum, SqlResult};
 
-use super::comment::{ObjectAddress, ObjectKey};
+use crate::Catalog;
 use crate::model::CatalogSnapshot;
-use crate::{Catalog, system_tables};
+use crate::object_tables::PROPERTIES;
 
-/// A kind of property. The numbers are stored.
+/// A kind of property. The numbers are stored, and formats before 16 have room for those up to 15.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Property {
     /// The `relpersistence` letter of an UNLOGGED table or sequence.
@@ -31,25 +30,15 @@ pub enum Property {
     PartitionKeyClauses = 7,
     /// The OID of the parent table's index to which a partition's index is attached, or 0 for none.
     ParentIndex = 8,
-}
-
-impl Property {
-    /// Returns the `objsubid` of this property of a column, or of the whole relation for column 0.
-    pub(super) fn subid(self, column: u16) -> i32 {
-        -((i32::from(column) + 1) * 16 + self as i32)
-    }
-}
-
-/// Whether a `pg_description` row stores a property rather than a comment.
-pub fn is_property_entry((class, _, part): ObjectKey) -> bool {
-    class == system_tables::PG_CLASS.oid && part < 0
+    /// Set on pg_class once no definition of the database has the unresolved names of release 0.2.0.
+    DefinitionsBound = 9,
 }
 
 impl CatalogSnapshot {
     /// Returns a property of the column with the attribute number `column`, or of the whole relation for 0.
     pub fn property(&self, relation: u32, column: usize, property: Property) -> Option<&str> {
-        let address = ObjectAddress::Property(relation, u16::try_from(column).ok()?, property);
-        self.comment(address.object_key()).map(|value| &**value)
+        let key = [relation, u32::try_from(column).ok()?, property as u32];
+        self.object_row(&PROPERTIES, &key)?.get("propvalue").as_str()
     }
 
     /// Returns the entries of a property that is a list.
@@ -87,6 +76,17 @@ impl Catalog {
         if self.view(Some(txn)).property(relation, column, property) == value {
             return Ok(());
         }
-        self.set_comment(txn, ObjectAddress::Property(relation, column as u16, property), value).await
+        let Some(value) = value else {
+            return self
+                .remove_object_rows(txn, &PROPERTIES, &[relation, column as u32, property as u32])
+                .await;
+        };
+        let row = PROPERTIES.build_row(&[
+            ("proprelid", Datum::Oid(relation)),
+            ("propattnum", Datum::Int2(column as i16)),
+            ("propkind", Datum::Int2(property as i16)),
+            ("propvalue", Datum::text(value)),
+        ]);
+        self.put_object(txn, (&PROPERTIES, row)).await
     }
 }

@@ -1,12 +1,10 @@
-//! User-defined rewrite rules, which run actions in addition to or instead of an INSERT, UPDATE or DELETE. Each is stored as a
+//! User-defined rewrite rules, which run actions in addition to or instead of an INSERT, UPDATE or DELETE. In memory, each is a
 //! routine whose name no call can use.
 
 use std::sync::Arc;
 
-use serde_json::json;
 use sextant_values::SqlType;
 
-use crate::stored_expr::{from_stored, to_stored};
 use crate::{CatalogSnapshot, Relation, RoutineInfo, TriggerEventSet};
 
 /// The prefix of a rule's routine name. The relation's OID and the rule's name follow it.
@@ -32,23 +30,6 @@ pub struct RuleInfo {
 }
 
 impl RuleInfo {
-    /// Serializes the definition as JSON for `pg_proc.prosrc`.
-    pub fn to_json(&self) -> String {
-        let actions: Vec<String> = self.actions.iter().map(|text| to_stored(text)).collect();
-        let condition = self.condition.as_deref().map(to_stored);
-        json!([self.relation, self.event.0, self.instead, condition, actions, self.state, self.known])
-            .to_string()
-    }
-
-    pub fn from_json(text: &str) -> Option<RuleInfo> {
-        type Stored = (u32, i16, bool, Option<String>, Vec<String>, String, Vec<String>);
-        let (relation, event, instead, condition, actions, state, known): Stored =
-            serde_json::from_str(text).ok()?;
-        let actions = actions.iter().map(|text| from_stored(text)).collect();
-        let condition = condition.as_deref().map(from_stored);
-        Some(RuleInfo { relation, event: TriggerEventSet(event), instead, condition, actions, state, known })
-    }
-
     /// Returns the name of the routine that stores a rule.
     #[must_use]
     pub fn routine_name(relation: u32, name: &str) -> String {

@@ -1,18 +1,15 @@
 //! The planner statistics that ANALYZE collects: a table's row count and the distribution of each column's values.
 //!
-//! They are stored as a single text entry in `pg_description`, like the table's extended statistics objects but under a reserved
-//! OID, and are parsed when the planner first needs them.
+//! They are stored as one text in `pg_table_statistic`, and are parsed when the planner first needs them.
 
 use std::sync::{Arc, OnceLock};
 
 use bytes::BytesMut;
 use sextant_values::{Datum, FormatContext, SqlType, decode_text, encode_text};
 
-use super::comment::{ObjectAddress, ObjectKey};
 use crate::model::{CatalogSnapshot, Relation, TableInfo};
-
-/// The reserved number used in place of a statistics object's OID.
-const PART: u32 = u32::MAX;
+use crate::object_tables::TABLE_STATISTICS;
+use crate::rows::CatalogRow;
 
 /// The statistics that ANALYZE collected for a table.
 #[derive(Debug, Clone, PartialEq)]
@@ -94,17 +91,13 @@ impl StoredStatistics {
     }
 }
 
-/// Returns the address under which a table's statistics are stored.
-pub fn statistics_address(table: u32) -> ObjectAddress {
-    ObjectAddress::Statistics(table, PART)
-}
-
-/// Returns the table's OID if the key is that of a table's statistics.
-fn table_at(place: ObjectKey) -> Option<u32> {
-    (statistics_address(place.1).object_key() == place).then_some(place.1)
-}
-
 impl TableStatistics {
+    /// Returns the row for [`crate::Catalog::put_object`] that makes these the statistics of a table.
+    pub fn to_catalog_row(&self, table: u32) -> CatalogRow {
+        let set = [("starelid", Datum::Oid(table)), ("stadata", Datum::text(self.to_json()))];
+        (&TABLE_STATISTICS, TABLE_STATISTICS.build_row(&set))
+    }
+
     /// Serializes the statistics as JSON for storage.
     pub fn to_json(&self) -> String {
         let spelled = |value: &Datum, ty: SqlType| {
@@ -181,11 +174,19 @@ impl TableInfo {
 }
 
 impl CatalogSnapshot {
-    /// Updates a table's cached statistics, if `place` is the key of a table's statistics.
-    pub(crate) fn put_statistics(&mut self, place: ObjectKey, text: Option<&Arc<str>>) {
-        let Some(oid) = table_at(place) else { return };
+    /// Returns the statistics in a table's row of `pg_table_statistic`.
+    pub(crate) fn stored_statistics(&self, table: u32) -> Option<Arc<StoredStatistics>> {
+        match self.object_row(&TABLE_STATISTICS, &[table])?.get("stadata") {
+            Datum::Text(text) => Some(StoredStatistics::new(text.clone())),
+            _ => None,
+        }
+    }
+
+    /// Updates the statistics that a table's definition holds, after their row has changed.
+    pub(crate) fn refresh_statistics(&mut self, oid: u32) {
+        let statistics = self.stored_statistics(oid);
         if let Some(Relation::Table(table)) = self.relation_mut(oid) {
-            Arc::make_mut(table).statistics = text.map(|text| StoredStatistics::new(text.clone()));
+            Arc::make_mut(table).statistics = statistics;
         }
     }
 }

@@ -13,9 +13,7 @@ impl CatalogSnapshot {
     /// Returns an object's kind and name for use in messages.
     pub fn kind_and_name(&self, on: ObjectAddress) -> (&'static str, String) {
         match on {
-            ObjectAddress::Relation(oid, _)
-            | ObjectAddress::IndexCollations(oid)
-            | ObjectAddress::Property(oid, ..) => match self.relation(oid) {
+            ObjectAddress::Relation(oid, _) => match self.relation(oid) {
                 Some(relation) => (relation.kind_name(), relation.name().1.to_owned()),
                 None => {
                     let known = self.builtin_relation_name(oid);
@@ -35,30 +33,27 @@ impl CatalogSnapshot {
             ObjectAddress::Language(oid) => {
                 ("language", Language::from_oid(oid).map_or("internal", Language::name).to_owned())
             }
-            ObjectAddress::Extension(oid, _) => {
+            ObjectAddress::Extension(oid) => {
                 let known = EXTENSIONS.iter().find(|extension| extension.oid == oid);
                 ("extension", known.map_or("", |extension| extension.name).to_owned())
             }
-            ObjectAddress::Statistics(_, oid) => ("statistics object", oid.to_string()),
-            ObjectAddress::Collation(oid) | ObjectAddress::CollationDefinition(oid, _) => {
+            ObjectAddress::Collation(oid) => {
                 ("collation", self.collation_name(oid).map_or_else(|| oid.to_string(), |(_, name)| name))
             }
-            ObjectAddress::Database(oid) | ObjectAddress::Locale(oid) => {
+            ObjectAddress::Database(oid) => {
                 ("database", self.database(oid).map(|database| database.name.clone()).unwrap_or_default())
             }
             ObjectAddress::Role(oid) => {
                 ("role", self.role(oid).map_or_else(|| oid.to_string(), |role| role.name.clone()))
             }
             ObjectAddress::LargeObject(oid) => ("large object", oid.to_string()),
-            ObjectAddress::EventTrigger(oid) | ObjectAddress::EventTriggerDefinition(oid) => {
+            ObjectAddress::EventTrigger(oid) => {
                 let all = self.event_triggers();
                 let found = all.into_iter().find(|one| one.oid == oid);
                 ("event trigger", found.map_or_else(|| oid.to_string(), |one| one.name))
             }
-            ObjectAddress::Constraint(oid) | ObjectAddress::ForeignKeyState(oid, _) => {
-                ("constraint", oid.to_string())
-            }
-            ObjectAddress::Trigger(oid) | ObjectAddress::TriggerState(oid, _) => ("trigger", oid.to_string()),
+            ObjectAddress::Constraint(oid) => ("constraint", oid.to_string()),
+            ObjectAddress::Trigger(oid) => ("trigger", oid.to_string()),
             ObjectAddress::Policy(oid) => ("policy", oid.to_string()),
         }
     }

@@ -17,7 +17,7 @@ use crate::model::{CatalogSnapshot, PUBLIC_NAMESPACE, Relation, SequenceInfo};
 use crate::objects::comment::{ObjectAddress, ObjectKey};
 use crate::objects::database::copy_shared_entries;
 use crate::snapshot::Lookup;
-use crate::{FIRST_USER_OID, system_tables};
+use crate::{FIRST_USER_OID, object_tables, system_tables};
 
 /// The OID of pg_read_all_data, which has SELECT on every relation and USAGE on every schema.
 const READ_ALL_DATA: u32 = 6181;
@@ -25,7 +25,7 @@ const READ_ALL_DATA: u32 = 6181;
 const WRITE_ALL_DATA: u32 = 6182;
 
 /// The system relations with sensitive data, which only superusers and pg_read_all_data may read.
-const SECRET: [u32; 3] = [1260, 2613, 12_005];
+const SECRET: [u32; 4] = [1260, 2613, 12_005, object_tables::TABLE_STATISTICS.oid];
 
 /// The key of a default privileges entry: the creating role, the schema (0 for any) and the object kind.
 pub type DefaultAclKey = (u32, u32, AclObjectKind);
@@ -257,17 +257,9 @@ impl CatalogSnapshot {
             | ObjectAddress::Constraint(_)
             | ObjectAddress::Trigger(_)
             | ObjectAddress::Policy(_)
-            | ObjectAddress::Extension(..)
-            | ObjectAddress::Statistics(..)
+            | ObjectAddress::Extension(_)
             | ObjectAddress::EventTrigger(_)
-            | ObjectAddress::EventTriggerDefinition(_)
             | ObjectAddress::Collation(_)
-            | ObjectAddress::CollationDefinition(..)
-            | ObjectAddress::Locale(_)
-            | ObjectAddress::ForeignKeyState(..)
-            | ObjectAddress::TriggerState(..)
-            | ObjectAddress::IndexCollations(_)
-            | ObjectAddress::Property(..)
             | ObjectAddress::Role(_) => AclObjectKind::Type,
         }
     }

@@ -3,16 +3,20 @@
 
 use std::sync::Arc;
 
+use sextant_values::Datum;
+
 use super::holders::{Cascade, held_by};
 use super::maps::Link;
 use super::{CatalogSnapshot, LinkKind, Lookup, name_hash};
+use crate::object_tables::{FOREIGN_KEY_STATES, STATISTICS_OBJECTS, TABLE_STATISTICS, TRIGGER_STATES};
 use crate::objects::database::DatabaseChange;
+use crate::objects::object_row::RowKey;
 use crate::privileges::ownership::OwnershipChange;
 use crate::privileges::role::RoleChange;
-use crate::system_tables::{PG_CLASS, PG_INDEX};
+use crate::system_tables::PG_CLASS;
 use crate::{
-    FIRST_USER_OID, IndexClauses, ObjectKey, PG_STATISTIC_EXT, PolicyInfo, Relation, RoutineInfo,
-    TEMP_SCHEMA_PREFIX, TriggerInfo, TypeInfo, TypeKind, is_enabled_state_entry, place_of_statistics,
+    FIRST_USER_OID, IndexClauses, ObjectKey, PolicyInfo, Relation, RoutineInfo, TEMP_SCHEMA_PREFIX,
+    TriggerInfo, TypeInfo, TypeKind,
 };
 
 /// The source of a [`LinkKind::BoundWith`] link to a table whose expressions call routines, which may use any type.
@@ -29,6 +33,8 @@ pub(crate) enum Change {
     PutNamespace(String, u32),
     RemoveNamespace(String),
     Comment(ObjectKey, Option<Arc<str>>),
+    /// Adds, replaces or removes an object that is held as its row.
+    ObjectRow(RowKey, Option<Arc<[Datum]>>),
     PutType(Arc<TypeInfo>),
     RemoveType(u32),
     PutRoutine(Arc<RoutineInfo>),
@@ -55,6 +61,7 @@ impl Change {
     pub(crate) fn subject(&self) -> u32 {
         match self {
             Change::Put(relation) => relation.oid(),
+            Change::ObjectRow(key, _) => key.ids[0],
             Change::PutType(info) => info.oid,
             Change::PutRoutine(routine) => routine.oid,
             Change::PutTrigger(trigger) => trigger.oid,
@@ -103,7 +110,9 @@ impl CatalogSnapshot {
                     self.namespace_names.remove(&oid);
                 }
             }
-            Change::Comment(key, text) => self.put_comment(*key, text.as_ref()),
+            Change::Comment(key, Some(text)) => _ = self.comments.insert(*key, text.clone()),
+            Change::Comment(key, None) => _ = self.comments.remove(key),
+            Change::ObjectRow(key, row) => self.put_object_row(*key, row.as_ref()),
             Change::PutType(info) => match self.new_schema_name(info.namespace, &info.schema) {
                 Some(schema) => {
                     self.put_type(
@@ -140,10 +149,12 @@ impl CatalogSnapshot {
             Change::IndexClauses(oid, _) => self.stamps.touch(Lookup::Relation(*oid)),
             Change::Comment((class, oid, _), _)
             | Change::Ownership(OwnershipChange::Object((class, oid, _), ..))
-                if [PG_CLASS.oid, PG_INDEX.oid, PG_STATISTIC_EXT].contains(class)
-                    && *oid >= FIRST_USER_OID =>
+                if *class == PG_CLASS.oid && *oid >= FIRST_USER_OID =>
             {
                 self.stamps.touch(Lookup::Relation(*oid));
+            }
+            Change::ObjectRow(key, _) if key.class() == PG_CLASS.oid && key.ids[0] >= FIRST_USER_OID => {
+                self.stamps.touch(Lookup::Relation(key.ids[0]));
             }
             Change::PutNamespace(name, _) | Change::RemoveNamespace(name)
                 if name.starts_with(TEMP_SCHEMA_PREFIX) =>
@@ -178,18 +189,19 @@ impl CatalogSnapshot {
         }
     }
 
-    fn put_comment(&mut self, key: ObjectKey, text: Option<&Arc<str>>) {
-        self.put_statistics(key, text);
-        let (class, oid, part) = key;
-        if is_enabled_state_entry(key) {
-            self.links.set((LinkKind::EnabledState, part.cast_unsigned(), oid), text.is_some());
-        } else if class == PG_STATISTIC_EXT && key != place_of_statistics(oid).object_key() {
-            self.links.set((LinkKind::StatisticsTable, part.cast_unsigned(), oid), text.is_some());
-        }
-        match text {
-            Some(text) => self.comments.insert(key, text.clone()),
-            None => self.comments.remove(&key),
+    fn put_object_row(&mut self, key: RowKey, row: Option<&Arc<[Datum]>>) {
+        match row {
+            Some(row) => self.object_rows.insert(key, row.clone()),
+            None => self.object_rows.remove(&key),
         };
+        let [first, second, _] = key.ids;
+        if key.table == FOREIGN_KEY_STATES.oid || key.table == TRIGGER_STATES.oid {
+            self.links.set((LinkKind::EnabledState, second, first), row.is_some());
+        } else if key.table == STATISTICS_OBJECTS.oid {
+            self.links.set((LinkKind::StatisticsTable, second, first), row.is_some());
+        } else if key.table == TABLE_STATISTICS.oid {
+            self.refresh_statistics(first);
+        }
     }
 
     /// Returns the tables whose index expressions or partition key were bound with the definition of a routine or type.

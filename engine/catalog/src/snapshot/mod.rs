@@ -34,8 +34,10 @@ pub use validity::{LookupRecorder, PlanValidity};
 
 use crate::broken::LoadFailures;
 use crate::dependency::DependencyIndex;
+use crate::object_tables::COLLATIONS;
 use crate::objects::comment::Comments;
 use crate::objects::database::Databases;
+use crate::objects::object_row::ObjectRows;
 use crate::privileges::ownership::Ownership;
 use crate::privileges::role::Roles;
 use crate::query_layer::QueryLayer;
@@ -62,13 +64,14 @@ pub struct CatalogSnapshot {
     pub(crate) links: Links,
     pub(crate) routines: OrdMap<u32, Arc<RoutineInfo>>,
     pub(crate) routines_by_name: Groups<Arc<str>, RoutineInfo>,
-    /// The rewrite rules, which are stored as routines, by relation OID.
+    /// The rewrite rules, which are routines, by relation OID.
     pub(crate) rules: Groups<u32, RoutineInfo>,
     pub(crate) triggers: OrdMap<u32, Arc<TriggerInfo>>,
     pub(crate) triggers_by_relation: Groups<u32, TriggerInfo>,
     pub(crate) policies: OrdMap<u32, Arc<PolicyInfo>>,
     pub(crate) policies_by_table: Groups<u32, PolicyInfo>,
     pub(crate) comments: Comments,
+    pub(crate) object_rows: ObjectRows,
     /// The clauses of the indexes that have any.
     pub(crate) index_clauses: OrdMap<u32, Arc<IndexClauses>>,
     pub(crate) roles: Arc<Roles>,
@@ -227,7 +230,7 @@ impl CatalogSnapshot {
             routines: self.routines.clone(),
             routines_by_name: self.routines_by_name.clone(),
             rules: self.rules.clone(),
-            comments: self.stored_collation_entries(),
+            object_rows: self.object_rows_of_table(&COLLATIONS),
             default_collation: self.default_collation,
             query_layer: self.query_layer,
             ..CatalogSnapshot::default()

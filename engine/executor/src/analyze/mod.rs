@@ -14,7 +14,7 @@ mod sample;
 use std::sync::Arc;
 use std::time::Duration;
 
-use sextant_catalog::{TableInfo, TableStatistics, place_of_statistics};
+use sextant_catalog::{TableInfo, TableStatistics};
 use sextant_pages::btree::Tree;
 use sextant_query::OpenDatabase;
 use sextant_tables::txn::{Isolation, LockWait, Snapshot, TableLock, Transaction, TxnError};
@@ -99,8 +99,7 @@ pub async fn analyze_in_transaction(db: &OpenDatabase, txn: &mut Transaction, oi
     let Some(table) = view.table(oid).filter(|table| is_analyzable(table)).cloned() else { return Ok(()) };
     let activity = table.activity.clone();
     let learned = TableSample::of(table, txn.snapshot()).await?.learned(false).await?;
-    let text = learned.statistics.to_json();
-    db.catalog.set_comment(txn, place_of_statistics(oid), Some(&text)).await?;
+    db.catalog.put_object(txn, learned.statistics.to_catalog_row(oid)).await?;
     activity.subtract_changes(learned.changes);
     Ok(())
 }
@@ -133,8 +132,7 @@ pub async fn store_statistics(db: &OpenDatabase, learned: &[ComputedStatistics])
         let Some(table) = view.table(one.table).filter(|table| table.store.tree == one.tree) else {
             continue;
         };
-        let text = one.statistics.to_json();
-        db.catalog.set_comment(&mut txn, place_of_statistics(table.oid), Some(&text)).await?;
+        db.catalog.put_object(&mut txn, one.statistics.to_catalog_row(table.oid)).await?;
         kept.push((table.activity.clone(), one.changes));
     }
     txn.commit().await?;

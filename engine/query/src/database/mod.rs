@@ -14,7 +14,7 @@ use sextant_catalog::replication::Replication;
 use sextant_catalog::{BrokenDefinition, Catalog, DatabaseInfo, Relation};
 use sextant_pages::buffer::BufferPool;
 use sextant_pages::space;
-use sextant_redo::Lsn;
+use sextant_redo::{FeatureLevel, Lsn};
 use sextant_tables::spill::Spill;
 use sextant_tables::table::CleanupTarget;
 use sextant_tables::txn::{TransactionSystem, TxnError};
@@ -58,10 +58,11 @@ impl Deref for BoundCatalog {
 }
 
 impl OpenDatabase {
-    /// Opens the database of a writer, and formats a new volume.
+    /// Opens the database of a writer, and formats a new volume. `level` is the feature level that all engines of the volume support.
     pub async fn open_writer(
         pool: Arc<BufferPool>,
         temp_dir: PathBuf,
+        level: FeatureLevel,
         query_layer: &'static dyn QueryLayer,
         on_open: OnOpen,
     ) -> SqlResult<Arc<OpenDatabase>> {
@@ -72,7 +73,7 @@ impl OpenDatabase {
         let name = name::read(&pool).await?.map(Arc::from);
         let spill = Spill::new(temp_dir);
         let txns = TransactionSystem::open_with(pool, spill.clone()).await?;
-        let catalog = BoundCatalog(Catalog::open(txns.clone(), query_layer).await?);
+        let catalog = BoundCatalog(Catalog::open_at_level(txns.clone(), query_layer, level).await?);
         let database = Arc::new(OpenDatabase {
             txns,
             catalog,

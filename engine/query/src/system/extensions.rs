@@ -1,7 +1,8 @@
 //! The `pg_extension` and `pg_available_extensions` relations.
 
-use sextant_catalog::rows::BOOTSTRAP_OWNER;
-use sextant_catalog::{CatalogSnapshot, EXTENSIONS, Extension, PG_CATALOG, PG_EXTENSION, PLPGSQL};
+use sextant_catalog::{
+    CatalogSnapshot, EXTENSIONS, Extension, ObjectAddress, PG_CATALOG, PG_EXTENSION, PLPGSQL,
+};
 use sextant_values::{Datum, SqlType};
 
 use super::Definition;
@@ -24,7 +25,7 @@ pub(super) const ALL: &[Definition] = &[
                 relation.row(&[
                     ("oid", Datum::Oid(of.oid)),
                     ("extname", Datum::text(of.name)),
-                    ("extowner", Datum::Oid(BOOTSTRAP_OWNER)),
+                    ("extowner", Datum::Oid(seen.view.owner_of(ObjectAddress::Extension(of.oid)))),
                     ("extnamespace", Datum::Oid(namespace)),
                     ("extrelocatable", Datum::Bool(of.name != PLPGSQL.name)),
                     ("extversion", Datum::text(of.version)),

@@ -9,9 +9,8 @@ use sextant_catalog::rows::CatalogRow;
 use sextant_catalog::stored_expr::to_stored;
 use sextant_catalog::{
     AccessMethod, EXTENSIONS, FIRST_USER_OID, IndexClauses, IndexInfo, ObjectAddress, ObjectKey,
-    OperatorClass, PG_CATALOG, PG_EXTENSION, PG_STATISTIC_EXT, PUBLIC_NAMESPACE, PartitionBound, Relation,
-    TEMP_SCHEMA_PREFIX, TableInfo, ViewInfo, default_oid, from_stored_type, is_enabled_state_entry,
-    is_property_entry, is_shared, is_stored_definition, operators, rows, stored_expr,
+    OperatorClass, PG_CATALOG, PG_EXTENSION, PUBLIC_NAMESPACE, PartitionBound, Relation, TEMP_SCHEMA_PREFIX,
+    TableInfo, ViewInfo, default_oid, from_stored_type, is_shared, operators, rows, stored_expr,
 };
 
 use sextant_values::types::ROW_TYPE_OID_OFFSET;
@@ -89,8 +88,7 @@ pub(super) const ALL: &[Definition] = &[
     ),
     (2609, "pg_description", "objoid oid, classoid oid, objsubid int4, description text", comments),
     (2396, "pg_shdescription", "objoid oid, classoid oid, description text", |relation, seen| {
-        let shared =
-            seen.comments().filter(|(place, _)| is_shared(place.0) && !is_stored_definition(**place));
+        let shared = seen.comments().filter(|(place, _)| is_shared(place.0));
         Ok(shared.map(|comment| commented(relation, comment)).collect())
     }),
 ];
@@ -128,7 +126,11 @@ fn described(seen: &SystemScanContext<'_>) -> impl Iterator<Item = CatalogRow> {
     let is_own = |relation: &&Relation| match relation {
         Relation::Table(table) => table.namespace != PG_CATALOG,
         Relation::View(view) => view.oid >= FIRST_USER_OID,
-        _ => true,
+        // A stored table that PostgreSQL does not have is not shown at all.
+        Relation::Index(index) => {
+            index.table >= FIRST_USER_OID || all().any(|shown| shown.oid == index.table)
+        }
+        Relation::Sequence(_) => true,
     };
     let relations = seen.relations().filter(is_own).flat_map(of);
     let types = seen.types().flat_map(|info| rows::type_rows(info));
@@ -613,14 +615,7 @@ fn comments(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResul
         let class = if *class == ROUTINES { table_of(*oid) } else { *class };
         commented(relation, (&(class, *oid, *part), text))
     };
-    // Extended statistics are stored in this table but are not comments.
-    let is_own = |class: u32| !is_shared(class) && class != PG_STATISTIC_EXT && class != PG_EXTENSION;
-    let own = seen.comments().filter(|(place, _)| {
-        is_own(place.0)
-            && !is_stored_definition(**place)
-            && !is_enabled_state_entry(**place)
-            && !is_property_entry(**place)
-    });
+    let own = seen.comments().filter(|(place, _)| !is_shared(place.0));
     let mut rows: Vec<Vec<Datum>> = own.map(row).collect();
     let public: (ObjectKey, Arc<str>) =
         (ObjectAddress::Schema(PUBLIC_NAMESPACE).object_key(), "standard public schema".into());

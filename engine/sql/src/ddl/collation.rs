@@ -185,7 +185,7 @@ impl Ddl<'_> {
             let message = format!("collation \"{}\" already exists in schema \"{schema}\"", new.name);
             return Err(SqlError::new(sqlstate::DUPLICATE_OBJECT, message));
         }
-        self.db.catalog.alter_collation(self.txn, &old, &new).await
+        self.db.catalog.put_object(self.txn, new.to_catalog_row()).await
     }
 
     /// Executes ALTER COLLATION ... REFRESH VERSION.
@@ -196,7 +196,7 @@ impl Ddl<'_> {
                 let message = format!("changing version from {version} to {ICU_VERSION}");
                 self.notices.push(Notice::new(message));
                 let new = CollationInfo { version: Some(ICU_VERSION.to_owned()), ..old.clone() };
-                self.db.catalog.alter_collation(self.txn, &old, &new).await
+                self.db.catalog.put_object(self.txn, new.to_catalog_row()).await
             }
             _ => {
                 self.notices.push(Notice::new("version has not changed"));

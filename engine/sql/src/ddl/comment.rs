@@ -17,6 +17,9 @@ impl Ddl<'_> {
             self.notices.push(Notice { severity: "WARNING", fields: missing });
             return Ok(());
         }
+        if let (ObjectReference::Name(name), ObjectKind::Extension) = (&comment.object, comment.kind) {
+            return self.comment_on_extension(name.name(), comment.text.as_deref().unwrap_or_default()).await;
+        }
         let on = match (&comment.object, comment.kind) {
             (ObjectReference::On { name, relation }, ObjectKind::Constraint) => {
                 self.constraint_commented(name, relation)?
@@ -61,16 +64,11 @@ impl Ddl<'_> {
             (_, kind) => return Err(SqlError::unsupported(format!("COMMENT ON {}", kind.sql_keywords()))),
         };
         // Roles have no owner, and the ownership of a large object was checked above.
-        if !matches!(
-            on,
-            ObjectAddress::Role(_) | ObjectAddress::Extension(..) | ObjectAddress::LargeObject(_)
-        ) {
+        if !matches!(on, ObjectAddress::Role(_) | ObjectAddress::LargeObject(_)) {
             self.must_own(on)?;
         }
         // An empty string removes the comment.
         let text = comment.text.as_deref().filter(|text| !text.is_empty());
-        // The entry of an extension also records that it is installed.
-        let text = text.or(matches!(on, ObjectAddress::Extension(..)).then_some(""));
         self.db.catalog.set_comment(self.txn, on, text).await
     }
 
@@ -84,10 +82,6 @@ impl Ddl<'_> {
                 Ok(ObjectAddress::Schema(namespace))
             }
             ObjectKind::Database => self.database_named(name.name()).map(ObjectAddress::Database),
-            ObjectKind::Extension => {
-                let (extension, schema) = self.installed_extension(name.name())?;
-                Ok(ObjectAddress::Extension(extension.oid, schema))
-            }
             ObjectKind::Collation => {
                 let found = find_collation(&self.view(), self.ctx, name)?;
                 Ok(ObjectAddress::Collation(found.oid))

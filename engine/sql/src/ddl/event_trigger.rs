@@ -69,7 +69,7 @@ impl Ddl<'_> {
             function: function.oid,
             state: "O".to_owned(),
         };
-        self.db.catalog.set_comment(self.txn, new.storage_address(), Some(&new.to_json())).await?;
+        self.db.catalog.put_object(self.txn, new.to_catalog_row()).await?;
         let (on, owner) = (ObjectAddress::EventTrigger(new.oid), self.ctx.role());
         self.db.catalog.set_owner(self.txn, on, owner).await
     }
@@ -82,7 +82,7 @@ impl Ddl<'_> {
     }
 
     async fn put_event_trigger(&mut self, changed: &EventTrigger) -> SqlResult<()> {
-        self.db.catalog.set_comment(self.txn, changed.storage_address(), Some(&changed.to_json())).await
+        self.db.catalog.put_object(self.txn, changed.to_catalog_row()).await
     }
 
     /// Executes ALTER EVENT TRIGGER ... ENABLE and DISABLE.
@@ -111,11 +111,20 @@ impl Ddl<'_> {
     pub(super) async fn set_event_trigger_owner(&mut self, name: &str, owner: &RoleName) -> SqlResult<()> {
         let found = self.event_trigger(name)?;
         let owner = self.role(owner)?;
-        if !self.view().is_superuser(owner) {
-            let message = format!("permission denied to change owner of event trigger \"{name}\"");
+        self.change_event_trigger_owner(found.oid, owner).await
+    }
+
+    /// Gives an event trigger to `owner`, who must be a superuser.
+    pub(super) async fn change_event_trigger_owner(&mut self, oid: u32, owner: u32) -> SqlResult<()> {
+        let (view, on) = (self.view(), ObjectAddress::EventTrigger(oid));
+        if !view.is_superuser(owner) {
+            let message = format!(
+                "permission denied to change owner of event trigger \"{}\"",
+                view.kind_and_name(on).1
+            );
             return Err(denied(message, "The owner of an event trigger must be a superuser."));
         }
-        self.db.catalog.set_owner(self.txn, ObjectAddress::EventTrigger(found.oid), owner).await
+        self.db.catalog.set_owner(self.txn, on, owner).await
     }
 }
 

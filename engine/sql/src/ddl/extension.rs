@@ -40,14 +40,42 @@ impl Ddl<'_> {
             }
         };
         self.ctx.check_create_privilege(&self.db.catalog.view(Some(self.txn)), namespace)?;
-        let on = ObjectAddress::Extension(extension.oid, namespace);
-        self.db.catalog.set_comment(self.txn, on, Some(extension.description)).await
+        self.db.catalog.create_extension(self.txn, extension, namespace, self.ctx.role()).await
     }
 
     /// Returns an installed extension and the OID of its schema.
-    pub(super) fn installed_extension(&mut self, name: &str) -> SqlResult<(&'static Extension, u32)> {
+    fn installed_extension(&mut self, name: &str) -> SqlResult<(&'static Extension, u32)> {
         let extension = Extension::by_name(name).ok_or_else(|| missing(name))?;
         Ok((extension, self.view().extension_schema(extension).ok_or_else(|| missing(name))?))
+    }
+
+    /// Fails with 42501 unless the current role owns an extension in the schema `namespace`.
+    ///
+    /// The owner of an extension from before format 16 is unknown. The schema's owner stands in for it. So does any role that could have
+    /// created it, unless the statement `affects_others`, as CASCADE does.
+    fn must_own_extension(
+        &mut self,
+        extension: &Extension,
+        namespace: u32,
+        affects_others: bool,
+    ) -> SqlResult<()> {
+        let (view, address) = (self.view(), ObjectAddress::Extension(extension.oid));
+        if view.has_extension_owner(extension) {
+            self.must_own(address)
+        } else if affects_others || self.ctx.check_create_privilege(&view, namespace).is_err() {
+            self.must_own_or_schema(address, namespace)
+        } else {
+            Ok(())
+        }
+    }
+
+    /// Executes COMMENT ON EXTENSION. An empty text removes the comment.
+    pub(super) async fn comment_on_extension(&mut self, name: &str, text: &str) -> SqlResult<()> {
+        let (extension, _) = self.installed_extension(name)?;
+        self.lock_oid(extension.oid, TableLock::ShareUpdateExclusive).await?;
+        let (_, namespace) = self.installed_extension(name)?;
+        self.must_own_extension(extension, namespace, false)?;
+        self.db.catalog.put_object(self.txn, extension.to_catalog_row(namespace, text)).await
     }
 
     /// Executes ALTER EXTENSION ... SET SCHEMA. Stored definitions name the members without a schema, so they follow.
@@ -56,7 +84,7 @@ impl Ddl<'_> {
         self.lock_oid(extension.oid, TableLock::ShareUpdateExclusive).await?;
         let ((_, from), view) = (self.installed_extension(name)?, self.view());
         let to = view.namespace(schema).ok_or_else(|| undefined_schema(schema))?;
-        self.must_own_or_schema(ObjectAddress::Extension(extension.oid, from), from)?;
+        self.must_own_extension(extension, from, true)?;
         self.ctx.check_create_privilege(&view, to)?;
         if from == to {
             return Ok(());
@@ -66,16 +94,14 @@ impl Ddl<'_> {
             return Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message));
         }
         let comment = view.extension_comment(extension).unwrap_or_default();
-        self.db.catalog.set_comment(self.txn, ObjectAddress::Extension(extension.oid, from), None).await?;
-        self.db
-            .catalog
-            .set_comment(self.txn, ObjectAddress::Extension(extension.oid, to), Some(comment))
-            .await
+        self.db.catalog.put_object(self.txn, extension.to_catalog_row(to, comment)).await
     }
 
     /// Executes ALTER EXTENSION ... UPDATE, which changes nothing: each extension has one version, and its contents are built in.
     pub(super) fn alter_extension(&mut self, alter: &AlterExtension) -> SqlResult<()> {
-        let version = self.installed_extension(&alter.name)?.0.version;
+        let (extension, namespace) = self.installed_extension(&alter.name)?;
+        self.must_own_extension(extension, namespace, false)?;
+        let version = extension.version;
         match &alter.change {
             ExtensionChange::Update(wanted) if wanted.as_deref().is_none_or(|wanted| wanted == version) => {
                 let message =
@@ -96,16 +122,10 @@ impl Ddl<'_> {
 
     /// Resolves a name in DROP EXTENSION.
     pub(super) fn extension_to_drop(&mut self, name: &str, cascade: bool) -> SqlResult<DropTarget> {
-        let view = self.view();
         let installed =
-            Extension::by_name(name).and_then(|extension| view.installed_extension_address(extension));
-        let Some(address @ ObjectAddress::Extension(oid, namespace)) = installed else {
-            return Ok(Err(missing(name)));
-        };
-        // An extension has no stored owner. A role that could have created it may drop it, but not other roles' objects with it.
-        if cascade || self.ctx.check_create_privilege(&view, namespace).is_err() {
-            self.must_own_or_schema(address, namespace)?;
-        }
-        Ok(Ok(ObjectId::Extension(oid)))
+            self.installed_extension(name).ok().filter(|(extension, _)| extension.oid != PLPGSQL.oid);
+        let Some((extension, namespace)) = installed else { return Ok(Err(missing(name))) };
+        self.must_own_extension(extension, namespace, cascade)?;
+        Ok(Ok(ObjectId::Extension(extension.oid)))
     }
 }

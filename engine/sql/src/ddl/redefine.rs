@@ -6,8 +6,8 @@ use std::sync::Arc;
 
 use sextant_catalog::{
     CacheSlot, CatalogSnapshot, DependencyKind, ExtendedStatistics, FIRST_USER_OID, IndexExpr, KeySource,
-    NameResolver, ObjectId, PartitionBound, PolicyInfo, RangeLimit, Relation, RoutineBody, RoutineInfo,
-    TableInfo, TriggerInfo, TypeInfo, TypeKind, ViewInfo,
+    NameResolver, ObjectId, PartitionBound, PolicyInfo, Property, RangeLimit, Relation, RoutineBody,
+    RoutineInfo, TableInfo, TriggerInfo, TypeInfo, TypeKind, ViewInfo, system_tables,
 };
 use sextant_query::bind::{DefinitionEdit, Redefinition, Scope, Variables, rule_variables};
 use sextant_query::{OpenDatabase, SessionContext};
@@ -30,15 +30,19 @@ enum Rewritten {
 }
 
 /// Binds the definitions that release 0.2.0 stored with unresolved names, in one transaction. It runs whenever a writer opens the
-/// database, so it also completes after a crash, and covers what an older writer added during a rolling upgrade.
+/// database, so it also completes after a crash, and covers what an older writer added during a rolling upgrade. Once the volume's format
+/// keeps older writers out, it runs one last time and records that.
 pub(crate) async fn bind_old_definitions(db: &Arc<OpenDatabase>) -> SqlResult<()> {
     let (ctx, before) = (SessionContext::new("", ""), db.catalog.view(None));
     let edit = Redefinition { db, ctx: ctx.clone(), before: before.clone(), edit: DefinitionEdit::BindNames };
-    if before.routines().next().is_none() {
+    let marker = (system_tables::PG_CLASS.oid, 0);
+    if before.routines().next().is_none()
+        || before.property(marker.0, 0, Property::DefinitionsBound).is_some()
+    {
         return Ok(());
     }
     let all = rewritten(&edit, &all_definitions(&before), &before)?;
-    if all.is_empty() {
+    if all.is_empty() && !before.has_object_tables() {
         return Ok(());
     }
     let (count, mut notices) = (all.len(), Vec::new());
@@ -53,8 +57,13 @@ pub(crate) async fn bind_old_definitions(db: &Arc<OpenDatabase>) -> SqlResult<()
         }
         txn.release_savepoint(savepoint);
     }
+    if before.has_object_tables() {
+        db.catalog.set_property(&mut txn, marker, Property::DefinitionsBound, "t").await?;
+    }
     txn.commit().await?;
-    tracing::info!(count, "bound the definitions of release 0.2.0");
+    if count > 0 {
+        tracing::info!(count, "bound the definitions of release 0.2.0");
+    }
     Ok(())
 }
 
@@ -183,9 +192,7 @@ impl Ddl<'_> {
                 Some(old) => catalog.alter_type(self.txn, old, new).await,
                 None => Ok(()),
             },
-            Rewritten::Statistics(new) => {
-                catalog.set_comment(self.txn, new.storage_address(), Some(&new.to_json())).await
-            }
+            Rewritten::Statistics(new) => catalog.put_object(self.txn, new.to_catalog_row()).await,
             Rewritten::Routine(new) => catalog.alter_routine(self.txn, *new).await,
         }
     }

@@ -119,9 +119,7 @@ impl Ddl<'_> {
             ObjectId::Constraint(owner, oid) => self.remove_constraint(&view, owner, oid).await?,
             ObjectId::Trigger(_, oid) => catalog.drop_trigger(self.txn, oid).await?,
             ObjectId::Policy(_, oid) => catalog.drop_policy(self.txn, oid).await?,
-            ObjectId::Statistics(table, oid) => {
-                catalog.set_comment(self.txn, ObjectAddress::Statistics(table, oid), None).await?
-            }
+            ObjectId::Statistics(table, oid) => catalog.drop_statistics_object(self.txn, table, oid).await?,
             ObjectId::Type(oid) => {
                 if let Some(info) = view.type_info(oid) {
                     catalog.drop_type(self.txn, info).await?;
@@ -142,7 +140,7 @@ impl Ddl<'_> {
                 catalog.drop_comments_and_privileges(self.txn, ObjectAddress::EventTrigger(oid)).await?
             }
             ObjectId::Extension(oid) => {
-                catalog.drop_comments_and_privileges(self.txn, ObjectAddress::Extension(oid, 0)).await?;
+                catalog.drop_comments_and_privileges(self.txn, ObjectAddress::Extension(oid)).await?;
             }
             ObjectId::Schema(oid) => {
                 for (key, _) in view.default_acls().filter(|((_, schema, _), _)| *schema == oid) {

@@ -94,7 +94,7 @@ impl Ddl<'_> {
         {
             one.expressions =
                 one.expressions.iter().map(|text| rename(text, what)).collect::<SqlResult<_>>()?;
-            self.db.catalog.set_comment(self.txn, one.storage_address(), Some(&one.to_json())).await?;
+            self.db.catalog.put_object(self.txn, one.to_catalog_row()).await?;
         }
         Ok(())
     }

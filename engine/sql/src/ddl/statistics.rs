@@ -73,7 +73,7 @@ impl Ddl<'_> {
         let made = ExtendedStatistics { oid, table, namespace, name, kinds, columns, expressions };
         // A dropped object may have had the same OID.
         self.store_statistics_target(&made, "").await?;
-        self.db.catalog.set_comment(self.txn, made.storage_address(), Some(&made.to_json())).await
+        self.db.catalog.put_object(self.txn, made.to_catalog_row()).await
     }
 
     pub(super) fn statistics_named(&mut self, name: &ObjectName) -> SqlResult<Option<ExtendedStatistics>> {

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use sextant_catalog::{ForeignKeyInfo, ObjectAddress, TRIGGER_FIRES_ON_ORIGIN, TableInfo, TriggerInfo};
+use sextant_catalog::{ForeignKeyInfo, TableInfo, TriggerInfo};
 use sextant_parser::ast::{FiringState, ObjectName, TriggerSelection};
 use sextant_tables::txn::TableLock;
 use sextant_values::{SqlError, SqlResult, sqlstate};
@@ -67,15 +67,11 @@ impl Ddl<'_> {
             let new = TriggerInfo { state: state.to_owned(), ..old.clone() };
             catalog.put_trigger(self.txn, new, Some(old.oid)).await?;
         } else {
-            catalog
-                .set_firing_mode(self.txn, ObjectAddress::TriggerState(old.oid, table), state, default)
-                .await?;
+            catalog.set_trigger_state(self.txn, (old.oid, table), state, default).await?;
         }
         for part in below.iter().filter(|_| old.each_row) {
             let state = if self.only { before.trigger_state(old, *part) } else { state };
-            catalog
-                .set_firing_mode(self.txn, ObjectAddress::TriggerState(old.oid, *part), state, default)
-                .await?;
+            catalog.set_trigger_state(self.txn, (old.oid, *part), state, default).await?;
         }
         Ok(())
     }
@@ -103,15 +99,7 @@ impl Ddl<'_> {
                 .chain(referring.iter().map(|key| key.oid))
                 .collect::<Vec<_>>()
             {
-                self.db
-                    .catalog
-                    .set_firing_mode(
-                        self.txn,
-                        ObjectAddress::ForeignKeyState(key, part.oid),
-                        state,
-                        TRIGGER_FIRES_ON_ORIGIN,
-                    )
-                    .await?;
+                self.db.catalog.set_foreign_key_state(self.txn, key, part.oid, state).await?;
             }
         }
         Ok(())

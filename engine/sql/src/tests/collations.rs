@@ -1,7 +1,6 @@
 //! Tests of linguistic collations: database locales, crash recovery, and changes of collation version. The comparison with
 //! PostgreSQL's results is in `tests/answers/collations.sql`.
 
-use sextant_catalog::ObjectAddress;
 use sextant_values::collation::ICU_VERSION;
 use sextant_values::sqlstate;
 
@@ -157,11 +156,13 @@ async fn an_index_of_other_rules_is_left_alone_until_it_is_built_anew() {
     client.run(&["create table t (a text collate \"de-x-icu\")", "create index t_a on t (a)", WORDS]).await;
     let plan = "explain select a from t where a < 'b' order by a";
     assert!(client.sql(plan).await.contains("t_a"));
-    let index: u32 = client.sql("select 't_a'::regclass::oid").await.parse().unwrap();
+    let oid: u32 = client.sql("select 't'::regclass::oid").await.parse().unwrap();
     let mut txn = client.db.txns.begin(Isolation::ReadCommitted);
     txn.begin_statement();
-    let (on, text) = (ObjectAddress::IndexCollations(index), "[\"icu4x-1.0\",[null]]");
-    client.db.catalog.set_comment(&mut txn, on, Some(text)).await.unwrap();
+    let table = client.db.catalog.view(None).table(oid).cloned().unwrap();
+    let mut changed = catalog::TableInfo::clone(&table);
+    Arc::make_mut(&mut changed.indexes[0]).version = Some("icu4x-1.0".to_owned());
+    client.db.catalog.alter_table(&mut txn, &table, changed).await.unwrap();
     txn.commit().await.unwrap();
     drop(client);
     let store = store.crash();

@@ -195,7 +195,10 @@ impl Ddl<'_> {
         for owner in owners {
             self.refuse_system_owner(owner, "reassign ownership of")?;
             for on in owned(&self.view(), owner) {
-                self.db.catalog.set_owner(self.txn, on, new).await?;
+                match on {
+                    ObjectAddress::EventTrigger(oid) => self.change_event_trigger_owner(oid, new).await?,
+                    _ => self.db.catalog.set_owner(self.txn, on, new).await?,
+                }
             }
             for object in self.objects_of(owner).await? {
                 self.store_large_object_owner(object, new).await?;

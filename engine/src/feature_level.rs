@@ -1,0 +1,49 @@
+//! Determines the feature level at which a writer opens its volume, and so whether it migrates the catalog.
+
+use std::net::SocketAddr;
+use std::time::Duration;
+
+use sextant_meta::{MetaClient, MetaError};
+use sextant_pages::buffer::{BufferPool, StorageError};
+use sextant_pages::space::{self, RootSlots};
+use sextant_redo::FeatureLevel;
+use sextant_tables::txn::TxnError;
+use sextant_values::SqlResult;
+use tokio::time::timeout;
+
+/// How long the metadata group may delay the opening. A writer that gets no reply keeps the catalog's format.
+const META_TIMEOUT: Duration = Duration::from_secs(2);
+
+/// Returns a level that every engine of the volume supports. Formats the control page of a new volume.
+pub(crate) async fn for_writer(pool: &BufferPool, meta: &[SocketAddr]) -> SqlResult<FeatureLevel> {
+    let (format, is_new) = read_control_page(pool).await.map_err(TxnError::from)?;
+    // Earlier builds cannot follow a store without a feed, and refuse a volume of this format.
+    if pool.store().feed().is_none() || format >= space::FORMAT_WITH_OBJECT_TABLES {
+        return Ok(FeatureLevel::CATALOG_TABLES);
+    }
+    let error = match timeout(META_TIMEOUT, cluster_level(&MetaClient::new(meta.to_vec()), is_new)).await {
+        Ok(Ok(level)) => return Ok(level),
+        Ok(Err(error)) => error.to_string(),
+        Err(elapsed) => elapsed.to_string(),
+    };
+    tracing::info!(
+        error,
+        "the cluster's feature level is unknown or too low; the catalog keeps the format of release 0.2.0"
+    );
+    Ok(FeatureLevel::default())
+}
+
+/// Returns the volume's format version, and whether it has no catalog yet.
+async fn read_control_page(pool: &BufferPool) -> Result<(u32, bool), StorageError> {
+    space::format_if_new(pool).await?;
+    let format = pool.run(|| space::format_version(pool)).await?;
+    Ok((format, pool.run(|| RootSlots::get(pool, RootSlots::CATALOG)).await? == 0))
+}
+
+/// Returns the cluster's level. A cluster whose only volume is new has no data to downgrade with, so its level is raised first.
+async fn cluster_level(meta: &MetaClient, is_new_volume: bool) -> Result<FeatureLevel, MetaError> {
+    if is_new_volume && meta.cluster().await?.volumes.len() == 1 {
+        return meta.raise_cluster_level(FeatureLevel::CATALOG_TABLES).await;
+    }
+    meta.fetch_cluster_level().await
+}

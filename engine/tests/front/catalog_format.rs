@@ -1,0 +1,109 @@
+//! Tests that a catalog keeps its format below feature level 27, and that its migration survives a crash at any point.
+
+use std::sync::Arc;
+
+use sextant_engine::buffer::BufferPool;
+use sextant_engine::server::Limits;
+use sextant_engine::space;
+use sextant_redo::{Feature, FeatureLevel};
+use sextant_sql::Database;
+use sextant_volume::memory::MemoryStore;
+use tokio::runtime::Runtime;
+
+use crate::harness::Front;
+
+const RELEASE_0_2_0: FeatureLevel = Feature::Excerpts.level();
+
+const OBJECTS: &str = "
+    create extension hstore;
+    create collation by_number (provider = icu, locale = 'und-u-kn-true');
+    create unlogged table t (a int, b text collate by_number primary key);
+    create statistics pairs on a, b from t;
+    create operator === (leftarg = int, rightarg = int, function = int4eq);
+    create rule keep as on delete to t do instead nothing;
+    insert into t values (1, 'one');
+    analyze t";
+
+async fn open(store: &Arc<MemoryStore>, level: FeatureLevel) -> Arc<Database> {
+    let pool = BufferPool::new(store.clone(), 32 << 20).expect("a cache");
+    Database::open_at_level(pool, std::env::temp_dir(), level).await.expect("the volume opens")
+}
+
+async fn format_version(database: &Database) -> u32 {
+    let pool = database.txns.pool();
+    pool.run(|| space::format_version(pool)).await.expect("the control page")
+}
+
+/// Returns whether each database of the volume has the object tables.
+async fn migrated_databases(database: &Database) -> Vec<bool> {
+    let mut all = Vec::new();
+    for listed in database.catalog.view(None).databases().cloned().collect::<Vec<_>>() {
+        let other = database.open_sibling(&listed).await.expect("the database opens");
+        all.push(other.catalog.view(None).has_object_tables());
+    }
+    all
+}
+
+/// Fills a new volume at the level of release 0.2.0. No task writes to it once this returns.
+fn old_volume() -> Arc<MemoryStore> {
+    let store = MemoryStore::new();
+    Runtime::new().expect("a runtime").block_on(async {
+        let database = open(&store, RELEASE_0_2_0).await;
+        let client = Front::serving(database.clone(), store.clone(), Limits::default()).await.connect().await;
+        client.batch_execute(OBJECTS).await.expect("the objects");
+        client
+            .batch_execute("create database shop template template0 locale 'en_US'")
+            .await
+            .expect("a database");
+        assert_eq!(migrated_databases(&database).await, [false; 4]);
+        assert!(format_version(&database).await <= space::FORMAT_WITH_LARGE_OBJECTS);
+    });
+    store
+}
+
+/// Checks a volume that crashed during its migration against the `original`. Returns whether the migration had committed.
+async fn check_crashed(crashed: Arc<MemoryStore>, original: &Database) -> bool {
+    let found = open(&crashed, RELEASE_0_2_0).await;
+    let migrated = migrated_databases(&found).await;
+    assert_eq!(migrated, [migrated[0]; 4]);
+    assert_eq!(original.catalog.compare_with(&found.catalog), [""; 0]);
+    assert!(!migrated[0] || format_version(&found).await == space::FORMAT_WITH_OBJECT_TABLES);
+
+    let resumed = open(&crashed.crash(), FeatureLevel::CATALOG_TABLES).await;
+    assert_eq!(migrated_databases(&resumed).await, [true; 4]);
+    assert_eq!(original.catalog.compare_with(&resumed.catalog), [""; 0]);
+    migrated[0]
+}
+
+#[test]
+fn a_crash_leaves_all_databases_in_the_old_format_or_all_in_the_new_one() {
+    let store = old_volume();
+    Runtime::new().expect("a runtime").block_on(async {
+        let original = open(&store.crash(), RELEASE_0_2_0).await;
+        let mut old = store.batches().len();
+        let _migrated = open(&store, FeatureLevel::CATALOG_TABLES).await;
+        let mut new = store.batches().len();
+        assert!(!check_crashed(store.crash_after(old), &original).await);
+        assert!(check_crashed(store.crash_after(new), &original).await);
+        // The bisection crashes ever closer to the commit, and finally just before and just after it.
+        while new - old > 1 {
+            let count = old.midpoint(new);
+            match check_crashed(store.crash_after(count), &original).await {
+                true => new = count,
+                false => old = count,
+            }
+        }
+    });
+}
+
+#[tokio::test]
+async fn only_privileged_roles_read_the_stored_statistics() {
+    let client = Front::start().await.connect().await;
+    client
+        .batch_execute("select from pg_table_statistic; create role visitor; set role visitor")
+        .await
+        .expect("a role");
+    let refused =
+        client.batch_execute("select from pg_table_statistic").await.expect_err("they contain values");
+    assert_eq!(refused.code().map(|code| code.code()), Some("42501"));
+}
