@@ -238,8 +238,8 @@ impl Catalog {
     /// Like [`Catalog::view`], for a caller that has only a shared reference to the transaction.
     #[must_use]
     pub fn view_of(&self, txn: Option<&Transaction>) -> Arc<CatalogSnapshot> {
-        if let Some(pinned) = txn.and_then(Transaction::attached::<replica::PinnedCatalog>) {
-            return pinned.0.clone();
+        if let Some(pinned) = self.pinned_on_replica(txn) {
+            return pinned.clone();
         }
         match txn.and_then(Transaction::attached::<Overlay>) {
             Some(overlay) => overlay.read(Arc::clone),
@@ -250,8 +250,8 @@ impl Catalog {
     /// Returns the version of [`Catalog::view`]. This takes no shared lock unless the transaction has changed the catalog.
     #[must_use]
     pub fn version(&self, txn: Option<&Transaction>) -> u64 {
-        if let Some(pinned) = txn.and_then(Transaction::attached::<replica::PinnedCatalog>) {
-            return pinned.0.version;
+        if let Some(pinned) = self.pinned_on_replica(txn) {
+            return pinned.version;
         }
         match txn.and_then(Transaction::attached::<Overlay>) {
             Some(overlay) => overlay.read(|view| view.version),

@@ -10,26 +10,14 @@ use std::sync::atomic::Ordering;
 
 use parking_lot::RwLock;
 use sextant_redo::{Lsn, PageId};
-use sextant_tables::txn::{Transaction, TransactionAttachment, TransactionSystem};
+use sextant_tables::txn::{Transaction, TransactionSystem};
 use sextant_values::{SqlError, SqlResult, sqlstate};
 
 use super::query_layer::QueryLayer;
 use super::{Catalog, CatalogSnapshot, bootstrap};
 use crate::load::StoredCatalog;
 use crate::shared::SharedCatalog;
-
-/// The catalog snapshot of a transaction that uses one data snapshot throughout.
-pub(super) struct PinnedCatalog(pub(super) Arc<CatalogSnapshot>);
-
-impl TransactionAttachment for PinnedCatalog {
-    fn committed(&mut self, _: Lsn) {}
-
-    fn mark(&self) -> usize {
-        0
-    }
-
-    fn rollback_to(&mut self, _: usize) {}
-}
+use crate::transaction_snapshot::CatalogAtSnapshot;
 
 impl Catalog {
     /// Opens the catalog of a replica as of `at`.
@@ -114,8 +102,8 @@ impl Catalog {
         if self.version(Some(txn)) != version {
             return Ok(false);
         }
-        if txn.isolation().uses_transaction_snapshot() && txn.attached::<PinnedCatalog>().is_none() {
-            txn.attach(Box::new(PinnedCatalog(self.state.committed.read().clone())));
+        if txn.isolation().uses_transaction_snapshot() && txn.attached::<CatalogAtSnapshot>().is_none() {
+            txn.attach(Box::new(CatalogAtSnapshot(self.state.committed.read().clone())));
         }
         txn.begin_statement();
         // The writer may have advanced the sequences since their values were cached.

@@ -1,7 +1,7 @@
-//! The catalog that system relations show at REPEATABLE READ and SERIALIZABLE.
+//! The catalog that matches the snapshot of a transaction at REPEATABLE READ or SERIALIZABLE.
 //!
-//! As in PostgreSQL, statements are always bound with the latest catalog, but a query on `pg_class` or another system relation
-//! sees the definitions as of the transaction's snapshot. `pg_dump` relies on that.
+//! As in PostgreSQL, a writer binds statements with the latest catalog, but a query on `pg_class` or another system relation
+//! sees the definitions as of the transaction's snapshot. `pg_dump` relies on that. A replica also binds statements with them.
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
@@ -14,7 +14,7 @@ use crate::snapshot::Overlay;
 use crate::{Catalog, CatalogSnapshot};
 
 /// The committed catalog at the time of a transaction's snapshot.
-struct CatalogAtSnapshot(Arc<CatalogSnapshot>);
+pub(crate) struct CatalogAtSnapshot(pub(crate) Arc<CatalogSnapshot>);
 
 impl TransactionAttachment for CatalogAtSnapshot {
     fn committed(&mut self, _: Lsn) {}
@@ -42,10 +42,20 @@ impl Catalog {
         Ok(())
     }
 
+    /// Returns the catalog with which a replica binds all statements of a transaction, if it has kept one.
+    pub(crate) fn pinned_on_replica<'t>(
+        &self,
+        txn: Option<&'t Transaction>,
+    ) -> Option<&'t Arc<CatalogSnapshot>> {
+        txn.filter(|_| self.is_replica())?.attached::<CatalogAtSnapshot>().map(|kept| &kept.0)
+    }
+
     /// Returns the catalog that system relations must show to `txn`, or `None` if that is the statement's own. A transaction that
     /// has changed the catalog sees the latest one.
     pub fn view_at_snapshot(&self, txn: &Transaction) -> Option<Arc<CatalogSnapshot>> {
         let has_changes = txn.attached::<Overlay>().is_some_and(|overlay| !overlay.changes.is_empty());
-        txn.attached::<CatalogAtSnapshot>().filter(|_| !has_changes).map(|kept| kept.0.clone())
+        txn.attached::<CatalogAtSnapshot>()
+            .filter(|_| !has_changes && !self.is_replica())
+            .map(|kept| kept.0.clone())
     }
 }
