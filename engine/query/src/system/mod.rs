@@ -226,11 +226,15 @@ impl SystemRelation {
             stored.iter().position(|(stored, _)| stored == name).filter(|_| *name != "attmissingval")
         };
         let positions = self.stored_positions.get_or_init(|| self.columns.iter().map(position).collect());
-        let value = |(position, (_, ty)): (&Option<usize>, &(&str, SqlType))| match position {
-            Some(n) => converted(&row[*n], *ty),
-            None => Ok(nothing(*ty)),
-        };
-        positions.iter().zip(&self.columns).map(value).collect()
+        // Collecting results would grow the row several times.
+        let mut shown = Vec::with_capacity(self.columns.len());
+        for (position, (_, ty)) in positions.iter().zip(&self.columns) {
+            shown.push(match position {
+                Some(n) => converted(&row[*n], *ty)?,
+                None => nothing(*ty),
+            });
+        }
+        Ok(shown)
     }
 }
 
