@@ -145,3 +145,18 @@ async fn a_new_cluster_starts_with_the_object_tables() {
     check(&cluster.connect().await, &[(IS_MIGRATED, "t")]).await;
     cluster.stop();
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_data_folder_of_format_16_has_every_kind_of_object() {
+    let mut cluster = unpacked("format-16.tar.gz", 23600);
+    cluster.start(&[]);
+    let answers = [
+        ("select extowner::regrole from pg_extension where extname = 'pgcrypto'", "maker"),
+        (
+            "select attstattarget from pg_attribute where attrelid = 'part'::regclass and attname = 'name'",
+            "50",
+        ),
+    ];
+    check(&check_writer(&cluster, "t").await, &answers).await;
+    cluster.stop();
+}
