@@ -7,7 +7,7 @@ use std::sync::Arc;
 use sextant_parser::ast::Query;
 use sextant_values::{Datum, SqlError, SqlResult, SqlType};
 
-use super::{CatalogSnapshot, ColumnInfo, RoutineInfo};
+use super::{CatalogSnapshot, ColumnInfo, RoutineInfo, RuleInfo};
 
 /// A built-in view: its OID, schema, name and query.
 pub type SystemView = (u32, &'static str, &'static str, &'static str);
@@ -37,6 +37,19 @@ pub struct BoundRowExpr {
     pub routines: Vec<Arc<RoutineInfo>>,
 }
 
+/// The names that a stored expression can refer to.
+#[derive(Debug, Clone, Copy)]
+pub enum ExpressionScope<'a> {
+    /// No names, as in a default.
+    Empty,
+    /// The columns of a relation with this name.
+    Row(&'a str, &'a [ColumnInfo]),
+    /// The rows OLD and NEW of a trigger on the relation with this OID.
+    OldAndNew(u32),
+    /// VALUE in a constraint of a domain over this type.
+    Value(SqlType),
+}
+
 /// The binder and the built-in objects. The query crate implements this trait and passes it in when it opens a catalog.
 pub trait QueryLayer: Debug + Sync {
     /// Binds a stored expression against the columns of `table`. The expression may use the types and routines in the catalog
@@ -56,6 +69,18 @@ pub trait QueryLayer: Debug + Sync {
         ty: SqlType,
         view: &Arc<CatalogSnapshot>,
     ) -> SqlResult<Box<dyn RowExpr>>;
+
+    /// Returns the fields that a stored expression selects from composite values. Each is the OID of a relation or composite type, and
+    /// a zero-based column.
+    fn selected_fields(
+        &self,
+        text: &str,
+        scope: ExpressionScope<'_>,
+        view: &CatalogSnapshot,
+    ) -> Vec<(u32, usize)>;
+
+    /// Returns the columns and fields that the condition and the actions of a rule read or assign.
+    fn rule_columns(&self, rule: &RuleInfo, view: &CatalogSnapshot) -> Vec<(u32, usize)>;
 
     /// Returns the result columns of a built-in view's query.
     fn view_columns(&self, query: &Query, view: &Arc<CatalogSnapshot>) -> SqlResult<Vec<ColumnInfo>>;

@@ -32,6 +32,19 @@ impl QueryLayer for NoQueryLayer {
         unreachable!()
     }
 
+    fn selected_fields(
+        &self,
+        _: &str,
+        _: crate::query_layer::ExpressionScope<'_>,
+        _: &CatalogSnapshot,
+    ) -> Vec<(u32, usize)> {
+        unreachable!()
+    }
+
+    fn rule_columns(&self, _: &crate::RuleInfo, _: &CatalogSnapshot) -> Vec<(u32, usize)> {
+        unreachable!()
+    }
+
     fn view_columns(&self, _: &Query, _: &Arc<CatalogSnapshot>) -> SqlResult<Vec<ColumnInfo>> {
         unreachable!()
     }

@@ -26,7 +26,7 @@ pub use lexer::keywords::Category as KeywordCategory;
 use lexer::keywords::Keyword;
 pub use lexer::truncate_identifier;
 pub use render::quote_identifier;
-pub use walk::{Node, walk_expression, walk_query, walk_statement};
+pub use walk::{Clause, Node, Walk, walk_expression, walk_query, walk_statement};
 
 /// A parsed statement and its byte range in the source.
 #[derive(Debug, Clone, PartialEq)]

@@ -2,14 +2,16 @@
 
 use std::sync::Arc;
 
-use sextant_catalog::query_layer::{BoundRowExpr, QueryLayer, RowExpr, SystemView};
-use sextant_catalog::{Catalog, CatalogSnapshot, ColumnInfo, RoutineInfo, quote_if_needed, stored_expr};
+use sextant_catalog::query_layer::{BoundRowExpr, ExpressionScope, QueryLayer, RowExpr, SystemView};
+use sextant_catalog::{
+    Catalog, CatalogSnapshot, ColumnInfo, RoutineInfo, RuleInfo, quote_if_needed, stored_expr,
+};
 use sextant_parser::ast::Query;
 use sextant_redo::Lsn;
 use sextant_tables::txn::TransactionSystem;
 use sextant_values::{SqlError, SqlResult, SqlType, oids, sqlstate};
 
-use crate::bind::{Binder, Scope, SystemTrigger, view_columns};
+use crate::bind::{Binder, Scope, SystemTrigger, rule_columns, selected_fields, view_columns};
 use crate::database::BoundCatalog;
 use crate::deparse::DeparseScope;
 use crate::expr::immutable::DETACHED_SESSION;
@@ -96,6 +98,19 @@ impl QueryLayer for Builtins {
                 Err(SqlError::new(sqlstate::WRONG_OBJECT_TYPE, message))
             }
         }
+    }
+
+    fn selected_fields(
+        &self,
+        text: &str,
+        scope: ExpressionScope<'_>,
+        view: &CatalogSnapshot,
+    ) -> Vec<(u32, usize)> {
+        selected_fields(text, scope, &Arc::new(view.clone()))
+    }
+
+    fn rule_columns(&self, rule: &RuleInfo, view: &CatalogSnapshot) -> Vec<(u32, usize)> {
+        rule_columns(rule, &Arc::new(view.clone()))
     }
 
     fn view_columns(&self, query: &Query, view: &Arc<CatalogSnapshot>) -> SqlResult<Vec<ColumnInfo>> {

@@ -6,6 +6,7 @@ use sextant_values::{SqlType, TypeCategory};
 use super::DependencyKind::{Auto, Internal, Normal, PartitionPrimary, PartitionSecondary};
 use super::object::defining_oid;
 use super::{Dependency, DependencyKind, ObjectId};
+use crate::query_layer::ExpressionScope;
 use crate::{
     CatalogSnapshot, ColumnInfo, EXTENSIONS, Extension, FIRST_USER_OID, ForeignKeyInfo, IndexColumn,
     IndexInfo, KeyClauses, OperatorClass, PG_CATALOG, Relation, RoutineBody, RoutineInfo, TableInfo,
@@ -136,7 +137,7 @@ impl Collector<'_> {
                 self.on_columns(default, relation, inputs, Normal);
             } else {
                 self.add(default, object, Auto);
-                self.expression(default, text);
+                self.expression(default, text, ExpressionScope::Empty);
             }
         }
     }
@@ -147,7 +148,7 @@ impl Collector<'_> {
         table.inherits.iter().for_each(|parent| self.add(object, ObjectId::Relation(*parent), Normal));
         table.partition_of.iter().for_each(|of| self.add(object, ObjectId::Relation(of.parent), Auto));
         for key in table.partitioning.iter().flat_map(|by| &by.keys) {
-            self.key(object, key, &KeyClauses::default());
+            self.key(object, table, key, &KeyClauses::default());
             let inputs = key.expression().into_iter().flat_map(|expr| expr.input_columns()).copied();
             // A key column cannot be dropped alone, so whatever drops it drops the table.
             inputs
@@ -197,7 +198,7 @@ impl Collector<'_> {
             }
         }
         let clauses = self.catalog.index_clauses(index.oid);
-        index.columns.iter().enumerate().for_each(|(n, key)| self.key(object, key, clauses.key(n)));
+        index.columns.iter().enumerate().for_each(|(n, key)| self.key(object, table, key, clauses.key(n)));
         let method = index.display_method();
         for (n, key) in index.columns.iter().enumerate() {
             if clauses.key(n).class.is_none()
@@ -208,7 +209,8 @@ impl Collector<'_> {
                 self.on_member(object, Some(ObjectId::OperatorClass(class.oid)), extension);
             }
         }
-        index.predicate.iter().for_each(|predicate| self.expression(object, predicate.text()));
+        let scope = ExpressionScope::Row(&table.name, &table.columns);
+        index.predicate.iter().for_each(|predicate| self.expression(object, predicate.text(), scope));
         let Some(above) = self.parent_index(table, index) else { return };
         let parent = ObjectId::Relation(above.oid);
         let pairs = [(object, parent), (constraint, ObjectId::Constraint(above.table, above.oid))];
@@ -251,8 +253,9 @@ impl Collector<'_> {
     }
 
     /// Adds what a column of an index or partition key uses, apart from the table's columns.
-    fn key(&mut self, object: ObjectId, key: &IndexColumn, clauses: &KeyClauses) {
-        key.expression().into_iter().for_each(|expr| self.expression(object, expr.text()));
+    fn key(&mut self, object: ObjectId, table: &TableInfo, key: &IndexColumn, clauses: &KeyClauses) {
+        let scope = ExpressionScope::Row(&table.name, &table.columns);
+        key.expression().into_iter().for_each(|expr| self.expression(object, expr.text(), scope));
         self.on_collation(object, key.ty.collation.oid);
         clauses.collation.into_iter().for_each(|oid| self.on_collation(object, oid));
         if let Some(class) = clauses.explicit_operator_class(key)
@@ -290,10 +293,11 @@ impl Collector<'_> {
             }
             TypeKind::Domain(domain) => {
                 self.on_declared_type(object, domain.base, domain.below.as_deref());
-                domain.default.iter().for_each(|text| self.expression(object, text));
+                domain.default.iter().for_each(|text| self.expression(object, text, ExpressionScope::Empty));
                 for check in &domain.checks {
                     self.add(ObjectId::Constraint(info.oid, check.oid), object, Auto);
-                    self.expression(ObjectId::Constraint(info.oid, check.oid), &check.condition);
+                    let scope = ExpressionScope::Value(domain.base);
+                    self.expression(ObjectId::Constraint(info.oid, check.oid), &check.condition, scope);
                 }
             }
         }
@@ -318,10 +322,12 @@ impl Collector<'_> {
                     .parameters
                     .iter()
                     .flat_map(|one| &one.default)
-                    .for_each(|text| self.expression(object, text));
+                    .for_each(|text| self.expression(object, text, ExpressionScope::Empty));
                 statements.iter().for_each(|text| self.body_statement(object, text));
             }
-            _ => routine.expression_texts().for_each(|text| self.expression(object, text)),
+            _ => routine
+                .expression_texts()
+                .for_each(|text| self.expression(object, text, ExpressionScope::Empty)),
         }
     }
 

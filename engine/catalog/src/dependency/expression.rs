@@ -1,6 +1,6 @@
 //! Finds the objects and columns that stored SQL uses: in its syntax tree, and in the references that the binder recorded.
 
-use sextant_parser::ast::{Assignment, ExprKind, FunctionCall, Literal, ObjectName, Statement};
+use sextant_parser::ast::{ExprKind, FunctionCall, Literal, ObjectName};
 use sextant_parser::{Node, walk_expression, walk_query, walk_statement};
 use sextant_values::SqlType;
 use sextant_values::types::ARRAY_TYPE_OID_OFFSET;
@@ -9,20 +9,15 @@ use super::DependencyKind::Normal;
 use super::ObjectId;
 use super::edges::{Collector, Detail};
 use super::index::BY_NAME;
+use crate::query_layer::ExpressionScope;
 use crate::stored_expr::{self, parse_stored_expression, parse_stored_statement};
 use crate::{
     Extension, FIRST_USER_OID, PUBLIC_NAMESPACE, Relation, RuleInfo, ViewDefinition, ViewReference,
     identifiers,
 };
 
-/// The names in a syntax tree that only the caller can resolve.
-#[derive(Default)]
-struct Names {
-    /// The parts of each column reference.
-    columns: Vec<Vec<String>>,
-    /// The name of each relation or CTE.
-    relations: Vec<ObjectName>,
-}
+/// The parts of each column reference in a syntax tree. Only the caller can resolve them.
+type ColumnNames = Vec<Vec<String>>;
 
 /// Whether a text is worth parsing for objects other than columns. Most defaults and checks are not.
 fn may_name_object(text: &str) -> bool {
@@ -40,21 +35,43 @@ fn relation_oid(name: &ObjectName) -> Option<u32> {
 }
 
 impl Collector<'_> {
-    /// Adds the objects that a stored expression names.
-    pub(super) fn expression(&mut self, object: ObjectId, text: &str) {
+    /// Adds the objects that a stored expression names, and the fields that it selects.
+    pub(super) fn expression(&mut self, object: ObjectId, text: &str, scope: ExpressionScope<'_>) {
         if may_name_object(text) {
             self.parsed_expression(object, text);
         }
+        self.selected_fields(object, text, scope);
     }
 
-    /// Adds the objects that an expression over a relation's row names, and returns the columns that it reads.
+    /// Adds what an expression over a relation's row names and selects, and returns the columns that it reads.
     pub(super) fn row_expression(&mut self, object: ObjectId, relation: u32, text: &str) -> Vec<usize> {
         if self.detail == Detail::Mentions {
-            self.expression(object, text);
+            self.expression(object, text, ExpressionScope::Empty);
             return Vec::new();
         }
+        let scope = match (object, self.catalog.relation(relation)) {
+            (ObjectId::Trigger(..), _) => ExpressionScope::OldAndNew(relation),
+            (_, Some(of)) => ExpressionScope::Row(of.name().1, of.columns()),
+            (_, None) => ExpressionScope::Empty,
+        };
+        self.selected_fields(object, text, scope);
         let names = self.parsed_expression(object, text);
-        self.positions(relation, names.columns.iter().filter_map(|parts| parts.last()))
+        self.positions(relation, names.iter().filter_map(|parts| parts.last()))
+    }
+
+    /// Adds the fields that an expression selects. Only the binder knows the types of the values that they are selected from.
+    fn selected_fields(&mut self, object: ObjectId, text: &str, scope: ExpressionScope<'_>) {
+        if let Some(layer) = self.catalog.query_layer.filter(|_| self.detail == Detail::Exact)
+            && (text.contains(").") || text.contains("]."))
+        {
+            self.on_fields(object, layer.selected_fields(text, scope, self.catalog));
+        }
+    }
+
+    fn on_fields(&mut self, object: ObjectId, fields: Vec<(u32, usize)>) {
+        for (owner, n) in fields.into_iter().filter(|(owner, _)| *owner >= FIRST_USER_OID) {
+            self.add(object, ObjectId::Column(owner, n), Normal);
+        }
     }
 
     /// Adds the objects and columns that the query of a view or policy uses.
@@ -63,7 +80,7 @@ impl Collector<'_> {
         if may_name_object(definition.text())
             && let Ok(query) = definition.query()
         {
-            let (references, mut names) = (Some(definition.references()), Names::default());
+            let (references, mut names) = (Some(definition.references()), ColumnNames::new());
             walk_query(&mut query.clone(), &mut |node| self.node(object, node, references, &mut names));
         }
     }
@@ -75,7 +92,7 @@ impl Collector<'_> {
         if may_name_object(sql)
             && let Ok(mut statement) = parse_stored_statement(sql)
         {
-            let mut names = Names::default();
+            let mut names = ColumnNames::new();
             walk_statement(&mut statement, &mut |node| {
                 self.node(object, node, Some(&references), &mut names)
             });
@@ -84,15 +101,13 @@ impl Collector<'_> {
 
     /// Adds the objects and columns that the condition and actions of a rule use.
     pub(super) fn rule(&mut self, object: ObjectId, rule: &RuleInfo) {
-        let mut columns = rule
-            .condition
-            .as_ref()
-            .map_or_else(Vec::new, |text| self.parsed_expression(object, text).columns);
+        let mut columns =
+            rule.condition.as_ref().map_or_else(Vec::new, |text| self.parsed_expression(object, text));
         for mut action in rule.actions.iter().flat_map(|text| parse_stored_statement(text)) {
-            let mut names = Names::default();
-            walk_statement(&mut action, &mut |node| self.node(object, node, None, &mut names));
-            self.action_columns(object, &action, &names);
-            columns.append(&mut names.columns);
+            walk_statement(&mut action, &mut |node| self.node(object, node, None, &mut columns));
+        }
+        if let Some(layer) = self.catalog.query_layer.filter(|_| self.detail == Detail::Exact) {
+            self.on_fields(object, layer.rule_columns(rule, self.catalog));
         }
         for parts in &columns {
             if let [row, name] = &parts[..]
@@ -105,47 +120,6 @@ impl Collector<'_> {
                     Normal,
                 );
             }
-        }
-    }
-
-    /// Adds the columns that a rule action assigns or names. A rule has no recorded references.
-    fn action_columns(&mut self, object: ObjectId, action: &Statement, names: &Names) {
-        let (target, alias, assigned): (_, _, Vec<&String>) = match action {
-            Statement::Insert(insert) => (
-                Some(&insert.table),
-                insert.alias.as_ref(),
-                insert.columns.iter().map(|column| &column.name).collect(),
-            ),
-            Statement::Update(update) => {
-                let columns = update.assignments.iter().flat_map(|assignment| match assignment {
-                    Assignment::Column(column, _) => std::slice::from_ref(column),
-                    Assignment::Columns(columns, _) => &columns[..],
-                });
-                let alias = update.alias.as_ref().map(|alias| &alias.name);
-                (Some(&update.table.name), alias, columns.map(|column| &column.name).collect())
-            }
-            Statement::Delete(delete) => {
-                (Some(&delete.table.name), delete.alias.as_ref().map(|alias| &alias.name), Vec::new())
-            }
-            _ => (None, None, Vec::new()),
-        };
-        for relation in &names.relations {
-            let Some(oid) = relation_oid(relation) else { continue };
-            let is_target = target.and_then(relation_oid) == Some(oid);
-            // The walk does not see aliases, so a name with an unknown qualifier counts for each relation that has such a column.
-            let is_other = |owner: &String| {
-                owner == "old"
-                    || owner == "new"
-                    || alias == Some(owner) && !is_target
-                    || names.relations.iter().any(|other| other.name() == owner)
-            };
-            let read = names.columns.iter().filter_map(|parts| match &parts[..] {
-                [name] if names.relations.len() == 1 => Some(name),
-                [.., owner, name] if owner == relation.name() || !is_other(owner) => Some(name),
-                _ => None,
-            });
-            let columns = self.positions(oid, read.chain(assigned.iter().copied().filter(|_| is_target)));
-            self.on_columns(object, oid, columns, Normal);
         }
     }
 
@@ -173,8 +147,8 @@ impl Collector<'_> {
     }
 
     /// Walks an expression. One that cannot be parsed depends on nothing.
-    fn parsed_expression(&mut self, object: ObjectId, text: &str) -> Names {
-        let mut names = Names::default();
+    fn parsed_expression(&mut self, object: ObjectId, text: &str) -> ColumnNames {
+        let mut names = ColumnNames::new();
         if let Ok(mut expr) = parse_stored_expression(text) {
             walk_expression(&mut expr, &mut |node| self.node(object, node, None, &mut names));
         }
@@ -187,15 +161,12 @@ impl Collector<'_> {
         object: ObjectId,
         node: Node<'_>,
         recorded: Option<&[ViewReference]>,
-        names: &mut Names,
+        names: &mut ColumnNames,
     ) {
         let is_recorded =
             |written: String| recorded.is_some_and(|all| all.iter().any(|one| one.written == written));
         match node {
-            Node::Relation(name) => {
-                relation_oid(name).into_iter().for_each(|oid| self.on_oid(object, oid));
-                names.relations.push(name.clone());
-            }
+            Node::Relation(name) => relation_oid(name).into_iter().for_each(|oid| self.on_oid(object, oid)),
             Node::Type(ty) => {
                 let is_array = !ty.array_bounds.is_empty();
                 if let Some(oid) = stored_expr::type_oid_in_name(&ty.name) {
@@ -216,7 +187,7 @@ impl Collector<'_> {
                     }
                 }
                 match &expr.kind {
-                    ExprKind::Column(parts) => names.columns.push(parts.clone()),
+                    ExprKind::Column(parts) => names.push(parts.clone()),
                     ExprKind::Cast { arg, ty }
                         if SqlType::from_name(ty.name.name()).is_some_and(stored_expr::names_objects) =>
                     {

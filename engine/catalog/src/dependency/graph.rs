@@ -19,6 +19,8 @@ pub(super) struct Graph<'a> {
     loaded: HashSet<ObjectId>,
     /// The OIDs for which all definitions that mention them have been read.
     searched: HashSet<u32>,
+    /// The OIDs whose values have been followed by [`Graph::search_field_users`].
+    followed: HashSet<u32>,
     outgoing: HashMap<ObjectId, Vec<Dependency>>,
     /// The edges by referenced object. Those to a column are listed under its relation.
     incoming: HashMap<ObjectId, Vec<Dependency>>,
@@ -43,6 +45,7 @@ impl<'a> Graph<'a> {
             catalog,
             loaded: HashSet::new(),
             searched: HashSet::new(),
+            followed: HashSet::new(),
             outgoing: HashMap::new(),
             incoming: HashMap::new(),
         }
@@ -78,6 +81,22 @@ impl<'a> Graph<'a> {
         }
     }
 
+    /// Reads the definitions that may select a field of the relation or composite type `owner`. They need not mention it, because they
+    /// can get its rows from any column, routine or type that is declared with its row type.
+    fn search_field_users(&mut self, owner: u32) {
+        let mut pending = vec![owner];
+        while let Some(oid) = pending.pop() {
+            if !self.followed.insert(oid) {
+                continue;
+            }
+            self.search(oid);
+            let types =
+                [oid, oid | ROW_TYPE_OID_OFFSET].into_iter().flat_map(|ty| [ty, ty | ARRAY_TYPE_OID_OFFSET]);
+            let users = types.filter_map(|ty| self.incoming.get(&ObjectId::Type(ty))).flatten();
+            pending.extend(users.map(|edge| edge.dependent.base_oid()));
+        }
+    }
+
     /// Returns the edges from an object, without those from its columns.
     pub(super) fn dependencies(&mut self, object: ObjectId) -> Vec<Dependency> {
         self.load(self.catalog.definition_of(object));
@@ -87,7 +106,10 @@ impl<'a> Graph<'a> {
     /// Returns the edges to an object and its columns from other objects, oldest dependent first.
     pub(super) fn dependents(&mut self, object: ObjectId) -> Vec<Dependency> {
         self.load(self.catalog.definition_of(object));
-        self.search(object.base_oid());
+        match object {
+            ObjectId::Column(owner, _) => self.search_field_users(owner),
+            _ => self.search(object.base_oid()),
+        }
         let is_wanted = |edge: &&Dependency| match object {
             ObjectId::Column(..) => edge.referenced == object,
             _ => edge.dependent.whole() != object,
@@ -151,7 +173,7 @@ impl CatalogSnapshot {
         let mut graph = Graph::new(self);
         for object in objects {
             graph.load(self.definition_of(object));
-            graph.search(object.base_oid());
+            graph.search_field_users(object.base_oid());
         }
         graph.loaded.into_iter().map(|definition| definition.key().1).collect()
     }

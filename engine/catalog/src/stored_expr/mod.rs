@@ -6,6 +6,7 @@
 //! | `operators` | stores user-defined operators by OID |
 //! | `origin` | marks the names in stored text, which the search path must not affect |
 //! | `rename` | renames a column or table in stored text |
+//! | `replacements` | spells out nodes whose meaning later DDL could change |
 //! | `resolutions` | stores date and time literals in a session-independent form |
 //! | `stored`, `format1` | converts to and from the format in catalog rows |
 //!
@@ -18,6 +19,7 @@ mod null_equals;
 mod operators;
 mod origin;
 pub mod rename;
+mod replacements;
 mod resolutions;
 pub mod stored;
 
@@ -25,6 +27,7 @@ pub use body::{body_statement_text, split_body_statement};
 pub use null_equals::{is_null_equality, null_test};
 pub use origin::{copy_stored_marks, is_stored_position, mark_as_stored};
 pub use rename::{Renaming, rename};
+pub use replacements::Replacements;
 pub use resolutions::BinderResolutions;
 pub(crate) use resolutions::names_objects;
 use sextant_parser::ast::{Expr, ExprKind, FunctionCall, Literal, ObjectName, Query, Statement, TypeName};
@@ -83,18 +86,6 @@ pub(crate) fn column_names(text: &str) -> Vec<String> {
     found
 }
 
-/// Whether a stored expression selects a field of this name from a composite value.
-pub fn selects_field(text: &str, name: &str) -> bool {
-    let mut found = false;
-    if let Ok(mut expr) = parse_stored_expression(text) {
-        walk_expression(&mut expr, &mut |node| {
-            found |=
-                matches!(node, Node::Expr(Expr { kind: ExprKind::Field { field, .. }, .. }) if field == name);
-        });
-    }
-    found
-}
-
 /// Returns the OID-based name by which stored text refers to a routine.
 pub fn stored_routine_name(oid: u32) -> Vec<String> {
     vec![ROUTINE_BY_OID.to_owned(), oid.to_string()]
@@ -115,6 +106,20 @@ pub fn collation_oid_in_name(name: &ObjectName) -> Option<u32> {
     if name.schema() == Some(COLLATION_BY_OID) { name.name().parse().ok() } else { None }
 }
 
+/// The first part of the name of a collation that a key derives from the arguments of a user-defined function. Release 0.2.0 derives
+/// none there, ignores this part, and applies the collation as an explicit one.
+const DERIVED: &str = "derived";
+
+/// Returns the name by which a key records the collation of a function's result.
+pub fn derived_collation_name(oid: u32) -> String {
+    format!("{DERIVED}.{COLLATION_BY_OID}.\"{oid}\"")
+}
+
+/// Whether a name comes from [`derived_collation_name`].
+pub fn is_derived_collation(name: &ObjectName) -> bool {
+    matches!(&name.parts[..], [first, second, _] if first == DERIVED && second == COLLATION_BY_OID)
+}
+
 /// The prefix of the pseudo-schema that carries a relation's OID, as in `"pg_class.16400".t`. The relation keeps its name, so that
 /// the query can still refer to it.
 const RELATION_BY_OID: &str = "pg_class.";
@@ -122,11 +127,6 @@ const RELATION_BY_OID: &str = "pg_class.";
 /// Returns the relation OID in a pseudo-schema name from stored text.
 pub fn relation_oid_in_schema(schema: &str) -> Option<u32> {
     schema.strip_prefix(RELATION_BY_OID)?.parse().ok()
-}
-
-/// Whether stored text refers to the relation `oid` through its pseudo-schema.
-pub fn references_relation(text: &str, oid: u32) -> bool {
-    text.contains(&format!("\"{RELATION_BY_OID}{oid}\""))
 }
 
 /// Callbacks that resolve the names in a definition to OIDs before it is stored.

@@ -9,10 +9,11 @@ use std::collections::HashMap;
 use std::sync::Arc;
 
 use parking_lot::Mutex;
-use sextant_parser::ast::{Expr, ExprKind, Literal, ObjectName, Query, SourcePosition, Statement};
-use sextant_parser::{Node, walk_query, walk_statement};
+use sextant_parser::ast::{Expr, ExprKind, Literal, ObjectName, Query, QueryBody, SourcePosition, Statement};
+use sextant_parser::{Clause, Node, Walk, walk_query};
 use sextant_values::{Datum, FormatContext, SqlType, TypeCategory, oids, to_text};
 
+use super::Replacements;
 use crate::{Extension, FIRST_USER_OID};
 
 /// The binder's resolutions of the literals and calls in one source text.
@@ -27,10 +28,16 @@ struct ByPosition {
     literals: HashMap<u32, (String, String)>,
     /// The original text, the OIDs as text, and the type of each constant that names user-defined objects.
     objects: HashMap<u32, (String, String, SqlType)>,
-    /// The function name and the resolved routine OID of each call.
-    calls: HashMap<u32, (String, u32)>,
+    /// The routine OID that each call resolved to, by position and function name.
+    calls: HashMap<(u32, String), u32>,
+    /// The unambiguous form of each call that is written as a field, each field that is written as a call, and the like.
+    notations: Replacements,
+    /// The fields that each `*` in a row constructor stands for.
+    stars: Replacements,
     /// The name of each function or operator of an extension that was written with a schema.
     extension_members: HashMap<u32, String>,
+    /// The name of each reference to a CTE.
+    cte_references: HashMap<u32, String>,
     /// The `=` operators that `transform_null_equals` turned into IS NULL.
     null_tests: Vec<u32>,
 }
@@ -54,7 +61,35 @@ fn object_oids(value: &Datum, ty: SqlType) -> Option<String> {
 impl BinderResolutions {
     /// Records which user-defined routine a call resolved to.
     pub fn record_call(&self, name: &ObjectName, routine: u32) {
-        self.0.lock().calls.insert(name.at.0, (name.name().to_owned(), routine));
+        self.0.lock().calls.insert((name.at.0, name.name().to_owned()), routine);
+    }
+
+    /// Records that a name in FROM refers to a CTE.
+    pub fn record_cte_reference(&self, name: &ObjectName) {
+        self.0.lock().cte_references.insert(name.at.0, name.name().to_owned());
+    }
+
+    /// Whether a name in FROM has been bound as a reference to a CTE.
+    pub fn is_cte_reference(&self, name: &ObjectName) -> bool {
+        self.0.lock().cte_references.get(&name.at.0).is_some_and(|cte| cte == name.name())
+    }
+
+    /// Records the form in which a node is stored.
+    pub fn record_notation(&self, written: &Expr, stored: ExprKind) {
+        self.0.lock().notations.insert(written, vec![Expr { kind: stored, at: written.at }]);
+    }
+
+    /// Records the fields that a `*` stands for.
+    pub fn record_star(&self, star: &Expr, fields: Vec<Expr>) {
+        self.0.lock().stars.insert(star, fields);
+    }
+
+    /// Lists the fields of a row constructor, so that it does not gain the columns that are added later.
+    fn expand_row_stars(&self, expr: &mut Expr) {
+        if let ExprKind::Row { fields, explicit } = &mut expr.kind {
+            self.0.lock().stars.expand_stars(fields);
+            *explicit |= fields.len() < 2;
+        }
     }
 
     /// Records that a schema-qualified function or operator belongs to an extension.
@@ -90,12 +125,7 @@ impl BinderResolutions {
 
     /// Returns the routine that a call resolved to, if the call has been bound.
     pub fn resolved_routine(&self, name: &ObjectName) -> Option<u32> {
-        self.0
-            .lock()
-            .calls
-            .get(&name.at.0)
-            .filter(|(written, _)| written == name.name())
-            .map(|(_, routine)| *routine)
+        self.0.lock().calls.get(&(name.at.0, name.name().to_owned())).copied()
     }
 
     /// Records that the `= NULL` at this position means IS NULL.
@@ -119,9 +149,15 @@ impl BinderResolutions {
 
     /// Rewrites a recorded literal or the name of an extension's member in its session-independent form.
     pub(super) fn normalize_literal(&self, node: &mut Node<'_>) {
+        if let Node::Expr(expr) = node
+            && let Some([stored]) = self.0.lock().notations.get(expr)
+        {
+            **expr = stored.clone();
+        }
         self.unqualify_extension_members(node);
         if let Node::Expr(expr) = node {
             self.name_objects_by_oid(expr);
+            self.expand_row_stars(expr);
         }
         if let Node::Expr(expr) = node
             && let ExprKind::Infix { first, rest } = &expr.kind
@@ -161,7 +197,11 @@ impl BinderResolutions {
     /// Returns the statement with all recorded literals in their session-independent form.
     pub fn normalized_statement(&self, statement: &Statement) -> Statement {
         let mut statement = statement.clone();
-        walk_statement(&mut statement, &mut |mut node| self.normalize_literal(&mut node));
+        statement.walk(&mut |mut node| self.normalize_literal(&mut node), &mut |clause| {
+            if let Clause::Query(Query { body: QueryBody::Values(rows), .. }) = clause {
+                rows.iter_mut().for_each(|row| _ = self.0.lock().stars.expand_stars(row));
+            }
+        });
         statement
     }
 

@@ -9,7 +9,7 @@ use crate::ast::{
 
 /// Visits an expression and then its children.
 pub(super) fn expression(expr: &mut Expr, visit: &mut Visit<'_>) {
-    visit(Node::Expr(expr));
+    (visit.node)(Node::Expr(expr));
     match &mut expr.kind {
         ExprKind::Column(_)
         | ExprKind::Star(_)
@@ -109,7 +109,7 @@ pub(super) fn optional(expr: Option<&mut Expr>, visit: &mut Visit<'_>) {
 }
 
 pub(super) fn type_name(ty: &mut TypeName, visit: &mut Visit<'_>) {
-    visit(Node::Type(ty));
+    (visit.node)(Node::Type(ty));
     expressions(&mut ty.modifiers, visit);
 }
 

@@ -4,7 +4,7 @@ mod expr;
 mod query;
 mod write;
 
-use crate::ast::{Expr, ObjectName, Query, Statement, TypeName};
+use crate::ast::{Expr, FromItem, ObjectName, Query, Statement, TypeName};
 
 /// A node passed to the visitor, which may modify it.
 #[derive(Debug)]
@@ -17,8 +17,45 @@ pub enum Node<'a> {
     Relation(&'a mut ObjectName),
 }
 
-/// The callback that is called for each node.
-type Visit<'v> = dyn FnMut(Node<'_>) + 'v;
+/// A part of a query that contains nodes. The visitor gets it before those nodes, and may modify it.
+#[derive(Debug)]
+#[non_exhaustive]
+pub enum Clause<'a> {
+    /// A query at any level.
+    Query(&'a mut Query),
+    /// An item of FROM, or an input of a join.
+    FromItem(&'a mut FromItem),
+}
+
+/// The callbacks of one walk.
+struct Visit<'v> {
+    node: &'v mut dyn FnMut(Node<'_>),
+    clause: &'v mut dyn FnMut(Clause<'_>),
+}
+
+/// A syntax tree that a visitor can traverse.
+pub trait Walk {
+    /// Visits all nodes and clauses, including those in subqueries.
+    fn walk(&mut self, node: &mut dyn FnMut(Node<'_>), clause: &mut dyn FnMut(Clause<'_>));
+}
+
+impl Walk for Expr {
+    fn walk(&mut self, node: &mut dyn FnMut(Node<'_>), clause: &mut dyn FnMut(Clause<'_>)) {
+        expr::expression(self, &mut Visit { node, clause });
+    }
+}
+
+impl Walk for Query {
+    fn walk(&mut self, node: &mut dyn FnMut(Node<'_>), clause: &mut dyn FnMut(Clause<'_>)) {
+        query::query(self, &mut Visit { node, clause });
+    }
+}
+
+impl Walk for Statement {
+    fn walk(&mut self, node: &mut dyn FnMut(Node<'_>), clause: &mut dyn FnMut(Clause<'_>)) {
+        write::statement(self, &mut Visit { node, clause });
+    }
+}
 
 /// Visits an expression and all nodes in it, including those in subqueries.
 ///
@@ -38,17 +75,17 @@ type Visit<'v> = dyn FnMut(Node<'_>) + 'v;
 /// # Ok::<(), sextant_parser::SyntaxError>(())
 /// ```
 pub fn walk_expression(expr: &mut Expr, visit: &mut dyn FnMut(Node<'_>)) {
-    expr::expression(expr, visit);
+    expr.walk(visit, &mut |_| {});
 }
 
 /// Visits all nodes in a query.
 pub fn walk_query(query: &mut Query, visit: &mut dyn FnMut(Node<'_>)) {
-    query::query(query, visit);
+    query.walk(visit, &mut |_| {});
 }
 
 /// Visits all nodes in a query, INSERT, UPDATE, DELETE or MERGE. Other statements are ignored.
 pub fn walk_statement(statement: &mut Statement, visit: &mut dyn FnMut(Node<'_>)) {
-    write::statement(statement, visit);
+    statement.walk(visit, &mut |_| {});
 }
 
 #[cfg(test)]

@@ -2,7 +2,7 @@
 
 use super::expr::{call, expression, expressions, from_functions, optional, type_name, window, xml_table};
 use super::write::statement;
-use super::{Node, Visit};
+use super::{Clause, Node, Visit};
 use crate::ast::{
     ColumnDeclaration, Distinct, FromItem, GroupingItem, JoinCondition, Query, QueryBody, Select, SortBy,
     Target, With,
@@ -10,6 +10,7 @@ use crate::ast::{
 
 /// Visits all nodes in a query.
 pub(super) fn query(query: &mut Query, visit: &mut Visit<'_>) {
+    (visit.clause)(Clause::Query(query));
     with(query.with.as_mut(), visit);
     match &mut query.body {
         QueryBody::Select(inner) => select(inner, visit),
@@ -76,9 +77,10 @@ pub(super) fn from(items: &mut [FromItem], visit: &mut Visit<'_>) {
 }
 
 pub(super) fn from_item(item: &mut FromItem, visit: &mut Visit<'_>) {
+    (visit.clause)(Clause::FromItem(item));
     match item {
         FromItem::Table { relation, sample, .. } => {
-            visit(Node::Relation(&mut relation.name));
+            (visit.node)(Node::Relation(&mut relation.name));
             if let Some(sample) = sample {
                 call(&mut sample.method, visit);
                 optional(sample.seed.as_mut(), visit);

@@ -22,7 +22,7 @@ pub(super) fn statement(statement: &mut Statement, visit: &mut Visit<'_>) {
 
 fn insert(insert: &mut Insert, visit: &mut Visit<'_>) {
     with(insert.with.as_mut(), visit);
-    visit(Node::Relation(&mut insert.table));
+    (visit.node)(Node::Relation(&mut insert.table));
     columns(&mut insert.columns, visit);
     if let Some(source) = &mut insert.source {
         query(source, visit);
@@ -46,7 +46,7 @@ fn on_conflict(conflict: &mut OnConflict, visit: &mut Visit<'_>) {
 
 fn update(update: &mut Update, visit: &mut Visit<'_>) {
     with(update.with.as_mut(), visit);
-    visit(Node::Relation(&mut update.table.name));
+    (visit.node)(Node::Relation(&mut update.table.name));
     assignments(&mut update.assignments, visit);
     from(&mut update.from, visit);
     optional(update.filter.as_mut(), visit);
@@ -55,7 +55,7 @@ fn update(update: &mut Update, visit: &mut Visit<'_>) {
 
 fn delete(delete: &mut Delete, visit: &mut Visit<'_>) {
     with(delete.with.as_mut(), visit);
-    visit(Node::Relation(&mut delete.table.name));
+    (visit.node)(Node::Relation(&mut delete.table.name));
     from(&mut delete.using, visit);
     optional(delete.filter.as_mut(), visit);
     targets(&mut delete.returning, visit);
@@ -63,7 +63,7 @@ fn delete(delete: &mut Delete, visit: &mut Visit<'_>) {
 
 fn merge(merge: &mut Merge, visit: &mut Visit<'_>) {
     with(merge.with.as_mut(), visit);
-    visit(Node::Relation(&mut merge.table.name));
+    (visit.node)(Node::Relation(&mut merge.table.name));
     from_item(&mut merge.source, visit);
     expression(&mut merge.on, visit);
     for when in &mut merge.whens {

@@ -7,6 +7,7 @@ use sextant_parser::ast::{ExprKind, Subscript};
 use sextant_values::functions::resolve::ResolvedBuiltin;
 use sextant_values::{Datum, RowField, RowShape, SqlError, SqlResult, SqlType, oids, sqlstate};
 
+use super::notation::Notation;
 use super::operator::placeholder_call;
 use super::routine::RoutineResolution;
 use super::{Binder, Scope, TypedExpr};
@@ -162,7 +163,11 @@ impl Binder<'_> {
         let mut args = vec![json];
         for subscript in subscripts {
             let step = self.json_step(subscript, scope)?;
-            args.push(self.coerce(step, SqlType::TEXT, Context::Assignment)?);
+            args.push(match step.ty.oid {
+                // A user-defined cast from an integer to text must not change an array index.
+                oids::INT2 | oids::INT4 | oids::INT8 => self.convert_with_enum(step, SqlType::TEXT, false)?,
+                _ => self.coerce(step, SqlType::TEXT, Context::Assignment)?,
+            });
         }
         self.call("jsonb_extract_path", args)
     }
@@ -230,7 +235,9 @@ impl Binder<'_> {
             return Ok(None);
         }
         let row = self.expr(expr, scope)?;
-        Ok(Some(self.all_fields(&row)?.into_iter().map(|(_, field)| field).collect()))
+        let fields = self.all_fields(&row)?;
+        self.record_fields(expr, &row, &fields.iter().map(|(name, _)| name).collect::<Vec<_>>());
+        Ok(Some(fields.into_iter().map(|(_, field)| field).collect()))
     }
 
     /// Returns all fields of a composite value, with their names.
@@ -302,12 +309,15 @@ impl Binder<'_> {
                 self.note_in(|notes| {
                     notes.row_calls.push((name.to_owned(), row.ty.oid, Some(callee.routine.oid)))
                 });
+                self.notation = Some(Notation::Call(Some(callee.routine.oid)));
                 self.build_routine_call(callee, args, collation).map(Some)
             }
             RoutineResolution::Other(args) => match functions::find(name, &[row.ty]) {
                 Ok(found) => {
                     self.note_in(|notes| notes.row_calls.push((name.to_owned(), row.ty.oid, None)));
-                    self.build_call(found, args, false).map(Some)
+                    let call = self.build_call(found, args, false)?;
+                    self.notation = Some(Notation::Call(None));
+                    Ok(Some(call))
                 }
                 Err(_) => Ok(None),
             },
@@ -315,15 +325,11 @@ impl Binder<'_> {
     }
 
     /// Binds `f(row)` as the field selection `row.f`, if such a field exists.
-    pub(super) fn function_call_as_field(&self, name: &str, args: &[TypedExpr]) -> Option<TypedExpr> {
+    pub(super) fn function_call_as_field(&mut self, name: &str, args: &[TypedExpr]) -> Option<TypedExpr> {
         let [row] = args else { return None };
         let shape = self.shape_of(row)?;
-        let known = self.known_fields(row.ty, &shape);
-        let n = match &known {
-            Some(known) => known.iter().position(|field| field.name.as_deref() == Some(name)),
-            None => shape.fields.iter().position(|field| field.name == name),
-        }?;
-        self.note_fields(known.iter().flat_map(|known| known.get(n)));
+        let n = self.field_position(row.ty, &shape, name)?;
+        self.notation = Some(Notation::Field(self.is_relation_row(row)));
         Some(part(&row.expr, n, shape.fields[n].ty))
     }
 }

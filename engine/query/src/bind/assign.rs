@@ -335,13 +335,14 @@ impl Binder<'_> {
             );
             return Err(SqlError::new(sqlstate::DATATYPE_MISMATCH, message));
         };
-        let Some(at) = shape.fields.iter().position(|known| known.name == field) else {
+        let Some(at) = self.field_position(base.ty, &shape, field) else {
             let message = format!(
                 "cannot assign to field \"{field}\" of column \"{name}\" because there is no such column in data type {}",
                 self.type_display_name(base.ty)
             );
             return Err(SqlError::new(sqlstate::UNDEFINED_COLUMN, message));
         };
+        self.note_in(|notes| notes.assigned_fields.push((name.to_owned(), base.ty.oid)));
         let part = |n: usize| Expr::Field(Box::new(base.expr.clone()), n);
         let ty = shape.fields[at].ty;
         let new = self.assign_at_path(TypedExpr::new(part(at), ty), rest, value, field, seen)?;

@@ -1,13 +1,14 @@
 //! Type coercion: assigns types to untyped literals and parameters, and casts values to the type that their context requires.
 
 use sextant_catalog::{NameResolver, identifiers, row_shape};
-use sextant_parser::ast::{self, ExprKind, Literal, SourcePosition};
+use sextant_parser::ast::{self, ExprKind, SourcePosition};
 use sextant_values::types::ROW_TYPE_OID_OFFSET;
 use sextant_values::{
     Collation, Datum, RowField, RowShape, SqlError, SqlResult, SqlType, TypeCatalog, decode_text, oids,
     sqlstate,
 };
 
+use super::operands::NodeKey;
 use super::{Binder, TypedExpr};
 use crate::expr::cast::Context;
 use crate::expr::{Cast, Expr, cast};
@@ -17,10 +18,13 @@ impl Binder<'_> {
     /// Coerces a value to type `to`, if the cast is allowed in `context`.
     pub(super) fn coerce(&mut self, typed: TypedExpr, to: SqlType, context: Context) -> SqlResult<TypedExpr> {
         if typed.ty.oid == oids::UNKNOWN {
-            let at = typed.at;
+            let TypedExpr { at, explicit, ty: SqlType { collation, .. }, .. } = typed;
             let settled = self.resolve_unknown(typed, to, context == Context::Explicit);
-            let settled = settled.map_err(|error| self.with_position(error, at))?;
+            let mut settled = settled.map_err(|error| self.with_position(error, at))?;
             self.note_literal(at, &settled);
+            if explicit.is_some() && settled.ty.is_collatable() {
+                (settled.ty, settled.explicit) = (settled.ty.with_collation(collation), explicit);
+            }
             return self.check_input_fields(settled);
         }
         if let Some(row) = self.to_ancestor_row(&typed, to) {
@@ -28,6 +32,9 @@ impl Binder<'_> {
         }
         if let (Expr::Row(shape, fields), true) = (&typed.expr, to.is_composite() && typed.ty != to) {
             return self.row_as(&shape.clone(), (fields.clone(), typed.at), to, context);
+        }
+        if typed.ty.oid != to.oid {
+            self.note_cast(&typed, to, context);
         }
         if typed.ty.oid != to.oid
             && let Some(made) = self.apply_user_cast(&typed, to, context)?
@@ -82,14 +89,13 @@ impl Binder<'_> {
         ))
     }
 
-    /// Records where the literals and nested rows of a row constructor are, so that the values they are coerced to can be traced to them.
-    pub(super) fn note_untyped_fields(&mut self, row: SourcePosition, fields: &[ast::Expr]) {
-        let position = |field: &ast::Expr| {
-            matches!(field.kind, ExprKind::Literal(Literal::String(_)) | ExprKind::Row { .. })
-                .then(|| field.start_position())
-        };
-        if self.notes.is_some() || self.spellings.is_some() {
-            self.untyped_fields.insert(row.0, fields.iter().map(position).collect());
+    /// Records where the fields of a row constructor are, so that their coercions can be traced to them.
+    pub(super) fn note_field_positions(&mut self, row: SourcePosition, fields: &[ast::Expr]) {
+        let is_star = |field: &ast::Expr| matches!(field.kind, ExprKind::Star(_) | ExprKind::AllFields(_));
+        // The positions do not line up with the values if a `*` is expanded.
+        if (self.notes.is_some() || self.spellings.is_some()) && !fields.iter().any(is_star) {
+            let positions = fields.iter().map(|field| (field.start_position(), NodeKey::of(field)));
+            self.field_positions.insert(row.0, positions.collect());
         }
     }
 
@@ -108,9 +114,9 @@ impl Binder<'_> {
         let shape =
             NameResolver::new(Some(&self.view), &[]).row_shape(to.oid).ok_or_else(|| refused(self))?;
         self.note_in(|notes| notes.constructed_rows.extend(at.map(|at| (at.0, to.oid))));
-        // The positions do not line up with the values if a `*` was expanded.
+
         let positions =
-            at.and_then(|at| self.untyped_fields.get(&at.0)).filter(|all| all.len() == values.len());
+            at.and_then(|at| self.field_positions.get(&at.0)).filter(|all| all.len() == values.len());
         let mut positions = positions.cloned().unwrap_or_default().into_iter();
         let is_padded = values.len() < shape.fields.len() && self.is_in_stored_text();
         if shape.fields.len() != values.len() && !is_padded {
@@ -123,11 +129,9 @@ impl Binder<'_> {
             // A literal is parsed as the field's type.
             let is_literal = matches!(value, Expr::Const(Datum::Text(_) | Datum::Null));
             let from = if is_literal { SqlType::UNKNOWN } else { from.ty };
-            let value = self.coerce(
-                TypedExpr { at: positions.next().flatten(), ..TypedExpr::new(value, from) },
-                wanted.ty,
-                context,
-            )?;
+            let (at, node) = positions.next().map(|(at, node)| (at, (node, from.oid))).unzip();
+            let value =
+                self.coerce(TypedExpr { at, node, ..TypedExpr::new(value, from) }, wanted.ty, context)?;
             fields.push(self.coerce_to_domain(value, declared.next().flatten().as_deref())?.expr);
         }
         fields.resize(shape.fields.len(), Expr::Const(Datum::Null));

@@ -4,7 +4,7 @@
 //! otherwise a non-default implicit one. If implicit collations conflict, the result is indeterminate, which is an error only when
 //! text is compared with it.
 
-use sextant_catalog::stored_expr::collation_oid_in_name;
+use sextant_catalog::stored_expr::{collation_oid_in_name, is_derived_collation};
 use sextant_catalog::{
     CatalogSnapshot, FIRST_USER_OID, NameResolver, PG_CATALOG, is_name_type, undefined_collation,
 };
@@ -96,13 +96,17 @@ impl Binder<'_> {
         scope: &Scope,
     ) -> SqlResult<TypedExpr> {
         let typed = self.expr(arg, scope)?;
-        let typed = self.unknown_to_text(typed)?;
-        if !typed.ty.is_collatable() {
+        // An untyped literal still takes its type from the context. In index expressions and partition keys, which are bound without a
+        // database, it is text, so that their stored keys stay valid.
+        let is_open = typed.ty.oid == oids::UNKNOWN && self.db.is_some();
+        let typed = if is_open { typed } else { self.unknown_to_text(typed)? };
+        if !is_open && !typed.ty.is_collatable() {
             return Err(self.with_position(self.not_collatable_error(typed.ty), at));
         }
         let collation = self.collation_named(name).map_err(|error| self.with_position(error, at))?;
         self.note_in(|notes| _ = notes.collations.insert(name.at.0, collation.oid));
-        Ok(TypedExpr { ty: typed.ty.with_collation(collation), explicit: Some(at), ..typed })
+        let explicit = if is_derived_collation(name) { typed.explicit } else { Some(at) };
+        Ok(TypedExpr { ty: SqlType { collation, ..typed.ty }, explicit, ..typed })
     }
 
     /// Resolves a collation name. Inside a view, the name resolves as it did when the view was created.
@@ -127,7 +131,7 @@ impl Binder<'_> {
         let Ok([arg]) = <[TypedExpr; 1]>::try_from(args) else {
             return Err(self.undefined_function("pg_collation_for", &[]));
         };
-        let ty = arg.ty;
+        let ty = if arg.explicit.is_some() { self.unknown_to_text(arg)?.ty } else { arg.ty };
         if ty.oid == oids::UNKNOWN {
             return Ok(constant(Datum::Null, SqlType::TEXT));
         }
@@ -182,8 +186,8 @@ impl Binder<'_> {
         Ok(found)
     }
 
-    /// Derives the collation of a user-defined routine's result. There is none in index expressions and partition keys, which are bound
-    /// without a database, so that their stored keys keep their order.
+    /// Derives the collation of a user-defined routine's result. Index expressions and partition keys, which are bound without a
+    /// database, have only the collations that their text records, so that the keys of release 0.2.0 keep their order.
     pub(super) fn collation_for_routine(&self, args: &[TypedExpr]) -> SqlResult<DerivedCollation> {
         if self.db.is_some() { self.common_collation(args) } else { Ok(DerivedCollation::default()) }
     }

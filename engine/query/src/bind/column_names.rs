@@ -9,7 +9,7 @@ pub(super) fn output_name(catalog: &CatalogSnapshot, expr: &Expr) -> String {
 }
 
 /// Like [`implied_column_name`], but also for stored text, which names routines and types by OID.
-pub(crate) fn bound_column_name(catalog: &CatalogSnapshot, expr: &Expr) -> Option<String> {
+pub fn bound_column_name(catalog: &CatalogSnapshot, expr: &Expr) -> Option<String> {
     let name = implied_column_name(expr)?;
     let oid =
         name.parse().ok().filter(|_| !matches!(expr.kind, ExprKind::Column(_) | ExprKind::Field { .. }));

@@ -188,7 +188,7 @@ impl Binder<'_> {
         let (bound, _) = self.row_expression(expr, &Scope::for_table(table, &table.name))?;
         self.reject_subqueries_and_params(subqueries, &bound, "index expression")?;
         refuse_mutable(&bound, "index expression")?;
-        formula(&self.view, table, &self.stored_expr_text(expr)?, &bound)
+        formula(&self.view, table, &self.key_text(table, expr)?, &bound)
     }
 
     /// Binds and validates the predicate of a partial index.
@@ -199,7 +199,7 @@ impl Binder<'_> {
         let bound = self.condition(typed, "WHERE")?;
         self.reject_subqueries_and_params(subqueries, &bound, "index predicate")?;
         refuse_mutable(&bound, "index predicate")?;
-        formula(&self.view, table, &self.stored_expr_text(expr)?, &bound)
+        formula(&self.view, table, &self.key_text(table, expr)?, &bound)
     }
 
     /// Rejects subqueries and parameters in an expression that may depend only on one row. `subqueries` is the subquery count from

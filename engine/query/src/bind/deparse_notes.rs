@@ -6,11 +6,15 @@ use std::collections::HashMap;
 use std::sync::Arc;
 
 use sextant_catalog::ViewInfo;
+use sextant_catalog::stored_expr::Replacements;
 use sextant_parser::ast;
-use sextant_parser::ast::{FromItem, SourcePosition};
+use sextant_parser::ast::{FromItem, JoinCondition, SourcePosition};
 use sextant_values::{Datum, SqlResult, SqlType};
 
+use super::column_aliases::{AliasList, ColumnOrigin};
 use super::locking::is_hidden;
+use super::operands::NodeKey;
+use super::user_cast::OpenCast;
 use super::{Binder, ResolvedType, Scope, TypedExpr, Variables};
 use crate::expr::Expr;
 
@@ -23,8 +27,24 @@ pub(crate) struct DeparseNotes {
     pub(crate) literals: HashMap<u32, (Datum, SqlType)>,
     /// The OID of the type that each row constructor was coerced to, by the constructor's start.
     pub(crate) constructed_rows: HashMap<u32, u32>,
-    /// The source and target type of each explicit cast whose meaning the definition has not recorded, by its type name.
-    pub(crate) open_casts: HashMap<u32, (u32, u32)>,
+    /// The conversions that CREATE CAST or DROP CAST could change, because the definition has not recorded their outcome.
+    pub(super) open_casts: Vec<OpenCast>,
+    /// The operands of `||` that a user-defined cast converts to text.
+    pub(super) cast_operands: Vec<NodeKey>,
+    /// The fields that each whole row, `t.*` or `(row).*` stands for.
+    pub(super) row_fields: Replacements,
+    /// The column alias lists, by the position of the FROM item and the alias.
+    pub(super) alias_lists: HashMap<(u32, String), AliasList>,
+    /// The column of a relation or composite type that each column reference reads, or `None` if it reads a subquery's column.
+    pub(super) column_uses: HashMap<u32, Option<ColumnOrigin>>,
+    /// The origin of the column that was resolved last.
+    pub(super) last_origin: Option<ColumnOrigin>,
+    /// Each column of which a field is assigned, with the OID of the row type that has this field.
+    pub(super) assigned_fields: Vec<(String, u32)>,
+    /// Whether the definition has recorded the names of its columns, as a view has.
+    pub(super) has_recorded_names: bool,
+    /// The USING clause that each NATURAL join stands for.
+    pub(super) natural_joins: HashMap<u32, JoinCondition>,
     /// The calls that are written as `row.name`: the name, the OID of the row's type, and that of the routine unless it is built in.
     pub(crate) row_calls: Vec<(String, u32, Option<u32>)>,
     /// The current name of each renamed field, by the OID of its row type and its name in the definition.
@@ -107,6 +127,7 @@ impl Binder<'_> {
     ) -> (SqlResult<T>, DeparseNotes) {
         let outer = self.notes.replace(RefCell::default());
         let bound = f(self);
+        self.note_in(|notes| notes.has_recorded_names = self.recorded_references().is_some());
         let notes = std::mem::replace(&mut self.notes, outer);
         (bound, notes.map(RefCell::into_inner).unwrap_or_default())
     }

@@ -5,6 +5,7 @@ use sextant_parser::ast;
 use sextant_parser::ast::{ExprKind, KeywordValue, Literal};
 use sextant_values::{Bits, Datum, Numeric, SqlError, SqlResult, SqlType, sqlstate};
 
+use super::operands::NodeKey;
 use super::rel::Rel;
 use super::{Binder, Scope, Subquery, SubqueryKind, TypedExpr};
 use crate::expr::cast::Context;
@@ -14,19 +15,38 @@ impl Binder<'_> {
     /// Binds an expression over the columns of `scope`.
     pub(super) fn expr(&mut self, expr: &ast::Expr, scope: &Scope) -> SqlResult<TypedExpr> {
         match self.expr_of_kind(expr, scope) {
-            Ok(typed) => {
-                self.note_in(|notes| {
-                    notes.types.insert(super::type_key(expr), typed.ty);
-                    if let (ExprKind::Column(names), Some((owner, name))) =
-                        (&expr.kind, notes.last_column.take())
-                        && names[..] == [name]
-                    {
-                        notes.owners.insert(expr.at.0, owner);
-                    }
-                });
+            Ok(mut typed) => {
+                if self.notation.is_some() {
+                    self.record_notation(expr);
+                }
+                if self.notes.is_some() {
+                    self.note_expr(expr, &mut typed);
+                }
                 Ok(TypedExpr { at: Some(expr.start_position()), ..typed })
             }
             Err(error) => Err(self.with_position(error, expr.at)),
+        }
+    }
+
+    /// Records the annotations of an expression that has just been bound.
+    fn note_expr(&self, expr: &ast::Expr, typed: &mut TypedExpr) {
+        typed.node = Some((NodeKey::of(expr), typed.ty.oid));
+        self.note_in(|notes| {
+            notes.types.insert(super::type_key(expr), typed.ty);
+            if let (ExprKind::Column(names), Some((owner, name))) = (&expr.kind, notes.last_column.take())
+                && names.last() == Some(&name)
+                && names.iter().rev().nth(1).is_none_or(|table| *table == owner)
+            {
+                notes.column_uses.insert(expr.at.0, notes.last_origin);
+                if names.len() == 1 {
+                    notes.owners.insert(expr.at.0, owner);
+                }
+            }
+        });
+        if let (ExprKind::Column(_) | ExprKind::Star(_), Expr::Row(..)) = (&expr.kind, &typed.expr)
+            && let Ok(fields) = self.all_fields(typed)
+        {
+            self.record_fields(expr, typed, &fields.iter().map(|(name, _)| name).collect::<Vec<_>>());
         }
     }
 
@@ -88,7 +108,7 @@ impl Binder<'_> {
             ExprKind::Star(names) if !names.is_empty() => self.star(names, scope),
             ExprKind::Subscript { arg, subscripts } => self.subscript(arg, subscripts, scope),
             ExprKind::Row { fields, .. } => {
-                self.note_untyped_fields(expr.start_position(), fields);
+                self.note_field_positions(expr.start_position(), fields);
                 self.row(fields, scope)
             }
             ExprKind::Grouping(args) => self.grouping_call(args, scope),
@@ -203,8 +223,10 @@ impl Binder<'_> {
             (ExprKind::Array(items), Some(element)) => self.array_as(items, element, scope)?,
             _ => self.expr(arg, scope)?,
         };
-        self.note_cast(ty.name.at, typed.ty, of.ty);
-        let typed = self.coerce(typed, of.ty, Context::Explicit)?;
+
+        let is_assignment = matches!(&ty.name.parts[..], [first, _, _] if first == super::ASSIGNMENT_CAST);
+        let typed =
+            self.coerce(typed, of.ty, if is_assignment { Context::Assignment } else { Context::Explicit })?;
         let typed = self.fold(typed);
         self.coerce_to_domain(typed, of.user.as_deref())
     }

@@ -110,12 +110,13 @@ impl Binder<'_> {
                 let functions = TableFunctions { functions, ordinality: *ordinality, alias, columns };
                 self.table_functions(&functions).map(copied)
             }
-            FromItem::Query { lateral, query, alias, .. } => {
+            FromItem::Query { lateral, query, alias, at } => {
                 let name = alias.as_ref().map_or("", |alias| &alias.name);
                 let rows = |binder: &mut Self| {
                     binder.nested(|binder| binder.subquery_with_locks(query, name, locks))
                 };
-                aliased(if *lateral { rows(self)? } else { self.without_lateral(rows)? }, alias.as_ref())
+                let found = if *lateral { rows(self)? } else { self.without_lateral(rows)? };
+                self.alias_item(*at, found, Vec::new(), alias.as_ref())
             }
             FromItem::XmlTable(_) => Err(SqlError::unsupported("XMLTABLE")),
             FromItem::Join { .. } => self.joins(item, locks),
@@ -198,23 +199,24 @@ impl Binder<'_> {
     fn joins(&mut self, item: &FromItem, locks: &Locks<'_>) -> SqlResult<(Rel, Scope)> {
         let mut chain = Vec::new();
         let mut first = item;
-        while let FromItem::Join { kind, left, right, condition, alias, .. } = first {
-            chain.push((*kind, right, condition, alias.as_ref()));
+        while let FromItem::Join { kind, left, right, condition, alias, at } = first {
+            chain.push((*kind, right, condition, alias.as_ref(), *at));
             first = left;
         }
         let mut left = self.table_reference(first, locks)?;
-        for (kind, right, condition, alias) in chain.into_iter().rev() {
+        for (kind, right, condition, alias, at) in chain.into_iter().rev() {
             let (right, args) = self.lateral_item(&left.1, right, locks)?;
+            let natural = (*condition == JoinCondition::Natural).then(|| {
+                let using = JoinCondition::Using(common_names(&left.1, &right.1), None);
+                self.note_in(|notes| _ = notes.natural_joins.insert(at.0, using.clone()));
+                using
+            });
+            let condition = natural.as_ref().unwrap_or(condition);
             left = self.join(left, (right, args), (kind, condition), locks)?;
             if let Some(alias) = alias {
                 locks.refuse(&alias.name, "a join")?;
                 locks.refuse_above("a join with an alias")?;
-                // The names go by position, so a definition depends on every column that they cover.
-                for n in left.1.star_columns().into_iter().take(alias.columns.len()) {
-                    let column = &left.1.columns[n];
-                    (column.attnum as usize).checked_sub(1).inspect(|n| self.note_used(column.table_oid, *n));
-                }
-                left = aliased(left, Some(alias))?;
+                left = self.alias_join(at, left, alias)?;
             }
         }
         Ok(left)
@@ -295,20 +297,7 @@ impl Binder<'_> {
                 return Ok((Some(self.condition(typed, "JOIN/ON")?), Vec::new()));
             }
             JoinCondition::Using(columns, alias) => (columns.clone(), alias.as_deref()),
-            JoinCondition::Natural => {
-                let shown = scope.star_columns();
-                let name = |n: &usize| scope.columns[*n].name.clone();
-                let right: HashSet<String> = shown.iter().filter(|n| **n >= left).map(name).collect();
-                (
-                    shown
-                        .iter()
-                        .filter(|n| **n < left)
-                        .map(name)
-                        .filter(|name| right.contains(name))
-                        .collect(),
-                    None,
-                )
-            }
+            JoinCondition::Natural => return Err(SqlError::internal("a NATURAL join has no column list")),
         };
         let (mut parts, mut merged, mut first) = (Vec::new(), Vec::new(), Vec::new());
         for name in names {
@@ -354,8 +343,11 @@ impl Binder<'_> {
             && let Some((rel, mut scope)) = self.cte_reference(name.name())?
         {
             locks.refuse(shown, "a WITH query")?;
+            if let (Some(spellings), Some(_)) = (&self.spellings, self.source) {
+                spellings.record_cte_reference(name);
+            }
             scope.columns.iter_mut().for_each(|c| shown.clone_into(&mut c.table));
-            return aliased(locks.with_row_copy((rel, scope), shown), alias);
+            return self.alias_item(name.at, locks.with_row_copy((rel, scope), shown), Vec::new(), alias);
         }
         if name.schema().is_none()
             && let Some(given) = self.transition_table(name.name(), shown)
@@ -383,7 +375,7 @@ impl Binder<'_> {
         if let Relation::View(view) = &found {
             let (rel, mut scope) = self.read_view(view, shown, locks)?;
             self.apply_recorded_column_names(view.oid, &mut scope);
-            return aliased((rel, scope), alias);
+            return self.alias_relation((&found, name.at), (rel, scope), alias);
         }
         if let Relation::Sequence(sequence) = &found {
             locks.refuse(&shown, "a sequence")?;
@@ -392,15 +384,7 @@ impl Binder<'_> {
         }
         let (rel, mut scope) = self.rows_of_table((name, only), &shown, locks)?;
         self.apply_recorded_column_names(found.oid(), &mut scope);
-        aliased((rel, scope), alias.map(|alias| self.without_dropped_columns(alias, &found)).as_ref())
-    }
-
-    /// Returns a table's alias without the names of the columns that were dropped after the current view was created.
-    fn without_dropped_columns(&self, alias: &Alias, table: &Relation) -> Alias {
-        let Some(then) = self.recorded_columns(table.oid()) else { return alias.clone() };
-        let named = then.iter().zip(table.columns()).filter(|(name, _)| !name.is_empty());
-        let remaining = alias.columns.iter().zip(named).filter(|(_, (_, column))| !column.dropped);
-        Alias { name: alias.name.clone(), columns: remaining.map(|(name, _)| name.clone()).collect() }
+        self.alias_relation((&found, name.at), (rel, scope), alias)
     }
 
     /// Binds the large object catalogs, which are read from their underlying tables.
@@ -485,6 +469,15 @@ fn without_left(right: Box<Rel>, args: Vec<Expr>, left: &[ScopeColumn]) -> SqlRe
         return Ok(right);
     }
     Ok(Box::new(Rel::Apply { kind: JoinKind::Inner, left: Box::new(Rel::SingleRow), right, args, on: None }))
+}
+
+/// Returns the column names that a NATURAL join of two relations merges.
+fn common_names(left: &Scope, right: &Scope) -> Vec<String> {
+    let names = |side: &Scope| {
+        side.star_columns().into_iter().map(|n| side.columns[n].name.clone()).collect::<Vec<_>>()
+    };
+    let right: HashSet<String> = names(right).into_iter().collect();
+    names(left).into_iter().filter(|name| right.contains(name)).collect()
 }
 
 /// Finds a USING column on one side of a join.

@@ -11,10 +11,11 @@ use super::assign::{DmlScope, partial_default_error};
 use super::conflict::OnConflict;
 use super::dml::{Returning, ValueOrDefault, reject_generated_always, undefined_column_in};
 use super::foreign_keys::ForeignKeyGraph;
+use super::operands::NodeKey;
 use super::partition::LeafTables;
 use super::privileges::WritePath;
 use super::rel::Rel;
-use super::set::{NO_SETS, is_bare, output_position};
+use super::set::{NO_SETS, is_bare, output_expr, output_position};
 use super::set_returning::SetReturningCalls;
 use super::view::{DmlKind, DmlTarget};
 use super::{Binder, BoundCheck, RowSecurityChecks, Scope, TypedExpr};
@@ -237,7 +238,11 @@ impl Binder<'_> {
                     ..TypedExpr::new(literal.clone(), given.ty)
                 },
                 _ if given.ty.oid == oids::UNKNOWN => TypedExpr::new(Expr::Column(n), SqlType::TEXT),
-                _ => TypedExpr::new(Expr::Column(n), given.ty),
+                _ => TypedExpr {
+                    node: output_expr(query, n, bound.columns.len())
+                        .map(|expr| (NodeKey::of(expr), given.ty.oid)),
+                    ..TypedExpr::new(Expr::Column(n), given.ty)
+                },
             };
             into.set(self, &mut row, n, value, &nothing)?;
         }

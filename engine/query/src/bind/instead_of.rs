@@ -2,16 +2,14 @@
 
 use std::sync::Arc;
 
-use sextant_catalog::{
-    ColumnInfo, PrivilegeSet, Relation, TriggerEventSet, TriggerFiringTime, ViewInfo, stored_expr,
-};
+use sextant_catalog::{PrivilegeSet, Relation, TriggerEventSet, TriggerFiringTime, ViewInfo, stored_expr};
 use sextant_parser::ast;
 use sextant_parser::ast::{Assignment, ExprKind, FromItem, Literal, QueryBody};
 use sextant_tables::txn::TableLock;
-use sextant_values::{SqlError, SqlResult};
+use sextant_values::{SqlError, SqlResult, sqlstate};
 
-use super::dml::{Returning, undefined_column_in};
-use super::from::joined;
+use super::dml::{Returning, ValueOrDefault, undefined_column_in};
+
 use super::locking::Locks;
 use super::privileges::WritePath;
 use super::rel::Rel;
@@ -34,20 +32,31 @@ pub struct BoundInsteadOf {
 type Triggered = (Arc<ViewInfo>, Arc<Triggers>, WritePath);
 
 impl Binder<'_> {
-    /// Returns the named view and its triggers, if the view has an INSTEAD OF trigger for `event`.
+    /// Returns the named view and its triggers, if the view has an INSTEAD OF trigger for `event`. A rule action or function body that is
+    /// only analyzed may also write to a view that is not updatable, because that view may have or get rules and triggers.
     fn instead_of_target(
         &mut self,
         name: &ast::ObjectName,
         event: TriggerEventSet,
     ) -> SqlResult<Option<Triggered>> {
-        if !self.view.has_triggers() {
+        if !self.view.has_triggers() && !self.is_stored_action {
             return Ok(None);
         }
         let Some(Relation::View(view)) = self.find_relation(name)? else { return Ok(None) };
-        let Some(triggers) = self.triggers_of_view(&view)? else { return Ok(None) };
-        if triggers.matching_triggers(TriggerFiringTime::Instead, true, event, None).next().is_none() {
-            return Ok(None);
-        }
+        let fires = |triggers: &Arc<Triggers>| {
+            triggers.matching_triggers(TriggerFiringTime::Instead, true, event, None).next().is_some()
+        };
+        let triggers = match self.triggers_of_view(&view)?.filter(fires) {
+            Some(triggers) => triggers,
+            None if self.is_stored_action
+                && self
+                    .check_updatable(&view)
+                    .is_err_and(|error| error.sqlstate == sqlstate::OBJECT_NOT_IN_STATE) =>
+            {
+                self.view_triggers(&view, Vec::new())?
+            }
+            None => return Ok(None),
+        };
         self.tables.push((view.oid, TableLock::RowExclusive));
         let needs = match event {
             TriggerEventSet::INSERT => PrivilegeSet::INSERT,
@@ -71,7 +80,7 @@ impl Binder<'_> {
                 let places: Vec<usize> = match insert.columns.is_empty() {
                     true => (0..view.columns.len()).collect(),
                     false => {
-                        let place = |column: &ast::ColumnTarget| place(&view, &column.name);
+                        let place = |column: &ast::ColumnTarget| binder.view_column(&view, &column.name);
                         insert.columns.iter().map(place).collect::<SqlResult<_>>()?
                     }
                 };
@@ -91,7 +100,10 @@ impl Binder<'_> {
                 rel = bound.rel;
             }
             let rel = Rel::Project(Box::new(rel), row);
-            let returning = binder.returning_row(&insert.returning, &view, insert.alias.as_deref(), &[])?;
+            let returning = binder.returning_row(
+                &insert.returning,
+                &binder.view_scope(&view, insert.alias.as_deref().unwrap_or(insert.table.name())),
+            )?;
             Ok(Some(BoundInsteadOf { triggers, event: TriggerEventSet::INSERT, rel, returning }))
         })
     }
@@ -103,7 +115,7 @@ impl Binder<'_> {
         else {
             return Ok(None);
         };
-        let alias = update.alias.as_ref().map_or(&view.name, |alias| &alias.name).clone();
+
         let mut values: Vec<Option<ast::Expr>> = vec![None; view.columns.len()];
         for assignment in &update.assignments {
             let (columns, given) = match assignment {
@@ -123,84 +135,94 @@ impl Binder<'_> {
                 if !column.path.is_empty() {
                     return Err(SqlError::unsupported("assigning to a field or element of a view's column"));
                 }
-                let place = place(&view, &column.name)?;
+                let place = self.view_column(&view, &column.name)?;
                 self.use_written(&way, place, PrivilegeSet::UPDATE);
                 values[place] = Some(value);
             }
         }
-        let own = |n: usize| {
-            let kind = ExprKind::Column(vec![alias.clone(), view.columns[n].name.clone()]);
-            ast::Expr { kind, at: ast::SourcePosition(0) }
-        };
-        let values = values.into_iter().enumerate().map(|(n, value)| match value {
-            Some(value) if matches!(value.kind, ExprKind::Default) => {
-                ast::Expr { kind: ExprKind::Literal(Literal::Null), ..value }
-            }
-            value => value.unwrap_or_else(|| own(n)),
-        });
-        let values: Vec<ast::Expr> = values.collect();
-        let table = (&update.table, update.alias.as_ref());
-        let query = affected_rows_query(table, &alias, values, &update.from, update.filter.as_ref());
         self.with(update.with.as_ref(), |binder| {
-            let bound = binder.query(&query)?;
-            let (width, mut row) = (view.columns.len(), Vec::new());
-            row.extend((0..width).map(Expr::Column));
-            for (n, column) in view.columns.iter().enumerate() {
-                let given = TypedExpr::new(Expr::Column(width + n), bound.columns[width + n].ty);
-                row.push(binder.coerce_for_variable(given, column.ty)?);
+            let (rel, scope) = binder.affected_rows(
+                (&update.table, update.alias.as_ref()),
+                &update.from,
+                update.filter.as_ref(),
+            )?;
+            let width = view.columns.len();
+            let mut row: Vec<Expr> = (0..width).map(Expr::Column).collect();
+            for (n, value) in values.iter().enumerate() {
+                row.push(
+                    match value.as_ref().map(|value| binder.value_or_default(value, &scope)).transpose()? {
+                        Some(ValueOrDefault::Value(given)) => {
+                            binder.coerce_for_variable(given, view.columns[n].ty)?
+                        }
+                        Some(ValueOrDefault::Default) => binder.bind_column_default(&view.columns[n])?,
+                        None => Expr::Column(n),
+                    },
+                );
             }
-            // The trailing `*` repeats the view's own columns, so skip them.
-            row.extend((3 * width..bound.columns.len()).map(Expr::Column));
-            let rel = Rel::Project(Box::new(bound.rel), row);
-            let returning = binder.returning_row(&update.returning, &view, Some(&alias), &update.from)?;
+            row.extend((width..scope.columns.len()).map(Expr::Column));
+            let rel = Rel::Project(Box::new(rel), row);
+            let returning = binder.returning_row(&update.returning, &scope)?;
             Ok(Some(BoundInsteadOf { triggers, event: TriggerEventSet::UPDATE, rel, returning }))
         })
     }
 
     /// Binds a DELETE from a view with an INSTEAD OF trigger. Returns `None` for any other target.
     pub fn bind_instead_of_delete(&mut self, delete: &ast::Delete) -> SqlResult<Option<BoundInsteadOf>> {
-        let Some((view, triggers, _)) =
-            self.instead_of_target(&delete.table.name, TriggerEventSet::DELETE)?
+        let Some((_, triggers, _)) = self.instead_of_target(&delete.table.name, TriggerEventSet::DELETE)?
         else {
             return Ok(None);
         };
-        let alias = delete.alias.as_ref().map_or(&view.name, |alias| &alias.name).clone();
-        let table = (&delete.table, delete.alias.as_ref());
-        let query = affected_rows_query(table, &alias, Vec::new(), &delete.using, delete.filter.as_ref());
         self.with(delete.with.as_ref(), |binder| {
-            let bound = binder.query(&query)?;
-            let width = view.columns.len();
-            let row = (0..width).chain(2 * width..bound.columns.len()).map(Expr::Column);
-            let rel = Rel::Project(Box::new(bound.rel), row.collect());
-            let returning = binder.returning_row(&delete.returning, &view, Some(&alias), &delete.using)?;
+            let (rel, scope) = binder.affected_rows(
+                (&delete.table, delete.alias.as_ref()),
+                &delete.using,
+                delete.filter.as_ref(),
+            )?;
+            let returning = binder.returning_row(&delete.returning, &scope)?;
             Ok(Some(BoundInsteadOf { triggers, event: TriggerEventSet::DELETE, rel, returning }))
         })
     }
 
-    /// Binds RETURNING over a row of the view.
-    fn returning_row(
+    /// Binds the rows that an UPDATE or DELETE affects. Each has all columns of the view, followed by those of the other relations.
+    fn affected_rows(
         &mut self,
-        items: &[ast::Target],
-        view: &ViewInfo,
-        alias: Option<&str>,
+        (relation, alias): (&ast::RelationName, Option<&ast::Alias>),
         others: &[FromItem],
-    ) -> SqlResult<Returning> {
+        condition: Option<&ast::Expr>,
+    ) -> SqlResult<(Rel, Scope)> {
+        let view = FromItem::Table { relation: relation.clone(), alias: alias.cloned(), sample: None };
+        let (rel, scope) = self.from(&[&[view], others].concat(), &Locks::none())?;
+        let Some(condition) = condition else { return Ok((rel, scope)) };
+        let outer = std::mem::replace(&mut self.no_aggregate, "aggregate functions are not allowed in WHERE");
+        let typed = self.expr(condition, &scope)?;
+        self.no_aggregate = outer;
+        Ok((Rel::Filter(Box::new(rel), self.condition(typed, "WHERE")?), scope))
+    }
+
+    /// Returns the columns of a view under the names that the current definition uses.
+    fn view_scope(&self, view: &ViewInfo, alias: &str) -> Scope {
+        let mut scope = Scope::of_columns(&view.columns, alias, view.oid);
+        self.apply_recorded_column_names(view.oid, &mut scope);
+        scope
+    }
+
+    /// Resolves a column of the view that the statement assigns.
+    fn view_column(&self, view: &ViewInfo, name: &str) -> SqlResult<usize> {
+        let n =
+            self.view_scope(view, "").find(None, name).map_err(|_| undefined_column_in(name, &view.name))?;
+        self.note_used(view.oid, n);
+        Ok(n)
+    }
+
+    /// Binds RETURNING over the row that the triggers return, followed by the columns of the other relations.
+    fn returning_row(&mut self, items: &[ast::Target], scope: &Scope) -> SqlResult<Returning> {
         if items.is_empty() {
             return Ok(Returning::default());
         }
-        let mut scope = Scope::of_columns(&view.columns, alias.unwrap_or(&view.name), view.oid);
-        if !others.is_empty() {
-            scope = joined(scope, self.from(others, &Locks::none())?.1)?;
-        }
-        let outputs = self.outputs(items, &scope)?;
-        let columns = returning_columns(&outputs, &scope);
+        let outputs = self.outputs(items, scope)?;
+        let columns = returning_columns(&outputs, scope);
         Ok(Returning { exprs: outputs.into_iter().map(|output| output.typed.expr).collect(), columns })
     }
-}
-
-fn place(view: &ViewInfo, name: &str) -> SqlResult<usize> {
-    let is_it = |column: &ColumnInfo| column.name == name && !column.dropped;
-    view.columns.iter().position(is_it).ok_or_else(|| undefined_column_in(name, &view.name))
 }
 
 /// Replaces each DEFAULT in a VALUES list with the view column's default.
@@ -216,36 +238,4 @@ fn with_defaults(source: &ast::Query, view: &ViewInfo, places: &[usize]) -> SqlR
         }
     }
     Ok(source)
-}
-
-/// Builds `SELECT alias.*, values FROM table, others WHERE condition`.
-fn affected_rows_query(
-    (relation, alias): (&ast::RelationName, Option<&ast::Alias>),
-    shown: &str,
-    values: Vec<ast::Expr>,
-    others: &[FromItem],
-    condition: Option<&ast::Expr>,
-) -> ast::Query {
-    let all = ast::Expr { kind: ExprKind::Star(vec![shown.to_owned()]), at: ast::SourcePosition(0) };
-    // RETURNING may use the columns of the other relations.
-    let beside = ast::Expr { kind: ExprKind::Star(Vec::new()), at: ast::SourcePosition(0) };
-    let beside = (!others.is_empty()).then_some(beside);
-    let targets = std::iter::once(all).chain(values).chain(beside);
-    let targets = targets.map(|value| ast::Target { value, alias: None });
-    let table = FromItem::Table { relation: relation.clone(), alias: alias.cloned(), sample: None };
-    let select = ast::Select {
-        targets: targets.collect(),
-        from: std::iter::once(table).chain(others.iter().cloned()).collect(),
-        filter: condition.cloned(),
-        ..ast::Select::default()
-    };
-    ast::Query {
-        with: None,
-        body: QueryBody::Select(Box::new(select)),
-        order_by: Vec::new(),
-        limit: None,
-        offset: None,
-        locking: Vec::new(),
-        at: ast::SourcePosition(0),
-    }
 }

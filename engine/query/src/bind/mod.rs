@@ -29,6 +29,10 @@
 //! | `view`, `view_rows` | writes through views, and reads of views |
 //! | `deparse_notes` | annotations for deparsing a definition |
 //! | `redefine` | stored definitions whose text must change, as for RENAME VALUE |
+//! | `notation`, `key_text` | the parts of a new definition that are stored in an unambiguous form |
+//! | `column_aliases` | column alias lists, and the columns that their names stand for |
+//! | `operands` | identifies the operands in a stored text, and wraps them |
+//! | `used_columns` | the columns on which a stored expression or rule depends |
 //! | `retype` | stored expressions that read a column whose type changes |
 //! | `domain` | domain constraints |
 //! | `types` | type names and user-defined types |
@@ -46,6 +50,7 @@ mod bypass;
 mod call;
 mod coerce;
 mod collation;
+mod column_aliases;
 mod column_names;
 mod conflict;
 mod constraints;
@@ -62,9 +67,12 @@ mod grouping;
 mod inline_body;
 mod insert;
 mod instead_of;
+mod key_text;
 mod locking;
 mod merge;
 mod named;
+mod notation;
+mod operands;
 mod operator;
 mod outer_refs;
 mod overload;
@@ -89,6 +97,7 @@ mod system_columns;
 mod system_trigger;
 mod trigger;
 mod types;
+mod used_columns;
 mod user_aggregate;
 mod user_cast;
 mod variables;
@@ -104,8 +113,7 @@ use std::sync::Arc;
 
 pub use aggregate::AggregateCall;
 pub use collation::find_collation;
-pub(crate) use column_names::bound_column_name;
-pub use column_names::implied_column_name;
+pub use column_names::{bound_column_name, implied_column_name};
 pub use conflict::{OnConflict, deferrable_arbiter_error, no_arbiter_error};
 pub use constraints::{BoundCheck, PartitionAncestor, PartitionConstraint, RowConstraints};
 pub use cte::Cte;
@@ -121,8 +129,8 @@ pub use policy::{PolicyCheck, RowSecurityChecks};
 pub use redefine::{DefinitionEdit, Redefinition};
 pub use rel::{JoinKind, LockMark, LockMarkKind, Rel, RowLocking, SetOperation, SortKey, WorkingTable};
 pub use routine::{is_polymorphic, resolve_assignment_target, unknown_variable_error};
-pub(crate) use rule::RULE_ROWS_ALIAS;
 pub use rule::rule_variables;
+pub(crate) use rule::{ASSIGNMENT_CAST, RULE_ROWS_ALIAS};
 use sextant_catalog::{
     CatalogSnapshot, ColumnInfo, ObjectAddress, PG_CATALOG, Relation, TableInfo, TypeInfo, ViewInfo,
     identifiers, limits,
@@ -137,6 +145,7 @@ pub(crate) use system_trigger::ALL as SYSTEM_TRIGGERS;
 pub use system_trigger::SystemTrigger;
 pub use trigger::{BoundTrigger, TriggerAction, Triggers};
 pub use types::{ResolvedType, find_type, undefined_type};
+pub(crate) use used_columns::{rule_columns, selected_fields};
 pub use user_aggregate::{AggregateSupportCall, UserAggregate, UserAggregateFunctions};
 pub use variables::{
     TransitionTable, VariableScope as VariableNames, VariableType, VariableUse, Variables,
@@ -159,11 +168,13 @@ pub struct TypedExpr {
     at: Option<SourcePosition>,
     /// The position of the COLLATE clause, if the collation is explicit.
     explicit: Option<SourcePosition>,
+    /// The node that the value comes from and the OID of its type there, while annotations are collected.
+    node: Option<(operands::NodeKey, u32)>,
 }
 
 impl TypedExpr {
     pub fn new(expr: Expr, ty: SqlType) -> TypedExpr {
-        TypedExpr { expr, ty, at: None, explicit: None }
+        TypedExpr { expr, ty, at: None, explicit: None, node: None }
     }
 }
 
@@ -246,8 +257,12 @@ pub struct Binder<'a> {
     from_base: usize,
     /// The names that may be whole-row references in queries with outer joins.
     whole_rows: HashSet<String>,
-    /// For each row constructor, by its start, the positions of the fields that take their type from the row's type.
-    untyped_fields: HashMap<u32, Vec<Option<SourcePosition>>>,
+    /// The start and the node of each field of each row constructor, by the constructor's start.
+    field_positions: HashMap<u32, Vec<(SourcePosition, operands::NodeKey)>>,
+    /// How the node that has just been bound was resolved, if its syntax has several meanings.
+    notation: Option<notation::Notation>,
+    /// The relations and composite types that the columns of FROM items come from, while a definition is analyzed.
+    column_origins: Vec<column_aliases::NamedOrigin>,
     /// The current nesting depth of subqueries in expressions.
     within_expressions: usize,
     /// Whether the current expression is inside CASE or COALESCE, and so may never be evaluated.
@@ -275,6 +290,8 @@ pub struct Binder<'a> {
     pub cursor_tables: Vec<u32>,
     /// The views that are being expanded, innermost last.
     within: Vec<Arc<ViewInfo>>,
+    /// The number of views in `within` whose recorded names do not apply, because a default or constraint is being bound.
+    outer_views: usize,
     /// Records resolved names while a new view is being defined.
     recorder: Option<view::DependencyRecorder>,
     /// Records the literals of a new definition, so that it can be stored in a canonical spelling.
@@ -342,7 +359,9 @@ impl<'a> Binder<'a> {
             around: Vec::new(),
             from_base: 0,
             whole_rows: HashSet::new(),
-            untyped_fields: HashMap::new(),
+            field_positions: HashMap::new(),
+            notation: None,
+            column_origins: Vec::new(),
             within_expressions: 0,
             is_conditional: false,
             modifying_ctes: Vec::new(),
@@ -357,6 +376,7 @@ impl<'a> Binder<'a> {
             depth: 0,
             cursor_tables: Vec::new(),
             within: Vec::new(),
+            outer_views: 0,
             recorder: None,
             spellings: None,
             notes: None,
@@ -391,7 +411,12 @@ impl<'a> Binder<'a> {
 
     /// Runs `f` to bind a stored definition, without privilege checks or error positions.
     fn bind_stored<T>(&mut self, f: impl FnOnce(&mut Self) -> SqlResult<T>) -> SqlResult<T> {
-        self.with_privileges_of(None, |binder| binder.without_source(f))
+        // A definition does not depend on what the defaults and constraints of its tables use.
+        let (recorder, outer_views) =
+            (self.recorder.take(), std::mem::replace(&mut self.outer_views, self.within.len()));
+        let result = self.with_privileges_of(None, |binder| binder.without_source(f));
+        (self.recorder, self.outer_views) = (recorder, outer_views);
+        result
     }
 
     /// Runs `f` to bind a tree that is not part of the statement text, so positions and routine variables do not apply.
@@ -563,11 +588,6 @@ impl Scope {
             self.star_columns().into_iter().filter(|n| !self.columns[*n].merged && !first.contains(n));
         let order = first.iter().copied().chain(shown.collect::<Vec<_>>()).collect();
         self.order = Some(order);
-    }
-
-    /// Returns the scope of a trigger's WHEN condition: the row OLD, followed by the row NEW.
-    pub(crate) fn of_old_and_new(columns: &[ColumnInfo]) -> Scope {
-        Scope::of_columns(columns, "old", 0).beside(Scope::of_columns(columns, "new", 0))
     }
 
     /// Concatenates the scopes of two relations.

@@ -8,6 +8,7 @@ use sextant_values::{SqlError, SqlResult, SqlType, TypeCategory, oids, sqlstate}
 
 use super::call::undetermined_polymorphic_type;
 use super::coerce::convert;
+use super::operands::NodeKey;
 use super::routine::RoutineResolution;
 use super::{Binder, Scope, TypedExpr};
 use crate::expr::cast::Context;
@@ -36,6 +37,7 @@ impl Binder<'_> {
             let right = self.expr(right, scope)?;
             let result = self.infix_of_two(op, *op_at, left, right);
             left = TypedExpr { at, ..result.map_err(|error| self.with_position(error, *op_at))? };
+            left.node = Some((NodeKey::at(*op_at), left.ty.oid));
             self.note_in(|notes| {
                 notes.types.insert((op_at.0, 0), left.ty);
             });
@@ -387,8 +389,7 @@ impl Binder<'_> {
             return self.operator("||", vec![left, right]);
         }
         let collated = self.common_collation([&left, &right])?;
-        let left = self.coerce(left, SqlType::TEXT, Context::Assignment)?;
-        let right = self.coerce(right, SqlType::TEXT, Context::Assignment)?;
+        let (left, right) = (self.concatenation_operand(left)?, self.concatenation_operand(right)?);
         let both = Expr::Binary(&arith::CONCAT, Box::new((left.expr, right.expr)));
         Ok(TypedExpr::new(both, SqlType::TEXT).collated(collated))
     }

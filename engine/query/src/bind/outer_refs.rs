@@ -6,8 +6,9 @@
 
 use std::sync::Arc;
 
-use sextant_catalog::row_shape;
-use sextant_values::{Datum, RowField, RowShape, SqlError, SqlResult, SqlType, sqlstate};
+use sextant_catalog::{FIRST_USER_OID, Relation, row_shape};
+use sextant_values::types::ROW_TYPE_OID_OFFSET;
+use sextant_values::{Datum, RowField, RowShape, SqlError, SqlResult, SqlType, TypeCatalog, sqlstate};
 
 use super::grouping::invalid_grouping_argument;
 use super::locking::{is_hidden, is_id};
@@ -196,7 +197,7 @@ impl Binder<'_> {
         None
     }
 
-    /// Returns the row type of the table `oid` and its columns in `scope`, if the scope has the table's complete row under `alias`.
+    /// Returns the row type of the table or view `oid` and its columns in `scope`, if the scope has its complete row under `alias`.
     /// The row includes the columns that were added or renamed after the current definition was created.
     fn whole_table_row<'s>(
         &self,
@@ -204,19 +205,25 @@ impl Binder<'_> {
         oid: u32,
         scope: &'s Scope,
     ) -> Option<(RowShape, Vec<(usize, &'s ScopeColumn)>)> {
-        let table = self.view.table(oid)?;
+        let columns = match self.view.relation(oid)? {
+            Relation::Table(table) => &table.columns,
+            Relation::View(view) if oid >= FIRST_USER_OID => &view.columns,
+            _ => return None,
+        };
         let recorded = self.recorded_columns(oid);
         let own = scope.columns.iter().enumerate().filter(|(_, c)| c.table == alias && !is_hidden(c));
         let own: Vec<_> = own.collect();
         let is_in_place = |(n, (_, column)): (usize, &(usize, &ScopeColumn))| {
-            let name = recorded.map_or(Some(&table.columns[n].name), |names| names.get(n));
+            let name = recorded.map_or(Some(&columns[n].name), |names| names.get(n));
             (column.table_oid, column.attnum as usize) == (oid, n + 1)
                 && (column.name.is_empty() || Some(&column.name) == name)
         };
-        if own.len() != table.columns.len() || !own.iter().enumerate().all(is_in_place) {
+        if own.len() != columns.len() || !own.iter().enumerate().all(is_in_place) {
             return None;
         }
-        Some((row_shape(table), table.live_columns().map(|(n, _)| own[n]).collect()))
+        let shape = self.name_resolver().row_shape(oid + ROW_TYPE_OID_OFFSET)?;
+        let live = own.into_iter().zip(columns).filter(|(_, column)| !column.dropped);
+        Some((Arc::unwrap_or_clone(shape), live.map(|(own, _)| own).collect()))
     }
 
     fn row_of(&self, table: &str, scope: &Scope) -> Option<TypedExpr> {

@@ -42,11 +42,20 @@ impl Binder<'_> {
         let is_text = |oid: u32| matches!(oid, oids::TEXT | oids::VARCHAR);
         let differs =
             |from: u32, to: u32| from != to && text.contains('\'') && !(is_text(from) && is_text(to));
-        let Some((retyped, bound)) = self.retyped(text, old, new, differs)? else {
-            return Ok(text.to_owned());
-        };
-        refuse_mutable(&bound, what)?;
-        Ok(retyped)
+        if let Some((retyped, bound)) = self.retyped(text, old, new, differs)? {
+            refuse_mutable(&bound, what)?;
+            return self.spelled_out_key(new, &retyped);
+        }
+        // The index is rebuilt if a column that it reads changes its collation, and the results of its functions follow.
+        let read = self
+            .fresh_binder()?
+            .row_expression(&parse_stored_expression(text)?, &Scope::for_table(old, &old.name));
+        let mut columns = Vec::new();
+        read.iter().for_each(|(bound, _)| bound.collect_columns(&mut columns));
+        match columns.iter().any(|n| old.columns[*n].ty.text_order() != new.columns[*n].ty.text_order()) {
+            true => self.spelled_out_key(new, text),
+            false => Ok(text.to_owned()),
+        }
     }
 
     /// Returns an expression with explicit types, as text and bound to `new`, or `None` if `text` can stay. It can stay unless
@@ -88,7 +97,7 @@ impl Binder<'_> {
     }
 
     /// Returns a binder that shares no state with the current statement.
-    fn fresh_binder(&self) -> SqlResult<Binder<'_>> {
+    pub(super) fn fresh_binder(&self) -> SqlResult<Binder<'_>> {
         match self.db {
             Some(db) => Binder::new(db, self.ctx, self.view.clone(), &[]),
             None => Ok(Binder::detached(self.ctx, self.view.clone())),

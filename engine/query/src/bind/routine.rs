@@ -15,7 +15,7 @@ use super::collation::DerivedCollation;
 use super::inline_body::body_as_query;
 use super::set::is_bare;
 use super::types::ResolvedType;
-use super::variables::{VariableType, VariableUse, Variables, find};
+use super::variables::{ROUTINE_LABEL, VariableType, VariableUse, Variables, find};
 use super::{Binder, Scope, TypedExpr, UserAggregate};
 use crate::expr::cast::Context;
 use crate::expr::{
@@ -372,7 +372,15 @@ impl Binder<'_> {
             false => self.direct(routine, &types, result),
         };
         let waits = direct.as_ref().is_none_or(Expr::has_subplan);
-        Ok(Arc::new(Callee { routine: routine.clone(), types, result, shape, inlined_body: direct, waits }))
+        Ok(Arc::new(Callee {
+            routine: routine.clone(),
+            types,
+            result,
+            shape,
+            inlined_body: direct,
+            waits,
+            for_each_element: false,
+        }))
     }
 
     /// Binds a function's body as a single expression over its arguments, if possible.
@@ -760,15 +768,20 @@ impl Variables {
             None => VariableType::Value(*ty),
         };
         let named = routine.inputs().enumerate().filter_map(|(n, input)| Some((input.name.clone()?, n)));
-        let scope =
-            super::variables::VariableScope { label: Some(routine.name.clone()), all: named.collect() };
+        let references = recorded_references(routine);
+        let recorded = references
+            .iter()
+            .flat_map(|all| all.iter())
+            .find_map(|one| one.written.strip_prefix(ROUTINE_LABEL));
+        let label = Some(recorded.unwrap_or(&routine.name).to_owned());
+        let scope = super::variables::VariableScope { label, all: named.collect() };
         Variables {
             scopes: vec![scope],
             types: types.iter().map(of).collect(),
             arguments: (0..types.len()).collect(),
             conflict: sextant_parser::plpgsql::VariableConflict::Column,
             tables: Vec::new(),
-            references: recorded_references(routine),
+            references,
         }
     }
 }

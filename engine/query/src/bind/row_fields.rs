@@ -5,14 +5,13 @@ use sextant_catalog::{ColumnInfo, Relation, TypeKind};
 use sextant_values::types::ROW_TYPE_OID_OFFSET;
 use sextant_values::{RowShape, SqlType};
 
-use super::view::FunctionColumnOrigin;
-use super::{Binder, Scope};
+use super::Binder;
 
 /// A field of a table's row type or of a composite type, as the view being bound sees it.
 #[derive(Debug, Clone)]
 pub(super) struct VisibleField {
     /// The OID of the relation or type, and the 0-based column index.
-    origin: (u32, usize),
+    pub(super) origin: (u32, usize),
     /// The field's name, or `None` if the view being bound does not see the field.
     pub(super) name: Option<String>,
 }
@@ -41,6 +40,16 @@ impl Binder<'_> {
         (fields.len() == shape.fields.len()).then_some(fields)
     }
 
+    /// Looks up a field by the name that the current definition uses, and records it as a dependency.
+    pub(super) fn field_position(&self, ty: SqlType, shape: &RowShape, name: &str) -> Option<usize> {
+        let Some(known) = self.known_fields(ty, shape) else {
+            return shape.fields.iter().position(|field| field.name == name);
+        };
+        let n = known.iter().position(|field| field.name.as_deref() == Some(name))?;
+        self.note_fields(known.get(n));
+        Some(n)
+    }
+
     /// Returns the columns of a table, view or composite type, including dropped ones.
     pub(super) fn columns_of_rows(&self, oid: u32) -> Option<&[ColumnInfo]> {
         match self.view.relation(oid) {
@@ -62,15 +71,5 @@ impl Binder<'_> {
             self.note(String::new(), *oid);
             self.note_used(*oid, *n);
         }
-    }
-
-    /// Records which composite fields the columns of a function in FROM come from. A field becomes a dependency once its column is
-    /// referenced.
-    pub(super) fn note_function(&self, scope: &Scope, fields: &[Option<VisibleField>]) {
-        let given = scope.columns.iter().zip(fields).filter_map(|(column, field)| {
-            let origin = field.as_ref()?.origin;
-            Some(FunctionColumnOrigin { table: column.table.clone(), name: column.name.clone(), origin })
-        });
-        self.note_function_columns(given);
     }
 }

@@ -4,17 +4,25 @@ use std::sync::Arc;
 
 use sextant_catalog::{CatalogSnapshot, ObjectAddress, Relation, RuleInfo};
 use sextant_parser::ast;
-use sextant_parser::ast::{ColumnTarget, ExprKind, FromItem, QueryBody, SourcePosition, Statement, Target};
-use sextant_parser::{Node, walk_statement};
+use sextant_parser::ast::{
+    ColumnTarget, ExprKind, FromItem, JoinCondition, Literal, QueryBody, SourcePosition, Statement, Target,
+};
+use sextant_parser::{Clause, Node, Walk};
 use sextant_values::types::ROW_TYPE_OID_OFFSET;
 use sextant_values::{RowField, RowShape, SqlResult, SqlType, sqlstate};
 
 use super::locking::Locks;
+use super::operands::UNNOTED;
 use super::privileges::privilege_role;
-use super::{Binder, Scope, VariableNames, VariableType, Variables, undefined_table};
+use super::{
+    Binder, DeparseNotes, Scope, VariableNames, VariableType, Variables, implied_column_name, undefined_table,
+};
 
 /// The alias of the affected-rows query in rewritten statements.
 pub(crate) const RULE_ROWS_ALIAS: &str = "*RULE*";
+
+/// The first of three parts of a type name in a rewritten statement, which makes a cast to that type an assignment cast.
+pub(crate) const ASSIGNMENT_CAST: &str = "*ASSIGN*";
 
 impl Binder<'_> {
     /// Binds a rule action only to validate it. Its target need not be updatable, because the target may have rules of its own.
@@ -55,45 +63,19 @@ impl Binder<'_> {
         self.action(action)
     }
 
-    /// Returns an action of a new rule with its columns qualified and the `*` of its query expanded, so that columns which are added
-    /// later do not change it.
+    /// Returns an action of a new rule with its columns qualified, `*` expanded and NATURAL joins given their columns, so that columns
+    /// which are added later do not change it.
     pub fn qualified_action(self, action: &Statement, rows: Arc<Variables>) -> Statement {
         let (notes, mut action) = (self.notes_of_action(action, rows), action.clone());
-        let is_named = |owner: &String| !owner.is_empty();
-        walk_statement(&mut action, &mut |node| {
-            if let Node::Expr(ast::Expr { kind: ExprKind::Column(names), at }) = node
-                && let (1, Some(owner)) =
-                    (names.len(), notes.owners.get(&at.0).filter(|owner| is_named(owner)))
-            {
-                names.insert(0, owner.clone());
-            }
-        });
-        let query = match &mut action {
-            Statement::Query(query) => Some(query),
-            Statement::Insert(insert) => insert.source.as_mut(),
-            _ => None,
-        };
-        if let Some(QueryBody::Select(select)) = query.map(|query| &mut query.body) {
-            let expanded = |target: Target| match notes.stars.get(&target.value.at.0) {
-                Some(all)
-                    if matches!(target.value.kind, ExprKind::Star(_))
-                        && all.iter().all(|(owner, _)| is_named(owner)) =>
-                {
-                    let column = |(owner, name): &(String, String)| {
-                        ExprKind::Column(vec![owner.clone(), name.clone()])
-                    };
-                    all.iter()
-                        .map(|one| Target {
-                            value: ast::Expr { kind: column(one), at: target.value.at },
-                            alias: None,
-                        })
-                        .collect()
-                }
-                _ => vec![target],
-            };
-            select.targets = std::mem::take(&mut select.targets).into_iter().flat_map(expanded).collect();
-        }
+        qualify(&mut action, &notes);
         action
+    }
+
+    /// Like [`Binder::qualified_action`], for the subqueries in the condition of a new rule.
+    pub fn qualified_condition(self, condition: &ast::Expr, rows: Arc<Variables>) -> ast::Expr {
+        let (notes, mut condition) = (self.notes_of_condition(condition, rows), condition.clone());
+        qualify(&mut condition, &notes);
+        condition
     }
 
     /// Validates the condition of a new rule.
@@ -197,6 +179,73 @@ impl Binder<'_> {
             _ => f(self),
         }
     }
+}
+
+/// Spells out the names in a part of a rule, at every query level.
+fn qualify(tree: &mut dyn Walk, notes: &DeparseNotes) {
+    let mut in_node = |node: Node<'_>| {
+        if let Node::Expr(ast::Expr { kind: ExprKind::Column(names), at }) = node
+            && let (1, Some(owner)) = (names.len(), notes.owners.get(&at.0).filter(|owner| !owner.is_empty()))
+        {
+            names.insert(0, owner.clone());
+        }
+    };
+    tree.walk(&mut in_node, &mut |clause| match clause {
+        Clause::Query(ast::Query { body: QueryBody::Select(select), .. }) => {
+            let expanded =
+                |target: Target| expanded_target(&target.value, notes).unwrap_or_else(|| vec![target]);
+            select.targets = std::mem::take(&mut select.targets).into_iter().flat_map(expanded).collect();
+            // A function or type that gives a column its name may be renamed.
+            for target in select.targets.iter_mut().filter(|target| target.alias.is_none()) {
+                if matches!(target.value.kind, ExprKind::Call(_) | ExprKind::Cast { .. }) {
+                    target.alias = implied_column_name(&target.value);
+                }
+            }
+        }
+        Clause::FromItem(FromItem::Function { functions, alias: alias @ None, columns, .. })
+            if columns.is_empty() =>
+        {
+            if let [(ast::Expr { kind: ExprKind::Call(call), .. }, _)] = &functions[..]
+                && notes.routines.contains_key(&call.name.at.0)
+            {
+                *alias = Some(ast::Alias { name: call.name.name().to_owned(), columns: Vec::new() });
+            }
+        }
+        Clause::Query(ast::Query { body: QueryBody::Values(rows), .. }) => {
+            rows.iter_mut().for_each(|row| _ = notes.row_fields.expand_stars(row));
+        }
+        Clause::FromItem(FromItem::Join { condition, at, .. }) => match notes.natural_joins.get(&at.0) {
+            Some(JoinCondition::Using(names, _)) if names.is_empty() => {
+                *condition = JoinCondition::On(ast::Expr {
+                    kind: ExprKind::Literal(Literal::Bool(true)),
+                    at: UNNOTED,
+                });
+            }
+            Some(using) => condition.clone_from(using),
+            None => {}
+        },
+        _ => {}
+    });
+}
+
+/// Returns the columns that a `*` or `(row).*` in a select list stands for, if their names identify them.
+fn expanded_target(star: &ast::Expr, notes: &DeparseNotes) -> Option<Vec<Target>> {
+    let columns: Vec<ExprKind> = match &star.kind {
+        ExprKind::Star(_) => {
+            let column = |(owner, name): &(String, String)| {
+                ExprKind::Column([owner, name].into_iter().filter(|part| !part.is_empty()).cloned().collect())
+            };
+            notes.stars.get(&star.at.0)?.iter().map(column).collect()
+        }
+        ExprKind::AllFields(row) => {
+            let field = |name: &String| ExprKind::Field { arg: row.clone(), field: name.clone() };
+            notes.fields.get(&star.at.0)?.iter().map(field).collect()
+        }
+        _ => return None,
+    };
+    let is_unique = columns.iter().enumerate().all(|(n, column)| !columns[..n].contains(column));
+    let target = |kind| Target { value: ast::Expr { kind, at: UNNOTED }, alias: None };
+    is_unique.then(|| columns.into_iter().map(target).collect())
 }
 
 /// Returns the `old` and `new` rows of a rule as variables.

@@ -238,6 +238,7 @@ impl Binder<'_> {
             if outputs.len() == before
                 && let Some(row) = self.variable(table)
             {
+                self.record_argument_star(value, table);
                 let fields = self.all_fields(&row?).map_err(|error| self.with_position(error, value.at))?;
                 outputs.extend(fields.into_iter().map(|(name, typed)| Output { typed, name }));
                 continue;

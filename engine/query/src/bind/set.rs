@@ -152,6 +152,11 @@ impl Binder<'_> {
 
 /// Returns the position of the select list item that gives column `n` of `width`, so that a definition can record how it was read.
 pub(super) fn output_position(query: &ast::Query, n: usize, width: usize) -> Option<ast::SourcePosition> {
+    output_expr(query, n, width).map(ast::Expr::start_position)
+}
+
+/// Returns the expression of output column `n` of `width`, if the select list spells it out.
+pub(super) fn output_expr(query: &ast::Query, n: usize, width: usize) -> Option<&ast::Expr> {
     let QueryBody::Select(select) = &query.body else { return None };
     let is_single = |target: &&ast::Target| {
         !matches!(target.value.kind, ast::ExprKind::Star(_) | ast::ExprKind::AllFields(_))
@@ -159,7 +164,7 @@ pub(super) fn output_position(query: &ast::Query, n: usize, width: usize) -> Opt
     // A `*` shifts the items after it, so those are counted from the end.
     let from_end = || select.targets.iter().rev().take_while(is_single).nth(width.checked_sub(n + 1)?);
     let target = select.targets.iter().take_while(is_single).nth(n).or_else(from_end)?;
-    Some(target.value.start_position())
+    Some(&target.value)
 }
 
 /// Whether a query has no WITH, ORDER BY, LIMIT, OFFSET or locking clause.

@@ -15,8 +15,9 @@ use sextant_values::functions::resolve::ResolvedBuiltin;
 use sextant_values::{RowField, RowShape, SqlError, SqlResult, SqlType, TypeCatalog, oids, sqlstate};
 
 use super::call::refuse_clauses_of_aggregates;
+use super::column_aliases::ColumnOrigin;
 use super::column_names::output_name;
-use super::from::aliased;
+
 use super::named::defaults;
 use super::rel::Rel;
 use super::row_fields::VisibleField;
@@ -69,11 +70,18 @@ impl Binder<'_> {
         };
         let columns = fields.into_iter().enumerate().map(column).collect();
         let scope = Scope { columns, ..Scope::default() };
-        let (rel, scope) = aliased((Rel::Functions(items, from.ordinality), scope), from.alias)?;
-        self.note_function(&scope, &known);
-        // Column aliases go by position, so a definition depends on every field that they cover.
-        self.note_fields(known.iter().take(from.alias.map_or(0, |alias| alias.columns.len())).flatten());
-        Ok((rel, scope))
+        let at = from.functions.first().map_or_else(Default::default, |(function, _)| function.at);
+        let origin = |field: &Option<VisibleField>| {
+            field.as_ref().map(|field| ColumnOrigin {
+                item: at.0,
+                owner: field.origin.0,
+                column: field.origin.1,
+            })
+        };
+        // The definition keeps the present names of the fields, even if it uses none.
+        known.iter().flatten().for_each(|field| self.note_value_type(field.origin.0));
+        let item = (Rel::Functions(items, from.ordinality), scope);
+        self.alias_item(at, item, known.iter().map(origin).collect(), from.alias)
     }
 
     /// Maps each output column of a function to the field of a named composite type that it comes from, if any.

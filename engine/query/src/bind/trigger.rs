@@ -3,8 +3,8 @@
 use std::sync::Arc;
 
 use sextant_catalog::{
-    CatalogSnapshot, ColumnInfo, IndexInfo, NameResolver, RoutineInfo, TableInfo, TriggerEventSet,
-    TriggerFiringTime, TriggerInfo, ViewInfo, should_fire, stored_expr,
+    CatalogSnapshot, IndexInfo, NameResolver, RoutineInfo, TableInfo, TriggerEventSet, TriggerFiringTime,
+    TriggerInfo, ViewInfo, should_fire, stored_expr,
 };
 use sextant_parser::ast;
 use sextant_values::types::ROW_TYPE_OID_OFFSET;
@@ -157,7 +157,7 @@ impl Binder<'_> {
                 let condition = match &info.condition {
                     Some(text) => {
                         let tree = stored_expr::parse_stored_expression(text)?;
-                        Some(self.bind_stored(|binder| binder.trigger_condition(&table.columns, &tree))?)
+                        Some(self.bind_stored(|binder| binder.trigger_condition(table.oid, &tree))?)
                     }
                     None => None,
                 };
@@ -190,24 +190,47 @@ impl Binder<'_> {
             let does = TriggerAction::Call(function_of(info, &view)?);
             all.push(BoundTrigger { info: info.clone(), does, condition: None, columns: Vec::new() });
         }
-        if all.is_empty() {
-            return Ok(None);
-        }
+        if all.is_empty() { Ok(None) } else { self.view_triggers(of, all).map(Some) }
+    }
+
+    /// Combines the triggers of a view with its row type.
+    pub(super) fn view_triggers(&self, of: &ViewInfo, all: Vec<BoundTrigger>) -> SqlResult<Arc<Triggers>> {
         let shape = self.name_resolver().row_shape(of.oid + ROW_TYPE_OID_OFFSET);
         let shape = shape.ok_or_else(|| SqlError::internal("a view without columns"))?;
-        Ok(Some(Arc::new(Triggers {
+        Ok(Arc::new(Triggers {
             relation: (of.schema.clone(), of.name.clone(), of.oid),
             width: of.columns.len(),
             live: (0..of.columns.len()).collect(),
             shape,
             all,
-        })))
+        }))
+    }
+
+    /// Returns the scope of the WHEN condition of a trigger on `relation`.
+    pub(crate) fn trigger_scope(&self, relation: u32) -> Scope {
+        let columns = self.columns_of_rows(relation).unwrap_or_default();
+        Scope::of_columns(columns, "old", relation).beside(Scope::of_columns(columns, "new", relation))
     }
 
     /// Binds a trigger's WHEN condition over OLD and NEW.
-    pub fn trigger_condition(&mut self, columns: &[ColumnInfo], condition: &ast::Expr) -> SqlResult<Expr> {
+    pub fn trigger_condition(&mut self, relation: u32, condition: &ast::Expr) -> SqlResult<Expr> {
         let subqueries = self.subqueries.len();
-        let scope = Scope::of_old_and_new(columns);
+        let scope = self.trigger_scope(relation);
+        // The rows have no column that identifies their partition.
+        let mut names_table = false;
+        if self.view.is_partitioned(relation) {
+            sextant_parser::walk_expression(&mut condition.clone(), &mut |node| {
+                if let sextant_parser::Node::Expr(ast::Expr { kind: ast::ExprKind::Column(names), .. }) = node
+                {
+                    names_table |= names.last().is_some_and(|name| name == "tableoid");
+                }
+            });
+        }
+        if names_table {
+            return Err(SqlError::unsupported(
+                "tableoid in the WHEN condition of a trigger on a partitioned table",
+            ));
+        }
         let typed = self.expr(condition, &scope)?;
         let condition = self.condition(typed, "WHEN")?;
         if self.subqueries.len() > subqueries || condition.has_subquery() {

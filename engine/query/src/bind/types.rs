@@ -7,7 +7,7 @@ use sextant_catalog::{
     CatalogSnapshot, ColumnInfo, Extension, FIRST_USER_OID, NameResolver, PG_CATALOG, TypeInfo, identifiers,
     stored_expr,
 };
-use sextant_parser::ast::{Expr as Tree, ObjectName, Statement, TypeName, With};
+use sextant_parser::ast::{Expr as Tree, ObjectName, Statement, TypeName};
 use sextant_values::types::ROW_TYPE_OID_OFFSET;
 use sextant_values::{Array, Datum, EnumType, TypeCatalog, sqlstate};
 
@@ -184,35 +184,23 @@ impl Binder<'_> {
 
     /// Returns an expression as the SQL text that the catalog stores, in which user-defined objects are named by OID.
     pub fn stored_expr_text(&self, expr: &Tree) -> SqlResult<String> {
-        self.with_meanings(&|_| None, |meanings| stored_expr::expr_to_stored_text(expr, meanings))
+        self.with_meanings(|meanings| stored_expr::expr_to_stored_text(expr, meanings))
     }
 
     /// Returns a data-modifying statement as the SQL text that the catalog stores.
     pub fn stored_statement_text(&self, statement: &Statement) -> SqlResult<String> {
-        let with = match statement {
-            Statement::Query(query) => query.with.as_ref(),
-            Statement::Insert(insert) => insert.with.as_ref(),
-            Statement::Update(update) => update.with.as_ref(),
-            Statement::Delete(delete) => delete.with.as_ref(),
-            _ => None,
-        };
-        let relation = |name: &ObjectName| self.stored_relation_oid(name, with);
-        self.with_meanings(&relation, |meanings| stored_expr::statement_to_stored_text(statement, meanings))
+        self.with_meanings(|meanings| stored_expr::statement_to_stored_text(statement, meanings))
     }
 
     /// Returns the OID of the user-defined relation that a name refers to, unless a CTE shadows it.
-    fn stored_relation_oid(&self, name: &ObjectName, with: Option<&With>) -> Option<u32> {
-        let mut common = with.into_iter().flat_map(|with| &with.queries);
-        let is_common = name.schema().is_none() && common.any(|one| one.name == name.name());
-        let found = self.find_relation(name).ok().flatten().filter(|found| found.oid() >= FIRST_USER_OID)?;
-        (!is_common).then(|| found.oid())
+    fn stored_relation_oid(&self, name: &ObjectName) -> Option<u32> {
+        if self.spellings.as_ref().is_some_and(|spellings| spellings.is_cte_reference(name)) {
+            return None;
+        }
+        self.find_relation(name).ok()?.map(|found| found.oid()).filter(|oid| *oid >= FIRST_USER_OID)
     }
 
-    fn with_meanings<T>(
-        &self,
-        relation: &dyn Fn(&ObjectName) -> Option<u32>,
-        f: impl FnOnce(&OidResolvers<'_>) -> T,
-    ) -> T {
+    fn with_meanings<T>(&self, f: impl FnOnce(&OidResolvers<'_>) -> T) -> T {
         let literal = |name: &str| match &identifiers::split_qualified_name(name)?[..] {
             [name] => self.find_relation_in_schema(None, name).ok()?.map(|found| found.oid()),
             [schema, name] => self.find_relation_in_schema(Some(schema), name).ok()?.map(|found| found.oid()),
@@ -222,7 +210,7 @@ impl Binder<'_> {
             ty: &|name| Ok(self.resolve_type_or_row_type(name)?.user.map(|user| user.oid)),
             literal: &literal,
             routine: &|call| self.stored_routine_oid(call),
-            relation,
+            relation: &|name| self.stored_relation_oid(name),
             spellings: self.spellings.as_ref(),
             collation: &|name| {
                 let found = find_collation(&self.view, self.ctx, name).ok();

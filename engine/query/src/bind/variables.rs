@@ -8,11 +8,15 @@ use std::sync::Arc;
 use sextant_parser::plpgsql::VariableConflict;
 use sextant_values::{Datum, RowShape, SqlError, SqlResult, SqlType, sqlstate};
 
+use super::notation::Notation;
 use super::rel::Rel;
 use super::{Binder, Scope, ScopeColumn, TypedExpr};
 use crate::expr::Expr;
 pub(super) use crate::variables::find;
 pub use crate::variables::{TransitionTable, VariableScope, VariableType, VariableUse, Variables};
+
+/// The prefix of the reference in which a function body records the routine name that qualifies its parameters.
+pub(super) const ROUTINE_LABEL: &str = "ROUTINE..";
 
 impl Binder<'_> {
     /// Returns the variables in scope. There are none inside a view or another stored definition.
@@ -44,6 +48,9 @@ impl Binder<'_> {
     pub(super) fn variable(&mut self, names: &[String]) -> Option<SqlResult<TypedExpr>> {
         let variables = self.variables_here()?;
         let (place, rest) = variables.find(names)?;
+        if names.len() - rest.len() > 1 {
+            self.note(format!("{ROUTINE_LABEL}{}", names[0]), 0);
+        }
         let name = || names[names.len() - rest.len() - 1].clone();
         let of = |variable, field, ty| (VariableUse { variable, field }, ty);
         let (used, ty) = match (&variables.types[place], rest) {
@@ -54,6 +61,9 @@ impl Binder<'_> {
                     let message = format!("record \"{}\" has no field \"{field}\"", name());
                     return Some(Err(SqlError::new(sqlstate::UNDEFINED_COLUMN, message)));
                 };
+                self.note_fields(self.known_fields(shape.ty, shape).iter().flat_map(|known| known.get(n)));
+                let number = variables.arguments.iter().position(|argument| *argument == place);
+                self.notation = number.map(|n| Notation::ArgumentField(n as u32 + 1));
                 of(place, Some(n), shape.fields[n].ty)
             }
             (VariableType::Unassigned, _) => return Some(Err(unassigned_record_error(&name()))),

@@ -3,8 +3,8 @@
 use std::sync::Arc;
 
 use sextant_catalog::{
-    ColumnInfo, DomainInfo, FIRST_USER_OID, RoutineBody, RoutineInfo, TableInfo, TriggerInfo, TypeInfo,
-    TypeKind, stored_expr,
+    DomainInfo, FIRST_USER_OID, RoutineBody, RoutineInfo, TableInfo, TriggerInfo, TypeInfo, TypeKind,
+    stored_expr,
 };
 use sextant_values::{SqlResult, SqlType};
 
@@ -36,14 +36,14 @@ impl Binder<'_> {
     }
 
     /// Binds the function and the WHEN condition of a trigger.
-    pub fn check_stored_trigger(&mut self, columns: &[ColumnInfo], trigger: &TriggerInfo) -> SqlResult<()> {
+    pub fn check_stored_trigger(&mut self, trigger: &TriggerInfo) -> SqlResult<()> {
         if trigger.routine >= FIRST_USER_OID {
             super::trigger::function_of(trigger, &self.view)?;
         }
         match &trigger.condition {
-            Some(condition) => {
-                self.trigger_condition(columns, &stored_expr::parse_stored_expression(condition)?).map(drop)
-            }
+            Some(condition) => self
+                .trigger_condition(trigger.relation, &stored_expr::parse_stored_expression(condition)?)
+                .map(drop),
             None => Ok(()),
         }
     }

@@ -26,18 +26,13 @@ use crate::expr::Expr;
 pub(super) struct DependencyRecorder {
     relations: RefCell<Vec<(String, u32)>>,
     columns: RefCell<BTreeSet<(u32, usize)>>,
-    functions: RefCell<Vec<FunctionColumnOrigin>>,
 }
 
-/// An output column of a function in FROM that comes from a field of a relation's row type.
-#[derive(Debug)]
-pub(super) struct FunctionColumnOrigin {
-    /// The function's alias in FROM.
-    pub(super) table: String,
-    /// The column's name.
-    pub(super) name: String,
-    /// The relation's OID and the 0-based column index.
-    pub(super) origin: (u32, usize),
+impl DependencyRecorder {
+    /// Returns the recorded columns, each as the OID of a relation or composite type and a zero-based position.
+    pub(super) fn into_columns(self) -> Vec<(u32, usize)> {
+        self.columns.into_inner().into_iter().collect()
+    }
 }
 
 /// The kind of a data-modifying statement.
@@ -200,7 +195,7 @@ impl DmlTarget {
 impl Binder<'_> {
     /// Returns what the names of the view, policy or function body that is being bound resolved to when it was created.
     pub(super) fn recorded_references(&self) -> Option<&[ViewReference]> {
-        match self.within.last() {
+        match self.within.last().filter(|_| self.within.len() > self.outer_views) {
             Some(view) => Some(view.definition.references()),
             None => self.variables.as_ref()?.references.as_deref(),
         }
@@ -295,15 +290,15 @@ impl Binder<'_> {
     /// Records a column reference, for privilege checks and as a dependency of the view being created.
     pub(super) fn note_column(&self, column: &ScopeColumn) {
         self.use_column(column);
-        self.note_in(|notes| notes.last_column = Some((column.table.clone(), column.name.clone())));
+        self.note_in(|notes| {
+            notes.last_column = Some((column.table.clone(), column.name.clone()));
+            notes.last_origin = self.origin_of(column);
+        });
         if let Ok(n) = usize::try_from(column.attnum - 1) {
             return self.note_used(column.table_oid, n);
         }
-        if let Some(recorder) = self.recorder.as_ref().filter(|_| self.within.is_empty()) {
-            let functions = recorder.functions.borrow();
-            let is_it =
-                |given: &&FunctionColumnOrigin| (&given.table, &given.name) == (&column.table, &column.name);
-            recorder.columns.borrow_mut().extend(functions.iter().filter(is_it).map(|given| given.origin));
+        if self.recorder.is_some() {
+            self.origins_of(column).flatten().for_each(|origin| self.note_used(origin.owner, origin.column));
         }
     }
 
@@ -311,15 +306,6 @@ impl Binder<'_> {
     pub(super) fn note_used(&self, oid: u32, column: usize) {
         if let Some(recorder) = self.recorder.as_ref().filter(|_| self.within.is_empty()) {
             recorder.columns.borrow_mut().insert((oid, column));
-        }
-    }
-
-    /// Records the output columns of functions in FROM, for the view being created.
-    pub(super) fn note_function_columns(&self, fields: impl Iterator<Item = FunctionColumnOrigin>) {
-        let Some(recorder) = self.recorder.as_ref().filter(|_| self.within.is_empty()) else { return };
-        for field in fields {
-            self.note(String::new(), field.origin.0);
-            recorder.functions.borrow_mut().push(field);
         }
     }
 
@@ -532,7 +518,7 @@ impl Binder<'_> {
                 }
             };
             binder.apply_recorded_column_names(found.oid(), &mut scope);
-            let scope = super::from::aliased((Rel::SingleRow, scope), alias)?.1;
+            let scope = binder.alias_relation((&found, name.at), (Rel::SingleRow, scope), alias)?.1;
             binder.aggregates = Some(Vec::new());
             binder.windows = Some(super::window::Windows::default());
             let sees_inserted = std::mem::replace(&mut binder.sees_inserted, verb == DmlKind::Insert);

@@ -8,7 +8,7 @@ use sextant_parser::ast::Alias;
 use sextant_tables::txn::TableLock;
 use sextant_values::{Collation, Datum, SqlError, SqlResult, sqlstate};
 
-use super::from::{aliased, scope_from_columns};
+use super::from::scope_from_columns;
 use super::locking::{Locks, is_hidden};
 use super::privileges::read_privileges;
 use super::rel::Rel;
@@ -130,7 +130,7 @@ impl Binder<'_> {
         let ids: Vec<_> = scope.columns.extract_if(.., |column| is_hidden(column)).collect();
         let inner = own_alias.map_or(name.name(), |alias| &alias.name);
         scope.columns.iter_mut().for_each(|column| inner.clone_into(&mut column.table));
-        let (mut rel, scope) = aliased((rel, scope), own_alias)?;
+        let (mut rel, scope) = self.alias_relation((&found, name.at), (rel, scope), own_alias)?;
         let (aggregates, windows) = (self.aggregates.replace(Vec::new()), self.windows.take());
         self.windows = Some(super::window::Windows::default());
         let outputs = self.outputs(&select.targets, &scope)?;

@@ -156,12 +156,12 @@ fn name_merged(level: &mut QueryLevel, n: usize, around: &[String]) {
 fn name_plain(level: &mut QueryLevel, n: usize, now: Option<Vec<Option<String>>>) {
     let entry = &level.entries[n];
     let known: Vec<Option<String>> = entry.columns.iter().map(|column| column.name.clone()).collect();
-    let (count, is_relation) = (known.len(), now.is_some());
+    let is_relation = now.is_some();
     let mut renamed = entry.renamed;
     let (mut live, mut changed) = (Vec::new(), false);
     for (column, real) in now.unwrap_or_else(|| known.clone()).into_iter().enumerate() {
         let own = known.get(column).cloned().flatten();
-        let is_renamed = own.is_some() && renamed > 0;
+        let (is_new, is_renamed) = (own.is_none(), own.is_some() && renamed > 0);
         renamed -= usize::from(is_renamed);
         let Some(real) = real else {
             level.entries[n].shown.place(column).take();
@@ -174,7 +174,7 @@ fn name_plain(level: &mut QueryLevel, n: usize, now: Option<Vec<Option<String>>>
         });
         changed |= name != real;
         *level.entries[n].shown.place(column) = Some(name.clone());
-        live.push((name, column >= count));
+        live.push((name, is_new));
     }
     let entry = &mut level.entries[n];
     entry.shown.current = live;
@@ -214,7 +214,16 @@ fn name_joined(level: &mut QueryLevel, n: usize) {
         names.iter().take(merged).flatten().map(|name| (name.clone(), false)).collect();
     for (side, entry) in sides.into_iter().enumerate() {
         let below = &level.entries[entry].shown;
-        let old = below.columns.iter().enumerate().filter(|(_, name)| name.is_some()).map(|(place, _)| place);
+        let is_known = |place: &usize| {
+            level.entries[entry].columns.get(*place).is_some_and(|column| column.name.is_some())
+        };
+        let old = below
+            .columns
+            .iter()
+            .enumerate()
+            .filter(|(_, name)| name.is_some())
+            .map(|(place, _)| place)
+            .filter(is_known);
         let (mut old, all) = (old.collect::<Vec<_>>().into_iter(), below.current.clone());
         for (name, is_new) in all {
             if is_new {

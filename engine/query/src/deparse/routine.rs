@@ -2,15 +2,16 @@
 
 use std::sync::Arc;
 
-use sextant_catalog::{CatalogSnapshot, RoutineBody, RoutineInfo, quote_if_needed, stored_expr};
+use sextant_catalog::{
+    CatalogSnapshot, NameResolver, RoutineBody, RoutineInfo, quote_if_needed, stored_expr,
+};
 use sextant_parser::ast::{QueryBody, Statement};
-use sextant_parser::plpgsql::VariableConflict;
-use sextant_values::SqlResult;
+
+use sextant_values::{SqlResult, SqlType};
 
 use super::{Deparser, Style};
-use crate::bind::{Binder, VariableNames, VariableType, Variables};
+use crate::bind::{Binder, Variables};
 use crate::expr::EvalCx;
-use crate::routine_body::recorded_references;
 
 /// The names of a function and its arguments, for deparsing its body.
 pub(super) struct Arguments {
@@ -22,26 +23,6 @@ impl Arguments {
     fn of(routine: &RoutineInfo) -> Arguments {
         let names = routine.inputs().map(|parameter| parameter.name.clone()).collect();
         Arguments { routine: routine.name.clone(), names }
-    }
-
-    /// Returns the arguments as binder variables, which can be referenced by name (optionally qualified with the routine's name)
-    /// or by position.
-    fn variables(&self, routine: &RoutineInfo) -> Arc<Variables> {
-        let named = self.names.iter().enumerate().filter_map(|(n, name)| Some((name.clone()?, n)));
-        let scope = VariableNames { label: Some(self.routine.clone()), all: named.collect() };
-        let types: Vec<VariableType> =
-            routine.inputs().map(|parameter| VariableType::Value(parameter.of.ty)).collect();
-        let arguments = (0..types.len()).collect();
-        let conflict = VariableConflict::Column;
-        let references = recorded_references(routine);
-        Arc::new(Variables {
-            scopes: vec![scope],
-            types,
-            arguments,
-            conflict,
-            references,
-            ..Variables::default()
-        })
     }
 }
 
@@ -71,7 +52,9 @@ pub(crate) fn body(
     routine: &RoutineInfo,
 ) -> SqlResult<Option<String>> {
     let RoutineBody::Statements(texts, is_return) = &routine.body else { return Ok(None) };
-    let variables = Arguments::of(routine).variables(routine);
+    let types: Vec<SqlType> = routine.inputs().map(|input| input.of.ty).collect();
+    let variables =
+        Arc::new(Variables::from_arguments(routine, &types, &NameResolver::new(Some(state), &[])));
     let mut text = String::new();
     for one in texts {
         let statement = stored_expr::parse_stored_statement(stored_expr::split_body_statement(one).0)?;

@@ -88,8 +88,8 @@ pub(crate) fn trigger_condition(
     pretty: bool,
 ) -> SqlResult<String> {
     let (expr, columns) = (stored_expr::parse_stored_expression(text)?, relation.columns());
-    let scope = Scope::of_old_and_new(columns);
-    let notes = binder(cx, state)?.notes_of_expression(&expr, &scope)?;
+    let mut binder = binder(cx, state)?;
+    let notes = binder.notes_of_expression(&expr, &binder.trigger_scope(relation.oid()))?;
     let mut deparser = Deparser::new(cx, state, notes, Style { pretty, wrap: 0 });
     deparser
         .open(&[], ["old", "new"].map(|name| RangeEntry::table_row(name, relation.oid(), columns)).into());

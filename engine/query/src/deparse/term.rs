@@ -2,6 +2,7 @@
 //! become visible. The printed form then parses back to the same expression.
 
 use sextant_catalog::operators;
+use sextant_catalog::stored_expr::is_derived_collation;
 use sextant_catalog::{DeclaredType, RoutineInfo};
 use sextant_parser::ast::{
     Expr, ExprKind, FunctionCall, InfixOperation, Literal, Operator, Query, SourcePosition,
@@ -244,9 +245,13 @@ impl Deparser<'_> {
                 let row = Term { ty: of, ..row };
                 self.row_call(&row, field, known).unwrap_or_else(|| self.field(row, of.oid, field, known))
             }
-            ExprKind::Collate { arg, collation } => {
-                Term::new(Kind::Collate(Box::new(self.term(arg)), self.collation(collation)), known)
-            }
+            ExprKind::Collate { arg, collation } => match self.term(arg) {
+                arg if is_derived_collation(collation) || !arg.ty.is_collatable() => arg,
+                arg => {
+                    let ty = if matches!(arg.kind, Kind::Constant(_, true)) { arg.ty } else { known };
+                    Term::new(Kind::Collate(Box::new(arg), self.collation(collation)), ty)
+                }
+            },
             ExprKind::Case { operand, whens, otherwise } => {
                 let operand = operand.as_ref().map(|operand| self.term(operand));
                 let result = |value: &'q Expr| self.converted(self.term(value), known);

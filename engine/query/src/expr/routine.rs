@@ -9,12 +9,12 @@ use std::sync::Arc;
 
 use sextant_catalog::RoutineInfo;
 use sextant_values::functions::Volatility;
-use sextant_values::{Datum, RowShape, SqlResult, SqlType};
+use sextant_values::{Array, Datum, RowShape, SqlResult, SqlType};
 
 use super::{EvalCx, Expr, PendingCall, encode_values, missing_subquery_result};
 
 /// A user-defined routine with its types resolved for one call site.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub struct Callee {
     pub routine: Arc<RoutineInfo>,
     /// The type of each input parameter.
@@ -26,6 +26,8 @@ pub struct Callee {
     pub inlined_body: Option<Expr>,
     /// Whether the routine runs asynchronously in the middle of expression evaluation.
     pub waits: bool,
+    /// Whether the first argument is an array, and the routine is a cast that converts each of its elements.
+    pub(crate) for_each_element: bool,
 }
 
 /// A call of a user-defined routine.
@@ -46,7 +48,19 @@ impl RoutineCall {
     }
 
     pub(super) fn eval(&self, row: &[Datum], cx: &EvalCx<'_>) -> SqlResult<Datum> {
-        let (callee, args) = (&self.callee, self.arguments(row, cx)?);
+        let args = self.arguments(row, cx)?;
+        if !self.callee.for_each_element {
+            return self.call(args, cx);
+        }
+        let Some(array) = args.first().and_then(Datum::as_array) else { return Ok(Datum::Null) };
+        let converted = |item: &Datum| self.call([std::slice::from_ref(item), &args[1..]].concat(), cx);
+        let items = array.items.iter().map(converted).collect::<SqlResult<_>>()?;
+        let element = SqlType::from_oid_unchecked(self.callee.result.oid);
+        Ok(Datum::array(Array { element, dims: array.dims.clone(), items }))
+    }
+
+    fn call(&self, args: Vec<Datum>, cx: &EvalCx<'_>) -> SqlResult<Datum> {
+        let callee = &self.callee;
         if callee.routine.strict && args.iter().any(Datum::is_null) {
             return Ok(Datum::Null);
         }

@@ -7,26 +7,18 @@ use sextant_parser::ast::{Expr, ExprKind, FromItem, Insert, Literal, Query, Quer
 use sextant_parser::{Node, walk_expression, walk_query, walk_statement};
 use sextant_values::{SqlError, SqlResult};
 
-use super::rows::{OldNewColumn, RuleTargetStatement, named_by, named_in, old_new_column_name, side};
-use super::tree::{column, expr, item, select, target};
+use super::rows::{
+    OldNewColumn, RuleTargetStatement, named_by, named_in, old_new_column_name, old_new_value,
+};
+use super::tree::{assigned, column, expr, item, select, target};
 use crate::bind::{RULE_ROWS_ALIAS, implied_column_name};
 
 /// Replaces a reference to `old` or `new` with the corresponding columns of [`RULE_ROWS_ALIAS`].
 fn substitute(rule: &RuleInfo, view: &CatalogSnapshot, node: Node<'_>) {
     let Node::Expr(expr) = node else { return };
-    let (ExprKind::Column(names) | ExprKind::Star(names)) = &expr.kind else { return };
-    let Some(is_new) = side(names) else { return };
-    let known = rule.columns(view);
-    let of = |n: usize| column(RULE_ROWS_ALIAS, &old_new_column_name((is_new, n)));
-    let kind = match &names[1..] {
-        [name] => known.iter().find(|one| one.0 == *name).map(|one| of(one.1).kind),
-        _ => {
-            let fields = known.iter().map(|one| of(one.1)).collect();
-            Some(ExprKind::Row { fields, explicit: true })
-        }
-    };
-    if let Some(kind) = kind {
-        expr.kind = kind;
+    let mut of = |side| column(RULE_ROWS_ALIAS, &old_new_column_name(side));
+    if let Some(value) = old_new_value(rule, view, expr, &mut of) {
+        expr.kind = value.kind;
     }
 }
 
@@ -67,6 +59,9 @@ impl RuleTargetStatement<'_> {
             *own = if answers { self.answered(own, returning)? } else { Vec::new() };
         }
         if let Some(rows) = rows {
+            if let Statement::Insert(insert) = &mut action {
+                type_values(insert, self.view);
+            }
             read_rows(&mut action, item(rows, RULE_ROWS_ALIAS, Vec::new()))?;
         }
         Ok((action, answers))
@@ -129,6 +124,30 @@ impl RuleTargetStatement<'_> {
             answered.push(target(wanted, name));
         }
         Ok(answered)
+    }
+}
+
+/// Gives the values of an INSERT the types of their columns, which they cannot infer once they are part of a query.
+fn type_values(insert: &mut Insert, view: &CatalogSnapshot) {
+    let relation = insert
+        .table
+        .schema()
+        .and_then(stored_expr::relation_oid_in_schema)
+        .and_then(|oid| view.relation(oid));
+    let (Some(relation), Some(Query { body: QueryBody::Values(rows), .. })) =
+        (relation, insert.source.as_deref_mut())
+    else {
+        return;
+    };
+    // The literals of a single row stay untyped until they reach their columns.
+    let is_single = rows.len() == 1;
+    for (value, target) in rows.iter_mut().flat_map(|row| row.iter_mut().zip(&insert.columns)) {
+        if (!is_single || matches!(value.kind, ExprKind::Row { .. }))
+            && let Some(column) =
+                relation.columns().iter().find(|column| column.name == target.name && target.path.is_empty())
+        {
+            *value = assigned(value.clone(), column);
+        }
     }
 }
 

@@ -1,7 +1,7 @@
 //! Expands `new.*` and `old.*` in a rule action to the columns that the relation has when the rule is created.
 
 use sextant_parser::ast::{Expr, ExprKind, QueryBody, Statement, Target};
-use sextant_parser::{Node, walk_statement};
+use sextant_parser::{Clause, Node, Walk};
 
 use super::rows::side;
 use super::tree::{column, target};
@@ -29,24 +29,23 @@ fn in_targets(targets: &mut Vec<Target>, known: &[String]) {
 /// Returns `action` with `new.*` and `old.*` expanded. `known` holds the relation's column names.
 pub fn expand_rule_stars(action: &Statement, known: &[String]) -> Statement {
     let mut action = action.clone();
-    let in_query = |body: &mut QueryBody| match body {
-        QueryBody::Select(select) => in_targets(&mut select.targets, known),
-        QueryBody::Values(rows) => rows.iter_mut().for_each(|row| in_list(row, known)),
-        QueryBody::SetOperations { .. } => {}
-    };
     match &mut action {
-        Statement::Query(query) => in_query(&mut query.body),
-        Statement::Insert(insert) => {
-            insert.source.iter_mut().for_each(|source| in_query(&mut source.body));
-            in_targets(&mut insert.returning, known);
-        }
+        Statement::Insert(insert) => in_targets(&mut insert.returning, known),
         Statement::Update(update) => in_targets(&mut update.returning, known),
         Statement::Delete(delete) => in_targets(&mut delete.returning, known),
         _ => {}
     }
-    walk_statement(&mut action, &mut |node| {
+    let mut in_row = |node: Node<'_>| {
         if let Node::Expr(Expr { kind: ExprKind::Row { fields, .. }, .. }) = node {
             in_list(fields, known);
+        }
+    };
+    action.walk(&mut in_row, &mut |clause| {
+        let Clause::Query(query) = clause else { return };
+        match &mut query.body {
+            QueryBody::Select(select) => in_targets(&mut select.targets, known),
+            QueryBody::Values(rows) => rows.iter_mut().for_each(|row| in_list(row, known)),
+            QueryBody::SetOperations { .. } => {}
         }
     });
     action

@@ -3,12 +3,12 @@
 use std::collections::BTreeSet;
 
 use sextant_catalog::{RuleInfo, stored_expr};
-use sextant_parser::ast::{ColumnTarget, Expr, ExprKind, Statement};
+use sextant_parser::ast::{ColumnTarget, ExprKind, Statement};
 use sextant_parser::{Node, walk_expression};
 use sextant_values::{SqlError, SqlResult};
 
-use super::rows::{RuleTargetStatement, named_in, old_new_column_name, side};
-use super::tree::{NOWHERE, both, column, expr, item, select, target};
+use super::rows::{RuleTargetStatement, named_in, old_new_column_name, old_new_value};
+use super::tree::{NOWHERE, both, column, expr, item, null, select, target};
 use crate::bind::RULE_ROWS_ALIAS;
 
 impl RuleTargetStatement<'_> {
@@ -62,15 +62,17 @@ impl RuleTargetStatement<'_> {
     /// Replaces a column of `old` or `new` with an expression that is valid in the original statement.
     fn over_own(&self, rule: &RuleInfo, node: Node<'_>, is_insert: bool) -> SqlResult<()> {
         let Node::Expr(part) = node else { return Ok(()) };
-        let ExprKind::Column(names) = &part.kind else { return Ok(()) };
-        let (Some(is_new), [_, name]) = (side(names), &names[..]) else { return Ok(()) };
-        let known = rule.columns(self.view);
-        let Some((_, n, _)) = known.iter().find(|one| one.0 == *name) else { return Ok(()) };
-        let value: Expr = match is_insert {
-            true => column(RULE_ROWS_ALIAS, &old_new_column_name((is_new, *n))),
-            false => self.value((is_new, *n))?,
+        let mut result = Ok(());
+        let mut of = |side| match is_insert {
+            true => column(RULE_ROWS_ALIAS, &old_new_column_name(side)),
+            false => self.value(side).unwrap_or_else(|error| {
+                result = Err(error);
+                null()
+            }),
         };
-        *part = value;
-        Ok(())
+        if let Some(value) = old_new_value(rule, self.view, part, &mut of) {
+            *part = value;
+        }
+        result
     }
 }

@@ -11,9 +11,10 @@ use sextant_parser::ast::{
     Assignment, Expr, ExprKind, FromItem, Insert, Query, QueryBody, Statement, Target, With,
 };
 use sextant_parser::{Node, walk_expression, walk_statement};
+use sextant_values::types::ROW_TYPE_OID_OFFSET;
 use sextant_values::{SqlError, SqlResult};
 
-use super::tree::{column, expr, item, null, select, target, typed};
+use super::tree::{assigned, column, expr, item, null, select, target, typed};
 use crate::bind::Binder;
 
 const SOURCE: &str = "*SOURCE*";
@@ -38,18 +39,41 @@ pub(super) fn named(
     view: &CatalogSnapshot,
     visit: impl FnOnce(&mut dyn FnMut(Node<'_>)),
 ) -> BTreeSet<OldNewColumn> {
-    let (known, mut found) = (rule.columns(view), BTreeSet::new());
+    let mut found = BTreeSet::new();
     visit(&mut |node| {
-        let Node::Expr(Expr { kind: ExprKind::Column(names) | ExprKind::Star(names), .. }) = node else {
-            return;
-        };
-        let Some(is_new) = side(names) else { return };
-        match &names[1..] {
-            [name] => found.extend(known.iter().filter(|one| one.0 == *name).map(|one| (is_new, one.1))),
-            _ => found.extend(known.iter().map(|one| (is_new, one.1))),
+        if let Node::Expr(expr) = node {
+            old_new_value(rule, view, expr, &mut |column| {
+                found.insert(column);
+                null()
+            });
         }
     });
     found
+}
+
+/// Returns what a reference to `old` or `new` stands for, given the `value` of each column. A whole row has the relation's row type,
+/// and so includes the columns that were added after the rule.
+pub(super) fn old_new_value(
+    rule: &RuleInfo,
+    view: &CatalogSnapshot,
+    reference: &Expr,
+    value: &mut dyn FnMut(OldNewColumn) -> Expr,
+) -> Option<Expr> {
+    let (ExprKind::Column(names) | ExprKind::Star(names)) = &reference.kind else { return None };
+    let is_new = side(names)?;
+    if let [_, name] = &names[..] {
+        return rule.columns(view).iter().find(|one| one.0 == *name).map(|one| value((is_new, one.1)));
+    }
+    if names.len() > 2 {
+        return None;
+    }
+    let live =
+        view.relation(rule.relation)?.columns().iter().enumerate().filter(|(_, column)| !column.dropped);
+    let row = expr(ExprKind::Row { fields: live.map(|(n, _)| value((is_new, n))).collect(), explicit: true });
+    let ty = sextant_parser::parse_types(&stored_expr::stored_type_name(rule.relation + ROW_TYPE_OID_OFFSET))
+        .ok()?
+        .pop()?;
+    Some(expr(ExprKind::Cast { arg: Box::new(row), ty: Box::new(ty) }))
 }
 
 /// Returns `Some(true)` if a name is qualified by `new`, and `Some(false)` if by `old`.
@@ -218,6 +242,8 @@ impl<'a> RuleTargetStatement<'a> {
                 for (value, (place, _)) in row.iter_mut().zip(&self.set) {
                     if matches!(value.kind, ExprKind::Default) {
                         *value = typed(self.default_of(*place)?, &self.columns[*place]);
+                    } else if matches!(value.kind, ExprKind::Row { .. }) {
+                        *value = assigned(value.clone(), &self.columns[*place]);
                     }
                 }
             }

@@ -6,6 +6,8 @@ use sextant_parser::ast::{
 };
 use sextant_values::{SqlType, oids};
 
+use crate::bind::ASSIGNMENT_CAST;
+
 pub(super) const NOWHERE: SourcePosition = SourcePosition(0);
 
 pub(super) fn expr(kind: ExprKind) -> Expr {
@@ -58,6 +60,19 @@ pub(super) fn typed(value: Expr, column: &ColumnInfo) -> Expr {
         Some(ty) => expr(ExprKind::Cast { arg: Box::new(value), ty: Box::new(ty) }),
         None => value,
     }
+}
+
+/// Coerces a row constructor or an untyped literal as an assignment to the column would. Other values keep their types in a subquery,
+/// and are returned unchanged.
+pub(super) fn assigned(value: Expr, column: &ColumnInfo) -> Expr {
+    if !matches!(value.kind, ExprKind::Row { .. } | ExprKind::Literal(Literal::String(_) | Literal::Null)) {
+        return value;
+    }
+    let mut cast = typed(value, column);
+    if let (ExprKind::Cast { ty, .. }, Some(_)) = (&mut cast.kind, &column.declared) {
+        ty.name.parts.insert(0, ASSIGNMENT_CAST.to_owned());
+    }
+    cast
 }
 
 fn type_of(column: &ColumnInfo) -> Option<TypeName> {

@@ -111,7 +111,7 @@ impl Checker<'_> {
         for trigger in view.triggers_on(relation.oid()) {
             let on = format!("{} ON {name}", quote_if_needed(&trigger.name));
             self.bind(format!("trigger {on}"), format!("DROP TRIGGER {on};"), |mut binder| {
-                binder.check_stored_trigger(relation.columns(), trigger)
+                binder.check_stored_trigger(trigger)
             });
         }
     }

@@ -110,9 +110,18 @@ impl Ddl<'_> {
         self.remove_all(&deletion).await
     }
 
-    /// Finds and locks everything that is dropped with the named objects. The search is repeated until it has run on a catalog
-    /// that was read with all its locks held, because an object can gain dependents until it is locked.
+    /// Finds and locks everything that is dropped with the named objects, including the users of a cast whose function is dropped.
     async fn lock_deletion(&mut self, named: &[ObjectId], behavior: DropBehavior) -> SqlResult<Deletion> {
+        let deletion = self.search_and_lock(named, behavior).await?;
+        match self.pin_dropped_casts(&deletion).await? {
+            true => self.search_and_lock(named, behavior).await,
+            false => Ok(deletion),
+        }
+    }
+
+    /// Finds and locks what depends on the named objects in the dependency graph. The search is repeated until it has run on a catalog
+    /// that was read with all its locks held, because an object can gain dependents until it is locked.
+    async fn search_and_lock(&mut self, named: &[ObjectId], behavior: DropBehavior) -> SqlResult<Deletion> {
         let mut locked: HashSet<(u32, bool)> = HashSet::new();
         loop {
             let (catalog, held) = (self.view(), locked.len());

@@ -5,15 +5,16 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use sextant_catalog::{
-    CacheSlot, CatalogSnapshot, DependencyKind, ExtendedStatistics, FIRST_USER_OID, IndexExpr, KeySource,
-    NameResolver, ObjectId, PartitionBound, PolicyInfo, Property, RangeLimit, Relation, RoutineBody,
-    RoutineInfo, TableInfo, TriggerInfo, TypeInfo, TypeKind, ViewInfo, system_tables,
+    CacheSlot, CatalogSnapshot, Deletion, DependencyKind, ExtendedStatistics, FIRST_USER_OID, IndexExpr,
+    KeySource, NameResolver, ObjectId, Parameter, PartitionBound, PolicyInfo, Property, RangeLimit, Relation,
+    RoutineBody, RoutineInfo, TableInfo, TriggerInfo, TypeInfo, TypeKind, ViewInfo, system_tables,
 };
 use sextant_query::bind::{DefinitionEdit, Redefinition, Scope, Variables, rule_variables};
 use sextant_query::{OpenDatabase, SessionContext};
 use sextant_tables::txn::{Isolation, TableLock};
+use sextant_values::cast::Context;
 use sextant_values::types::{ARRAY_TYPE_OID_OFFSET, ROW_TYPE_OID_OFFSET};
-use sextant_values::{Datum, SqlError, SqlResult, SqlType, sqlstate};
+use sextant_values::{Datum, SqlError, SqlResult, SqlType};
 
 use super::Ddl;
 use crate::routines::apply_routine_search_path;
@@ -34,7 +35,7 @@ enum Rewritten {
 /// keeps older writers out, it runs one last time and records that.
 pub(crate) async fn bind_old_definitions(db: &Arc<OpenDatabase>) -> SqlResult<()> {
     let (ctx, before) = (SessionContext::new("", ""), db.catalog.view(None));
-    let edit = Redefinition { db, ctx: ctx.clone(), before: before.clone(), edit: DefinitionEdit::BindNames };
+    let edit = Redefinition::new(db, &ctx, before.clone(), DefinitionEdit::BindNames);
     let marker = (system_tables::PG_CLASS.oid, 0);
     if before.routines().next().is_none()
         || before.property(marker.0, 0, Property::DefinitionsBound).is_some()
@@ -83,11 +84,34 @@ fn is_row_type_used(view: &CatalogSnapshot, table: u32) -> bool {
     users.any(|edge| edge.kind != DependencyKind::Internal)
 }
 
+/// Returns the OIDs of the definitions that may name the columns of a relation, or list them by position.
+fn column_users(view: &CatalogSnapshot, relation: u32) -> BTreeSet<u32> {
+    if is_row_type_used(view, relation) {
+        view.definitions_reaching(relation)
+    } else {
+        queries_reading(view, relation)
+    }
+}
+
+/// Returns the OIDs of the views, rules, policies, triggers and function bodies that use a relation.
+pub(super) fn queries_reading(view: &CatalogSnapshot, table: u32) -> BTreeSet<u32> {
+    let users = view.dependents(ObjectId::Relation(table)).into_iter().map(|edge| edge.dependent);
+    users
+        .filter_map(|user| match user {
+            ObjectId::Rule(_, oid)
+            | ObjectId::Policy(_, oid)
+            | ObjectId::Trigger(_, oid)
+            | ObjectId::Routine(oid) => Some(oid),
+            _ => None,
+        })
+        .collect()
+}
+
 fn warn_unbound(oid: u32, error: &SqlError) {
     tracing::warn!(oid, error = ?error.message, "cannot bind a definition of release 0.2.0; create it again");
 }
 
-impl Ddl<'_> {
+impl<'a> Ddl<'a> {
     /// Replaces the type `old` with `new`, and applies `edit` to the definitions that it concerns.
     pub(super) async fn alter_type_and_definitions(
         &mut self,
@@ -95,76 +119,118 @@ impl Ddl<'_> {
         new: TypeInfo,
         edit: DefinitionEdit,
     ) -> SqlResult<()> {
-        let mut edit = Redefinition { db: self.db, ctx: self.ctx.clone(), before: self.view(), edit };
-        let users = edit.before.definitions_reaching(old.oid);
-        for one in rewritten(&edit, &users, &Arc::new(edit.before.with_type(new.clone())))? {
-            self.lock_oid(one.lock_target(), TableLock::AccessExclusive).await?;
-        }
-        // The definitions may have changed before the locks were granted.
-        edit.before = self.view();
+        let users = |view: &CatalogSnapshot| view.definitions_reaching(old.oid);
+        let after = Arc::new(self.view().with_type(new.clone()));
+        let edit = self.lock_edited(edit, &users, &after).await?;
         self.db.catalog.alter_type(self.txn, old, new).await?;
-        let all = rewritten(&edit, &edit.before.definitions_reaching(old.oid), &self.view())?;
+        let all = rewritten(&edit, &users(&edit.before), &self.view())?;
         self.store_all(all).await
     }
 
-    /// Adapts the row constructors and literals of a table's row type, after columns were added or dropped. `before` is the catalog
-    /// from before that change.
+    /// Locks the definitions among `users` that an edit changes. Returns the edit for the catalog as it is with these locks held.
+    async fn lock_edited(
+        &mut self,
+        edit: DefinitionEdit,
+        users: &(dyn Fn(&CatalogSnapshot) -> BTreeSet<u32> + Sync),
+        after: &Arc<CatalogSnapshot>,
+    ) -> SqlResult<Redefinition<'a>> {
+        let mut edit = Redefinition::new(self.db, self.ctx, self.view(), edit);
+        for one in rewritten(&edit, &users(&edit.before), after)? {
+            self.lock_oid(one.lock_target(), TableLock::AccessExclusive).await?;
+        }
+        edit.before = self.view();
+        Ok(edit)
+    }
+
+    /// Adapts the definitions that use a table or view, after columns were added or dropped. `before` is the catalog from before that
+    /// change.
     pub(super) async fn move_row_fields(
         &mut self,
         before: Arc<CatalogSnapshot>,
-        table: u32,
+        relation: u32,
     ) -> SqlResult<()> {
-        let (after, row_type) = (self.view(), table + ROW_TYPE_OID_OFFSET);
-        let (Some(old), Some(new)) = (before.table(table), after.table(table)) else { return Ok(()) };
-        if !is_row_type_used(&after, table) {
+        let (after, row_type) = (self.view(), relation + ROW_TYPE_OID_OFFSET);
+        let (Some(old), Some(new)) = (before.relation(relation), after.relation(relation)) else {
             return Ok(());
+        };
+        let live =
+            |of: &Relation| (0..of.columns().len()).filter(|n| !of.columns()[*n].dropped).collect::<Vec<_>>();
+        let (old_fields, mut users) = (live(old), column_users(&after, relation));
+        if let Relation::View(_) = new {
+            // The view has a new query.
+            users.remove(&relation);
         }
-        let sources =
-            new.live_columns().map(|(n, _)| old.live_columns().position(|(was, _)| was == n)).collect();
-        let edit = DefinitionEdit::MoveFields { row_type, sources };
-        let edit = Redefinition { db: self.db, ctx: self.ctx.clone(), before, edit };
-        self.store_all(rewritten(&edit, &after.definitions_reaching(table), &after)?).await
+        let sources = live(new).iter().map(|n| old_fields.iter().position(|was| was == n)).collect();
+        let new_columns =
+            new.columns().iter().skip(old.columns().len()).map(|column| column.name.clone()).collect();
+        let edit = Redefinition::new(
+            self.db,
+            self.ctx,
+            before,
+            DefinitionEdit::MoveFields { row_type, sources, new_columns },
+        );
+        self.store_all(rewritten(&edit, &users, &after)?).await
     }
 
-    /// Renames a field in the definitions that select it from a row of a table or view, before the column itself is renamed.
+    /// Renames a column of a table or view in the other definitions that name it, before the column itself is renamed.
     pub(super) async fn rename_row_field(&mut self, relation: u32, from: &str, to: &str) -> SqlResult<()> {
         let before = self.view();
-        if !is_row_type_used(&before, relation) {
-            return Ok(());
-        }
+
         let (row_type, old_name, new_name) = (relation + ROW_TYPE_OID_OFFSET, from.to_owned(), to.to_owned());
         let edit = DefinitionEdit::RenameField { row_type, old_name, new_name };
-        let edit = Redefinition { db: self.db, ctx: self.ctx.clone(), before, edit };
-        let mut users = edit.before.definitions_reaching(relation);
+        let edit = Redefinition::new(self.db, self.ctx, before, edit);
+        let mut users = column_users(&edit.before, relation);
         // The relation's own expressions are checked when its column is renamed.
         users.remove(&relation);
         self.store_all(rewritten(&edit, &users, &edit.before)?).await
     }
 
-    /// Rejects dropping a field of the type or table `owner` while a definition casts a row to it without listing the fields.
-    pub(super) fn refuse_unlisted_rows(&mut self, owner: u32, name: &str) -> SqlResult<()> {
-        let edit = DefinitionEdit::FindUnlistedRows { row_type: owner + ROW_TYPE_OID_OFFSET };
-        let edit = Redefinition { db: self.db, ctx: self.ctx.clone(), before: self.view(), edit };
-        if edit.before.table(owner).is_some() && !is_row_type_used(&edit.before, owner) {
-            return Ok(());
-        }
-        let found = rewritten(&edit, &edit.before.definitions_reaching(owner), &edit.before)?;
-        found.first().map_or(Ok(()), |user| {
-            let message = format!("cannot alter type \"{name}\" because \"{}\" casts a whole row to it", user.name());
-            Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message)
-                .hint("List the fields in that object's ROW(...), or drop the object and create it again afterwards."))
-        })
+    /// Makes the conversions in stored definitions independent of the casts that are being created or dropped. Each cast is given by the
+    /// OIDs of its source and target type, and its context. The definitions `dropped` are left alone.
+    pub(super) async fn pin_casts(
+        &mut self,
+        casts: Vec<(u32, u32, Context)>,
+        dropped: &BTreeSet<u32>,
+    ) -> SqlResult<()> {
+        let users = |view: &CatalogSnapshot| {
+            // Any definition can convert between two built-in types.
+            let of_cast = |(from, to, _): &(u32, u32, Context)| match ObjectId::Type(*from.max(to)).base_oid()
+            {
+                oid if oid >= FIRST_USER_OID => view.definitions_reaching(oid),
+                _ => all_definitions(view),
+            };
+            casts.iter().flat_map(of_cast).filter(|oid| !dropped.contains(oid)).collect()
+        };
+        let view = self.view();
+        let edit = self.lock_edited(DefinitionEdit::PinCasts(casts.clone()), &users, &view).await?;
+        self.store_all(rewritten(&edit, &users(&edit.before), &edit.before)?).await?;
+        self.txn.begin_statement();
+        Ok(())
     }
 
-    /// Makes the explicit casts from `from` to `to` in stored definitions independent of the cast that is being created or dropped.
-    pub(super) async fn pin_casts(&mut self, from: SqlType, to: SqlType) -> SqlResult<()> {
-        let edit = DefinitionEdit::PinCast { from, to };
-        let mut edit = Redefinition { db: self.db, ctx: self.ctx.clone(), before: self.view(), edit };
-        for one in rewritten(&edit, &all_definitions(&edit.before), &edit.before)? {
-            self.lock_oid(one.lock_target(), TableLock::AccessExclusive).await?;
+    /// Pins the casts that a deletion removes, so that their users call their functions directly and depend on them. Returns whether
+    /// there were any.
+    pub(super) async fn pin_dropped_casts(&mut self, deletion: &Deletion) -> SqlResult<bool> {
+        let view = self.view();
+        // Nothing that converts a type outlives that type.
+        let remains = |side: &Parameter| !deletion.contains(ObjectId::Type(view.type_oid(side.of.ty)));
+        let cast = |object| {
+            let ObjectId::Cast(oid) = object else { return None };
+            let routine = view.routine(oid)?;
+            let [from, to] = &routine.parameters[..] else { return None };
+            (remains(from) && remains(to)).then_some((
+                from.of.ty.oid,
+                to.of.ty.oid,
+                routine.cast()?.coercion_context(),
+            ))
+        };
+        let casts: Vec<_> = deletion.objects().filter_map(cast).collect();
+        if casts.is_empty() {
+            return Ok(false);
         }
-        edit.before = self.view();
-        self.store_all(rewritten(&edit, &all_definitions(&edit.before), &edit.before)?).await
+        let is_whole = |object: &ObjectId| !matches!(object, ObjectId::Column(..) | ObjectId::Default(..));
+        let dropped = deletion.objects().filter(is_whole).map(|object| object.key().1).collect();
+        self.pin_casts(casts, &dropped).await.map(|()| true)
     }
 
     async fn store_all(&mut self, all: Vec<Rewritten>) -> SqlResult<()> {
@@ -207,6 +273,7 @@ impl Rewritten {
             Rewritten::Policy(policy) => &policy.name,
             Rewritten::Domain(domain) => &domain.name,
             Rewritten::Statistics(statistics) => &statistics.table.name,
+            Rewritten::Routine(routine) if routine.rule().is_some() => routine.rule_name(),
             Rewritten::Routine(routine) => &routine.name,
         }
     }
@@ -233,27 +300,29 @@ fn rewritten(
 ) -> SqlResult<Vec<Rewritten>> {
     let before = &edit.before;
     let mut all = Vec::new();
-    for relation in oids.iter().filter_map(|oid| before.relation(*oid)) {
-        match (relation, after.table(relation.oid())) {
-            (Relation::Table(old), Some(new)) => match in_table(edit, old, new, after) {
+    if oids.is_empty() {
+        return Ok(all);
+    }
+    let mut keep = |one: Option<Rewritten>| {
+        one.map_or(Ok(()), |one| edit.check_adapted(one.name()).map(|()| all.push(one)))
+    };
+    for oid in oids.iter().copied() {
+        match (before.relation(oid), after.table(oid)) {
+            (Some(Relation::Table(old)), Some(new)) => match in_table(edit, old, new, after) {
                 Err(error) if matches!(edit.edit, DefinitionEdit::BindNames) => warn_unbound(old.oid, &error),
-                table => all.extend(table?.map(Rewritten::Table)),
+                table => keep(table?.map(Rewritten::Table))?,
             },
-            (Relation::View(view), _) => all.extend(in_view(edit, view).map(Rewritten::View)),
+            (Some(Relation::View(view)), _) => keep(in_view(edit, view).map(Rewritten::View))?,
             _ => {}
         }
+        keep(before.trigger(oid).and_then(|old| in_trigger(edit, old)).map(Rewritten::Trigger))?;
+        keep(before.policy(oid).and_then(|old| in_policy(edit, old)).map(Rewritten::Policy))?;
+        keep(before.type_info(oid).and_then(|old| in_domain(edit, old)).map(Rewritten::Domain))?;
+        keep(before.routine(oid).and_then(|old| in_routine(edit, old)).map(Rewritten::Routine))?;
     }
-    all.extend(oids.iter().filter_map(|oid| in_trigger(edit, before.trigger(*oid)?)).map(Rewritten::Trigger));
-    all.extend(oids.iter().filter_map(|oid| in_policy(edit, before.policy(*oid)?)).map(Rewritten::Policy));
-    all.extend(oids.iter().filter_map(|oid| in_domain(edit, before.type_info(*oid)?)).map(Rewritten::Domain));
-    all.extend(oids.iter().filter_map(|oid| in_routine(edit, before.routine(*oid)?)).map(Rewritten::Routine));
-    all.extend(
-        before
-            .extended_statistics()
-            .into_iter()
-            .filter_map(|one| in_statistics(edit, one))
-            .map(Rewritten::Statistics),
-    );
+    for old in before.extended_statistics() {
+        keep(in_statistics(edit, old).map(Rewritten::Statistics))?;
+    }
     all.sort_by_key(Rewritten::lock_target);
     Ok(all)
 }
@@ -271,9 +340,7 @@ fn in_table(
 ) -> SqlResult<Option<Box<TableInfo>>> {
     // Keys are bound without a session when the catalog is loaded, so the table's schema does not apply to them.
     let in_key = |text: &str| {
-        edit.in_expression(text, |binder, expr| {
-            binder.row_expression(expr, &Scope::for_table(old, &old.name))
-        })
+        edit.in_expression(text, |binder, expr| binder.stored_key(expr, &Scope::for_table(old, &old.name)))
     };
     let edit = &edit.in_schema(old.namespace);
     let (mut table, mut is_changed) = (new.clone(), false);
@@ -350,10 +417,10 @@ fn in_statistics(edit: &Redefinition<'_>, mut statistics: ExtendedStatistics) ->
 
 fn in_trigger(edit: &Redefinition<'_>, old: &TriggerInfo) -> Option<TriggerInfo> {
     let (relation, text) = (edit.before.relation(old.relation)?, old.condition.as_ref()?);
-    let columns = relation.columns();
+
     let condition = edit
         .in_schema(relation.name().0)
-        .in_expression(text, |binder, expr| binder.trigger_condition(columns, expr))?;
+        .in_expression(text, |binder, expr| binder.trigger_condition(old.relation, expr))?;
     Some(TriggerInfo { condition: Some(condition), ..old.clone() })
 }
 

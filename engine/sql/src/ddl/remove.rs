@@ -25,11 +25,6 @@ fn is_removed_with_owner(catalog: &CatalogSnapshot, deletion: &Deletion, object:
 
 impl Ddl<'_> {
     pub(super) async fn remove_all(&mut self, deletion: &Deletion) -> SqlResult<()> {
-        if let [ObjectId::Cast(oid)] = deletion.objects().collect::<Vec<_>>()[..]
-            && let Some([from, to]) = self.view().routine(oid).map(|cast| &cast.parameters[..])
-        {
-            self.pin_casts(from.of.ty, to.of.ty).await?;
-        }
         let planned = self.view();
         for object in deletion.objects() {
             let Some(table) = planned.table(object.base_oid()) else { continue };
@@ -87,7 +82,6 @@ impl Ddl<'_> {
             },
             ObjectId::Column(oid, n) => {
                 if let Some(table) = view.table(oid).filter(|table| !table.columns[n].dropped) {
-                    self.refuse_unlisted_rows(oid, &table.name)?;
                     catalog.alter_table(self.txn, table, without_column(table, n)).await?;
                     self.txn.begin_statement();
                     self.move_row_fields(view.clone(), oid).await?;

@@ -61,6 +61,11 @@ impl Ddl<'_> {
             let message = format!("column \"{to}\" of relation \"{}\" already exists", table.name);
             return Err(SqlError::new(sqlstate::DUPLICATE_COLUMN, message));
         }
+        if to == table.name {
+            self.spell_out_whole_rows(table).await?;
+            self.txn.begin_statement();
+        }
+        let before = self.view();
         self.rename_row_field(table.oid, from, to).await?;
         let table = &self.view().table(table.oid).unwrap_or(table).clone();
         let mut changed = (**table).clone();
@@ -68,8 +73,7 @@ impl Ddl<'_> {
         self.rename_in_expressions(table, &mut changed, Renaming::Column { from, to })?;
         self.db.catalog.alter_table(self.txn, table, changed).await?;
         self.rename_in_statistics(table.oid, Renaming::Column { from, to }).await?;
-        self.rename_column_in_triggers(table.oid, from, to).await?;
-        self.rename_column_in_rules(table.oid, from, to).await
+        self.check_rules_after_rename(&before, table.oid, from)
     }
 
     pub(super) async fn rename_table(&mut self, table: &ObjectName, to: &str) -> SqlResult<()> {
@@ -270,11 +274,13 @@ impl Ddl<'_> {
         let mut binder = self.binder()?;
         let mut write = |text: &mut String| {
             let new = rename(text, what)?;
-            let was = binder.row_expression(&stored_expr::parse_stored_expression(text)?, &before)?;
-            // The new name may also capture a whole-row reference.
-            if (new != *text || matches!(what, Renaming::Column { to, .. } if to == old.name))
-                && binder.row_expression(&stored_expr::parse_stored_expression(&new)?, &after).ok()
-                    != Some(was)
+            let mut bound = |text: &str, scope| {
+                binder.row_expression(&stored_expr::parse_stored_expression(text)?, scope)
+            };
+            // The table's new name may be that of a column. A column's new name captures nothing, because whole rows are spelled out.
+            if new != *text
+                && !matches!(what, Renaming::Column { .. })
+                && Some(bound(text, &before)?) != bound(&new, &after).ok()
             {
                 return Err(SqlError::unsupported(format!(
                     "renaming an object used in the expression {text}"

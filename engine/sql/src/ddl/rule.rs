@@ -3,14 +3,12 @@
 use std::sync::Arc;
 
 use sextant_catalog::{
-    CacheSlot, ColumnInfo, DeclaredType, Language, PG_CATALOG, Relation, RoutineBody, RoutineInfo, RuleInfo,
-    TriggerEventSet, stored_expr,
+    CacheSlot, CatalogSnapshot, ColumnInfo, DeclaredType, Language, PG_CATALOG, Relation, RoutineBody,
+    RoutineInfo, RuleInfo, TriggerEventSet, stored_expr,
 };
-use sextant_parser::ast::{
-    Assignment, ColumnTarget, CreateRule, Expr, ExprKind, FiringState, ObjectName, Statement,
-};
+use sextant_parser::ast::{CreateRule, Expr, ExprKind, FiringState, ObjectName, Statement};
 use sextant_parser::{Node, walk_expression, walk_statement};
-use sextant_query::bind::rule_variables;
+use sextant_query::bind::{Binder, rule_variables};
 use sextant_query::rewrite::expand_rule_stars;
 use sextant_values::functions::Volatility;
 use sextant_values::{SqlError, SqlResult, SqlType, sqlstate};
@@ -23,57 +21,6 @@ fn invalid(message: impl Into<String>) -> SqlError {
 
 fn unsupported(message: &str) -> SqlError {
     SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message)
-}
-
-/// Renames a column of `table` in a rule action, wherever a reference unambiguously refers to that column.
-fn renamed(mut action: Statement, table: u32, from: &str, to: &str) -> Statement {
-    let is_it =
-        |name: &ObjectName| name.schema().and_then(stored_expr::relation_oid_in_schema) == Some(table);
-    let (mut called, mut relations) = (Vec::new(), 0);
-    walk_statement(&mut action, &mut |node| {
-        if let Node::Relation(name) = node {
-            relations += 1;
-            if is_it(name) {
-                called.push(name.name().to_owned());
-            }
-        }
-    });
-    let put = |column: &mut ColumnTarget| {
-        if column.name == from {
-            to.clone_into(&mut column.name);
-        }
-    };
-    match &mut action {
-        Statement::Insert(insert) if is_it(&insert.table) => {
-            called.extend(insert.alias.clone());
-            insert.columns.iter_mut().for_each(put);
-        }
-        Statement::Update(update) if is_it(&update.table.name) => {
-            called.extend(update.alias.as_ref().map(|alias| alias.name.clone()));
-            for assignment in &mut update.assignments {
-                match assignment {
-                    Assignment::Column(column, _) => put(column),
-                    Assignment::Columns(columns, _) => columns.iter_mut().for_each(put),
-                }
-            }
-        }
-        Statement::Delete(delete) if is_it(&delete.table.name) => {
-            called.extend(delete.alias.as_ref().map(|alias| alias.name.clone()));
-        }
-        _ => {}
-    }
-    walk_statement(&mut action, &mut |node| {
-        let Node::Expr(Expr { kind: ExprKind::Column(names), .. }) = node else { return };
-        let is_meant = match &names[..] {
-            [name] => name == from && relations == 1,
-            [.., owner, name] => name == from && called.contains(owner),
-            [] => false,
-        };
-        if let (true, Some(name)) = (is_meant, names.last_mut()) {
-            to.clone_into(name);
-        }
-    });
-    action
 }
 
 /// Qualifies bare column names in a rule condition with `new` or `old`. In an UPDATE rule both rows exist, so bare names are
@@ -99,32 +46,33 @@ fn qualify_bare_columns(condition: &mut Expr, event: TriggerEventSet, known: &[S
 }
 
 impl Ddl<'_> {
-    /// Renames a column in the actions of all rules. Fails with 0A000 if a reference cannot be rewritten reliably.
-    pub(super) async fn rename_column_in_rules(&mut self, table: u32, from: &str, to: &str) -> SqlResult<()> {
-        let view = self.view();
-        for routine in view.rules() {
-            let Some(rule) = routine.rule() else { continue };
-            let mut actions = rule.actions.clone();
-            for text in actions.iter_mut().filter(|action| stored_expr::references_relation(action, table)) {
-                let action = stored_expr::parse_stored_statement(text)?;
-                if self.binder()?.check_rule_action(&action, rule_variables(rule, &view)).is_ok() {
-                    continue;
-                }
-                let action = renamed(action, table, from, to);
-                if self.binder()?.check_rule_action(&action, rule_variables(rule, &view)).is_err() {
-                    let name = routine.rule_name();
-                    let message = format!("renaming column \"{from}\", which rule \"{name}\" uses,");
-                    return Err(SqlError::unsupported(message));
-                }
-                *text = action.to_string();
-            }
-            if actions != rule.actions {
-                let body = RoutineBody::Rule(Box::new(RuleInfo { actions, ..rule.clone() }));
-                let changed = RoutineInfo { body, program: CacheSlot::default(), ..(**routine).clone() };
-                self.db.catalog.alter_routine(self.txn, changed).await?;
-            }
-        }
-        Ok(())
+    /// Fails with 0A000 if renaming the column `name` of a relation has broken a rule. `before` is the catalog from before the rename.
+    pub(super) fn check_rules_after_rename(
+        &mut self,
+        before: &Arc<CatalogSnapshot>,
+        relation: u32,
+        name: &str,
+    ) -> SqlResult<()> {
+        let (db, ctx, after) = (self.db, self.ctx, self.view());
+        let is_valid = |view: &Arc<CatalogSnapshot>, oid: u32| {
+            let Some(rule) = view.routine(oid).and_then(|routine| routine.rule()) else { return true };
+            rule.actions.iter().all(|text| {
+                let check = |action: Statement| {
+                    let binder = Binder::new(db, ctx, view.clone(), &[])?.with_source(text);
+                    binder.check_rule_action(&action, rule_variables(rule, view))
+                };
+                stored_expr::parse_stored_statement(text).and_then(check).is_ok()
+            })
+        };
+
+        let mut users = super::redefine::queries_reading(before, relation).into_iter();
+        let broken = users.find(|oid| !is_valid(&after, *oid) && is_valid(before, *oid));
+        broken.and_then(|oid| after.routine(oid)).map_or(Ok(()), |rule| {
+            Err(SqlError::unsupported(format!(
+                "renaming column \"{name}\", which rule \"{}\" uses,",
+                rule.rule_name()
+            )))
+        })
     }
 
     pub(super) async fn create_rule(&mut self, create: &CreateRule) -> SqlResult<()> {
@@ -177,6 +125,10 @@ impl Ddl<'_> {
                     self.binder()?.check_rule_condition(&condition, rows.clone())?;
                 }
                 checked => checked?,
+            }
+            let qualified = self.binder()?.qualified_condition(&condition, rows.clone());
+            if self.binder()?.check_rule_condition(&qualified, rows.clone()).is_ok() {
+                condition = qualified;
             }
             rule.condition = Some(self.binder()?.stored_expr_text(&condition)?);
         }

@@ -2,10 +2,9 @@
 
 use std::sync::Arc;
 
-use sextant_catalog::stored_expr::Renaming;
 use sextant_catalog::{
     ColumnInfo, ObjectAddress, PrivilegeSet, Relation, TableInfo, TriggerEventSet, TriggerFiringTime,
-    TriggerInfo, stored_expr,
+    TriggerInfo,
 };
 use sextant_parser::ast::{CreateTrigger, FiringState, ObjectName, TriggerEvent, TriggerTime};
 use sextant_query::bind::{SystemTrigger, undefined_table};
@@ -99,7 +98,7 @@ impl Ddl<'_> {
         };
         let condition = match &create.condition {
             Some(condition) => {
-                let bound = binder.trigger_condition(&columns, condition)?;
+                let bound = binder.trigger_condition(relation.oid(), condition)?;
                 let (mut used, width) = (Vec::new(), columns.len());
                 bound.collect_columns(&mut used);
                 check_condition(create, events, &used, width)?;
@@ -144,23 +143,6 @@ impl Ddl<'_> {
         let relation = self.lock_trigger_relation(on, false).await?;
         let found = self.view().triggers_on(relation.oid()).iter().find(|one| one.name == name).cloned();
         found.ok_or_else(|| missing(name, relation.name().1))
-    }
-
-    /// Renames a column in the WHEN conditions of its table's triggers.
-    pub(super) async fn rename_column_in_triggers(
-        &mut self,
-        table: u32,
-        from: &str,
-        to: &str,
-    ) -> SqlResult<()> {
-        let view = self.view();
-        for old in view.triggers_on(table) {
-            let Some(text) = &old.condition else { continue };
-            let condition = Some(stored_expr::rename(text, Renaming::Column { from, to })?);
-            let new = TriggerInfo { condition, ..TriggerInfo::clone(old) };
-            self.db.catalog.put_trigger(self.txn, new, Some(old.oid)).await?;
-        }
-        Ok(())
     }
 
     pub(super) async fn rename_trigger(&mut self, name: &str, on: &ObjectName, to: &str) -> SqlResult<()> {

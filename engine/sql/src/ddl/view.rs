@@ -66,8 +66,10 @@ impl Ddl<'_> {
                     for (column, old) in columns.iter_mut().zip(&old.columns) {
                         column.default.clone_from(&old.default);
                     }
+                    let has_grown = columns.len() > old.columns.len();
                     let changed = ViewInfo { columns, definition, options, ..(*old).clone() };
-                    self.db.catalog.alter_view(self.txn, changed).await
+                    self.db.catalog.alter_view(self.txn, changed).await?;
+                    if has_grown { self.move_row_fields(view, old.oid).await } else { Ok(()) }
                 }
                 Some(_) if create.or_replace => {
                     Err(SqlError::new(sqlstate::WRONG_OBJECT_TYPE, format!("\"{name}\" is not a view")))
@@ -119,8 +121,10 @@ impl Ddl<'_> {
             SqlError::new(sqlstate::UNDEFINED_COLUMN, format!("column \"{from}\" does not exist"))
         })?;
         to.clone_into(&mut column.name);
+        let before = self.view();
         self.rename_row_field(view.oid, from, to).await?;
-        self.db.catalog.alter_view(self.txn, changed).await
+        self.db.catalog.alter_view(self.txn, changed).await?;
+        self.check_rules_after_rename(&before, view.oid, from)
     }
 
     /// Rejects changing the type of a column (0A000) if a view, rule, policy, trigger or function body uses it.

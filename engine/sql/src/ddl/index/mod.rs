@@ -15,7 +15,7 @@ use sextant_catalog::{
 };
 use sextant_parser::ast;
 use sextant_parser::ast::ExprKind;
-use sextant_query::bind::implied_column_name;
+use sextant_query::bind::{bound_column_name, implied_column_name};
 use sextant_tables::txn::TableLock;
 use sextant_values::collation::DEFAULT_COLLATION;
 use sextant_values::key::KeyOrder;
@@ -199,7 +199,7 @@ impl KeySpec {
         let columns = index.written_order().into_iter().map(|n| {
             let (part, clauses) = (&index.columns[n], clauses.key(n));
             let expr = part.expression().map(|formula| tree(formula)).transpose()?;
-            let name = part.column().map(|n| name(&n)).or_else(|| implied_column_name(expr.as_ref()?));
+            let name = part.column().map(|n| name(&n)).or_else(|| bound_column_name(view, expr.as_ref()?));
             Ok(KeyColumn {
                 name: name.unwrap_or_else(|| "expr".to_owned()),
                 expr,

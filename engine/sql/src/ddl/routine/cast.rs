@@ -1,5 +1,6 @@
 //! CREATE CAST and DROP CAST.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use sextant_catalog::{
@@ -67,11 +68,12 @@ impl Ddl<'_> {
             }
             (call, volatility) = (Some(found.text), found.volatility);
         }
-        if call.is_some() {
-            self.pin_casts(from.ty, to.ty).await?;
+        let is_same = create.function.is_none() && !create.inout;
+        let cast = CastInfo { call, is_same, context: create.context };
+        if cast.call.is_some() {
+            self.pin_casts(vec![(from.ty.oid, to.ty.oid, cast.coercion_context())], &BTreeSet::new()).await?;
         }
         let side = |of| Parameter { name: None, way: ParameterMode::In, of, default: None };
-        let is_same = create.function.is_none() && !create.inout;
         let new = RoutineInfo {
             oid: 0,
             namespace: PG_CATALOG,
@@ -89,7 +91,7 @@ impl Ddl<'_> {
             cost: 1.0,
             rows: 0.0,
             settings: Vec::new(),
-            body: RoutineBody::Cast(Box::new(CastInfo { call, is_same, context: create.context })),
+            body: RoutineBody::Cast(Box::new(cast)),
             program: CacheSlot::default(),
         };
         self.define_routine(new, false).await.map(drop)

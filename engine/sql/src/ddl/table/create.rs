@@ -63,6 +63,11 @@ pub(crate) struct NewTableParts<'a> {
     pub(crate) comments: Vec<(usize, Arc<str>)>,
 }
 
+/// Whether an error in a default may be due to a name of the table that is being created, or of its row type.
+fn may_name_new_table(error: &SqlError) -> bool {
+    matches!(error.sqlstate, sqlstate::UNDEFINED_TABLE | sqlstate::UNDEFINED_OBJECT)
+}
+
 /// Returns error 42701 for a column that is specified more than once.
 pub(crate) fn duplicate_column_error(name: &str) -> SqlError {
     SqlError::new(sqlstate::DUPLICATE_COLUMN, format!("column \"{name}\" specified more than once"))
@@ -207,10 +212,10 @@ impl Ddl<'_> {
             match &constraint.kind {
                 Kind::NotNull => pieces.columns[own].not_null = true,
                 Kind::Null => {}
-                Kind::Default(value) => {
-                    let text = self.default_expression_text(&pieces.columns[own], value)?;
-                    pieces.columns[own].default = Some(text);
-                }
+                Kind::Default(value) => match self.default_expression_text(&pieces.columns[own], value) {
+                    Err(error) if may_name_new_table(&error) => pieces.late_defaults.push((own, value)),
+                    text => pieces.columns[own].default = Some(text?),
+                },
                 Kind::Check { condition, no_inherit: true } => {
                     pieces.no_inherit_checks.push((constraint.name.clone(), condition));
                 }
@@ -436,7 +441,7 @@ impl Ddl<'_> {
                 Kind::Default(value) => {
                     definition.column.default =
                         Some(match self.default_expression_text(&definition.column, value) {
-                            Err(error) if is_new_table && error.sqlstate == sqlstate::UNDEFINED_TABLE => {
+                            Err(error) if is_new_table && may_name_new_table(&error) => {
                                 definition.late_default = Some(value);
                                 "NULL".to_owned()
                             }

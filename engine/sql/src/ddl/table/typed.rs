@@ -13,7 +13,7 @@ use sextant_values::{SqlError, SqlResult, sqlstate};
 
 use super::column_type::NewType;
 use super::create::NewTableParts;
-use super::partition::name_of;
+use super::partition::{name_of, refuse_partition_key_column};
 use crate::ddl::Ddl;
 
 fn wrong_object(message: String) -> SqlError {
@@ -161,7 +161,8 @@ impl Ddl<'_> {
             let row = table.oid + ROW_TYPE_OID_OFFSET;
             let is_direct =
                 other.columns[*n].ty.oid == row || other.columns[*n].ty.oid == row + ARRAY_TYPE_OID_OFFSET;
-            is_direct && !other.indexes.iter().any(|index| index.inputs.contains(n))
+            (is_direct || refuse_partition_key_column(other, *n, "alter").is_ok())
+                && !other.indexes.iter().any(|index| index.inputs.contains(n))
         };
         let adds_null = matches!(action, Action::AddColumn { column, .. } if is_null_at_first(column));
         let users = self.columns_using_row_type(&table);

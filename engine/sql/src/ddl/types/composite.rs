@@ -2,9 +2,7 @@
 
 use std::sync::Arc;
 
-use sextant_catalog::{
-    ColumnInfo, Relation, TableInfo, TypeInfo, TypeKind, ViewDefinition, ViewReference, stored_expr,
-};
+use sextant_catalog::{ColumnInfo, TableInfo, TypeInfo, TypeKind};
 use sextant_parser::ast::{AlterCompositeType, AttributeChange, ColumnDeclaration, ObjectName};
 use sextant_query::Notice;
 use sextant_query::bind::{DefinitionEdit, undefined_type};
@@ -80,9 +78,6 @@ impl Ddl<'_> {
             AttributeChange::Add { .. } => 2,
         });
         for change in &changes {
-            if let AttributeChange::Drop { name, .. } = change {
-                self.refuse_selected(&info, name)?;
-            }
             self.alter_typed(&info, change).await?;
         }
         // The old position of each attribute that remains.
@@ -119,11 +114,11 @@ impl Ddl<'_> {
         let changed = TypeInfo { kind: TypeKind::Composite(fields.into()), ..(*info).clone() };
         let has_dropped = info.row_shape().is_some_and(|shape| shape.fields.len() > remaining.len());
         if has_dropped {
-            self.refuse_shifted(&info, &remaining)?;
-            self.refuse_unlisted_rows(info.oid, &info.name)?;
+            self.refuse_array_columns(&info)?;
         }
         let tables = if has_dropped { self.lock_tables_storing(&info).await? } else { Vec::new() };
-        let edit = DefinitionEdit::MoveFields { row_type: info.value_type().oid, sources };
+        let edit =
+            DefinitionEdit::MoveFields { row_type: info.value_type().oid, sources, new_columns: Vec::new() };
         self.alter_type_and_definitions(&info, changed.clone(), edit).await?;
         self.refuse_stale_defaults(&info)?;
         for table in tables {
@@ -132,37 +127,12 @@ impl Ddl<'_> {
         Ok(())
     }
 
-    /// Rejects dropping attributes while something depends on their positions: an array column, or the recorded field names of
-    /// a view, policy or function body.
-    fn refuse_shifted(&mut self, info: &TypeInfo, remaining: &[usize]) -> SqlResult<()> {
-        let view = self.view();
-        let in_place = remaining.iter().enumerate().take_while(|(new, old)| new == *old).count();
-        let is_moved = |one: &ViewReference| one.oid == info.oid && one.used.iter().any(|n| *n >= in_place);
-        let is_moved_in = |definition: &ViewDefinition| definition.references().iter().any(is_moved);
-        let has_array = |relation: &Relation| {
-            let is_array = |column: &ColumnInfo| !column.dropped && info.is_element_of(column.ty);
-            matches!(relation, Relation::Table(_)) && relation.columns().iter().any(is_array)
-        };
-        let relation = view
-            .relations_mentioning(info.oid)
-            .find(|one| has_array(one) || one.view_definition().is_some_and(|one| is_moved_in(one)));
-        let users = view.definitions_reaching(info.oid);
-        let policy = || {
-            users
-                .iter()
-                .filter_map(|oid| view.policy(*oid))
-                .find(|one| one.conditions().any(|condition| is_moved_in(&condition.definition)))
-        };
-        let in_body = |text: &str| stored_expr::split_body_statement(text).1.iter().any(is_moved);
-        let routine = || {
-            users.iter().filter_map(|oid| view.routine(*oid)).find(|one| one.expression_texts().any(in_body))
-        };
-        let user = relation
-            .map(|one| one.name().1)
-            .or_else(|| policy().map(|one| &*one.name))
-            .or_else(|| routine().map(|one| &*one.name));
-        user.map_or(Ok(()), |user| {
-            let message = format!("cannot alter type \"{}\" because \"{user}\" uses it", info.name);
+    /// Rejects dropping attributes while a column holds arrays of the type, whose elements would have to be rewritten.
+    fn refuse_array_columns(&mut self, info: &TypeInfo) -> SqlResult<()> {
+        let is_array = |column: &ColumnInfo| !column.dropped && info.is_element_of(column.ty);
+        let tables = self.view().tables_storing_type(info.oid);
+        tables.iter().find(|table| table.columns.iter().any(is_array)).map_or(Ok(()), |table| {
+            let message = format!("cannot alter type \"{}\" because \"{}\" uses it", info.name, table.name);
             Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message)
                 .hint("Drop that object first, and create it again afterwards."))
         })
@@ -252,33 +222,6 @@ impl Ddl<'_> {
             new_name: to.to_owned(),
         };
         self.alter_type_and_definitions(&info, changed, edit).await
-    }
-
-    /// Rejects dropping a field that a stored expression of a table or domain may select, because it could not be bound afterwards.
-    fn refuse_selected(&mut self, info: &TypeInfo, field: &str) -> SqlResult<()> {
-        let view = self.view();
-        let tables = view.tables_storing_type(info.oid);
-        let of_tables =
-            tables.iter().flat_map(|table| table.expression_texts().map(|text| (&table.name, text)));
-        let domains = view
-            .dependents(ObjectId::Type(info.oid))
-            .into_iter()
-            .filter_map(|edge| view.type_info(edge.dependent.base_oid()));
-        let of_domains = domains.flat_map(|one| {
-            one.domain()
-                .into_iter()
-                .flat_map(|domain| domain.expression_texts())
-                .map(|text| (&one.name, text))
-        });
-        let Some((user, text)) =
-            of_tables.chain(of_domains).find(|(_, text)| stored_expr::selects_field(text, field))
-        else {
-            return Ok(());
-        };
-        Err(SqlError::unsupported(format!(
-            "dropping attribute \"{field}\", which \"{user}\" uses in {text},"
-        ))
-        .hint("Drop the index or constraint first."))
     }
 
     async fn composite(&mut self, name: &ObjectName) -> SqlResult<Arc<TypeInfo>> {

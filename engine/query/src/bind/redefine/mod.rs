@@ -1,17 +1,23 @@
 //! Rewrites the text of stored definitions. Each definition is bound in its own context to find the parts to change, so a string that
 //! is merely spelled like an enum label is left alone. A definition that cannot be bound is not changed.
 
+mod column_names;
+mod move_fields;
+mod pin_casts;
+
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 
 use sextant_catalog::stored_expr::{self, BinderResolutions, body_statement_text, split_body_statement};
-use sextant_catalog::{CastInfo, CatalogSnapshot, PolicyCondition, TableInfo, ViewDefinition, ViewInfo};
-use sextant_parser::ast::{Expr, ExprKind, Literal, Query, QueryBody, SourcePosition, Statement};
-use sextant_parser::{Node, walk_expression, walk_query, walk_statement};
+use sextant_catalog::{CatalogSnapshot, PolicyCondition, TableInfo, ViewDefinition, ViewInfo};
+use sextant_parser::ast::{Expr, ExprKind, Literal, Query, QueryBody, Statement};
+use sextant_parser::{Node, Walk};
 use sextant_values::{
-    Array, Datum, EnumLabel, FormatContext, RowShape, SqlError, SqlResult, SqlType, oids, to_text,
+    Array, Datum, EnumLabel, FormatContext, RowShape, SqlError, SqlResult, SqlType, to_text,
 };
 
 use super::{Binder, DeparseNotes, Variables};
+use crate::expr::cast::Context;
 use crate::{OpenDatabase, SessionContext};
 
 /// A change to make in every stored definition that it concerns.
@@ -19,15 +25,14 @@ use crate::{OpenDatabase, SessionContext};
 pub enum DefinitionEdit {
     /// Renames an enum label in literals. `label` has the new name.
     RenameLabel { old_name: String, label: Arc<EnumLabel> },
-    /// Renames a field of the composite type whose values have the OID `row_type`.
+    /// Renames a column of the relation or composite type whose rows have the OID `row_type`.
     RenameField { row_type: u32, old_name: String, new_name: String },
-    /// Adapts the row constructors and literals of a composite type that gains or loses fields. `sources` has the old position of
-    /// each new field, or `None` for an added one.
-    MoveFields { row_type: u32, sources: Vec<Option<usize>> },
-    /// Changes nothing, but reports a definition as changed if it casts a row to this type without listing the fields, as in `ROW(t.*)`.
-    FindUnlistedRows { row_type: u32 },
-    /// Spells out the present meaning of the explicit casts between two types, before a user-defined cast is created or dropped.
-    PinCast { from: SqlType, to: SqlType },
+    /// Adapts the row constructors, literals and column alias lists of a relation or composite type that gains or loses fields. `sources`
+    /// has the old position of each new field, or `None` for an added one. `new_columns` has the names of a relation's added columns.
+    MoveFields { row_type: u32, sources: Vec<Option<usize>>, new_columns: Vec<String> },
+    /// Spells out the present meaning of the conversions that user-defined casts affect, before these are created or dropped. Each cast
+    /// is given by the OIDs of its source and target type, and its context.
+    PinCasts(Vec<(u32, u32, Context)>),
     /// Binds the names that release 0.2.0 stored unresolved.
     BindNames,
 }
@@ -40,9 +45,46 @@ pub struct Redefinition<'a> {
     /// The catalog before the edit.
     pub before: Arc<CatalogSnapshot>,
     pub edit: DefinitionEdit,
+    /// Whether the edit has met a text that it cannot adapt. Such a definition is returned as changed.
+    has_failed: Arc<AtomicBool>,
 }
 
 impl<'a> Redefinition<'a> {
+    pub fn new(
+        db: &'a OpenDatabase,
+        ctx: &SessionContext,
+        before: Arc<CatalogSnapshot>,
+        edit: DefinitionEdit,
+    ) -> Redefinition<'a> {
+        Redefinition { db, ctx: ctx.clone(), before, edit, has_failed: Arc::default() }
+    }
+
+    /// Fails with 0A000 if the definition that was edited last, which is called `name`, cannot keep its meaning.
+    pub fn check_adapted(&self, name: &str) -> SqlResult<()> {
+        if !self.has_failed.swap(false, Ordering::Relaxed) {
+            return Ok(());
+        }
+        let (message, hint) = match self.edit {
+            DefinitionEdit::PinCasts(_) => (
+                format!("cannot create or drop the cast because it would change a conversion in \"{name}\""),
+                "Drop that object first, and create it again afterwards.",
+            ),
+            _ => (
+                format!(
+                    "cannot drop the field because \"{name}\" casts a row with duplicate column names to its type"
+                ),
+                "List the fields in that object's ROW(...), or drop the object and create it again afterwards.",
+            ),
+        };
+        Err(SqlError::new(sextant_values::sqlstate::FEATURE_NOT_SUPPORTED, message).hint(hint))
+    }
+
+    /// Records that the current definition cannot be adapted, and returns that it counts as changed.
+    fn fail(&self) -> bool {
+        self.has_failed.store(true, Ordering::Relaxed);
+        true
+    }
+
     /// Returns a copy for the definitions in a schema, which looks unresolved names up in that schema first.
     #[must_use]
     pub fn in_schema(&self, namespace: u32) -> Redefinition<'a> {
@@ -69,14 +111,12 @@ impl<'a> Redefinition<'a> {
                 .ok()
                 .filter(|new| *new != expr.to_string());
         }
-        let mut is_changed = false;
-        walk_expression(&mut expr, &mut |node| is_changed |= self.rewrite(node, &notes));
-        is_changed.then(|| expr.to_string())
+        self.apply(&mut expr, &notes).then(|| expr.to_string())
     }
 
     /// Edits a statement of a SQL-standard function body.
     pub fn in_body_statement(&self, text: &str, arguments: &dyn Fn() -> Arc<Variables>) -> Option<String> {
-        let (sql, references) = split_body_statement(text);
+        let (sql, mut references) = split_body_statement(text);
         let is_bound = sql.len() < text.len();
         if let DefinitionEdit::BindNames = self.edit {
             let statement = (!is_bound).then(|| stored_expr::parse_stored_statement(sql).ok())??;
@@ -91,14 +131,18 @@ impl<'a> Redefinition<'a> {
         if is_bound && matches!(self.edit, DefinitionEdit::RenameField { .. }) {
             return None;
         }
-        let statement = self.renamed_statement(sql, arguments)?;
+        let statement = match (self.edited_statement(sql, arguments), self.move_references(&mut references)) {
+            (Some(statement), _) => statement,
+            (None, true) => stored_expr::parse_stored_statement(sql).ok()?,
+            (None, false) => return None,
+        };
         Some(if is_bound { body_statement_text(&statement, &references) } else { statement.to_string() })
     }
 
     /// Edits an action of a rule.
     pub fn in_rule_action(&self, text: &str, rows: &Arc<Variables>) -> Option<String> {
         if !matches!(self.edit, DefinitionEdit::BindNames) {
-            return self.renamed_statement(text, &|| rows.clone()).map(|statement| statement.to_string());
+            return self.edited_statement(text, &|| rows.clone()).map(|statement| statement.to_string());
         }
         let mut binder = self.may_concern(text).then(|| self.binder(text))??;
         let action = stored_expr::parse_stored_statement(text).ok()?;
@@ -110,13 +154,12 @@ impl<'a> Redefinition<'a> {
             .filter(|new| *new != action.to_string())
     }
 
-    fn renamed_statement(&self, text: &str, variables: &dyn Fn() -> Arc<Variables>) -> Option<Statement> {
+    fn edited_statement(&self, text: &str, variables: &dyn Fn() -> Arc<Variables>) -> Option<Statement> {
         let binder = self.may_concern(text).then(|| self.binder(text))??;
         let mut statement = stored_expr::parse_stored_statement(text).ok()?;
         let notes = binder.notes_of_action(&statement, variables());
-        let mut is_changed = false;
-        walk_statement(&mut statement, &mut |node| is_changed |= self.rewrite(node, &notes));
-        is_changed.then_some(statement)
+        (self.apply(&mut statement, &notes) | self.rename_targets(&mut statement, &notes))
+            .then_some(statement)
     }
 
     /// Edits a rule's condition.
@@ -150,27 +193,34 @@ impl<'a> Redefinition<'a> {
         let is_concerned =
             !matches!(self.edit, DefinitionEdit::RenameField { .. } | DefinitionEdit::BindNames)
                 && self.may_concern(definition.text());
-        let mut binder = is_concerned.then(|| self.binder(definition.text()))??;
-        let mut query = stored_expr::parse_stored_query(definition.text()).ok()?;
-        let notes = bind(&mut binder, &query)?;
-        let mut is_changed = false;
-        walk_query(&mut query, &mut |node| is_changed |= self.rewrite(node, &notes));
-        is_changed.then(|| ViewDefinition::new(&query, definition.references().to_vec()).ok())?.map(Arc::new)
+        let mut references = definition.references().to_vec();
+        let is_moved = self.move_references(&mut references);
+        let mut query =
+            (is_concerned || is_moved).then(|| stored_expr::parse_stored_query(definition.text()).ok())??;
+        let notes = self.binder(definition.text()).and_then(|mut binder| bind(&mut binder, &query));
+        let is_changed = notes.is_some_and(|notes| self.apply(&mut query, &notes)) || is_moved;
+        // An edit may leave a tree that the parser would have built in another shape.
+        let query = is_changed.then(|| stored_expr::parse_stored_query(&query.to_string()).ok())??;
+        ViewDefinition::new(&query, references).ok().map(Arc::new)
     }
 
     /// Whether the edit may change a text. This test avoids parsing most definitions.
     fn may_concern(&self, text: &str) -> bool {
+        // Quoting never splits a run of letters and digits.
+        let has = |name: &String| name.split(|c: char| !c.is_alphanumeric()).all(|part| text.contains(part));
         match &self.edit {
-            // Quoting never splits a run of letters and digits.
-            DefinitionEdit::RenameLabel { old_name, .. } | DefinitionEdit::RenameField { old_name, .. } => {
-                old_name.split(|c: char| !c.is_alphanumeric()).all(|part| text.contains(part))
+            DefinitionEdit::RenameLabel { old_name, .. } => has(old_name),
+            DefinitionEdit::RenameField { old_name, new_name, .. } => {
+                has(old_name) || has(new_name) || text.contains("NATURAL")
             }
-            DefinitionEdit::MoveFields { .. } => text.contains(['(', '{']),
-            DefinitionEdit::FindUnlistedRows { .. } => true,
-            DefinitionEdit::PinCast { .. } => text.contains("::") || text.contains("CAST("),
+            DefinitionEdit::MoveFields { new_columns, .. } => {
+                text.contains(['(', '{', ':']) || new_columns.iter().any(has) || text.contains("NATURAL")
+            }
+            DefinitionEdit::PinCasts(_) => true,
             DefinitionEdit::BindNames => {
                 let is_routine = |word: &str| !self.before.routines_named(word).is_empty();
                 text.split([' ', '(', ')', ',', '.', '[', '"']).chain(text.split('"')).any(is_routine)
+                    || text.contains("SELECT")
             }
         }
     }
@@ -179,6 +229,18 @@ impl<'a> Redefinition<'a> {
         let mut binder = Binder::new(self.db, &self.ctx, self.before.clone(), &[]).ok()?.with_source(text);
         binder.spellings = Some(BinderResolutions::default());
         Some(binder)
+    }
+
+    /// Applies the edit to a tree that has been bound. Returns whether it changed.
+    fn apply(&self, tree: &mut dyn Walk, notes: &DeparseNotes) -> bool {
+        if let DefinitionEdit::PinCasts(casts) = &self.edit {
+            return self.pin_casts(tree, notes, casts);
+        }
+        let (mut in_nodes, mut in_clauses) = (false, false);
+        tree.walk(&mut |node| in_nodes |= self.rewrite(node, notes), &mut |clause| {
+            in_clauses |= self.move_aliases(clause, notes)
+        });
+        self.keep_column_names(tree, notes) || in_nodes || in_clauses
     }
 
     /// Applies the edit to one node. Returns whether it changed.
@@ -194,25 +256,11 @@ impl<'a> Redefinition<'a> {
                 }
                 is_selected
             }
-            DefinitionEdit::MoveFields { row_type, sources } if matches!(expr.kind, ExprKind::Row { .. }) => {
-                notes.constructed_rows.get(&expr.start_position().0) == Some(row_type)
-                    && move_fields(expr, sources)
-            }
-            DefinitionEdit::FindUnlistedRows { row_type } => {
-                let is_unlisted = match &expr.kind {
-                    ExprKind::Row { fields, .. } => fields.iter().any(is_star),
-                    // The rows of a trigger or rule follow their table.
-                    ExprKind::Column(names) | ExprKind::Star(names) => {
-                        !matches!(&names[..], [name] if name == "new" || name == "old")
-                    }
-                    _ => false,
-                };
-                is_unlisted && notes.constructed_rows.get(&expr.start_position().0) == Some(row_type)
-            }
-            DefinitionEdit::PinCast { from, to } => {
-                let ExprKind::Cast { arg, ty } = &mut expr.kind else { return false };
-                notes.open_casts.get(&ty.name.at.0) == Some(&(from.oid, to.oid))
-                    && self.pin_cast(arg, *from, *to).is_some()
+            DefinitionEdit::MoveFields { row_type, sources, .. }
+                if matches!(expr.kind, ExprKind::Row { .. } | ExprKind::Column(_) | ExprKind::Star(_)) =>
+            {
+                notes.constructed_rows.get(&expr.at.0) == Some(row_type)
+                    && self.move_row_fields(expr, notes, (*row_type, sources))
             }
             _ => {
                 let ExprKind::Literal(Literal::String(text)) = &mut expr.kind else { return false };
@@ -222,35 +270,6 @@ impl<'a> Redefinition<'a> {
                 true
             }
         }
-    }
-
-    /// Wraps the argument of a cast, so that the result no longer depends on a cast from `from` to `to`. The wrapper is a call of the
-    /// cast's function, or else a cast to a third type that is a string.
-    fn pin_cast(&self, arg: &mut Expr, from: SqlType, to: SqlType) -> Option<()> {
-        let has_string = from.is_string() || to.is_string();
-        let wrapper = match self.before.cast(from.oid, to.oid).and_then(|routine| routine.cast()) {
-            Some(CastInfo { call: Some(call), .. }) => call,
-            // A cast through text keeps working without the user-defined cast if one side is a string.
-            cast if cast.is_some() == has_string => return None,
-            _ => {
-                let is_plain = |via: u32| {
-                    ![from.oid, to.oid].contains(&via)
-                        && self.before.cast(from.oid, via).is_none()
-                        && self.before.cast(via, to.oid).is_none()
-                };
-                let strings =
-                    [(oids::TEXT, "$1::text"), (oids::VARCHAR, "$1::varchar"), (oids::BPCHAR, "$1::bpchar")];
-                strings.into_iter().find(|(via, _)| is_plain(*via))?.1
-            }
-        };
-        let mut wrapper = stored_expr::parse_stored_expression(wrapper).ok()?;
-        match &mut wrapper.kind {
-            ExprKind::Call(call) => call.args.first_mut()?.value = arg.clone(),
-            ExprKind::Cast { arg: inner, ty } => (**inner, ty.name.at) = (arg.clone(), UNNOTED),
-            _ => return None,
-        }
-        *arg = wrapper;
-        Some(())
     }
 
     /// Returns the value with the label replaced or the fields moved, or `None` if the edit does not change it.
@@ -266,7 +285,7 @@ impl<'a> Redefinition<'a> {
             (Datum::Enum(label), DefinitionEdit::RenameLabel { label: new, .. }) if label.oid == new.oid => {
                 Some(Datum::Enum(new.clone()))
             }
-            (Datum::Record(record), DefinitionEdit::MoveFields { row_type, sources })
+            (Datum::Record(record), DefinitionEdit::MoveFields { row_type, sources, .. })
                 if record.shape.ty.oid == *row_type =>
             {
                 let field = |source: &Option<usize>| {
@@ -284,24 +303,4 @@ impl<'a> Redefinition<'a> {
             _ => None,
         }
     }
-}
-
-/// The position of a node that an edit has added, for which there are no notes.
-const UNNOTED: SourcePosition = SourcePosition(u32::MAX);
-
-fn is_star(field: &Expr) -> bool {
-    matches!(field.kind, ExprKind::Star(_) | ExprKind::AllFields(_))
-}
-
-/// Rearranges the fields of a row constructor. Returns false for one with a `*`, whose fields are not written out.
-fn move_fields(row: &mut Expr, sources: &[Option<usize>]) -> bool {
-    let ExprKind::Row { fields, explicit } = &mut row.kind else { return false };
-    if fields.iter().any(is_star) {
-        return false;
-    }
-    let null = Expr { kind: ExprKind::Literal(Literal::Null), at: UNNOTED };
-    *fields =
-        sources.iter().map(|source| source.and_then(|n| fields.get(n)).unwrap_or(&null).clone()).collect();
-    *explicit |= fields.len() < 2;
-    true
 }

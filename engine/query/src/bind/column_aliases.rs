@@ -1,0 +1,130 @@
+//! Applies the column alias lists of FROM items. Their names go by position, so a stored definition needs to know which column each
+//! name stands for: to depend on the columns that it uses, and to adapt the list when a column is added or dropped.
+
+use sextant_catalog::Relation;
+use sextant_parser::ast::{Alias, SourcePosition};
+use sextant_values::SqlResult;
+
+use super::from::aliased;
+use super::operands::UNNOTED;
+use super::{Binder, Rel, Scope, ScopeColumn};
+
+/// The column of a relation or composite type that a column of a FROM item shows.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct ColumnOrigin {
+    /// The position of the table or function in the text.
+    pub(super) item: u32,
+    /// The OID of the relation or type.
+    pub(super) owner: u32,
+    /// The zero-based column.
+    pub(super) column: usize,
+}
+
+/// The origin of a column, with the names by which the query refers to it.
+#[derive(Debug)]
+pub(super) struct NamedOrigin {
+    table: String,
+    name: String,
+    origin: Option<ColumnOrigin>,
+}
+
+/// What the names of an alias list stand for.
+#[derive(Debug)]
+pub(crate) struct AliasList {
+    /// The origin of each column of the FROM item, in the order of the names.
+    pub(super) origins: Vec<Option<ColumnOrigin>>,
+    /// Whether the definition sees the columns that are added later.
+    pub(super) sees_new_columns: bool,
+}
+
+impl Binder<'_> {
+    /// Whether a definition is being bound to find its dependencies or annotations.
+    fn tracks_origins(&self) -> bool {
+        self.notes.is_some() || self.recorder.is_some() && self.within.is_empty()
+    }
+
+    /// Applies the alias of a table or view whose name is at `at`. In a definition with recorded columns, the names of the columns that
+    /// were dropped since are skipped.
+    pub(super) fn alias_relation(
+        &mut self,
+        (relation, at): (&Relation, SourcePosition),
+        item: (Rel, Scope),
+        alias: Option<&Alias>,
+    ) -> SqlResult<(Rel, Scope)> {
+        let owner = relation.oid();
+        let origin = |column: &ScopeColumn| {
+            Some(ColumnOrigin { item: at.0, owner, column: usize::try_from(column.attnum - 1).ok()? })
+        };
+        let origins =
+            if self.tracks_origins() { item.1.columns.iter().map(origin).collect() } else { Vec::new() };
+        let (Some(then), Some(alias)) = (self.recorded_columns(owner), alias) else {
+            return self.alias_item(at, item, origins, alias);
+        };
+        let named = then.iter().zip(relation.columns()).filter(|(name, _)| !name.is_empty());
+        let remaining = alias.columns.iter().zip(named).filter(|(_, (_, column))| !column.dropped);
+        let alias =
+            Alias { name: alias.name.clone(), columns: remaining.map(|(name, _)| name.clone()).collect() };
+        let item = aliased(item, Some(&alias))?;
+        self.register_origins(&item.1, origins);
+        Ok(item)
+    }
+
+    /// Applies the alias of the join at `at`.
+    pub(super) fn alias_join(
+        &mut self,
+        at: SourcePosition,
+        item: (Rel, Scope),
+        alias: &Alias,
+    ) -> SqlResult<(Rel, Scope)> {
+        let origins = item.1.columns.iter().map(|column| self.origins_of(column).last().flatten()).collect();
+        self.alias_item(at, item, origins, Some(alias))
+    }
+
+    /// Applies the alias of the FROM item at `at`. `origins` belongs to the columns of its scope.
+    pub(super) fn alias_item(
+        &mut self,
+        at: SourcePosition,
+        item: (Rel, Scope),
+        origins: Vec<Option<ColumnOrigin>>,
+        alias: Option<&Alias>,
+    ) -> SqlResult<(Rel, Scope)> {
+        if let Some(alias) = alias.filter(|alias| !alias.columns.is_empty()) {
+            self.note_in(|notes| {
+                let origins = item.1.star_columns().into_iter().map(|n| *origins.get(n)?).collect();
+                let list = AliasList { origins, sees_new_columns: self.recorded_references().is_none() };
+                notes.alias_lists.insert((at.0, alias.name.clone()), list);
+            });
+        }
+        let item = aliased(item, alias)?;
+        self.register_origins(&item.1, origins);
+        Ok(item)
+    }
+
+    fn register_origins(&mut self, scope: &Scope, origins: Vec<Option<ColumnOrigin>>) {
+        if self.tracks_origins() {
+            let all = scope.columns.iter().zip(origins.into_iter().chain(std::iter::repeat(None)));
+            self.column_origins.extend(all.map(|(column, origin)| NamedOrigin {
+                table: column.table.clone(),
+                name: column.name.clone(),
+                origin,
+            }));
+        }
+    }
+
+    /// Returns the origin of a column in scope. The target of a data-modifying statement is not a FROM item, and has no position.
+    pub(super) fn origin_of(&self, column: &ScopeColumn) -> Option<ColumnOrigin> {
+        let n = usize::try_from(column.attnum - 1).ok();
+        let of_target = n.map(|n| ColumnOrigin { item: UNNOTED.0, owner: column.table_oid, column: n });
+        // A FROM item in another part of the statement may have the same names.
+        let fits = |origin: &Option<ColumnOrigin>| {
+            origin.is_none_or(|origin| n.is_none() || origin.owner == column.table_oid)
+        };
+        self.origins_of(column).filter(fits).last().unwrap_or(of_target)
+    }
+
+    /// Returns the origins of the columns with the names of `column` in the FROM items so far, oldest first.
+    pub(super) fn origins_of(&self, column: &ScopeColumn) -> impl Iterator<Item = Option<ColumnOrigin>> {
+        let is_it = |known: &&NamedOrigin| known.table == column.table && known.name == column.name;
+        self.column_origins.iter().filter(is_it).map(|known| known.origin)
+    }
+}

@@ -1,0 +1,92 @@
+//! Builds the stored text of index expressions, index predicates and partition keys.
+//!
+//! That text is bound without a database, by the rules under which release 0.2.0 computed its keys. Where a statement's rules differ,
+//! the text of a new key spells out the outcome, in a form that gives the same keys in that release.
+
+use std::collections::HashMap;
+
+use sextant_catalog::TableInfo;
+use sextant_catalog::stored_expr::{
+    derived_collation_name, is_derived_collation, parse_stored_expression, routine_oid_in_name,
+};
+use sextant_parser::ast::{Expr, ExprKind};
+use sextant_parser::{Node, walk_expression};
+use sextant_values::{Collation, SqlError, SqlResult, oids};
+
+use super::operands::{NodeKey, stored_type, wrap_operands};
+use super::{Binder, Scope};
+
+/// Returns an expression without the collations that an earlier key has derived.
+fn without_derived_collations(expr: &Expr) -> Expr {
+    let mut expr = expr.clone();
+    walk_expression(&mut expr, &mut |node| {
+        if let Node::Expr(part) = node
+            && let ExprKind::Collate { arg, collation } = &part.kind
+            && is_derived_collation(collation)
+        {
+            *part = (**arg).clone();
+        }
+    });
+    expr
+}
+
+impl Binder<'_> {
+    /// Returns the text to store for a key expression of `table` that has been bound.
+    pub(super) fn key_text(&self, table: &TableInfo, expr: &Expr) -> SqlResult<String> {
+        self.spelled_out_key(table, &self.stored_expr_text(&without_derived_collations(expr))?)
+    }
+
+    /// Spells out the collations of function results, the types of literals under COLLATE and the casts of `||` in stored text.
+    pub(super) fn spelled_out_key(&self, table: &TableInfo, text: &str) -> SqlResult<String> {
+        let mut expr = without_derived_collations(&parse_stored_expression(text)?);
+        let notes = self.fresh_binder()?.notes_of_expression(&expr, &Scope::for_table(table, &table.name))?;
+        if notes.open_casts.iter().any(|cast| {
+            cast.of_elements
+                && self
+                    .view
+                    .cast(cast.from.oid, cast.to.oid)
+                    .and_then(|one| one.cast())
+                    .is_some_and(|of| of.coercion_context() <= cast.context)
+        }) {
+            return Err(SqlError::unsupported(
+                "a user-defined cast of array elements in an index or partition key",
+            )
+            .hint("Index a generated column instead."));
+        }
+        let mut wrappers: HashMap<NodeKey, String> =
+            notes.cast_operands.iter().map(|operand| (*operand, "$1::text".to_owned())).collect();
+        walk_expression(&mut expr, &mut |node| match node {
+            Node::Expr(Expr { kind: ExprKind::Call(call), at })
+                if routine_oid_in_name(&call.name).is_some() =>
+            {
+                let collation = notes.types.get(&(at.0, 0)).map_or(Collation::NONE, |ty| ty.collation);
+                if collation.oid != 0 && collation != Collation::INDETERMINATE {
+                    wrappers.insert(
+                        NodeKey::at(*at),
+                        format!("$1 COLLATE {}", derived_collation_name(collation.oid)),
+                    );
+                }
+            }
+            Node::Expr(Expr { kind: ExprKind::Collate { arg, .. }, .. })
+                if matches!(arg.kind, ExprKind::Literal(_)) =>
+            {
+                if let Some((_, ty)) =
+                    notes.literals.get(&arg.at.0).filter(|(_, ty)| ty.oid != oids::TEXT && ty.is_collatable())
+                {
+                    wrappers.insert(NodeKey::of(arg), format!("$1::{}", stored_type(&self.view, *ty)));
+                }
+            }
+            _ => {}
+        });
+        wrap_operands(&mut expr, &|operand| wrappers.get(&operand).cloned());
+        Ok(expr.to_string())
+    }
+
+    /// Binds the stored text of a key by the rules for keys.
+    pub fn stored_key(&mut self, expr: &Expr, scope: &Scope) -> SqlResult<()> {
+        let db = self.db.take();
+        let bound = self.row_expression(expr, scope);
+        self.db = db;
+        bound.map(drop)
+    }
+}
