@@ -126,15 +126,17 @@ fn described(seen: &SystemScanContext<'_>) -> impl Iterator<Item = CatalogRow> {
     let is_own = |relation: &&Relation| match relation {
         Relation::Table(table) => table.namespace != PG_CATALOG,
         Relation::View(view) => view.oid >= FIRST_USER_OID,
-        // A stored table that PostgreSQL does not have is not shown at all.
-        Relation::Index(index) => {
-            index.table >= FIRST_USER_OID || all().any(|shown| shown.oid == index.table)
-        }
+        Relation::Index(index) => is_shown(index),
         Relation::Sequence(_) => true,
     };
     let relations = seen.relations().filter(is_own).flat_map(of);
     let types = seen.types().flat_map(|info| rows::type_rows(info));
     relations.chain(types)
+}
+
+/// Whether the system relations list an index. They omit those of stored tables that PostgreSQL does not have.
+fn is_shown(index: &IndexInfo) -> bool {
+    index.table >= FIRST_USER_OID || all().any(|shown| shown.oid == index.table)
 }
 
 fn stored(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult<Vec<Vec<Datum>>> {
@@ -334,7 +336,7 @@ fn attributes(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlRes
     }
     // Indexes have `pg_attribute` rows for their columns too.
     for index in seen.relations().filter_map(|of| match of {
-        Relation::Index(index) => Some(index),
+        Relation::Index(index) if is_shown(index) => Some(index),
         _ => None,
     }) {
         let Some(table) = seen.view.table(index.table) else { continue };
