@@ -173,6 +173,6 @@ mod tests {
 
         let shared = replica(&memory, begins, page, all).await;
         let _session = Arc::clone(&shared.pool);
-        assert!(take_over(shared).await.err().unwrap().contains("slow to end"));
+        assert!(take_over(shared).await.err().unwrap().contains("release the page cache"));
     }
 }
