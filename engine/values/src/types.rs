@@ -474,6 +474,12 @@ impl SqlType {
         matches!(self.oid, oids::PG_SNAPSHOT | oids::TXID_SNAPSHOT)
     }
 
+    /// Returns the character that separates values of this type in the text of an array, as in `typdelim`.
+    #[must_use]
+    pub fn array_delimiter(self) -> char {
+        if self.oid == oids::BOX { ';' } else { ',' }
+    }
+
     /// Whether this is regclass or another reg* type, which displays an OID as a name.
     #[must_use]
     pub fn is_oid_alias(self) -> bool {

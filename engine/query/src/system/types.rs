@@ -159,7 +159,7 @@ fn described(shown: &TypeDescription, has_io: bool) -> Vec<(&'static str, Datum)
         ("typcategory", char(ty.category().letter())),
         ("typispreferred", Datum::Bool(ty.is_preferred())),
         ("typisdefined", Datum::Bool(true)),
-        ("typdelim", char(",")),
+        ("typdelim", Datum::text(ty.element().unwrap_or(ty).array_delimiter().to_string())),
         ("typelem", Datum::Oid(ty.element().map_or(0, |element| element.oid))),
         ("typarray", Datum::Oid(shown.array)),
         ("typinput", io(Direction::In)),

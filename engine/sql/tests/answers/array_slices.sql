@@ -81,3 +81,11 @@ update null_slices set a[2:3] = null::int[] returning a;
 
 SELECT ('1 2 3'::int2vector)[0:1], pg_typeof(('1 2 3'::int2vector)[0:1]), ('7 8 9'::oidvector)[1:], (('1 2 3'::int2vector)[1:2])[1];
 --> {1,2}|smallint[]|{8,9}|2
+
+-- A NULL bound gives NULL.
+select (array[1, 2, 3])[null:2], (array[1, 2, 3])[1:null], (array[1, 2, 3])[null::int:], (array[[1, 2], [3, 4]])[null][1:2];
+--> -|-|-|-
+
+select a[n:2], a[:n], a[null:n] from (values (array[1, 2, 3], null::int), (array[4, 5], 1)) v (a, n);
+--> -|-|-
+--> {4,5}|{4}|-

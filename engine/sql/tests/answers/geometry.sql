@@ -69,3 +69,15 @@ select id from places where at <@ box '(0,0),(3,3)';
 
 select pg_typeof(at), at::text, at[0], at[1] from places where id = 1;
 --> point|(1,2)|1|2
+
+-- A semicolon separates the elements of an array of boxes.
+select array[box '(1,1),(0,0)', null, box '(3,3),(2,2)']::text, (array[array[box '(1,1),(0,0)'], array[box '(2,2),(0,0)']])::text;
+--> {(1,1),(0,0);NULL;(3,3),(2,2)}|{{(1,1),(0,0)};{(2,2),(0,0)}}
+
+select ('{(1,1),(0,0);(3,3),(2,2)}'::box[])[2], '{{(1,1),(0,0)};{NULL}}'::box[];
+--> (3,3),(2,2)|{{(1,1),(0,0)};{NULL}}
+
+select typname, typdelim from pg_type where typname in ('box', '_box', 'point') order by 1;
+--> _box|;
+--> box|;
+--> point|,

@@ -26,21 +26,21 @@ fn level(
     let Some((dim, inner)) = dims.split_first() else {
         return match items.next() {
             Some(Datum::Null) | None => out.push_str("NULL"),
-            Some(item) => quote(&to_text(item, element, f), out),
+            Some(item) => quote(&to_text(item, element, f), element.array_delimiter(), out),
         };
     };
     out.push('{');
     for n in 0..dim.len {
         if n > 0 {
-            out.push(',');
+            out.push(element.array_delimiter());
         }
         level(inner, items, element, f, out);
     }
     out.push('}');
 }
 
-fn quote(text: &str, out: &mut String) {
-    let is_special = |c: char| matches!(c, '"' | '\\' | '{' | '}' | ',') || is_blank(c);
+fn quote(text: &str, delimiter: char, out: &mut String) {
+    let is_special = |c: char| matches!(c, '"' | '\\' | '{' | '}') || c == delimiter || is_blank(c);
     if !text.is_empty() && !text.eq_ignore_ascii_case("null") && !text.contains(is_special) {
         return out.push_str(text);
     }
@@ -74,7 +74,8 @@ pub(crate) fn parse_vector(text: &str, element: SqlType, f: &FormatContext<'_>) 
 
 /// Parses an array literal with the given element type, like `array_in`.
 pub(crate) fn parse(text: &str, element: SqlType, f: &FormatContext<'_>) -> SqlResult<Array> {
-    let mut reader = Reader { text, rest: text, lens: Vec::new(), items: Vec::new() };
+    let delimiter = element.array_delimiter();
+    let mut reader = Reader { text, rest: text, delimiter, lens: Vec::new(), items: Vec::new() };
     let declared = reader.bounds()?;
     reader.skip_blanks();
     if !reader.rest.starts_with('{') {
@@ -108,6 +109,7 @@ pub(crate) fn parse(text: &str, element: SqlType, f: &FormatContext<'_>) -> SqlR
 struct Reader<'t> {
     text: &'t str,
     rest: &'t str,
+    delimiter: char,
     /// The length of the sub-arrays at each nesting depth.
     lens: Vec<usize>,
     /// The elements' texts, `None` for NULL.
@@ -122,6 +124,12 @@ impl Reader<'_> {
 
     fn skip_blanks(&mut self) {
         self.rest = self.rest.trim_start_matches(is_blank);
+    }
+
+    /// Whether `c` separates two elements or sub-arrays. Release 0.2.0 wrote a comma after a quoted box, so its dumps and stored
+    /// definitions need that too.
+    fn separates(&self, c: char) -> bool {
+        c == self.delimiter || c == ','
     }
 
     /// Parses the optional dimension prefix, such as `[0:1][1:3]=`.
@@ -165,7 +173,7 @@ impl Reader<'_> {
             let is_level = match self.rest.chars().next() {
                 None => return Err(self.malformed("Unexpected end of input.")),
                 Some('}') if count == 0 => break,
-                Some('}' | ',') => {
+                Some(c) if c == '}' || self.separates(c) => {
                     let found = &self.rest[..1];
                     return Err(self.malformed(&format!("Unexpected \"{found}\" character.")));
                 }
@@ -183,7 +191,7 @@ impl Reader<'_> {
             count += 1;
             self.skip_blanks();
             match self.rest.chars().next() {
-                Some(',') => self.rest = &self.rest[1..],
+                Some(c) if self.separates(c) => self.rest = &self.rest[1..],
                 Some('}') => break,
                 Some(_) => return Err(self.malformed("Unexpected array element.")),
                 None => return Err(self.malformed("Unexpected end of input.")),
@@ -224,7 +232,7 @@ impl Reader<'_> {
                 }
                 '"' if quoted => break at + 1,
                 '"' => return Err(self.malformed("Incorrectly quoted array element.")),
-                ',' | '}' if !quoted => break at,
+                c if !quoted && (c == '}' || c == self.delimiter) => break at,
                 '{' if !quoted => return Err(self.malformed("Unexpected \"{\" character.")),
                 c => {
                     item.push(c);
