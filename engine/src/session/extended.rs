@@ -117,6 +117,9 @@ impl Session {
         let formats = Formats::read(bind.result_formats, columns, "result")?;
         let mut portal = Portal::new(&statement, parameters, formats);
         portal.serial = self.block.serial;
+        if !bind.portal.is_empty() {
+            Box::pin(self.open_portal(&mut portal, wire)).await?;
+        }
         self.portals.put(bind.portal, portal);
         backend::bind_complete(&mut wire.out);
         Ok(())

@@ -58,7 +58,7 @@ pub(super) struct Running {
 pub(super) enum Progress {
     /// The portal has not started. Holds its parameter values.
     Ready(Vec<Datum>),
-    /// The portal is suspended after returning some rows.
+    /// The portal has its snapshot, and may have returned some rows.
     Running(Box<Running>),
     /// The portal is an SQL cursor.
     Cursor(Box<Cursor>),

@@ -205,6 +205,21 @@ impl Session {
         self.guard.run(wire, work).await
     }
 
+    /// Takes the snapshot of a portal's query, so that its rows do not depend on what runs between Bind and Execute.
+    pub(super) async fn open_portal(&mut self, portal: &mut Portal, wire: &Wire) -> SqlResult<()> {
+        let (Some(plan), Progress::Ready(parameters)) = (&portal.plan, &mut portal.progress) else {
+            return Ok(());
+        };
+        if !matches!(portal.statement.kind(), StatementKind::Query) || plan.has_modifying_cte() {
+            return Ok(());
+        }
+        let mut running = self.start(plan, &StatementKind::Query, std::mem::take(parameters))?;
+        self.open(&mut running, wire).await?;
+        self.end_statement();
+        portal.progress = Progress::Running(Box::new(running));
+        Ok(())
+    }
+
     /// Pulls the next batch of rows, and returns false at the end. Yields regularly, even if all pages are cached.
     pub(super) async fn pull(&mut self, running: &mut Running, wire: &Wire) -> SqlResult<bool> {
         yielding::yield_if_due_amortized().await;
