@@ -14,9 +14,10 @@
 /// The length of the header.
 pub const HEADER_SIZE: usize = 23;
 
-/// Flags in the first byte.
+/// A flag in the first byte: this version deletes the row.
 pub const FLAG_DELETED: u8 = 1;
-pub const LARGE: u8 = 2;
+/// A flag in the first byte: this version has out-of-line values.
+pub const FLAG_HAS_LARGE_VALUES: u8 = 2;
 
 /// Offsets of the other fields.
 pub const UNDO_RECORD_OFFSET: usize = 1;

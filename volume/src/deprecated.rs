@@ -18,7 +18,7 @@ use crate::host::Host;
 use crate::membership::{Membership, MembershipChange};
 use crate::past::{ArchiveResolver, PointInTimeReader};
 use crate::quorum::{MemberSet, MemberSlot, Quorum, QuorumSet};
-use crate::{Candidacy, Feed, Follower, FollowerLagError, Tuning, Volume, VolumeError};
+use crate::{Candidacy, Feed, FeedCursor, FollowerLagError, Tuning, Volume, VolumeError};
 
 #[rustfmt::skip]
 impl Candidacy {
@@ -33,13 +33,19 @@ impl Feed {
     #[deprecated(since = "0.3.0", note = "renamed to `request_archive`")]
     pub fn archive_soon(&self) { self.request_archive() }
     #[deprecated(since = "0.3.0", note = "renamed to `add_follower`")]
-    pub fn follow(self: &Arc<Self>, has: Option<Lsn>) -> (FollowResponse, Follower) { self.add_follower(has) }
+    pub fn follow(self: &Arc<Self>, has: Option<Lsn>) -> (FollowResponse, FeedCursor) { self.add_follower(has) }
     #[deprecated(since = "0.3.0", note = "renamed to `record_remote_durable`")]
     pub fn region_has(&self, lsn: Lsn) { self.record_remote_durable(lsn) }
 }
 
 #[rustfmt::skip]
-impl Follower {
+impl crate::recovery::Outcome {
+    #[deprecated(since = "0.3.0", note = "renamed to `truncation_end`")]
+    pub fn base(&self) -> Lsn { self.truncation_end() }
+}
+
+#[rustfmt::skip]
+impl FeedCursor {
     #[deprecated(since = "0.3.0", note = "renamed to `heartbeat`")]
     pub fn alive(&mut self, now: i64) -> ToReplica { self.heartbeat(now) }
     #[deprecated(since = "0.3.0", note = "renamed to `is_finished`")]

@@ -261,7 +261,7 @@ impl Feed {
     /// Registers a follower. A follower that has all log up to `has` continues from there if the later log is retained; otherwise
     /// it must start with an empty cache.
     #[must_use]
-    pub fn add_follower(self: &Arc<Self>, has: Option<Lsn>) -> (FollowResponse, Follower) {
+    pub fn add_follower(self: &Arc<Self>, has: Option<Lsn>) -> (FollowResponse, FeedCursor) {
         let mut inner = self.inner.lock();
         inner.keeps = true;
         let goes_on = has.is_some_and(|has| inner.begins <= has);
@@ -274,7 +274,7 @@ impl Feed {
             void: Lsn::ZERO,
             members: Members { groups: inner.members.clone() },
         };
-        let follower = Follower {
+        let follower = FeedCursor {
             feed: Arc::clone(self),
             next,
             told: DurablePoint { vdl: Lsn::ZERO, catalog: Lsn::ZERO, at: 0 },
@@ -318,9 +318,9 @@ impl Inner {
     }
 }
 
-/// One follower's position in the feed.
+/// The position of one replica or remote region in the writer's log stream.
 #[derive(Debug)]
-pub struct Follower {
+pub struct FeedCursor {
     feed: Arc<Feed>,
     /// The number of the next round to send.
     next: u64,
@@ -334,7 +334,7 @@ pub struct Follower {
 #[error("the writer no longer retains the log that this follower needs")]
 pub struct FollowerLagError;
 
-impl Follower {
+impl FeedCursor {
     /// Resolves when the feed may have new messages.
     pub async fn wait_for_messages(&mut self) {
         // This cannot fail, because this follower keeps the feed and its sender alive.

@@ -42,7 +42,7 @@ mod volume;
 
 pub use candidacy::Candidacy;
 pub use error::VolumeError;
-pub use feed::{Feed, Follower, FollowerLagError};
+pub use feed::{Feed, FeedCursor, FollowerLagError};
 pub use images::{FilteredPagesFuture, PageImage};
 pub use open::{IfMissing, LAL_BYTES, OpenOptions, OpenReport, OpenResult, Opener, WriteGrant};
 pub use sextant_node::{BoxFuture, statement};
@@ -51,6 +51,8 @@ pub use tuning::Tuning;
 pub use volume::Volume;
 
 // Names that release 0.2.0 exported.
+#[deprecated(since = "0.3.0", note = "renamed to `FeedCursor`")]
+pub use self::FeedCursor as Follower;
 #[deprecated(since = "0.3.0", note = "renamed to `FilteredPagesFuture`")]
 pub use self::FilteredPagesFuture as Excerpts;
 #[deprecated(since = "0.3.0", note = "renamed to `FollowerLagError`")]

@@ -20,6 +20,11 @@ pub trait PendingCheck: Any + Send + Sync {
 
     /// The table whose change is to be checked.
     fn table(&self) -> u32;
+
+    /// Whether the check is one for an exclusion constraint. PostgreSQL queues those only for rows that conflict when written.
+    fn is_exclusion_check(&self) -> bool {
+        false
+    }
 }
 
 /// Checks that no other row has the key of `row` in a deferrable unique index.
@@ -117,13 +122,25 @@ impl DeferredChecks {
 
     /// Returns the queued checks that are no longer deferred, or all of them at commit, and marks them as done.
     pub fn take_due_checks(&mut self, at_commit: bool) -> Vec<Arc<dyn PendingCheck>> {
+        self.take_checks(|queue, check, timing| at_commit || !queue.is_deferred(check.constraint(), timing))
+    }
+
+    /// Returns the queued exclusion checks of a table, and marks them as done.
+    pub fn take_exclusion_checks(&mut self, table: u32) -> Vec<Arc<dyn PendingCheck>> {
+        self.take_checks(|_, check, _| check.table() == table && check.is_exclusion_check())
+    }
+
+    fn take_checks(
+        &mut self,
+        is_wanted: impl Fn(&Self, &dyn PendingCheck, ConstraintTiming) -> bool,
+    ) -> Vec<Arc<dyn PendingCheck>> {
         let asked = self.completed_positions();
         let mut due = Vec::new();
         let mut places = Vec::new();
         for (at, entry) in self.entries.iter().enumerate() {
             if let Entry::Pending(check, timing) = entry
                 && !asked.contains(&at)
-                && (at_commit || !self.is_deferred(check.constraint(), *timing))
+                && is_wanted(self, check.as_ref(), *timing)
             {
                 due.push(check.clone());
                 places.push(at);

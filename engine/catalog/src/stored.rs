@@ -19,7 +19,7 @@ pub(super) fn fits(table: &TableInfo, row: &[Datum]) -> bool {
 }
 
 /// Encodes a new row. If it is too long, its largest values are first written out of line.
-pub(super) async fn encode_new(
+pub async fn encode_new(
     txn: &mut Transaction,
     table: &TableInfo,
     id: RowId,

@@ -102,7 +102,7 @@ impl CopyIn {
         spec: &CopySpec,
     ) -> SqlResult<CopyIn> {
         let Some((schema, name)) = &spec.table else {
-            return Err(SqlError::internal("COPY FROM without a table"));
+            return Err(SqlError::internal("COPY FROM has no target table"));
         };
         loop {
             let (table, version) = find(db, ctx, txn, schema.as_deref(), name)?;

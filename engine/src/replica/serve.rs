@@ -27,7 +27,7 @@ use sextant_values::{SqlError, SqlResult};
 use sextant_volume::follow::{
     FollowRequest, FollowResponse, MemberEncoding, ReplayProgress, ToReplica, ToWriter, WriterState,
 };
-use sextant_volume::{BoxFuture, Feed, Follower, LogStore};
+use sextant_volume::{BoxFuture, Feed, FeedCursor, LogStore};
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
 use tokio::sync::watch;
 use tokio::time::timeout;
@@ -327,7 +327,7 @@ impl<'a> Connection<'a> {
         &self,
         (mut read, mut buffer): (impl AsyncRead + Unpin, BytesMut),
         write: impl AsyncWrite + Unpin,
-        (welcome, follower): (FollowResponse, Follower),
+        (welcome, follower): (FollowResponse, FeedCursor),
     ) -> String {
         let (void, voids) = watch::channel(Lsn::ZERO);
         let hear = async {
@@ -357,7 +357,7 @@ impl<'a> Connection<'a> {
         &self,
         mut write: impl AsyncWrite + Unpin,
         welcome: FollowResponse,
-        mut follower: Follower,
+        mut follower: FeedCursor,
         mut voids: watch::Receiver<Lsn>,
     ) -> String {
         let mut out = Vec::new();

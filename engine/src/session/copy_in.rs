@@ -94,7 +94,7 @@ impl Session {
 }
 
 fn no_transaction() -> SqlError {
-    SqlError::internal("COPY without a transaction")
+    SqlError::internal("COPY FROM is running outside a transaction")
 }
 
 fn failed(reason: &str) -> SqlError {

@@ -18,7 +18,7 @@ impl Session {
     pub(super) async fn copy_out(&mut self, portal: &mut Portal, wire: &mut Wire) -> Result<Tag, Failure> {
         let (StatementKind::CopyTo(mut spec), Some(plan)) = (portal.kind().clone(), portal.plan.clone())
         else {
-            return Err(SqlError::internal("COPY TO without a plan").into());
+            return Err(SqlError::internal("COPY TO has no plan").into());
         };
         let parameters = match std::mem::replace(&mut portal.progress, Progress::Done) {
             Progress::Ready(parameters) => parameters,

@@ -41,7 +41,8 @@ impl Session {
             Some(statement) => statement,
             None => {
                 let parsed = sextant_sql::parse(&text)?.pop();
-                let parsed = parsed.ok_or_else(|| SqlError::internal("a call without a statement"))?;
+                let parsed =
+                    parsed.ok_or_else(|| SqlError::internal("the function call has no parsed statement"))?;
                 let statement = self.statement_of(parsed, types.into()).await?;
                 self.plans.put(&text, &statement);
                 statement

@@ -405,10 +405,16 @@ impl Session {
         }
         let Some(statement) = &portal.statement.parsed else { return Ok(tag.into()) };
         let limit = self.derived.lock_timeout;
-        let work = pin!(sextant_sql::run_concurrent_index_ddl(&self.db, &self.context, statement, limit));
-        for notice in self.guard.run_to_commit(wire, work).await? {
+        let notices = {
+            let work = pin!(sextant_sql::run_concurrent_index_ddl(&self.db, &self.context, statement, limit));
+            self.guard.run_to_commit(wire, work).await
+        };
+        // Event triggers may have raised notices, even if the statement failed, and may have queued notifications.
+        for notice in self.context.take_notices().iter().chain(notices.iter().flatten()) {
             self.notify(notice.severity, &notice.fields, wire);
         }
+        notices?;
+        self.commit(wire).await?;
         Ok(tag.into())
     }
 

@@ -173,6 +173,35 @@ async fn a_portal_is_fetched_in_parts() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn a_named_portal_reads_as_of_its_bind() {
+    let front = Front::start().await;
+    let client = front.connect().await;
+    client.batch_execute(TABLE).await.unwrap();
+    client.batch_execute("insert into t values (1, 'x')").await.unwrap();
+    let (mut raw, _) = Raw::session(front.addr, &[]).await;
+    raw.ask(&query("begin")).await;
+    let open = [parse("", "select id from t"), bind("p", "", &[]), sync()].concat();
+    assert_eq!(raw.ask(&open).await.0, "12Z");
+    client.batch_execute("insert into t values (2, 'by another session')").await.unwrap();
+    raw.ask(&query("insert into t values (3, 'by this session')")).await;
+    assert_eq!(raw.ask(&[execute("p", 0), sync()].concat()).await.0, "DCZ");
+    assert_eq!(raw.ask(&query("select id from t")).await.0, "TDDDCZ");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn an_event_trigger_of_concurrent_index_ddl_can_notify() {
+    let front = Front::start().await;
+    let client = front.connect().await;
+    client.batch_execute(TABLE).await.unwrap();
+    let trigger = "create function f() returns event_trigger language plpgsql as 'begin notify ddl; end';
+        create event trigger e on ddl_command_end execute function f()";
+    client.batch_execute(trigger).await.unwrap();
+    let (mut raw, _) = Raw::session(front.addr, &[]).await;
+    raw.ask(&query("listen ddl")).await;
+    assert_eq!(raw.ask(&query("create index concurrently on t (id)")).await.0, "CAZ");
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn cursors_and_named_statements_of_sql() {
     let front = Front::start().await;
     let (mut raw, _) = Raw::session(front.addr, &[]).await;

@@ -2,7 +2,7 @@
 //! writer again, which may have changed. A follower volume's writer receives its source's log in the same way.
 
 use sextant_redo::{Batch, Lsn, VolumeId};
-use sextant_volume::Follower;
+use sextant_volume::FeedCursor;
 use sextant_volume::follow::{DurablePoint, ToReplica};
 
 use super::phases::Phase;
@@ -23,7 +23,7 @@ const DIES: u64 = 2_000;
 /// A replica, and its connection to a writer if it has one.
 pub(super) struct Following {
     pub(super) replica: usize,
-    writer: Option<(usize, Follower)>,
+    writer: Option<(usize, FeedCursor)>,
     /// The connection's sequence number. Messages from earlier connections are dropped.
     life: u64,
     /// The arrival time of the last message sent.

@@ -267,7 +267,7 @@ impl Driver {
     fn begin_service(self: &Rc<Self>, recovery: &Recovery, outcome: &Outcome) {
         let setup = &self.setup;
         let vdl = outcome.points.vdl;
-        let base = outcome.base();
+        let base = outcome.truncation_end();
         let log = Log::new(self.epoch.get(), setup.geometry, vdl, base, setup.lal, setup.tuning.batch_bytes);
         let mut tracker = Tracker::new(vdl);
         let mut core = self.core.borrow_mut();

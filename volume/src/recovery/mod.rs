@@ -160,7 +160,7 @@ pub struct Outcome {
 impl Outcome {
     /// Returns the end of this opening's truncation range, above which new LSNs start.
     #[must_use]
-    pub fn base(&self) -> Lsn {
+    pub fn truncation_end(&self) -> Lsn {
         self.ranges.last().map_or(self.points.vdl, |r| r.to)
     }
 }

@@ -364,7 +364,7 @@ impl World {
             epoch: VolumeEpoch(self.epoch),
             log: log.into_values().collect(),
             found: vdl,
-            base: outcome.base(),
+            base: outcome.truncation_end(),
             scls: self.segments.iter().map(|group| vec![Lsn::ZERO; group.len()]).collect(),
             seats: self.seats.clone(),
             quorums: self.seats.iter().map(|seats| QuorumSet::from_slots(seats)).collect(),
@@ -403,7 +403,7 @@ proptest! {
             prop_assert!(outcome.points.vdl >= newest);
             if let Some(before) = &last {
                 prop_assert!(outcome.points.vdl >= before.points.vdl);
-                prop_assert!(outcome.base() > before.base());
+                prop_assert!(outcome.truncation_end() > before.truncation_end());
             }
             last = Some(outcome);
         }

@@ -7,7 +7,7 @@ use std::sync::Arc;
 
 use sextant_catalog::deferred::{DeferredChecks, PendingCheck, UniqueCheck};
 use sextant_catalog::{ForeignAction, relation};
-use sextant_query::bind::{Binder, ForeignKeyLink};
+use sextant_query::bind::{Binder, ForeignKeyLink, TriggerAction};
 use sextant_tables::txn::Transaction;
 use sextant_tables::yielding;
 use sextant_values::{Datum, SqlError, SqlResult};
@@ -39,6 +39,11 @@ impl PendingCheck for DeferredCheck {
             DeferredCheck::KeyUnreferenced(link, _) => link.parent.oid,
             DeferredCheck::Trigger(row, _) => row.triggers.relation.2,
         }
+    }
+
+    fn is_exclusion_check(&self) -> bool {
+        let DeferredCheck::Trigger(row, n) = self else { return false };
+        matches!(row.triggers.all[*n].does, TriggerAction::CheckExclusion)
     }
 }
 

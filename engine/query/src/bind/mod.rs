@@ -12,7 +12,7 @@
 //! | `outer_refs` | references to columns of enclosing queries |
 //! | `presence` | whole-row references on the nullable side of outer joins |
 //! | `set_returning` | set-returning functions |
-//! | `routine`, `inline_body`, `variables` | calls of user-defined routines, and the variables inside them |
+//! | `routine`, `inline_body`, `declarations`, `variables` | calls of user-defined routines, and the variables inside them |
 //! | `overload` | the choice between built-in and user-defined functions of one name |
 //! | `body` | SQL-standard function bodies |
 //! | `aggregate`, `grouping`, `window`, `frame` | aggregates, GROUP BY and window functions |
@@ -55,6 +55,7 @@ mod column_names;
 mod conflict;
 mod constraints;
 mod cte;
+mod declarations;
 mod deparse_notes;
 mod dml;
 mod domain;
@@ -117,6 +118,7 @@ pub use column_names::{bound_column_name, implied_column_name};
 pub use conflict::{OnConflict, deferrable_arbiter_error, no_arbiter_error};
 pub use constraints::{BoundCheck, PartitionAncestor, PartitionConstraint, RowConstraints};
 pub use cte::Cte;
+pub use declarations::{resolve_assignment_target, unknown_variable_error};
 pub(crate) use deparse_notes::{DeparseNotes, from_item_position, type_key};
 pub use dml::{BoundDelete, BoundUpdate, TargetRowSource};
 pub use foreign_keys::{ForeignKeyGraph, ForeignKeyLink, TableForeignKeys, are_key_compatible};
@@ -128,7 +130,7 @@ pub use partition::LeafTables;
 pub use policy::{PolicyCheck, RowSecurityChecks};
 pub use redefine::{DefinitionEdit, Redefinition};
 pub use rel::{JoinKind, LockMark, LockMarkKind, Rel, RowLocking, SetOperation, SortKey, WorkingTable};
-pub use routine::{is_polymorphic, resolve_assignment_target, unknown_variable_error};
+pub use routine::is_polymorphic;
 pub use rule::rule_variables;
 pub(crate) use rule::{ASSIGNMENT_CAST, RULE_ROWS_ALIAS};
 use sextant_catalog::{

@@ -144,7 +144,7 @@ impl Binder<'_> {
                 compare_as = Some((a, ty));
             }
         }
-        let (needle, ty) = compare_as.ok_or_else(|| SqlError::internal("an empty IN list"))?;
+        let (needle, ty) = compare_as.ok_or_else(|| SqlError::internal("an IN list has no elements"))?;
         let ty = self.equality_type(ty.with_collation(collation))?;
         Ok(condition(Expr::In(Box::new(needle), bound.into(), ty, not)))
     }

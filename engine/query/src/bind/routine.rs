@@ -6,22 +6,17 @@ use sextant_catalog::{
     DefinitionId, NameResolver, PG_CATALOG, RoutineInfo, TEMP_SCHEMA_PREFIX, signature, stored_expr,
 };
 use sextant_parser::ast;
-use sextant_parser::ast::{ColumnTarget, FunctionCall, ObjectName, PathStep, QueryBody};
-use sextant_parser::plpgsql::DataType;
+use sextant_parser::ast::{FunctionCall, ObjectName, QueryBody};
 use sextant_values::functions::resolve::{Callable, PolymorphicTypes, Unresolved, resolve};
 use sextant_values::{RowField, RowShape, SqlError, SqlResult, SqlType, oids, sqlstate};
 
 use super::collation::DerivedCollation;
 use super::inline_body::body_as_query;
 use super::set::is_bare;
-use super::types::ResolvedType;
-use super::variables::{ROUTINE_LABEL, VariableType, VariableUse, Variables, find};
+use super::variables::{VariableUse, Variables};
 use super::{Binder, Scope, TypedExpr, UserAggregate};
 use crate::expr::cast::Context;
-use crate::expr::{
-    Callee, ColumnMapping, DomainConstraints, Expr, FunctionScanItem, RoutineCall, RowsSource,
-};
-use crate::routine_body::recorded_references;
+use crate::expr::{Callee, ColumnMapping, Expr, FunctionScanItem, RoutineCall, RowsSource};
 use crate::session::changed_settings::apply_routine_search_path;
 use crate::{aggregates, functions};
 
@@ -621,102 +616,11 @@ impl Binder<'_> {
     pub fn signature(&self, routine: &RoutineInfo) -> String {
         signature(&NameResolver::new(Some(&self.view), &self.ctx.session().search_path), routine)
     }
-
-    /// Resolves a type name, also accepting the row type of a relation.
-    pub fn resolve_type_or_row_type(&self, name: &ast::TypeName) -> SqlResult<ResolvedType> {
-        let error = match self.resolve_type_name(name) {
-            Ok(declared) => return Ok(declared),
-            Err(error) => error,
-        };
-        match self.find_relation(&name.name) {
-            Ok(Some(relation)) if error.sqlstate == sqlstate::UNDEFINED_OBJECT && relation.has_row_type() => {
-                let row =
-                    SqlType::from_oid_unchecked(relation.oid() + sextant_values::types::ROW_TYPE_OID_OFFSET);
-                Ok(ResolvedType {
-                    ty: sextant_catalog::identifiers::apply_array_bounds(row, name)?,
-                    user: None,
-                })
-            }
-            _ => Err(error),
-        }
-    }
-
-    /// Coerces a value for assignment to a PL/pgSQL variable: by an assignment cast if there is one, and otherwise through text.
-    pub fn coerce_for_variable(&mut self, value: TypedExpr, ty: SqlType) -> SqlResult<Expr> {
-        match self.coerce(value.clone(), ty, Context::Assignment) {
-            Err(error) if error.sqlstate == sqlstate::CANNOT_COERCE && !value.ty.is_row() => {
-                let text = self.coerce(value, SqlType::TEXT, Context::Explicit)?;
-                Ok(self.coerce(text, ty, Context::Explicit)?.expr)
-            }
-            other => Ok(other?.expr),
-        }
-    }
-
-    /// Resolves the declared type of a PL/pgSQL variable, and returns its domain constraints if it has any.
-    pub fn variable_type(&mut self, ty: &DataType) -> SqlResult<(SqlType, Option<Arc<DomainConstraints>>)> {
-        let relation = |binder: &Self, names: &[String]| {
-            let name = ObjectName { parts: names.to_vec(), at: ast::SourcePosition(0) };
-            let found = binder.find_relation(&name)?.filter(|found| found.has_row_type());
-            found.ok_or_else(|| super::undefined_table(&name))
-        };
-        let declared = match ty {
-            DataType::Record => return Ok((SqlType::RECORD, None)),
-            DataType::Collated(ty, collation) => {
-                let (ty, rules) = self.variable_type(ty)?;
-                return Ok((self.apply_variable_collation(ty, collation)?, rules));
-            }
-            DataType::Named(name) => self.resolve_type_or_row_type(name)?,
-            DataType::RowOf(names) => {
-                let row = relation(self, names)?.oid() + sextant_values::types::ROW_TYPE_OID_OFFSET;
-                return Ok((SqlType::from_oid_unchecked(row), None));
-            }
-            DataType::Of(names) => {
-                let Some((column, of)) = names.split_last().filter(|(_, of)| !of.is_empty()) else {
-                    let message = format!("variable \"{}\" does not exist", names.join("."));
-                    return Err(SqlError::syntax(message));
-                };
-                let found = relation(self, of)?;
-                let known = found.columns().iter().find(|known| known.name == *column && !known.dropped);
-                let known = known.ok_or_else(|| {
-                    let message =
-                        format!("column \"{column}\" of relation \"{}\" does not exist", found.name().1);
-                    SqlError::new(sqlstate::UNDEFINED_COLUMN, message)
-                })?;
-                ResolvedType { ty: known.ty, user: known.declared.clone() }
-            }
-        };
-        Ok((declared.ty, self.declared_rules(declared.ty, declared.user.as_deref())?))
-    }
-
-    /// Applies the COLLATE clause of a variable declaration to its type.
-    pub fn apply_variable_collation(&self, ty: SqlType, collation: &ObjectName) -> SqlResult<SqlType> {
-        if !ty.is_collatable() {
-            return Err(self.not_collatable_error(ty));
-        }
-        Ok(ty.with_collation(super::collation::find_collation(&self.view, self.ctx, collation)?))
-    }
-
-    /// Builds the new value of a variable when one of its elements or fields is assigned.
-    pub fn assign_variable_path(
-        &mut self,
-        variable: &[String],
-        path: &[PathStep],
-        value: TypedExpr,
-    ) -> SqlResult<Expr> {
-        let name = variable.last().cloned().unwrap_or_default();
-        let base = self.variable(variable).unwrap_or_else(|| Err(unknown_variable_error(&name)))?;
-        self.assign_at_path(base, path, value, &name, None)
-    }
 }
 
 const AT_TOP: &str = "set-returning functions must appear at top level of FROM";
 /// An internal error message, which signals to `query_as_expression` that the expression needs a full query.
 const ONLY_QUERY: &str = "this expression can only be evaluated as part of a query";
-
-/// Returns the error `"x" is not a known variable`.
-pub fn unknown_variable_error(name: &str) -> SqlError {
-    SqlError::syntax(format!("\"{name}\" is not a known variable"))
-}
 
 pub fn is_polymorphic(ty: SqlType) -> bool {
     matches!(
@@ -757,50 +661,4 @@ pub(super) fn params_to_columns(expr: &mut Expr, used: &[VariableUse]) {
         return;
     }
     expr.for_each_child_mut(&mut |part| params_to_columns(part, used));
-}
-
-impl Variables {
-    /// Returns a routine's arguments as variables, accessible by name and by number.
-    pub fn from_arguments(routine: &RoutineInfo, types: &[SqlType], names: &NameResolver<'_>) -> Variables {
-        use sextant_values::TypeCatalog;
-        let of = |ty: &SqlType| match names.row_shape(ty.oid).filter(|_| ty.is_composite()) {
-            Some(shape) => VariableType::Row(shape),
-            None => VariableType::Value(*ty),
-        };
-        let named = routine.inputs().enumerate().filter_map(|(n, input)| Some((input.name.clone()?, n)));
-        let references = recorded_references(routine);
-        let recorded = references
-            .iter()
-            .flat_map(|all| all.iter())
-            .find_map(|one| one.written.strip_prefix(ROUTINE_LABEL));
-        let label = Some(recorded.unwrap_or(&routine.name).to_owned());
-        let scope = super::variables::VariableScope { label, all: named.collect() };
-        Variables {
-            scopes: vec![scope],
-            types: types.iter().map(of).collect(),
-            arguments: (0..types.len()).collect(),
-            conflict: sextant_parser::plpgsql::VariableConflict::Column,
-            tables: Vec::new(),
-            references,
-        }
-    }
-}
-
-/// Resolves an assignment target, which may be qualified by a block label. Returns the variable's index, its name parts and the
-/// remaining subscripts and fields.
-pub fn resolve_assignment_target<'t>(
-    scopes: &[super::variables::VariableScope],
-    target: &'t ColumnTarget,
-) -> SqlResult<(usize, Vec<String>, &'t [PathStep])> {
-    let mut names = vec![target.name.clone()];
-    if let Some((place, _)) = find(scopes, &names) {
-        return Ok((place, names, &target.path));
-    }
-    if let Some(PathStep::Field(second)) = target.path.first() {
-        names.push(second.clone());
-        if let Some((place, [])) = find(scopes, &names) {
-            return Ok((place, names, &target.path[1..]));
-        }
-    }
-    Err(unknown_variable_error(&target.name))
 }

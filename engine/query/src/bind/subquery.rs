@@ -261,7 +261,7 @@ impl Binder<'_> {
                 }
             });
         }
-        result.map(condition).ok_or_else(|| SqlError::internal("rows without fields"))
+        result.map(condition).ok_or_else(|| SqlError::internal("cannot compare rows of zero length"))
     }
 }
 

@@ -39,6 +39,17 @@ pub enum TriggerAction {
     SkipRedundant,
 }
 
+/// Maps the columns of OLD and NEW of a partitioned table to those of a partition, whose columns may be in another order.
+fn old_and_new_in_partition(ancestor: &TableInfo, partition: &TableInfo) -> Vec<Expr> {
+    let columns = |offset: usize| {
+        ancestor.columns.iter().map(move |column| {
+            let position = partition.column_position(&column.name).filter(|_| !column.dropped);
+            position.map_or(Expr::Const(Datum::Null), |n| Expr::Column(offset + n))
+        })
+    };
+    columns(0).chain(columns(partition.columns.len())).collect()
+}
+
 /// Builds the internal trigger that checks an exclusion constraint.
 fn exclusion_trigger(table: &TableInfo, index: &IndexInfo) -> BoundTrigger {
     let info = TriggerInfo {
@@ -157,7 +168,12 @@ impl Binder<'_> {
                 let condition = match &info.condition {
                     Some(text) => {
                         let tree = stored_expr::parse_stored_expression(text)?;
-                        Some(self.bind_stored(|binder| binder.trigger_condition(table.oid, &tree))?)
+                        let mut bound =
+                            self.bind_stored(|binder| binder.trigger_condition(from.oid, &tree))?;
+                        if !is_own {
+                            bound.substitute(&old_and_new_in_partition(&from, table));
+                        }
+                        Some(bound)
                     }
                     None => None,
                 };
@@ -196,7 +212,7 @@ impl Binder<'_> {
     /// Combines the triggers of a view with its row type.
     pub(super) fn view_triggers(&self, of: &ViewInfo, all: Vec<BoundTrigger>) -> SqlResult<Arc<Triggers>> {
         let shape = self.name_resolver().row_shape(of.oid + ROW_TYPE_OID_OFFSET);
-        let shape = shape.ok_or_else(|| SqlError::internal("a view without columns"))?;
+        let shape = shape.ok_or_else(|| SqlError::internal("could not find the row type of a view"))?;
         Ok(Arc::new(Triggers {
             relation: (of.schema.clone(), of.name.clone(), of.oid),
             width: of.columns.len(),

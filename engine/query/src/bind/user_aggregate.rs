@@ -105,7 +105,9 @@ impl Binder<'_> {
         routine: &RoutineInfo,
         types: &[SqlType],
     ) -> SqlResult<UserAggregate> {
-        let of = routine.aggregate().ok_or_else(|| SqlError::internal("no aggregate"))?;
+        let of = routine
+            .aggregate()
+            .ok_or_else(|| SqlError::internal("the resolved routine is not an aggregate"))?;
         let direct = of.direct.map(|(count, _)| count);
         let mut bound = |steps: &AggregateFunctions| {
             self.user_aggregate_functions(steps, routine, (types, direct.unwrap_or(0)))

@@ -37,7 +37,10 @@ fn hash_of_integer(integer: &Datum) -> Datum {
 }
 
 fn notify(cx: &EvalCx<'_>, channel: &Datum, payload: &Datum) -> SqlResult<Datum> {
-    let channels = cx.ctx.channels().ok_or_else(|| SqlError::internal("NOTIFY outside of a session"))?;
+    let channels = cx
+        .ctx
+        .channels()
+        .ok_or_else(|| SqlError::internal("cannot send a notification outside a session"))?;
     channels.notify(text(channel), text(payload))?;
     nothing()
 }

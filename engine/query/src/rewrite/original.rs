@@ -40,7 +40,9 @@ impl RuleTargetStatement<'_> {
             Statement::Insert(insert) => {
                 let given: Vec<usize> = self.set.iter().map(|(n, _)| *n).collect();
                 sides.extend(given.iter().map(|n| (true, *n)));
-                let rows = self.rows(&sides)?.ok_or_else(|| SqlError::internal("an INSERT without rows"))?;
+                let rows = self
+                    .rows(&sides)?
+                    .ok_or_else(|| SqlError::internal("an INSERT has neither VALUES nor a query"))?;
                 let value =
                     |n: &usize| target(column(RULE_ROWS_ALIAS, &old_new_column_name((true, *n))), None);
                 let values = given.iter().map(value).collect();

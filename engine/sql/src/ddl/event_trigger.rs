@@ -188,9 +188,20 @@ impl EventTriggerState {
         ctx: &SessionContext,
         txn: &mut Transaction,
     ) -> SqlResult<()> {
+        let oids = db.catalog.changed_oids(txn, self.earlier_changes, &self.before);
+        self.end_for_objects(db, ctx, txn, oids).await
+    }
+
+    /// Like `end`, for a statement that may have changed only the objects `oids`, in any of its transactions.
+    pub(super) async fn end_for_objects(
+        &self,
+        db: &Arc<OpenDatabase>,
+        ctx: &SessionContext,
+        txn: &mut Transaction,
+        oids: BTreeSet<u32>,
+    ) -> SqlResult<()> {
         let is_wanted = |event: &str| self.triggers.iter().any(|one| one.applies_to(event, &self.tag));
         let now = db.catalog.view(Some(txn));
-        let oids = db.catalog.changed_oids(txn, self.earlier_changes, &self.before);
         let event = |name: &str| CatalogEvent {
             name: name.to_owned(),
             tag: self.tag.clone(),

@@ -16,6 +16,7 @@
 //! | `object`, `rename`, `comment` | RENAME, SET SCHEMA, COMMENT |
 //! | `drop`, `cascade`, `remove`, `missing` | DROP: its names, its dependents, their removal, IF EXISTS |
 //! | `redefine` | edits to the text of all stored definitions |
+//! | `pending_checks` | DDL on a table that has deferred constraint checks |
 //! | `locks` | locking, and retrying after concurrent DDL has committed |
 //!
 //! Invariant: a relation is looked up again after its lock is granted, because the previous lock holder may have changed it.
@@ -33,6 +34,7 @@ mod locks;
 mod materialized;
 mod missing;
 mod object;
+mod pending_checks;
 mod policy;
 mod privileges;
 mod redefine;
@@ -59,7 +61,6 @@ pub use index::reindex::{reindex, reindex_all};
 pub use index::reindex_concurrently::reindex_concurrently;
 pub(crate) use redefine::bind_old_definitions;
 pub(crate) use routine::body::check_sql_body;
-use sextant_catalog::deferred::DeferredChecks;
 use sextant_catalog::stored_expr::BinderResolutions;
 use sextant_catalog::{CatalogSnapshot, ObjectAddress, Relation, TableInfo, identifiers};
 use sextant_parser::ast::{ObjectName, Statement};
@@ -381,17 +382,6 @@ impl Ddl<'_> {
             !table.has_constraint(name) && view.find_relation(table.namespace, name).is_none()
         };
         identifiers::generated_names(&table.name, columns, label).find(is_free).unwrap_or_default()
-    }
-}
-
-/// Rejects a change to a table that has pending deferred checks or trigger events.
-fn refuse_pending(what: &str, table: &TableInfo, txn: &Transaction) -> SqlResult<()> {
-    match txn.attached::<DeferredChecks>() {
-        Some(deferred) if deferred.has_pending_checks(table.oid) => {
-            let message = format!("cannot {what} \"{}\" because it has pending trigger events", table.name);
-            Err(SqlError::new(sqlstate::OBJECT_IN_USE, message))
-        }
-        _ => Ok(()),
     }
 }
 

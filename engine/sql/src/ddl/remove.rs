@@ -6,7 +6,7 @@ use sextant_catalog::{
 use sextant_parser::ast::AttributeChange;
 use sextant_values::{Datum, SqlError, SqlResult, sqlstate};
 
-use super::{Ddl, refuse_pending};
+use super::Ddl;
 
 /// Whether an object needs no step of its own, because it is stored as part of another object that is dropped too.
 fn is_removed_with_owner(catalog: &CatalogSnapshot, deletion: &Deletion, object: ObjectId) -> bool {
@@ -30,7 +30,7 @@ impl Ddl<'_> {
             let Some(table) = planned.table(object.base_oid()) else { continue };
             match object {
                 ObjectId::Relation(_) => {
-                    refuse_pending("DROP TABLE", table, self.txn)?;
+                    self.refuse_pending("DROP TABLE", table).await?;
                     if let Some(of) = table
                         .partition_of
                         .as_ref()

@@ -3,8 +3,8 @@
 use std::sync::Arc;
 
 use sextant_catalog::{
-    ColumnInfo, ObjectAddress, PrivilegeSet, Relation, TableInfo, TriggerEventSet, TriggerFiringTime,
-    TriggerInfo,
+    CatalogSnapshot, ColumnInfo, ObjectAddress, ObjectId, PrivilegeSet, Relation, TableInfo, TriggerEventSet,
+    TriggerFiringTime, TriggerInfo,
 };
 use sextant_parser::ast::{CreateTrigger, FiringState, ObjectName, TriggerEvent, TriggerTime};
 use sextant_query::bind::{SystemTrigger, undefined_table};
@@ -12,6 +12,7 @@ use sextant_tables::txn::TableLock;
 use sextant_values::{SqlError, SqlResult, sqlstate};
 
 use super::Ddl;
+use super::cascade::DropBehavior;
 use super::table::create::duplicate_column_error;
 
 fn invalid(message: &str) -> SqlError {
@@ -113,9 +114,26 @@ impl Ddl<'_> {
         let view = self.view();
         let old = view.triggers_on(relation.oid()).iter().find(|other| other.name == create.name);
         if old.is_some() && !create.or_replace {
-            let on = relation.name().1;
-            let message = format!("trigger \"{}\" for relation \"{on}\" already exists", create.name);
-            return Err(SqlError::new(sqlstate::DUPLICATE_OBJECT, message));
+            return Err(duplicate(&create.name, relation.name().1));
+        }
+        if inherited_triggers(&view, relation.oid()).any(|other| other.name == create.name) {
+            let (name, on) = (&create.name, relation.name().1);
+            let message =
+                format!("trigger \"{name}\" for relation \"{on}\" is an internal or a child trigger");
+            let error = SqlError::new(sqlstate::DUPLICATE_OBJECT, message);
+            return Err(if create.or_replace { error } else { duplicate(name, on) });
+        }
+        let mut replaced = Vec::new();
+        for (partition, own) in
+            triggers_below(&view, relation.oid(), &create.name).filter(|_| create.each_row)
+        {
+            if !create.or_replace {
+                return Err(duplicate(&create.name, partition));
+            }
+            replaced.push(ObjectId::Trigger(own.relation, own.oid));
+        }
+        if !replaced.is_empty() {
+            self.drop_objects(&replaced, DropBehavior::of(false)).await?;
         }
         let new = TriggerInfo {
             oid: 0,
@@ -147,13 +165,65 @@ impl Ddl<'_> {
 
     pub(super) async fn rename_trigger(&mut self, name: &str, on: &ObjectName, to: &str) -> SqlResult<()> {
         let old = self.trigger_on(name, on).await?;
-        if self.view().triggers_on(old.relation).iter().any(|other| other.name == to) {
-            let message = format!("trigger \"{to}\" for relation \"{}\" already exists", on.name());
-            return Err(SqlError::new(sqlstate::DUPLICATE_OBJECT, message));
+        let view = self.view();
+        let mut others = view.triggers_on(old.relation).iter().chain(inherited_triggers(&view, old.relation));
+        if others.any(|other| other.name == to) {
+            return Err(duplicate(to, on.name()));
+        }
+        if let Some((partition, _)) = triggers_below(&view, old.relation, to).find(|_| old.each_row) {
+            return Err(duplicate(to, partition));
         }
         let new = TriggerInfo { name: to.to_owned(), ..TriggerInfo::clone(&old) };
         self.db.catalog.put_trigger(self.txn, new, Some(old.oid)).await
     }
+
+    /// Fails with 42710 if `table`, which is about to become a partition of `parent`, or one of its partitions has a trigger with
+    /// the name of one that it would inherit.
+    pub(super) fn refuse_duplicate_triggers(
+        &mut self,
+        parent: &TableInfo,
+        table: &TableInfo,
+    ) -> SqlResult<()> {
+        let view = self.view();
+        let of_parent = view.triggers_on(parent.oid).iter().filter(|one| one.each_row);
+        for TriggerInfo { name, .. } in
+            of_parent.chain(inherited_triggers(&view, parent.oid)).map(Arc::as_ref)
+        {
+            if view.triggers_on(table.oid).iter().any(|own| own.name == *name) {
+                return Err(duplicate(name, &table.name));
+            }
+            if let Some((partition, _)) = triggers_below(&view, table.oid, name).next() {
+                return Err(duplicate(name, partition));
+            }
+        }
+        Ok(())
+    }
+}
+
+/// Returns the row-level triggers of the partitioned tables above `table`, which also fire for it.
+pub(super) fn inherited_triggers(
+    view: &CatalogSnapshot,
+    table: u32,
+) -> impl Iterator<Item = &Arc<TriggerInfo>> {
+    let ancestors = view.partition_ancestors(table).into_iter().skip(1);
+    ancestors.flat_map(|ancestor| view.triggers_on(ancestor)).filter(|one| one.each_row)
+}
+
+/// Returns the triggers called `name` on all levels of a table's partitions, each with the name of its partition.
+fn triggers_below<'v>(
+    view: &'v CatalogSnapshot,
+    table: u32,
+    name: &'v str,
+) -> impl Iterator<Item = (&'v str, &'v Arc<TriggerInfo>)> {
+    view.partition_tree(table).into_iter().skip(1).filter_map(move |member| {
+        let trigger = view.triggers_on(member.oid).iter().find(|one| one.name == name)?;
+        Some((view.table(member.oid)?.name.as_str(), trigger))
+    })
+}
+
+fn duplicate(name: &str, on: &str) -> SqlError {
+    let message = format!("trigger \"{name}\" for relation \"{on}\" already exists");
+    SqlError::new(sqlstate::DUPLICATE_OBJECT, message)
 }
 
 /// Returns the code for a firing state, as in `tgenabled` and `ev_enabled`.

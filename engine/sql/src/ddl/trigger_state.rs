@@ -8,7 +8,7 @@ use sextant_tables::txn::TableLock;
 use sextant_values::{SqlError, SqlResult, sqlstate};
 
 use super::Ddl;
-use super::trigger::{firing_state_code, missing};
+use super::trigger::{firing_state_code, inherited_triggers, missing};
 
 impl Ddl<'_> {
     pub(super) async fn set_triggers(
@@ -21,9 +21,7 @@ impl Ddl<'_> {
         let oid = relation.oid();
         let below = self.lock_partitions(oid).await?;
         let view = self.view();
-        let above =
-            view.partition_ancestors(oid).into_iter().skip(1).flat_map(|above| view.triggers_on(above));
-        let mut all: Vec<_> = view.triggers_on(oid).iter().chain(above.filter(|one| one.each_row)).collect();
+        let mut all: Vec<_> = view.triggers_on(oid).iter().chain(inherited_triggers(&view, oid)).collect();
         match (which, view.table(oid)) {
             (TriggerSelection::Name(name), _) => {
                 all.retain(|one| one.name == *name);

@@ -76,11 +76,12 @@ async fn run_concurrently(
 ) -> SqlResult<Vec<Notice>> {
     let mut notices = Vec::new();
     match statement.tree.as_deref() {
-        Some(ast::Statement::CreateIndex(create)) => {
-            create_concurrently(db, ctx, (create, &statement.source), lock_timeout, &mut notices).await?;
+        Some(tree @ ast::Statement::CreateIndex(create)) => {
+            create_concurrently(db, ctx, (tree, create, &statement.source), lock_timeout, &mut notices)
+                .await?;
         }
-        Some(ast::Statement::Drop(drop)) => {
-            drop_concurrently(db, ctx, drop, lock_timeout, &mut notices).await?;
+        Some(tree @ ast::Statement::Drop(drop)) => {
+            drop_concurrently(db, ctx, (tree, drop), lock_timeout, &mut notices).await?;
         }
         _ => return Err(SqlError::internal("expected CREATE or DROP INDEX CONCURRENTLY")),
     }

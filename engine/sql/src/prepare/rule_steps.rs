@@ -189,6 +189,7 @@ impl RuleSteps {
 fn copied(of: &ParsedStatement, made: RewrittenStatements) -> SqlResult<ParsedStatement> {
     let fired = made.steps.first().map(|(_, fired)| fired.clone());
     let tree = made.into_single_statement("COPY")?;
-    let fired = fired.ok_or_else(|| SqlError::internal("a change without a statement"))?;
+    let fired =
+        fired.ok_or_else(|| SqlError::internal("a statement that rules rewrite has no syntax tree"))?;
     Ok(ParsedStatement { kind: of.kind.clone(), ..parsed(&tree, fired, of)? })
 }

@@ -164,7 +164,9 @@ pub(super) async fn run_block(
     let wanted = ResultSpec::untyped(SqlType::VOID, false);
     let mut runner = Runner::new(db, ctx.for_nested_call()?, txn, code.clone(), wanted);
     runner.name = "inline_code_block".to_owned();
-    let BodyKind::Block(function) = &code.kind else { return Err(SqlError::internal("DO without a block")) };
+    let BodyKind::Block(function) = &code.kind else {
+        return Err(SqlError::internal("DO has no code block"));
+    };
     runner.frame.conflict = function.conflict;
     runner.frame.open(None);
     runner.declare_found();

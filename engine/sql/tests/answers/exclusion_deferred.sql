@@ -52,3 +52,16 @@ alter table booked alter span type int4range using int4range(1, 5);
 select * from booked order by id;
 --> 1|[1,10)
 --> 2|[20,30)
+
+-- Only a row that conflicts keeps DDL from changing its table.
+create table visit (id int, span int4range, exclude using gist (span with &&) deferrable initially deferred);
+--> CREATE TABLE
+
+do $$ begin insert into visit values (1, '[1,5)'); alter table visit add note text; insert into visit values (2, '[5,9)'); truncate visit; insert into visit values (3, '[1,5)'); end $$;
+--> DO
+
+do $$ begin insert into visit values (4, '[2,3)'); alter table visit drop note; end $$;
+--! 55006 cannot ALTER TABLE "visit" because it has pending trigger events
+
+select * from visit;
+--> 3|[1,5)|-

@@ -1,12 +1,14 @@
 //! Filling a table's new tree so that snapshots older than the filling transaction still see rows in it.
 //!
-//! CLUSTER copies each row with the versions that a snapshot may still see, under the ids of their original writers. REFRESH
-//! MATERIALIZED VIEW inserts frozen rows, which carry the id of a transaction that every snapshot sees as committed. Both are
-//! safe because other transactions cannot reach the new tree before the filling transaction commits, and a rollback frees it.
+//! CLUSTER, and an ALTER that only encodes values differently, copy each row with the versions that a snapshot may still see, under
+//! the ids of their original writers. REFRESH MATERIALIZED VIEW inserts frozen rows, which carry the id of a transaction that every
+//! snapshot sees as committed. Both are safe because other transactions cannot reach the new tree before the filling transaction
+//! commits, and a rollback frees it.
 
 use std::ops::Bound;
 
 use sextant_pages::btree::RunEntry;
+use sextant_values::row::has_large_values;
 
 use super::leaves::copy_rows;
 use super::modify::Change;
@@ -17,8 +19,50 @@ use crate::txn::version::Header;
 use crate::txn::{Outcome, Transaction, TxnError};
 use crate::yielding;
 
-/// The versions of a row that a snapshot may still see, oldest first.
-type History = Vec<(Header, Vec<u8>)>;
+/// A row with the versions that a snapshot may still see.
+pub struct RowHistory {
+    /// The row's id in the table that it was read from.
+    pub row: RowId,
+    /// At least one version, oldest first.
+    versions: Vec<(Header, Vec<u8>)>,
+}
+
+impl RowHistory {
+    /// Returns the encoded rows of all versions except deletions.
+    pub fn rows_mut(&mut self) -> impl Iterator<Item = &mut Vec<u8>> {
+        self.versions.iter_mut().filter(|(header, _)| !header.deleted).map(|(_, bytes)| bytes)
+    }
+}
+
+/// Reads the histories of all rows of a table, including deleted rows. The caller must block the table's writers.
+pub struct HistoryScan {
+    /// The key at which the next leaf starts, or `None` after the last leaf.
+    from: Option<Bound<Vec<u8>>>,
+}
+
+impl Default for HistoryScan {
+    fn default() -> HistoryScan {
+        HistoryScan { from: Some(Bound::Unbounded) }
+    }
+}
+
+impl HistoryScan {
+    /// Returns the histories of the next leaf that has any, or `None` at the end.
+    pub async fn next_batch(&mut self, table: &Table) -> Result<Option<Vec<RowHistory>>, TxnError> {
+        while let Some(start) = self.from.take() {
+            let (rows, next) = copy_rows(table.system.pool(), &table.tree, start).await?;
+            self.from = next;
+            let mut histories = Vec::new();
+            for (row, value) in rows.iter().filter_map(|(key, value)| Some((row_of(key)?, value))) {
+                histories.extend(table.history(row, value).await?);
+            }
+            if !histories.is_empty() {
+                return Ok(Some(histories));
+            }
+        }
+        Ok(None)
+    }
+}
 
 impl Table {
     /// Returns a handle whose inserted rows are visible to every snapshot, for a tree that the caller's transaction has created.
@@ -47,73 +91,90 @@ impl Table {
         let mut histories = Vec::with_capacity(rows.len());
         for row in rows {
             if let Some(value) = source.stored(*row).await? {
-                histories.push((*row, source.history(*row, &value).await?));
+                histories.extend(source.history(*row, &value).await?);
             }
         }
-        self.put_histories(txn, source, histories).await
+        self.copy_histories(txn, source, &histories).await
     }
 
     /// Appends the deleted rows of `source` that an older snapshot may still see.
     pub async fn copy_deleted_from(&self, txn: &mut Transaction, source: &Table) -> Result<(), TxnError> {
         txn.pinned();
-        let mut from = Some(Bound::Unbounded);
-        while let Some(start) = from {
-            let (rows, next) = copy_rows(self.system.pool(), &source.tree, start).await?;
-            let mut histories = Vec::new();
-            for (row, value) in rows.iter().filter_map(|(key, value)| Some((row_of(key)?, value))) {
-                let history = source.history(row, value).await?;
-                if history.last().is_some_and(|(newest, _)| newest.deleted) {
-                    histories.push((row, history));
-                }
-            }
-            self.put_histories(txn, source, histories).await?;
-            from = next;
+        let mut scan = HistoryScan::default();
+        while let Some(mut histories) = scan.next_batch(source).await? {
+            histories.retain(|history| history.versions.last().is_some_and(|(newest, _)| newest.deleted));
+            self.copy_histories(txn, source, &histories).await?;
         }
         Ok(())
     }
 
-    /// Returns the versions of a stored row that a snapshot may still see, which may be none.
-    async fn history(&self, row: RowId, value: &[u8]) -> Result<History, TxnError> {
+    /// Appends histories whose rows the caller has encoded again for the consecutive row ids from `first` on.
+    pub async fn insert_reencoded(
+        &self,
+        txn: &mut Transaction,
+        first: RowId,
+        mut histories: Vec<RowHistory>,
+    ) -> Result<(), TxnError> {
+        txn.pinned();
+        for (header, bytes) in histories.iter_mut().flat_map(|history| &mut history.versions) {
+            header.large = !header.deleted && has_large_values(bytes);
+        }
+        self.put_histories(txn, first, &histories).await
+    }
+
+    /// Returns the history of a stored row, or `None` if no snapshot can see the row.
+    async fn history(&self, row: RowId, value: &[u8]) -> Result<Option<RowHistory>, TxnError> {
         yielding::yield_if_due_amortized().await;
         let horizon = self.system.horizon();
         let step = || {
-            let mut history = History::new();
+            let mut versions = Vec::new();
             self.system.each_version(&self.tree, row.0, value, |header, outcome, bytes| {
-                history.push((*header, bytes.to_vec()));
+                versions.push((*header, bytes.to_vec()));
                 Ok(!matches!(outcome, Outcome::Committed(lsn) if lsn <= horizon))
             })?;
-            Ok(history)
+            Ok(versions)
         };
-        let mut history = self.system.pool().run(step).await?;
-        history.pop_if(|(oldest, _)| oldest.deleted);
-        history.reverse();
-        Ok(history)
+        let mut versions = self.system.pool().run(step).await?;
+        versions.pop_if(|(oldest, _)| oldest.deleted);
+        versions.reverse();
+        Ok((!versions.is_empty()).then_some(RowHistory { row, versions }))
+    }
+
+    /// Appends histories of `source` unchanged, with their large values.
+    async fn copy_histories(
+        &self,
+        txn: &mut Transaction,
+        source: &Table,
+        histories: &[RowHistory],
+    ) -> Result<(), TxnError> {
+        if histories.is_empty() {
+            return Ok(());
+        }
+        let first = self.allocate_row_ids(histories.len() as u64).await?;
+        for (row, history) in (first.0..).map(RowId).zip(histories) {
+            let large = history.versions.iter().filter(|(header, _)| header.large);
+            let large: Vec<&[u8]> = large.map(|(_, bytes)| &bytes[..]).collect();
+            self.copy_values(row, (source, history.row), &large).await?;
+        }
+        self.put_histories(txn, first, histories).await
     }
 
     /// Inserts the oldest version of each row, and replays the later ones over it.
     async fn put_histories(
         &self,
         txn: &mut Transaction,
-        source: &Table,
-        mut histories: Vec<(RowId, History)>,
+        RowId(first): RowId,
+        histories: &[RowHistory],
     ) -> Result<(), TxnError> {
-        histories.retain(|(_, history)| !history.is_empty());
-        if histories.is_empty() {
-            return Ok(());
-        }
-        let RowId(first) = self.allocate_row_ids(histories.len() as u64).await?;
         let mut oldest = Vec::with_capacity(histories.len());
-        for (id, (_, history)) in (first..).zip(&histories) {
-            let (header, bytes) = &history[0];
+        for (id, history) in (first..).zip(histories) {
+            let (header, bytes) = &history.versions[0];
             oldest.push((row_key(id), Header { undo: None, ..*header }.encode_with_row(bytes)));
         }
         let run: Vec<RunEntry<'_>> = oldest.iter().map(|(key, value)| (&key[..], &value[..])).collect();
         put_run(self.system.pool(), &self.tree, &run).await?;
-        for (row, (from, history)) in (first..).map(RowId).zip(&histories) {
-            let large: Vec<&[u8]> =
-                history.iter().filter(|(header, _)| header.large).map(|(_, bytes)| &bytes[..]).collect();
-            self.copy_values(row, (source, *from), &large).await?;
-            for (header, bytes) in &history[1..] {
+        for (row, history) in (first..).map(RowId).zip(histories) {
+            for (header, bytes) in &history.versions[1..] {
                 let new = (!header.deleted).then_some(RowBytes { bytes, large: header.large });
                 let change =
                     Change { row, new, by: header.txid, own: txn.own_ids().clone(), command: header.command };

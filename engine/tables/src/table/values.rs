@@ -70,8 +70,8 @@ pub(super) fn last_of_row(row: RowId) -> Vec<u8> {
     chunk_key(row, u64::MAX, u32::MAX, u32::MAX).to_vec()
 }
 
-/// Extracts the value's writer and number from a chunk key.
-fn name_of(key: &[u8]) -> Option<(u64, u32)> {
+/// Extracts a large value's ID from a chunk key: the transaction that wrote it, and a number that is unique in that transaction.
+fn value_id_of(key: &[u8]) -> Option<(u64, u32)> {
     let writer = u64::from_be_bytes(*key.get(8..)?.first_chunk()?);
     Some((writer, u32::from_be_bytes(*key.get(16..)?.first_chunk()?)))
 }
@@ -267,7 +267,7 @@ impl Table {
         let mut found = Vec::new();
         let mut from = Bound::Included(chunk_key(row, 0, 0, 0).to_vec());
         while let Some(key) = self.first_behind(from).await? {
-            let (true, Some((writer, number))) = (row_of_value(&key) == Some(row), name_of(&key)) else {
+            let (true, Some((writer, number))) = (row_of_value(&key) == Some(row), value_id_of(&key)) else {
                 break;
             };
             found.push((TxId(writer), number));
@@ -316,7 +316,7 @@ impl Table {
             let mut keys = Vec::new();
             let from = Bound::Included(&first[..]);
             self.tree.scan_leaf(self.system.pool(), from, Direction::Forward, &mut |key, _| {
-                if row_of_value(key) != Some(row) || name_of(key) != Some((writer.0, number)) {
+                if row_of_value(key) != Some(row) || value_id_of(key) != Some((writer.0, number)) {
                     return ControlFlow::Break(());
                 }
                 keys.push(key.to_vec());

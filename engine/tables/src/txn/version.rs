@@ -2,7 +2,8 @@
 
 pub use sextant_layout::version::HEADER_SIZE;
 use sextant_layout::version::{
-    COMMAND_ID_OFFSET, FLAG_DELETED, LARGE, TRANSACTION_ID_OFFSET, UNDO_PAGE_OFFSET, UNDO_RECORD_OFFSET,
+    COMMAND_ID_OFFSET, FLAG_DELETED, FLAG_HAS_LARGE_VALUES, TRANSACTION_ID_OFFSET, UNDO_PAGE_OFFSET,
+    UNDO_RECORD_OFFSET,
 };
 use sextant_redo::PageId;
 
@@ -46,8 +47,13 @@ impl Header {
         let txid = TxId(u64::from_le_bytes(take(value, TRANSACTION_ID_OFFSET)?));
         let page = PageId(u64::from_le_bytes(take(value, UNDO_PAGE_OFFSET)?));
         let undo = (page.0 != 0).then_some(UndoRef { page, offset });
-        let header =
-            Header { deleted: flags & FLAG_DELETED != 0, large: flags & LARGE != 0, command, txid, undo };
+        let header = Header {
+            deleted: flags & FLAG_DELETED != 0,
+            large: flags & FLAG_HAS_LARGE_VALUES != 0,
+            command,
+            txid,
+            undo,
+        };
         Some((header, &value[HEADER_SIZE..]))
     }
 
@@ -55,7 +61,7 @@ impl Header {
     pub fn encode(&self, out: &mut Vec<u8>) {
         let (page, offset) = self.undo.map_or((0, 0), |u| (u.page.0, u.offset));
         let deleted = if self.deleted { FLAG_DELETED } else { 0 };
-        out.push(deleted | if self.large { LARGE } else { 0 });
+        out.push(deleted | if self.large { FLAG_HAS_LARGE_VALUES } else { 0 });
         out.extend_from_slice(&offset.to_le_bytes());
         out.extend_from_slice(&self.command.to_le_bytes());
         out.extend_from_slice(&self.txid.0.to_le_bytes());

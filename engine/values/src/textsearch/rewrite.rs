@@ -56,7 +56,8 @@ impl Tree {
                         None => right,
                     });
                 }
-                return left.ok_or_else(|| SqlError::internal("a phrase without words"));
+                return left
+                    .ok_or_else(|| SqlError::internal("a phrase in a text search query has no lexemes"));
             }
         };
         let mut operands = Vec::with_capacity(parts.len());

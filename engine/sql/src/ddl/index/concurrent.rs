@@ -7,21 +7,24 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use sextant_catalog::{IndexInfo, TableInfo};
-use sextant_parser::ast::{CreateIndex, Drop, ObjectReference};
+use sextant_parser::ast::{CreateIndex, Drop, ObjectReference, Statement};
 use sextant_query::{Notice, OpenDatabase, SessionContext};
 use sextant_tables::txn::{Isolation, TableLock, Transaction};
 use sextant_values::{SqlError, SqlResult, sqlstate};
 
 use crate::ddl::Ddl;
+use crate::ddl::event_trigger::{self, EventTriggerState};
+use crate::run_pre_commit;
 
 /// Executes CREATE INDEX CONCURRENTLY.
 pub(crate) async fn create_concurrently(
     db: &Arc<OpenDatabase>,
     ctx: &SessionContext,
-    (create, source): (&CreateIndex, &str),
+    (statement, create, source): (&Statement, &CreateIndex, &str),
     lock_timeout: Option<Duration>,
     notices: &mut Vec<Notice>,
 ) -> SqlResult<()> {
+    let (events, mut txn) = Events::begin(db, ctx, statement, lock_timeout).await?;
     // This transaction holds the table lock until the end. It blocks other DDL and vacuum, but not writers.
     let mut guard = db.txns.begin(Isolation::ReadCommitted);
     guard.set_lock_timeout(lock_timeout);
@@ -35,28 +38,72 @@ pub(crate) async fn create_concurrently(
             .hint("Create the index ON ONLY the table, then concurrently on each partition, and attach those indexes."));
     }
 
-    let mut txn = begin(db);
+    txn.begin_statement();
     let mut ddl = Ddl { source, ..Ddl::new(db, ctx, &mut txn, notices) };
-    let Some((new, clauses)) = ddl.index_definition(&table, create)? else { return Ok(()) };
+    let Some((new, clauses)) = ddl.index_definition(&table, create)? else {
+        return events.finish(txn, None).await;
+    };
     let name = new.name.clone();
     let index = db.catalog.register_concurrent_index(ddl.txn, &table, new).await?;
     ddl.complete_index(&table, &name, clauses).await?;
-    txn.commit().await?;
+    events.commit(txn).await?;
     // Wait for transactions that locked the table earlier: they may write rows without maintaining the new index.
     guard.wait_for_table(table.oid, TableLock::Share).await?;
 
-    complete_concurrent_build(db, table.oid, index, lock_timeout).await
+    let txn = complete_concurrent_build(db, table.oid, index, lock_timeout).await?;
+    events.finish(txn, Some(index)).await
 }
 
-/// Adds the existing rows to an index that all writers already maintain, and then marks it valid for readers.
+/// The event triggers of a statement that runs as several transactions. They fire in its first and last transaction.
+struct Events<'a> {
+    db: &'a Arc<OpenDatabase>,
+    ctx: &'a SessionContext,
+    triggers: Option<EventTriggerState>,
+}
+
+impl<'a> Events<'a> {
+    /// Starts the statement's first transaction, and fires the `ddl_command_start` triggers in it.
+    async fn begin(
+        db: &'a Arc<OpenDatabase>,
+        ctx: &'a SessionContext,
+        statement: &Statement,
+        lock_timeout: Option<Duration>,
+    ) -> SqlResult<(Events<'a>, Transaction)> {
+        let mut txn = begin(db);
+        txn.set_lock_timeout(lock_timeout);
+        let triggers = event_trigger::begin(db, ctx, &mut txn, statement).await?;
+        txn.end_statement();
+        Ok((Events { db, ctx, triggers }, txn))
+    }
+
+    /// Commits a transaction after running the deferred checks of what the triggers wrote in it.
+    async fn commit(&self, mut txn: Transaction) -> SqlResult<()> {
+        if self.triggers.is_some() {
+            run_pre_commit(self.db, self.ctx, &mut txn).await?;
+        }
+        txn.commit().await?;
+        Ok(())
+    }
+
+    /// Fires the remaining triggers for the index that was created or dropped, if any, and commits the last transaction.
+    async fn finish(self, mut txn: Transaction, index: Option<u32>) -> SqlResult<()> {
+        if let Some(triggers) = &self.triggers {
+            triggers.end_for_objects(self.db, self.ctx, &mut txn, index.into_iter().collect()).await?;
+        }
+        self.commit(txn).await
+    }
+}
+
+/// Adds the existing rows to an index that all writers already maintain. Returns the uncommitted transaction that marks it valid
+/// for readers.
 pub(crate) async fn complete_concurrent_build(
     db: &Arc<OpenDatabase>,
     table: u32,
     index: u32,
     lock_timeout: Option<Duration>,
-) -> SqlResult<()> {
-    let Some((table, index)) = current_table_and_index(db, table, index) else { return Ok(()) };
+) -> SqlResult<Transaction> {
     let mut txn = begin(db);
+    let Some((table, index)) = current_table_and_index(db, table, index) else { return Ok(txn) };
     txn.set_lock_timeout(lock_timeout);
     if let Err(error) = db.catalog.finish_concurrent_index(&mut txn, &table, &index).await {
         txn.rollback();
@@ -65,8 +112,7 @@ pub(crate) async fn complete_concurrent_build(
         txn.commit().await?;
         return Err(error);
     }
-    txn.commit().await?;
-    Ok(())
+    Ok(txn)
 }
 
 /// Executes DROP INDEX CONCURRENTLY. New queries stop using the index first, while writers maintain it for the remaining readers.
@@ -74,7 +120,7 @@ pub(crate) async fn complete_concurrent_build(
 pub(crate) async fn drop_concurrently(
     db: &Arc<OpenDatabase>,
     ctx: &SessionContext,
-    drop: &Drop,
+    (statement, drop): (&Statement, &Drop),
     lock_timeout: Option<Duration>,
     notices: &mut Vec<Notice>,
 ) -> SqlResult<()> {
@@ -88,21 +134,27 @@ pub(crate) async fn drop_concurrently(
     if drop.cascade {
         return Err(refused("CASCADE"));
     }
+    let (events, txn) = Events::begin(db, ctx, statement, lock_timeout).await?;
     let mut guard = db.txns.begin(Isolation::ReadCommitted);
     guard.set_lock_timeout(lock_timeout);
     let mut ddl = Ddl::new(db, ctx, &mut guard, notices);
-    let Some((table, index)) = ddl.index_to_drop(name, drop.if_exists).await? else { return Ok(()) };
+    let Some((table, index)) = ddl.index_to_drop(name, drop.if_exists).await? else {
+        return events.finish(txn, None).await;
+    };
     guard.end_statement();
-    drop_index_concurrently(db, &mut guard, &table, &index).await
+    events.commit(txn).await?;
+    let txn = drop_index_concurrently(db, &mut guard, &table, &index).await?;
+    events.finish(txn, Some(index.oid)).await
 }
 
-/// Drops an index concurrently. `guard` must hold a table lock that blocks other DDL.
+/// Takes an index out of use, and returns the uncommitted transaction that drops it. `guard` must hold a table lock that blocks
+/// other DDL.
 pub(crate) async fn drop_index_concurrently(
     db: &Arc<OpenDatabase>,
     guard: &mut Transaction,
     table: &TableInfo,
     index: &IndexInfo,
-) -> SqlResult<()> {
+) -> SqlResult<Transaction> {
     let mut txn = begin(db);
     db.catalog.mark_index_invalid(&mut txn, table, index).await?;
     txn.commit().await?;
@@ -110,17 +162,20 @@ pub(crate) async fn drop_index_concurrently(
     // The index has no readers left. Move its predicate locks to the table while writers still report conflicts on it.
     db.txns.on_index_drop(index.oid, table.oid);
 
-    let Some((table, index)) = current_table_and_index(db, table.oid, index.oid) else { return Ok(()) };
+    let Some((table, index)) = current_table_and_index(db, table.oid, index.oid) else {
+        return Ok(begin(db));
+    };
     let mut txn = begin(db);
     db.catalog.mark_index_not_ready(&mut txn, &table, &index).await?;
     txn.commit().await?;
     guard.wait_for_table(table.oid, TableLock::AccessExclusive).await?;
 
-    let Some((table, index)) = current_table_and_index(db, table.oid, index.oid) else { return Ok(()) };
+    let Some((table, index)) = current_table_and_index(db, table.oid, index.oid) else {
+        return Ok(begin(db));
+    };
     let mut txn = begin(db);
     db.catalog.drop_index(&mut txn, &table, &index).await?;
-    txn.commit().await?;
-    Ok(())
+    Ok(txn)
 }
 
 pub(crate) fn begin(db: &OpenDatabase) -> Transaction {

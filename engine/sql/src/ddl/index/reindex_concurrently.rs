@@ -49,7 +49,7 @@ async fn run(
             txn.commit().await?;
             // Wait for transactions that locked the table earlier: they may write rows without maintaining the new index.
             guard.wait_for_table(table.oid, TableLock::Share).await?;
-            complete_concurrent_build(db, table.oid, beside, lock_timeout).await?;
+            complete_concurrent_build(db, table.oid, beside, lock_timeout).await?.commit().await?;
             let (Some((table, index)), Some((_, new))) =
                 (current_table_and_index(db, table.oid, old), current_table_and_index(db, table.oid, beside))
             else {
@@ -60,7 +60,7 @@ async fn run(
             txn.commit().await?;
             guard.wait_for_table(table.oid, TableLock::AccessExclusive).await?;
             if let Some((table, gone)) = current_table_and_index(db, table.oid, beside) {
-                drop_index_concurrently(db, &mut guard, &table, &gone).await?;
+                drop_index_concurrently(db, &mut guard, &table, &gone).await?.commit().await?;
             }
         }
     }

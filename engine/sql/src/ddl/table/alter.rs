@@ -15,8 +15,8 @@ use super::create::{no_key_column, refuse_storage, several_primary_keys, table_k
 use super::foreign_key::ForeignKeySpec;
 
 use super::partition::name_of;
+use crate::ddl::Ddl;
 use crate::ddl::object::{kind_accepts, wrong_kind_error};
-use crate::ddl::{Ddl, refuse_pending};
 
 impl Ddl<'_> {
     /// Executes ALTER TABLE, VIEW, MATERIALIZED VIEW, INDEX or SEQUENCE, and returns the command tag.
@@ -40,7 +40,7 @@ impl Ddl<'_> {
                 return Ok(tag);
             }
             Some(Relation::Table(table)) => {
-                refuse_pending("ALTER TABLE", &table, self.txn)?;
+                self.refuse_pending("ALTER TABLE", &table).await?;
                 if table.materialized.is_some() {
                     refuse_for_materialized(&table.name, &alter.actions)?;
                 }

@@ -309,13 +309,16 @@ impl Ddl<'_> {
             Action::DropExpression { column, .. } => {
                 Ok(table.column_position(column).is_none_or(|n| !table.columns[n].generated))
             }
-            Action::AddConstraint(constraint) => match &constraint.name {
-                Some(name) if table.checks.iter().any(|check| check.name == *name) => {
-                    let message = format!("merging constraint \"{name}\" with inherited definition");
-                    self.notices.push(Notice::new(message));
-                    Ok(true)
+            Action::AddConstraint(TableConstraint {
+                name: Some(name),
+                kind: TableConstraintKind::Check { condition, .. },
+                timing,
+                ..
+            }) => match table.checks.iter().find(|check| check.name == *name) {
+                Some(own) => {
+                    self.merge_inherited_check(table, own, condition, !timing.not_valid).map(|()| true)
                 }
-                _ => Ok(false),
+                None => Ok(false),
             },
             _ => Ok(false),
         }

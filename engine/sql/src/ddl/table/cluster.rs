@@ -14,7 +14,7 @@ use sextant_tables::table::RowId;
 use sextant_tables::txn::TableLock;
 use sextant_values::{SqlError, SqlResult, sqlstate};
 
-use crate::ddl::{Ddl, refuse_pending};
+use crate::ddl::Ddl;
 use crate::routines::plain_cx;
 
 impl Ddl<'_> {
@@ -40,7 +40,7 @@ impl Ddl<'_> {
 
     async fn cluster_table(&mut self, name: &ObjectName, index: Option<&str>) -> SqlResult<()> {
         let table = self.lock(name, TableLock::AccessExclusive).await?;
-        refuse_pending("CLUSTER", &table, self.txn)?;
+        self.refuse_pending("CLUSTER", &table).await?;
         let index = match index {
             Some(index) => to_cluster_by(&table, index)?,
             None => marked(&table).cloned().ok_or_else(|| {

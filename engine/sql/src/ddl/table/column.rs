@@ -202,16 +202,16 @@ impl Ddl<'_> {
     ) -> SqlResult<Arc<TableInfo>> {
         let n = table.columns.len();
         let value = self.binder()?.bind_column_default(&column)?;
-        let has_rows = self.has_rows(&table).await?;
-        if has_rows && (column.generated || !value.is_stable()) {
+        if column.generated || value.is_volatile() {
             let values = if column.generated { Vec::new() } else { vec![(n, value)] };
             let mut changed = (*table).clone();
             changed.columns.push(column);
             return self.rewrite(&table, changed, &values).await;
         }
+        let has_rows = self.has_rows(&table).await?;
         // For a domain column of an empty table, do not evaluate the default: no row receives it, so it must not cause a domain
         // violation.
-        if value.is_stable() && (has_rows || column.domain().is_none()) {
+        if has_rows || column.domain().is_none() {
             let snapshot = self.txn.snapshot();
             let mut cx = plain_cx(self.db, self.ctx, self.txn, &snapshot);
             column.missing = cx.eval_with_retry(&mut |eval| Ok(value.eval(&[], eval)?.into_owned())).await?;

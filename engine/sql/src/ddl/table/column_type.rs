@@ -88,15 +88,7 @@ impl Ddl<'_> {
         for new in all {
             self.refuse_key_types(&changed, new.n)?;
         }
-        // The cast from char(n) to bpchar changes no value, but only bpchar stores the padding.
-        let is_padded = |column: &ColumnInfo| column.ty.element().unwrap_or(column.ty).is_padded();
-        let keeps_padding = |n: usize| is_padded(&table.columns[n]) == is_padded(&changed.columns[n]);
-        let changed =
-            if values.iter().all(|(n, value)| keeps_padding(*n) && self.keeps_stored_bytes(*n, value)) {
-                self.retype(table, changed, &values).await?
-            } else {
-                self.rewrite(table, changed, &values).await?
-            };
+        let changed = self.convert_columns(table, changed, &values).await?;
         self.forget_redundant_collations(&changed).await?;
         for NewType { n, .. } in all {
             let column = &changed.columns[*n];

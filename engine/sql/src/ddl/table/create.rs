@@ -13,12 +13,12 @@ use sextant_parser::ast::{
     ColumnConstraintKind as Kind, CreateTable, Expr, SequenceOption, TableConstraint, TableConstraintKind,
     TableElement, TypeName,
 };
-use sextant_query::Notice;
 use sextant_query::bind::{ResolvedType, is_system_column};
 use sextant_tables::txn::TableLock;
 use sextant_values::{SqlError, SqlResult, SqlType, oids, sqlstate};
 
 use super::foreign_key::ForeignKeySpec;
+use super::inherited_check::NamedCheck;
 use super::options::{ParameterOwner, merge_storage_options};
 use crate::ddl::Ddl;
 use crate::ddl::index::KeySpec;
@@ -53,6 +53,8 @@ pub(crate) struct NewTableParts<'a> {
     pub(crate) sequences: Vec<(usize, Arc<SequenceInfo>)>,
     pub(crate) keys: Vec<KeySpec>,
     pub(crate) checks: Vec<(Option<String>, Cow<'a, Expr>)>,
+    /// The CHECK constraints that a further parent has under the name of one in `checks`.
+    pub(crate) repeated_checks: Vec<NamedCheck<'a>>,
     /// The CHECK constraints that are marked NO INHERIT.
     pub(crate) no_inherit_checks: Vec<(Option<String>, &'a Expr)>,
     pub(crate) foreign_keys: Vec<ForeignKeySpec<'a>>,
@@ -97,6 +99,7 @@ impl Ddl<'_> {
             None => 0,
         };
         let inherits = self.add_parents(&create.inherits, &name, &mut pieces).await?;
+        let inherited_checks = pieces.checks.len();
         let mut refined: Vec<&str> = Vec::new();
         for element in &create.elements {
             match element {
@@ -120,7 +123,8 @@ impl Ddl<'_> {
             return Err(SqlError::new("42611", message)
                 .hint("To resolve the conflict, specify a default explicitly."));
         }
-        let merged = self.merge_checks(&name, &mut pieces)?;
+        let redefined = pieces.take_redefined_checks(inherited_checks);
+        let repeated = std::mem::take(&mut pieces.repeated_checks);
         if let Some(((parent, _), _)) = &parent {
             self.refuse_mixed_persistence(&parent.name, (namespace, parent.namespace), "create")?;
         }
@@ -131,10 +135,11 @@ impl Ddl<'_> {
         let new = NewTable { namespace, name, columns: Vec::new(), options, materialized: None, of_type };
         let inherited = std::mem::take(&mut pieces.inherited);
         let mut table = self.make_table(new, pieces).await?;
+        self.merge_new_checks(&table, &repeated, &redefined)?;
         if !inherits.is_empty() {
             let is_own = |name: &str| !inherited.iter().any(|column| column == name);
-            table =
-                self.mark_as_local(&table, is_own, |name| merged.iter().any(|check| check == name)).await?;
+            let is_redefined = |name: &str| redefined.iter().any(|(check, _)| check == name);
+            table = self.mark_as_local(&table, is_own, is_redefined).await?;
             table = self.set_parents(&table, inherits).await?;
         }
         if let Some(((parent, by), bound)) = parent {
@@ -142,29 +147,6 @@ impl Ddl<'_> {
         }
         self.init_properties(&table, create).await?;
         self.note_on_commit(table.oid, create.on_commit, create.persistence)
-    }
-
-    /// Merges inherited CHECK constraints with identical ones of the same name. Returns the names of the merged constraints.
-    fn merge_checks<'a>(&mut self, table: &str, pieces: &mut NewTableParts<'a>) -> SqlResult<Vec<String>> {
-        let mut names = Vec::new();
-        let mut merged: Vec<(Option<String>, Cow<'a, Expr>)> = Vec::with_capacity(pieces.checks.len());
-        for (name, condition) in std::mem::take(&mut pieces.checks) {
-            let known = merged.iter().find(|(known, _)| name.is_some() && *known == name);
-            let Some((_, known)) = known else {
-                merged.push((name, condition));
-                continue;
-            };
-            let name = name.unwrap_or_default();
-            if known.to_string() != condition.to_string() {
-                let message = format!("constraint \"{name}\" for relation \"{table}\" already exists");
-                return Err(SqlError::new(sqlstate::DUPLICATE_OBJECT, message));
-            }
-            let message = format!("merging constraint \"{name}\" with inherited definition");
-            self.notices.push(Notice::new(message));
-            names.push(name);
-        }
-        pieces.checks = merged;
-        Ok(names)
     }
 
     /// Adds the columns and CHECK constraints of a new partition's parent to `pieces`.

@@ -59,14 +59,12 @@ impl Ddl<'_> {
                 self.merge_inherited(new, pieces)?;
             }
             for check in table.checks.iter().filter(|check| !check.alone) {
-                if pieces.checks.iter().any(|(known, _)| known.as_ref() == Some(&check.name)) {
-                    continue;
-                }
                 let text = rename(&check.condition, Renaming::Table { from: &table.name, to: name })?;
-                pieces.checks.push((
-                    Some(check.name.clone()),
-                    Cow::Owned(stored_expr::parse_stored_expression(&text)?),
-                ));
+                let condition = Cow::Owned(stored_expr::parse_stored_expression(&text)?);
+                match pieces.checks.iter().any(|(known, _)| known.as_ref() == Some(&check.name)) {
+                    true => pieces.repeated_checks.push((check.name.clone(), condition)),
+                    false => pieces.checks.push((Some(check.name.clone()), condition)),
+                }
             }
             parents.push(table.oid);
         }
@@ -180,11 +178,7 @@ impl Ddl<'_> {
         }
         self.refuse_transitions(&table, ("an inheritance child", "in inheritance hierarchies"))?;
         check_child_columns(&parent, &table)?;
-        if let Some(check) =
-            parent.checks.iter().find(|check| !check.alone && !table.has_constraint(&check.name))
-        {
-            return Err(mismatch(format!("child table is missing constraint \"{}\"", check.name)));
-        }
+        self.require_parent_checks(&parent, &table)?;
         let is_column = |name: &str| view.is_local_column(&table, name);
         let table = self.mark_as_local(&table, is_column, |name| view.is_local_check(&table, name)).await?;
         let mut inherits = table.inherits.clone();

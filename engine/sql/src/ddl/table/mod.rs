@@ -14,6 +14,7 @@ pub(crate) mod drop_column;
 pub(crate) mod foreign_key;
 pub(crate) mod identity;
 pub(crate) mod inherit;
+mod inherited_check;
 pub(crate) mod like;
 pub(crate) mod options;
 pub(crate) mod partition;

@@ -4,11 +4,9 @@
 
 use std::sync::Arc;
 
-use sextant_catalog::stored_expr::{Renaming, rename};
 use sextant_catalog::{
     AccessMethod, ForeignKeyInfo, IndexClauses, IndexColumn, KeyClauses, KeySource, NewForeignKey,
     PartitionBound, PartitionOf, Partitioning, RangeLimit, Strategy, TableInfo, compare_limits, stored,
-    stored_expr,
 };
 use sextant_parser::ast;
 use sextant_parser::ast::{ExprKind, ObjectName, SourcePosition};
@@ -30,40 +28,6 @@ fn invalid(message: String) -> SqlError {
 /// Returns a table's schema-qualified name as a syntax node.
 pub(crate) fn name_of(table: &TableInfo) -> ObjectName {
     ObjectName { parts: vec![table.schema.clone(), table.name.clone()], at: SourcePosition(0) }
-}
-
-/// Checks that a future partition has all CHECK constraints of its parent.
-fn refuse_other_checks(parent: &TableInfo, table: &TableInfo) -> SqlResult<()> {
-    for check in &parent.checks {
-        let name = &check.name;
-        let wrong = |message: String| Err(SqlError::new(sqlstate::DATATYPE_MISMATCH, message));
-        let Some(own) = table.checks.iter().find(|own| own.name == *name) else {
-            return wrong(format!("child table is missing constraint \"{name}\""));
-        };
-        let meant = rename(&check.condition, Renaming::Table { from: &parent.name, to: &table.name })?;
-        if stored_expr::parse_stored_expression(&own.condition)?.to_string()
-            != stored_expr::parse_stored_expression(&meant)?.to_string()
-        {
-            let of = &table.name;
-            return wrong(format!(
-                "child table \"{of}\" has different definition for check constraint \"{name}\""
-            ));
-        }
-        if check.valid && !own.valid {
-            let of = &table.name;
-            return Err(invalid(format!(
-                "constraint \"{name}\" conflicts with NOT VALID constraint on child table \"{of}\""
-            )));
-        }
-        if own.alone {
-            let message = format!(
-                "constraint \"{name}\" conflicts with non-inherited constraint on child table \"{}\"",
-                table.name
-            );
-            return Err(SqlError::new(sqlstate::INVALID_OBJECT_DEFINITION, message));
-        }
-    }
-    Ok(())
 }
 
 impl Ddl<'_> {
@@ -371,7 +335,15 @@ impl Ddl<'_> {
             None => {
                 let table = self.copy_foreign_key(parent, key, &table).await?;
                 let own = table.foreign_keys.last().cloned();
-                (table, own.ok_or_else(|| SqlError::internal("a new foreign key is missing"))?, !key.valid)
+                (
+                    table,
+                    own.ok_or_else(|| {
+                        SqlError::internal(
+                            "could not find the foreign key that was just copied to a partition",
+                        )
+                    })?,
+                    !key.valid,
+                )
             }
         };
         if !is_checked {
@@ -398,7 +370,9 @@ impl Ddl<'_> {
         let columns = key.columns.iter().map(place).collect::<Option<Vec<usize>>>();
         let new = NewForeignKey {
             name,
-            columns: columns.ok_or_else(|| SqlError::internal("a partition without a key's column"))?,
+            columns: columns.ok_or_else(|| {
+                SqlError::internal("a partition lacks a column of its parent's foreign key")
+            })?,
             parent: key.parent,
             parent_columns: key.parent_columns.clone(),
             index: key.index,
@@ -446,7 +420,8 @@ impl Ddl<'_> {
             return Err(SqlError::new(sqlstate::WRONG_OBJECT_TYPE, message));
         }
         refuse_other_columns(&parent, &table)?;
-        refuse_other_checks(&parent, &table)?;
+        self.require_parent_checks(&parent, &table)?;
+        self.refuse_duplicate_triggers(&parent, &table)?;
         self.refuse_transitions(&table, ("a partition", "on partitions"))?;
         self.refuse_mixed_persistence(&parent.name, (table.namespace, parent.namespace), "attach")?;
         let meant = self.bound(&by, bound)?;

@@ -1,7 +1,7 @@
-//! Column type changes that leave the stored bytes unchanged, such as a longer `varchar` or a wider `numeric`.
+//! Column type changes for which PostgreSQL does not rewrite the table, so that older snapshots still see their rows.
 //!
-//! They need no table rewrite, so they are fast and older snapshots still see their rows. PostgreSQL skips the rewrite for the
-//! same changes.
+//! Most leave the stored bytes unchanged and are fast, such as a longer `varchar` or a wider `numeric`. The others, such as
+//! `integer` to `oid`, are binary coercible only in PostgreSQL, and every row version is encoded again.
 
 use std::sync::Arc;
 
@@ -43,22 +43,85 @@ fn keeps_bytes(from: SqlType, to: SqlType, is_utc: bool) -> bool {
     }
 }
 
+/// Whether PostgreSQL converts between two types without a function, although Sextant stores their values differently.
+fn is_relabeling(from: SqlType, to: SqlType) -> bool {
+    let is_oid = |ty: SqlType| ty.oid == oids::OID || ty.is_oid_alias();
+    let is_unlimited_bpchar = to.oid == oids::BPCHAR && to.typmod < 0;
+    is_oid(from) && (is_oid(to) || to.oid == oids::INT4)
+        || from.oid == oids::INT4 && is_oid(to)
+        || from.is_string() && is_unlimited_bpchar
+        || (from.oid, to.oid, to.typmod) == (oids::VARBIT, oids::BIT, -1)
+}
+
+/// The work that a change of a column's type needs, from the least to the most.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Conversion {
+    /// The stored bytes stay as they are.
+    Unchanged,
+    /// The values stay the same, but are stored differently.
+    Reencode,
+    /// The values are computed.
+    Rewrite,
+}
+
 impl Ddl<'_> {
-    /// Whether `value`, the new value of column `n`, always has the same stored bytes as the old value.
-    pub(crate) fn keeps_stored_bytes(&self, n: usize, value: &Expr) -> bool {
-        let zone = self.ctx.setting("timezone").unwrap_or_default().to_ascii_lowercase();
-        let mut value = value;
-        while let Expr::Cast(cast) = value
-            && keeps_bytes(cast.from, cast.to, ALWAYS_UTC.contains(&zone.as_str()))
-        {
-            value = &cast.expr;
+    /// Changes a locked table's definition to `changed`. `values` holds the conversions of the retyped columns.
+    pub(crate) async fn convert_columns(
+        &mut self,
+        table: &Arc<TableInfo>,
+        changed: TableInfo,
+        values: &[(usize, Expr)],
+    ) -> SqlResult<Arc<TableInfo>> {
+        // The cast from char(n) to bpchar changes no value, but only bpchar stores the padding.
+        let is_padded =
+            |of: &TableInfo, n: usize| of.columns[n].ty.element().unwrap_or(of.columns[n].ty).is_padded();
+        let needed = values.iter().map(|(n, value)| match self.conversion(*n, value) {
+            Conversion::Unchanged if is_padded(table, *n) != is_padded(&changed, *n) => Conversion::Reencode,
+            conversion => conversion,
+        });
+        match needed.max() {
+            None | Some(Conversion::Unchanged) => self.retype(table, changed, values).await,
+            Some(Conversion::Reencode) => {
+                let changed = self.reencode(table, changed, values).await?;
+                let columns: Vec<usize> = values.iter().map(|(n, _)| *n).collect();
+                self.validate_checks_on(&changed, &columns).await?;
+                Ok(changed)
+            }
+            Some(Conversion::Rewrite) => self.rewrite(table, changed, values).await,
         }
-        *value == Expr::Column(n)
     }
 
-    /// Changes a locked table's definition to `changed` without rewriting its rows. `values` holds the conversions of the retyped
-    /// columns.
-    pub(crate) async fn retype(
+    /// Classifies `value`, the new value of column `n`.
+    fn conversion(&self, n: usize, value: &Expr) -> Conversion {
+        let zone = self.ctx.setting("timezone").unwrap_or_default().to_ascii_lowercase();
+        let (mut value, mut conversion) = (value, Conversion::Unchanged);
+        while let Expr::Cast(cast) = value {
+            if !keeps_bytes(cast.from, cast.to, ALWAYS_UTC.contains(&zone.as_str())) {
+                if !is_relabeling(cast.from, cast.to) {
+                    break;
+                }
+                conversion = Conversion::Reencode;
+            }
+            value = &cast.expr;
+        }
+        if *value == Expr::Column(n) { conversion } else { Conversion::Rewrite }
+    }
+
+    /// Validates the CHECK constraints that read one of `columns`, except NOT VALID ones.
+    async fn validate_checks_on(&mut self, table: &TableInfo, columns: &[usize]) -> SqlResult<()> {
+        for check in self.binder()?.row_constraints(table)?.checks {
+            let mut read = Vec::new();
+            check.condition.collect_columns(&mut read);
+            let is_valid = table.checks.iter().any(|stored| stored.name == check.name && stored.valid);
+            if is_valid && read.iter().any(|n| columns.contains(n)) {
+                self.validate_check(table, &check).await?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Changes the definition without touching the rows.
+    async fn retype(
         &mut self,
         table: &Arc<TableInfo>,
         mut changed: TableInfo,
@@ -80,14 +143,7 @@ impl Ddl<'_> {
             |ty: SqlType| (if ty.oid == oids::VARCHAR { oids::TEXT } else { ty.oid }, ty.text_order());
         let differs = |n: &usize| compares(table.columns[*n].ty) != compares(changed.columns[*n].ty);
         let others: Vec<usize> = values.iter().map(|(n, _)| *n).filter(differs).collect();
-        for check in self.binder()?.row_constraints(&changed)?.checks {
-            let mut columns = Vec::new();
-            check.condition.collect_columns(&mut columns);
-            let is_valid = changed.checks.iter().any(|stored| stored.name == check.name && stored.valid);
-            if is_valid && columns.iter().any(|n| others.contains(n)) {
-                self.validate_check(&changed, &check).await?;
-            }
-        }
+        self.validate_checks_on(&changed, &others).await?;
         let changed = self.db.catalog.alter_table(self.txn, table, changed).await?;
         let stale = changed.indexes.iter().filter(|index| index.inputs.iter().any(|n| others.contains(n)));
         let stale: Vec<u32> = stale.map(|index| index.oid).collect();

@@ -1,7 +1,8 @@
 //! Table rewrites, for an ALTER TABLE that changes stored bytes: a column type change, or a new column whose value differs between
 //! rows.
 //!
-//! As in PostgreSQL, the copied rows belong to this transaction, so an older snapshot sees the table as empty.
+//! As in PostgreSQL, the copied rows belong to this transaction, so an older snapshot sees the table as empty. Where PostgreSQL needs
+//! no rewrite, `reencode` keeps the older row versions.
 
 use std::sync::Arc;
 
@@ -9,7 +10,7 @@ use sextant_catalog::{TableInfo, relation, stored, validate_exclusion};
 use sextant_executor::{EnforceConstraints, check_row};
 use sextant_query::bind::RowConstraints;
 use sextant_query::expr::Expr;
-use sextant_tables::table::{RowBatch, TableScan};
+use sextant_tables::table::{HistoryScan, RowBatch, RowId, TableScan};
 use sextant_values::{Datum, SqlResult};
 
 use super::alter::contains_nulls_error;
@@ -26,23 +27,21 @@ impl Ddl<'_> {
     pub(crate) async fn rewrite(
         &mut self,
         table: &Arc<TableInfo>,
-        mut changed: TableInfo,
+        changed: TableInfo,
         values: &[(usize, Expr)],
     ) -> SqlResult<Arc<TableInfo>> {
-        // Every rewritten row stores all columns, so no missing values are needed.
-        changed.columns.iter_mut().for_each(|column| column.missing = Datum::Null);
-        changed.layout = TableInfo::row_layout_for(&changed.columns);
+        let changed = self.empty_copy(table, changed).await?;
         // Existing rows need not satisfy a NOT VALID constraint.
         let checks = changed.checks.iter().filter(|check| check.valid).cloned().collect();
         let rules = self.binder()?.row_constraints(&TableInfo { checks, ..changed.clone() })?;
-        let changed = self.db.catalog.create_empty_copy(self.txn, table, changed).await?;
         let mut scan = TableScan::new(self.txn.unbounded_snapshot());
         let mut batch = RowBatch::new();
         while scan.next_batch(&table.store, &mut batch).await? {
             let (mut copies, mut strings) = (sextant_catalog::RowBatch::new(changed.columns.len()), 0);
             for (id, bytes) in batch.iter() {
                 let old = stored::decode(table, id, bytes, |_| true).await?;
-                let new = self.copied(&old, &changed, values, &rules).await?;
+                let new = self.with_new_values(&old, &changed, values).await?;
+                let new = self.completed(new, &changed, &rules).await?;
                 strings += new.iter().map(Datum::heap_bytes).sum::<usize>();
                 copies.push(new);
                 if strings >= REWRITE_BATCH_BYTES {
@@ -52,6 +51,43 @@ impl Ddl<'_> {
             }
             relation::insert_unindexed(self.txn, &changed, &copies).await?;
         }
+        self.finish_copy(table, changed).await
+    }
+
+    /// Rewrites a locked table whose values keep their meaning but are stored differently in `changed`. Older snapshots still see
+    /// their rows. `values` must not fail, because it also converts deleted rows. NOT NULL and CHECK constraints are not checked.
+    pub(crate) async fn reencode(
+        &mut self,
+        table: &Arc<TableInfo>,
+        changed: TableInfo,
+        values: &[(usize, Expr)],
+    ) -> SqlResult<Arc<TableInfo>> {
+        let changed = self.empty_copy(table, changed).await?;
+        let mut scan = HistoryScan::default();
+        while let Some(mut histories) = scan.next_batch(&table.store).await? {
+            let first = changed.store.allocate_row_ids(histories.len() as u64).await?;
+            for (id, history) in (first.0..).map(RowId).zip(&mut histories) {
+                let old_id = history.row;
+                for bytes in history.rows_mut() {
+                    let old = stored::decode(table, old_id, bytes, |_| true).await?;
+                    let new = self.with_new_values(&old, &changed, values).await?;
+                    *bytes = stored::encode_new(self.txn, &changed, id, &new).await?;
+                }
+            }
+            changed.store.insert_reencoded(self.txn, first, histories).await?;
+        }
+        self.finish_copy(table, changed).await
+    }
+
+    async fn empty_copy(&mut self, table: &TableInfo, mut changed: TableInfo) -> SqlResult<TableInfo> {
+        // Every rewritten row stores all columns, so no missing values are needed.
+        changed.columns.iter_mut().for_each(|column| column.missing = Datum::Null);
+        changed.layout = TableInfo::row_layout_for(&changed.columns);
+        self.db.catalog.create_empty_copy(self.txn, table, changed).await
+    }
+
+    /// Builds the indexes of the filled copy `changed`, and makes it replace `table`.
+    async fn finish_copy(&mut self, table: &Arc<TableInfo>, changed: TableInfo) -> SqlResult<Arc<TableInfo>> {
         self.txn.begin_statement();
         self.db.catalog.fill_indexes(self.txn, &changed, self.ctx.maintenance_memory()).await?;
         for index in changed.indexes.iter().filter(|index| index.exclusion.is_some()) {
@@ -60,12 +96,12 @@ impl Ddl<'_> {
         self.db.catalog.alter_table(self.txn, table, changed).await
     }
 
-    async fn copied(
+    /// Returns a row of `changed` in which `values` has replaced columns of the row `old`.
+    async fn with_new_values(
         &mut self,
         old: &[Datum],
         changed: &TableInfo,
         values: &[(usize, Expr)],
-        rules: &RowConstraints,
     ) -> SqlResult<Vec<Datum>> {
         let snapshot = self.txn.snapshot();
         let mut cx = plain_cx(self.db, self.ctx, self.txn, &snapshot);
@@ -78,6 +114,18 @@ impl Ddl<'_> {
             Ok(())
         })
         .await?;
+        Ok(new)
+    }
+
+    /// Computes the generated columns of a new row, and checks its constraints.
+    async fn completed(
+        &mut self,
+        mut new: Vec<Datum>,
+        changed: &TableInfo,
+        rules: &RowConstraints,
+    ) -> SqlResult<Vec<Datum>> {
+        let snapshot = self.txn.snapshot();
+        let mut cx = plain_cx(self.db, self.ctx, self.txn, &snapshot);
         rules.complete(&mut new, &mut cx).await?;
         if let Some((n, _)) = changed.live_columns().find(|(n, c)| c.not_null && new[*n].is_null()) {
             return Err(contains_nulls_error(changed, n));

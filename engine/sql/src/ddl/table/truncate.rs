@@ -10,7 +10,7 @@ use sextant_query::bind::undefined_table;
 use sextant_tables::txn::TableLock;
 use sextant_values::{SqlError, SqlResult, sqlstate};
 
-use crate::ddl::{Ddl, refuse_materialized, refuse_pending};
+use crate::ddl::{Ddl, refuse_materialized};
 use crate::routines::plain_cx;
 
 impl Ddl<'_> {
@@ -32,7 +32,7 @@ impl Ddl<'_> {
                     "Do not specify the ONLY keyword, or use TRUNCATE ONLY on the partitions directly.",
                 ));
             }
-            refuse_pending("TRUNCATE", &table, self.txn)?;
+            self.refuse_pending("TRUNCATE", &table).await?;
             if !tables.iter().any(|other| other.oid == table.oid) {
                 alone.extend(target.only.then_some(table.oid));
                 tables.push(table);
@@ -90,7 +90,7 @@ impl Ddl<'_> {
                 self.lock_oid(child.oid, TableLock::AccessExclusive).await?;
                 // Look the table up again now that the lock is held.
                 if let Some(child) = self.view().table(child.oid).cloned() {
-                    refuse_pending("TRUNCATE", &child, self.txn)?;
+                    self.refuse_pending("TRUNCATE", &child).await?;
                     tables.push(child);
                 }
             }

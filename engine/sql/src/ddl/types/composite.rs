@@ -172,7 +172,7 @@ impl Ddl<'_> {
             (n, Expr::Case(vec![(is_present, row)], Box::new(null())))
         };
         let values: Vec<(usize, Expr)> = columns_of_type(old, info).map(value).collect();
-        self.rewrite(old, TableInfo::clone(&new), &values).await.map(drop)
+        self.reencode(old, TableInfo::clone(&new), &values).await.map(drop)
     }
 
     /// Rejects the change if a column default lists the type's fields and no longer matches the type.
