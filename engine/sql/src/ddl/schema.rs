@@ -1,6 +1,6 @@
 //! CREATE SCHEMA and its elements, and ALTER SCHEMA.
 
-use sextant_catalog::{ObjectAddress, PG_CATALOG, PrivilegeSet, Relation};
+use sextant_catalog::{DependencyTarget, ObjectAddress, PG_CATALOG, PrivilegeSet, Relation};
 use sextant_parser::ast::{CreateSchema, ObjectName, Statement};
 use sextant_query::Notice;
 use sextant_values::{SqlError, SqlResult, sqlstate};
@@ -74,6 +74,8 @@ impl Ddl<'_> {
             let message = format!("schema \"{to}\" already exists");
             return Err(SqlError::new(sqlstate::DUPLICATE_SCHEMA, message));
         }
+        // As in PostgreSQL, wait for transactions that create objects in the schema.
+        self.lock_to_remove(DependencyTarget::Local(oid)).await?;
         for relation in view.relations_in(oid) {
             if let Relation::Sequence(sequence) = relation {
                 self.reference_sequence_by_oid(sequence.oid).await?;
