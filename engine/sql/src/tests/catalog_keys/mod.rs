@@ -153,7 +153,8 @@ fn the_queries_of_clients_return_the_same_rows_without_keys() {
 fn work_grows_only_with_the_tables_that_a_query_describes() {
     with_every_kind_of_object(async |mut client| {
         let mut counts = Vec::new();
-        for tables in [0..20, 20..40, 40..60, 60..80] {
+        // At smaller sizes, adaptive joins still change from index lookups to hashing, which changes the work per table.
+        for tables in [0..80, 80..160, 160..240] {
             add_tables(&mut client, tables).await;
             let mut of_size = Vec::new();
             for query in statements(ONE_TABLE).chain(statements(ALL_TABLES)) {
@@ -163,14 +164,13 @@ fn work_grows_only_with_the_tables_that_a_query_describes() {
         }
         let (few, all) = (statements(ONE_TABLE).count(), statements(ONE_TABLE).chain(statements(ALL_TABLES)));
         for (n, query) in all.enumerate() {
-            let work = [0, 1, 2, 3].map(|size| counts[size][n]);
+            let [small, medium, large] = [0, 1, 2].map(|size| counts[size][n]);
             if n < few {
-                assert!(work[0] > 0 && work[3] == work[0], "{work:?} rows for {query}");
+                assert!(small > 0 && large == small, "{small} and {large} rows for {query}");
             } else {
-                // Equal steps in size add equal work, except the step in which an adaptive join changes to hashing. Quadratic work
-                // would add two thirds more in the second step, and more again in the third.
-                let [first, second, third] = [1, 2, 3].map(|size| work[size].saturating_sub(work[size - 1]));
-                assert!(second * 4 <= first * 5 || third < second, "{work:?} rows for {query}");
+                // Equal steps in size add equal work. Quadratic work would add two thirds more in the second step.
+                let (first, second) = (medium.saturating_sub(small), large.saturating_sub(medium));
+                assert!(second * 4 <= first * 5, "{small}, {medium} and {large} rows for {query}");
             }
         }
     });
