@@ -95,7 +95,6 @@ create table again (constraint positive check (again.a > 0)) inherits (base);
 create table parted (k int, a int, constraint positive check (a > 0)) partition by list (k);
 --> CREATE TABLE
 
--- Also run with partitions.
 create table part (a int, k int, constraint positive check (part.a > '0'), constraint small check (a < 1000));
 --> CREATE TABLE
 
@@ -107,3 +106,22 @@ alter table parted add constraint small check (a < 10);
 
 insert into parted values (1, 50);
 --> INSERT 0 1
+
+-- A foreign key gets another name in a partition that has a CHECK constraint of its name.
+-- Also run with partitions.
+create table target (a int primary key);
+--> CREATE TABLE
+
+insert into target values (50);
+--> INSERT 0 1
+
+alter table parted add constraint small foreign key (a) references target;
+--> ALTER TABLE
+
+insert into parted values (2, 51);
+--! 23503 insert or update on table "part" violates foreign key constraint "part_a_fkey"
+--. DETAIL: Key (a)=(51) is not present in table "target".
+
+select conrelid::regclass::text, conname from pg_constraint where contype = 'f' and confrelid = 'target'::regclass order by 1;
+--> part|part_a_fkey
+--> parted|small

@@ -190,10 +190,10 @@ impl Ddl<'_> {
             self.apply_alter_action(name, action).await?;
             let named = self.with_name(&table, action);
             for follower in followers {
-                // A foreign key gets a different name in a partition that already has a constraint with that name.
-                let named = named.as_ref().filter(|named| !is_key_named_as_another(named, &follower));
-                let on_key = on_key_of(&table, action, &follower);
-                let action = on_key.as_ref().or(named).unwrap_or(action);
+                let named = named.as_ref().unwrap_or(action);
+                let own =
+                    on_key_of(&table, action, &follower).or_else(|| without_taken_name(named, &follower));
+                let action = own.as_ref().unwrap_or(named);
                 self.alter_recursively(&name_of(&follower), action, true).await?;
             }
             Ok(())
@@ -382,10 +382,12 @@ fn on_key_of(table: &TableInfo, action: &Action, part: &TableInfo) -> Option<Act
     Some(own)
 }
 
-fn is_key_named_as_another(action: &Action, table: &TableInfo) -> bool {
-    let Action::AddConstraint(constraint) = action else { return false };
-    matches!(constraint.kind, TableConstraintKind::ForeignKey { .. })
-        && constraint.name.as_ref().is_some_and(|name| table.has_constraint(name))
+/// Returns ADD FOREIGN KEY without its name if the partition `table` has a constraint of that name, so that one is generated.
+fn without_taken_name(action: &Action, table: &TableInfo) -> Option<Action> {
+    let Action::AddConstraint(constraint) = action else { return None };
+    let is_taken = matches!(constraint.kind, TableConstraintKind::ForeignKey { .. })
+        && constraint.name.as_ref().is_some_and(|name| table.has_constraint(name));
+    is_taken.then(|| Action::AddConstraint(TableConstraint { name: None, ..constraint.clone() }))
 }
 
 /// Whether an action also applies to partitions and child tables.
