@@ -44,7 +44,7 @@ pub(crate) struct Verify {
     pages: usize,
     /// Seconds allowed for each copy to catch up with the most complete copy's initial position. Default 60, the convergence
     /// deadline that the simulator enforces
-    #[arg(long, value_name = "SECONDS", default_value_t = 60)]
+    #[arg(long = "patience", value_name = "SECONDS", default_value_t = 60)]
     max_wait: u64,
 }
 
