@@ -103,7 +103,7 @@ pub(crate) async fn pause_until_client(
         }
     }
     // Report the pause only now, so that an observer can rely on the metadata group having been notified.
-    let _shown = probe.mark_paused();
+    let _shown = probe.mark_paused(was_writer);
     RESTS.set(1);
     let _over = Over;
     usage::release_unused_memory();

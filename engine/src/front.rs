@@ -68,11 +68,13 @@ struct Open {
 struct State {
     phase: &'static str,
     open: Option<Open>,
+    /// Whether the engine is the writer, or paused as the writer.
+    is_writer: bool,
 }
 
 impl State {
     fn opening() -> State {
-        State { phase: "opening", open: None }
+        State { phase: "opening", open: None, is_writer: false }
     }
 }
 
@@ -136,8 +138,8 @@ impl EngineStatus {
     }
 
     /// Reports the engine as paused until the returned guard is dropped.
-    pub(crate) fn mark_paused(&self) -> PausedGuard {
-        *self.state.lock() = State { phase: PAUSED, open: None };
+    pub(crate) fn mark_paused(&self, was_writer: bool) -> PausedGuard {
+        *self.state.lock() = State { phase: PAUSED, open: None, is_writer: was_writer };
         PausedGuard(Arc::clone(&self.state))
     }
 
@@ -179,7 +181,7 @@ impl EngineStatus {
     ) {
         let server = Arc::clone(server);
         let open = Open { server, tier, store, volume, source: None };
-        *self.state.lock() = State { phase: "replica", open: Some(open) };
+        *self.state.lock() = State { phase: "replica", open: Some(open), is_writer: false };
     }
 
     /// Starts a graceful shutdown, giving open transactions up to `drain` to finish.
@@ -228,8 +230,8 @@ impl EngineStatus {
         server.map(|server| server.activity()).unwrap_or_default()
     }
 
-    /// Returns the current `/health` response. `ok` is true while the engine serves SQL as the writer, or is paused and would
-    /// resume for a client. `problem` explains why commits are stalled, if they are. Reads continue in that case, and a failover
+    /// Returns the current `/health` response. `ok` is true while the engine serves SQL as the writer, or paused as the
+    /// writer. `problem` explains why commits are stalled, if they are. Reads continue in that case, and a failover
     /// would not help.
     #[must_use]
     pub fn health(&self) -> Health {
@@ -266,7 +268,7 @@ impl EngineStatus {
             detail["region"] = json!(region);
             detail["replicas"] = json!(replicas);
         }
-        Health { ok: ["writer", PAUSED].contains(&state.phase), detail }
+        Health { ok: state.is_writer && ["writer", PAUSED].contains(&state.phase), detail }
     }
 }
 
@@ -366,7 +368,7 @@ pub(crate) async fn serve_with_pool(
     }
     let (server_of, store_of) = (Arc::clone(&server), Arc::clone(&store));
     let open = Open { server: server_of, tier: config.tier, store: store_of, volume, source: source.clone() };
-    *probe.state.lock() = State { phase: "writer", open: Some(open) };
+    *probe.state.lock() = State { phase: "writer", open: Some(open), is_writer: true };
     metrics::WRITER.set(1);
     tracing::info!(listen = %config.listen, volume = config.volume, "serving SQL");
     let copies = AtomicBool::new(false);
@@ -408,7 +410,7 @@ async fn end(
         }
         StopReason::Rests => {
             // No client is connected.
-            *probe.state.lock() = State { phase: PAUSING, open: None };
+            *probe.state.lock() = State { phase: PAUSING, open: None, is_writer: false };
             Ok(())
         }
         StopReason::HandsOver => {

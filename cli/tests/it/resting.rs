@@ -111,6 +111,11 @@ async fn a_replica_rests_with_its_writer_and_wakes_it() {
     drop(client);
     until_role(&cluster, 2, "paused").await;
     until_role(&cluster, 1, "paused").await;
+    for (nth, is_writer) in [(1, true), (2, false)] {
+        let http = format!("127.0.0.1:{}", cluster.port() + 50 + nth);
+        let health = http_get::health(&http, TIMEOUT).await.expect("an answer");
+        assert_eq!(health["ok"], is_writer, "a load balancer must find only the writer: {health}");
+    }
 
     let client = any_engine(reader).await;
     assert_eq!(text(&client, "select pg_is_in_recovery()").await, "t");
