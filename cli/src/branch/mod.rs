@@ -49,6 +49,9 @@ pub(crate) struct CloneOf {
     /// Point in time to clone: 2026-12-20 22:15:00 (UTC), or 10m for ten minutes ago. Default: now
     #[arg(long, value_name = "TIME", value_parser = moment::parse)]
     at: Option<Moment>,
+    /// Clone the named restore point that `sextant history keep` created, instead of a time
+    #[arg(long, value_name = "TEXT", conflicts_with = "at")]
+    restore_point: Option<String>,
     /// Copy all pages in the background, so that the clone stops depending on the archive. Otherwise the clone stores only its
     /// changes
     #[arg(long)]
@@ -70,6 +73,9 @@ pub(crate) struct Restore {
     /// Point in time to restore: 2026-12-20 22:15:00 (UTC), or 10m for ten minutes ago. Default: the newest archived point
     #[arg(long, value_name = "TIME", value_parser = moment::parse)]
     at: Option<Moment>,
+    /// Restore the named restore point that `sextant history keep` created, instead of a time
+    #[arg(long, value_name = "TEXT", conflicts_with = "at")]
+    restore_point: Option<String>,
     /// ID of the source cluster, if several clusters in the archive have a volume of this name
     #[arg(long, value_name = "CLUSTER", value_parser = cluster_id)]
     cluster: Option<ClusterId>,
@@ -87,12 +93,15 @@ pub(crate) struct Rewind {
     #[arg(value_name = "VOLUME")]
     volume: String,
     /// Point in time to rewind to: 2026-12-20 22:15:00 (UTC), or 10m for ten minutes ago
-    #[arg(long, value_name = "TIME", value_parser = moment::parse, required_unless_present = "undo")]
+    #[arg(long, value_name = "TIME", value_parser = moment::parse, required_unless_present_any = ["undo", "restore_point"])]
     to: Option<Moment>,
+    /// Rewind to the named restore point that `sextant history keep` created, instead of a time
+    #[arg(long, value_name = "TEXT", conflicts_with = "to")]
+    restore_point: Option<String>,
     /// Undo the last rewind. Writes made since the rewind are preserved in a separate volume
-    #[arg(long, conflicts_with = "to")]
+    #[arg(long, conflicts_with_all = ["to", "restore_point"])]
     undo: bool,
-    /// Confirm the rewind: the volume's writer is stopped and reopens the volume in its earlier state
+    /// Confirm the rewind. The volume's writer exits; when it is started again, it opens the volume in its earlier state
     #[arg(long, conflicts_with = "dry_run")]
     yes: bool,
     #[command(flatten)]
@@ -138,6 +147,12 @@ pub(crate) enum BranchError {
     NoSuchTime { first: String, last: String },
     #[error("the archive has no volume \"{name}\". It has: {names}")]
     NotArchived { name: String, names: String },
+    #[error("there is no restore point named \"{name}\": see `sextant history kept`")]
+    NoRestorePoint { name: String },
+    #[error(
+        "restore point \"{name}\" belongs to volume \"{owner}\", and is not in the history of \"{volume}\"; nothing was changed"
+    )]
+    ForeignRestorePoint { name: String, owner: String, volume: String },
     #[error("volume \"{name}\" was not rewound: there is no volume \"{name}{LEFT}...\" to go back to")]
     NotRewound { name: String },
     #[error("nothing was changed: pass --yes to rewind volume \"{name}\"")]
@@ -206,6 +221,19 @@ impl How {
         let at = moment::resolve(at).await?;
         let view = self.client()?.cluster().await?;
         place.of_live(&view, source::find(&view, volume)?, at).await
+    }
+
+    /// Like `point_of`, but uses the named restore point if one is given.
+    async fn target_of(
+        &self,
+        place: &ArchiveLocation,
+        volume: &str,
+        at: Option<Moment>,
+        restore_point: Option<&str>,
+    ) -> Result<BranchPoint, BranchError> {
+        let Some(name) = restore_point else { return self.point_of(place, volume, at).await };
+        let view = self.client()?.cluster().await?;
+        place.of_restore_point((volume, Some(view.cluster)), name, &view).await
     }
 }
 
@@ -296,9 +324,9 @@ impl BranchPoint {
 
 /// Runs `sextant clone`.
 pub(crate) async fn clone(clone: CloneOf) -> Result<(), BranchError> {
-    let CloneOf { volume, to, at, copy, how } = clone;
+    let CloneOf { volume, to, at, restore_point, copy, how } = clone;
     let place = how.place().await?;
-    let begin = how.point_of(&place, &volume, at).await?;
+    let begin = how.target_of(&place, &volume, at, restore_point.as_deref()).await?;
     let mut id = None;
     if !how.change.dry_run {
         let (made, view) = begin
@@ -312,10 +340,14 @@ pub(crate) async fn clone(clone: CloneOf) -> Result<(), BranchError> {
 
 /// Runs `sextant restore`.
 pub(crate) async fn restore(restore: Restore) -> Result<(), BranchError> {
-    let Restore { volume, to, at, cluster, plain, how } = restore;
+    let Restore { volume, to, at, restore_point, cluster, plain, how } = restore;
     let (place, client) = (how.place().await?, how.client()?);
     let at = moment::resolve(at).await?;
-    let mut begin = place.of_archived((&volume, cluster), at, &client.cluster().await?).await?;
+    let view = client.cluster().await?;
+    let mut begin = match &restore_point {
+        Some(name) => place.of_restore_point((&volume, cluster), name, &view).await?,
+        None => place.of_archived((&volume, cluster), at, &view).await?,
+    };
     begin.is_encrypted &= !plain;
     let mut id = None;
     if !how.change.dry_run {
@@ -332,15 +364,15 @@ pub(crate) async fn restore(restore: Restore) -> Result<(), BranchError> {
 
 /// Runs `sextant rewind`.
 pub(crate) async fn rewind(rewind: Rewind) -> Result<(), BranchError> {
-    let Rewind { volume, to, yes, how, .. } = rewind;
+    let Rewind { volume, to, restore_point, undo: is_undo, yes, how } = rewind;
     let client = how.client()?;
     let view = client.cluster().await?;
     let name = source::find(&view, &volume)?.name.clone();
-    if to.is_none() {
+    if is_undo {
         return undo(&client, &view, &name, yes, &how).await;
     }
     let place = how.place().await?;
-    let begin = how.point_of(&place, &name, to).await?;
+    let begin = how.target_of(&place, &name, to, restore_point.as_deref()).await?;
     let mut second = u64::from(now());
     let left = loop {
         let left = format!("{name}{LEFT}{}", time(second * 1000).replace(".000", ""));
@@ -453,20 +485,27 @@ impl Display for Undone {
 impl Display for BranchOutput {
     fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
         let BranchOutput { volume, id, from, lsn, at, left, is_present, .. } = self;
-        let would = if id.is_none() { "would begin" } else { "begins" };
+        let verb = if id.is_none() { "would have" } else { "has" };
         let when = match at {
-            Some(at) => format!("was at {at} UTC"),
-            None if *is_present => "is now".to_owned(),
-            None => "was at an unknown time (the archive has no timestamp for it)".to_owned(),
+            Some(at) => format!("had at {at} UTC"),
+            None if *is_present => "has now".to_owned(),
+            None => "had at a time that the archive does not record".to_owned(),
         };
-        writeln!(f, "volume \"{volume}\" {would} as \"{from}\" {when} (LSN {lsn})")?;
-        match (left, id) {
-            (Some(left), _) => write!(
+        writeln!(f, "volume \"{volume}\" {verb} the data that \"{from}\" {when} (LSN {lsn})")?;
+        if left.is_some() {
+            writeln!(
                 f,
-                "what was written since is in volume \"{left}\"; `sextant rewind {volume} --undo` goes back to it"
+                "a rewind includes roles, passwords and privileges. If no superuser had a password at that time, only an hba_file \
+                 keeps authentication on"
+            )?;
+        }
+        match (left, id) {
+            (_, None) => write!(f, "nothing was changed: --dry-run"),
+            (Some(left), Some(_)) => write!(
+                f,
+                "later changes are preserved in volume \"{left}\"; `sextant rewind {volume} --undo` returns to it"
             ),
             (None, Some(_)) => write!(f, "open it with `sextant engine --volume {volume} --must-exist ...`"),
-            (None, None) => Ok(()),
         }
     }
 }

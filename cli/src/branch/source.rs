@@ -5,14 +5,17 @@ use std::path::Path;
 use std::time::Duration;
 
 use sextant_history::archive::{self, Archive, ArchiveError, EncryptedArchive};
-use sextant_history::catalog::{Catalog, ResolveError, parse_id, read_entry};
+use sextant_history::catalog::{Catalog, Entry, ResolveError, parse_id, read_entry};
 use sextant_history::list::{
     DESCRIPTION_FORMAT, DescriptionTimestamp, VolumeDescription, publish_description,
 };
+use sextant_history::retention::retention_marks;
 use sextant_history::run::MICROS_PER_SECOND;
 use sextant_meta::{ClusterView, MetaClient, MetaError, VolumeInfo};
-use sextant_redo::ClusterId;
-use sextant_volume::past::{HistoryPoint, LiveCluster, PointError, locate, locate_live, now_micros};
+use sextant_redo::{ClusterId, Lsn, VolumeId};
+use sextant_volume::past::{
+    HistoryPoint, LiveCluster, PointError, locate, locate_live, locate_lsn, now_micros,
+};
 
 use super::{BranchError, BranchPoint};
 use crate::caretaker;
@@ -48,6 +51,16 @@ fn reporter() -> impl Fn(Duration, u64) {
             );
         }
     }
+}
+
+/// Whether the history of the volume `entry` includes LSN `lsn` of the volume `of`, in its own log or in that of an origin.
+fn includes(catalog: &Catalog, entry: &Entry, of: (ClusterId, VolumeId), lsn: Lsn) -> bool {
+    let origins = std::iter::successors(Some(entry), |entry| {
+        let origin = entry.about.origin.as_ref().filter(|origin| lsn <= origin.lsn)?;
+        catalog.get((origin.cluster, origin.volume))
+    });
+    // The limit ends a loop of origins in a damaged archive.
+    origins.take(catalog.volumes.len()).any(|entry| entry.of == of)
 }
 
 /// An open archive and the address under which engines find it.
@@ -129,6 +142,34 @@ impl ArchiveLocation {
         let had_name = entry.names.iter().any(|naming| naming.name == text);
         let begin = ArchiveLocation::begin(found?, if had_name { text } else { entry.name() }, at).await?;
         Ok(BranchPoint { is_present: false, ..begin })
+    }
+
+    /// Finds the restore point `name`, which must be in the history of a volume that has or had the name or ID `text`. `view` is
+    /// the destination cluster.
+    pub(crate) async fn of_restore_point(
+        &self,
+        (text, cluster): (&str, Option<ClusterId>),
+        name: &str,
+        view: &ClusterView,
+    ) -> Result<BranchPoint, BranchError> {
+        let catalog = Catalog::read(&self.archive, cluster).await?;
+        let is_named = |entry: &&Entry| {
+            entry.names.iter().any(|naming| naming.name == text) || parse_id(text) == Some(entry.of.1)
+        };
+        for owner in &catalog.volumes {
+            let marks = retention_marks(&self.archive, owner.of).await?;
+            let Some(mark) = marks.iter().find(|mark| mark.why == name) else { continue };
+            let mut named = catalog.volumes.iter().filter(is_named);
+            if !named.any(|entry| includes(&catalog, entry, owner.of, mark.point)) {
+                let (name, owner, volume) = (name.to_owned(), owner.name().to_owned(), text.to_owned());
+                return Err(BranchError::ForeignRestorePoint { name, owner, volume });
+            }
+            let found = locate_lsn(&self.address, owner.of, mark.point).await?;
+            let mut begin = ArchiveLocation::begin(found, text, None).await?;
+            begin.is_encrypted |= owner.of.0 == view.cluster && view.encryption.volumes.contains(&owner.of.1);
+            return Ok(BranchPoint { is_present: false, ..begin });
+        }
+        Err(catalog.locked.map_or_else(|| BranchError::NoRestorePoint { name: name.to_owned() }, Into::into))
     }
 
     async fn begin(found: HistoryPoint, name: &str, asked: Option<u64>) -> Result<BranchPoint, BranchError> {

@@ -56,6 +56,10 @@ struct Point {
 #[serde(transparent)]
 struct Points(Vec<Point>);
 
+#[derive(Debug, Serialize)]
+#[serde(transparent)]
+struct Released(Points);
+
 /// Creates a named restore point.
 pub(super) async fn keep(Keep { volume, name, at, how }: &Keep) -> Result<(), HistoryError> {
     let place = how.place().await?;
@@ -89,7 +93,7 @@ pub(super) async fn release(Release { name, yes, options }: &Release) -> Result<
     for mark in released.iter().filter_map(|point| point.mark.as_ref()) {
         retention::delete_retention_mark(&archive, mark).await?;
     }
-    Ok(options.output.print(&Points(released))?)
+    Ok(options.output.print(&Released(Points(released)))?)
 }
 
 /// Returns the restore points of all volumes in the archive.
@@ -121,5 +125,11 @@ impl Display for Points {
             ]);
         }
         table.fmt(f)
+    }
+}
+
+impl Display for Released {
+    fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
+        write!(f, "{}released: the point now expires with its volume's retention window", self.0)
     }
 }

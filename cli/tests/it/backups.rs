@@ -224,3 +224,31 @@ async fn an_undo_while_the_archive_is_away_is_recorded_with_its_time() {
     assert_eq!(rows_of(&cluster, "back").await, "1,2,3");
     cluster.stop();
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_restore_point_is_found_by_its_name() {
+    let mut cluster = Cluster::started();
+    let client = cluster.connect().await;
+    run(&client, "create table t as select 1 as a").await;
+    sextant(&cluster, &["history", "keep", "main", "--name", "first"]).expect("kept");
+    run(&client, "insert into t values (2)").await;
+    sextant(&cluster, &["clone", "main", "--to", "early", "--restore-point", "first"]).expect("cloned");
+    assert_eq!(rows_of(&cluster, "early").await, "1");
+    sextant(&cluster, &["history", "keep", "main", "--name", "second"]).expect("kept");
+    run(&client, "insert into t values (3)").await;
+
+    // A clone's history includes its source's restore points only up to its own start.
+    sextant(&cluster, &["clone", "early", "--to", "again", "--restore-point", "first"]).expect("cloned");
+    assert_eq!(rows_of(&cluster, "again").await, "1");
+    for (name, cause) in [("second", "belongs to volume \"main\""), ("third", "there is no restore point")] {
+        let refusal = sextant(&cluster, &["clone", "early", "--to", "never", "--restore-point", name]);
+        assert!(refusal.as_ref().is_err_and(|text| text.contains(cause)), "{refusal:?}");
+    }
+
+    // After a rewind, the name still leads to the restore points of the previous volume.
+    let client = rewind(&cluster, client, &["--restore-point", "first"]).await;
+    assert_eq!(text(&client, ROWS).await, "1");
+    sextant(&cluster, &["restore", "main", "--to", "late", "--restore-point", "second"]).expect("restored");
+    assert_eq!(rows_of(&cluster, "late").await, "1,2");
+    cluster.stop();
+}

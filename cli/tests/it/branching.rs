@@ -43,7 +43,7 @@ async fn a_clone_goes_its_own_way_and_can_be_cloned() {
     let unknown = sextant(&cluster, &["clone", "nosuch", "--to", "test"]).expect_err("there is none");
     assert!(unknown.contains("nosuch"), "{unknown}");
     let planned = sextant(&cluster, &["clone", "main", "--to", "test", "--dry-run"]).expect("a plan");
-    assert!(planned.contains("would begin"), "{planned}");
+    assert!(planned.contains("would have the data"), "{planned}");
     sextant(&cluster, &["clone", "main", "--to", "test"]).expect("cloned");
     // `health` may fail because of unrelated warnings about the host.
     let health = sextant(&cluster, &["health"]).unwrap_or_else(|printed| printed);

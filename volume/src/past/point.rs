@@ -221,6 +221,15 @@ pub async fn locate(
     in_origin(address, origin, at.filter(|_| !existed), (existed && is_complete).then_some(at)).await
 }
 
+/// Returns the point at `lsn` in a volume's archived log. The LSN must be a consistency point, such as that of a retention mark.
+///
+/// # Errors
+/// See [`PointError`].
+pub async fn locate_lsn(address: &str, of: VolumeKey, lsn: Lsn) -> Result<HistoryPoint, PointError> {
+    let archive = archive::open(address)?;
+    checked(&VolumeHistory::open(&archive, of).await?, address, (of, lsn), None).await
+}
+
 /// Opens a volume's history, or returns `None` if the archive has no log for it.
 pub(super) async fn open_history(
     archive: &dyn Archive,
