@@ -143,7 +143,7 @@ impl Differences {
     fn find(told: Vec<Result<ProcessSettings, ConfigError>>) -> Differences {
         let mut found = Differences { differences: Vec::new(), problems: Vec::new(), asked: told.len() };
         for told in told {
-            let ProcessSettings { process, file_problem, settings, .. } = match told {
+            let ProcessSettings { process, file, file_problem, settings, .. } = match told {
                 Ok(told) => told,
                 Err(error) => {
                     found.problems.push(error.to_string());
@@ -151,11 +151,15 @@ impl Differences {
                 }
             };
             found.problems.extend(file_problem.map(|why| format!("{process}: {why}")));
-            for Setting { key, value: running, source, differs, .. } in settings {
-                let Some(Difference { file, why }) = differs else { continue };
+            for Setting { key, value: running, source, differs, live, .. } in settings {
+                let unsaved = (live && file.is_none()).then(|| Difference {
+                    file: serde_json::Value::Null,
+                    why: "it was set at run time, and the process has no configuration file".to_owned(),
+                });
+                let Some(Difference { file, why }) = differs.or(unsaved) else { continue };
                 // A setting given as a flag does not count as a difference if the file omits the key, because host-specific
                 // settings are often passed as flags.
-                if source == Source::Flag && file.is_null() {
+                if source == Source::Flag && file.is_null() && !live {
                     continue;
                 }
                 found.differences.push(Differs { process: process.clone(), key, running, file, why });
@@ -324,5 +328,15 @@ mod tests {
         assert!(text.contains("storage node 5 does not report its settings: refused"), "{text}");
         assert_eq!(found.differences.len(), 1, "{text}");
         assert!(Differences::find(Vec::new()).is_empty());
+    }
+
+    #[test]
+    fn a_run_time_change_differs_without_a_file_too() {
+        let answer = json!({ "role": "engine", "file": null, "file_problem": null, "settings": [
+            { "key": "log", "value": "debug", "source": "flag", "live": true },
+            { "key": "tier", "value": "2", "source": "flag" },
+        ] });
+        let found = Differences::find(vec![Ok(understand(answer).expect("understood"))]);
+        assert_eq!(found.differences.iter().map(|one| one.key.as_str()).collect::<Vec<_>>(), ["log"]);
     }
 }
