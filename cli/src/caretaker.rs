@@ -113,7 +113,7 @@ async fn repair(client: MetaClient, info: VolumeInfo, instance: String) {
     let volume = match open(&client, &info.name, &instance, OPENING).await {
         Ok(volume) => volume,
         Err(error) => {
-            tracing::warn!(volume = info.name, %error, "cannot yet open a volume that has no engine in order to replace its copies");
+            tracing::warn!(volume = info.name, %error, "cannot open a volume without an engine to replace its copies; retrying");
             return sleep(OPENING).await;
         }
     };

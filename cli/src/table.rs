@@ -2,6 +2,12 @@
 
 use std::fmt::{self, Display, Formatter};
 
+/// Formats a count with its noun, which takes an "s" unless the count is 1.
+pub(crate) fn counted(count: impl Display, noun: &str) -> String {
+    let count = count.to_string();
+    format!("{count} {noun}{}", if count == "1" { "" } else { "s" })
+}
+
 /// A text table with a heading row. Control characters in cells are replaced.
 #[derive(Debug, Default)]
 pub(crate) struct Table {

@@ -409,7 +409,7 @@ impl PromotionCoordinator {
             (_, Some(_)) => "lease lapsed",
             (None, None) => "given back",
         };
-        race.takeover = Some(format!("{name} follows {before} after epoch {}: {why}", free.epoch));
+        race.takeover = Some(format!("{name} replaced {before} after epoch {}: {why}", free.epoch));
     }
 
     /// Records that `name` could not be granted the volume, which ranks it after the other candidates.

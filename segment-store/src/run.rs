@@ -99,7 +99,7 @@ async fn serve(config: &SegmentConfig) -> Result<std::convert::Infallible, NodeE
     spawn_local(server::serve(node.clone(), listener, connections_max));
     spawn_local(writer_reports::run(node.clone(), registration.meta.clone()));
     spawn_local(status_report::keep_fresh(node.clone(), health, config.listen));
-    tracing::info!(node = %id, %cluster, listen = %config.listen, "storage node serves");
+    tracing::info!(node = %id, %cluster, listen = %config.listen, "storage node is accepting connections");
     tokio::select! {
         failed = node.wait_for_failure() => Err(failed),
         refused = stay_registered(&registration, known, (cluster, id), &mut data) => Err(refused),

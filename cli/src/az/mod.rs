@@ -164,7 +164,7 @@ impl Zone {
 impl Display for Zones {
     fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
         let mut table =
-            Table::new(["ZONE", "NODES", "UP", "COPIES", "TAKE LOG", "DISK FREE", "METADATA", "ENGINES"]);
+            Table::new(["ZONE", "NODES", "UP", "COPIES", "WRITABLE", "DISK FREE", "METADATA", "ENGINES"]);
         let listed = |items: Vec<String>| or_dash((!items.is_empty()).then(|| items.join(", ")));
         for Zone { az, nodes, alive, copies, take_log, disk, members, engines } in &self.0 {
             table.row([

@@ -84,6 +84,9 @@ pub(crate) enum CheckError {
 fn describe(error: &tokio_postgres::Error) -> String {
     match (error.as_db_error(), std::error::Error::source(error)) {
         (Some(reported), _) => crate::table::printable(reported.message()),
+        (None, Some(cause)) if cause.to_string().contains("CaUsedAsEndEntity") => {
+            "the server's certificate is that of a certificate authority, which cannot identify a server. Issue it with CA:FALSE".to_owned()
+        }
         (None, Some(cause)) => format!("{error}: {cause}"),
         (None, None) => error.to_string(),
     }

@@ -4,7 +4,7 @@ use std::fmt::{self, Display, Formatter};
 
 use serde::{Deserialize, Serialize};
 
-use crate::table::printable;
+use crate::table::{counted, printable};
 
 #[derive(Debug, Default, Serialize)]
 pub(super) struct Report {
@@ -76,9 +76,12 @@ impl Display for Report {
             )?;
         }
         let Report { databases, definitions, tables, rows, .. } = self;
+        let (databases, definitions) = (counted(databases, "database"), counted(definitions, "definition"));
         writeln!(
             f,
-            "checked: {databases} databases, {definitions} definitions, {tables} tables, {rows} rows"
+            "checked: {databases}, {definitions}, {}, {}",
+            counted(tables, "table"),
+            counted(rows, "row")
         )?;
         match (self.findings.len(), self.findings_not_listed) {
             (0, 0) => writeln!(f, "problems: none"),

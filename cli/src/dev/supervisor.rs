@@ -314,7 +314,7 @@ impl Supervisor<'_> {
     }
 
     async fn kill_all(&mut self, exited: &mut mpsc::Receiver<Exited>) {
-        print_line("killing all");
+        print_line("killing all processes");
         self.children.iter().for_each(|child| child.signal(libc::SIGKILL));
         for role in [Role::Router, Role::Engine, Role::Segment, Role::Meta] {
             self.all_ended(role, exited).await;
@@ -387,7 +387,7 @@ impl Supervisor<'_> {
              psql   psql -h 127.0.0.1 -p {port} -U postgres postgres\n  \
              url    {}\n  \
              {router}\
-             look   http://127.0.0.1:{}/ in a browser\n  \
+             web    http://127.0.0.1:{}/\n  \
              ports  {port} SQL, {} its HTTP; {}-{} metadata, {}-{} HTTP; {}-{} storage, {}-{} HTTP\n  \
              data   {dir} (cluster.json lists every process)\n  \
              logs   {dir}/logs/NAME.log",

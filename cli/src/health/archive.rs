@@ -33,7 +33,9 @@ pub(super) fn find(report: &Report) -> Vec<Problem> {
         let (_, oldest) = told.iter().max_by_key(|(_, problem)| problem.for_s)?;
         let nodes: Vec<String> = told.iter().map(|(node, _)| node.to_string()).collect();
         let who = format!("the archive, as reported by storage nodes {}", nodes.join(", "));
-        let problem = warning(who, format!("it is {kind}: {}", oldest.what), ["Writes continue", data, todo]);
+        let state = if kind == "away" { "unavailable" } else { kind };
+        let problem =
+            warning(who, format!("it is {state}: {}", oldest.what), ["Writes continue", data, todo]);
         Some(Problem { for_s: Some(oldest.for_s), ..problem })
     };
     KINDS.into_iter().filter_map(of_kind).collect()

@@ -36,7 +36,7 @@ mod tests {
             at_ms: minute * 60_000,
             subject: "last takeover of volume \"main\"".to_owned(),
             was: None,
-            now: Some(format!("b follows a after epoch {minute}: {why}")),
+            now: Some(format!("b replaced a after epoch {minute}: {why}")),
         };
         let events =
             [(1, "lease lapsed"), (2, "switchover"), (5, "lease lapsed"), (9, "lease lapsed")].map(event);

@@ -238,11 +238,11 @@ impl Display for Status {
             "GROUP",
             "FROM LSN",
             "TO LSN",
-            "LAST SECOND (UTC)",
+            "ARCHIVED UNTIL (UTC)",
             "RUNS",
             "SIZE",
             "GAPS",
-            "KEEPER",
+            "ARCHIVED BY",
         ]);
         for group in &self.groups {
             table.row([

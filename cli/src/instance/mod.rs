@@ -118,7 +118,10 @@ impl Display for Done {
         let from = from.as_deref().unwrap_or("nobody");
         match state {
             State::Planned => {
-                writeln!(f, "volume \"{volume}\", epoch {epoch}, is written by {from}; {to} would write it")?;
+                writeln!(
+                    f,
+                    "{to} would replace {from} as the writer of volume \"{volume}\", now at epoch {epoch}"
+                )?;
                 write!(f, "nothing was changed: --dry-run")
             }
             State::Done => {

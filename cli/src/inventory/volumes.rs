@@ -39,7 +39,7 @@ fn state(volume: &Volume) -> String {
         return "NO SQL: its engine is not responding".to_owned();
     }
     let worst = volume.pgs.iter().min_by_key(|pg: &&PgStatus| (pg.recoverable, pg.writable, pg.takes_log()));
-    worst.map_or("no protection group", PgStatus::verdict).to_owned()
+    worst.map_or("not opened yet", PgStatus::verdict).to_owned()
 }
 
 #[cfg(test)]

@@ -78,7 +78,7 @@ impl Group {
 
 impl Display for Group {
     fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
-        let mut table = Table::new(["MEMBER", "ADDRESS", "ROLE", "STATE", "LACKS"]);
+        let mut table = Table::new(["MEMBER", "ADDRESS", "ROLE", "STATE", "LOG LAG"]);
         for Listed { id, address, role, alive, silent_s, lacks } in &self.members {
             let state = match (alive, silent_s) {
                 (true, _) => "up".to_owned(),

@@ -200,7 +200,7 @@ async fn follow(client: &MetaClient, wanted: &[u64]) -> Result<(), MembersError>
 fn progress(view: &ClusterView) -> String {
     let joining = view.members.iter().find(|member| member.joining);
     match joining.map(|member| (member.id, member.lacks)) {
-        Some((id, Some(0))) => format!("member {id} has the log and is about to vote"),
+        Some((id, Some(0))) => format!("member {id} has caught up and is about to become a voter"),
         Some((id, Some(lacks))) => format!("member {id} lacks {lacks} entries of the log"),
         Some((id, None)) => format!("member {id} is being sent the log"),
         None => "the old member is leaving".to_owned(),

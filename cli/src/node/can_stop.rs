@@ -160,9 +160,9 @@ fn of_group(volume: &str, pg: &PgStatus, durable: Lsn, gone: &BTreeSet<NodeId>) 
     let (left, copies) = (stay.len(), pg.segments.len());
     let is_there = pg.segments.iter().any(|copy| gone.contains(&copy.node));
     let (can_stop, reason) = if !is_there {
-        (true, "it has no copy there".to_owned())
+        (true, "it has no copy on these nodes".to_owned())
     } else if let Some(problem) = &pg.problem {
-        (false, format!("its engine already cannot write to it: {problem}"))
+        (false, format!("its engine cannot write to it even now: {problem}"))
     } else if !write.is_met_by(stay) {
         let missing = pg.segments.iter().filter(|copy| !gone.contains(&copy.node) && !is_ready(copy));
         let missing: Vec<String> = missing.map(|copy| why_not(copy, durable)).collect();
@@ -245,7 +245,7 @@ mod tests {
         );
         let zone = group(6, 700, &[1, 2]);
         assert!(zone.can_stop && zone.reason.contains("if one more fails"), "{zone:?}");
-        assert_eq!(group(6, 700, &[77]).reason, "it has no copy there");
+        assert_eq!(group(6, 700, &[77]).reason, "it has no copy on these nodes");
         let degraded = group(5, 700, &[1, 2]);
         assert!(!degraded.can_stop && degraded.reason.contains("node 6 does not answer"), "{degraded:?}");
         let behind = group(6, 750, &[1]);

@@ -112,7 +112,7 @@ pub(super) async fn run(which: Which) -> Result<bool, NodeError> {
 async fn close(client: &MetaClient, node: NodeId) -> Result<(), NodeError> {
     match client.drain_node(node, true).await {
         Err(MetaError::NotKnownYet { who, .. }) => {
-            eprintln!("storage node {node} may get new copies meanwhile, since {who}");
+            eprintln!("storage node {node} may receive new copies meanwhile, because {who}");
             Ok(())
         }
         done => Ok(done?),
@@ -191,7 +191,7 @@ async fn give_away(client: &MetaClient, node: NodeId) -> Result<Vec<DrainedCopy>
                 Err(why) => copy.problem = Some(why),
             }
             if let Some(why) = &copy.problem {
-                eprintln!("it stays: {why}");
+                eprintln!("the copy was not moved: {why}");
                 stuck.insert((copy.id, copy.pg));
             }
             done.insert((copy.id, copy.pg), copy);

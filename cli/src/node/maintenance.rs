@@ -67,7 +67,7 @@ impl Display for Outcome {
             State::Begun => write!(
                 f,
                 "storage nodes {nodes} can be stopped now; their copies stay there{time}. `sextant node resume` \
-                 ends the maintenance once they are back"
+                 or `az resume` ends the maintenance once they are back"
             ),
         }
     }

@@ -49,7 +49,9 @@ impl Plan {
     pub(super) fn end(&self) -> &'static str {
         match self.state {
             State::Planned | State::ToRevert => "nothing was changed: --dry-run",
-            State::Begun => "begun; the writer brings the new copy up to date and finishes",
+            State::Begun => {
+                "started; the writer brings the new copy up to date and completes the replacement"
+            }
             State::Finished => "finished; the old node no longer holds a copy of this group",
             State::Reverted => "reverted; the new node no longer holds a copy of this group",
         }

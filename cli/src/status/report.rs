@@ -11,6 +11,8 @@ use sextant_redo::{
 };
 use sextant_volume::quorum::{MemberSet, QuorumSet};
 
+use crate::table::counted;
+
 use super::problems::{self, Problem};
 
 /// The status of a whole cluster.
@@ -39,10 +41,10 @@ impl Report {
     pub(crate) fn summary(&self) -> String {
         let Report { members, nodes, volumes, .. } = self;
         format!(
-            "{} metadata members, {} storage nodes, {} volumes",
-            members.len(),
-            nodes.len(),
-            volumes.len()
+            "{}, {}, {}",
+            counted(members.len(), "metadata member"),
+            counted(nodes.len(), "storage node"),
+            counted(volumes.len(), "volume")
         )
     }
 

@@ -32,13 +32,14 @@ impl Display for Report {
             let note = node.error.as_ref().map(|error| format!("  ({error})")).unwrap_or_default();
             let since = if node.alive { Since(None) } else { Since(node.silent_s) };
             let space = node.space.map(|space| format!("  {space}")).unwrap_or_default();
+            let maintenance = if node.maintenance_s.is_some() { ", under maintenance" } else { "" };
             let refuses = match node.takes_log {
                 Some(false) => format!("  REJECTS LOG WRITES{}", Since(node.problem_s)),
                 _ => String::new(),
             };
             writeln!(
                 f,
-                "  {:<4} az {:<2} {:<21} {state}{since}{space}{}{refuses}{note}",
+                "  {:<4} az {:<2} {:<21} {state}{since}{space}{}{maintenance}{refuses}{note}",
                 node.id.0,
                 node.az.0,
                 node.address.to_string(),
@@ -52,7 +53,9 @@ impl Display for Report {
         }
         self.volumes.iter().try_for_each(|volume| write!(f, "\n{volume}"))?;
         for Standby { instance, advertise, volume, .. } in &self.standbys {
-            writeln!(f, "\nstandby    {instance} at {advertise}, waits for volume {volume}")?;
+            let known = self.volumes.iter().find(|known| known.id == *volume);
+            let name = known.map_or_else(|| volume.to_string(), |known| format!("\"{}\"", known.name));
+            writeln!(f, "\nstandby    {instance} at {advertise}, can take over volume {name}")?;
         }
         if !self.leftovers.is_empty() {
             writeln!(f, "\nleft over   copies that are no longer needed; their nodes are dropping them")?;

@@ -95,7 +95,7 @@ async fn the_lowest_tier_follows_a_dead_writer_and_hands_over_when_asked() {
     let history = || json(&cluster, &["events"]).to_string();
     wait_until(TIMEOUT, "the history tells why", || {
         let history = history();
-        history.contains("heir follows engine-1") && history.contains(": switchover")
+        history.contains("heir replaced engine-1") && history.contains(": switchover")
     });
     assert!(history().contains(": lease lapsed"));
     let began = Instant::now();

@@ -42,7 +42,7 @@ async fn a_healthy_cluster_has_every_metric_panel_and_list() {
 
     let (healthy, printed) = sextant(&cluster, &["health", "--disk-free", "0"]);
     assert!(
-        healthy && printed.starts_with("healthy: 3 metadata members, 6 storage nodes, 1 volumes"),
+        healthy && printed.starts_with("healthy: 3 metadata members, 6 storage nodes, 1 volume"),
         "{printed}"
     );
     assert_eq!(json(&cluster, &["node", "list"]).as_array().map(Vec::len), Some(6));

@@ -208,9 +208,7 @@ impl Authenticator {
             }
         }
         if asked && self.files == AuthFilePaths::default() {
-            tracing::warn!(
-                "SIGHUP changes nothing: no authentication rules or certificate are configured to reload"
-            );
+            tracing::warn!("ignoring SIGHUP: neither hba_file nor a certificate is configured");
         }
         now
     }

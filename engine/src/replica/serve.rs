@@ -318,7 +318,7 @@ impl<'a> Connection<'a> {
         let number = replicas.last_key_value().map_or(0, |(last, _)| last + 1);
         replicas.insert(number, known);
         drop(replicas);
-        tracing::info!(replica = follow.instance, %peer, goes_on = welcome.goes_on, "a replica follows");
+        tracing::info!(replica = follow.instance, %peer, resumed = welcome.goes_on, "a replica connected");
         Ok((Connection { source, joined, number, encoding }, FollowResponse { void, ..welcome }))
     }
 

@@ -136,7 +136,8 @@ impl StoredArchive {
     pub fn folder(folder: &std::path::Path) -> Result<StoredArchive, ArchiveError> {
         let store = LocalFileSystem::new_with_prefix(folder).map_err(|error| ArchiveError::Address {
             address: folder.display().to_string(),
-            why: error.to_string(),
+            // The library's text hides the usual cause, a missing folder, behind its own terms.
+            why: folder.canonicalize().err().map_or_else(|| error.to_string(), |cause| cause.to_string()),
         })?;
         // With fsync, a write is acknowledged only after the object is on disk.
         Ok(StoredArchive { store: Box::new(store.with_fsync(true)), kind: Kind::Folder(folder.to_owned()) })

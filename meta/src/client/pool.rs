@@ -311,7 +311,7 @@ impl Connection {
         self.writer.write_all(&out).await.map_err(|error| error.to_string())?;
         let mut answer = Vec::new();
         loop {
-            let reply = self.reader.expect_next().await.map_err(|error| error.to_string())?;
+            let reply = self.reader.expect_next().await.map_err(|error| self.describe_failed_read(&error))?;
             if reply.request != request {
                 return Err(format!("received a reply to request {}, expected {request}", reply.request));
             }
@@ -326,6 +326,14 @@ impl Connection {
         match serde_json::from_slice::<Result<Reply>>(&answer).map_err(|error| error.to_string())? {
             Ok(reply) => reply.unpacked().map(Ok).ok_or_else(|| "malformed protection groups".to_owned()),
             Err(error) => Ok(Err(error)),
+        }
+    }
+
+    /// Describes a failed read. A member that requires TLS closes an unencrypted connection before its first reply.
+    fn describe_failed_read(&self, error: &impl std::fmt::Display) -> String {
+        match self.level.is_none() && !cluster_transport::is_tls_enabled() {
+            true => format!("{error} (if the cluster uses TLS, give its certificate with --tls-dir)"),
+            false => error.to_string(),
         }
     }
 }

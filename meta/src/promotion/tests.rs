@@ -131,7 +131,7 @@ fn a_running_lease_keeps_everybody_out_and_the_lowest_tier_follows() {
     assert!(leader.look("a"));
     assert_eq!(
         leader.promotions.last_takeover_description(V),
-        Some("a follows w after epoch 1: lease lapsed")
+        Some("a replaced w after epoch 1: lease lapsed")
     );
 }
 
@@ -191,7 +191,7 @@ fn the_one_that_was_named_comes_first_and_not_for_ever() {
             assert!(leader.look("d"));
             assert_eq!(
                 leader.promotions.last_takeover_description(V),
-                Some("d follows w after epoch 1: switchover")
+                Some("d replaced w after epoch 1: switchover")
             );
         }
         leader.now += SUCCESSOR_PRIORITY_PERIOD;
@@ -222,7 +222,7 @@ fn a_writer_that_does_not_answer_is_forced() {
     assert!(leader.look("b"));
     assert_eq!(
         leader.promotions.last_takeover_description(V),
-        Some("b follows w after epoch 1: promoted by force")
+        Some("b replaced w after epoch 1: promoted by force")
     );
 }
 

@@ -232,9 +232,7 @@ impl Member {
                 )));
             }
             None => waiting.into_iter().find(|name| Some(name) != from.as_ref()).ok_or_else(|| {
-                MetaError::refused(format!(
-                    "no other engine waits for the volume; {nothing}. Start a standby first"
-                ))
+                MetaError::refused(format!("the volume has no standby; {nothing}. Start a standby first"))
             })?,
         };
         let knows =

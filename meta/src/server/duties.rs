@@ -39,7 +39,12 @@ pub(super) async fn follow_leadership(member: &Member, group: &Group) {
         }
         let leads = now.leads.then_some(now.term);
         if led != leads {
-            tracing::info!(leader = ?now.leader, term = now.term, role = now.role, "metadata leadership");
+            tracing::info!(
+                leader = now.leader,
+                term = now.term,
+                role = now.role,
+                "the metadata leader changed"
+            );
             led = leads;
             listens = None;
             member.attending.notify_waiters();

@@ -56,13 +56,13 @@ impl MetaState {
             BranchCopyMode::Done => *theirs == Origin { copying: BranchCopyMode::Done, ..origin.clone() },
             _ => theirs == origin,
         };
-        let is = match &known.origin {
+        let created = match &known.origin {
             Some(theirs) if is_asked(theirs) => return Ok(Some(known)),
-            Some(theirs) => format!("another branch, of volume {} at LSN {}", theirs.volume, theirs.lsn),
-            None => "no branch".to_owned(),
+            Some(theirs) => format!(", created from volume {} at LSN {}", theirs.volume, theirs.lsn),
+            None => String::new(),
         };
         Err(MetaError::refused(format!(
-            "there is a volume \"{name}\" already, which is {is}; it was left as it is. Choose another name"
+            "volume \"{name}\" already exists{created}; it was not changed. Choose another name"
         )))
     }
 

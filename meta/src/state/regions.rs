@@ -37,7 +37,7 @@ impl MetaState {
         match &known.region.follows {
             Some(theirs) if theirs == follows => Ok(Some(known)),
             _ => Err(MetaError::refused(format!(
-                "there is a volume \"{name}\" already; it was left as it is. Choose another name"
+                "volume \"{name}\" already exists; it was not changed. Choose another name"
             ))),
         }
     }

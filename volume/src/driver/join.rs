@@ -43,6 +43,8 @@ impl Driver {
             }
             match self.try_join(at, failures).await {
                 Ok(()) => break,
+                // Closing the volume breaks the connections.
+                Err(_) if self.core.borrow().stopped => break,
                 Err(error) => {
                     tracing::warn!(group = at.group, member = at.member, %error, "cannot bring a segment up to date; retrying")
                 }

@@ -78,7 +78,7 @@ fn a_branch_is_made_once_and_takes_no_name_from_another_volume() {
     assert_eq!((made.id, &made.origin, made.pgs.len()), (VolumeId(index + 1), &Some(origin(500)), 1));
     assert_eq!(branch(&mut state, index + 2, "new", 500).unwrap(), made, "the same call again");
     let before = state.clone();
-    for (name, lsn, why) in [("new", 501, "LSN 500"), ("main", 500, "no branch")] {
+    for (name, lsn, why) in [("new", 501, "LSN 500"), ("main", 500, "already exists;")] {
         let refused = branch(&mut state, index + 3, name, lsn).unwrap_err();
         assert!(!refused.is_retryable() && refused.to_string().contains(why), "{refused}");
     }
