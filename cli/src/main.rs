@@ -65,6 +65,8 @@ mod members;
 mod node;
 mod private_file;
 mod region;
+#[cfg(test)]
+mod released;
 mod replace;
 mod roles;
 mod status;
