@@ -122,14 +122,14 @@ impl EngineStatus {
 
     /// Like [`EngineStatus::waiting_for_volume`], but with the given authenticator. Autoscaling is off.
     #[must_use]
-    pub fn with_authenticator(door: Arc<Authenticator>) -> EngineStatus {
-        EngineStatus::with_capacity(door, Capacity::unbounded())
+    pub fn with_authenticator(authenticator: Arc<Authenticator>) -> EngineStatus {
+        EngineStatus::with_capacity(authenticator, Capacity::unbounded())
     }
 
     /// Creates the status with the given authenticator and autoscaler.
-    pub(crate) fn with_capacity(door: Arc<Authenticator>, capacity: Arc<Capacity>) -> EngineStatus {
+    pub(crate) fn with_capacity(authenticator: Arc<Authenticator>, capacity: Arc<Capacity>) -> EngineStatus {
         let state = Arc::new(Mutex::new(State::opening()));
-        EngineStatus { state, region: Arc::default(), authenticator: door, capacity }
+        EngineStatus { state, region: Arc::default(), authenticator, capacity }
     }
 
     /// Returns the engine's autoscaler.
@@ -343,7 +343,7 @@ pub(crate) async fn serve_with_pool(
 ) -> Result<(), EngineError> {
     let store = Arc::clone(pool.store());
     let (copied, sized) = (Arc::clone(&pool), Arc::clone(&pool));
-    let warmth =
+    let prewarmer =
         store.feed().and_then(|feed| Prewarmer::new(config, feed.identity(), &pool, probe.capacity()));
     let level = feature_level::for_writer(&pool, &config.meta).await?;
     let database = Database::open_at_level(pool, config.temp_dir.clone(), level).await?;
@@ -377,7 +377,7 @@ pub(crate) async fn serve_with_pool(
     // The port stays open until the sessions have ended, so that new clients get an error message.
     let ended = tokio::select! {
         () = Arc::clone(&server).accept_from(&mut port) => StopReason::Asked,
-        () = prewarm::run_prewarmer(warmth.as_ref()) => StopReason::Asked,
+        () = prewarm::run_prewarmer(prewarmer.as_ref()) => StopReason::Asked,
         () = server.run_metrics_loop() => StopReason::Asked,
         () = probe.capacity().run_autoscaler(&sized, &server, source.as_deref()) => StopReason::Asked,
         () = copy_origin(copied, &copies) => StopReason::Asked,
@@ -388,8 +388,8 @@ pub(crate) async fn serve_with_pool(
     };
     metrics::WRITER.set(0);
     let note_pages = async {
-        if let Some(warmth) = &warmth {
-            warmth.save_list().await;
+        if let Some(prewarmer) = &prewarmer {
+            prewarmer.save_list().await;
         }
     };
     let drain = Duration::from_secs(config.drain_s);

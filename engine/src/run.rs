@@ -112,18 +112,18 @@ async fn run_until(
 ) -> Result<(), EngineError> {
     config.check().map_err(EngineError::Config)?;
     let trail = Trail::new(&config.instance, config.audit);
-    let door = Authenticator::with_audit_trail(
+    let authenticator = Authenticator::with_audit_trail(
         config.auth_file_paths(),
         (config.listen, config.proxy_protocol_networks.clone()),
         Arc::clone(&trail),
     );
-    let door = door.map_err(EngineError::Config)?;
+    let authenticator = authenticator.map_err(EngineError::Config)?;
     let meta = MetaClient::new(config.meta.clone());
     let capacity = Capacity::new(&config);
-    let probe = EngineStatus::with_capacity(Arc::clone(&door), Arc::clone(&capacity));
+    let probe = EngineStatus::with_capacity(Arc::clone(&authenticator), Arc::clone(&capacity));
     let ended = tokio::select! {
         ended = serve(config, if_missing, &meta, probe, &mut stop) => ended,
-        never = door.watch_files() => match never {},
+        never = authenticator.watch_files() => match never {},
         never = trail.send(&meta) => match never {},
     };
     capacity.leave_cgroup();

@@ -105,47 +105,49 @@ mod tests {
 
     #[test]
     fn a_copy_of_a_node_that_lives_is_refused_and_both_hear_of_it() {
-        let mut rivals = DuplicateNodes::default();
-        let mut claim = |heard, now| rivals.claim(NODE, (Some(2), addr(2)), (addr(1), ms(heard)), ms(now));
+        let mut duplicates = DuplicateNodes::default();
+        let mut claim =
+            |heard, now| duplicates.claim(NODE, (Some(2), addr(2)), (addr(1), ms(heard)), ms(now));
         assert!(claim(100, 200).unwrap_err().is_retryable(), "it may have been killed just now");
-        assert_eq!(rivals.record_heartbeat(NODE, ms(600)), None, "this one may have been on its way");
-        let mut claim = |heard, now| rivals.claim(NODE, (Some(2), addr(2)), (addr(1), ms(heard)), ms(now));
+        assert_eq!(duplicates.record_heartbeat(NODE, ms(600)), None, "this one may have been on its way");
+        let mut claim =
+            |heard, now| duplicates.claim(NODE, (Some(2), addr(2)), (addr(1), ms(heard)), ms(now));
         assert!(claim(600, 700).unwrap_err().is_retryable());
-        assert_eq!(rivals.record_heartbeat(NODE, ms(1100)), Some(addr(2)));
-        let refused = rivals.claim(NODE, (Some(2), addr(2)), (addr(1), ms(1100)), ms(1200)).unwrap_err();
+        assert_eq!(duplicates.record_heartbeat(NODE, ms(1100)), Some(addr(2)));
+        let refused = duplicates.claim(NODE, (Some(2), addr(2)), (addr(1), ms(1100)), ms(1200)).unwrap_err();
         let text = refused.to_string();
         assert!(
             !refused.is_retryable() && text.contains("10.0.0.1:1") && text.contains("10.0.0.1:2"),
             "{text}"
         );
-        assert_eq!(rivals.record_heartbeat(NODE, ms(1600)), Some(addr(2)));
-        assert_eq!(rivals.record_heartbeat(NODE, ms(90_000)), None, "it is gone for long");
+        assert_eq!(duplicates.record_heartbeat(NODE, ms(1600)), Some(addr(2)));
+        assert_eq!(duplicates.record_heartbeat(NODE, ms(90_000)), None, "it is gone for long");
     }
 
     #[test]
     fn a_node_that_moved_is_taken_once_its_old_place_is_silent() {
-        let mut rivals = DuplicateNodes::default();
-        let mut claim = |now| rivals.claim(NODE, (Some(2), addr(2)), (addr(1), ms(100)), ms(now));
+        let mut duplicates = DuplicateNodes::default();
+        let mut claim = |now| duplicates.claim(NODE, (Some(2), addr(2)), (addr(1), ms(100)), ms(now));
         assert!(claim(200).unwrap_err().is_retryable());
         assert!(claim(2099).unwrap_err().is_retryable());
         assert_eq!(claim(2100), Ok(()));
-        assert_eq!(rivals.record_heartbeat(NODE, ms(2200)), None);
+        assert_eq!(duplicates.record_heartbeat(NODE, ms(2200)), None);
     }
 
     #[test]
     fn each_newcomer_is_judged_by_what_is_heard_after_it_came() {
-        let mut rivals = DuplicateNodes::default();
+        let mut duplicates = DuplicateNodes::default();
         let mut claim = |process, port, now| {
-            rivals
+            duplicates
                 .claim(NODE, (process, addr(port)), (addr(1), ms(1000)), ms(now))
                 .unwrap_err()
                 .is_retryable()
         };
         assert!(claim(Some(2), 2, 900));
-        rivals.record_heartbeat(NODE, ms(950));
-        rivals.record_heartbeat(NODE, ms(1000));
+        duplicates.record_heartbeat(NODE, ms(950));
+        duplicates.record_heartbeat(NODE, ms(1000));
         let mut claim = |process, port, now| {
-            rivals
+            duplicates
                 .claim(NODE, (process, addr(port)), (addr(1), ms(1000)), ms(now))
                 .unwrap_err()
                 .is_retryable()

@@ -33,7 +33,7 @@ const STANDBY: Duration = Duration::from_secs(10);
 #[derive(Debug, Default)]
 pub(crate) struct Presence {
     nodes: BTreeMap<NodeId, LastContact>,
-    rivals: DuplicateNodes,
+    duplicates: DuplicateNodes,
     /// Processes that recently asked to join: storage nodes by data folder UUID, engines by name.
     joining: BTreeMap<String, LastContact>,
     /// The last disk usage that each storage node reported.
@@ -72,7 +72,7 @@ impl Presence {
             return Ok(());
         }
         let heard = said.map_or(led, |said| said.at.max(led));
-        self.rivals.claim(node, (process, addr), (record.addr, heard), now)
+        self.duplicates.claim(node, (process, addr), (record.addr, heard), now)
     }
 
     /// Records a node's registration, which also counts as a heartbeat.
@@ -105,7 +105,7 @@ impl Presence {
             )));
         }
         self.nodes.insert(node, LastContact { at: now, level, process: process.map(|(process, _)| process) });
-        Ok(self.rivals.record_heartbeat(node, now))
+        Ok(self.duplicates.record_heartbeat(node, now))
     }
 
     /// Records the disk usage that a node reported.

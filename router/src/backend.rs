@@ -118,7 +118,7 @@ impl Backend {
         writes: bool,
         mut who: Authenticator<'_>,
     ) -> io::Result<StartupOutcome> {
-        let (mut makeup, mut greeting, mut was_asked) = (SessionState::default(), Vec::new(), false);
+        let (mut session_state, mut greeting, mut was_asked) = (SessionState::default(), Vec::new(), false);
         loop {
             let max_wait = if was_asked { JUDGEMENT } else { TIMEOUT };
             let answer = match timeout(max_wait, self.conn.message(ANSWER_MAX)).await {
@@ -176,7 +176,7 @@ impl Backend {
                             "the engine has not been promoted to writer yet".to_owned(),
                         ));
                     }
-                    if makeup.record_parameter_status(body) == ParameterKind::ForClient {
+                    if session_state.record_parameter_status(body) == ParameterKind::ForClient {
                         greeting.push(answer);
                     }
                 }
@@ -190,7 +190,7 @@ impl Backend {
                     return Ok(StartupOutcome::Refused(asks_for_password().response("FATAL")));
                 }
                 b'E' => return Ok(StartupOutcome::Refused(answer)),
-                b'Z' => return Ok(StartupOutcome::Started(Box::new(self), makeup, greeting)),
+                b'Z' => return Ok(StartupOutcome::Started(Box::new(self), session_state, greeting)),
                 _ => greeting.push(answer),
             }
         }

@@ -134,15 +134,16 @@ impl Cycle {
     }
 
     /// Whether the cycle rolls back the transaction block.
-    fn rolls_back(&self, makeup: &SessionState) -> bool {
-        let text = |message: &Bytes| makeup.text_of(message[0], &message[HEADER..]).is_some_and(rolls_back);
+    fn rolls_back(&self, session_state: &SessionState) -> bool {
+        let text =
+            |message: &Bytes| session_state.text_of(message[0], &message[HEADER..]).is_some_and(rolls_back);
         !self.is_cut && self.messages.iter().any(text)
     }
 
     /// Whether the cycle might have committed the transaction block.
-    fn may_commit(&self, makeup: &SessionState) -> bool {
+    fn may_commit(&self, session_state: &SessionState) -> bool {
         let commits = |message: &Bytes| {
-            makeup.text_of(message[0], &message[HEADER..]).map_or(message[0] == b'B', may_commit)
+            session_state.text_of(message[0], &message[HEADER..]).map_or(message[0] == b'B', may_commit)
         };
         self.is_cut || self.messages.iter().any(commits)
     }
@@ -185,7 +186,7 @@ impl Cycles {
         &mut self,
         message: &Bytes,
         is_whole: bool,
-        makeup: &SessionState,
+        session_state: &SessionState,
     ) -> Disposition {
         let tag = message[0];
         if self.is_skipping {
@@ -197,7 +198,7 @@ impl Cycles {
         }
         if self.owes_error && matches!(tag, b'Q' | b'P' | b'B' | b'D' | b'E' | b'F') {
             self.owes_error = false;
-            if !makeup.text_of(tag, &message[HEADER..]).is_some_and(rolls_back) {
+            if !session_state.text_of(tag, &message[HEADER..]).is_some_and(rolls_back) {
                 self.status = FAILED;
                 let error = rolled_back().response("ERROR");
                 if tag == b'Q' {
@@ -257,11 +258,11 @@ impl Cycles {
 
     /// Handles the loss of the engine. Returns what to send to the client and whether the session can continue. Afterwards,
     /// [`Cycles::unanswered`] returns the messages to resend.
-    pub(crate) fn on_engine_lost(&mut self, loss: EngineLoss, makeup: &SessionState) -> LossOutcome {
+    pub(crate) fn on_engine_lost(&mut self, loss: EngineLoss, session_state: &SessionState) -> LossOutcome {
         self.waiting.retain(|cycle| !cycle.is_ours);
         let mut told = Vec::new();
         while let Some(cycle) = self.waiting.front() {
-            if self.status != IDLE && !cycle.is_answered && cycle.rolls_back(makeup) {
+            if self.status != IDLE && !cycle.is_answered && cycle.rolls_back(session_state) {
                 self.status = FAILED;
                 break;
             }
@@ -269,8 +270,9 @@ impl Cycles {
             if never_ran && self.status != IN_BLOCK {
                 break;
             }
-            let may_hold = loss == EngineLoss::Broken && (self.status == IDLE || cycle.may_commit(makeup));
-            let ends_block = cycle.may_commit(makeup);
+            let may_hold =
+                loss == EngineLoss::Broken && (self.status == IDLE || cycle.may_commit(session_state));
+            let ends_block = cycle.may_commit(session_state);
             if !cycle.has_failed {
                 let error = if may_hold { commit_outcome_unknown() } else { rolled_back() };
                 told.push(error.response("ERROR"));
@@ -349,32 +351,36 @@ mod tests {
 
     #[test]
     fn an_idle_transaction_is_answered_with_its_loss_at_the_next_statement() {
-        let makeup = SessionState::default();
+        let session_state = SessionState::default();
         let lost = || {
             let mut cycles = session(IN_BLOCK, &[]);
-            assert_eq!(told(cycles.on_engine_lost(EngineLoss::Broken, &makeup)), "");
+            assert_eq!(told(cycles.on_engine_lost(EngineLoss::Broken, &session_state)), "");
             assert!(cycles.in_failed_block() && !cycles.is_idle());
             cycles
         };
-        let Disposition::Answer(answer) = lost().on_client_message(&query("commit"), true, &makeup) else {
+        let Disposition::Answer(answer) = lost().on_client_message(&query("commit"), true, &session_state)
+        else {
             panic!("an error")
         };
         assert_eq!(told(LossOutcome { client_messages: answer, fatal_error: None }), "40001 E");
-        assert_eq!(lost().on_client_message(&query("ROLLBACK;"), true, &makeup), Disposition::Forward);
+        assert_eq!(lost().on_client_message(&query("ROLLBACK;"), true, &session_state), Disposition::Forward);
         let mut cycles = lost();
         let parse =
             packet::message(b'P', |out| ["", "select 1"].iter().for_each(|text| packet::put_text(out, text)));
-        let Disposition::Answer(answer) = cycles.on_client_message(&parse, true, &makeup) else {
+        let Disposition::Answer(answer) = cycles.on_client_message(&parse, true, &session_state) else {
             panic!("an error")
         };
         assert_eq!(told(LossOutcome { client_messages: answer, fatal_error: None }), "40001");
-        assert_eq!(cycles.on_client_message(&plain(b'E'), true, &makeup), Disposition::Answer(Vec::new()));
         assert_eq!(
-            cycles.on_client_message(&plain(b'S'), true, &makeup),
+            cycles.on_client_message(&plain(b'E'), true, &session_state),
+            Disposition::Answer(Vec::new())
+        );
+        assert_eq!(
+            cycles.on_client_message(&plain(b'S'), true, &session_state),
             Disposition::Answer(vec![packet::ready(FAILED)])
         );
         assert_eq!(
-            cycles.on_client_message(&query("select 1"), true, &makeup),
+            cycles.on_client_message(&query("select 1"), true, &session_state),
             Disposition::Forward,
             "the engine refuses it"
         );
@@ -382,15 +388,15 @@ mod tests {
 
     #[test]
     fn the_rest_of_a_cycle_is_skipped_and_what_was_begun_is_not_said_again() {
-        let makeup = SessionState::default();
+        let session_state = SessionState::default();
         let mut cycles = session(IDLE, &[query("select 1"), query("select 2"), plain(b'E')]);
         cycles.on_engine_message(b'D', b"");
-        assert_eq!(told(cycles.on_engine_lost(EngineLoss::Ended, &makeup)), "40001 I");
+        assert_eq!(told(cycles.on_engine_lost(EngineLoss::Ended, &session_state)), "40001 I");
         assert_eq!(cycles.unanswered().count(), 2, "the second query and what follows it");
-        assert_eq!(told(cycles.on_engine_lost(EngineLoss::Broken, &makeup)), "08007 I 08007");
+        assert_eq!(told(cycles.on_engine_lost(EngineLoss::Broken, &session_state)), "08007 I 08007");
         assert!(!cycles.has_nothing_in_flight());
         assert_eq!(
-            cycles.on_client_message(&plain(b'S'), true, &makeup),
+            cycles.on_client_message(&plain(b'S'), true, &session_state),
             Disposition::Answer(vec![packet::ready(IDLE)])
         );
         assert!(cycles.is_idle());

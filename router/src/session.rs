@@ -64,7 +64,7 @@ pub(crate) struct Session {
     /// The bytes that open the session on each engine: the optional PROXY header, then the startup packet.
     startup: Bytes,
     backend: Option<Box<Backend>>,
-    makeup: SessionState,
+    session_state: SessionState,
     cycles: Cycles,
     key: Key,
     /// The bytes still to come of a long client message, and whether to forward them.
@@ -123,7 +123,7 @@ impl Session {
             client,
             startup: first.into(),
             backend: None,
-            makeup: SessionState::default(),
+            session_state: SessionState::default(),
             cycles: Cycles::default(),
             key: router.keys.allocate(),
             client_rest: (0, true),
@@ -211,15 +211,15 @@ impl Session {
         match engines.advice(&backend.engine) {
             Advice::Leave => {}
             // A session that cannot be moved stays until its engine is gone.
-            _ if self.makeup.unmovable_state().is_some() => return Ok(()),
+            _ if self.session_state.unmovable_state().is_some() => return Ok(()),
             Advice::Move => {
                 self.is_moving = true;
                 return Ok(());
             }
             Advice::Stay => {
                 // A read-only session is on the writer only because no replica was available.
-                let is_guest = self.side == RouterPort::Reader && backend.engine.epoch.is_some();
-                self.is_moving = match is_guest {
+                let is_reading_on_writer = self.side == RouterPort::Reader && backend.engine.epoch.is_some();
+                self.is_moving = match is_reading_on_writer {
                     true => engines.has_replica(self.router.config.lag_max),
                     false => {
                         self.is_moving
@@ -240,7 +240,7 @@ impl Session {
     /// where it is.
     async fn change_engine(&mut self) {
         self.is_moving = false;
-        if self.makeup.unmovable_state().is_some() || self.engine_rest > 0 {
+        if self.session_state.unmovable_state().is_some() || self.engine_rest > 0 {
             return;
         }
         let Some(mut former) = self.backend.take() else { return };
@@ -281,14 +281,14 @@ impl Session {
             let message = self.client.input.split_to(len.min(there)).freeze();
             let is_whole = message.len() == len;
             self.await_own_commits(tag);
-            let way = self.cycles.on_client_message(&message, is_whole, &self.makeup);
+            let way = self.cycles.on_client_message(&message, is_whole, &self.session_state);
             self.client_rest = (len - message.len(), way == Disposition::Forward);
             match way {
                 Disposition::Answer(messages) => {
                     messages.into_iter().for_each(|message| self.client.send(message))
                 }
                 Disposition::Forward => {
-                    self.makeup.on_client_message(tag, &message);
+                    self.session_state.on_client_message(tag, &message);
                     match &mut self.backend {
                         Some(backend) => backend.conn.send(message),
                         None if tag == b'X' => return Err(SessionEnd::Disconnected),
@@ -309,7 +309,7 @@ impl Session {
     /// Returns the commit LSN that a replica must have applied before it serves this session, if the session uses
     /// `sextant.read_consistency = session`.
     fn own_commits(&self, engine: &Engine) -> Option<u64> {
-        let is_wanted = self.makeup.setting("sextant.read_consistency") == Some("session");
+        let is_wanted = self.session_state.setting("sextant.read_consistency") == Some("session");
         (is_wanted && engine.epoch.is_none()).then(|| self.router.acknowledged())
     }
 
@@ -360,7 +360,7 @@ impl Session {
             }
             let body = &rest[HEADER..len];
             let is_heard = match tag {
-                b'S' => match self.makeup.record_parameter_status(body) {
+                b'S' => match self.session_state.record_parameter_status(body) {
                     ParameterKind::ForClient => true,
                     ParameterKind::ForRouter => false,
                     ParameterKind::Commit(lsn) => {
@@ -411,7 +411,7 @@ impl Session {
             // The client has received part of a message and would misread anything sent now as its remainder.
             return Err(SessionEnd::Disconnected);
         }
-        if let Some(kept) = self.makeup.unmovable_state() {
+        if let Some(kept) = self.session_state.unmovable_state() {
             if loss == EngineLoss::Broken && !self.cycles.has_nothing_in_flight() {
                 return Err(SessionEnd::WithError(commit_outcome_unknown().response("FATAL")));
             }
@@ -420,17 +420,17 @@ impl Session {
             );
             return Err(fatal("57P01", message, "Connect again. Commits that were acknowledged are safe."));
         }
-        let after = self.cycles.on_engine_lost(loss, &self.makeup);
+        let after = self.cycles.on_engine_lost(loss, &self.session_state);
         after.client_messages.into_iter().for_each(|message| self.client.send(message));
         after.fatal_error.map_or(Ok(()), |why| Err(SessionEnd::WithError(why.response("FATAL"))))
     }
 
     /// Connects to the session's first engine and forwards the startup messages to the client.
     async fn begin(&mut self) -> Result<(), SessionEnd> {
-        let (backend, makeup, greeting) = self.find_engine(Instant::now(), true).await?;
+        let (backend, session_state, greeting) = self.find_engine(Instant::now(), true).await?;
         self.key.set_target(Some(backend.target.clone()));
         self.backend = Some(backend);
-        self.makeup = makeup;
+        self.session_state = session_state;
         greeting.into_iter().for_each(|message| self.client.send(message));
         self.client.send(packet::key(self.key.process, self.key.secret));
         self.client.send(packet::ready(crate::cycles::IDLE));
@@ -450,7 +450,7 @@ impl Session {
             let (mut backend, fresh, _) = self.find_engine(began, false).await?;
             let after = self.own_commits(&backend.engine);
             let block = (self.cycles.in_failed_block(), after);
-            let restored = match backend.restore_session(&self.makeup, fresh, block).await {
+            let restored = match backend.restore_session(&self.session_state, fresh, block).await {
                 Ok(restored) => restored,
                 Err(error) => {
                     tracing::debug!(%error, "a session could not be moved yet");
@@ -459,7 +459,7 @@ impl Session {
                 }
             };
             self.awaited = after.unwrap_or(0);
-            self.makeup.replace(restored).into_iter().for_each(|news| self.client.send(news));
+            self.session_state.replace(restored).into_iter().for_each(|news| self.client.send(news));
             self.cycles.unanswered().for_each(|message| backend.conn.send(message));
             self.key.set_target(Some(backend.target.clone()));
             self.backend = Some(backend);
@@ -472,7 +472,7 @@ impl Session {
     fn relogin_credentials(&self) -> Option<Login> {
         let mut chance = [0; 18];
         getrandom::fill(&mut chance).ok()?;
-        Some(Login::new(self.router.recipient.open(self.makeup.login()?)?, chance))
+        Some(Login::new(self.router.recipient.open(self.session_state.login()?)?, chance))
     }
 
     /// Opens a session on a suitable engine, waiting up to the hold time since `began`. The client takes part in authentication
@@ -498,8 +498,8 @@ impl Session {
             };
             let begun = Backend::begin(&engine, &self.startup, self.side == RouterPort::Writer, who).await;
             why = match begun {
-                Ok(StartupOutcome::Started(backend, makeup, greeting)) => {
-                    return Ok((backend, makeup, greeting));
+                Ok(StartupOutcome::Started(backend, session_state, greeting)) => {
+                    return Ok((backend, session_state, greeting));
                 }
                 Ok(StartupOutcome::Refused(error)) => return Err(SessionEnd::WithError(error)),
                 Ok(StartupOutcome::ClientGone) => return Err(SessionEnd::Disconnected),

@@ -241,11 +241,11 @@ mod tests {
     use super::*;
 
     fn made(notes: &[(&str, &str)]) -> SessionState {
-        let mut makeup = SessionState::default();
+        let mut session_state = SessionState::default();
         for (name, value) in notes {
-            makeup.record_parameter_status(format!("{name}\0{value}\0").as_bytes());
+            session_state.record_parameter_status(format!("{name}\0{value}\0").as_bytes());
         }
-        makeup
+        session_state
     }
 
     /// Formats the messages' types and the strings in them.

@@ -250,7 +250,7 @@ mod tests {
     }
 
     #[test]
-    fn an_open_door_is_named_with_what_to_do() {
+    fn missing_authentication_is_reported_with_a_remedy() {
         let with = |open: Option<&str>| {
             let mut volume = samples::volume(samples::pg(6));
             volume.writer.as_mut().expect("a writer").open_to_all = open.map(str::to_owned);

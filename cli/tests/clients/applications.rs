@@ -55,9 +55,9 @@ pub(crate) static ALL: [Application; 10] = [
 
 /// The applications that log in with TLS and a password.
 pub(crate) static SECURE: [Application; 3] = [
-    application("psycopg_tls", Language::Python, "psycopg", "psycopg/door.py"),
-    application("asyncpg_tls", Language::Python, "asyncpg", "asyncpg/door.py"),
-    application("jdbc_tls", Language::Java, "org.postgresql.Driver", "jdbc/Door.java"),
+    application("psycopg_tls", Language::Python, "psycopg", "psycopg/login_tls.py"),
+    application("asyncpg_tls", Language::Python, "asyncpg", "asyncpg/login_tls.py"),
+    application("jdbc_tls", Language::Java, "org.postgresql.Driver", "jdbc/LoginTls.java"),
 ];
 
 fn packages() -> PathBuf {

@@ -7,7 +7,7 @@ use std::process::{Command, Stdio};
 use tempfile::TempDir;
 
 use crate::cluster::SEXTANT;
-use crate::turn::ClusterPermit;
+use crate::permit::ClusterPermit;
 
 /// Runs a benchmark and returns its output, or `None` if a system that it compares with is not installed.
 fn run(arguments: &[&str]) -> Option<String> {

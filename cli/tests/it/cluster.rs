@@ -16,7 +16,7 @@ use sextant_fire::proxy::Proxy;
 use tempfile::TempDir;
 use tokio_postgres::Client;
 
-use crate::turn::ClusterPermit;
+use crate::permit::ClusterPermit;
 
 /// The program under test.
 pub(crate) const SEXTANT: &str = env!("CARGO_BIN_EXE_sextant");

@@ -50,8 +50,8 @@ async fn the_lowest_tier_follows_a_dead_writer_and_hands_over_when_asked() {
     // The preferred engine starts last and sorts last, so only its tier can favour it.
     let reserve = start_engine(&cluster, "a-reserve", 1, "1");
     wait_until(TIMEOUT, "one waits", || engines(&cluster, "replica") == ["a-reserve"]);
-    let heir = start_engine(&cluster, "heir", 2, "0");
-    wait_until(TIMEOUT, "two wait", || engines(&cluster, "replica") == ["a-reserve", "heir"]);
+    let successor = start_engine(&cluster, "successor", 2, "0");
+    wait_until(TIMEOUT, "two wait", || engines(&cluster, "replica") == ["a-reserve", "successor"]);
 
     let ports = [0, 1, 2].map(|above| cluster.port() + above);
     let load =
@@ -59,7 +59,7 @@ async fn the_lowest_tier_follows_a_dead_writer_and_hands_over_when_asked() {
     some(&load).await;
     signal(cluster.engine().pid.expect("runs"), libc::SIGKILL);
     some(&load).await;
-    assert_eq!(engines(&cluster, "writer"), ["heir"]);
+    assert_eq!(engines(&cluster, "writer"), ["successor"]);
     let outcome = load.commit_progress().longest_gaps().0;
     println!("result failover: longest time without a commit {} ms", outcome.as_millis());
     let killed = load.stop().await;
@@ -74,13 +74,13 @@ async fn the_lowest_tier_follows_a_dead_writer_and_hands_over_when_asked() {
         !wrong && printed.contains("engine nobody is not a standby") && printed.contains("a-reserve"),
         "{printed}"
     );
-    assert_eq!(engines(&cluster, "writer"), ["heir"]);
+    assert_eq!(engines(&cluster, "writer"), ["successor"]);
 
     let load =
         BankWorkload::start(&ports, LoadConfig { first: 4, tellers: 4, readers: 1, patience: TIMEOUT });
     some(&load).await;
     let done = json(&cluster, &["instance", "switchover", "--to", "a-reserve"]);
-    assert_eq!((done["state"].as_str(), done["from"].as_str()), (Some("done"), Some("heir")), "{done}");
+    assert_eq!((done["state"].as_str(), done["from"].as_str()), (Some("done"), Some("successor")), "{done}");
     some(&load).await;
     println!(
         "result switchover: longest time without a commit {} ms, {} ms for the command",
@@ -91,20 +91,20 @@ async fn the_lowest_tier_follows_a_dead_writer_and_hands_over_when_asked() {
     verify(&outcome, cluster.port() + 1).await;
 
     // The old writer is a standby again, and is promoted while the current writer does not respond.
-    wait_until(TIMEOUT, "the old writer waits", || engines(&cluster, "replica") == ["heir"]);
+    wait_until(TIMEOUT, "the old writer waits", || engines(&cluster, "replica") == ["successor"]);
     let history = || json(&cluster, &["events"]).to_string();
     wait_until(TIMEOUT, "the history tells why", || {
         let history = history();
-        history.contains("heir replaced engine-1") && history.contains(": switchover")
+        history.contains("successor replaced engine-1") && history.contains(": switchover")
     });
     assert!(history().contains(": lease lapsed"));
     let began = Instant::now();
-    let done = json(&cluster, &["instance", "promote", "heir"]);
-    assert_eq!(done["to"], "heir", "{done}");
+    let done = json(&cluster, &["instance", "promote", "successor"]);
+    assert_eq!(done["to"], "successor", "{done}");
     println!("result promote: {} ms", began.elapsed().as_millis());
     verify(&outcome, cluster.port() + 2).await;
     reserve.stop();
-    heir.stop();
+    successor.stop();
     cluster.stop();
 }
 

@@ -5,7 +5,7 @@ use std::time::Duration;
 use sextant_fire::{FireConfig, StopCondition};
 
 use crate::cluster::SEXTANT;
-use crate::turn::ClusterPermit;
+use crate::permit::ClusterPermit;
 
 /// Long enough, on a busy machine, for one fault of each kind with which a run begins.
 const UNDER_FIRE: Duration = Duration::from_secs(25);

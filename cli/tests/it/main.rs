@@ -2,7 +2,7 @@
 //!
 //! | module | purpose |
 //! | --- | --- |
-//! | [`cluster`], [`turn`] | a temporary cluster for each test; the limit on concurrent clusters |
+//! | [`cluster`], [`permit`] | a temporary cluster for each test; the limit on concurrent clusters |
 //! | [`dropping`] | dropping a volume frees its storage and stops its engine |
 //! | [`dev`] | starting, stopping and restarting with `sextant dev` |
 //! | [`status`] | the output of `sextant status` |
@@ -11,17 +11,17 @@
 //! | [`backups`] | restoring to exact times, volume names across rewinds, backups under faults |
 //! | [`fire`] | half a minute of fault injection, followed by a correctness check |
 //! | [`observing`], [`panels`] | metrics, dashboards, lists and logs of a healthy cluster |
-//! | [`losing`], [`prometheus`], [`browser`] | health, alerts, panels and the console during a series of failures |
+//! | [`recovery`], [`prometheus`], [`browser`] | health, alerts, panels and the console during a series of failures |
 //! | [`upgrading`] | `sextant finish-upgrade` and the migration of the catalog |
 //! | [`verify`] | `sextant verify` on a healthy cluster and on one that lost a zone |
 //! | [`replacing`] | replacing a permanently lost storage node under load |
 //! | [`operating`] | checking, draining and removing storage nodes; showing the settings of processes |
 //! | [`members`] | replacing a metadata member; maintenance, zones, placement and settings of a running cluster |
 //! | [`replicas`] | read replicas follow the writer, and one takes over |
-//! | [`reports`] | storage nodes filter the rows of a table that is too large for the cache |
+//! | [`pushdown`] | storage nodes filter the rows of a table that is too large for the cache |
 //! | [`audit`] | audit records of changes and failed logins survive the engine |
 //! | [`regions`] | cross-region replication, switchover and promotion |
-//! | [`resting`] | idle engines pause, and resume for the next client |
+//! | [`auto_pause`] | idle engines pause, and resume for the next client |
 //! | [`routing`] | the router's sessions survive a switchover and a killed writer |
 //! | [`scaling`] | replicas are autoscaled without disturbing clients |
 //! | [`healing`] | storage nodes repair missing or damaged data from their peers, without an engine |
@@ -34,12 +34,13 @@
 //! | [`configuration`] | exit code 2 for invalid configuration; host names as addresses |
 //! | [`copied_folders`] | starting a process on a copy of a live process's data folder |
 //! | [`bad_input`] | garbage on ports, unknown keys, other processes' folders, ports in use |
-//! | [`inside`] | TLS within the cluster: untrusted peers, half-open connections, certificate rotation |
+//! | [`cluster_tls`] | TLS within the cluster: untrusted peers, half-open connections, certificate rotation |
 //! | [`bench`] | every cluster benchmark runs to completion |
-//! | [`warming`] | cache prewarming after an engine crash or a change of writer |
+//! | [`prewarm`] | cache prewarming after an engine crash or a change of writer |
 //! | [`clients`] | unmodified psql and pgbench, where installed |
 
 mod audit;
+mod auto_pause;
 mod backups;
 mod bad_input;
 mod bench;
@@ -48,6 +49,7 @@ mod browser;
 mod checking;
 mod clients;
 mod cluster;
+mod cluster_tls;
 mod configuration;
 mod copied_folders;
 mod dev;
@@ -58,25 +60,23 @@ mod failover;
 mod faults;
 mod fire;
 mod healing;
-mod inside;
 mod kept_data;
-mod losing;
 mod members;
 mod observing;
 mod old_definitions;
 mod operating;
 mod panels;
+mod permit;
+mod prewarm;
 mod prometheus;
+mod pushdown;
+mod recovery;
 mod regions;
 mod replacing;
 mod replicas;
-mod reports;
-mod resting;
 mod routing;
 mod scaling;
 mod status;
 mod tails;
-mod turn;
 mod upgrading;
 mod verify;
-mod warming;

@@ -97,7 +97,7 @@ impl Authenticator {
         let mut secret = Key::default();
         getrandom::fill(&mut secret)
             .map_err(|error| format!("could not get random numbers from the operating system: {error}"))?;
-        let door = Authenticator {
+        let authenticator = Authenticator {
             files,
             listen,
             proxies,
@@ -108,8 +108,8 @@ impl Authenticator {
             secret,
             trail,
         };
-        door.set_tls(tls);
-        Ok(Arc::new(door))
+        authenticator.set_tls(tls);
+        Ok(Arc::new(authenticator))
     }
 
     /// Creates an authenticator for a loopback port, without rules or TLS.
@@ -163,10 +163,10 @@ impl Authenticator {
                 _ = hangup => true,
                 () = tokio::time::sleep(CERTIFICATE_POLL_INTERVAL) => false,
             };
-            let door = Arc::clone(&self);
+            let authenticator = Arc::clone(&self);
             let before = seen.clone();
             // Read on a blocking thread, so that a hung file system does not stall other tasks.
-            if let Ok(now) = tokio::task::spawn_blocking(move || door.reload(asked, &before)).await {
+            if let Ok(now) = tokio::task::spawn_blocking(move || authenticator.reload(asked, &before)).await {
                 seen = now;
             }
         }
@@ -301,7 +301,7 @@ mod tests {
     }
 
     #[test]
-    fn bad_rules_keep_a_door_shut_and_change_no_open_one() {
+    fn invalid_rules_prevent_a_start_and_are_ignored_on_reload() {
         let dir = tempfile::tempdir().expect("a folder");
         let path = dir.path().join("pg_hba.conf");
         let write = |text: &str| std::fs::write(&path, text).expect("written");
@@ -314,16 +314,16 @@ mod tests {
         assert!(error.contains("line 1") && error.contains("ssl_ca_file"), "{error}");
 
         write("host all all all reject");
-        let door = Authenticator::new(files, everywhere()).expect("good rules");
-        let now = || door.rules.read().clone().expect("rules");
+        let authenticator = Authenticator::new(files, everywhere()).expect("good rules");
+        let now = || authenticator.rules.read().clone().expect("rules");
         let first = now();
         write("host all all all");
-        door.reload(true, &[]);
+        authenticator.reload(true, &[]);
         assert_eq!(now(), first);
         write("host all all all md5");
-        door.reload(false, &[]);
+        authenticator.reload(false, &[]);
         assert_eq!(now(), first, "only who asks gets new rules");
-        door.reload(true, &[]);
+        authenticator.reload(true, &[]);
         assert_eq!(now().iter().next().map(|rule| rule.method), Some(rules::Method::Md5));
     }
 
@@ -346,16 +346,16 @@ mod tests {
         let (first, second) = (make(), make());
         write("crt", first.cert.pem());
         write("key", first.signing_key.serialize_pem());
-        let door = Authenticator::new(AuthFilePaths { rules: None, tls: Some(tls) }, everywhere())
+        let authenticator = Authenticator::new(AuthFilePaths { rules: None, tls: Some(tls) }, everywhere())
             .expect("good files");
-        let binding = || door.tls().and_then(|tls| tls.binding.clone());
-        let (before, seen) = (binding(), door.files.stamps());
-        assert_eq!(door.reload(false, &seen), seen);
+        let binding = || authenticator.tls().and_then(|tls| tls.binding.clone());
+        let (before, seen) = (binding(), authenticator.files.stamps());
+        assert_eq!(authenticator.reload(false, &seen), seen);
         write("crt", second.cert.pem());
-        let seen = door.reload(false, &seen);
+        let seen = authenticator.reload(false, &seen);
         assert_eq!(binding(), before, "its key is still the old one's");
         write("key", second.signing_key.serialize_pem());
-        door.reload(false, &seen);
+        authenticator.reload(false, &seen);
         assert_ne!(binding(), before);
     }
 }

@@ -166,9 +166,9 @@ impl Prewarmer {
 }
 
 /// Runs prewarming if it is enabled. Never returns.
-pub(crate) async fn run_prewarmer(warmth: Option<&Prewarmer>) {
-    match warmth {
-        Some(warmth) => warmth.tend().await,
+pub(crate) async fn run_prewarmer(prewarmer: Option<&Prewarmer>) {
+    match prewarmer {
+        Some(prewarmer) => prewarmer.tend().await,
         None => std::future::pending().await,
     }
 }

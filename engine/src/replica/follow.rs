@@ -451,12 +451,12 @@ impl Work {
         self.probe.mark_replica(&server, self.config.tier, store, Arc::new(lag));
         tracing::info!(listen = %self.config.listen, volume = self.config.volume, "serving reads as a replica");
         let capacity = self.probe.capacity();
-        let warmth = Prewarmer::new(&self.config, self.identity, &self.pool, capacity);
+        let prewarmer = Prewarmer::new(&self.config, self.identity, &self.pool, capacity);
         tokio::select! {
             () = Arc::clone(&server).accept_from(&mut port) => {}
             () = capacity.run_autoscaler(&self.pool, &server, None) => {}
             () = self.rest(&server) => {}
-            () = prewarm::run_prewarmer(warmth.as_ref()) => {}
+            () = prewarm::run_prewarmer(prewarmer.as_ref()) => {}
             () = server.run_metrics_loop() => {}
             () = self.follow_catalog(&database) => {}
             () = show_lag(measured) => {}

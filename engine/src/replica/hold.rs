@@ -38,7 +38,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_is_older_than_the_patience_is_given_up() {
+    fn holds_older_than_the_limit_are_released() {
         let start = Instant::now();
         let mut hold = SnapshotRetention::new(Duration::from_secs(300));
         let marks: Vec<_> = (0..400u64)

@@ -47,10 +47,10 @@ pub(super) async fn serve(mut stream: TcpStream, peer: SocketAddr, server: Arc<S
         metrics::STARTUPS.with_label_values(&["garbage"]).inc();
         return;
     };
-    let came = Arrival { from, here, through_proxy: server.door.is_trusted_proxy(peer.ip()) };
+    let came = Arrival { from, here, through_proxy: server.authenticator.is_trusted_proxy(peer.ip()) };
     let peer = from.client;
     let mut wire = Wire::new(stream, LOGIN_BYTES_MAX);
-    let opening = startup::read(&mut wire, peer, &server.registry, &server.door);
+    let opening = startup::read(&mut wire, peer, &server.registry, &server.authenticator);
     let outcome = match tokio::time::timeout(server.limits.startup, opening).await {
         Err(_late) => {
             tracing::debug!(%peer, "timed out waiting for the startup packet");
@@ -75,7 +75,7 @@ pub(super) async fn serve(mut stream: TcpStream, peer: SocketAddr, server: Arc<S
 /// invalid or late.
 async fn client_address(stream: &mut TcpStream, peer: SocketAddr, server: &Server) -> Option<ProxiedClient> {
     let itself = ProxiedClient { client: peer, encrypted: false };
-    if !server.door.is_trusted_proxy(peer.ip()) {
+    if !server.authenticator.is_trusted_proxy(peer.ip()) {
         return Some(itself);
     }
     match tokio::time::timeout(server.limits.startup, ProxiedClient::read_header(stream)).await {
@@ -115,7 +115,7 @@ async fn log_in(
     let claim = LoginRequest { user: &parameters.user, database: &parameters.database, peer, encrypted };
     let admitted = tokio::time::timeout(
         server.limits.login,
-        server.door.authenticate(&mut wire, claim, &server.database),
+        server.authenticator.authenticate(&mut wire, claim, &server.database),
     );
     let late = |_| {
         tracing::warn!(%peer, user = ?claim.user, "login failed: authentication timed out");
@@ -170,7 +170,7 @@ async fn session(wire: Wire, came: Arrival, server: &Arc<Server>, parameters: Pa
     };
     metrics::STARTUPS.with_label_values(&["session"]).inc();
     session.set_audit_trail(Arc::new(SessionAudit {
-        trail: Arc::clone(server.door.trail()),
+        trail: Arc::clone(server.authenticator.trail()),
         user: login.name.clone(),
         database: parameters.database.clone(),
         address: peer.ip().to_canonical(),
@@ -231,13 +231,13 @@ fn open(
     );
     session.set_activity(Arc::clone(&ticket.activity));
     session.set_session_registry(Arc::<Registry>::clone(&ticket.registry));
-    if let Some(pasts) = server.pasts.get() {
-        session.enable_time_travel(Arc::clone(pasts));
+    if let Some(time_travel) = server.time_travel.get() {
+        session.enable_time_travel(Arc::clone(time_travel));
     }
     if let Some(limit) = server.limits.log_min_duration {
         session.apply_startup_setting("log_min_duration_statement", &format!("{}ms", limit.as_millis()))?;
     }
-    if server.door.tls().is_some() {
+    if server.authenticator.tls().is_some() {
         session.set_server_setting("ssl", "on");
     }
     // Role settings override the server's defaults, and the client's startup parameters override both.

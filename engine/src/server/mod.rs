@@ -76,10 +76,10 @@ pub struct Server {
     /// The shared state for LISTEN and NOTIFY.
     hub: Arc<NotificationHub>,
     /// The authenticator.
-    door: Arc<Authenticator>,
+    authenticator: Arc<Authenticator>,
     limits: Limits,
     threads: Threads,
-    pasts: OnceLock<Arc<TimeTravel>>,
+    time_travel: OnceLock<Arc<TimeTravel>>,
     /// One permit for each allowed connection.
     places: Arc<Semaphore>,
     /// The total number of permits in `places`.
@@ -109,21 +109,21 @@ impl Server {
     /// # Errors
     /// The session threads cannot be started.
     pub fn with_authenticator(
-        door: Arc<Authenticator>,
+        authenticator: Arc<Authenticator>,
         database: Arc<Database>,
         limits: Limits,
     ) -> std::io::Result<Arc<Server>> {
-        let registry = Registry::new(limits.connections_max, limits.reserved, Arc::clone(&door));
+        let registry = Registry::new(limits.connections_max, limits.reserved, Arc::clone(&authenticator));
         let threads = Threads::start()?;
         let places_all = limits.connections_max.saturating_add(STARTUPS_EXTRA).min(Semaphore::MAX_PERMITS);
         Ok(Arc::new(Server {
             database,
             registry,
             hub: Arc::default(),
-            door,
+            authenticator,
             limits,
             threads,
-            pasts: OnceLock::new(),
+            time_travel: OnceLock::new(),
             places: Arc::new(Semaphore::new(places_all)),
             places_all,
             came: AtomicU64::new(0),
@@ -132,8 +132,8 @@ impl Server {
     }
 
     /// Enables time travel (`sextant.as_of`). Must be called once, before the first session.
-    pub(crate) fn enable_time_travel(&self, pasts: Arc<TimeTravel>) {
-        let _ = self.pasts.set(pasts);
+    pub(crate) fn enable_time_travel(&self, time_travel: Arc<TimeTravel>) {
+        let _ = self.time_travel.set(time_travel);
     }
 
     /// Returns the database that the engine opened first.
@@ -143,7 +143,7 @@ impl Server {
 
     /// Returns a warning with the reason if remote clients can connect without authentication.
     pub(crate) fn is_open_to_all(&self) -> Option<String> {
-        self.door.open_access_warning(&self.database)
+        self.authenticator.open_access_warning(&self.database)
     }
 
     /// Accepts clients until the future is dropped. Sessions continue until [`Server::end_sessions`].

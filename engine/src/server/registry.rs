@@ -40,7 +40,7 @@ pub(super) struct Registry {
     reserved: usize,
     emptied: Notify,
     /// The authenticator, which provides the rows of `pg_hba_file_rules`.
-    door: Arc<Authenticator>,
+    authenticator: Arc<Authenticator>,
 }
 
 impl std::fmt::Debug for Registry {
@@ -81,7 +81,7 @@ impl Sessions for Registry {
     }
 
     fn host_rules(&self) -> Vec<HostRule> {
-        self.door.host_rules()
+        self.authenticator.host_rules()
     }
 }
 
@@ -100,14 +100,14 @@ pub(super) struct Ticket {
 
 impl Registry {
     /// Creates a registry for `limit` sessions, of which `reserved` are for superusers.
-    pub(super) fn new(limit: usize, reserved: usize, door: Arc<Authenticator>) -> Arc<Registry> {
+    pub(super) fn new(limit: usize, reserved: usize, authenticator: Arc<Authenticator>) -> Arc<Registry> {
         Arc::new(Registry {
             inner: Mutex::default(),
             secrets: RandomState::new(),
             limit,
             reserved,
             emptied: Notify::new(),
-            door,
+            authenticator,
         })
     }
 

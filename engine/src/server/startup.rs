@@ -40,10 +40,10 @@ pub(super) async fn read(
     wire: &mut Wire,
     peer: SocketAddr,
     registry: &Registry,
-    door: &Authenticator,
+    authenticator: &Authenticator,
 ) -> Result<Opening, Failure> {
-    if door.tls().is_some() && wire.is_direct_tls().await? {
-        encrypt(wire, peer, door).await?;
+    if authenticator.tls().is_some() && wire.is_direct_tls().await? {
+        encrypt(wire, peer, authenticator).await?;
         if wire.alpn_protocol().is_none() {
             return Err(fatal(
                 codes::PROTOCOL_VIOLATION,
@@ -60,9 +60,9 @@ pub(super) async fn read(
             Startup::Ssl | Startup::Gss if wire.is_encrypted() => {
                 return Err(fatal(codes::PROTOCOL_VIOLATION, "the connection is already encrypted"));
             }
-            Startup::Ssl if door.tls().is_some() => {
+            Startup::Ssl if authenticator.tls().is_some() => {
                 answer_in_clear(wire, b"S").await?;
-                encrypt(wire, peer, door).await?;
+                encrypt(wire, peer, authenticator).await?;
             }
             Startup::Ssl | Startup::Gss => answer_in_clear(wire, b"N").await?,
             Startup::Cancel { process, secret } => {
@@ -98,8 +98,8 @@ async fn answer_in_clear(wire: &mut Wire, answer: &[u8]) -> Result<(), Failure> 
     Ok(())
 }
 
-async fn encrypt(wire: &mut Wire, peer: SocketAddr, door: &Authenticator) -> Result<(), Failure> {
-    let Some(tls) = door.tls() else { return Ok(()) };
+async fn encrypt(wire: &mut Wire, peer: SocketAddr, authenticator: &Authenticator) -> Result<(), Failure> {
+    let Some(tls) = authenticator.tls() else { return Ok(()) };
     let outcome = wire.accept_tls(&tls.acceptor, tls.binding.clone()).await;
     let name = if outcome.is_ok() { "done" } else { "failed" };
     HANDSHAKES.with_label_values(&[name]).inc();

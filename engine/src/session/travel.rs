@@ -15,7 +15,7 @@ pub(super) const AS_OF: &str = "sextant.as_of";
 /// A session's time travel state.
 #[derive(Default)]
 pub(super) struct Travel {
-    pasts: Option<Arc<TimeTravel>>,
+    time_travel: Option<Arc<TimeTravel>>,
     /// The current database, saved while the session views the past.
     home: Option<Arc<Database>>,
     past: Option<DatabaseConnection>,
@@ -23,8 +23,8 @@ pub(super) struct Travel {
 
 impl Session {
     /// Enables time travel for this session.
-    pub(crate) fn enable_time_travel(&mut self, pasts: Arc<TimeTravel>) {
-        self.travel.pasts = Some(pasts);
+    pub(crate) fn enable_time_travel(&mut self, time_travel: Arc<TimeTravel>) {
+        self.travel.time_travel = Some(time_travel);
     }
 
     /// Applies an initial `sextant.as_of` setting at session start.
@@ -52,14 +52,14 @@ impl Session {
 
     async fn go_to(&mut self, time: &str) -> Result<(), Failure> {
         let micros = self.micros_of(time)?;
-        let Some(pasts) = self.travel.pasts.clone() else {
+        let Some(time_travel) = self.travel.time_travel.clone() else {
             return Err(SqlError::unsupported(format!("{AS_OF} on this engine")).into());
         };
         let (name, superuser) = {
             let session = self.context.session();
             (session.database.clone(), self.settings.lock().get("is_superuser") == "on")
         };
-        let entered = pasts.at(micros).await?.connect(&name, superuser).await?;
+        let entered = time_travel.at(micros).await?.connect(&name, superuser).await?;
         let home = self.travel.home.take().unwrap_or_else(|| Arc::clone(&self.db));
         self.travel.home = Some(home);
         self.move_to(Arc::clone(&entered));

@@ -1,11 +1,11 @@
 //! Tests of the engine's SQL server over an in-memory volume, with raw protocol messages, real drivers and PostgreSQL's tools.
 
+mod authentication;
 mod catalog_format;
 mod channels;
 mod commits;
 mod copy;
 mod cursors;
-mod door;
 mod encodings;
 mod harness;
 mod large_objects;

@@ -50,17 +50,17 @@ async fn the_lowest_tier_follows_a_writer_that_fell_silent_and_the_next_one_foll
     let (_, _, _beats) = cluster.with_nodes().await;
     let volume = volume(&client).await;
     let first = client.acquire_writer(volume, "w", "db:1", "db:2").await.unwrap().epoch;
-    let (reserve, heir) =
+    let (reserve, successor) =
         (wait(&client, candidate(volume, "a", 1)), wait(&client, candidate(volume, "b", 0)));
     for _ in 0..10 {
         client.renew_lease(volume, "w", first).await.unwrap();
         sleep(Duration::from_millis(100)).await;
     }
     let silent = Instant::now();
-    assert!(!reserve.is_finished() && !heir.is_finished(), "the lease runs");
+    assert!(!reserve.is_finished() && !successor.is_finished(), "the lease runs");
     let tiers: Vec<_> = client.cluster().await.unwrap().standbys.iter().map(|standby| standby.tier).collect();
     assert_eq!(tiers, [Some(1), Some(0)]);
-    let second = granted(heir).await;
+    let second = granted(successor).await;
     println!(
         "granted {} ms after the last renewal, of a lease of 1000 ms",
         silent.elapsed().as_millis() + 100

@@ -147,7 +147,7 @@ fn an_older_membership_is_refused_before_the_newer_one_is_durable() {
 }
 
 #[test]
-fn the_door_closes_before_the_epoch_is_durable() {
+fn fencing_starts_before_the_epoch_is_durable() {
     let mut store = Store::default();
     let mut actions = Vec::new();
     store

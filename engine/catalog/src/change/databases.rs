@@ -114,10 +114,10 @@ impl Catalog {
                 sequences,
             };
             // PUBLIC may connect to a template but may not create objects in it.
-            let given = |to, rights| AclItem {
+            let given = |to, privileges| AclItem {
                 grantee: to,
                 grantor: BOOTSTRAP_SUPERUSER_OID,
-                privileges: rights,
+                privileges,
                 grant_options: PrivilegeSet::NONE,
             };
             let acl = vec![

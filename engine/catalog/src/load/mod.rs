@@ -214,7 +214,7 @@ fn build(loader: &Loader<'_>, pg_class: PageId, view: &mut CatalogSnapshot) -> S
         partitionings(loader, &columns, &Arc::new(CatalogSnapshot::clone(view)), &relations)?;
     let mut partitions =
         partitions(loader, &partitionings, &value_types::ValueTypes { columns: &columns, view });
-    let mut heirs = inheritance_parents(loader);
+    let mut parents_by_child = inheritance_parents(loader);
     let mut indexes = indexes(loader, &columns, &Arc::new(CatalogSnapshot::clone(view)), &relations)?;
     let of_indexes = loader.rows(&system_tables::PG_CLASS).filter(|row| row.text("relkind") == "i");
     let mut index_options: HashMap<u32, Vec<String>> =
@@ -271,7 +271,7 @@ fn build(loader: &Loader<'_>, pg_class: PageId, view: &mut CatalogSnapshot) -> S
                     options: options(&row),
                     partitioning: partitionings.remove(&oid),
                     partition_of: partitions.remove(&oid),
-                    inherits: heirs.remove(&oid).unwrap_or_default(),
+                    inherits: parents_by_child.remove(&oid).unwrap_or_default(),
                     materialized,
                     of_type: row.oid("reloftype"),
                     security: RowSecurity {

@@ -83,7 +83,8 @@ pub(super) fn inheritance_parents(loader: &Loader<'_>) -> HashMap<u32, Vec<u32>>
     let rows = loader.rows(&system_tables::PG_INHERITS).filter(|row| row.get("inhbound").is_null());
     let mut rows: Vec<SystemRow<'_>> = rows.collect();
     rows.sort_by_key(|row| row.number("inhseqno"));
-    let mut heirs: HashMap<u32, Vec<u32>> = HashMap::new();
-    rows.iter().for_each(|row| heirs.entry(row.oid("inhrelid")).or_default().push(row.oid("inhparent")));
-    heirs
+    let mut parents_by_child: HashMap<u32, Vec<u32>> = HashMap::new();
+    rows.iter()
+        .for_each(|row| parents_by_child.entry(row.oid("inhrelid")).or_default().push(row.oid("inhparent")));
+    parents_by_child
 }

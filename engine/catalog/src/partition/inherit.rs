@@ -79,9 +79,9 @@ impl CatalogSnapshot {
         let mut all = vec![table.clone()];
         let mut next = 0;
         while let Some(one) = all.get(next) {
-            for heir in self.child_tables_of(one.oid) {
-                if !all.iter().any(|known| known.oid == heir.oid) {
-                    all.push(heir);
+            for child in self.child_tables_of(one.oid) {
+                if !all.iter().any(|known| known.oid == child.oid) {
+                    all.push(child);
                 }
             }
             next += 1;

@@ -47,10 +47,10 @@ pub struct AclChange<'a> {
 impl Acl {
     /// Returns the built-in default ACL of an object, like PostgreSQL's `acldefault`.
     pub fn default_for(kind: AclObjectKind, owner: u32) -> Acl {
-        let given = |to, rights| AclItem {
+        let given = |to, privileges| AclItem {
             grantee: to,
             grantor: owner,
-            privileges: rights,
+            privileges,
             grant_options: PrivilegeSet::NONE,
         };
         let own = if kind == AclObjectKind::Column { PrivilegeSet::NONE } else { kind.all_privileges() };
@@ -73,23 +73,23 @@ impl Acl {
         self.0.iter().filter(counts).fold(PrivilegeSet::NONE, |all, one| all | one.grant_options)
     }
 
-    /// Chooses the grantor on whose behalf `role` grants or revokes `rights`, and returns it with the subset that it may grant.
+    /// Chooses the grantor on whose behalf `role` grants or revokes `privileges`, and returns it with the subset that it may grant.
     /// This is the owner if `role` has the owner's privileges. Otherwise it is the role that may grant the most, among `role`
     /// itself, which is preferred, and those of `roles` that it inherits from.
     pub fn select_best_grantor(
         &self,
         (role, owner): (u32, u32),
-        rights: PrivilegeSet,
+        privileges: PrivilegeSet,
         roles: impl Iterator<Item = u32>,
         inherits: &Inherits<'_>,
     ) -> (u32, PrivilegeSet) {
         if inherits(role, owner) {
-            return (owner, rights);
+            return (owner, privileges);
         }
         let itself = |a: u32, b: u32| a == b;
         let mut best = (role, PrivilegeSet::NONE);
         for one in std::iter::once(role).chain(roles.filter(|one| inherits(role, *one))) {
-            let may = self.grant_options_of(one, owner, &itself) & rights;
+            let may = self.grant_options_of(one, owner, &itself) & privileges;
             if may.count() > best.1.count() {
                 best = (one, may);
             }
@@ -106,10 +106,10 @@ impl Acl {
                 return Err(SqlError::new(INVALID_GRANT, message));
             }
             // REVOKE removes both the privilege and its grant option. GRANT OPTION FOR removes only the option.
-            let rights = if what.grant || !what.grant_option { what.privileges } else { PrivilegeSet::NONE };
+            let privileges =
+                if what.grant || !what.grant_option { what.privileges } else { PrivilegeSet::NONE };
             let options = if !what.grant || what.grant_option { what.privileges } else { PrivilegeSet::NONE };
-            let change =
-                AclItem { grantee: *to, grantor: what.grantor, privileges: rights, grant_options: options };
+            let change = AclItem { grantee: *to, grantor: what.grantor, privileges, grant_options: options };
             if what.grant {
                 acl.check_circularity(&change, owner, inherits)?;
                 acl.add(change);
@@ -322,15 +322,8 @@ mod tests {
         role == of || (role, of) == (CLARA, ANNA)
     }
 
-    fn granting(by: u32, to: &[u32], rights: PrivilegeSet) -> AclChange<'_> {
-        AclChange {
-            grant: true,
-            grant_option: false,
-            cascade: false,
-            grantees: to,
-            privileges: rights,
-            grantor: by,
-        }
+    fn granting(by: u32, to: &[u32], privileges: PrivilegeSet) -> AclChange<'_> {
+        AclChange { grant: true, grant_option: false, cascade: false, grantees: to, privileges, grantor: by }
     }
 
     fn after(acl: &Acl, what: AclChange<'_>) -> SqlResult<Acl> {
@@ -400,7 +393,7 @@ mod tests {
     }
 
     #[test]
-    fn rights_are_given_in_the_name_of_who_may_give_most() {
+    fn the_grantor_is_the_role_with_the_most_grant_options() {
         let acl = Acl::from_stored("10=arwdDxt/10 20=r*w*/10 22=r*/10").unwrap();
         let wanted = PrivilegeSet::SELECT | PrivilegeSet::UPDATE;
         let grantor =

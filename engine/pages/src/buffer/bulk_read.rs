@@ -1,4 +1,4 @@
-//! Bulk-read pages, which a large scan reads without evicting the working set. Some identifiers call them "guests".
+//! Bulk-read pages, which a large scan reads without evicting the working set. `CopiedLeaf::guest` holds the frame of one.
 //!
 //! A scan that is larger than the cache would evict everything, including its own pages, so the next scan would find nothing
 //! cached. Most pages that such a scan prefetches are therefore bulk-read pages: when the scan is done with one, its frame is

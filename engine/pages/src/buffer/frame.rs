@@ -40,7 +40,7 @@ struct Frame {
     pins: AtomicU32,
     referenced: AtomicBool,
     /// For a bulk-read page (see `bulk_read`), one more than the number of times it was pinned. 0 for an ordinary page.
-    guest: AtomicU8,
+    bulk_read_pins: AtomicU8,
     page: AtomicU64,
     /// The cumulative number of cache hits in this frame.
     hits: AtomicU64,
@@ -82,7 +82,7 @@ impl Arena {
             latch: RawRwLock::INIT,
             pins: AtomicU32::new(0),
             referenced: AtomicBool::new(false),
-            guest: AtomicU8::new(0),
+            bulk_read_pins: AtomicU8::new(0),
             page: AtomicU64::new(NO_PAGE),
             hits: AtomicU64::new(0),
         });
@@ -209,7 +209,7 @@ impl Arena {
 
     /// Whether frame `n` holds a bulk-read page.
     pub(super) fn is_bulk_read(&self, n: u32) -> bool {
-        self.frame(n).guest.load(Ordering::Relaxed) > 0
+        self.frame(n).bulk_read_pins.load(Ordering::Relaxed) > 0
     }
 
     /// Whether the frame was used since the clock hand last passed it.
@@ -280,7 +280,7 @@ impl Arena {
         let pins = &self.frame(n).pins;
         // Acquire: makes the writes of the last pin holder visible.
         pins.compare_exchange(0, CLAIMED, Ordering::Acquire, Ordering::Relaxed).ok()?;
-        self.frame(n).guest.store(0, Ordering::Relaxed);
+        self.frame(n).bulk_read_pins.store(0, Ordering::Relaxed);
         Some(Claimed { arena: self, frame: n })
     }
 }
@@ -292,9 +292,9 @@ impl Frame {
             self.referenced.store(true, Ordering::Relaxed);
         }
         // This update is not atomic, so two concurrent pins may count as one. At worst, a page is evicted that could have stayed.
-        let pins = self.guest.load(Ordering::Relaxed);
+        let pins = self.bulk_read_pins.load(Ordering::Relaxed);
         if pins > 0 {
-            self.guest.store(if pins > PINS_OF_A_SCAN { 0 } else { pins + 1 }, Ordering::Relaxed);
+            self.bulk_read_pins.store(if pins > PINS_OF_A_SCAN { 0 } else { pins + 1 }, Ordering::Relaxed);
         }
     }
 }
@@ -383,7 +383,7 @@ impl Shared<'_> {
     }
 
     /// Returns the page id if this is a bulk-read page.
-    pub(super) fn guest(&self) -> Option<PageId> {
+    pub(super) fn bulk_read_page(&self) -> Option<PageId> {
         let Pinned { arena, frame } = &self.pinned;
         if arena.is_bulk_read(*frame) { arena.page_of(*frame) } else { None }
     }
@@ -456,7 +456,7 @@ impl<'a> Claimed<'a> {
 
     /// Marks the frame as holding a bulk-read page.
     pub(super) fn for_bulk_read(self) -> Claimed<'a> {
-        self.arena.frame(self.frame).guest.store(1, Ordering::Relaxed);
+        self.arena.frame(self.frame).bulk_read_pins.store(1, Ordering::Relaxed);
         self
     }
 

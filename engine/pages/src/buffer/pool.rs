@@ -91,7 +91,7 @@ impl ReadGuard<'_> {
 
     /// Returns the page's location if it is a bulk-read page, for passing to [`BufferPool::release_bulk_read_frame`].
     pub(crate) fn bulk_read_location(&self) -> Option<FrameLocation> {
-        self.shared.guest().map(|page| self.location(page))
+        self.shared.bulk_read_page().map(|page| self.location(page))
     }
 }
 

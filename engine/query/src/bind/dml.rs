@@ -63,7 +63,7 @@ pub struct BoundDelete {
 }
 
 /// The bound WHERE clause of an UPDATE or DELETE.
-enum Wanted {
+enum RowSelection {
     /// WHERE CURRENT OF the named cursor.
     Current(String),
     /// An ordinary condition, or none.
@@ -149,7 +149,7 @@ impl Binder<'_> {
         target: &DmlTarget,
         dml_scope: &DmlScope,
         others: &Option<Rel>,
-    ) -> SqlResult<Wanted> {
+    ) -> SqlResult<RowSelection> {
         if let Some(ast::Expr { kind: ExprKind::CurrentOf(cursor), .. }) = condition {
             let is_spread = target.parts.as_ref().is_some_and(|parts| !parts.inherited);
             if others.is_some() || is_spread || target.uses_system_columns() {
@@ -157,20 +157,20 @@ impl Binder<'_> {
                     "WHERE CURRENT OF with a join, on a partitioned table, or on a view that uses ctid",
                 ));
             }
-            return Ok(Wanted::Current(cursor.clone()));
+            return Ok(RowSelection::Current(cursor.clone()));
         }
-        Ok(Wanted::Rows(
+        Ok(RowSelection::Rows(
             self.filter(condition, &dml_scope.scope)?.map(|own| dml_scope.to_runtime_row(target, own)),
         ))
     }
 
-    fn found(&mut self, wanted: Wanted, target: &DmlTarget, others: Option<Rel>) -> TargetRowSource {
+    fn found(&mut self, wanted: RowSelection, target: &DmlTarget, others: Option<Rel>) -> TargetRowSource {
         let own = match wanted {
-            Wanted::Current(cursor) => {
+            RowSelection::Current(cursor) => {
                 let alias = target.alias.clone();
                 return TargetRowSource::CurrentOf { cursor, alias, filter: target.conditions() };
             }
-            Wanted::Rows(own) => own,
+            RowSelection::Rows(own) => own,
         };
         let filter = Expr::and(target.conditions().into_iter().chain(own.clone()).collect());
         let of_views = target.view_filter().filter(|_| !target.is_behind_barrier());

@@ -76,12 +76,12 @@ fn has_privilege(
     cx: &EvalCx<'_>,
     (of, kind, find): (Option<&Datum>, AclObjectKind, Find),
     object: &Datum,
-    rights: &Datum,
+    privileges: &Datum,
 ) -> SqlResult<Datum> {
     let view = cx.catalog_snapshot()?;
     let role = role(cx, &view, of)?;
     let found = find(cx, &view, object)?;
-    let wanted = parse_privilege_list(text(rights), kind.all_privileges())?;
+    let wanted = parse_privilege_list(text(privileges), kind.all_privileges())?;
     Ok(found.map_or(Datum::Null, |on| Datum::Bool(has(&view, role, on, wanted))))
 }
 
@@ -161,7 +161,7 @@ fn has_on_tablespace(
     cx: &EvalCx<'_>,
     of: Option<&Datum>,
     object: &Datum,
-    rights: &Datum,
+    privileges: &Datum,
 ) -> SqlResult<Datum> {
     let view = cx.catalog_snapshot()?;
     let role = role(cx, &view, of)?;
@@ -172,7 +172,7 @@ fn has_on_tablespace(
         Datum::Text(_) => true,
         number => matches!(oid(number), 1663 | 1664),
     };
-    parse_privilege_list(text(rights), PrivilegeSet::CREATE)?;
+    parse_privilege_list(text(privileges), PrivilegeSet::CREATE)?;
     Ok(if is_there {
         Datum::Bool(view.inherits_privileges(role, BOOTSTRAP_SUPERUSER_OID))
     } else {
@@ -193,7 +193,7 @@ fn has_on_column(
     cx: &EvalCx<'_>,
     of: Option<&Datum>,
     (table, column): (&Datum, &Datum),
-    rights: &Datum,
+    privileges: &Datum,
 ) -> SqlResult<Datum> {
     let view = cx.catalog_snapshot()?;
     let role = role(cx, &view, of)?;
@@ -212,18 +212,18 @@ fn has_on_column(
         }
         number => number.as_i64().and_then(|n| usize::try_from(n - 1).ok()).filter(live),
     };
-    let wanted = parse_privilege_list(text(rights), AclObjectKind::Column.all_privileges())?;
+    let wanted = parse_privilege_list(text(privileges), AclObjectKind::Column.all_privileges())?;
     let Some(n) = n else { return Ok(Datum::Null) };
     let own = ObjectAddress::Relation(oid, n as i32 + 1);
     Ok(Datum::Bool(has(&view, role, on, wanted) || has(&view, role, own, wanted)))
 }
 
 /// Whether a role has a privilege on a table or on any of its columns.
-fn has_on_any(cx: &EvalCx<'_>, of: Option<&Datum>, table: &Datum, rights: &Datum) -> SqlResult<Datum> {
+fn has_on_any(cx: &EvalCx<'_>, of: Option<&Datum>, table: &Datum, privileges: &Datum) -> SqlResult<Datum> {
     let view = cx.catalog_snapshot()?;
     let role = role(cx, &view, of)?;
     let found = relation(cx, &view, table)?;
-    let wanted = parse_privilege_list(text(rights), AclObjectKind::Column.all_privileges())?;
+    let wanted = parse_privilege_list(text(privileges), AclObjectKind::Column.all_privileges())?;
     let Some(on) = found else { return Ok(Datum::Null) };
     let oid = on.object_key().1;
     let mut columns = view.columns_with_acl(oid).map(|column| ObjectAddress::Relation(oid, column));
@@ -231,10 +231,10 @@ fn has_on_any(cx: &EvalCx<'_>, of: Option<&Datum>, table: &Datum, rights: &Datum
 }
 
 /// Implements `has_parameter_privilege`, which is true only for superusers.
-fn has_on_setting(cx: &EvalCx<'_>, of: Option<&Datum>, rights: &Datum) -> SqlResult<Datum> {
+fn has_on_setting(cx: &EvalCx<'_>, of: Option<&Datum>, privileges: &Datum) -> SqlResult<Datum> {
     let view = cx.catalog_snapshot()?;
     let role = role(cx, &view, of)?;
-    for word in text(rights).split(',').map(str::trim) {
+    for word in text(privileges).split(',').map(str::trim) {
         let upper = word.to_ascii_uppercase();
         if !matches!(upper.trim_end_matches(" WITH GRANT OPTION"), "SET" | "ALTER SYSTEM") {
             let message = format!("unrecognized privilege type: \"{word}\"");
@@ -332,10 +332,9 @@ fn acl_default(cx: &EvalCx<'_>, kind: &Datum, owner: &Datum) -> SqlResult<Datum>
 }
 
 fn make_item(cx: &EvalCx<'_>, a: &[Datum]) -> SqlResult<Datum> {
-    let (rights, _) = parse_privilege_list(text(&a[2]), !PrivilegeSet::NONE)?;
-    let options = if a[3].is_true() { rights } else { PrivilegeSet::NONE };
-    let given =
-        AclItem { grantee: oid(&a[0]), grantor: oid(&a[1]), privileges: rights, grant_options: options };
+    let (privileges, _) = parse_privilege_list(text(&a[2]), !PrivilegeSet::NONE)?;
+    let options = if a[3].is_true() { privileges } else { PrivilegeSet::NONE };
+    let given = AclItem { grantee: oid(&a[0]), grantor: oid(&a[1]), privileges, grant_options: options };
     let view = cx.catalog_snapshot()?;
     Ok(Datum::text(given.to_text(|role| cx.ctx.role_display_name(&view, role).into_owned())))
 }
@@ -353,7 +352,7 @@ macro_rules! about {
         ]
     };
     ($name:literal, $kind:ident, $find:expr) => {
-        about!($name, |cx, of, object, rights| has_privilege(cx, (of, AclObjectKind::$kind, $find), object, rights))
+        about!($name, |cx, of, object, privileges| has_privilege(cx, (of, AclObjectKind::$kind, $find), object, privileges))
     };
 }
 

@@ -6,7 +6,7 @@ use sextant_volume::memory::MemoryStore;
 use super::{Client, fresh, open};
 
 #[tokio::test]
-async fn rights_last() {
+async fn privileges_persist() {
     let store = MemoryStore::new();
     let mut client = open(&store).await;
     client

@@ -254,7 +254,7 @@ hostnossl \"replication\" all all              trust
     }
 
     #[test]
-    fn an_open_door_is_seen() {
+    fn missing_authentication_is_detected() {
         let line = |rules: &str| parse(rules).expect("good rules").first_open_access_line();
         assert_eq!(line("host all all 127.0.0.1/32 trust\nhost all all 0.0.0.0/0 scram-sha-256"), None);
         assert_eq!(line("local all all trust\nhost all all ::/0 trust"), Some(2));

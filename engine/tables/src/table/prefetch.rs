@@ -79,8 +79,8 @@ impl ReadAhead {
     }
 
     /// Releases old bulk-read leaves from the cache. Call this after reading each leaf.
-    pub(super) fn passed(&mut self, pool: &BufferPool, guest: Option<FrameLocation>) {
-        self.bulk_leaves.extend(guest);
+    pub(super) fn passed(&mut self, pool: &BufferPool, frame: Option<FrameLocation>) {
+        self.bulk_leaves.extend(frame);
         if self.bulk_leaves.len() > BEHIND
             && let Some(first) = self.bulk_leaves.pop_front()
         {
@@ -90,7 +90,7 @@ impl ReadAhead {
 
     /// Releases the remaining bulk-read leaves. Call this when the scan ends.
     pub(super) fn end(&mut self, pool: &BufferPool) {
-        self.bulk_leaves.drain(..).for_each(|guest| pool.release_bulk_read_frame(guest));
+        self.bulk_leaves.drain(..).for_each(|frame| pool.release_bulk_read_frame(frame));
     }
 
     /// Requests the leaves that follow those already requested.

@@ -4,7 +4,7 @@ use super::args::text;
 use super::{CallContext, Function, Rows, ScalarBody, SetReturningFunction, one_column};
 use crate::json::{Json, Node};
 use crate::textsearch::{
-    Configuration, DEFAULT_WEIGHTS, Lexeme, LexemePosition, Node as Wanted, NormalizedToken, Options,
+    Configuration, DEFAULT_WEIGHTS, Lexeme, LexemePosition, Node as QueryNode, NormalizedToken, Options,
     TokenKind, Tokens, TsQuery, TsVector, headline, rank, rank_cover_density,
 };
 use crate::{Array, Datum, SqlError, SqlResult, SqlType, function, sqlstate};
@@ -176,7 +176,7 @@ fn text_matches(cx: &CallContext<'_>, a: &[Datum]) -> SqlResult<Datum> {
 }
 
 /// Combines two queries with the operator that `pair` builds.
-fn join(a: &[Datum], pair: impl Fn(Wanted, Wanted) -> Wanted) -> SqlResult<Datum> {
+fn join(a: &[Datum], pair: impl Fn(QueryNode, QueryNode) -> QueryNode) -> SqlResult<Datum> {
     of_query(match (query(&a[0])?.root.clone(), query(&a[1])?.root.clone()) {
         (Some(left), Some(right)) => TsQuery::new(Some(pair(left, right)))?,
         (left, right) => TsQuery { root: left.or(right) },
@@ -188,7 +188,7 @@ fn phrase(a: &[Datum], distance: i64) -> SqlResult<Datum> {
         let message = "distance in phrase operator must be an integer value between zero and 16384 inclusive";
         SqlError::new(sqlstate::INVALID_PARAMETER_VALUE, message)
     })?;
-    join(a, |left, right| Wanted::phrase(left, distance, right))
+    join(a, |left, right| QueryNode::phrase(left, distance, right))
 }
 
 /// Whether every lexeme of `part` occurs in `whole`.
@@ -266,21 +266,21 @@ fn strings<'a>(words: impl IntoIterator<Item = &'a str>) -> Datum {
 }
 
 /// Returns the indexable part of a query, for `querytree`.
-fn for_index(node: &Wanted) -> Option<Wanted> {
+fn for_index(node: &QueryNode) -> Option<QueryNode> {
     match node {
-        Wanted::Not(_) => None,
-        Wanted::All(parts) => parts.iter().filter_map(for_index).reduce(Wanted::all),
-        Wanted::Any(parts) => {
-            let parts: Option<Vec<Wanted>> = parts.iter().map(for_index).collect();
-            parts?.into_iter().reduce(Wanted::any)
+        QueryNode::Not(_) => None,
+        QueryNode::All(parts) => parts.iter().filter_map(for_index).reduce(QueryNode::all),
+        QueryNode::Any(parts) => {
+            let parts: Option<Vec<QueryNode>> = parts.iter().map(for_index).collect();
+            parts?.into_iter().reduce(QueryNode::any)
         }
-        Wanted::Phrase(parts) => {
+        QueryNode::Phrase(parts) => {
             let parts = parts.iter().filter_map(|(distance, part)| Some((*distance, for_index(part)?)));
             parts
-                .reduce(|(first, left), (distance, right)| (first, Wanted::phrase(left, distance, right)))
+                .reduce(|(first, left), (distance, right)| (first, QueryNode::phrase(left, distance, right)))
                 .map(|of| of.1)
         }
-        word @ Wanted::Word(_) => Some(word.clone()),
+        word @ QueryNode::Word(_) => Some(word.clone()),
     }
 }
 
@@ -377,10 +377,10 @@ pub(super) static ALL: &[Function<ScalarBody>] = &[
     function!("||", [TSVECTOR, TSVECTOR] -> TSVECTOR, |_, a| {
         of_vector(vector(&a[0])?.concat(vector(&a[1])?)?)
     }),
-    function!("&&", [TSQUERY, TSQUERY] -> TSQUERY, |_, a| join(a, Wanted::all)),
-    function!("||", [TSQUERY, TSQUERY] -> TSQUERY, |_, a| join(a, Wanted::any)),
+    function!("&&", [TSQUERY, TSQUERY] -> TSQUERY, |_, a| join(a, QueryNode::all)),
+    function!("||", [TSQUERY, TSQUERY] -> TSQUERY, |_, a| join(a, QueryNode::any)),
     function!("!!", [TSQUERY] -> TSQUERY, |_, a| {
-        let negated = query(&a[0])?.root.clone().map(|node| Wanted::Not(Box::new(node)));
+        let negated = query(&a[0])?.root.clone().map(|node| QueryNode::Not(Box::new(node)));
         of_query(TsQuery::new(negated)?)
     }),
     function!("<->", [TSQUERY, TSQUERY] -> TSQUERY, |_, a| phrase(a, 1)),
@@ -412,7 +412,7 @@ pub(super) static ALL: &[Function<ScalarBody>] = &[
     }),
     function!("_ts_sorted", [TSQUERY] -> TSQUERY, |_, a| of_query(query(&a[0])?.sorted()?)),
     function!("numnode", [TSQUERY] -> INT4, |_, a| {
-        Ok(Datum::Int4(query(&a[0])?.root.as_ref().map_or(0, Wanted::node_count) as i32))
+        Ok(Datum::Int4(query(&a[0])?.root.as_ref().map_or(0, QueryNode::node_count) as i32))
     }),
     function!("querytree", [TSQUERY] -> TEXT, |_, a| Ok(Datum::text(query_tree(query(&a[0])?)))),
     function!("ts_lexize", [REGDICTIONARY, TEXT] -> TEXT_ARRAY, |_, a| lexize(a)),

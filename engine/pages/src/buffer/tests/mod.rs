@@ -1,6 +1,6 @@
 //! Tests of the page cache.
 
-mod ahead;
+mod prefetch;
 mod size;
 
 use std::sync::Arc;

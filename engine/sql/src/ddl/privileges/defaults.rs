@@ -21,13 +21,14 @@ impl Ddl<'_> {
             _ => (AclObjectKind::Routine, "function"),
         };
         let to = self.grantees(&grant.roles)?;
-        let mut rights = if grant.privileges.is_empty() { kind.all_privileges() } else { PrivilegeSet::NONE };
+        let mut privileges =
+            if grant.privileges.is_empty() { kind.all_privileges() } else { PrivilegeSet::NONE };
         for privilege in &grant.privileges {
             if !privilege.columns.is_empty() {
                 let message = "default privileges cannot be set for columns";
                 return Err(SqlError::new(INVALID_GRANT, message));
             }
-            rights = rights | parse_privilege(&privilege.name, kind.all_privileges(), word)?;
+            privileges = privileges | parse_privilege(&privilege.name, kind.all_privileges(), word)?;
         }
         let mut owners = vec![self.ctx.role()];
         if !alter.roles.is_empty() {
@@ -61,7 +62,7 @@ impl Ddl<'_> {
                     grant_option: option,
                     cascade,
                     grantees: &to,
-                    privileges: rights,
+                    privileges,
                     grantor: owner,
                 };
                 let inherits = |role: u32, of: u32| view.inherits_privileges(role, of);

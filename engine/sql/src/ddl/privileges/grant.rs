@@ -275,8 +275,8 @@ impl Ddl<'_> {
         let view = self.view();
         let of = view.acl_object_kind(on);
         // `ON t` does not specify the kind of relation. A sequence gets those of the listed privileges that apply to sequences.
-        let names_rights = !grant.privileges.is_empty();
-        let reported = if names_rights && kind == ObjectKind::Table { AclObjectKind::Table } else { of };
+        let names_privileges = !grant.privileges.is_empty();
+        let reported = if names_privileges && kind == ObjectKind::Table { AclObjectKind::Table } else { of };
         let mut wanted = RequestedPrivileges::of(&grant.privileges, kind, reported)?;
         let name = match on {
             ObjectAddress::Database(oid) => self.ctx.database_name(&view, oid).to_owned(),
@@ -323,7 +323,7 @@ impl Ddl<'_> {
         &mut self,
         grant: &Grant,
         on: ObjectAddress,
-        (rights, is_all): (PrivilegeSet, bool),
+        (privileges, is_all): (PrivilegeSet, bool),
         to: &[u32],
         shown: &str,
     ) -> SqlResult<()> {
@@ -340,7 +340,7 @@ impl Ddl<'_> {
             _ => acl.clone(),
         };
         let roles = view.roles().map(|role| role.oid);
-        let (by, may) = all.select_best_grantor((role, owner), rights, roles, &inherits);
+        let (by, may) = all.select_best_grantor((role, owner), privileges, roles, &inherits);
         let held = all.privileges_of(by, &inherits) | all.grant_options_of(by, owner, &inherits);
         if may.is_empty() && (held & of.all_privileges()).is_empty() {
             return Err(match on {
@@ -348,8 +348,8 @@ impl Ddl<'_> {
                 on => view.permission_denied(on),
             });
         }
-        let given = rights & may;
-        if given.is_empty() || !is_all && given != rights {
+        let given = privileges & may;
+        if given.is_empty() || !is_all && given != privileges {
             let (code, how) = match grant.grant {
                 true => ("01007", "were granted"),
                 false => ("01006", "could be revoked"),

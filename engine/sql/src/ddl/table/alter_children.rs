@@ -262,16 +262,16 @@ impl Ddl<'_> {
         };
         let view = self.view();
         let Some(below) = view.expand_hierarchy(table).filter(|below| below.inherited) else { return Ok(()) };
-        for heir in below.parts.iter().skip(1).map(|part| &part.table) {
-            let keeps = |is_own: bool| if is_dropped { heir.inherits.contains(&table.oid) } else { is_own };
+        for child in below.parts.iter().skip(1).map(|part| &part.table) {
+            let keeps = |is_own: bool| if is_dropped { child.inherits.contains(&table.oid) } else { is_own };
             let column = column.filter(|name| {
-                heir.column_position(name).is_some() && keeps(view.is_local_column(heir, name))
+                child.column_position(name).is_some() && keeps(view.is_local_column(child, name))
             });
             let check =
-                check.filter(|name| heir.has_constraint(name) && keeps(view.is_local_check(heir, name)));
+                check.filter(|name| child.has_constraint(name) && keeps(view.is_local_check(child, name)));
             if column.or(check).is_some() {
-                let heir = self.lock(&name_of(heir), TableLock::AccessExclusive).await?;
-                self.mark_as_local(&heir, |name| column == Some(name), |name| check == Some(name)).await?;
+                let child = self.lock(&name_of(child), TableLock::AccessExclusive).await?;
+                self.mark_as_local(&child, |name| column == Some(name), |name| check == Some(name)).await?;
             }
         }
         Ok(())

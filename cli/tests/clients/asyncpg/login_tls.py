@@ -1,4 +1,4 @@
-"""asyncpg, which has a protocol of its own, at a door with TLS."""
+"""asyncpg, which has a protocol of its own, over TLS."""
 
 import asyncio
 import os

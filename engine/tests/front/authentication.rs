@@ -101,8 +101,9 @@ impl Guarded {
             .await;
         let listener = TcpListener::bind("127.0.0.1:0").await.expect("a port");
         let addr = listener.local_addr().expect("an address");
-        let door = Authenticator::new(AuthFilePaths { rules, tls: Some(tls) }, addr).expect("good files");
-        let server = Server::with_authenticator(door, database, limits).expect("threads");
+        let authenticator =
+            Authenticator::new(AuthFilePaths { rules, tls: Some(tls) }, addr).expect("good files");
+        let server = Server::with_authenticator(authenticator, database, limits).expect("threads");
         tokio::spawn(server.clone().accept(listener));
         Guarded { addr, server, dir }
     }

@@ -120,8 +120,8 @@ async fn scan(pool: &Arc<BufferPool>, table: std::ops::Range<u64>) {
         if page % 4 == 0 {
             pool.prefetch(&pages(page..table.end.min(page + 4)), in_all);
         }
-        let guest = pool.run(|| Ok(pool.read(PageId(page))?.bulk_read_location())).await.expect("read");
-        guest.into_iter().for_each(|spot| pool.release_bulk_read_frame(spot));
+        let frame = pool.run(|| Ok(pool.read(PageId(page))?.bulk_read_location())).await.expect("read");
+        frame.into_iter().for_each(|spot| pool.release_bulk_read_frame(spot));
     }
     settled(pool).await;
 }
@@ -141,19 +141,19 @@ async fn a_scan_that_is_too_large_for_the_cache_leaves_in_it_what_is_there() {
 }
 
 #[tokio::test]
-async fn a_guest_that_somebody_else_uses_stays() {
+async fn a_bulk_read_page_that_another_reader_uses_stays() {
     let (_, pool) = cache().await;
     scan(&pool, 1000..1090).await;
     pool.prefetch(&pages(2000..2004), 90);
     settled(&pool).await;
-    let guests = (2000..2004)
+    let frames = (2000..2004)
         .filter_map(|page| pool.read(PageId(page)).ok()?.bulk_read_location())
         .collect::<Vec<_>>();
-    assert!(!guests.is_empty());
+    assert!(!frames.is_empty());
     for _ in 0..3 {
-        assert!(pool.read(guests[0].page).is_ok());
+        assert!(pool.read(frames[0].page).is_ok());
     }
-    guests.iter().for_each(|guest| pool.release_bulk_read_frame(*guest));
-    let there: Vec<bool> = guests.iter().map(|guest| pool.read(guest.page).is_ok()).collect();
+    frames.iter().for_each(|frame| pool.release_bulk_read_frame(*frame));
+    let there: Vec<bool> = frames.iter().map(|frame| pool.read(frame.page).is_ok()).collect();
     assert!(there[0] && !there[1..].contains(&true), "{there:?}");
 }

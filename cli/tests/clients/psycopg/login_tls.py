@@ -1,4 +1,4 @@
-"""psycopg 3 and its libpq at a door with TLS: who the server is, a password bound to its certificate, and what a wrong one gets."""
+"""psycopg 3 and its libpq over TLS: who the server is, a password bound to its certificate, and what a wrong one gets."""
 
 import os
 

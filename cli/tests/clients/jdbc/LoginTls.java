@@ -1,8 +1,8 @@
 import java.sql.*;
 import java.util.*;
 
-/** JDBC at a door with TLS: it checks the server's certificate and logs in by SCRAM. */
-public class Door {
+/** JDBC over TLS: it checks the server's certificate and logs in by SCRAM. */
+public class LoginTls {
     static Connection connect(String password) throws SQLException {
         var wishes = new Properties();
         wishes.setProperty("user", System.getenv("PGUSER"));
