@@ -430,6 +430,7 @@ async fn undo(
         volume: name.to_owned(),
         id: left.id,
         left: left.name.clone(),
+        is_dry_run: how.change.dry_run,
     })?)
 }
 
@@ -470,10 +471,19 @@ struct Undone {
     id: VolumeId,
     /// The volume that preserves the writes made since the rewind.
     left: String,
+    #[serde(rename = "dry_run")]
+    is_dry_run: bool,
 }
 
 impl Display for Undone {
     fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
+        if self.is_dry_run {
+            let volume = &self.volume;
+            return write!(
+                f,
+                "volume \"{volume}\" would return to its state before the last rewind\nnothing was changed: --dry-run"
+            );
+        }
         write!(
             f,
             "volume \"{}\" is back in its state before the last rewind. Changes made since that rewind are in \"{}\"",

@@ -248,6 +248,8 @@ async fn a_restore_point_is_found_by_its_name() {
     // After a rewind, the name still leads to the restore points of the previous volume.
     let client = rewind(&cluster, client, &["--restore-point", "first"]).await;
     assert_eq!(text(&client, ROWS).await, "1");
+    let planned = sextant(&cluster, &["rewind", "main", "--undo", "--dry-run"]).expect("planned");
+    assert!(planned.contains("would return") && planned.contains("nothing was changed"), "{planned}");
     sextant(&cluster, &["restore", "main", "--to", "late", "--restore-point", "second"]).expect("restored");
     assert_eq!(rows_of(&cluster, "late").await, "1,2");
     cluster.stop();
