@@ -311,7 +311,7 @@ mod tests {
     #[test]
     fn a_history_is_shown_with_its_last_second() {
         let text = status().to_string();
-        assert!(text.contains("-         900     2025-12-20 04:20:29  2     20 KiB  1     4"), "{text}");
+        assert!(text.contains("-         900     2025-12-20 04:20:29   2     20 KiB  1     4"), "{text}");
         let json = serde_json::to_value(status()).expect("JSON");
         assert_eq!((json[0]["archived"].as_u64(), json[0]["gaps"][0][1].as_u64()), (Some(900), Some(20)));
     }

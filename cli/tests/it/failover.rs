@@ -66,7 +66,9 @@ async fn the_lowest_tier_follows_a_dead_writer_and_hands_over_when_asked() {
 
     let (planned, printed) = sextant(&cluster, &["instance", "switchover", "--dry-run"]);
     assert!(
-        planned && printed.contains("a-reserve would write it") && printed.contains("nothing was changed"),
+        planned
+            && printed.contains("a-reserve would replace successor")
+            && printed.contains("nothing was changed"),
         "{printed}"
     );
     let (wrong, printed) = sextant(&cluster, &["instance", "switchover", "--to", "nobody"]);

@@ -67,7 +67,7 @@ async fn switch_over(cluster: &Cluster) {
         if status.success() {
             return;
         }
-        assert!(printed.contains("no other engine waits") && began.elapsed() < TIMEOUT, "{printed}");
+        assert!(printed.contains("the volume has no standby") && began.elapsed() < TIMEOUT, "{printed}");
         tokio::time::sleep(Duration::from_millis(50)).await;
     }
 }

@@ -74,7 +74,7 @@ async fn the_lowest_tier_follows_a_writer_that_fell_silent_and_the_next_one_foll
         let events = client.events().await.unwrap();
         events
             .iter()
-            .any(|event| event.now.as_deref().is_some_and(|now| now.contains("a follows b")))
+            .any(|event| event.now.as_deref().is_some_and(|now| now.contains("a replaced b")))
             .then_some(())
     })
     .await;
@@ -88,7 +88,7 @@ async fn a_switchover_reaches_the_writer_and_grants_the_one_that_was_named() {
     let volume = volume(&client).await;
     let epoch = granted(wait(&client, candidate(volume, "w", 0))).await.epoch;
     let refused = client.switch_over(volume, None, false, false).await.unwrap_err().to_string();
-    assert!(refused.contains("no other engine waits"), "{refused}");
+    assert!(refused.contains("the volume has no standby"), "{refused}");
 
     let (better, named) =
         (wait(&client, candidate(volume, "a", 0)), wait(&client, candidate(volume, "b", 9)));
