@@ -101,8 +101,11 @@ impl Collector<'_> {
                     sequence.owner.map(|(table, number)| (table, usize::try_from(number - 1)))
                 {
                     let column = self.catalog.table(table).and_then(|table| table.columns.get(n));
-                    let kind =
-                        if column.is_some_and(|column| column.identity.is_some()) { Internal } else { Auto };
+                    let kind = if column.is_some_and(|column| sequence.is_identity_of(column)) {
+                        Internal
+                    } else {
+                        Auto
+                    };
                     self.add(object, ObjectId::Column(table, n), kind);
                 }
             }
@@ -190,7 +193,13 @@ impl Collector<'_> {
         let inputs = index.inputs.iter().chain(&index.include).copied();
         if index.constraint {
             self.add(object, constraint, Internal);
-            self.part_of_table(constraint, table.oid, inputs.collect());
+            // Dropping a column that only an expression or the predicate reads needs CASCADE.
+            let is_listed = |n: &usize| {
+                index.include.contains(n) || index.columns.iter().any(|key| key.column() == Some(*n))
+            };
+            let (listed, read): (Vec<usize>, Vec<usize>) = inputs.partition(is_listed);
+            self.part_of_table(constraint, table.oid, listed);
+            self.on_columns(constraint, table.oid, read, Normal);
         } else {
             self.on_columns(object, table.oid, inputs, Auto);
             if index.include.is_empty() && index.columns.iter().all(|key| key.column().is_none()) {

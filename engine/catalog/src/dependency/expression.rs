@@ -1,6 +1,6 @@
 //! Finds the objects and columns that stored SQL uses: in its syntax tree, and in the references that the binder recorded.
 
-use sextant_parser::ast::{ExprKind, FunctionCall, Literal, ObjectName};
+use sextant_parser::ast::{ConflictTarget, ExprKind, FunctionCall, Literal, ObjectName, Statement};
 use sextant_parser::{Node, walk_expression, walk_query, walk_statement};
 use sextant_values::SqlType;
 use sextant_values::types::ARRAY_TYPE_OID_OFFSET;
@@ -105,6 +105,15 @@ impl Collector<'_> {
             rule.condition.as_ref().map_or_else(Vec::new, |text| self.parsed_expression(object, text));
         for mut action in rule.actions.iter().flat_map(|text| parse_stored_statement(text)) {
             walk_statement(&mut action, &mut |node| self.node(object, node, None, &mut columns));
+            if let Statement::Insert(insert) = &action
+                && let Some(ConflictTarget::Constraint(name)) =
+                    insert.on_conflict.as_ref().and_then(|on| on.target.as_ref())
+                && let Some(table) = relation_oid(&insert.table).and_then(|oid| self.catalog.table(oid))
+                && let Some(index) =
+                    table.indexes.iter().find(|index| index.constraint && index.name == *name)
+            {
+                self.add(object, ObjectId::Constraint(table.oid, index.oid), Normal);
+            }
         }
         if let Some(layer) = self.catalog.query_layer.filter(|_| self.detail == Detail::Exact) {
             self.on_fields(object, layer.rule_columns(rule, self.catalog));

@@ -121,6 +121,16 @@ impl<'a> Graph<'a> {
     }
 }
 
+impl SequenceInfo {
+    /// Whether the sequence supplies the identity of `owner`, the column that owns it. A column that was `serial` before it became an
+    /// identity column also owns its old sequence.
+    pub fn is_identity_of(&self, owner: &crate::ColumnInfo) -> bool {
+        // Early releases stored the sequence's name instead of its OID.
+        let named = owner.default.as_deref().and_then(|text| text.split('\'').nth(1)?.parse::<u32>().ok());
+        owner.identity.is_some() && named.is_none_or(|oid| oid == self.oid)
+    }
+}
+
 impl CatalogSnapshot {
     /// Returns the direct dependencies on an object or its columns, oldest dependent first.
     pub fn dependents(&self, object: ObjectId) -> Vec<Dependency> {

@@ -108,7 +108,9 @@ impl IndexExpr {
         if !self.routines.is_empty() && self.last_type_change != view.last_type_change {
             return true;
         }
-        self.routines.iter().any(|bound| view.routine(bound.oid).is_some_and(|now| !Arc::ptr_eq(bound, now)))
+        self.routines
+            .iter()
+            .any(|bound| view.routine(bound.oid).map_or(!bound.is_builtin(), |now| !Arc::ptr_eq(bound, now)))
             || self
                 .types
                 .iter()

@@ -124,8 +124,10 @@ impl CatalogSnapshot {
             },
             Change::RemoveType(oid) => _ = self.store_type(*oid, None),
             Change::PutRoutine(routine) => {
+                // A new routine may take the place of a dropped one that the body of an indexed function calls by name.
+                let changed = self.routine(routine.oid).map_or(ANY_TYPE, |old| old.oid);
                 self.put_routine(routine);
-                self.rebind_tables_bound_with(routine.oid);
+                self.rebind_tables_bound_with(changed);
             }
             Change::RemoveRoutine(oid) => self.remove_routine(*oid),
             Change::PutTrigger(trigger) => self.put_trigger(trigger),

@@ -144,20 +144,40 @@ pub struct OidResolvers<'a> {
 }
 
 impl OidResolvers<'_> {
+    /// Replaces the schema in `schema.table.column` or `schema.table.*` with the table's OID.
+    fn keep_qualifier(&self, node: Node<'_>) {
+        let Node::Expr(Expr { kind, at }) = node else { return };
+        let qualifier = match kind {
+            ExprKind::Column(names) => names.split_last_mut().map(|(_, qualifier)| qualifier),
+            ExprKind::Star(names) => Some(&mut names[..]),
+            _ => None,
+        };
+        if let Some([.., schema, table]) = qualifier
+            && let Some(oid) =
+                (self.relation)(&ObjectName { parts: vec![schema.clone(), table.clone()], at: *at })
+        {
+            *schema = format!("{RELATION_BY_OID}{oid}");
+        }
+    }
+
     /// Replaces the object name at a node with its OID-based form.
     fn keep(&self, mut node: Node<'_>, result: &mut SqlResult<()>) {
         if result.is_err() {
             return;
         }
+        // A type is resolved first, because normalizing removes the schema of an extension's type.
+        if let Node::Type(ty) = &mut node {
+            match (self.ty)(ty) {
+                Ok(None) => {}
+                Ok(Some(oid)) => ty.name.parts = vec![BY_OID.to_owned(), oid.to_string()],
+                Err(error) => *result = Err(error),
+            }
+        }
         if let Some(spellings) = self.spellings {
             spellings.normalize_literal(&mut node);
         }
         match node {
-            Node::Type(ty) => match (self.ty)(ty) {
-                Ok(None) => {}
-                Ok(Some(oid)) => ty.name.parts = vec![BY_OID.to_owned(), oid.to_string()],
-                Err(error) => *result = Err(error),
-            },
+            Node::Type(_) => {}
             Node::Expr(expr) => {
                 if let Some(resolutions) = self.spellings {
                     operators::replace_user_operators(expr, resolutions);
@@ -198,6 +218,7 @@ pub fn expr_to_stored_text(expr: &Expr, meanings: &OidResolvers<'_>) -> SqlResul
 pub fn statement_to_stored_text(statement: &Statement, meanings: &OidResolvers<'_>) -> SqlResult<String> {
     let (mut statement, mut result) = (statement.clone(), Ok(()));
     walk_statement(&mut statement, &mut |node| meanings.keep(node, &mut result));
+    walk_statement(&mut statement, &mut |node| meanings.keep_qualifier(node));
     result.map(|()| statement.to_string())
 }
 

@@ -19,9 +19,15 @@ pub fn is_stored_position(at: SourcePosition) -> bool {
     at.0 & STORED != 0
 }
 
-/// Calls `visit` with the name and position of a call, or of each operator of an expression.
+/// Calls `visit` with the name and position of a call, of the type of an extension, or of each operator of an expression.
 fn for_each_name(node: Node<'_>, mut visit: impl FnMut(&str, &mut SourcePosition)) {
-    let Node::Expr(expr) = node else { return };
+    let expr = match node {
+        Node::Expr(expr) => expr,
+        Node::Type(ty) if let Some(extension) = Extension::of_type_name(ty.name.name()) => {
+            return visit(extension.name, &mut ty.name.at);
+        }
+        _ => return,
+    };
     match &mut expr.kind {
         ExprKind::Call(call) => visit(call.name.parts.last().map_or("", String::as_str), &mut call.name.at),
         ExprKind::Infix { rest, .. } => rest.iter_mut().for_each(|one| visit(&one.op.symbol, &mut one.at)),
@@ -32,10 +38,7 @@ fn for_each_name(node: Node<'_>, mut visit: impl FnMut(&str, &mut SourcePosition
 
 /// Marks a node as coming from stored text, if it is a call, an operator or the type of an extension.
 pub fn mark_as_stored(node: Node<'_>) {
-    match node {
-        Node::Type(ty) if Extension::of_type_name(ty.name.name()).is_some() => ty.name.at.0 |= STORED,
-        node => for_each_name(node, |_, at| at.0 |= STORED),
-    }
+    for_each_name(node, |_, at| at.0 |= STORED);
 }
 
 /// Copies the marks of a statement to `reparsed`, which was parsed from its printed text.

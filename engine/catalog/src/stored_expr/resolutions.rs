@@ -36,6 +36,8 @@ struct ByPosition {
     stars: Replacements,
     /// The name of each function or operator of an extension that was written with a schema.
     extension_members: HashMap<u32, String>,
+    /// The name to store for each function or type whose name both an extension and a user have defined, by position and name.
+    shared_names: HashMap<(u32, String), Vec<String>>,
     /// The name of each reference to a CTE.
     cte_references: HashMap<u32, String>,
     /// The `=` operators that `transform_null_equals` turned into IS NULL.
@@ -56,6 +58,18 @@ fn object_oids(value: &Datum, ty: SqlType) -> Option<String> {
     };
     (has_user_object && names_objects(ty.element().unwrap_or(ty)))
         .then(|| to_text(value, plain, &FormatContext::default()))
+}
+
+/// Whether a value may contain a date, time or interval, whose input depends on the session's settings.
+fn has_time(value: &Datum, ty: SqlType) -> bool {
+    let ty = ty.element().unwrap_or(ty);
+    match value {
+        Datum::Array(array) if ty.is_composite() => array.items.iter().any(|item| has_time(item, ty)),
+        Datum::Record(record) => {
+            record.values.iter().zip(&record.shape.fields).any(|(value, field)| has_time(value, field.ty))
+        }
+        _ => matches!(ty.category(), TypeCategory::DateTime | TypeCategory::Timespan | TypeCategory::Range),
+    }
 }
 
 impl BinderResolutions {
@@ -97,12 +111,27 @@ impl BinderResolutions {
         self.0.lock().extension_members.insert(at.0, name.to_owned());
     }
 
+    /// Records that a call means the function of an extension, although a user-defined routine has the same name.
+    pub fn record_shadowed_function(&self, name: &ObjectName) {
+        let stored = vec!["pg_catalog".to_owned(), name.name().to_owned()];
+        self.0.lock().shared_names.insert((name.at.0, name.name().to_owned()), stored);
+    }
+
+    /// Records that a name means a user-defined type, although the type of an extension has the same name.
+    pub fn record_shadowing_type(&self, name: &ObjectName, oid: u32) {
+        let stored = vec![super::BY_OID.to_owned(), oid.to_string()];
+        self.0.lock().shared_names.insert((name.at.0, name.name().to_owned()), stored);
+    }
+
     /// Removes the schema from the names of extension members, because an extension can move to another schema.
     fn unqualify_extension_members(&self, node: &mut Node<'_>) {
         let is_member = |name: &str, at: SourcePosition| {
             self.0.lock().extension_members.get(&at.0).is_some_and(|own| own == name)
         };
-        let unqualify = |name: &mut ObjectName| name.parts = vec![name.name().to_owned()];
+        let unqualify = |name: &mut ObjectName| {
+            let key = (name.at.0, name.name().to_owned());
+            name.parts = self.0.lock().shared_names.get(&key).cloned().unwrap_or_else(|| vec![key.1]);
+        };
         match node {
             Node::Type(ty) if Extension::of_type_name(ty.name.name()).is_some() => unqualify(&mut ty.name),
             Node::Expr(Expr { kind, at }) => match kind {
@@ -138,8 +167,7 @@ impl BinderResolutions {
         if let Some(oids) = object_oids(value, ty) {
             self.0.lock().objects.insert(at.0, (written.to_owned(), oids, ty));
         }
-        let class = ty.element().unwrap_or(ty).category();
-        if matches!(class, TypeCategory::DateTime | TypeCategory::Timespan | TypeCategory::Range) {
+        if has_time(value, ty) {
             self.0
                 .lock()
                 .literals

@@ -5,8 +5,8 @@ use sextant_parser::ast;
 use sextant_values::{SqlError, SqlResult, sqlstate};
 
 use super::{Binder, ResolvedType, Scope, TypedExpr};
+use crate::expr::Expr;
 use crate::expr::cast::Context;
-use crate::expr::{Expr, cast};
 
 fn mismatch(message: String) -> SqlError {
     SqlError::new(sqlstate::DATATYPE_MISMATCH, message)
@@ -66,10 +66,6 @@ impl Binder<'_> {
                 column.name
             ))
         };
-        match cast::context(column.ty, to.ty) {
-            Some(context) if context <= Context::Assignment => {}
-            _ => return Err(cannot()),
-        }
         let new = ColumnInfo { ty: to.ty, declared: to.user.clone(), ..column.clone() };
         self.bind_column_default(&new).map(|_| ()).map_err(|_| cannot())
     }

@@ -139,7 +139,7 @@ impl Binder<'_> {
     }
 
     /// Whether a stored definition is being bound. Its row types may have gained fields since it was written.
-    fn is_in_stored_text(&self) -> bool {
+    pub(super) fn is_in_stored_text(&self) -> bool {
         self.source.is_none() && self.variables.is_none()
             || self.notes.is_some()
             || self.recorded_references().is_some()

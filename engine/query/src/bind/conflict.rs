@@ -82,6 +82,9 @@ impl Binder<'_> {
             Err(error) if is_definition && error.sqlstate == sqlstate::INVALID_COLUMN_REFERENCE => Vec::new(),
             found => found?,
         };
+        if let (Some(ConflictTarget::Constraint(_)), [index]) = (&conflict.target, &arbiters[..]) {
+            self.note_in(|notes| _ = notes.arbiters.insert(conflict.at.0, index.oid));
+        }
         if arbiters.iter().any(|index| index.timing.is_deferrable()) {
             return Err(deferrable_arbiter_error());
         }

@@ -53,6 +53,10 @@ pub(crate) struct DeparseNotes {
     pub(crate) collations: HashMap<u32, u32>,
     /// The OID of each named relation. CTE references have no entry.
     pub(crate) relations: HashMap<u32, u32>,
+    /// The OID of the relation that a qualifier `schema.table` names, where a closer query level has another table of that name.
+    pub(crate) shadowed_tables: HashMap<Vec<String>, u32>,
+    /// The OID of the index that each ON CONFLICT ON CONSTRAINT names.
+    pub(super) arbiters: HashMap<u32, u32>,
     /// The OID of each user-defined routine that is called.
     pub(crate) routines: HashMap<u32, u32>,
     /// The type that each type name resolves to.

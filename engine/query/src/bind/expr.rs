@@ -101,6 +101,7 @@ impl Binder<'_> {
             }
             ExprKind::NullIf(a, b) => {
                 let (a, b) = (self.expr(a, scope)?, self.expr(b, scope)?);
+                self.refuse_user_operator("=", [a.ty, b.ty], "NULLIF")?;
                 self.nullif(a, b)
             }
             ExprKind::Array(items) => self.array(items, scope),
@@ -135,7 +136,6 @@ impl Binder<'_> {
     }
 
     fn column_of_rows(&mut self, names: &[String], scope: &Scope) -> SqlResult<TypedExpr> {
-        // In `schema.table.column`, only the table name is matched against the scope.
         let (table, column) = match names {
             [column] => (None, column),
             [table, column] | [_, table, column] | [_, _, table, column] => (Some(table.as_str()), column),
@@ -145,22 +145,24 @@ impl Binder<'_> {
                 return Err(SqlError::syntax(message));
             }
         };
-        match scope.find(table, column) {
-            Ok(n) => {
-                self.note_column(&scope.columns[n]);
-                Ok(scope.column_ref(n))
+        self.with_qualifier(&names[..names.len() - 1], scope, |binder, scope| {
+            match scope.find(table, column) {
+                Ok(n) => {
+                    binder.note_column(&scope.columns[n]);
+                    Ok(scope.column_ref(n))
+                }
+                Err(error) => match binder.system_column((table, column), scope) {
+                    Some(found) => found,
+                    None => binder.resolve_outer_or_whole_row((table, column), scope, error),
+                },
             }
-            Err(error) => match self.system_column((table, column), scope) {
-                Some(found) => found,
-                None => self.resolve_outer_or_whole_row((table, column), scope, error),
-            },
-        }
+        })
     }
 
     /// Binds `t.*` as a whole-row value, in a place that requires a single value.
     fn star(&mut self, names: &[String], scope: &Scope) -> SqlResult<TypedExpr> {
         let table = names.last().map(String::as_str).unwrap_or_default();
-        if let Some(row) = self.whole_row(table, scope) {
+        if let Some(row) = self.with_qualifier(names, scope, |binder, scope| binder.whole_row(table, scope)) {
             return Ok(row);
         }
         self.variable(names).unwrap_or_else(|| {
@@ -273,6 +275,9 @@ impl Binder<'_> {
         results.push(constant(Datum::Null, SqlType::UNKNOWN));
         for (condition, result) in conditions {
             let when = self.expr(condition, scope)?;
+            if let Some(operand) = &operand {
+                self.refuse_user_operator("=", [operand.ty, when.ty], "CASE")?;
+            }
             match &operand {
                 Some(operand) if operand.expr.is_volatile() && operand.ty.is_comparable() => {
                     let value = TypedExpr { expr: Expr::Column(0), ..operand.clone() };

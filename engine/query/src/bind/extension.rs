@@ -1,7 +1,9 @@
-//! Resolves the schema-qualified names of the types, functions and operators of extensions.
+//! Resolves the names of the types, functions and operators of extensions.
+
+use std::sync::Arc;
 
 use sextant_catalog::stored_expr::is_stored_position;
-use sextant_catalog::{Extension, operators};
+use sextant_catalog::{Extension, PG_CATALOG, TypeInfo, operators};
 use sextant_parser::ast::{ObjectName, Operator, SourcePosition};
 use sextant_values::{SqlResult, SqlType};
 
@@ -24,13 +26,47 @@ impl Binder<'_> {
         }
     }
 
+    /// Records that a call means the function of an extension, although a user-defined routine has the same name.
+    pub(super) fn note_shadowed_function(&self, name: &ObjectName) {
+        if let (Some(spellings), Some(_)) = (&self.spellings, self.source) {
+            spellings.record_extension_member(name.name(), name.at);
+            spellings.record_shadowed_function(name);
+        }
+    }
+
+    /// Whether an extension is installed in a schema that the search path lists before `schema`.
+    pub(super) fn extension_precedes(&self, extension: &Extension, schema: u32) -> bool {
+        let path = std::iter::once(PG_CATALOG).chain(self.ctx.effective_search_path(&self.view));
+        self.view
+            .extension_schema(extension)
+            .is_some_and(|own| path.take_while(|one| *one != schema).any(|one| one == own))
+    }
+
+    /// Returns the user-defined type that hides an extension's type of this name. Stored text names such a type by OID.
+    pub(super) fn shadowing_type(&self, name: &ObjectName) -> Option<Arc<TypeInfo>> {
+        let extension = Extension::of_type_name(name.name())?;
+        if is_stored_position(name.at) || !self.within.is_empty() {
+            return None;
+        }
+        let found = super::find_type(&self.view, self.ctx, name.schema(), name.name()).ok()??;
+        if name.schema().is_none() && self.extension_precedes(extension, found.namespace) {
+            return None;
+        }
+        if let (Some(spellings), Some(_)) = (&self.spellings, self.source) {
+            spellings.record_shadowing_type(name, found.oid);
+        }
+        Some(found)
+    }
+
     /// Whether a schema-qualified function name is that of a function of an extension.
     pub(super) fn names_extension_function(&self, name: &ObjectName) -> bool {
         let extension = Extension::with_function_named(name.name()).zip(name.schema());
         let is_member =
             extension.is_some_and(|(extension, schema)| self.finds_extension(extension, schema, name.at));
-        if is_member {
+        if is_member && self.view.routines_named(name.name()).is_empty() {
             self.note_extension_member(name.name(), name.at);
+        } else if is_member {
+            self.note_shadowed_function(name);
         }
         is_member
     }

@@ -304,6 +304,7 @@ impl Binder<'_> {
             let a = side_column(scope, 0..left, &name, "left")?;
             let b = side_column(scope, left..scope.columns.len() - merged.len(), &name, "right")?;
             let (left_column, right_column) = (scope.column_ref(a), scope.column_ref(b));
+            self.refuse_user_operator("=", [left_column.ty, right_column.ty], "JOIN ... USING")?;
             let equal = self.compare(Comparison::Eq, left_column.clone(), right_column.clone())?;
             parts.push(equal.expr);
             [a, b].into_iter().for_each(|n| self.note_column(&scope.columns[n]));

@@ -155,6 +155,32 @@ impl Binder<'_> {
         }
     }
 
+    /// Fails with 0A000 if a construct such as IN, which uses only built-in operators, would pass over a user-defined operator for
+    /// exactly these operand types.
+    pub(super) fn refuse_user_operator(
+        &self,
+        symbol: &str,
+        given: [SqlType; 2],
+        construct: &str,
+    ) -> SqlResult<()> {
+        if self.view.routines_named(symbol).is_empty()
+            || self.is_in_stored_text()
+            || operators::find_exact(symbol, &given).is_some()
+        {
+            return Ok(());
+        }
+        let name = ast::ObjectName { parts: vec![symbol.to_owned()], at: SourcePosition(0) };
+        let found = self.routines_by_name(&name);
+        if !found
+            .iter()
+            .any(|one| one.operator().is_some() && one.input_oids() == given.map(|ty| self.view.type_oid(ty)))
+        {
+            return Ok(());
+        }
+        Err(SqlError::unsupported(format!("the user-defined operator {symbol} in {construct}"))
+            .hint("Write each comparison with the operator, or cast an operand to use the built-in one."))
+    }
+
     /// Binds a call of the function that implements a built-in operator: `int4pl(a, b)` is `a + b`.
     pub(super) fn operator_function(
         &mut self,

@@ -109,12 +109,48 @@ impl Binder<'_> {
 
     /// Runs `f` with the sibling items of the FROM clause hidden, as required for an item without LATERAL.
     pub(super) fn without_lateral<T>(&mut self, f: impl FnOnce(&mut Self) -> SqlResult<T>) -> SqlResult<T> {
-        let beside = self.from_base..self.around.len();
+        self.with_levels_hidden(self.from_base, f)
+    }
+
+    /// Runs `f` with the enclosing levels from `first` inward hidden.
+    fn with_levels_hidden<T>(&mut self, first: usize, f: impl FnOnce(&mut Self) -> T) -> T {
+        let beside = first..self.around.len();
         let hidden: Vec<usize> =
             beside.filter(|n| !std::mem::replace(&mut self.around[*n].hidden, true)).collect();
         let result = f(self);
         hidden.into_iter().for_each(|n| self.around[n].hidden = false);
         result
+    }
+
+    /// Returns the enclosing level whose relation a qualifier `schema.table` names, if a closer level has another table of that name.
+    fn shadowed_table_level(&self, qualifier: &[String], scope: &Scope) -> Option<usize> {
+        let [.., schema, table] = qualifier else { return None };
+        let outer = self.around.iter().enumerate().rev().filter(|(_, level)| !level.hidden);
+        let scopes =
+            std::iter::once((self.around.len(), scope)).chain(outer.map(|(n, level)| (n, &level.scope)));
+        let found: Vec<(usize, u32)> = scopes
+            .filter_map(|(n, scope)| {
+                Some((n, scope.columns.iter().find(|column| column.table == *table)?.table_oid))
+            })
+            .collect();
+        let [(_, closest), _, ..] = found[..] else { return None };
+        let oid = self.find_relation_in_schema(Some(schema), table).ok()??.oid();
+        let (level, _) = found.into_iter().find(|(_, own)| *own == oid && oid != closest)?;
+        self.note_in(|notes| _ = notes.shadowed_tables.insert(qualifier.to_vec(), oid));
+        Some(level)
+    }
+
+    /// Runs `f` to bind a name with this qualifier, and hides the levels whose table of that name is in another schema.
+    pub(super) fn with_qualifier<T>(
+        &mut self,
+        qualifier: &[String],
+        scope: &Scope,
+        f: impl FnOnce(&mut Self, &Scope) -> T,
+    ) -> T {
+        match self.shadowed_table_level(qualifier, scope) {
+            Some(level) => self.with_levels_hidden(level + 1, |binder| f(binder, &Scope::default())),
+            None => f(self, scope),
+        }
     }
 
     /// Passes an expression of the enclosing `level` down as an argument of every level in between, and returns the outer

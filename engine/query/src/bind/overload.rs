@@ -1,11 +1,13 @@
-//! Chooses between a built-in function and user-defined routines of the same name.
+//! Chooses between a built-in function and user-defined routines of the same name, and between overloads for domains.
+
+use std::sync::Arc;
 
 use sextant_catalog::stored_expr::is_stored_position;
-use sextant_catalog::{Extension, PG_CATALOG};
-use sextant_parser::ast::{FunctionCall, ObjectName};
+use sextant_catalog::{Extension, PG_CATALOG, RoutineInfo};
+use sextant_parser::ast::{self, ExprKind, FunctionCall, ObjectName};
 
-use sextant_values::functions::resolve::{Callable, ResolvedCall, resolve};
-use sextant_values::{SqlResult, SqlType, oids, sqlstate};
+use sextant_values::functions::resolve::{Callable, ResolvedCall, Unresolved, resolve};
+use sextant_values::{SqlError, SqlResult, SqlType, sqlstate};
 
 use super::routine::Candidate;
 use super::{Binder, Scope, TypedExpr};
@@ -35,6 +37,21 @@ impl Overload {
         let found = functions::find(name, given).map(of);
         let found = found.or_else(|_| functions::find_set_returning(name, given).map(of));
         found.or_else(|_| aggregates::find(name, given).map(of)).ok()
+    }
+
+    /// Whether this built-in function matches better than all candidates. One with the same types wins if its schema `hides` it.
+    fn wins(self, candidates: &[Candidate], given: &[SqlType], hides: impl Fn(u32) -> bool) -> bool {
+        let mut all = Vec::new();
+        for candidate in candidates {
+            let own = Overload::of(candidate, given.len(), false);
+            if !own.has_types(&self.types) {
+                all.push(own);
+            } else if hides(candidate.routine.namespace) {
+                return false;
+            }
+        }
+        all.push(self);
+        resolve(&all, given).is_ok_and(|chosen| chosen.function.is_builtin)
     }
 
     fn has_types(&self, types: &[SqlType]) -> bool {
@@ -71,26 +88,79 @@ impl Binder<'_> {
     ) -> bool {
         let name = call.name.name();
         let is_positional = call.args.iter().all(|arg| arg.name.is_none());
-        let builtin =
-            Overload::builtin(name, given).filter(|_| call.name.schema().is_none() && is_positional);
-        let Some(builtin) = builtin else { return false };
-        if Extension::of_function(name, &builtin.types).is_some() {
-            // These functions exist even if their extension was not created, so they hide only a routine of the exact types.
-            return builtin.has_types(given) && given.iter().all(|ty| ty.oid != oids::UNKNOWN);
+        let Some(builtin) = Overload::builtin(name, given).filter(|_| is_positional) else { return false };
+        let is_recorded = self.recorded_routines(&call.name).is_some();
+        let Some(extension) = Extension::of_function(name, &builtin.types) else {
+            let hides = |schema| is_recorded || self.precedes_pg_catalog(schema);
+            return call.name.schema().is_none() && builtin.wins(candidates, given, hides);
+        };
+        let installed_in = self.view.extension_schema(extension).filter(|_| !is_recorded);
+        let competes = match call.name.schema() {
+            Some(schema) => installed_in.is_some() && installed_in == self.view.namespace(schema),
+            // These functions exist even if their extension was not created, but then compete only for their exact types.
+            None => {
+                builtin.has_types(given)
+                    || self.ctx.effective_search_path(&self.view).any(|one| Some(one) == installed_in)
+            }
+        };
+        let hides = |schema| is_recorded || !self.extension_precedes(extension, schema);
+        let wins = competes && builtin.wins(candidates, given, hides);
+        if wins {
+            self.note_shadowed_function(&call.name);
         }
-        let mut all = Vec::new();
-        for candidate in candidates {
-            let own = Overload::of(candidate, given.len(), false);
-            if !own.has_types(&builtin.types) {
-                all.push(own);
-            } else if self.recorded_routines(&call.name).is_some()
-                || self.precedes_pg_catalog(candidate.routine.namespace)
-            {
-                return false;
+        wins
+    }
+
+    /// Resolves a call of overloads whose parameters differ only in domains. Returns `None` if there are no such overloads.
+    pub(super) fn best_for_domains(
+        &self,
+        call: &FunctionCall,
+        (candidates, given): (&[Candidate], &[SqlType]),
+        scope: &Scope,
+    ) -> SqlResult<Option<Arc<RoutineInfo>>> {
+        let is_twin = |a: &Candidate, b: &Candidate| a.base_oids().eq(b.base_oids());
+        let differs =
+            |a: &Candidate, b: &Candidate| is_twin(a, b) && !a.declared_oids().eq(b.declared_oids());
+        if !candidates.iter().any(|a| candidates.iter().any(|b| differs(a, b))) {
+            return Ok(None);
+        }
+        let distinct =
+            candidates.iter().enumerate().filter(|(n, a)| !candidates[..*n].iter().any(|b| is_twin(a, b)));
+        let Ok(chosen) = resolve(distinct.map(|(_, one)| one), given) else { return Ok(None) };
+        let twins: Vec<&Candidate> = candidates.iter().filter(|one| is_twin(one, chosen.function)).collect();
+        let mut wanted: Vec<u32> = chosen.function.declared_oids().collect();
+        for (n, (arg, base)) in call.args.iter().zip(chosen.function.base_oids()).enumerate() {
+            if twins.iter().any(|one| one.declared_oids().nth(n) != Some(wanted[n])) {
+                let domain = self.domain_of_argument(&arg.value, scope).ok_or_else(|| {
+                    SqlError::unsupported(
+                        "choosing between overloads that differ only in a domain for this argument",
+                    )
+                    .hint("Cast the argument to the domain or to its base type.")
+                })?;
+                wanted[n] = domain.unwrap_or(base);
             }
         }
-        all.push(builtin);
-        resolve(&all, given).is_ok_and(|chosen| chosen.function.is_builtin)
+        let exact = twins.iter().find(|one| one.declared_oids().eq(wanted.iter().copied()));
+        let best = exact.or_else(|| twins.iter().find(|one| one.declared_oids().eq(one.base_oids())));
+        let best = best.ok_or_else(|| self.unresolved(call.name.name(), given, Unresolved::Ambiguous))?;
+        Ok(Some(best.routine.clone()))
+    }
+
+    /// Returns the OID of an argument's domain, if it has one. The outer `None` means that this is unknown, because the type of a bound
+    /// value is its base type.
+    fn domain_of_argument(&self, arg: &ast::Expr, scope: &Scope) -> Option<Option<u32>> {
+        let declared = match &arg.kind {
+            ExprKind::Literal(_) | ExprKind::Infix { .. } => None,
+            ExprKind::Cast { ty, .. } => self.resolve_type_name(ty).ok()?.user,
+            ExprKind::Column(names) => {
+                let (name, qualifier) = names.split_last()?;
+                let column = &scope.columns[scope.find(qualifier.last().map(String::as_str), name).ok()?];
+                let n = usize::try_from(column.attnum - 1).ok()?;
+                self.view.table(column.table_oid)?.columns.get(n)?.declared.clone()
+            }
+            _ => return None,
+        };
+        Some(declared.filter(|info| info.domain().is_some()).map(|info| info.oid))
     }
 
     /// Whether the search path lists a schema before `pg_catalog`, which otherwise is searched first.

@@ -23,6 +23,7 @@ impl Binder<'_> {
             ExprKind::IsBool { arg, value, negated } => self.is_bool(arg, *value, *negated, scope),
             ExprKind::IsDistinct { left, right, negated } => {
                 let (a, b) = (self.expr(left, scope)?, self.expr(right, scope)?);
+                self.refuse_user_operator("=", [a.ty, b.ty], "IS DISTINCT FROM")?;
                 let (a, b, ty) = self.coerce_for_comparison("IS DISTINCT FROM", a, b)?;
                 Ok(condition(Expr::Distinct(*negated, ty, Box::new((a, b)))))
             }
@@ -107,6 +108,9 @@ impl Binder<'_> {
         {
             needle = self.coerce(needle, known, Context::Implicit)?;
         }
+        for item in &items {
+            self.refuse_user_operator(if not { "<>" } else { "=" }, [needle.ty, item.ty], "IN, ANY or ALL")?;
+        }
         let mut simple = items.iter().all(|item| {
             item.ty.oid == oids::UNKNOWN
                 || item.ty.oid == needle.ty.oid
@@ -179,6 +183,7 @@ impl Binder<'_> {
                 }
                 let mut parts = Vec::with_capacity(items.len());
                 for item in items {
+                    self.refuse_user_operator(symbol, [left.ty, item.ty], quantifier)?;
                     let typed = self.binary(symbol, left.clone(), item)?;
                     parts.push(self.condition(typed, quantifier)?);
                 }
@@ -212,6 +217,7 @@ impl Binder<'_> {
         };
         let one = TypedExpr { expr: Expr::Column(0), ..left.clone() };
         let other = TypedExpr { expr: Expr::Column(1), ty: element.without_modifier(), ..array.clone() };
+        self.refuse_user_operator(symbol, [one.ty, other.ty], "ANY or ALL")?;
         let test = self.binary(symbol, one, other)?;
         let test = self.condition(test, "ANY/ALL")?;
         let of = QuantifiedExpr { id: ListId::generate(), all, left: left.expr, array: array.expr, test };
@@ -268,6 +274,8 @@ impl Binder<'_> {
         }
         let (above, below) =
             if not { (Comparison::Lt, Comparison::Gt) } else { (Comparison::Ge, Comparison::Le) };
+        self.refuse_user_operator(above.symbol(), [value.ty, low.ty], "BETWEEN")?;
+        self.refuse_user_operator(below.symbol(), [value.ty, high.ty], "BETWEEN")?;
         let parts =
             vec![self.compare(above, value.clone(), low)?.expr, self.compare(below, value, high)?.expr];
         Ok(condition(if not { Expr::Or(parts) } else { Expr::And(parts) }))

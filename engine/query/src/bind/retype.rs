@@ -5,7 +5,7 @@
 
 use sextant_catalog::stored_expr::{BinderResolutions, parse_stored_expression};
 use sextant_catalog::{ColumnInfo, TableInfo};
-use sextant_values::{SqlResult, SqlType, oids};
+use sextant_values::{SqlError, SqlResult, SqlType, oids};
 
 use super::constraints::refuse_mutable;
 use super::{Binder, Scope};
@@ -16,11 +16,15 @@ impl Binder<'_> {
     /// Returns the default that a column has after its type is changed to `to`. An untyped literal keeps the old type.
     #[must_use]
     pub fn retyped_default(&self, column: &ColumnInfo, to: SqlType) -> Option<String> {
+        if column.identity.is_none() {
+            // A plain NULL counts as no default.
+            deparse::shown_default(column)?;
+        }
         let typed = || {
             let text =
                 deparse::shown_default(column).filter(|_| !column.generated && column.ty.oid != to.oid)?;
             let cast = deparse::with_literal_type(&self.view, text, column.ty);
-            (cast != text).then(|| self.with_explicit_types(&cast, None))?
+            (cast != text).then(|| self.resolved_again(&self.deparsed(&cast, None)?, None).ok())?
         };
         typed().or_else(|| column.default.clone())
     }
@@ -38,10 +42,13 @@ impl Binder<'_> {
         (old, new): (&TableInfo, &TableInfo),
         what: &str,
     ) -> SqlResult<String> {
-        // Queries are matched against an index's expressions, so these keep their form where no literal can change its meaning.
+        // Queries are matched against an index's expressions, so these keep their form where no literal or call can change its meaning.
         let is_text = |oid: u32| matches!(oid, oids::TEXT | oids::VARCHAR);
-        let differs =
-            |from: u32, to: u32| from != to && text.contains('\'') && !(is_text(from) && is_text(to));
+        let differs = |from: u32, to: u32| {
+            from != to
+                && (text.contains('\'') || text.contains("pg_proc."))
+                && !(is_text(from) && is_text(to))
+        };
         if let Some((retyped, bound)) = self.retyped(text, old, new, differs)? {
             refuse_mutable(&bound, what)?;
             return self.spelled_out_key(new, &retyped);
@@ -52,6 +59,10 @@ impl Binder<'_> {
             .row_expression(&parse_stored_expression(text)?, &Scope::for_table(old, &old.name));
         let mut columns = Vec::new();
         read.iter().for_each(|(bound, _)| bound.collect_columns(&mut columns));
+        if columns.iter().any(|n| old.columns[*n].ty.oid != new.columns[*n].ty.oid) {
+            let (expr, scope) = (parse_stored_expression(text)?, Scope::for_table(new, &new.name));
+            refuse_mutable(&self.fresh_binder()?.row_expression(&expr, &scope)?.0, what)?;
+        }
         match columns.iter().any(|n| old.columns[*n].ty.text_order() != new.columns[*n].ty.text_order()) {
             true => self.spelled_out_key(new, text),
             false => Ok(text.to_owned()),
@@ -79,21 +90,29 @@ impl Binder<'_> {
         if !pairs.any(|(n, (from, to))| read.contains(&n) && differs(from.ty.oid, to.ty.oid)) {
             return Ok(None);
         }
-        let Some(explicit) = self.with_explicit_types(text, Some(old)) else { return Ok(None) };
+        let Some(shown) = self.deparsed(text, Some(old)) else { return Ok(None) };
+        let explicit = match self.resolved_again(&shown, Some(new)) {
+            Ok(explicit) => explicit,
+            // The error is due to the new type only if the text is valid for the old one.
+            Err(error) if self.resolved_again(&shown, Some(old)).is_ok() => {
+                return Err(error.without_position());
+            }
+            Err(_) => return Ok(None),
+        };
         let bound = bind(&explicit, new)?;
         let is_same = self.deparsed(text, Some(new)) == self.deparsed(&explicit, Some(new));
         Ok((!is_same).then_some((explicit, bound)))
     }
 
-    /// Deparses a stored expression and returns the result as stored text, or `None` if the expression cannot be bound.
-    fn with_explicit_types(&self, text: &str, table: Option<&TableInfo>) -> Option<String> {
-        let shown = self.deparsed(text, table)?;
-        let expr = sextant_parser::parse_expression(&shown).ok()?;
+    /// Resolves the names in a deparsed expression, and returns it as stored text.
+    fn resolved_again(&self, shown: &str, table: Option<&TableInfo>) -> SqlResult<String> {
+        let expr =
+            sextant_parser::parse_expression(shown).map_err(|error| SqlError::syntax(error.to_string()))?;
         let scope = table.map_or_else(Scope::default, |table| Scope::for_table(table, &table.name));
-        let mut binder = self.fresh_binder().ok()?.with_source(&shown);
+        let mut binder = self.fresh_binder()?.with_source(shown);
         binder.spellings = Some(BinderResolutions::default());
-        binder.row_expression(&expr, &scope).ok()?;
-        binder.stored_expr_text(&expr).ok()
+        binder.row_expression(&expr, &scope)?;
+        binder.stored_expr_text(&expr)
     }
 
     /// Returns a binder that shares no state with the current statement.

@@ -69,6 +69,22 @@ impl Callable for Candidate {
 }
 
 impl Candidate {
+    /// Returns the OID of the parameter type for each argument, with the base type for a domain.
+    pub(super) fn base_oids(&self) -> impl Iterator<Item = u32> {
+        self.types.iter().map(|ty| ty.oid)
+    }
+
+    /// Returns the OID of the parameter type for each argument, as it was declared.
+    pub(super) fn declared_oids(&self) -> impl Iterator<Item = u32> {
+        self.types.iter().zip(&self.places).map(|(ty, place)| {
+            self.routine
+                .inputs()
+                .nth(*place)
+                .filter(|input| input.of.ty == *ty)
+                .map_or(ty.oid, |input| input.of.oid)
+        })
+    }
+
     /// Matches a call's arguments to a routine's parameters. Returns `None` if they do not fit.
     fn of(routine: &Arc<RoutineInfo>, call: &FunctionCall) -> Option<Candidate> {
         let inputs: Vec<_> = routine.inputs().collect();
@@ -189,7 +205,10 @@ impl Binder<'_> {
         if !by_call && self.resolves_to_builtin(call, &candidates, &given) {
             return Ok(RoutineResolution::Other(args));
         }
-        self.routine_for(call, routines, args, by_call)
+        match self.best_for_domains(call, (&candidates, &given), scope)? {
+            Some(routine) => self.routine_for(call, &[routine], args, by_call),
+            None => self.routine_for(call, routines, args, by_call),
+        }
     }
 
     /// Resolves a call against `routines`, with arguments that are already bound.
@@ -205,7 +224,16 @@ impl Binder<'_> {
         let functions = routines.iter().filter(|routine| routine.aggregate().is_none());
         let mut candidates: Vec<Candidate> =
             functions.filter_map(|routine| Candidate::of(routine, call)).collect();
-        // Among candidates with the same argument types, prefer a non-variadic one, and then one that needs no defaults.
+        // Among candidates with the same argument types, prefer the earliest schema in the search path, then a non-variadic one, and then
+        // one that needs no defaults.
+        if candidates.len() > 1 && self.recorded_routines(&call.name).is_none() {
+            let mut seen: Vec<(Vec<SqlType>, u32)> = Vec::new();
+            candidates.retain(|one| {
+                seen.push((one.types.clone(), one.routine.namespace));
+                let first = seen.iter().find(|(types, _)| *types == one.types);
+                one.routine.is_builtin() || first.is_some_and(|(_, schema)| *schema == one.routine.namespace)
+            });
+        }
         candidates.sort_by_key(|candidate| (candidate.spreads, candidate.routine.inputs().count()));
         let alone = |n: usize| {
             let is_same = |other: &Candidate| other.types == candidates[n].types;

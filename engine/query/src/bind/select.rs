@@ -224,7 +224,9 @@ impl Binder<'_> {
                 continue;
             };
             let before = outputs.len();
-            all_columns(scope, table.last().map(String::as_str), &mut outputs);
+            self.with_qualifier(table, scope, |_, scope| {
+                all_columns(scope, table.last().map(String::as_str), &mut outputs)
+            });
             self.note_in(|notes| {
                 let name = |output: &Output| match output.typed.expr {
                     Expr::Column(n) => {
@@ -244,9 +246,9 @@ impl Binder<'_> {
                 continue;
             }
             if outputs.len() == before
-                && let Some(table) = table.last()
+                && let Some(name) = table.last()
             {
-                outputs.extend(self.expand_outer_star(table));
+                outputs.extend(self.with_qualifier(table, scope, |binder, _| binder.expand_outer_star(name)));
             }
             if outputs.len() == before {
                 let error = match table.last() {

@@ -100,6 +100,7 @@ impl Binder<'_> {
             return Err(SqlError::syntax("subquery has too many columns"));
         };
         let element = TypedExpr::new(Expr::Column(0), column.ty);
+        self.refuse_user_operator("=", [needle.ty, element.ty], "IN, ANY or ALL")?;
         let (needle, element, ty) = self.coerce_for_comparison("=", needle, element)?;
         // The subquery's values are looked up with the collation of the comparison.
         let column = SqlType { collation: ty.collation, ..column.ty };
@@ -147,6 +148,7 @@ impl Binder<'_> {
             oids::UNKNOWN => self.coerce(left, ty.without_modifier(), Context::Implicit)?,
             _ => left,
         };
+        self.refuse_user_operator(symbol, [left.ty, ty], "ANY or ALL")?;
         let test = self.binary(
             symbol,
             TypedExpr::new(Expr::Column(0), left.ty),
@@ -233,6 +235,9 @@ impl Binder<'_> {
             return Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message));
         }
         let pairs: Vec<(TypedExpr, TypedExpr)> = left.into_iter().zip(right).collect();
+        for (a, b) in &pairs {
+            self.refuse_user_operator(op.symbol(), [a.ty, b.ty], "a row comparison")?;
+        }
         if matches!(op, Comparison::Eq | Comparison::Ne) {
             let parts = pairs.into_iter().map(|(a, b)| self.compare(op, a, b).map(|typed| typed.expr));
             let mut parts = parts.collect::<SqlResult<Vec<Expr>>>()?;

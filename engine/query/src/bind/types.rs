@@ -55,7 +55,8 @@ impl Binder<'_> {
 
     /// Resolves a type name without adding a position to errors.
     pub(super) fn declared_type(&self, name: &TypeName) -> SqlResult<ResolvedType> {
-        if let Some(oid) = type_oid_in_name(&name.name) {
+        if let Some(oid) = type_oid_in_name(&name.name).or_else(|| Some(self.shadowing_type(&name.name)?.oid))
+        {
             if let Some(info) = self.row_type(oid) {
                 return Ok(ResolvedType {
                     ty: identifiers::apply_array_bounds(info.value_type(), name)?,
@@ -126,17 +127,22 @@ impl Binder<'_> {
         self.view.row_type(oid.checked_sub(ROW_TYPE_OID_OFFSET)?)
     }
 
-    /// Looks up a relation's row type by name, unless another type has that name.
+    /// Looks up a relation's row type by name, unless the search path finds another type of that name first.
     fn row_type_named(&self, schema: Option<&str>, name: &str) -> SqlResult<Option<Arc<TypeInfo>>> {
         if let Some(info) = self.recorded_row_type(schema, name).and_then(|oid| self.row_type(oid)) {
             return Ok(Some(info));
         }
-        if self.recorded_type(schema, name).is_some()
-            || find_type(&self.view, self.ctx, schema, name)?.is_some()
-        {
+        if self.recorded_type(schema, name).is_some() {
             return Ok(None);
         }
-        let found = super::find_relation(&self.view, self.ctx, schema, name)?;
+        let other = find_type(&self.view, self.ctx, schema, name)?;
+        let found = super::find_relation(&self.view, self.ctx, schema, name)?.filter(|relation| {
+            other.is_none_or(|other| {
+                let mut before =
+                    self.ctx.effective_search_path(&self.view).take_while(|one| *one != other.namespace);
+                before.any(|one| one == relation.name().0)
+            })
+        });
         Ok(found.and_then(|of| self.row_type(of.oid() + ROW_TYPE_OID_OFFSET)))
     }
 

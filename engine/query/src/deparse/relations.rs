@@ -235,13 +235,25 @@ impl Deparser<'_> {
 
     /// Resolves a name from the stored definition, searching from the innermost query level outward.
     pub(super) fn named(&self, names: &[String]) -> Option<ResolvedName> {
-        self.levels.iter().enumerate().rev().find_map(|(n, level)| level.find(n, names))
+        self.levels_for(names.split_last()?.1).find_map(|(n, level)| level.find(n, names))
+    }
+
+    /// Returns the levels that a name with this qualifier may belong to, innermost first.
+    pub(super) fn levels_for(&self, qualifier: &[String]) -> impl Iterator<Item = (usize, &QueryLevel)> {
+        let wanted = self.notes.shadowed_tables.get(qualifier).zip(qualifier.last());
+        self.levels.iter().enumerate().rev().filter(move |(_, level)| {
+            wanted.is_none_or(|(oid, table)| {
+                level
+                    .entry(table)
+                    .is_some_and(|n| matches!(level.entries[n].source, Source::Relation(own) if own == *oid))
+            })
+        })
     }
 
     /// Resolves `t.*`, which is the whole row even if a column is also named `t`.
     pub(super) fn named_row(&self, names: &[String]) -> Option<ResolvedName> {
         let row = |(n, level): (usize, &QueryLevel)| Some(ResolvedName::Row(n, level.entry(names.last()?)?));
-        self.levels.iter().enumerate().rev().find_map(row).or_else(|| self.named(names))
+        self.levels_for(names).find_map(row).or_else(|| self.named(names))
     }
 
     /// Returns the unqualified name of a relation.

@@ -109,7 +109,7 @@ pub(crate) fn policy(
     // Parse the expression again to obtain source positions.
     let expr = stored_expr::parse_stored_expression(&expr.to_string())?;
     let (notes, columns) = binder(cx, state)?.notes_of_policy(table, condition, &expr)?;
-    let row = RangeEntry::row(name, table.oid, columns);
+    let row = RangeEntry { name: Some(table.name.clone()), ..RangeEntry::row(name, table.oid, columns) };
     Ok(over_row(cx, state, notes, (row, &expr), pretty).0)
 }
 

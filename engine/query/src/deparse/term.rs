@@ -328,7 +328,7 @@ impl Deparser<'_> {
     /// Expands `*` or `t.*` into column references, each with its name in the stored definition.
     pub(super) fn expand_star<'q>(&self, names: &[String]) -> Vec<(Term<'q>, String)> {
         let table = names.last().map(String::as_str);
-        let found = self.levels.iter().enumerate().rev();
+        let found = self.levels_for(names);
         let found = found.filter(|(n, _)| table.is_some() || n + 1 == self.levels.len());
         let found = found.filter_map(|(n, level)| Some((n, level.all_columns(table)?))).next();
         let (level, columns) = found.unwrap_or_default();

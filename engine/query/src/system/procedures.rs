@@ -166,7 +166,7 @@ static BY_NAME: LazyLock<HashMap<&'static str, Vec<&'static BuiltinProc>>> = Laz
 });
 
 /// Returns the built-in functions with this name.
-pub(crate) fn named(name: &str) -> &'static [&'static BuiltinProc] {
+pub fn named(name: &str) -> &'static [&'static BuiltinProc] {
     BY_NAME.get(name).map_or(&[], Vec::as_slice)
 }
 

@@ -1,19 +1,69 @@
 //! CREATE, ALTER and DROP EXTENSION.
 
 use sextant_catalog::{Extension, ObjectAddress, ObjectId, PLPGSQL};
-use sextant_parser::ast::{AlterExtension, CreateExtension, ExtensionChange, ObjectName};
+use sextant_parser::ast::{AlterExtension, CreateExtension, ExtensionChange, FunctionSignature, ObjectName};
 use sextant_query::Notice;
+use sextant_query::system::procedures;
 use sextant_tables::txn::TableLock;
 use sextant_values::{SqlError, SqlResult, sqlstate};
 
 use super::drop::DropTarget;
+use super::routine::duplicate_function;
 use super::{Ddl, undefined_schema};
 
 fn missing(name: &str) -> SqlError {
     SqlError::new(sqlstate::UNDEFINED_OBJECT, format!("extension \"{name}\" does not exist"))
 }
 
+/// Returns the extension that has a function with this name and these parameter types.
+fn extension_of_function(name: &str, types: &[u32]) -> Option<&'static Extension> {
+    Extension::with_function_named(name)?;
+    procedures::named(name).iter().find(|one| one.args().iter().map(|ty| &ty.oid).eq(types))?.extension()
+}
+
 impl Ddl<'_> {
+    /// Whether an extension in the schema has a function with this name and these parameter types.
+    pub(super) fn has_extension_function(&mut self, namespace: u32, name: &str, types: &[u32]) -> bool {
+        extension_of_function(name, types)
+            .is_some_and(|extension| self.view().extension_schema(extension) == Some(namespace))
+    }
+
+    /// Returns the installed extension whose function a signature names.
+    pub(super) fn extension_of_signature(
+        &mut self,
+        signature: &FunctionSignature,
+    ) -> Option<&'static Extension> {
+        let (name, view) = (&signature.name, self.view());
+        let extension = match signature.input_types() {
+            Some(types) => {
+                let types = types.into_iter().map(|ty| Some(self.routine_type(ty).ok()?.oid));
+                extension_of_function(name.name(), &types.collect::<Option<Vec<_>>>()?)?
+            }
+            None => Extension::of_function_name(name.name())?,
+        };
+        let own = view.extension_schema(extension)?;
+        let is_found = match name.schema() {
+            Some(schema) => view.namespace(schema) == Some(own),
+            None => self.ctx.effective_search_path(&view).any(|one| one == own),
+        };
+        is_found.then_some(extension)
+    }
+
+    /// Fails if a schema already has a type or function that the extension would put there.
+    fn check_member_names(&mut self, extension: &Extension, namespace: u32) -> SqlResult<()> {
+        if extension.own_type().is_some() {
+            self.refuse_type_name(namespace, extension.name)?;
+        }
+        for routine in self.view().routines().filter(|routine| routine.namespace == namespace) {
+            if extension_of_function(&routine.name, &routine.input_oids())
+                .is_some_and(|own| own.oid == extension.oid)
+            {
+                return Err(duplicate_function(&routine.name));
+            }
+        }
+        Ok(())
+    }
+
     pub(super) async fn create_extension(&mut self, create: &CreateExtension) -> SqlResult<()> {
         let name = &create.name;
         if self.view().has_extension(name) {
@@ -40,6 +90,7 @@ impl Ddl<'_> {
             }
         };
         self.ctx.check_create_privilege(&self.db.catalog.view(Some(self.txn)), namespace)?;
+        self.check_member_names(extension, namespace)?;
         self.db.catalog.create_extension(self.txn, extension, namespace, self.ctx.role()).await
     }
 
@@ -93,6 +144,7 @@ impl Ddl<'_> {
             let message = format!("extension \"{name}\" does not support SET SCHEMA");
             return Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message));
         }
+        self.check_member_names(extension, to)?;
         let comment = view.extension_comment(extension).unwrap_or_default();
         self.db.catalog.put_object(self.txn, extension.to_catalog_row(to, comment)).await
     }

@@ -96,7 +96,7 @@ impl Ddl<'_> {
         Ok(SqlError::new(sqlstate::UNDEFINED_OBJECT, message))
     }
 
-    fn type_shown(&mut self, name: &TypeName) -> SqlResult<String> {
+    pub(super) fn type_shown(&mut self, name: &TypeName) -> SqlResult<String> {
         let binder = self.binder()?;
         Ok(binder.type_display_name(binder.resolve_type_name(name)?.ty))
     }

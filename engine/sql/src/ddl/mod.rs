@@ -321,7 +321,12 @@ impl Ddl<'_> {
     /// Checks whether a relation name is in use. If so, emits a notice and returns true with `if_not_exists`, or else fails with
     /// 42P07.
     fn is_taken(&mut self, namespace: u32, name: &str, if_not_exists: bool) -> SqlResult<bool> {
-        if self.view().find_relation(namespace, name).is_none() {
+        let view = self.view();
+        // A composite type also counts as a relation.
+        let is_composite = view
+            .find_type(namespace, name)
+            .is_some_and(|info| matches!(info.kind, sextant_catalog::TypeKind::Composite(_)));
+        if view.find_relation(namespace, name).is_none() && !is_composite {
             return Ok(false);
         }
         let message = format!("relation \"{name}\" already exists");

@@ -6,8 +6,9 @@ use std::sync::Arc;
 
 use sextant_catalog::{
     CacheSlot, CatalogSnapshot, Deletion, DependencyKind, ExtendedStatistics, FIRST_USER_OID, IndexExpr,
-    KeySource, NameResolver, ObjectId, Parameter, PartitionBound, PolicyInfo, Property, RangeLimit, Relation,
-    RoutineBody, RoutineInfo, TableInfo, TriggerInfo, TypeInfo, TypeKind, ViewInfo, system_tables,
+    IndexInfo, KeySource, NameResolver, ObjectId, Parameter, PartitionBound, PolicyInfo, Property,
+    RangeLimit, Relation, RoutineBody, RoutineInfo, TableInfo, TriggerInfo, TypeInfo, TypeKind, ViewInfo,
+    system_tables,
 };
 use sextant_query::bind::{DefinitionEdit, Redefinition, Scope, Variables, rule_variables};
 use sextant_query::{OpenDatabase, SessionContext};
@@ -95,7 +96,11 @@ fn column_users(view: &CatalogSnapshot, relation: u32) -> BTreeSet<u32> {
 
 /// Returns the OIDs of the views, rules, policies, triggers and function bodies that use a relation.
 pub(super) fn queries_reading(view: &CatalogSnapshot, table: u32) -> BTreeSet<u32> {
-    let users = view.dependents(ObjectId::Relation(table)).into_iter().map(|edge| edge.dependent);
+    queries_using(view, ObjectId::Relation(table))
+}
+
+fn queries_using(view: &CatalogSnapshot, object: ObjectId) -> BTreeSet<u32> {
+    let users = view.dependents(object).into_iter().map(|edge| edge.dependent);
     users
         .filter_map(|user| match user {
             ObjectId::Rule(_, oid)
@@ -182,6 +187,14 @@ impl<'a> Ddl<'a> {
         let mut users = column_users(&edit.before, relation);
         // The relation's own expressions are checked when its column is renamed.
         users.remove(&relation);
+        self.store_all(rewritten(&edit, &users, &edit.before)?).await
+    }
+
+    /// Renames the constraint of an index in the rules and function bodies that name it in ON CONFLICT, before it is renamed itself.
+    pub(super) async fn rename_arbiter(&mut self, index: &IndexInfo, to: &str) -> SqlResult<()> {
+        let edit = DefinitionEdit::RenameArbiter { index: index.oid, new_name: to.to_owned() };
+        let edit = Redefinition::new(self.db, self.ctx, self.view(), edit);
+        let users = queries_using(&edit.before, ObjectId::Constraint(index.table, index.oid));
         self.store_all(rewritten(&edit, &users, &edit.before)?).await
     }
 

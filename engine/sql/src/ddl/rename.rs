@@ -7,8 +7,8 @@ use std::sync::Arc;
 
 use sextant_catalog::stored_expr::{Renaming, rename};
 use sextant_catalog::{
-    IndexExpr, IndexInfo, KeySource, ObjectAddress, PG_CATALOG, Relation, SequenceInfo, TableInfo, ViewInfo,
-    stored_expr,
+    IndexExpr, IndexInfo, KeySource, ObjectAddress, PG_CATALOG, Relation, SequenceInfo, TEMP_SCHEMA_PREFIX,
+    TableInfo, ViewInfo, is_temporary, stored_expr,
 };
 use sextant_parser::ast::ObjectName;
 use sextant_query::bind::{Scope, undefined_table};
@@ -16,6 +16,7 @@ use sextant_query::expr::immutable::index_expr_tree;
 use sextant_tables::txn::TableLock;
 use sextant_values::{SqlError, SqlResult, sqlstate};
 
+use super::table::create::refuse_system_column_name;
 use super::{Ddl, undefined_schema};
 
 impl Ddl<'_> {
@@ -32,6 +33,11 @@ impl Ddl<'_> {
             return Err(SqlError::new(sqlstate::UNDEFINED_COLUMN, message));
         }
         self.refuse_inherited(&table, from, "rename")?;
+        refuse_system_column_name(to)?;
+        if self.child_with_other_source(&table, from).is_some() {
+            let message = format!("cannot rename inherited column \"{from}\"");
+            return Err(SqlError::new(sqlstate::INVALID_TABLE_DEFINITION, message));
+        }
         let mut tables = vec![table];
         let mut next = 0;
         while let Some(one) = tables.get(next).cloned() {
@@ -79,6 +85,7 @@ impl Ddl<'_> {
     pub(super) async fn rename_table(&mut self, table: &ObjectName, to: &str) -> SqlResult<()> {
         let table = self.lock(table, TableLock::AccessExclusive).await?;
         self.is_taken(table.namespace, to, false)?;
+        self.refuse_type_name(table.namespace, to)?;
         let mut changed = (*table).clone();
         to.clone_into(&mut changed.name);
         let from = &table.name;
@@ -123,6 +130,9 @@ impl Ddl<'_> {
             let mut changed = (*table).clone();
             let Some(own) = changed.indexes.iter_mut().find(|own| own.oid == index.oid) else { continue };
             self.is_taken(table.namespace, to, false)?;
+            if own.constraint {
+                return self.rename_own_constraint(&table, &own.name, to).await;
+            }
             *own = Arc::new(IndexInfo { name: to.to_owned(), ..(**own).clone() });
             self.db.catalog.alter_table(self.txn, &table, changed).await?;
             return Ok(());
@@ -141,6 +151,12 @@ impl Ddl<'_> {
         if to == relation.name().0 {
             return Ok(());
         }
+        if is_temporary(&view, relation.oid())
+            || view.namespace_name(to).is_some_and(|name| name.starts_with(TEMP_SCHEMA_PREFIX))
+        {
+            let message = "cannot move objects into or out of temporary schemas";
+            return Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message));
+        }
         if to == PG_CATALOG {
             let message = "cannot move objects into or out of the system schema";
             return Err(SqlError::new(sqlstate::INSUFFICIENT_PRIVILEGE, message));
@@ -155,6 +171,10 @@ impl Ddl<'_> {
             }
         };
         free(self, relation.name().1)?;
+        if relation.has_row_type() && self.refuse_type_name(to, relation.name().1).is_err() {
+            let message = format!("type \"{}\" already exists in schema \"{schema}\"", relation.name().1);
+            return Err(SqlError::new(sqlstate::DUPLICATE_OBJECT, message));
+        }
         match relation {
             Relation::Table(_) => {
                 let table = self.lock(name, TableLock::AccessExclusive).await?;
@@ -164,11 +184,10 @@ impl Ddl<'_> {
                     *index = Arc::new(IndexInfo { namespace: to, ..(**index).clone() });
                 }
                 self.db.catalog.alter_table(self.txn, &table, changed).await?;
-                for n in 0..table.columns.len() {
-                    if let Some(sequence) = self.sequence_of(table.oid, n) {
-                        free(self, &sequence.name)?;
-                        self.move_sequence(&sequence, to).await?;
-                    }
+                let owned: Vec<_> = self.view().owned_sequences(table.oid).cloned().collect();
+                for sequence in owned {
+                    free(self, &sequence.name)?;
+                    self.move_sequence(&sequence, to).await?;
                 }
                 Ok(())
             }
@@ -236,6 +255,7 @@ impl Ddl<'_> {
         let mut changed = table.clone();
         if let Some(index) = changed.indexes.iter_mut().find(|i| i.constraint && i.name == from) {
             self.is_taken(table.namespace, to, false)?;
+            self.rename_arbiter(index, to).await?;
             *index = Arc::new(IndexInfo { name: to.to_owned(), ..(**index).clone() });
         }
         if table.has_constraint(to) {

@@ -257,8 +257,7 @@ impl Ddl<'_> {
         let (table, number) = sequence.owner?;
         let table = self.view().table(table).cloned()?;
         let n = usize::try_from(number - 1).ok()?;
-        table.columns.get(n)?.identity?;
-        Some((table, n))
+        sequence.is_identity_of(table.columns.get(n)?).then_some((table, n))
     }
 
     /// Resolves OWNED BY to a table OID and a 0-based column number.

@@ -1,6 +1,9 @@
 //! CREATE, ALTER and DROP STATISTICS.
 
-use sextant_catalog::{ExtendedStatistics, Property, identifiers};
+use std::sync::Arc;
+
+use sextant_catalog::stored_expr::{Renaming, rename};
+use sextant_catalog::{ExtendedStatistics, Property, TableInfo, identifiers};
 use sextant_parser::ast::{AlterStatistics, CreateStatistics, ExprKind, FromItem, ObjectName};
 use sextant_query::Notice;
 use sextant_query::bind::{Scope, undefined_column};
@@ -74,6 +77,31 @@ impl Ddl<'_> {
         // A dropped object may have had the same OID.
         self.store_statistics_target(&made, "").await?;
         self.db.catalog.put_object(self.txn, made.to_catalog_row()).await
+    }
+
+    /// Creates a statistics object like `original` on a new table that has columns of the same names.
+    pub(super) async fn copy_statistics(
+        &mut self,
+        original: ExtendedStatistics,
+        table: &Arc<TableInfo>,
+    ) -> SqlResult<()> {
+        let mut names: Vec<&str> =
+            original.columns.iter().map(|n| &*original.table.columns[*n as usize - 1].name).collect();
+        let mut columns: Vec<i16> =
+            names.iter().filter_map(|name| Some(table.column_position(name)? as i16 + 1)).collect();
+        columns.sort_unstable();
+        names.extend(original.expressions.iter().map(|_| "expr"));
+        let (all, namespace) = (self.view().extended_statistics(), table.namespace);
+        let name = identifiers::generated_names(&table.name, &names.join("_"), "stat")
+            .find(|name| !all.iter().any(|one| one.namespace == namespace && one.name == *name))
+            .unwrap_or_default();
+        let renaming = Renaming::Table { from: &original.table.name, to: &table.name };
+        let expressions =
+            original.expressions.iter().map(|text| rename(text, renaming)).collect::<SqlResult<_>>()?;
+        let (oid, table) = (self.db.catalog.fresh_oid(), table.clone());
+        let copy =
+            ExtendedStatistics { oid, table, namespace, name, kinds: original.kinds, columns, expressions };
+        self.db.catalog.put_object(self.txn, copy.to_catalog_row()).await
     }
 
     pub(super) fn statistics_named(&mut self, name: &ObjectName) -> SqlResult<Option<ExtendedStatistics>> {

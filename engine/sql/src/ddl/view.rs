@@ -4,7 +4,7 @@ use std::borrow::Cow;
 use std::sync::Arc;
 
 use sextant_catalog::{
-    ColumnInfo, FIRST_USER_OID, ObjectAddress, ObjectId, Relation, ViewDefinition, ViewInfo,
+    CatalogSnapshot, ColumnInfo, FIRST_USER_OID, ObjectAddress, ObjectId, Relation, ViewDefinition, ViewInfo,
 };
 use sextant_parser::ast::{
     CommonTableExpr, CreateView, Expr, ExprKind, FromItem, ObjectName, Query, QueryBody, RelationName,
@@ -12,7 +12,8 @@ use sextant_parser::ast::{
 };
 use sextant_query::bind::view_columns;
 use sextant_tables::txn::TableLock;
-use sextant_values::{SqlError, SqlResult, SqlType, sqlstate};
+use sextant_values::collation::DEFAULT_COLLATION;
+use sextant_values::{SqlError, SqlResult, SqlType, oids, sqlstate};
 
 use super::Ddl;
 use super::view_options::{check_option, view_options};
@@ -57,7 +58,7 @@ impl Ddl<'_> {
             return match old {
                 Some(Relation::View(old)) if create.or_replace => {
                     let binder = self.binder()?;
-                    refuse_change(&old.columns, &columns, &|ty| match ty.is_enum() {
+                    refuse_change(&view, &old.columns, &columns, &|ty| match ty.is_enum() {
                         true => binder.type_display_name(ty),
                         false => ty.name_with_modifier(),
                     })?;
@@ -102,6 +103,7 @@ impl Ddl<'_> {
 
     pub(super) async fn rename_view(&mut self, view: &ViewInfo, to: &str) -> SqlResult<()> {
         self.is_taken(view.namespace, to, false)?;
+        self.refuse_type_name(view.namespace, to)?;
         let changed = ViewInfo { name: to.to_owned(), ..view.clone() };
         self.db.catalog.alter_view(self.txn, changed).await
     }
@@ -158,6 +160,7 @@ pub(super) fn refuse_system_view(view: &ViewInfo) -> SqlResult<()> {
 
 /// Fails with 42P16 unless the new columns start with all of the old columns.
 fn refuse_change(
+    catalog: &CatalogSnapshot,
     old: &[ColumnInfo],
     new: &[ColumnInfo],
     spelled: &dyn Fn(SqlType) -> String,
@@ -178,6 +181,14 @@ fn refuse_change(
                 old.name,
                 spelled(old.ty),
                 spelled(new.ty)
+            )));
+        }
+        let [from, to] = [old, new].map(|column| column.ty.collation.oid.max(DEFAULT_COLLATION));
+        if from != to && old.ty.oid != oids::NAME {
+            let [from, to] = [from, to].map(|oid| catalog.collation_name(oid).unwrap_or_default().1);
+            return Err(refused(format!(
+                "cannot change collation of view column \"{}\" from \"{from}\" to \"{to}\"",
+                old.name
             )));
         }
     }

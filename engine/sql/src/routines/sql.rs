@@ -33,7 +33,8 @@ impl Runner<'_> {
         let variables = Arc::new(Variables::from_arguments(&callee.routine, &callee.types, &names));
         for (n, statement) in statements.iter().enumerate() {
             let is_last = n + 1 == statements.len();
-            let run = self.run_statement(n as u32, statement, &variables, is_last).await;
+            let run =
+                self.run_statement(n as u32, statement, &variables, is_last.then_some(&callee.routine)).await;
             run.map_err(|error| {
                 error.without_position().with_context_line(format!(
                     "SQL function \"{}\" statement {}",
@@ -45,12 +46,13 @@ impl Runner<'_> {
         Ok(())
     }
 
+    /// Runs one statement. `last_of` is the routine if the statement supplies its result.
     async fn run_statement(
         &mut self,
         n: u32,
         statement: &ParsedStatement,
         variables: &Arc<Variables>,
-        is_last: bool,
+        last_of: Option<&Arc<RoutineInfo>>,
     ) -> SqlResult<()> {
         self.follow_settings()?;
         let refused = |place: &str| {
@@ -69,6 +71,10 @@ impl Runner<'_> {
                 let mut statement = statement.clone();
                 statement.variables = Some(variables.clone());
                 let prepared = prepare(self.db, &self.ctx, Some(self.txn), &statement, &[]).await?;
+                // The tables may have changed since the function was created.
+                if let Some(routine) = last_of {
+                    check_result(routine, Some(&prepared.columns[..]), &self.ctx.name_resolver())?;
+                }
                 self.cache_query(n, prepared)
             }
         };
@@ -77,7 +83,7 @@ impl Runner<'_> {
         };
         let params = self.frame.values(&planned.used);
         let mut execution = self.execution(prepared, params)?;
-        let gives = is_last && self.result_spec.ty.oid != oids::VOID;
+        let gives = last_of.is_some() && self.result_spec.ty.oid != oids::VOID;
         let from = shape_of(&prepared.columns);
         let rules = if gives { self.query_result_rules(&prepared.columns)? } else { Vec::new() };
         while let Some(batch) = execution.next_batch(self.txn).await? {

@@ -245,3 +245,30 @@ async fn an_engine_that_was_replaced_shows_nothing_stale() {
         assert_eq!(c.err(sql).await.sqlstate, "58030", "{sql}");
     }
 }
+
+#[tokio::test]
+async fn an_overload_that_cannot_be_honoured_is_rejected() {
+    let mut c = fresh().await;
+    c.run(&[
+        "create table t (a varchar, b varchar)",
+        "insert into t values ('a', 'A')",
+        "create view earlier as select count(*) from t where a in (b)",
+        "create function same(varchar, varchar) returns bool return lower($1) = lower($2)",
+        "create operator = (function = same, leftarg = varchar, rightarg = varchar)",
+        "create domain d as text",
+        "create function f(d) returns int return 1",
+        "create function f(text) returns int return 2",
+    ])
+    .await;
+    for value in [
+        "a in (b)",
+        "a in (select b)",
+        "nullif(a, b)",
+        "a is distinct from b",
+        "case a when b then 1 end",
+        "f((select 'a'::d))",
+    ] {
+        assert_eq!(c.err(&format!("select {value} from t")).await.sqlstate, "0A000", "{value}");
+    }
+    c.check(&[("select * from earlier", "0"), ("select count(*) from t where a = b", "1")]).await;
+}

@@ -10,7 +10,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use sextant_catalog::stored_expr::{self, BinderResolutions, body_statement_text, split_body_statement};
 use sextant_catalog::{CatalogSnapshot, PolicyCondition, TableInfo, ViewDefinition, ViewInfo};
-use sextant_parser::ast::{Expr, ExprKind, Literal, Query, QueryBody, Statement};
+use sextant_parser::ast::{ConflictTarget, Expr, ExprKind, Literal, Query, QueryBody, Statement};
 use sextant_parser::{Node, Walk};
 use sextant_values::{
     Array, Datum, EnumLabel, FormatContext, RowShape, SqlError, SqlResult, SqlType, to_text,
@@ -27,6 +27,8 @@ pub enum DefinitionEdit {
     RenameLabel { old_name: String, label: Arc<EnumLabel> },
     /// Renames a column of the relation or composite type whose rows have the OID `row_type`.
     RenameField { row_type: u32, old_name: String, new_name: String },
+    /// Renames the constraint of an index in ON CONFLICT ON CONSTRAINT.
+    RenameArbiter { index: u32, new_name: String },
     /// Adapts the row constructors, literals and column alias lists of a relation or composite type that gains or loses fields. `sources`
     /// has the old position of each new field, or `None` for an added one. `new_columns` has the names of a relation's added columns.
     MoveFields { row_type: u32, sources: Vec<Option<usize>>, new_columns: Vec<String> },
@@ -158,6 +160,9 @@ impl<'a> Redefinition<'a> {
         let binder = self.may_concern(text).then(|| self.binder(text))??;
         let mut statement = stored_expr::parse_stored_statement(text).ok()?;
         let notes = binder.notes_of_action(&statement, variables());
+        if let DefinitionEdit::RenameArbiter { index, new_name } = &self.edit {
+            return rename_arbiter(&mut statement, &notes, *index, new_name).then_some(statement);
+        }
         (self.apply(&mut statement, &notes) | self.rename_targets(&mut statement, &notes))
             .then_some(statement)
     }
@@ -216,6 +221,7 @@ impl<'a> Redefinition<'a> {
             DefinitionEdit::MoveFields { new_columns, .. } => {
                 text.contains(['(', '{', ':']) || new_columns.iter().any(has) || text.contains("NATURAL")
             }
+            DefinitionEdit::RenameArbiter { .. } => text.contains("ON CONSTRAINT"),
             DefinitionEdit::PinCasts(_) => true,
             DefinitionEdit::BindNames => {
                 let is_routine = |word: &str| !self.before.routines_named(word).is_empty();
@@ -303,4 +309,24 @@ impl<'a> Redefinition<'a> {
             _ => None,
         }
     }
+}
+
+/// Renames the constraint of an index in a statement and its data-modifying CTEs. Returns whether the statement changed.
+fn rename_arbiter(statement: &mut Statement, notes: &DeparseNotes, index: u32, name: &str) -> bool {
+    let (with, conflict) = match statement {
+        Statement::Insert(insert) => (&mut insert.with, insert.on_conflict.as_mut()),
+        Statement::Query(query) => (&mut query.with, None),
+        Statement::Update(update) => (&mut update.with, None),
+        Statement::Delete(delete) => (&mut delete.with, None),
+        Statement::Merge(merge) => (&mut merge.with, None),
+        _ => return false,
+    };
+    let mut is_changed = false;
+    if let Some(conflict) = conflict.filter(|conflict| notes.arbiters.get(&conflict.at.0) == Some(&index)) {
+        (conflict.target, is_changed) = (Some(ConflictTarget::Constraint(name.to_owned())), true);
+    }
+    for cte in with.iter_mut().flat_map(|with| &mut with.queries) {
+        is_changed |= rename_arbiter(&mut cte.statement, notes, index, name);
+    }
+    is_changed
 }

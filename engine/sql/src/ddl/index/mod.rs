@@ -85,6 +85,8 @@ pub(super) struct KeySpec {
     predicate: Option<ast::Expr>,
     /// The storage parameters, as `name=value`.
     options: Vec<String>,
+    /// The comment that CREATE TABLE ... LIKE copies to the index.
+    pub(super) comment: Option<Arc<str>>,
 }
 
 impl KeySpec {
@@ -129,6 +131,7 @@ impl KeySpec {
             include: Vec::new(),
             predicate: None,
             options: Vec::new(),
+            comment: None,
         })
     }
 
@@ -160,6 +163,7 @@ impl KeySpec {
             include: Vec::new(),
             predicate: filter.cloned(),
             options: Vec::new(),
+            comment: None,
         })
     }
 
@@ -228,6 +232,7 @@ impl KeySpec {
             include: index.include.iter().map(name).collect(),
             predicate: index.predicate.as_deref().map(tree).transpose()?,
             options: clauses.options.clone(),
+            comment: None,
         })
     }
 }
@@ -528,6 +533,7 @@ impl Ddl<'_> {
             include,
             predicate: create.filter.clone(),
             options,
+            comment: None,
         };
         self.new_index(table, key).map(Some)
     }

@@ -128,7 +128,7 @@ impl<'a> AggregateOptions<'a> {
 
 impl Ddl<'_> {
     pub(crate) async fn create_aggregate(&mut self, create: &CreateAggregate) -> SqlResult<()> {
-        let (namespace, name) = self.creation_namespace(&create.name)?;
+        let (namespace, name) = self.object_namespace(&create.name).await?;
         for option in create.options.iter().filter(|option| !KNOWN.contains(&option.name.as_str())) {
             let message = format!("aggregate attribute \"{}\" not recognized", option.name);
             self.notices.push(Notice { severity: "WARNING", fields: SqlError::syntax(message) });

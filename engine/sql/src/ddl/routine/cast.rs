@@ -63,9 +63,6 @@ impl Ddl<'_> {
                     "return data type of cast function must match or be binary-coercible to target data type";
                 return Err(invalid(message.to_owned()));
             }
-            if found.volatility == Volatility::Volatile {
-                return Err(invalid("cast function must not be volatile".to_owned()));
-            }
             (call, volatility) = (Some(found.text), found.volatility);
         }
         let is_same = create.function.is_none() && !create.inout;

@@ -34,6 +34,16 @@ pub(super) fn invalid(message: impl Into<String>) -> SqlError {
     SqlError::new(sqlstate::INVALID_FUNCTION_DEFINITION, message)
 }
 
+pub(super) fn duplicate_function(name: &str) -> SqlError {
+    let message = format!("function \"{name}\" already exists with same argument types");
+    SqlError::new(sqlstate::DUPLICATE_FUNCTION, message)
+}
+
+fn extension_function_error() -> SqlError {
+    SqlError::unsupported("changing a function of an extension")
+        .hint("Create a function of your own that calls it.")
+}
+
 /// Rejects an aggregate in a statement that applies only to other routines.
 fn refuse_aggregate(routine: &RoutineInfo) -> SqlResult<()> {
     match routine.aggregate() {
@@ -315,7 +325,7 @@ impl Ddl<'_> {
     }
 
     pub(super) async fn create_function(&mut self, create: &CreateFunction) -> SqlResult<()> {
-        let (namespace, name) = self.creation_namespace(&create.name)?;
+        let (namespace, name) = self.object_namespace(&create.name).await?;
         refuse_for_procedure(create.procedure, &create.options)?;
         let said = FunctionOptions::of(&create.options, self.ctx)?;
         let mut parameters = self.routine_parameters(&create.parameters)?;
@@ -390,11 +400,11 @@ impl Ddl<'_> {
         let same =
             |other: &&Arc<RoutineInfo>| other.namespace == new.namespace && other.input_oids() == types;
         match view.routines_named(&new.name).iter().find(same) {
-            None => self.db.catalog.create_routine(self.txn, new).await,
-            Some(_) if !or_replace => {
-                let message = format!("function \"{}\" already exists with same argument types", new.name);
-                Err(SqlError::new(sqlstate::DUPLICATE_FUNCTION, message))
+            None if self.has_extension_function(new.namespace, &new.name, &types) => {
+                Err(if or_replace { extension_function_error() } else { duplicate_function(&new.name) })
             }
+            None => self.db.catalog.create_routine(self.txn, new).await,
+            Some(_) if !or_replace => Err(duplicate_function(&new.name)),
             Some(old) => {
                 self.must_own(ObjectAddress::Routine(old.oid))?;
                 self.check_replaced(old, &new)?;
@@ -536,6 +546,7 @@ impl Ddl<'_> {
     ) -> SqlResult<Arc<RoutineInfo>> {
         match self.find_routine(kind, signature)? {
             Some(routine) => self.require_routine_owner(routine),
+            None if self.extension_of_signature(signature).is_some() => Err(extension_function_error()),
             None => Err(self.missing_function(kind, signature)?),
         }
     }
@@ -577,7 +588,9 @@ impl Ddl<'_> {
         let is_taken = |other: &Arc<RoutineInfo>| {
             other.oid != old.oid && other.namespace == namespace && other.input_oids() == types
         };
-        if view.routines_named(name).iter().any(is_taken) {
+        if view.routines_named(name).iter().any(is_taken)
+            || self.has_extension_function(namespace, name, &types)
+        {
             let shown =
                 self.binder()?.signature(&RoutineInfo { oid: 0, name: name.to_owned(), ..old.clone() });
             let schema = view.namespace_name(namespace).unwrap_or_default();
@@ -595,6 +608,16 @@ impl Ddl<'_> {
         signature: &FunctionSignature,
     ) -> SqlResult<DropTarget> {
         let Some(routine) = self.find_routine(kind, signature)? else {
+            if let Some(extension) = self.extension_of_signature(signature) {
+                let (name, extension) = (signature.name.name(), extension.name);
+                let types =
+                    signature.input_types().unwrap_or_default().into_iter().map(|ty| self.type_shown(ty));
+                let types = types.collect::<SqlResult<Vec<_>>>()?.join(",");
+                let message =
+                    format!("cannot drop function {name}({types}) because extension {extension} requires it");
+                return Err(SqlError::new(sqlstate::DEPENDENT_OBJECTS, message)
+                    .hint(format!("You can drop extension {extension} instead.")));
+            }
             return self.missing_function(kind, signature).map(Err);
         };
         if kind == ObjectKind::Function {

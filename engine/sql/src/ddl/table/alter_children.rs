@@ -1,5 +1,6 @@
 //! Propagation of ALTER TABLE to partitions and child tables.
 
+use std::collections::HashSet;
 use std::sync::Arc;
 
 use sextant_catalog::{Relation, TableInfo, stored_expr};
@@ -77,12 +78,40 @@ impl Ddl<'_> {
         Ok(())
     }
 
+    /// Returns a descendant of `table` that also inherits the column from a table outside this hierarchy.
+    pub(crate) fn child_with_other_source(
+        &mut self,
+        table: &Arc<TableInfo>,
+        column: &str,
+    ) -> Option<Arc<TableInfo>> {
+        table.column_position(column)?;
+        let view = self.view();
+        let below = view.expand_hierarchy(table).filter(|below| below.inherited)?;
+        let inside: HashSet<u32> = below.parts.iter().map(|part| part.table.oid).collect();
+        let is_other = |parent: &Arc<TableInfo>| {
+            !inside.contains(&parent.oid) && parent.column_position(column).is_some()
+        };
+        below
+            .parts
+            .iter()
+            .map(|part| &part.table)
+            .find(|child| view.parents_of(child).iter().any(is_other))
+            .cloned()
+    }
+
     /// Rejects changes to inherited columns and constraints, which can be changed only through the parent.
     pub(crate) fn refuse_on_inherited(&mut self, name: &ObjectName, action: &Action) -> SqlResult<()> {
         let Some(Relation::Table(table)) = self.find(name)? else { return Ok(()) };
         match action {
             Action::DropColumn { name, .. } => self.refuse_inherited(&table, name, "drop"),
-            Action::SetType { column, .. } => self.refuse_inherited(&table, column, "alter"),
+            Action::SetType { column, .. } => {
+                self.refuse_inherited(&table, column, "alter")?;
+                self.child_with_other_source(&table, column).map_or(Ok(()), |child| {
+                    let message =
+                        format!("cannot alter inherited column \"{column}\" of relation \"{}\"", child.name);
+                    Err(SqlError::new(sqlstate::INVALID_TABLE_DEFINITION, message))
+                })
+            }
             Action::AddColumn { .. } if table.partition_of.is_some() => {
                 Err(SqlError::new(sqlstate::WRONG_OBJECT_TYPE, "cannot add column to a partition"))
             }

@@ -72,7 +72,7 @@ impl Ddl<'_> {
         if column.generated {
             let mut wider = (*table).clone();
             wider.columns.push(column.clone());
-            column.default = Some(self.generation_expression_text(&wider, &column)?);
+            column.default = Some(self.generation_expression_text(&wider, &column, true)?);
         }
         if column.name == table.name {
             table = self.spell_out_whole_rows(&table).await?;
@@ -104,13 +104,15 @@ impl Ddl<'_> {
     }
 
     /// Validates and stores the generation expressions of a new table. This must wait until all of its columns exist.
+    /// `written` has the columns that the statement defines itself. The others are copies, whose names are already resolved.
     pub(crate) async fn store_generation_expressions(
         &mut self,
         mut table: Arc<TableInfo>,
+        written: &[usize],
     ) -> SqlResult<Arc<TableInfo>> {
         let given = table.clone();
         for (n, column) in given.live_columns().filter(|(_, column)| column.generated) {
-            let text = Some(self.generation_expression_text(&given, column)?);
+            let text = Some(self.generation_expression_text(&given, column, written.contains(&n))?);
             if text != column.default {
                 table = self.db.catalog.set_default(self.txn, &table, n, text).await?;
             }
@@ -119,9 +121,17 @@ impl Ddl<'_> {
     }
 
     /// Validates the generation expression of a new column and returns the text to store.
-    fn generation_expression_text(&mut self, table: &TableInfo, column: &ColumnInfo) -> SqlResult<String> {
+    fn generation_expression_text(
+        &mut self,
+        table: &TableInfo,
+        column: &ColumnInfo,
+        is_written: bool,
+    ) -> SqlResult<String> {
         let text = column.default.as_deref().unwrap_or("NULL");
-        let value = stored_expr::parse_stored_expression(text)?;
+        let value = match sextant_parser::parse_expression(text) {
+            Ok(value) if is_written => value,
+            _ => stored_expr::parse_stored_expression(text)?,
+        };
         let mut binder = self.binder()?.with_source(text);
         binder.spellings = Some(BinderResolutions::default());
         binder.bind_generation_expr(table, column, &value, true)?;

@@ -5,8 +5,8 @@ use std::sync::Arc;
 
 use sextant_catalog::stored_expr::{Renaming, rename};
 use sextant_catalog::{
-    ColumnInfo, ConstraintTiming, NewColumn, NewTable, ObjectAddress, Property, SequenceInfo, TableInfo,
-    stored_expr,
+    ColumnInfo, ConstraintTiming, ExtendedStatistics, NewColumn, NewTable, ObjectAddress, Property,
+    SequenceInfo, TableInfo, stored_expr,
 };
 use sextant_parser::ast;
 use sextant_parser::ast::{
@@ -56,18 +56,33 @@ pub(crate) struct NewTableParts<'a> {
     /// The CHECK constraints that a further parent has under the name of one in `checks`.
     pub(crate) repeated_checks: Vec<NamedCheck<'a>>,
     /// The CHECK constraints that are marked NO INHERIT.
-    pub(crate) no_inherit_checks: Vec<(Option<String>, &'a Expr)>,
+    pub(crate) no_inherit_checks: Vec<(Option<String>, Cow<'a, Expr>)>,
     pub(crate) foreign_keys: Vec<ForeignKeySpec<'a>>,
     pub(crate) partition_by: Option<&'a ast::PartitionBy>,
     /// The defaults to bind once the table exists, with 0-based column numbers.
     pub(crate) late_defaults: Vec<(usize, &'a Expr)>,
     /// The column comments, with 0-based column numbers.
     pub(crate) comments: Vec<(usize, Arc<str>)>,
+    /// The comments on CHECK constraints, by constraint name.
+    pub(crate) check_comments: Vec<(String, Arc<str>)>,
+    /// The statistics objects of other tables that LIKE copies.
+    pub(crate) statistics: Vec<ExtendedStatistics>,
+    /// The 0-based numbers of the columns whose generation expression is written in the statement.
+    generated: Vec<usize>,
 }
 
 /// Whether an error in a default may be due to a name of the table that is being created, or of its row type.
 fn may_name_new_table(error: &SqlError) -> bool {
     matches!(error.sqlstate, sqlstate::UNDEFINED_TABLE | sqlstate::UNDEFINED_OBJECT)
+}
+
+/// Fails with 42701 if a table's column would have the name of a system column.
+pub(crate) fn refuse_system_column_name(name: &str) -> SqlResult<()> {
+    if !is_system_column(name) {
+        return Ok(());
+    }
+    let message = format!("column name \"{name}\" conflicts with a system column name");
+    Err(SqlError::new(sqlstate::DUPLICATE_COLUMN, message))
 }
 
 /// Returns error 42701 for a column that is specified more than once.
@@ -199,7 +214,7 @@ impl Ddl<'_> {
                     text => pieces.columns[own].default = Some(text?),
                 },
                 Kind::Check { condition, no_inherit: true } => {
-                    pieces.no_inherit_checks.push((constraint.name.clone(), condition));
+                    pieces.no_inherit_checks.push((constraint.name.clone(), Cow::Borrowed(condition)));
                 }
                 Kind::Check { condition, .. } => {
                     pieces.checks.push((constraint.name.clone(), Cow::Borrowed(condition)));
@@ -267,10 +282,12 @@ impl Ddl<'_> {
             pieces.sequences.push((at, sequence));
         }
         pieces.late_defaults.extend(definition.late_default.map(|value| (at, value)));
+        pieces.generated.extend(definition.column.generated.then_some(at));
         pieces.keys.append(&mut definition.keys);
         let checks = definition.checks.into_iter();
         pieces.checks.extend(checks.map(|(name, condition)| (name, Cow::Borrowed(condition))));
-        pieces.no_inherit_checks.append(&mut definition.no_inherit_checks);
+        let checks = definition.no_inherit_checks.into_iter();
+        pieces.no_inherit_checks.extend(checks.map(|(name, condition)| (name, Cow::Borrowed(condition))));
         pieces.foreign_keys.append(&mut definition.foreign_keys);
         match inherited {
             Some(at) => {
@@ -322,10 +339,14 @@ impl Ddl<'_> {
                 .set_property(self.txn, (table.oid, 0), Property::PartitionKeyClauses, &stored)
                 .await?;
         }
-        table = self.store_generation_expressions(table).await?;
+        table = self.store_generation_expressions(table, &pieces.generated).await?;
         pieces.keys.sort_by_key(|k| !k.primary);
         for key in KeySpec::distinct(pieces.keys) {
+            let comment = key.comment.clone();
             table = self.add_index(&table, key).await?;
+            if let Some((text, index)) = comment.zip(table.indexes.iter().map(|index| index.oid).max()) {
+                self.db.catalog.set_comment(self.txn, ObjectAddress::Relation(index, 0), Some(&text)).await?;
+            }
         }
         // Add named constraints first, so that a generated name cannot collide with a later explicit one.
         pieces.checks.sort_by_key(|(name, _)| name.is_none());
@@ -333,13 +354,24 @@ impl Ddl<'_> {
             table = self.add_check(table, name, &condition, (true, false)).await?;
         }
         for (name, condition) in pieces.no_inherit_checks {
-            table = self.add_check(table, name, condition, (true, true)).await?;
+            table = self.add_check(table, name, &condition, (true, true)).await?;
         }
         for key in pieces.foreign_keys {
             table = self.add_foreign_key(table, key, true).await?;
         }
         for (n, sequence) in pieces.sequences {
             self.db.catalog.set_sequence_owned_by(self.txn, &sequence, table.oid, n).await?;
+        }
+        for (name, text) in pieces.check_comments {
+            if let Some(check) = table.checks.iter().find(|check| check.name == name) {
+                self.db
+                    .catalog
+                    .set_comment(self.txn, ObjectAddress::Constraint(check.oid), Some(&text))
+                    .await?;
+            }
+        }
+        for original in pieces.statistics {
+            self.copy_statistics(original, &table).await?;
         }
         for (n, text) in pieces.comments {
             let on = ObjectAddress::Relation(table.oid, n as i32 + 1);
@@ -363,10 +395,7 @@ impl Ddl<'_> {
         is_new_table: bool,
     ) -> SqlResult<ColumnSpec<'a>> {
         let name = &column.name;
-        if is_system_column(name) {
-            let message = format!("column name \"{name}\" conflicts with a system column name");
-            return Err(SqlError::new(sqlstate::DUPLICATE_COLUMN, message));
-        }
+        refuse_system_column_name(name)?;
         let ty = column.ty.as_ref().ok_or_else(|| SqlError::unsupported("a column without a type"))?;
 
         if !column.foreign_options.is_empty() {
@@ -582,7 +611,7 @@ fn add_constraint<'a>(constraint: &'a TableConstraint, pieces: &mut NewTablePart
     let name = &constraint.name;
     match &constraint.kind {
         TableConstraintKind::Check { condition, no_inherit: true } => {
-            pieces.no_inherit_checks.push((name.clone(), condition));
+            pieces.no_inherit_checks.push((name.clone(), Cow::Borrowed(condition)));
         }
         TableConstraintKind::Check { condition, .. } => {
             pieces.checks.push((name.clone(), Cow::Borrowed(condition)));

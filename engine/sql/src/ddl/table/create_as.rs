@@ -3,10 +3,14 @@
 use std::borrow::Cow;
 use std::sync::Arc;
 
-use sextant_catalog::{FIRST_USER_OID, NewColumn, NewTable, TableInfo, ViewInfo, ViewReference, relation};
+use sextant_catalog::{
+    FIRST_USER_OID, NewColumn, NewTable, TableInfo, TypeInfo, ViewInfo, ViewReference, relation,
+};
 use sextant_executor::subquery::InitPlans;
 use sextant_executor::{Cx, Node, SubplanCache};
-use sextant_parser::ast::{CreateTableAs, CreateTableSource, Persistence, Query};
+use sextant_parser::ast::{
+    CreateTableAs, CreateTableSource, ExprKind, Persistence, Query, QueryBody, Target,
+};
 use sextant_query::bind::Rel;
 use sextant_query::{Column, plan};
 use sextant_tables::txn::TableLock;
@@ -57,7 +61,15 @@ impl Ddl<'_> {
             true => self.source_of_view(create, query).await.map(|(source, of)| (source, Some(of)))?,
             false => (self.source(SourceQuery::Query(query)).await?, None),
         };
-        let columns = self.columns_of(&source.columns, &create.columns)?;
+        let mut columns = self.columns_of(&source.columns, &create.columns)?;
+        if materialized.is_none() {
+            for (n, column) in columns.iter_mut().enumerate() {
+                if let Some(domain) = self.domain_of_output(query, &source.columns, n) {
+                    self.lock_used_type(Some(&domain)).await?;
+                    column.declared = Some(domain);
+                }
+            }
+        }
         for column in &columns {
             self.lock_collation(column.ty).await?;
         }
@@ -113,6 +125,25 @@ impl Ddl<'_> {
         }
     }
 
+    /// Returns the domain of a query's output column `n`, or of its elements, if it is a cast or a table's column.
+    fn domain_of_output(&mut self, query: &Query, columns: &[Column], n: usize) -> Option<Arc<TypeInfo>> {
+        let QueryBody::Select(select) = &query.body else { return None };
+        let is_single =
+            |target: &&Target| !matches!(target.value.kind, ExprKind::Star(_) | ExprKind::AllFields(_));
+        let from_end = || select.targets.iter().rev().take_while(is_single).nth(columns.len() - 1 - n);
+        let target = select.targets.iter().take_while(is_single).nth(n).or_else(from_end);
+        let declared = match target.map(|target| &target.value.kind) {
+            Some(ExprKind::Cast { ty, .. }) => self.binder().ok()?.resolve_type_name(ty).ok()?.user,
+            None | Some(ExprKind::Column(_)) => {
+                let (view, position) = (self.view(), usize::try_from(columns[n].attnum - 1).ok()?);
+                let source = view.table(columns[n].table_oid)?.columns.get(position)?;
+                source.declared.clone().filter(|_| source.ty.oid == columns[n].ty.oid)
+            }
+            Some(_) => None,
+        };
+        declared.filter(|info| info.domain().is_some())
+    }
+
     fn columns_of(&mut self, given: &[Column], names: &[String]) -> SqlResult<Vec<NewColumn>> {
         if names.len() > given.len() {
             return Err(SqlError::syntax("too many column names were specified"));
@@ -129,6 +160,7 @@ impl Ddl<'_> {
                 let message = format!("column \"{name}\" has pseudo-type {}", column.ty.name());
                 return Err(SqlError::new(sqlstate::INVALID_TABLE_DEFINITION, message));
             }
+            super::create::refuse_system_column_name(&name)?;
             refuse_indeterminate(&name, column.ty)?;
             let element = column.ty.element().unwrap_or(column.ty);
             columns.push(NewColumn {

@@ -1,10 +1,11 @@
 //! ALTER TABLE ... ALTER COLUMN for identity columns, and DROP EXPRESSION for generated columns.
 
-use sextant_catalog::{NewColumn, SequenceInfo, TableInfo};
+use sextant_catalog::{NewColumn, ObjectId, SequenceInfo, TableInfo};
 use sextant_parser::ast::{ObjectName, SequenceOption};
 use sextant_values::{SqlError, SqlResult, sqlstate};
 
 use crate::ddl::Ddl;
+use crate::ddl::cascade::DropBehavior;
 use crate::ddl::sequence::{Options, check_identity_type};
 
 fn refused(table: &TableInfo, n: usize, what: &str) -> SqlError {
@@ -85,12 +86,11 @@ impl Ddl<'_> {
             return self.skip_or_fail(refused(&table, n, "is not an identity column"), if_exists);
         }
         let mut changed = (*table).clone();
+        let sequence = self.sequence_of(table.oid, n).map(|sequence| ObjectId::Relation(sequence.oid));
         (changed.columns[n].identity, changed.columns[n].default) = (None, None);
         self.db.catalog.alter_table(self.txn, &table, changed).await?;
-        match self.sequence_of(table.oid, n) {
-            Some(sequence) => self.db.catalog.drop_sequence(self.txn, &sequence).await,
-            None => Ok(()),
-        }
+        self.txn.begin_statement();
+        self.drop_objects(sequence.as_slice(), DropBehavior::Restrict).await
     }
 
     /// Executes DROP EXPRESSION. Existing values are kept.
@@ -109,11 +109,12 @@ impl Ddl<'_> {
         self.db.catalog.alter_table(self.txn, &table, changed).await.map(|_| ())
     }
 
-    /// Returns the sequence that column `n` of a table owns.
+    /// Returns the sequence of the identity column `n` of a table.
     pub(crate) fn sequence_of(&mut self, table: u32, n: usize) -> Option<std::sync::Arc<SequenceInfo>> {
-        self.view()
-            .owned_sequences(table)
-            .find(|sequence| sequence.owner == Some((table, n as i16 + 1)))
+        let view = self.view();
+        let column = view.table(table)?.columns.get(n)?;
+        view.owned_sequences(table)
+            .find(|sequence| sequence.owner == Some((table, n as i16 + 1)) && sequence.is_identity_of(column))
             .cloned()
     }
 }

@@ -24,22 +24,25 @@ struct Including {
     generated: bool,
     identity: bool,
     indexes: bool,
+    statistics: bool,
 }
 
 impl Including {
     fn of(options: &[(bool, String)]) -> Including {
         let mut including = Including::default();
         for (included, name) in options {
-            let Including { comments, constraints, defaults, generated, identity, indexes } = &mut including;
+            let Including { comments, constraints, defaults, generated, identity, indexes, statistics } =
+                &mut including;
             let meant: Vec<&mut bool> = match name.to_ascii_lowercase().as_str() {
-                "all" => vec![comments, constraints, defaults, generated, identity, indexes],
+                "all" => vec![comments, constraints, defaults, generated, identity, indexes, statistics],
                 "comments" => vec![comments],
                 "constraints" => vec![constraints],
                 "defaults" => vec![defaults],
                 "generated" => vec![generated],
                 "identity" => vec![identity],
                 "indexes" => vec![indexes],
-                // `init_properties` copies COMPRESSION and STORAGE. STATISTICS is ignored.
+                "statistics" => vec![statistics],
+                // `init_properties` copies COMPRESSION and STORAGE.
                 _ => Vec::new(),
             };
             meant.into_iter().for_each(|one| *one = *included);
@@ -109,15 +112,26 @@ impl Ddl<'_> {
                 pieces.sequences.push((at, sequence));
             }
         }
+        let view = self.view();
+        let comment_on =
+            |object: ObjectAddress| view.comment(object.object_key()).filter(|_| including.comments).cloned();
+        if including.statistics {
+            pieces.statistics.extend(view.extended_statistics_on(table.oid));
+        }
         if including.constraints {
             for check in &table.checks {
                 let condition = stored_expr::parse_stored_expression(&renamed(&check.condition)?)?;
-                pieces.checks.push((Some(check.name.clone()), Cow::Owned(condition)));
+                let list = if check.alone { &mut pieces.no_inherit_checks } else { &mut pieces.checks };
+                list.push((Some(check.name.clone()), Cow::Owned(condition)));
+                let comment = comment_on(ObjectAddress::Constraint(check.oid));
+                pieces.check_comments.extend(comment.map(|text| (check.name.clone(), text)));
             }
         }
         if including.indexes {
             for index in table.indexes.iter().filter(|index| index.valid) {
-                pieces.keys.push(KeySpec::like(&self.view(), index, &table, &renamed)?);
+                let mut key = KeySpec::like(&view, index, &table, &renamed)?;
+                key.comment = comment_on(ObjectAddress::Relation(index.oid, 0));
+                pieces.keys.push(key);
             }
         }
         Ok(())

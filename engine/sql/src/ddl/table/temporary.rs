@@ -19,6 +19,11 @@ use crate::ddl::Ddl;
 use crate::ddl::cascade::DropBehavior;
 
 impl Ddl<'_> {
+    /// Returns the schema and name of a new routine or type. Creates the session's temporary schema if the name is in `pg_temp`.
+    pub(crate) async fn object_namespace(&mut self, name: &ObjectName) -> SqlResult<(u32, String)> {
+        self.creation_namespace_for(Persistence::Permanent, name).await
+    }
+
     /// Resolves the schema and name for a new relation that may be temporary. Creates the session's temporary schema if needed.
     pub(crate) async fn creation_namespace_for(
         &mut self,
@@ -26,7 +31,12 @@ impl Ddl<'_> {
         name: &ObjectName,
     ) -> SqlResult<(u32, String)> {
         let own = self.ctx.temporary_schema();
-        let in_own = name.schema().is_some_and(|schema| self.ctx.resolve_schema_alias(schema) == own);
+        let in_own = match name.schema() {
+            Some(schema) => self.ctx.resolve_schema_alias(schema) == own,
+            None => self.ctx.setting("search_path").is_some_and(|path| {
+                path.split(',').next().unwrap_or_default().trim_matches([' ', '"']) == "pg_temp"
+            }),
+        };
         if persistence != Persistence::Temporary && !in_own {
             return self.creation_namespace(name);
         }

@@ -21,7 +21,7 @@ use crate::routines::plain_cx;
 
 impl Ddl<'_> {
     pub(crate) async fn create_domain(&mut self, create: &CreateDomain) -> SqlResult<()> {
-        let (namespace, name) = self.creation_namespace(&create.name)?;
+        let (namespace, name) = self.object_namespace(&create.name).await?;
         self.refuse_type_name(namespace, &name)?;
         let base = self.binder()?.resolve_type_name(&create.ty)?;
         self.lock_used_type(base.user.as_ref()).await?;

@@ -20,7 +20,7 @@ impl Ddl<'_> {
         let labels = match &create.definition {
             TypeDefinition::Enum(labels) => labels,
             TypeDefinition::Composite(attributes) => {
-                let (namespace, name) = self.creation_namespace(&create.name)?;
+                let (namespace, name) = self.object_namespace(&create.name).await?;
                 self.refuse_type_name(namespace, &name)?;
                 return self.create_composite((namespace, name), attributes).await;
             }
@@ -29,7 +29,7 @@ impl Ddl<'_> {
                 return Err(SqlError::unsupported("CREATE TYPE of a base type"));
             }
         };
-        let (namespace, name) = self.creation_namespace(&create.name)?;
+        let (namespace, name) = self.object_namespace(&create.name).await?;
         self.refuse_type_name(namespace, &name)?;
         labels.iter().try_for_each(|label| refuse_label(label))?;
         self.db.catalog.create_enum(self.txn, (namespace, name), labels).await
@@ -37,11 +37,14 @@ impl Ddl<'_> {
 
     /// Fails with 42710 if a type has this name, including the row type of a table or view.
     pub(crate) fn refuse_type_name(&mut self, namespace: u32, name: &str) -> SqlResult<()> {
-        use sextant_catalog::Relation;
+        use sextant_catalog::{Extension, Relation};
         let view = self.view();
         let relation = view.find_relation(namespace, name);
         let is_row_type = matches!(relation, Some(Relation::Table(_) | Relation::View(_)));
-        if view.find_type(namespace, name).is_none() && !is_row_type {
+        let extension = Extension::by_name(name).filter(|extension| extension.own_type().is_some());
+        let is_member =
+            extension.is_some_and(|extension| view.extension_schema(extension) == Some(namespace));
+        if view.find_type(namespace, name).is_none() && !is_row_type && !is_member {
             return Ok(());
         }
         Err(SqlError::new(sqlstate::DUPLICATE_OBJECT, format!("type \"{name}\" already exists")))
