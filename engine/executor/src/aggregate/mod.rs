@@ -6,7 +6,6 @@ mod folded;
 mod slot;
 pub(crate) mod user_defined;
 
-use std::borrow::Cow;
 use std::collections::HashMap;
 use std::sync::Arc;
 
@@ -25,7 +24,7 @@ use self::slot::{DistinctCheck, OVERHEAD, Slot, is_sorted, put_sort_key};
 pub(super) use self::slot::{state_cx, with_args};
 use self::user_defined::RunAggregate;
 use super::Cx;
-use super::node::{BATCH, Node};
+use super::node::{BATCH, Node, values_of};
 use super::spill::{LEVELS, Partitions, Row, SpilledRowReader, SpilledRun, hash_budget_at, row_size};
 
 /// The executor node for hash aggregation.
@@ -118,9 +117,7 @@ async fn finish_user_defined(
         let Some(made) = &call.user_defined else { continue };
         for group in groups.iter_mut().take(BATCH) {
             let keys = &group.keys;
-            let direct =
-                call.direct.iter().map(|arg| arg.eval(keys, &cx.eval_context()).map(Cow::into_owned));
-            let direct = direct.collect::<SqlResult<Vec<Datum>>>()?;
+            let direct = cx.eval_with_retry(&mut |eval| values_of(&call.direct, keys, eval)).await?;
             if let Some(folded) = group.slots[n].state.folded() {
                 folded.finish(made.active_functions(), (&direct, call.types.len()), cx).await?;
             }
@@ -307,18 +304,17 @@ impl Pass {
     }
 
     /// Passes each ordered-set aggregate its direct arguments and the number of sorted rows that will follow.
-    fn announce(&mut self, cx: &Cx<'_>) -> SqlResult<()> {
+    async fn announce(&mut self, cx: &mut Cx<'_>) -> SqlResult<()> {
         if !self.plan.calls.iter().any(AggregateCall::is_ordered_set) {
             return Ok(());
         }
-        let eval = cx.eval_context();
         for Group { keys, slots } in &mut self.groups {
-            for (slot, call) in
-                slots.iter_mut().zip(&self.plan.calls).filter(|(_, call)| call.is_ordered_set())
-            {
-                let direct = call.direct.iter().map(|arg| arg.eval(keys, &eval).map(Cow::into_owned));
-                let direct = direct.collect::<SqlResult<Vec<Datum>>>()?;
-                slot.state.expect(&direct, slot.sorted, &state_cx(call, &eval))?;
+            for (slot, call) in slots.iter_mut().zip(&self.plan.calls) {
+                if !call.is_ordered_set() {
+                    continue;
+                }
+                let direct = cx.eval_with_retry(&mut |eval| values_of(&call.direct, keys, eval)).await?;
+                slot.state.expect(&direct, slot.sorted, &state_cx(call, &cx.eval_context()))?;
             }
         }
         Ok(())
@@ -326,7 +322,7 @@ impl Pass {
 
     /// Feeds the sorted arguments to their aggregates, then returns the in-memory groups and the spilled partitions.
     async fn finish(mut self, cx: &mut Cx<'_>) -> SqlResult<(Vec<Group>, Vec<SpilledRun>)> {
-        self.announce(cx)?;
+        self.announce(cx).await?;
         if !self.sorter.is_empty() {
             let (mut sorted, mut last) = (self.sorter.finish().await?, Vec::new());
             while let Some((key, Row(args))) = sorted.next().await? {

@@ -51,9 +51,11 @@ impl WindowNode {
 
     pub(super) async fn next(&mut self, cx: &mut Cx<'_>) -> SqlResult<Option<RowBatch>> {
         if self.offsets.is_none() {
-            let eval = cx.eval_context();
-            let offsets = self.plan.frames.iter().map(|frame| Offsets::of(frame, &eval));
-            self.offsets = Some(offsets.collect::<SqlResult<_>>()?);
+            let frames = &self.plan.frames;
+            let offsets = cx
+                .eval_with_retry(&mut |eval| frames.iter().map(|frame| Offsets::of(frame, eval)).collect())
+                .await?;
+            self.offsets = Some(offsets);
         }
         let (mut out, mut bytes) = (None, 0);
         while bytes < BATCH_BYTES && out.as_ref().is_none_or(|out: &RowBatch| out.len() < BATCH) {

@@ -1,6 +1,6 @@
 //! The `min` and `max` aggregates.
 
-use sextant_values::{Datum, SqlResult, compare, function};
+use sextant_values::{Datum, SqlResult, compare, function, oids};
 
 use super::{Aggregate, StateCx, TransitionState, any_order};
 
@@ -41,9 +41,10 @@ impl Best {
 impl TransitionState for Best {
     fn add(&mut self, args: &[Datum], cx: &StateCx<'_>) -> SqlResult<usize> {
         let (Some(value), Some(ty)) = (args.first(), cx.types.first()) else { return Ok(0) };
-        // Among equal values the last one wins. This is visible for numerics such as 1.0 and 1.00.
-        let is_better = compare(value, &self.value, *ty)
-            .is_none_or(|order| if self.greatest { order.is_ge() } else { order.is_le() });
+        // As in PostgreSQL, the last of equal values wins, such as 1.00 after 1.0. For `char(n)` the first one does.
+        let is_better = compare(value, &self.value, *ty).is_none_or(|order| {
+            if order.is_eq() { ty.oid != oids::BPCHAR } else { order.is_gt() == self.greatest }
+        });
         if !is_better {
             return Ok(0);
         }

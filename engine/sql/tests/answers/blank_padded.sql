@@ -97,3 +97,7 @@ delete from uses where code in (select code from codes);
 select id from uses order by 1;
 --> 1
 --> 4
+
+-- The first of equal values wins.
+select octet_length(max(x)), octet_length(min(x)) from (values ('a'::bpchar), ('a ')) v (x);
+--> 1|1
