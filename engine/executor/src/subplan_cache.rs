@@ -20,6 +20,7 @@ use super::recursive::WorkingRows;
 use super::spill::budget;
 use super::{Cx, subquery};
 use crate::cte::CteRows;
+use crate::modify::self_modified::ModifiedRows;
 
 /// The memory overhead of a cached result, in bytes.
 const OVERHEAD: usize = 120;
@@ -38,6 +39,8 @@ pub struct SubplanCache {
     working: Mutex<Vec<(Arc<WorkingTable>, Arc<WorkingRows>)>>,
     /// Cached lookup sets for lists of values.
     value_sets: ValueSets,
+    /// The rows that the statement has changed, if it may encounter a row twice.
+    pub(crate) modified_rows: ModifiedRows,
     /// The instrumentation, under EXPLAIN ANALYZE.
     pub(super) watch: Option<Instrumentation>,
 }

@@ -9,7 +9,6 @@ use sextant_executor::modify::bulk_insert;
 use sextant_executor::modify::constraints::check_not_null;
 use sextant_executor::modify::foreign_keys::AfterEventQueue;
 use sextant_executor::modify::leaves::{LeafTable, TargetLeafTables};
-use sextant_executor::modify::moving::trigger_moved_row_error;
 use sextant_executor::modify::statement::end_statement;
 use sextant_executor::{EnforceConstraints, FireTriggers};
 use sextant_query::bind::{Binder, ForeignKeyGraph, RowConstraints, Scope, resolve_column_positions};
@@ -377,9 +376,7 @@ impl CopyIn {
             let own = self.leaves.get(at).to_leaf_layout(&row).into_owned();
             let seen = triggers.before_row(TriggerEventSet::INSERT, None, Some(own), None, &mut cx).await?;
             let Some(seen) = seen else { return Ok(None) };
-            if !self.leaves.is_row_in_partition(at, &seen)? {
-                return Err(trigger_moved_row_error(triggers, &self.leaves.get(at).table, &seen));
-            }
+            self.leaves.check_triggered_row(triggers, at, &row, &seen)?;
             (at, row) = self
                 .leaves
                 .route_and_validate(self.leaves.get(at).to_target_layout(seen), None, &[], &mut cx)

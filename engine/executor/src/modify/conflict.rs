@@ -13,6 +13,7 @@ use sextant_values::{Datum, SqlError, SqlResult, sqlstate};
 
 use super::dml::{ModifyProgress, ModifyTable, OnConflictPlan, SetClause};
 use super::policies::{PolicyRowKind, check_policies};
+use super::self_modified::RowBeforeTriggers;
 use super::target::decode_newest;
 use crate::Cx;
 use crate::node::Node;
@@ -145,7 +146,14 @@ impl ModifyTable {
         check_policies(&self.table, &self.policy_checks.to_update, (&there, PolicyRowKind::Conflicting), cx)
             .await?;
         let new = match self.before_row_triggers(other.0, TriggerEventSet::UPDATE).cloned() {
-            Some(triggers) => self.run_update_triggers(&triggers, other, sets, &there, cx).await?,
+            Some(triggers) => {
+                let before = RowBeforeTriggers::read(&self.leaves.get(other.0).table, other.1, cx).await?;
+                let new = self.run_update_triggers(&triggers, other, sets, &there, cx).await?;
+                if new.is_some() {
+                    before.check_unchanged("updated", cx).await?;
+                }
+                new
+            }
             None => {
                 let new = self.set_row(sets, &there, cx).await?;
                 Some(self.leaves.get(other.0).merge_with_stored(other.1, &new, cx).await?.into_owned())

@@ -26,9 +26,9 @@ use super::constraints::check_views;
 use super::foreign_keys::AfterEventQueue;
 use super::leaves::{LeafTable, TargetLeafTables};
 use super::merge::Merge;
-use super::moving::{move_row, trigger_moved_row_error};
+use super::moving::move_row;
 use super::returned::{ReturnedRows, ReturnedRowsBuilder};
-use super::target::{Target, TargetRows, TargetVersion, lock_for};
+use super::target::{Target, TargetRows, TargetVersion, constraint_columns, lock_for, sees_all};
 use super::triggers::FireTriggers;
 use crate::node::{Node, project};
 use crate::{Cx, PendingCteEvents};
@@ -160,6 +160,10 @@ impl ModifyTable {
         let leaves = TargetLeafTables::new(bound.leaves);
         let mut looked_at = constraint_columns(&bound.table, &bound.referential);
         leaves.all().iter().for_each(|leaf| looked_at.extend(leaf.rules.referenced_columns()));
+        if leaves.all().iter().any(|leaf| leaf.rules.topmost_ancestor(|_| true).is_some()) {
+            // The partition keys of the ancestors may read any column.
+            looked_at.extend(0..bound.table.columns.len());
+        }
         sets.collect_input_columns(&mut looked_at);
         bound.returning.exprs.iter().for_each(|expr| expr.collect_columns(&mut looked_at));
         bound.view_checks.iter().for_each(|check| check.condition.collect_columns(&mut looked_at));
@@ -296,12 +300,10 @@ impl ModifyTable {
             };
             let leaf = self.leaves.get(at);
             let own = leaf.to_leaf_layout(&row).into_owned();
-            if let Some(row) = triggers.before_row(TriggerEventSet::INSERT, None, Some(own), None, cx).await?
+            if let Some(new) = triggers.before_row(TriggerEventSet::INSERT, None, Some(own), None, cx).await?
             {
-                if !self.leaves.is_row_in_partition(at, &row)? {
-                    return Err(trigger_moved_row_error(triggers, &leaf.table, &row));
-                }
-                left.push(leaf.to_target_layout(row));
+                self.leaves.check_triggered_row(triggers, at, &row, &new)?;
+                left.push(leaf.to_target_layout(new));
             }
         }
         Ok(left)
@@ -370,7 +372,7 @@ impl ModifyTable {
                 let target = Target { at: at.0, leaf: self.leaves.get(at.0), rows, id: at.1, seen, verb };
                 if let Some(triggers) = self.before_row_triggers(at.0, event) {
                     let triggers = triggers.clone();
-                    Box::pin(self.change_triggered(&triggers, at, &target, cx, changed)).await?;
+                    Box::pin(self.change_triggered(&triggers, &target, cx, changed)).await?;
                     continue;
                 }
                 if let ModifyKind::Update(_, sets) = &self.kind {
@@ -387,84 +389,16 @@ impl ModifyTable {
         Ok(())
     }
 
-    /// Updates or deletes a row that has BEFORE ROW triggers. The row is locked first, so that the triggers see its newest
-    /// version.
-    async fn change_triggered(
-        &self,
-        triggers: &Triggers,
-        at: (usize, RowId),
-        target: &Target<'_>,
-        cx: &mut Cx<'_>,
-        changed: &mut ModifyProgress,
-    ) -> SqlResult<()> {
-        let mut bytes = Vec::new();
-        let ModifyKind::Update(_, sets) = &self.kind else {
-            let Some(old) = target.lock(RowLock::Update, &mut bytes, cx).await? else { return Ok(()) };
-            let before = target.current_bytes(cx).await?;
-            let own = target.leaf.merge_with_stored(at.1, &old[..self.table.columns.len()], cx).await?;
-            if triggers.before_row(TriggerEventSet::DELETE, Some(&own), None, None, cx).await?.is_some() {
-                target.check_unchanged(&before, cx).await?;
-                drop(own);
-                self.delete_locked_row(at, old, cx, changed).await?;
-            }
-            return Ok(());
+    /// Records that the statement changes a row, if a join or another part of the statement may encounter the row again.
+    fn record_modified(&self, leaf: &LeafTable, id: RowId, cx: &Cx<'_>) {
+        let may_repeat = match &self.kind {
+            ModifyKind::Update(rows, _) | ModifyKind::Delete(rows) => rows.may_repeat(),
+            ModifyKind::Merge(_) => true,
+            ModifyKind::Insert(..) => false,
         };
-        let Some(old) = target.lock(RowLock::NoKeyUpdate, &mut bytes, cx).await? else { return Ok(()) };
-        let before = target.current_bytes(cx).await?;
-        let Some(new) = self.triggered_row(triggers, at, sets, &old, cx).await? else { return Ok(()) };
-        target.check_unchanged(&before, cx).await?;
-        let stronger = self.lock_for(sets, target.leaf, &old, &new);
-        if stronger != RowLock::NoKeyUpdate && target.lock(stronger, &mut bytes, cx).await?.is_none() {
-            return Ok(());
+        if let Some(cache) = cx.subplan_cache.filter(|_| may_repeat || cx.has_modifying_cte) {
+            cache.modified_rows.insert(leaf.table.oid, id);
         }
-        self.update_locked_row(at, &old, new, cx, changed).await
-    }
-
-    /// Computes the new row of an UPDATE and passes it through the BEFORE ROW triggers. Returns `None` if a trigger skips the row.
-    pub(crate) async fn triggered_row(
-        &self,
-        triggers: &Triggers,
-        from: (usize, RowId),
-        sets: &SetClause,
-        old: &[Datum],
-        cx: &mut Cx<'_>,
-    ) -> SqlResult<Option<RoutedRow>> {
-        let row = self.run_update_triggers(triggers, from, sets, old, cx).await?;
-        let leaf = self.leaves.get(from.0);
-        let finished = match row {
-            Some(row) if self.leaves.is_inheritance_parent() => {
-                self.leaves.validate_in_leaf(from.0, row, &self.policy_checks.updated, cx).await
-            }
-            Some(row) => {
-                self.leaves
-                    .route_and_validate(
-                        leaf.to_target_layout(row),
-                        Some(from),
-                        &self.policy_checks.updated,
-                        cx,
-                    )
-                    .await
-            }
-            None => return Ok(None),
-        };
-        finished.map(Some)
-    }
-
-    /// Applies SET and the BEFORE UPDATE triggers. Returns the row in its leaf's layout, or `None` if a trigger skips it.
-    pub(crate) async fn run_update_triggers(
-        &self,
-        triggers: &Triggers,
-        from: (usize, RowId),
-        sets: &SetClause,
-        old: &[Datum],
-        cx: &mut Cx<'_>,
-    ) -> SqlResult<Option<Vec<Datum>>> {
-        let new = self.set_row(sets, old, cx).await?;
-        let leaf = self.leaves.get(from.0);
-        let own = leaf.merge_with_stored(from.1, &old[..self.table.columns.len()], cx).await?;
-        let set = leaf.affected_columns(&self.set_columns());
-        let new = leaf.merge_with_stored(from.1, &new, cx).await?.into_owned();
-        triggers.before_row(TriggerEventSet::UPDATE, Some(&own), Some(new), Some(&set), cx).await
     }
 
     /// Updates a locked row, moving it to another partition if necessary. `old` holds the row followed by the joined columns.
@@ -478,6 +412,7 @@ impl ModifyTable {
     ) -> SqlResult<()> {
         let (old, beside) = old.split_at(self.table.columns.len());
         let leaf = self.leaves.get(from);
+        self.record_modified(leaf, id, cx);
         let old = leaf.merge_with_stored(id, old, cx).await?;
         let mut place = None;
         if from == to {
@@ -526,6 +461,7 @@ impl ModifyTable {
         changed: &mut ModifyProgress,
     ) -> SqlResult<()> {
         let leaf = self.leaves.get(from);
+        self.record_modified(leaf, id, cx);
         let own = leaf.merge_with_stored(id, &old[..self.table.columns.len()], cx).await?;
         leaf.table.store.delete(cx.txn, id).await?;
         changed.count += 1;
@@ -657,8 +593,7 @@ impl ModifyTable {
             TargetVersion::Newest(old) => {
                 Box::pin(self.update_newest(target, sets, (old, lock), bytes, cx)).await
             }
-            TargetVersion::SelfModified => target.may_skip_changed(cx).map(|()| None),
-            TargetVersion::Gone => Ok(None),
+            TargetVersion::SelfModified | TargetVersion::Gone => Ok(None),
         }
     }
 
@@ -780,21 +715,4 @@ fn replaced(returning: &[Expr]) -> Vec<Expr> {
     let mut replaced = returning.to_vec();
     replaced.iter_mut().for_each(replace);
     replaced
-}
-
-/// Whether triggers need all columns of the modified rows.
-fn sees_all(table: &TableInfo, referential: &ForeignKeyGraph) -> bool {
-    let of_rows = referential.triggers.values().any(|triggers| triggers.has_row_triggers());
-    of_rows && (table.partitioning.is_some() || referential.triggers.contains_key(&table.oid))
-}
-
-/// Returns the columns that indexes and foreign keys read when a row is modified.
-fn constraint_columns(table: &TableInfo, referential: &ForeignKeyGraph) -> Vec<usize> {
-    let mut columns: Vec<usize> =
-        table.indexes.iter().flat_map(|index| index.store.reads.iter().copied()).collect();
-    if let Some(linked) = referential.tables.get(&table.oid) {
-        columns.extend(linked.incoming.iter().flat_map(|link| &link.key.parent_columns));
-        columns.extend(linked.outgoing.iter().flat_map(|link| &link.key.columns));
-    }
-    columns
 }

@@ -6,12 +6,13 @@ use std::sync::Arc;
 
 use sextant_catalog::{Partitions, RowBatch, TableInfo, is_identity_mapping, stored};
 use sextant_query::bind;
-use sextant_query::bind::{PartitionConstraint, PolicyCheck, RowConstraints};
+use sextant_query::bind::{PartitionConstraint, PolicyCheck, RowConstraints, Triggers};
 use sextant_query::expr::Expr;
 use sextant_tables::table::RowId;
 use sextant_values::{Datum, SqlError, SqlResult, sqlstate};
 
-use super::constraints::{EnforceConstraints, check_bound};
+use super::constraints::{EnforceConstraints, check_bound, outside_bound};
+use super::moving::trigger_moved_row_error;
 use super::policies::{PolicyRowKind, check_policies};
 use crate::Cx;
 
@@ -172,6 +173,22 @@ impl TargetLeafTables {
         }
     }
 
+    /// Checks that `new`, which the BEFORE INSERT triggers of leaf `at` returned for the target's row `proposed`, belongs to that leaf.
+    pub fn check_triggered_row(
+        &self,
+        triggers: &Triggers,
+        at: usize,
+        proposed: &[Datum],
+        new: &[Datum],
+    ) -> SqlResult<()> {
+        let leaf = &self.all[at];
+        match self.is_row_in_partition(at, new)? {
+            true => Ok(()),
+            false if *leaf.to_leaf_layout(proposed) == *new => Err(outside_bound(&leaf.table, new)),
+            false => Err(trigger_moved_row_error(triggers, &leaf.table, new)),
+        }
+    }
+
     /// Routes a new row, computes its generated columns, and checks row-level security policies and then constraints. Returns the
     /// leaf index and the row in that leaf's layout. `from` locates the old version of an updated row; with inheritance, the row
     /// stays in that table.
@@ -182,7 +199,7 @@ impl TargetLeafTables {
         policies: &[PolicyCheck],
         cx: &mut Cx<'_>,
     ) -> SqlResult<(usize, Vec<Datum>)> {
-        let (at, own) = match from {
+        let (at, mut own) = match from {
             Some((from, id)) if self.is_inheritance_parent() => {
                 (from, self.all[from].merge_with_stored(id, &row, cx).await?.into_owned())
             }
@@ -195,7 +212,12 @@ impl TargetLeafTables {
                 (at, own)
             }
         };
-        self.validate_in_leaf(at, own, policies, cx).await
+        self.complete_in_leaf(at, &mut own, policies, cx).await?;
+        // The constraints of a row that moves are checked after the BEFORE INSERT triggers of its new partition.
+        if from.is_none_or(|(from, _)| from == at) {
+            self.all[at].rules.ask(&self.all[at].table, &own, cx).await?;
+        }
+        Ok((at, own))
     }
 
     /// Computes generated columns and checks policies and constraints for a row that is already in the layout of leaf `at`.
@@ -206,14 +228,26 @@ impl TargetLeafTables {
         policies: &[PolicyCheck],
         cx: &mut Cx<'_>,
     ) -> SqlResult<(usize, Vec<Datum>)> {
+        self.complete_in_leaf(at, &mut own, policies, cx).await?;
+        self.all[at].rules.ask(&self.all[at].table, &own, cx).await?;
+        Ok((at, own))
+    }
+
+    /// Computes generated columns and checks policies.
+    async fn complete_in_leaf(
+        &self,
+        at: usize,
+        own: &mut [Datum],
+        policies: &[PolicyCheck],
+        cx: &mut Cx<'_>,
+    ) -> SqlResult<()> {
         let leaf = &self.all[at];
-        leaf.rules.complete(&mut own, cx).await?;
+        leaf.rules.complete(own, cx).await?;
         if !policies.is_empty() {
-            let shared = leaf.to_target_layout(own.clone());
+            let shared = leaf.to_target_layout(own.to_vec());
             check_policies(self.table(), policies, (&shared, PolicyRowKind::New), cx).await?;
         }
-        leaf.rules.ask(&leaf.table, &own, cx).await?;
-        Ok((at, own))
+        Ok(())
     }
 
     /// Routes and validates a batch of new rows. Consecutive rows for the same leaf table are returned as one batch.

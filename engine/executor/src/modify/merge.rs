@@ -17,7 +17,6 @@ use sextant_values::{Datum, SqlError, SqlResult, sqlstate};
 use super::dml::{ModifyProgress, ModifyTable, SetClause};
 use super::policies::{PolicyRowKind, check_policies};
 use super::target::{Target, TargetRows, TargetVersion};
-use super::triggers::FireTriggers;
 use crate::Cx;
 
 /// The verb used in error messages about a row that MERGE has matched.
@@ -208,7 +207,8 @@ impl ModifyTable {
     ) -> SqlResult<bool> {
         let target =
             Target { at: at.0, leaf: self.leaves.get(at.0), rows: &merge.rows, id: at.1, seen, verb: VERB };
-        let (row, action) = match target.lock_version(RowLock::Update, &mut Vec::new(), cx).await? {
+        let lock = if matches!(action, Action::Delete) { RowLock::Update } else { RowLock::NoKeyUpdate };
+        let (row, action) = match target.lock_version(lock, &mut Vec::new(), cx).await? {
             TargetVersion::Seen => (seen.to_vec(), action),
             TargetVersion::Newest(newest) => {
                 let action = merge.action(true, &newest, cx).await?;
@@ -219,19 +219,12 @@ impl ModifyTable {
             TargetVersion::SelfModified => return Err(changed_twice()),
         };
         match action {
-            Action::Update(sets) => {
-                if let Some(new) = self.triggered_row(triggers, at, sets, &row, cx).await? {
-                    self.update_locked_row(at, &row, new, cx, changed).await?;
-                }
-            }
+            Action::Update(sets) => self.update_triggered(triggers, &target, sets, &row, cx, changed).await?,
             Action::Delete => {
-                let own = self
-                    .leaves
-                    .get(at.0)
-                    .merge_with_stored(at.1, &row[..self.table.columns.len()], cx)
-                    .await?;
-                if triggers.before_row(TriggerEventSet::DELETE, Some(&own), None, None, cx).await?.is_some() {
-                    self.delete_locked_row(at, row, cx, changed).await?;
+                if lock == RowLock::Update
+                    || target.lock(RowLock::Update, &mut Vec::new(), cx).await?.is_some()
+                {
+                    self.delete_triggered(triggers, &target, row, cx, changed).await?;
                 }
             }
             Action::Insert(_) | Action::Nothing => {}

@@ -1,5 +1,6 @@
 //! INSERT, UPDATE, DELETE and MERGE, with the constraints, policies and triggers that they run.
 
+mod before_row;
 pub mod bulk_insert;
 pub(crate) mod conflict;
 pub mod constraints;
@@ -13,6 +14,7 @@ pub mod moving;
 pub(crate) mod policies;
 pub(crate) mod refresh;
 pub(crate) mod returned;
+pub(crate) mod self_modified;
 pub mod statement;
 pub(crate) mod target;
 pub(crate) mod triggers;

@@ -39,8 +39,8 @@ pub(crate) async fn move_row(
         if !stays(&new)? {
             return Err(trigger_moved_row_error(triggers, to, &new));
         }
-        rules.ask(to, &new, cx).await?;
     }
+    rules.ask(to, &new, cx).await?;
     let id = relation::insert(cx.txn, to, &new).await?;
     made.record_row_move(referential, (from.oid, old), (to.oid, &new))?;
     Ok(Some((id, new)))
@@ -78,7 +78,7 @@ fn refuse_leaving_referenced_table(
 
 /// Builds the error for a new row that a BEFORE trigger has moved outside its partition: 0A000 if one of the triggers is inherited
 /// from the partitioned table, and a partition constraint violation otherwise.
-pub fn trigger_moved_row_error(triggers: &Triggers, table: &TableInfo, row: &[Datum]) -> SqlError {
+pub(crate) fn trigger_moved_row_error(triggers: &Triggers, table: &TableInfo, row: &[Datum]) -> SqlError {
     if triggers
         .matching_triggers(TriggerFiringTime::Before, true, TriggerEventSet::INSERT, None)
         .all(|one| one.info.relation == table.oid)

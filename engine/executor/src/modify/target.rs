@@ -3,16 +3,17 @@
 use std::sync::Arc;
 
 use sextant_catalog::{RowBatch, TableInfo, stored};
-use sextant_query::bind::TargetRowSource;
-use sextant_query::expr::Expr;
+use sextant_query::bind::{ForeignKeyGraph, TargetRowSource};
+use sextant_query::expr::{Comparison, Expr};
 use sextant_query::plan;
 use sextant_query::plan::{Instrumentation, NodeStatistics, Plan, Scan};
 use sextant_query::session::debug_switches::RewriteMode;
 use sextant_tables::table::{LockOutcome, RowId};
 use sextant_tables::txn::{LockWait, RowLock};
-use sextant_values::{Datum, SqlError, SqlResult, sqlstate};
+use sextant_values::{Datum, SqlError, SqlResult};
 
 use super::leaves::{LeafTable, TargetLeafTables};
+use super::self_modified::check_own_change;
 use crate::Cx;
 use crate::instrument::measured;
 use crate::node::Node;
@@ -25,8 +26,8 @@ pub enum TargetRows {
     Scan(Arc<Scan>),
     /// WHERE CURRENT OF: the row of the target table on which the named cursor is positioned.
     Current(Arc<Scan>, String),
-    /// A plan that returns the target's columns, the row id and any extra columns. The expression is the statement's condition
-    /// over those columns.
+    /// A plan that returns the target's columns, the row id and any extra columns. The expression over those columns
+    /// rechecks a concurrently updated row.
     Joined(Plan, Option<Expr>, ExtraColumns),
 }
 
@@ -65,10 +66,11 @@ impl TargetRows {
             TargetRowSource::CurrentOf { cursor, alias, filter } => {
                 TargetRows::Current(scan(alias, filter), cursor)
             }
-            TargetRowSource::Joined { rel, condition, divided } => {
+            TargetRowSource::Joined { rel, mut condition, divided } => {
                 let mut columns: Vec<usize> = looked_at.map(<[usize]>::to_vec).unwrap_or_default();
                 condition.iter().for_each(|condition| condition.collect_columns(&mut columns));
                 let own = table.columns.len();
+                condition.iter_mut().for_each(|condition| reject_ctid_matches(condition, own));
                 // The target's columns are followed by the row id and, with partitions or child tables, the table OID.
                 let last = own + usize::from(divided);
                 let needed = |n| n <= last || looked_at.is_none() || columns.contains(&n);
@@ -80,7 +82,7 @@ impl TargetRows {
     }
 
     /// Whether a join may return the same target row more than once.
-    fn may_repeat(&self) -> bool {
+    pub(crate) fn may_repeat(&self) -> bool {
         matches!(self, TargetRows::Joined(_, _, beside) if beside.others)
     }
 
@@ -145,7 +147,7 @@ impl TargetRowReader {
             }
             TargetRowReader::Current(scan, cursor) => {
                 let Some(cursor) = cursor.take() else { return Ok(None) };
-                let id = current_row(cx, &cursor, &scan.table)?;
+                let id = current_row(cx, &cursor, &scan.table, leaves.has_child_tables())?;
                 let (mut bytes, mut found) = (Vec::new(), RowBatch::new(scan.width()));
                 let there = scan.table.store.get(cx.snapshot, id, &mut bytes).await?;
                 if there && scan.decode(id, &bytes, cx, &mut found).await? {
@@ -168,8 +170,34 @@ impl TargetRowReader {
     }
 }
 
+/// Makes equality tests on the target's `ctid`, which is column `id`, false in a recheck. In PostgreSQL an updated row has a new
+/// `ctid`, so `DELETE ... WHERE ctid IN (SELECT ctid ... WHERE expired)` spares a row that was renewed meanwhile.
+fn reject_ctid_matches(condition: &mut Expr, id: usize) {
+    fn is_equality(test: &Expr) -> bool {
+        match test {
+            Expr::And(fields) => fields.iter().all(is_equality),
+            _ => matches!(test, Expr::Compare(Comparison::Eq, ..)),
+        }
+    }
+    let ctid = Expr::Column(id);
+    let is_ctid =
+        |side: &Expr| *side == ctid || matches!(side, Expr::Row(_, fields) if fields.contains(&ctid));
+    let is_match = match condition {
+        Expr::And(parts) | Expr::Or(parts) => {
+            return parts.iter_mut().for_each(|part| reject_ctid_matches(part, id));
+        }
+        Expr::Compare(Comparison::Eq, _, sides) => is_ctid(&sides.0) != is_ctid(&sides.1),
+        Expr::In(left, .., false) | Expr::InSubquery(left, .., false) => is_ctid(left),
+        Expr::Quantified(any) => !any.all && is_ctid(&any.left) && is_equality(&any.test),
+        _ => false,
+    };
+    if is_match {
+        *condition = Expr::Const(Datum::Bool(false));
+    }
+}
+
 /// Returns the id of the row of `table` on which a cursor is positioned.
-fn current_row(cx: &Cx<'_>, cursor: &str, table: &TableInfo) -> SqlResult<RowId> {
+fn current_row(cx: &Cx<'_>, cursor: &str, table: &TableInfo, has_children: bool) -> SqlResult<RowId> {
     const INVALID_CURSOR_NAME: &str = "34000";
     const INVALID_CURSOR_STATE: &str = "24000";
     let own = cx.ctx.declared_cursor(cursor).cloned();
@@ -179,6 +207,9 @@ fn current_row(cx: &Cx<'_>, cursor: &str, table: &TableInfo) -> SqlResult<RowId>
     let wrong = |message: String| Err(SqlError::new(INVALID_CURSOR_STATE, message));
     let not_on_row = || wrong(format!("cursor \"{cursor}\" is not positioned on a row"));
     if !info.tables.contains(&table.oid) {
+        if has_children {
+            return Err(SqlError::unsupported("WHERE CURRENT OF on a table with child tables"));
+        }
         return wrong(format!(
             "cursor \"{cursor}\" is not a simply updatable scan of table \"{}\"",
             table.name
@@ -231,14 +262,6 @@ pub(crate) fn lock_for(keys: &[usize], old: &[Datum], new: &[Datum]) -> RowLock 
     if moves { RowLock::Update } else { RowLock::NoKeyUpdate }
 }
 
-fn triggered_change(verb: &str) -> SqlError {
-    let message =
-        format!("tuple to be {verb} was already modified by an operation triggered by the current command");
-    SqlError::new(sqlstate::TRIGGERED_DATA_CHANGE, message).hint(
-        "Consider using an AFTER trigger instead of a BEFORE trigger to propagate changes to other rows.",
-    )
-}
-
 impl Target<'_> {
     /// Locks the row and returns the version to modify, or `None` if the row must be skipped.
     pub(crate) async fn lock(
@@ -250,30 +273,8 @@ impl Target<'_> {
         Ok(match self.lock_version(lock, bytes, cx).await? {
             TargetVersion::Seen => Some(self.seen.to_vec()),
             TargetVersion::Newest(row) => Some(row),
-            TargetVersion::SelfModified => self.may_skip_changed(cx).map(|()| None)?,
-            TargetVersion::Gone => None,
+            TargetVersion::SelfModified | TargetVersion::Gone => None,
         })
-    }
-
-    /// Checks that a row which this statement has already modified may be skipped. That is allowed if the statement can encounter
-    /// the same row twice. Otherwise a function modified the row and skipping it would lose a change, so the check fails with
-    /// 27000.
-    pub(crate) fn may_skip_changed(&self, cx: &mut Cx<'_>) -> SqlResult<()> {
-        let has_run_others = cx.txn.snapshot().command > cx.snapshot.command;
-        let is_changed_by_routine = has_run_others && !cx.has_modifying_cte && !self.rows.may_repeat();
-        if is_changed_by_routine { Err(triggered_change(self.verb)) } else { Ok(()) }
-    }
-
-    /// Returns the row's current bytes, including changes by this statement's triggers, or `None` if it was deleted.
-    pub(crate) async fn current_bytes(&self, cx: &mut Cx<'_>) -> SqlResult<Option<Vec<u8>>> {
-        let (mut newest, mut bytes) = (cx.txn.unbounded_snapshot(), Vec::new());
-        newest.command = u32::MAX;
-        Ok(self.leaf.table.store.get(&newest, self.id, &mut bytes).await?.then_some(bytes))
-    }
-
-    /// Fails with `27000` if a trigger has modified the row for which it fired.
-    pub(crate) async fn check_unchanged(&self, before: &Option<Vec<u8>>, cx: &mut Cx<'_>) -> SqlResult<()> {
-        if self.current_bytes(cx).await? == *before { Ok(()) } else { Err(triggered_change(self.verb)) }
     }
 
     pub(crate) async fn lock_version(
@@ -290,7 +291,30 @@ impl Target<'_> {
                 newest.map_or(TargetVersion::Gone, TargetVersion::Newest)
             }
             LockOutcome::Gone => TargetVersion::Gone,
-            LockOutcome::SelfModified => TargetVersion::SelfModified,
+            LockOutcome::SelfModified => {
+                check_own_change(&self.leaf.table, self.id, self.verb, cx)?;
+                TargetVersion::SelfModified
+            }
         })
     }
+}
+
+/// Whether triggers need all columns of the modified rows.
+pub(crate) fn sees_all(table: &TableInfo, referential: &ForeignKeyGraph) -> bool {
+    let of_rows = referential
+        .triggers
+        .values()
+        .any(|triggers| triggers.has_row_triggers() || triggers.uses_transition_tables());
+    of_rows && (table.partitioning.is_some() || referential.triggers.contains_key(&table.oid))
+}
+
+/// Returns the columns that indexes and foreign keys read when a row is modified.
+pub(crate) fn constraint_columns(table: &TableInfo, referential: &ForeignKeyGraph) -> Vec<usize> {
+    let mut columns: Vec<usize> =
+        table.indexes.iter().flat_map(|index| index.store.reads.iter().copied()).collect();
+    if let Some(linked) = referential.tables.get(&table.oid) {
+        columns.extend(linked.incoming.iter().flat_map(|link| &link.key.parent_columns));
+        columns.extend(linked.outgoing.iter().flat_map(|link| &link.key.columns));
+    }
+    columns
 }

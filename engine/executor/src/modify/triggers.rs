@@ -272,6 +272,13 @@ pub struct AfterRowEvent {
     pub new: Option<Vec<Datum>>,
     /// The columns that an UPDATE assigned, if known.
     pub set: Option<Arc<[usize]>>,
+    /// Whether the event is for the triggers that fire before the row's foreign key checks and actions, or for the others.
+    pub(crate) before_keys: bool,
+}
+
+/// Whether a trigger fires before foreign keys. PostgreSQL implements those as triggers, and fires all triggers in name order.
+fn fires_before_keys(one: &BoundTrigger) -> bool {
+    matches!(one.does, TriggerAction::Call(_)) && one.info.name.as_str() < "RI_ConstraintTrigger"
 }
 
 impl AfterRowEvent {
@@ -281,15 +288,19 @@ impl AfterRowEvent {
         old: Option<&[Datum]>,
         new: Option<&[Datum]>,
         set: Option<&Arc<[usize]>>,
+        before_keys: bool,
     ) -> Option<AfterRowEvent> {
         let event = event_of(old, new);
-        triggers.matching_triggers(TriggerFiringTime::After, true, event, set.map(|set| &**set)).next()?;
+        triggers
+            .matching_triggers(TriggerFiringTime::After, true, event, set.map(|set| &**set))
+            .find(|one| fires_before_keys(one) == before_keys)?;
         Some(AfterRowEvent {
             triggers: triggers.clone(),
             event,
             old: old.map(<[Datum]>::to_vec),
             new: new.map(<[Datum]>::to_vec),
             set: set.cloned(),
+            before_keys,
         })
     }
 
@@ -300,7 +311,9 @@ impl AfterRowEvent {
         for one in
             self.triggers.matching_triggers(TriggerFiringTime::After, true, self.event, self.set.as_deref())
         {
-            if !passes_when(&self.triggers, one, rows.0, rows.1, cx).await? {
+            if fires_before_keys(one) != self.before_keys
+                || !passes_when(&self.triggers, one, rows.0, rows.1, cx).await?
+            {
                 continue;
             }
             if is_deferred(one, cx) {

@@ -63,7 +63,6 @@ pub(super) async fn apply_action(
         }
         if let Some((to, new)) = following.elsewhere(&changed, referential)? {
             if following.lock(id, RowLock::Update, cx).await?.is_some() {
-                to.rules.ask(&to.table, &new, cx).await?;
                 let (gone, come) = ((&**child, id, &row[..]), (&*to.table, &to.rules, new));
                 let stays = |row: &[Datum]| to.rules.satisfies_partition_bounds(row);
                 Box::pin(move_row(referential, gone, come, &stays, cx, made)).await?;

@@ -89,6 +89,8 @@ impl AfterEventQueue {
         old: Option<&[Datum]>,
         new: Option<&[Datum]>,
     ) -> SqlResult<()> {
+        let triggers = referential.triggers.get(&table);
+        self.queue_triggers(triggers, old, new, true);
         if let Some(linked) = referential.tables.get(&table) {
             if let Some(old) = old {
                 self.note_gone(linked, old, new);
@@ -98,15 +100,26 @@ impl AfterEventQueue {
             }
         }
         self.note_for_owner(referential, old.map(|row| (table, row)), new.map(|row| (table, row)));
-        if let Some(triggers) = referential.triggers.get(&table) {
-            if triggers.uses_transition_tables() && !self.has_child_tables {
-                triggers.note_moved(self.transition_tables.get_or_insert_default(), old, new);
-            }
-            let fired = AfterRowEvent::new(triggers, old, new, self.assigned_columns.as_ref());
-            self.waiting.count(fired.as_ref());
-            self.todo.extend(fired.map(|fired| AfterEvent::Fire(Box::new(fired))));
+        if let Some(triggers) = triggers.filter(|all| all.uses_transition_tables() && !self.has_child_tables)
+        {
+            triggers.note_moved(self.transition_tables.get_or_insert_default(), old, new);
         }
+        self.queue_triggers(triggers, old, new, false);
         Ok(())
+    }
+
+    /// Queues the AFTER ROW triggers that fire before the row's foreign key checks and actions, or those that fire after them.
+    fn queue_triggers(
+        &mut self,
+        triggers: Option<&Arc<Triggers>>,
+        old: Option<&[Datum]>,
+        new: Option<&[Datum]>,
+        before_keys: bool,
+    ) {
+        let Some(triggers) = triggers else { return };
+        let fired = AfterRowEvent::new(triggers, old, new, self.assigned_columns.as_ref(), before_keys);
+        self.waiting.count(fired.as_ref());
+        self.todo.extend(fired.map(|fired| AfterEvent::Fire(Box::new(fired))));
     }
 
     /// Adds a row of a partition or child table to the target table's transition tables, in the target's column order.
@@ -165,10 +178,9 @@ impl AfterEventQueue {
             });
         }
         for (table, old, new) in [(from, Some(old), None), (to, None, Some(new))] {
-            let fired =
-                referential.triggers.get(&table).and_then(|all| AfterRowEvent::new(all, old, new, None));
-            self.waiting.count(fired.as_ref());
-            self.todo.extend(fired.map(|fired| AfterEvent::Fire(Box::new(fired))));
+            for before_keys in [true, false] {
+                self.queue_triggers(referential.triggers.get(&table), old, new, before_keys);
+            }
         }
         there.map_or(Ok(()), |linked| self.note_new(linked, None, new))
     }

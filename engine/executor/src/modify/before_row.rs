@@ -1,0 +1,120 @@
+//! Updates and deletes rows that have BEFORE ROW triggers, for UPDATE, DELETE, MERGE and ON CONFLICT.
+
+use sextant_catalog::TriggerEventSet;
+use sextant_query::bind::Triggers;
+use sextant_tables::table::RowId;
+use sextant_tables::txn::RowLock;
+use sextant_values::{Datum, SqlResult};
+
+use super::dml::{ModifyKind, ModifyProgress, ModifyTable, RoutedRow, SetClause};
+use super::self_modified::RowBeforeTriggers;
+use super::target::Target;
+use super::triggers::FireTriggers;
+use crate::Cx;
+
+impl ModifyTable {
+    /// Updates or deletes a row that has BEFORE ROW triggers. The row is locked first, so that the triggers see its newest
+    /// version.
+    pub(crate) async fn change_triggered(
+        &self,
+        triggers: &Triggers,
+        target: &Target<'_>,
+        cx: &mut Cx<'_>,
+        changed: &mut ModifyProgress,
+    ) -> SqlResult<()> {
+        let mut bytes = Vec::new();
+        let ModifyKind::Update(_, sets) = &self.kind else {
+            let Some(old) = target.lock(RowLock::Update, &mut bytes, cx).await? else { return Ok(()) };
+            return self.delete_triggered(triggers, target, old, cx, changed).await;
+        };
+        let Some(old) = target.lock(RowLock::NoKeyUpdate, &mut bytes, cx).await? else { return Ok(()) };
+        self.update_triggered(triggers, target, sets, &old, cx, changed).await
+    }
+
+    /// Deletes a locked row unless a BEFORE ROW trigger skips it.
+    pub(crate) async fn delete_triggered(
+        &self,
+        triggers: &Triggers,
+        target: &Target<'_>,
+        old: Vec<Datum>,
+        cx: &mut Cx<'_>,
+        changed: &mut ModifyProgress,
+    ) -> SqlResult<()> {
+        let before = RowBeforeTriggers::read(&target.leaf.table, target.id, cx).await?;
+        let own = target.leaf.merge_with_stored(target.id, &old[..self.table.columns.len()], cx).await?;
+        if triggers.before_row(TriggerEventSet::DELETE, Some(&own), None, None, cx).await?.is_none() {
+            return Ok(());
+        }
+        before.check_unchanged(target.verb, cx).await?;
+        drop(own);
+        self.delete_locked_row((target.at, target.id), old, cx, changed).await
+    }
+
+    /// Updates a row that is locked FOR NO KEY UPDATE, unless a BEFORE ROW trigger skips it.
+    pub(crate) async fn update_triggered(
+        &self,
+        triggers: &Triggers,
+        target: &Target<'_>,
+        sets: &SetClause,
+        old: &[Datum],
+        cx: &mut Cx<'_>,
+        changed: &mut ModifyProgress,
+    ) -> SqlResult<()> {
+        let at = (target.at, target.id);
+        let before = RowBeforeTriggers::read(&target.leaf.table, target.id, cx).await?;
+        let Some(new) = self.triggered_row(triggers, at, sets, old, cx).await? else { return Ok(()) };
+        before.check_unchanged(target.verb, cx).await?;
+        let stronger = self.lock_for(sets, target.leaf, old, &new);
+        if stronger != RowLock::NoKeyUpdate && target.lock(stronger, &mut Vec::new(), cx).await?.is_none() {
+            return Ok(());
+        }
+        self.update_locked_row(at, old, new, cx, changed).await
+    }
+
+    /// Computes the new row of an UPDATE and passes it through the BEFORE ROW triggers. Returns `None` if a trigger skips the row.
+    async fn triggered_row(
+        &self,
+        triggers: &Triggers,
+        from: (usize, RowId),
+        sets: &SetClause,
+        old: &[Datum],
+        cx: &mut Cx<'_>,
+    ) -> SqlResult<Option<RoutedRow>> {
+        let row = self.run_update_triggers(triggers, from, sets, old, cx).await?;
+        let leaf = self.leaves.get(from.0);
+        let finished = match row {
+            Some(row) if self.leaves.is_inheritance_parent() => {
+                self.leaves.validate_in_leaf(from.0, row, &self.policy_checks.updated, cx).await
+            }
+            Some(row) => {
+                self.leaves
+                    .route_and_validate(
+                        leaf.to_target_layout(row),
+                        Some(from),
+                        &self.policy_checks.updated,
+                        cx,
+                    )
+                    .await
+            }
+            None => return Ok(None),
+        };
+        finished.map(Some)
+    }
+
+    /// Applies SET and the BEFORE UPDATE triggers. Returns the row in its leaf's layout, or `None` if a trigger skips it.
+    pub(crate) async fn run_update_triggers(
+        &self,
+        triggers: &Triggers,
+        from: (usize, RowId),
+        sets: &SetClause,
+        old: &[Datum],
+        cx: &mut Cx<'_>,
+    ) -> SqlResult<Option<Vec<Datum>>> {
+        let new = self.set_row(sets, old, cx).await?;
+        let leaf = self.leaves.get(from.0);
+        let own = leaf.merge_with_stored(from.1, &old[..self.table.columns.len()], cx).await?;
+        let set = leaf.affected_columns(&self.set_columns());
+        let new = leaf.merge_with_stored(from.1, &new, cx).await?.into_owned();
+        triggers.before_row(TriggerEventSet::UPDATE, Some(&own), Some(new), Some(&set), cx).await
+    }
+}
