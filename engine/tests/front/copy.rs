@@ -152,3 +152,13 @@ async fn the_binary_header_shares_a_message_with_the_first_row() {
     let reported = copy_in(&mut raw, sql, &[&header[..], row, short].concat()).await;
     assert_eq!(reported.field('W').as_deref(), Some("COPY t, line 2, column a"));
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn copy_of_a_partitioned_table_reads_its_partitions() {
+    let setup = "create table p (a int) partition by list (a); create table p1 partition of p default; insert into p values (7)";
+    let (_front, mut raw) = session(setup).await;
+    for sql in ["copy p to stdout", "copy p (a) to stdout"] {
+        let (tags, reported) = raw.ask(&query(sql)).await;
+        assert_eq!((tags.as_str(), &reported[1].body[..]), ("HdcCZ", &b"7\n"[..]));
+    }
+}

@@ -56,9 +56,9 @@ impl Binder<'_> {
             return Ok(None);
         }
         let query = view.definition.query()?;
-        let Ok((_, name, _)) = single_relation_query(query) else { return Ok(None) };
+        let Ok((_, relation, _)) = single_relation_query(query) else { return Ok(None) };
         self.inside_view(view, |binder| {
-            let Some(below) = binder.find_relation(name)? else { return Ok(None) };
+            let Some(below) = binder.find_relation(&relation.name)? else { return Ok(None) };
             let oid = below.oid();
             let mut skipped =
                 binder.firing_rule(oid, event).or_else(|| binder.firing_instead_of_trigger(oid, event));

@@ -212,6 +212,7 @@ impl Binder<'_> {
     fn with_ids(&mut self, target: &DmlTarget) -> Rel {
         let read = |table| Rel::Table { table, alias: target.alias.clone(), locking: None, with_id: true };
         match &target.parts {
+            Some(_) if target.only => Rel::Values { rows: Vec::new(), width: target.table.columns.len() + 2 },
             Some(partitions) => self.scan_partitions(partitions, TableLock::RowExclusive, true, &read),
             None => read(target.table.clone()),
         }

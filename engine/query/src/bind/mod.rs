@@ -340,7 +340,8 @@ impl<'a> Binder<'a> {
                 }),
         };
         let params = declared.iter().map(known).collect::<SqlResult<_>>()?;
-        let declared = declared.iter().map(|oid| view.type_info(*oid).cloned()).collect();
+        let declared =
+            declared.iter().map(|oid| view.type_info(*oid & !ARRAY_TYPE_OID_OFFSET).cloned()).collect();
         let whose = privileges::privilege_role(&view, ctx.role());
         Ok(Binder { db: Some(db), params, declared, session: whose, whose, ..Binder::detached(ctx, view) })
     }

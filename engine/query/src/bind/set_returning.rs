@@ -23,7 +23,7 @@ use super::rel::Rel;
 use super::row_fields::VisibleField;
 use super::{Binder, Scope, ScopeColumn, TypedExpr};
 use crate::expr::cast::Context;
-use crate::expr::{ColumnMapping, Expr, FunctionScanItem, RowsSource, SetReturningCall};
+use crate::expr::{ColumnMapping, DomainConstraints, Expr, FunctionScanItem, RowsSource, SetReturningCall};
 use crate::functions;
 
 /// The syntax of a function item in FROM.
@@ -41,6 +41,7 @@ impl Binder<'_> {
     /// Binds a function item in FROM, including ROWS FROM and WITH ORDINALITY.
     pub(super) fn table_functions(&mut self, from: &TableFunctions<'_>) -> SqlResult<(Rel, Scope)> {
         let (mut items, mut fields, mut known) = (Vec::new(), Vec::new(), Vec::new());
+        let mut domains = Vec::new();
         let is_one = from.functions.len() == 1;
         for (function, columns) in from.functions {
             let columns = if is_one && !from.columns.is_empty() { from.columns } else { columns };
@@ -49,6 +50,10 @@ impl Binder<'_> {
             for call in separated(function) {
                 let bound = self.table_function(&call, columns, &name);
                 let (item, own) = bound.map_err(|error| self.with_position(error, function.at))?;
+                // ROWS FROM pads shorter results with NULLs, which a domain must not reject.
+                if is_one {
+                    domains = self.json_field_rules(&call, columns, own.ty)?;
+                }
                 items.push(item);
                 known.extend(self.fields_given(&own));
                 fields.extend(own.fields);
@@ -80,8 +85,33 @@ impl Binder<'_> {
         };
         // The definition keeps the present names of the fields, even if it uses none.
         known.iter().flatten().for_each(|field| self.note_value_type(field.origin.0));
-        let item = (Rel::Functions(items, from.ordinality), scope);
-        self.alias_item(at, item, known.iter().map(origin).collect(), from.alias)
+        let mut rel = Rel::Functions(items, from.ordinality);
+        if !domains.is_empty() {
+            let mut values: Vec<Expr> = (0..rel.width()).map(Expr::Column).collect();
+            for (n, rules) in domains {
+                values[n] = Expr::Domain(Box::new(Expr::Column(n)), rules);
+            }
+            rel = Rel::Project(Box::new(rel), values);
+        }
+        self.alias_item(at, (rel, scope), known.iter().map(origin).collect(), from.alias)
+    }
+
+    /// Returns the domain constraints of the output columns, if `function` builds rows of type `row` from JSON.
+    fn json_field_rules(
+        &mut self,
+        function: &ast::Expr,
+        columns: &[ColumnDeclaration],
+        row: SqlType,
+    ) -> SqlResult<Vec<(usize, Arc<DomainConstraints>)>> {
+        if !matches!(&function.kind, ExprKind::Call(call) if builds_rows_from_json(call)) {
+            return Ok(Vec::new());
+        }
+        let mut fields = self.input_rules(row, None)?.map_or_else(Vec::new, |rules| rules.fields.clone());
+        for (n, column) in columns.iter().enumerate() {
+            let declared = self.resolve_type_name(&column.ty)?;
+            fields.extend(self.input_rules(declared.ty, declared.user.as_deref())?.map(|rules| (n, rules)));
+        }
+        Ok(fields)
     }
 
     /// Maps each output column of a function to the field of a named composite type that it comes from, if any.
@@ -250,6 +280,7 @@ impl Binder<'_> {
         if self.sets.is_none() {
             return Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, self.no_sets));
         }
+        let is_from_json = builds_rows_from_json(call);
         let call = self.rows_call(call, args)?;
         let (form, ty) = match self.multi_column_result(&call)? {
             Some(_) if call.function.function.name == "_pg_expandarray" => {
@@ -268,7 +299,8 @@ impl Binder<'_> {
             sets.push(item);
             sets.len() - 1
         });
-        Ok(TypedExpr::new(Expr::SetReturning(n), ty))
+        let value = TypedExpr::new(Expr::SetReturning(n), ty);
+        if is_from_json { self.check_input_fields(value) } else { Ok(value) }
     }
 
     /// Runs `f` with set-returning functions disallowed. `why` is the error message.
@@ -324,6 +356,13 @@ impl Binder<'_> {
 }
 
 const ONLY_RECORD: &str = "a column definition list is only allowed for functions returning \"record\"";
+
+fn builds_rows_from_json(call: &FunctionCall) -> bool {
+    matches!(
+        call.name.name().split_once('_'),
+        Some(("json" | "jsonb", "to_record" | "to_recordset" | "populate_recordset"))
+    )
+}
 
 fn no_definition() -> SqlError {
     SqlError::syntax("a column definition list is required for functions returning \"record\"")

@@ -73,6 +73,8 @@ pub(super) struct DmlTarget {
     pub(super) policy_filters: Vec<Expr>,
     /// The partitions or child tables that store the rows, if there are any.
     pub(super) parts: Option<Arc<Partitions>>,
+    /// Whether the table is named with ONLY. A partitioned table then has no rows to change, but still routes new ones.
+    pub(super) only: bool,
     verb: DmlKind,
 }
 
@@ -85,6 +87,8 @@ struct ViewStack {
     filter: Option<Expr>,
     /// Whether any of the views is a `security_barrier`.
     is_barrier: bool,
+    /// Whether the innermost view names the table with ONLY.
+    only: bool,
     /// The WITH CHECK OPTION conditions, innermost view first.
     checks: Vec<BoundCheck>,
     /// The relations below the outermost view, for recording privileges.
@@ -181,8 +185,10 @@ impl DmlTarget {
         exprs.any(|expr| expr.any(&mut |part| is_behind(part)))
     }
 
-    /// Applies ONLY: if `only` is set, excludes the rows of child tables.
+    /// Applies ONLY, which excludes the rows of child tables and partitions. For a view, only its definition decides.
     pub(super) fn apply_only(&mut self, only: bool) {
+        let only = self.through.as_ref().map_or(only, |through| through.only);
+        self.only = only;
         self.parts.take_if(|parts| only && parts.inherited);
     }
 
@@ -433,6 +439,7 @@ impl Binder<'_> {
                 whose,
                 policy_filters: seen,
                 parts,
+                only: false,
                 verb,
             });
         }
@@ -453,6 +460,7 @@ impl Binder<'_> {
             whose,
             policy_filters: seen,
             parts,
+            only: false,
             verb,
         })
     }
@@ -491,7 +499,7 @@ impl Binder<'_> {
             return Err(SqlError::new(sqlstate::INSUFFICIENT_PRIVILEGE, message));
         }
         let query = view.definition.query()?;
-        let (select, name, alias) =
+        let (select, ast::RelationName { name, only }, alias) =
             single_relation_query(query).map_err(|why| not_updatable(view, verb, why))?;
         self.tables.push((view.oid, TableLock::RowExclusive));
         let cascaded = cascaded || view.check_option() == Some("cascaded");
@@ -510,7 +518,7 @@ impl Binder<'_> {
                     let mut scope = Scope::for_table(&table, &shown);
                     if binder.uses_system_columns && verb != DmlKind::Insert {
                         scope.columns.push(id_column(&table, &shown));
-                        if binder.parts_for(&table, verb).is_some() {
+                        if binder.parts_for(&table, verb).is_some_and(|parts| !(*only && parts.inherited)) {
                             scope.columns.push(table_column(&table, &shown));
                         }
                     }
@@ -522,7 +530,9 @@ impl Binder<'_> {
             binder.aggregates = Some(Vec::new());
             binder.windows = Some(super::window::Windows::default());
             let sees_inserted = std::mem::replace(&mut binder.sees_inserted, verb == DmlKind::Insert);
+            let outer_sets = binder.sets.replace(Vec::new());
             let outputs = binder.outputs(&select.targets, &scope);
+            let sets = std::mem::replace(&mut binder.sets, outer_sets);
             let own = select.filter.as_ref().map(|condition| {
                 let typed = binder.expr(condition, &scope)?;
                 binder.condition(typed, "WHERE")
@@ -537,6 +547,10 @@ impl Binder<'_> {
                 let why = "Views that return window functions are not automatically updatable.";
                 return Err(not_updatable(view, verb, why));
             }
+            if sets.is_some_and(|calls| !calls.is_empty()) {
+                let why = "Views that return set-returning functions are not automatically updatable.";
+                return Err(not_updatable(view, verb, why));
+            }
             let behind = |output: &super::select::Output| match output.typed.expr {
                 Expr::Column(n) => Some(n).filter(|n| scope.columns[*n].attnum > 0),
                 _ => None,
@@ -544,6 +558,7 @@ impl Binder<'_> {
             let mut way = WritePath(vec![(base, Some(outputs.iter().map(behind).collect()))]);
             way.0.extend(below.iter_mut().flat_map(|below| std::mem::take(&mut below.way.0)));
             let (alias, name) = (shown, view.name.clone());
+            let only = below.as_ref().map_or(*only, |below| below.only);
             let none = WritePath::default();
             let whose = below.as_ref().map_or(binder.whose, |below| below.whose);
             let mut defaults =
@@ -559,6 +574,7 @@ impl Binder<'_> {
                 whose,
                 policy_filters: seen,
                 parts: None,
+                only,
                 verb,
             };
             let exprs: Vec<Expr> = outputs.into_iter().map(|o| target.over_table(o.typed.expr)).collect();
@@ -581,7 +597,7 @@ impl Binder<'_> {
                     .push((*n, binder.without_recording_calls(|binder| binder.bind_column_default(column))?));
             }
             let is_barrier = view.is_security_barrier() || target.is_behind_barrier();
-            Ok((target.table, ViewStack { exprs, filter, is_barrier, checks, way, whose, defaults }))
+            Ok((target.table, ViewStack { exprs, filter, is_barrier, only, checks, way, whose, defaults }))
         })?;
         if verb != DmlKind::Delete && !through.exprs.iter().any(|expr| is_own_column(expr, &table)) {
             let why = "Views that have no updatable columns are not automatically updatable.";
@@ -600,7 +616,7 @@ fn names_of(columns: &[sextant_catalog::ColumnInfo]) -> Vec<String> {
     columns.iter().map(|c| if c.dropped { String::new() } else { c.name.clone() }).collect()
 }
 
-type Simple<'q> = (&'q ast::Select, &'q ast::ObjectName, Option<&'q Alias>);
+type Simple<'q> = (&'q ast::Select, &'q ast::RelationName, Option<&'q Alias>);
 
 /// Returns the parts of a query that selects rows of a single relation, or the reason why it is not automatically updatable.
 pub(super) fn single_relation_query(query: &ast::Query) -> Result<Simple<'_>, &'static str> {
@@ -631,7 +647,7 @@ pub(super) fn single_relation_query(query: &ast::Query) -> Result<Simple<'_>, &'
     }
     let select = select.ok_or(NOT_ONE)?;
     match &select.from[..] {
-        [FromItem::Table { relation, alias, sample: None }] => Ok((select, &relation.name, alias.as_ref())),
+        [FromItem::Table { relation, alias, sample: None }] => Ok((select, relation, alias.as_ref())),
         _ => Err(NOT_ONE),
     }
 }

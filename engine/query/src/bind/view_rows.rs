@@ -109,10 +109,11 @@ impl Binder<'_> {
     /// table rows.
     fn rows_of_one(
         &mut self,
-        (select, name, own_alias): (&ast::Select, &ast::ObjectName, Option<&Alias>),
+        (select, relation, own_alias): (&ast::Select, &ast::RelationName, Option<&Alias>),
         alias: &str,
         locks: &Locks<'_>,
     ) -> SqlResult<Option<(Rel, Scope)>> {
+        let name = &relation.name;
         let found = self.find_relation(name)?;
         let common = name.schema().is_none() && self.is_cte(name.name());
         let is_system = self.recorded_relation(name.schema(), name.name()).is_none()
@@ -124,7 +125,7 @@ impl Binder<'_> {
         // Scan under the outermost alias, which is unique in the locking query's FROM clause.
         let (rel, mut scope) = match &found {
             Relation::View(view) => self.read_view(view, alias.to_owned(), locks)?,
-            _ => self.rows_of_table((name, false), alias, locks)?,
+            _ => self.rows_of_table((name, relation.only), alias, locks)?,
         };
         self.apply_recorded_column_names(found.oid(), &mut scope);
         let ids: Vec<_> = scope.columns.extract_if(.., |column| is_hidden(column)).collect();

@@ -4,8 +4,8 @@ use std::sync::Arc;
 
 use sextant_catalog::identifiers::to_qualified_name;
 use sextant_parser::ast::{
-    Copy, CopySource, DefinitionOption, Expr, ExprKind, FromItem, ObjectName, OptionValue, RelationName,
-    Select, SourcePosition, Statement, Target,
+    Copy, CopySource, DefinitionOption, Expr, ExprKind, FromItem, OptionValue, RelationName, Select,
+    SourcePosition, Statement, Target,
 };
 use sextant_values::{SqlError, SqlResult, sqlstate};
 
@@ -69,7 +69,10 @@ pub(super) fn classify_copy(source: &str, copy: Copy) -> SqlResult<(StatementKin
         CopySource::Table(name, columns) => {
             spec.table = Some(to_qualified_name(&name));
             spec.columns.clone_from(&columns);
-            Ok((StatementKind::CopyTo(spec), Some(select_from_table(name, columns))))
+            Ok((
+                StatementKind::CopyTo(spec),
+                Some(select_from_table(RelationName { name, only: true }, columns)),
+            ))
         }
         CopySource::Statement(tree, _) => {
             match &tree {
@@ -81,17 +84,16 @@ pub(super) fn classify_copy(source: &str, copy: Copy) -> SqlResult<(StatementKin
     }
 }
 
-/// Builds `SELECT columns FROM ONLY name`, with `*` if `columns` is empty.
-pub fn select_from_table(name: ObjectName, columns: Vec<String>) -> Statement {
-    let at = name.at;
+/// Builds `SELECT columns FROM relation`, with `*` if `columns` is empty.
+pub fn select_from_table(relation: RelationName, columns: Vec<String>) -> Statement {
+    let at = relation.name.at;
     let target = |kind| Target { value: Expr { kind, at }, alias: None };
     let mut targets: Vec<Target> =
         columns.into_iter().map(|column| target(ExprKind::Column(vec![column]))).collect();
     if targets.is_empty() {
         targets.push(target(ExprKind::Star(Vec::new())));
     }
-    let from =
-        vec![FromItem::Table { relation: RelationName { name, only: true }, alias: None, sample: None }];
+    let from = vec![FromItem::Table { relation, alias: None, sample: None }];
     Statement::Query(selecting(Select { targets, from, ..Select::default() }, SourcePosition(at.0)))
 }
 

@@ -7,9 +7,9 @@ use sextant_query::parse::select_from_table;
 use sextant_query::{ParsedStatement, StatementKind};
 use sextant_values::{SqlError, SqlResult, sqlstate};
 
-/// Returns a query that omits a table's generated columns, which COPY FROM recomputes. Returns `None` if the original query can be
-/// used.
-pub(super) fn query_without_generated_columns(
+/// Returns the query for COPY of a table. It omits generated columns, which COPY FROM recomputes, and reads partitions but not
+/// child tables. Returns `None` if the original query can be used.
+pub(super) fn table_query(
     binder: &Binder<'_>,
     statement: &ParsedStatement,
 ) -> SqlResult<Option<ast::Statement>> {
@@ -25,11 +25,15 @@ pub(super) fn query_without_generated_columns(
         return Err(SqlError::new(sqlstate::INVALID_COLUMN_REFERENCE, message)
             .detail("Generated columns cannot be used in COPY."));
     }
-    if !spec.columns.is_empty() || table.live_columns().all(|(_, column)| !column.generated) {
+    let only = table.partitioning.is_none();
+    let mut columns = spec.columns.clone();
+    if columns.is_empty() && table.live_columns().any(|(_, column)| column.generated) {
+        let stored = table.live_columns().filter(|(_, column)| !column.generated);
+        columns.extend(stored.map(|(_, column)| column.name.clone()));
+    } else if only {
         return Ok(None);
     }
-    let columns = table.live_columns().filter(|(_, column)| !column.generated);
-    Ok(Some(select_from_table(name, columns.map(|(_, column)| column.name.clone()).collect())))
+    Ok(Some(select_from_table(ast::RelationName { name, only }, columns)))
 }
 
 /// Checks that a data-modifying statement inside COPY TO has a RETURNING clause.

@@ -38,6 +38,7 @@ use sextant_query::{
     Column, OpenDatabase, ParsedStatement, RowLocation, SessionContext, SessionInfo, StatementKind, plan,
 };
 use sextant_tables::txn::{LockWait, TableLock, Transaction};
+use sextant_values::types::ARRAY_TYPE_OID_OFFSET;
 use sextant_values::{Datum, SqlError, SqlResult, SqlType, sqlstate};
 use task::Task;
 pub(crate) use task::{check_language_usage, undefined_language};
@@ -319,7 +320,7 @@ async fn bind(
         binder.use_rule_owner_privileges(relation);
     }
     copy_to::check_copied(statement, tree)?;
-    let given = copy_to::query_without_generated_columns(&binder, statement)?;
+    let given = copy_to::table_query(&binder, statement)?;
     let tree = given.as_ref().unwrap_or(tree);
     let bound = match tree {
         ast::Statement::Query(query) if statement.returns_row_ids => binder
@@ -380,6 +381,12 @@ pub fn type_oids(
     types: &[ast::TypeName],
 ) -> SqlResult<Vec<u32>> {
     let binder = Binder::new(db, ctx, db.catalog.view(txn), &[])?;
-    let oid = |ty| binder.resolve_type_name(ty).map(|of| of.user.map_or(of.ty.oid, |user| user.oid));
+    let oid = |ty| {
+        binder.resolve_type_name(ty).map(|of| match of.user {
+            Some(user) if user.value_type().oid == of.ty.oid => user.oid,
+            Some(element) => element.oid + ARRAY_TYPE_OID_OFFSET,
+            None => of.ty.oid,
+        })
+    };
     types.iter().map(oid).collect()
 }
