@@ -3,6 +3,7 @@
 
 mod error;
 mod message;
+mod packed_status;
 mod reply;
 mod request;
 

@@ -7,6 +7,8 @@ use super::Epochs;
 
 /// The maximum number of truncation ranges in one message.
 const MAX_RANGES: usize = 1 << 20;
+/// The size of an encoded truncation range.
+pub(super) const RANGE_BYTES: usize = 24;
 
 pub(super) fn put_u64(out: &mut Vec<u8>, value: u64) {
     out.extend_from_slice(&value.to_le_bytes());
@@ -45,7 +47,7 @@ pub(super) fn put_ranges(out: &mut Vec<u8>, ranges: &[TruncationRange]) {
 
 pub(super) fn ranges(reader: &mut Reader<'_>) -> Result<Vec<TruncationRange>, DecodeError> {
     let count = reader.u32()? as usize;
-    if count > MAX_RANGES || count * 24 > reader.remaining() {
+    if count > MAX_RANGES || count * RANGE_BYTES > reader.remaining() {
         return Err(DecodeError::OutOfRange { what: "number of truncation ranges" });
     }
     let range = |reader: &mut Reader<'_>| {

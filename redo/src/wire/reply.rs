@@ -2,8 +2,10 @@
 
 use bytes::Bytes;
 
-use super::message::{epochs, lsn, put_epochs, put_ranges, put_segment, put_u64, ranges, segment};
-use super::{Epochs, SegmentError};
+use super::message::{
+    RANGE_BYTES, epochs, lsn, put_epochs, put_ranges, put_segment, put_u64, ranges, segment,
+};
+use super::{Epochs, SegmentError, packed_status};
 use crate::codec::{DecodeError, Reader, put_byte_string, put_varint};
 use crate::{
     ClusterId, Lsn, NodeId, PAGE_SIZE, PageId, RecordLinks, SegmentId, TruncationRange, VolumeEpoch,
@@ -114,6 +116,7 @@ const PAGES: u8 = 136;
 const OBSOLETE_RANGES: u8 = 137;
 const PAGE_RESULTS: u8 = 138;
 const EXCERPTS: u8 = 139;
+const PACKED_STATUS: u8 = 140;
 
 /// The wire tags of the [`PageResult`] variants.
 const IMAGE: u8 = 0;
@@ -135,6 +138,7 @@ impl Reply {
             Reply::State(_) => STATE,
             Reply::Chain { .. } => CHAIN,
             Reply::Log { .. } => LOG,
+            Reply::Status(states) if exceeds_frame(states) => PACKED_STATUS,
             Reply::Status(_) => STATUS,
             Reply::Pages(_) => PAGES,
             Reply::ObsoleteRanges(_) => OBSOLETE_RANGES,
@@ -171,6 +175,7 @@ impl Reply {
                 put_u64(&mut out, last.0);
                 out.extend_from_slice(batches);
             }
+            Reply::Status(states) if exceeds_frame(states) => packed_status::encode(&mut out, states),
             Reply::Status(states) => {
                 out.extend_from_slice(&(states.len() as u32).to_le_bytes());
                 states.iter().for_each(|state| put_state(&mut out, state));
@@ -209,6 +214,7 @@ impl Reply {
                 }
                 Reply::Status((0..count).map(|_| state(r)).collect::<Result<_, _>>()?)
             }
+            PACKED_STATUS => Reply::Status(packed_status::decode(r)?),
             PAGES => return pages(r, payload),
             OBSOLETE_RANGES => {
                 let count = r.remaining().div_ceil(8);
@@ -272,6 +278,12 @@ fn excerpts(r: &mut Reader<'_>, payload: &Bytes) -> Result<Reply, DecodeError> {
         all.push((!bytes.is_empty()).then(|| payload.slice_ref(bytes)));
     }
     Ok(Reply::Excerpts(all))
+}
+
+/// Whether the plain encoding of a status reply is too long for a frame.
+fn exceeds_frame(states: &[SegmentState]) -> bool {
+    let bytes = |state: &SegmentState| MIN_STATE + state.truncations.len() * RANGE_BYTES;
+    size_of::<u32>() + states.iter().map(bytes).sum::<usize>() > crate::frame::MAX_PAYLOAD
 }
 
 fn put_state(out: &mut Vec<u8>, state: &SegmentState) {
