@@ -12,6 +12,7 @@
 //! | [`mod@fold`] | merging adjacent runs |
 //! | [`retention`] | which objects are needed, and which may be deleted |
 //! | [`volume`] | all groups of a volume together, and which LSNs can be restored |
+//! | `groups` | reading the groups' run lists on demand |
 //! | `newest` | the LSN up to which all groups are archived |
 //! | [`missing`] | detecting groups whose objects are lost |
 //! | [`time`] | mapping a time to an LSN |
@@ -29,6 +30,7 @@ pub mod archive;
 pub mod catalog;
 mod deprecated;
 pub mod fold;
+mod groups;
 pub mod list;
 pub mod log;
 pub mod marker;

@@ -81,18 +81,19 @@ impl VolumeHistory<'_> {
         after: Lsn,
         bytes: usize,
     ) -> Result<Vec<ArchivedRecord>, VolumeHistoryError> {
+        self.groups.read_all().await?;
         let ends = |group: &GroupHistory<'_>| {
             let runs = &group.list().runs;
             runs.iter().map(|run| run.to).filter(|to| *to > after).take(2).collect::<Vec<_>>()
         };
-        let mut ends: Vec<Lsn> = self.groups().iter().flat_map(ends).collect();
+        let mut ends: Vec<Lsn> = self.groups.loaded().flat_map(ends).collect();
         ends.sort_unstable();
         ends.dedup();
         // A mini-transaction may continue in a later run of another group, so extend the range one run
         // boundary at a time until a complete one is found.
         for upto in ends {
             let mut lowest = LowestRecords { records: BTreeMap::new(), bytes: 0, room: bytes, upto };
-            for group in self.groups() {
+            for group in self.groups.loaded() {
                 group.gather(after, &mut lowest).await?;
             }
             let found = lowest.in_order(after).map_err(|_| VolumeHistoryError::Malformed)?;
@@ -108,10 +109,11 @@ impl VolumeHistory<'_> {
     /// # Errors
     /// [`VolumeHistoryError::OfOrigin`] for a branch that still depended on its origin for some pages.
     pub async fn written_pages(&self, point: Lsn) -> Result<Vec<(Lsn, PageId)>, VolumeHistoryError> {
+        self.groups.read_all().await?;
         self.check_no_group_lost(point)?;
         self.check_unrecorded_groups(point).await?;
         let mut pages = Vec::new();
-        for group in self.groups() {
+        for group in self.groups.loaded() {
             let mut scan = group.scan(point, point.min(group.list().archived)).await?;
             while let Some((page, found)) = scan.next().await? {
                 match found {

@@ -54,13 +54,13 @@ impl VolumeHistory<'_> {
     /// so it is resumed above this LSN.
     #[must_use]
     pub fn contiguous_from(&self) -> Lsn {
-        self.groups().iter().map(GroupHistory::list).map(RunList::contiguous_from).max().unwrap_or(Lsn::ZERO)
+        self.groups.loaded().map(GroupHistory::list).map(RunList::contiguous_from).max().unwrap_or(Lsn::ZERO)
     }
 
     /// Returns the highest LSN up to which all groups can be shown to be archived by reading about `bytes` bytes of runs.
     pub async fn newest_point_within_budget(&self, bytes: u64) -> Result<Lsn, VolumeHistoryError> {
         self.check_first_group()?;
-        let first = &self.groups()[0];
+        let first = self.first();
         let whole = first.list().whole.unwrap_or(first.beginning());
         let Some(above) = self.chain_start(whole).await? else { return Ok(whole) };
         Ok(self.follow_chain(above, Lsn::MAX, bytes).await?.0)
@@ -69,7 +69,7 @@ impl VolumeHistory<'_> {
     /// Returns the first known consistency point, at or above the consistency point `lowest`, after which no group has a gap.
     pub(crate) async fn chain_start(&self, lowest: Lsn) -> Result<Option<Lsn>, ReadError> {
         let joined = self.contiguous_from();
-        if joined <= lowest { Ok(Some(lowest)) } else { self.groups()[0].first_known_point(joined).await }
+        if joined <= lowest { Ok(Some(lowest)) } else { self.first().first_known_point(joined).await }
     }
 
     /// Follows the record chain from `above` until it breaks, reaches `goal`, or has used about `bytes` bytes of runs. Returns the
@@ -80,9 +80,8 @@ impl VolumeHistory<'_> {
         goal: Lsn,
         bytes: u64,
     ) -> Result<(Lsn, bool), ReadError> {
-        let groups = self.groups();
         let mut all: Vec<_> =
-            groups.iter().map(|group| Records { group, above, run: 0, links: Vec::new() }).collect();
+            self.groups.loaded().map(|group| Records { group, above, run: 0, links: Vec::new() }).collect();
         let (mut chain, mut next, mut read) = (ContiguousChain::ending_at(above), BinaryHeap::new(), 0);
         for (at, records) in all.iter_mut().enumerate() {
             next.extend(records.peek(&mut read).await?.map(|lsn| Reverse((lsn, at))));

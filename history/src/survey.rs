@@ -214,17 +214,17 @@ pub async fn verify_volume(
 
 /// Returns a fault for each lost group. If none is known and all runs are intact, searches the whole record chain for a break.
 async fn missing_groups(history: &VolumeHistory<'_>, is_intact: bool) -> Vec<(PgId, String)> {
-    let (groups, first) = (history.groups(), history.groups()[0].list());
+    let (groups, first) = (&history.groups, history.first().list());
     let lost = |pg| Some((pg, history.loss_of(pg, |_| true)?.to_string()));
-    let mut faults: Vec<_> = groups.iter().map(GroupHistory::pg).filter_map(lost).collect();
+    let mut faults: Vec<_> = groups.ids().filter_map(lost).collect();
     if faults.is_empty() && is_intact {
         // Every volume's log begins in group 0, so group 0 must have a run list if any group has runs. A
         // missing list is represented by an empty one with the default keeper ID.
         let fault = if first.archived == Lsn::ZERO
             && first.keeper == NodeId::default()
-            && groups.iter().any(|group| !group.list().runs.is_empty())
+            && groups.loaded().any(|group| !group.list().runs.is_empty())
         {
-            Some(MissingLog::Group { group: groups[0].group(), after: Lsn::ZERO }.to_string())
+            Some(MissingLog::Group { group: groups.name(PgId(0)), after: Lsn::ZERO }.to_string())
         } else {
             match history.chain_break(Lsn::ZERO, first.whole.unwrap_or(Lsn::ZERO), u64::MAX).await {
                 Ok(found) => found.map(|missing| missing.to_string()),

@@ -26,7 +26,7 @@ pub enum TimePosition {
 
 impl<'a> VolumeHistory<'a> {
     fn runs(&self) -> impl Iterator<Item = (&GroupHistory<'a>, &RunInfo)> {
-        self.groups().iter().flat_map(|group| group.list().runs.iter().map(move |run| (group, run)))
+        self.groups.loaded().flat_map(|group| group.list().runs.iter().map(move |run| (group, run)))
     }
 
     /// Finds the position of a time (Unix time in microseconds) in the log. If the writer's clock passed that time more than once,
@@ -35,8 +35,14 @@ impl<'a> VolumeHistory<'a> {
     /// # Errors
     /// [`VolumeHistoryError::NoSuchTime`] if the log of that time was deleted or never archived.
     pub async fn position_at_time(&self, micros: u64) -> Result<TimePosition, VolumeHistoryError> {
-        let (beginning, newest) = (self.groups()[0].beginning(), self.newest_point().await?);
-        let (mut point, is_exact) = self.last_sealed_before(micros).await?;
+        let (beginning, newest) = (self.first().beginning(), self.newest_point().await?);
+        let (mut point, mut is_exact) = self.last_sealed_before(micros).await?;
+        // The lists that have been read give a lower bound. Only groups with log above it can change the result.
+        let known = self.groups.loaded().count();
+        self.read_lists_from(point).await?;
+        if self.groups.loaded().count() > known {
+            (point, is_exact) = self.last_sealed_before(micros).await?;
+        }
         if !is_exact {
             point = point.max(self.by_whole_seconds(micros, newest).await?);
         }
@@ -44,7 +50,7 @@ impl<'a> VolumeHistory<'a> {
         // A gap directly after this LSN may hide rounds that were sealed before the requested time.
         let hides =
             |group: &GroupHistory<'_>| group.list().gaps().any(|[from, to]| from <= point && point < to);
-        if self.groups().iter().any(hides) {
+        if self.groups.loaded().any(hides) {
             return Err(self.time_not_covered_error());
         }
         Ok(match point {
@@ -61,7 +67,7 @@ impl<'a> VolumeHistory<'a> {
         };
         let mut runs: Vec<_> = self.runs().filter(|(_, run)| begins_before(run)).collect();
         runs.sort_by_key(|(_, run)| Reverse(run.to));
-        let (mut point, mut untimed_to) = (self.groups()[0].beginning(), Lsn::ZERO);
+        let (mut point, mut untimed_to) = (self.first().beginning(), Lsn::ZERO);
         for (group, run) in runs {
             if run.to <= point.max(untimed_to) {
                 break;
@@ -82,7 +88,7 @@ impl<'a> VolumeHistory<'a> {
     /// include the first commit after the time.
     async fn by_whole_seconds(&self, micros: u64, newest: Lsn) -> Result<Lsn, VolumeHistoryError> {
         let second = u32::try_from(micros / MICROS_PER_SECOND).unwrap_or(u32::MAX).saturating_sub(1);
-        let known = self.groups()[0].lsns_at_second(second).await?;
+        let known = self.first().lsns_at_second(second).await?;
         Ok(match (known.into_iter().rfind(|point| *point <= newest), self.time_range_seconds()) {
             (Some(point), _) => point,
             (None, Some([first, _])) if second < first => Lsn::ZERO,
@@ -94,6 +100,7 @@ impl<'a> VolumeHistory<'a> {
     /// Returns a time (Unix time in microseconds) at which the volume was at LSN `point`, or `None` if the archive has no times
     /// for it.
     pub async fn time_at_lsn(&self, point: Lsn) -> Result<Option<u64>, VolumeHistoryError> {
+        self.read_lists_from(point).await?;
         let covers = |run: &RunInfo| run.seconds.is_some() && run.from < point && point <= run.to;
         let mut runs: Vec<_> = self.runs().filter(|(_, run)| covers(run)).collect();
         runs.sort_by_key(|(_, run)| run.to);
@@ -116,9 +123,10 @@ impl<'a> VolumeHistory<'a> {
 
     /// Returns the earliest and the latest time (Unix time in microseconds) to which the volume can be restored from its own log.
     pub async fn restorable_time_range(&self) -> Result<Option<[u64; 2]>, VolumeHistoryError> {
-        let (beginning, newest) = (self.groups()[0].beginning(), self.newest_point().await?);
+        self.groups.read_all().await?;
+        let (beginning, newest) = (self.first().beginning(), self.newest_point().await?);
         let mut from = beginning;
-        for group in self.groups().iter().filter(|group| group.list().contiguous_from() > beginning) {
+        for group in self.groups.loaded().filter(|group| group.list().contiguous_from() > beginning) {
             let Some(complete) = group.list().complete_from() else { return Ok(None) };
             from = from.max(complete);
         }

@@ -1,19 +1,18 @@
 //! Reads the archive of a whole volume: all of its protection groups together, and which LSNs can be restored.
+//!
+//! A volume can have thousands of groups, so a reader need not read every run list: see `crate::groups`.
 
-use std::collections::BTreeSet;
 use std::rc::Rc;
 
 use futures_util::future::try_join3;
 use futures_util::lock::Mutex;
-use futures_util::{StreamExt, TryStreamExt, stream};
 use sextant_redo::{BranchCopyMode, ClusterId, Lsn, Page, PageId, PgId, SegmentId, VolumeId};
 
-use crate::archive::{Archive, ArchiveError, MAX_CONCURRENT_REQUESTS, ObjectInfo};
-use crate::list::{
-    DocumentError, GroupExtents, NewestVersion, RunList, VolumeDescription, read_newest, read_newest_in,
-};
+use crate::archive::{Archive, ArchiveError};
+use crate::groups::{Groups, read_list};
+use crate::list::{DocumentError, GroupExtents, NewestVersion, VolumeDescription, read_newest_in};
 use crate::missing::{MissingLog, StoredExtents};
-use crate::name::{Group, ObjectName, parse_hex_u64, volume_folder};
+use crate::name::{Group, parse_hex_u64, volume_folder};
 use crate::page::{ChunkCache, GroupHistory, LogOrigin, PageHistoryError, PastPage};
 use crate::run::{MICROS_PER_SECOND, ReadError};
 use crate::time::TimePosition;
@@ -70,13 +69,10 @@ pub enum VolumeHistoryError {
     },
 }
 
-/// A reader for the archive of a whole volume, based on the run lists of all its protection groups.
+/// A reader for the archive of a whole volume, based on the run lists of its protection groups.
 pub struct VolumeHistory<'a> {
     description: VolumeDescription,
-    /// The groups, indexed by group number.
-    groups: Vec<GroupHistory<'a>>,
-    /// The groups that have runs but no run list. They were written, so their pages must not be treated as empty.
-    pub(crate) unlisted: BTreeSet<PgId>,
+    pub(crate) groups: Groups<'a>,
     /// The archive's record of how far each group was archived.
     pub(crate) extents: StoredExtents,
     /// The last point up to which the record chain was searched for a break, and the result.
@@ -87,58 +83,59 @@ fn beginning_of(about: &VolumeDescription) -> LogOrigin {
     about.origin.as_ref().map_or(LogOrigin::Empty, |origin| LogOrigin::Branch(origin.lsn))
 }
 
-/// Returns a group's newest run list, and whether the list is lost (the group has runs but no list).
-async fn read_list(archive: &dyn Archive, group: Group) -> Result<(Option<RunList>, bool), DocumentError> {
-    let folder = archive.list(&group.folder()).await?.objects;
-    let list = read_newest_in::<RunList>(archive, &group, &folder).await?.map(|newest| newest.document);
-    let is_run =
-        |object: &ObjectInfo| matches!(ObjectName::parse(&object.name), Some(ObjectName::Run { .. }));
-    let is_lost = list.is_none() && folder.iter().any(is_run);
-    Ok((list, is_lost))
-}
-
 impl<'a> VolumeHistory<'a> {
     /// Opens a volume's archive by reading its description and the newest run list of every group.
     pub async fn open(
         archive: &'a dyn Archive,
+        of: (ClusterId, VolumeId),
+    ) -> Result<VolumeHistory<'a>, VolumeHistoryError> {
+        VolumeHistory::open_changed(archive, of, |_| None).await
+    }
+
+    /// Like [`VolumeHistory::open`], but postpones reading the lists of groups that have not changed since the archive last recorded
+    /// them. `last_lsn` returns the LSN of a group's last record in storage, if that is known. Log above these LSNs may be
+    /// treated as not archived yet.
+    pub async fn open_changed(
+        archive: &'a dyn Archive,
+        of: (ClusterId, VolumeId),
+        last_lsn: impl Fn(PgId) -> Option<Lsn>,
+    ) -> Result<VolumeHistory<'a>, VolumeHistoryError> {
+        let history = VolumeHistory::open_for_pages(archive, of).await?;
+        let whole = history.first().list().whole.unwrap_or(Lsn::ZERO);
+        let has_changed = |pg| {
+            let recorded = history.recorded_lsn(pg);
+            recorded > whole || last_lsn(pg).is_none_or(|last| last > recorded)
+        };
+        history.groups.read_where(has_changed).await?;
+        Ok(history)
+    }
+
+    /// Opens a volume's archive only to read pages as of an LSN that is already archived. A group's run list is read with the
+    /// group's first page.
+    pub async fn open_for_pages(
+        archive: &'a dyn Archive,
         (cluster, volume): (ClusterId, VolumeId),
     ) -> Result<VolumeHistory<'a>, VolumeHistoryError> {
-        let unknown = VolumeHistoryError::Unknown { cluster, volume };
         let listing = archive.list(&volume_folder(cluster, volume)).await?;
-        let count = listing
+        let folders: Vec<PgId> = listing
             .folders
             .iter()
-            .filter_map(|pg| u32::try_from(parse_hex_u64(pg)?).ok())
-            .max()
-            .map_or(0, |last| last + 1);
-        let group = |pg| Group { cluster, segment: SegmentId { volume, pg: PgId(pg) } };
-        let read = |pg| read_list(archive, group(pg));
-        let lists =
-            stream::iter(0..count).map(read).buffered(MAX_CONCURRENT_REQUESTS).try_collect::<Vec<_>>();
-        let (about, extents, mut lists) = try_join3(
+            .filter_map(|pg| u32::try_from(parse_hex_u64(pg)?).ok().map(PgId))
+            .collect();
+        let first = Group { cluster, segment: SegmentId { volume, pg: PgId(0) } };
+        let (about, extents, list) = try_join3(
             read_newest_in::<VolumeDescription>(archive, &(cluster, volume), &listing.objects),
             StoredExtents::read(archive, (cluster, volume), &listing.objects),
-            lists,
+            async { if folders.is_empty() { Ok((None, false)) } else { read_list(archive, first).await } },
         )
         .await?;
-        // The highest-numbered groups may have lost their folders, so extend the list to every group that
-        // `groups-N.json` records.
-        if let Some(last) = extents.newest.as_ref().and_then(GroupExtents::last_group) {
-            lists.resize(lists.len().max(last.0 as usize + 1), (None, false));
-        }
-        let Some(NewestVersion { document: about, .. }) = about.filter(|_| !lists.is_empty()) else {
-            return Err(unknown);
+        // The highest-numbered groups may have lost their folders, so include every group that `groups-N.json` records.
+        let last = folders.last().copied().max(extents.newest.as_ref().and_then(GroupExtents::last_group));
+        let (Some(NewestVersion { document: description, .. }), Some(last)) = (about, last) else {
+            return Err(VolumeHistoryError::Unknown { cluster, volume });
         };
-        let beginning = beginning_of(&about);
-        let unlisted =
-            (0..).zip(&lists).filter(|(_, (_, is_lost))| *is_lost).map(|(pg, _)| PgId(pg)).collect();
-        let history = |(pg, (list, _)): (u32, (Option<RunList>, bool))| {
-            // A group without a run list was never written, or is lost: see `crate::missing`.
-            let list = list.unwrap_or_else(|| RunList::empty(Default::default(), Lsn::ZERO));
-            GroupHistory::new(archive, group(pg), list, beginning)
-        };
-        let groups = (0..).zip(lists).map(history).collect();
-        Ok(VolumeHistory { description: about, groups, unlisted, extents, checked_chain: Mutex::new(None) })
+        let groups = Groups::new(archive, (first, list), beginning_of(&description), folders, last);
+        Ok(VolumeHistory { description, groups, extents, checked_chain: Mutex::new(None) })
     }
 
     /// Rereads the run lists of the given groups and of group 0, whose list records how far the whole volume is archived.
@@ -146,44 +143,41 @@ impl<'a> VolumeHistory<'a> {
         &mut self,
         groups: impl IntoIterator<Item = PgId>,
     ) -> Result<(), VolumeHistoryError> {
-        let (archive, first, beginning) =
-            (self.groups[0].archive(), self.groups[0].group(), beginning_of(&self.description));
-        let group = |pg| Group { segment: SegmentId { pg, ..first.segment }, ..first };
-        let wanted: BTreeSet<PgId> = groups.into_iter().chain([PgId(0)]).collect();
-        let read = |pg| async move {
-            Ok::<_, DocumentError>((pg, read_newest::<RunList>(archive, &group(pg)).await?))
-        };
-        let lists: Vec<_> =
-            stream::iter(wanted).map(read).buffered(MAX_CONCURRENT_REQUESTS).try_collect().await?;
         *self.checked_chain.get_mut() = None;
-        for (pg, newest) in lists {
-            let Some(NewestVersion { document, .. }) = newest else { continue };
-            self.unlisted.remove(&pg);
-            for unwritten in self.groups.len() as u32..=pg.0 {
-                let empty = RunList::empty(Default::default(), Lsn::ZERO);
-                self.groups.push(GroupHistory::new(archive, group(PgId(unwritten)), empty, beginning));
-            }
-            self.groups[pg.0 as usize] = GroupHistory::new(archive, group(pg), document, beginning);
-        }
-        Ok(())
+        Ok(self.groups.reread(groups.into_iter().chain([PgId(0)]).collect()).await?)
     }
 
     /// Enables readahead: each request reads about `bytes` of a run, and the result is cached.
     #[must_use]
     pub fn with_readahead(mut self, bytes: u64) -> Self {
-        let cache = Rc::new(ChunkCache::new(bytes));
-        self.groups.iter_mut().for_each(|group| group.use_cache(cache.clone()));
+        self.groups.use_cache(Rc::new(ChunkCache::new(bytes)));
         self
     }
 
-    /// Returns the LSN of a group's last archived record.
+    /// Returns the LSN of a group's last archived record. If the group's list has not been read, this is the LSN that the archive
+    /// last recorded for it.
     #[must_use]
     pub fn archived_lsn(&self, pg: PgId) -> Lsn {
-        self.groups.get(pg.0 as usize).map_or(Lsn::ZERO, |group| group.list().archived)
+        match self.groups.get(pg) {
+            Some(group) => group.list().archived,
+            None if self.groups.has_folder(pg) => self.recorded_lsn(pg),
+            None => Lsn::ZERO,
+        }
     }
 
-    pub(crate) fn groups(&self) -> &[GroupHistory<'a>] {
-        &self.groups
+    /// Returns how far `groups-N.json` says that a group is archived.
+    fn recorded_lsn(&self, pg: PgId) -> Lsn {
+        self.extents.newest.as_ref().and_then(|extents| extents.get(pg)).map_or(Lsn::ZERO, |extent| extent.to)
+    }
+
+    /// Reads the run lists of the groups that are recorded to have log at or above `lsn`.
+    pub(crate) async fn read_lists_from(&self, lsn: Lsn) -> Result<(), DocumentError> {
+        self.groups.read_where(|pg| self.recorded_lsn(pg) >= lsn.max(Lsn(1))).await
+    }
+
+    /// Returns group 0.
+    pub(crate) fn first(&self) -> &GroupHistory<'a> {
+        self.groups.first()
     }
 
     /// Returns the volume's description.
@@ -195,7 +189,7 @@ impl<'a> VolumeHistory<'a> {
     /// Returns the earliest and the latest second in the archived log (Unix time).
     #[must_use]
     pub fn time_range_seconds(&self) -> Option<[u32; 2]> {
-        let runs = || self.groups.iter().flat_map(|group| &group.list().runs);
+        let runs = || self.groups.loaded().flat_map(|group| &group.list().runs);
         let seconds = || runs().filter_map(|run| run.seconds).flatten();
         seconds().min().zip(seconds().max()).map(|(first, last)| [first, last])
     }
@@ -209,23 +203,39 @@ impl<'a> VolumeHistory<'a> {
         }
     }
 
-    /// Checks that every page can be reconstructed as of `point`, which must not exceed [`VolumeHistory::newest_point`].
+    /// Checks that every page can be reconstructed as of `point`, which must not exceed [`VolumeHistory::newest_point`]. Of a group
+    /// whose list has not been read, this checks only that its folder exists.
     pub fn check_restorable(&self, point: Lsn) -> Result<(), VolumeHistoryError> {
         self.check_no_group_lost(point)?;
-        Ok(self.groups.iter().try_for_each(|group| group.check_restorable(point))?)
+        Ok(self.groups.loaded().try_for_each(|group| group.check_restorable(point))?)
+    }
+
+    /// Returns the group that holds a page, after reading its list if necessary.
+    async fn group_of(
+        &self,
+        page: PageId,
+        point: Lsn,
+    ) -> Result<Option<&GroupHistory<'a>>, PageHistoryError> {
+        let group = self.groups.read(self.description.geometry.pg_for_page(page)).await;
+        group.map_err(|error| PageHistoryError::Read {
+            page,
+            point,
+            source: error.into_archive_error().into(),
+        })
     }
 
     /// Reconstructs a page as of `point`, which must not exceed [`VolumeHistory::newest_point`].
     pub async fn page(&self, page: PageId, point: Lsn) -> Result<PastPage, PageHistoryError> {
         let pg = self.description.geometry.pg_for_page(page);
+        let group = self.group_of(page, point).await?;
         let lost = self.find_loss(pg, point).await;
         if let Some(lost) = lost.map_err(|source| PageHistoryError::Read { page, point, source })? {
             return Err(PageHistoryError::Missing { page, point, source: Box::new(lost) });
         }
-        match self.groups.get(pg.0 as usize) {
+        match group {
             Some(group) => group.page(page, point, point.min(group.list().archived)).await,
             // The page's protection group was never written.
-            None => Ok(self.groups[0].unwritten(page, point)),
+            None => Ok(self.first().unwritten(page, point)),
         }
     }
 
@@ -238,7 +248,7 @@ impl<'a> VolumeHistory<'a> {
     ) -> Result<Option<Page>, PageHistoryError> {
         let copies =
             self.description.origin.as_ref().is_some_and(|origin| origin.copying != BranchCopyMode::OnWrite);
-        match self.groups.get(self.description.geometry.pg_for_page(page).0 as usize) {
+        match self.group_of(page, point).await? {
             Some(group) if copies => group.unmodified_origin_page(page, point).await,
             _ => Ok(None),
         }

@@ -1,7 +1,9 @@
 //! An archive stored in a local folder or in a cloud object store.
 
 use std::ffi::OsString;
+use std::io::ErrorKind;
 use std::ops::Range;
+use std::os::unix::fs::MetadataExt;
 use std::path::PathBuf;
 
 use bytes::Bytes;
@@ -13,6 +15,7 @@ use url::Url;
 
 use super::multipart::{self, RecordedUpload};
 use super::{Answer, Archive, ArchiveError, Listing, ObjectInfo, Upload};
+use crate::name::{volume_folder, volume_of};
 
 /// The prefixes of the environment variables that configure the cloud stores, as used by the providers' own tools.
 const SETTINGS: [&str; 3] = ["AWS_", "AZURE_", "GOOGLE_"];
@@ -76,20 +79,56 @@ fn cloud(_: &Url, _: impl Iterator<Item = (String, String)>) -> Result<StoredArc
     Err("this build supports only folder archives; object stores need the feature `clouds`".to_owned())
 }
 
-/// Deletes the staging files of the `object_store` library (`NAME#NUMBER`) that were last modified before `before`.
+/// Whether a file is a staging file of the `object_store` library: `NAME#NUMBER`.
+fn is_staged(name: &str) -> bool {
+    name.split_once('#').is_some_and(|(_, number)| number.parse::<u64>().is_ok())
+}
+
+/// Lists a volume's folder, which has a subfolder for each protection group.
+#[expect(
+    clippy::disallowed_methods,
+    reason = "the library opens every subfolder, which is too slow for thousands of them"
+)]
+fn list_volume_folder(folder: &std::path::Path) -> std::io::Result<Listing> {
+    let mut listing = Listing::default();
+    let entries = match std::fs::read_dir(folder) {
+        Err(error) if error.kind() == ErrorKind::NotFound => return Ok(listing),
+        entries => entries?,
+    };
+    for entry in entries {
+        let entry = entry?;
+        let Some(name) = entry.file_name().into_string().ok().filter(|name| !is_staged(name)) else {
+            continue;
+        };
+        if entry.file_type().is_ok_and(|kind| kind.is_dir()) {
+            listing.folders.push(name);
+            continue;
+        }
+        // This follows a symbolic link.
+        match entry.path().metadata() {
+            Ok(found) if found.is_dir() => listing.folders.push(name),
+            Ok(found) => {
+                let modified = u64::try_from(found.mtime()).unwrap_or(0);
+                listing.objects.push(ObjectInfo { name, bytes: found.len(), modified });
+            }
+            Err(error) if error.kind() == ErrorKind::NotFound => {}
+            Err(error) => return Err(error),
+        }
+    }
+    listing.objects.sort_by(|a, b| a.name.cmp(&b.name));
+    listing.folders.sort_unstable();
+    Ok(listing)
+}
+
+/// Deletes the staging files that were last modified before `before`.
 #[expect(clippy::disallowed_methods, reason = "the library neither lists nor deletes these files")]
 fn discard_staged(folder: &std::path::Path, before: u64) -> std::io::Result<usize> {
-    use std::os::unix::fs::MetadataExt;
-
     let mut discarded = 0;
     for entry in std::fs::read_dir(folder)? {
         let entry = entry?;
-        let is_staged = entry
-            .file_name()
-            .to_string_lossy()
-            .split_once('#')
-            .is_some_and(|(_, number)| number.parse::<u64>().is_ok());
-        if is_staged && u64::try_from(entry.metadata()?.mtime()).is_ok_and(|written| written < before) {
+        if is_staged(&entry.file_name().to_string_lossy())
+            && u64::try_from(entry.metadata()?.mtime()).is_ok_and(|written| written < before)
+        {
             std::fs::remove_file(entry.path())?;
             discarded += 1;
         }
@@ -246,6 +285,15 @@ impl Archive for StoredArchive {
 
     fn list<'a>(&'a self, folder: &'a str) -> Answer<'a, Listing> {
         Box::pin(async move {
+            if let Kind::Folder(root) = &self.kind
+                && volume_of(folder).is_some_and(|(cluster, volume)| volume_folder(cluster, volume) == folder)
+            {
+                let unclear = |error: std::io::Error| ArchiveError::Unclear {
+                    object: folder.to_owned(),
+                    why: error.to_string(),
+                };
+                return list_volume_folder(&root.join(folder)).map_err(unclear);
+            }
             let found = self.store.list_with_delimiter(Some(&path(folder)?)).await.map_err(answer(folder))?;
             let last = |path: &Path| path.filename().unwrap_or_default().to_owned();
             let mut objects: Vec<_> = found
@@ -314,6 +362,25 @@ mod tests {
             block_on(probe(&archive, 7)).expect("suitable");
             assert_eq!(block_on(archive.list("")), Ok(Listing::default()), "the probe leaves nothing behind");
         }
+    }
+
+    #[test]
+    fn a_volume_folder_is_listed_as_the_library_lists_it() {
+        let folder = tempfile::tempdir().expect("a folder");
+        let archive = StoredArchive::folder(folder.path()).expect("a folder is an archive");
+        let volume = volume_folder(sextant_redo::ClusterId(1), sextant_redo::VolumeId(2));
+        block_on(async {
+            assert_eq!(archive.list(&volume).await, Ok(Listing::default()));
+            for name in ["two", "one", "b/deep", "a/deep"] {
+                archive.create(&format!("{volume}/{name}"), Bytes::from(name)).await.expect("created");
+            }
+            let (root, unfinished) = (folder.path().join(&volume), format!("{volume}/unfinished"));
+            let _upload = archive.upload(&unfinished).await.expect("begun");
+            std::os::unix::fs::symlink(root.join("a"), root.join("c")).expect("linked");
+            let listing = archive.list(&volume).await.expect("listed");
+            assert_eq!((listing.objects.len(), listing.folders.len()), (2, 3));
+            assert_eq!(StoredArchive::folder(&root).expect("exists").list("").await, Ok(listing));
+        });
     }
 
     #[test]

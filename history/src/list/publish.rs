@@ -26,6 +26,16 @@ pub enum DocumentError {
 }
 
 impl DocumentError {
+    /// Converts the error, reporting an invalid document as a damaged object.
+    pub(crate) fn into_archive_error(self) -> ArchiveError {
+        match self {
+            DocumentError::Archive(error) => error,
+            DocumentError::Document { object, fault } => {
+                ArchiveError::Damaged { object, why: fault.to_string() }
+            }
+        }
+    }
+
     /// Returns the number of the corrupt run list, description or record of groups, if this error reports one.
     #[must_use]
     pub fn corrupt_version(&self) -> Option<u64> {

@@ -13,7 +13,6 @@ use sextant_redo::{ClusterId, Lsn, PgId, VolumeId};
 use crate::archive::{Archive, ArchiveError, ObjectInfo};
 use crate::list::{DocumentError, GroupExtent, GroupExtents, publish, read_newest_in};
 use crate::name::{Group, ObjectName, volume_folder};
-use crate::page::GroupHistory;
 use crate::run::ReadError;
 use crate::volume::{VolumeHistory, VolumeHistoryError};
 
@@ -92,10 +91,10 @@ impl VolumeHistory<'_> {
     /// Records in the archive how far each group is archived. The whole volume must be archived up to `whole`. Returns false if
     /// another node updated the record first.
     pub async fn record_groups(&self, whole: Lsn) -> Result<bool, DocumentError> {
-        let (first, StoredExtents { numbers, newest }) = (&self.groups()[0], &self.extents);
+        let (first, StoredExtents { numbers, newest }) = (self.first(), &self.extents);
         let (archive, of) = (first.archive(), (first.group().cluster, first.group().segment.volume));
         let mut extents = newest.clone().unwrap_or_else(|| GroupExtents::new(first.beginning()));
-        let archived = self.groups().iter().map(|group| (group.pg(), group.list().archived));
+        let archived = self.groups.loaded().map(|group| (group.pg(), group.list().archived));
         extents.extend(archived.filter(|(_, to)| *to > first.beginning()), whole);
         if newest.as_ref() == Some(&extents) {
             return Ok(true);
@@ -124,13 +123,13 @@ impl VolumeHistory<'_> {
     /// Returns the LSN above which a group's archived log is lost, if it is.
     fn lost_after(&self, pg: PgId) -> Option<Lsn> {
         let recorded = self.lost_extent(pg).map(|extent| self.archived_lsn(pg).max(extent.from));
-        recorded.or_else(|| self.unlisted.contains(&pg).then_some(Lsn::ZERO))
+        recorded.or_else(|| self.groups.is_list_lost(pg).then_some(Lsn::ZERO))
     }
 
     /// Returns the error for a lost group, if it is lost above an LSN that `is_needed` accepts.
     pub(crate) fn loss_of(&self, pg: PgId, is_needed: impl Fn(Lsn) -> bool) -> Option<MissingLog> {
         let after = self.lost_after(pg).filter(|after| is_needed(*after))?;
-        Some(MissingLog::Group { group: self.groups().get(pg.0 as usize)?.group(), after })
+        Some(MissingLog::Group { group: self.groups.name(pg), after })
     }
 
     /// Fails if group 0 is recorded but has no run list. Without that list, the volume would seem to have no log.
@@ -143,7 +142,7 @@ impl VolumeHistory<'_> {
     /// search for a time or for the newest point stops where log is lost, and that earlier point must not be
     /// returned as if it were the result.
     pub(crate) fn check_no_group_lost(&self, point: Lsn) -> Result<(), MissingLog> {
-        let lost = self.groups().iter().find_map(|group| self.loss_of(group.pg(), |after| after <= point));
+        let lost = self.groups.ids().find_map(|pg| self.loss_of(pg, |after| after <= point));
         lost.map_or(Ok(()), Err)
     }
 
@@ -153,13 +152,15 @@ impl VolumeHistory<'_> {
         if let Some(lost) = self.loss_of(pg, |after| after < point) {
             return Ok(Some(lost));
         }
-        let first = &self.groups()[0];
+        let first = self.first();
         if self.archived_lsn(pg) > Lsn::ZERO {
-            // `point` is the LSN of a record, so at least one group must be archived up to it.
-            let is_reached = point <= first.beginning()
-                || self.groups().iter().any(|group| group.list().archived >= point);
-            let end = || self.groups().iter().map(|group| group.list().archived).max();
-            return Ok((!is_reached).then(|| self.missing_records(end().unwrap_or(Lsn::ZERO))));
+            // `point` is the LSN of a record, so at least one group must be archived up to it. That group may not have been
+            // recorded yet, and is searched for only among a few unread lists.
+            let end = || self.groups.loaded().map(|group| group.list().archived).max().unwrap_or(Lsn::ZERO);
+            let is_lost = point > first.beginning().max(self.archived_lsn(pg))
+                && self.groups.read_all_if_few().await.map_err(DocumentError::into_archive_error)?
+                && end() < point;
+            return Ok(is_lost.then(|| self.missing_records(end())));
         }
         let trusted = first.list().whole.filter(|_| self.extents.newest.is_some());
         self.cached_chain_break(trusted.unwrap_or(Lsn::ZERO), point).await
@@ -168,6 +169,8 @@ impl VolumeHistory<'_> {
     /// Like [`VolumeHistory::check_restorable`], but also searches the log for lost groups if the archive does not list the
     /// volume's groups, as in archives of older builds.
     pub async fn check_complete(&self, point: Lsn) -> Result<(), VolumeHistoryError> {
+        self.read_lists_from(point).await?;
+        self.groups.read_all_if_few().await?;
         self.check_restorable(point)?;
         self.check_unrecorded_groups(point).await
     }
@@ -198,10 +201,11 @@ impl VolumeHistory<'_> {
         point: Lsn,
         bytes: u64,
     ) -> Result<Option<MissingLog>, ReadError> {
-        let trusted = trusted.max(self.groups()[0].beginning());
+        let trusted = trusted.max(self.first().beginning());
         if point <= trusted {
             return Ok(None);
         }
+        self.groups.read_all().await.map_err(DocumentError::into_archive_error)?;
         let Some(above) = self.chain_start(trusted).await?.filter(|above| *above < point) else {
             return Ok(None);
         };
@@ -210,11 +214,10 @@ impl VolumeHistory<'_> {
     }
 
     fn missing_records(&self, after: Lsn) -> MissingLog {
-        let empty = self.groups().iter().filter(|group| group.list().archived == Lsn::ZERO);
-        let mut names: Vec<_> =
-            empty.map(GroupHistory::pg).take(CANDIDATES_MAX).map(|pg| format!("group {pg}")).collect();
-        names.push(format!("group {} and above", self.groups().len()));
-        let Group { cluster, segment } = self.groups()[0].group();
+        let empty = self.groups.ids().filter(|pg| self.archived_lsn(*pg) == Lsn::ZERO);
+        let mut names: Vec<_> = empty.take(CANDIDATES_MAX).map(|pg| format!("group {pg}")).collect();
+        names.push(format!("group {} and above", self.groups.ids().len()));
+        let Group { cluster, segment } = self.first().group();
         let candidates = format!("the archive has no log of {}", names.join(", "));
         MissingLog::Records { folder: volume_folder(cluster, segment.volume), after, candidates }
     }

@@ -82,7 +82,10 @@ impl Archived {
 
     /// Reads a page, and checks that it is right if it can be read.
     async fn read(&self, page: u64, point: Lsn) -> Result<(), String> {
-        let found = self.open().await.page(PageId(page), point).await.map_err(|error| error.to_string())?;
+        let on_demand = VolumeHistory::open_for_pages(&self.archive, OF).await.expect("opens");
+        let found = on_demand.page(PageId(page), point).await;
+        assert_eq!(found.as_ref().err(), self.open().await.page(PageId(page), point).await.err().as_ref());
+        let found = found.map_err(|error| error.to_string())?;
         let PastPage::Whole(found) = found else { panic!("the volume has no origin") };
         assert_eq!(found.lsn(), self.volume.page(PageId(page), point).lsn(), "page {page} as of {point}");
         Ok(())

@@ -84,13 +84,13 @@ impl ChunkCache {
         archive: &dyn Archive,
         run: &Run,
         chunk: usize,
-        runs: usize,
+        runs: impl FnOnce() -> usize,
     ) -> Result<Rc<[Entry]>, ReadError> {
         let key = |chunks: &Range<usize>| (run.object().to_owned(), chunks.start, chunks.end);
         let one = chunk..chunk + 1;
         let unpack = async {
             let chunks =
-                run.aligned_chunk_range(chunk, self.span.min(PACKED_BYTES / 4 / runs.max(1) as u64).max(1));
+                run.aligned_chunk_range(chunk, self.span.min(PACKED_BYTES / 4 / runs().max(1) as u64).max(1));
             let (place, own) = (run.byte_range(chunks.clone()), run.byte_range(one.clone()));
             let slot = self.packed.borrow_mut().slot(key(&chunks), place.end - place.start, PACKED_BYTES);
             let packed =

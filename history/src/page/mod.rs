@@ -38,6 +38,8 @@ use crate::run::{ReadError, Run, RunId};
 const AHEAD: usize = 16;
 /// The maximum number of chunks read per request while searching a run for an image: about 1 MiB.
 const CHUNKS: usize = 16;
+/// The size of the aligned page ranges for which the readahead is chosen: 16 MiB.
+const NEAR_PAGES: u64 = 2048;
 /// The memory limit for the index tables of open runs.
 const OPEN_BYTES: u64 = 64 * 1024 * 1024;
 
@@ -254,7 +256,7 @@ impl<'a> GroupHistory<'a> {
             let start =
                 if self.cache.is_some() { end - 1 } else { end.saturating_sub(span).max(chunks.start) };
             let entries = match &self.cache {
-                Some(cache) => cache.entries(self.archive, &run, start, self.list.runs.len()).await,
+                Some(cache) => cache.entries(self.archive, &run, start, || self.runs_near(&run, page)).await,
                 None => run.read_entries(self.archive, start..end).await.map(Into::into),
             };
             let entries = entries.map_err(|source| PageHistoryError::Read { page, point, source })?;
@@ -263,6 +265,15 @@ impl<'a> GroupHistory<'a> {
             (end, span) = (start, (span * 2).min(CHUNKS));
         }
         Ok(())
+    }
+
+    /// Returns among how many runs a reader of the pages around `page` may alternate. After a bulk load there are many runs, but
+    /// each has its own pages. If `run` itself has few of these pages, reading ahead in it is of little use, so all runs count.
+    fn runs_near(&self, run: &Run, page: PageId) -> usize {
+        let start = page.0 - page.0 % NEAR_PAGES;
+        let near = PageId(start)..PageId(start.saturating_add(NEAR_PAGES));
+        let elsewhere = self.open.borrow().values().filter(|run| !run.has_chunk_in(&near)).count();
+        self.list.runs.len() - if run.has_chunk_in(&near) { elsewhere } else { 0 }
     }
 
     fn build(&self, chain: PageChain, page: PageId, point: Lsn, at: usize) -> Result<Page, PageHistoryError> {

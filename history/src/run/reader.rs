@@ -126,6 +126,14 @@ impl Run {
         chunks.partition_point(|chunk| chunk.page < page).saturating_sub(1).min(end)..end
     }
 
+    /// Whether a chunk starts with one of these pages. If not, all entries of the pages are in at most one chunk.
+    pub(crate) fn has_chunk_in(&self, pages: &Range<PageId>) -> bool {
+        let chunks = &self.tables.chunks;
+        chunks
+            .get(chunks.partition_point(|chunk| chunk.page < pages.start))
+            .is_some_and(|chunk| chunk.page < pages.end)
+    }
+
     /// Returns the chunks that start in the same aligned `bytes`-sized section of the object as `chunk`.
     #[must_use]
     pub fn aligned_chunk_range(&self, chunk: usize, bytes: u64) -> Range<usize> {

@@ -148,7 +148,10 @@ fn a_group_whose_list_is_lost_is_not_taken_for_empty() {
         assert!(lost.check_restorable(Lsn(600)).is_err_and(|error| error.to_string().contains("list-")));
         assert!(lost.page(PageId(65), Lsn(600)).await.is_err());
         // The archiving node publishes the lost list again.
-        assert_eq!(publish(&archive, &group_of(1), 2, whole.groups()[1].list()).await, Ok(true));
+        assert_eq!(
+            publish(&archive, &group_of(1), 2, whole.groups.get(PgId(1)).expect("read").list()).await,
+            Ok(true)
+        );
         lost.refresh([PgId(1)]).await.expect("read");
         assert_eq!((lost.check_restorable(Lsn(600)), lost.archived_lsn(PgId(1))), (Ok(()), Lsn(500)));
     });

@@ -18,7 +18,7 @@ use sextant_history::list::{
 };
 use sextant_history::marker::ArchiveMarker;
 use sextant_history::name::Group;
-use sextant_history::retention::{delete_garbage, retain};
+use sextant_history::retention::{RetentionPolicy, delete_garbage, retain};
 use sextant_history::run::{MICROS_PER_SECOND, ReadError, RunBuilder, WriteError};
 use sextant_history::survey::{MISSING_KEY_RENEWAL_SECS, clear_key_missing, mark_key_missing};
 use sextant_history::volume::{VolumeHistory, VolumeHistoryError};
@@ -35,6 +35,7 @@ use super::audit::Scrubbed;
 use super::identity::Identity;
 use super::retention_policy;
 use super::retention_policy::{Described, Describer, IsEncrypted};
+use super::volume_chain::LastLsns;
 
 /// A page with this many bytes of records in a run also gets an image, so that readers need not replay them.
 const BUSY_BYTES: usize = 4096;
@@ -481,19 +482,30 @@ impl ArchiveWriter {
         Ok(is_recorded)
     }
 
+    /// Whether group 0 has archived log, or another group has any log, above the LSN up to which the whole volume is archived.
+    pub(super) fn has_chain_to_follow(&self, segment: SegmentId, last: &LastLsns) -> bool {
+        self.lists.borrow().get(&segment).is_some_and(|NewestVersion { document: list, .. }| {
+            list.whole < Some(last.range(PgId(1)..).map(|(_, lsn)| *lsn).fold(list.archived, Lsn::max))
+        })
+    }
+
     /// Updates the volume's description, follows the volume's log chain through the runs of all groups, and records in group 0's
-    /// list how far that chain is complete.
-    pub(crate) async fn follow_volume_chain(&self, segment: SegmentId) -> Result<(), HistoryError> {
+    /// list how far that chain is complete. `last` has the groups' last LSNs in storage, as far as they are known.
+    pub(crate) async fn follow_volume_chain(
+        &self,
+        segment: SegmentId,
+        last: &LastLsns,
+    ) -> Result<(), HistoryError> {
         let newest = self.lists.borrow().get(&segment).cloned();
         let Some(NewestVersion { number, document: mut list }) = newest else { return Ok(()) };
         let archive = self.archive().await?;
         self.describe(segment.volume).await?;
-        if list.whole.is_some_and(|whole| whole >= list.archived) {
+        if !self.has_chain_to_follow(segment, last) {
             return self.record_groups_once(segment).await;
         }
         let of = (self.cluster, segment.volume);
         let followed = async {
-            let history = VolumeHistory::open(&*archive, of).await?;
+            let history = VolumeHistory::open_changed(&*archive, of, |pg| last.get(&pg).copied()).await?;
             let point = history.newest_point_within_budget(FOLLOWED_BYTES).await?;
             // Readers do not check the record chain below `whole`, so `groups-N.json` must list all groups
             // with records up to that LSN before `whole` advances.
@@ -537,7 +549,12 @@ impl ArchiveWriter {
         }
         let cleaned = self.cleaned.borrow().get(&segment).copied();
         if cleaned.is_none_or(|at| now >= at + CLEAN_AGAIN_S) {
-            if let Some(needs) = retention_policy::retention_needs(&*archive, group, &list, now).await? {
+            // Reading the policy lists the folders of all groups, so skip it if even the shortest retention would drop nothing.
+            // For group 0, it also deletes expired holds.
+            let shortest = RetentionPolicy { floor: Lsn::MAX, points: Vec::new() };
+            if (segment.pg == PgId(0) || retain(&list, &shortest) != list)
+                && let Some(needs) = retention_policy::retention_needs(&*archive, group, &list, now).await?
+            {
                 let kept = retain(&list, &needs);
                 if kept != list {
                     return self.publish(segment, NewestVersion { number: number + 1, document: kept }).await;

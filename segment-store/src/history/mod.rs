@@ -8,6 +8,7 @@
 //! | `gather` | reads log and page images for a run in the background |
 //! | `archive_writer`, `archive_worker` | build, store and merge runs and lists on a separate thread |
 //! | `retention_policy` | volume descriptions and the retention window |
+//! | `volume_chain` | advances the LSN up to which a whole volume is archived |
 //! | `audit` | finds and repairs missing or damaged objects |
 //! | `identity` | the marker of the archive that this node writes to |
 //! | `report` | the archive status for operators |
@@ -33,6 +34,7 @@ mod report;
 mod retention_policy;
 #[cfg(test)]
 mod tests;
+mod volume_chain;
 
 use std::cell::{Cell, RefCell, RefMut};
 use std::collections::BTreeMap;
@@ -238,7 +240,9 @@ impl Archiver {
 
     fn forget_dropped(&self) {
         let (store, mut duties) = (self.node.store(), self.duties.borrow_mut());
-        if !duties.keys().eq(store.segments().keys()) {
+        // Both maps are sorted, so one pass finds a schedule whose segment is gone.
+        let mut segments = store.segments().keys();
+        if !duties.keys().all(|id| segments.any(|segment| segment == id)) {
             let exists = |segment: &SegmentId| store.segments().contains_key(segment);
             duties.retain(|segment, _| exists(segment));
             self.report().retain(exists);
@@ -250,7 +254,9 @@ impl Archiver {
         let (store, duties, hold) = (self.node.store(), self.duties.borrow(), &self.node.log.hold);
         let mut duties = duties.iter().peekable();
         let mut due = Vec::new();
-        for (id, slot) in store.segments() {
+        // Most segments of a clone stay empty, and must not cost a request to the archive.
+        let may_archive = |segment: &Segment| segment.kind().is_full() && segment.scl() > Lsn::ZERO;
+        for (id, slot) in store.segments().iter().filter(|(_, slot)| may_archive(&slot.segment)) {
             while duties.next_if(|(other, _)| *other < id).is_some() {}
             let duty = duties.next_if(|(other, _)| *other == id).map(|(_, duty)| duty);
             let is_settled = duty.is_some_and(|duty| {
@@ -272,6 +278,7 @@ impl Archiver {
         if let Err(error) = checked {
             return self.warn(&error);
         }
+        self.follow_idle_volumes().await;
         let is_kept = |(id, duty): &(&SegmentId, &ArchiveSchedule)| {
             (duty.is_keeper() || self.is_keeper_gone(**id, duty)) && self.backlog(**id, duty).is_some()
         };
@@ -284,17 +291,18 @@ impl Archiver {
             // For a group that another node archives, `audit` returns `None`. That makes the schedule reread
             // the group's list, which reveals whether the list is lost.
             let outcome = self.audit(id, &mut budget).await;
-            // A clean audit has only read the archive, so it does not prove that writes work.
-            self.conclude(
-                id,
-                if matches!(outcome, Ok(Some(_))) { ArchiveStep::ReadList } else { ArchiveStep::Run },
-                outcome,
-            );
+            self.conclude_audit(id, outcome);
             self.audited.set(Some(id));
             if budget == 0 {
                 break;
             }
         }
+    }
+
+    fn conclude_audit(&self, id: SegmentId, outcome: Result<Option<ListSummary>, HistoryError>) {
+        // A clean audit has only read the archive, so it does not prove that writes work.
+        let step = if matches!(outcome, Ok(Some(_))) { ArchiveStep::ReadList } else { ArchiveStep::Run };
+        self.conclude(id, step, outcome);
     }
 
     /// Performs the due steps for one segment. Returns true if more may be due immediately.
@@ -462,9 +470,7 @@ impl Archiver {
             self.node.log.hold.clear_request(id);
         }
         if id.pg == PgId(0) {
-            self.clerk
-                .run_job(move |desk| Box::pin(async move { desk.follow_volume_chain(id).await }))
-                .await?;
+            self.follow_volume_chain(id).await?;
         }
         self.clerk
             .run_job(move |desk| Box::pin(async move { desk.run_maintenance(id, is_hurried).await }))

@@ -255,7 +255,7 @@ fn the_list_of_group_0_says_how_far_the_volume_is_whole() {
         let silent = RunList { whole: None, ..document };
         assert_eq!(publish(&*archive, &group, number + 1, &silent).await, Ok(true));
         desk.newest(segment).await.expect("read");
-        desk.follow_volume_chain(segment).await.expect("followed");
+        desk.follow_volume_chain(segment, &Default::default()).await.expect("followed");
         assert_eq!(listed().await.document.whole, Some(writer.last));
     });
 }
@@ -275,7 +275,7 @@ fn a_gap_in_a_group_that_is_seldom_written_takes_no_point_from_before() {
             desk.finish(first, None).await.expect("stored");
             points.push(writer.last);
         }
-        desk.follow_volume_chain(first).await.expect("described");
+        desk.follow_volume_chain(first, &Default::default()).await.expect("described");
         let can_be_had = async || {
             let history = VolumeHistory::open(&*archive, of).await.expect("it is there");
             points.iter().map(|point| history.check_restorable(*point).is_ok()).collect::<Vec<_>>()
@@ -475,7 +475,7 @@ fn a_group_whose_folder_is_lost_is_not_taken_for_idle() {
         let batches = vec![(batch, marked), (writer.batch(&[(1, 3)]), writer.last)];
         desk.begin(first, &RunLog { batches }).expect("begun");
         desk.finish(first, None).await.expect("stored");
-        desk.follow_volume_chain(first).await.expect("described");
+        desk.follow_volume_chain(first, &Default::default()).await.expect("described");
         retention::create_retention_mark(&*archive, of, marked, 1, "a branch").await.expect("marked");
         // The second group has freed log below the point up to which the whole volume was archived.
         desk.claim(second, 0, marked.advance(1)).await.expect("claimed");
@@ -500,7 +500,7 @@ fn the_keeper_of_group_0_records_the_groups_so_that_a_lost_folder_is_noticed() {
                 desk.finish(segment, None).await.expect("stored");
                 last = writer.last;
             }
-            desk.follow_volume_chain(segments[0]).await.expect("recorded");
+            desk.follow_volume_chain(segments[0], &Default::default()).await.expect("recorded");
             retention::create_retention_mark(&*archive, of, last, 1, "a branch").await.expect("marked");
             let check = async || VolumeHistory::open(&*archive, of).await?.check_restorable(last);
             assert_eq!(check().await, Ok(()));

@@ -92,7 +92,8 @@ fn refuse(mut wanted: mpsc::UnboundedReceiver<ArchivedPageRequest>, why: &str) {
 }
 
 async fn open<'a>(origin: &Origin, archive: &'a dyn Archive) -> Result<Rc<VolumeHistory<'a>>, String> {
-    let history = VolumeHistory::open(archive, (origin.cluster, origin.volume)).await.map_err(text)?;
+    let history =
+        VolumeHistory::open_for_pages(archive, (origin.cluster, origin.volume)).await.map_err(text)?;
     Ok(Rc::new(history.with_readahead(if origin.copying == BranchCopyMode::All {
         READAHEAD_ALL
     } else {

@@ -6,13 +6,13 @@ use std::time::Duration;
 use sextant_history::archive::Archive;
 use sextant_history::volume::VolumeHistory;
 use sextant_meta::{ClusterView, PgInfo, VolumeInfo};
-use sextant_redo::Lsn;
-use sextant_redo::wire::Request;
+use sextant_redo::wire::{Reply, Request};
+use sextant_redo::{Lsn, NodeId, PgId};
 use tokio::time::{Instant, sleep};
 
-use super::nodes::Nodes;
+use super::nodes::{Nodes, States};
 use super::point::{PointError, open_history};
-use super::settle::{Copies, settle};
+use super::settle::{last_lsns, settle};
 
 /// How long to wait while an incomplete archive makes no progress.
 const TIMEOUT: Duration = Duration::from_secs(20);
@@ -21,6 +21,9 @@ const TIMEOUT: Duration = Duration::from_secs(20);
 const UNTOLD: Duration = Duration::from_millis(500);
 /// The bounds of the archive polling interval, which is a quarter of the time waited so far.
 const POLL_INTERVAL: (Duration, Duration) = (Duration::from_millis(5), Duration::from_millis(250));
+/// The interval between requests for the states of all copies is this much per protection group. In between, only the copies with
+/// unarchived log are asked.
+const SURVEY_INTERVAL: Duration = Duration::from_micros(100);
 
 /// A running cluster, which can archive the log that its archive still lacks.
 #[derive(Clone, Copy)]
@@ -50,38 +53,40 @@ pub(super) async fn catch_up<'a>(
     let begins = volume.origin.as_ref().map_or(Lsn::ZERO, |origin| origin.lsn);
     let (mut goal, mut moved) = (None, (began, 0));
     let mut history: Option<VolumeHistory<'a>> = None;
+    let (mut states, mut last, mut survey_due) = (States::new(), Vec::new(), began);
+    // The copies that may have unarchived log.
+    let mut behind: Vec<(PgId, NodeId)> = Vec::new();
     loop {
-        let states = nodes.states().await;
-        let is_known = |pg: &PgInfo| {
-            pg.members.iter().all(|member| !member.created) || Copies::of(pg, &states, None).are_read_quorum()
-        };
-        if goal.is_none() && volume.pgs.iter().all(is_known) {
+        let is_surveyed = Instant::now() >= survey_due;
+        let may_settle = is_surveyed && (began.elapsed() > UNTOLD || volume.writer.is_none());
+        if is_surveyed {
+            states = nodes.states().await;
+            (last, behind) = (last_lsns(volume, &states), states.keys().copied().collect());
+            survey_due = Instant::now() + SURVEY_INTERVAL * volume.pgs.len() as u32;
+        }
+        if goal.is_none() && last.iter().all(Option::is_some) {
             goal = Some(states.values().map(|state| state.scl).max().unwrap_or(Lsn::ZERO));
         }
         let told = states.values().map(|state| state.vdl).max().unwrap_or(Lsn::ZERO);
-        let is_untold = goal.is_some_and(|goal| states.values().any(|state| state.vdl < goal.min(state.scl)));
-        if is_untold && (began.elapsed() > UNTOLD || volume.writer.is_none()) {
-            let end = settle(&nodes, volume, &states).await;
-            goal = goal.map(|goal| end.map_or(goal, |end| end.min(goal)));
-        }
         match &mut history {
             // Refresh the lists of archive runs only for groups that are not fully archived.
             Some(history) => {
-                let behind = states.iter().filter(|((pg, _), state)| state.scl > history.archived_lsn(*pg));
-                let behind: Vec<_> = behind.map(|((pg, _), _)| *pg).collect();
-                history.refresh(behind).await?;
+                behind.retain(|copy| states[copy].scl > history.archived_lsn(copy.0));
+                history.refresh(behind.iter().map(|(pg, _)| *pg)).await?;
             }
-            None => history = open_history(archive, (live.view.cluster, volume.id)).await?,
+            None => history = open_history(archive, (live.view.cluster, volume.id), &last).await?,
         }
         let archived_of = |pg| history.as_ref().map_or(Lsn::ZERO, |history| history.archived_lsn(pg));
-        let behind = states.iter().filter(|((pg, _), state)| state.scl > archived_of(*pg));
-        let requests = behind.map(|((_, node), state)| (*node, Request::Archive { segment: state.segment }));
-        let requests: Vec<_> = requests.collect();
+        behind.retain(|copy| states[copy].scl > archived_of(copy.0));
+        let unarchived = || behind.iter().map(|copy| &states[copy]);
+        let is_untold = goal.is_some_and(|goal| unarchived().any(|state| state.vdl < goal.min(state.scl)));
+        if is_untold && may_settle {
+            let end = settle(&nodes, volume, &states).await;
+            goal = goal.map(|goal| end.map_or(goal, |end| end.min(goal)));
+        }
         // Following the record chain reads archive runs, so skip it while the segments' SCLs show that some
         // group is not fully archived.
-        let lacks = |goal: Lsn| {
-            states.iter().any(|((pg, _), state)| archived_of(*pg) < state.scl && state.scl <= goal.min(told))
-        };
+        let lacks = |goal: Lsn| unarchived().any(|state| state.scl <= goal.min(told));
         let archived = match &history {
             Some(history) if goal.is_some_and(|goal| !lacks(goal)) => history.newest_point().await?,
             _ => begins,
@@ -89,7 +94,12 @@ pub(super) async fn catch_up<'a>(
         if goal.is_some_and(|goal| archived >= goal) {
             return Ok(history);
         }
-        nodes.call_all(requests).await;
+        let requests = behind.iter().map(|copy| (copy.1, Request::Archive { segment: states[copy].segment }));
+        for (node, reply) in nodes.call_all(requests.collect::<Vec<_>>()).await {
+            if let Reply::State(state) = reply {
+                states.insert((state.segment.pg, node), state);
+            }
+        }
         // Only log below the goal counts as progress, because another group may keep archiving new log indefinitely.
         let reached = |pg: &PgInfo| archived_of(pg.pg).min(goal.unwrap_or(Lsn::ZERO));
         let progress = volume.pgs.iter().map(|pg| u128::from(reached(pg).0)).sum::<u128>();

@@ -28,7 +28,7 @@ pub(super) struct Nodes {
 
 impl Nodes {
     pub(super) fn of(view: &ClusterView, volume: &VolumeInfo) -> Nodes {
-        let members = volume.pgs.iter().flat_map(|pg| &pg.members);
+        let members = volume.pgs.chunk_by(|a, b| a.members == b.members).flat_map(|run| &run[0].members);
         Nodes {
             cluster: view.cluster,
             volume: volume.id,

@@ -16,11 +16,15 @@ use sextant_meta::{MetaClient, MetaError, VolumeInfo};
 use sextant_redo::{ClusterId, Lsn, Origin, VolumeId};
 
 use super::catch_up::{LiveCluster, catch_up};
+use super::nodes::Nodes;
+use super::settle::last_lsns;
 
 /// The tolerated clock skew: a time up to this far in the future is waited for instead of rejected.
 const SKEW: Duration = Duration::from_secs(2);
 /// The maximum number of origins to follow, so that corrupt descriptions cannot cause an endless loop.
 const ORIGINS_MAX: usize = 10_000;
+/// Up to this many protection groups, reading all run lists is quicker than asking storage which groups have changed.
+const GROUPS_FEW: usize = 64;
 
 type VolumeKey = (ClusterId, VolumeId);
 
@@ -189,7 +193,11 @@ pub async fn locate(
         running.and_then(|live| Some((live, live.view.volumes.iter().find(|known| known.id == of.1)?)));
     let mut history = match (at, running) {
         (None, Some(_)) => None,
-        _ => open_history(&archive, of).await?,
+        (_, Some((live, volume))) if volume.pgs.len() > GROUPS_FEW => {
+            let states = Nodes::of(live.view, volume).states().await;
+            open_history(&archive, of, &last_lsns(volume, &states)).await?
+        }
+        _ => open_history(&archive, of, &[]).await?,
     };
     let mut position = position_in(history.as_ref(), at).await?;
     let mut is_complete = matches!(position, Some(TimePosition::At(_) | TimePosition::BeforeFirst));
@@ -230,12 +238,14 @@ pub async fn locate_lsn(address: &str, of: VolumeKey, lsn: Lsn) -> Result<Histor
     checked(&VolumeHistory::open(&archive, of).await?, address, (of, lsn), None).await
 }
 
-/// Opens a volume's history, or returns `None` if the archive has no log for it.
-pub(super) async fn open_history(
-    archive: &dyn Archive,
+/// Opens a volume's history, or returns `None` if the archive has no log for it. `last` has each group's last LSN in storage, as far
+/// as it is known.
+pub(super) async fn open_history<'a>(
+    archive: &'a dyn Archive,
     of: VolumeKey,
-) -> Result<Option<VolumeHistory<'_>>, VolumeHistoryError> {
-    match VolumeHistory::open(archive, of).await {
+    last: &[Option<Lsn>],
+) -> Result<Option<VolumeHistory<'a>>, VolumeHistoryError> {
+    match VolumeHistory::open_changed(archive, of, |pg| *last.get(pg.0 as usize)?).await {
         Err(VolumeHistoryError::Unknown { .. }) => Ok(None),
         history => history.map(Some),
     }

@@ -21,7 +21,7 @@ use crate::quorum::{MemberSet, QuorumSet};
 const CHAIN_RECORDS: u32 = 16_384;
 
 /// The copies of a group that count toward its quorums.
-pub(super) struct Copies<'s> {
+struct Copies<'s> {
     /// Each member's node and state, indexed by position in the group.
     states: Vec<Option<(NodeId, &'s SegmentState)>>,
     quorums: QuorumSet,
@@ -29,7 +29,7 @@ pub(super) struct Copies<'s> {
 
 impl<'s> Copies<'s> {
     /// Collects the copies that responded. With an `epoch`, includes only those that have that epoch and its truncation range.
-    pub(super) fn of(pg: &PgInfo, states: &'s States, epoch: Option<VolumeEpoch>) -> Copies<'s> {
+    fn of(pg: &PgInfo, states: &'s States, epoch: Option<VolumeEpoch>) -> Copies<'s> {
         let counts = |state: &&SegmentState| {
             let cleared = state.truncations.last().map(|range| range.epoch);
             epoch.is_none_or(|epoch| {
@@ -48,7 +48,7 @@ impl<'s> Copies<'s> {
     }
 
     /// Whether the copies form a read quorum, so that together they have every acknowledged record of the group.
-    pub(super) fn are_read_quorum(&self) -> bool {
+    fn are_read_quorum(&self) -> bool {
         self.quorums
             .read
             .is_met_by((0..self.states.len()).filter(|at| self.states[*at].is_some()).collect::<MemberSet>())
@@ -64,6 +64,16 @@ impl<'s> Copies<'s> {
             self.states.iter().map(|copy| copy.map_or(Lsn::ZERO, |(_, state)| state.scl)).collect();
         self.quorums.write.quorum_lsn(&scls)
     }
+}
+
+/// Returns for each group an LSN above which it has no acknowledged record, or `None` if too few of its copies responded.
+pub(super) fn last_lsns(volume: &VolumeInfo, states: &States) -> Vec<Option<Lsn>> {
+    let last = |pg: &PgInfo| {
+        let copies = Copies::of(pg, states, None);
+        let is_known = copies.are_read_quorum() || pg.members.iter().all(|member| !member.created);
+        is_known.then(|| copies.all().map(|(_, state)| state.scl).max().unwrap_or(Lsn::ZERO))
+    };
+    volume.pgs.iter().map(last).collect()
 }
 
 /// Sends the VDL to the copies. Returns an LSN above which no commit was acknowledged, or `None` if too few copies respond.

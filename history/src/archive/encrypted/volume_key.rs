@@ -78,7 +78,7 @@ impl VolumeKey {
         let mut bytes = Zeroizing::new([0; BYTES]);
         aws_lc_rs::rand::fill(&mut *bytes).expect("the system random number generator failed");
         let key = VolumeKey(Rc::new(bytes));
-        if publish(archive, &volume, 1, &first.wrap(&key)).await.map_err(to_archive_error)? {
+        if publish(archive, &volume, 1, &first.wrap(&key)).await.map_err(DocumentError::into_archive_error)? {
             return Ok(key);
         }
         // Another node stored a key first, so use that key.
@@ -98,7 +98,7 @@ async fn newest_key(
         }
         found => found,
     };
-    found.map_err(to_archive_error)
+    found.map_err(DocumentError::into_archive_error)
 }
 
 fn open(wrapped: &WrappedKey, volume: Volume, keys: &[ArchiveKey]) -> Result<VolumeKey, ArchiveError> {
@@ -111,13 +111,6 @@ fn open(wrapped: &WrappedKey, volume: Volume, keys: &[ArchiveKey]) -> Result<Vol
         Some(key) => Ok(key),
         None if keys.is_empty() => Err(ArchiveError::NoKey { folder }),
         None => Err(ArchiveError::WrongKey { folder }),
-    }
-}
-
-fn to_archive_error(error: DocumentError) -> ArchiveError {
-    match error {
-        DocumentError::Archive(error) => error,
-        DocumentError::Document { object, fault } => ArchiveError::Damaged { object, why: fault.to_string() },
     }
 }
 
@@ -134,7 +127,7 @@ pub async fn rotate_key(
             return Ok(false);
         };
         let wrapped = new.wrap(&open(&document, volume, old)?);
-        if publish(archive, &volume, number + 1, &wrapped).await.map_err(to_archive_error)? {
+        if publish(archive, &volume, number + 1, &wrapped).await.map_err(DocumentError::into_archive_error)? {
             let folder = volume_folder(volume.0, volume.1);
             archive.delete(&format!("{folder}/{}", ObjectName::Key { number })).await?;
             return Ok(true);
