@@ -17,6 +17,9 @@ const REFRESH: Duration = Duration::from_millis(500);
 /// Appends delayed for longer than this are reported as a problem. Short delays are normal while the materializer is busy.
 const HELD_TOO_LONG: Duration = Duration::from_secs(10);
 
+/// The maximum number of segments that one refresh updates. A failover changes all segments of a volume, and must not wait for this.
+const UPDATES_MAX: usize = 512;
+
 /// The /health response, shared with the HTTP server.
 pub(crate) type SharedHealth = Arc<Mutex<Health>>;
 
@@ -81,7 +84,7 @@ impl AppendStatus {
 
 /// Refreshes /health and the gauges until dropped.
 pub(crate) async fn keep_fresh(node: Rc<Node>, health: SharedHealth, listen: SocketAddr) {
-    let mut shown = Vec::new();
+    let (mut shown, mut next) = (Vec::new(), 0);
     loop {
         let intake = AppendStatus::of(&node);
         let mut detail = describe(&node, &intake, listen);
@@ -89,7 +92,7 @@ pub(crate) async fn keep_fresh(node: Rc<Node>, health: SharedHealth, listen: Soc
             let mut health = health.lock();
             let mut segments =
                 health.detail["segments"].as_array_mut().map(std::mem::take).unwrap_or_default();
-            update_segments(&node, &mut shown, &mut segments);
+            next = update_segments(&node, next, &mut shown, &mut segments);
             detail["segments"] = Value::Array(segments);
             *health = Health { ok: intake.problem().is_none(), detail };
         }
@@ -138,12 +141,17 @@ struct Shown {
 }
 
 /// Updates the JSON descriptions and gauges of the segments. `shown` holds the values from which `described` was built, so that an
-/// unchanged segment costs only one comparison.
-fn update_segments(node: &Node, shown: &mut Vec<Shown>, described: &mut Vec<Value>) {
+/// unchanged segment costs only one comparison. Starts at position `first`, and returns the position for the next call.
+fn update_segments(node: &Node, first: usize, shown: &mut Vec<Shown>, described: &mut Vec<Value>) -> usize {
     let store = node.store();
     shown.truncate(store.segments().len());
-    described.resize(store.segments().len(), Value::Null);
-    for (at, (id, slot)) in store.segments().iter().enumerate() {
+    described.truncate(shown.len());
+    let (mut updates, mut next) = (0, 0);
+    for (at, (id, slot)) in store.segments().iter().enumerate().skip(first) {
+        if updates == UPDATES_MAX {
+            next = at;
+            break;
+        }
         let (segment, chain) = (&slot.segment, slot.segment.chain());
         let now = Shown {
             id: *id,
@@ -159,6 +167,8 @@ fn update_segments(node: &Node, shown: &mut Vec<Shown>, described: &mut Vec<Valu
             Some(before) => *before = now,
             None => shown.push(now),
         }
+        updates += 1;
+        described.resize(shown.len(), Value::Null);
         METRICS.segment(*id, now.scl, now.vdl, now.holes);
         described[at] = json!({
             "volume": id.volume, "pg": id.pg, "epoch": now.epoch, "scl": now.scl,
@@ -168,6 +178,7 @@ fn update_segments(node: &Node, shown: &mut Vec<Shown>, described: &mut Vec<Valu
     METRICS.pending_records.set(store.pending_record_count() as i64);
     METRICS.log_batches.set(store.batch_count() as i64);
     METRICS.map_blocks.set(store.map_block_counts().0 as i64);
+    next
 }
 
 #[cfg(test)]

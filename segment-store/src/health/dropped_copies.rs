@@ -36,7 +36,7 @@ pub(super) async fn run(health: Rc<Health>) {
         after = segments.last().copied().filter(|_| segments.len() == SEGMENTS_PER_POLL);
         for segment in &segments {
             if let Some(why) = why_obsolete(&health, *segment) {
-                drop_copy(&health, *segment, why).await;
+                drop_copies(&health, &[*segment], why).await;
             }
         }
         drop_volumes(&health, &segments).await;
@@ -68,10 +68,10 @@ async fn drop_volumes(health: &Health, segments: &[SegmentId]) {
         return;
     }
     let dropped = health.peers.dropped(volumes.into_iter().collect()).await;
-    for segment in health.segments() {
-        if dropped.contains(&segment.volume) {
-            drop_copy(health, segment, "the volume was dropped").await;
-        }
+    let mut segments = health.segments();
+    segments.retain(|segment| dropped.contains(&segment.volume));
+    for some in segments.chunks(SEGMENTS_PER_POLL) {
+        drop_copies(health, some, "the volume was dropped").await;
     }
 }
 
@@ -84,20 +84,28 @@ async fn report_dropped(health: &Health) {
     }
 }
 
-async fn drop_copy(health: &Health, segment: SegmentId, why: &str) {
-    let entry = health.segments.borrow_mut().drop_segment(segment);
-    let Some(entry) = entry else { return };
-    // The reply is always an error: either the segment no longer exists, or there was no space for the entry.
-    let _ = health.loopback.write(entry).await;
-    if health.segments.borrow().segments().contains_key(&segment) {
-        return;
+/// Drops segments together, so that they share log writes and one checkpoint.
+async fn drop_copies(health: &Health, segments: &[SegmentId], why: &str) {
+    let write = |segment: &SegmentId| {
+        let entry = health.segments.borrow_mut().drop_segment(*segment)?;
+        Some((*segment, health.loopback.write(entry)))
+    };
+    let mut dropped = Vec::new();
+    for (segment, written) in segments.iter().filter_map(write).collect::<Vec<_>>() {
+        // The reply is always an error: either the segment no longer exists, or there was no space for the entry.
+        let _ = written.await;
+        if !health.segments.borrow().segments().contains_key(&segment) {
+            dropped.push(segment);
+        }
     }
-    health.gossip.borrow_mut().remove(&segment);
-    health.copies.borrow_mut().remove(&segment);
-    health.heard.borrow_mut().remove(&segment);
     let held = health.segments.borrow().oldest_file_held();
     let held = held.unwrap_or_else(|| health.log.hot.borrow().position().file);
-    health.materializer.forget_segment(segment, held);
-    METRICS.segments_dropped.inc();
-    tracing::info!(?segment, why, "a copy was dropped; its space is being freed");
+    for segment in dropped {
+        health.gossip.borrow_mut().remove(&segment);
+        health.copies.borrow_mut().remove(&segment);
+        health.heard.borrow_mut().remove(&segment);
+        health.materializer.forget_segment(segment, held);
+        METRICS.segments_dropped.inc();
+        tracing::info!(?segment, why, "a copy was dropped; its space is being freed");
+    }
 }

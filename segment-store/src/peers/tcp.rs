@@ -26,6 +26,8 @@ const CALL_TIMEOUT: Duration = Duration::from_secs(5);
 const REFRESH: Duration = Duration::from_secs(5);
 /// The minimum interval between membership refreshes, however often peers report that it is stale.
 const REFRESH_MIN: Duration = Duration::from_millis(250);
+/// That interval is also at least this much per protection group, because the cost of a refresh grows with their number.
+const REFRESH_PER_GROUP: Duration = Duration::from_micros(100);
 
 /// A node without a heartbeat for this many milliseconds is considered down.
 const SILENT_MS: u64 = 3000;
@@ -33,12 +35,22 @@ const SILENT_MS: u64 = 3000;
 /// The cluster state last reported by the metadata service.
 #[derive(Debug, Default)]
 struct View {
+    /// Runs of consecutive groups that have the same members, by the last group of each run.
     groups: BTreeMap<SegmentId, Membership>,
+    /// The number of groups of all volumes.
+    group_count: u32,
     /// The former members of each group.
     left: BTreeMap<SegmentId, Vec<NodeId>>,
     addrs: BTreeMap<NodeId, SocketAddr>,
     /// Nodes from which the metadata leader has had no heartbeat for [`SILENT_MS`].
     silent: BTreeSet<NodeId>,
+}
+
+impl View {
+    fn group(&self, segment: SegmentId) -> Option<&Membership> {
+        let (last, members) = self.groups.range(segment..).next()?;
+        (last.volume == segment.volume).then_some(members)
+    }
 }
 
 /// The production implementation of `Peers`, over TCP and the metadata service.
@@ -87,9 +99,10 @@ impl TcpPeers {
         spawn_local(async move {
             while let Some(peers) = weak.upgrade() {
                 peers.look().await;
-                tokio::time::sleep(REFRESH_MIN).await;
+                let pause = (REFRESH_PER_GROUP * peers.view.borrow().group_count).clamp(REFRESH_MIN, REFRESH);
+                tokio::time::sleep(pause).await;
                 let stale = peers.stale.notified();
-                let _ = tokio::time::timeout(REFRESH - REFRESH_MIN, stale).await;
+                let _ = tokio::time::timeout(REFRESH - pause, stale).await;
             }
         });
         peers
@@ -105,7 +118,10 @@ impl TcpPeers {
         let addrs = view.nodes.iter().map(|node| (node.id, node.addr)).collect();
         let (mut groups, mut left) = (BTreeMap::new(), BTreeMap::new());
         for volume in &view.volumes {
-            for group in &volume.pgs {
+            let runs = volume.pgs.chunk_by(|a, b| {
+                a.membership == b.membership && a.members == b.members && a.former.is_empty()
+            });
+            for group in runs.filter_map(<[_]>::last) {
                 let members = group.members.iter().map(|member| member.node).collect();
                 let full = group.members.iter().filter(|m| m.kind.is_full()).map(|m| m.node).collect();
                 let id = SegmentId { volume: volume.id, pg: group.pg };
@@ -116,14 +132,20 @@ impl TcpPeers {
             }
         }
         let silent = view.nodes.iter().filter(|node| node.silent_ms.is_some_and(|ms| ms >= SILENT_MS));
-        self.view.replace(View { groups, left, addrs, silent: silent.map(|node| node.id).collect() });
+        let group_count = view.volumes.iter().map(|volume| volume.pgs.len() as u32).sum();
+        self.view.replace(View {
+            groups,
+            group_count,
+            left,
+            addrs,
+            silent: silent.map(|node| node.id).collect(),
+        });
     }
 
     /// Whether the last cluster view shows `node` as down, or as no longer a full member of the segment's group.
     pub(crate) fn is_gone(&self, segment: SegmentId, node: NodeId) -> bool {
         let view = self.view.borrow();
-        view.silent.contains(&node)
-            || view.groups.get(&segment).is_some_and(|group| !group.full.contains(&node))
+        view.silent.contains(&node) || view.group(segment).is_some_and(|group| !group.full.contains(&node))
     }
 
     async fn ask(&self, node: NodeId, request: &Request) -> Result<Reply, PeerError> {
@@ -196,7 +218,7 @@ async fn read_replies(mut reader: FrameReader<ReadHalf>, calls: Rc<Calls>) {
 
 impl Peers for TcpPeers {
     fn members(&self, segment: SegmentId) -> Option<Membership> {
-        self.view.borrow().groups.get(&segment).cloned()
+        self.view.borrow().group(segment).cloned()
     }
 
     fn dropped(&self, volumes: Vec<VolumeId>) -> LocalFuture<'_, Vec<VolumeId>> {
@@ -206,7 +228,7 @@ impl Peers for TcpPeers {
     fn left(&self, node: NodeId) -> Vec<(SegmentId, MembershipEpoch)> {
         let view = self.view.borrow();
         let groups = view.left.iter().filter(|(_, nodes)| nodes.contains(&node));
-        groups.filter_map(|(id, _)| Some((*id, view.groups.get(id)?.epoch))).collect()
+        groups.filter_map(|(id, _)| Some((*id, view.group(*id)?.epoch))).collect()
     }
 
     fn copy_is_gone(&self, node: NodeId, segment: SegmentId, epoch: MembershipEpoch) -> LocalFuture<'_, ()> {
