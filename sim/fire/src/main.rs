@@ -27,6 +27,9 @@ struct Arguments {
     /// Use TLS between the processes
     #[arg(long)]
     tls: bool,
+    /// For many short runs side by side: skip the six fixed first faults, let the bank's clients pause, and compare fewer pages
+    #[arg(long)]
+    short: bool,
     /// The program under test. Default: the one built beside this program
     #[arg(long, value_name = "PATH")]
     sextant: Option<PathBuf>,
@@ -40,7 +43,10 @@ fn main() -> ExitCode {
     };
     let config =
         FireConfig { sextant: arguments.sextant.unwrap_or_else(beside), limit, seed: arguments.seed };
-    match sextant_fire::run_with(&config, ExtraOptions { backups: arguments.backups, tls: arguments.tls }) {
+    match sextant_fire::run_with(
+        &config,
+        ExtraOptions { backups: arguments.backups, tls: arguments.tls, short: arguments.short },
+    ) {
         Ok(report) => {
             println!("\n{report}");
             if report.is_clean() { ExitCode::SUCCESS } else { ExitCode::FAILURE }

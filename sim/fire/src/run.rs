@@ -15,13 +15,15 @@ use crate::bank;
 use crate::bank::{BankWorkload, LoadConfig, WorkloadResult};
 use crate::cluster::{Cluster, SMALL_DISK_BYTES};
 use crate::disk::SmallDisk;
-use crate::plan::{FaultGenerator, initial_faults};
+use crate::plan::{FaultGenerator, PlannedFault, initial_faults};
 use crate::ports::Ports;
 use crate::report::Report;
 use crate::storm::{FaultInjector, START_LIMIT};
 
 /// The clients of the bank workload.
 const CREW: LoadConfig = LoadConfig { first: 0, tellers: 8, readers: 2, patience: Duration::from_secs(3) };
+/// The pause between the transactions of a client in a short run.
+const THINK_TIME: Duration = Duration::from_millis(200);
 /// The number of commits that a recovered cluster must acknowledge, and the time limit for them.
 const COMMITS_AFTER: (u64, Duration) = (50, Duration::from_secs(30));
 /// The time allowed per requested kill, which bounds the length of the run.
@@ -56,6 +58,8 @@ pub struct ExtraOptions {
     pub backups: bool,
     /// Enables TLS between the processes. The calling process keeps using that certificate, so it can do only one such run.
     pub tls: bool,
+    /// Suits many short runs side by side: all faults are random, the bank's clients pause, and fewer pages are compared.
+    pub short: bool,
 }
 
 /// The reason why a run ended without a result. Cleanup has been done.
@@ -126,7 +130,7 @@ pub fn run_with(config: &FireConfig, extras: ExtraOptions) -> Result<Report, Fir
             cluster.use_archive(&config.sextant, folder.path())?;
         }
         tokio::select! {
-            outcome = under_fire(config, &mut cluster, disk.as_ref(), &mut report) => outcome,
+            outcome = under_fire(config, extras.short, &mut cluster, disk.as_ref(), &mut report) => outcome,
             () = shutdown::wait_for_signal() => Err(FireError::Interrupted),
         }
         // Dropping the cluster kills its remaining processes.
@@ -164,6 +168,7 @@ fn keep_logs(folder: &Path) {
 
 async fn under_fire(
     config: &FireConfig,
+    is_short: bool,
     cluster: &mut Cluster,
     disk: Option<&SmallDisk>,
     report: &mut Report,
@@ -179,11 +184,12 @@ async fn under_fire(
         Some(tools) => Some(Operator::start(tools, Rng::new(!config.seed)).await.map_err(FireError::Bank)?),
         None => None,
     };
-    let load = BankWorkload::start(&ports, CREW);
+    let load = BankWorkload::start_paced(&ports, CREW, if is_short { THINK_TIME } else { Duration::ZERO });
     let mut storm = FaultInjector::new(cluster, disk, report, load.commit_progress().clone());
     let is_over = Cell::new(false);
     let faults = async {
-        strike(config, disk.is_some(), &mut storm).await?;
+        strike(config, if is_short { Vec::new() } else { initial_faults() }, disk.is_some(), &mut storm)
+            .await?;
         is_over.set(true);
         let lasted = storm.elapsed();
         storm.print_progress("fault injection finished; waiting for the cluster to recover");
@@ -212,11 +218,12 @@ async fn under_fire(
     if let Some(operator) = operator {
         operator.finish(storm.report).await;
     }
-    verify(config, &mut storm, &outcome).await?;
+    let pages = if is_short { "100" } else { "1000" };
+    verify(config, pages, &mut storm, &outcome).await?;
     storm.print_progress("killing everything once more");
     storm.kill_and_restart_all(Duration::ZERO).await?;
     storm.heal_all().await?;
-    verify(config, &mut storm, &outcome).await?;
+    verify(config, pages, &mut storm, &outcome).await?;
     report.flips = cluster.links().map(|link| link.flips()).sum();
     for link in cluster.links() {
         let (connections, resets) = link.connections();
@@ -226,15 +233,16 @@ async fn under_fire(
     Ok(())
 }
 
-/// Injects faults until the run's limit is reached.
+/// Injects the faults `first`, and then random ones, until the run's limit is reached.
 async fn strike(
     config: &FireConfig,
+    first: Vec<PlannedFault>,
     full_disk: bool,
     storm: &mut FaultInjector<'_>,
 ) -> Result<(), FireError> {
     let mut plan = FaultGenerator::new(config.seed, full_disk);
     let mut first =
-        initial_faults().into_iter().filter(|drawn| full_disk || !drawn.strike.needs_small_disk()).peekable();
+        first.into_iter().filter(|drawn| full_disk || !drawn.strike.needs_small_disk()).peekable();
     let limit = match config.limit {
         StopCondition::Time(limit) => limit,
         StopCondition::Kills(kills) => TIME_A_KILL * u32::try_from(kills).unwrap_or(u32::MAX),
@@ -265,9 +273,10 @@ async fn strike(
     Ok(())
 }
 
-/// Checks the bank against the clients' records, and the cluster against its invariants.
+/// Checks the bank against the clients' records, and the cluster against its invariants on `pages` pages of each group.
 async fn verify(
     config: &FireConfig,
+    pages: &str,
     storm: &mut FaultInjector<'_>,
     outcome: &WorkloadResult,
 ) -> Result<(), FireError> {
@@ -277,7 +286,7 @@ async fn verify(
     let verdict = outcome.verify(&client).await?;
     storm.print_progress(&format!("the bank: {verdict}"));
     storm.report.verdicts.push(verdict);
-    let (clean, printed) = sextant_verify(&config.sextant, storm.cluster)?;
+    let (clean, printed) = sextant_verify(&config.sextant, pages, storm.cluster)?;
     storm.print_progress(&format!("sextant verify: {printed}"));
     if !clean {
         storm.report.finding(format!("sextant verify: {printed}"));
@@ -287,9 +296,9 @@ async fn verify(
 }
 
 /// Runs `sextant verify` against the cluster. Returns whether it passed, and a one-line summary of its output.
-fn sextant_verify(sextant: &Path, cluster: &Cluster) -> std::io::Result<(bool, String)> {
+fn sextant_verify(sextant: &Path, pages: &str, cluster: &Cluster) -> std::io::Result<(bool, String)> {
     let mut command = Command::new(sextant);
-    command.args(["verify", "--output", "json", "--pages", "1000"]);
+    command.args(["verify", "--output", "json", "--pages", pages]);
     command.args(cluster.flags());
     let printed = tempfile::tempfile()?;
     let mut child =

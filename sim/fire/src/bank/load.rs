@@ -85,6 +85,11 @@ impl BankWorkload {
     /// Starts the clients against the engines at `ports`.
     #[must_use]
     pub fn start(ports: &[u16], crew: LoadConfig) -> BankWorkload {
+        BankWorkload::start_paced(ports, crew, Duration::ZERO)
+    }
+
+    /// Like `start`, but each client pauses for `think_time` after each transaction.
+    pub(crate) fn start_paced(ports: &[u16], crew: LoadConfig, think_time: Duration) -> BankWorkload {
         let (stop, pace) = (Arc::new(AtomicBool::new(false)), Arc::new(CommitProgress::default()));
         let endpoints = Endpoints { ports: ports.into(), next: 0 };
         let teller = |number: i32| {
@@ -94,6 +99,7 @@ impl BankWorkload {
                 random: Random(number as u64 + 1),
                 stop: Arc::clone(&stop),
                 pace: Arc::clone(&pace),
+                think_time,
                 patience: crew.patience,
             };
             (number, tokio::spawn(teller.work()))
@@ -101,7 +107,8 @@ impl BankWorkload {
         let tellers = (crew.first..crew.first + crew.tellers).map(teller).collect();
         let reader = |_| {
             let (stop, pace) = (Arc::clone(&stop), Arc::clone(&pace));
-            let reader = Reader { endpoints: endpoints.clone(), stop, pace, patience: crew.patience };
+            let reader =
+                Reader { endpoints: endpoints.clone(), stop, pace, think_time, patience: crew.patience };
             tokio::spawn(reader.work())
         };
         let readers = (0..crew.readers).map(reader).collect();
@@ -179,6 +186,7 @@ struct Teller {
     random: Random,
     stop: Arc<AtomicBool>,
     pace: Arc<CommitProgress>,
+    think_time: Duration,
     patience: Duration,
 }
 
@@ -214,6 +222,9 @@ impl Teller {
             ledger.open.remove(seq);
             ledger.acked.insert(*seq);
             self.pace.acknowledged(self.number, *seq);
+            if !self.think_time.is_zero() {
+                tokio::time::sleep(self.think_time).await;
+            }
         }
         Ok(())
     }

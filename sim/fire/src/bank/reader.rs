@@ -52,6 +52,7 @@ pub(super) struct Reader {
     pub(super) endpoints: Endpoints,
     pub(super) stop: Arc<AtomicBool>,
     pub(super) pace: Arc<CommitProgress>,
+    pub(super) think_time: Duration,
     pub(super) patience: Duration,
 }
 
@@ -64,7 +65,7 @@ impl Reader {
             while !self.stop.load(Ordering::SeqCst) {
                 let looking = self.look(port, &client, &mut seen, &mut reads);
                 match tokio::time::timeout(self.patience, looking).await {
-                    Ok(Ok(())) => tokio::time::sleep(PAUSE).await,
+                    Ok(Ok(())) => tokio::time::sleep(PAUSE + self.think_time).await,
                     Ok(Err(_)) | Err(_) => {
                         self.pace.failed();
                         break;
