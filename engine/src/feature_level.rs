@@ -43,7 +43,7 @@ async fn read_control_page(pool: &BufferPool) -> Result<(u32, bool), StorageErro
 /// Returns the cluster's level. A cluster whose only volume is new has no data to downgrade with, so its level is raised first.
 async fn cluster_level(meta: &MetaClient, is_new_volume: bool) -> Result<FeatureLevel, MetaError> {
     if is_new_volume && meta.cluster().await?.volumes.len() == 1 {
-        return meta.raise_cluster_level(FeatureLevel::CATALOG_TABLES).await;
+        return meta.raise_cluster_level(FeatureLevel::CURRENT).await;
     }
     meta.fetch_cluster_level().await
 }

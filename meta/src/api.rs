@@ -6,7 +6,7 @@
 //! | 16-31 | Raft, between members | kind 32 |
 //!
 //! Every frame carries its sender's feature level ([`sextant_redo::level`]). A request that older members cannot parse
-//! ([`Request::required_feature`]) is sent only to a member whose frames show that it supports the feature. A reply that older clients
+//! ([`Request::required_level`]) is sent only to a member whose frames show that it supports the feature. A reply that older clients
 //! cannot parse is sent only in response to such a request.
 //!
 //! A reply carries the id of its request, and replies on one connection may arrive in any order. A reply that exceeds the frame
@@ -151,6 +151,25 @@ pub enum Request {
         epoch: VolumeEpoch,
         /// The protection group to add.
         pg: PgId,
+    },
+    /// Adds consecutive protection groups: [`crate::MetaClient::add_groups`].
+    AddGroups {
+        volume: VolumeId,
+        /// The volume epoch granted to the writer.
+        epoch: VolumeEpoch,
+        /// The first protection group to add.
+        first: PgId,
+        /// The number of groups wanted. The leader may add fewer.
+        count: u32,
+    },
+    /// Records that several segments of one node have been created: [`crate::MetaClient::mark_created_on_node`].
+    MarkCopies {
+        volume: VolumeId,
+        /// The volume epoch granted to the writer.
+        epoch: VolumeEpoch,
+        node: NodeId,
+        /// Ranges of groups: the first, the last, and the membership epoch under which their segments were created.
+        groups: Vec<(PgId, PgId, MembershipEpoch)>,
     },
     /// Records that one segment has been created: [`crate::MetaClient::mark_segment_created`].
     MarkCopy {
@@ -386,7 +405,17 @@ pub enum Request {
 }
 
 impl Request {
-    /// Returns the feature that a member must support to parse this request, or `None` if every member can parse it.
+    /// Returns the feature level that a member needs to parse this request, or `None` if every member can parse it.
+    #[must_use]
+    pub fn required_level(&self) -> Option<FeatureLevel> {
+        match self {
+            Request::AddGroups { .. } | Request::MarkCopies { .. } => Some(FeatureLevel::GROUP_BATCHES),
+            _ => self.required_feature().map(Feature::level),
+        }
+    }
+
+    /// Returns the [`Feature`] that a member must support to parse this request, if any. [`Request::required_level`] also covers the
+    /// levels that have no such variant.
     #[must_use]
     pub fn required_feature(&self) -> Option<Feature> {
         match self {
@@ -441,7 +470,7 @@ impl Request {
             Request::Release { successor, .. } => *successor = None,
             _ => {}
         }
-        plain.required_feature().is_none().then_some(plain)
+        plain.required_level().is_none().then_some(plain)
     }
 }
 

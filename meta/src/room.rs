@@ -16,6 +16,8 @@ use crate::state::{AZ_COUNT, COPIES_PER_AZ, MetaState};
 
 /// A node counts as nearly full if its free space is less than its disk size divided by this number.
 const NEARLY_FULL_DIVISOR: u64 = 10;
+/// The maximum number of node sets in one command. Many commands must fit in one Raft message.
+const OFFERS_MAX: usize = 128;
 
 /// The size and free space of the file system that holds a storage node's data folder.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -88,8 +90,20 @@ pub(crate) fn rank_nodes(
             is_next: false,
         })
         .collect();
+    sort_best_first(&mut places);
+    let mut chosen: BTreeMap<AzId, usize> = BTreeMap::new();
+    for place in &mut places {
+        let chosen = chosen.entry(place.az).or_default();
+        place.is_next = *chosen < COPIES_PER_AZ;
+        *chosen += 1;
+    }
+    places
+}
+
+fn sort_best_first(places: &mut [PlacementCandidate]) {
     // Treat a disk of unknown size as being as large as the largest known disk.
-    let largest = rooms.values().map(|room| room.total_bytes).max().unwrap_or(1).max(1);
+    let largest =
+        places.iter().filter_map(|place| place.room).map(|room| room.total_bytes).max().unwrap_or(1).max(1);
     let size = |place: &PlacementCandidate| place.room.map_or(largest, |room| room.total_bytes.max(1));
     places.sort_by(|a, b| {
         // Compare segments per byte of disk, counting one extra segment so that the larger of two empty nodes comes first.
@@ -99,13 +113,25 @@ pub(crate) fn rank_nodes(
         let load = weight(a, b).cmp(&weight(b, a));
         (a.az, a.fitness).cmp(&(b.az, b.fitness)).then(load).then(a.node.cmp(&b.node))
     });
-    let mut chosen: BTreeMap<AzId, usize> = BTreeMap::new();
-    for place in &mut places {
-        let chosen = chosen.entry(place.az).or_default();
-        place.is_next = *chosen < COPIES_PER_AZ;
-        *chosen += 1;
+}
+
+/// Chooses the nodes for up to `count` new groups as if they were added one by one. Returns each set of nodes with its number of groups.
+pub(crate) fn best_nodes_for_groups(
+    mut ranked: Vec<PlacementCandidate>,
+    count: u32,
+    may_hold: impl Fn(NodeId) -> bool,
+) -> Vec<(BTreeSet<NodeId>, u32)> {
+    let mut offers = BTreeMap::new();
+    for _ in 0..count {
+        let nodes = best_nodes_for_group(&ranked, &may_hold);
+        ranked.iter_mut().filter(|place| nodes.contains(&place.node)).for_each(|place| place.copies += 1);
+        sort_best_first(&mut ranked);
+        *offers.entry(nodes).or_default() += 1;
+        if offers.len() == OFFERS_MAX {
+            break;
+        }
     }
-    places
+    offers.into_iter().collect()
 }
 
 /// Returns the live nodes on which to place a new group: the best of each zone for which `may_hold` is true. If a zone has too

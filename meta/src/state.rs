@@ -213,9 +213,20 @@ impl MetaState {
             Command::CopyGone { volume, pg, membership, node } => {
                 self.copy_gone((*volume, *pg), *membership, *node)
             }
-            Command::AddPg { volume, epoch, pg, alive } => self.add_pg(*volume, *epoch, *pg, alive),
+            Command::AddPg { volume, epoch, pg, alive } => self.add_groups(*volume, *epoch, *pg, [alive]),
+            Command::AddGroups { volume, epoch, first, offers } => {
+                let offers =
+                    offers.iter().flat_map(|(alive, count)| std::iter::repeat_n(alive, *count as usize));
+                self.add_groups(*volume, *epoch, *first, offers)
+            }
             Command::MarkCreated { volume, epoch, pg, membership, nodes } => {
-                self.mark_created((*volume, *pg), *epoch, *membership, nodes)
+                self.mark_created(*volume, *epoch, std::iter::once((*pg, *membership)), nodes)
+            }
+            Command::MarkCopies { volume, epoch, node, groups } => {
+                let groups = groups.iter().flat_map(|&(first, last, membership)| {
+                    (first.0..=last.0).map(move |pg| (PgId(pg), Some(membership)))
+                });
+                self.mark_created(*volume, *epoch, groups, &[*node])
             }
             Command::BeginReplacement { volume, pg, membership, old, automatic, alive } => {
                 self.begin_replacement((*volume, *pg), *membership, *old, *automatic, alive)

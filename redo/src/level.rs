@@ -118,8 +118,12 @@ impl FeatureLevel {
     /// volume based on its control page.
     pub const CATALOG_TABLES: FeatureLevel = FeatureLevel(27);
 
+    /// A writer adds many protection groups, and records many created segments, in one request: the metadata service's
+    /// `Request::AddGroups` and `MarkCopies`, and the commands with these names.
+    pub const GROUP_BATCHES: FeatureLevel = FeatureLevel(28);
+
     /// The feature level of this build, which is the highest one above.
-    pub const CURRENT: FeatureLevel = FeatureLevel::CATALOG_TABLES;
+    pub const CURRENT: FeatureLevel = FeatureLevel::GROUP_BATCHES;
 
     /// Whether a build of this level supports `feature`.
     #[must_use]

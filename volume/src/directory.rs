@@ -94,20 +94,31 @@ pub trait MetadataService {
         node: NodeId,
     ) -> MetaFuture<'_, VolumeInfo>;
 
-    /// Like [`MetadataService::add_pg`], but returns only the new group.
-    fn add_group(&self, volume: VolumeId, epoch: VolumeEpoch, pg: PgId) -> MetaFuture<'_, PgInfo> {
-        Box::pin(async move { self.add_pg(volume, epoch, pg).await?.into_group(pg) })
-    }
-
-    /// Like [`MetadataService::mark_created`], but does not return the volume's metadata.
-    fn mark_copy(
+    /// Adds at least one and at most the given number of protection groups, starting with `first`, and returns them.
+    fn add_groups(
         &self,
         volume: VolumeId,
         epoch: VolumeEpoch,
-        pg: (PgId, MembershipEpoch),
+        first: PgId,
+        _count: u32,
+    ) -> MetaFuture<'_, Vec<PgInfo>> {
+        Box::pin(async move { Ok(vec![self.add_pg(volume, epoch, first).await?.into_group(first)?]) })
+    }
+
+    /// Like [`MetadataService::mark_created`] for the node's segments of several groups.
+    fn mark_copies<'a>(
+        &'a self,
+        volume: VolumeId,
+        epoch: VolumeEpoch,
+        groups: &'a [(PgId, MembershipEpoch)],
         node: NodeId,
-    ) -> MetaFuture<'_, ()> {
-        Box::pin(async move { self.mark_created(volume, epoch, pg, node).await.map(drop) })
+    ) -> MetaFuture<'a, ()> {
+        Box::pin(async move {
+            for group in groups {
+                self.mark_created(volume, epoch, *group, node).await?;
+            }
+            Ok(())
+        })
     }
 
     /// Records that the replacement copy on `new` has all durable data.
@@ -239,18 +250,24 @@ impl MetadataService for MetaClient {
         Box::pin(async move { self.mark_segments_created(volume, epoch, pg, &[node]).await })
     }
 
-    fn add_group(&self, volume: VolumeId, epoch: VolumeEpoch, pg: PgId) -> MetaFuture<'_, PgInfo> {
-        Box::pin(self.add_group(volume, epoch, pg))
-    }
-
-    fn mark_copy(
+    fn add_groups(
         &self,
         volume: VolumeId,
         epoch: VolumeEpoch,
-        pg: (PgId, MembershipEpoch),
+        first: PgId,
+        count: u32,
+    ) -> MetaFuture<'_, Vec<PgInfo>> {
+        Box::pin(self.add_groups(volume, epoch, first, count))
+    }
+
+    fn mark_copies<'a>(
+        &'a self,
+        volume: VolumeId,
+        epoch: VolumeEpoch,
+        groups: &'a [(PgId, MembershipEpoch)],
         node: NodeId,
-    ) -> MetaFuture<'_, ()> {
-        Box::pin(self.mark_segment_created(volume, epoch, pg, node))
+    ) -> MetaFuture<'a, ()> {
+        Box::pin(self.mark_created_on_node(volume, epoch, groups, node))
     }
 
     fn mark_hydrated(

@@ -13,6 +13,8 @@ use crate::status::{GroupStatus, MemberStatus, NodeStatus};
 
 /// Shorter outages are not logged, because broken connections are usually re-established quickly.
 const LOGGED_AFTER: Duration = Duration::from_secs(1);
+/// The maximum number of messages about single groups at one time.
+const GROUP_LINES_MAX: usize = 8;
 
 /// The current outages of copies, nodes and protection groups.
 #[derive(Debug, Default)]
@@ -53,6 +55,12 @@ impl Outages {
     ) -> Vec<OutageMessage> {
         self.note_copies(groups, now);
         let mut lines = self.note_groups(groups, nodes, now);
+        if lines.len() > GROUP_LINES_MAX {
+            let more = lines.drain(GROUP_LINES_MAX..).count();
+            lines.push(OutageMessage::Warning(format!(
+                "{more} more protection groups lost or regained their write quorum: see `sextant status`"
+            )));
+        }
         lines.extend(self.note_nodes(groups, nodes, now));
         lines
     }

@@ -70,7 +70,7 @@ impl MemberSet {
 
     /// Iterates over the members in ascending order.
     pub fn iter(self) -> impl Iterator<Item = usize> + use<> {
-        (0..MAX_MEMBERS).filter(move |m| self.contains(*m))
+        (0..MAX_MEMBERS - self.0.leading_zeros() as usize).filter(move |m| self.contains(*m))
     }
 }
 

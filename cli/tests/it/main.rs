@@ -30,6 +30,7 @@
 //! | [`tails`] | a volume of three full segments and three tails gives the same guarantees |
 //! | [`encrypted`] | storage nodes leave no plaintext on disk and require their key |
 //! | [`branching`] | clones, a rewind and its undo, and a restore after the cluster is gone |
+//! | [`many_groups`] | a volume of hundreds of protection groups grows, reopens and is cloned in batches |
 //! | [`every_second`] | time-travel queries for every second of a recorded workload |
 //! | [`configuration`] | exit code 2 for invalid configuration; host names as addresses |
 //! | [`copied_folders`] | starting a process on a copy of a live process's data folder |
@@ -61,6 +62,7 @@ mod faults;
 mod fire;
 mod healing;
 mod kept_data;
+mod many_groups;
 mod members;
 mod observing;
 mod old_definitions;

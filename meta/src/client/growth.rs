@@ -1,12 +1,64 @@
-//! Client calls with which a writer adds protection groups, at a cost that is independent of the volume's size.
+//! Client calls with which a writer adds protection groups and records their segments, singly or in batches.
 
 use sextant_redo::{MembershipEpoch, NodeId, PgId, VolumeEpoch, VolumeId};
 
 use super::{MetaClient, unexpected};
 use crate::api::{Reply, Request};
-use crate::{PgInfo, Result};
+use crate::{MetaError, PgInfo, Result};
+
+/// The maximum number of ranges of groups in one request. Many commands must fit in one Raft message.
+const RANGES_MAX: usize = 256;
 
 impl MetaClient {
+    /// Adds at least one and at most `count` protection groups, starting with `first`, and returns them. A cluster below
+    /// [`sextant_redo::FeatureLevel::GROUP_BATCHES`] adds only one.
+    pub async fn add_groups(
+        &self,
+        volume: VolumeId,
+        epoch: VolumeEpoch,
+        first: PgId,
+        count: u32,
+    ) -> Result<Vec<PgInfo>> {
+        if count > 1 {
+            match self.volume_reply(&Request::AddGroups { volume, epoch, first, count }).await {
+                Err(MetaError::NotKnownYet { .. }) => {}
+                grown => {
+                    return Ok(grown?.pgs.into_iter().skip(first.0 as usize).take(count as usize).collect());
+                }
+            }
+        }
+        Ok(vec![self.add_group(volume, epoch, first).await?])
+    }
+
+    /// Like [`MetaClient::mark_segment_created`] for the node's segments of several groups.
+    pub async fn mark_created_on_node(
+        &self,
+        volume: VolumeId,
+        epoch: VolumeEpoch,
+        groups: &[(PgId, MembershipEpoch)],
+        node: NodeId,
+    ) -> Result<()> {
+        let mark_ranges = async {
+            let runs = groups.chunk_by(|a, b| a.0.0 + 1 == b.0.0 && a.1 == b.1);
+            let ranges: Vec<_> = runs.map(|run| (run[0].0, run[run.len() - 1].0, run[0].1)).collect();
+            for some in ranges.chunks(RANGES_MAX) {
+                self.call_expecting_done(&Request::MarkCopies { volume, epoch, node, groups: some.to_vec() })
+                    .await?;
+            }
+            Ok(())
+        };
+        if groups.len() > 1 {
+            match mark_ranges.await {
+                Err(MetaError::NotKnownYet { .. }) => {}
+                marked => return marked,
+            }
+        }
+        for group in groups {
+            self.mark_segment_created(volume, epoch, *group, node).await?;
+        }
+        Ok(())
+    }
+
     /// Like [`MetaClient::add_pg`], but returns only that group.
     pub async fn add_group(&self, volume: VolumeId, epoch: VolumeEpoch, pg: PgId) -> Result<PgInfo> {
         match self.call(&Request::AddGroup { volume, epoch, pg }).await? {

@@ -1,6 +1,6 @@
 //! The client's connection pool, which also tracks the last known leader and each member's feature level.
 //!
-//! A member is never sent a request that its build cannot parse. If a request needs a [`Feature`], the connection first learns the
+//! A member is never sent a request that its build cannot parse. If a request needs a feature level, the connection first learns the
 //! member's level with a request that every build answers.
 
 use std::collections::BTreeMap;
@@ -13,7 +13,7 @@ use sextant_node::cluster_transport::{ReadHalf, WriteHalf};
 use sextant_node::net::FrameReader;
 use sextant_node::{BoxFuture, cluster_transport, statement};
 use sextant_redo::statement::request_id;
-use sextant_redo::{Feature, FeatureLevel, NodeId, VolumeId, frame};
+use sextant_redo::{FeatureLevel, NodeId, VolumeId, frame};
 use tokio::io::AsyncWriteExt;
 use tokio::time::Instant;
 
@@ -232,11 +232,10 @@ impl Pool {
         message: &Message,
     ) -> Result<Result<Reply>, String> {
         let answer = match message.needs {
-            Some(feature) if !self.level_of(&mut connection).await?.supports(feature) => match &message.plain
-            {
+            Some(level) if self.level_of(&mut connection).await? < level => match &message.plain {
                 Some(plain) => connection.exchange(plain).await?,
                 None => Err(MetaError::NotKnownYet {
-                    level: feature.level(),
+                    level,
                     who: format!("the metadata member at {} runs an older build", connection.addr),
                 }),
             },
@@ -270,8 +269,8 @@ impl Pool {
 /// An encoded request.
 struct Message {
     payload: Vec<u8>,
-    /// The feature that a member must support to parse `payload`.
-    needs: Option<Feature>,
+    /// The feature level that a member must support to parse `payload`.
+    needs: Option<FeatureLevel>,
     /// The fallback payload for a member that lacks the feature.
     plain: Option<Vec<u8>>,
 }
@@ -281,7 +280,7 @@ fn encode(request: &Request) -> Result<Message> {
     if payload.len() > frame::MAX_PAYLOAD {
         return Err(MetaError::refused("the request is too long"));
     }
-    let needs = request.required_feature();
+    let needs = request.required_level();
     let plain = needs.and_then(|_| request.legacy_equivalent());
     let plain = plain.map(|plain| serde_json::to_vec(&plain)).transpose().map_err(MetaError::refused)?;
     Ok(Message { payload, needs, plain })

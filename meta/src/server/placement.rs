@@ -2,12 +2,15 @@
 
 use std::collections::BTreeSet;
 
-use sextant_redo::{NodeId, PgId, VolumeId};
+use sextant_redo::{FeatureLevel, NodeId, PgId, VolumeId};
 
 use super::Member;
 use crate::room;
 use crate::room::{DiskUsage, PlacementCandidate};
 use crate::state::Command;
+
+/// The maximum number of protection groups that one command adds. Lease renewals wait while a command is applied.
+const GROUPS_AT_ONCE: u32 = 4096;
 
 impl Member {
     /// Records the disk usage that a storage node reported.
@@ -25,6 +28,16 @@ impl Member {
     pub(super) fn best_nodes(&self, volume: VolumeId) -> BTreeSet<NodeId> {
         let places = self.ranked_nodes();
         self.store.read(|state| room::best_nodes_for_group(&places, |node| state.may_hold(volume, node)))
+    }
+
+    /// Like `best_nodes` for up to `count` new groups. Returns each set of nodes with its number of groups.
+    pub(super) fn best_nodes_for_groups(&self, volume: VolumeId, count: u32) -> Vec<(BTreeSet<NodeId>, u32)> {
+        let places = self.ranked_nodes();
+        self.store.read(|state| {
+            // A cluster with a lower level rejects the command, so a long plan would be wasted.
+            let most = if state.level < FeatureLevel::GROUP_BATCHES { 1 } else { GROUPS_AT_ONCE };
+            room::best_nodes_for_groups(places, count.min(most), |node| state.may_hold(volume, node))
+        })
     }
 
     /// Returns the live nodes on which to place a new volume; only encrypting nodes if `encrypted` is set.

@@ -114,6 +114,14 @@ impl Member {
                 group.propose(Command::AddPg { volume, epoch, pg, alive: self.best_nodes(volume) }).await?;
                 self.store.read(|state| state.pg_info(pg, state.group((volume, pg))?)).map(Reply::Group)
             }
+            Request::AddGroups { volume, epoch, first, count } => {
+                let offers = self.best_nodes_for_groups(volume, count);
+                group.propose(Command::AddGroups { volume, epoch, first, offers }).await?;
+                self.store.read(|state| packed_volume(state, volume))
+            }
+            Request::MarkCopies { volume, epoch, node, groups } => {
+                group.propose(Command::MarkCopies { volume, epoch, node, groups }).await.map(|_| Reply::Done)
+            }
             Request::MarkCreated { volume, epoch, pg, membership, nodes } => {
                 let membership = Some(membership);
                 group.propose(Command::MarkCreated { volume, epoch, pg, membership, nodes }).await?;

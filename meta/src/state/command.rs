@@ -105,6 +105,25 @@ pub enum Command {
         /// The nodes on which the segments were created.
         nodes: Vec<NodeId>,
     },
+    /// Like [`Command::AddPg`] for consecutive groups. Adds all of them or none.
+    AddGroups {
+        volume: VolumeId,
+        /// The volume epoch granted to the writer.
+        epoch: VolumeEpoch,
+        /// The number of the first group. Groups that already exist are left as they are.
+        first: PgId,
+        /// The sets of live nodes that the leader offers for placement, each with its number of groups.
+        offers: Vec<(BTreeSet<NodeId>, u32)>,
+    },
+    /// Like [`Command::MarkCreated`] for several segments of one node. Records all of them or none.
+    MarkCopies {
+        volume: VolumeId,
+        /// The volume epoch granted to the writer.
+        epoch: VolumeEpoch,
+        node: NodeId,
+        /// Ranges of groups: the first, the last, and the membership epoch under which their segments were created.
+        groups: Vec<(PgId, PgId, MembershipEpoch)>,
+    },
     /// Starts replacing a member of a protection group. The successor is chosen when the command is applied.
     BeginReplacement {
         volume: VolumeId,
@@ -324,6 +343,7 @@ impl Command {
             Command::PauseNode { .. } => Feature::Maintenance.level(),
             Command::RequireZones { .. } => Feature::FewZones.level(),
             Command::VolumePaused { .. } => Feature::PausedVolumes.level(),
+            Command::AddGroups { .. } | Command::MarkCopies { .. } => FeatureLevel::GROUP_BATCHES,
             _ => FeatureLevel::default(),
         }
     }
@@ -371,7 +391,8 @@ impl fmt::Display for Command {
             Command::DropVolume { .. } => "drop volume",
             Command::CopyGone { .. } => "copy gone",
             Command::AddPg { .. } => "add protection group",
-            Command::MarkCreated { .. } => "mark created",
+            Command::AddGroups { .. } => "add protection groups",
+            Command::MarkCreated { .. } | Command::MarkCopies { .. } => "mark created",
             Command::BeginReplacement { .. } => "begin replacement",
             Command::MarkHydrated { .. } => "mark hydrated",
             Command::FinishReplacement { .. } => "finish replacement",

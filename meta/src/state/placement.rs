@@ -27,6 +27,32 @@ pub(super) enum LivenessRequirement {
     WriteQuorumAlive,
 }
 
+/// The number of segments on each node, and how many of them are full segments.
+#[derive(Default)]
+pub(super) struct NodeLoad(BTreeMap<NodeId, (usize, usize)>);
+
+impl NodeLoad {
+    /// Counts `count` more groups that have these members.
+    pub(super) fn add(&mut self, members: &[PgMember], count: usize) {
+        for member in members {
+            let (all, full) = self.0.entry(member.node).or_default();
+            *all += count;
+            *full += if member.kind.is_full() { count } else { 0 };
+        }
+    }
+
+    pub(super) fn segments_on(&self, node: NodeId) -> usize {
+        self.0.get(&node).map_or(0, |(all, _)| *all)
+    }
+
+    /// Chooses which of a zone's nodes gets the tail (log-only) segment. A node that is down is preferred, so that the live node
+    /// serves pages; then the node with more full segments, which cost more; then the higher id.
+    fn choose_tail(&self, chosen: &[NodeId], alive: &BTreeSet<NodeId>) -> Option<NodeId> {
+        let full = |node: &NodeId| self.0.get(node).map_or(0, |(_, full)| *full);
+        chosen.iter().copied().max_by_key(|node| (!alive.contains(node), full(node), *node))
+    }
+}
+
 impl MetaState {
     /// Chooses six members, in zone order. Ties go to the lower id, so that every metadata member makes the
     /// same choice.
@@ -35,8 +61,8 @@ impl MetaState {
         (volume, segments): (VolumeId, SegmentLayout),
         alive: &BTreeSet<NodeId>,
         need: LivenessRequirement,
+        load: &NodeLoad,
     ) -> Result<Vec<PgMember>> {
-        let load = self.segments_per_node();
         let mut members = Vec::with_capacity(AZ_COUNT * COPIES_PER_AZ);
         for az in 0..AZ_COUNT {
             let mut candidates: Vec<(bool, bool, usize, NodeId)> = self
@@ -45,7 +71,7 @@ impl MetaState {
                 .filter(|(id, node)| usize::from(node.az.0) == az && self.may_hold(volume, **id))
                 .map(|(id, _)| {
                     let (is_dead, drains) = (!alive.contains(id), self.leaving.draining.contains(id));
-                    (is_dead, drains, load.get(id).copied().unwrap_or(0), *id)
+                    (is_dead, drains, load.segments_on(*id), *id)
                 })
                 .filter(|(dead, ..)| !dead || need == LivenessRequirement::WriteQuorumAlive)
                 .collect();
@@ -53,7 +79,7 @@ impl MetaState {
             let chosen: Vec<NodeId> = candidates.iter().take(COPIES_PER_AZ).map(|(.., node)| *node).collect();
             let tail = match segments {
                 SegmentLayout::Full => None,
-                SegmentLayout::FullTail => self.choose_tail(&chosen, alive),
+                SegmentLayout::FullTail => load.choose_tail(&chosen, alive),
             };
             members.extend(chosen.iter().map(|node| PgMember {
                 node: *node,
@@ -65,7 +91,7 @@ impl MetaState {
         let living = members.iter().filter(|member| alive.contains(&member.node)).count();
         if members.len() < AZ_COUNT * COPIES_PER_AZ || living < WRITE_QUORUM {
             if segments == SegmentLayout::Full
-                && let Some(members) = self.place_in_few_zones(volume, alive, need)
+                && let Some(members) = self.place_in_few_zones(volume, alive, need, load)
                 && members.iter().filter(|member| alive.contains(&member.node)).count() >= WRITE_QUORUM
             {
                 return Ok(members);
@@ -75,21 +101,15 @@ impl MetaState {
         Ok(members)
     }
 
-    /// Chooses which of a zone's nodes gets the tail (log-only) segment. A node that is down is preferred, so that the live node
-    /// serves pages; then the node with more full segments, which cost more; then the higher id.
-    fn choose_tail(&self, chosen: &[NodeId], alive: &BTreeSet<NodeId>) -> Option<NodeId> {
-        let members = || self.volumes.values().flat_map(|volume| &volume.pgs).flat_map(|pg| &pg.members);
-        let full = |node: NodeId| members().filter(|m| m.node == node && m.kind.is_full()).count();
-        chosen.iter().copied().max_by_key(|node| (!alive.contains(node), full(*node), *node))
-    }
-
     /// Returns the number of segments on each node that has any.
     pub(crate) fn segments_per_node(&self) -> BTreeMap<NodeId, usize> {
-        let mut load = BTreeMap::new();
+        self.node_load().0.into_iter().map(|(node, (all, _))| (node, all)).collect()
+    }
+
+    pub(super) fn node_load(&self) -> NodeLoad {
+        let mut load = NodeLoad::default();
         for (group, count) in self.volumes.values().flat_map(VolumeRecord::identical_group_runs) {
-            for member in &group.members {
-                *load.entry(member.node).or_insert(0) += count;
-            }
+            load.add(&group.members, count);
         }
         load
     }

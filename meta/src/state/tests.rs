@@ -7,6 +7,7 @@ use sextant_redo::{AzId, ClusterId, FeatureLevel, Geometry, NodeId, PgId, Volume
 
 use super::*;
 
+mod batches;
 mod branches;
 mod dropped_copies;
 mod encryption;

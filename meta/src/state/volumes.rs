@@ -43,7 +43,7 @@ impl MetaState {
         if geometry.pages_per_pg == 0 {
             return Err(MetaError::refused("a protection group must hold at least one page"));
         }
-        let members = self.place((id, segments), alive, LivenessRequirement::AllAlive)?;
+        let members = self.place((id, segments), alive, LivenessRequirement::AllAlive, &self.node_load())?;
         let volume = VolumeRecord {
             name: name.to_owned(),
             geometry,
@@ -111,12 +111,13 @@ impl MetaState {
         Ok(Applied::Done)
     }
 
-    pub(super) fn add_pg(
+    /// Adds one group for each set of offered nodes, numbered from `pg`, except for those that already exist.
+    pub(super) fn add_groups<'a>(
         &mut self,
         id: VolumeId,
         epoch: VolumeEpoch,
         pg: PgId,
-        alive: &BTreeSet<NodeId>,
+        offers: impl IntoIterator<Item = &'a BTreeSet<NodeId>>,
     ) -> Result<Applied> {
         let volume = self.volume(id)?;
         check_epoch(volume, epoch)?;
@@ -126,35 +127,44 @@ impl MetaState {
                 "protection groups are added in order: the volume has {have}, so {pg} cannot be the next"
             )));
         }
-        if pg_index(pg) == have {
-            let members = self.place((id, volume.segments), alive, LivenessRequirement::WriteQuorumAlive)?;
-            let volume = self.volume_mut(id)?;
-            volume.pgs.push(PgRecord::new(members));
-            volume.geometry_epoch.0 += 1;
+        let (mut load, mut added) = (self.node_load(), Vec::new());
+        for alive in offers.into_iter().skip(have - pg_index(pg)) {
+            let members =
+                self.place((id, volume.segments), alive, LivenessRequirement::WriteQuorumAlive, &load)?;
+            load.add(&members, 1);
+            added.push(PgRecord::new(members));
         }
+        let volume = self.volume_mut(id)?;
+        volume.geometry_epoch.0 += added.len() as u64;
+        volume.pgs.append(&mut added);
         Ok(Applied::Done)
     }
 
     pub(super) fn mark_created(
         &mut self,
-        (id, pg): (VolumeId, PgId),
+        id: VolumeId,
         epoch: VolumeEpoch,
-        membership: Option<MembershipEpoch>,
+        groups: impl Iterator<Item = (PgId, Option<MembershipEpoch>)> + Clone,
         nodes: &[NodeId],
     ) -> Result<Applied> {
         check_epoch(self.volume(id)?, epoch)?;
-        let group = self.group_mut((id, pg))?;
-        let is_of_now = |member: &PgMember| membership.is_none_or(|told| told >= member.since);
-        let current = group.membership;
-        if group.members.iter().any(|member| nodes.contains(&member.node) && !is_of_now(member)) {
-            return Err(MetaError::StaleMembership { current });
+        for (pg, membership) in groups.clone() {
+            let group = self.group((id, pg))?;
+            let is_of_now = |member: &PgMember| membership.is_none_or(|told| told >= member.since);
+            if group.members.iter().any(|member| nodes.contains(&member.node) && !is_of_now(member)) {
+                return Err(MetaError::StaleMembership { current: group.membership });
+            }
+            let stranger = nodes.iter().find(|node| group.members.iter().all(|member| member.node != **node));
+            if let Some(node) = stranger {
+                return Err(MetaError::refused(format!(
+                    "node {node} is not a member of protection group {pg}"
+                )));
+            }
         }
-        let stranger = nodes.iter().find(|node| group.members.iter().all(|member| member.node != **node));
-        if let Some(node) = stranger {
-            return Err(MetaError::refused(format!("node {node} is not a member of protection group {pg}")));
-        }
-        for member in &mut group.members {
-            member.created |= nodes.contains(&member.node);
+        for (pg, _) in groups {
+            for member in &mut self.group_mut((id, pg))?.members {
+                member.created |= nodes.contains(&member.node);
+            }
         }
         Ok(Applied::Done)
     }

@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use sextant_redo::{AzId, Feature, MembershipEpoch, NodeId, SegmentKind, VolumeId};
 
-use super::placement::{AZ_COUNT, COPIES_PER_AZ, LivenessRequirement};
+use super::placement::{AZ_COUNT, COPIES_PER_AZ, LivenessRequirement, NodeLoad};
 use super::{Applied, MetaState, PgMember};
 use crate::{MetaError, Result};
 
@@ -31,9 +31,9 @@ impl MetaState {
         volume: VolumeId,
         alive: &BTreeSet<NodeId>,
         need: LivenessRequirement,
+        load: &NodeLoad,
     ) -> Option<Vec<PgMember>> {
         let required = usize::from(self.zones?);
-        let load = self.segments_per_node();
         let usable = |id: &NodeId| {
             self.may_hold(volume, *id)
                 && (alive.contains(id) || need == LivenessRequirement::WriteQuorumAlive)
@@ -45,13 +45,7 @@ impl MetaState {
         while members.len() < AZ_COUNT * COPIES_PER_AZ {
             let order = |(az, id): &(AzId, NodeId)| {
                 let (is_dead, drains) = (!alive.contains(id), self.leaving.draining.contains(id));
-                (
-                    in_zone.get(az).copied().unwrap_or(0),
-                    is_dead,
-                    drains,
-                    load.get(id).copied().unwrap_or(0),
-                    *id,
-                )
+                (in_zone.get(az).copied().unwrap_or(0), is_dead, drains, load.segments_on(*id), *id)
             };
             let at = left.iter().enumerate().min_by_key(|(_, node)| order(node)).map(|(at, _)| at)?;
             let (az, node) = left.swap_remove(at);

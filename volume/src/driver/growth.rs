@@ -1,4 +1,4 @@
-//! Grows the volume by protection groups, one at a time.
+//! Grows the volume by protection groups. A new branch needs all groups of its origin at once, so groups are added in batches.
 
 use std::rc::Rc;
 use std::time::Duration;
@@ -21,42 +21,37 @@ impl Driver {
         let Some(shared) = self.shared.get().cloned() else { return Err(VolumeError::Closed) };
         let _one_at_a_time = self.growing.lock().await;
         while shared.log.groups() <= pg.0 as usize {
-            let index = shared.log.groups();
-            self.add_group(index).await?;
-            let segment = self.core.borrow().groups[index].segment;
-            shared.log.add_group(segment, Lsn::ZERO);
-        }
-        Ok(())
-    }
-
-    /// Places a new group, creates its segments, and waits until it is writable.
-    async fn add_group(self: &Rc<Self>, index: usize) -> Result<(), VolumeError> {
-        let started = self.host.now();
-        let deadline = started + self.setup.tuning.grow_deadline;
-        if self.core.borrow().groups.len() == index {
-            self.place_group(index, deadline).await?;
-            self.connect_members();
-        }
-        let members = self.core.borrow().groups[index].members.len();
-        for member in 0..members {
-            let at = Place { group: index, member };
-            let connected = self.core.borrow().nodes[self.core.borrow().node_of(at)].is_ready();
-            if connected {
-                self.spawn_join(at);
+            let (first, started) = (shared.log.groups(), self.host.now());
+            let deadline = started + self.setup.tuning.grow_deadline;
+            // An earlier attempt may have placed groups that did not become writable in time.
+            if self.core.borrow().groups.len() == first {
+                self.place_groups(PgId(first as u32), pg, deadline).await?;
+                self.connect_members();
+            }
+            let added = first..self.core.borrow().groups.len();
+            let members = |group: usize| self.core.borrow().groups[group].members.len();
+            let places = |group| (0..members(group)).map(move |member| Place { group, member });
+            self.spawn_joins(added.clone().flat_map(places).collect());
+            for index in added.clone() {
+                self.until_writable(index, deadline).await?;
+                shared.log.add_group(self.core.borrow().groups[index].segment, Lsn::ZERO);
+            }
+            let ms = (self.host.now() - started).as_millis() as u64;
+            let statement = statement::current().map(tracing::field::display);
+            match added.len() {
+                1 => tracing::info!(statement, pg = first, ms, "added a protection group to the volume"),
+                count => tracing::info!(statement, first, count, ms, "added protection groups to the volume"),
             }
         }
-        self.until_writable(index, deadline).await?;
-        let ms = (self.host.now() - started).as_millis() as u64;
-        let statement = statement::current().map(tracing::field::display);
-        tracing::info!(statement, pg = index, ms, "added a protection group to the volume");
         Ok(())
     }
 
-    /// Asks the metadata service to choose six nodes for the group.
-    async fn place_group(&self, index: usize, deadline: Moment) -> Result<(), VolumeError> {
-        let (pg, volume, epoch) = (PgId(index as u32), self.setup.volume, self.epoch.get());
+    /// Asks the metadata service to choose six nodes for the group `first`, and for as many of the groups up to `last` as it can.
+    async fn place_groups(&self, first: PgId, last: PgId, deadline: Moment) -> Result<(), VolumeError> {
+        let (volume, epoch) = (self.setup.volume, self.epoch.get());
         let placed = loop {
-            match self.directory.add_group(volume, epoch, pg).await {
+            match self.directory.add_groups(volume, epoch, first, (last.0 - first.0).saturating_add(1)).await
+            {
                 Ok(placed) => break placed,
                 Err(error) if error.is_retryable() && self.host.now() < deadline => {
                     self.host.sleep(PAUSE).await;
@@ -70,9 +65,11 @@ impl Driver {
                 }
             }
         };
-        self.core.borrow_mut().add_group(SegmentId { volume, pg }, &placed);
-        if let Some(shared) = self.shared.get() {
-            shared.feed.add_group(placed);
+        for group in placed {
+            self.core.borrow_mut().add_group(SegmentId { volume, pg: group.pg }, &group);
+            if let Some(shared) = self.shared.get() {
+                shared.feed.add_group(group);
+            }
         }
         Ok(())
     }

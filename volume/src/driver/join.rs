@@ -6,28 +6,77 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use sextant_redo::wire::{Reply, Request, SegmentError, SegmentState};
-use sextant_redo::{BatchHeader, Lsn, MembershipEpoch, TruncationRange};
+use sextant_redo::{BatchHeader, Lsn};
 
 use super::Driver;
 use super::link::CallError;
 use super::state::Core;
-use crate::directory::from_meta;
 use crate::recovery::Place;
 
 /// The initial and maximum pause before retrying a segment.
 const PAUSE: (Duration, Duration) = (Duration::from_millis(50), Duration::from_secs(2));
 
+impl Core {
+    /// Marks a member as joining. Returns false if it is live, is already joining, or has left its group.
+    fn begin_join(&mut self, at: Place) -> bool {
+        let is_member = self.groups[at.group].membership.is_member(at.member);
+        let member = self.member(at);
+        is_member && !member.live && !std::mem::replace(&mut member.joining, true)
+    }
+
+    /// Returns the number of the node's current connection, if it is ready.
+    fn connection(&self, node: usize) -> Option<u64> {
+        self.nodes[node].is_ready().then_some(self.nodes[node].generation)
+    }
+
+    /// Starts sending to a segment that was prepared over `connection`. Returns false if it first needs log from a peer.
+    fn complete_join(&mut self, at: Place, connection: Option<u64>, scl: Lsn) -> Result<bool, CallError> {
+        if connection.is_none() || self.connection(self.node_of(at)) != connection {
+            return Err(CallError::Down);
+        }
+        let membership = &self.groups[at.group].membership;
+        if !membership.is_member(at.member) || !membership.has_recorded(at.member) {
+            return Err(CallError::Unexpected("the group's members changed meanwhile".to_owned()));
+        }
+        Ok(self.go_live(at, scl))
+    }
+}
+
 impl Driver {
     /// Starts bringing a segment up to date, unless that is already in progress.
     pub(crate) fn spawn_join(self: &Rc<Self>, at: Place) {
-        let mut core = self.core.borrow_mut();
-        let member = core.member(at);
-        if member.live || member.joining || !core.groups[at.group].membership.is_member(at.member) {
-            return;
+        if self.core.borrow_mut().begin_join(at) {
+            self.host.spawn(Box::pin(Rc::clone(self).join(at)));
         }
-        core.member(at).joining = true;
+    }
+
+    /// Like [`Driver::spawn_join`] for many segments, in batches. Segments of a disconnected node join when it connects.
+    pub(crate) fn spawn_joins(self: &Rc<Self>, mut places: Vec<Place>) {
+        let mut core = self.core.borrow_mut();
+        places.retain(|at| core.nodes[core.node_of(*at)].is_ready() && core.begin_join(*at));
+        places.iter().for_each(|at| core.member(*at).is_opening = true);
+        for (node, batch) in core.batches(places) {
+            self.host.spawn(Box::pin(Rc::clone(self).join_batch(node, batch)));
+        }
+    }
+
+    /// Joins the segments of a batch that need only the epochs and the truncation ranges. Each other segment gets its own task.
+    async fn join_batch(self: Rc<Self>, node: usize, places: Vec<Place>) {
+        let connection = self.core.borrow().connection(node);
+        let states = self.prepare_segments(node, &places).await;
+        let mut core = self.core.borrow_mut();
+        for (at, state) in places.into_iter().zip(states) {
+            core.member(at).is_opening = false;
+            let state = state.ok().filter(|_| !core.member(at).refused);
+            match state.map(|state| core.complete_join(at, connection, state.scl)) {
+                Some(Ok(true)) => core.member(at).joining = false,
+                _ => self.host.spawn(Box::pin(Rc::clone(&self).join(at))),
+            }
+        }
+        core.flush(node);
         drop(core);
-        self.host.spawn(Box::pin(Rc::clone(self).join(at)));
+        self.publish_points();
+        self.changed.notify_waiters();
     }
 
     async fn join(self: Rc<Self>, at: Place) {
@@ -58,35 +107,14 @@ impl Driver {
     }
 
     async fn try_join(self: &Rc<Self>, at: Place, failures: usize) -> Result<(), CallError> {
-        let connection = |core: &Core| {
-            let node = &core.nodes[core.node_of(at)];
-            node.is_ready().then_some(node.generation)
-        };
-        let ours = connection(&self.core.borrow());
-        let mut state = self.open_segment(at).await?;
-        let ranges = self.core.borrow().ranges.clone();
-        if state.truncations != ranges {
-            state = self.truncate_segment(at, ranges).await?;
-        }
+        let node = self.core.borrow().node_of(at);
+        let connection = self.core.borrow().connection(node);
+        let state = self.prepare_segments(node, &[at]).await.remove(0)?;
         let mut scl = self.probe_with_one_batch(at, state.scl).await?;
-        loop {
-            {
-                let mut core = self.core.borrow_mut();
-                if ours.is_none() || connection(&core) != ours {
-                    return Err(CallError::Down);
-                }
-                let membership = &core.groups[at.group].membership;
-                if !membership.is_member(at.member) || !membership.has_recorded(at.member) {
-                    return Err(CallError::Unexpected("the group's members changed meanwhile".to_owned()));
-                }
-                if core.go_live(at, scl) {
-                    let node = core.node_of(at);
-                    core.flush(node);
-                    break;
-                }
-            }
+        while !self.core.borrow_mut().complete_join(at, connection, scl)? {
             scl = self.catch_up(at, scl, failures).await?;
         }
+        self.core.borrow_mut().flush(node);
         self.publish_points();
         Ok(())
     }
@@ -109,70 +137,6 @@ impl Driver {
         };
         self.core.borrow_mut().member(at).refused = false;
         Ok(scl)
-    }
-
-    /// Creates the segment if it never existed, and records the volume and membership epochs on it.
-    pub(crate) async fn open_segment(&self, at: Place) -> Result<SegmentState, CallError> {
-        let (node, created, kind, segment, epochs) = {
-            let mut core = self.core.borrow_mut();
-            let (created, kind) = (core.member(at).created, core.member(at).kind);
-            (
-                core.node_of(at),
-                created,
-                kind,
-                core.groups[at.group].segment,
-                core.epochs(at.group, self.epoch.get()),
-            )
-        };
-        if !created {
-            state_of(self.call(node, &Request::CreateSegment { segment, epochs, kind }).await?)?;
-            self.mark_created(at, epochs.membership).await?;
-        }
-        let state = state_of(self.call(node, &Request::OpenSegment { segment, epochs }).await?)?;
-        self.core.borrow_mut().on_recorded(at, node, state.epochs.membership);
-        Ok(state)
-    }
-
-    /// Records in the metadata service that the segment exists. From then on it must never be recreated empty.
-    async fn mark_created(&self, at: Place, membership: MembershipEpoch) -> Result<(), CallError> {
-        let (node, pg) = {
-            let core = self.core.borrow();
-            (core.nodes[core.node_of(at)].id, core.groups[at.group].segment.pg)
-        };
-        let setup = &self.setup;
-        if let Err(error) =
-            self.directory.mark_copy(setup.volume, self.epoch.get(), (pg, membership), node).await
-        {
-            let error = from_meta(&error, self.epoch.get());
-            if !error.is_retryable() {
-                self.lose(error.clone());
-            }
-            return Err(CallError::Unexpected(error.to_string()));
-        }
-        self.core.borrow_mut().member(at).created = true;
-        Ok(())
-    }
-
-    /// Sends the list of truncation ranges to the segment.
-    pub(crate) async fn truncate_segment(
-        &self,
-        at: Place,
-        ranges: Vec<TruncationRange>,
-    ) -> Result<SegmentState, CallError> {
-        let (node, segment, epochs) = {
-            let core = self.core.borrow();
-            (core.node_of(at), core.groups[at.group].segment, core.epochs(at.group, self.epoch.get()))
-        };
-        let request = Request::Truncate { segment, epochs, ranges: ranges.clone() };
-        let state = state_of(self.call(node, &request).await?)?;
-        if state.truncations != ranges {
-            let known = state.truncations.len();
-            return Err(CallError::Unexpected(format!(
-                "the segment reports {known} truncation ranges, but {} were sent",
-                ranges.len()
-            )));
-        }
-        Ok(state)
     }
 
     /// Copies from a peer one piece of the log that the writer no longer retains. Returns the segment's new SCL.

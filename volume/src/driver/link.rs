@@ -16,7 +16,7 @@ use tokio::sync::{Notify, oneshot};
 use super::Driver;
 use super::copies::pages_read;
 use super::send::batch_group;
-use super::state::{Call, Link, Outgoing};
+use super::state::{Call, Link};
 use crate::VolumeError;
 use crate::host::{Connection, timeout};
 use crate::recovery::Place;
@@ -112,7 +112,7 @@ impl Driver {
         self.changed.notify_waiters();
         if self.is_serving() {
             let places = self.core.borrow().places_on(node);
-            places.into_iter().for_each(|at| self.spawn_join(at));
+            self.spawn_joins(places);
         }
         std::future::pending().await
     }
@@ -269,10 +269,7 @@ impl Driver {
         let id = request_id(statement, core.next_request);
         core.next_request = core.next_request.wrapping_add(1);
         let link = core.nodes[node].link.as_mut().filter(|l| !l.broken).ok_or(CallError::Down)?;
-        let mut front = Vec::with_capacity(frame::FRAME_HEADER_SIZE + head.len());
-        front.extend_from_slice(&frame::header(kind, id, &[head, &body]));
-        front.extend_from_slice(head);
-        link.push(Outgoing::Frame(front, body));
+        link.push_frame([&frame::header(kind, id, &[head, &body]), head], body);
         let (reply, wait) = oneshot::channel();
         let read = (pages > 0).then(|| (self.host.now(), pages));
         link.calls.insert(id, Call { reply, read });

@@ -42,9 +42,16 @@ impl Driver {
         let end = if shared.feed.is_relayed() { shared.log.last() } else { shared.log.next_lsn() };
         METRICS.vdl_distance.set(end.bytes_since(shared.commits.vdl()) as i64);
         core.active.sort_unstable();
+        // Groups whose segments are just being created are not reported yet, because they would look like an outage.
+        let known = shared.log.groups().max(shared.members.lock().0.len());
+        let is_new =
+            |index: &usize| *index >= known && core.groups[*index].members.iter().any(|m| m.is_opening);
+        let reported = core.active.iter().position(is_new).unwrap_or(core.active.len());
+        let new = core.active.split_off(reported);
         let (mut groups, nodes) = (core.group_statuses(), core.node_statuses());
         let second = if core.know_seconds() { self.host.second() } else { 0 };
         core.retire_groups_at_rest();
+        core.active.extend(new);
         drop(core);
         shared.second.store(second, SeqCst);
         if groups.iter().all(|group| group.writable) {
@@ -174,7 +181,8 @@ impl Core {
                 let knows =
                     member.live && (member.last_advance == points || member.last_advance.1 >= group.last);
                 let can_wait = is_unwritten && member.live && unwritten >= UNWRITTEN_TOLD_MAX;
-                let is_due = free[member.node] && member.kind.is_full() && !knows && !can_wait;
+                let is_due =
+                    free[member.node] && member.kind.is_full() && !knows && !can_wait && !member.is_opening;
                 let Some(link) = self.nodes[member.node].link.as_mut().filter(|_| is_due) else { continue };
                 unwritten += usize::from(is_unwritten);
                 let id = request_id(None, self.next_request);

@@ -8,6 +8,7 @@
 //! | `send` | rounds of batches and vectored writes |
 //! | `slow` | logs slow rounds |
 //! | `link` | one connection: handshake, frames and reconnection |
+//! | `segments` | creates, opens and truncates segments in batches, by node |
 //! | `join` | prepares a segment to receive new batches |
 //! | `members` | follows and completes membership changes |
 //! | `copies` | chooses the copy for a page read, and hedges slow reads |
@@ -37,6 +38,7 @@ mod opening;
 mod read;
 mod read_many;
 mod replica;
+mod segments;
 mod send;
 mod slow;
 mod state;
@@ -311,7 +313,7 @@ impl Driver {
             }
         }
         drop(core);
-        lagging.into_iter().for_each(|at| self.spawn_join(at));
+        self.spawn_joins(lagging);
         self.host.spawn(Box::pin(Rc::clone(self).archive_on_demand()));
         self.tick(false);
     }

@@ -1,15 +1,17 @@
 //! The I/O shell around [`Recovery`]. It performs the recovery's actions on the connections, retries failures, and gives up at a
 //! deadline. Actions are cancelled when their attempt ends.
 
+use std::iter::from_fn;
 use std::rc::Rc;
 use std::time::Duration;
 
 use sextant_redo::wire::{Reply, Request};
-use sextant_redo::{Feature, Lsn, VolumeEpoch};
+use sextant_redo::{Feature, Lsn, TruncationRange};
 use tokio::sync::mpsc;
 
 use super::Driver;
 use super::link::CallError;
+use super::segments::States;
 use crate::VolumeError;
 use crate::host::{Moment, timeout};
 use crate::recovery::{Action, Event, Place, Recovery};
@@ -22,6 +24,10 @@ const STUCK: Duration = Duration::from_secs(2);
 
 /// How long an opening waits for all copies to report which truncation ranges no longer cover any of their log.
 const OBSOLETE_TIMEOUT: Duration = Duration::from_millis(100);
+/// That wait grows by the same time for each this many protection groups.
+const GROUPS_PER_TIMEOUT: usize = 3000;
+
+type Events = mpsc::UnboundedSender<Event>;
 
 /// The result of an attempt to open the volume under one epoch.
 pub(crate) enum Attempt {
@@ -50,9 +56,7 @@ impl Driver {
         let mut progress = (recovery.remaining(), self.host.now());
         let mut pause = self.host.sleep(PAUSE);
         loop {
-            for action in recovery.actions() {
-                self.host.spawn(Box::pin(Rc::clone(self).perform(action, events.clone())));
-            }
+            self.start_actions(recovery.actions(), &events);
             if let Some(outcome) = recovery.outcome() {
                 self.begin_service(&recovery, &outcome);
                 return Ok(Attempt::Done { vdl: outcome.points.vdl });
@@ -60,7 +64,8 @@ impl Driver {
             tokio::select! {
                 biased;
                 error = &mut lost => return Err(error),
-                event = answers.recv() => if let Some(event) = event {
+                // Handle all events that have arrived, so that the next actions form large batches.
+                first = answers.recv() => for event in first.into_iter().chain(from_fn(|| answers.try_recv().ok())) {
                     recovery.on(event).map_err(|e| VolumeError::Protocol(e.to_string()))?;
                 },
                 () = &mut pause => pause = self.host.sleep(PAUSE),
@@ -70,7 +75,9 @@ impl Driver {
                 tracing::warn!("the members of a protection group changed since the epoch was granted");
                 return Ok(Attempt::Again);
             }
-            if recovery.waits_for_obsolete() && *asking_since.get_or_insert(now) + OBSOLETE_TIMEOUT <= now {
+            if recovery.waits_for_obsolete()
+                && *asking_since.get_or_insert(now) + self.obsolete_timeout() <= now
+            {
                 recovery.keep_ranges().map_err(|e| VolumeError::Protocol(e.to_string()))?;
             }
             match recovery.stuck() {
@@ -98,84 +105,143 @@ impl Driver {
         VolumeError::NoQuorum { pg, what: "open", answered, needed }
     }
 
-    async fn perform(self: Rc<Self>, action: Action, events: mpsc::UnboundedSender<Event>) {
-        tokio::select! {
-            biased;
-            () = events.closed() => {}
-            event = self.perform_action(&action, &events) => {
-                // Sending fails if the attempt has ended meanwhile.
-                let _ = events.send(event);
-            }
-        }
-    }
-
-    async fn perform_action(&self, action: &Action, events: &mpsc::UnboundedSender<Event>) -> Event {
-        let place = action.place();
-        let event = match action {
-            Action::Open(place) => self.open_until_done(*place).await,
-            _ => self.try_action(action).await,
-        };
-        match event {
-            Ok(event) => event,
-            Err(error) => {
-                tracing::warn!(group = place.group, member = place.member, %error, "a recovery step failed; retrying");
-                self.host.sleep(PAUSE).await;
-                if let Action::Copy { from, .. } = action
-                    && !matches!(error, CallError::NeedsPages { .. })
-                {
-                    let _ = events.send(Event::Suspect(*from));
+    /// Starts a task for each batch of segments to open, ask or truncate, and for each other action.
+    fn start_actions(self: &Rc<Self>, actions: Vec<Action>, events: &Events) {
+        let (mut to_open, mut to_truncate, mut ranges) = (Vec::new(), Vec::new(), Vec::new());
+        let mut to_ask = Vec::new();
+        for action in actions {
+            match action {
+                Action::Open(place) => to_open.push(place),
+                // Actions that are returned together have the same list.
+                Action::Truncate(place, list) => {
+                    to_truncate.push(place);
+                    ranges = list;
                 }
-                Event::Failed(place)
+                Action::AskObsolete(place) => to_ask.push(place),
+                Action::ReadChain { from, after } => self.spawn_step(events, async move |driver, report| {
+                    match driver.read_chain(from, after).await {
+                        Ok(event) => report(event),
+                        Err(error) => {
+                            driver.pause_after(from, &error).await;
+                            report(Event::Failed(from));
+                        }
+                    }
+                }),
+                Action::Copy { from, to, after, up_to } => {
+                    self.spawn_step(events, async move |driver, report| {
+                        match driver.copy_log(from, to, after, up_to).await {
+                            Ok(scl) => report(Event::Copied { to, scl }),
+                            Err(error) => {
+                                driver.pause_after(to, &error).await;
+                                if !matches!(error, CallError::NeedsPages { .. }) {
+                                    report(Event::Suspect(from));
+                                }
+                                report(Event::Failed(to));
+                            }
+                        }
+                    })
+                }
             }
+        }
+        let core = self.core.borrow();
+        for (node, batch) in core.batches(to_open) {
+            self.spawn_step(events, async move |driver, report| {
+                driver.open_until_done(node, batch, report).await
+            });
+        }
+        for (node, batch) in core.batches(to_ask) {
+            self.spawn_step(events, async move |driver, report| {
+                driver.ask_obsolete(node, batch, report).await
+            });
+        }
+        for (node, batch) in core.batches(to_truncate) {
+            let ranges = ranges.clone();
+            self.spawn_step(events, async move |driver, report| {
+                driver.truncate(node, batch, &ranges, report).await
+            });
         }
     }
 
-    /// Retries opening a segment indefinitely, because it may be unreachable for the whole opening.
-    async fn open_until_done(&self, place: Place) -> Result<Event, CallError> {
+    /// Runs `step` until it is done or the attempt has ended.
+    fn spawn_step(
+        self: &Rc<Self>,
+        events: &Events,
+        step: impl AsyncFnOnce(&Driver, &dyn Fn(Event)) + 'static,
+    ) {
+        let (driver, events) = (Rc::clone(self), events.clone());
+        self.host.spawn(Box::pin(async move {
+            // Sending fails if the attempt has ended meanwhile.
+            let report = |event| drop(events.send(event));
+            tokio::select! {
+                biased;
+                () = events.closed() => {}
+                () = step(&driver, &report) => {}
+            }
+        }));
+    }
+
+    async fn pause_after(&self, place: Place, error: &CallError) {
+        tracing::warn!(group = place.group, member = place.member, %error, "a recovery step failed; retrying");
+        self.host.sleep(PAUSE).await;
+    }
+
+    /// Retries opening segments indefinitely, because their node may be unreachable for the whole opening.
+    async fn open_until_done(&self, node: usize, mut places: Vec<Place>, report: &dyn Fn(Event)) {
         loop {
-            let node = self.core.borrow().node_of(place);
             self.connected(node).await;
-            match self.open_segment(place).await {
-                Ok(state) => return Ok(Event::State(place, state)),
-                Err(CallError::Down) => {}
-                Err(error) => {
-                    tracing::warn!(group = place.group, member = place.member, %error, "cannot open a segment; retrying");
+            let failed = report_states(&places, self.open_segments(node, &places).await, report);
+            match failed.first() {
+                None => return,
+                Some((_, CallError::Down)) => {}
+                Some((Place { group, member }, error)) => {
+                    tracing::warn!(group, member, segments = failed.len(), %error, "cannot open a segment; retrying");
                 }
             }
+            places = failed.into_iter().map(|(place, _)| place).collect();
             self.host.sleep(PAUSE * 4).await;
         }
     }
 
-    async fn try_action(&self, action: &Action) -> Result<Event, CallError> {
-        Ok(match action {
-            Action::Open(place) => Event::State(*place, self.open_segment(*place).await?),
-            Action::Truncate(place, ranges) => {
-                Event::State(*place, self.truncate_segment(*place, ranges.clone()).await?)
-            }
-            Action::AskObsolete(place) => Event::Obsolete(*place, self.obsolete_ranges(*place).await),
-            Action::ReadChain { from, after } => self.read_chain(*from, *after).await?,
-            Action::Copy { from, to, after, up_to } => {
-                Event::Copied { to: *to, scl: self.copy_log(*from, *to, *after, *up_to).await? }
-            }
-        })
+    async fn truncate(
+        &self,
+        node: usize,
+        places: Vec<Place>,
+        ranges: &[TruncationRange],
+        report: &dyn Fn(Event),
+    ) {
+        let failed = report_states(&places, self.truncate_segments(node, &places, ranges).await, report);
+        if let Some((place, error)) = failed.first() {
+            self.pause_after(*place, error).await;
+        }
+        failed.into_iter().for_each(|(place, _)| report(Event::Failed(place)));
     }
 
-    /// Returns the truncation ranges that the segment no longer needs. The result is empty if the node does not respond or is too
+    /// Returns how long to wait for all copies to report their obsolete truncation ranges.
+    fn obsolete_timeout(&self) -> Duration {
+        OBSOLETE_TIMEOUT * (1 + self.core.borrow().groups.len() / GROUPS_PER_TIMEOUT) as u32
+    }
+
+    /// Reports the truncation ranges that each segment no longer needs. It reports none if the node does not respond or is too
     /// old, because keeping ranges is harmless.
-    async fn obsolete_ranges(&self, place: Place) -> Vec<VolumeEpoch> {
-        let (node, request, is_known) = {
+    async fn ask_obsolete(&self, node: usize, places: Vec<Place>, report: &dyn Fn(Event)) {
+        let request = |at: &Place| {
             let core = self.core.borrow();
-            let (node, segment) = (core.node_of(place), core.groups[place.group].segment);
-            let epochs = core.epochs(place.group, self.epoch.get());
-            let is_known = core.nodes[node].knows(Feature::ObsoleteRanges);
-            (node, Request::ObsoleteRanges { segment, epochs }, is_known)
+            Request::ObsoleteRanges {
+                segment: core.groups[at.group].segment,
+                epochs: core.epochs(at.group, self.epoch.get()),
+            }
         };
-        if !is_known {
-            return Vec::new();
-        }
-        match timeout(&*self.host, OBSOLETE_TIMEOUT, self.call(node, &request)).await {
-            Some(Ok(Reply::ObsoleteRanges(epochs))) => epochs,
-            _ => Vec::new(),
+        let is_known = self.core.borrow().nodes[node].knows(Feature::ObsoleteRanges);
+        let calls = self.call_each(node, places.iter().filter(|_| is_known).map(request), Ok);
+        let mut replies =
+            timeout(&*self.host, self.obsolete_timeout(), calls).await.unwrap_or_default().into_iter();
+        for place in places {
+            let epochs = if let Some(Ok(Reply::ObsoleteRanges(epochs))) = replies.next() {
+                epochs
+            } else {
+                Vec::new()
+            };
+            report(Event::Obsolete(place, epochs));
         }
     }
 
@@ -199,4 +265,16 @@ impl Driver {
             ))),
         }
     }
+}
+
+/// Reports the state of each segment that answered, and returns the others with their errors.
+fn report_states(places: &[Place], states: States, report: &dyn Fn(Event)) -> Vec<(Place, CallError)> {
+    let mut failed = Vec::new();
+    for (place, state) in places.iter().copied().zip(states) {
+        match state {
+            Ok(state) => report(Event::State(place, state)),
+            Err(error) => failed.push((place, error)),
+        }
+    }
+    failed
 }

@@ -29,6 +29,8 @@ use crate::tracker::SealedBatch;
 const OUT_BYTES: usize = 1024 * 1024;
 /// The maximum number of slices in one vectored write.
 const SLICES: usize = 64;
+/// The size at which a buffer that small frames share is full.
+const SHARED_BYTES: usize = 16 * 1024;
 
 /// Returns the group encoded in a batch's request ID, which is the same for all six copies.
 pub(crate) fn batch_group(request: u64) -> Option<usize> {
@@ -231,6 +233,21 @@ impl Link {
     pub(crate) fn push(&mut self, outgoing: Outgoing) {
         self.out_bytes += outgoing.len();
         self.out.push_back(outgoing);
+    }
+
+    /// Queues a frame that consists of `front` and `body`. In a queue that is too long for one write, small frames share a buffer.
+    pub(crate) fn push_frame(&mut self, front: [&[u8]; 2], body: Bytes) {
+        let is_long = self.out.len() > SLICES;
+        match self.out.back_mut() {
+            Some(Outgoing::Frame(shared, end))
+                if is_long && end.is_empty() && shared.len() < SHARED_BYTES =>
+            {
+                self.out_bytes += front[0].len() + front[1].len() + body.len();
+                front.iter().for_each(|part| shared.extend_from_slice(part));
+                *end = body;
+            }
+            _ => self.push(Outgoing::Frame(front.concat(), body)),
+        }
     }
 
     fn write(&self) -> std::io::Result<usize> {

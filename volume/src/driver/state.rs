@@ -39,7 +39,7 @@ pub(crate) struct OutBatch {
 /// A message queued for writing to a connection.
 pub(crate) enum Outgoing {
     Batch(Rc<OutBatch>),
-    /// A whole frame in two parts; the second may be empty.
+    /// One or more whole frames in two parts; the second may be empty.
     Frame(Vec<u8>, Bytes),
 }
 
@@ -194,6 +194,8 @@ pub(crate) struct Member {
     pub(crate) live: bool,
     /// Whether a task is bringing this member up to date.
     pub(crate) joining: bool,
+    /// Whether that task is still opening the member together with others of its node. It has sent the member no log.
+    pub(crate) is_opening: bool,
     /// Whether the member rejected a batch and has accepted none since.
     pub(crate) refused: bool,
     /// The sequence number of the next batch to send.
@@ -238,6 +240,7 @@ impl Member {
             scl: Lsn::ZERO,
             live: false,
             joining: false,
+            is_opening: false,
             refused: false,
             next: 0,
             sent: 0,
