@@ -137,11 +137,18 @@ struct Differences {
     /// Errors from processes that did not answer or cannot read their configuration file.
     problems: Vec<String>,
     asked: usize,
+    /// The processes that reported their settings.
+    compared: Vec<String>,
 }
 
 impl Differences {
     fn find(told: Vec<Result<ProcessSettings, ConfigError>>) -> Differences {
-        let mut found = Differences { differences: Vec::new(), problems: Vec::new(), asked: told.len() };
+        let mut found = Differences {
+            differences: Vec::new(),
+            problems: Vec::new(),
+            asked: told.len(),
+            compared: Vec::new(),
+        };
         for told in told {
             let ProcessSettings { process, file, file_problem, settings, .. } = match told {
                 Ok(told) => told,
@@ -150,6 +157,7 @@ impl Differences {
                     continue;
                 }
             };
+            found.compared.push(process.clone());
             found.problems.extend(file_problem.map(|why| format!("{process}: {why}")));
             for Setting { key, value: running, source, differs, live, .. } in settings {
                 let unsaved = (live && file.is_none()).then(|| Difference {
@@ -175,6 +183,9 @@ impl Differences {
 
 impl Display for Differences {
     fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
+        if !self.compared.is_empty() {
+            writeln!(f, "compared: {}", self.compared.join(", "))?;
+        }
         if self.is_empty() {
             return write!(f, "{} processes run with the settings in their configuration files", self.asked);
         }
@@ -326,6 +337,7 @@ mod tests {
         let text = found.to_string();
         assert!(text.contains("engine-1  cache_bytes  100      200   the file was changed"), "{text}");
         assert!(text.contains("storage node 5 does not report its settings: refused"), "{text}");
+        assert!(text.starts_with("compared: engine-1\n"), "{text}");
         assert_eq!(found.differences.len(), 1, "{text}");
         assert!(Differences::find(Vec::new()).is_empty());
     }

@@ -8,11 +8,12 @@ use sextant_history::archive::EncryptedArchive;
 use sextant_history::list::{VolumeDescription, read_newest};
 use sextant_history::retention::{self, PIN_TEXT_PREFIX, RetentionMark};
 use sextant_history::survey::list_volumes;
+use sextant_history::volume::VolumeHistory;
 use sextant_redo::{ClusterId, Lsn, VolumeId};
 
 use super::{HistoryError, Options};
 use crate::branch::{How, moment};
-use crate::table::Table;
+use crate::table::{Table, or_dash};
 
 #[derive(Debug, Args)]
 pub(crate) struct Keep {
@@ -47,6 +48,8 @@ struct Point {
     id: VolumeId,
     cluster: ClusterId,
     lsn: Lsn,
+    /// A time at which the volume had the data of the point, if the archive records it.
+    time: Option<String>,
     name: String,
     #[serde(skip)]
     mark: Option<RetentionMark>,
@@ -69,14 +72,32 @@ pub(super) async fn keep(Keep { volume, name, at, how }: &Keep) -> Result<(), Hi
     let begin = how.point_of(&place, volume, *at).await?;
     let mark = if how.change.dry_run { None } else { Some(begin.keep(name).await?) };
     let ((cluster, id), lsn) = (begin.source, begin.point);
-    let point = Point { volume: volume.clone(), id, cluster, lsn, name: name.clone(), mark };
+    let point = Point {
+        volume: volume.clone(),
+        id,
+        cluster,
+        lsn,
+        time: begin.time.map(moment::text),
+        name: name.clone(),
+        mark,
+    };
     Ok(how.change.ask.output.print(&Points(vec![point]))?)
 }
 
 /// Prints the restore points.
 pub(super) async fn list(options: &Options) -> Result<(), HistoryError> {
     let archive = options.open().await?;
-    Ok(options.output.print(&Points(points(&archive).await?))?)
+    let mut points = points(&archive).await?;
+    for of_volume in points.chunk_by_mut(|a, b| (a.cluster, a.id) == (b.cluster, b.id)) {
+        // The points of a volume whose log cannot be read are listed too, so that they can be released.
+        let Ok(history) = VolumeHistory::open(&archive, (of_volume[0].cluster, of_volume[0].id)).await else {
+            continue;
+        };
+        for point in of_volume {
+            point.time = history.time_at_lsn(point.lsn).await.ok().flatten().map(moment::text);
+        }
+    }
+    Ok(options.output.print(&Points(points))?)
 }
 
 /// Releases a restore point.
@@ -104,7 +125,7 @@ async fn points(archive: &EncryptedArchive) -> Result<Vec<Point>, HistoryError> 
         let volume = about.map_or_else(|| id.to_string(), |about| about.document.name);
         for mark in retention::retention_marks(archive, (cluster, id)).await? {
             let (volume, lsn, name) = (volume.clone(), mark.point, mark.why.clone());
-            points.push(Point { volume, id, cluster, lsn, name, mark: Some(mark) });
+            points.push(Point { volume, id, cluster, lsn, time: None, name, mark: Some(mark) });
         }
     }
     Ok(points)
@@ -115,12 +136,13 @@ impl Display for Points {
         if self.0.is_empty() {
             return writeln!(f, "no restore point is kept beyond its volume's retention window");
         }
-        let mut table = Table::new(["VOLUME", "ID", "LSN", "NAME"]);
+        let mut table = Table::new(["VOLUME", "ID", "LSN", "TIME", "NAME"]);
         for point in &self.0 {
             table.row([
                 point.volume.clone(),
                 point.id.to_string(),
                 point.lsn.to_string(),
+                or_dash(point.time.as_ref()),
                 point.name.clone(),
             ]);
         }

@@ -6,7 +6,7 @@ use crate::table::{Table, or_dash};
 pub(super) fn table(volumes: &[Volume]) -> Table {
     let mut table = Table::new([
         "VOLUME",
-        "ENGINE",
+        "WRITER",
         "EPOCH",
         "VDL",
         "SEGMENTS",
@@ -17,10 +17,12 @@ pub(super) fn table(volumes: &[Volume]) -> Table {
     ]);
     for volume in volumes {
         let writer = volume.writer.as_ref();
+        let paused =
+            volume.paused.as_ref().map(|engine| format!("{} at {}, paused", engine.instance, engine.address));
         let fewest = volume.pgs.iter().min_by_key(|pg| pg.takes_log());
         table.row([
             volume.name.clone(),
-            or_dash(writer.map(|writer| format!("{} at {}", writer.instance, writer.address))),
+            or_dash(writer.map(|writer| format!("{} at {}", writer.instance, writer.address)).or(paused)),
             volume.epoch.to_string(),
             or_dash(writer.and_then(|writer| writer.vdl)),
             volume.segments.to_string(),

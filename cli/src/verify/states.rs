@@ -44,6 +44,7 @@ async fn what_writers_say(look: &ClusterSnapshot) -> Vec<(VolumeId, Result<Lsn, 
     let mut out = Vec::new();
     for volume in &look.view.volumes {
         let said = match &volume.writer {
+            None if volume.paused.is_some() => Err("its writer is paused until a client connects".to_owned()),
             None => Err("it has no writer".to_owned()),
             Some(writer) => match http_get::health(&writer.http, TIMEOUT).await {
                 Ok(health) => {

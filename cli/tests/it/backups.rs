@@ -237,6 +237,13 @@ async fn a_restore_point_is_found_by_its_name() {
     sextant(&cluster, &["history", "keep", "main", "--name", "second"]).expect("kept");
     run(&client, "insert into t values (3)").await;
 
+    let listed = sextant(&cluster, &["history", "kept", "--output", "json"]).expect("a list");
+    let listed: Vec<serde_json::Value> = serde_json::from_str(&listed).expect("JSON");
+    let time = |name: &str| {
+        listed.iter().find(|point| point["name"] == name).and_then(|point| point["time"].as_str())
+    };
+    assert!(time("first").is_some() && time("first") < time("second"), "{listed:?}");
+
     // A clone's history includes its source's restore points only up to its own start.
     sextant(&cluster, &["clone", "early", "--to", "again", "--restore-point", "first"]).expect("cloned");
     assert_eq!(rows_of(&cluster, "again").await, "1");
