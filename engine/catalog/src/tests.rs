@@ -321,3 +321,30 @@ async fn a_catalog_without_a_table_that_was_always_there_is_damaged() {
         assert!(error.message.contains(gone.name), "{}", error.message);
     }
 }
+
+#[tokio::test]
+async fn a_statement_leaves_the_definition_that_its_rows_describe() {
+    let catalog = open(MemoryStore::new()).await;
+    let mut txn = begin(&catalog);
+    let table = create(&catalog, &mut txn, "t").await;
+    let mut draft = TableInfo::clone(&table);
+    draft.columns[0].default = Some("8".into());
+    catalog.change(&mut txn, Change::Put(Relation::Table(Arc::new(draft))));
+    catalog.commit_step(txn).await.unwrap();
+
+    let loaded = catalog.view(None).table(table.oid).cloned().unwrap();
+    assert_eq!(loaded.columns[0].default.as_deref(), Some("7"));
+    assert_eq!(loaded.primary_key().map(|key| key.name.as_str()), Some("t_pkey"));
+    assert!(Arc::ptr_eq(&loaded.activity, &table.activity));
+}
+
+#[tokio::test]
+async fn a_definition_that_would_not_load_is_rejected() {
+    let catalog = open(MemoryStore::new()).await;
+    let mut txn = begin(&catalog);
+    let query = (ViewDefinition::from_stored("select from where"), Vec::new());
+    catalog.create_view(&mut txn, (PUBLIC_NAMESPACE, "v".into()), Vec::new(), query).await.unwrap();
+    let error = catalog.commit_step(txn).await.unwrap_err();
+    assert!(error.message.starts_with("cannot store the definition of view public.v"), "{error}");
+    assert!(!has(&catalog, None, "v"));
+}

@@ -20,6 +20,6 @@ pub async fn set_first_password(db: &OpenDatabase, password: &Verifier) -> SqlRe
     txn.begin_statement();
     let changed = RoleInfo { password: Some(password.to_string()), ..RoleInfo::clone(superuser) };
     db.catalog.alter_role(&mut txn, changed).await?;
-    txn.commit().await?;
+    db.catalog.commit_step(txn).await?;
     Ok(true)
 }

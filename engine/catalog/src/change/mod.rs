@@ -1,4 +1,5 @@
-//! Applies DDL to the catalog tables and to the in-memory catalog. The caller resolves names and takes locks.
+//! Applies DDL to the catalog tables, and gives the running statement drafts of its objects. The caller resolves names and takes locks,
+//! and ends the statement with [`Catalog::load_written`].
 
 mod alter;
 mod checks;
@@ -113,12 +114,26 @@ pub struct NewSequence {
 }
 
 impl Catalog {
-    fn system_table(&self, def: &SystemTable, txn: &mut Transaction) -> SqlResult<Arc<TableInfo>> {
+    pub(crate) fn system_table(&self, def: &SystemTable, txn: &mut Transaction) -> SqlResult<Arc<TableInfo>> {
         let view = self.view(Some(txn));
         let table = view.table(def.oid).cloned();
         table.ok_or_else(|| {
             SqlError::corrupt(format!("system table {} is missing from the catalog", def.name))
         })
+    }
+
+    /// Returns the newest rows of a system table whose leading index columns are `key`.
+    pub(crate) async fn read_rows(
+        &self,
+        txn: &mut Transaction,
+        def: &'static SystemTable,
+        index: usize,
+        key: &[Datum],
+    ) -> SqlResult<Vec<Vec<Datum>>> {
+        let table = self.system_table(def, txn)?;
+        let index = system_index(&table, def, index)?;
+        let found = relation::find_by_key(&txn.unbounded_snapshot(), &table, index, key).await?;
+        Ok(found.into_iter().map(|(_, row)| row).collect())
     }
 
     async fn add(&self, txn: &mut Transaction, rows: Vec<CatalogRow>) -> SqlResult<()> {

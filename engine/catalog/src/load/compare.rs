@@ -1,5 +1,5 @@
-//! Compares two catalog snapshots object by object. DDL builds its objects from the statement and the loader builds them from rows,
-//! so tests check after each statement that both arrive at the same definitions.
+//! Compares two catalog snapshots object by object. The writer and a replica each load only what has changed, so tests
+//! check after each statement that both have the definitions that a restart loads.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;

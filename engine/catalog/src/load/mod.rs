@@ -3,6 +3,7 @@
 //! | module | purpose |
 //! | --- | --- |
 //! | `stored_catalog` | loads a whole catalog, or the objects that have changed since it was loaded |
+//! | `written` | loads the objects that a DDL statement has written |
 //! | `leaves` | finds the changed rows of a system table |
 //! | `owner` | assigns each row to an object |
 //! | `compare` | checks a snapshot against the stored rows |
@@ -23,6 +24,7 @@ pub(crate) mod routines;
 mod stored_catalog;
 mod types;
 mod value_types;
+mod written;
 
 use std::cell::{Cell, RefCell};
 use std::collections::HashMap;
@@ -98,12 +100,21 @@ struct Loader<'a> {
     rows: HashMap<u32, Rows>,
     failures: RefCell<LoadFailures>,
     has_long_names: Cell<bool>,
+    /// The changes that add the objects to a snapshot, in order.
+    applied: RefCell<Vec<Change>>,
 }
 
 impl Loader<'_> {
     fn new(system: &Arc<TransactionSystem>, rows: HashMap<u32, Rows>) -> Loader<'_> {
         let (failures, has_long_names) = (RefCell::default(), Cell::new(false));
-        let mut loader = Loader { system, roots: HashMap::new(), rows, failures, has_long_names };
+        let mut loader = Loader {
+            system,
+            roots: HashMap::new(),
+            rows,
+            failures,
+            has_long_names,
+            applied: RefCell::default(),
+        };
         let classes = loader.rows(&system_tables::PG_CLASS);
         loader.roots = classes.map(|row| (row.oid("oid"), PageId(row.number("relroot") as u64))).collect();
         loader
@@ -121,6 +132,11 @@ impl Loader<'_> {
 
     fn rows(&self, def: &'static SystemTable) -> impl Iterator<Item = SystemRow<'_>> {
         self.rows.get(&def.oid).into_iter().flatten().map(move |row| SystemRow { table: def, row })
+    }
+
+    fn apply(&self, view: &mut CatalogSnapshot, change: Change) {
+        view.apply(&change);
+        self.applied.borrow_mut().push(change);
     }
 
     /// Records that a definition could not be loaded. Only its first failure is stored.
@@ -143,19 +159,19 @@ fn build(loader: &Loader<'_>, pg_class: PageId, view: &mut CatalogSnapshot) -> S
     let mut last_oid = super::FIRST_USER_OID - 1;
     for row in loader.rows(&system_tables::PG_DATABASE) {
         last_oid = last_oid.max(row.oid("oid"));
-        view.apply(&Change::Database(DatabaseChange::Put(Arc::new(DatabaseInfo::from_row(&row)))));
+        loader.apply(view, Change::Database(DatabaseChange::Put(Arc::new(DatabaseInfo::from_row(&row)))));
     }
     view.database = view.database_at(pg_class);
     for row in loader.rows(&system_tables::PG_NAMESPACE) {
         last_oid = last_oid.max(row.oid("oid"));
-        view.apply(&Change::PutNamespace(row.text("nspname"), row.oid("oid")));
+        loader.apply(view, Change::PutNamespace(row.text("nspname"), row.oid("oid")));
     }
     last_oid = last_oid.max(add_missing_schemas(loader, view));
     for change in roles(loader) {
         if let RoleChange::Put(role) = &change {
             last_oid = last_oid.max(role.oid);
         }
-        view.apply(&Change::Role(change));
+        loader.apply(view, Change::Role(change));
     }
     for change in ownership(loader) {
         let change = change?;
@@ -166,7 +182,7 @@ fn build(loader: &Loader<'_>, pg_class: PageId, view: &mut CatalogSnapshot) -> S
         {
             last_oid = last_oid.max(*oid);
         }
-        view.apply(&Change::Ownership(change));
+        loader.apply(view, Change::Ownership(change));
     }
     for row in loader.rows(&system_tables::PG_POLICY) {
         last_oid = last_oid.max(row.oid("oid"));
@@ -174,17 +190,17 @@ fn build(loader: &Loader<'_>, pg_class: PageId, view: &mut CatalogSnapshot) -> S
         for condition in policy.conditions() {
             loader.attempt(DefinitionId::Policy(policy.table, policy.oid), condition.definition.condition());
         }
-        view.apply(&Change::PutPolicy(Arc::new(policy)));
+        loader.apply(view, Change::PutPolicy(Arc::new(policy)));
     }
     for row in
         loader.rows(&system_tables::PG_DESCRIPTION).chain(loader.rows(&system_tables::PG_SHDESCRIPTION))
     {
         let place = (row.oid("classoid"), row.oid("objoid"), row.number("objsubid") as i32);
-        view.apply(&Change::Comment(place, Some(row.text("description").into())));
+        loader.apply(view, Change::Comment(place, Some(row.text("description").into())));
     }
     for row in object_row::KINDS.iter().flat_map(|(table, _)| loader.rows(table)) {
         let Some(key) = RowKey::of(&row) else { continue };
-        view.apply(&Change::ObjectRow(key, Some(row.row.into())));
+        loader.apply(view, Change::ObjectRow(key, Some(row.row.into())));
     }
     let order = view.database_locale(view.database).sort_order()?;
     if !order.is_byte_order() {
@@ -194,7 +210,7 @@ fn build(loader: &Loader<'_>, pg_class: PageId, view: &mut CatalogSnapshot) -> S
         last_oid =
             info.enum_type().into_iter().flat_map(|of| of.labels()).fold(last_oid, |n, l| n.max(l.oid));
         last_oid = last_oid.max(info.oid);
-        view.apply(&Change::PutType(Arc::new(info)));
+        loader.apply(view, Change::PutType(Arc::new(info)));
     }
     let relations = loader.short_names(&system_tables::PG_CLASS, "relnamespace", "relname");
     let constraints = loader.short_names(&system_tables::PG_CONSTRAINT, "conrelid", "conname");
@@ -203,11 +219,11 @@ fn build(loader: &Loader<'_>, pg_class: PageId, view: &mut CatalogSnapshot) -> S
     domains_and_composites(loader, &attributes, view);
     for routine in routines(loader, view) {
         last_oid = last_oid.max(routine.oid);
-        view.apply(&Change::PutRoutine(Arc::new(routine)));
+        loader.apply(view, Change::PutRoutine(Arc::new(routine)));
     }
     for trigger in triggers(loader) {
         last_oid = last_oid.max(trigger.oid);
-        view.apply(&Change::PutTrigger(Arc::new(trigger)));
+        loader.apply(view, Change::PutTrigger(Arc::new(trigger)));
     }
     let mut columns = attributes.columns(loader, view)?;
     let mut partitionings =
@@ -242,11 +258,11 @@ fn build(loader: &Loader<'_>, pg_class: PageId, view: &mut CatalogSnapshot) -> S
                 let mut own: Vec<Arc<IndexInfo>> = indexes.remove(&oid).unwrap_or_default();
                 own.sort_by_key(|i| (!i.primary, i.oid));
                 for index in &own {
-                    view.apply(&Change::Put(Relation::Index(index.clone())));
+                    loader.apply(view, Change::Put(Relation::Index(index.clone())));
                     let stored = index_options.remove(&index.oid).unwrap_or_default();
                     if !stored.is_empty() || view.index_clauses.contains_key(&index.oid) {
                         let clauses = crate::IndexClauses::from_stored(stored, &index.columns);
-                        view.apply(&Change::IndexClauses(index.oid, Arc::new(clauses)));
+                        loader.apply(view, Change::IndexClauses(index.oid, Arc::new(clauses)));
                     }
                 }
                 let materialized = match kind {
@@ -281,14 +297,14 @@ fn build(loader: &Loader<'_>, pg_class: PageId, view: &mut CatalogSnapshot) -> S
                     statistics: view.stored_statistics(oid),
                     activity: Arc::default(),
                 };
-                view.apply(&Change::Put(Relation::Table(Arc::new(table))));
+                loader.apply(view, Change::Put(Relation::Table(Arc::new(table))));
             }
             "S" => {
                 let s = sequences.get(&oid).ok_or_else(|| {
                     SqlError::corrupt(format!("sequence {oid} is not listed in pg_sequence"))
                 })?;
                 let sequence = sequence(&row, s, &relations);
-                view.apply(&Change::Put(Relation::Sequence(Arc::new(sequence))));
+                loader.apply(view, Change::Put(Relation::Sequence(Arc::new(sequence))));
             }
             "v" => {
                 let namespace = row.oid("relnamespace");
@@ -301,7 +317,7 @@ fn build(loader: &Loader<'_>, pg_class: PageId, view: &mut CatalogSnapshot) -> S
                     definition: Arc::new(definition(loader, &rules, oid)),
                     options: options(&row),
                 };
-                view.apply(&Change::Put(Relation::View(Arc::new(info))));
+                loader.apply(view, Change::Put(Relation::View(Arc::new(info))));
             }
             _ => {}
         }
@@ -322,7 +338,7 @@ fn add_missing_schemas(loader: &Loader<'_>, view: &mut CatalogSnapshot) -> u32 {
     for (table, column) in places {
         for oid in loader.rows(table).map(|row| row.oid(column)) {
             if oid >= super::FIRST_USER_OID && view.namespace_name(oid).is_none() {
-                view.apply(&Change::PutNamespace(format!("dropped_schema_{oid}"), oid));
+                loader.apply(view, Change::PutNamespace(format!("dropped_schema_{oid}"), oid));
                 let cause = "it was dropped while another transaction created objects in it";
                 loader.fail(DefinitionId::Schema(oid), SqlError::new(sqlstate::DATA_CORRUPTED, cause));
                 highest = highest.max(oid);

@@ -52,7 +52,7 @@ pub(super) fn domains_and_composites(
                     failure.unwrap_or_else(|| SqlError::new(sqlstate::DATA_CORRUPTED, cause)),
                 );
             }
-            view.apply(&Change::PutType(Arc::new(info)));
+            loader.apply(view, Change::PutType(Arc::new(info)));
             false
         });
         is_stuck = waiting.len() == before;

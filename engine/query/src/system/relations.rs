@@ -1,8 +1,8 @@
 //! The system catalogs for tables, columns, indexes and constraints.
 
-use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
-use std::sync::Arc;
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::{Arc, LazyLock};
 
 use parking_lot::Mutex;
 use sextant_catalog::rows::CatalogRow;
@@ -136,7 +136,8 @@ fn described(seen: &SystemScanContext<'_>) -> impl Iterator<Item = CatalogRow> {
 
 /// Whether the system relations list an index. They omit those of stored tables that PostgreSQL does not have.
 fn is_shown(index: &IndexInfo) -> bool {
-    index.table >= FIRST_USER_OID || all().any(|shown| shown.oid == index.table)
+    static SHOWN: LazyLock<BTreeSet<u32>> = LazyLock::new(|| all().map(|shown| shown.oid).collect());
+    index.table >= FIRST_USER_OID || SHOWN.contains(&index.table)
 }
 
 fn stored(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult<Vec<Vec<Datum>>> {

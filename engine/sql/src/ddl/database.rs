@@ -193,7 +193,7 @@ pub(crate) async fn change_databases(
     match statement {
         Statement::CreateDatabase(create) => {
             let kept_out = ddl.create_database(create).await?;
-            txn.commit().await?;
+            db.catalog.commit_step(txn).await?;
             drop(kept_out);
             Ok(())
         }
@@ -201,7 +201,7 @@ pub(crate) async fn change_databases(
             None => Ok(()),
             Some((dropped, _kept_out)) => {
                 let _dropping = DropDatabaseGuard::begin(dropped, db.clone());
-                txn.commit().await?;
+                db.catalog.commit_step(txn).await?;
                 Ok(())
             }
         },
@@ -227,7 +227,7 @@ pub(crate) async fn rename_database(
         return db.rename(to).await;
     }
     let _kept_out = ddl.rename_listed(from, to).await?;
-    txn.commit().await?;
+    db.catalog.commit_step(txn).await?;
     Ok(())
 }
 

@@ -50,7 +50,7 @@ pub(super) async fn run_attempts(
         let DdlInput { statement, source, params } = given;
         let mut ddl = Ddl { source, params, attempt: Some(attempt), ..Ddl::new(db, ctx, txn, notices) };
         let result = match Box::pin(ddl.run(statement)).await {
-            Ok(tag) => ddl.lock_affected_objects(attempt, &before).await.map(|()| tag),
+            Ok(tag) => Box::pin(ddl.finish_attempt(attempt, &before)).await.map(|()| tag),
             failed => failed,
         };
         match result {
@@ -155,12 +155,8 @@ impl Ddl<'_> {
         }
     }
 
-    /// Locks the objects that the attempt removed or now depends on. This is the last step of an attempt.
-    async fn lock_affected_objects(
-        &mut self,
-        attempt: DdlAttempt,
-        before: &CatalogSnapshot,
-    ) -> SqlResult<()> {
+    /// Locks the objects that the attempt removed or now depends on, and loads those that it has written.
+    async fn finish_attempt(&mut self, attempt: DdlAttempt, before: &CatalogSnapshot) -> SqlResult<()> {
         let concerned = self.db.catalog.ddl_dependencies(self.txn, attempt.changes, before);
         let held = self.txn.lock_mark();
         for object in concerned.removed.iter().filter(|object| before.contains_object(**object)) {
@@ -173,9 +169,8 @@ impl Ddl<'_> {
         let view = self.view();
         let lacks_needed = concerned.needed.iter().any(|object| !view.contains_object(*object));
         if (may_have_dependents || lacks_needed) && self.has_concurrent_ddl() {
-            Err(concurrent_ddl_error())
-        } else {
-            Ok(())
+            return Err(concurrent_ddl_error());
         }
+        self.db.catalog.load_written(self.txn, attempt.changes).await
     }
 }

@@ -81,8 +81,7 @@ impl<'a> Events<'a> {
         if self.triggers.is_some() {
             run_pre_commit(self.db, self.ctx, &mut txn).await?;
         }
-        txn.commit().await?;
-        Ok(())
+        self.db.catalog.commit_step(txn).await
     }
 
     /// Fires the remaining triggers for the index that was created or dropped, if any, and commits the last transaction.
@@ -109,7 +108,7 @@ pub(crate) async fn complete_concurrent_build(
         txn.rollback();
         let mut txn = begin(db);
         db.catalog.mark_index_not_ready(&mut txn, &table, &index).await?;
-        txn.commit().await?;
+        db.catalog.commit_step(txn).await?;
         return Err(error);
     }
     Ok(txn)
@@ -157,7 +156,7 @@ pub(crate) async fn drop_index_concurrently(
 ) -> SqlResult<Transaction> {
     let mut txn = begin(db);
     db.catalog.mark_index_invalid(&mut txn, table, index).await?;
-    txn.commit().await?;
+    db.catalog.commit_step(txn).await?;
     guard.wait_for_table(table.oid, TableLock::AccessExclusive).await?;
     // The index has no readers left. Move its predicate locks to the table while writers still report conflicts on it.
     db.txns.on_index_drop(index.oid, table.oid);
@@ -167,7 +166,7 @@ pub(crate) async fn drop_index_concurrently(
     };
     let mut txn = begin(db);
     db.catalog.mark_index_not_ready(&mut txn, &table, &index).await?;
-    txn.commit().await?;
+    db.catalog.commit_step(txn).await?;
     guard.wait_for_table(table.oid, TableLock::AccessExclusive).await?;
 
     let Some((table, index)) = current_table_and_index(db, table.oid, index.oid) else {

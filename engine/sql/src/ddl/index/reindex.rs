@@ -32,6 +32,7 @@ async fn run(
 ) -> SqlResult<Vec<Notice>> {
     let mut notices = Vec::new();
     txn.begin_statement();
+    let first_change = db.catalog.change_count(txn);
     let mut ddl = Ddl::new(db, ctx, txn, &mut notices);
     for (table, indexes) in ddl.lock_reindex_targets(spec, TableLock::AccessExclusive).await? {
         if indexes.is_empty() {
@@ -42,6 +43,7 @@ async fn run(
         }
     }
     Ddl::new(db, ctx, txn, &mut notices).add_missing_partition_indexes(spec).await?;
+    Box::pin(db.catalog.load_written(txn, first_change)).await?;
     Ok(notices)
 }
 
