@@ -217,7 +217,10 @@ fn classes(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult
                     put(relation, row, "relpartbound", Datum::text(to_stored(&of.bound.to_sql(&by))));
                 }
             }
-            Some(Relation::View(_)) => put(relation, row, "reltype", Datum::Oid(oid + ROW_TYPE_OID_OFFSET)),
+            Some(Relation::View(_)) => {
+                put(relation, row, "reltype", Datum::Oid(oid + ROW_TYPE_OID_OFFSET));
+                put(relation, row, "relhastriggers", Datum::Bool(!seen.view.triggers_on(oid).is_empty()));
+            }
             Some(Relation::Index(index)) => {
                 put(relation, row, "relam", Datum::Oid(index.display_method().oid()));
                 put(relation, row, "relreplident", char("n"));

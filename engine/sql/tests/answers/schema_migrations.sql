@@ -283,3 +283,13 @@ create table z as select 1 xmin;
 
 alter index o_pkey rename to small;
 --! 42710 constraint "small" for relation "o" already exists
+
+-- A dump has the triggers of only those relations that report some.
+create function skip() returns trigger language plpgsql as 'begin return null; end';
+--> CREATE FUNCTION
+
+create trigger skip instead of insert on v for each row execute function skip();
+--> CREATE TRIGGER
+
+select relhastriggers from pg_class where oid = 'v'::regclass;
+--> t
