@@ -436,7 +436,10 @@ impl Binder<'_> {
                 if marks {
                     scope.columns.extend([id_column(&table, shown), table_column(&table, shown)]);
                 }
-                (self.scan_partitions(&partitions, lock, marks, &read), scope)
+                match only {
+                    true => (Rel::Values { rows: Vec::new(), width: scope.columns.len() }, scope),
+                    false => (self.scan_partitions(&partitions, lock, marks, &read), scope),
+                }
             }
         };
         Ok((self.apply_row_security(rel, &secured, is_locked)?, scope))
