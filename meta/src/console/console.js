@@ -66,8 +66,8 @@ function copiesByNode(state) {
         // A volume without a writer has no reports on its copies, so a copy that receives no log is idle, not faulty.
         const isIdle = !volume.writer && state.view.nodes.some((known) => known.id === node && known.alive);
         const kind = isIdle ? "idle" : !member ? "away" : member.live ? "live" : member.catching_up ? "behind" : "away";
-        const words = { live: "accepts log writes", behind: "is brought up to date", away: "is away, or its engine is",
-          idle: created ? "has no engine" : "is made when the volume is first opened" }[kind];
+        const words = { live: "accepts log writes", behind: "is catching up", away: "is unreachable, or its engine is",
+          idle: created ? "has no engine" : "is created when the volume is first opened" }[kind];
         const text = `${volume.name}, group ${placed.pg}: ${words}, ${bytes(lag)} behind`;
         copies.set(node, [...(copies.get(node) ?? []), { kind, lag, text }]);
       }
@@ -92,7 +92,7 @@ function showNode(node, copies, health) {
   const space = health ? `log ${bytes(health.log_bytes ?? 0)}, pages ${bytes(health.page_bytes ?? 0)}` : "";
   return element("div", "card", `Node ${node.id} `, element("span", state[0], state[1]),
     element("div", "soft", node.addr), element("div", "", ...squares),
-    element("div", "soft", copies.length ? `copies: ${copies.length}, ${bytes(lag)} behind` : node.draining ? "no copies, and it gets none" : "spare: no copies"),
+    element("div", "soft", copies.length ? `copies: ${copies.length}, ${bytes(lag)} behind` : node.draining ? "draining: no copies" : "spare: no copies"),
     element("div", "soft", space));
 }
 
@@ -148,7 +148,7 @@ function showTables(state) {
     const health = state.writers[volume.id]?.health;
     const silent = state.view.writers_silent_ms[volume.id] >= 3000;
     const isUnopened = volume.pgs.every((group) => group.members.every((member) => !member.created));
-    const verdict = volume.paused ? ["good", "rests until a client comes"]
+    const verdict = volume.paused ? ["good", "paused until a client connects"]
       : !volume.writer && isUnopened ? ["good", "not opened yet"] : !volume.writer ? ["busy", "no engine has it open"] : silent ? ["bad", "its engine is not responding"]
       : health?.problem ? ["bad", "commits wait"] : ["good", "can be written"];
     const writer = volume.writer ? `${volume.writer.instance} at ${volume.writer.advertise}` : "";
