@@ -138,7 +138,8 @@ impl Binder<'_> {
                 width,
             });
         }
-        if !matches!(rel, Rel::Table { .. }) {
+        let is_only_parent = matches!(&rel, Rel::Values { rows, .. } if rows.is_empty());
+        if !is_only_parent && !matches!(rel, Rel::Table { .. }) {
             let message = "TABLESAMPLE clause can only be applied to tables and materialized views";
             return Err(SqlError::new(sqlstate::WRONG_OBJECT_TYPE, message));
         }
