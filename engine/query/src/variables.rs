@@ -13,6 +13,8 @@ pub struct Variables {
     pub scopes: Vec<VariableScope>,
     /// The type of each variable, by the indexes that `scopes` holds.
     pub types: Vec<VariableType>,
+    /// The domains of the first variables. Those of the others are unknown.
+    pub domains: Vec<crate::bind::ValueDomain>,
     /// The variable indexes of `$1`, `$2` and so on.
     pub arguments: Vec<usize>,
     /// How to resolve a name that is both a variable and a column.

@@ -140,6 +140,11 @@ impl Collector<'_> {
     }
 
     fn recorded(&mut self, object: ObjectId, references: &[ViewReference]) {
+        let extensions =
+            references.iter().filter_map(|one| one.written.strip_prefix(ViewReference::EXTENSION));
+        for extension in extensions.filter_map(Extension::by_name) {
+            self.on_member(object, None, extension);
+        }
         for one in references.iter().filter(|one| one.oid >= FIRST_USER_OID) {
             if one.written == ViewReference::CONSTRAINT {
                 if let Some(Relation::Index(key)) = self.catalog.relation(one.oid) {

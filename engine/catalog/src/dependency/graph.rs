@@ -132,6 +132,13 @@ impl SequenceInfo {
 }
 
 impl CatalogSnapshot {
+    /// Returns the sequence of the identity column `n` of a table.
+    pub fn identity_sequence(&self, table: u32, n: usize) -> Option<&Arc<SequenceInfo>> {
+        let column = self.table(table)?.columns.get(n)?;
+        self.owned_sequences(table)
+            .find(|sequence| sequence.owner == Some((table, n as i16 + 1)) && sequence.is_identity_of(column))
+    }
+
     /// Returns the direct dependencies on an object or its columns, oldest dependent first.
     pub fn dependents(&self, object: ObjectId) -> Vec<Dependency> {
         Graph::new(self).dependents(object)

@@ -43,7 +43,7 @@ impl Catalog {
         txn.begin_statement();
         let mut rows: HashMap<u32, Rows> = HashMap::new();
         for (table, index, key) in
-            owners.into_iter().flat_map(|owner| row_ranges(owner, &drafts)).collect::<Vec<_>>()
+            owners.iter().flat_map(|owner| row_ranges(*owner, &drafts)).collect::<Vec<_>>()
         {
             for values in self.read_rows(txn, table, index, &key).await? {
                 let (table, values) =
@@ -58,6 +58,11 @@ impl Catalog {
             return Ok(());
         }
         if let Some(broken) = loaded.broken_definitions().first() {
+            // An earlier statement has broken the function. The table must stay alterable, and its indexes droppable.
+            let was_broken = |owner: &RowOwner| matches!(owner, RowOwner::Definition(oid) if drafts.table(*oid).is_some_and(|table| table.calls_broken_routine(&drafts)));
+            if owners.iter().any(was_broken) {
+                return Ok(());
+            }
             let message = format!("cannot store the definition of {}: {}", broken.object, broken.cause);
             return Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message)
                 .detail("It could not be loaded after a restart, so the statement has changed nothing."));

@@ -22,6 +22,8 @@ pub struct IndexExpr {
     display_text: String,
     /// The definitions of the routines that `expr` was bound with.
     routines: Vec<Arc<RoutineInfo>>,
+    /// The number of overloads of `routines` at binding time. A string body may resolve to a new one.
+    overloads: usize,
     /// The definitions of the user-defined types that `expr` may have captured.
     types: Vec<Arc<TypeInfo>>,
     /// The snapshot's `last_type_change` at binding time.
@@ -41,6 +43,7 @@ impl IndexExpr {
         let types = reachable_types(text, inputs.iter().filter_map(|n| columns.get(*n)), view);
         Ok(IndexExpr {
             types,
+            overloads: count_overloads(&routines, view),
             last_type_change: view.last_type_change,
             text: text.to_owned(),
             expr: Ok(expr),
@@ -63,6 +66,7 @@ impl IndexExpr {
             input_columns: inputs,
             display_text: format!("({text})"),
             routines: Vec::new(),
+            overloads: 0,
             types: Vec::new(),
             last_type_change: 0,
         }
@@ -105,7 +109,9 @@ impl IndexExpr {
     /// Whether a routine or type that the expression uses has been altered since the expression was bound.
     fn is_stale(&self, view: &CatalogSnapshot) -> bool {
         // The body of a routine may name any type.
-        if !self.routines.is_empty() && self.last_type_change != view.last_type_change {
+        if !self.routines.is_empty() && self.last_type_change != view.last_type_change
+            || self.overloads != count_overloads(&self.routines, view)
+        {
             return true;
         }
         self.routines
@@ -137,6 +143,10 @@ impl IndexExpr {
     pub fn eval(&self, row: &[Datum]) -> SqlResult<Datum> {
         self.expr.as_ref().map_err(Clone::clone)?.value(row)
     }
+}
+
+fn count_overloads(routines: &[Arc<RoutineInfo>], view: &CatalogSnapshot) -> usize {
+    routines.iter().map(|routine| view.routines_named(&routine.name).len()).sum()
 }
 
 /// Returns the types that a stored expression names or reads from `columns`, and the types that their definitions use.
@@ -171,6 +181,18 @@ fn reachable_types<'c>(
 }
 
 impl TableInfo {
+    /// Whether an index or the partition key calls a function whose string body names something that has since been dropped or renamed.
+    pub(crate) fn calls_broken_routine(&self, view: &CatalogSnapshot) -> bool {
+        let keys = self.indexes.iter().flat_map(|index| &index.columns);
+        let keys = keys.chain(self.partitioning.iter().flat_map(|by| &by.keys));
+        let predicates = self.indexes.iter().flat_map(|index| &index.predicate);
+        let view = Arc::new(view.without_relations());
+        keys.filter_map(IndexColumn::expression).chain(predicates).any(|expr| {
+            !expr.routines.is_empty()
+                && IndexExpr::from_text(expr.text(), &self.name, &self.columns, &view).is_err()
+        })
+    }
+
     /// Returns the table with its index expressions and partition key bound to the routines and types of `view`, as a restart would bind
     /// them. Returns `None` if none of these has been altered.
     pub(crate) fn with_current_routines(&self, view: &CatalogSnapshot) -> SqlResult<Option<TableInfo>> {

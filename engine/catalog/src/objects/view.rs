@@ -113,6 +113,9 @@ impl ViewReference {
     /// The name under which a definition records a key constraint that it relies on, for GROUP BY or ON CONFLICT ON CONSTRAINT.
     pub const CONSTRAINT: &str = "CONSTRAINT..";
 
+    /// The prefix of a reference that names an extension whose operator the definition uses. Its OID is 0.
+    pub const EXTENSION: &'static str = "EXTENSION..";
+
     pub(crate) fn to_stored(&self) -> StoredReference {
         (self.written.clone(), self.oid, self.columns.clone(), self.used.clone())
     }

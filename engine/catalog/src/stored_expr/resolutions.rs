@@ -56,7 +56,8 @@ fn object_oids(value: &Datum, ty: SqlType) -> Option<String> {
         Datum::Array(array) => (array.items.iter().any(is_users), SqlType::OID.array()?),
         other => (is_users(other), SqlType::OID),
     };
-    (has_user_object && names_objects(ty.element().unwrap_or(ty)))
+    let element = ty.element().unwrap_or(ty);
+    (has_user_object && (names_objects(element) || element.oid == oids::REGROLE))
         .then(|| to_text(value, plain, &FormatContext::default()))
 }
 

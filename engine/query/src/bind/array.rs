@@ -256,7 +256,7 @@ impl Binder<'_> {
                 Some(known) => known[n].name.clone()?,
                 None => field.name.clone(),
             };
-            Some((name, part(&row.expr, n, field.ty)))
+            Some((name, part(&row.expr, n, field.ty).with_domain(self.domain_of_field(row.ty, n))))
         };
         Ok(shape.fields.iter().enumerate().filter_map(field).collect())
     }
@@ -330,7 +330,7 @@ impl Binder<'_> {
         let shape = self.shape_of(row)?;
         let n = self.field_position(row.ty, &shape, name)?;
         self.notation = Some(Notation::Field(self.is_relation_row(row)));
-        Some(part(&row.expr, n, shape.fields[n].ty))
+        Some(part(&row.expr, n, shape.fields[n].ty).with_domain(self.domain_of_field(row.ty, n)))
     }
 }
 

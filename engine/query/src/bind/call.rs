@@ -11,7 +11,7 @@ use super::coerce::convert;
 use super::operator::is_integer;
 use super::routine::RoutineResolution;
 use super::set_returning::{ARRAY_BACKED_FUNCTIONS, wrap_in_unnest};
-use super::{Binder, Scope, TypedExpr};
+use super::{Binder, Scope, TypedExpr, ValueDomain};
 use crate::aggregates::WindowFunction;
 use crate::expr::cast::Context;
 use crate::expr::{Arm, Call, Expr, SimpleCase, cast};
@@ -202,18 +202,32 @@ impl Binder<'_> {
 
     pub(super) fn coalesce(&mut self, args: Vec<TypedExpr>) -> SqlResult<TypedExpr> {
         let collated = self.common_collation(&args)?;
+        let domain = ValueDomain::common(&args);
         let (args, ty) = self.unify(args, "COALESCE")?;
-        Ok(TypedExpr::new(Expr::Coalesce(args), ty).collated(collated))
+        Ok(TypedExpr::new(Expr::Coalesce(args), ty).collated(collated).with_domain(domain))
     }
 
     pub(super) fn greatest_or_least(&mut self, greatest: bool, args: Vec<TypedExpr>) -> SqlResult<TypedExpr> {
         let collated = self.common_collation(&args)?;
+        let domain = ValueDomain::common(&args);
         let (args, ty) = self.unify(args, if greatest { "GREATEST" } else { "LEAST" })?;
         let compared = self.comparison_type(ty)?;
-        Ok(TypedExpr::new(Expr::MinMax(greatest, compared, args), ty).collated(collated))
+        Ok(TypedExpr::new(Expr::MinMax(greatest, compared, args), ty).collated(collated).with_domain(domain))
     }
 
     pub(super) fn nullif(&mut self, a: TypedExpr, b: TypedExpr) -> SqlResult<TypedExpr> {
+        if let Some(equal) = self.user_comparison("=", &a, &b)? {
+            let a = if a.ty.oid == oids::UNKNOWN {
+                self.coerce(a, b.ty.without_modifier(), Context::Implicit)?
+            } else {
+                a
+            };
+            let known = |side: &TypedExpr| {
+                Expr::Distinct(false, side.ty, Box::new((side.expr.clone(), Expr::Const(Datum::Null))))
+            };
+            let arm = (Expr::And(vec![known(&b), equal]), Expr::Const(Datum::Null));
+            return Ok(TypedExpr { expr: Expr::Case(vec![arm], Box::new(a.expr)), ..a });
+        }
         let is_moment = |ty: SqlType| matches!(ty.oid, oids::DATE | oids::TIMESTAMP | oids::TIMESTAMPTZ);
         // The result has the left operand type of the `=` operator that PostgreSQL would choose. Where a cross-type operator
         // exists, that is the type of the first argument.

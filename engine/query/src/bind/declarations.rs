@@ -10,7 +10,7 @@ use sextant_values::{SqlError, SqlResult, SqlType, sqlstate};
 
 use super::types::ResolvedType;
 use super::variables::{ROUTINE_LABEL, VariableScope, VariableType, Variables, find};
-use super::{Binder, TypedExpr};
+use super::{Binder, TypedExpr, ValueDomain};
 use crate::expr::cast::Context;
 use crate::expr::{DomainConstraints, Expr};
 use crate::routine_body::recorded_references;
@@ -79,7 +79,7 @@ impl Binder<'_> {
                 ResolvedType { ty: known.ty, user: known.declared.clone() }
             }
         };
-        Ok((declared.ty, self.declared_rules(declared.ty, declared.user.as_deref())?))
+        Ok((declared.ty, self.variable_rules(declared.ty, declared.user.as_deref())?))
     }
 
     /// Applies the COLLATE clause of a variable declaration to its type.
@@ -127,6 +127,14 @@ impl Variables {
         Variables {
             scopes: vec![scope],
             types: types.iter().map(of).collect(),
+            domains: routine
+                .inputs()
+                .map(|input| match &input.of {
+                    of if super::is_polymorphic(of.ty) => ValueDomain::Unknown,
+                    of if of.oid == of.ty.oid => ValueDomain::Base,
+                    of => ValueDomain::Of(of.oid),
+                })
+                .collect(),
             arguments: (0..types.len()).collect(),
             conflict: sextant_parser::plpgsql::VariableConflict::Column,
             tables: Vec::new(),

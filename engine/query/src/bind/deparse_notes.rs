@@ -21,6 +21,8 @@ use crate::expr::Expr;
 /// Annotations for deparsing, each keyed by the position of the node's main token in the definition's text.
 #[derive(Debug, Default)]
 pub(crate) struct DeparseNotes {
+    /// The type of the first column of each subquery in an expression.
+    pub(crate) subquery_types: HashMap<u32, SqlType>,
     /// The types of expressions, before coercion, by [`type_key`].
     pub(crate) types: HashMap<(u32, usize), SqlType>,
     /// The value and type that each untyped literal was resolved to.
@@ -130,7 +132,10 @@ impl Binder<'_> {
         f: impl FnOnce(&mut Self) -> SqlResult<T>,
     ) -> (SqlResult<T>, DeparseNotes) {
         let outer = self.notes.replace(RefCell::default());
+        // The definition will not run, so row-level security does not apply.
+        let describe_only = std::mem::replace(&mut self.describe_only, true);
         let bound = f(self);
+        self.describe_only = describe_only;
         self.note_in(|notes| notes.has_recorded_names = self.recorded_references().is_some());
         let notes = std::mem::replace(&mut self.notes, outer);
         (bound, notes.map(RefCell::into_inner).unwrap_or_default())

@@ -7,7 +7,7 @@ use sextant_parser::ast;
 use sextant_values::types::ROW_TYPE_OID_OFFSET;
 use sextant_values::{Collation, Datum, SqlResult, SqlType};
 
-use super::{Binder, Scope, ScopeColumn, TypedExpr};
+use super::{Binder, Scope, ScopeColumn, TypedExpr, ValueDomain};
 use crate::expr::{DomainConstraints, Expr};
 
 /// Returns a copy of a type with some of its domain constraints.
@@ -24,6 +24,7 @@ impl Scope {
             table_oid: 0,
             attnum: 0,
             merged: false,
+            domain: ValueDomain::Base,
         };
         Scope { columns: vec![value], ..Scope::default() }
     }
@@ -100,6 +101,18 @@ impl Binder<'_> {
         declared: Option<&TypeInfo>,
     ) -> SqlResult<Option<Arc<DomainConstraints>>> {
         self.nested_rules(ty, declared, None)
+    }
+
+    /// Like [`Binder::input_rules`], for a variable. Even a domain without constraints has rules, which identify it.
+    pub fn variable_rules(
+        &mut self,
+        ty: SqlType,
+        declared: Option<&TypeInfo>,
+    ) -> SqlResult<Option<Arc<DomainConstraints>>> {
+        match (self.input_rules(ty, declared)?, declared) {
+            (None, Some(info)) => self.domain_rules(info),
+            (rules, _) => Ok(rules),
+        }
     }
 
     /// Like [`Binder::input_rules`], for only the constraints that `select` keeps.

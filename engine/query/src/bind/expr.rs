@@ -7,15 +7,19 @@ use sextant_values::{Bits, Datum, Numeric, SqlError, SqlResult, SqlType, sqlstat
 
 use super::operands::NodeKey;
 use super::rel::Rel;
-use super::{Binder, Scope, Subquery, SubqueryKind, TypedExpr};
+use super::{Binder, Scope, Subquery, SubqueryKind, TypedExpr, ValueDomain};
 use crate::expr::cast::Context;
 use crate::expr::{Arm, Comparison, Expr, SimpleCase};
 
 impl Binder<'_> {
     /// Binds an expression over the columns of `scope`.
     pub(super) fn expr(&mut self, expr: &ast::Expr, scope: &Scope) -> SqlResult<TypedExpr> {
-        match self.expr_of_kind(expr, scope) {
+        let outer = std::mem::replace(&mut self.is_stored_node, is_stored_node(expr));
+        let bound = self.expr_of_kind(expr, scope);
+        self.is_stored_node = outer;
+        match bound {
             Ok(mut typed) => {
+                typed.domain = self.domain_of_node(&expr.kind, &typed);
                 if self.notation.is_some() {
                     self.record_notation(expr);
                 }
@@ -101,7 +105,6 @@ impl Binder<'_> {
             }
             ExprKind::NullIf(a, b) => {
                 let (a, b) = (self.expr(a, scope)?, self.expr(b, scope)?);
-                self.refuse_user_operator("=", [a.ty, b.ty], "NULLIF")?;
                 self.nullif(a, b)
             }
             ExprKind::Array(items) => self.array(items, scope),
@@ -145,6 +148,7 @@ impl Binder<'_> {
                 return Err(SqlError::syntax(message));
             }
         };
+        self.check_qualifier(&names[..names.len() - 1], scope)?;
         self.with_qualifier(&names[..names.len() - 1], scope, |binder, scope| {
             match scope.find(table, column) {
                 Ok(n) => {
@@ -162,6 +166,7 @@ impl Binder<'_> {
     /// Binds `t.*` as a whole-row value, in a place that requires a single value.
     fn star(&mut self, names: &[String], scope: &Scope) -> SqlResult<TypedExpr> {
         let table = names.last().map(String::as_str).unwrap_or_default();
+        self.check_qualifier(names, scope)?;
         if let Some(row) = self.with_qualifier(names, scope, |binder, scope| binder.whole_row(table, scope)) {
             return Ok(row);
         }
@@ -197,7 +202,7 @@ impl Binder<'_> {
         let ty = self.params[n - 1].unwrap_or(SqlType::UNKNOWN);
         let of = self.declared.get(n - 1).cloned().flatten();
         let param = self.check_input_fields(TypedExpr::new(Expr::Param(n - 1), ty))?;
-        self.coerce_to_domain(param, of.as_deref())
+        Ok(self.coerce_to_domain(param, of.as_deref())?.with_domain(ValueDomain::declared(of.as_deref())))
     }
 
     /// Binds a chain of AND or of OR conditions.
@@ -230,7 +235,9 @@ impl Binder<'_> {
         let typed =
             self.coerce(typed, of.ty, if is_assignment { Context::Assignment } else { Context::Explicit })?;
         let typed = self.fold(typed);
-        self.coerce_to_domain(typed, of.user.as_deref())
+        Ok(self
+            .coerce_to_domain(typed, of.user.as_deref())?
+            .with_domain(ValueDomain::declared(of.user.as_deref())))
     }
 
     /// Binds SQL value functions that have no parentheses, such as CURRENT_DATE.
@@ -275,10 +282,10 @@ impl Binder<'_> {
         results.push(constant(Datum::Null, SqlType::UNKNOWN));
         for (condition, result) in conditions {
             let when = self.expr(condition, scope)?;
-            if let Some(operand) = &operand {
-                self.refuse_user_operator("=", [operand.ty, when.ty], "CASE")?;
-            }
             match &operand {
+                Some(operand) if self.implied_operator("=", [operand.ty, when.ty]).is_some() => {
+                    whens.push(self.implied_comparison("=", operand.clone(), when)?.expr);
+                }
                 Some(operand) if operand.expr.is_volatile() && operand.ty.is_comparable() => {
                     let value = TypedExpr { expr: Expr::Column(0), ..operand.clone() };
                     arms.push(self.coerce_for_comparison("=", value, when)?);
@@ -292,6 +299,7 @@ impl Binder<'_> {
             results[0] = self.expr(otherwise, scope)?;
         }
         let collated = self.common_collation(&results)?;
+        let domain = ValueDomain::common(&results);
         let (mut results, ty) = self.unify(results, "CASE")?;
         let otherwise = results.remove(0);
         if let Some(operand) = operand.filter(|_| !arms.is_empty()) {
@@ -303,15 +311,17 @@ impl Binder<'_> {
             });
             let switch =
                 SimpleCase { operand: operand.expr, arms: arms.collect(), otherwise: Some(otherwise) };
-            return Ok(TypedExpr::new(Expr::Switch(Box::new(switch)), ty).collated(collated));
+            return Ok(TypedExpr::new(Expr::Switch(Box::new(switch)), ty)
+                .collated(collated)
+                .with_domain(domain));
         }
         let whens = whens.into_iter().zip(results).collect();
-        Ok(TypedExpr::new(Expr::Case(whens, Box::new(otherwise)), ty).collated(collated))
+        Ok(TypedExpr::new(Expr::Case(whens, Box::new(otherwise)), ty).collated(collated).with_domain(domain))
     }
 }
 
 pub(super) fn constant(datum: Datum, ty: SqlType) -> TypedExpr {
-    TypedExpr::new(Expr::Const(datum), ty)
+    TypedExpr::new(Expr::Const(datum), ty).with_domain(ValueDomain::Base)
 }
 
 /// Binds a numeric literal that the lexer did not accept as int4. With its sign it may still fit, as -2147483648 does.
@@ -323,4 +333,12 @@ fn number(text: &str) -> SqlResult<TypedExpr> {
         return Ok(constant(Datum::Int8(n), SqlType::INT8));
     }
     Ok(constant(Datum::numeric(Numeric::parse(text)?), SqlType::NUMERIC))
+}
+
+/// Whether a node is marked as stored text. A chain of operators has the mark of its first one, which may compare rows.
+fn is_stored_node(expr: &ast::Expr) -> bool {
+    sextant_catalog::stored_expr::is_stored_position(match &expr.kind {
+        ExprKind::Infix { rest, .. } => rest.first().map_or(expr.at, |first| first.at),
+        _ => expr.at,
+    })
 }

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use sextant_catalog::stored_expr::is_stored_position;
-use sextant_catalog::{Extension, PG_CATALOG, TypeInfo, operators};
+use sextant_catalog::{Extension, PG_CATALOG, TypeInfo, ViewReference, operators};
 use sextant_parser::ast::{ObjectName, Operator, SourcePosition};
 use sextant_values::{SqlResult, SqlType};
 
@@ -31,6 +31,18 @@ impl Binder<'_> {
         if let (Some(spellings), Some(_)) = (&self.spellings, self.source) {
             spellings.record_extension_member(name.name(), name.at);
             spellings.record_shadowed_function(name);
+        }
+    }
+
+    /// Records that a new view, policy or function body uses an operator of an extension. An extension with a type needs no record, because
+    /// the definition depends on that type.
+    pub(super) fn note_extension_operator(&self, symbol: &str, operands: &[SqlType]) {
+        if self.recorder.is_some()
+            && let Some(extension) =
+                operators::resolve_in_extensions(symbol, operands).and_then(|found| found.extension)
+            && extension.own_type().is_none()
+        {
+            self.note(format!("{}{}", ViewReference::EXTENSION, extension.name), 0);
         }
     }
 

@@ -16,7 +16,7 @@ use super::locking::{Locks, id_column, is_hidden, table_column};
 use super::privileges::read_privileges;
 use super::rel::{JoinKind, Rel};
 use super::set_returning::TableFunctions;
-use super::{Binder, Scope, ScopeColumn, TypedExpr, undefined_table};
+use super::{Binder, Scope, ScopeColumn, TypedExpr, ValueDomain, undefined_table};
 use crate::expr::cast::Context;
 use crate::expr::{Call, Comparison, EvalCx, Expr};
 use crate::system::SystemRelation;
@@ -305,8 +305,13 @@ impl Binder<'_> {
             let a = side_column(scope, 0..left, &name, "left")?;
             let b = side_column(scope, left..scope.columns.len() - merged.len(), &name, "right")?;
             let (left_column, right_column) = (scope.column_ref(a), scope.column_ref(b));
-            self.refuse_user_operator("=", [left_column.ty, right_column.ty], "JOIN ... USING")?;
-            let equal = self.compare(Comparison::Eq, left_column.clone(), right_column.clone())?;
+            if self.has_rule_text && self.implied_operator("=", [left_column.ty, right_column.ty]).is_some() {
+                return Err(SqlError::unsupported(
+                    "JOIN ... USING with a user-defined operator in a statement that fires a rule",
+                )
+                .hint("Use JOIN ... ON."));
+            }
+            let equal = self.implied_comparison("=", left_column.clone(), right_column.clone())?;
             parts.push(equal.expr);
             [a, b].into_iter().for_each(|n| self.note_column(&scope.columns[n]));
             // The merged column has the common type of both sides. In an outer join, its value comes from the preserved side.
@@ -319,6 +324,7 @@ impl Binder<'_> {
                 first.push(kept);
                 continue;
             }
+            let domain = either.domain;
             let value = match kind {
                 JoinKind::Full => either,
                 _ => self.coerce(scope.column_ref(kept), either.ty.without_modifier(), Context::Implicit)?,
@@ -326,7 +332,8 @@ impl Binder<'_> {
             [a, b].into_iter().for_each(|n| scope.columns[n].merged = true);
             first.push(scope.columns.len());
             let table = alias.unwrap_or_default().to_owned();
-            let column = ScopeColumn { table, name, ty: value.ty, table_oid: 0, attnum: 0, merged: false };
+            let column =
+                ScopeColumn { table, name, ty: value.ty, table_oid: 0, attnum: 0, merged: false, domain };
             scope.columns.push(column);
             merged.push(value.expr);
         }
@@ -455,6 +462,7 @@ fn of_system(relation: &'static SystemRelation, view: &CatalogSnapshot, table: &
         table_oid: relation.oid,
         attnum: n as i16 + 1,
         merged: false,
+        domain: ValueDomain::Unknown,
     };
     let columns = relation.columns.iter().enumerate().map(column).collect();
     (Rel::System(relation, relation.size(view)), Scope { columns, ..Scope::default() })
@@ -546,6 +554,7 @@ fn of_sequence(sequence: &SequenceInfo, shown: &str) -> (Rel, Scope) {
         table_oid: sequence.oid,
         attnum: n as i16 + 1,
         merged: false,
+        domain: ValueDomain::Unknown,
     };
     let names = [("last_value", SqlType::INT8), ("log_cnt", SqlType::INT8), ("is_called", SqlType::BOOL)];
     let columns = names.into_iter().enumerate().map(column).collect();
@@ -553,14 +562,15 @@ fn of_sequence(sequence: &SequenceInfo, shown: &str) -> (Rel, Scope) {
     (Rel::Project(Box::new(Rel::SingleRow), row), Scope { columns, ..Scope::default() })
 }
 
-pub(super) fn scope_from_columns(columns: &[crate::Column], table: &str) -> Scope {
-    let columns = columns.iter().map(|c| ScopeColumn {
+pub(super) fn scope_from_columns(columns: &[crate::Column], domains: &[ValueDomain], table: &str) -> Scope {
+    let columns = columns.iter().enumerate().map(|(n, c)| ScopeColumn {
         table: table.to_owned(),
         name: c.name.clone(),
         ty: c.ty,
         table_oid: c.table_oid,
         attnum: c.attnum,
         merged: false,
+        domain: domains.get(n).copied().unwrap_or_default(),
     });
     Scope { columns: columns.collect(), ..Scope::default() }
 }

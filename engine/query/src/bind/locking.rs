@@ -12,7 +12,7 @@ use sextant_tables::txn::{LockWait, RowLock};
 use sextant_values::{RowShape, SqlError, SqlResult, SqlType, sqlstate};
 
 use super::rel::{LockMark, LockMarkKind, Rel, RowLocking};
-use super::{Binder, Scope, ScopeColumn};
+use super::{Binder, Scope, ScopeColumn, ValueDomain};
 use crate::expr::Expr;
 use crate::parse::spelled_lock;
 
@@ -187,6 +187,7 @@ impl<'a> Locks<'a> {
             table_oid: 0,
             attnum: 0,
             merged: true,
+            domain: ValueDomain::Base,
         });
         (Rel::RowCopy(Box::new(rel), alias.to_owned()), scope)
     }
@@ -230,6 +231,7 @@ pub(super) fn id_column(table: &TableInfo, alias: &str) -> ScopeColumn {
         table_oid: table.oid,
         attnum: 0,
         merged: true,
+        domain: ValueDomain::Base,
     }
 }
 

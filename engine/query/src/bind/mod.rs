@@ -65,6 +65,7 @@ mod foreign_keys;
 mod frame;
 mod from;
 mod grouping;
+mod implied_operator;
 mod inline_body;
 mod insert;
 mod instead_of;
@@ -101,6 +102,7 @@ mod types;
 mod used_columns;
 mod user_aggregate;
 mod user_cast;
+mod value_domain;
 mod variables;
 mod verify;
 mod view;
@@ -149,6 +151,7 @@ pub use trigger::{BoundTrigger, TriggerAction, Triggers};
 pub use types::{ResolvedType, find_type, undefined_type};
 pub(crate) use used_columns::{rule_columns, selected_fields};
 pub use user_aggregate::{AggregateSupportCall, UserAggregate, UserAggregateFunctions};
+pub use value_domain::ValueDomain;
 pub use variables::{
     TransitionTable, VariableScope as VariableNames, VariableType, VariableUse, Variables,
     unassigned_record_error,
@@ -172,11 +175,12 @@ pub struct TypedExpr {
     explicit: Option<SourcePosition>,
     /// The node that the value comes from and the OID of its type there, while annotations are collected.
     node: Option<(operands::NodeKey, u32)>,
+    domain: ValueDomain,
 }
 
 impl TypedExpr {
     pub fn new(expr: Expr, ty: SqlType) -> TypedExpr {
-        TypedExpr { expr, ty, at: None, explicit: None, node: None }
+        TypedExpr { expr, ty, at: None, explicit: None, node: None, domain: ValueDomain::Unknown }
     }
 }
 
@@ -192,6 +196,7 @@ pub struct ScopeColumn {
     /// Whether the column is excluded from `*` and found only by a qualified name, like an input column that JOIN ... USING has
     /// merged.
     pub merged: bool,
+    domain: ValueDomain,
 }
 
 /// The columns of an input row, in order.
@@ -209,6 +214,8 @@ pub struct Scope {
 pub struct BoundQuery {
     pub rel: Rel,
     pub columns: Vec<Column>,
+    /// The domains of the first columns. Those of the others are unknown.
+    pub domains: Vec<ValueDomain>,
 }
 
 /// A subquery in an expression.
@@ -317,6 +324,10 @@ pub struct Binder<'a> {
     pub describe_only: bool,
     /// Whether the statement is a rule action or routine body that is bound only to validate or print it.
     is_stored_action: bool,
+    /// Whether the statement contains text of a rule.
+    pub has_rule_text: bool,
+    /// Whether the expression node that is being bound is marked as stored text.
+    is_stored_node: bool,
     /// Whether `session_replication_role` is `replica`. Set only if the bound statement depends on it.
     pub is_replica: OnceCell<bool>,
 }
@@ -392,6 +403,8 @@ impl<'a> Binder<'a> {
             uses: RefCell::default(),
             describe_only: false,
             is_stored_action: false,
+            has_rule_text: false,
+            is_stored_node: false,
             is_replica: OnceCell::new(),
         }
     }
@@ -556,7 +569,15 @@ pub fn undefined_column(name: &str) -> SqlError {
 impl ScopeColumn {
     /// Returns a column that no name resolves to.
     fn unnamed(ty: SqlType) -> ScopeColumn {
-        ScopeColumn { table: String::new(), name: String::new(), ty, table_oid: 0, attnum: 0, merged: true }
+        ScopeColumn {
+            table: String::new(),
+            name: String::new(),
+            ty,
+            table_oid: 0,
+            attnum: 0,
+            merged: true,
+            domain: ValueDomain::Base,
+        }
     }
 }
 
@@ -575,6 +596,7 @@ impl Scope {
             table_oid: oid,
             attnum: n as i16 + 1,
             merged: c.dropped,
+            domain: ValueDomain::declared(c.declared.as_deref()),
         });
         Scope { columns: columns.collect(), ..Scope::default() }
     }
@@ -651,6 +673,6 @@ impl Scope {
 
     /// Returns a typed reference to column `n`.
     pub fn column_ref(&self, n: usize) -> TypedExpr {
-        TypedExpr::new(Expr::Column(n), self.columns[n].ty)
+        TypedExpr::new(Expr::Column(n), self.columns[n].ty).with_domain(self.columns[n].domain)
     }
 }

@@ -139,7 +139,9 @@ impl Binder<'_> {
             if operators::find_exact(&op.symbol, &given).is_some() {
                 return Ok(Err(sides));
             }
-            if (self.is_stored_builtin_name(&name) || !made.iter().any(is_exact))
+            let has_exact = made.iter().any(is_exact)
+                || matches!(given[..], [a, b] if self.exact_operator(&made, [a, b]).is_some());
+            if (self.is_stored_builtin_name(&name) || !has_exact)
                 && let Ok(typed) =
                     self.without_recording_calls(|binder| binder.builtin_operator(op, at, sides.clone()))
             {
@@ -153,32 +155,6 @@ impl Binder<'_> {
             }
             RoutineResolution::Other(sides) => Ok(Err(sides)),
         }
-    }
-
-    /// Fails with 0A000 if a construct such as IN, which uses only built-in operators, would pass over a user-defined operator for
-    /// exactly these operand types.
-    pub(super) fn refuse_user_operator(
-        &self,
-        symbol: &str,
-        given: [SqlType; 2],
-        construct: &str,
-    ) -> SqlResult<()> {
-        if self.view.routines_named(symbol).is_empty()
-            || self.is_in_stored_text()
-            || operators::find_exact(symbol, &given).is_some()
-        {
-            return Ok(());
-        }
-        let name = ast::ObjectName { parts: vec![symbol.to_owned()], at: SourcePosition(0) };
-        let found = self.routines_by_name(&name);
-        if !found
-            .iter()
-            .any(|one| one.operator().is_some() && one.input_oids() == given.map(|ty| self.view.type_oid(ty)))
-        {
-            return Ok(());
-        }
-        Err(SqlError::unsupported(format!("the user-defined operator {symbol} in {construct}"))
-            .hint("Write each comparison with the operator, or cast an operand to use the built-in one."))
     }
 
     /// Binds a call of the function that implements a built-in operator: `int4pl(a, b)` is `a + b`.
@@ -255,7 +231,10 @@ impl Binder<'_> {
     pub(super) fn operator(&mut self, symbol: &str, args: Vec<TypedExpr>) -> SqlResult<TypedExpr> {
         let types: Vec<SqlType> = args.iter().map(|arg| arg.ty).collect();
         match functions::find(symbol, &types) {
-            Ok(call) => self.build_call(call, args, false),
+            Ok(call) => {
+                self.note_extension_operator(symbol, &call.types);
+                self.build_call(call, args, false)
+            }
             Err(Unresolved::Undetermined) => Err(undetermined_polymorphic_type()),
             Err(Unresolved::Ambiguous) => Err(not_unique(&match types[..] {
                 [one] => format!("{symbol} {}", self.type_display_name(one)),

@@ -140,6 +140,31 @@ impl Binder<'_> {
         Some(level)
     }
 
+    /// Fails if a qualifier `schema.table` names another schema than that of the table in scope. Stored text is exempt, because the schema
+    /// may have been renamed.
+    pub(super) fn check_qualifier(&self, qualifier: &[String], scope: &Scope) -> SqlResult<()> {
+        let [.., schema, table] = qualifier else { return Ok(()) };
+        if self.has_rule_text || self.is_in_stored_text() {
+            return Ok(());
+        }
+        let scopes = std::iter::once(scope).chain(self.around.iter().map(|level| &level.scope));
+        let mut found =
+            scopes.filter_map(|scope| scope.columns.iter().find(|column| column.table == *table)).peekable();
+        let namespace = self.view.namespace(self.ctx.resolve_schema_alias(schema));
+        let is_elsewhere = |column: &ScopeColumn| {
+            let name = self.view.relation(column.table_oid).map(Relation::name);
+            name.is_some_and(|(own, name)| name == table && Some(own) != namespace)
+        };
+        if found.peek().is_none() || !found.all(is_elsewhere) {
+            return Ok(());
+        }
+        let message = format!("invalid reference to FROM-clause entry for table \"{table}\"");
+        let hint = format!(
+            "There is an entry for table \"{table}\", but it cannot be referenced from this part of the query."
+        );
+        Err(SqlError::new(sqlstate::UNDEFINED_TABLE, message).hint(hint))
+    }
+
     /// Runs `f` to bind a name with this qualifier, and hides the levels whose table of that name is in another schema.
     pub(super) fn with_qualifier<T>(
         &mut self,

@@ -4,13 +4,13 @@ use std::sync::Arc;
 
 use sextant_catalog::stored_expr::is_stored_position;
 use sextant_catalog::{Extension, PG_CATALOG, RoutineInfo};
-use sextant_parser::ast::{self, ExprKind, FunctionCall, ObjectName};
+use sextant_parser::ast::{FunctionCall, ObjectName};
 
 use sextant_values::functions::resolve::{Callable, ResolvedCall, Unresolved, resolve};
 use sextant_values::{SqlError, SqlResult, SqlType, sqlstate};
 
 use super::routine::Candidate;
-use super::{Binder, Scope, TypedExpr};
+use super::{Binder, Scope, TypedExpr, ValueDomain};
 use crate::{aggregates, functions};
 
 /// The declared types of one overload for the arguments of a call.
@@ -97,9 +97,10 @@ impl Binder<'_> {
         let installed_in = self.view.extension_schema(extension).filter(|_| !is_recorded);
         let competes = match call.name.schema() {
             Some(schema) => installed_in.is_some() && installed_in == self.view.namespace(schema),
-            // These functions exist even if their extension was not created, but then compete only for their exact types.
+            // Outside the search path, the function is hidden by any user-defined one that fits. A view from release 0.2.0 may call both by
+            // one name, and then means the built-in one for its exact types.
             None => {
-                builtin.has_types(given)
+                is_recorded && builtin.has_types(given)
                     || self.ctx.effective_search_path(&self.view).any(|one| Some(one) == installed_in)
             }
         };
@@ -111,12 +112,32 @@ impl Binder<'_> {
         wins
     }
 
+    /// Whether a call fits another routine in the schema of `chosen` equally well, because defaults or VARIADIC give both the same
+    /// parameters. Stored definitions keep the shorter one, which release 0.2.0 chose.
+    pub(super) fn is_ambiguous_call(
+        &self,
+        call: &FunctionCall,
+        candidates: &[Candidate],
+        chosen: &RoutineInfo,
+    ) -> bool {
+        let Some(own) = candidates.iter().find(|one| one.routine.oid == chosen.oid) else { return false };
+        let is_rival = |other: &Candidate| {
+            other.routine.oid != chosen.oid
+                && (other.routine.namespace, other.spreads) == (chosen.namespace, own.spreads)
+                && other.declared_oids().eq(own.declared_oids())
+        };
+        let is_stored = self.db.is_none() || self.is_in_stored_text() || is_stored_position(call.name.at);
+        // The function of an operator, cast or aggregate is found by its exact parameters.
+        let is_support_call = self.source.is_none() && self.direct == 0;
+        !is_stored && !is_support_call && !chosen.is_builtin() && candidates.iter().any(is_rival)
+    }
+
     /// Resolves a call of overloads whose parameters differ only in domains. Returns `None` if there are no such overloads.
     pub(super) fn best_for_domains(
         &self,
         call: &FunctionCall,
         (candidates, given): (&[Candidate], &[SqlType]),
-        scope: &Scope,
+        args: &[TypedExpr],
     ) -> SqlResult<Option<Arc<RoutineInfo>>> {
         let is_twin = |a: &Candidate, b: &Candidate| a.base_oids().eq(b.base_oids());
         let differs =
@@ -129,38 +150,26 @@ impl Binder<'_> {
         let Ok(chosen) = resolve(distinct.map(|(_, one)| one), given) else { return Ok(None) };
         let twins: Vec<&Candidate> = candidates.iter().filter(|one| is_twin(one, chosen.function)).collect();
         let mut wanted: Vec<u32> = chosen.function.declared_oids().collect();
-        for (n, (arg, base)) in call.args.iter().zip(chosen.function.base_oids()).enumerate() {
+        for (n, (arg, base)) in args.iter().zip(chosen.function.base_oids()).enumerate() {
             if twins.iter().any(|one| one.declared_oids().nth(n) != Some(wanted[n])) {
-                let domain = self.domain_of_argument(&arg.value, scope).ok_or_else(|| {
-                    SqlError::unsupported(
-                        "choosing between overloads that differ only in a domain for this argument",
-                    )
-                    .hint("Cast the argument to the domain or to its base type.")
-                })?;
-                wanted[n] = domain.unwrap_or(base);
+                wanted[n] = match arg.domain {
+                    ValueDomain::Of(domain) => domain,
+                    ValueDomain::Base => base,
+                    // Release 0.2.0 took the first overload, and its indexes must keep loading.
+                    ValueDomain::Unknown if self.db.is_none() => return Ok(None),
+                    ValueDomain::Unknown => {
+                        let what =
+                            "choosing between overloads that differ only in a domain for this argument";
+                        return Err(SqlError::unsupported(what)
+                            .hint("Cast the argument to the domain or to its base type."));
+                    }
+                };
             }
         }
         let exact = twins.iter().find(|one| one.declared_oids().eq(wanted.iter().copied()));
         let best = exact.or_else(|| twins.iter().find(|one| one.declared_oids().eq(one.base_oids())));
         let best = best.ok_or_else(|| self.unresolved(call.name.name(), given, Unresolved::Ambiguous))?;
         Ok(Some(best.routine.clone()))
-    }
-
-    /// Returns the OID of an argument's domain, if it has one. The outer `None` means that this is unknown, because the type of a bound
-    /// value is its base type.
-    fn domain_of_argument(&self, arg: &ast::Expr, scope: &Scope) -> Option<Option<u32>> {
-        let declared = match &arg.kind {
-            ExprKind::Literal(_) | ExprKind::Infix { .. } => None,
-            ExprKind::Cast { ty, .. } => self.resolve_type_name(ty).ok()?.user,
-            ExprKind::Column(names) => {
-                let (name, qualifier) = names.split_last()?;
-                let column = &scope.columns[scope.find(qualifier.last().map(String::as_str), name).ok()?];
-                let n = usize::try_from(column.attnum - 1).ok()?;
-                self.view.table(column.table_oid)?.columns.get(n)?.declared.clone()
-            }
-            _ => return None,
-        };
-        Some(declared.filter(|info| info.domain().is_some()).map(|info| info.oid))
     }
 
     /// Whether the search path lists a schema before `pg_catalog`, which otherwise is searched first.

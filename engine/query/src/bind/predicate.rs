@@ -23,7 +23,20 @@ impl Binder<'_> {
             ExprKind::IsBool { arg, value, negated } => self.is_bool(arg, *value, *negated, scope),
             ExprKind::IsDistinct { left, right, negated } => {
                 let (a, b) = (self.expr(left, scope)?, self.expr(right, scope)?);
-                self.refuse_user_operator("=", [a.ty, b.ty], "IS DISTINCT FROM")?;
+                if let Some(equal) = self.user_comparison("=", &a, &b)? {
+                    let [a, b] = [a, b].map(|side| {
+                        Expr::Distinct(
+                            true,
+                            side.ty,
+                            Box::new((side.expr, Expr::Const(sextant_values::Datum::Null))),
+                        )
+                    });
+                    let same = Expr::Case(
+                        vec![(Expr::Or(vec![a.clone(), b.clone()]), Expr::And(vec![a, b]))],
+                        Box::new(equal),
+                    );
+                    return Ok(condition(if *negated { same } else { Expr::Not(Box::new(same)) }));
+                }
                 let (a, b, ty) = self.coerce_for_comparison("IS DISTINCT FROM", a, b)?;
                 Ok(condition(Expr::Distinct(*negated, ty, Box::new((a, b)))))
             }
@@ -108,8 +121,11 @@ impl Binder<'_> {
         {
             needle = self.coerce(needle, known, Context::Implicit)?;
         }
-        for item in &items {
-            self.refuse_user_operator(if not { "<>" } else { "=" }, [needle.ty, item.ty], "IN, ANY or ALL")?;
+        let symbol = if not { "<>" } else { "=" };
+        if items.iter().any(|item| self.implied_operator(symbol, [needle.ty, item.ty]).is_some()) {
+            let test = |item| self.implied_comparison(symbol, needle.clone(), item).map(|typed| typed.expr);
+            let parts = items.into_iter().map(test).collect::<SqlResult<_>>()?;
+            return Ok(condition(if not { Expr::And(parts) } else { Expr::Or(parts) }));
         }
         let mut simple = items.iter().all(|item| {
             item.ty.oid == oids::UNKNOWN
@@ -158,6 +174,8 @@ impl Binder<'_> {
     fn quantified(&mut self, comparison: &QuantifiedComparison, scope: &Scope) -> SqlResult<TypedExpr> {
         let QuantifiedComparison { left, op, all, right } = comparison;
         let symbol = self.builtin_symbol(op, left.at, &[])?;
+        // Like stored text, `OPERATOR(pg_catalog.=)` means the built-in operator.
+        self.is_stored_node |= !op.qualifier.is_empty();
         let is_in = match (symbol, all) {
             ("=", false) => Some(false),
             ("<>", true) => Some(true),
@@ -165,6 +183,9 @@ impl Binder<'_> {
         };
         let quantifier = if *all { "ALL" } else { "ANY" };
         match (right, is_in) {
+            (QuantifiedOperand::Query(query), Some(true)) if self.has_user_equality() => {
+                self.quantified_subquery((symbol, true), left, query, scope)
+            }
             (QuantifiedOperand::Query(query), Some(not)) => self.in_subquery(left, query, not, scope),
             (QuantifiedOperand::Query(query), None) => {
                 self.quantified_subquery((symbol, *all), left, query, scope)
@@ -183,8 +204,7 @@ impl Binder<'_> {
                 }
                 let mut parts = Vec::with_capacity(items.len());
                 for item in items {
-                    self.refuse_user_operator(symbol, [left.ty, item.ty], quantifier)?;
-                    let typed = self.binary(symbol, left.clone(), item)?;
+                    let typed = self.implied_comparison(symbol, left.clone(), item)?;
                     parts.push(self.condition(typed, quantifier)?);
                 }
                 Ok(condition(if *all { Expr::And(parts) } else { Expr::Or(parts) }))
@@ -217,8 +237,7 @@ impl Binder<'_> {
         };
         let one = TypedExpr { expr: Expr::Column(0), ..left.clone() };
         let other = TypedExpr { expr: Expr::Column(1), ty: element.without_modifier(), ..array.clone() };
-        self.refuse_user_operator(symbol, [one.ty, other.ty], "ANY or ALL")?;
-        let test = self.binary(symbol, one, other)?;
+        let test = self.implied_comparison(symbol, one, other)?;
         let test = self.condition(test, "ANY/ALL")?;
         let of = QuantifiedExpr { id: ListId::generate(), all, left: left.expr, array: array.expr, test };
         Ok(condition(Expr::Quantified(Box::new(of))))
@@ -274,10 +293,10 @@ impl Binder<'_> {
         }
         let (above, below) =
             if not { (Comparison::Lt, Comparison::Gt) } else { (Comparison::Ge, Comparison::Le) };
-        self.refuse_user_operator(above.symbol(), [value.ty, low.ty], "BETWEEN")?;
-        self.refuse_user_operator(below.symbol(), [value.ty, high.ty], "BETWEEN")?;
-        let parts =
-            vec![self.compare(above, value.clone(), low)?.expr, self.compare(below, value, high)?.expr];
+        let parts = vec![
+            self.implied_comparison(above.symbol(), value.clone(), low)?.expr,
+            self.implied_comparison(below.symbol(), value, high)?.expr,
+        ];
         Ok(condition(if not { Expr::Or(parts) } else { Expr::And(parts) }))
     }
 

@@ -70,7 +70,7 @@ impl Binder<'_> {
             .map(|(n, c)| Output { typed: TypedExpr::new(Expr::Column(n), c.ty), name: c.name.clone() })
             .collect();
         let shown = outputs.len();
-        let scope = scope_from_columns(&bound.columns, "");
+        let scope = scope_from_columns(&bound.columns, &bound.domains, "");
         let mut keys = Vec::new();
         for item in tail.order {
             let (n, ty) = match self.output_reference(&item.value, &outputs[..shown], "ORDER BY")? {
@@ -98,7 +98,7 @@ impl Binder<'_> {
         if is_wider {
             rel = Rel::Project(Box::new(rel), (0..shown).map(Expr::Column).collect());
         }
-        Ok(BoundQuery { rel, columns: bound.columns })
+        Ok(BoundQuery { rel, columns: bound.columns, domains: bound.domains })
     }
 }
 

@@ -18,6 +18,7 @@ use super::{Binder, BoundQuery};
 use crate::expr::Expr;
 
 /// The non-recursive (`base`) and recursive (`step`) terms of a recursive query.
+#[derive(Clone)]
 struct RecursiveTerms {
     base: ast::Query,
     step: ast::Query,
@@ -32,8 +33,37 @@ impl Binder<'_> {
             if table.search.is_none() && table.cycle.is_none() {
                 return binder.recursive_parts(table, &table.columns, &parts);
             }
-            binder.without_source(|binder| binder.searched(table, parts))
+            let variables = binder.variables.clone();
+            let bound = binder.without_source(|binder| {
+                binder.variables = variables;
+                binder.searched(table, parts.clone())
+            })?;
+            if binder.notes.is_some() || binder.spellings.is_some() {
+                binder.annotate_terms(&table.name, &parts, &bound)?;
+                if let Some((mark, unmarked)) = table.cycle.as_ref().and_then(|cycle| cycle.values.as_deref())
+                {
+                    binder.exprs(&[mark.clone(), unmarked.clone()], &super::Scope::default())?;
+                }
+            }
+            Ok(bound)
         })
+    }
+
+    /// Binds the terms of a definition as they were written, because SEARCH and CYCLE bind a copy that has other positions.
+    fn annotate_terms(&mut self, name: &str, parts: &RecursiveTerms, bound: &BoundQuery) -> SqlResult<()> {
+        let subqueries = self.subqueries.len();
+        let base =
+            self.within_recursion(name, None, |binder| binder.nested(|binder| binder.query(&parts.base)))?;
+        let working = Arc::new(WorkingTable { width: bound.columns.len() });
+        let scope = scope_from_columns(&bound.columns, &bound.domains, name);
+        let step = self.within_recursion(name, Some((working, scope)), |binder| {
+            binder.set_operation_branch(&parts.step)
+        })?;
+        if base.columns.len() == step.columns.len() {
+            self.set_operation(SetOperator::Union, parts.all, (base, &parts.base), (step, &parts.step))?;
+        }
+        self.subqueries.truncate(subqueries);
+        Ok(())
     }
 
     fn recursive_parts(
@@ -51,12 +81,15 @@ impl Binder<'_> {
             .for_each(|column| column.ty = SqlType::RECORD);
         let types: Vec<SqlType> = base.columns.iter().map(|column| column.ty).collect();
         let working = Arc::new(WorkingTable { width: types.len() });
-        let (_, scope) =
-            renamed((Rel::SingleRow, scope_from_columns(&base.columns, &table.name)), &table.name, names)?;
+        let (_, scope) = renamed(
+            (Rel::SingleRow, scope_from_columns(&base.columns, &base.domains, &table.name)),
+            &table.name,
+            names,
+        )?;
         let step = self.within_recursion(&table.name, Some((working.clone(), scope)), |binder| {
             binder.set_operation_branch(&parts.step)
         })?;
-        let BoundQuery { rel, columns } =
+        let BoundQuery { rel, columns, domains } =
             self.set_operation(SetOperator::Union, parts.all, (base, &parts.base), (step, &parts.step))?;
         for (n, (column, ty)) in columns.iter().zip(&types).enumerate() {
             if column.ty.oid != ty.oid {
@@ -88,7 +121,7 @@ impl Binder<'_> {
             Rel::Append(inputs)
         };
         let rel = Rel::Recursive { base: Box::new(base), step: Box::new(step), working, distinct };
-        Ok(BoundQuery { rel, columns })
+        Ok(BoundQuery { rel, columns, domains })
     }
 
     /// Binds a recursive query that has a SEARCH or CYCLE clause.
@@ -103,10 +136,14 @@ impl Binder<'_> {
         let visible = names.len() + added.visible();
         let parts = added.put(&table.name, &names, parts)?;
         names.extend(added.names());
-        let BoundQuery { rel, mut columns } = self.recursive_parts(table, &names, &parts)?;
+        let BoundQuery { rel, mut columns, domains } = self.recursive_parts(table, &names, &parts)?;
         columns.truncate(visible);
         columns.iter_mut().zip(names).for_each(|(column, name)| column.name = name);
-        Ok(BoundQuery { rel: Rel::Project(Box::new(rel), (0..visible).map(Expr::Column).collect()), columns })
+        Ok(BoundQuery {
+            rel: Rel::Project(Box::new(rel), (0..visible).map(Expr::Column).collect()),
+            columns,
+            domains,
+        })
     }
 }
 
@@ -124,6 +161,9 @@ struct Cycle {
     /// The mark values for a row that closes a cycle and for any other row.
     values: (String, String),
 }
+
+/// The alias of a rewritten term. It must not be the name of a variable.
+const TERM: &str = "\"recursive term\"";
 
 /// The name of the hidden column that holds a row's recursion depth.
 const DEPTH: &str = "depth of the row";
@@ -172,7 +212,7 @@ impl SearchCycleColumns {
         let RecursiveTerms { base, mut step, all } = parts;
         let row = |columns: &[String]| {
             let columns: Vec<String> =
-                columns.iter().map(|name| format!("x.{}", quote_if_needed(name))).collect();
+                columns.iter().map(|name| format!("{TERM}.{}", quote_if_needed(name))).collect();
             columns.join(", ")
         };
         let (mut first, mut next) = (String::new(), String::new());
@@ -180,27 +220,27 @@ impl SearchCycleColumns {
             let (by, name) = (row(by), quote_if_needed(name));
             if *breadth {
                 first += &format!(", ROW(0, {by})");
-                next += &format!(", ROW(x.{} + 1, {by})", quote_if_needed(DEPTH));
+                next += &format!(", ROW({TERM}.{} + 1, {by})", quote_if_needed(DEPTH));
             } else {
                 first += &format!(", ARRAY[ROW({by})]");
-                next += &format!(", x.{name} || ROW({by})");
+                next += &format!(", {TERM}.{name} || ROW({by})");
             }
         }
         if let Some(Cycle { path, columns, values: (yes, no), .. }) = &self.cycle {
             let (row, path) = (row(columns), quote_if_needed(path));
             first += &format!(", {no}, ARRAY[ROW({row})]");
             next += &format!(
-                ", CASE WHEN ROW({row}) = ANY (x.{path}) THEN {yes} ELSE {no} END, x.{path} || ROW({row})"
+                ", CASE WHEN ROW({row}) = ANY ({TERM}.{path}) THEN {yes} ELSE {no} END, {TERM}.{path} || ROW({row})"
             );
         }
         let all_names = |more: &[String]| {
             names.iter().chain(more).map(|name| quote_if_needed(name)).collect::<Vec<String>>().join(", ")
         };
         let shown = row(names);
-        let base = format!("SELECT {shown}{first}, 0 FROM ({base}) AS x({})", all_names(&[]));
+        let base = format!("SELECT {shown}{first}, 0 FROM ({base}) AS {TERM}({})", all_names(&[]));
         self.look_back(table, &mut step)?;
         let next = format!(
-            "SELECT {shown}{next}, x.{} + 1 FROM ({step}) AS x({})",
+            "SELECT {shown}{next}, {TERM}.{} + 1 FROM ({step}) AS {TERM}({})",
             quote_if_needed(DEPTH),
             all_names(&self.names())
         );

@@ -47,7 +47,7 @@ pub(super) struct Candidate {
     /// The index of the input parameter for each argument.
     places: Vec<usize>,
     /// Whether the trailing arguments are collected into a VARIADIC array.
-    spreads: bool,
+    pub(super) spreads: bool,
 }
 
 impl Callable for Candidate {
@@ -205,9 +205,17 @@ impl Binder<'_> {
         if !by_call && self.resolves_to_builtin(call, &candidates, &given) {
             return Ok(RoutineResolution::Other(args));
         }
-        match self.best_for_domains(call, (&candidates, &given), scope)? {
+        let found = match self.best_for_domains(call, (&candidates, &given), &args)? {
             Some(routine) => self.routine_for(call, &[routine], args, by_call),
             None => self.routine_for(call, routines, args, by_call),
+        }?;
+        match &found {
+            RoutineResolution::Routine(callee, ..)
+                if !by_call && self.is_ambiguous_call(call, &candidates, &callee.routine) =>
+            {
+                Err(self.unresolved(call.name.name(), &given, Unresolved::Ambiguous))
+            }
+            _ => Ok(found),
         }
     }
 

@@ -143,6 +143,7 @@ impl Binder<'_> {
             exprs_of(&mut outputs).for_each(|expr| sets.replace_with_columns(expr));
         }
         let columns = columns(&outputs[..shown], &scope, is_grouped);
+        let domains = outputs[..shown].iter().map(|output| output.typed.domain).collect();
         let is_distinct = select.distinct == Some(Distinct::Rows);
         if is_distinct && outputs.len() > shown {
             return Err(SqlError::new(
@@ -194,7 +195,7 @@ impl Binder<'_> {
             rel = Rel::Project(Box::new(rel), kept.map(Expr::Column).collect());
         }
         self.cursor_tables = places.unwrap_or_default();
-        Ok(BoundQuery { rel, columns })
+        Ok(BoundQuery { rel, columns, domains })
     }
 
     /// Binds a select list. Literals and parameters that are still untyped become text.
@@ -223,6 +224,7 @@ impl Binder<'_> {
                 outputs.push(Output { typed: self.expr(value, scope)?, name });
                 continue;
             };
+            self.check_qualifier(table, scope).map_err(|error| self.with_position(error, value.at))?;
             let before = outputs.len();
             self.with_qualifier(table, scope, |_, scope| {
                 all_columns(scope, table.last().map(String::as_str), &mut outputs)

@@ -8,7 +8,7 @@ use sextant_values::{Datum, SqlError, SqlResult, SqlType, oids, sqlstate};
 use super::locking::Locks;
 use super::rel::{Rel, SetOperation};
 use super::select::TrailingClauses;
-use super::{Binder, BoundQuery, Scope, TypedExpr};
+use super::{Binder, BoundQuery, Scope, TypedExpr, ValueDomain};
 use crate::Column;
 use crate::expr::cast::Context;
 use crate::expr::{Cast, Expr};
@@ -66,6 +66,7 @@ impl Binder<'_> {
             by_column.iter_mut().zip(fields).for_each(|(column, field)| column.push(field));
         }
         let width = by_column.len();
+        let domains = by_column.iter().map(|column| ValueDomain::common(column)).collect();
         let mut columns = Vec::with_capacity(width);
         let mut rows: Vec<Vec<Expr>> = values.iter().map(|_| Vec::with_capacity(width)).collect();
         for (n, column) in by_column.into_iter().enumerate() {
@@ -75,7 +76,7 @@ impl Binder<'_> {
                 row.push(expr);
             }
         }
-        Ok(BoundQuery { rel: Rel::Values { rows, width }, columns })
+        Ok(BoundQuery { rel: Rel::Values { rows, width }, columns, domains })
     }
 
     /// Returns the error for a VALUES row whose length differs from that of the first row.
@@ -116,6 +117,7 @@ impl Binder<'_> {
             let compares = !(all && operation == SetOperation::Union);
             types.push(ty.with_collation(self.collation_of_columns(a.ty, b.ty, compares)?));
         }
+        let domains = (0..types.len()).map(|n| left.domain(n).merge(right.domain(n))).collect();
         let columns = left.columns.iter().zip(&types).map(|(c, ty)| Column::new(&c.name, *ty)).collect();
         let (left, right) =
             (self.settled(left, left_text, &types)?, self.settled(right, right_text, &types)?);
@@ -127,7 +129,7 @@ impl Binder<'_> {
             SetOperation::Union => Rel::Distinct(Box::new(append(undistinct(left, &types), right)), types),
             _ => Rel::SetOp { operation, all, left: Box::new(left), right: Box::new(right), types },
         };
-        Ok(BoundQuery { rel, columns })
+        Ok(BoundQuery { rel, columns, domains })
     }
 
     /// Coerces the untyped literals and parameters in a query's output to `types`.

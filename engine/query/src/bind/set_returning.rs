@@ -21,7 +21,7 @@ use super::column_names::output_name;
 use super::named::defaults;
 use super::rel::Rel;
 use super::row_fields::VisibleField;
-use super::{Binder, Scope, ScopeColumn, TypedExpr};
+use super::{Binder, Scope, ScopeColumn, TypedExpr, ValueDomain};
 use crate::expr::cast::Context;
 use crate::expr::{ColumnMapping, DomainConstraints, Expr, FunctionScanItem, RowsSource, SetReturningCall};
 use crate::functions;
@@ -71,7 +71,15 @@ impl Binder<'_> {
             // Hide the fields that were added after the current view was created.
             let merged = name.is_none();
             let name = name.unwrap_or_default();
-            ScopeColumn { table: table.clone(), name, ty: field.ty, table_oid: 0, attnum: 0, merged }
+            ScopeColumn {
+                table: table.clone(),
+                name,
+                ty: field.ty,
+                table_oid: 0,
+                attnum: 0,
+                merged,
+                domain: ValueDomain::Unknown,
+            }
         };
         let columns = fields.into_iter().enumerate().map(column).collect();
         let scope = Scope { columns, ..Scope::default() };
@@ -192,10 +200,16 @@ impl Binder<'_> {
             return Ok(None);
         }
         let field = |column: &ColumnDeclaration| {
-            let ty = self.resolve_type_name(&column.ty)?.ty;
+            let declared = self.resolve_type_name(&column.ty)?;
+            let ty = declared.ty;
+            self.note_in(|notes| _ = notes.declared.insert(column.ty.name.at.0, declared));
             let ty = match &column.collation {
                 Some(_) if !ty.is_collatable() => return Err(self.not_collatable_error(ty)),
-                Some(name) => ty.with_collation(self.collation_named(name)?),
+                Some(name) => {
+                    let collation = self.collation_named(name)?;
+                    self.note_in(|notes| _ = notes.collations.insert(name.at.0, collation.oid));
+                    ty.with_collation(collation)
+                }
                 None => ty,
             };
             Ok(RowField { name: column.name.clone(), ty })

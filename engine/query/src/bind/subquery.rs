@@ -22,6 +22,11 @@ impl Binder<'_> {
         self.within_expressions += 1;
         let bound = self.with_outer_scope(scope, |binder| binder.nested(|binder| binder.query(query)));
         self.within_expressions -= 1;
+        if let Ok((bound, _)) = &bound {
+            self.note_in(|notes| {
+                notes.subquery_types.extend(bound.columns.first().map(|first| (query.at.0, first.ty)))
+            });
+        }
         bound
     }
 
@@ -52,9 +57,9 @@ impl Binder<'_> {
         let [column] = &bound.columns[..] else {
             return Err(SqlError::syntax("subquery must return only one column"));
         };
-        let ty = column.ty;
+        let (ty, domain) = (column.ty, bound.domain(0));
         let scalar = Subquery { rel: bound.rel, kind: SubqueryKind::Scalar, ty };
-        Ok(TypedExpr::new(self.subquery_expr(scalar, args), ty))
+        Ok(TypedExpr::new(self.subquery_expr(scalar, args), ty).with_domain(domain))
     }
 
     /// Binds `ARRAY(SELECT ...)`.
@@ -100,7 +105,10 @@ impl Binder<'_> {
             return Err(SqlError::syntax("subquery has too many columns"));
         };
         let element = TypedExpr::new(Expr::Column(0), column.ty);
-        self.refuse_user_operator("=", [needle.ty, element.ty], "IN, ANY or ALL")?;
+        if self.implied_operator("=", [needle.ty, element.ty]).is_some() {
+            let any = self.quantified_rows(("=", false), needle, (bound, args))?;
+            return Ok(if not { condition(Expr::Not(Box::new(any.expr))) } else { any });
+        }
         let (needle, element, ty) = self.coerce_for_comparison("=", needle, element)?;
         // The subquery's values are looked up with the collation of the comparison.
         let column = SqlType { collation: ty.collation, ..column.ty };
@@ -139,7 +147,17 @@ impl Binder<'_> {
             return self.row_quantified(fields, op, all, query, scope);
         }
         let left = self.expr(left, scope)?;
-        let (bound, args) = self.subquery(query, scope)?;
+        let rows = self.subquery(query, scope)?;
+        self.quantified_rows((symbol, all), left, rows)
+    }
+
+    /// Compares a value with each row of a bound subquery.
+    fn quantified_rows(
+        &mut self,
+        (symbol, all): (&str, bool),
+        left: TypedExpr,
+        (bound, args): (BoundQuery, Vec<Expr>),
+    ) -> SqlResult<TypedExpr> {
         let [column] = &bound.columns[..] else {
             return Err(SqlError::syntax("subquery has too many columns"));
         };
@@ -148,8 +166,7 @@ impl Binder<'_> {
             oids::UNKNOWN => self.coerce(left, ty.without_modifier(), Context::Implicit)?,
             _ => left,
         };
-        self.refuse_user_operator(symbol, [left.ty, ty], "ANY or ALL")?;
-        let test = self.binary(
+        let test = self.implied_comparison(
             symbol,
             TypedExpr::new(Expr::Column(0), left.ty),
             TypedExpr::new(Expr::Column(1), ty),
@@ -235,11 +252,10 @@ impl Binder<'_> {
             return Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message));
         }
         let pairs: Vec<(TypedExpr, TypedExpr)> = left.into_iter().zip(right).collect();
-        for (a, b) in &pairs {
-            self.refuse_user_operator(op.symbol(), [a.ty, b.ty], "a row comparison")?;
-        }
         if matches!(op, Comparison::Eq | Comparison::Ne) {
-            let parts = pairs.into_iter().map(|(a, b)| self.compare(op, a, b).map(|typed| typed.expr));
+            let parts = pairs
+                .into_iter()
+                .map(|(a, b)| self.implied_comparison(op.symbol(), a, b).map(|typed| typed.expr));
             let mut parts = parts.collect::<SqlResult<Vec<Expr>>>()?;
             return Ok(condition(match (parts.len(), op) {
                 (1, _) => parts.remove(0),
@@ -256,10 +272,10 @@ impl Binder<'_> {
         let mut result: Option<Expr> = None;
         for (a, b) in pairs.into_iter().rev() {
             result = Some(match result {
-                None => self.compare(op, a, b)?.expr,
+                None => self.implied_comparison(op.symbol(), a, b)?.expr,
                 Some(rest) => {
-                    let first = self.compare(strict, a.clone(), b.clone())?.expr;
-                    let same = self.compare(Comparison::Eq, a, b)?.expr;
+                    let first = self.implied_comparison(strict.symbol(), a.clone(), b.clone())?.expr;
+                    let same = self.implied_comparison("=", a, b)?.expr;
                     let mut both = vec![same];
                     rest.collect_conjuncts(&mut both);
                     Expr::Or(vec![first, Expr::And(both)])

@@ -10,7 +10,7 @@ use sextant_values::{Datum, RowShape, SqlError, SqlResult, SqlType, sqlstate};
 
 use super::notation::Notation;
 use super::rel::Rel;
-use super::{Binder, Scope, ScopeColumn, TypedExpr};
+use super::{Binder, Scope, ScopeColumn, TypedExpr, ValueDomain};
 use crate::expr::Expr;
 pub(super) use crate::variables::find;
 pub use crate::variables::{TransitionTable, VariableScope, VariableType, VariableUse, Variables};
@@ -98,6 +98,7 @@ impl Binder<'_> {
             table_oid: 0,
             attnum: 0,
             merged: false,
+            domain: ValueDomain::Unknown,
         });
         let scope = Scope { columns: columns.collect(), ..Scope::default() };
         Some((Rel::Values { rows, width: table.shape.fields.len() }, scope))
@@ -111,7 +112,11 @@ impl Binder<'_> {
             self.params.push(Some(ty));
             self.used_variables.len() - 1
         });
-        TypedExpr::new(Expr::Param(n), ty)
+        let domain = self.variables.as_ref().and_then(|all| match (&all.types[one.variable], one.field) {
+            (VariableType::Row(shape), Some(field)) => Some(self.domain_of_field(shape.ty, field)),
+            _ => all.domains.get(one.variable).copied(),
+        });
+        TypedExpr::new(Expr::Param(n), ty).with_domain(domain.unwrap_or_default())
     }
 
     /// Returns the fields of the row variable that parameter `n` passes.

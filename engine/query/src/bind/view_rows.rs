@@ -31,10 +31,17 @@ impl Binder<'_> {
         let lock = if is_locked { TableLock::RowShare } else { TableLock::AccessShare };
         self.tables.push((view.oid, lock));
         self.use_relation(view.oid, read_privileges(is_locked));
-        let (rel, found) = self.inside_view(view, |binder| {
-            binder.subquery_with_locks(view.definition.query()?, &alias, locks)
-        })?;
+        let bound = self
+            .inside_view(view, |binder| binder.subquery_with_locks(view.definition.query()?, &alias, locks));
         let mut scope = Scope::of_columns(&view.columns, &alias, view.oid);
+        let (rel, found) = match bound {
+            // A definition can be printed even if a view that it reads is part of a cycle.
+            Err(error) if self.notes.is_some() && error.sqlstate == sqlstate::INVALID_OBJECT_DEFINITION => {
+                return Ok((Rel::Values { rows: Vec::new(), width: scope.columns.len() }, scope));
+            }
+            bound => bound?,
+        };
+        scope.columns.iter_mut().zip(&found.columns).for_each(|(own, found)| own.domain = found.domain);
         let ids = found.columns.iter().skip_while(|column| !is_hidden(column)).cloned();
         scope.columns.extend(ids);
         if rel.width() != scope.columns.len() {
@@ -68,7 +75,7 @@ impl Binder<'_> {
     pub fn bind_view_scan(&mut self, view: &Arc<ViewInfo>) -> SqlResult<BoundQuery> {
         let (rel, _) = self.read_view(view, view.name.clone(), &Locks::none())?;
         let column = |column: &sextant_catalog::ColumnInfo| Column::new(&*column.name, column.ty);
-        Ok(BoundQuery { rel, columns: view.columns.iter().map(column).collect() })
+        Ok(BoundQuery { rel, columns: view.columns.iter().map(column).collect(), domains: Vec::new() })
     }
 
     /// Binds a subquery in FROM and pushes down any locking clause for `alias`. A single-table subquery is locked together with
@@ -79,7 +86,8 @@ impl Binder<'_> {
         alias: &str,
         locks: &Locks<'_>,
     ) -> SqlResult<(Rel, Scope)> {
-        let plain = |bound: BoundQuery| (bound.rel, scope_from_columns(&bound.columns, alias));
+        let plain =
+            |bound: BoundQuery| (bound.rel, scope_from_columns(&bound.columns, &bound.domains, alias));
         if locks.requests_nothing() {
             return self.query(query).map(plain);
         }
@@ -146,9 +154,10 @@ impl Binder<'_> {
             rel = Rel::Filter(Box::new(rel), self.condition(typed, "WHERE")?);
         }
         let columns = returning_columns(&outputs, &scope);
+        let domains: Vec<_> = outputs.iter().map(|output| output.typed.domain).collect();
         let mut exprs: Vec<Expr> = outputs.into_iter().map(|output| output.typed.expr).collect();
         exprs.extend((0..ids.len()).map(|n| Expr::Column(scope.columns.len() + n)));
-        let mut shown = scope_from_columns(&columns, alias);
+        let mut shown = scope_from_columns(&columns, &domains, alias);
         shown.columns.extend(ids);
         Ok(Some((Rel::Project(Box::new(rel), exprs), shown)))
     }

@@ -113,8 +113,8 @@ impl Binder<'_> {
             change => binder.common_change(change).map(|(bound, change)| (bound, true, Some(change))),
         });
         self.aggregates = outer;
-        let ((BoundQuery { rel, columns }, runs_once, change), args) = bound?;
-        let scope = scope_from_columns(&columns, &table.name);
+        let ((BoundQuery { rel, columns, domains }, runs_once, change), args) = bound?;
+        let scope = scope_from_columns(&columns, &domains, &table.name);
         let (rel, scope) = renamed((rel, scope), &table.name, &table.columns)?;
         let subqueries = first..self.subqueries.len();
         let mut query =
@@ -163,7 +163,7 @@ impl Binder<'_> {
             }
         };
         let rel = Rel::Values { rows: Vec::new(), width: columns.len() };
-        Ok((BoundQuery { rel, columns }, change))
+        Ok((BoundQuery { rel, columns, domains: Vec::new() }, change))
     }
 
     /// Runs `f` with `name` bound to the working table of a recursive CTE. `last` is `None` for the non-recursive term.

@@ -2,8 +2,8 @@
 
 use sextant_catalog::quote_if_needed;
 use sextant_parser::ast::{
-    Alias, Assignment, ColumnTarget, ConflictTarget, Delete, ExprKind, FromItem, Insert, ObjectName,
-    OnConflict, PathStep, QueryBody, Statement, Subscript, Target, Update,
+    Alias, Assignment, ColumnTarget, ConflictTarget, Delete, ExprKind, FromItem, Insert, Merge, MergeAction,
+    ObjectName, OnConflict, PathStep, QueryBody, Statement, Target, Update,
 };
 
 use super::Deparser;
@@ -28,13 +28,14 @@ impl Deparser<'_> {
         }
     }
 
-    /// Writes an INSERT, UPDATE or DELETE statement.
+    /// Writes an INSERT, UPDATE, DELETE or MERGE statement.
     pub(super) fn change(&mut self, change: &Statement, rows: Vec<RangeEntry>) {
         let outer = (self.indent, std::mem::replace(&mut self.is_qualified, true));
         match change {
             Statement::Insert(insert) => self.insert(insert, rows),
             Statement::Update(update) => self.update(update, rows),
             Statement::Delete(delete) => self.delete(delete, rows),
+            Statement::Merge(merge) => self.merge(merge, rows),
             other => self.text.push_str(&format!(" {other}")),
         }
         (self.indent, self.is_qualified) = outer;
@@ -71,14 +72,17 @@ impl Deparser<'_> {
         }
     }
 
-    /// Writes the name of the target table, and its alias if it has one.
+    /// Writes the name of the target table, and its alias if it has one or needs one to be unique.
     fn target(&mut self, alias: Option<&Alias>, word: &str) {
         let Some(level) = self.levels.last() else { return };
         let place = level.first - 1;
         let name = self.source_name(place);
         self.text.push_str(&name);
-        if let (Some(_), Some(level)) = (alias, self.levels.last()) {
-            let alias = level.entries[place].name.as_deref().unwrap_or_default();
+        let entry = &level.entries[place];
+        let is_renamed =
+            matches!(entry.source, Source::Relation(oid) if entry.name != Some(self.bare_name(oid)));
+        if alias.is_some() || is_renamed {
+            let alias = entry.name.as_deref().unwrap_or_default();
             self.text.push_str(&format!("{word}{}", quote_if_needed(alias)));
         }
     }
@@ -91,14 +95,20 @@ impl Deparser<'_> {
         self.text.push_str("INSERT INTO ");
         self.target(alias.as_ref(), " AS ");
         self.text.push(' ');
-        let values = match insert.source.as_deref().map(|source| &source.body) {
+        let bare = insert.source.as_deref().filter(|source| {
+            source.with.is_none()
+                && source.order_by.is_empty()
+                && source.limit.is_none()
+                && source.offset.is_none()
+        });
+        let values = match bare.map(|source| &source.body) {
             Some(QueryBody::Values(values)) => Some(&values[..]),
             _ => None,
         };
         // The inserted values cannot refer to the target table.
         let visible = self.levels.last_mut().map(|level| std::mem::take(&mut level.visible));
         if let Some(row) = values.and_then(|rows| rows.first()) {
-            self.insert_columns(insert, self.fields(row).len());
+            self.insert_columns(&insert.columns, insert.overriding_system, self.fields(row).len());
         }
         match (values, &insert.source) {
             (Some([row]), _) => {
@@ -115,7 +125,7 @@ impl Deparser<'_> {
                 let text = self.capture_text(|this| {
                     count = this.hiding_names(true, |this| this.query(query, None, Vec::new())).len()
                 });
-                self.insert_columns(insert, count);
+                self.insert_columns(&insert.columns, insert.overriding_system, count);
                 self.text.push_str(&text);
             }
             (None, None) => self.text.push_str("DEFAULT VALUES"),
@@ -131,18 +141,22 @@ impl Deparser<'_> {
     }
 
     /// Writes the column list of an INSERT: the named columns, or else the table's first `count` columns.
-    fn insert_columns(&mut self, insert: &Insert, count: usize) {
+    fn insert_columns(&mut self, columns: &[ColumnTarget], overriding_system: Option<bool>, count: usize) {
         self.text.push('(');
-        if let Some(target) = self.target_entry().filter(|_| insert.columns.is_empty()) {
+        if let Some(target) = self.target_entry().filter(|_| columns.is_empty()) {
             let all: Vec<String> =
                 target.shown.columns.iter().flatten().take(count).map(|name| quote_if_needed(name)).collect();
             self.text.push_str(&all.join(", "));
         }
-        for (n, column) in insert.columns.iter().enumerate() {
+        for (n, column) in columns.iter().enumerate() {
             self.text.push_str(if n > 0 { ", " } else { "" });
             self.column_target(column);
         }
-        self.text.push_str(") ");
+        self.text.push_str(match overriding_system {
+            Some(true) => ") OVERRIDING SYSTEM VALUE ",
+            Some(false) => ") OVERRIDING USER VALUE ",
+            None => ") ",
+        });
     }
 
     /// Returns the range table entry of the table that the current statement modifies.
@@ -158,13 +172,7 @@ impl Deparser<'_> {
         self.text.push_str(&quote_if_needed(current.unwrap_or(&column.name)));
         for step in &column.path {
             match step {
-                PathStep::Subscript(Subscript::Index(index)) => {
-                    self.text.push('[');
-                    let index = self.term(index);
-                    self.write(&index, false);
-                    self.text.push(']');
-                }
-                PathStep::Subscript(slice) => self.text.push_str(&slice.to_string()),
+                PathStep::Subscript(subscript) => self.subscript(subscript),
                 PathStep::Field(field) => self.text.push_str(&format!(".{}", quote_if_needed(field))),
                 PathStep::AllFields => self.text.push_str(".*"),
             }
@@ -271,6 +279,46 @@ impl Deparser<'_> {
         self.put_from(" USING ", &delete.using);
         self.condition(" WHERE ", delete.filter.as_ref(), 1);
         self.returning(&delete.returning);
+        self.levels.pop();
+    }
+
+    fn merge(&mut self, merge: &Merge, rows: Vec<RangeEntry>) {
+        let source = std::slice::from_ref(&merge.source);
+        self.open_change((&merge.table.name, merge.alias.as_ref()), source, rows);
+        self.with(merge.with.as_ref());
+        self.begin();
+        self.text.push_str(if merge.table.only { "MERGE INTO ONLY " } else { "MERGE INTO " });
+        self.target(merge.alias.as_ref(), " ");
+        self.put_from(" USING ", source);
+        self.condition(" ON ", Some(&merge.on), 2);
+        for when in &merge.whens {
+            // A row that is not matched cannot refer to the target table.
+            let hidden =
+                self.levels.last_mut().filter(|_| !when.matched).map(|level| level.visible.remove(0));
+            self.clause(if when.matched { " WHEN MATCHED" } else { " WHEN NOT MATCHED" }, 2);
+            self.condition(" AND ", when.condition.as_ref(), 3);
+            self.clause(" THEN ", 3);
+            match &when.action {
+                MergeAction::Insert { columns, overriding_system, values: Some(values) } => {
+                    let row = self.fields(values);
+                    self.text.push_str("INSERT ");
+                    self.insert_columns(columns, *overriding_system, row.len());
+                    self.clause(" VALUES (", 4);
+                    self.all(&row, ", ", false);
+                    self.text.push(')');
+                }
+                MergeAction::Insert { .. } => self.text.push_str("INSERT DEFAULT VALUES"),
+                MergeAction::Update(assignments) => {
+                    self.text.push_str("UPDATE SET ");
+                    self.assignments(assignments);
+                }
+                MergeAction::Delete => self.text.push_str("DELETE"),
+                MergeAction::Nothing => self.text.push_str("DO NOTHING"),
+            }
+            if let Some((level, target)) = self.levels.last_mut().zip(hidden) {
+                level.visible.insert(0, target);
+            }
+        }
         self.levels.pop();
     }
 

@@ -1,6 +1,6 @@
 //! Converts conditions (IS, IN, BETWEEN, LIKE, ANY) to the form in which PostgreSQL deparses them.
 
-use sextant_parser::ast::{Expr, ExprKind, PatternOperator, QuantifiedOperand};
+use sextant_parser::ast::{Expr, ExprKind, PatternOperator, QuantifiedOperand, Query};
 use sextant_values::SqlType;
 
 use super::Deparser;
@@ -29,14 +29,24 @@ impl Deparser<'_> {
                 Term::condition(Kind::Is(Box::new(self.term(arg)), words))
             }
             ExprKind::IsDistinct { left, right, negated } => {
-                let mut sides = self.coerce_operands("=", vec![self.term(left), self.term(right)]);
-                let (Some(right), Some(left)) = (sides.pop(), sides.pop()) else { return self.term(left) };
-                let distinct = Term::condition(Kind::Distinct(Box::new((left, right))));
+                let pair = |(a, b): (Term<'q>, Term<'q>)| {
+                    let [a, b] = <[Term<'q>; 2]>::try_from(self.coerce_operands("=", vec![a, b])).ok()?;
+                    Some(Term::condition(Kind::Distinct(Box::new((a, b)))))
+                };
+                let (a, b) = (self.term(left), self.term(right));
+                let distinct = match (&a.kind, &b.kind) {
+                    (Kind::Row(a), Kind::Row(b)) if a.len() == b.len() => {
+                        let pairs = a.iter().cloned().zip(b.iter().cloned());
+                        pairs.filter_map(pair).reduce(|a, b| Term::condition(Kind::Or(vec![a, b])))
+                    }
+                    _ => pair((a, b)),
+                };
+                let distinct = distinct.unwrap_or_else(|| Term::condition(Kind::Word("false".to_owned())));
                 if *negated { distinct.not() } else { distinct }
             }
             ExprKind::InList { arg, list, negated } => self.in_list_term(arg, list, *negated),
             ExprKind::InQuery { arg, query, negated } => {
-                let asked = SubLinkKind::Compared(self.compared_with(arg), "=".to_owned(), Some("ANY"));
+                let asked = self.compared_with(arg, ("=", "ANY"), query);
                 let found = Term::condition(Kind::Query(asked, query));
                 if *negated { found.not() } else { found }
             }
@@ -44,8 +54,7 @@ impl Deparser<'_> {
                 let (symbol, quantifier) = (of.op.symbol.to_string(), if of.all { "ALL" } else { "ANY" });
                 match &of.right {
                     QuantifiedOperand::Query(query) => {
-                        let asked =
-                            SubLinkKind::Compared(self.compared_with(&of.left), symbol, Some(quantifier));
+                        let asked = self.compared_with(&of.left, (&symbol, quantifier), query);
                         Term::condition(Kind::Query(asked, query))
                     }
                     QuantifiedOperand::Array(array) => {
@@ -117,12 +126,25 @@ impl Deparser<'_> {
         terms
     }
 
-    /// Converts the left side of a comparison with a subquery, one term per row field.
-    fn compared_with<'q>(&self, left: &'q Expr) -> Vec<Term<'q>> {
-        match &left.kind {
+    /// Converts the left side and the operator of a comparison with a subquery, with one term per row field.
+    fn compared_with<'q>(
+        &self,
+        left: &'q Expr,
+        (symbol, quantifier): (&str, &'static str),
+        query: &Query,
+    ) -> SubLinkKind<'q> {
+        let left = match &left.kind {
             ExprKind::Row { fields, .. } => self.fields(fields),
             _ => vec![self.term(left)],
-        }
+        };
+        let symbol = match (&left[..], self.notes.subquery_types.get(&query.at.0)) {
+            ([value], Some(ty)) => {
+                self.builtin_operator(symbol, vec![value.clone(), Term::new(Kind::Word(String::new()), *ty)])
+                    .0
+            }
+            _ => symbol.to_owned(),
+        };
+        SubLinkKind::Compared(left, symbol, Some(quantifier))
     }
 
     /// Converts `arg IN (list)`. Items without column references are gathered into `= ANY (array)`, and the others are compared

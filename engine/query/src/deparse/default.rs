@@ -2,12 +2,22 @@
 //! PostgreSQL gives a literal the type that it is assigned to.
 
 use sextant_catalog::identifiers::resolve_builtin_type;
-use sextant_catalog::{CatalogSnapshot, ColumnInfo, stored_expr};
+use sextant_catalog::{CatalogSnapshot, ColumnInfo, NameResolver, stored_expr};
 use sextant_parser::ast::{ExprKind, Literal};
-use sextant_values::{SqlType, TypeCategory, oids};
+use sextant_values::{SqlType, TypeCatalog, TypeCategory, oids};
 
-/// Returns the stored expression `text`, with a cast to `ty` if it is an untyped literal.
+/// Returns the stored expression `text`, with a cast to `ty` if it is an untyped literal. The literals of a row constructor get the types
+/// of their fields.
 pub(crate) fn with_literal_type(view: &CatalogSnapshot, text: &str, ty: SqlType) -> String {
+    if ty.is_composite()
+        && let Ok(tree) = sextant_parser::parse_expression(text)
+        && let ExprKind::Row { fields, .. } = &tree.kind
+        && let Some(shape) = NameResolver::new(Some(view), &[]).row_shape(ty.oid)
+    {
+        let field = |n: usize| fields.get(n).map_or_else(|| "NULL".to_owned(), ToString::to_string);
+        let typed = shape.fields.iter().enumerate().map(|(n, of)| with_literal_type(view, &field(n), of.ty));
+        return format!("ROW({})", typed.collect::<Vec<_>>().join(", "));
+    }
     let is_string = || {
         sextant_parser::parse_expression(text)
             .is_ok_and(|tree| matches!(tree.kind, ExprKind::Literal(Literal::String(_))))

@@ -290,7 +290,7 @@ impl Deparser<'_> {
         self.line("END", -CONTINUATION_INDENT, 0, 0);
     }
 
-    fn subscript(&mut self, subscript: &Subscript) {
+    pub(super) fn subscript(&mut self, subscript: &Subscript) {
         self.text.push('[');
         match subscript {
             Subscript::Index(index) => {

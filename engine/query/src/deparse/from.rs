@@ -266,6 +266,9 @@ impl Deparser<'_> {
             };
             self.text.push_str(if n > 0 { ", " } else { "" });
             self.text.push_str(&format!("{} {ty}", quote_if_needed(&column.name)));
+            if let Some(collation) = &column.collation {
+                self.text.push_str(&format!(" COLLATE {}", self.collation(collation)));
+            }
         }
         self.text.push(')');
     }

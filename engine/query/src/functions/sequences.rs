@@ -60,6 +60,15 @@ fn last_value(cx: &EvalCx<'_>, sequence: Option<u32>) -> SqlResult<Datum> {
     })
 }
 
+/// Returns the OID of the sequence of an identity column, which may also own other sequences.
+fn of_identity(cx: &EvalCx<'_>, a: &[Datum]) -> SqlResult<Datum> {
+    let view = cx.catalog_snapshot()?;
+    let found = view
+        .table(oid(&a[0]))
+        .and_then(|table| view.identity_sequence(table.oid, table.column_position(a[1].as_str()?)?));
+    Ok(found.map_or(Datum::Null, |sequence| Datum::Oid(sequence.oid)))
+}
+
 /// Implements `pg_get_serial_sequence`: returns the qualified name of the sequence that a column owns.
 fn of_column(cx: &EvalCx<'_>, a: &[Datum]) -> SqlResult<Datum> {
     let (table, column) = (a[0].as_str().unwrap_or_default(), a[1].as_str().unwrap_or_default());
@@ -105,4 +114,5 @@ pub(super) static ALL: &[SessionFunction] = &[
         Ok(if is_called { Datum::Int8(value) } else { Datum::Null })
     }),
     function!(stable "pg_get_serial_sequence", [TEXT, TEXT] -> TEXT, of_column),
+    function!(stable "_identity_sequence", [OID, TEXT] -> OID, of_identity),
 ];

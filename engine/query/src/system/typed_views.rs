@@ -143,7 +143,7 @@ pub(crate) const ALL: &[SystemView] = &[
              JOIN pg_namespace nb ON nb.oid = b.typnamespace \
              LEFT JOIN pg_attrdef d ON d.adrelid = a.attrelid AND d.adnum = a.attnum \
              LEFT JOIN pg_sequence s ON s.seqrelid = CASE WHEN a.attidentity IN ('a', 'd') THEN \
-             pg_get_serial_sequence(quote_ident(n.nspname) || '.' || quote_ident(c.relname), a.attname)::regclass::oid END \
+             _identity_sequence(c.oid, a.attname) END \
              WHERE a.attnum > 0 AND NOT a.attisdropped AND c.relkind IN ('r', 'v', 'f', 'p') \
              AND (pg_has_role(c.relowner, 'USAGE') \
              OR has_column_privilege(c.oid, a.attnum, 'SELECT, INSERT, UPDATE, REFERENCES'))",

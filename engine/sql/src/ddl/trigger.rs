@@ -103,6 +103,16 @@ impl Ddl<'_> {
                 let (mut used, width) = (Vec::new(), columns.len());
                 bound.collect_columns(&mut used);
                 check_condition(create, events, &used, width)?;
+                let is_generated = |n: &usize| {
+                    n.checked_sub(width)
+                        .and_then(|n| columns.get(n))
+                        .is_some_and(|column| column.generated && !column.dropped)
+                };
+                if create.time == TriggerTime::Before && used.iter().any(is_generated) {
+                    return Err(invalid(
+                        "BEFORE trigger's WHEN condition cannot reference NEW generated columns",
+                    ));
+                }
                 Some(binder.stored_expr_text(condition)?)
             }
             None => None,

@@ -313,6 +313,7 @@ async fn bind(
     let recorder = LookupRecorder::start();
     let mut binder = Binder::new(db, ctx, view.clone(), declared)?.with_source(&statement.source);
     binder.variables = statement.variables.clone();
+    binder.has_rule_text = statement.rule_expansion.is_some();
     let tree = statement.tree.as_deref();
     let tree =
         tree.ok_or_else(|| SqlError::internal("a session-level statement unexpectedly reached the planner"))?;

@@ -86,6 +86,7 @@ fn rewritten(
     let Some(tree) = statement.tree.as_deref() else { return Ok(None) };
     let mut binder = Binder::new(db, ctx, view.clone(), declared)?.with_source(&statement.source);
     binder.variables = statement.variables.clone();
+    binder.has_rule_text = statement.rule_expansion.is_some();
     if let Some(relation) = statement.rule_expansion.as_ref().and_then(|fired| fired.privilege_relation()) {
         binder.use_rule_owner_privileges(relation);
     }

@@ -3,7 +3,9 @@
 use std::sync::Arc;
 
 use sextant_parser::plpgsql::VariableConflict;
-use sextant_query::bind::{TransitionTable, VariableNames, VariableType, VariableUse, Variables};
+use sextant_query::bind::{
+    TransitionTable, ValueDomain, VariableNames, VariableType, VariableUse, Variables,
+};
 use sextant_query::expr::DomainConstraints;
 use sextant_values::{Datum, RowShape, SqlError, SqlResult, SqlType, sqlstate};
 
@@ -60,6 +62,14 @@ impl Slot {
             (SlotType::Value(ty, _), _) => VariableType::Value(*ty),
             (SlotType::Row(shape), _) | (SlotType::Record, Some(shape)) => VariableType::Row(shape.clone()),
             (SlotType::Record, None) => VariableType::Unassigned,
+        }
+    }
+
+    fn domain(&self) -> ValueDomain {
+        match &self.holds {
+            SlotType::Value(_, None) => ValueDomain::Base,
+            SlotType::Value(_, Some(rules)) if rules.oid != 0 => ValueDomain::Of(rules.oid),
+            _ => ValueDomain::Unknown,
         }
     }
 
@@ -122,6 +132,7 @@ impl Frame {
         Variables {
             scopes: self.scopes.clone(),
             types: self.slots.iter().map(Slot::of_type).collect(),
+            domains: self.slots.iter().map(Slot::domain).collect(),
             arguments: self.arguments.clone(),
             conflict: self.conflict,
             tables: self.tables.clone(),

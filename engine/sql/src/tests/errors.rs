@@ -266,9 +266,13 @@ async fn an_overload_that_cannot_be_honoured_is_rejected() {
         "nullif(a, b)",
         "a is distinct from b",
         "case a when b then 1 end",
-        "f((select 'a'::d))",
+        "f(lag(a::d) over ())",
     ] {
-        assert_eq!(c.err(&format!("select {value} from t")).await.sqlstate, "0A000", "{value}");
+        assert_eq!(
+            c.err(&format!("create view v as select {value} from t")).await.sqlstate,
+            "0A000",
+            "{value}"
+        );
     }
     c.check(&[("select * from earlier", "0"), ("select count(*) from t where a = b", "1")]).await;
 }

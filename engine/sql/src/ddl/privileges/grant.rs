@@ -113,10 +113,31 @@ impl Ddl<'_> {
         }
         let (kind, targets) = self.locked_targets(&grant.on).await?;
         let to = self.grantees(&grant.roles)?;
+        if let GrantTarget::AllInSchemas(ObjectKind::Function | ObjectKind::Routine, schemas) = &grant.on
+            && !grant.grant
+            && to.contains(&PUBLIC_GRANTEE)
+        {
+            self.warn_of_extension_functions(schemas);
+        }
         for on in targets {
             self.grant_on(grant, kind, on, &to).await?;
         }
         Ok(if grant.grant { "GRANT" } else { "REVOKE" })
+    }
+
+    /// Warns that REVOKE has skipped the functions of the extensions in these schemas, which are built in and have no privileges.
+    fn warn_of_extension_functions(&mut self, schemas: &[String]) {
+        let view = self.view();
+        for extension in sextant_catalog::EXTENSIONS.iter() {
+            let schema = view.extension_schema(extension).and_then(|own| view.namespace_name(own));
+            if schemas.iter().any(|one| Some(one.as_str()) == schema) {
+                let message = format!(
+                    "no privileges could be revoked for the functions of extension \"{}\": every role can still call them",
+                    extension.name
+                );
+                self.warn("01006", message);
+            }
+        }
     }
 
     /// Returns the OIDs of the grantees, with `PUBLIC_GRANTEE` for PUBLIC.

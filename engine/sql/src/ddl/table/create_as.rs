@@ -3,15 +3,11 @@
 use std::borrow::Cow;
 use std::sync::Arc;
 
-use sextant_catalog::{
-    FIRST_USER_OID, NewColumn, NewTable, TableInfo, TypeInfo, ViewInfo, ViewReference, relation,
-};
+use sextant_catalog::{FIRST_USER_OID, NewColumn, NewTable, TableInfo, ViewInfo, ViewReference, relation};
 use sextant_executor::subquery::InitPlans;
 use sextant_executor::{Cx, Node, SubplanCache};
-use sextant_parser::ast::{
-    CreateTableAs, CreateTableSource, ExprKind, Persistence, Query, QueryBody, Target,
-};
-use sextant_query::bind::Rel;
+use sextant_parser::ast::{CreateTableAs, CreateTableSource, Persistence, Query};
+use sextant_query::bind::{Rel, ValueDomain};
 use sextant_query::{Column, plan};
 use sextant_tables::txn::TableLock;
 use sextant_values::{SqlError, SqlResult, oids, sqlstate};
@@ -37,6 +33,7 @@ pub(crate) enum SourceQuery<'q> {
 pub(crate) struct BoundSource {
     pub(crate) rel: Rel,
     pub(crate) columns: Vec<Column>,
+    domains: Vec<ValueDomain>,
     pub(crate) before: InitPlans,
     pub(crate) tables: Vec<(u32, TableLock)>,
     /// The resolved names, if the query will be stored in the catalog.
@@ -63,8 +60,10 @@ impl Ddl<'_> {
         };
         let mut columns = self.columns_of(&source.columns, &create.columns)?;
         if materialized.is_none() {
-            for (n, column) in columns.iter_mut().enumerate() {
-                if let Some(domain) = self.domain_of_output(query, &source.columns, n) {
+            for (column, domain) in columns.iter_mut().zip(&source.domains) {
+                if let ValueDomain::Of(oid) = domain
+                    && let Some(domain) = self.view().type_info(*oid).cloned()
+                {
                     self.lock_used_type(Some(&domain)).await?;
                     column.declared = Some(domain);
                 }
@@ -96,6 +95,8 @@ impl Ddl<'_> {
                     SourceQuery::Query(query) => {
                         (binder.variables, binder.used_variables) =
                             (params.variables.cloned(), params.used.to_vec());
+                        // The query is not stored.
+                        binder.spellings = None;
                         binder.query(query).map(|bound| (bound, Vec::new()))
                     }
                     SourceQuery::NewView(query) => binder.view_query(query),
@@ -109,6 +110,7 @@ impl Ddl<'_> {
                     BoundSource {
                         rel: bound.rel,
                         columns: bound.columns,
+                        domains: bound.domains,
                         before,
                         tables: tables.clone(),
                         resolved_names: meant,
@@ -123,25 +125,6 @@ impl Ddl<'_> {
                 return source;
             }
         }
-    }
-
-    /// Returns the domain of a query's output column `n`, or of its elements, if it is a cast or a table's column.
-    fn domain_of_output(&mut self, query: &Query, columns: &[Column], n: usize) -> Option<Arc<TypeInfo>> {
-        let QueryBody::Select(select) = &query.body else { return None };
-        let is_single =
-            |target: &&Target| !matches!(target.value.kind, ExprKind::Star(_) | ExprKind::AllFields(_));
-        let from_end = || select.targets.iter().rev().take_while(is_single).nth(columns.len() - 1 - n);
-        let target = select.targets.iter().take_while(is_single).nth(n).or_else(from_end);
-        let declared = match target.map(|target| &target.value.kind) {
-            Some(ExprKind::Cast { ty, .. }) => self.binder().ok()?.resolve_type_name(ty).ok()?.user,
-            None | Some(ExprKind::Column(_)) => {
-                let (view, position) = (self.view(), usize::try_from(columns[n].attnum - 1).ok()?);
-                let source = view.table(columns[n].table_oid)?.columns.get(position)?;
-                source.declared.clone().filter(|_| source.ty.oid == columns[n].ty.oid)
-            }
-            Some(_) => None,
-        };
-        declared.filter(|info| info.domain().is_some())
     }
 
     fn columns_of(&mut self, given: &[Column], names: &[String]) -> SqlResult<Vec<NewColumn>> {

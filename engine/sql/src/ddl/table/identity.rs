@@ -111,10 +111,6 @@ impl Ddl<'_> {
 
     /// Returns the sequence of the identity column `n` of a table.
     pub(crate) fn sequence_of(&mut self, table: u32, n: usize) -> Option<std::sync::Arc<SequenceInfo>> {
-        let view = self.view();
-        let column = view.table(table)?.columns.get(n)?;
-        view.owned_sequences(table)
-            .find(|sequence| sequence.owner == Some((table, n as i16 + 1)) && sequence.is_identity_of(column))
-            .cloned()
+        self.view().identity_sequence(table, n).cloned()
     }
 }

@@ -70,7 +70,8 @@ impl Ddl<'_> {
                 self.check_like_privilege(view.oid)?;
                 for (n, column) in view.columns.iter().enumerate() {
                     let comment = including.comments.then_some((view.oid, n));
-                    self.add_column_like(column, comment, pieces)?;
+                    let at = self.add_column_like(column, comment, pieces)?;
+                    pieces.columns[at].default = column.default.clone().filter(|_| including.defaults);
                 }
                 return Ok(());
             }

@@ -35,7 +35,11 @@ impl Ddl<'_> {
         let mut domain =
             DomainInfo { base: ty, below: base.user, not_null: false, default: None, checks: Vec::new() };
         let mut nullable = None;
-        let inherited = domain.below.as_ref().and_then(|below| below.domain()?.default.clone());
+        let inherited = domain
+            .below
+            .as_ref()
+            .filter(|below| !below.is_element_of(ty))
+            .and_then(|below| below.domain()?.default.clone());
         let mut checks: Vec<(Option<String>, &Tree)> = Vec::new();
         for constraint in &create.constraints {
             match &constraint.kind {
