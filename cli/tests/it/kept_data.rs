@@ -12,7 +12,7 @@ use std::time::Duration;
 use tokio_postgres::{Client, NoTls, SimpleQueryMessage};
 
 use crate::audit::trail_with;
-use crate::cluster::{Cluster, SEXTANT, output, wait_until};
+use crate::cluster::{Cluster, SEXTANT, connect_to, output, wait_until};
 
 /// Queries with the rows that the release that wrote format 1 returned, as psql -At prints them.
 const FORMAT_1: &[(&str, &str)] = &[
@@ -427,6 +427,18 @@ async fn a_data_folder_of_format_15_has_its_attached_indexes() {
         ("select pg_get_partkeydef('parts'::regclass), sum(n) from parts", "LIST (name COLLATE \"C\")|1"),
     ];
     check(&cluster.connect().await, &answers).await;
+    cluster.stop();
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_data_folder_of_format_17_has_the_groups_of_its_clone() {
+    let mut cluster = unpacked("format-17.tar.gz", 22700);
+    cluster.start(&[]);
+    let (engine, port) = cluster.engine_for("copy", "copy", 1, &["--must-exist"]);
+    for client in [connect_to(port).await, cluster.connect().await] {
+        check(&client, &[("update wide set n = -n; select count(*), sum(n) from wide", "800|-320400")]).await;
+    }
+    engine.stop();
     cluster.stop();
 }
 
