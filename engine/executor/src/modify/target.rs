@@ -171,7 +171,8 @@ impl TargetRowReader {
 }
 
 /// Makes equality tests on the target's `ctid`, which is column `id`, false in a recheck. In PostgreSQL an updated row has a new
-/// `ctid`, so `DELETE ... WHERE ctid IN (SELECT ctid ... WHERE expired)` spares a row that was renewed meanwhile.
+/// `ctid`, so `DELETE ... WHERE ctid IN (SELECT ctid ... WHERE expired)` spares a row that was renewed meanwhile. A correlated
+/// subquery gets a `ctid` beyond all others.
 fn reject_ctid_matches(condition: &mut Expr, id: usize) {
     fn is_equality(test: &Expr) -> bool {
         match test {
@@ -185,6 +186,11 @@ fn reject_ctid_matches(condition: &mut Expr, id: usize) {
     let is_match = match condition {
         Expr::And(parts) | Expr::Or(parts) => {
             return parts.iter_mut().for_each(|part| reject_ctid_matches(part, id));
+        }
+        Expr::Not(inner) if matches!(**inner, Expr::SubPlan(_)) => return reject_ctid_matches(inner, id),
+        Expr::SubPlan(subquery) => {
+            let moved = subquery.args.iter_mut().filter(|arg| **arg == ctid);
+            return moved.for_each(|arg| *arg = Expr::Const(Datum::Int8(i64::MAX)));
         }
         Expr::Compare(Comparison::Eq, _, sides) => is_ctid(&sides.0) != is_ctid(&sides.1),
         Expr::In(left, .., false) | Expr::InSubquery(left, .., false) => is_ctid(left),

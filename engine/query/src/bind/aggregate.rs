@@ -10,7 +10,7 @@ use sextant_values::{SqlError, SqlResult, SqlType, sqlstate};
 
 use super::rel::SortKey;
 use super::routine::UserAggregateCall;
-use super::select::key_order;
+use super::select::{key_order, ordered_by};
 use super::{Binder, Scope, TypedExpr, UserAggregate};
 use crate::aggregates;
 use crate::aggregates::{Aggregate, InputOrder};
@@ -132,7 +132,7 @@ impl Binder<'_> {
         let mut order = Vec::new();
         for item in function.order_by.iter().chain(&function.within_group) {
             let typed = self.expr(&item.value, scope)?;
-            order.push((typed, key_order(item)?));
+            order.push((TypedExpr { ty: ordered_by(item, typed.ty), ..typed }, key_order(item)?));
         }
         if !function.within_group.is_empty() {
             return match self.user_ordered_set_call(function, args, order, filter)? {

@@ -11,8 +11,9 @@ use sextant_values::types::ROW_TYPE_OID_OFFSET;
 use sextant_values::{Datum, RowField, RowShape, SqlError, SqlResult, SqlType, TypeCatalog, sqlstate};
 
 use super::grouping::invalid_grouping_argument;
-use super::locking::{is_hidden, is_id};
+use super::locking::is_hidden;
 use super::select::{Output, all_columns};
+use super::system_columns::is_system_column;
 use super::{AggregateCall, Binder, Scope, ScopeColumn, TypedExpr};
 use crate::expr::Expr;
 
@@ -23,6 +24,8 @@ pub(super) struct OuterLevel {
     args: Vec<Expr>,
     /// Whether name resolution currently skips this level.
     hidden: bool,
+    /// Whether this level's system columns belong to a row that is being inserted.
+    sees_inserted: bool,
     /// The aggregate calls of this level, or `None` if none are allowed here. An aggregate in a subquery belongs to this level if
     /// it references only this level's columns.
     pub(super) aggregates: Option<Vec<AggregateCall>>,
@@ -36,8 +39,16 @@ impl Binder<'_> {
         f: impl FnOnce(&mut Self) -> SqlResult<T>,
     ) -> SqlResult<(T, Vec<Expr>)> {
         let aggregates = self.aggregates.take();
-        self.around.push(OuterLevel { scope: scope.clone(), args: Vec::new(), hidden: false, aggregates });
+        let sees_inserted = std::mem::take(&mut self.sees_inserted);
+        self.around.push(OuterLevel {
+            scope: scope.clone(),
+            args: Vec::new(),
+            hidden: false,
+            sees_inserted,
+            aggregates,
+        });
         let result = f(self);
+        self.sees_inserted = sees_inserted;
         let around = self.around.pop();
         let (args, aggregates) = around.map(|around| (around.args, around.aggregates)).unwrap_or_default();
         self.aggregates = aggregates;
@@ -217,11 +228,21 @@ impl Binder<'_> {
                     let typed = self.around[level].scope.column_ref(n);
                     return Ok(TypedExpr { expr: self.outer_reference(level, typed.expr), ..typed });
                 }
-                Err(error) if is_open(&error) => {}
-                Err(error) => return Err(error),
-            }
-            if let (Some(n), "ctid") = (self.around[level].scope.hidden(table, is_id), name) {
-                return Ok(TypedExpr::new(self.outer_reference(level, Expr::Column(n)), SqlType::TID));
+                Err(error) => {
+                    if is_system_column(name) && error.sqlstate == sqlstate::UNDEFINED_COLUMN {
+                        let outer = self.around[level].scope.clone();
+                        let own =
+                            std::mem::replace(&mut self.sees_inserted, self.around[level].sees_inserted);
+                        let found = self.system_column((table, name), &outer);
+                        self.sees_inserted = own;
+                        if let Some(typed) = found.transpose()? {
+                            return Ok(TypedExpr { expr: self.outer_reference(level, typed.expr), ..typed });
+                        }
+                    }
+                    if !is_open(&error) {
+                        return Err(error);
+                    }
+                }
             }
         }
         let row = if table.is_none() { self.whole_row(name, scope) } else { None };

@@ -110,7 +110,8 @@ impl Binder<'_> {
                 self.query(&query)
             }
         };
-        found.map(plain).map(|found| locks.with_row_copy(found, alias))
+        let found = plain(found?);
+        Ok(if is_computed_row(&found.0) { found } else { locks.with_row_copy(found, alias) })
     }
 
     /// Binds a single-table subquery so that its row IDs reach the outer query. Returns `None` if its rows do not correspond to
@@ -183,4 +184,14 @@ pub fn view_columns(bound: &[Column], named: &[String]) -> SqlResult<Vec<ColumnI
         columns.push(ColumnInfo::new(&name, column.ty));
     }
     Ok(columns)
+}
+
+/// Whether a subquery has no FROM clause and is not volatile. A recheck computes its row again from the newest lateral values.
+fn is_computed_row(rel: &Rel) -> bool {
+    match rel {
+        Rel::SingleRow => true,
+        Rel::Project(input, exprs) => !exprs.iter().any(Expr::is_volatile) && is_computed_row(input),
+        Rel::Filter(input, condition) => !condition.is_volatile() && is_computed_row(input),
+        _ => false,
+    }
 }
