@@ -18,8 +18,8 @@ use sextant_parser::ast::{
     AlterFunction, CreateFunction, FunctionBody, FunctionOption, FunctionParameter, FunctionResult,
     FunctionSignature, ObjectKind, SetValue, TypeName,
 };
-use sextant_query::SessionContext;
 use sextant_query::parse::setting_value;
+use sextant_query::{Notice, SessionContext};
 use sextant_values::functions::Volatility;
 use sextant_values::functions::resolve::can_infer_type;
 use sextant_values::{SqlError, SqlResult, SqlType, oids, sqlstate};
@@ -387,8 +387,33 @@ impl Ddl<'_> {
             None => new,
         };
         let oid = self.define_routine(new, create.or_replace).await?;
+        self.warn_of_domain_arrays(create)?;
         if checks_bodies {
             self.check_routine(oid).await?;
+        }
+        Ok(())
+    }
+
+    /// Warns if a signature has an array of a domain, for which the catalog stores the array of the base type.
+    fn warn_of_domain_arrays(&mut self, create: &CreateFunction) -> SqlResult<()> {
+        let mut types: Vec<&TypeName> = create.parameters.iter().map(|one| &one.ty).collect();
+        match &create.returns {
+            Some(FunctionResult::Type(ty)) => types.push(ty),
+            Some(FunctionResult::Table(columns)) => types.extend(columns.iter().map(|column| &column.ty)),
+            None => {}
+        }
+        for name in types.into_iter().filter(|name| !name.of_column) {
+            let declared =
+                self.binder()?.resolve_type_or_row_type(&TypeName { set_of: false, ..name.clone() })?;
+            if let Some(domain) =
+                declared.user.filter(|user| user.domain().is_some() && user.is_element_of(declared.ty))
+            {
+                let message = format!(
+                    "domain \"{}\" is not enforced in an array parameter or result; cast the value in the routine's body to check it",
+                    domain.name
+                );
+                self.notices.push(Notice::warning(message));
+            }
         }
         Ok(())
     }
