@@ -410,10 +410,14 @@ impl CopyIn {
                 continue;
             }
             self.keys.has_child_tables = self.leaves.has_child_tables();
+            let snapshot = txn.snapshot();
+            let mut cx = plain_cx(&self.db, &self.ctx, txn, &snapshot);
             for row in rows.rows() {
                 let triggers = self.referential.triggers.get(&self.table_name.oid);
                 self.keys.record_transition_row(triggers, &self.leaves, None, Some((n, row)));
-                self.keys.record_row_change(&self.referential, leaf.table.oid, None, Some(row))?;
+                self.keys
+                    .record_row_change(&self.referential, leaf.table.oid, None, Some(row), &mut cx)
+                    .await?;
             }
             self.keys.spill_if_needed(&self.db, &self.ctx).await?;
         }

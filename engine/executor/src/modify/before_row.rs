@@ -7,7 +7,6 @@ use sextant_tables::txn::RowLock;
 use sextant_values::{Datum, SqlResult};
 
 use super::dml::{ModifyKind, ModifyProgress, ModifyTable, RoutedRow, SetClause};
-use super::self_modified::RowBeforeTriggers;
 use super::target::Target;
 use super::triggers::FireTriggers;
 use crate::Cx;
@@ -40,12 +39,10 @@ impl ModifyTable {
         cx: &mut Cx<'_>,
         changed: &mut ModifyProgress,
     ) -> SqlResult<()> {
-        let before = RowBeforeTriggers::read(&target.leaf.table, target.id, cx).await?;
         let own = target.leaf.merge_with_stored(target.id, &old[..self.table.columns.len()], cx).await?;
         if triggers.before_row(TriggerEventSet::DELETE, Some(&own), None, None, cx).await?.is_none() {
             return Ok(());
         }
-        before.check_unchanged(target.verb, cx).await?;
         drop(own);
         self.delete_locked_row((target.at, target.id), old, cx, changed).await
     }
@@ -61,9 +58,7 @@ impl ModifyTable {
         changed: &mut ModifyProgress,
     ) -> SqlResult<()> {
         let at = (target.at, target.id);
-        let before = RowBeforeTriggers::read(&target.leaf.table, target.id, cx).await?;
         let Some(new) = self.triggered_row(triggers, at, sets, old, cx).await? else { return Ok(()) };
-        before.check_unchanged(target.verb, cx).await?;
         let stronger = self.lock_for(sets, target.leaf, old, &new);
         if stronger != RowLock::NoKeyUpdate && target.lock(stronger, &mut Vec::new(), cx).await?.is_none() {
             return Ok(());
@@ -113,7 +108,7 @@ impl ModifyTable {
         let new = self.set_row(sets, old, cx).await?;
         let leaf = self.leaves.get(from.0);
         let own = leaf.merge_with_stored(from.1, &old[..self.table.columns.len()], cx).await?;
-        let set = leaf.affected_columns(&self.set_columns());
+        let set = leaf.to_leaf_columns(&self.set_columns());
         let new = leaf.merge_with_stored(from.1, &new, cx).await?.into_owned();
         triggers.before_row(TriggerEventSet::UPDATE, Some(&own), Some(new), Some(&set), cx).await
     }

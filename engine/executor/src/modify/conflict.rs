@@ -13,7 +13,6 @@ use sextant_values::{Datum, SqlError, SqlResult, sqlstate};
 
 use super::dml::{ModifyProgress, ModifyTable, OnConflictPlan, SetClause};
 use super::policies::{PolicyRowKind, check_policies};
-use super::self_modified::RowBeforeTriggers;
 use super::target::decode_newest;
 use crate::Cx;
 use crate::node::Node;
@@ -146,14 +145,7 @@ impl ModifyTable {
         check_policies(&self.table, &self.policy_checks.to_update, (&there, PolicyRowKind::Conflicting), cx)
             .await?;
         let new = match self.before_row_triggers(other.0, TriggerEventSet::UPDATE).cloned() {
-            Some(triggers) => {
-                let before = RowBeforeTriggers::read(&self.leaves.get(other.0).table, other.1, cx).await?;
-                let new = self.run_update_triggers(&triggers, other, sets, &there, cx).await?;
-                if new.is_some() {
-                    before.check_unchanged("updated", cx).await?;
-                }
-                new
-            }
+            Some(triggers) => self.run_update_triggers(&triggers, other, sets, &there, cx).await?,
             None => {
                 let new = self.set_row(sets, &there, cx).await?;
                 Some(self.leaves.get(other.0).merge_with_stored(other.1, &new, cx).await?.into_owned())
@@ -175,11 +167,10 @@ async fn check_conflict_visible(table: &TableInfo, other: RowId, cx: &mut Cx<'_>
         let mut snapshot = cx.txn.snapshot();
         // The current statement may have inserted the conflicting row itself.
         snapshot.command = u32::MAX;
-        let mut newest = cx.txn.unbounded_snapshot();
-        newest.command = u32::MAX;
-        let (mut seen, mut conflicting) = (Vec::new(), Vec::new());
-        let is_visible = table.store.get(&snapshot, other, &mut seen).await?;
-        if !is_visible || table.store.get(&newest, other, &mut conflicting).await? && seen != conflicting {
+        let newest = cx.txn.unbounded_snapshot();
+        let is_visible = table.store.get(&snapshot, other, &mut Vec::new()).await?;
+        let seen = table.store.version_writer(cx.txn, &snapshot, other).await?;
+        if !is_visible || seen != table.store.version_writer(cx.txn, &newest, other).await? {
             return Err(TxnError::Serialization.into());
         }
     }

@@ -28,6 +28,7 @@ use super::leaves::{LeafTable, TargetLeafTables};
 use super::merge::Merge;
 use super::moving::move_row;
 use super::returned::{ReturnedRows, ReturnedRowsBuilder};
+use super::self_modified::check_unchanged;
 use super::target::{Target, TargetRows, TargetVersion, constraint_columns, lock_for, sees_all};
 use super::triggers::FireTriggers;
 use crate::node::{Node, project};
@@ -94,7 +95,7 @@ pub struct ModifyResult {
 pub struct ModifyProgress {
     count: u64,
     returned: ReturnedRowsBuilder,
-    keys: AfterEventQueue,
+    pub(crate) keys: AfterEventQueue,
 }
 
 impl SetClause {
@@ -249,13 +250,15 @@ impl ModifyTable {
         &self,
         cx: &mut Cx<'_>,
         watch: Option<&Instrumentation>,
+        earlier: &PendingCteEvents<'_>,
     ) -> SqlResult<(ModifyResult, AfterEventQueue)> {
         let returned = ReturnedRowsBuilder::new(self.returning.len());
         let mut changed = ModifyProgress { count: 0, returned, keys: AfterEventQueue::default() };
         changed.keys.has_child_tables = self.leaves.has_child_tables();
         if let Some(triggers) = self.referential.triggers.get(&self.table.oid) {
             changed.keys.statement = Some((self.table.oid, self.events()));
-            Box::pin(self.fire_statement(triggers, TriggerFiringTime::Before, None, cx)).await?;
+            changed.keys.transition_tables = Some(earlier.transition_tables(self.table.oid));
+            Box::pin(self.fire_statement(triggers, TriggerFiringTime::Before, None, earlier, cx)).await?;
         }
         self.change_rows(cx, watch, &mut changed).await?;
         if !matches!(self.kind, ModifyKind::Insert(..)) {
@@ -319,10 +322,12 @@ impl ModifyTable {
     /// Whether a function that is evaluated for each new row must see the rows that were inserted before it.
     pub(crate) fn sees_earlier_rows(&self) -> bool {
         let checks = self.leaves.all().iter().flat_map(|leaf| &leaf.rules.checks).chain(&self.view_checks);
+        let triggers = self.referential.triggers.values().flat_map(|triggers| &triggers.all);
         let policies = self.policy_checks.inserted.iter().map(|policy| &policy.condition);
         checks
             .map(|check| &check.condition)
             .chain(policies)
+            .chain(triggers.filter_map(|trigger| trigger.condition.as_ref()))
             .chain(&self.returning)
             .any(Expr::can_see_earlier_row_changes)
     }
@@ -360,10 +365,7 @@ impl ModifyTable {
             ModifyKind::Update(rows, _) | ModifyKind::Delete(rows) => rows,
             ModifyKind::Merge(merge) => return Box::pin(self.run_merge(merge, cx, watch, changed)).await,
         };
-        let (event, verb) = match self.kind {
-            ModifyKind::Update(..) => (TriggerEventSet::UPDATE, "updated"),
-            _ => (TriggerEventSet::DELETE, "deleted"),
-        };
+        let (event, verb) = (self.events()[0], self.verb());
         let mut finder = rows.open_reader(&self.table, watch);
         let (mut ids, mut bytes) = (Vec::new(), Vec::new());
         while let Some(found) = finder.next(&self.leaves, cx, &mut ids).await? {
@@ -389,6 +391,15 @@ impl ModifyTable {
         Ok(())
     }
 
+    /// Returns the verb for error messages about a target row.
+    pub(crate) fn verb(&self) -> &'static str {
+        match self.kind {
+            ModifyKind::Insert(..) | ModifyKind::Update(..) => "updated",
+            ModifyKind::Delete(_) => "deleted",
+            ModifyKind::Merge(_) => "updated or deleted",
+        }
+    }
+
     /// Records that the statement changes a row, if a join or another part of the statement may encounter the row again.
     fn record_modified(&self, leaf: &LeafTable, id: RowId, cx: &Cx<'_>) {
         let may_repeat = match &self.kind {
@@ -412,6 +423,7 @@ impl ModifyTable {
     ) -> SqlResult<()> {
         let (old, beside) = old.split_at(self.table.columns.len());
         let leaf = self.leaves.get(from);
+        check_unchanged(&leaf.table, id, self.verb(), cx).await?;
         self.record_modified(leaf, id, cx);
         let old = leaf.merge_with_stored(id, old, cx).await?;
         let mut place = None;
@@ -419,9 +431,9 @@ impl ModifyTable {
             relation::update(cx.txn, &leaf.table, id, &old, &new).await?;
             // Only triggers need the list of assigned columns.
             if !self.referential.triggers.is_empty() {
-                changed.keys.assigned_columns = Some(leaf.affected_columns(&self.set_columns()));
+                changed.keys.assigned_columns = Some(leaf.to_leaf_columns(&self.set_columns()));
             }
-            self.note(from, changed, Some(&old), Some(&new))?;
+            self.note(from, changed, Some(&old), Some(&new), cx).await?;
         } else {
             let there = self.leaves.get(to);
             let (gone, come) = ((&*leaf.table, id, &old[..]), (&*there.table, &there.rules, new));
@@ -461,21 +473,23 @@ impl ModifyTable {
         changed: &mut ModifyProgress,
     ) -> SqlResult<()> {
         let leaf = self.leaves.get(from);
+        check_unchanged(&leaf.table, id, self.verb(), cx).await?;
         self.record_modified(leaf, id, cx);
         let own = leaf.merge_with_stored(id, &old[..self.table.columns.len()], cx).await?;
         leaf.table.store.delete(cx.txn, id).await?;
         changed.count += 1;
-        self.note(from, changed, Some(&own), None)?;
+        self.note(from, changed, Some(&own), None, cx).await?;
         drop(own);
         returned_one(&self.returning, old, cx, changed).await
     }
 
-    fn note(
+    async fn note(
         &self,
         leaf: usize,
         changed: &mut ModifyProgress,
         old: Option<&[Datum]>,
         new: Option<&[Datum]>,
+        cx: &mut Cx<'_>,
     ) -> SqlResult<()> {
         let triggers = self.referential.triggers.get(&self.table.oid);
         changed.keys.record_transition_row(
@@ -484,7 +498,7 @@ impl ModifyTable {
             old.map(|row| (leaf, row)),
             new.map(|row| (leaf, row)),
         );
-        changed.keys.record_row_change(&self.referential, self.leaves.get(leaf).table.oid, old, new)
+        changed.keys.record_row_change(&self.referential, self.leaves.get(leaf).table.oid, old, new, cx).await
     }
 
     async fn run_insert(&self, node: Node, cx: &mut Cx<'_>, changed: &mut ModifyProgress) -> SqlResult<()> {
@@ -554,7 +568,7 @@ impl ModifyTable {
     ) -> SqlResult<()> {
         changed.count += rows.len() as u64;
         for row in rows.rows() {
-            self.note(leaf, changed, None, Some(row))?;
+            self.note(leaf, changed, None, Some(row), cx).await?;
         }
         changed.keys.spill_if_needed(cx.db, cx.ctx).await?;
         for row in rows.rows().filter(|_| !self.view_checks.is_empty()) {

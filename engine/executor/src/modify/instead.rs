@@ -22,21 +22,28 @@ use crate::node::{Node, project};
 pub struct InsteadOfPlan {
     triggers: Arc<Triggers>,
     event: TriggerEventSet,
+    assigned_columns: Vec<usize>,
     rows: Plan,
     returning: Vec<Expr>,
 }
 
 impl InsteadOfPlan {
     pub fn new(bound: BoundInsteadOf, rewrites: RewriteMode) -> InsteadOfPlan {
-        let BoundInsteadOf { triggers, event, rel, returning } = bound;
-        InsteadOfPlan { triggers, event, rows: plan::plan(rel, rewrites), returning: returning.exprs }
+        let BoundInsteadOf { triggers, event, assigned_columns, rel, returning } = bound;
+        InsteadOfPlan {
+            triggers,
+            event,
+            assigned_columns,
+            rows: plan::plan(rel, rewrites),
+            returning: returning.exprs,
+        }
     }
 
     /// Runs the statement, firing the INSTEAD OF triggers for each row.
     pub async fn run(&self, cx: &mut Cx<'_>) -> SqlResult<ModifyResult> {
         let (triggers, event) = (&self.triggers, self.event);
         let (mut count, mut returned) = (0, ReturnedRowsBuilder::new(self.returning.len()));
-        triggers.statement(TriggerFiringTime::Before, event, None, None, cx).await?;
+        triggers.statement(TriggerFiringTime::Before, event, Some(&self.assigned_columns), None, cx).await?;
         let mut node = Node::new(&self.rows);
         while let Some(batch) = node.next_boxed(cx).await? {
             for row in batch.rows() {
@@ -58,7 +65,7 @@ impl InsteadOfPlan {
                 }
             }
         }
-        triggers.statement(TriggerFiringTime::After, event, None, None, cx).await?;
+        triggers.statement(TriggerFiringTime::After, event, Some(&self.assigned_columns), None, cx).await?;
         Ok(ModifyResult { count, returned: returned.finish().await? })
     }
 }

@@ -7,7 +7,6 @@ use std::sync::Arc;
 use sextant_catalog::{Partitions, RowBatch, TableInfo, is_identity_mapping, stored};
 use sextant_query::bind;
 use sextant_query::bind::{PartitionConstraint, PolicyCheck, RowConstraints, Triggers};
-use sextant_query::expr::Expr;
 use sextant_tables::table::RowId;
 use sextant_values::{Datum, SqlError, SqlResult, sqlstate};
 
@@ -79,14 +78,9 @@ impl LeafTable {
         .await
     }
 
-    /// Maps assigned columns of the target to this table's columns, and adds the generated columns that depend on them.
-    pub(crate) fn affected_columns(&self, set: &[usize]) -> Arc<[usize]> {
-        let own = |n: usize| self.columns.as_ref().map_or(Some(n), |columns| columns[n]);
-        let set: Vec<usize> = set.iter().copied().filter_map(own).collect();
-        let follows =
-            |value: &Expr| value.any(&mut |part| matches!(part, Expr::Column(n) if set.contains(n)));
-        let generated = self.rules.generated.iter().filter(|(_, value)| follows(value)).map(|(n, _)| *n);
-        set.iter().copied().chain(generated).collect()
+    /// Maps columns of the target to this table's columns.
+    pub(crate) fn to_leaf_columns(&self, set: &[usize]) -> Arc<[usize]> {
+        set.iter().filter_map(|n| self.columns.as_ref().map_or(Some(*n), |columns| columns[*n])).collect()
     }
 
     /// Converts a row from this table's column layout to the target table's.

@@ -19,9 +19,6 @@ use super::policies::{PolicyRowKind, check_policies};
 use super::target::{Target, TargetRows, TargetVersion};
 use crate::Cx;
 
-/// The verb used in error messages about a row that MERGE has matched.
-const VERB: &str = "updated or deleted";
-
 /// A planned MERGE.
 #[derive(Debug)]
 pub struct Merge {
@@ -118,6 +115,7 @@ impl ModifyTable {
                     self.merge_missing(values, seen, cx, changed).await?;
                 }
             }
+            changed.keys.spill_if_needed(cx.db, cx.ctx).await?;
         }
         Ok(())
     }
@@ -173,7 +171,7 @@ impl ModifyTable {
                     rows: &merge.rows,
                     id: at.1,
                     seen: &row,
-                    verb: VERB,
+                    verb: self.verb(),
                 };
                 match target.lock_version(lock, &mut Vec::new(), cx).await? {
                     TargetVersion::Seen => {}
@@ -205,8 +203,14 @@ impl ModifyTable {
         cx: &mut Cx<'_>,
         changed: &mut ModifyProgress,
     ) -> SqlResult<bool> {
-        let target =
-            Target { at: at.0, leaf: self.leaves.get(at.0), rows: &merge.rows, id: at.1, seen, verb: VERB };
+        let target = Target {
+            at: at.0,
+            leaf: self.leaves.get(at.0),
+            rows: &merge.rows,
+            id: at.1,
+            seen,
+            verb: self.verb(),
+        };
         let lock = if matches!(action, Action::Delete) { RowLock::Update } else { RowLock::NoKeyUpdate };
         let (row, action) = match target.lock_version(lock, &mut Vec::new(), cx).await? {
             TargetVersion::Seen => (seen.to_vec(), action),

@@ -7,6 +7,7 @@ use sextant_values::{Datum, SqlError, SqlResult, sqlstate};
 
 use super::constraints::{EnforceConstraints, outside_bound};
 use super::foreign_keys::AfterEventQueue;
+use super::self_modified::check_unchanged;
 use super::triggers::FireTriggers;
 use crate::Cx;
 
@@ -24,10 +25,11 @@ pub(crate) async fn move_row(
     let before = |table: &TableInfo, event| {
         referential.triggers.get(&table.oid).filter(|triggers| triggers.come_before(event, None))
     };
-    if let Some(triggers) = before(from, TriggerEventSet::DELETE)
-        && triggers.before_row(TriggerEventSet::DELETE, Some(old), None, None, cx).await?.is_none()
-    {
-        return Ok(None);
+    if let Some(triggers) = before(from, TriggerEventSet::DELETE) {
+        if triggers.before_row(TriggerEventSet::DELETE, Some(old), None, None, cx).await?.is_none() {
+            return Ok(None);
+        }
+        check_unchanged(from, id, "deleted", cx).await?;
     }
     refuse_leaving_referenced_table(referential, from, to, cx)?;
     from.store.delete_for_partition_move(cx.txn, id).await?;
@@ -42,7 +44,7 @@ pub(crate) async fn move_row(
     }
     rules.ask(to, &new, cx).await?;
     let id = relation::insert(cx.txn, to, &new).await?;
-    made.record_row_move(referential, (from.oid, old), (to.oid, &new))?;
+    made.record_row_move(referential, (from.oid, old), (to.oid, &new), cx).await?;
     Ok(Some((id, new)))
 }
 

@@ -5,7 +5,8 @@ use std::collections::BTreeMap;
 
 use parking_lot::Mutex;
 use sextant_catalog::TableInfo;
-use sextant_tables::table::RowId;
+use sextant_tables::table::{LockOutcome, RowId};
+use sextant_tables::txn::{LockWait, RowLock};
 use sextant_values::{SqlError, SqlResult, sqlstate};
 
 use crate::Cx;
@@ -27,34 +28,35 @@ impl ModifiedRows {
 
 /// Checks that a row which has changed during this statement was changed by the statement itself.
 pub(crate) fn check_own_change(table: &TableInfo, id: RowId, verb: &str, cx: &mut Cx<'_>) -> SqlResult<()> {
-    let has_run_others = cx.txn.snapshot().command > cx.snapshot.command;
     let is_own = cx.subplan_cache.is_some_and(|cache| cache.modified_rows.contains(table.oid, id));
-    if has_run_others && !is_own { Err(triggered_change(verb)) } else { Ok(()) }
+    if has_run_others(cx) && !is_own { Err(triggered_change(verb)) } else { Ok(()) }
 }
 
-/// A locked row as it was before its BEFORE ROW triggers fired.
-pub(crate) struct RowBeforeTriggers<'t> {
-    table: &'t TableInfo,
+/// Whether other commands, such as those of a trigger, have run since the statement began.
+fn has_run_others(cx: &mut Cx<'_>) -> bool {
+    cx.txn.snapshot().command > cx.snapshot.command
+}
+
+/// Checks, just before a row is written, that no trigger or function has changed it since the statement locked it.
+pub(crate) async fn check_unchanged(
+    table: &TableInfo,
     id: RowId,
-    bytes: Option<Vec<u8>>,
-}
-
-impl<'t> RowBeforeTriggers<'t> {
-    pub(crate) async fn read(table: &'t TableInfo, id: RowId, cx: &mut Cx<'_>) -> SqlResult<Self> {
-        let (mut newest, mut bytes) = (cx.txn.unbounded_snapshot(), Vec::new());
-        newest.command = u32::MAX;
-        let bytes = table.store.get(&newest, id, &mut bytes).await?.then_some(bytes);
-        Ok(RowBeforeTriggers { table, id, bytes })
+    verb: &str,
+    cx: &mut Cx<'_>,
+) -> SqlResult<()> {
+    if !has_run_others(cx) {
+        return Ok(());
     }
-
-    /// Fails if a trigger has updated or deleted the row.
-    pub(crate) async fn check_unchanged(self, verb: &str, cx: &mut Cx<'_>) -> SqlResult<()> {
-        let now = Self::read(self.table, self.id, cx).await?;
-        if now.bytes == self.bytes { Ok(()) } else { Err(triggered_change(verb)) }
+    let mut bytes = Vec::new();
+    match Box::pin(table.store.lock_row(cx.txn, id, RowLock::NoKeyUpdate, LockWait::Block, &mut bytes))
+        .await?
+    {
+        LockOutcome::SelfModified => Err(triggered_change(verb)),
+        LockOutcome::Locked | LockOutcome::Updated | LockOutcome::Gone => Ok(()),
     }
 }
 
-fn triggered_change(verb: &str) -> SqlError {
+pub(crate) fn triggered_change(verb: &str) -> SqlError {
     let message =
         format!("tuple to be {verb} was already modified by an operation triggered by the current command");
     SqlError::new(sqlstate::TRIGGERED_DATA_CHANGE, message).hint(

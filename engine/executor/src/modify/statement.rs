@@ -1,8 +1,11 @@
 //! Runs a data-modifying statement as a whole: its statement-level triggers, and the checks and triggers that follow once all its
 //! rows are modified.
 
+use std::collections::VecDeque;
+use std::sync::Arc;
+
 use sextant_catalog::{TriggerEventSet, TriggerFiringTime};
-use sextant_query::bind::{ForeignKeyGraph, Triggers};
+use sextant_query::bind::{BoundTrigger, ForeignKeyGraph, Triggers};
 use sextant_query::plan::Instrumentation;
 use sextant_values::SqlResult;
 
@@ -10,7 +13,7 @@ use super::deferred;
 use super::dml::{ModifyKind, ModifyResult, ModifyTable, OnConflictPlan};
 use super::foreign_keys::AfterEventQueue;
 use super::returned::ReturnedRows;
-use super::triggers::{FireTriggers, TransitionTables};
+use super::triggers::{TransitionTables, fire_for_statement};
 use crate::Cx;
 
 /// Data-modifying CTEs that have run, with their queued checks and AFTER triggers. The checks and triggers wait until the whole
@@ -18,7 +21,7 @@ use crate::Cx;
 /// rows that reference them.
 #[derive(Default)]
 #[must_use]
-pub struct PendingCteEvents<'c>(Vec<(&'c ModifyTable, AfterEventQueue)>);
+pub struct PendingCteEvents<'c>(VecDeque<(&'c ModifyTable, AfterEventQueue)>);
 
 impl<'c> PendingCteEvents<'c> {
     /// Runs a data-modifying CTE, queues its checks and triggers, and returns its RETURNING rows.
@@ -27,15 +30,36 @@ impl<'c> PendingCteEvents<'c> {
         change: &'c ModifyTable,
         cx: &mut Cx<'_>,
     ) -> SqlResult<ReturnedRows> {
-        let (changed, keys) = change.modify_rows(cx, None).await?;
-        self.0.push((change, keys));
+        let (changed, keys) = change.modify_rows(cx, None, self).await?;
+        self.0.push_back((change, keys));
         Ok(changed.returned)
     }
 
+    /// Returns the transition tables of a table, which all parts of a statement share.
+    pub(crate) fn transition_tables(&self, table: u32) -> Arc<TransitionTables> {
+        let part = self.0.iter().find(|(change, _)| change.table.oid == table);
+        part.and_then(|(_, keys)| keys.transition_tables.clone()).unwrap_or_default()
+    }
+
+    /// Whether triggers, checks or referential actions may be waiting for the end of the statement.
+    pub fn has_work(&self) -> bool {
+        self.0.iter().any(|(_, keys)| !keys.is_empty() || keys.statement.is_some())
+    }
+
+    /// Whether one of these parts fires a statement-level trigger for `event`.
+    fn fires(&self, one: &BoundTrigger, event: TriggerEventSet) -> bool {
+        let is_for_any_column = event != TriggerEventSet::UPDATE || one.columns.is_empty();
+        self.0.iter().any(|(change, _)| {
+            change.table.oid == one.info.relation
+                && change.events().contains(&event)
+                && (is_for_any_column || change.set_columns().iter().any(|n| one.columns.contains(n)))
+        })
+    }
+
     /// Runs the queued checks and AFTER triggers of all the CTEs.
-    pub async fn run_queued(self, cx: &mut Cx<'_>) -> SqlResult<()> {
-        for (change, keys) in self.0 {
-            Box::pin(change.settle(keys, cx)).await?;
+    pub async fn run_queued(mut self, cx: &mut Cx<'_>) -> SqlResult<()> {
+        while let Some((change, keys)) = self.0.pop_front() {
+            Box::pin(change.settle(keys, &self, cx)).await?;
         }
         Ok(())
     }
@@ -50,23 +74,29 @@ impl ModifyTable {
         watch: Option<&Instrumentation>,
         before: PendingCteEvents<'_>,
     ) -> SqlResult<ModifyResult> {
-        let (changed, keys) = self.modify_rows(cx, watch).await?;
+        let (changed, keys) = self.modify_rows(cx, watch, &before).await?;
         // The futures of these rare paths are boxed, so that the future of a common statement is cheap to move.
         if !before.0.is_empty() {
-            Box::pin(before.run_queued(cx)).await?;
-        }
-        if !keys.is_empty() || !self.referential.triggers.is_empty() || deferred::has_checks(cx.txn) {
-            Box::pin(self.settle(keys, cx)).await?;
+            let mut parts = PendingCteEvents(before.0);
+            parts.0.push_back((self, keys));
+            Box::pin(parts.run_queued(cx)).await?;
+        } else if !keys.is_empty() || !self.referential.triggers.is_empty() || deferred::has_checks(cx.txn) {
+            Box::pin(self.settle(keys, &before, cx)).await?;
         }
         Ok(changed)
     }
 
     /// Runs the queued checks and AFTER ROW triggers, then the AFTER STATEMENT triggers.
-    async fn settle(&self, keys: AfterEventQueue, cx: &mut Cx<'_>) -> SqlResult<()> {
+    async fn settle(
+        &self,
+        keys: AfterEventQueue,
+        later: &PendingCteEvents<'_>,
+        cx: &mut Cx<'_>,
+    ) -> SqlResult<()> {
         let moved = keys.transition_tables.clone().unwrap_or_default();
         end_statement(keys, &self.referential, cx).await?;
         let Some(triggers) = self.referential.triggers.get(&self.table.oid) else { return Ok(()) };
-        self.fire_statement(triggers, TriggerFiringTime::After, Some(&moved), cx).await
+        self.fire_statement(triggers, TriggerFiringTime::After, Some(&moved), later, cx).await
     }
 
     /// Returns the trigger events that this statement can cause.
@@ -82,12 +112,13 @@ impl ModifyTable {
         }
     }
 
-    /// Fires the statement-level triggers.
+    /// Fires the statement-level triggers, except those that other parts of the same statement fire.
     pub(crate) async fn fire_statement(
         &self,
         triggers: &Triggers,
         time: TriggerFiringTime,
         moved: Option<&TransitionTables>,
+        others: &PendingCteEvents<'_>,
         cx: &mut Cx<'_>,
     ) -> SqlResult<()> {
         let set = self.set_columns();
@@ -96,7 +127,11 @@ impl ModifyTable {
             events.reverse();
         }
         for event in &events {
-            triggers.statement(time, *event, Some(&set), moved, cx).await?;
+            for one in triggers.matching_triggers(time, false, *event, Some(&set)) {
+                if !others.fires(one, *event) {
+                    fire_for_statement(triggers, one, *event, moved, cx).await?;
+                }
+            }
         }
         Ok(())
     }

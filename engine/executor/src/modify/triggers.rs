@@ -38,7 +38,7 @@ pub trait FireTriggers {
         cx: &mut Cx<'_>,
     ) -> SqlResult<Option<Vec<Datum>>>;
 
-    /// Fires a view's INSTEAD OF triggers. Returns the row from the last trigger, or `None` if one returned NULL.
+    /// Fires a view's INSTEAD OF triggers. Returns the resulting row, or `None` if one returned NULL.
     async fn instead_of_row(
         &self,
         event: TriggerEventSet,
@@ -99,7 +99,9 @@ impl FireTriggers for Triggers {
         for one in self.matching_triggers(TriggerFiringTime::Instead, true, event, None) {
             let new = (event != TriggerEventSet::DELETE).then_some(&row[..]);
             let Some(given) = call(self, one, event, (old, new), None, cx).await? else { return Ok(None) };
-            row = self.with_dropped_columns(given);
+            if event != TriggerEventSet::DELETE {
+                row = self.with_dropped_columns(given);
+            }
         }
         Ok(Some(row))
     }
@@ -113,9 +115,7 @@ impl FireTriggers for Triggers {
         cx: &mut Cx<'_>,
     ) -> SqlResult<()> {
         for one in self.matching_triggers(time, false, event, set) {
-            if passes_when(self, one, None, None, cx).await? {
-                call(self, one, event, (None, None), moved, cx).await?;
-            }
+            fire_for_statement(self, one, event, moved, cx).await?;
         }
         Ok(())
     }
@@ -124,6 +124,20 @@ impl FireTriggers for Triggers {
         let shown = |row: Option<&[Datum]>| row.map(|row| self.without_dropped_columns(row));
         moved.note(event_of(old, new), shown(old), shown(new));
     }
+}
+
+/// Fires one statement-level trigger if its WHEN condition holds.
+pub(crate) async fn fire_for_statement(
+    triggers: &Triggers,
+    one: &BoundTrigger,
+    event: TriggerEventSet,
+    moved: Option<&TransitionTables>,
+    cx: &mut Cx<'_>,
+) -> SqlResult<()> {
+    if passes_when(triggers, one, None, None, cx).await? {
+        call(triggers, one, event, (None, None), moved, cx).await?;
+    }
+    Ok(())
 }
 
 /// Evaluates a trigger's WHEN condition.
@@ -270,10 +284,8 @@ pub struct AfterRowEvent {
     pub event: TriggerEventSet,
     pub old: Option<Vec<Datum>>,
     pub new: Option<Vec<Datum>>,
-    /// The columns that an UPDATE assigned, if known.
-    pub set: Option<Arc<[usize]>>,
-    /// Whether the event is for the triggers that fire before the row's foreign key checks and actions, or for the others.
-    pub(crate) before_keys: bool,
+    /// The positions in `triggers` of those that fire.
+    pub(crate) places: Vec<usize>,
 }
 
 /// Whether a trigger fires before foreign keys. PostgreSQL implements those as triggers, and fires all triggers in name order.
@@ -282,43 +294,37 @@ fn fires_before_keys(one: &BoundTrigger) -> bool {
 }
 
 impl AfterRowEvent {
-    /// Creates the event for a modified row, or returns `None` if no AFTER ROW trigger applies.
-    pub fn new(
+    /// Creates the event for the triggers that fire before a modified row's foreign key checks, or for those that fire after them.
+    /// Returns `None` if there are none. As in PostgreSQL, WHEN is evaluated now, even for deferred triggers.
+    pub(crate) async fn for_row(
         triggers: &Arc<Triggers>,
-        old: Option<&[Datum]>,
-        new: Option<&[Datum]>,
-        set: Option<&Arc<[usize]>>,
+        (old, new): (Option<&[Datum]>, Option<&[Datum]>),
+        set: AssignedColumns<'_>,
         before_keys: bool,
-    ) -> Option<AfterRowEvent> {
-        let event = event_of(old, new);
-        triggers
-            .matching_triggers(TriggerFiringTime::After, true, event, set.map(|set| &**set))
-            .find(|one| fires_before_keys(one) == before_keys)?;
-        Some(AfterRowEvent {
+        cx: &mut Cx<'_>,
+    ) -> SqlResult<Option<AfterRowEvent>> {
+        let (event, mut places) = (event_of(old, new), Vec::new());
+        for one in triggers.matching_triggers(TriggerFiringTime::After, true, event, set) {
+            if fires_before_keys(one) == before_keys && passes_when(triggers, one, old, new, cx).await? {
+                places.extend(triggers.all.iter().position(|other| std::ptr::eq(other, one)));
+            }
+        }
+        Ok((!places.is_empty()).then(|| AfterRowEvent {
             triggers: triggers.clone(),
             event,
             old: old.map(<[Datum]>::to_vec),
             new: new.map(<[Datum]>::to_vec),
-            set: set.cloned(),
-            before_keys,
-        })
+            places,
+        }))
     }
 
-    /// Fires the row's AFTER triggers, and queues the deferred ones for COMMIT. As in PostgreSQL, WHEN is evaluated now even for
-    /// those.
+    /// Fires the row's AFTER triggers, and queues the deferred ones for COMMIT.
     pub async fn fire(self, moved: Option<&TransitionTables>, cx: &mut Cx<'_>) -> SqlResult<()> {
         let (rows, mut later) = ((self.old.as_deref(), self.new.as_deref()), Vec::new());
-        for one in
-            self.triggers.matching_triggers(TriggerFiringTime::After, true, self.event, self.set.as_deref())
-        {
-            if fires_before_keys(one) != self.before_keys
-                || !passes_when(&self.triggers, one, rows.0, rows.1, cx).await?
-            {
-                continue;
-            }
+        for place in &self.places {
+            let one = &self.triggers.all[*place];
             if is_deferred(one, cx) {
-                let place = self.triggers.all.iter().position(|other| other.info.oid == one.info.oid);
-                later.extend(place.map(|place| (place, one.info.timing())));
+                later.push((*place, one.info.timing()));
                 continue;
             }
             call(&self.triggers, one, self.event, rows, moved, cx).await?;

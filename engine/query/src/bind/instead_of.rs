@@ -22,6 +22,8 @@ use crate::expr::Expr;
 pub struct BoundInsteadOf {
     pub triggers: Arc<Triggers>,
     pub event: TriggerEventSet,
+    /// The columns that an UPDATE assigns.
+    pub assigned_columns: Vec<usize>,
     /// Produces the old row and then the new row, each only if the event has one, followed by any joined columns.
     pub rel: Rel,
     /// RETURNING, over the row that the triggers returned and any joined columns.
@@ -73,6 +75,9 @@ impl Binder<'_> {
         else {
             return Ok(None);
         };
+        if insert.columns.iter().any(|column| !column.path.is_empty()) {
+            return Err(partial_assignment_error());
+        }
         self.with(insert.with.as_ref(), |binder| {
             let defaults = view.columns.iter().map(|column| binder.bind_column_default(column));
             let (mut row, mut rel) = (defaults.collect::<SqlResult<Vec<Expr>>>()?, Rel::SingleRow);
@@ -104,7 +109,13 @@ impl Binder<'_> {
                 &insert.returning,
                 &binder.view_scope(&view, insert.alias.as_deref().unwrap_or(insert.table.name())),
             )?;
-            Ok(Some(BoundInsteadOf { triggers, event: TriggerEventSet::INSERT, rel, returning }))
+            Ok(Some(BoundInsteadOf {
+                triggers,
+                event: TriggerEventSet::INSERT,
+                assigned_columns: Vec::new(),
+                rel,
+                returning,
+            }))
         })
     }
 
@@ -133,7 +144,7 @@ impl Binder<'_> {
             };
             for (column, value) in columns.iter().zip(given) {
                 if !column.path.is_empty() {
-                    return Err(SqlError::unsupported("assigning to a field or element of a view's column"));
+                    return Err(partial_assignment_error());
                 }
                 let place = self.view_column(&view, &column.name)?;
                 self.use_written(&way, place, PrivilegeSet::UPDATE);
@@ -162,7 +173,14 @@ impl Binder<'_> {
             row.extend((width..scope.columns.len()).map(Expr::Column));
             let rel = Rel::Project(Box::new(rel), row);
             let returning = binder.returning_row(&update.returning, &scope)?;
-            Ok(Some(BoundInsteadOf { triggers, event: TriggerEventSet::UPDATE, rel, returning }))
+            let assigned_columns = (0..width).filter(|n| values[*n].is_some()).collect();
+            Ok(Some(BoundInsteadOf {
+                triggers,
+                event: TriggerEventSet::UPDATE,
+                assigned_columns,
+                rel,
+                returning,
+            }))
         })
     }
 
@@ -179,7 +197,13 @@ impl Binder<'_> {
                 delete.filter.as_ref(),
             )?;
             let returning = binder.returning_row(&delete.returning, &scope)?;
-            Ok(Some(BoundInsteadOf { triggers, event: TriggerEventSet::DELETE, rel, returning }))
+            Ok(Some(BoundInsteadOf {
+                triggers,
+                event: TriggerEventSet::DELETE,
+                assigned_columns: Vec::new(),
+                rel,
+                returning,
+            }))
         })
     }
 
@@ -238,4 +262,8 @@ fn with_defaults(source: &ast::Query, view: &ViewInfo, places: &[usize]) -> SqlR
         }
     }
     Ok(source)
+}
+
+fn partial_assignment_error() -> SqlError {
+    SqlError::unsupported("assigning to a field or element of a view's column")
 }

@@ -89,7 +89,7 @@ pub struct BoundTrigger {
     /// The WHEN condition, over the old row followed by the new row.
     pub condition: Option<Expr>,
     /// The columns listed in UPDATE OF, as positions in the table.
-    columns: Vec<usize>,
+    pub columns: Vec<usize>,
 }
 
 impl Triggers {
@@ -167,9 +167,7 @@ impl Binder<'_> {
                 let named = |n: &usize| table.column_position(&from.columns.get(*n)?.name);
                 let condition = match &info.condition {
                     Some(text) => {
-                        let tree = stored_expr::parse_stored_expression(text)?;
-                        let mut bound =
-                            self.bind_stored(|binder| binder.trigger_condition(from.oid, &tree))?;
+                        let mut bound = self.stored_trigger_condition(from.oid, text)?;
                         if !is_own {
                             bound.substitute(&old_and_new_in_partition(&from, table));
                         }
@@ -183,6 +181,7 @@ impl Binder<'_> {
             of = from.partition_of.as_ref().and_then(|of| view.table(of.parent)).cloned();
             is_own = false;
         }
+        self.watch_generation_inputs(table, &mut all)?;
         all.sort_by(|a, b| a.info.name.cmp(&b.info.name));
         // Exclusion checks come first, so that no user trigger sees a row that violates them.
         asking.append(&mut all);
@@ -198,13 +197,48 @@ impl Binder<'_> {
         })))
     }
 
+    fn stored_trigger_condition(&mut self, relation: u32, text: &str) -> SqlResult<Expr> {
+        let tree = stored_expr::parse_stored_expression(text)?;
+        self.bind_stored(|binder| binder.trigger_condition(relation, &tree))
+    }
+
+    /// Makes a trigger for UPDATE OF a generated column fire when one of its inputs is assigned. As in PostgreSQL, it fires for
+    /// every update if a BEFORE ROW trigger could change the inputs.
+    fn watch_generation_inputs(&mut self, table: &TableInfo, all: &mut [BoundTrigger]) -> SqlResult<()> {
+        if !all.iter().flat_map(|one| &one.columns).any(|n| table.columns[*n].generated) {
+            return Ok(());
+        }
+        let may_change = all.iter().any(|BoundTrigger { info, .. }| {
+            info.each_row
+                && info.time == TriggerFiringTime::Before
+                && info.events.contains(TriggerEventSet::UPDATE)
+        });
+        for (n, value) in self.without_recording_calls(|binder| binder.row_constraints(table))?.generated {
+            for one in all.iter_mut().filter(|one| one.columns.contains(&n)) {
+                match may_change {
+                    true => one.columns.clear(),
+                    false => value.collect_columns(&mut one.columns),
+                }
+            }
+        }
+        Ok(())
+    }
+
     /// Collects the enabled triggers of a view.
     pub(crate) fn triggers_of_view(&mut self, of: &ViewInfo) -> SqlResult<Option<Arc<Triggers>>> {
         let view = self.view.clone();
         let mut all = Vec::new();
-        for info in view.triggers_on(of.oid).iter().filter(|info| self.should_fire(&info.state)) {
+        for info in view.triggers_on(of.oid) {
+            if !self.should_fire(&info.state) {
+                continue;
+            }
             let does = TriggerAction::Call(function_of(info, &view)?);
-            all.push(BoundTrigger { info: info.clone(), does, condition: None, columns: Vec::new() });
+            let condition = info
+                .condition
+                .as_deref()
+                .map(|text| self.stored_trigger_condition(of.oid, text))
+                .transpose()?;
+            all.push(BoundTrigger { info: info.clone(), does, condition, columns: info.columns.clone() });
         }
         if all.is_empty() { Ok(None) } else { self.view_triggers(of, all).map(Some) }
     }

@@ -196,7 +196,9 @@ impl<'a> RuleTargetStatement<'a> {
 
     /// Returns the expression for a column of `old` or `new`, over the relations that the original statement reads.
     pub(super) fn value(&self, (is_new, n): OldNewColumn) -> SqlResult<Expr> {
-        let given = self.set.iter().find(|(place, _)| is_new && *place == n);
+        let is_overridden = self.columns[n].identity.is_some()
+            && matches!(self.statement, Statement::Insert(insert) if insert.overriding_system == Some(false));
+        let given = self.set.iter().find(|(place, _)| is_new && *place == n && !is_overridden);
         let own = || match self.statement {
             Statement::Insert(_) if is_new => Ok(typed(self.default_of(n)?, &self.columns[n])),
             // An INSERT has no old row.

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use sextant_catalog::{RowBatch, recovery_conflict};
-use sextant_executor::{Cx, Node, PendingCteEvents, ReturnedRows, SubplanCache};
+use sextant_executor::{Cx, Node, PendingCteEvents, ReturnedRows, ReturnedRowsBuilder, SubplanCache};
 use sextant_query::expr::SubqueryResult;
 use sextant_query::{Notice, OpenDatabase, SessionContext, StatementKind};
 use sextant_tables::txn::{LockWait, Snapshot, SuspendedStatement, TableLock, Transaction, TxnError};
@@ -257,6 +257,26 @@ impl Execution {
             (self.subqueries, made) = Box::pin(prepared.before.run_deferring_events(&mut cx, None)).await?;
         }
         match &prepared.task {
+            // The query's functions must not see what the triggers do, and may add rows that the checks need.
+            Task::Query(plan) if made.has_work() => {
+                let mut cx = Cx { subqueries: &self.subqueries, ..cx.reborrow() };
+                let returned = Box::pin(async {
+                    let (mut node, mut returned) = (Node::new(plan), None);
+                    while let Some(batch) = node.next(&mut cx).await? {
+                        self.rows += batch.len() as u64;
+                        returned
+                            .get_or_insert_with(|| ReturnedRowsBuilder::new(batch.width()))
+                            .add(batch, &cx)
+                            .await?;
+                    }
+                    made.run_queued(&mut cx).await?;
+                    cx.txn.record_read_dependency(cx.ctx.sequence_lsn());
+                    returned.unwrap_or_else(|| ReturnedRowsBuilder::new(0)).finish().await
+                })
+                .await?;
+                self.state = State::Returned(returned);
+                Ok(None)
+            }
             Task::Query(plan) => {
                 made.run_queued(&mut cx).await?;
                 self.state = State::Query(Node::new(plan));

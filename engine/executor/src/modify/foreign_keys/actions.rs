@@ -14,8 +14,14 @@ use super::rows::{as_integer, child_rows, same_key};
 use crate::Cx;
 use crate::modify::constraints::EnforceConstraints;
 use crate::modify::moving::move_row;
+use crate::modify::self_modified::{check_unchanged, triggered_change};
 use crate::modify::target::{decode_newest, lock_for};
 use crate::modify::triggers::FireTriggers;
+
+/// Returns the referencing columns that an action assigns after the referenced key was deleted or updated.
+pub(super) fn assigned_columns(link: &ForeignKeyLink, is_deleted: bool) -> &[usize] {
+    if is_deleted && !link.key.set_on_delete.is_empty() { &link.key.set_on_delete } else { &link.key.columns }
+}
 
 /// Applies a referential action to the rows that reference the key `old`, which was deleted or changed to `new`.
 pub(super) async fn apply_action(
@@ -35,21 +41,24 @@ pub(super) async fn apply_action(
         link.refuse_skipped_rule(deletes)?;
         if deletes {
             let Some(row) = following.lock(id, RowLock::Update, cx).await? else { continue };
+            if !same_key(link, &link.key_from_referencing_row(&row)?, old) {
+                continue;
+            }
             let before = referential.triggers.get(&child.oid);
             if let Some(triggers) =
                 before.filter(|triggers| triggers.come_before(TriggerEventSet::DELETE, None))
-                && triggers.before_row(TriggerEventSet::DELETE, Some(&row), None, None, cx).await?.is_none()
             {
-                continue;
+                if triggers.before_row(TriggerEventSet::DELETE, Some(&row), None, None, cx).await?.is_none() {
+                    continue;
+                }
+                check_unchanged(child, id, "deleted", cx).await?;
             }
-            if same_key(link, &link.key_from_referencing_row(&row)?, old) {
-                child.store.delete(cx.txn, id).await?;
-                made.record_row_change(referential, child.oid, Some(&row), None)?;
-            }
+            child.store.delete(cx.txn, id).await?;
+            made.record_row_change(referential, child.oid, Some(&row), None, cx).await?;
             continue;
         }
         let Some((row, mut changed)) = following.lock_to_change(id, old, cx).await? else { continue };
-        let (set, before) = (&link.key.columns[..], referential.triggers.get(&child.oid));
+        let (set, before) = (assigned_columns(link, new.is_none()), referential.triggers.get(&child.oid));
         if let Some(triggers) =
             before.filter(|triggers| triggers.come_before(TriggerEventSet::UPDATE, Some(set)))
         {
@@ -57,6 +66,7 @@ pub(super) async fn apply_action(
                 .before_row(TriggerEventSet::UPDATE, Some(&row), Some(changed), Some(set), cx)
                 .await?;
             let Some(seen) = seen else { continue };
+            check_unchanged(child, id, "updated", cx).await?;
             changed = seen;
             linked.rules.complete(&mut changed, cx).await?;
             following.ask(&changed, cx).await?;
@@ -70,7 +80,7 @@ pub(super) async fn apply_action(
             continue;
         }
         relation::update(cx.txn, child, id, &row, &changed).await?;
-        made.record_row_change(referential, child.oid, Some(&row), Some(&changed))?;
+        made.record_row_change(referential, child.oid, Some(&row), Some(&changed), cx).await?;
     }
     Ok(())
 }
@@ -91,11 +101,14 @@ impl ActionContext<'_> {
     async fn lock(&self, id: RowId, lock: RowLock, cx: &mut Cx<'_>) -> SqlResult<Option<Vec<Datum>>> {
         let child = &self.linked.table;
         let mut bytes = Vec::new();
-        let locked = child.store.lock_row(cx.txn, id, lock, LockWait::Block, &mut bytes).await?;
-        if matches!(locked, LockOutcome::Gone | LockOutcome::SelfModified) {
-            return Ok(None);
+        match child.store.lock_row(cx.txn, id, lock, LockWait::Block, &mut bytes).await? {
+            LockOutcome::Gone => Ok(None),
+            // Each action is a command of its own, so a trigger changed the row. Skipping it would leave a dangling reference.
+            LockOutcome::SelfModified => Err(triggered_change("updated")),
+            LockOutcome::Locked | LockOutcome::Updated => {
+                decode_newest(child, id, &bytes, cx).await.map(Some)
+            }
         }
-        decode_newest(child, id, &bytes, cx).await.map(Some)
     }
 
     /// Locks a row that still references the old key, and returns it with its new version. As in UPDATE, the lock mode depends on
@@ -221,9 +234,9 @@ async fn follow(
         (ForeignAction::Cascade, Some(new)) => new.to_vec(),
         _ => vec![Datum::Null; link.key.columns.len()],
     };
-    let set = &link.key.set_on_delete;
+    let set = assigned_columns(link, new.is_none());
     for (at, (n, value)) in link.key.columns.iter().zip(key).enumerate() {
-        if new.is_none() && !set.is_empty() && !set.contains(n) {
+        if !set.contains(n) {
             continue;
         }
         let ty = link.child.columns[*n].ty;

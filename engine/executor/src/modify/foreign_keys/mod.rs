@@ -25,7 +25,7 @@ mod trigger_spill;
 use std::collections::{BTreeSet, VecDeque};
 use std::sync::Arc;
 
-use actions::apply_action;
+use actions::{apply_action, assigned_columns};
 use check::lock_referenced_row;
 pub(crate) use check::lock_referenced_row_if_used;
 pub use check::{check_key_visible, check_not_referenced, referenced_key};
@@ -82,15 +82,16 @@ pub struct AfterEventQueue {
 
 impl AfterEventQueue {
     /// Queues the checks and triggers for a row that was inserted (no `old`), updated or deleted (no `new`).
-    pub fn record_row_change(
+    pub async fn record_row_change(
         &mut self,
         referential: &ForeignKeyGraph,
         table: u32,
         old: Option<&[Datum]>,
         new: Option<&[Datum]>,
+        cx: &mut Cx<'_>,
     ) -> SqlResult<()> {
         let triggers = referential.triggers.get(&table);
-        self.queue_triggers(triggers, old, new, true);
+        self.queue_triggers(triggers, old, new, true, cx).await?;
         if let Some(linked) = referential.tables.get(&table) {
             if let Some(old) = old {
                 self.note_gone(linked, old, new);
@@ -104,22 +105,25 @@ impl AfterEventQueue {
         {
             triggers.note_moved(self.transition_tables.get_or_insert_default(), old, new);
         }
-        self.queue_triggers(triggers, old, new, false);
+        self.queue_triggers(triggers, old, new, false, cx).await?;
         Ok(())
     }
 
     /// Queues the AFTER ROW triggers that fire before the row's foreign key checks and actions, or those that fire after them.
-    fn queue_triggers(
+    async fn queue_triggers(
         &mut self,
         triggers: Option<&Arc<Triggers>>,
         old: Option<&[Datum]>,
         new: Option<&[Datum]>,
         before_keys: bool,
-    ) {
-        let Some(triggers) = triggers else { return };
-        let fired = AfterRowEvent::new(triggers, old, new, self.assigned_columns.as_ref(), before_keys);
+        cx: &mut Cx<'_>,
+    ) -> SqlResult<()> {
+        let Some(triggers) = triggers else { return Ok(()) };
+        let set = self.assigned_columns.as_deref();
+        let fired = Box::pin(AfterRowEvent::for_row(triggers, (old, new), set, before_keys, cx)).await?;
         self.waiting.count(fired.as_ref());
         self.todo.extend(fired.map(|fired| AfterEvent::Fire(Box::new(fired))));
+        Ok(())
     }
 
     /// Adds a row of a partition or child table to the target table's transition tables, in the target's column order.
@@ -162,11 +166,12 @@ impl AfterEventQueue {
     }
 
     /// Queues the checks and triggers for a row that moved from one partition to another.
-    pub(crate) fn record_row_move(
+    pub(crate) async fn record_row_move(
         &mut self,
         referential: &ForeignKeyGraph,
         (from, old): (u32, &[Datum]),
         (to, new): (u32, &[Datum]),
+        cx: &mut Cx<'_>,
     ) -> SqlResult<()> {
         self.note_for_owner(referential, Some((from, old)), Some((to, new)));
         let there = referential.tables.get(&to);
@@ -179,7 +184,7 @@ impl AfterEventQueue {
         }
         for (table, old, new) in [(from, Some(old), None), (to, None, Some(new))] {
             for before_keys in [true, false] {
-                self.queue_triggers(referential.triggers.get(&table), old, new, before_keys);
+                self.queue_triggers(referential.triggers.get(&table), old, new, before_keys, cx).await?;
             }
         }
         there.map_or(Ok(()), |linked| self.note_new(linked, None, new))
@@ -251,9 +256,17 @@ impl AfterEventQueue {
                 AfterEvent::Refers(link, key) => lock_referenced_row(&link, &key, cx).await?,
                 AfterEvent::Gone { link, old, new, action } if action.modifies_referencing_rows() => {
                     let deletes = action == ForeignAction::Cascade && new.is_none();
-                    let moved = followers.begin(&link, deletes, referential, cx).await?;
+                    let set = assigned_columns(&link, new.is_none());
+                    // In PostgreSQL an action is a trigger, so it counts in `pg_trigger_depth()`.
+                    let nested = if referential.triggers.is_empty() {
+                        None
+                    } else {
+                        Some(Box::new(cx.ctx.for_trigger()?))
+                    };
+                    let cx = &mut Cx { ctx: nested.as_deref().unwrap_or(cx.ctx), ..cx.reborrow() };
+                    let moved = followers.begin(&link, deletes, set, referential, cx).await?;
                     let owner = (link.owner.oid != link.child.oid).then(|| link.owner.clone());
-                    let (set, is_divided) = (Some(link.key.columns[..].into()), owner.is_some());
+                    let (set, is_divided) = (Some(set.into()), owner.is_some());
                     let mut made = AfterEventQueue {
                         transition_tables: moved,
                         assigned_columns: set,

@@ -43,6 +43,7 @@ impl CascadedStatements {
         &mut self,
         link: &ForeignKeyLink,
         deletes: bool,
+        set: &[usize],
         referential: &ForeignKeyGraph,
         cx: &mut Cx<'_>,
     ) -> SqlResult<Option<Arc<TransitionTables>>> {
@@ -56,10 +57,8 @@ impl CascadedStatements {
             return Ok(Some(begun.moved.clone()));
         }
         let of_owner = |n: &usize| link.owner.column_position(&link.child.columns[*n].name);
-        let (set, moved) = (
-            link.key.columns.iter().filter_map(of_owner).collect::<Vec<_>>(),
-            Arc::<TransitionTables>::default(),
-        );
+        let (set, moved) =
+            (set.iter().filter_map(of_owner).collect::<Vec<_>>(), Arc::<TransitionTables>::default());
         triggers.statement(TriggerFiringTime::Before, event, Some(&set), None, cx).await?;
         self.begun.push(CascadedStatement {
             table,

@@ -64,19 +64,15 @@ impl AfterEventQueue {
     }
 }
 
-/// Encodes a trigger event as one row: table OID, event, width of the old row, assigned columns, `before_keys`, old values, new values.
+/// Encodes a trigger event as one row: table OID, event, width of the old row, trigger positions, old values, new values.
 fn record(row: AfterRowEvent) -> Vec<Datum> {
     let old = row.old.as_ref().map_or(-1, |old| old.len() as i32);
-    let set = |set: &[usize]| {
-        Datum::array(Array::from_items(SqlType::INT4, set.iter().map(|n| Datum::Int4(*n as i32)).collect()))
-    };
-    let set = row.set.as_deref().map_or(Datum::Null, set);
+    let places = row.places.iter().map(|n| Datum::Int4(*n as i32)).collect();
     let mut all = vec![
         Datum::Oid(row.triggers.relation.2),
         Datum::Int2(row.event.0),
         Datum::Int4(old),
-        set,
-        Datum::Bool(row.before_keys),
+        Datum::array(Array::from_items(SqlType::INT4, places)),
     ];
     all.extend(row.old.into_iter().flatten());
     all.extend(row.new.into_iter().flatten());
@@ -93,15 +89,18 @@ impl TriggerSpillReader {
             Some(rows) => rows.next_row().await?.ok_or_else(lost)?,
             None => return Err(lost()),
         };
-        let &[Datum::Oid(table), Datum::Int2(event), Datum::Int4(old), ref set, Datum::Bool(before_keys), ..] =
-            &row[..]
-        else {
+        let &[Datum::Oid(table), Datum::Int2(event), Datum::Int4(old), ref places, ..] = &row[..] else {
             return Err(lost());
         };
         let triggers = referential.triggers.get(&table).cloned().ok_or_else(lost)?;
-        let set =
-            set.as_array().map(|set| set.items.iter().filter_map(|n| Some(n.as_i64()? as usize)).collect());
-        let mut values = row.split_off(5);
+        let places = places
+            .as_array()
+            .ok_or_else(lost)?
+            .items
+            .iter()
+            .filter_map(|n| Some(n.as_i64()? as usize))
+            .collect();
+        let mut values = row.split_off(4);
         let new = values.split_off(usize::try_from(old).unwrap_or(0));
         let event = TriggerEventSet(event);
         Ok(AfterRowEvent {
@@ -109,8 +108,7 @@ impl TriggerSpillReader {
             event,
             old: (old >= 0).then_some(values),
             new: (event != TriggerEventSet::DELETE).then_some(new),
-            set,
-            before_keys,
+            places,
         })
     }
 }
