@@ -217,11 +217,17 @@ impl Ddl<'_> {
                 return self.add_column_recursively(name, column, &followers).await;
             }
             self.apply_alter_action(name, action).await?;
+            if let Action::AddConstraint(TableConstraint {
+                kind: TableConstraintKind::ForeignKey { .. },
+                ..
+            }) = action
+            {
+                return self.add_newest_foreign_key_to_partitions(table.oid).await;
+            }
             let named = self.with_name(&table, action);
             for follower in followers {
                 let named = named.as_ref().unwrap_or(action);
-                let own =
-                    on_key_of(&table, action, &follower).or_else(|| without_taken_name(named, &follower));
+                let own = on_key_of(&table, action, &follower);
                 let action = own.as_ref().unwrap_or(named);
                 self.alter_recursively(&name_of(&follower), action, true).await?;
             }
@@ -360,11 +366,7 @@ impl Ddl<'_> {
             return None;
         }
         let after = self.view().table(before.oid).cloned()?;
-        let mut names = after
-            .checks
-            .iter()
-            .map(|check| &check.name)
-            .chain(after.foreign_keys.iter().map(|key| &key.name));
+        let mut names = after.checks.iter().map(|check| &check.name);
         let name = names.find(|name| !before.has_constraint(name)).cloned();
         Some(Action::AddConstraint(TableConstraint { name: Some(name?), ..constraint.clone() }))
     }
@@ -409,14 +411,6 @@ fn on_key_of(table: &TableInfo, action: &Action, part: &TableInfo) -> Option<Act
     let key = table.foreign_keys.iter().find(|key| key.name == *name)?;
     name.clone_from(&part.inherited_foreign_key(table, key)?.name);
     Some(own)
-}
-
-/// Returns ADD FOREIGN KEY without its name if the partition `table` has a constraint of that name, so that one is generated.
-fn without_taken_name(action: &Action, table: &TableInfo) -> Option<Action> {
-    let Action::AddConstraint(constraint) = action else { return None };
-    let is_taken = matches!(constraint.kind, TableConstraintKind::ForeignKey { .. })
-        && constraint.name.as_ref().is_some_and(|name| table.has_constraint(name));
-    is_taken.then(|| Action::AddConstraint(TableConstraint { name: None, ..constraint.clone() }))
 }
 
 /// Whether an action also applies to partitions and child tables.

@@ -309,6 +309,21 @@ impl Ddl<'_> {
         Ok(None)
     }
 
+    /// Gives the partitions of a table the foreign key that was just added to it.
+    pub(super) async fn add_newest_foreign_key_to_partitions(&mut self, table: u32) -> SqlResult<()> {
+        self.lock_with_partitions(table, TableLock::ShareRowExclusive).await?;
+        let view = self.view();
+        let Some((parent, key)) =
+            view.table(table).and_then(|parent| Some((parent, parent.foreign_keys.last()?)))
+        else {
+            return Ok(());
+        };
+        for partition in view.direct_partitions(table) {
+            self.foreign_key_like(parent, key, partition).await?;
+        }
+        Ok(())
+    }
+
     /// Copies a parent's foreign key to a partition and its subpartitions. An existing matching key is reused, and validated if
     /// necessary.
     async fn foreign_key_like(
