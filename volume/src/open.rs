@@ -25,6 +25,9 @@ const PAUSE: Duration = Duration::from_millis(50);
 
 /// An opening that has made progress within this time continues past its deadline, because starting over would take as long.
 const PROGRESS_TIMEOUT: Duration = Duration::from_secs(2);
+/// That time is extended by itself for each this many protection groups. Progress shows only when a write quorum of nodes has
+/// answered a whole batch, which can take long on a busy host.
+const GROUPS_PER_TIMEOUT: usize = 500;
 
 /// Options for opening a volume for writing.
 #[derive(Debug, Clone)]
@@ -327,7 +330,8 @@ impl Opener {
             let (granted, epoch, follows) = (host.now(), grant.epoch, grant.volume.region.follows.clone());
             tracing::info!(volume = %driver.setup.name, %epoch, "opening the volume under a new epoch");
             driver.begin_epoch(&grant, asked);
-            match driver.recover(deadline, PROGRESS_TIMEOUT.min(self.deadline)).await? {
+            let scale = (1 + grant.volume.pgs.len() / GROUPS_PER_TIMEOUT) as u32;
+            match driver.recover(deadline, PROGRESS_TIMEOUT.min(self.deadline) * scale).await? {
                 Attempt::Again => {
                     tracing::warn!(volume = %driver.setup.name, "retrying to open the volume under another epoch");
                     driver.notify_renewer(true);
