@@ -130,7 +130,7 @@ impl IndexColumn {
         }
     }
 
-    fn inputs(&self) -> &[usize] {
+    pub fn inputs(&self) -> &[usize] {
         match &self.source {
             KeySource::Column(n) => std::slice::from_ref(n),
             KeySource::Expr(formula) => formula.input_columns(),

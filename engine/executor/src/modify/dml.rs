@@ -161,10 +161,6 @@ impl ModifyTable {
         let leaves = TargetLeafTables::new(bound.leaves);
         let mut looked_at = constraint_columns(&bound.table, &bound.referential);
         leaves.all().iter().for_each(|leaf| looked_at.extend(leaf.rules.referenced_columns()));
-        if leaves.all().iter().any(|leaf| leaf.rules.topmost_ancestor(|_| true).is_some()) {
-            // The partition keys of the ancestors may read any column.
-            looked_at.extend(0..bound.table.columns.len());
-        }
         sets.collect_input_columns(&mut looked_at);
         bound.returning.exprs.iter().for_each(|expr| expr.collect_columns(&mut looked_at));
         bound.view_checks.iter().for_each(|check| check.condition.collect_columns(&mut looked_at));

@@ -29,12 +29,16 @@ pub struct RowConstraints {
 }
 
 impl RowConstraints {
-    /// Returns the columns that the generation expressions and CHECK constraints reference.
+    /// Returns the columns that the generation expressions, CHECK constraints and partition constraint reference.
     pub fn referenced_columns(&self) -> Vec<usize> {
         let generated = self.generated.iter().map(|(_, value)| value);
         let mut columns = Vec::new();
         let all = generated.chain(self.checks.iter().map(|check| &check.condition));
         all.for_each(|expr| expr.collect_columns(&mut columns));
+        for (ancestor, _, places) in self.partition.iter().flat_map(|levels| &levels.0) {
+            let keys = ancestor.table.partitioning.iter().flat_map(|by| &by.keys);
+            columns.extend(keys.flat_map(|key| key.inputs()).filter_map(|n| places[*n]));
+        }
         columns
     }
 }
