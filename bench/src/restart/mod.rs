@@ -131,7 +131,9 @@ fn write(peer: &dyn SystemUnderTest, clients: u32, mib: u32) -> Result<(Writers,
         }
         if !writers.is_running() || started.elapsed() > WRITE_LIMIT {
             writers.stopped()?;
-            return Err(BenchError::Peer(format!("{mib} MiB of log took longer than {WRITE_LIMIT:?}")));
+            return Err(BenchError::Peer(format!(
+                "the workload did not write {mib} MiB of log: its clients stopped, or the time limit of {WRITE_LIMIT:?} expired"
+            )));
         }
         std::thread::sleep(Duration::from_millis(20));
     }

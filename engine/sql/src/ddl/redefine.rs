@@ -386,7 +386,7 @@ fn in_table(
         }
     }
     for value in table.partition_of.iter_mut().flat_map(|of| bound_values(&mut Arc::make_mut(of).bound)) {
-        let renamed = edit.in_value(value);
+        let renamed = edit.rewrite_value(value);
         is_changed |= replace(value, renamed);
     }
     if let (Some(state), Some(view)) = (&mut table.materialized, old.as_view()) {

@@ -56,7 +56,9 @@ impl Runner<'_> {
             K::ForQuery { label, targets, query, body } => {
                 let planned = self.statement_planned(query).await;
                 let planned = planned.map_err(|error| within_statement(error, &query.text))?;
-                let Ok(planned) = planned else { return Err(SqlError::syntax("FOR without a query")) };
+                let Ok(planned) = planned else {
+                    return Err(SqlError::syntax("FOR loop cannot iterate over this utility statement"));
+                };
                 let FragmentPlan::Query(prepared) = &planned.what else {
                     return Err(SqlError::internal("expected a query, but found an expression"));
                 };

@@ -271,7 +271,7 @@ impl<'a> Redefinition<'a> {
             _ => {
                 let ExprKind::Literal(Literal::String(text)) = &mut expr.kind else { return false };
                 let Some((value, ty)) = notes.literals.get(&expr.at.0) else { return false };
-                let Some(value) = self.in_value(value) else { return false };
+                let Some(value) = self.rewrite_value(value) else { return false };
                 *text = to_text(&value, *ty, &FormatContext::default());
                 true
             }
@@ -279,9 +279,9 @@ impl<'a> Redefinition<'a> {
     }
 
     /// Returns the value with the label replaced or the fields moved, or `None` if the edit does not change it.
-    pub fn in_value(&self, value: &Datum) -> Option<Datum> {
+    pub fn rewrite_value(&self, value: &Datum) -> Option<Datum> {
         let in_all = |values: &[Datum]| {
-            let renamed: Vec<Option<Datum>> = values.iter().map(|value| self.in_value(value)).collect();
+            let renamed: Vec<Option<Datum>> = values.iter().map(|value| self.rewrite_value(value)).collect();
             let is_changed = renamed.iter().any(Option::is_some);
             is_changed.then(|| {
                 renamed.into_iter().zip(values).map(|(new, old)| new.unwrap_or_else(|| old.clone())).collect()
