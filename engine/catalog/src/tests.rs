@@ -78,7 +78,7 @@ impl QueryLayer for NoQueryLayer {
     }
 }
 
-async fn open(store: Arc<dyn LogStore>) -> Catalog {
+pub(crate) async fn open(store: Arc<dyn LogStore>) -> Catalog {
     let pool = BufferPool::new(store, 8 << 20).unwrap();
     space::format_if_new(&pool).await.unwrap();
     let system = TransactionSystem::open(pool).await.unwrap();

@@ -79,7 +79,8 @@ impl Reader {
         let found = table.store.version_writer(&self.txn, &self.snapshot, newest.row).await?;
         let writer = found.map(|(writer, _)| writer);
         self.visible.extend(writer);
-        if writer.is_none() {
+        // Finding no version of a deleted row says nothing about its writer: vacuum may have removed the row since the leaf was copied.
+        if writer.is_none() && newest.is_first {
             self.invisible.insert(newest.writer);
         }
         Ok(writer)
@@ -106,7 +107,7 @@ impl Reader {
 struct NewestVersion {
     row: RowId,
     writer: TxId,
-    /// Whether the row has no older version.
+    /// Whether this version inserts the row.
     is_first: bool,
 }
 
@@ -228,7 +229,11 @@ impl TableLeaves {
             };
             for (id, header, row) in versions(bytes, copied.first, end) {
                 reader.rows_read += 1;
-                let newest = NewestVersion { row: id, writer: header.txid, is_first: header.undo.is_none() };
+                let newest = NewestVersion {
+                    row: id,
+                    writer: header.txid,
+                    is_first: header.undo.is_none() && !header.deleted,
+                };
                 let writer = match known.get(&id) {
                     Some(old) if old.writer == header.txid => Some(old.writer),
                     _ => reader.visible_writer(&self.table, newest).await?,
@@ -272,4 +277,26 @@ fn versions(page: &[u8; PAGE_SIZE], first: usize, end: u64) -> Vec<(RowId, Heade
         (id < end).then_some((RowId(id), header, row))
     };
     leaf.entries().filter_map(version).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use sextant_volume::memory::MemoryStore;
+
+    use super::*;
+    use crate::system_tables::PG_CLASS;
+
+    #[tokio::test]
+    async fn a_vacuumed_row_does_not_hide_the_other_rows_of_its_transaction() {
+        let catalog = crate::tests::open(MemoryStore::new()).await;
+        let table = catalog.view(None).table(PG_CLASS.oid).cloned().unwrap();
+        let (mut reader, mut copy) = (Reader::new(&catalog.system, None), Vec::new());
+        let copied = reader.copy_leaf(&table, 0, &mut copy).await.unwrap();
+        let (row, header, _) = versions(copy.first_chunk().unwrap(), copied.first, ROWS_END)[0];
+
+        let vacuumed = NewestVersion { row: RowId(1 << 30), writer: header.txid, is_first: false };
+        assert_eq!(reader.visible_writer(&table, vacuumed).await.unwrap(), None);
+        let inserted = NewestVersion { row, writer: header.txid, is_first: true };
+        assert_eq!(reader.visible_writer(&table, inserted).await.unwrap(), Some(header.txid));
+    }
 }
