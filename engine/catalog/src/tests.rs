@@ -342,7 +342,7 @@ async fn a_statement_leaves_the_definition_that_its_rows_describe() {
 async fn a_definition_that_would_not_load_is_rejected() {
     let catalog = open(MemoryStore::new()).await;
     let mut txn = begin(&catalog);
-    let query = (ViewDefinition::from_stored("select from where"), Vec::new());
+    let query = (ViewDefinition::from_stored("select ("), Vec::new());
     catalog.create_view(&mut txn, (PUBLIC_NAMESPACE, "v".into()), Vec::new(), query).await.unwrap();
     let error = catalog.commit_step(txn).await.unwrap_err();
     assert!(error.message.starts_with("cannot store the definition of view public.v"), "{error}");
