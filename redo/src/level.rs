@@ -37,9 +37,9 @@ pub enum Feature {
     /// A storage node reports which truncation ranges no longer void anything in its log: `Request::ObsoleteRanges`. Opening a
     /// volume drops the ranges that all copies report.
     ObsoleteRanges = 6,
-    /// Engines that want to become a volume's writer register as candidates with the metadata leader, which
-    /// chooses one, and a writer can hand over its volume on request: `Request::Attend` and
-    /// `Request::SwitchOver`, and `successor` in `Request::Release` and in the reply to `Request::Renew`.
+    /// Writer election and switchover. Engines register as candidates (`Request::Attend`), and the metadata leader chooses one.
+    /// `Request::SwitchOver` asks the writer to hand over its volume. The `successor` field of `Request::Release` and of the reply to
+    /// `Request::Renew` names the next writer.
     Attend = 7,
     /// Routers can list the engines and are notified immediately of a new writer: `Request::Engines`.
     Engines = 8,

@@ -232,7 +232,7 @@ impl<'a> GroupHistory<'a> {
         Ok(start..end)
     }
 
-    /// Returns the error for log that is missing before run `at`.
+    /// Returns the error for a gap in the archived log just before the run at index `at`.
     fn gap(&self, page: PageId, point: Lsn, below: Option<Lsn>, at: usize) -> PageHistoryError {
         let to = self.list.runs.get(at).map_or(self.list.archived, |run| run.from);
         match below {

@@ -59,7 +59,7 @@ pub struct LogPlan {
     pub up_to: Lsn,
     /// The segment's SCL.
     pub scl: Lsn,
-    /// Whether to return links or batches, and how many.
+    /// What to return: only the records' LSNs and backlinks (limited by count), or whole batches (limited by bytes).
     pub wanted: LogReadLimit,
     /// The batches to read, in chain order. They may cover only a prefix of the range, but enough to make progress.
     pub batches: Vec<StoredBatch>,

@@ -34,7 +34,7 @@ struct Stretch {
 /// The state of a scan that reads pages filtered by storage.
 pub(super) struct PushdownScan {
     pub(super) selection: Arc<Selection>,
-    /// The row ids whose leaves have not been requested yet.
+    /// The range of row ids for which no leaf pages have been requested from storage yet.
     unasked: Range<u64>,
     coming: VecDeque<Stretch>,
     /// The received filtered pages that the snapshot can use, in row id order.

@@ -71,7 +71,7 @@ impl Display for Command<'_> {
     }
 }
 
-/// Renders the value of a utility command's option, where more keywords can stay unquoted than in a definition.
+/// Renders the value of a utility command's option. Non-reserved keywords, `true`, `false` and `on` stay unquoted.
 struct CommandValue<'a>(&'a OptionValue);
 
 impl Display for CommandValue<'_> {
