@@ -45,6 +45,7 @@ async fn every_script_comes_out_as_written() {
     let mut wrong = Vec::new();
     for (path, text) in [scripts_in("scripts"), scripts_in("stricter")].concat() {
         let script = Script::parse(&text);
+        assert!(script.levels().next().is_some(), "{} names no isolation level", path.display());
         let mut came = script.head();
         for level in script.levels() {
             came.push_str(&player::play(&TestServer::open().await, &script, level).await);
