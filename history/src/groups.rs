@@ -19,7 +19,7 @@ use crate::list::{DocumentError, RunList, read_newest_in};
 use crate::name::{Group, ObjectName};
 use crate::page::{ChunkCache, GroupHistory, LogOrigin};
 
-/// Up to this many lists are read just to check them, which takes four round trips.
+/// The maximum number of unread run lists that `read_all_if_few` fetches. That many take four round trips.
 const CHECKED_LISTS_MAX: usize = 2 * MAX_CONCURRENT_REQUESTS;
 
 /// A group's newest run list, and whether the list is lost (the group has runs but no list).
@@ -108,7 +108,8 @@ impl<'a> Groups<'a> {
         self.folders.binary_search(&pg).is_ok()
     }
 
-    /// Whether the group was found to have runs but no list. It was written, so its pages must not be treated as empty.
+    /// Whether the group has archived runs but no run list. Such a group was written to, so its pages must
+    /// not be treated as empty.
     pub(crate) fn is_list_lost(&self, pg: PgId) -> bool {
         self.slots
             .get(pg.0 as usize)
@@ -147,7 +148,7 @@ impl<'a> Groups<'a> {
         self.read_where(|pg| self.has_folder(pg)).await
     }
 
-    /// Reads all remaining lists if they are few, and returns whether it did.
+    /// Reads all unread run lists and returns true, unless there are more than [`CHECKED_LISTS_MAX`].
     pub(crate) async fn read_all_if_few(&self) -> Result<bool, DocumentError> {
         if self.folders.iter().filter(|pg| self.get(**pg).is_none()).nth(CHECKED_LISTS_MAX).is_some() {
             return Ok(false);

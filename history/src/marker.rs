@@ -76,8 +76,9 @@ impl ArchiveMarker {
         archive.create(&object(cluster), Bytes::from(format!("{self}\n"))).await
     }
 
-    /// Whether a node that remembers this marker may write to an archive whose marker is `found`. An older marker is accepted: if
-    /// the node first started while the archive was not mounted, it created a newer marker of its own in the empty mount point.
+    /// Whether a node that expects this marker may write to an archive marked `found`. An older `found` is
+    /// accepted, because the node may have created its own, newer marker in an empty mount point before the
+    /// real archive was mounted.
     fn accepts(self, found: ArchiveMarker) -> bool {
         found == self || found.created < self.created || found.by_operator
     }

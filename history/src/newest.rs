@@ -57,7 +57,8 @@ impl VolumeHistory<'_> {
         self.groups.loaded().map(GroupHistory::list).map(RunList::contiguous_from).max().unwrap_or(Lsn::ZERO)
     }
 
-    /// Returns the highest LSN up to which all groups can be shown to be archived by reading about `bytes` bytes of runs.
+    /// Like [`VolumeHistory::newest_point`], but stops after reading about `bytes` of runs, and so may return
+    /// a lower LSN.
     pub async fn newest_point_within_budget(&self, bytes: u64) -> Result<Lsn, VolumeHistoryError> {
         self.check_first_group()?;
         let first = self.first();
@@ -66,7 +67,8 @@ impl VolumeHistory<'_> {
         Ok(self.follow_chain(above, Lsn::MAX, bytes).await?.0)
     }
 
-    /// Returns the first known consistency point, at or above the consistency point `lowest`, after which no group has a gap.
+    /// Returns the consistency point from which the record chain can be followed: the first known one that is
+    /// at or above `lowest` and after every group's last gap.
     pub(crate) async fn chain_start(&self, lowest: Lsn) -> Result<Option<Lsn>, ReadError> {
         let joined = self.contiguous_from();
         if joined <= lowest { Ok(Some(lowest)) } else { self.first().first_known_point(joined).await }

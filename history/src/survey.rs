@@ -17,7 +17,7 @@ use crate::volume::{VolumeHistory, VolumeHistoryError};
 
 /// The number of chunks read per request: about 1 MiB.
 const CHUNKS: usize = 16;
-/// The interval in seconds at which a node renews the marker object that reports that it lacks a volume's archive key.
+/// How often a node that lacks a volume's archive key rewrites the object that reports this, in seconds.
 pub const MISSING_KEY_RENEWAL_SECS: u64 = 3600;
 /// The maximum number of faults reported per group.
 const FAULTS_MAX: usize = 20;

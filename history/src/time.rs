@@ -37,7 +37,8 @@ impl<'a> VolumeHistory<'a> {
     pub async fn position_at_time(&self, micros: u64) -> Result<TimePosition, VolumeHistoryError> {
         let (beginning, newest) = (self.first().beginning(), self.newest_point().await?);
         let (mut point, mut is_exact) = self.last_sealed_before(micros).await?;
-        // The lists that have been read give a lower bound. Only groups with log above it can change the result.
+        // So far, `point` is based only on the run lists already loaded. Load the lists of groups with later
+        // log, and search again.
         let known = self.groups.loaded().count();
         self.read_lists_from(point).await?;
         if self.groups.loaded().count() > known {
@@ -47,7 +48,7 @@ impl<'a> VolumeHistory<'a> {
             point = point.max(self.by_whole_seconds(micros, newest).await?);
         }
         let point = point.max(beginning).min(newest);
-        // A gap directly after this LSN may hide rounds that were sealed before the requested time.
+        // If log is missing directly after this LSN, it may have held commits from before the requested time.
         let hides =
             |group: &GroupHistory<'_>| group.list().gaps().any(|[from, to]| from <= point && point < to);
         if self.groups.loaded().any(hides) {
@@ -60,7 +61,8 @@ impl<'a> VolumeHistory<'a> {
         })
     }
 
-    /// Returns the end of the last round sealed before `micros`, and whether the log after it has seal times.
+    /// Returns the last LSN that the writer sealed before `micros`, and whether the later log has per-batch
+    /// timestamps.
     async fn last_sealed_before(&self, micros: u64) -> Result<(Lsn, bool), VolumeHistoryError> {
         let begins_before = |run: &RunInfo| {
             run.seconds.is_some_and(|[first, _]| u64::from(first) * MICROS_PER_SECOND < micros)

@@ -75,7 +75,7 @@ pub struct VolumeHistory<'a> {
     pub(crate) groups: Groups<'a>,
     /// The archive's record of how far each group was archived.
     pub(crate) extents: StoredExtents,
-    /// The last point up to which the record chain was searched for a break, and the result.
+    /// The cached result of the last search for a missing record, with the LSN at which that search ended.
     pub(crate) checked_chain: Mutex<Option<(Lsn, Option<MissingLog>)>>,
 }
 
@@ -92,9 +92,9 @@ impl<'a> VolumeHistory<'a> {
         VolumeHistory::open_changed(archive, of, |_| None).await
     }
 
-    /// Like [`VolumeHistory::open`], but postpones reading the lists of groups that have not changed since the archive last recorded
-    /// them. `last_lsn` returns the LSN of a group's last record in storage, if that is known. Log above these LSNs may be
-    /// treated as not archived yet.
+    /// Like [`VolumeHistory::open`], but loads only the run lists of groups that have changed since
+    /// `groups-N.json` was written. The others are loaded on demand. `last_lsn` returns the LSN of a group's
+    /// last record in storage, if known. Later log may be treated as not archived yet.
     pub async fn open_changed(
         archive: &'a dyn Archive,
         of: (ClusterId, VolumeId),
@@ -203,8 +203,9 @@ impl<'a> VolumeHistory<'a> {
         }
     }
 
-    /// Checks that every page can be reconstructed as of `point`, which must not exceed [`VolumeHistory::newest_point`]. Of a group
-    /// whose list has not been read, this checks only that its folder exists.
+    /// Checks that every page can be reconstructed as of `point`, which must not exceed
+    /// [`VolumeHistory::newest_point`]. If a group's run list is not loaded, only the existence of its folder
+    /// is checked.
     pub fn check_restorable(&self, point: Lsn) -> Result<(), VolumeHistoryError> {
         self.check_no_group_lost(point)?;
         Ok(self.groups.loaded().try_for_each(|group| group.check_restorable(point))?)
@@ -239,8 +240,9 @@ impl<'a> VolumeHistory<'a> {
         }
     }
 
-    /// Returns the page as of the branch point, for a page that the branch has not modified up to `point`. Returns `None` if only
-    /// the origin has that version, and always for copy-on-write branches, which never log most of their pages.
+    /// Returns the page as of the branch point, taken from the branch's own log. The branch must not have
+    /// modified the page up to `point`. Returns `None` if the page must be read from the origin, as it always
+    /// must for a copy-on-write branch.
     pub async fn unmodified_origin_page(
         &self,
         page: PageId,

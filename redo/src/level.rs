@@ -21,15 +21,14 @@ use serde::{Deserialize, Serialize};
 pub enum Feature {
     /// The metadata group agrees on a level for the whole cluster: `Request::Adopt` and `Command::RaiseLevel`.
     ClusterLevel = 1,
-    /// Storage nodes send a process ID to the metadata group, which distinguishes two processes that run on
-    /// copies of one data folder: `process` in `Request::RegisterNode` and `Request::Heartbeat`, and the
-    /// reply `Reply::Heard`.
+    /// Storage nodes send a process ID to the metadata group, so that it can detect two processes running on
+    /// copies of one data folder. Adds `Reply::Heard`, and the `process` field of `Request::RegisterNode` and
+    /// `Request::Heartbeat`.
     NodeProcess = 2,
     /// A metadata member can send another member a copy of its state: `Request::State`.
     StateCopy = 3,
-    /// A writer confirms that it knows a protection group's current members, so that a former member can
-    /// rejoin the group without waiting for the next writer: `Request::MembersKnown` and the command of that
-    /// name.
+    /// A writer confirms that it knows a protection group's current members (`Request::MembersKnown` and its
+    /// Raft command). A former member can then rejoin the group without waiting for the next writer.
     MembersKnown = 4,
     /// The metadata group stores an event history: `Request::Events` and the command that records events. Only the metadata
     /// members must support it.
@@ -52,9 +51,9 @@ pub enum Feature {
     /// Batches record the second in which they were sealed, and the control page records the current second,
     /// so that a time can be mapped to an LSN. Older builds ignore both.
     Seconds = 11,
-    /// Volumes can start as a branch of another volume at a point in time: a volume's `origin`, and the metadata service's
-    /// `Request::CreateBranch` and related messages. An older engine would treat such a volume as empty. Storage nodes archive
-    /// their log on request: `Request::Archive`.
+    /// A volume can be created as a branch of another at a point in time. Adds the volume's `origin` field,
+    /// the metadata service's `Request::CreateBranch` and related messages, and the storage nodes'
+    /// `Request::Archive`. An older engine would treat a branch as empty.
     Branches = 12,
     /// A volume can have several databases. Only engines read these page contents, and older engines refuse the volume based on
     /// its control page.
@@ -89,8 +88,8 @@ pub enum Feature {
     /// A volume can have large objects and other catalog objects that only engines read. Older engines refuse the volume based on
     /// its control page.
     LargeObjects = 23,
-    /// Branches and cross-region copies can be placed on encrypting storage nodes from their creation: `encrypted` in the metadata
-    /// service's `Request::CreateBranch` and `CreateFollower`, and in the commands with these names.
+    /// Branches and cross-region copies can be encrypted from their creation. Adds the `encrypted` field to
+    /// the metadata service's `Request::CreateBranch` and `CreateFollower`, and to their Raft commands.
     EncryptedBranches = 24,
     /// Storage nodes filter table leaves for scans (pushdown): `selection` in `Request::ReadPages`, and `Reply::Excerpts`.
     Excerpts = 25,
@@ -122,7 +121,7 @@ impl FeatureLevel {
     /// `Request::AddGroups` and `MarkCopies`, and the commands with these names.
     pub const GROUP_BATCHES: FeatureLevel = FeatureLevel(28);
 
-    /// The feature level of this build, which is the highest one above.
+    /// The feature level of this build: the highest level defined in this module.
     pub const CURRENT: FeatureLevel = FeatureLevel::GROUP_BATCHES;
 
     /// Whether a build of this level supports `feature`.

@@ -29,7 +29,7 @@ pub enum PageError {
     #[error("page checksum is {stored:#010x} but the computed checksum is {computed:#010x}")]
     Checksum { stored: u32, computed: u32 },
     /// The image belongs to another page: a misdirected read or write.
-    #[error("image is of page {found} where page {wanted} was expected")]
+    #[error("wrong page image: expected page {wanted}, found page {found}")]
     WrongPage {
         /// The requested page.
         wanted: PageId,

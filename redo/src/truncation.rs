@@ -10,7 +10,7 @@ use crate::{Lsn, VolumeEpoch};
 /// epoch is void.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct TruncationRange {
-    /// The epoch of the opening that wrote the range.
+    /// The volume epoch of the writer that created this range when it opened the volume.
     pub epoch: VolumeEpoch,
     /// The VDL found when the volume was opened, which is the last LSN that remains valid.
     pub from: Lsn,

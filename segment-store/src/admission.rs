@@ -147,8 +147,9 @@ impl Admission {
         self.queue.publish_held_bytes();
     }
 
-    /// Admits the delayed appends that page materialization needs to make progress, and those whose segment no longer exists.
-    /// `vdl_stands_still` means that enough time has passed for the writer to have reported any higher VDL.
+    /// Admits delayed appends despite a full record index if page materialization is blocked without them, or
+    /// if their segment no longer exists. `vdl_stands_still` means that the writer has had time to report a
+    /// higher VDL and has not.
     pub(crate) fn admit_required(&self, vdl_stands_still: bool) {
         let required = {
             let segments = self.segments.borrow();

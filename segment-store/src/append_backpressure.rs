@@ -124,9 +124,9 @@ impl AppendBackpressure {
         self.take(segment, 0)
     }
 
-    /// Removes and returns each segment's first append that satisfies `needs`, skipping segments that have records queued. Called
-    /// when no page can be materialized and so the index cannot shrink: these batches advance the LSN up to which materialization
-    /// is allowed.
+    /// Removes and returns each segment's first append that satisfies `needs`, skipping segments that have
+    /// records queued. This breaks a deadlock: the record index is full, but no page can be materialized
+    /// until these batches are written.
     pub(crate) fn take_required(&mut self, needs: impl Fn(&BatchHeader) -> bool) -> Vec<HeldAppend> {
         let free = self.held.iter().filter(|(segment, _)| !self.queued.contains_key(*segment));
         let find = |line: &VecDeque<HeldAppend>| line.iter().position(|waiting| needs(&waiting.header));

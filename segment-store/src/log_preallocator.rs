@@ -29,7 +29,7 @@ pub(crate) struct LogPreallocator {
     settled: Notify,
     /// Controls how much of the new file should be zero-filled by now.
     pacer: RefCell<ZeroFillPacer>,
-    /// The outage during which the device has no space for another log file.
+    /// Tracks whether, and since when, the device has no space for another log file.
     pub(crate) no_space: Outage,
 }
 

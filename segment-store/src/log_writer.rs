@@ -222,7 +222,7 @@ fn log_group_latency(group: &WriteGroup, time: Duration, write: Duration) {
     if time >= SLOW_OPERATION_THRESHOLD {
         tracing::warn!(batches = batches(), ms, write_ms, "slow log write");
     } else {
-        tracing::debug!(batches = batches(), ms, write_ms, "log is written");
+        tracing::debug!(batches = batches(), ms, write_ms, "log write completed");
     }
 }
 

@@ -126,7 +126,7 @@ impl Metrics {
             )?,
             group_entries: histogram(
                 "log_group_entries",
-                "Entries in one group",
+                "Log entries per write",
                 exponential_buckets(1.0, 2.0, 12)?,
             )?,
             group_bytes: histogram(
@@ -184,7 +184,7 @@ impl Metrics {
             page_store_free: gauge("page_store_free_bytes", "Bytes of the page store that are free for use")?,
             page_store_written: counter(
                 "page_store_written_bytes_total",
-                "Bytes written to the page store: images and blocks",
+                "Bytes written to the page store: page images and page map blocks",
             )?,
             checkpoints: counter("checkpoints_total", "Checkpoints written")?,
             checkpoint_written: counter("checkpoint_written_bytes_total", "Bytes of checkpoints written")?,
@@ -193,12 +193,12 @@ impl Metrics {
             errors: counters("errors_total", "Errors returned or encountered, by kind", "kind")?,
             backend: gauges(
                 "disk_backend",
-                "1 for the backend and flush method in use",
+                "1 for the disk I/O backend and flush method in use",
                 &["backend", "flush"],
             )?,
             gossip_bytes: counter("gossip_fetched_bytes_total", "Bytes of log fetched from peers")?,
-            copies_begun: counter("copies_begun_total", "Copies of a segment's pages begun")?,
-            copies_done: counter("copies_done_total", "Copies of a segment's pages completed")?,
+            copies_begun: counter("copies_begun_total", "Segment rebuilds from peers started")?,
+            copies_done: counter("copies_done_total", "Segment rebuilds from peers completed")?,
             tails_begun: counter(
                 "tails_begun_total",
                 "Times that a tail segment skipped ahead because no peer retained the missing log",
@@ -220,7 +220,7 @@ impl Metrics {
                 "Log files in which scrubbing found damage and that are still kept",
             )?,
             scrub_bad: counters("damage_found_total", "Damage found, by location", "what")?,
-            scrub_repaired: counters("damage_repaired_total", "Damage replaced from a peer", "what")?,
+            scrub_repaired: counters("damage_repaired_total", "Corruptions repaired from peers", "what")?,
             scrub_unrepairable: counter(
                 "repairs_failed_total",
                 "Repair attempts for which no peer had the required data; they are retried",
@@ -244,7 +244,7 @@ impl Metrics {
             )?,
             archived: gauges(
                 "archived_lsn",
-                "Last record that is in the archive, as far as this node knows",
+                "LSN of the last archived record, as far as this node knows",
                 &["volume", "pg"],
             )?,
             archive_lag: gauges(

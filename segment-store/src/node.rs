@@ -58,9 +58,9 @@ pub struct NodeOptions {
 }
 
 impl NodeOptions {
-    /// Returns how many log files to keep on disk, including empty ones, unless the log itself needs more. The count is the sum of
-    /// the log budget, a quarter of the budget for log that arrives while old files are being freed, the file that exceeds the
-    /// budget, and one empty file.
+    /// Returns how many log files to keep on disk, including empty ones, unless the log itself needs more.
+    /// This is the log budget plus 25% for log that arrives while old files are being freed, plus the active
+    /// file and one spare.
     pub(crate) fn log_files_max(&self) -> usize {
         (self.log_budget_bytes / self.log_file_bytes) as usize * 5 / 4 + 2
     }

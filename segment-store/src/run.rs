@@ -117,7 +117,7 @@ async fn open(
         disk = EncryptedDisk::new(disk, key).map_err(NodeError::disk(place("encrypting")))?;
     }
     let (flush, dsync, linked) =
-        disk::choose_flush(&*disk).await.map_err(NodeError::disk(place("measuring the device of")))?;
+        disk::choose_flush(&*disk).await.map_err(NodeError::disk(place("timing disk flushes in")))?;
     tracing::info!(
         backend = disk.name(),
         flush = flush.name(),

@@ -103,7 +103,7 @@ pub(crate) async fn keep_fresh(node: Rc<Node>, health: SharedHealth, listen: Soc
 fn describe(node: &Node, intake: &AppendStatus, listen: SocketAddr) -> Value {
     let (log_bytes, log_first_file, log_active_file) = {
         let log = node.log.hot.borrow();
-        // The files from the first up to, but excluding, the active one are full and retained.
+        // Log files from `first_file` up to the one before the active file are full.
         (log.bytes_used(), log.first_file(), log.position().file)
     };
     METRICS.log_bytes.set(log_bytes as i64);

@@ -25,8 +25,8 @@ impl Volume {
         self.shared.log.quota.limit()
     }
 
-    /// Forwards a VDL report from the source's writer to this volume's replicas, which see the volume only as of such reported
-    /// LSNs. Must be called before the log up to that LSN is appended.
+    /// Passes a VDL report from the source region's writer on to this volume's replicas, which take snapshots
+    /// only at reported LSNs. Must be called before the log up to that LSN is appended.
     pub fn relay_durable_point(&self, said: DurablePoint) {
         self.shared.feed.relay(said);
     }

@@ -37,8 +37,8 @@ pub struct Feed {
     lag_bound: LagBound,
     /// Notified when a follower needs log that is no longer retained here.
     archive: Notify,
-    /// A deadline that the driver extends while every group has a write quorum. It expires unless extended,
-    /// so a hung driver does not appear writable.
+    /// The time until which the writer counts as able to commit. The driver extends it while every group has
+    /// a write quorum, so it expires if the driver hangs.
     writable: Lease,
 }
 
@@ -127,7 +127,8 @@ impl Feed {
         self.writable.is_running()
     }
 
-    /// Records that every group has a write quorum at `now`. The record is valid for `length`.
+    /// Makes [`Feed::can_commit`] return true for `length` from `now`. Called when every group has a write
+    /// quorum.
     pub(crate) fn record_write_quorum(&self, now: Moment, length: Duration) {
         self.writable.renewed(now, length);
     }

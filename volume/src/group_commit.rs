@@ -25,16 +25,16 @@ use crate::host::Moment;
 const GATHER: Duration = Duration::from_millis(10);
 /// The amount of log, in bytes, that is sent even if no commit waits for it.
 pub(crate) const GATHERED_BYTES: u64 = 64 * 1024;
-/// How long a commit waits for open transactions, in average round times.
+/// How long a commit waits for open transactions to commit too, as a multiple of the average round duration.
 const FOR_OPEN: u32 = 2;
-/// How long a commit waits for the sessions that the previous round acknowledged, in average round times from
-/// that round's end. Clients with think time take longer than this to send their next commit, so they delay
-/// each other little.
+/// How long to wait for the previous round's sessions to commit again, as a multiple of the average round
+/// duration, counted from that round's end. It is short, so that clients with think time hardly delay each
+/// other.
 const FOR_BACK: u32 = 1;
 /// The maximum time that a commit waits for other commits, however slow the rounds are.
 const TIMEOUT_MAX: Duration = Duration::from_millis(4);
-/// The fraction of the expected commits that the next round waits for, in quarters. The expected commits are those that the last
-/// round acknowledged or left waiting. Waiting for all would mean waiting for the slowest.
+/// The next round is sent once `MOST`/4 of the expected commits have arrived, so that it does not wait for
+/// the slowest session. One commit is expected for each that the last round acknowledged or left waiting.
 const MOST: usize = 3;
 
 /// The log and commits that have accumulated for the next round.
@@ -97,7 +97,7 @@ struct Wait {
 /// The sessions that are expected to commit again in the next round.
 #[derive(Debug)]
 struct Committers {
-    /// The number of waiting commits that counts as most of these sessions having committed again.
+    /// The number of waiting commits at which the round stops waiting for these sessions; see [`MOST`].
     most: usize,
     /// The time until which the next round waits for these sessions.
     until: Moment,
@@ -192,7 +192,8 @@ mod tests {
         PendingLog { bytes: 100, waiting, open }
     }
 
-    /// Returns a state whose rounds take `round`, and whose last round is so old that no session is expected back.
+    /// Returns a state with an average round duration of `round`, which expects no commits from earlier
+    /// sessions.
     fn used_to(round: Duration, now: Moment) -> GroupCommit {
         let mut commits = GroupCommit::default();
         let sent = now - 100 * round;

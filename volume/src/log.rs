@@ -205,8 +205,9 @@ impl Log {
         waiting >= self.open.load(SeqCst) && waiting >= self.wake.expected.load(SeqCst)
     }
 
-    /// Sets how many waiting commits wake the sender, provided that they also reach the number of open transactions. Returns true
-    /// if enough may already have arrived without waking it, in which case the sender must check again.
+    /// Sets the minimum number of waiting commits that wakes the sender. Returns true if that number may
+    /// already have been reached, in which case the sender must check the log again. The commits must also be
+    /// at least as many as the open transactions.
     pub(crate) fn expect_commits(&self, waiting: usize) -> bool {
         let before = self.wake.expected.swap(waiting, SeqCst);
         before > waiting && self.are_enough(self.wake.waiting.load(SeqCst))

@@ -50,7 +50,8 @@ pub struct MembershipChange {
 }
 
 impl Membership {
-    /// Creates the membership that an opening starts with. The opening itself records its epoch at a write quorum.
+    /// Creates the initial membership when a volume is opened. Recovery then records its epoch at a write
+    /// quorum.
     #[must_use]
     pub fn new(info: &PgInfo) -> Membership {
         let slot = |member: &sextant_meta::Member| Slot {

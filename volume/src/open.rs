@@ -23,10 +23,11 @@ pub const LAL_BYTES: u64 = 64 * 1024 * 1024;
 /// The pause before retrying a metadata request.
 const PAUSE: Duration = Duration::from_millis(50);
 
-/// An opening that has made progress within this time continues past its deadline, because starting over would take as long.
+/// Opening a volume continues past its deadline as long as it has made progress within this time, because a
+/// retry would be no faster.
 const PROGRESS_TIMEOUT: Duration = Duration::from_secs(2);
-/// That time is extended by itself for each this many protection groups. Progress shows only when a write quorum of nodes has
-/// answered a whole batch, which can take long on a busy host.
+/// [`PROGRESS_TIMEOUT`] is multiplied by `1 + groups / GROUPS_PER_TIMEOUT`. Progress is visible only when a
+/// write quorum of nodes has answered a whole batch of requests, which takes longer for a large volume.
 const GROUPS_PER_TIMEOUT: usize = 500;
 
 /// Options for opening a volume for writing.
@@ -333,7 +334,7 @@ impl Opener {
             let scale = (1 + grant.volume.pgs.len() / GROUPS_PER_TIMEOUT) as u32;
             match driver.recover(deadline, PROGRESS_TIMEOUT.min(self.deadline) * scale).await? {
                 Attempt::Again => {
-                    tracing::warn!(volume = %driver.setup.name, "retrying to open the volume under another epoch");
+                    tracing::warn!(volume = %driver.setup.name, "restarting volume recovery under a new epoch");
                     driver.notify_renewer(true);
                 }
                 Attempt::Done { vdl } => {

@@ -13,7 +13,7 @@ use crate::status::{GroupStatus, MemberStatus, NodeStatus};
 
 /// Shorter outages are not logged, because broken connections are usually re-established quickly.
 const LOGGED_AFTER: Duration = Duration::from_secs(1);
-/// The maximum number of messages about single groups at one time.
+/// The maximum number of per-group outage messages logged at once. Further groups are summarized in one line.
 const GROUP_LINES_MAX: usize = 8;
 
 /// The current outages of copies, nodes and protection groups.

@@ -128,8 +128,8 @@ pub trait LogStore: Send + Sync + 'static {
     /// Resolves when `lsn` <= VDL, or fails once that can never happen because the writer is fenced or the volume is lost.
     fn durable(&self, lsn: Lsn) -> BoxFuture<'_, Result<(), VolumeError>>;
 
-    /// Returns the names under which storage nodes log the batches of the round that contains `lsn`. They are available only
-    /// briefly after it became durable.
+    /// Returns the names of the batches that were sent together with `lsn`, as they appear in the storage
+    /// nodes' logs. The names are available only briefly after `lsn` became durable.
     fn batches_with(&self, _lsn: Lsn) -> Option<String> {
         None
     }

@@ -104,7 +104,7 @@ fn list_volume_folder(folder: &std::path::Path) -> std::io::Result<Listing> {
             listing.folders.push(name);
             continue;
         }
-        // This follows a symbolic link.
+        // `Path::metadata` follows symbolic links, unlike `DirEntry::metadata`.
         match entry.path().metadata() {
             Ok(found) if found.is_dir() => listing.folders.push(name),
             Ok(found) => {
@@ -175,7 +175,8 @@ impl StoredArchive {
     pub fn folder(folder: &std::path::Path) -> Result<StoredArchive, ArchiveError> {
         let store = LocalFileSystem::new_with_prefix(folder).map_err(|error| ArchiveError::Address {
             address: folder.display().to_string(),
-            // The library's text hides the usual cause, a missing folder, behind its own terms.
+            // Prefer the OS error, because the `object_store` message obscures the usual cause: a missing
+            // folder.
             why: folder.canonicalize().err().map_or_else(|| error.to_string(), |cause| cause.to_string()),
         })?;
         // With fsync, a write is acknowledged only after the object is on disk.

@@ -53,7 +53,7 @@ pub enum ResolveError<'c> {
 pub struct Catalog {
     /// The volumes, sorted by cluster and ID.
     pub volumes: Vec<Entry>,
-    /// The key error that caused encrypted volumes to be left out, if any were.
+    /// Set if some encrypted volumes were skipped because their archive key is missing or wrong.
     pub locked: Option<ArchiveError>,
 }
 
@@ -92,8 +92,8 @@ impl Catalog {
         if holders.iter().map(|entry| entry.of.0).collect::<BTreeSet<_>>().len() > 1 {
             return Err(ResolveError::Ambiguous(holders));
         }
-        // A replaced volume is renamed to a name that contains one of these substrings. Such a name always
-        // refers to that volume, even at times before the renaming, so ignore the time.
+        // A name that contains a `SET_ASIDE` substring was generated for one replaced volume. It identifies
+        // that volume even at times before the renaming, so ignore the time.
         let at = at.filter(|_| !SET_ASIDE.iter().any(|part| text.contains(part))).unwrap_or(u64::MAX);
         let periods = || {
             let all =
@@ -104,8 +104,8 @@ impl Catalog {
             periods()
                 .filter(|(_, (naming, until))| naming.since <= at && until.is_none_or(|until| at < until))
         };
-        // Names are unique within a cluster, so the volume most recently observed with the name has replaced any dropped volume
-        // that had it.
+        // Names are unique within a cluster. If several volumes claim this name, the one seen with it last
+        // wins, because the others must have been dropped.
         let seen = covering()
             .filter_map(|(entry, (naming, _))| Some((naming.seen.filter(|seen| *seen <= at)?, entry)));
         if let Some((_, entry)) = seen.max_by_key(|(seen, _)| *seen) {
@@ -118,9 +118,9 @@ impl Catalog {
         }
     }
 
-    /// Returns the volume whose archive holds the data that clients of `live` (now named `name`) saw at time `at`. This is `live`
-    /// itself, unless another volume with the same oldest ancestor had the name at that time. An unrelated dropped volume with
-    /// that name is never returned.
+    /// Returns the volume that clients reached under `name` at time `at`. This is normally `live`, which has
+    /// the name now. After a rewind, it can be another volume with the same oldest ancestor. An unrelated
+    /// dropped volume of that name is never returned.
     pub fn predecessor(
         &self,
         live: (ClusterId, VolumeId),

@@ -128,9 +128,8 @@ impl Fold {
 
     /// Supplies the bytes that a [`Step::Read`] requested.
     pub fn supply_input(&mut self, run: usize, bytes: &Bytes) -> Result<(), FoldError> {
-        // Record how far the sweep (the pass that archives an image of every page) has progressed, which is
-        // the sweep range of the newest run that has one. Headers arrive newest run first, so keep the first
-        // non-empty range.
+        // Copy the sweep's page range from the newest input run that has one (a sweep archives an image of
+        // every page). Headers arrive newest run first, so keep the first non-empty range.
         if let Some(header) = self.merge.supply_input(run, bytes)?
             && self.sweep.is_empty()
         {

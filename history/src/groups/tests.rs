@@ -35,7 +35,8 @@ struct Archived {
 }
 
 impl Archived {
-    /// Writes to every group and records them. Then writes to an old group and a new one, which is not recorded.
+    /// Writes to every group and updates `groups-N.json`. Then writes to an old group and a new one without
+    /// updating it.
     async fn new() -> Archived {
         let lists = vec![RunList::empty(NodeId(1), Lsn::ZERO); GROUPS as usize + 1];
         let mut this = Archived { archive: MemoryArchive::new(), lists, commits: 0, reads: Rc::default() };

@@ -40,7 +40,7 @@ pub enum DocumentFault {
         format: u64,
     },
     /// The checksum matches, but the contents are invalid.
-    #[error("is wrong: {why}")]
+    #[error("has invalid contents: {why}")]
     Wrong {
         /// A description of the invalid contents.
         why: String,

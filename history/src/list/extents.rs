@@ -17,7 +17,7 @@ pub(crate) struct GroupExtent {
     pub(crate) pg: PgId,
     /// The group has no record at or below this LSN.
     pub(crate) from: Lsn,
-    /// The group's run list has reached this LSN.
+    /// The LSN up to which the group's log is archived.
     pub(crate) to: Lsn,
 }
 
@@ -46,8 +46,8 @@ impl GroupExtents {
         self.groups.last().map(|group| group.pg)
     }
 
-    /// Adds the groups' archived LSNs, which were read when the whole volume was archived up to `whole`. An extent never shrinks,
-    /// so a lost group stays listed.
+    /// Records each group's archived LSN. `whole` is the LSN up to which all groups were archived at that
+    /// time. Recorded ranges never shrink, so a group stays listed even if its objects are lost.
     pub(crate) fn extend(&mut self, archived: impl Iterator<Item = (PgId, Lsn)>, whole: Lsn) {
         for (pg, to) in archived {
             match self.groups.binary_search_by_key(&pg, |group| group.pg) {

@@ -64,7 +64,8 @@ impl RunInfo {
         self.from < self.to && self.bytes > crate::run::EMPTY_RUN
     }
 
-    /// Whether the run may contain records up to `point`, or page images of a [`Sweep`] that was complete by then.
+    /// Whether restoring to `point` may need this run, for its log records or for the page images of a
+    /// [`Sweep`].
     #[must_use]
     pub fn is_needed_at(&self, point: Lsn) -> bool {
         // A run that starts exactly at `point` has only later records. It is needed only if it is an
@@ -96,8 +97,8 @@ impl Sweep {
     /// Whether the run may contain images of this sweep, or records logged since the sweep started.
     #[must_use]
     pub fn overlaps_run(&self, run: &RunInfo) -> bool {
-        // A run that ends where the sweep starts is not part of it, unless it is an image-only run or an
-        // image-only run may have been merged into it.
+        // A run that ends exactly at the sweep's start counts only if it may hold sweep images: it is an
+        // image-only run or a merged run.
         run.to > self.from || (run.to == self.from && (run.from == run.to || run.folds > 0))
     }
 }
@@ -181,7 +182,7 @@ impl RunList {
             before = run.to;
         }
         if self.archived < before {
-            return wrong(format!("its runs reach {before}, above the archived point {}", self.archived));
+            return wrong(format!("its runs end at {before}, after the archived LSN {}", self.archived));
         }
         let ordered = self.sweeps.windows(2).all(|pair| pair[0].to <= pair[1].from);
         if !ordered || self.sweeps.iter().any(|sweep| sweep.from > sweep.to) {

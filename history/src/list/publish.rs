@@ -36,7 +36,8 @@ impl DocumentError {
         }
     }
 
-    /// Returns the number of the corrupt run list, description or record of groups, if this error reports one.
+    /// Returns the version number of the corrupt document, if this error is about a run list, a volume
+    /// description or `groups-N.json`.
     #[must_use]
     pub fn corrupt_version(&self) -> Option<u64> {
         let object = match self {

@@ -16,9 +16,11 @@ use crate::name::{Group, ObjectName, volume_folder};
 use crate::run::ReadError;
 use crate::volume::{VolumeHistory, VolumeHistoryError};
 
-/// The maximum bytes of runs that a reader follows to find a break in the record chain. Verification has no limit.
+/// The maximum number of archived bytes that a reader scans in search of a missing record. Verification has
+/// no limit.
 const CHECKED_BYTES: u64 = 1 << 30;
-/// The number of versions of `groups-N.json` that are retained for readers that have just listed the folder.
+/// The number of versions of `groups-N.json` to keep, so that a version is not deleted just as a reader opens
+/// it.
 const VERSIONS_RETAINED: usize = 4;
 /// The maximum number of groups that an error names as candidates.
 const CANDIDATES_MAX: usize = 10;
@@ -65,7 +67,8 @@ pub(crate) struct StoredExtents {
 }
 
 impl StoredExtents {
-    /// Reads the newest version in `folder`. That listing must be older than the run lists with which the result is compared.
+    /// Reads the newest `groups-N.json` in the listing `folder`. List the folder before reading any run list,
+    /// or a group that was archived further in between would appear to have lost log.
     pub(crate) async fn read(
         archive: &dyn Archive,
         of: (ClusterId, VolumeId),
@@ -110,7 +113,8 @@ impl VolumeHistory<'_> {
         Ok(true)
     }
 
-    /// Whether `groups-N.json` records more log of this group than its run list has now.
+    /// Whether the group has lost archived log: its run list ends before the LSN that `groups-N.json` records
+    /// for it.
     #[must_use]
     pub fn has_lost_recorded_log(&self, pg: PgId) -> bool {
         self.lost_extent(pg).is_some()
@@ -120,13 +124,14 @@ impl VolumeHistory<'_> {
         self.extents.newest.as_ref()?.get(pg).filter(|extent| self.archived_lsn(pg) < extent.to)
     }
 
-    /// Returns the LSN above which a group's archived log is lost, if it is.
+    /// Returns the LSN after which a group's archived log is lost, or `None` if no loss is known.
     fn lost_after(&self, pg: PgId) -> Option<Lsn> {
         let recorded = self.lost_extent(pg).map(|extent| self.archived_lsn(pg).max(extent.from));
         recorded.or_else(|| self.groups.is_list_lost(pg).then_some(Lsn::ZERO))
     }
 
-    /// Returns the error for a lost group, if it is lost above an LSN that `is_needed` accepts.
+    /// Returns an error if the group has lost its archived log after some LSN and `is_needed` returns true
+    /// for that LSN.
     pub(crate) fn loss_of(&self, pg: PgId, is_needed: impl Fn(Lsn) -> bool) -> Option<MissingLog> {
         let after = self.lost_after(pg).filter(|after| is_needed(*after))?;
         Some(MissingLog::Group { group: self.groups.name(pg), after })
@@ -138,9 +143,8 @@ impl VolumeHistory<'_> {
         self.loss_of(PgId(0), |_| is_gone).map_or(Ok(()), Err)
     }
 
-    /// Fails if a group has lost log at or below `point`, or directly above it. The latter matters because a
-    /// search for a time or for the newest point stops where log is lost, and that earlier point must not be
-    /// returned as if it were the result.
+    /// Fails if a group has lost log at, below or directly after `point`. A loss directly after `point`
+    /// counts because searches stop at lost log, so `point` may be earlier than what the user asked for.
     pub(crate) fn check_no_group_lost(&self, point: Lsn) -> Result<(), MissingLog> {
         let lost = self.groups.ids().find_map(|pg| self.loss_of(pg, |after| after <= point));
         lost.map_or(Ok(()), Err)
@@ -154,8 +158,8 @@ impl VolumeHistory<'_> {
         }
         let first = self.first();
         if self.archived_lsn(pg) > Lsn::ZERO {
-            // `point` is the LSN of a record, so at least one group must be archived up to it. That group may not have been
-            // recorded yet, and is searched for only among a few unread lists.
+            // `point` is the LSN of a record, so log is lost if no group is archived that far. Proving this
+            // takes every group's run list, so the check is skipped if many lists are unread.
             let end = || self.groups.loaded().map(|group| group.list().archived).max().unwrap_or(Lsn::ZERO);
             let is_lost = point > first.beginning().max(self.archived_lsn(pg))
                 && self.groups.read_all_if_few().await.map_err(DocumentError::into_archive_error)?
@@ -182,7 +186,7 @@ impl VolumeHistory<'_> {
         self.cached_chain_break(Lsn::ZERO, point).await?.map_or(Ok(()), |missing| Err(missing.into()))
     }
 
-    /// Calls [`VolumeHistory::chain_break`] once for all reads as of the same point.
+    /// Like [`VolumeHistory::chain_break`], but caches the result for further reads at the same LSN.
     async fn cached_chain_break(&self, trusted: Lsn, point: Lsn) -> Result<Option<MissingLog>, ReadError> {
         let mut checked = self.checked_chain.lock().await;
         if let Some((_, found)) = checked.as_ref().filter(|(known, _)| *known == point) {
@@ -193,8 +197,8 @@ impl VolumeHistory<'_> {
         Ok(found)
     }
 
-    /// Searches about `bytes` of the log between the consistency points `trusted` and `point` for a record that no group has. The
-    /// whole volume must once have been archived up to `point`.
+    /// Looks for a missing log record between the consistency points `trusted` and `point`, reading at most
+    /// about `bytes`. The whole volume must once have been archived up to `point`.
     pub(crate) async fn chain_break(
         &self,
         trusted: Lsn,

@@ -160,7 +160,8 @@ fn an_outdated_list_or_missing_runs_do_not_give_old_pages() {
 #[test]
 fn the_record_chain_reveals_a_lost_folder_in_an_older_archive() {
     block_on(async {
-        // The chain does not show which of the groups after the last folder is lost.
+        // If the highest-numbered folder is lost, the error can give only a lower bound for the group's
+        // number.
         for (pg, named) in [(0, "group 0"), (1, "group 1"), (3, "group 2 and above")] {
             let archived = Archived::new(0, 3).await;
             archived.delete(&group_of(pg).folder()).await;

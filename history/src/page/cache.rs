@@ -77,8 +77,8 @@ impl ChunkCache {
         ChunkCache { span, packed: RefCell::default(), unpacked: RefCell::default() }
     }
 
-    /// Returns the entries of one chunk. A reader of consecutive pages may alternate among `runs` runs, so the read size is
-    /// limited such that one read from each of them fits in the cache.
+    /// Returns the entries of one chunk. `runs` is the number of runs that the caller may read in turn.
+    /// Readahead is limited so that one read from each of them fits in the cache.
     pub(super) async fn entries(
         &self,
         archive: &dyn Archive,

@@ -38,7 +38,7 @@ use crate::run::{ReadError, Run, RunId};
 const AHEAD: usize = 16;
 /// The maximum number of chunks read per request while searching a run for an image: about 1 MiB.
 const CHUNKS: usize = 16;
-/// The size of the aligned page ranges for which the readahead is chosen: 16 MiB.
+/// The number of consecutive pages (16 MiB) that count as nearby when the readahead size is chosen.
 const NEAR_PAGES: u64 = 2048;
 /// The memory limit for the index tables of open runs.
 const OPEN_BYTES: u64 = 64 * 1024 * 1024;
@@ -192,7 +192,7 @@ impl<'a> GroupHistory<'a> {
         Ok(())
     }
 
-    /// Returns the base for a page that has neither an image nor its first record in `runs`, which are all the relevant runs.
+    /// Chooses the base page when `runs` hold neither an image of the page nor its first record.
     fn ground(
         &self,
         runs: &Range<usize>,
@@ -203,8 +203,8 @@ impl<'a> GroupHistory<'a> {
         let reached = self.list.runs.get(runs.start).filter(|_| !runs.is_empty()).map(|run| run.from);
         let sweep = self.list.sweep_at(point);
         let is_swept = sweep.is_some_and(|sweep| reached.is_some_and(|reached| reached <= sweep.from));
-        // Unless a sweep is covered, the runs must reach back to the start of the volume. If there are no
-        // runs, the group must have no record up to `point`.
+        // Without a complete sweep (an image of every page), the runs must reach back to the start of the
+        // volume. If there are no runs, the group must have no record up to `point`.
         if !is_swept && reached.unwrap_or(last) > self.beginning.lsn() {
             let below = runs.start.checked_sub(1).map(|below| self.list.runs[below].to);
             return Err(self.gap(page, point, below, runs.start));
@@ -267,8 +267,9 @@ impl<'a> GroupHistory<'a> {
         Ok(())
     }
 
-    /// Returns among how many runs a reader of the pages around `page` may alternate. After a bulk load there are many runs, but
-    /// each has its own pages. If `run` itself has few of these pages, reading ahead in it is of little use, so all runs count.
+    /// Estimates how many runs a scan of the pages near `page` will read, which limits the readahead per run.
+    /// Open runs without nearby pages are not counted. If `run` itself has hardly any nearby pages, returns
+    /// the total number of runs, to keep its readahead small.
     fn runs_near(&self, run: &Run, page: PageId) -> usize {
         let start = page.0 - page.0 % NEAR_PAGES;
         let near = PageId(start)..PageId(start.saturating_add(NEAR_PAGES));

@@ -31,8 +31,8 @@ impl GroupHistory<'_> {
         let timed = |run: usize| self.list.runs[run].seconds.map(|seconds| (run, seconds));
         let (mut points, mut before) = (Vec::new(), None::<(usize, [u32; 2])>);
         for (run, [first, last]) in (0..self.list.runs.len()).filter_map(timed) {
-            // The requested second can end in this run only if this run has a later time, and this run or the
-            // previous one starts at or before that second.
+            // Read this run's time table only if the run ends after `second`, and it or the previous run
+            // starts no later than `second`.
             if last > second && (first <= second || before.is_some_and(|(_, [first, _])| first <= second)) {
                 let before: Option<Rc<Run>> = match before {
                     Some((run, _)) => Some(self.run(run).await?),
@@ -47,7 +47,8 @@ impl GroupHistory<'_> {
     }
 }
 
-/// Returns each CPL in `seconds` at which the time moves past `second`. `before` is the entry that precedes `seconds`.
+/// Returns each CPL at which the time table `seconds` passes from `second` or earlier to a later time.
+/// `before` is the entry that precedes the table.
 fn ends(
     before: Option<TimeTableEntry>,
     seconds: &[TimeTableEntry],

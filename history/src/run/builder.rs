@@ -99,9 +99,9 @@ impl RunBuilder {
         self.times.batches.push(SealTime { last, micros });
     }
 
-    /// Returns the pages with at least `bytes` of records, for which an image would save readers from replaying the records. A
-    /// page created in this run can be rebuilt from this run alone, so its records must also reach [`NEW_PAGE_BYTES`]; otherwise a
-    /// bulk load would be archived twice, as records and as images.
+    /// Returns the pages that have at least `bytes` of records, so that an image would save readers much
+    /// replay. For a page created in this run, the threshold is at least [`NEW_PAGE_BYTES`]. Otherwise a bulk
+    /// load would be archived twice, as records and as images.
     #[must_use]
     pub fn pages_needing_image(&self, bytes: usize) -> Vec<PageId> {
         let mut pages = BTreeMap::<PageId, (usize, bool)>::new();

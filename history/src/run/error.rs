@@ -83,7 +83,7 @@ pub enum WriteError {
         page: PageId,
         /// The LSN of the entry whose predecessor is missing.
         lsn: Lsn,
-        /// The page's last LSN that the run contains or may rely on.
+        /// The LSN that the page has reached before this entry.
         at: Lsn,
         /// The page LSN that the entry requires.
         needs: Lsn,

@@ -64,7 +64,7 @@ impl RunHeader {
     /// Decodes the header at the start of `bytes`.
     pub fn decode(bytes: &[u8]) -> Result<RunHeader, RunFault> {
         let bytes: &[u8; RUN_HEADER_SIZE] =
-            bytes.first_chunk().ok_or(RunFault::damaged(bytes.len() as u64, "it ends inside its header"))?;
+            bytes.first_chunk().ok_or(RunFault::damaged(bytes.len() as u64, "its header is truncated"))?;
         let mut reader = Reader::new(bytes);
         let header = |reader: &mut Reader<'_>| -> Result<(RunHeader, u32), DecodeError> {
             let cluster = ClusterId(reader.u128()?);

@@ -134,7 +134,8 @@ impl Run {
             .is_some_and(|chunk| chunk.page < pages.end)
     }
 
-    /// Returns the chunks that start in the same aligned `bytes`-sized section of the object as `chunk`.
+    /// Divides the object into sections of `bytes` bytes, and returns all chunks that start in the same
+    /// section as `chunk`.
     #[must_use]
     pub fn aligned_chunk_range(&self, chunk: usize, bytes: u64) -> Range<usize> {
         let chunks = &self.tables.chunks;

@@ -160,13 +160,13 @@ impl Tables {
             let first = (chunk.page, chunk.lsn);
             let stored_max = zstd::zstd_safe::compress_bound(CHUNK_MAX);
             if chunk.offset != offset || first < before || chunk.bytes as usize > stored_max {
-                return Err(RunFault::damaged(tables_at, "its chunk table contradicts itself"));
+                return Err(RunFault::damaged(tables_at, "its chunk index is inconsistent"));
             }
             (offset, before) = (offset + u64::from(chunk.bytes), first);
         }
         let ascending = self.pages.windows(2).all(|pair| pair[0].number < pair[1].number);
         if offset != tables_at || !ascending {
-            return Err(RunFault::damaged(tables_at, "its tables contradict one another"));
+            return Err(RunFault::damaged(tables_at, "its index tables are inconsistent"));
         }
         Ok(())
     }

@@ -40,8 +40,8 @@ pub struct SealTime {
 /// The seal times of all batches in one run.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct SealTimes {
-    /// The seal times cover the batches above this LSN. Earlier log was archived by a build that stored only whole seconds, for
-    /// group 0.
+    /// Only batches above this LSN have seal times. Earlier log was archived by an older build, which stored
+    /// whole seconds for group 0 only.
     pub from: Lsn,
     /// The seal time of each batch, in log order.
     pub batches: Vec<SealTime>,
@@ -98,7 +98,7 @@ impl SealTimes {
             Ok(_) | Err(ArchiveError::Short { .. }) => return Ok(SealTimes::starting_after(id.to)),
             Err(error) => return Err(error.into()),
         };
-        let damaged = || ReadError::from(RunFault::damaged(size, "its seal times are damaged").of(object));
+        let damaged = || ReadError::from(RunFault::damaged(size, "its timestamps are invalid").of(object));
         let mut reader = Reader::new(&header);
         let (Ok(magic), Ok(bytes), Ok(crc)) = (reader.bytes(4), reader.u32(), reader.u32()) else {
             return Err(damaged());

@@ -70,7 +70,7 @@ impl FilteredPage {
         let rows = bytes.slice_ref(r.bytes(len)?);
         let writers = bytes.slice(bytes.len() - r.remaining()..);
         if bytes.len() > PAGE_SIZE || !writers.len().is_multiple_of(size_of::<u64>()) {
-            return Err(DecodeError::OutOfRange { what: "length of an excerpt" });
+            return Err(DecodeError::OutOfRange { what: "filtered page length" });
         }
         Ok(FilteredPage { lsn, root, ids, rows, writers })
     }

@@ -112,7 +112,7 @@ impl Selection {
         let columns = r.byte_string(COLUMNS_MAX, what)?.iter().map(column).collect();
         let mut selection = Selection::new(columns).ok_or(DecodeError::OutOfRange { what })?;
         while !r.is_empty() {
-            let what = "test of a selection";
+            let what = "pushdown predicate";
             if !selection.add_predicate(r.varint_at_most(COLUMNS_MAX, what)?, Predicate::decode(r)?) {
                 return Err(DecodeError::OutOfRange { what });
             }
@@ -146,7 +146,7 @@ impl Predicate {
     }
 
     fn decode(r: &mut Reader<'_>) -> Result<Predicate, DecodeError> {
-        let text = |r: &mut Reader<'_>| r.byte_string(TEXT_MAX, "text of a test").map(<[u8]>::to_vec);
+        let text = |r: &mut Reader<'_>| r.byte_string(TEXT_MAX, "predicate value").map(<[u8]>::to_vec);
         let range = |r: &mut Reader<'_>| Ok(r.u64()?.cast_signed()..=r.u64()?.cast_signed());
         Ok(match r.u8()? {
             NULL => Predicate::Null,

@@ -19,8 +19,7 @@ const END: usize = end_offset_size(false);
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Shape {
     pub(super) offsets: RowOffsets,
-    /// The bytes of the null bitmap that cover the requested columns. `fixed` lists these bytes and the requested fixed-size
-    /// columns; `varying` lists the requested variable-length columns.
+    /// The bytes of the null bitmap that cover the requested columns.
     nulls: Range<usize>,
     fixed: Vec<Range<usize>>,
     varying: Vec<usize>,

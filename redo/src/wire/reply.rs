@@ -23,8 +23,8 @@ pub struct SegmentState {
     pub highest: Lsn,
     /// The highest VDL that the segment has seen in a batch, which is a lower bound on the volume's VDL.
     pub vdl: Lsn,
-    /// Lowest LSN whose record links are still in the log: [`super::Request::ReadChain`] and
-    /// [`super::Request::ReadLog`] answer only above it.
+    /// The LSN after which the segment still has its log. [`super::Request::ReadChain`] and
+    /// [`super::Request::ReadLog`] can return only later records.
     pub log_start: Lsn,
     /// The segment's truncation ranges.
     pub truncations: Vec<TruncationRange>,
@@ -56,7 +56,7 @@ pub enum Reply {
     /// Record links in chain order.
     Chain {
         links: Vec<RecordLinks>,
-        /// Whether the segment's chain has no record after the last of these.
+        /// Whether this reply reaches the end of the segment's chain.
         complete: bool,
     },
     /// Complete log batches, concatenated.
@@ -70,7 +70,8 @@ pub enum Reply {
     Status(Vec<SegmentState>),
     /// Page images for copying a segment.
     Pages(PagesReply),
-    /// Epochs of the truncation ranges that void nothing in the segment's log, in order.
+    /// The epochs, in order, of the truncation ranges that no longer apply to any record in the segment's
+    /// log.
     ObsoleteRanges(Vec<VolumeEpoch>),
     /// The request was refused or failed.
     Error(SegmentError),
@@ -274,7 +275,7 @@ fn page_results(r: &mut Reader<'_>, payload: &Bytes) -> Result<Reply, DecodeErro
 fn excerpts(r: &mut Reader<'_>, payload: &Bytes) -> Result<Reply, DecodeError> {
     let mut all = Vec::new();
     while !r.is_empty() && all.len() < super::Request::READ_PAGES_MAX {
-        let bytes = r.byte_string(PAGE_SIZE, "length of an excerpt")?;
+        let bytes = r.byte_string(PAGE_SIZE, "filtered page length")?;
         all.push((!bytes.is_empty()).then(|| payload.slice_ref(bytes)));
     }
     Ok(Reply::Excerpts(all))

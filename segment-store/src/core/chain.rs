@@ -55,8 +55,8 @@ pub struct Chain {
     /// LSNs of the live records of each batch that ends above the known VDL, by the batch's first LSN.
     fresh: BTreeMap<Lsn, Box<[Lsn]>>,
     log_start: Lsn,
-    /// A lower bound on the log addresses of all batches. Most checkpoints free no batch, and this bound lets
-    /// them skip scanning all batches.
+    /// No batch is stored below this log address. A checkpoint that frees only earlier log therefore need not
+    /// scan the batches.
     floor: LogAddress,
 }
 
@@ -123,8 +123,8 @@ impl Chain {
         }
     }
 
-    /// Returns the batch's known record LSNs, preceded by the number of them that `ranges` do not void. For a
-    /// batch at or below the VDL only the last LSN is known, since such a batch is live or void as a whole.
+    /// Returns how many of the batch's records survive `ranges`, and the batch's record LSNs. For a batch at
+    /// or below the VDL only the last LSN is known, since such a batch is live or void as a whole.
     fn live_under<'a>(&'a self, batch: &'a StoredBatch, ranges: &Truncations) -> (usize, &'a [Lsn]) {
         let lsns = self.fresh.get(&batch.first).map_or(std::slice::from_ref(&batch.last), |l| &l[..]);
         let live = lsns.iter().take_while(|lsn| !ranges.is_record_void(batch.epoch, **lsn)).count();

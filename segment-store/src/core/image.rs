@@ -164,7 +164,7 @@ pub struct PendingListReader<'a> {
 
 /// Adds a delta to its base, checking for overflow.
 fn add(before: u64, distance: u64) -> Result<u64, DecodeError> {
-    before.checked_add(distance).ok_or(DecodeError::OutOfRange { what: "distance in a list" })
+    before.checked_add(distance).ok_or(DecodeError::OutOfRange { what: "delta-encoded value" })
 }
 
 impl<'a> PendingListReader<'a> {
@@ -198,7 +198,7 @@ impl<'a> PendingListReader<'a> {
 
     fn u32(&mut self) -> Result<u32, DecodeError> {
         let number = self.reader.varint()?;
-        u32::try_from(number).map_err(|_| DecodeError::OutOfRange { what: "number in a list" })
+        u32::try_from(number).map_err(|_| DecodeError::OutOfRange { what: "32-bit field" })
     }
 
     fn segment(&mut self, store: &mut Store) -> Result<SegmentId, DecodeError> {
@@ -207,7 +207,7 @@ impl<'a> PendingListReader<'a> {
         let mut before = 0;
         for _ in 0..count {
             let first = add(before, self.reader.varint()?)?;
-            let out_of_range = DecodeError::OutOfRange { what: "link in a list" };
+            let out_of_range = DecodeError::OutOfRange { what: "batch back-link" };
             let prev = first.checked_sub(self.reader.varint()?).ok_or(out_of_range)?;
             let last = add(first, self.reader.varint()?)?;
             let epoch = VolumeEpoch(self.reader.varint()?);
@@ -234,7 +234,7 @@ impl<'a> PendingListReader<'a> {
         for _ in 0..self.reader.varint()? {
             let lsn = add(before, self.reader.varint()?)?;
             if lsn == before {
-                return Err(DecodeError::OutOfRange { what: "LSN in a list" });
+                return Err(DecodeError::OutOfRange { what: "record LSN" });
             }
             before = lsn;
             let batch = LogAddress(self.reader.varint()?);

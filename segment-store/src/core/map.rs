@@ -351,7 +351,7 @@ impl PageMap {
     pub fn check_invariants(&self) {
         assert!(
             self.dirty.iter().all(|number| self.cached.contains_key(number)),
-            "a dirty block was given up"
+            "a dirty block was evicted"
         );
         for number in self.cached.keys() {
             assert!(

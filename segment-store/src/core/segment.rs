@@ -111,14 +111,15 @@ impl Segment {
         self.written.set_replay_start(from);
     }
 
-    /// Returns the epochs of the truncation ranges that void no record in the local log. Such a range is never needed again,
-    /// because void records are never sent to a segment.
+    /// Returns the epochs of the truncation ranges that no longer apply to any record in the local log. The
+    /// segment will never need them again, because it is never sent truncated records.
     #[must_use]
     pub fn obsolete_ranges(&self) -> Vec<VolumeEpoch> {
         self.written.obsolete_epochs(self.truncations.ranges())
     }
 
-    /// Returns the log file up to which log should be freed so that an overlong truncation list can shrink.
+    /// If the segment has too many truncation ranges, returns the last log file that may hold truncated
+    /// records. Freeing the log up to that file lets the ranges be dropped.
     #[must_use]
     pub fn last_file_pinning_truncations(&self) -> Option<u32> {
         let ranges = self.truncations.ranges();
@@ -215,8 +216,8 @@ impl Segment {
         self.vdl.min(self.pgmrpl).min(self.scl())
     }
 
-    /// Returns an upper bound on the LSNs of records whose log was discarded in favor of a page image, whether built locally or
-    /// copied from a peer.
+    /// Returns the garbage collection horizon. Records at or below this LSN may exist only as part of a page
+    /// image, whether built locally or copied from a peer.
     #[must_use]
     pub fn gc_horizon(&self) -> Lsn {
         let known = self.chain.last_record(self.vdl.min(self.pgmrpl));
@@ -463,9 +464,8 @@ impl Segment {
             && (header.prev_pg <= self.materialize_limit() || (vdl_stands_still && self.pgmrpl >= self.vdl))
     }
 
-    /// Whether the batch is log of an earlier writer that cannot be materialized yet. An opening of the
-    /// volume that is in progress, or has just finished, needs this log on a quorum before any writer can
-    /// report it durable.
+    /// Whether a new writer's recovery may be waiting for this batch, which is from an earlier epoch and
+    /// cannot be materialized yet. Recovery must copy such log to a write quorum before the VDL can advance.
     #[must_use]
     pub fn is_needed_for_recovery(&self, header: &BatchHeader) -> bool {
         let earlier = header.epoch < self.admission_epochs.volume;

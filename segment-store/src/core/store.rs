@@ -541,7 +541,8 @@ impl Store {
         self.segments.values().filter_map(batches).min()
     }
 
-    /// Returns the log file up to which log should be freed so that an overlong truncation list can shrink.
+    /// Returns the last log file that must be freed before the segments with too many truncation ranges can
+    /// drop them.
     #[must_use]
     pub fn last_file_pinning_truncations(&self) -> Option<u32> {
         self.segments.values().filter_map(|slot| slot.segment.last_file_pinning_truncations()).max()

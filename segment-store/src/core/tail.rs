@@ -65,8 +65,9 @@ impl PeerReports {
         full.iter().map(safe).min().unwrap_or(Lsn::ZERO)
     }
 
-    /// Returns the LSN to which a tail segment may skip when it is complete up to `reach` and no peer has the log that follows.
-    /// This is the highest LSN at which a full member's log starts and that all full members are known to have reached.
+    /// Returns the LSN to which a tail segment may skip when no peer has the log after `reach`, where its own
+    /// log ends. The result is the latest log start of a full member, among those LSNs that all full members
+    /// have reached.
     #[must_use]
     pub fn restart_lsn(&self, membership: MembershipEpoch, full: &[NodeId], reach: Lsn) -> Option<Lsn> {
         let safe = self.safe_discard_lsn(membership, full);

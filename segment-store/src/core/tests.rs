@@ -283,7 +283,8 @@ fn a_range_is_obsolete_once_the_log_holds_nothing_that_it_voids() {
     open_with(&mut bench, 2, &ranges);
     assert_eq!(obsolete(&mut bench, 2), [0u64; 0]);
     bench.send(append(2, writer.batch(&[(1, 4)])));
-    // The second writer was idle when it ended, so its successor's range voids nothing.
+    // The second writer had no log in flight when it stopped, so the third writer's truncation range voids no
+    // record.
     ranges.push(writer.reopen(3, writer.last, 1000));
     open_with(&mut bench, 3, &ranges);
     assert_eq!(obsolete(&mut bench, 3), [3]);

@@ -45,7 +45,8 @@ impl EpochLogIndex {
         }
     }
 
-    /// Returns the epochs of the `ranges` that void nothing in this log. `ranges` must be in epoch order.
+    /// Returns the epochs of the truncation ranges that apply to no record in the retained log. `ranges` must
+    /// be in epoch order.
     #[must_use]
     pub fn obsolete_epochs(&self, ranges: &[TruncationRange]) -> Vec<VolumeEpoch> {
         if self.unread > LogAddress::default() {

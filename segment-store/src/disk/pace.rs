@@ -5,8 +5,8 @@ use std::sync::Arc;
 
 use parking_lot::{Condvar, Mutex};
 
-/// The progress limit shared by the thread that zero-fills a file and the task that will need the file.
-/// Dropping the [`ZeroFillPacer`] cancels the file's creation.
+/// Limits how far a background thread may zero-fill a new log file. The [`ZeroFillPacer`] raises the limit,
+/// and dropping the pacer cancels the file's creation.
 #[derive(Debug, Default)]
 pub struct ZeroFillLimit {
     state: Mutex<State>,

@@ -95,7 +95,7 @@ impl Ring {
         let tuned = IoUring::builder().setup_coop_taskrun().setup_single_issuer().build(ENTRIES);
         let ring = tuned.or_else(|_| IoUring::new(ENTRIES))?;
         let mut probe = Probe::new();
-        // Kernels that do not support probing do not support these operations either.
+        // A kernel that is too old for `IORING_REGISTER_PROBE` also lacks the required opcodes.
         let probed = ring.submitter().register_probe(&mut probe);
         check_operations(|operation| probed.is_ok() && probe.is_supported(operation))?;
         Ok(Ring {

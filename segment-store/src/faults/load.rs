@@ -20,7 +20,8 @@ pub(super) const PAGES: Range<u64> = 0..9;
 pub(super) const ONCE: Range<u64> = 1000..1128;
 /// The batches that write the `ONCE` pages.
 const MANY_PAGES: Range<u64> = 5..7;
-/// The batches during which a reader holds its read point, so that later records are relocated when the log is freed.
+/// The batches written while a simulated reader pins an old read point. They cannot be materialized, so they
+/// must be relocated when their log file is freed.
 const HELD_BACK: Range<u64> = 12..22;
 /// The batches during which no background work runs.
 const LEFT_ALONE: Range<u64> = 29..41;

@@ -73,7 +73,7 @@ pub(super) async fn copy_part(
         health.copies.borrow_mut().remove(&segment);
     }
     if came.next.is_none() {
-        tracing::info!(?segment, point = %came.point, "all pages are copied");
+        tracing::info!(?segment, point = %came.point, "finished copying the segment's pages from peers");
         METRICS.copies_done.inc();
     }
     Ok(bytes)

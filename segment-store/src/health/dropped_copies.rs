@@ -92,7 +92,7 @@ async fn drop_copies(health: &Health, segments: &[SegmentId], why: &str) {
     };
     let mut dropped = Vec::new();
     for (segment, written) in segments.iter().filter_map(write).collect::<Vec<_>>() {
-        // The reply is always an error: either the segment no longer exists, or there was no space for the entry.
+        // Ignore the reply. It is an error even on success, because the segment then no longer exists.
         let _ = written.await;
         if !health.segments.borrow().segments().contains_key(&segment) {
             dropped.push(segment);
@@ -106,6 +106,6 @@ async fn drop_copies(health: &Health, segments: &[SegmentId], why: &str) {
         health.heard.borrow_mut().remove(&segment);
         health.materializer.forget_segment(segment, held);
         METRICS.segments_dropped.inc();
-        tracing::info!(?segment, why, "a copy was dropped; its space is being freed");
+        tracing::info!(?segment, why, "dropped this node's segment; freeing its disk space");
     }
 }

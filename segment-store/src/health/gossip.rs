@@ -188,7 +188,8 @@ async fn fetch_log(
     (after, up_to): (Lsn, Lsn),
 ) -> Result<usize, PeerSyncError> {
     let part_above = |after: Lsn| async move {
-        // If the record index is full, fetch only one batch. Materialization is waiting for that batch, so it will be admitted.
+        // If the record index is full, fetch only the next batch. That batch bypasses back-pressure, because
+        // materialization needs it.
         let max_bytes = if health.admission.can_admit_append(segment) { FETCH_BYTES } else { 1 };
         let part = health.log_of(peer, (segment, epochs), (after, up_to), max_bytes).await?;
         LogPart::of(part).map_err(|what| wrong(peer, what))

@@ -26,7 +26,8 @@ pub(crate) const RUN_BYTES: u64 = 32 << 20;
 pub(crate) const RUN_TIME: Duration = Duration::from_secs(45);
 /// How long the archived LSN must stall before another segment takes over from a running keeper.
 pub(crate) const STALL_TIMEOUT: Duration = Duration::from_secs(180);
-/// The takeover timeout while a client waits for a small backlog, which a working keeper would archive immediately.
+/// Replaces [`STALL_TIMEOUT`] while a client waits for a small backlog, which a healthy archiving node would
+/// clear at once.
 const AWAITED: Duration = Duration::from_secs(10);
 /// A backlog below this size counts as small.
 pub(crate) const SMALL_BACKLOG_BYTES: u64 = 256 << 10;
@@ -34,8 +35,8 @@ pub(crate) const SMALL_BACKLOG_BYTES: u64 = 256 << 10;
 const ARRIVAL_STEP: Duration = Duration::from_secs(5);
 /// The maximum number of arrival times to remember.
 const ARRIVALS_MAX: usize = 64;
-/// The interval for rereading the list while this node retains much log only because it does not know whether
-/// that log is archived.
+/// How often the archive's run list is reread while this node retains a lot of log that may already be
+/// archived.
 const PRESSED: Duration = Duration::from_secs(10);
 /// A list that was read within this time is assumed to be the newest.
 const FRESH: Duration = Duration::from_secs(15);
@@ -63,14 +64,14 @@ pub(crate) struct ListSummary {
 /// A segment's view of the log that may not be archived yet.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub(crate) struct Backlog {
-    /// Every live record above this LSN is in the local log.
+    /// The LSN after which this node still has all of the segment's log.
     pub(crate) log_start: Lsn,
-    /// Bytes of log above the archived LSN that can no longer be voided. Counting stops at [`RUN_BYTES`] on the keeper and at
-    /// [`SMALL_BACKLOG_BYTES`] on other segments.
+    /// The bytes of durable log that are not archived yet. Counting stops at [`RUN_BYTES`] on the archiving
+    /// node (keeper) and at [`SMALL_BACKLOG_BYTES`] on other nodes.
     pub(crate) bytes: u64,
     /// The LSN up to which log may be archived.
     pub(crate) end: Lsn,
-    /// Whether the known keeper is down or has left the group.
+    /// Whether the node that archives this group is down or has left the group.
     pub(crate) is_keeper_gone: bool,
     /// Whether this node retains much log only for the archive.
     pub(crate) holds_much_log: bool,
@@ -85,7 +86,7 @@ pub(crate) enum ArchiveStep {
     Idle,
     /// Read the newest list.
     ReadList,
-    /// Become the keeper by publishing the next list.
+    /// Take over archiving for the group by publishing the next run list.
     Claim {
         /// The LSN after which the next run starts. If it is above the archived LSN, the archive gets a gap.
         from: Lsn,
@@ -100,12 +101,13 @@ pub(crate) struct ArchiveSchedule {
     me: NodeId,
     /// The newest list as last read or published, or `None` if there was none.
     known: Option<ListSummary>,
-    /// Whether the archive should have a list of this group, so that its absence is a loss.
+    /// Whether this group should already have a run list in the archive. If so, a missing list means that
+    /// archive data was lost.
     expects_list: bool,
     /// Whether `known` can be trusted: no failure or lost race has occurred since it was read.
     is_sure: bool,
     asked_at: Duration,
-    /// Since when the archived LSN has stalled with log above it.
+    /// The time since which log has been waiting without the archived LSN advancing.
     behind_since: Option<Duration>,
     /// Since when a client has been waiting for the backlog.
     awaited_since: Option<Duration>,
@@ -113,7 +115,8 @@ pub(crate) struct ArchiveSchedule {
     arrivals: VecDeque<(Duration, Lsn)>,
     failures: u32,
     failed_at: Duration,
-    /// The segment's log start and end when it was last fully archived with nothing else due.
+    /// The segment's log start and end LSNs when it last had no archiving work. It stays idle while they are
+    /// unchanged.
     settled: Option<(Lsn, Lsn)>,
 }
 
@@ -137,12 +140,13 @@ impl ArchiveSchedule {
         }
     }
 
-    /// Like [`ArchiveSchedule::new`], for a group that had log while this node used the archive before its restart.
+    /// Like [`ArchiveSchedule::new`], but after a restart, for a group that should already have a run list in
+    /// the archive.
     pub(crate) fn resumed(me: NodeId) -> ArchiveSchedule {
         ArchiveSchedule { expects_list: true, ..ArchiveSchedule::new(me) }
     }
 
-    /// Whether the archive was found to have no list of a group that should have one.
+    /// Whether the group should have a run list in the archive, but none was found.
     pub(crate) fn is_folder_lost(&self) -> bool {
         self.expects_list && self.is_sure && self.known.is_none()
     }
@@ -195,7 +199,7 @@ impl ArchiveSchedule {
         next
     }
 
-    /// Whether [`ArchiveSchedule::next`] would return `Idle` at any time, for a segment with this log start and end.
+    /// Whether a segment with these log start and end LSNs has no archiving work, now or on a timer.
     pub(crate) fn is_settled(&self, log_start: Lsn, end: Lsn) -> bool {
         self.settled == Some((log_start, end))
     }
@@ -223,7 +227,8 @@ impl ArchiveSchedule {
             return if ends { ArchiveStep::Run } else { ArchiveStep::Idle };
         }
         let is_awaited = copy.bytes < SMALL_BACKLOG_BYTES && elapsed(self.awaited_since, now) >= AWAITED;
-        // A claim fails if the known list is outdated, so there is no need to reread the list first.
+        // There is no need to reread the run list before taking over: publishing the next list fails if ours
+        // is outdated.
         if reaches_back && (copy.bytes > 0 || known.needs_sweep) && (copy.is_keeper_gone || is_awaited) {
             return ArchiveStep::Claim { from: known.archived };
         }

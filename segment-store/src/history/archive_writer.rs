@@ -71,11 +71,11 @@ pub(crate) enum HistoryError {
     Marker(std::io::Error),
     #[error("cannot read data to archive: {0}")]
     Unreadable(#[from] SegmentError),
-    #[error("log for the archive was freed before it was read")]
+    #[error("local log was recycled before it could be archived")]
     Freed,
     #[error("a page is unreadable, so the archive cannot get its first complete set of page images")]
     Stuck,
-    #[error("the run is based on an outdated archive list")]
+    #[error("the new archive run is based on an outdated run list")]
     Superseded,
     #[error("the thread that writes to the archive has ended")]
     Gone,
@@ -157,7 +157,7 @@ pub(crate) struct ArchiveWriter {
     clock: Box<dyn Fn() -> u64>,
     random: Cell<u64>,
     archive: RefCell<Option<Rc<dyn Archive>>>,
-    /// The newest lists of the groups whose keeper this node is.
+    /// The newest run list of each group that this node archives.
     lists: RefCell<BTreeMap<SegmentId, NewestVersion<RunList>>>,
     draft: RefCell<Option<Draft>>,
     /// When each group's last sweep finished. `cleaned` records when its unreferenced objects were last deleted.
@@ -168,7 +168,7 @@ pub(crate) struct ArchiveWriter {
     is_encrypted: Option<IsEncrypted>,
     /// Volumes for which archive encryption has been set up.
     protected: RefCell<BTreeSet<VolumeId>>,
-    /// Volumes whose archived groups this process has recorded in the archive.
+    /// The volumes for which this process has updated `groups-N.json`.
     recorded: RefCell<BTreeSet<VolumeId>>,
     /// Encrypted volumes for which this node has no archive key, and when that was last reported.
     refused: RefCell<BTreeMap<VolumeId, u64>>,
@@ -446,8 +446,8 @@ impl ArchiveWriter {
             .await?)
     }
 
-    /// Records which groups of the volume are archived, unless this process has done so. This covers the volumes for which
-    /// [`ArchiveWriter::follow_volume_chain`] has no chain to follow: idle ones, and those that write only to group 0.
+    /// Updates the volume's `groups-N.json` once per process. [`ArchiveWriter::follow_volume_chain`] normally
+    /// does so, but skips volumes that are idle or write only to group 0.
     pub(super) async fn record_groups_once(&self, segment: SegmentId) -> Result<(), HistoryError> {
         if self.recorded.borrow().contains(&segment.volume) {
             return Ok(());
@@ -482,15 +482,17 @@ impl ArchiveWriter {
         Ok(is_recorded)
     }
 
-    /// Whether group 0 has archived log, or another group has any log, above the LSN up to which the whole volume is archived.
+    /// Whether the volume-wide archived LSN ([`RunList::whole`]) may be able to advance: group 0 has archived
+    /// later log, or another group has written some.
     pub(super) fn has_chain_to_follow(&self, segment: SegmentId, last: &LastLsns) -> bool {
         self.lists.borrow().get(&segment).is_some_and(|NewestVersion { document: list, .. }| {
             list.whole < Some(last.range(PgId(1)..).map(|(_, lsn)| *lsn).fold(list.archived, Lsn::max))
         })
     }
 
-    /// Updates the volume's description, follows the volume's log chain through the runs of all groups, and records in group 0's
-    /// list how far that chain is complete. `last` has the groups' last LSNs in storage, as far as they are known.
+    /// Advances the volume-wide archived LSN in group 0's run list, by following the record links through the
+    /// runs of all groups. Also updates the volume's description. `last` has each group's last LSN in
+    /// storage, where known.
     pub(crate) async fn follow_volume_chain(
         &self,
         segment: SegmentId,
@@ -549,8 +551,8 @@ impl ArchiveWriter {
         }
         let cleaned = self.cleaned.borrow().get(&segment).copied();
         if cleaned.is_none_or(|at| now >= at + CLEAN_AGAIN_S) {
-            // Reading the policy lists the folders of all groups, so skip it if even the shortest retention would drop nothing.
-            // For group 0, it also deletes expired holds.
+            // Reading the retention policy is expensive, so skip it if no policy could drop a run. Never skip
+            // it for group 0, where it also deletes expired retention holds.
             let shortest = RetentionPolicy { floor: Lsn::MAX, points: Vec::new() };
             if (segment.pg == PgId(0) || retain(&list, &shortest) != list)
                 && let Some(needs) = retention_policy::retention_needs(&*archive, group, &list, now).await?

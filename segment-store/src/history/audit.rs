@@ -30,7 +30,8 @@ const SCRUB_AGAIN_S: u64 = 24 * 3600;
 /// within the same second.
 const SETTLED_S: u64 = 2;
 
-/// The time in seconds within which a running keeper rewrites its damaged list.
+/// The seconds that the archiving node is given to rewrite a damaged run list, before readers fall back to an
+/// older list.
 const KEEPER_REPAIRS_S: u64 = 30;
 
 /// The progress of verifying one archived run.
@@ -116,8 +117,8 @@ impl ArchiveWriter {
         Ok(known.map(|known| Findings { known, lost, read }))
     }
 
-    /// Reads a group's newest list. If that list has been damaged for longer than its keeper would need to rewrite it, the newest
-    /// readable list replaces it, and the log after that list is archived again.
+    /// Reads a group's newest run list. If that list has been damaged for [`KEEPER_REPAIRS_S`], the newest
+    /// readable list replaces it, and the later log is archived again.
     pub(super) async fn read_list(
         &self,
         archive: &dyn Archive,
@@ -149,9 +150,9 @@ impl ArchiveWriter {
         Ok(list::read_newest(archive, &group).await?)
     }
 
-    /// Publishes a first list whose runs begin after `from`, for a group that has lost its lists. Unlike
-    /// [`ArchiveWriter::claim`], this never records that the group was idle before `from`, because a restore
-    /// to that period would then return empty pages.
+    /// Publishes a new run list, starting after `from`, for a group whose lists are all lost. Unlike
+    /// [`ArchiveWriter::claim`], it records the earlier log as a gap and never as an idle period, which would
+    /// restore as empty pages.
     async fn start_list_again(
         &self,
         segment: SegmentId,

@@ -85,7 +85,7 @@ impl Archiver {
                     Ok(image) => images.push(image),
                     // Scrubbing will also find this page and repair it from a peer.
                     Err(error) => {
-                        tracing::warn!(segment = ?id, %page, %error, "a page cannot be archived yet");
+                        tracing::warn!(segment = ?id, %page, %error, "cannot read a page to archive it");
                         break;
                     }
                 }
@@ -132,9 +132,9 @@ impl Archiver {
         Ok((!pages.is_empty()).then_some(Swept { pages, is_complete: false }))
     }
 
-    /// Returns how many page images the next run includes for the sweep, within [`SWEEP_PAGES`]: as many
-    /// bytes of images as the run has log, or enough to finish the sweep in a day if that is more. A run that
-    /// is full of log gets only the latter amount, so that archiving keeps up with the log.
+    /// Returns how many sweep images to put in the next run, within [`SWEEP_PAGES`]. The minimum is the
+    /// number that completes the sweep in a day. Unless the run is already full of log, it gets at least as
+    /// many bytes of images as of log.
     fn pages_to_sweep(&self, id: SegmentId, known: &ListSummary, log_bytes: u64) -> usize {
         let store = self.node.store();
         let blocks =

@@ -25,7 +25,7 @@ pub(crate) struct ArchiveHold {
     bytes_max: Cell<u64>,
     /// Whether the disk is short of space.
     no_space: Cell<bool>,
-    /// Log files below this one are released.
+    /// Log files below this number are released: only the archive can still need them.
     released: Cell<u32>,
     /// The number of batches in released files. Each has an entry in memory.
     batches: Cell<usize>,
@@ -108,7 +108,8 @@ impl ArchiveHold {
         self.no_space.set(no_space);
     }
 
-    /// Whether so much log is retained that the archived LSN should be refreshed soon. `first` is the oldest existing log file.
+    /// Whether so much log is retained for the archive that the node should check soon how much of it has
+    /// been archived. `first` is the oldest existing log file.
     pub(crate) fn holds_much_log(&self, first: u32, options: &NodeOptions) -> bool {
         self.files_held(first) > self.files_max(options) / 4
             || self.batches.get() > options.pending_records_max / 4

@@ -64,7 +64,8 @@ use crate::{NodeError, SegmentConfig};
 
 /// The interval between checks of all segments.
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
-/// The maximum steps per segment in one check, so that reading the list, claiming it and writing a run need no pause between them.
+/// The maximum number of archiving steps per segment in one poll: enough to read the run list, take over and
+/// write a run.
 const STEPS: usize = 4;
 /// The interval between audits of the archive.
 const AUDIT: Duration = Duration::from_secs(10);
@@ -240,7 +241,8 @@ impl Archiver {
 
     fn forget_dropped(&self) {
         let (store, mut duties) = (self.node.store(), self.duties.borrow_mut());
-        // Both maps are sorted, so one pass finds a schedule whose segment is gone.
+        // Drop the schedules of deleted segments. Both maps are sorted, so one pass detects whether there are
+        // any.
         let mut segments = store.segments().keys();
         if !duties.keys().all(|id| segments.any(|segment| segment == id)) {
             let exists = |segment: &SegmentId| store.segments().contains_key(segment);
@@ -254,7 +256,7 @@ impl Archiver {
         let (store, duties, hold) = (self.node.store(), self.duties.borrow(), &self.node.log.hold);
         let mut duties = duties.iter().peekable();
         let mut due = Vec::new();
-        // Most segments of a clone stay empty, and must not cost a request to the archive.
+        // Skip empty segments, to avoid an archive request for each. Most segments of a clone stay empty.
         let may_archive = |segment: &Segment| segment.kind().is_full() && segment.scl() > Lsn::ZERO;
         for (id, slot) in store.segments().iter().filter(|(_, slot)| may_archive(&slot.segment)) {
             while duties.next_if(|(other, _)| *other < id).is_some() {}
@@ -270,7 +272,8 @@ impl Archiver {
         due
     }
 
-    /// Checks the archive's marker, and audits the next groups that this node archives or whose keeper is gone.
+    /// Checks the archive's marker, then audits a few groups in round-robin order. A group is audited here if
+    /// this node archives it or its archiving node is gone.
     async fn audit_some(&self) {
         let checked =
             self.clerk.run_job(|desk| Box::pin(async move { desk.archive().await.map(drop) })).await;

@@ -130,8 +130,8 @@ pub(crate) async fn idle_until(
     else {
         return Ok(None);
     };
-    // All groups were archived up to each retained restore point when it was marked. Following the volume's record links can prove
-    // the same for a later LSN, unless the archive has a gap in between.
+    // A retention mark proves that all groups were archived up to its LSN. Following the volume's record
+    // links may prove the same for a later LSN.
     let history = VolumeHistory::open(archive, (group.cluster, group.segment.volume)).await;
     // The group was not idle if the archive once had more of its log.
     if history.as_ref().is_ok_and(|history| history.has_lost_recorded_log(group.segment.pg)) {
@@ -143,8 +143,8 @@ pub(crate) async fn idle_until(
         if is_unbroken { history.newest_point().await.map(Some) } else { Ok(None) }
     };
     match followed.await {
-        // The record chain is unbroken beyond the lost log. That log was therefore archived once, and the
-        // group's folder was lost afterwards.
+        // The volume was once archived beyond the missing log, so this group's archive folder must have been
+        // lost since.
         Ok(Some(newest)) if list.archived == Lsn::ZERO && newest >= lost => return Ok(None),
         Ok(newest) => points.extend(newest),
         // A problem with another group must not stop this group from being archived.

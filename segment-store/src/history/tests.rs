@@ -426,7 +426,7 @@ fn a_lost_run_whose_log_is_freed_leaves_a_gap_and_the_present_is_restorable_agai
 fn a_lost_folder_is_archived_again_and_lost_points_are_reported() {
     for (is_restarted, is_freed) in [(false, false), (false, true), (true, false), (true, true)] {
         block_on(async {
-            // The second node stands for the first after its restart: it has the same log and remembers no list.
+            // Simulate a restart with a second node, which has the same log but no cached run list.
             let mut copies = Copies::new(if is_restarted { 2 } else { 1 }).await;
             let node = copies.nodes[usize::from(is_restarted)].clone();
             copies.keep_audited(&copies.nodes[0]);

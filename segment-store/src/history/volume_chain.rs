@@ -16,11 +16,12 @@ use crate::peers::Peers;
 /// The LSN of each group's last record in storage.
 pub(super) type LastLsns = BTreeMap<PgId, Lsn>;
 
-/// Up to this many groups on other nodes, reading their run lists is quicker than asking those nodes.
+/// If at most this many groups are stored only on other nodes, reading their run lists is faster than
+/// querying those nodes.
 const REMOTE_GROUPS_FEW: usize = 64;
 
 impl Archiver {
-    /// Follows the chain of records of the volume whose group 0 is `first`.
+    /// Advances the LSN up to which a whole volume is archived. `first` is the volume's group 0.
     pub(super) async fn follow_volume_chain(&self, first: SegmentId) -> Result<(), HistoryError> {
         let mut last = self.local_last_lsns(first.volume);
         self.add_remote_last_lsns(first.volume, &mut last).await;
@@ -29,7 +30,8 @@ impl Archiver {
             .await
     }
 
-    /// Follows the chain of each volume whose group 0 this node archives and has no run due, unless the chain is complete.
+    /// Advances the volume-wide archived LSN of each volume whose group 0 is archived by this node and has no
+    /// unarchived log.
     pub(super) async fn follow_idle_volumes(&self) {
         let idle: Vec<SegmentId> = self
             .duties
@@ -62,7 +64,8 @@ impl Archiver {
             .collect()
     }
 
-    /// Asks other nodes about the groups that `last` lacks, if these are many.
+    /// Adds to `last` the last LSNs of groups stored on other nodes, if there are more than
+    /// [`REMOTE_GROUPS_FEW`] such groups.
     async fn add_remote_last_lsns(&self, volume: VolumeId, last: &mut LastLsns) {
         let Some(peers) = &self.peers else { return };
         let unknown = (0..).map(PgId).filter(|pg| !last.contains_key(pg)).map(|pg| SegmentId { volume, pg });

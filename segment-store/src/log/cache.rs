@@ -53,8 +53,7 @@ impl LogCache {
         self.groups.first_key_value().map(|(at, _)| *at)
     }
 
-    /// Returns the end address of the oldest quarter of the cache. The log below it is evicted by the time
-    /// that another quarter of the cache's budget has been written.
+    /// Returns the log address at which the oldest quarter of the cache ends. Log below it is evicted next.
     #[must_use]
     pub fn eviction_horizon(&self) -> LogAddress {
         let mut left = self.bytes.saturating_sub(self.budget / 4 * 3);

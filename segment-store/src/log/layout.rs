@@ -63,7 +63,7 @@ pub enum LayoutError {
         found: u32,
     },
     /// The header is intact, but belongs to another node, file or sequence position.
-    #[error("it belongs to another {what}")]
+    #[error("the log header belongs to another {what}")]
     Foreign {
         /// The field that does not match.
         what: &'static str,

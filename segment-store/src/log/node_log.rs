@@ -28,7 +28,7 @@ pub(crate) struct NodeLog {
     pub(crate) cache: RefCell<LogCache>,
     /// Files that were freed, ready to be used again under a new number.
     pub(crate) empty_files: RefCell<Vec<(u32, FileId)>>,
-    /// The time before which freeing the oldest files is not retried, because they were still needed.
+    /// When to try again to free the oldest log files, which were still in use at the last attempt.
     pub(crate) pinned_until: Cell<Option<Duration>>,
     /// Tracks the log that is retained only for the archive.
     pub(crate) hold: ArchiveHold,

@@ -23,11 +23,11 @@ use super::blocks::PendingListPiece;
 use super::checkpoint::{self, CHECKPOINT_FILE, CheckpointHead, PendingList};
 use super::node_pages::{NodePages, RetiredSpace};
 
-/// The newest log, up to 1/`SCAN_SHARE` of the log budget, may be left out of the list of pending records and replayed at startup
-/// instead.
+/// A checkpoint's list of pending records may omit the newest 1/`SCAN_SHARE` of the log budget. Startup
+/// replays that log.
 const SCAN_SHARE: u64 = 16;
-/// Startup may replay this many bytes of log per byte of the list of pending records, so that a long list is not rewritten for a
-/// little new log.
+/// The list of pending records is rewritten only when the log to replay exceeds this multiple of the list's
+/// size. This avoids rewriting a long list for a little new log.
 const SCAN_PER_LISTED: u64 = 4;
 /// The number of records to list before yielding to other tasks.
 const RECORDS_A_STEP: usize = 8192;

@@ -20,19 +20,18 @@ use super::materializer::Materializer;
 const CHAIN_LONG: usize = 64;
 /// A page with this many pending records is materialized immediately, because every read of it must apply them all.
 const CHAIN_TOO_LONG: usize = 512;
-/// The number of hot page scans per turnover of the log cache. A turnover is the time that new log takes to
-/// replace the whole cache.
+/// How many times the hot pages are scanned in the time that new log takes to replace the whole log cache.
 const SCANS_PER_TURNOVER: usize = 16;
 /// Every hot page is materialized within this many scans, even if its records are not about to be evicted.
 const SCANS_PER_IMAGE: usize = 8;
 /// The number of hot pages materialized concurrently. It is high because each one waits for the busy event loop, the device and
 /// the worker thread.
 const HOT_PAGES_AT_ONCE: usize = 512;
-/// The minimum number of records per disk read for which it pays to materialize a page individually. With
-/// fewer, it is cheaper to leave the page to the pass over whole log files, which happens anyway.
+/// A page is materialized on its own only if each disk read fetches at least this many of its records.
+/// Otherwise it is cheaper to wait for the regular pass over whole log files.
 const RECORDS_PER_TRANSFER: usize = 8;
-/// Cold pages are hot pages whose records have left the log cache. Up to this many have their records read
-/// individually; more are read as one batch.
+/// If at most this many hot pages have records that were evicted from the log cache, the records are read
+/// page by page. With more pages, they are read in one pass over the log.
 const COLD_PAGES: usize = 64;
 
 /// The hot pages, and when to scan them. The log writer reports growth here; the materializer scans.
@@ -103,9 +102,9 @@ fn is_long(records: &[PendingRecord]) -> bool {
     records.len() >= CHAIN_LONG / 2
 }
 
-/// Selects the hot pages to materialize, starting with the oldest pending records. It takes the pages with records below
-/// `leaving`, which are about to be evicted from the log cache, plus a share of the other pages for each of the `scans` that were
-/// due. Without that share, all pages that became hot together after an idle period would become due together.
+/// Selects the hot pages to materialize, oldest records first. These are the pages with records below
+/// `leaving`, which the log cache is about to evict, plus a share of the others that grows with `scans`. The
+/// share spreads out the work when many pages become hot at once.
 fn select_due(hot: &[Chain], scans: usize, leaving: LogAddress) -> Vec<PageKey> {
     let ahead = (hot.len() * scans).div_ceil(SCANS_PER_IMAGE);
     let is_due =
@@ -168,9 +167,9 @@ impl Materializer {
         if self.hot_pages.scans_due.get() > 0 { self.materialize_hot_pages(false).await } else { Ok(()) }
     }
 
-    /// Materializes pages with many pending records, starting with those whose records are still cached. For the others, the
-    /// records are read back as a batch if the pages are many, and otherwise only if they are close together in the log. `idle`
-    /// means that nothing woke the materializer, so there is time for a scan.
+    /// Materializes pages with many pending records, starting with those whose records are cached. Uncached
+    /// records are read from disk only where that is efficient: for many pages at once, or when they are
+    /// close together. `idle` means that there is spare time to scan the hot pages.
     pub(super) async fn shorten_chains(self: &Rc<Self>, idle: bool) -> Result<(), NodeError> {
         self.materialize_hot_pages(idle).await?;
         if self.exceeded_bounds().any() {

@@ -53,7 +53,7 @@ impl Materializer {
             self.relocate_batches(oldest).await;
             if self.first_file_pending().is_some_and(|file| file <= oldest) {
                 // A reader holds an old read point, or the chain has a hole. The only option is to retry later.
-                tracing::debug!(file = oldest, "an old log file is still needed");
+                tracing::debug!(file = oldest, "cannot recycle a log file: it has unapplied records");
                 pinned = true;
                 break;
             }
@@ -92,7 +92,7 @@ impl Materializer {
         if free_to <= first {
             return Ok(());
         }
-        // Released log should never be needed again, but keep it if it is.
+        // As a safeguard, never free a log file that a segment still needs, even if it was released.
         let needed = self.segments.borrow().oldest_file_needed().unwrap_or(active);
         let free_to = free_to.min(needed);
         if free_to <= first || !self.checkpointer.write(free_to).await? {
@@ -159,9 +159,9 @@ impl Materializer {
         segments.segments().iter().flat_map(needed).collect()
     }
 
-    /// Appends the batches that still pin old log files to the log again, if they are few. Otherwise an idle volume's last
-    /// batches, which no later batch declares durable, would pin all later log. A damaged file has all its batches relocated,
-    /// however many, since nothing else frees it while the writer is down.
+    /// Copies the batches that still pin old log files to the end of the log, if they are few. Otherwise an
+    /// idle volume's last batches, which are not yet known to be durable, would keep all later log from being
+    /// freed. A damaged file's batches are copied regardless of their number.
     async fn relocate_batches(&self, number: u32) {
         let batches = self.batches_needed(number);
         let bytes: u64 = batches.values().map(|(_, len)| u64::from(*len)).sum();

@@ -248,8 +248,8 @@ impl Lengths {
         of.bytes += chain.iter().map(|record| u64::from(record.len)).sum::<u64>();
     }
 
-    /// Returns the minimum chain length for a page to be selected: the largest length such that the chains of
-    /// at least that length fill `limits`, or 1 if all chains fit.
+    /// Returns how many pending records a page needs in order to be selected. The threshold is chosen so that
+    /// the pages with the most records fill `limits`, and is 1 if all pages fit.
     fn shortest_within(&self, limits: BatchLimits) -> usize {
         let (mut records, mut bytes) = (0, 0);
         for (length, of) in self.0.iter().enumerate().rev() {

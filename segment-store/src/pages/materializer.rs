@@ -40,9 +40,10 @@ use super::write_throttle::WritePressure;
 const PAGES_PER_POLL: usize = 4 * PAGES_AT_ONCE_URGENT;
 /// The task runs this often when nothing wakes it.
 const IDLE: Duration = Duration::from_millis(250);
-/// The interval between scans of all segments grows by one [`IDLE`] per this many segments.
+/// Scales the interval between scans of all segments, which is `IDLE * (segments / SEGMENTS_A_SURVEY)`.
 const SEGMENTS_A_SURVEY: usize = 256;
-/// A time within which a writer is sure to report a new VDL, which it does five times per second.
+/// How long to wait for a new VDL before treating it as stalled. Writers report the VDL five times per
+/// second.
 const VDL_REPORTED: Duration = Duration::from_millis(500);
 
 /// The state of the background task that materializes pages, writes checkpoints and frees log.
@@ -60,7 +61,7 @@ pub(crate) struct Materializer {
     wake: Rc<Notify>,
     /// The number of images written since startup.
     pub(super) images_made: Cell<u64>,
-    /// The earliest time at which delayed appends may again be admitted by force because the VDL is stalled.
+    /// The earliest time at which a stalled VDL may again let delayed appends bypass back-pressure.
     admit_required_at: Cell<Duration>,
     /// When to next scan all segments for non-urgent work.
     survey_at: Cell<Duration>,
@@ -194,8 +195,8 @@ impl Materializer {
         METRICS.page_store_free.set(free as i64);
     }
 
-    /// Admits the delayed appends that fit. If no page can be materialized, so that no room will be freed, it admits the batches
-    /// that advance the materialization limit. On a full disk, where that would not help, it rejects them all.
+    /// Admits the delayed appends that fit in the record index. If materialization is blocked, also admits
+    /// the batches that unblock it. If the disk is full, rejects all delayed appends instead.
     fn admit_held_appends(&self) {
         self.admission.admit_held();
         if !self.admission.is_holding() {

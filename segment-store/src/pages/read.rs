@@ -26,8 +26,8 @@ use super::store;
 /// A client read with at least this many records is built on the worker thread. Fewer records are applied sooner inline, because
 /// the worker may have a backlog.
 pub(super) const WORKER_MIN_RECORDS: usize = 64;
-/// The worker thread threshold for background images. It is lower, to keep this thread free for clients, but a handover costs as
-/// much as applying several records.
+/// Like [`WORKER_MIN_RECORDS`], for background materialization. It is lower, to keep the node's thread free
+/// for clients.
 const WORKER_MIN_RECORDS_BACKGROUND: usize = 16;
 /// The maximum number of concurrent disk reads for one request.
 pub(super) const READS_AT_ONCE: usize = 32;

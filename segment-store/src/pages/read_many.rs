@@ -20,7 +20,8 @@ use super::store;
 /// this many.
 const RUN_PAGES: usize = 16;
 
-/// The result for one page, and the name of the slowest source used.
+/// The result for one page, and the metric label of the slowest place that its data came from, such as
+/// "page_store".
 pub(crate) type PageOutcome = (Result<PageResult, SegmentError>, &'static str);
 
 /// An image in the page store, and the index of its plan.
@@ -54,7 +55,8 @@ impl PageReader {
         built.into_iter().flatten().collect()
     }
 
-    /// Gathers each page's records and the name of their source. Records whose read fails stay missing.
+    /// Collects each page's records, with a metric label for where they were found. Records that cannot be
+    /// read are left out.
     async fn read_records(&self, segment: SegmentId, plans: Vec<&PagePlan>) -> Vec<(Records, &'static str)> {
         let mut all: Vec<_> =
             plans.iter().map(|plan| (self.records_in_memory(segment, plan), "memory")).collect();

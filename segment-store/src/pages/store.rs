@@ -32,7 +32,7 @@ const SUPERSEDED_MAX: usize = 1 << 16;
 const GROW_MAX: u32 = 8192;
 /// The size of a run of slots in bytes.
 const RUN_BYTES: u64 = RUN as u64 * PAGE_SIZE as u64;
-/// A number of free slots that is too small to be worth returning to the file system.
+/// The page store keeps at least this many free slots instead of returning their space to the file system.
 const KEEP_MIN: usize = 2 * GROW_MIN as usize;
 
 /// The allocation state of the page store's slots.

@@ -347,7 +347,8 @@ fn the_foreground_slows_down_before_memory_has_no_room() {
             }
         }
         assert!(waits.len() > 3 && waits.is_sorted() && waits[0] < waits[3], "longer and longer: {waits:?}");
-        // Many small groups pause as long as one large group of the same total size, although each pause is too short for a timer.
+        // Many small writes must be throttled as much as one large write of the same total size, although
+        // each of their pauses is below the timer resolution.
         let (mut small, mut slept) = (WriteThrottle::default(), Duration::ZERO);
         for _ in 0..1 << 8 {
             let pause = small.pause_after(1 << 12, &node.log_writer.pressure);

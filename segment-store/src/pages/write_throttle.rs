@@ -19,8 +19,9 @@ use super::node_pages::NodePages;
 const LOG: (f64, f64) = (1.5, 3.0);
 /// The fill level of the record index at which throttling starts and at which it is strongest.
 const RECORD_INDEX: (f64, f64) = (0.75, 1.0);
-/// The fraction of the log cache replaced since the last hot page scan at which throttling starts and at which it is strongest.
-/// Records evicted before they are materialized must be read back, which costs ten times as much.
+/// The hot page backlog at which throttling starts and at which it is strongest, measured as the fraction of
+/// the log cache overwritten since the last hot page scan. Evicted records cost ten times as much to
+/// materialize.
 const HOT_PAGES: (f64, f64) = (0.2, 0.6);
 /// The pause per MiB of log written, at maximum pressure.
 const PAUSE_PER_MIB: Duration = Duration::from_millis(60);

@@ -44,7 +44,7 @@ pub enum PeerError {
         node: NodeId,
     },
     /// The peer rejected the request.
-    #[error("{node} refuses: {error}")]
+    #[error("{node} rejected the request: {error}")]
     Refused {
         /// The peer that rejected the request.
         node: NodeId,

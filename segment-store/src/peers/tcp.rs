@@ -26,7 +26,8 @@ const CALL_TIMEOUT: Duration = Duration::from_secs(5);
 const REFRESH: Duration = Duration::from_secs(5);
 /// The minimum interval between membership refreshes, however often peers report that it is stale.
 const REFRESH_MIN: Duration = Duration::from_millis(250);
-/// That interval is also at least this much per protection group, because the cost of a refresh grows with their number.
+/// The minimum refresh interval per protection group, because a refresh costs more in a cluster with many
+/// groups.
 const REFRESH_PER_GROUP: Duration = Duration::from_micros(100);
 
 /// A node without a heartbeat for this many milliseconds is considered down.
@@ -35,7 +36,8 @@ const SILENT_MS: u64 = 3000;
 /// The cluster state last reported by the metadata service.
 #[derive(Debug, Default)]
 struct View {
-    /// Runs of consecutive groups that have the same members, by the last group of each run.
+    /// The members of each range of consecutive groups with identical membership, keyed by the range's last
+    /// group.
     groups: BTreeMap<SegmentId, Membership>,
     /// The number of groups of all volumes.
     group_count: u32,
@@ -235,7 +237,7 @@ impl Peers for TcpPeers {
         Box::pin(async move {
             let SegmentId { volume, pg } = segment;
             match self.meta.report_segment_deleted(volume, pg, epoch, node).await {
-                Ok(()) => tracing::info!(?segment, "this node is eligible for the protection group again"),
+                Ok(()) => tracing::info!(?segment, "segment deleted; this node may rejoin its group"),
                 Err(error) => {
                     tracing::debug!(?segment, %error, "cannot report the removed copy to the metadata service yet")
                 }

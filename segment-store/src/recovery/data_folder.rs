@@ -129,6 +129,6 @@ async fn continue_log(
         METRICS.log_files.with_label_values(&["made"]).inc();
     }
     let active_bytes = disk.len(files[&next.file]);
-    let active_bytes = active_bytes.map_err(NodeError::disk(format!("looking at {active}")))?;
+    let active_bytes = active_bytes.map_err(NodeError::disk(format!("reading the size of {active}")))?;
     Ok(HotLog::new(identity, options.log_file_bytes, files, first_sequences, next, active_bytes))
 }

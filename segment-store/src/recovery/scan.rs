@@ -200,7 +200,7 @@ impl LogScan {
             };
             let ours = later.node == self.identity.node && later.file == number;
             if ours && later.sequence >= self.end.next.sequence {
-                let why = self.stopped.as_deref().unwrap_or("nothing is there");
+                let why = self.stopped.as_deref().unwrap_or("no data at its offset");
                 let what = format!(
                     "group {} cannot be read ({why}), but group {} follows at offset {at} of {}",
                     self.end.next.sequence,

@@ -24,7 +24,7 @@ impl ReadServer {
                 LogReadLimit::Batches(_) => batches(&task.log, &plan).await,
             };
             let reply = reply.unwrap_or_else(|error| {
-                tracing::error!(%error, "the log cannot be read back");
+                tracing::error!(%error, "cannot read the requested log from disk");
                 Reply::Error(error)
             });
             drop(pin);

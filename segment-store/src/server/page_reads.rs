@@ -150,7 +150,7 @@ impl ReadServer {
                 if time >= SLOW_OPERATION_THRESHOLD {
                     tracing::warn!(statement, page = %number, source, ms, "slow page read");
                 } else {
-                    tracing::debug!(statement, page = %number, source, ms, "a page is served");
+                    tracing::debug!(statement, page = %number, source, ms, "served a page read");
                 }
                 self.replies.push(ticket, &Reply::Page { image: page.into_bytes() });
             }

@@ -144,7 +144,8 @@ impl Driver {
             let other = 1 + turn % (nodes.len() - 1);
             nodes.swap(0, other);
         } else if needs == Some(Feature::Excerpts) {
-            // Filtering pages costs CPU time on the node, so rotate among all nodes that are not slow.
+            // Predicate pushdown costs CPU time on the storage node, so spread such reads over all nodes that
+            // are not slow.
             let usual = |n: &usize| core.nodes[*n].usual_latency(pages).unwrap_or_default();
             let quick = nodes.iter().take_while(|n| usual(n) <= usual(&nodes[0]) * SLOW).count();
             nodes[..quick].rotate_left(core.reads as usize % quick.max(1));

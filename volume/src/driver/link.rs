@@ -182,7 +182,7 @@ impl Driver {
             }
             Reply::Error(error) => {
                 if matches!(error, SegmentError::StaleMembership { .. }) {
-                    // A reply to an abandoned opening attempt says nothing about the current one.
+                    // Ignore a rejection of a request that an earlier attempt to open the volume sent.
                     let concerns_us = call.as_ref().is_some_and(|call| !call.reply.is_closed());
                     self.outdated.set(self.outdated.get() || concerns_us);
                     self.ask_members.notify_one();

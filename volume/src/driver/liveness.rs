@@ -19,8 +19,8 @@ use crate::recovery::Place;
 use crate::status::{GroupStatus, MemberStatus, NodeStatus};
 use crate::tracker::Tracker;
 
-/// The maximum number of VDL updates per tick for groups that this writer has not written. After an opening, every segment needs
-/// one.
+/// The maximum number of VDL updates sent per tick to groups that this writer has not written to. It spreads
+/// out the burst after the volume is opened, when every segment needs an update.
 const UNWRITTEN_TOLD_MAX: usize = 1536;
 
 impl Driver {
@@ -55,8 +55,8 @@ impl Driver {
         drop(core);
         shared.second.store(second, SeqCst);
         if groups.iter().all(|group| group.writable) {
-            // The record stays valid for several ticks, so that a late tick does not make the writer appear
-            // unable to commit.
+            // Mark the write quorum as available for several ticks, so that one late tick does not make the
+            // writer appear unable to commit.
             shared.feed.record_write_quorum(self.host.now(), 3 * TICK);
         }
         for line in self.outages.borrow_mut().note(&mut groups, &nodes, self.host.now()) {
@@ -135,8 +135,8 @@ impl Core {
         self.nodes.iter().all(|node| !node.is_ready() || node.knows(Feature::Seconds))
     }
 
-    /// Resends log to segments with a gap, which respond but whose SCL stays below what they were sent. Returns the segments that
-    /// need log which is no longer retained.
+    /// Resends log to segments that respond but whose SCL is stuck below what they were sent, which indicates
+    /// a gap. Returns the segments that need log which is no longer retained.
     fn fill_holes(&mut self) -> Vec<Place> {
         let mut lagging = Vec::new();
         for group in self.active.clone() {
@@ -160,9 +160,9 @@ impl Core {
         lagging
     }
 
-    /// Sends the VDL and PGMRPL to segments that do not know yet that their log is durable and below the
-    /// minimum read point. Batches carry both values too, but the next batch may never come, or the node may
-    /// be delaying it until this update lets the node write page images.
+    /// Sends the current VDL and PGMRPL to the segments that need them to materialize their log. Batches
+    /// carry both values too, but an idle volume sends none, and a node under back-pressure may be delaying
+    /// them.
     fn send_points(&mut self, epoch: VolumeEpoch, read_floor: Lsn) {
         let Some(vdl) = self.tracker.as_ref().map(Tracker::vdl) else { return };
         let points = (vdl, read_floor.min(vdl));

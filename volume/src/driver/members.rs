@@ -50,9 +50,9 @@ impl Driver {
                 None => None,
             };
             let asked = match taken {
-                // If an operator changed the membership meanwhile, a rejected step would be rejected forever,
-                // so refresh the membership before choosing the next step. A step is retried if the metadata
-                // leader's build does not support it yet.
+                // Refresh the membership before the next step, because a rejected step may be based on
+                // members that an operator has since changed. A step that the metadata leader's build does
+                // not support yet is retried.
                 None
                 | Some(Err(
                     MetaError::Refused { .. }
@@ -87,7 +87,7 @@ impl Driver {
                 self.directory.mark_hydrated(setup.volume, self.epoch.get(), pg, new).await
             }
             Step::Finish { pg, membership, pair } => {
-                tracing::info!(%pg, old = %pair.0, new = %pair.1, "a member has been replaced");
+                tracing::info!(%pg, old = %pair.0, new = %pair.1, "protection group member replaced");
                 self.directory.finish_replacement(setup.volume, pg, membership, pair).await
             }
             Step::Confirm { group, pg, membership } => {
@@ -112,7 +112,8 @@ impl Driver {
                 self.hand_over.request(self.setup.instance.name.clone());
             }
         }
-        // An opening in progress keeps using the members that came with its lease grant.
+        // Adopt new members only once the volume is open. Recovery keeps using the members from its lease
+        // grant.
         if self.is_serving() {
             info.pgs.iter().for_each(|pg| self.adopt_members(pg));
             self.connect_members();

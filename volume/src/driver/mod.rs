@@ -90,8 +90,8 @@ pub(crate) struct Setup {
     pub(crate) geometry: Geometry,
     pub(crate) instance: Instance,
     pub(crate) lal: u64,
-    /// The LSN up to which the opening must allow records to be appended. A follower volume needs this when its source's LSNs
-    /// jump.
+    /// For a follower volume: the LSN up to which appends must be allowed after opening, because the source's
+    /// LSNs can jump ahead.
     pub(crate) reach: Lsn,
     pub(crate) tuning: Tuning,
     /// Whether this driver only reads, while another engine writes.
@@ -324,7 +324,7 @@ impl Driver {
 
     /// Returns the engine's handle, which sends its requests to `commands`. The volume must be open.
     pub(crate) fn volume(&self, commands: mpsc::UnboundedSender<Command>) -> Volume {
-        let shared = Arc::clone(self.shared.get().expect("the opening is through"));
+        let shared = Arc::clone(self.shared.get().expect("the volume is open"));
         let Setup { volume, name, geometry, .. } = &self.setup;
         Volume {
             shared,

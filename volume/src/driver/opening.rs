@@ -24,7 +24,8 @@ const STUCK: Duration = Duration::from_secs(2);
 
 /// How long an opening waits for all copies to report which truncation ranges no longer cover any of their log.
 const OBSOLETE_TIMEOUT: Duration = Duration::from_millis(100);
-/// That wait grows by the same time for each this many protection groups.
+/// [`OBSOLETE_TIMEOUT`] is multiplied by `1 + groups / GROUPS_PER_TIMEOUT`, so that large volumes get more
+/// time.
 const GROUPS_PER_TIMEOUT: usize = 3000;
 
 type Events = mpsc::UnboundedSender<Event>;
@@ -105,14 +106,15 @@ impl Driver {
         VolumeError::NoQuorum { pg, what: "open", answered, needed }
     }
 
-    /// Starts a task for each batch of segments to open, ask or truncate, and for each other action.
+    /// Spawns tasks for the recovery actions. `Open`, `AskObsolete` and `Truncate` actions are batched by
+    /// node; every other action gets its own task.
     fn start_actions(self: &Rc<Self>, actions: Vec<Action>, events: &Events) {
         let (mut to_open, mut to_truncate, mut ranges) = (Vec::new(), Vec::new(), Vec::new());
         let mut to_ask = Vec::new();
         for action in actions {
             match action {
                 Action::Open(place) => to_open.push(place),
-                // Actions that are returned together have the same list.
+                // All `Truncate` actions of one call carry the same ranges, so one copy suffices.
                 Action::Truncate(place, list) => {
                     to_truncate.push(place);
                     ranges = list;

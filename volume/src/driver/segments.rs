@@ -57,7 +57,8 @@ impl Driver {
         let (new, groups): (Vec<usize>, Vec<_>) =
             new.into_iter().filter(|(index, _)| states[*index].is_ok()).unzip();
         if !new.is_empty() {
-            // A segment counts only after the metadata service has recorded it. From then on it is never recreated empty.
+            // A new segment counts toward quorums only after the metadata service has recorded its creation.
+            // That record keeps it from ever being recreated empty.
             let (id, epoch) = (self.core.borrow().nodes[node].id, self.epoch.get());
             match self.directory.mark_copies(self.setup.volume, epoch, &groups, id).await {
                 Ok(()) => {

@@ -29,7 +29,7 @@ use crate::tracker::SealedBatch;
 const OUT_BYTES: usize = 1024 * 1024;
 /// The maximum number of slices in one vectored write.
 const SLICES: usize = 64;
-/// The size at which a buffer that small frames share is full.
+/// The maximum size of a buffer into which small frames are coalesced.
 const SHARED_BYTES: usize = 16 * 1024;
 
 /// Returns the group encoded in a batch's request ID, which is the same for all six copies.
@@ -235,7 +235,8 @@ impl Link {
         self.out.push_back(outgoing);
     }
 
-    /// Queues a frame that consists of `front` and `body`. In a queue that is too long for one write, small frames share a buffer.
+    /// Queues a frame that consists of `front` and `body`. If the queue already exceeds one vectored write,
+    /// small frames are coalesced into a shared buffer.
     pub(crate) fn push_frame(&mut self, front: [&[u8]; 2], body: Bytes) {
         let is_long = self.out.len() > SLICES;
         match self.out.back_mut() {

@@ -194,7 +194,8 @@ pub(crate) struct Member {
     pub(crate) live: bool,
     /// Whether a task is bringing this member up to date.
     pub(crate) joining: bool,
-    /// Whether that task is still opening the member together with others of its node. It has sent the member no log.
+    /// Whether the member is in the first phase of joining, in which a node's segments are opened in one
+    /// batch. It has been sent no log yet.
     pub(crate) is_opening: bool,
     /// Whether the member rejected a batch and has accepted none since.
     pub(crate) refused: bool,
@@ -281,7 +282,7 @@ pub(crate) struct Core {
     pub(crate) nodes: Vec<Node>,
     /// The tracker of acknowledgements. It is set once the volume is open.
     pub(crate) tracker: Option<Tracker>,
-    /// The truncation ranges that the opening settled on.
+    /// The truncation ranges that were determined when the volume was opened.
     pub(crate) ranges: Vec<TruncationRange>,
     /// The last LSN of the round in flight, until all of it is durable.
     pub(crate) round_in_flight: Option<Lsn>,

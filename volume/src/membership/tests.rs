@@ -189,7 +189,8 @@ proptest! {
             }
             let by_node = |node: NodeId| node.0 as usize;
             let opener = QuorumSet::for_group(&info(epoch, &seats), by_node);
-            // The writer's quorums over node numbers: the minimum that the latest epoch it has learned requires.
+            // The quorums of the newest membership that the writer knows, with node numbers as member
+            // indices.
             let known = QuorumSet::for_group(&info(membership.epoch().0, &reported[&membership.epoch().0]), by_node);
             prop_assert!(meet(&opener.write, &known.write), "{:?} {:?}", opener, known);
         }

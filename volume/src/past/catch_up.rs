@@ -21,8 +21,8 @@ const TIMEOUT: Duration = Duration::from_secs(20);
 const UNTOLD: Duration = Duration::from_millis(500);
 /// The bounds of the archive polling interval, which is a quarter of the time waited so far.
 const POLL_INTERVAL: (Duration, Duration) = (Duration::from_millis(5), Duration::from_millis(250));
-/// The interval between requests for the states of all copies is this much per protection group. In between, only the copies with
-/// unarchived log are asked.
+/// Multiplied by the number of protection groups, this gives the interval between polls of all copies. In
+/// between, only the copies with unarchived log are polled.
 const SURVEY_INTERVAL: Duration = Duration::from_micros(100);
 
 /// A running cluster, which can archive the log that its archive still lacks.

@@ -115,7 +115,8 @@ impl PointInTimeReader {
         self.origin.lsn
     }
 
-    /// Whether the branch that starts from this reader's LSN must copy all of the origin's pages.
+    /// Whether the branch that uses this reader must copy all of its origin's pages, instead of copying on
+    /// write.
     #[must_use]
     pub fn needs_full_copy(&self) -> bool {
         self.origin.copying == BranchCopyMode::All

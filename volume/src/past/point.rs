@@ -23,7 +23,8 @@ use super::settle::last_lsns;
 const SKEW: Duration = Duration::from_secs(2);
 /// The maximum number of origins to follow, so that corrupt descriptions cannot cause an endless loop.
 const ORIGINS_MAX: usize = 10_000;
-/// Up to this many protection groups, reading all run lists is quicker than asking storage which groups have changed.
+/// For a volume with at most this many protection groups, reading all run lists is faster than asking storage
+/// which groups have changed.
 const GROUPS_FEW: usize = 64;
 
 type VolumeKey = (ClusterId, VolumeId);
@@ -68,7 +69,7 @@ pub enum PointError {
     },
     /// Archiving is not making progress.
     #[error(
-        "the storage nodes do not archive the newest log of volume \"{name}\": the archive ends at LSN {archived}. Check that it is the \
+        "the storage nodes are not archiving the newest log of volume \"{name}\": the archive ends at LSN {archived}. Check that it is the \
          `archive` in their configuration; `sextant health` shows what blocks archiving. Earlier times are still available"
     )]
     Behind {
@@ -98,7 +99,7 @@ impl PointError {
         let describe = |entry: &&Entry| {
             let origin = entry.about.origin.as_ref();
             let origin =
-                origin.map(|origin| format!(", begun from volume {} at LSN {}", origin.volume, origin.lsn));
+                origin.map(|origin| format!(", branch of volume {} at LSN {}", origin.volume, origin.lsn));
             format!(
                 "ID {} of cluster {} (last named \"{}\"{})",
                 entry.of.1,
@@ -146,7 +147,8 @@ pub async fn wait_until(micros: u64) -> Result<(), PointError> {
     Ok(())
 }
 
-/// Returns the current point of a live volume or, with `at`, the point of the volume that had its name at that time.
+/// Finds the archived position of a running volume: its latest state or, with `at`, the state of whichever
+/// volume had its name at that time.
 ///
 /// # Errors
 /// See [`PointError`].

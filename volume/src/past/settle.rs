@@ -66,7 +66,8 @@ impl<'s> Copies<'s> {
     }
 }
 
-/// Returns for each group an LSN above which it has no acknowledged record, or `None` if too few of its copies responded.
+/// Returns an upper bound on each group's last acknowledged LSN, or `None` for a group in which too few
+/// copies responded.
 pub(super) fn last_lsns(volume: &VolumeInfo, states: &States) -> Vec<Option<Lsn>> {
     let last = |pg: &PgInfo| {
         let copies = Copies::of(pg, states, None);

@@ -199,9 +199,9 @@ proptest! {
         }
     }
 
-    /// A writer that is about to be fenced may know any number of membership steps that its successor did not know at its opening.
-    /// The exception is finishing a replacement that began after that opening, because only the current writer reports a member as
-    /// hydrated. The two writers' quorums must intersect.
+    /// The quorums of an old and a new writer must intersect, even if the old writer has learned of
+    /// membership changes made after the new one opened the volume. A replacement begun after that cannot be
+    /// finished by the old writer, so that case is excluded.
     #[test]
     fn an_opener_meets_a_writer_that_knows_newer_steps(
         began in proptest::collection::btree_set(0usize..6, 0..3),

@@ -196,14 +196,14 @@ pub struct Recovery {
     /// The LSN that this opening's truncation range must extend beyond.
     reach: Lsn,
     points: RecoveryPoints,
-    /// The groups that have not completed the current stage. This and the following sets make the cost of an event independent of
-    /// the number of groups.
+    /// The groups that have not completed the current stage. Tracking them avoids scanning all groups on
+    /// every event.
     pending: BTreeSet<usize>,
     /// The groups that may have a new action.
     changed: BTreeSet<usize>,
     /// The groups with a member that has not yet reported which truncation ranges it no longer needs.
     unasked: BTreeSet<usize>,
-    /// The groups in which no reachable segment has the chosen records; see [`Recovery::stuck`].
+    /// The groups in which no reachable segment has all log up to the recovered VDL; see [`Recovery::stuck`].
     lost: BTreeSet<usize>,
 }
 
@@ -262,8 +262,9 @@ impl Recovery {
         Recovery { begins, ..self }
     }
 
-    /// Configures the recovery of a follower volume, whose log may continue at the much higher LSN `reach`. This opening's range
-    /// must cover that, so that the next opening can truncate what this writer sends there.
+    /// Configures the recovery of a follower volume, whose next record may have an LSN as high as `reach`.
+    /// The new truncation range is extended past `reach`, so that a later recovery can still truncate
+    /// everything that this writer sends.
     #[must_use]
     pub fn reaching(self, reach: Lsn) -> Recovery {
         Recovery { reach, ..self }
@@ -562,8 +563,9 @@ impl Recovery {
         self.groups[place.group].members[place.member].state.as_ref()
     }
 
-    /// Whether some group cannot finish although enough of its segments respond, because none of them has the chosen records. This
-    /// may resolve when a segment returns. Reopening under another epoch chooses the records anew.
+    /// Whether some group has a quorum, but no reachable segment with all log up to the recovered VDL.
+    /// Recovery then needs such a segment to return, or must restart under a new epoch, which determines the
+    /// VDL again.
     #[must_use]
     pub fn stuck(&self) -> bool {
         self.stage == Stage::Finish && !self.lost.is_empty()
@@ -585,9 +587,8 @@ impl Group {
         self.log.links.last().map_or(low, |l| l.lsn)
     }
 
-    /// Chooses the most complete segment of a read quorum, preferring a quorum whose logs have had the fewest read failures. A
-    /// segment with a corrupt log reopens quickly, and would block the opening forever if it were the most complete one in several
-    /// groups.
+    /// Chooses the segment to read the log from: the most complete one of a read quorum. Segments with fewer
+    /// read failures are preferred, so that a node with a corrupt log cannot block recovery forever.
     fn choose_source(&self, ranges: &[TruncationRange]) -> usize {
         let aligned = self.members_where(|s| s.truncations == ranges);
         let unread = |member: &usize| self.members[*member].unread;

@@ -604,7 +604,7 @@ fn an_answer_costs_the_same_however_many_groups_there_are() {
     };
     let before = TruncationRange { epoch: VolumeEpoch(1), from: Lsn::ZERO, to: Lsn(10) };
     let (mut due, mut answers) = (std::collections::VecDeque::from(recovery.actions()), 0);
-    // Examining all groups for each reply would take many minutes.
+    // This loop finishes quickly only if recovery does not scan all groups for each reply.
     while recovery.outcome().is_none() {
         let event = match due.pop_front().expect("the opening is not through") {
             Action::Open(place) => Event::State(place, state(place, vec![before])),

@@ -212,8 +212,8 @@ async fn a_node_that_moves_is_followed() {
     let mut writer = Writer::new(&volume);
     writer.commit(&[1], b"here").await.expect("durable");
     cluster.nodes[4].kill().await;
-    // Start another process with the same ID, as if the disk had moved to another machine. It is empty, so it refuses to take
-    // part, and its reply shows that the driver found it.
+    // Start a node with the same ID at a new address. It has no segments and so rejects requests, which
+    // proves that the driver connected to it.
     let other = FakeNode::start(5).await;
     cluster.directory.moved(5, other.addr());
     eventually("it is found", || volume.status().nodes[4].addr == other.addr()).await;

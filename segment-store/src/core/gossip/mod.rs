@@ -31,10 +31,11 @@ pub const CATCH_UP_INTERVAL: Duration = Duration::from_millis(100);
 /// The gossip interval for an up-to-date full segment.
 pub const HEALTHY_INTERVAL: Duration = Duration::from_secs(2);
 
-/// The number of idle segments per node that can each gossip once per [`HEALTHY_INTERVAL`]. If there are
-/// more, each gossips less often, so that the total rate stays the same.
+/// Up to this many idle segments per node gossip once per [`HEALTHY_INTERVAL`]. With more segments the
+/// interval grows, so that the node's total gossip rate stays constant.
 const QUIET_COPIES: usize = 32;
-/// A segment that agrees with this many consecutive peers forms a read quorum with them, so it is missing no durable record.
+/// The number of peers that must report the same state as this segment to prove it up to date. Together with
+/// it, they form a read quorum.
 const AGREEING_PEERS: usize = 2;
 
 /// The gossip interval for an up-to-date tail segment. The replies determine how much log it may discard.
@@ -47,7 +48,8 @@ pub struct LocalState {
     pub kind: SegmentKind,
     /// The state that this segment reports to peers.
     pub state: SegmentState,
-    /// Whether the segment can distinguish live records from void ones under its current epoch.
+    /// Whether the segment knows the truncation ranges that apply in its current epoch, and so can tell which
+    /// records are void.
     pub cleared: bool,
     /// The page copy in progress, if any.
     pub copying: Option<PageCopyState>,
@@ -157,7 +159,8 @@ pub struct Gossip {
     ahead: Lsn,
     /// The number of consecutive replies that offered no log while some peer is known to be ahead.
     in_vain: usize,
-    /// Whether one of those replies came from a peer that is ahead but has discarded the needed log.
+    /// Whether a peer counted in `in_vain` is ahead of this segment but has already discarded the log that it
+    /// needs.
     log_gone: bool,
     /// Whether the last step requested log or started a page copy. If the data then arrives, `in_vain` is reset.
     asks_anew: bool,
@@ -288,10 +291,9 @@ impl Gossip {
     pub fn on_progress(&mut self, now: Duration, pause: Duration) {
         (self.asked, self.pause) = (Some(now), pause);
         if std::mem::take(&mut self.asks_anew) {
-            // Reset the count of unhelpful replies when data arrives, not when it is requested. A peer that
-            // claims to have the log may be unable to deliver it: its copy may be corrupt, and the other
-            // peers may have discarded theirs. If the request reset the count, the segment would go through
-            // all peers again and end up at the same one, instead of asking the next peer for pages.
+            // Reset `in_vain` only when data arrives, not when it is requested. Otherwise a peer that
+            // advertises log but cannot deliver it would be retried forever, and the segment would never fall
+            // back to copying pages.
             self.begin_round();
         }
     }

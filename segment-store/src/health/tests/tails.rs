@@ -149,8 +149,8 @@ fn a_copy_of_another_kind_than_the_seat_makes_room() {
     });
 }
 
-/// A tail decides to skip ahead while it is being dropped and replaced by a full copy. The new copy must not take that skip as
-/// evidence that it has the pages.
+/// A tail segment is replaced by a full segment while it is skipping missing log. The skip must not apply to
+/// the new segment, which would then claim pages that it does not have.
 #[test]
 fn what_a_dropped_tail_found_out_says_nothing_of_the_full_copy_behind_it() {
     block_on(async {
