@@ -87,7 +87,7 @@ pub struct CteScanNode {
     read: usize,
     /// The reader of a spilled chunk, and the number of rows to skip because they were already read from memory.
     file: Option<(SpilledRowReader, usize)>,
-    /// Whether this reader may stop early and has not yet told the CTE's plan so.
+    /// Whether an early-stop hint ([`Node::hint_early_stop`]) still has to be forwarded to the CTE's plan.
     has_hint: bool,
 }
 

@@ -271,14 +271,15 @@ impl<'a> Cx<'a> {
                     drawn.record_call_result((callee.routine.oid, encode_values(&args)), value);
                 }
                 Attempt::Wait(_) => {
-                    return Err(SqlError::internal("unexpected pending call during expression evaluation"));
+                    return Err(SqlError::internal("an expression requested an unexpected asynchronous call"));
                 }
             }
         }
     }
 
-    /// Retries an evaluation, performing the asynchronous calls that it requests, until it finishes or requests a call that needs
-    /// `&mut self`. `first` is the outcome of the previous attempt, if it has not been handled yet.
+    /// Retries an evaluation until it finishes, and performs the asynchronous calls that it requests. Stops
+    /// early at a call that needs `&mut self`. `first` is the outcome of the previous attempt, if the caller
+    /// has not handled it yet.
     async fn evaluate_up_to_run<T>(
         &self,
         drawn: &mut VolatileMemo,

@@ -418,7 +418,9 @@ impl Projection {
         project(&self.batch, &mut self.done, &self.exprs, cx).await.map(Some)
     }
 
-    /// Projects only rows whose evaluation cannot be noticed if the consumer stops before them.
+    /// Projects rows for a consumer that may stop early. Expressions with side effects or subqueries are
+    /// evaluated for one row at a time, and a data or constraint error is postponed until the consumer asks
+    /// for the failing row.
     async fn project_on_demand(&mut self, cx: &mut Cx<'_>) -> SqlResult<RowBatch> {
         let is_single = self.exprs.iter().any(|expr| expr.has_side_effects() || expr.has_subplan());
         let end = if is_single { self.done + 1 } else { self.batch.len() };

@@ -81,8 +81,8 @@ async fn run_due_checks(
     Ok(())
 }
 
-/// Returns the OID and deferrability of each constraint with this name, from the first schema on the search path that has any,
-/// and of its copies on partitions, which may have other names and schemas.
+/// Returns the OID and deferrability of each constraint with this name in the first schema on the search path
+/// that has one. Also returns the constraints' copies on partitions, which may have other names and schemas.
 fn named(
     view: &CatalogSnapshot,
     ctx: &SessionContext,

@@ -168,7 +168,7 @@ pub(crate) fn open(txn: &mut Transaction, name: &str, cursor: RoutineCursor) {
     }
 }
 
-/// Returns a cursor that [`take_cursor`] removed to the transaction.
+/// Gives a cursor back to the transaction after [`take_cursor`].
 pub(crate) fn put_back(txn: &mut Transaction, name: &str, cursor: RoutineCursor) {
     if let Some(open) = txn.attached_mut::<OpenCursors>() {
         open.all.get_mut().insert(name.into(), cursor);

@@ -25,12 +25,13 @@ impl Deref for Database {
     }
 }
 
-/// Drops the temporary tables that sessions have left behind, binds old definitions, and starts automatic ANALYZE.
+/// Drops orphaned temporary tables, binds the definitions stored by release 0.2.0, and starts automatic
+/// ANALYZE.
 fn on_open(database: &Arc<OpenDatabase>) -> BoxFuture<'_, SqlResult<()>> {
     Box::pin(async move {
         drop_orphaned_temp_schemas(database).await?;
         if let Err(error) = bind_old_definitions(database).await {
-            tracing::warn!(error = ?error.message, "cannot bind the definitions of release 0.2.0; they are still resolved by name");
+            tracing::warn!(error = ?error.message, "could not upgrade the SQL definitions stored by release 0.2.0; they still look up objects by name at each use");
         }
         analyze::start_auto_analyze(database);
         Ok(())
@@ -74,8 +75,9 @@ impl Database {
         Database::open_at_level(pool, temp_dir, FeatureLevel::CURRENT)
     }
 
-    /// Like [`Database::open_with_pool`], for a volume that engines of earlier builds may use. It migrates the catalog only to the
-    /// format that every build of the feature level `level` reads. The other functions migrate it to the newest one.
+    /// Like [`Database::open_with_pool`], for a volume that older engine builds may still use. The catalog is
+    /// migrated only as far as feature level `level` allows. The other `open` functions migrate it to the
+    /// newest format.
     pub fn open_at_level(
         pool: Arc<BufferPool>,
         temp_dir: PathBuf,

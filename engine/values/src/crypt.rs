@@ -73,7 +73,7 @@ pub fn gen_salt(kind: &str, rounds: Option<i64>, random: &[u8; 16]) -> SqlResult
             Ok(format!("$1${}", digits.collect::<String>()))
         }
         "md5" => Err(invalid("gen_salt: Incorrect number of rounds")),
-        "des" | "xdes" => Err(SqlError::unsupported(format!("salt type {kind}")).hint("Use bf.")),
+        "des" | "xdes" => Err(SqlError::unsupported(format!("salt type {kind}")).hint("Use gen_salt('bf').")),
         _ => Err(invalid("gen_salt: Unknown salt algorithm")),
     }
 }

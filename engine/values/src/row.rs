@@ -280,7 +280,7 @@ fn var_size(datum: &Datum, ty: SqlType) -> usize {
         Datum::Jsonb(json) => json.bytes().len(),
         Datum::JsonPath(path) => path.to_string().len(),
         Datum::TsQuery(query) => query.sort_key().len(),
-        // These sizes are overestimates, which at worst cause wide offsets to be used.
+        // These sizes are overestimates. At worst, the row uses wider column offsets than it needs.
         Datum::Shape(shape) => shape.memory_bytes(),
         Datum::TsVector(vector) => vector.memory_bytes(),
         Datum::Numeric(n) => 8 + 2 * n.digits().groups.len(),

@@ -60,7 +60,7 @@ pub fn word_similarity(a: &str, b: &str, whole_words: bool) -> f32 {
             if ends(last) && (whole_words || is_wanted[last]) {
                 best = best.max(ratio(common, wanted.len(), seen.len()));
             }
-            // Extending the extent further cannot improve the result.
+            // A longer run of trigrams cannot have a higher similarity.
             if wanted.len() as f32 / seen.len() as f32 <= best {
                 break;
             }

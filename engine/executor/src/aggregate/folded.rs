@@ -84,8 +84,8 @@ impl Pass {
             match scanner.with_rows(|batch, taken| folding.take(&program, batch, taken)) {
                 Some(BatchOutcome::Taken) => {}
                 Some(BatchOutcome::FallBackForBatch) => {
-                    // The vectorized state may already hold this row's group, which would be returned twice if the row spilled to
-                    // a partition.
+                    // Disable spilling. The vectorized state may already hold a row's group, and spilling the
+                    // row would output that group twice.
                     self.may_partition = false;
                     while !input.is_at_batch_boundary()
                         && let Some(batch) = input.next_boxed(cx).await?

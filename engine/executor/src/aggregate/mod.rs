@@ -356,7 +356,8 @@ impl Pass {
     }
 }
 
-/// Returns the sort key prefix that keeps the arguments of one aggregate call in one group together.
+/// Encodes a group and an aggregate call as a sort key prefix, so that the call's inputs for that group sort
+/// together.
 fn place(group: usize, call: usize) -> Vec<u8> {
     let mut key = (group as u64).to_be_bytes().to_vec();
     key.extend_from_slice(&(call as u32).to_be_bytes());

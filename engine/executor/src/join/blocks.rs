@@ -37,7 +37,8 @@ enum Phase {
     Load,
     /// Scanning the right rows against the block.
     Pass(Box<Passing>),
-    /// Emitting the block's rows that are output without a right row, starting at this index.
+    /// Emitting the left rows that are output without a right row, as in left, semi and anti joins. Holds the
+    /// index of the next row in the block.
     Alone(usize),
     /// Emitting the unmatched right rows of a full join, after the last block.
     Rest(Box<SpilledRowReader>, usize),

@@ -73,7 +73,8 @@ impl Probe {
         }
     }
 
-    /// With `is_on_demand`, the rows found so far are returned before more left rows are read.
+    /// Returns the next batch of joined rows. With `is_on_demand`, it returns a partial batch instead of
+    /// reading more left rows.
     pub(super) async fn next(&mut self, cx: &mut Cx<'_>, is_on_demand: bool) -> SqlResult<Option<RowBatch>> {
         let mut out = RowBatch::new(self.join.width());
         loop {

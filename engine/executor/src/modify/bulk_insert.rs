@@ -82,7 +82,7 @@ impl PendingIndexKeys {
         if txn.attached::<PendingIndexKeys>().is_none() {
             txn.attach(Box::<PendingIndexKeys>::default());
         }
-        txn.attached_mut().expect("it was just attached")
+        txn.attached_mut().expect("the key buffer was just attached to the transaction")
     }
 
     fn held(&self) -> usize {

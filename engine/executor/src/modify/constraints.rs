@@ -9,7 +9,7 @@ use crate::Cx;
 /// Computes the generated columns of a new row and checks the table's constraints.
 #[expect(
     async_fn_in_trait,
-    reason = "callers know the one implementing type, and so that its futures are Send"
+    reason = "callers use the only implementing type, whose futures are known to be Send"
 )]
 pub trait EnforceConstraints {
     /// Computes the generated columns of a row.

@@ -91,8 +91,8 @@ pub async fn run_checks(checks: Vec<Arc<dyn PendingCheck>>, cx: &mut Cx<'_>) -> 
     Ok(())
 }
 
-/// Foreign keys as the catalog defines them now. The transaction may have altered, truncated or dropped the table at the other end of
-/// a key since it queued a check.
+/// The current definitions of the foreign keys of deferred checks. After queuing a check, the transaction may
+/// have altered, truncated or dropped the key's other table.
 #[derive(Default)]
 struct CurrentLinks {
     catalog_version: u64,

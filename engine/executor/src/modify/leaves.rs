@@ -167,7 +167,9 @@ impl TargetLeafTables {
         }
     }
 
-    /// Checks that `new`, which the BEFORE INSERT triggers of leaf `at` returned for the target's row `proposed`, belongs to that leaf.
+    /// Checks that a row still belongs to partition `at` after that partition's BEFORE INSERT triggers.
+    /// `proposed` is the row before the triggers, in the target's layout, and `new` is the row that they
+    /// returned.
     pub fn check_triggered_row(
         &self,
         triggers: &Triggers,

@@ -48,7 +48,8 @@ pub(crate) async fn move_row(
     Ok(Some((id, new)))
 }
 
-/// Rejects moving a row out of a partitioned partition that a foreign key references. For that key the row would be deleted.
+/// Rejects moving a row out of a sub-partitioned table that a foreign key references directly. To that
+/// foreign key, the move would be a deletion.
 fn refuse_leaving_referenced_table(
     referential: &ForeignKeyGraph,
     from: &TableInfo,
@@ -58,7 +59,8 @@ fn refuse_leaving_referenced_table(
     let incoming = |table: &TableInfo| {
         referential.tables.get(&table.oid).into_iter().flat_map(|linked| &linked.incoming)
     };
-    // The link's own key describes the leaf partition.
+    // `link.key` points to the leaf partition, so look up the table that the constraint was declared to
+    // reference.
     let referenced = |link: &ForeignKeyLink| {
         link.child.foreign_keys.iter().find(|key| key.oid == link.key.oid).map_or(from.oid, |key| key.parent)
     };

@@ -11,8 +11,9 @@ use sextant_values::{SqlError, SqlResult, sqlstate};
 
 use crate::Cx;
 
-/// The rows that a statement itself has updated or deleted, as a bitmap for each table OID and block of 64 row ids. Command
-/// numbers cannot tell: after a nested statement, the outer one writes under the same number.
+/// The rows that a statement itself has updated or deleted, as a bitmap for each table OID and block of 64
+/// row ids. Command ids cannot identify these rows: after a trigger or function has run a nested statement,
+/// the outer statement writes with the nested statement's command id.
 #[derive(Default)]
 pub(crate) struct ModifiedRows(Mutex<BTreeMap<(u32, u64), u64>>);
 

@@ -46,7 +46,7 @@ impl<'c> PendingCteEvents<'c> {
         self.0.iter().any(|(_, keys)| !keys.is_empty() || keys.statement.is_some())
     }
 
-    /// Whether one of these parts fires a statement-level trigger for `event`.
+    /// Whether any of these CTEs fires the statement-level trigger `one` for `event`.
     fn fires(&self, one: &BoundTrigger, event: TriggerEventSet) -> bool {
         let is_for_any_column = event != TriggerEventSet::UPDATE || one.columns.is_empty();
         self.0.iter().any(|(change, _)| {

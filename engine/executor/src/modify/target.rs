@@ -170,9 +170,10 @@ impl TargetRowReader {
     }
 }
 
-/// Makes equality tests on the target's `ctid`, which is column `id`, false in a recheck. In PostgreSQL an updated row has a new
-/// `ctid`, so `DELETE ... WHERE ctid IN (SELECT ctid ... WHERE expired)` spares a row that was renewed meanwhile. A correlated
-/// subquery gets a `ctid` beyond all others.
+/// Rewrites a recheck condition so that equality tests on the target's `ctid` (column `id`) are false. This
+/// imitates PostgreSQL, where an updated row gets a new `ctid`:
+/// `DELETE ... WHERE ctid IN (SELECT ctid ... WHERE expired)` skips a row that was updated concurrently. A
+/// correlated subquery that reads the `ctid` receives the largest possible value instead.
 fn reject_ctid_matches(condition: &mut Expr, id: usize) {
     fn is_equality(test: &Expr) -> bool {
         match test {

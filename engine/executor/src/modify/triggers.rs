@@ -22,7 +22,7 @@ pub(crate) type AssignedColumns<'a> = Option<&'a [usize]>;
 /// Fires the triggers of one relation.
 #[expect(
     async_fn_in_trait,
-    reason = "callers know the one implementing type, and so that its futures are Send"
+    reason = "callers use the only implementing type, whose futures are known to be Send"
 )]
 pub trait FireTriggers {
     /// Whether any BEFORE ROW trigger fires for this event.
@@ -284,18 +284,20 @@ pub struct AfterRowEvent {
     pub event: TriggerEventSet,
     pub old: Option<Vec<Datum>>,
     pub new: Option<Vec<Datum>>,
-    /// The positions in `triggers` of those that fire.
+    /// The triggers to fire, as indexes into `triggers`.
     pub(crate) places: Vec<usize>,
 }
 
-/// Whether a trigger fires before foreign keys. PostgreSQL implements those as triggers, and fires all triggers in name order.
+/// Whether a trigger fires before the foreign key checks. PostgreSQL runs those checks as triggers named
+/// `RI_ConstraintTrigger...`, and fires all triggers in name order.
 fn fires_before_keys(one: &BoundTrigger) -> bool {
     matches!(one.does, TriggerAction::Call(_)) && one.info.name.as_str() < "RI_ConstraintTrigger"
 }
 
 impl AfterRowEvent {
-    /// Creates the event for the triggers that fire before a modified row's foreign key checks, or for those that fire after them.
-    /// Returns `None` if there are none. As in PostgreSQL, WHEN is evaluated now, even for deferred triggers.
+    /// Creates the AFTER ROW event of a modified row, or returns `None` if no trigger fires. With
+    /// `before_keys` the event has the triggers that fire before the foreign key checks, otherwise the rest.
+    /// As in PostgreSQL, WHEN is evaluated now, even for deferred triggers.
     pub(crate) async fn for_row(
         triggers: &Arc<Triggers>,
         (old, new): (Option<&[Datum]>, Option<&[Datum]>),

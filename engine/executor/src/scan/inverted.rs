@@ -17,7 +17,8 @@ use sextant_values::row::has_large_values;
 use super::{DecodeRows, FETCH_MAX, FIRST_ROWS, ROWS_MAX};
 use crate::Cx;
 
-/// A search key is dropped from an AND if it matches over this many times as many rows as the most selective key.
+/// A search key is dropped from an AND if it matches more rows than this factor times the rows of the most
+/// selective key.
 const MANY_MORE: u64 = 32;
 /// In a table with at most this many rows, the index is used without estimating the number of matches.
 const ALWAYS_FEW: u64 = 1000;

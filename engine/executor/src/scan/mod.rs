@@ -55,7 +55,7 @@ pub struct Scanner {
     bytes: Vec<u8>,
 }
 
-#[expect(clippy::large_enum_variant, reason = "whole tables are read in place, too")]
+#[expect(clippy::large_enum_variant, reason = "boxing would add an allocation to each scan")]
 enum State {
     Start,
     Table(Reading),

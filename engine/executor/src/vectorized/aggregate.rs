@@ -15,8 +15,8 @@ use super::semantics::for_equality;
 use super::totals::{Accumulator, Call, Grouped};
 use super::{ROWS, VectorResult};
 
-/// Vectorization is abandoned once the batches that fell back to the row executor exceed both `ODD_MAX` in number and
-/// 1/`ODD_SHARE` of all batches.
+/// Vectorization is abandoned once more than `ODD_MAX` batches, and more than 1/`ODD_SHARE` of all batches,
+/// have fallen back to the row executor.
 const ODD_MAX: u32 = 4;
 const ODD_SHARE: u32 = 8;
 /// The estimated size in bytes of the row executor's aggregate state, into which each partial result is merged at the end.

@@ -48,7 +48,7 @@ impl DecimalSums {
         };
         let bits =
             aligned.as_ref().unwrap_or(&values.values).iter().fold(0, |bits, n| bits | n.unsigned_abs());
-        // Setting all bits up to the highest one gives an upper bound on each value's magnitude.
+        // Round up to the next 2^n - 1, which is an upper bound on each value's magnitude.
         let each = u128::MAX.checked_shr(bits.leading_zeros()).unwrap_or(0);
         let added = each.checked_mul(rows as u128).filter(|added| *added <= MOST).ok_or(RowFallback)?;
         if self.most + added > MOST {
@@ -76,8 +76,7 @@ impl DecimalSums {
 
     /// Moves the integer sums into the arbitrary-precision totals and resets them to zero.
     fn put_aside(&mut self) -> VectorResult<()> {
-        // With many groups, moving every sum to its arbitrary-precision total would cost more than processing the rows between two
-        // such moves.
+        // This step visits every group. With many groups, it would cost more than vectorization saves.
         if self.groups.len() > ROWS {
             return Err(RowFallback);
         }

@@ -59,7 +59,8 @@ pub(crate) fn pipeline(node: &Node, cx: &Cx<'_>) -> Option<(Pipeline, Vec<Expr>)
         }
         Node::Project(projection) => {
             let (input, exprs) = projection.fresh()?;
-            // A pipeline computes only the columns that are read, which would skip the side effects of the others.
+            // A pipeline skips the columns that nothing reads, so it would lose the side effects of volatile
+            // expressions.
             if exprs.iter().any(Expr::is_volatile) {
                 return None;
             }

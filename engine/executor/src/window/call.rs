@@ -245,7 +245,8 @@ impl WindowCallState {
         })
     }
 
-    /// Computes `ntile`: the current row's bucket among buckets of nearly equal size, of which the first are larger.
+    /// Computes `ntile`: returns the current row's bucket number. If the rows do not divide evenly, the first
+    /// buckets get one extra row.
     async fn bucket(&mut self, args: &[Expr], rows: &mut Partition, cx: &mut Cx<'_>) -> SqlResult<Datum> {
         if let (None, Some(arg)) = (self.buckets, args.first()) {
             self.buckets = value(arg, rows.at, rows, cx).await?.as_i64();

@@ -10,7 +10,7 @@ use super::{
 pub struct AlterTable {
     /// The kind of relation named in the statement.
     pub kind: ObjectKind,
-    /// IF EXISTS.
+    /// Whether IF EXISTS is specified.
     pub if_exists: bool,
     pub table: RelationName,
     /// The actions in the order written.

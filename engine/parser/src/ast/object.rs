@@ -151,12 +151,12 @@ pub enum ObjectReference {
 #[derive(Debug, Clone, PartialEq)]
 pub struct Drop {
     pub kind: ObjectKind,
-    /// CONCURRENTLY.
+    /// Whether CONCURRENTLY is specified.
     pub concurrently: bool,
-    /// IF EXISTS.
+    /// Whether IF EXISTS is specified.
     pub if_exists: bool,
     pub objects: Vec<ObjectReference>,
-    /// CASCADE.
+    /// Whether CASCADE is specified.
     pub cascade: bool,
 }
 
@@ -168,7 +168,7 @@ pub struct Rename {
     pub kind: ObjectKind,
     /// The object kind written after ALTER. ALTER TABLE may also name a view.
     pub of: ObjectKind,
-    /// IF EXISTS.
+    /// Whether IF EXISTS is specified.
     pub if_exists: bool,
     /// ONLY: do not rename the column or constraint in child tables.
     pub only: bool,
@@ -184,7 +184,7 @@ pub struct Rename {
 #[derive(Debug, Clone, PartialEq)]
 pub struct SetSchema {
     pub kind: ObjectKind,
-    /// IF EXISTS.
+    /// Whether IF EXISTS is specified.
     pub if_exists: bool,
     pub object: ObjectReference,
     /// The new schema.
@@ -195,7 +195,7 @@ pub struct SetSchema {
 #[derive(Debug, Clone, PartialEq)]
 pub struct SetOwner {
     pub kind: ObjectKind,
-    /// IF EXISTS.
+    /// Whether IF EXISTS is specified.
     pub if_exists: bool,
     pub object: ObjectReference,
     /// The new owner.
@@ -266,7 +266,7 @@ pub struct AlterEnum {
 pub enum EnumChange {
     /// ADD VALUE.
     Add {
-        /// IF NOT EXISTS.
+        /// Whether IF NOT EXISTS is specified.
         if_not_exists: bool,
         label: String,
         /// BEFORE (true) or AFTER (false) an existing label. `None` adds the label at the end.
@@ -340,7 +340,7 @@ pub enum DomainChange {
 /// CREATE COLLATION.
 #[derive(Debug, Clone, PartialEq)]
 pub struct CreateCollation {
-    /// IF NOT EXISTS.
+    /// Whether IF NOT EXISTS is specified.
     pub if_not_exists: bool,
     pub name: ObjectName,
     /// The existing collation to copy, named after FROM.
@@ -352,12 +352,12 @@ pub struct CreateCollation {
 /// CREATE EXTENSION.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct CreateExtension {
-    /// IF NOT EXISTS.
+    /// Whether IF NOT EXISTS is specified.
     pub if_not_exists: bool,
     pub name: String,
     pub schema: Option<String>,
     pub version: Option<String>,
-    /// CASCADE.
+    /// Whether CASCADE is specified.
     pub cascade: bool,
 }
 

@@ -186,6 +186,6 @@ pub struct DropDatabase {
     /// Whether IF EXISTS is specified.
     pub if_exists: bool,
     pub name: String,
-    /// WITH (FORCE).
+    /// Whether WITH (FORCE) is specified.
     pub force: bool,
 }

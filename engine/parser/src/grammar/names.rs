@@ -56,8 +56,9 @@ impl Parser<'_> {
         }
     }
 
-    /// Whether the token at lookahead `ahead` is `word` and the next token turns it into one of PostgreSQL's lookahead tokens
-    /// NOT_LA, NULLS_LA or WITH_LA. These cannot be names.
+    /// Whether the token at lookahead `ahead` is `word` and starts a two-word construct such as NOT IN, NULLS
+    /// FIRST or WITH TIME. PostgreSQL scans those as the tokens NOT_LA, NULLS_LA and WITH_LA, which cannot be
+    /// names.
     pub(super) fn is_lookahead_keyword(&self, ahead: usize, word: K) -> bool {
         let successors: &[K] = match word {
             _ if !self.is_at(ahead, word) => return false,

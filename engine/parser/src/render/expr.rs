@@ -100,8 +100,8 @@ fn binding(expr: &Expr) -> Precedence {
     }
 }
 
-/// Returns the next higher precedence. An operand needs at least that precedence to go without parentheses where equal precedence
-/// would change the grouping, as for `b - c` in `a - (b - c)`.
+/// Returns the next higher precedence. It is the minimum for an operand that needs parentheses at equal
+/// precedence, such as `b - c` in `a - (b - c)`.
 fn above(binding: Precedence) -> Precedence {
     match binding {
         Precedence::Or => Precedence::And,

@@ -1,4 +1,5 @@
-//! Binds every stored definition of a database, as the statements that use it would.
+//! Checks that every stored definition in a database, such as a view, default or constraint, can still be
+//! bound.
 
 use std::sync::Arc;
 
@@ -134,7 +135,8 @@ impl Checker<'_> {
             self.bind(object, repair, |mut binder| binder.bind_foreign_key(table.clone(), key));
         }
         let view = self.view.clone();
-        // Release 0.2.0 marked an index as valid although ON ONLY had left the partitions without it.
+        // After CREATE INDEX ON ONLY, release 0.2.0 marked a partitioned index as valid even if partitions
+        // had no matching index.
         let partitions = view.direct_partitions(table.oid);
         for index in table.indexes.iter().filter(|index| index.valid) {
             let Some(partition) =

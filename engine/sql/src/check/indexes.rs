@@ -31,7 +31,7 @@ pub(super) async fn check(
         let (has_null, mut keys) = match violation(keys)? {
             Ok(keys) => keys,
             Err(error) => {
-                let problem = format!("its key in index {} cannot be computed: {}", name(), error.message);
+                let problem = format!("the row's key for index {} cannot be computed: {}", name(), error.message);
                 findings.push(of.bad_row("missing_index_entry", row.id, problem));
                 continue;
             }
@@ -56,7 +56,7 @@ pub(super) async fn check(
         }
         if !is_indexed {
             let (problem, repair) =
-                (format!("index {} does not find the row", name()), format!("REINDEX INDEX {};", name()));
+                (format!("a search of index {} does not find this row", name()), format!("REINDEX INDEX {};", name()));
             findings.push(of.finding("missing_index_entry", row.id, problem, repair));
         }
         if is_excluded_by_earlier_row((table, index), (row.id, row.values), cx.snapshot).await? {

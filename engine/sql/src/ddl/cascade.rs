@@ -30,7 +30,8 @@ impl DropBehavior {
     }
 }
 
-/// Returns the OID whose lock keeps an object from gaining dependents. A part of a relation has no lock of its own.
+/// Returns the OID to lock so that no other transaction can create a dependency on `object`. Returns `None`
+/// for an object without a lock of its own, such as an index or a constraint.
 fn own_lock(catalog: &CatalogSnapshot, object: ObjectId) -> Option<u32> {
     match object {
         ObjectId::Relation(oid) if matches!(catalog.relation(oid), Some(Relation::Index(_))) => None,
@@ -98,7 +99,7 @@ impl Ddl<'_> {
         })
     }
 
-    /// Drops what depends on an object that the caller removes itself.
+    /// Drops the dependents of an object, but not the object itself, which the caller removes.
     pub(crate) async fn drop_dependents(
         &mut self,
         object: ObjectId,
@@ -119,17 +120,19 @@ impl Ddl<'_> {
         }
     }
 
-    /// Finds and locks what depends on the named objects in the dependency graph. The search is repeated until it has run on a catalog
-    /// that was read with all its locks held, because an object can gain dependents until it is locked.
+    /// Finds and locks the dependents of the named objects. An object can gain dependents until it is locked,
+    /// so the search repeats until it finds nothing more to lock.
     async fn search_and_lock(&mut self, named: &[ObjectId], behavior: DropBehavior) -> SqlResult<Deletion> {
         let mut locked: HashSet<(u32, bool)> = HashSet::new();
         loop {
             let (catalog, held) = (self.view(), locked.len());
             let deletion = catalog.plan_deletion(named, &self.names(&catalog))?;
             let is_refused = behavior == DropBehavior::Restrict && deletion.cascaded().next().is_some();
-            // In this order, a relation is locked before the objects that depend on it, as queries do.
+            // Iterate in reverse, to lock each relation before its dependents. Queries lock in the same
+            // order.
             for object in deletion.objects().rev() {
-                // A statement that will be refused does not wait for the users of a table that it would only have altered.
+                // If RESTRICT will make the DROP fail anyway, do not wait for locks on tables that it would
+                // only alter.
                 let owner = owner_lock(&catalog, object).filter(|_| !is_refused);
                 let own = own_lock(&catalog, object).map(|oid| (oid, TableLock::AccessExclusive));
                 // A trigger also fires on the partitions of its table.

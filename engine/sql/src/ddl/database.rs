@@ -295,7 +295,7 @@ impl Ddl<'_> {
         let locale = options.locale_after(&of_template)?;
         let (order, old) = (locale.sort_order()?, of_template.sort_order()?);
         if !locale.is_supported() {
-            let message = format!("locale \"{}\" is not known: text is ordered by its bytes", locale.collate);
+            let message = format!("locale \"{}\" is not recognized; text will be sorted in byte order", locale.collate);
             let told = SqlError::new("01000", message)
                 .hint("Use a name such as \"en_US\", or LOCALE_PROVIDER icu and ICU_LOCALE.");
             self.notices.push(Notice { severity: "WARNING", fields: told });

@@ -34,7 +34,8 @@ impl Ddl<'_> {
         }
         if drop.kind == ObjectKind::Index {
             self.refuse_shared_partition_indexes(&named)?;
-            // Equal indexes of a partitioned table can share an index of a partition, which then goes with the last of them.
+            // Identical indexes on a partitioned table can share one index on a partition. Drop the parent
+            // indexes one at a time, so that the shared index is dropped with the last one.
             let catalog = self.view();
             let is_parent = |index: &ObjectId| {
                 catalog.is_partitioned(index.base_oid())
@@ -172,8 +173,8 @@ impl Ddl<'_> {
         })))
     }
 
-    /// Rejects dropping a partition's index without the parent's index that needs it. The dependency graph does not cover this
-    /// if the parent has several indexes with the same definition, which share an index that release 0.2.0 created.
+    /// Rejects dropping a partition's index while an index of the parent table needs it. The dependency graph
+    /// misses one such case: release 0.2.0 let identical parent indexes share a single partition index.
     fn refuse_shared_partition_indexes(&mut self, named: &[ObjectId]) -> SqlResult<()> {
         let catalog = self.view();
         for object in named {

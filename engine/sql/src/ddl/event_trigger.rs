@@ -192,7 +192,8 @@ impl EventTriggerState {
         self.end_for_objects(db, ctx, txn, oids).await
     }
 
-    /// Like `end`, for a statement that may have changed only the objects `oids`, in any of its transactions.
+    /// Like `end`, but considers only the objects `oids`. It is for statements that run as several
+    /// transactions.
     pub(super) async fn end_for_objects(
         &self,
         db: &Arc<OpenDatabase>,

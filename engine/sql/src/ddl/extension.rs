@@ -100,10 +100,12 @@ impl Ddl<'_> {
         Ok((extension, self.view().extension_schema(extension).ok_or_else(|| missing(name))?))
     }
 
-    /// Fails with 42501 unless the current role owns an extension in the schema `namespace`.
+    /// Fails with 42501 unless the current role owns the extension, which is installed in the schema
+    /// `namespace`.
     ///
-    /// The owner of an extension from before format 16 is unknown. The schema's owner stands in for it. So does any role that could have
-    /// created it, unless the statement `affects_others`, as CASCADE does.
+    /// An extension created before format 16 has no recorded owner, so the schema's owner is accepted
+    /// instead. Any role with CREATE on the schema is accepted too, unless `affects_others` is set, as it is
+    /// for CASCADE.
     fn must_own_extension(
         &mut self,
         extension: &Extension,
@@ -129,7 +131,8 @@ impl Ddl<'_> {
         self.db.catalog.put_object(self.txn, extension.to_catalog_row(namespace, text)).await
     }
 
-    /// Executes ALTER EXTENSION ... SET SCHEMA. Stored definitions name the members without a schema, so they follow.
+    /// Executes ALTER EXTENSION ... SET SCHEMA. Stored definitions need no change, because they refer to the
+    /// extension's objects by unqualified names.
     pub(super) async fn move_extension(&mut self, name: &str, schema: &str) -> SqlResult<()> {
         let (extension, _) = self.installed_extension(name)?;
         self.lock_oid(extension.oid, TableLock::ShareUpdateExclusive).await?;

@@ -82,8 +82,8 @@ impl Ddl<'_> {
             }
             taken => taken.map(|()| false),
         }?;
-        // Retry after concurrent DDL only if this new lock had to wait or the attempt has changed nothing yet. DDL that held no
-        // conflicting lock is no reason to discard completed work.
+        // After concurrent DDL, restart the statement only if it had to wait for this lock or has changed
+        // nothing yet. Without a wait there was no lock conflict, so completed work is kept.
         let is_unchanged =
             self.attempt.is_some_and(|at| at.changes == self.db.catalog.change_count(self.txn));
         if self.txn.lock_mark() > held && (has_waited || is_unchanged) && self.has_concurrent_ddl() {
@@ -155,7 +155,8 @@ impl Ddl<'_> {
         }
     }
 
-    /// Locks the objects that the attempt removed or now depends on, and loads those that it has written.
+    /// Locks the objects that the attempt dropped or created dependencies on, and then loads the definitions
+    /// that it wrote.
     async fn finish_attempt(&mut self, attempt: DdlAttempt, before: &CatalogSnapshot) -> SqlResult<()> {
         let concerned = self.db.catalog.ddl_dependencies(self.txn, attempt.changes, before);
         let held = self.txn.lock_mark();

@@ -40,7 +40,7 @@ pub(super) fn name_of(object: &ObjectReference) -> SqlResult<&ObjectName> {
         ObjectReference::Name(name) => Ok(name),
         ObjectReference::Type(ty) => Ok(&ty.name),
         _ => Err(SqlError::internal(
-            "a function, operator or cast was given where only an object's name is valid",
+            "expected an object name, but found a function, operator or cast signature",
         )),
     }
 }

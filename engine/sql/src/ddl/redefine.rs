@@ -31,9 +31,11 @@ enum Rewritten {
     Statistics(ExtendedStatistics),
 }
 
-/// Binds the definitions that release 0.2.0 stored with unresolved names, in one transaction. It runs whenever a writer opens the
-/// database, so it also completes after a crash, and covers what an older writer added during a rolling upgrade. Once the volume's format
-/// keeps older writers out, it runs one last time and records that.
+/// Binds the definitions that release 0.2.0 stored with unresolved names, in one transaction.
+///
+/// This runs whenever a writer opens the database, because a crash may have interrupted it, or an older
+/// writer may have added definitions during a rolling upgrade. Once older writers can no longer open the
+/// volume, it sets `Property::DefinitionsBound`, and later calls do nothing.
 pub(crate) async fn bind_old_definitions(db: &Arc<OpenDatabase>) -> SqlResult<()> {
     let (ctx, before) = (SessionContext::new("", ""), db.catalog.view(None));
     let edit = Redefinition::new(db, &ctx, before.clone(), DefinitionEdit::BindNames);
@@ -64,7 +66,7 @@ pub(crate) async fn bind_old_definitions(db: &Arc<OpenDatabase>) -> SqlResult<()
     }
     txn.commit().await?;
     if count > 0 {
-        tracing::info!(count, "bound the definitions of release 0.2.0");
+        tracing::info!(count, "upgraded the SQL definitions stored by release 0.2.0: their object names are now resolved");
     }
     Ok(())
 }
@@ -113,11 +115,11 @@ fn queries_using(view: &CatalogSnapshot, object: ObjectId) -> BTreeSet<u32> {
 }
 
 fn warn_unbound(oid: u32, error: &SqlError) {
-    tracing::warn!(oid, error = ?error.message, "cannot bind a definition of release 0.2.0; create it again");
+    tracing::warn!(oid, error = ?error.message, "could not upgrade an object definition stored by release 0.2.0; recreate the object with this OID");
 }
 
 impl<'a> Ddl<'a> {
-    /// Replaces the type `old` with `new`, and applies `edit` to the definitions that it concerns.
+    /// Replaces the type `old` with `new`, and applies `edit` to the stored definitions that use the type.
     pub(super) async fn alter_type_and_definitions(
         &mut self,
         old: &TypeInfo,
@@ -132,7 +134,8 @@ impl<'a> Ddl<'a> {
         self.store_all(all).await
     }
 
-    /// Locks the definitions among `users` that an edit changes. Returns the edit for the catalog as it is with these locks held.
+    /// Locks those definitions in `users` that `edit` would change. Returns the edit with a catalog snapshot
+    /// taken after locking.
     async fn lock_edited(
         &mut self,
         edit: DefinitionEdit,
@@ -162,7 +165,7 @@ impl<'a> Ddl<'a> {
             |of: &Relation| (0..of.columns().len()).filter(|n| !of.columns()[*n].dropped).collect::<Vec<_>>();
         let (old_fields, mut users) = (live(old), column_users(&after, relation));
         if let Relation::View(_) = new {
-            // The view has a new query.
+            // Skip the view itself: its query has just been replaced.
             users.remove(&relation);
         }
         let sources = live(new).iter().map(|n| old_fields.iter().position(|was| was == n)).collect();
@@ -190,7 +193,8 @@ impl<'a> Ddl<'a> {
         self.store_all(rewritten(&edit, &users, &edit.before)?).await
     }
 
-    /// Renames the constraint of an index in the rules and function bodies that name it in ON CONFLICT, before it is renamed itself.
+    /// Replaces a constraint's name in the ON CONFLICT ON CONSTRAINT clauses of rules and function bodies.
+    /// Call this before renaming the constraint's index.
     pub(super) async fn rename_arbiter(&mut self, index: &IndexInfo, to: &str) -> SqlResult<()> {
         let edit = DefinitionEdit::RenameArbiter { index: index.oid, new_name: to.to_owned() };
         let edit = Redefinition::new(self.db, self.ctx, self.view(), edit);
@@ -198,15 +202,16 @@ impl<'a> Ddl<'a> {
         self.store_all(rewritten(&edit, &users, &edit.before)?).await
     }
 
-    /// Makes the conversions in stored definitions independent of the casts that are being created or dropped. Each cast is given by the
-    /// OIDs of its source and target type, and its context. The definitions `dropped` are left alone.
+    /// Rewrites stored definitions so that their type conversions keep their meaning when `casts` are created
+    /// or dropped. Each cast is a source type OID, a target type OID and a context. The definitions in
+    /// `dropped` are skipped.
     pub(super) async fn pin_casts(
         &mut self,
         casts: Vec<(u32, u32, Context)>,
         dropped: &BTreeSet<u32>,
     ) -> SqlResult<()> {
         let users = |view: &CatalogSnapshot| {
-            // Any definition can convert between two built-in types.
+            // A cast between two built-in types may occur in any definition, so all must be searched.
             let of_cast = |(from, to, _): &(u32, u32, Context)| match ObjectId::Type(*from.max(to)).base_oid()
             {
                 oid if oid >= FIRST_USER_OID => view.definitions_reaching(oid),
@@ -221,11 +226,12 @@ impl<'a> Ddl<'a> {
         Ok(())
     }
 
-    /// Pins the casts that a deletion removes, so that their users call their functions directly and depend on them. Returns whether
-    /// there were any.
+    /// Rewrites the definitions that use a cast in `deletion` to call the cast's function directly, so that
+    /// they depend on that function. Returns whether the deletion has any such cast.
     pub(super) async fn pin_dropped_casts(&mut self, deletion: &Deletion) -> SqlResult<bool> {
         let view = self.view();
-        // Nothing that converts a type outlives that type.
+        // Skip a cast whose source or target type is dropped too, because its users are dropped with the
+        // type.
         let remains = |side: &Parameter| !deletion.contains(ObjectId::Type(view.type_oid(side.of.ty)));
         let cast = |object| {
             let ObjectId::Cast(oid) = object else { return None };
@@ -351,7 +357,7 @@ fn in_table(
     new: &TableInfo,
     after: &Arc<CatalogSnapshot>,
 ) -> SqlResult<Option<Box<TableInfo>>> {
-    // Keys are bound without a session when the catalog is loaded, so the table's schema does not apply to them.
+    // Bind key expressions without the table's schema on the search path, as the catalog loader does.
     let in_key = |text: &str| {
         edit.in_expression(text, |binder, expr| binder.stored_key(expr, &Scope::for_table(old, &old.name)))
     };

@@ -50,7 +50,8 @@ impl Ddl<'_> {
         Ok(())
     }
 
-    /// Rejects dropping a column of a table whose row type a remaining column stores, because values store fields by position.
+    /// Rejects dropping a column of `table` while another column, which is not being dropped, has the table's
+    /// row type. Stored composite values identify their fields by position.
     fn refuse_stored_rows(&mut self, table: &TableInfo, deletion: &Deletion) -> SqlResult<()> {
         let users = self.columns_using_row_type(table);
         let Some((other, n)) =
@@ -95,7 +96,8 @@ impl Ddl<'_> {
                 } else if let Some((info, field)) = view.type_info(oid).zip(planned.column_at(oid, n)) {
                     let change =
                         AttributeChange::Drop { if_exists: true, name: field.name.clone(), cascade: true };
-                    // The deletion itself has reported the columns of typed tables.
+                    // Discard this step's notices: the DROP has already reported the dropped columns of typed
+                    // tables.
                     let reported = self.notices.len();
                     self.change_attributes(info.clone(), &[change]).await?;
                     self.notices.truncate(reported);

@@ -271,7 +271,8 @@ impl Ddl<'_> {
         Ok(())
     }
 
-    /// Writes the whole-row references in a table's expressions as `table.*`, so that a column of the table's name cannot capture them.
+    /// Rewrites the whole-row references in a table's expressions from `t` to `t.*`, so that they cannot be
+    /// mistaken for a column named `t`.
     pub(super) async fn spell_out_whole_rows(&mut self, table: &TableInfo) -> SqlResult<Arc<TableInfo>> {
         let mut changed = table.clone();
         self.rename_in_expressions(
@@ -297,7 +298,9 @@ impl Ddl<'_> {
             let mut bound = |text: &str, scope| {
                 binder.row_expression(&stored_expr::parse_stored_expression(text)?, scope)
             };
-            // The table's new name may be that of a column. A column's new name captures nothing, because whole rows are spelled out.
+            // Check that the expression keeps its meaning, because the table's new name may equal a column
+            // name. A column rename needs no check, because whole-row references are already written as
+            // `t.*`.
             if new != *text
                 && !matches!(what, Renaming::Column { .. })
                 && Some(bound(text, &before)?) != bound(&new, &after).ok()

@@ -138,7 +138,8 @@ impl Ddl<'_> {
             refuse_rows(event, |visit| walk_statement(&mut action.clone(), visit))?;
             self.binder()?.check_rule_action(&action, rows.clone())?;
             let qualified = self.binder()?.qualified_action(&action, rows.clone());
-            // A qualified name can be ambiguous, as under a join with an alias.
+            // Use the qualified action only if it still binds. Qualifying a name can make it ambiguous, for
+            // example in a join with an alias.
             if self.binder()?.check_rule_action(&qualified, rows.clone()).is_ok() {
                 action = qualified;
             }

@@ -38,7 +38,8 @@ impl Ddl<'_> {
         }
         // Names in the schema elements resolve to the new schema first.
         ctx.update_session_info(|session| session.search_path.insert(0, name.clone()));
-        // As in PostgreSQL, an element can use one of an earlier kind that is written after it.
+        // As in PostgreSQL, create sequences first, then tables, views and the rest. So a view can use a
+        // table that comes later in the statement.
         let mut elements: Vec<&Statement> = create.elements.iter().collect();
         elements.sort_by_key(|element| match element {
             Statement::CreateSequence(_) => 0,

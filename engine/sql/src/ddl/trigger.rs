@@ -187,8 +187,8 @@ impl Ddl<'_> {
         self.db.catalog.put_trigger(self.txn, new, Some(old.oid)).await
     }
 
-    /// Fails with 42710 if `table`, which is about to become a partition of `parent`, or one of its partitions has a trigger with
-    /// the name of one that it would inherit.
+    /// Fails with 42710 if attaching `table` to `parent` would cause a trigger name conflict: `table` or one
+    /// of its partitions already has a trigger with the same name as an inherited one.
     pub(super) fn refuse_duplicate_triggers(
         &mut self,
         parent: &TableInfo,

@@ -187,7 +187,8 @@ impl Execution {
         if let Some(denied) = &prepared.denied {
             return Err(denied.clone());
         }
-        // A prepared DDL statement is never planned again, so its own catalog may be old.
+        // DDL uses the current catalog. It is never replanned, so the catalog snapshot in its plan may be
+        // stale.
         let is_ddl = matches!(prepared.task, Task::Ddl);
         self.ctx.set_catalog_snapshot(if is_ddl {
             self.db.catalog.view_of(Some(txn))
@@ -257,7 +258,8 @@ impl Execution {
             (self.subqueries, made) = Box::pin(prepared.before.run_deferring_events(&mut cx, None)).await?;
         }
         match &prepared.task {
-            // The query's functions must not see what the triggers do, and may add rows that the checks need.
+            // Run the query to completion before the CTEs' queued triggers and checks. Functions in the query
+            // must not see the triggers' changes, and may insert rows that the checks need.
             Task::Query(plan) if made.has_work() => {
                 let mut cx = Cx { subqueries: &self.subqueries, ..cx.reborrow() };
                 let returned = Box::pin(async {

@@ -92,7 +92,8 @@ impl PreparedPlan {
         matches!(self.task, Task::Ddl | Task::Do(_) | Task::Lock)
     }
 
-    /// Returns the latest catalog snapshot in which the plan was found to hold, for resolving names in parameter and result values.
+    /// Returns the newest catalog snapshot in which the plan is known to be valid, for resolving names in
+    /// parameter and result values.
     #[must_use]
     pub fn catalog_snapshot(&self) -> Arc<CatalogSnapshot> {
         self.validity.view()
@@ -340,7 +341,7 @@ async fn bind(
     };
     let parameters = binder.finish_params()?;
     let denied = binder.check_privileges().err();
-    // A rule that did not fire may fire under the other `session_replication_role`.
+    // The plan depends on `session_replication_role` if that setting decides whether a rule fires.
     let is_replica = binder
         .is_replica
         .get()

@@ -1,4 +1,4 @@
-//! Prepares and runs the statements that rules rewrite an INSERT, UPDATE or DELETE into.
+//! Prepares and runs the statements that result from applying rules to an INSERT, UPDATE or DELETE.
 
 use std::sync::Arc;
 
@@ -58,7 +58,7 @@ impl RuleParameters {
     }
 }
 
-/// Prepares a statement that rules rewrite. Returns `None` if no rule applies.
+/// Applies rewrite rules to a statement and prepares the result. Returns `None` if no rule applies.
 pub(crate) async fn prepare_with_rules(
     db: &Arc<OpenDatabase>,
     ctx: &SessionContext,
@@ -114,7 +114,7 @@ fn rewritten(
 /// to the result.
 fn parsed(tree: &Statement, fired: Arc<RuleExpansion>, of: &ParsedStatement) -> SqlResult<ParsedStatement> {
     let text = tree.to_string();
-    let unread = || SqlError::internal(format!("a rule's statement cannot be read: {text}"));
+    let unread = || SqlError::internal(format!("could not parse a statement produced by a rule: {text}"));
     let read = parse(&text).map_err(|error| match error.sqlstate {
         sqlstate::STATEMENT_TOO_COMPLEX => error.without_position(),
         _ => unread(),
@@ -191,6 +191,6 @@ fn copied(of: &ParsedStatement, made: RewrittenStatements) -> SqlResult<ParsedSt
     let fired = made.steps.first().map(|(_, fired)| fired.clone());
     let tree = made.into_single_statement("COPY")?;
     let fired =
-        fired.ok_or_else(|| SqlError::internal("a statement that rules rewrite has no syntax tree"))?;
+        fired.ok_or_else(|| SqlError::internal("cannot apply rules to a statement that has no syntax tree"))?;
     Ok(ParsedStatement { kind: of.kind.clone(), ..parsed(&tree, fired, of)? })
 }

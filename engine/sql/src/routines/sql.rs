@@ -46,7 +46,8 @@ impl Runner<'_> {
         Ok(())
     }
 
-    /// Runs one statement. `last_of` is the routine if the statement supplies its result.
+    /// Runs one statement of the function body. `last_of` is the function if this is the last statement,
+    /// which supplies the result.
     async fn run_statement(
         &mut self,
         n: u32,

@@ -1,5 +1,6 @@
-//! Tests that a catalog change costs what it changes: on the writer, for cached plans, and for a catalog that follows the stored
-//! rows as a replica's does. Work is counted by [`sextant_catalog::Catalog::work_count`], not timed.
+//! Tests that the cost of a catalog change depends on the change and not on the size of the catalog: on the
+//! writer, for cached plans, and on a replica. Work is counted by [`sextant_catalog::Catalog::work_count`],
+//! not timed.
 
 use std::sync::Arc;
 
@@ -276,7 +277,8 @@ async fn a_followed_catalog_equals_a_loaded_one() {
         c.sql(sql).await;
         follow(&c, sql).await;
     }
-    // The rows are read before the commit, which changes none of their pages.
+    // The replica's catalog reads the changed rows while they are uncommitted. It must then notice the
+    // commit, which modifies none of their pages.
     c.run(&["create table a (x int)", "create table b (y int)", "create role r1", "create role r2"]).await;
     c.run(&["create schema s1 create table t (one int)", "create schema s2 create table t (two int)"]).await;
     c.run(&[

@@ -91,7 +91,8 @@ async fn storage_filters_can_be_forced() {
         for query in ["select id from t where k = 1", "select count(*) from t where s like 'row 1%'"] {
             switches(&c, settings, query, || store.filtered_page_count()).await;
         }
-        // Storage drops the rows for which the first condition would fail, so success proves that the scan used filtered pages.
+        // The query divides by zero unless storage filters on `k = 9` first, so success proves that the
+        // filter was pushed down.
         let guarded = "select count(*) from t where 1 / (k - 1) = 7 and k = 9";
         assert_eq!(c.err(guarded).await.sqlstate, "22012");
         c.sql("set sextant.debug_storage_filters = force").await;

@@ -126,8 +126,8 @@ impl Reader<'_> {
         self.rest = self.rest.trim_start_matches(is_blank);
     }
 
-    /// Whether `c` separates two elements or sub-arrays. Release 0.2.0 wrote a comma after a quoted box, so its dumps and stored
-    /// definitions need that too.
+    /// Whether `c` separates two elements or sub-arrays. A comma is accepted even for `box`, whose delimiter
+    /// is `;`, because release 0.2.0 wrote commas in dumps and stored definitions.
     fn separates(&self, c: char) -> bool {
         c == self.delimiter || c == ','
     }

@@ -46,7 +46,7 @@ pub(super) fn collator(name: &str) -> SqlResult<CollatorBorrowed<'static>> {
     };
     let locale = Locale::try_from_str(&tag(name)).map_err(|_| invalid())?;
     let options = options(&locale).map_err(|keyword| {
-        let message = format!("collations do not support \"{keyword}\" of ICU locale \"{name}\"");
+        let message = format!("keyword \"{keyword}\" in ICU locale \"{name}\" is not supported");
         SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message)
     })?;
     CollatorBorrowed::try_new(CollatorPreferences::from(&locale), options).map_err(|_| invalid())

@@ -67,13 +67,13 @@ impl TextOrder {
         Ok(order)
     }
 
-    /// Returns the number of this order, which is valid only within this process.
+    /// Returns the ID of this sort order, which is valid only within this process.
     #[must_use]
     pub fn number(self) -> u16 {
         self.0
     }
 
-    /// The order that has this [`TextOrder::number`].
+    /// Returns the sort order for an ID from [`TextOrder::number`].
     #[must_use]
     pub fn from_number(number: u16) -> TextOrder {
         TextOrder(number)

@@ -68,7 +68,7 @@ impl Options {
                 | ("sess-key" | "disable-mdc", _, Ok(1..))
                 | ("s2k-cipher-algo", ..) => {
                     return Err(
-                        SqlError::unsupported(format!("the option {name}={value}")).hint("Omit the option.")
+                        SqlError::unsupported(format!("PGP option {name}={value}")).hint("Omit the option.")
                     );
                 }
                 ("cipher-algo", ..) => return Err(pgcrypto_error("Unsupported cipher algorithm")),
@@ -180,7 +180,7 @@ fn decrypt_and_verify(mut message: &[u8], password: &str) -> SqlResult<(u8, Vec<
                 return Err(SqlError::unsupported("a public-key encrypted PGP message"));
             }
             ((packet::UNPROTECTED, _), Some(_)) => {
-                return Err(SqlError::unsupported("a message with disable-mdc=1"));
+                return Err(SqlError::unsupported("a PGP message without integrity protection (disable-mdc=1)"));
             }
             ((packet::PROTECTED, mut body), Some(cipher)) if message.is_empty() => {
                 let [1, data @ ..] = &mut body[..] else { return Err(corrupt()) };

@@ -221,8 +221,8 @@ pub fn rank_cover_density(weights: &[f32; 4], vector: &TsVector, query: &TsQuery
         let count = last - first;
         let sum: f64 = spots[first..=last].iter().map(worth).sum();
         let (start, end) = (spots[first].place.position(), spots[last].place.position());
-        // Word positions are capped at a maximum. For words beyond the cap, the number of words in between is unknown, so estimate
-        // it.
+        // Count the non-query words in the cover. Positions saturate in long documents, and then the count
+        // must be estimated.
         let between = usize::from(end - start).checked_sub(count).unwrap_or(count / 2);
         rank += (count + 1) as f64 / sum / (1 + between) as f64;
         let middle = f64::from(u32::from(start) + u32::from(end)) / 2.0;

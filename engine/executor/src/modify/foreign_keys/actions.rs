@@ -103,7 +103,8 @@ impl ActionContext<'_> {
         let mut bytes = Vec::new();
         match child.store.lock_row(cx.txn, id, lock, LockWait::Block, &mut bytes).await? {
             LockOutcome::Gone => Ok(None),
-            // Each action is a command of its own, so a trigger changed the row. Skipping it would leave a dangling reference.
+            // Each referential action runs as a new command, so only a trigger can have modified the row
+            // during it. Fail, because skipping the row would leave a dangling reference.
             LockOutcome::SelfModified => Err(triggered_change("updated")),
             LockOutcome::Locked | LockOutcome::Updated => {
                 decode_newest(child, id, &bytes, cx).await.map(Some)

@@ -71,8 +71,8 @@ pub struct AfterEventQueue {
     pub transition_tables: Option<Arc<TransitionTables>>,
     /// Whether the target has partitions or child tables. If so, transition tables are filled by [`AfterEventQueue::record_transition_row`].
     pub has_child_tables: bool,
-    /// When a referential action modifies a partition, the partitioned table whose triggers receive the modified rows in
-    /// transition tables.
+    /// The partitioned table whose transition tables receive the modified rows. It is set when a referential
+    /// action modifies one of that table's partitions.
     owner: Option<Arc<TableInfo>>,
     /// The OID of the target table and the statement's events, if that table has triggers.
     pub statement: Option<(u32, &'static [TriggerEventSet])>,
@@ -109,7 +109,8 @@ impl AfterEventQueue {
         Ok(())
     }
 
-    /// Queues the AFTER ROW triggers that fire before the row's foreign key checks and actions, or those that fire after them.
+    /// Queues a row's AFTER ROW triggers: with `before_keys` those that fire before its foreign key checks
+    /// and actions, otherwise the rest.
     async fn queue_triggers(
         &mut self,
         triggers: Option<&Arc<Triggers>>,

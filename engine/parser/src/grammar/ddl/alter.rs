@@ -120,7 +120,8 @@ impl Parser<'_> {
         }
     }
 
-    /// Whether a setting's value starts at lookahead `ahead`. ALTER FUNCTION can have `SET schema = x` or `SET SCHEMA 'x'`.
+    /// Whether the token at lookahead `ahead` continues the SET of a configuration parameter. In ALTER
+    /// FUNCTION, this distinguishes `SET schema = x` and `SET SCHEMA 'x'` from `SET SCHEMA name`.
     fn is_value_at(&self, ahead: usize) -> bool {
         matches!(
             self.kind_at(ahead),

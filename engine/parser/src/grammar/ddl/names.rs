@@ -30,8 +30,9 @@ impl Parser<'_> {
         Ok(true)
     }
 
-    /// Consumes NOT, NULLS or WITH if it is next, unless the following token makes it one of PostgreSQL's lookahead tokens
-    /// (NOT_LA, NULLS_LA, WITH_LA), which DDL does not accept.
+    /// Consumes the keyword `word` if it is next, unless it starts a two-word construct such as NOT IN, NULLS
+    /// FIRST or WITH TIME. PostgreSQL scans those as other tokens (NOT_LA, NULLS_LA, WITH_LA), which DDL does
+    /// not accept.
     pub(crate) fn eat_plain_keyword(&mut self, word: K) -> bool {
         !self.is_lookahead_keyword(0, word) && self.eat(word)
     }

@@ -19,7 +19,8 @@ use crate::ast::{Expr, ExprKind, InfixOperation};
 /// Operator precedence, lowest first, as declared at the top of PostgreSQL's grammar.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Precedence {
-    /// The start of a select-list item. An operator keyword after the item may be its column label.
+    /// The start of a select-list item. A keyword such as IS after the item may be a column label rather than
+    /// an operator.
     Target,
     /// The start of SUBSTRING's first argument. A following SIMILAR may belong to SUBSTRING rather than be an operator.
     Substring,

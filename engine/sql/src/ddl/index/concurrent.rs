@@ -76,7 +76,8 @@ impl<'a> Events<'a> {
         Ok((Events { db, ctx, triggers }, txn))
     }
 
-    /// Commits a transaction after running the deferred checks of what the triggers wrote in it.
+    /// Runs the deferred constraint checks for rows that the event triggers wrote, and then commits the
+    /// transaction.
     async fn commit(&self, mut txn: Transaction) -> SqlResult<()> {
         if self.triggers.is_some() {
             run_pre_commit(self.db, self.ctx, &mut txn).await?;

@@ -478,7 +478,8 @@ impl Ddl<'_> {
         self.index_partitions(table, &name).await
     }
 
-    /// Stores the clauses of the new index `name` on `table`. On a partition, it also records that the index is not attached.
+    /// Stores the clauses, such as COLLATE and operator classes, of the new index `name`. If `table` is a
+    /// partition, also records that the index is not yet attached to a parent index.
     pub(super) async fn complete_index(
         &mut self,
         table: &TableInfo,

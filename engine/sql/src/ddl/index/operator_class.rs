@@ -10,7 +10,8 @@ use sextant_values::{SqlError, SqlResult, SqlType, sqlstate};
 
 use crate::ddl::table::options::{ParameterOwner, merge_storage_options};
 
-/// Whether a class can be used. Only those of `btree_gin` and `btree_gist` need their extension, as they have nothing else.
+/// Whether an operator class can be used. The classes of `btree_gin` and `btree_gist` require their extension
+/// to be installed, because they are its only contents. All other classes are always available.
 fn is_available(view: &CatalogSnapshot, class: &OperatorClass) -> bool {
     class
         .extension
@@ -92,7 +93,8 @@ pub(super) fn inverted_class(
     }
 }
 
-/// Rejects a class of a unique index whose equality differs from that of the column's type, which is what the index would enforce.
+/// Rejects an operator class for a unique index if it defines equality differently from the column's type.
+/// The index would enforce the type's equality, not that of the class.
 pub(super) fn refuse_other_equality(class: Option<&OperatorClass>, ty: SqlType) -> SqlResult<()> {
     let Some(class) = class else { return Ok(()) };
     let is_special = |ty: SqlType| ty.is_bpchar_or_citext();

@@ -155,8 +155,8 @@ impl Ddl<'_> {
             let (kind, targets) = self.targets(on)?;
             for on in &targets {
                 let oid = match on {
-                    // Lock a database by the OID of its system catalog. Its own OID cannot serve as the lock key, because an
-                    // unrelated object in another database may have the same OID.
+                    // For a database, lock the OID of `pg_database`. The database's own OID cannot serve as
+                    // the lock key, because an unrelated object in another database may have the same OID.
                     ObjectAddress::Database(_) => on.object_key().0,
                     _ => on.object_key().1,
                 };

@@ -36,7 +36,8 @@ impl Ddl<'_> {
         let view = self.view();
         let arguments =
             Arc::new(Variables::from_arguments(&routine, &types, &NameResolver::new(Some(&view), &[])));
-        // Release 0.2.0 accepted polymorphic parameters, and wrote dumps that create a function before the tables that it uses.
+        // A body that cannot be bound is not always an error. Release 0.2.0 accepted polymorphic parameters
+        // here, and its dumps can create a function before the tables that the function uses.
         let must_bind = must_bind && !types.iter().any(|ty| ty.category() == TypeCategory::Pseudo);
         let mut texts = Vec::with_capacity(statements.len());
         for statement in &statements {
@@ -44,11 +45,11 @@ impl Ddl<'_> {
                 Ok(text) => text,
                 Err(error) if must_bind => return Err(error),
                 Err(error) => {
-                    let mut warning = Notice::warning(format!("the body of \"{}\" cannot be bound yet: {}", routine.name, error.message));
+                    let mut warning = Notice::warning(format!("could not resolve the names and types in the body of routine \"{}\": {}", routine.name, error.message));
                     warning.fields = warning
                         .fields
-                        .detail("Until the engine restarts, its names are resolved at each call, along the caller's search path.")
-                        .hint("Run CREATE OR REPLACE again when the objects that it uses exist.");
+                        .detail("Until the engine restarts, names in the body are resolved at each call, using the caller's search path.")
+                        .hint("Run CREATE OR REPLACE again after creating the objects that the routine uses.");
                     self.notices.push(warning);
                     statement.to_string()
                 }

@@ -40,7 +40,7 @@ pub(super) fn duplicate_function(name: &str) -> SqlError {
 }
 
 fn extension_function_error() -> SqlError {
-    SqlError::unsupported("changing a function of an extension")
+    SqlError::unsupported("changing a function that belongs to an extension")
         .hint("Create a function of your own that calls it.")
 }
 

@@ -312,7 +312,8 @@ impl Ddl<'_> {
         Ok(())
     }
 
-    /// Whether a child table needs no change, because it already has what the parent adds or keeps what the parent drops.
+    /// Whether a child table needs no change: it already has the column or constraint being added, or it
+    /// keeps the one being dropped.
     fn child_needs_no_change(&mut self, table: &TableInfo, action: &Action) -> SqlResult<bool> {
         match action {
             Action::AddColumn { column, .. } => {

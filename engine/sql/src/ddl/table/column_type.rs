@@ -101,7 +101,8 @@ impl Ddl<'_> {
         Ok(())
     }
 
-    /// Removes the COLLATE clauses of index columns that now name the column's own collation, so that they follow its next change.
+    /// Removes each index COLLATE clause that now equals the collation of its table column, so that the index
+    /// follows later changes to that column's collation.
     async fn forget_redundant_collations(&mut self, table: &TableInfo) -> SqlResult<()> {
         for index in &table.indexes {
             let mut clauses = self.view().index_clauses(index.oid).clone();

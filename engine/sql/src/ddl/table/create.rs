@@ -53,7 +53,8 @@ pub(crate) struct NewTableParts<'a> {
     pub(crate) sequences: Vec<(usize, Arc<SequenceInfo>)>,
     pub(crate) keys: Vec<KeySpec>,
     pub(crate) checks: Vec<(Option<String>, Cow<'a, Expr>)>,
-    /// The CHECK constraints that a further parent has under the name of one in `checks`.
+    /// CHECK constraints inherited from a second or later parent that have the same name as an entry of
+    /// `checks`.
     pub(crate) repeated_checks: Vec<NamedCheck<'a>>,
     /// The CHECK constraints that are marked NO INHERIT.
     pub(crate) no_inherit_checks: Vec<(Option<String>, Cow<'a, Expr>)>,
@@ -71,7 +72,8 @@ pub(crate) struct NewTableParts<'a> {
     generated: Vec<usize>,
 }
 
-/// Whether an error in a default may be due to a name of the table that is being created, or of its row type.
+/// Whether binding a default may have failed only because it refers to the table being created, or to that
+/// table's row type.
 fn may_name_new_table(error: &SqlError) -> bool {
     matches!(error.sqlstate, sqlstate::UNDEFINED_TABLE | sqlstate::UNDEFINED_OBJECT)
 }
@@ -399,7 +401,7 @@ impl Ddl<'_> {
         let ty = column.ty.as_ref().ok_or_else(|| SqlError::unsupported("a column without a type"))?;
 
         if !column.foreign_options.is_empty() {
-            return Err(SqlError::unsupported("OPTIONS of a column"));
+            return Err(SqlError::unsupported("an OPTIONS clause on a column"));
         }
         let serial = serial(ty);
         let declared = match serial {

@@ -95,7 +95,8 @@ impl Ddl<'_> {
                     SourceQuery::Query(query) => {
                         (binder.variables, binder.used_variables) =
                             (params.variables.cloned(), params.used.to_vec());
-                        // The query is not stored.
+                        // The catalog does not store this query, so the binder need not record how it
+                        // resolved literals.
                         binder.spellings = None;
                         binder.query(query).map(|bound| (bound, Vec::new()))
                     }

@@ -33,7 +33,8 @@ impl Ddl<'_> {
         self.drop_objects(&columns, DropBehavior::of(cascade)).await
     }
 
-    /// Locks the partitions and child tables that have a column only because `table` has it, and returns their columns.
+    /// Locks the partitions and child tables that inherit a column from `table` alone, and returns their
+    /// copies of the column.
     async fn inherited_copies(&mut self, table: &Arc<TableInfo>, name: &str) -> SqlResult<Vec<ObjectId>> {
         let (mut losing, mut pending, mut columns) =
             (HashSet::from([table.oid]), vec![table.oid], Vec::new());

@@ -53,7 +53,8 @@ impl Ddl<'_> {
         Ok(())
     }
 
-    /// Merges a second definition of a CHECK constraint, which is validated if `valid` is set, into the table's constraint `own`.
+    /// Merges a duplicate definition of a CHECK constraint into the table's constraint `own`. `valid` is
+    /// false if the duplicate is NOT VALID.
     pub(super) fn merge_inherited_check(
         &mut self,
         table: &TableInfo,
@@ -72,8 +73,9 @@ impl Ddl<'_> {
         Ok(())
     }
 
-    /// Compares the inherited CHECK constraints of a new table with those of the same names that further parents have (`repeated`)
-    /// and that its own definition has (`redefined`).
+    /// Checks that a new table's CHECK constraints with the same name have the same condition. `repeated`
+    /// holds the duplicates from additional parents, and `redefined` those from the CREATE TABLE statement
+    /// itself.
     pub(super) fn merge_new_checks(
         &mut self,
         table: &TableInfo,
@@ -112,8 +114,8 @@ impl Ddl<'_> {
     }
 }
 
-/// Rejects a constraint that guarantees less than the inherited one, which is validated if `valid` is set. `table` describes the
-/// constraint's table.
+/// Rejects merging `own` with an inherited constraint if `own` is NO INHERIT, or is NOT VALID while the
+/// inherited one is `valid`. `table` names the table in the error.
 fn refuse_weaker(own: &CheckInfo, valid: bool, table: &str) -> SqlResult<()> {
     let kind = match () {
         () if own.alone => "non-inherited",

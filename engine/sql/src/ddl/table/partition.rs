@@ -31,7 +31,8 @@ pub(crate) fn name_of(table: &TableInfo) -> ObjectName {
 }
 
 impl Ddl<'_> {
-    /// Resolves the PARTITION BY clause of a new table, and returns it with the clauses of its columns.
+    /// Resolves the PARTITION BY clause of a new table. Also returns the COLLATE and operator class clauses
+    /// of the key columns.
     pub(crate) fn partitioning(
         &mut self,
         table: &TableInfo,
@@ -411,7 +412,7 @@ impl Ddl<'_> {
         let (parent, by) = self.lock_partitioned(name, TableLock::ShareUpdateExclusive).await?;
         let table = self.lock(part, TableLock::AccessExclusive).await?;
         self.lock_tree(table.oid, TableLock::AccessExclusive).await?;
-        let Some(bound) = bound else { return Err(SqlError::unsupported("ATTACH PARTITION of an index")) };
+        let Some(bound) = bound else { return Err(SqlError::unsupported("ATTACH PARTITION without a bound")) };
         if has_lost_bound(&parent, &table) {
             return self.replace_lost_bound((&parent, &by), &table, bound).await;
         }

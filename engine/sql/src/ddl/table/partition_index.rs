@@ -139,7 +139,8 @@ impl Ddl<'_> {
             let error = SqlError::new(sqlstate::INVALID_OBJECT_DEFINITION, message);
             return Err(error.detail("The index definitions do not match."));
         } else if index.constraint && !own.constraint {
-            // Dumps of release 0.2.0 attach a plain index to a constraint, which needs a constraint in the partition.
+            // Dumps from release 0.2.0 attach a plain index to a parent index that backs a constraint. The
+            // partition needs a constraint too, so copy the parent's index to it instead.
             self.lock_tree(table.oid, TableLock::ShareRowExclusive).await?;
             self.copy_index_to_partition(parent, index, table.clone()).await?;
         } else {

@@ -40,7 +40,7 @@ impl Ddl<'_> {
                 Notice::warning(format!("some rows of \"{}\" are in the wrong partition", parent.name));
             warning.fields = warning
                 .fields
-                .detail("Queries by partition key do not find them.")
+                .detail("Queries that filter on the partition key miss these rows.")
                 .hint("Run \"sextant check\": it prints the statements that move them.");
             self.notices.push(warning);
         }

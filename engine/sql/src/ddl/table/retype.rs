@@ -60,7 +60,7 @@ enum Conversion {
     Unchanged,
     /// The values stay the same, but are stored differently.
     Reencode,
-    /// The values are computed.
+    /// New values must be computed, which rewrites the table.
     Rewrite,
 }
 
@@ -91,7 +91,7 @@ impl Ddl<'_> {
         }
     }
 
-    /// Classifies `value`, the new value of column `n`.
+    /// Returns the kind of conversion that column `n` needs, given the expression `value` for its new value.
     fn conversion(&self, n: usize, value: &Expr) -> Conversion {
         let zone = self.ctx.setting("timezone").unwrap_or_default().to_ascii_lowercase();
         let (mut value, mut conversion) = (value, Conversion::Unchanged);

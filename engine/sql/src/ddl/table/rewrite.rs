@@ -96,7 +96,8 @@ impl Ddl<'_> {
         self.db.catalog.alter_table(self.txn, table, changed).await
     }
 
-    /// Returns a row of `changed` in which `values` has replaced columns of the row `old`.
+    /// Converts the row `old` to the table definition `changed`, computing the altered columns from the
+    /// expressions in `values`.
     async fn with_new_values(
         &mut self,
         old: &[Datum],

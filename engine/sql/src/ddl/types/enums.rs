@@ -101,7 +101,8 @@ impl Ddl<'_> {
     /// Executes ALTER TYPE ... ADD VALUE and RENAME VALUE.
     pub(crate) async fn alter_enum(&mut self, alter: &AlterEnum) -> SqlResult<()> {
         let lock = match alter.change {
-            // Renaming must wait for uncommitted definitions, whose literals it rewrites too.
+            // A rename rewrites the literals in stored definitions, so it must wait for transactions that are
+            // creating such definitions.
             EnumChange::Rename { .. } => TableLock::AccessExclusive,
             _ => TableLock::ShareUpdateExclusive,
         };

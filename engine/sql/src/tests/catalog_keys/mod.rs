@@ -40,7 +40,8 @@ async fn sorted(client: &mut Client, query: &str) -> Vec<String> {
     lines
 }
 
-/// Returns the number of rows that all nodes of a query's plan produce, plus the objects that it visits in whole lists.
+/// Measures a query's work: the rows that all its plan nodes produce, plus the catalog objects that it visits
+/// in full scans.
 async fn work(client: &mut Client, query: &str) -> usize {
     let before = client.db.catalog.work_count();
     let plan = client.sql(&format!("explain (analyze, costs off, timing off) {query}")).await;
@@ -81,7 +82,7 @@ fn every_key_finds_every_row() {
             }
             keys += 1;
             finds_all_rows(&mut client, relation, column, &format!("r.{column} = v.{column}")).await;
-            // The built-in functions and collations are too many to search by prefix once for each.
+            // Skip `pg_proc` and `pg_collation`, which have too many rows for one prefix search per row.
             if is_name == "t" && !matches!(relation, "pg_proc" | "pg_collation") {
                 let by_prefix = format!(
                     "r.{column} like replace(left(v.{column}, -1), '_', '\\_') || '%' and r.{column} || '' = v.{column}"
@@ -168,7 +169,8 @@ fn work_grows_only_with_the_tables_that_a_query_describes() {
             if n < few {
                 assert!(small > 0 && large == small, "{small} and {large} rows for {query}");
             } else {
-                // Equal steps in size add equal work. Quadratic work would add two thirds more in the second step.
+                // Both steps add the same number of tables, so linear work grows equally in both. Quadratic
+                // work would grow by two thirds more in the second.
                 let (first, second) = (medium.saturating_sub(small), large.saturating_sub(medium));
                 assert!(second * 4 <= first * 5, "{small}, {medium} and {large} rows for {query}");
             }

@@ -267,7 +267,7 @@ impl Generator {
     }
 }
 
-/// Returns the output columns of a query, which may hold any one of several equal values.
+/// Returns the output columns of a query. They may hold any of several equal values, such as `1.0` or `1.00`.
 fn outputs(families: &[Family]) -> Vec<Column> {
     let column =
         |(n, family): (usize, &Family)| Column { name: format!("c{n}"), family: *family, is_stored: false };

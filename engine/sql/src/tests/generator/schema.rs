@@ -11,7 +11,8 @@ const LARGE: usize = 1300;
 pub(super) struct Column {
     pub(super) name: String,
     pub(super) family: Family,
-    /// Whether the column has the exact stored value, rather than any one of several equal values.
+    /// Whether the column has exactly the stored value. Otherwise it may have any equal value, such as `1.00`
+    /// for `1.0`.
     pub(super) is_stored: bool,
 }
 

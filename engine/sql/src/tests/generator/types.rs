@@ -101,7 +101,8 @@ impl Family {
         }
     }
 
-    /// Returns conditions on the placeholder `$` that distinguish values that compare equal.
+    /// Returns conditions that distinguish equal values with different text forms, such as `1.0` and `1.00`.
+    /// `$` stands for the value.
     pub(super) fn spelling_tests(self) -> &'static [&'static str] {
         match self {
             Numeric => &["$::text = '1.0'", "scale($) > 0"],
