@@ -102,7 +102,7 @@ fn drop_beside(
     let dropped = drop_and_wait(side, begun);
     std::thread::sleep(WINDOW.saturating_sub(begun.elapsed()));
     stop.store(true, Ordering::Relaxed);
-    let commits = load.join().map_err(|_| BenchError::Peer("the load's thread panicked".into()))??;
+    let commits = load.join().map_err(|_| BenchError::Peer("the workload thread panicked".into()))??;
     let (statement, freeing) = dropped?;
     times.statement.values.push(ms(statement));
     let (before, after): (Vec<_>, Vec<_>) = commits.into_iter().partition(|commit| commit.at < begun);

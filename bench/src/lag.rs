@@ -79,7 +79,7 @@ fn lags(
             });
             let tps = match running.map(std::thread::ScopedJoinHandle::join) {
                 None => Ok(0.0),
-                Some(ended) => ended.map_err(|_| BenchError::Peer("the load's thread panicked".into()))?,
+                Some(ended) => ended.map_err(|_| BenchError::Peer("the workload thread panicked".into()))?,
             };
             Ok::<_, BenchError>((lags?, tps?))
         })?;

@@ -97,7 +97,7 @@ const STEPS: [Step; 6] = [
     },
     Step {
         name: "load_random",
-        title: "the same, random index",
+        title: "COPY of text, 2 indexes",
         before: &[],
         columns: KEYED,
         indexed: Some("abalance"),

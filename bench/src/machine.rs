@@ -41,7 +41,9 @@ impl Machine {
         let busy = busy_before * 100.0;
         let noisy =
             if *busy_before > NOISY_CPU_FRACTION { "; NOISY: the results are unreliable" } else { "" };
-        format!("{cores} processors, Linux {kernel}, {busy:.0} % in use by others before the start{noisy}")
+        format!(
+            "{cores} processors, Linux {kernel}, {busy:.0} % in use by other processes before the start{noisy}"
+        )
     }
 }
 

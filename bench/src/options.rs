@@ -27,7 +27,7 @@ pub(crate) struct ClusterFeature {
 /// TLS between the processes of a cluster, and to its clients.
 pub(crate) const TLS: ClusterFeature = ClusterFeature {
     name: "tls",
-    title: "TLS inside and outside",
+    title: "TLS: cluster, clients",
     words: ["plain", "TLS"],
     with: SextantCluster::with_tls,
 };

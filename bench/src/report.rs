@@ -53,7 +53,8 @@ impl SystemResults {
             .sum()
     }
 
-    /// Returns the ratios to another Sextant cluster of total CPU per transaction, engine CPU per transaction, and throughput.
+    /// Returns three ratios of this cluster to `other`: total CPU per transaction, engine CPU per
+    /// transaction, and throughput.
     pub(crate) fn ratios_to(&self, other: &SystemResults, name: &str) -> Vec<Metric> {
         let engine = |side: &SystemResults| {
             side.cpu_us_per_transaction()

@@ -14,7 +14,7 @@ pub(crate) const FILE: &str = "archive.key";
 /// Options that specify the archive encryption key.
 #[derive(Debug, Clone, Default, Args, Deserialize)]
 #[serde(default)]
-// The argument group would clash with other groups of the same name.
+// Skip clap's implicit argument group, whose name would clash with another group's.
 #[group(skip)]
 pub(crate) struct ArchiveKeys {
     /// File with the key for encrypted volumes in the archive: 32 bytes, as printed by `openssl rand -hex 32`. With several keys,

@@ -113,7 +113,7 @@ async fn repair(client: MetaClient, info: VolumeInfo, instance: String) {
     let volume = match open(&client, &info.name, &instance, OPENING).await {
         Ok(volume) => volume,
         Err(error) => {
-            tracing::warn!(volume = info.name, %error, "cannot open a volume without an engine to replace its copies; retrying");
+            tracing::warn!(volume = info.name, %error, "cannot open an idle volume (one with no engine) to replace its copies; retrying");
             return sleep(OPENING).await;
         }
     };
@@ -136,6 +136,6 @@ async fn repair(client: MetaClient, info: VolumeInfo, instance: String) {
         && let Err(error) =
             client.mark_volume_paused(info.id, WriterInfo { epoch: volume.epoch(), ..paused }).await
     {
-        tracing::debug!(volume = info.name, %error, "cannot record the paused engine in the metadata again");
+        tracing::debug!(volume = info.name, %error, "cannot restore the metadata record of the paused engine, which routers need to wake it");
     }
 }

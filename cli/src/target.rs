@@ -52,7 +52,7 @@ impl Output {
 
 /// Options of the read-only administration commands.
 #[derive(Debug, Clone, Args)]
-// The argument group would clash with that of another struct of the same name.
+// Skip clap's implicit argument group, whose name would clash with that of another struct.
 #[group(skip)]
 pub(crate) struct Ask {
     #[command(flatten)]
@@ -64,7 +64,7 @@ pub(crate) struct Ask {
 
 /// Options of the administration commands that change the cluster.
 #[derive(Debug, Clone, Args)]
-// The argument group would clash with that of another struct of the same name.
+// Skip clap's implicit argument group, whose name would clash with that of another struct.
 #[group(skip)]
 pub(crate) struct Change {
     /// Show what would be done, and do nothing

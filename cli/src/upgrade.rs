@@ -36,12 +36,12 @@ pub(crate) enum UpgradeError {
     Print(#[from] std::io::Error),
 }
 
-/// The JSON output.
+/// The JSON output of `sextant finish-upgrade`.
 #[derive(Debug, Serialize)]
 struct Finished {
     /// The cluster's feature level before the command.
     before: FeatureLevel,
-    /// The level afterwards, or that it would have without `--dry-run`.
+    /// The feature level after the command. With `--dry-run`, the level that the cluster would get.
     level: FeatureLevel,
     changed: bool,
 }

@@ -5,9 +5,9 @@
 //! | 1 | [`Request`] | kind 2: `Result<Reply, MetaError>` |
 //! | 16-31 | Raft, between members | kind 32 |
 //!
-//! Every frame carries its sender's feature level ([`sextant_redo::level`]). A request that older members cannot parse
-//! ([`Request::required_level`]) is sent only to a member whose frames show that it supports the feature. A reply that older clients
-//! cannot parse is sent only in response to such a request.
+//! Every frame carries its sender's feature level ([`sextant_redo::level`]). A client sends a newer request
+//! ([`Request::required_level`]) only to a member whose level is high enough. A member sends a newer reply
+//! only in response to such a request, so older clients never receive one.
 //!
 //! A reply carries the id of its request, and replies on one connection may arrive in any order. A reply that exceeds the frame
 //! size is sent as frames of kind 3 followed by one of kind 2, whose payloads are concatenated.
@@ -73,7 +73,8 @@ pub enum Request {
         name: String,
         /// How pages are distributed over protection groups.
         geometry: Geometry,
-        /// The kinds of segments. Omitted if all are full segments, to match the original encoding.
+        /// The kinds of segments. Not serialized if all are full segments, so that older builds can parse the
+        /// request.
         #[serde(default, skip_serializing_if = "SegmentLayout::is_full")]
         segments: SegmentLayout,
     },
@@ -110,7 +111,7 @@ pub enum Request {
     },
     /// Drops a volume: [`crate::MetaClient::drop_volume`].
     DropVolume { volume: VolumeId },
-    /// Checks which of some volumes were dropped: [`crate::MetaClient::dropped_volumes`].
+    /// Asks which of the given volumes were dropped: [`crate::MetaClient::dropped_volumes`].
     Dropped {
         /// The cluster that the caller belongs to.
         cluster: ClusterId,
@@ -168,7 +169,8 @@ pub enum Request {
         /// The volume epoch granted to the writer.
         epoch: VolumeEpoch,
         node: NodeId,
-        /// Ranges of groups: the first, the last, and the membership epoch under which their segments were created.
+        /// Ranges of protection groups, each as (first group, last group, membership epoch at which the
+        /// segments were created).
         groups: Vec<(PgId, PgId, MembershipEpoch)>,
     },
     /// Records that one segment has been created: [`crate::MetaClient::mark_segment_created`].
@@ -414,8 +416,8 @@ impl Request {
         }
     }
 
-    /// Returns the [`Feature`] that a member must support to parse this request, if any. [`Request::required_level`] also covers the
-    /// levels that have no such variant.
+    /// Returns the [`Feature`] that a member must support to parse this request, if any. Some feature levels
+    /// have no `Feature` variant; use [`Request::required_level`] to include those.
     #[must_use]
     pub fn required_feature(&self) -> Option<Feature> {
         match self {
@@ -573,7 +575,7 @@ pub struct MemberStatus {
     pub cluster: Option<ClusterId>,
     /// Whether the responding member has any Raft state (a vote or a log entry).
     pub has_history: bool,
-    /// The data folder UUID on record for the requesting member.
+    /// The data folder UUID that the responder has recorded for the member that sent the request.
     pub your_uuid: Option<String>,
     /// The responding process's ID; omitted by builds without [`Feature::NodeProcess`].
     #[serde(default)]

@@ -66,14 +66,15 @@ impl MetaClient {
         }
     }
 
-    /// Returns a client of the same group with its own connections. A connection is driven by the runtime that opened it, so a
-    /// thread that must not wait for other threads needs its own connections.
+    /// Returns a client of the same metadata group with a separate connection pool. Use it on a thread that
+    /// must not depend on other threads, because a connection makes progress only on the Tokio runtime that
+    /// opened it.
     #[must_use]
     pub fn with_own_connections(&self) -> MetaClient {
         MetaClient { pool: Arc::new(self.pool.detached()), ..self.clone() }
     }
 
-    /// Returns a clone of this client with a different deadline for each call.
+    /// Returns a clone of this client whose calls time out after `deadline`, including retries.
     #[must_use]
     pub fn with_deadline(&self, deadline: Duration) -> MetaClient {
         MetaClient { deadline, ..self.clone() }
@@ -249,8 +250,8 @@ impl MetaClient {
         volume
     }
 
-    /// Accepts a writer grant, unless the volume's name was swapped since it was looked up. In that case the caller wants a
-    /// different volume, so the lease is released.
+    /// Returns the lease grant, unless the volume was renamed after this client looked it up. The name then
+    /// refers to another volume, so this releases the lease and fails.
     async fn accept(&self, instance: &str, grant: LeaseGrant) -> Result<LeaseGrant> {
         let (id, now) = (grant.volume.id, &grant.volume.name);
         let Some(name) = self.pool.names().get(&id).filter(|name| *name != now).cloned() else {
@@ -327,9 +328,9 @@ impl MetaClient {
         }
     }
 
-    /// Reports that `node`, a former member of `pg`, has deleted its segment, so that the node can become a member of `pg` again
-    /// once a later writer has opened the volume. Fails with [`MetaError::StaleMembership`] if the group is no longer at
-    /// `membership`.
+    /// Reports that `node`, a former member of `pg`, has deleted its segment. The node may then rejoin `pg`
+    /// after the next writer opens the volume. Fails with [`MetaError::StaleMembership`] if the group's
+    /// membership epoch is no longer `membership`.
     pub async fn report_segment_deleted(
         &self,
         volume: VolumeId,
@@ -347,9 +348,10 @@ impl MetaClient {
         self.volume_reply(&Request::AddPg { volume, epoch, pg }).await
     }
 
-    /// Records that the segments of `pg` on `nodes`, created under `membership`, exist. Fails with [`MetaError::Fenced`] if the
-    /// epoch has been superseded, and with [`MetaError::StaleMembership`] if one of the nodes has rejoined the group since, which
-    /// makes its segment a different one.
+    /// Records that `nodes` created their segments of `pg` at membership epoch `membership`. Fails with
+    /// [`MetaError::Fenced`] if the volume epoch has been superseded. Fails with
+    /// [`MetaError::StaleMembership`] if one of the nodes has since left and rejoined the group, because it
+    /// then needs a new segment.
     pub async fn mark_segments_created(
         &self,
         volume: VolumeId,

@@ -22,10 +22,11 @@ const GONE: Duration = Duration::from_secs(2);
 /// that both processes are alive. One is not enough, because that heartbeat may have been in flight when its
 /// sender was killed.
 const PROOF: u32 = 2;
-/// The longest gap between two registration attempts that are attributed to the same process. A waiting process retries much
-/// sooner; a later attempt from the same address may come from a different process.
+/// Registration attempts from one address count as the same process if they are at most this far apart. A
+/// waiting process retries much sooner.
 const AGAIN: Duration = Duration::from_secs(1);
-/// How long the serving process is notified of a duplicate after the duplicate's last attempt.
+/// How long after a duplicate's last registration attempt the heartbeat replies keep warning the registered
+/// process about it.
 const TOLD: Duration = Duration::from_secs(60);
 
 /// The processes that tried to register as a node that is already running, by node.
@@ -43,8 +44,9 @@ struct DuplicateProcess {
 }
 
 impl DuplicateNodes {
-    /// Decides whether a process may register as `node`, whose registered process is at `recorded` and was last heard at `heard`.
-    /// A retryable error means that it is not known yet whether the registered process is alive.
+    /// Decides whether a process may register as `node`. `recorded` is the address of the process that is
+    /// already registered, and `heard` is the time of its last heartbeat. A retryable error means that it is
+    /// not known yet whether that process is alive.
     pub(crate) fn claim(
         &mut self,
         node: NodeId,
@@ -59,8 +61,8 @@ impl DuplicateNodes {
         }
         let addr = process.1;
         let rival = self.0.entry(node).or_insert(DuplicateProcess { process, at: now, beats: 0 });
-        // Restart the count for a new claimant, because the registered process may have exited since the previous claimant's
-        // attempt.
+        // Reset the heartbeat count when a different process tries to register: earlier heartbeats do not
+        // prove that the registered process is still alive.
         if rival.process != process || now.saturating_sub(rival.at) > AGAIN {
             *rival = DuplicateProcess { process, at: now, beats: 0 };
         }

@@ -1,5 +1,5 @@
-//! Describes the current state of the cluster as text, one fact per subject. Changes to these facts form the event history. A pure
-//! core.
+//! Describes the cluster's state as facts. A fact is a subject, such as `storage node 5`, and a line of text
+//! about its state. Each change of a fact becomes an event in `sextant events`. This module does no I/O.
 //!
 //! A recently elected leader cannot yet tell whether every process is alive. A fact that it cannot determine keeps its last
 //! recorded value.
@@ -19,7 +19,7 @@ use crate::state::{Event, MetaState, PgRecord, VolumeRecord};
 /// How long a process must be unresponsive before it is recorded as silent.
 pub(crate) const SILENT_AFTER: Duration = Duration::from_secs(3);
 
-/// The prefix of the subject of a fact about a protection group.
+/// The text that starts an event's subject if the event is about a protection group.
 const GROUP_SUBJECT_PREFIX: &str = "protection group ";
 /// The number of protection groups per volume that are always recorded in the event history. Further groups are recorded only
 /// after their members change, because thousands of them would push all other events out.
@@ -88,7 +88,8 @@ pub fn renamed_at_ms(events: &[Event], volume: VolumeId, name: &str) -> Option<u
     newest_first.take_while(|event| says(&event.now)).find(|event| !says(&event.was)).map(|event| event.at_ms)
 }
 
-/// Returns the current facts, keyed by subject.
+/// Describes the current state of each node, member and volume, keyed by event subject, such as `storage node
+/// 5`.
 pub(crate) fn current_facts(state: &MetaState, liveness: &LeaderObservations) -> BTreeMap<String, String> {
     let mut facts = BTreeMap::new();
     let (leader, term) = liveness.leader;

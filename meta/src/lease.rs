@@ -30,7 +30,8 @@ struct Term {
     number: u64,
     began: MonotonicTime,
     renewed: BTreeMap<VolumeId, (VolumeEpoch, MonotonicTime)>,
-    /// For each volume, the epoch that the last proposed grant supersedes, and when the grant was proposed.
+    /// For each volume, the last lease grant proposed to Raft: the epoch that it replaces, and the time of
+    /// the proposal.
     granting: BTreeMap<VolumeId, (VolumeEpoch, MonotonicTime)>,
 }
 
@@ -98,7 +99,8 @@ impl Leases {
         }
     }
 
-    /// Returns the time since `epoch` was last renewed. This is a lower bound if the renewal preceded the current term.
+    /// Returns the time since the lease of `epoch` was last renewed. If this leader has seen no renewal, it
+    /// counts from the start of its term.
     #[must_use]
     pub fn time_since_renewal(&self, volume: VolumeId, epoch: VolumeEpoch, now: MonotonicTime) -> Duration {
         now.saturating_sub(self.renewed_at(volume, epoch).unwrap_or(now))

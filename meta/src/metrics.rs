@@ -55,9 +55,8 @@ pub(crate) struct Metrics {
 }
 
 /// The process-wide instance of the metrics.
-pub(crate) static METRICS: LazyLock<Metrics> = LazyLock::new(|| {
-    Metrics::register().expect("the names below are well-formed and registered nowhere else")
-});
+pub(crate) static METRICS: LazyLock<Metrics> =
+    LazyLock::new(|| Metrics::register().expect("metric names are valid and registered only once"));
 
 /// A family of labeled gauges whose label sets can appear and disappear, such as one gauge per storage node.
 pub(crate) struct GaugeFamily {
@@ -95,7 +94,10 @@ impl Metrics {
                 "1 while this member leads and a quorum answers it"
             )?,
             term: register_int_gauge!("sextant_meta_term", "Raft term")?,
-            applied: register_int_gauge!("sextant_meta_applied_index", "Log index applied to the state")?,
+            applied: register_int_gauge!(
+                "sextant_meta_applied_index",
+                "Index of the last Raft log entry applied to the state machine"
+            )?,
             proposals: register_int_counter_vec!(
                 "sextant_meta_proposals_total",
                 "Commands proposed by this member, by outcome",

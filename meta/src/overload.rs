@@ -1,7 +1,8 @@
-//! Distinguishes overload from failure: pure cores over monotonic time, held in memory only.
+//! Distinguishes an overloaded process from a failed one. The state is in memory only, and callers pass in
+//! the time.
 //!
-//! Timeouts are chosen for an idle machine. These cores lengthen them only while there is evidence that processes are running
-//! late:
+//! Timeouts are chosen for an idle machine. This module lengthens them only while there is evidence that
+//! processes are running late:
 //!
 //! | evidence | effect |
 //! | --- | --- |
@@ -30,14 +31,16 @@ const LATE: Duration = Duration::from_millis(40);
 const WINDOW: Duration = Duration::from_secs(10);
 /// The number of late timers that indicates overload; fewer are treated as isolated pauses.
 const LATE_COUNT: usize = 4;
-/// The multiplier that converts this process's timer lateness into the extra time allowed to other processes. It is large because
-/// a busy thread waits many times longer than one that mostly sleeps, and a request passes through several threads.
+/// Other processes get this multiple of this process's own timer delay as extra time to respond. The factor
+/// is large because a busy thread waits for the CPU much longer than a timer thread, and a request passes
+/// through several threads.
 const LATE_FACTOR: u32 = 25;
 /// The time that a process needs after a pause to read the messages that queued up meanwhile.
 const CATCH_UP: Duration = Duration::from_millis(150);
 /// How long a follower must have run without a message from the leader before it starts an election.
 const LEADER_SILENCE: Duration = Duration::from_secs(1);
-/// The half-life of the extra failover delay that is added after a false alarm, in which a live writer's lease expired.
+/// When a live writer's lease expires, later failovers get an extra delay. That delay halves after this much
+/// time.
 const HALF_LIFE: Duration = Duration::from_secs(60);
 
 /// Tracks this process's scheduling delay, measured by how late its timers fire.
@@ -90,7 +93,8 @@ impl SchedulingDelay {
 pub(crate) struct WriterRecord {
     /// The epoch and arrival time of the last renewal.
     renewed: Option<(VolumeEpoch, MonotonicTime)>,
-    /// The epoch that a storage node last saw committing, and until when that report protects its writer from failover.
+    /// The epoch of the last writer that a storage node saw committing, and the time until which failover is
+    /// postponed because of that.
     protected: Option<(VolumeEpoch, MonotonicTime)>,
     /// The extra failover delay, and when it was set.
     back_off: (Duration, MonotonicTime),
@@ -126,8 +130,9 @@ impl WriterRecord {
         gap >= lease
     }
 
-    /// Records a renewal attempt by a writer that was already replaced. Returns true if the failover was a false alarm. On an idle
-    /// machine it never counts as one, because the writer must have been paused or partitioned and had to be replaced.
+    /// Records a renewal attempt by a writer that was already replaced. Returns true if the failover was
+    /// unnecessary because the writer was only slow. On an idle machine it returns false: the writer must
+    /// have been paused or partitioned.
     pub(crate) fn record_fenced_renewal(
         &mut self,
         epoch: VolumeEpoch,
@@ -138,9 +143,8 @@ impl WriterRecord {
         gap.inspect(|gap| self.raise((*gap * 3).max(self.back_off(now) * 2), now)).is_some()
     }
 
-    /// Records that a storage node saw the VDL of the writer of `epoch` advance at time `at`, which briefly
-    /// protects that writer from failover. The protection ends before a lease that was renewed on time would
-    /// expire, so it never delays the failover from a dead writer.
+    /// Records that a storage node saw the writer of `epoch` advance its VDL at time `at`. This postpones
+    /// failover for 3/5 of a lease, which is short enough not to delay the replacement of a dead writer.
     pub(crate) fn record_commit_report(&mut self, epoch: VolumeEpoch, lease: Duration, at: MonotonicTime) {
         self.protected = self.protected.max(Some((epoch, at + lease * 3 / 5)));
     }

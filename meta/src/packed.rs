@@ -36,7 +36,8 @@ impl PackedGroups {
         PackedGroups::from_runs(groups.chunk_by(is_alike).map(|run| (run[0].clone(), run.len() as u32)))
     }
 
-    /// Packs runs of consecutive groups that are alike, each given as its first group and its length.
+    /// Packs runs of consecutive protection groups that have the same layout. Each run is given as its first
+    /// group and its length.
     pub(crate) fn from_runs(runs: impl IntoIterator<Item = (PgInfo, u32)>) -> PackedGroups {
         let mut packed = PackedGroups::default();
         let mut by_nodes = BTreeMap::<Vec<NodeId>, Vec<usize>>::new();

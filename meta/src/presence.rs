@@ -99,7 +99,7 @@ impl Presence {
         self.check_build(level, used)?;
         if let Some((_, addr)) = process.filter(|(_, addr)| *addr != record.addr) {
             return Err(MetaError::refused(format!(
-                "storage node {node} is served at {} now: another process with this data folder took over while this one, at \
+                "storage node {node} is now registered at {}: another process with this data folder took over while this one, at \
                  {addr}, was silent. This one must stop; its copies are brought up to date by the other process",
                 record.addr
             )));

@@ -41,17 +41,19 @@ const POLL_PRESENCE_TIMEOUT: Duration = Duration::from_secs(1);
 const NEXT_POLL_TIMEOUT: Duration = Duration::from_millis(100);
 /// How long an engine of an older build, which polls instead of long-polling, has to send its next request.
 const LEGACY_POLL_TIMEOUT: Duration = Duration::from_millis(300);
-/// A candidate does not take over if it heard from a writer that can still commit within this time.
+/// A candidate does not take over until this long after it last heard from a writer that can still commit.
 const WRITER_SILENCE_MIN: Duration = Duration::from_millis(150);
-/// How long other candidates yield to a named successor.
+/// How long the target of a switchover has priority over the other candidates.
 const SUCCESSOR_PRIORITY_PERIOD: Duration = Duration::from_secs(1);
-/// How long a switchover request stays valid: a normal one, and a forced one, which must wait for a lease to expire.
+/// The timeouts of a normal and of a forced switchover. A forced one takes longer, because it must wait for
+/// the lease to expire.
 const SWITCHOVER_TIMEOUTS: [Duration; 2] = [Duration::from_secs(10), Duration::from_secs(60)];
 /// In a forced switchover, how long the writer has to release its lease before its renewals are rejected.
 const FORCED_SWITCHOVER_GRACE: Duration = Duration::from_secs(4);
-/// A restarted lease holder regains its lease immediately, but at most once within this time if other candidates are waiting.
+/// A restarted writer regains its lease immediately. While other candidates are waiting, it may do so only
+/// once in this interval.
 const RESUME_INTERVAL_MIN: Duration = Duration::from_secs(10);
-/// How long the loss of a lease counts against a candidate.
+/// How long an engine whose lease expired is ranked after the other candidates.
 const LEASE_LOSS_PENALTY_PERIOD: Duration = Duration::from_secs(60);
 
 /// The self-reported state of a candidate writer, by which it is ranked for promotion.
@@ -128,7 +130,8 @@ struct WriterElection {
     /// A description of the last change of writer.
     takeover: Option<String>,
     writers: WriterRecord,
-    /// The time until which an expired lease is attributed to the leader's own scheduling delay.
+    /// No failover starts before this time, because the leader itself was overloaded and may have missed a
+    /// renewal.
     excused: MonotonicTime,
 }
 
@@ -138,7 +141,7 @@ struct Candidate {
     /// The sequence number of the long-poll request that reported `standing`.
     word: u64,
     said: MonotonicTime,
-    /// The time until which the candidate counts as present.
+    /// The candidate is considered disconnected after this time, unless it polls again.
     until: MonotonicTime,
 }
 
@@ -173,7 +176,8 @@ impl Candidate {
         now < self.until
     }
 
-    /// If the candidate heard from a writer recently, returns the time until which that contact prevents it from taking over.
+    /// Returns the earliest time at which this candidate may take over, if it must wait because it recently
+    /// heard from the writer.
     fn writer_contact_until(&self) -> Option<MonotonicTime> {
         let unheard = Duration::from_millis(self.standing.unheard_ms?);
         (unheard < WRITER_SILENCE_MIN).then(|| self.said + (WRITER_SILENCE_MIN - unheard))
@@ -228,8 +232,9 @@ impl PromotionCoordinator {
         self.record_candidate(volume, name, standing, now, now + POLL_PRESENCE_TIMEOUT)
     }
 
-    /// Handles a plain acquire request from an older build, whose engines poll and report no status. Returns the ended lease if
-    /// the engine is next, `None` if it already holds the lease, and otherwise `Err` with the time to wait.
+    /// Handles an acquire request from an engine of an older build, which reports no candidate status.
+    /// Returns the previous writer's ended lease if the engine may take over, `None` if it already holds the
+    /// lease, and otherwise `Err` with the time to wait.
     pub fn on_acquire_request<'a>(
         &mut self,
         leases: &Leases,
@@ -266,15 +271,16 @@ impl PromotionCoordinator {
         self.words
     }
 
-    /// Records that request number `word` was answered, so the candidate must send its next request soon.
+    /// Records that the candidate's long poll was answered, so it must poll again soon. `word` is the number
+    /// that `record_poll` returned.
     pub fn record_poll_reply(&mut self, volume: VolumeId, name: &str, word: u64, now: MonotonicTime) {
         if let Some(candidate) = self.candidate(volume, name).filter(|candidate| candidate.word == word) {
             candidate.until = now + NEXT_POLL_TIMEOUT;
         }
     }
 
-    /// Records that the connection of request number `word` has closed. Returns whether the candidate was removed; it stays if it
-    /// has sent a newer request.
+    /// Records that the connection of a long poll has closed. `word` is the number that `record_poll`
+    /// returned. Returns whether the candidate was removed; it stays if it has sent a newer request.
     pub fn on_disconnect(&mut self, volume: VolumeId, name: &str, word: u64) -> bool {
         let is_gone = self.candidate(volume, name).is_some_and(|candidate| candidate.word == word);
         if is_gone {
@@ -358,8 +364,8 @@ impl PromotionCoordinator {
             if candidate.said >= free.since {
                 return candidate.writer_contact_until().is_none() && rank < our_rank;
             }
-            // The other candidate's status is from before the lease ended. If it followed the writer, its log
-            // position may have advanced, so compare only recent lease loss and tier.
+            // The other candidate last reported before the lease ended. If it is a replica, its reported LSN
+            // may be stale, so rank it only by its tier and by whether it recently lost the lease.
             match candidate.standing.unheard_ms {
                 Some(_) => (rank.lost, rank.tier) <= (our_rank.lost, our_rank.tier),
                 None => rank < our_rank,
@@ -465,7 +471,7 @@ impl PromotionCoordinator {
         }
     }
 
-    /// Returns the present candidates, best first.
+    /// Returns the names of the connected candidates, in promotion order.
     #[must_use]
     pub fn candidates(&self, volume: VolumeId, now: MonotonicTime) -> Vec<&str> {
         let Some(race) = self.volumes.get(&volume) else { return Vec::new() };

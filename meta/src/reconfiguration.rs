@@ -1,6 +1,6 @@
-//! Plans Raft membership changes: a pure function that returns the next step from the current members towards those that operators
-//! requested ([`crate::state::MembershipChanges`]). The leader evaluates it repeatedly, so a change that a dead leader left half-done is
-//! finished by the next leader.
+//! Plans Raft membership changes. A pure function compares the current members with the requested ones
+//! ([`crate::state::MembershipChanges`]) and returns the next step. The leader calls it repeatedly, so a new
+//! leader finishes a change that its predecessor left incomplete.
 //!
 //! Invariants:
 //! - A new member votes only once it has the log, and the member that it replaces votes until then.
@@ -17,7 +17,7 @@ use crate::state::MembershipChanges;
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct MembershipStatus {
     pub(crate) leader: u64,
-    /// The voters. During a joint configuration, these are the voters of both sides.
+    /// The voters. During a Raft joint configuration, this includes both the old and the new voters.
     pub(crate) voters: BTreeSet<u64>,
     /// The members that receive the log but do not vote.
     pub(crate) learners: BTreeSet<u64>,
@@ -93,8 +93,8 @@ pub(crate) fn tolerated_failures(voters: &BTreeSet<u64>, alive: &BTreeSet<u64>) 
     voters.intersection(alive).count().checked_sub(voters.len() / 2 + 1)
 }
 
-/// Returns `step` if the resulting voters `after` have a live quorum. If `leaves` is the leader, returns a leadership transfer
-/// instead.
+/// Returns `step` if a majority of the resulting voters (`after`) is alive. If the member being removed
+/// (`leaves`) is the leader, returns a leadership transfer instead.
 fn step_if_safe(
     group: &MembershipStatus,
     after: &BTreeSet<u64>,

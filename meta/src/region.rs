@@ -42,9 +42,9 @@ pub struct Upstream {
     pub meta: Vec<SocketAddr>,
     /// The address of the upstream cluster's archive.
     pub archive: String,
-    /// The LSN at which replication starts: the follower was created from the upstream's pages as of this LSN, or had the same log
-    /// up to it. `None` while a formerly writable volume is becoming a follower, until its engine has verified that the upstream
-    /// has all of its log.
+    /// The LSN at which replication starts. Up to it, the follower already has the upstream's data. `None`
+    /// while a former primary is becoming a follower, until its engine has verified that the upstream has all
+    /// of its log.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub begins: Option<Lsn>,
     /// Whether the follower is being promoted, so that its engine accepts no more log.

@@ -16,7 +16,8 @@ use crate::state::{AZ_COUNT, COPIES_PER_AZ, MetaState};
 
 /// A node counts as nearly full if its free space is less than its disk size divided by this number.
 const NEARLY_FULL_DIVISOR: u64 = 10;
-/// The maximum number of node sets in one command. Many commands must fit in one Raft message.
+/// The maximum number of candidate node sets in one `AddGroups` command. It keeps the command small, because
+/// Raft sends many in one message.
 const OFFERS_MAX: usize = 128;
 
 /// The size and free space of the file system that holds a storage node's data folder.
@@ -60,7 +61,8 @@ pub struct PlacementCandidate {
     pub copies: usize,
     /// The node's disk usage, if it has reported it.
     pub room: Option<DiskUsage>,
-    /// Whether the next protection group of a volume without placement constraints would get a segment on this node.
+    /// Whether this node would get a segment of the next protection group, assuming that the volume may use
+    /// any node.
     pub is_next: bool,
 }
 
@@ -134,8 +136,8 @@ pub(crate) fn best_nodes_for_groups(
     offers.into_iter().collect()
 }
 
-/// Returns the live nodes on which to place a new group: the best of each zone for which `may_hold` is true. If a zone has too
-/// few, returns all live nodes, so that the resulting error can count them.
+/// Returns the best live nodes of each zone for a new protection group, among those that `may_hold` accepts.
+/// If a zone has too few, returns all live nodes, so that the placement error reports the correct counts.
 pub(crate) fn best_nodes_for_group(
     ranked: &[PlacementCandidate],
     may_hold: impl Fn(NodeId) -> bool,
@@ -185,8 +187,8 @@ pub(crate) fn best_for_branch(
     best_nodes_for_group(ranked, may_hold)
 }
 
-/// Returns the live nodes from which to choose the replacement for `old`: the best eligible node or, if there is none, all live
-/// nodes, so that the resulting error can count them.
+/// Returns the best eligible node to replace `old`, as a set. If none is eligible, returns all live nodes, so
+/// that the placement error reports the correct counts.
 pub(crate) fn best_successor(
     state: &MetaState,
     ranked: &[PlacementCandidate],
@@ -196,8 +198,7 @@ pub(crate) fn best_successor(
     let zone = state.nodes.get(&old).map(|node| node.az);
     let alive = || ranked.iter().filter(|place| place.fitness != PlacementFitness::Silent);
     let candidates = alive().filter(|place| Some(place.az) == zone).map(|place| BTreeSet::from([place.node]));
-    // Each candidate is checked on its own, so the number of segments per node does not matter, and an empty
-    // map is passed.
+    // Pass an empty load map: load only breaks ties between nodes, and each call checks a single node.
     let mut able = candidates.filter(|one| state.successor_with_load(&BTreeMap::new(), at, old, one).is_ok());
     able.next().unwrap_or_else(|| alive().map(|place| place.node).collect())
 }

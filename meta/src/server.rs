@@ -217,8 +217,8 @@ fn health_of(member: &Weak<Member>) -> Health {
     detail["term"] = now.term.into();
     detail["applied"] = now.applied.into();
     let cut_off = member.isolation_reason(now.leads);
-    // A leader without a quorum cannot serve requests. A follower can redirect to the leader, unless it is partitioned and its
-    // leader may be gone.
+    // A member is healthy only if it can serve or redirect requests. A leader without a quorum and a
+    // partitioned follower cannot.
     let ok = cluster.is_some()
         && if now.leads { now.confirmed } else { now.leader.is_some() && cut_off.is_none() };
     detail["problem"] = cut_off.into();

@@ -158,9 +158,9 @@ pub struct PgRecord {
     /// a successor must start empty.
     #[serde(default)]
     pub former: BTreeSet<NodeId>,
-    /// The volume epoch under which each former member left. A node is not chosen again under that epoch until the writer confirms
-    /// that it knows the current members. Otherwise a writer that missed the departure would credit the node's new, empty segment
-    /// with the log of its old one.
+    /// The volume epoch at which each former member left. During that epoch the node cannot rejoin until the
+    /// writer confirms the current membership. Otherwise a writer that missed the departure would assume that
+    /// the node's new, empty segment still has the old log.
     #[serde(default)]
     pub left: BTreeMap<NodeId, VolumeEpoch>,
 }
@@ -171,8 +171,8 @@ pub struct PgMember {
     pub node: NodeId,
     /// Whether the member's segment has been created.
     pub created: bool,
-    /// The membership epoch at which the node became a member. A report under a lower epoch refers to an earlier segment on that
-    /// node.
+    /// The membership epoch at which the node joined the group. A request with a lower epoch is about a
+    /// segment that the node held earlier.
     #[serde(default)]
     pub since: MembershipEpoch,
     /// Whether the segment is full (log and pages) or a tail (log only).
@@ -192,9 +192,9 @@ impl MetaState {
         })
     }
 
-    /// Like [`MetaState::apply`], but returns [`Applied::Done`] instead of the volume's description for the commands that grow a
-    /// volume. Each new group takes seven such commands, and building the description takes time proportional to the number of
-    /// groups.
+    /// Like [`MetaState::apply`], but commands that grow a volume return [`Applied::Done`] instead of a
+    /// `VolumeInfo`. Building that takes time proportional to the number of protection groups, and each new
+    /// group needs seven such commands.
     pub(crate) fn apply_without_volume_info(&mut self, index: u64, command: &Command) -> CommandResult {
         CommandResult(self.try_apply(index, command))
     }
@@ -285,7 +285,7 @@ impl MetaState {
 
     /// Returns the cluster's id. Fails as unavailable until the first leader has generated it.
     pub fn cluster(&self) -> Result<ClusterId> {
-        self.cluster.ok_or_else(|| MetaError::unavailable("the group is being formed"))
+        self.cluster.ok_or_else(|| MetaError::unavailable("the metadata group is still initializing"))
     }
 
     /// Looks up a volume by id.
@@ -324,7 +324,10 @@ impl MetaState {
 
 /// The result of a successfully applied command.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[expect(clippy::large_enum_variant, reason = "it is answered and gone")]
+#[expect(
+    clippy::large_enum_variant,
+    reason = "values are short-lived: each is dropped once the reply is sent"
+)]
 pub enum Applied {
     /// The cluster's id, which is the first one that was proposed.
     Cluster(ClusterId),

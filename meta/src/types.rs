@@ -65,9 +65,9 @@ pub struct PgInfo {
     /// Six members on distinct nodes, two in each availability zone, followed by the successors of members that are being
     /// replaced.
     pub members: Vec<Member>,
-    /// The replacements in progress, at most two. They determine the write quorum: for *every* combination of
-    /// old and new members, a write needs 4 of the 6 (P18 section 4.1) or, in a volume with tail segments,
-    /// all full segments of that combination.
+    /// The replacements in progress, at most two. Choosing the old or the new node of each replacement gives
+    /// up to four member sets, and a write needs a quorum in *every* set (P18 section 4.1): 4 of 6 or, in a
+    /// volume with tail segments, all full segments.
     #[serde(default)]
     pub replacements: Vec<Replacement>,
     /// Former members that have not yet reported that their segment is deleted.
@@ -276,7 +276,7 @@ pub struct Candidate {
 }
 
 /// The reply to a candidate writer's long poll.
-#[expect(clippy::large_enum_variant, reason = "it is taken apart at once")]
+#[expect(clippy::large_enum_variant, reason = "callers destructure the reply immediately")]
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum CandidateReply {
     /// The candidate is now the writer.

@@ -50,7 +50,7 @@ fn range(text: &str) -> Result<(u64, u64), String> {
 fn named(name: &str) -> Result<&'static Scenario, String> {
     scenario::find_by_name(name).ok_or_else(|| {
         let all: Vec<&str> = scenario::ALL.iter().map(|scenario| scenario.name).collect();
-        format!("there are {}", all.join(", "))
+        format!("unknown scenario; choose one of: {}", all.join(", "))
     })
 }
 

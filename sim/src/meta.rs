@@ -149,7 +149,7 @@ impl Meta {
             mutant,
         };
         meta.elect(0, 0);
-        meta.found(nodes_per_az, shape, origin).expect("an empty state machine takes nodes and a volume");
+        meta.found(nodes_per_az, shape, origin).expect("setting up a new cluster cannot fail");
         meta
     }
 

@@ -124,11 +124,12 @@ mutants! {
     PastFromUnclearedCopy = "past-from-uncleared-copy",
     /// Merging archive runs drops the records of their last page.
     FoldDropsRecords = "fold-drops-records",
-    /// An archiver assumes that its run list is the newest because no list with that number existed when it wrote it.
+    /// An archiver assumes that its run list is the newest just because the list's number was unused,
+    /// although newer lists exist.
     CountOldListNumber = "count-old-list-number",
     /// A clone's branch point is not marked for retention in the archive.
     OriginNotKept = "origin-not-kept",
-    /// A follower volume continues across a jump in its source's LSNs without being reopened.
+    /// A follower volume is not reopened when its source's LSNs skip ahead after a recovery.
     FollowOverAJump = "follow-over-a-jump",
     /// A restored volume releases its origin before it has copied all pages.
     EndOriginEarly = "end-origin-early",
@@ -145,7 +146,7 @@ impl std::str::FromStr for Mutant {
         let known = Mutant::ALL.iter().find(|mutant| mutant.name() == name).copied();
         known.ok_or_else(|| {
             let all: Vec<&str> = Mutant::ALL.iter().map(|mutant| mutant.name()).collect();
-            format!("no mutant is called {name}; there are {}", all.join(", "))
+            format!("unknown mutant {name}; choose one of: {}", all.join(", "))
         })
     }
 }

@@ -252,8 +252,8 @@ impl Profile {
             profile.replicas = replicas.between(1, 3) as usize;
         }
         let mut archives = Rng::new(seed ^ ARCHIVES);
-        // Archive only if there are no spare nodes and no faulty disks, because an archiver that never returns is replaced only
-        // after minutes.
+        // Enable the archive only in runs without spare nodes or faulty disks. In other runs the archiving
+        // node may be lost permanently, and another takes minutes to take over.
         if archives.chance_percent(30) && profile.nodes_per_az == 2 && profile.has_good_disks() {
             profile.archive = true;
             profile.restores = archives.chance_percent(50);

@@ -184,7 +184,11 @@ pub(crate) fn mutants((from, to): (u64, u64), options: Options) -> bool {
             let caught = plans.find_map(|plan| {
                 let found = plan.run(Some(*mutant), false);
                 if let (Some(failure), None) = (&found.failure, found.caught_by()) {
-                    eprintln!("{}: {plan} does not count: {}", mutant.name(), failure.violation);
+                    eprintln!(
+                        "{}: {plan} panicked, which does not count as detection: {}",
+                        mutant.name(),
+                        failure.violation
+                    );
                 }
                 Some((plan, found.caught_by()?))
             });

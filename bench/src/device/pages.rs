@@ -33,7 +33,8 @@ const TOPPED: u64 = 256;
 const WAITING: u64 = 16;
 /// Size of a batch of updates, in bytes.
 const BATCH: usize = 16 * 1024;
-/// Number of pages in the auxiliary segment whose writes advance the log. It is small, so that each page is materialized often.
+/// Number of pages in the auxiliary segment, which is written only to push older records out of the log. It
+/// is small, so that each page is materialized often.
 const PUSHER_PAGES: u64 = 64;
 /// Number of pending records that the auxiliary segment may retain in the steady state.
 const PENDING_AT_REST: f64 = 12_000.0;
@@ -71,7 +72,7 @@ pub(super) fn run(args: &BenchArgs, sextant: &Path) -> Result<ResultTable, Bench
 fn fill(node: &Node, writer: &mut Writer) -> Result<(), BenchError> {
     eprintln!("writing {PAGES} pages ...");
     writer.run(Load::Images(16), 4, PAGES / 16, SETTLE)?;
-    // Only a later batch tells the node that the preceding batches are durable.
+    // Send further batches, because the node learns that a batch is durable only from the VDL in a later one.
     writer.run(Load::Images(1), 1, 2, SETTLE)?;
     let mut pusher = Writer::new(node.client()?, writer.segment().volume.0 + 1, PUSHER_PAGES, true)?;
     let log = 2 * SETTINGS.log_budget_bytes / BATCH as u64;

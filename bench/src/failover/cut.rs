@@ -84,7 +84,9 @@ impl Cgroups {
             let group = File::open(self.folder.join(engine))?;
             WAYS.iter().map(|way| link(&self.drop, &group, *way)).collect()
         };
-        Ok(NetworkIsolation { _links: cut().map_err(BenchError::io(format!("cannot cut {engine} off")))? })
+        Ok(NetworkIsolation {
+            _links: cut().map_err(BenchError::io(format!("cannot isolate {engine} from the network")))?,
+        })
     }
 }
 

@@ -77,7 +77,7 @@ impl Load {
     pub(super) fn stop(self, writer: &ConnectionParams) -> Result<(usize, usize), BenchError> {
         self.seen.stop.store(true, Ordering::Relaxed);
         let attempts = self.running.join();
-        let attempts = attempts.map_err(|_| BenchError::Peer("the load's thread panicked".into()))??;
+        let attempts = attempts.map_err(|_| BenchError::Peer("the workload thread panicked".into()))??;
         sql::block_on(async {
             let client = sql::connect(writer).await.map_err(sql::failed("cannot read the committed rows"))?;
             check(&client, &attempts).await.map_err(sql::failed("cannot read the committed rows"))?

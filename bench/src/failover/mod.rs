@@ -155,7 +155,10 @@ fn series(
         let client = sql::connect(&writer.target).await.map_err(sql::failed("no engine answers"))?;
         let made = client.batch_execute(load::TABLE).await;
         made.map_err(sql::failed("cannot create the workload's table"))?;
-        client.batch_execute(witness::TABLE).await.map_err(sql::failed("cannot create the witnesses' table"))
+        client
+            .batch_execute(witness::TABLE)
+            .await
+            .map_err(sql::failed("cannot create the table of the split-brain check"))
     })?;
     let load = Load::start(cluster.router(), args.clients);
     let witnesses = Witnesses::start(cluster.engines()?)?;

@@ -54,7 +54,7 @@ impl Witnesses {
         self.runtime.shutdown_background();
         let mut seen = self.seen.lock();
         let there = sql::block_on(async {
-            let failed = || sql::failed("cannot read the witness counter");
+            let failed = || sql::failed("cannot read the counter of the split-brain check");
             let client = sql::connect(writer).await.map_err(failed())?;
             let row = client.query_one("select n from witnessed", &[]).await.map_err(failed())?;
             Ok(row.get::<_, i64>(0))
@@ -64,7 +64,9 @@ impl Witnesses {
             seen.faults.push(format!("{highest} was acknowledged, but the counter row holds {there}"));
         }
         if seen.counted.is_empty() {
-            return Err(BenchError::Peer("no witness was able to increment the counter".into()));
+            return Err(BenchError::Peer(
+                "the split-brain check never managed to increment its counter".into(),
+            ));
         }
         match seen.faults.first() {
             None => Ok(()),

@@ -82,11 +82,7 @@ fn load(out: &mut String, report: &Report) {
     }
     out.push_str("</table>");
     report.footnotes().iter().for_each(|remark| small(out, remark));
-    figure(
-        out,
-        &throughput(report),
-        "transactions a second, second by second, all rounds one after the other",
-    );
+    figure(out, &throughput(report), "transactions per second over time, with all rounds in sequence");
     figure(out, &latencies(report), "share of transactions (%) within a latency (ms, logarithmic)");
     figure(out, &processor(report), "CPU microseconds per transaction, by process role");
     results(out, &report.figures);

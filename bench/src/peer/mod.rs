@@ -54,7 +54,8 @@ pub trait SystemUnderTest {
 pub trait Crashable: SystemUnderTest {
     /// Returns the PID of the server process that clients connect to.
     fn server(&self) -> Result<u32, BenchError>;
-    /// Brings the database to the baseline state from which the log written before a crash is counted.
+    /// Prepares the database for a crash round, for example with a checkpoint. The log written before the
+    /// crash is counted from here.
     fn settle(&self) -> Result<(), BenchError>;
     /// Kills the server and returns the time of the kill. A restart is in progress when this returns.
     fn crash(&self) -> Result<Instant, BenchError>;

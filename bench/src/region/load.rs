@@ -89,7 +89,7 @@ impl Load {
         self.stop.store(true, Ordering::Relaxed);
         let acknowledged = self.running.join();
         let acknowledged =
-            acknowledged.map_err(|_| BenchError::Peer("the load's thread panicked".into()))??;
+            acknowledged.map_err(|_| BenchError::Peer("the workload thread panicked".into()))??;
         let there = sql::block_on(async {
             let read = async {
                 let client = sql::connect(writer).await?;

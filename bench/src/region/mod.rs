@@ -68,7 +68,7 @@ fn measure_lag(
         let lags = sql::block_on(async {
             lag::measure(&writer, &reader, time).await.map_err(sql::failed("cannot measure the lag"))
         });
-        let ended = running.join().map_err(|_| BenchError::Peer("the load's thread panicked".into()))?;
+        let ended = running.join().map_err(|_| BenchError::Peer("the workload thread panicked".into()))?;
         Ok::<_, BenchError>((lags?, ended?.tps))
     })?;
     let buckets = buckets(lags.iter().map(|lag| lag.as_secs_f64() * 1e3));
@@ -117,7 +117,7 @@ fn changes(args: &BenchArgs, regions: &mut [Region; 2], table: &mut ResultTable)
         );
         if missing.rows > 0 && missing.span > allowed {
             return Err(BenchError::Peer(format!(
-                "{} acknowledged rows were lost, the first of them {:.0} ms before the last acknowledgement, and {:.0} ms are allowed: \
+                "{} acknowledged rows were lost, spanning {:.0} ms of commits, but the lag bound allows only {:.0} ms: \
                  this is a bug in Sextant, please report it",
                 missing.rows,
                 missing.span.as_secs_f64() * 1e3,

@@ -96,7 +96,7 @@ impl Writers {
     /// Stops the clients and returns their commit counts. Fails if any client had an error.
     pub(super) fn stopped(self) -> Result<AcknowledgedCounts, BenchError> {
         self.shared.stop.store(true, Ordering::Relaxed);
-        self.thread.join().map_err(|_| BenchError::Peer("the load's thread panicked".into()))??;
+        self.thread.join().map_err(|_| BenchError::Peer("the workload thread panicked".into()))??;
         Ok(self.shared.answered())
     }
 }

@@ -95,7 +95,7 @@ impl Display for Required {
     }
 }
 
-/// The JSON output.
+/// The JSON output of `sextant az list`.
 #[derive(Debug, Serialize)]
 #[serde(transparent)]
 struct Zones(Vec<Zone>);
@@ -107,7 +107,7 @@ struct Zone {
     nodes: Vec<NodeId>,
     /// Number of nodes whose heartbeats reach the metadata leader.
     alive: usize,
-    /// Copies of protection groups.
+    /// Number of protection group copies in the zone.
     copies: usize,
     /// Number of copies that accept log writes.
     take_log: usize,

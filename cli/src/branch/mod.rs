@@ -34,7 +34,7 @@ use crate::target::{Change, TargetError};
 use moment::Moment;
 use source::{ArchiveLocation, now};
 
-/// The text between the volume name and the time in the name that a rewind gives to the replaced volume.
+/// A rewind renames the replaced volume to its old name, followed by this text and a timestamp.
 const LEFT: &str = ".before-rewind-";
 
 /// Clone a volume as it is now or at any retained time. The clone is available immediately, whatever its size
@@ -249,7 +249,7 @@ pub(crate) struct BranchPoint {
     pub(crate) point: Lsn,
     /// The requested time, as Unix time in microseconds.
     pub(crate) requested_time: Option<u64>,
-    /// A time at which the volume had exactly the data of this point.
+    /// A timestamp that corresponds to this point's LSN, if one is known.
     pub(crate) time: Option<u64>,
     /// Whether the point is the current state of a running volume.
     pub(crate) is_present: bool,
@@ -302,8 +302,8 @@ impl BranchPoint {
         name: &str,
         copying: BranchCopyMode,
     ) -> Result<(VolumeInfo, ClusterView), BranchError> {
-        // The permanent pin that protects the starting point from expiry is named after the new volume's ID, which is not known
-        // yet. A temporary retention mark protects the point until then.
+        // Keep the branch point from expiring with a temporary retention mark. The permanent mark (the pin)
+        // needs the new volume's ID, which is not known yet.
         let kept = self.keep(&format!("{PIN_TEXT_PREFIX}{name}\"")).await?;
         let ((cluster, volume), archive) = (self.source, &self.place.archive);
         let origin =
@@ -352,8 +352,8 @@ pub(crate) async fn restore(restore: Restore) -> Result<(), BranchError> {
     let mut id = None;
     if !how.change.dry_run {
         let (made, view) = begin.make(&client, &to, BranchCopyMode::All).await?;
-        // If the source archive belongs to another cluster, the new volume is not archived there, so its name is not recorded
-        // there.
+        // Record the new volume's name only in this cluster's own archive. Another cluster's archive will
+        // never hold the volume.
         if begin.source.0 == view.cluster {
             place.record_name(&view, &to, now_micros()).await;
         }
@@ -394,7 +394,7 @@ pub(crate) async fn rewind(rewind: Rewind) -> Result<(), BranchError> {
     Ok(how.change.ask.output.print(&BranchOutput { left: Some(left), ..begin.made(&name, id) })?)
 }
 
-/// Swaps the volume with the one that its last rewind set aside.
+/// Undoes the last rewind by swapping names with the volume that the rewind replaced.
 async fn undo(
     client: &MetaClient,
     view: &ClusterView,

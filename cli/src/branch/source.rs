@@ -53,13 +53,14 @@ fn reporter() -> impl Fn(Duration, u64) {
     }
 }
 
-/// Whether the history of the volume `entry` includes LSN `lsn` of the volume `of`, in its own log or in that of an origin.
+/// Whether LSN `lsn` of volume `of` is part of the history of `entry`, either directly or through a volume
+/// that `entry` was branched from.
 fn includes(catalog: &Catalog, entry: &Entry, of: (ClusterId, VolumeId), lsn: Lsn) -> bool {
     let origins = std::iter::successors(Some(entry), |entry| {
         let origin = entry.about.origin.as_ref().filter(|origin| lsn <= origin.lsn)?;
         catalog.get((origin.cluster, origin.volume))
     });
-    // The limit ends a loop of origins in a damaged archive.
+    // Limit the number of steps, because the origins in a damaged archive could form a cycle.
     origins.take(catalog.volumes.len()).any(|entry| entry.of == of)
 }
 
@@ -195,7 +196,9 @@ impl ArchiveLocation {
             let volume = find(view, name)?;
             let of = (view.cluster, volume.id);
             if self.archive.list(&view.cluster.to_string()).await?.folders.is_empty() {
-                return Err(ArchiveError::Unidentified { why: "it has no volume of this cluster" }.into());
+                return Err(
+                    ArchiveError::Unidentified { why: "it contains no volume of this cluster" }.into()
+                );
             }
             if view.encryption.volumes.contains(&volume.id) {
                 self.archive.protect(of).await?;
@@ -223,12 +226,13 @@ impl ArchiveLocation {
     }
 }
 
-/// Fences the writer of the volume that a rewind set aside. A writer cut off from the metadata group would otherwise keep writing.
+/// Fences the writer of the volume that a rewind replaced. A writer cut off from the metadata group would
+/// otherwise keep writing.
 pub(super) async fn fence(client: &MetaClient, left: &str) {
     match caretaker::open(client, left, "sextant rewind", TIMEOUT).await {
         Ok(volume) => volume.close().await,
         Err(error) => eprintln!(
-            "sextant: the names are exchanged, but storage has not fenced the writer of \"{left}\": {error}. An engine that cannot reach \
+            "sextant: the volume names were swapped, but storage has not fenced the writer of \"{left}\": {error}. An engine that cannot reach \
              the metadata group may keep committing there; stop it"
         ),
     }

@@ -56,7 +56,8 @@ pub(super) fn process(
     Ok((params.signed_by(&key, &issuer)?, key))
 }
 
-/// Builds parameters valid from yesterday, to allow for clock skew, until the start of the day of `ends`.
+/// Builds certificate parameters. Validity starts yesterday, to allow for clock skew, and ends at 00:00 on
+/// the date of `ends`.
 fn params(
     name: &str,
     hosts: Vec<String>,
@@ -79,7 +80,7 @@ fn date(time: SystemTime) -> DateTime<Utc> {
     DateTime::from_timestamp(seconds as i64, 0).unwrap_or_default()
 }
 
-/// Returns the date at whose start the certificate expires.
+/// Returns the certificate's expiry date. The certificate expires at 00:00 on that date.
 pub(super) fn last_day(path: &Path) -> Result<String, TlsError> {
     let ends = pem::load_certificates(path)?.first().and_then(pem::certificate_expiry);
     Ok(day(ends.unwrap_or(UNIX_EPOCH)))

@@ -36,7 +36,7 @@ const TABLES: &str = "SELECT c.oid, pg_catalog.format('%I.%I', n.nspname, c.reln
 /// Compare every table with its indexes, partition bounds and constraints, and load every stored definition, while the database is in
 /// use. Prints each bad row and the statement that repairs it. Exit code 0: nothing was found; 1: something was found or not checked
 #[derive(Debug, Args)]
-// The argument group would clash with that of another subcommand of the same name.
+// Skip clap's implicit argument group, whose name would clash with that of another subcommand.
 #[group(skip)]
 pub(crate) struct Check {
     #[command(flatten)]

@@ -92,7 +92,7 @@ struct ProcessSettings {
     process: String,
     role: String,
     file: Option<String>,
-    /// Why the file cannot be read now.
+    /// The error from reading the configuration file, if any.
     file_problem: Option<String>,
     settings: Vec<Setting>,
 }

@@ -19,7 +19,7 @@ use super::{Ask, ConfigError, TIMEOUT, shown};
 use crate::table::{Table, or_dash};
 use crate::target::operator;
 
-/// `KEY=VALUE`.
+/// A `KEY=VALUE` argument of `sextant config set`.
 #[derive(Debug, Clone)]
 pub(crate) struct SettingAssignment(SettingChange);
 
@@ -46,7 +46,7 @@ struct SetResult {
     error: Option<String>,
 }
 
-/// The JSON output.
+/// The JSON output of `sextant config set`.
 #[derive(Debug, Serialize)]
 #[serde(transparent)]
 struct Outcome(Vec<SetResult>);

@@ -46,7 +46,7 @@ pub(crate) async fn start(dir: &Path, layout: &Layout) -> Result<(), DevError> {
         if ClusterFile::read(dir)?.is_some_and(|file| file.ready && file.supervisor_pid == pid) {
             let dir = dir.display();
             let router = layout.router().map_or_else(String::new, |[writer, reader]| {
-                format!("router: {writer} for clients that write, {reader} for those that read\n")
+                format!("router: {writer} for read-write clients, {reader} for read-only clients\n")
             });
             let url = postgres_url(layout);
             print_line(&format!("ready: {url}\n{router}stop:  sextant dev stop --data {dir}"));

@@ -186,7 +186,7 @@ impl Layout {
         self.add((Role::Engine, id), engine_ports(id - 1))
     }
 
-    /// Adds a router; `None` if there is one.
+    /// Adds a router. Returns `None` if the cluster already has one.
     pub(crate) fn add_router(&mut self) -> Option<ChildSpec> {
         self.router().is_none().then(|| self.add((Role::Router, 1), [ROUTER, ROUTER_HTTP]))
     }

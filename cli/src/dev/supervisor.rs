@@ -298,7 +298,8 @@ impl Supervisor<'_> {
         for role in [Role::Router, Role::Engine, Role::Segment, Role::Meta] {
             for child in self.children.iter().filter(|child| child.spec.role == role) {
                 child.signal(libc::SIGTERM);
-                // A paused process would not see the first signal.
+                // Send SIGCONT too, because a process stopped by SIGSTOP cannot handle the termination
+                // signal.
                 child.signal(libc::SIGCONT);
             }
             if timeout(STOP_TIMEOUT, self.all_ended(role, exited)).await.is_err() {
@@ -377,7 +378,7 @@ impl Supervisor<'_> {
         };
         let router = self.layout.router().map_or_else(String::new, |[writer, reader]| {
             format!(
-                "router {} for clients that write, {} for those that read: it forwards each to a suitable engine\n  ",
+                "router {} for read-write clients, {} for read-only clients: it forwards each to a suitable engine\n  ",
                 writer.port(),
                 reader.port()
             )

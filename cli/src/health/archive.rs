@@ -4,7 +4,7 @@ use super::rules::warning;
 use crate::status::problems::Problem;
 use crate::status::report::Report;
 
-/// For each kind: what it means for the data, and what to do.
+/// Each kind of archive problem, with its effect on the data and the recommended action.
 const KINDS: [(&str, &str, &str); 3] = [
     (
         "away",
@@ -35,7 +35,7 @@ pub(super) fn find(report: &Report) -> Vec<Problem> {
         let who = format!("the archive, as reported by storage nodes {}", nodes.join(", "));
         let state = if kind == "away" { "unavailable" } else { kind };
         let problem =
-            warning(who, format!("it is {state}: {}", oldest.what), ["Writes continue", data, todo]);
+            warning(who, format!("the archive is {state}: {}", oldest.what), ["Writes continue", data, todo]);
         Some(Problem { for_s: Some(oldest.for_s), ..problem })
     };
     KINDS.into_iter().filter_map(of_kind).collect()

@@ -85,7 +85,7 @@ fn old_transaction(volume: &Volume, limits: Limits) -> Option<Problem> {
             }
         };
         let writes =
-            "Statements that need its locks wait. Old versions of rows are kept for it, and tables grow";
+            "Statements that need its locks wait. It prevents the cleanup of old row versions, so tables grow";
         let todo = format!(
             "End it in its client, or stop the client. `sextant top` shows what it ran last (session {})",
             oldest.pid

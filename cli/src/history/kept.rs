@@ -48,7 +48,7 @@ struct Point {
     id: VolumeId,
     cluster: ClusterId,
     lsn: Lsn,
-    /// A time at which the volume had the data of the point, if the archive records it.
+    /// A timestamp that corresponds to the restore point's LSN, if the archive records one.
     time: Option<String>,
     name: String,
     #[serde(skip)]
@@ -89,7 +89,8 @@ pub(super) async fn list(options: &Options) -> Result<(), HistoryError> {
     let archive = options.open().await?;
     let mut points = points(&archive).await?;
     for of_volume in points.chunk_by_mut(|a, b| (a.cluster, a.id) == (b.cluster, b.id)) {
-        // The points of a volume whose log cannot be read are listed too, so that they can be released.
+        // List restore points even if their volume's archived log is unreadable, so that the operator can
+        // release them.
         let Ok(history) = VolumeHistory::open(&archive, (of_volume[0].cluster, of_volume[0].id)).await else {
             continue;
         };

@@ -127,7 +127,7 @@ impl Display for Done {
             State::Done => {
                 write!(
                     f,
-                    "{to} writes volume \"{volume}\" under epoch {epoch}, {took_ms} ms after {from} was asked to hand it over"
+                    "{to} is now the writer of volume \"{volume}\" at epoch {epoch}; the handover from {from} took {took_ms} ms"
                 )
             }
         }

@@ -101,7 +101,7 @@ enum State {
     Done,
 }
 
-/// The JSON output.
+/// The JSON output of a membership change.
 #[derive(Debug, Serialize)]
 struct Report {
     #[serde(flatten)]
@@ -201,7 +201,7 @@ fn progress(view: &ClusterView) -> String {
     let joining = view.members.iter().find(|member| member.joining);
     match joining.map(|member| (member.id, member.lacks)) {
         Some((id, Some(0))) => format!("member {id} has caught up and is about to become a voter"),
-        Some((id, Some(lacks))) => format!("member {id} lacks {lacks} entries of the log"),
+        Some((id, Some(lacks))) => format!("member {id} is {lacks} Raft log entries behind"),
         Some((id, None)) => format!("member {id} is being sent the log"),
         None => "the old member is leaving".to_owned(),
     }

@@ -19,7 +19,8 @@ use crate::status::report::{PgStatus, Report, Segment, Volume};
 use crate::table::Table;
 use crate::target::Ask;
 
-/// Delay between the two samples, long enough for a healthy copy to reach the LSN that was durable in the first.
+/// Delay between the two status samples. It lets a healthy copy catch up to the durable LSN of the first
+/// sample.
 const APART: Duration = Duration::from_millis(300);
 
 #[derive(Debug, Args)]
@@ -40,7 +41,7 @@ pub(super) struct Answer {
     pub(super) can_stop: bool,
     pub(super) nodes: Vec<NodeId>,
     groups: Vec<Group>,
-    /// Other services on hosts that would be stopped entirely.
+    /// The metadata members and engines on hosts where all storage nodes would be stopped.
     others: Vec<Other>,
 }
 
@@ -162,7 +163,7 @@ fn of_group(volume: &str, pg: &PgStatus, durable: Lsn, gone: &BTreeSet<NodeId>) 
     let (can_stop, reason) = if !is_there {
         (true, "it has no copy on these nodes".to_owned())
     } else if let Some(problem) = &pg.problem {
-        (false, format!("its engine cannot write to it even now: {problem}"))
+        (false, format!("the engine already cannot write to this group: {problem}"))
     } else if !write.is_met_by(stay) {
         let missing = pg.segments.iter().filter(|copy| !gone.contains(&copy.node) && !is_ready(copy));
         let missing: Vec<String> = missing.map(|copy| why_not(copy, durable)).collect();

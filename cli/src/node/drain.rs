@@ -112,7 +112,7 @@ pub(super) async fn run(which: Which) -> Result<bool, NodeError> {
 async fn close(client: &MetaClient, node: NodeId) -> Result<(), NodeError> {
     match client.drain_node(node, true).await {
         Err(MetaError::NotKnownYet { who, .. }) => {
-            eprintln!("storage node {node} may receive new copies meanwhile, because {who}");
+            eprintln!("storage node {node} may still receive new copies during the drain, because {who}");
             Ok(())
         }
         done => Ok(done?),

@@ -33,7 +33,7 @@ fn time(text: &str) -> Result<u32, String> {
     time.ok_or_else(|| format!("\"{text}\" is not a valid time: write 90s, 30m, 2h or 1d"))
 }
 
-/// The JSON output.
+/// The JSON output of the maintenance commands.
 #[derive(Debug, Serialize)]
 struct Outcome {
     nodes: Vec<NodeId>,

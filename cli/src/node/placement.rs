@@ -10,7 +10,7 @@ use super::NodeError;
 use crate::table::{Table, bytes, or_dash};
 use crate::target::Ask;
 
-/// The JSON output.
+/// The JSON output of `sextant node placement`.
 #[derive(Debug, Serialize)]
 #[serde(transparent)]
 struct Places(Vec<PlacementCandidate>);

@@ -9,7 +9,7 @@ use sextant_meta::region::RegionChange;
 use super::RegionError;
 use crate::target::Change;
 
-/// Longest bound, in milliseconds.
+/// The largest allowed lag bound, in milliseconds.
 const LONGEST: u64 = 24 * 3600 * 1000;
 
 /// Limit the data lost if this region fails (RPO): commits wait while every follower lags by more than TIME

@@ -19,7 +19,7 @@ use crate::dev::cluster_file::ClusterFile;
 use crate::events::time;
 use crate::target::{Change, TargetError};
 
-/// The text between the volume name and the time in the name that `--anew` gives to the replaced volume.
+/// `--anew` renames the replaced volume to its old name, followed by this text and a timestamp.
 const LEFT: &str = ".before-follow-";
 
 /// The name of the volume in a `sextant dev` cluster.
@@ -82,7 +82,7 @@ struct Follows {
     of_cluster: String,
     /// Starting LSN of a new copy; `None` if the volume continues from its existing data.
     from_lsn: Option<Lsn>,
-    /// New name of the volume that was set aside.
+    /// The new name of the local volume that `--anew` replaced.
     left: Option<String>,
     is_done: bool,
 }
@@ -165,7 +165,8 @@ async fn follow(
     if let Some(known) = known.filter(|_| !anew) {
         let follows = known.region.follows.as_ref();
         let follows_it = follows.is_some_and(|it| (it.cluster, it.volume) == (there.cluster, wanted.id));
-        // The local volume may have been the primary until the other was promoted.
+        // Check whether the source volume used to follow the local volume, which makes the local one its
+        // former primary.
         let left = wanted.region.left.as_ref();
         let was_followed = left.is_some_and(|left| (left.cluster, left.volume) == (here.cluster, known.id));
         if !follows_it && !was_followed {

@@ -166,7 +166,7 @@ pub(super) async fn switchover(options: Switchover) -> Result<(), RegionError> {
         volume: name,
         missing_bytes: 0,
         lag_ms,
-        loss: "Nothing is lost; the other region follows".to_owned(),
+        loss: "Nothing is lost; the other region is now the follower".to_owned(),
         is_done: !change.dry_run,
         took_ms: u64::try_from(began.elapsed().as_millis()).unwrap_or(u64::MAX),
     })?)
@@ -192,7 +192,7 @@ async fn until_equal(
                 None => "The other region's engine did not hand the volume over; it has resumed writing"
                     .to_owned(),
                 Some(end) => format!(
-                    "This region has the log up to LSN {}, of {end}; the other region has resumed writing",
+                    "This region has the log only up to LSN {}, but it ends at {end}; the other region has resumed writing",
                     have.unwrap_or(0)
                 ),
             };

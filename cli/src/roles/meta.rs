@@ -127,7 +127,7 @@ fn members(peers: &[Peer], own: u64) -> Result<BTreeMap<u64, SocketAddr>, RoleEr
         let addr = if *id == own { look_up(address, "peer")? } else { address.look_up_or_wait() };
         if members.insert(*id, addr).is_some() {
             return Err(RoleError::Wrong(format!(
-                "peer names member {id} more than once; each member of the group has an id of its own"
+                "peer names member {id} more than once; member ids must be unique"
             )));
         }
     }

@@ -134,8 +134,8 @@ fn list<T>(flags: Vec<T>, file: Vec<T>) -> Vec<T> {
     if flags.is_empty() { file } else { flags }
 }
 
-/// Limits `wanted` sessions to what fits in `files` descriptors, with `beside` reserved and `each` used per session. Otherwise
-/// sessions could use up the descriptors needed to reach the rest of the cluster.
+/// Caps the session limit `wanted` so that sessions cannot exhaust the process's file descriptors. `files` is
+/// the descriptor limit, `beside` the number reserved for other uses, and `each` the number per session.
 fn sessions_within(wanted: usize, files: u64, beside: u64, each: u64) -> usize {
     let most = usize::try_from(files.saturating_sub(beside) / each).unwrap_or(usize::MAX).max(1);
     if wanted > most {

@@ -14,7 +14,7 @@ use sextant_node::settings::{self, Setting, Settings, Source};
 /// Configuration keys that every role has in addition to its own options.
 const OF_ALL: [&str; 2] = ["log", "log_format"];
 
-/// The keys of the role that this process runs, with the flags that it was given.
+/// The configuration keys of this process's role, each with its command-line value, if any.
 static KEYS: OnceLock<Vec<(String, Option<String>)>> = OnceLock::new();
 
 /// Records which options were given on the command line, before it is parsed into structs.

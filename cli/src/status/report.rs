@@ -66,9 +66,9 @@ pub(crate) struct Leftover {
 /// A storage node's disk usage, in bytes.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
 pub(crate) struct Space {
-    /// The hot log.
+    /// Size of the hot log.
     pub(crate) log_bytes: u64,
-    /// The page store.
+    /// Size of the page store.
     pub(crate) page_bytes: u64,
     /// The unused part of the page store.
     pub(crate) page_free_bytes: u64,

@@ -33,7 +33,7 @@ const META_TIMEOUT: Duration = Duration::from_secs(10);
 /// Check the invariants of a running cluster: durability, fencing, convergence, page checksums, equal pages on all copies.
 /// Exit code 1 when one is violated
 #[derive(Debug, Args)]
-// The argument group would clash with that of a subcommand of the same name.
+// Skip clap's implicit argument group, whose name would clash with that of a subcommand.
 #[group(skip)]
 pub(crate) struct Verify {
     #[command(flatten)]

@@ -1,8 +1,8 @@
 //! Reads pages from every copy at the same read point and compares them byte for byte.
 //!
-//! The read point is the highest VDL that any copy knows. The copies' SCLs are queried afterwards, when every record up to the
-//! read point is already on a write quorum, so a copy that has reached that quorum's SCL has all those records. If the minimum
-//! read point (PGMRPL) passes the read point meanwhile, a newer read point is chosen.
+//! The read point is the highest VDL that any copy knows, so all records up to it are on a write quorum. The
+//! SCLs are queried afterwards, and a copy may serve the read once it has reached the write quorum's SCL. If
+//! the minimum read point (PGMRPL) passes the read point meanwhile, a newer read point is chosen.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -125,7 +125,11 @@ async fn compare(
         report.unchecked("I5", format!("pages of group {} on node {node}: {error}", group.info.pg));
     }
     if !left.is_empty() {
-        let what = format!("{} pages of group {}: no two copies served them", left.len(), group.info.pg);
+        let what = format!(
+            "{} pages of group {}: fewer than two copies returned them, so they were not compared",
+            left.len(),
+            group.info.pg
+        );
         report.unchecked("I5", what);
     }
 }

@@ -28,7 +28,7 @@ pub(crate) struct Check {
     pub(crate) invariant: &'static str,
     /// The invariant in words.
     pub(crate) statement: &'static str,
-    /// How often it was checked.
+    /// The number of checks made for this invariant.
     pub(crate) checked: u64,
     /// The kind of item that `checked` counts.
     pub(crate) unit: &'static str,

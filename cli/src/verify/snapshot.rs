@@ -137,12 +137,12 @@ pub(crate) fn groups<'a>(
             let (mut copies, mut silent) = (Vec::new(), Vec::new());
             for member in &info.members {
                 let reported = match states.get(&member.node) {
-                    None => Err("it is not registered".to_owned()),
+                    None => Err("the node is not registered".to_owned()),
                     Some(Err(why)) => Err(why.clone()),
                     Some(Ok(states)) => states
                         .iter()
                         .find(|state| state.segment == segment)
-                        .ok_or_else(|| format!("it has no segment of group {}", info.pg)),
+                        .ok_or_else(|| format!("the node has no segment of group {}", info.pg)),
                 };
                 match reported {
                     Ok(state) => copies.push((member.node, state.clone())),

@@ -45,11 +45,12 @@ async fn what_writers_say(look: &ClusterSnapshot) -> Vec<(VolumeId, Result<Lsn, 
     for volume in &look.view.volumes {
         let said = match &volume.writer {
             None if volume.paused.is_some() => Err("its writer is paused until a client connects".to_owned()),
-            None => Err("it has no writer".to_owned()),
+            None => Err("the volume has no writer".to_owned()),
             Some(writer) => match http_get::health(&writer.http, TIMEOUT).await {
-                Ok(health) => {
-                    health["detail"]["vdl"].as_u64().map(Lsn).ok_or("its writer is opening it".to_owned())
-                }
+                Ok(health) => health["detail"]["vdl"]
+                    .as_u64()
+                    .map(Lsn)
+                    .ok_or("the writer is still opening the volume".to_owned()),
                 Err(error) => Err(format!("writer {}: {error}", writer.instance)),
             },
         };

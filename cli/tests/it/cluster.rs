@@ -338,7 +338,7 @@ pub(crate) fn wait_until(max_wait: Duration, what: &str, mut done: impl FnMut() 
     let deadline = Instant::now() + max_wait;
     while !done() {
         if Instant::now() >= deadline {
-            // Also called while a failed test cleans up.
+            // Do not panic again if this runs during the cleanup of a failed test.
             assert!(std::thread::panicking(), "after {max_wait:?} still not: {what}");
             return;
         }
@@ -366,7 +366,7 @@ pub(crate) fn wait(child: &mut Child, max_wait: Duration) -> ExitStatus {
 pub(crate) fn output(command: &mut Command, max_wait: Duration) -> (ExitStatus, String) {
     let printed = tempfile::NamedTempFile::new().expect("temporary file");
     let handle = || printed.reopen().expect("second handle");
-    // Appending handles, so that stdout and stderr do not overwrite each other.
+    // Open the file in append mode, so that stdout and stderr do not overwrite each other.
     let file = File::options().append(true).open(printed.path()).expect("append");
     command.stdin(Stdio::null()).stdout(file.try_clone().expect("handle")).stderr(file);
     let mut child = command.spawn().expect("starts");

@@ -81,7 +81,8 @@ async fn a_dropped_volume_leaves_nothing_and_its_engine_ends() {
     assert_eq!(status["leftovers"].as_array().map(Vec::len), Some(0), "{status:#}");
     wait_until(TIMEOUT, "pages and log are gone", || {
         let held = held(&cluster.status());
-        // All that may remain is one page store slot for a list, and the active log file.
+        // Each node may keep one page store slot, for its checkpoint's list of pending records, and its
+        // active log file.
         held.len() == 5 && held.iter().all(|(pages, log)| *pages <= 8192 && *log <= 64 << 20)
     });
 

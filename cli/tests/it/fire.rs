@@ -7,7 +7,7 @@ use sextant_fire::{FireConfig, StopCondition};
 use crate::cluster::SEXTANT;
 use crate::permit::ClusterPermit;
 
-/// Long enough, on a busy machine, for one fault of each kind with which a run begins.
+/// Long enough to inject all of the fixed initial faults, even on a busy machine.
 const UNDER_FIRE: Duration = Duration::from_secs(25);
 
 #[test]

@@ -14,7 +14,7 @@ use tokio_postgres::{Client, NoTls, SimpleQueryMessage};
 use crate::audit::trail_with;
 use crate::cluster::{Cluster, SEXTANT, connect_to, output, wait_until};
 
-/// Queries with the rows that the release that wrote format 1 returned, as psql -At prints them.
+/// Queries and their expected rows in `psql -At` form, recorded with the build that wrote format 1.
 const FORMAT_1: &[(&str, &str)] = &[
     (
         "select count(*), sum(id), sum(balance), min(born), max(noted), sum(ratio), sum(big),

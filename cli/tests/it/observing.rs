@@ -84,7 +84,7 @@ async fn a_healthy_cluster_has_every_metric_panel_and_list() {
         }
     }
 
-    // The console's page, and what it shows.
+    // Check the console's page and its data.
     let member = cluster.role("meta").remove(0).http.to_string();
     let state = http_get::get_json(&member, "/console/state", TIMEOUT).await.expect("state");
     let writer = state["writers"].as_object().and_then(|writers| writers.values().next()).expect("a writer");

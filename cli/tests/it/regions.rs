@@ -114,7 +114,8 @@ async fn a_region_is_lost_and_comes_back_as_a_follower() {
     let reader = any_engine(second.port()).await;
     until(&reader, "select count(*) from t", "1000").await;
 
-    // Commits wait for the follower, and go on without one once there is no bound.
+    // With a lag bound, commits wait for the follower. After the bound is removed, they complete without a
+    // follower.
     region(&first, &["bound", "main", "0s"]).expect("bound");
     until_says(&first, "\"bound_ms\":0");
     tokio::time::sleep(Duration::from_millis(2500)).await;

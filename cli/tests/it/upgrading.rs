@@ -100,7 +100,7 @@ async fn the_catalog_of_release_0_2_0_is_migrated_once_the_upgrade_is_finished()
     run(&writer, "set role maker; create extension pg_trgm schema ext; reset role").await;
     let before = text(&writer, "select clock_timestamp()").await;
     let replica = any_engine(cluster.port() + 2).await;
-    // The old format has no place for the owner.
+    // The old catalog format cannot store this object's owner, so it is shown as `postgres`.
     until(&replica, OWNER, "postgres").await;
 
     let (is_done, printed) = sextant(&cluster, &["finish-upgrade"]);

@@ -7,7 +7,7 @@ use serde_json::Value;
 
 use crate::cluster::{Cluster, SEXTANT, output, signal, wait_gone};
 
-/// Exit code, and the JSON output.
+/// Runs `sextant verify`, and returns its exit code and JSON output.
 pub(crate) fn verify(cluster: &Cluster, options: &[&str]) -> (Option<i32>, Value) {
     let mut command = Command::new(SEXTANT);
     command.args(["verify", "--output", "json"]).args(options).arg("--data").arg(cluster.data());

@@ -21,9 +21,9 @@ impl MetaClient {
         expect_volume(self.call_as_operator(request).await?).map(|volume| self.named(volume))
     }
 
-    /// Records that the branch's writer has copied every page, so that the origin is needed only for the
-    /// branch's archive ([`sextant_redo::BranchCopyMode::Done`]). Fails with [`crate::MetaError::Fenced`] if
-    /// `epoch` has been superseded.
+    /// Records that the branch's writer has copied every page from the origin volume
+    /// ([`sextant_redo::BranchCopyMode::Done`]). The origin is then needed only to read earlier points in
+    /// time. Fails with [`crate::MetaError::Fenced`] if `epoch` has been superseded.
     pub async fn mark_branch_copied(&self, volume: VolumeId, epoch: VolumeEpoch) -> Result<VolumeInfo> {
         self.volume_reply(&Request::ForgetOrigin { volume, epoch }).await
     }

@@ -6,7 +6,8 @@ use super::{MetaClient, unexpected};
 use crate::api::{Reply, Request};
 use crate::{MetaError, PgInfo, Result};
 
-/// The maximum number of ranges of groups in one request. Many commands must fit in one Raft message.
+/// The maximum number of protection group ranges in one request. It keeps each command small, because Raft
+/// sends many in one message.
 const RANGES_MAX: usize = 256;
 
 impl MetaClient {
@@ -30,7 +31,8 @@ impl MetaClient {
         Ok(vec![self.add_group(volume, epoch, first).await?])
     }
 
-    /// Like [`MetaClient::mark_segment_created`] for the node's segments of several groups.
+    /// Records that one storage node has created its segments of several protection groups. This is the batch
+    /// form of [`MetaClient::mark_segment_created`].
     pub async fn mark_created_on_node(
         &self,
         volume: VolumeId,

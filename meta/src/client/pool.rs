@@ -35,7 +35,8 @@ const OVERDUE_FOR: Duration = Duration::from_secs(3);
 
 type Exchange = BoxFuture<'static, Result<Result<Reply>, String>>;
 
-/// The timed-out attempts of one call, by member, with their start times. Dropping this value closes their connections.
+/// The requests of one call that timed out but may still get a reply, keyed by member address, with their
+/// start times. Dropping this value closes their connections.
 #[derive(Default)]
 pub(super) struct TimedOutAttempts(BTreeMap<SocketAddr, (Instant, Exchange)>);
 
@@ -49,7 +50,7 @@ impl TimedOutAttempts {
 }
 
 /// The outcome of sending a request once to one member.
-#[expect(clippy::large_enum_variant, reason = "it lives for a moment, on the stack")]
+#[expect(clippy::large_enum_variant, reason = "values are short-lived and stay on the stack")]
 pub(super) enum Attempt {
     /// The member replied, and the connection is still usable.
     Answered(Result<Reply>),
@@ -154,8 +155,8 @@ impl Pool {
         Ok(self.addrs.get(at).copied().unwrap_or_else(|| known[at - self.addrs.len()]))
     }
 
-    /// Records that `asked` is not the leader, and that `leader` is, if known. A reply without a hint does not erase a newer hint
-    /// about another member.
+    /// Records that `asked` is not the leader, and stores the `leader` that it named, if any. If it named
+    /// none, a newer leader hint that points to another member is kept.
     pub(super) fn record_leader_hint(&self, asked: SocketAddr, leader: Option<SocketAddr>) {
         let mut state = self.state();
         if leader.is_some() || state.leader == Some(asked) {

@@ -38,8 +38,9 @@ impl MetaClient {
         }
     }
 
-    /// Reports that a storage node saw the VDL of the writer of `epoch` advance `age` ago, so that the writer is not replaced
-    /// while it is still committing. Returns how long the node can wait before its next report.
+    /// Reports that a storage node saw the writer of `epoch` advance its VDL; `age` is how long ago. This
+    /// prevents a failover while the writer is still committing. Returns how long the node can wait before
+    /// its next report.
     pub async fn report_writer_progress(
         &self,
         volume: VolumeId,

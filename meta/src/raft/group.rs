@@ -164,7 +164,7 @@ impl Group {
             _ if command.is_metadata_internal() || matches!(command, Command::RaiseLevel { .. }) => {
                 self.others_know(level, command.level_exempt_member())
             }
-            _ => Err(format!("the cluster uses level {used}")),
+            _ => Err(format!("the cluster is still at feature level {used}")),
         };
         known.map_err(|who| MetaError::NotKnownYet { level, who })
     }
@@ -276,7 +276,8 @@ impl Group {
     ) -> Vec<u8> {
         let used = self.store.read(MetaState::log_level);
         if level < used {
-            // Use `Malformed`, because it is the only refusal that carries free text and that every build can parse and log.
+            // Report this as `Malformed`, the only `Refusal` with a message text that older builds can also
+            // parse and log.
             return reply::<()>(Err(Refusal::Malformed(too_old(level, used))));
         }
         match kind {
@@ -375,7 +376,7 @@ impl Group {
 /// Returns the error text for a member whose feature `level` is below the level `used` by the group.
 pub(super) fn too_old(level: FeatureLevel, used: FeatureLevel) -> String {
     format!(
-        "the group uses level {used}, but that member's build supports only feature level {level}: start it with a newer build"
+        "the metadata group uses feature level {used}, but that member's build supports only feature level {level}: start it with a newer build"
     )
 }
 
@@ -425,7 +426,8 @@ fn config() -> Config {
         backoff: "50ms 100ms 200ms ...500ms".to_owned(),
         // Pre-vote keeps a partitioned member from deposing a healthy leader when it returns.
         enable_pre_vote: Some(true),
-        // A restarted leader must be re-elected, because its state may lag behind replies that it has already sent.
+        // A restarted leader must be re-elected, because its recovered state may be older than what it told
+        // clients before the restart.
         enable_leader_restore: Some(false),
         ..Config::default()
     }

@@ -128,8 +128,8 @@ impl RaftLogStorage<Types> for LogStore {
         Ok(())
     }
 
-    /// Queues the committed id without waiting; it becomes durable after the entries that it covers. If a crash loses it, the
-    /// state is merely older after the restart, and no reply is sent until ReadIndex has caught up.
+    /// Queues a write of the committed log id without waiting for it. Losing it in a crash is harmless: the
+    /// member restarts with an older state, and every reply first waits for a ReadIndex barrier.
     async fn save_committed(&mut self, committed: Option<LogId>) -> io::Result<()> {
         self.change().committed = committed;
         let sealed = encode_with_checksum(fact::COMMITTED.as_bytes(), &committed)?;

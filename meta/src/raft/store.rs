@@ -67,9 +67,9 @@ impl Store {
         self.log.has_history()
     }
 
-    /// Returns the index up to which the log was purged, if the newest snapshot ends before that index. Such
-    /// a gap prevents startup. An early version could cause the gap by storing an older snapshot over a newer
-    /// one.
+    /// Detects missing log entries between the newest snapshot and the start of the log, and returns the
+    /// index of the last one. Such a gap prevents startup. An early build could cause it by storing an older
+    /// snapshot over a newer one.
     pub(crate) fn gap(&self) -> Option<u64> {
         let purged = self.log.purged();
         (*self.machine.progress().borrow() < purged).then_some(purged)

@@ -44,7 +44,7 @@ impl Member {
         group.read_barrier().await?;
         if self.store.read(|state| state.audit.is_empty()) {
             let who =
-                "the metadata group, which begins its audit trail an hour after its last member was replaced";
+                "the metadata group starts its audit trail only an hour after its last member was upgraded";
             return Err(MetaError::NotKnownYet { level: Feature::Audit.level(), who: who.to_owned() });
         }
         let records = records.into_iter().map(AuditRecord::truncate_fields).collect();

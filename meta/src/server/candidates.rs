@@ -82,8 +82,8 @@ impl Member {
         self.attending.notify_waiters();
         let here =
             LongPollGuard { member: self, volume: id, instance: &writer.instance, word, is_answered: false };
-        // Whether the last confirmation of this member's leadership is still current. It becomes false when
-        // the request waits or loses a race for the grant.
+        // Whether the last read barrier still proves that this member is the leader. A new barrier is needed
+        // after the request has waited, or after another candidate won the lease.
         let mut is_confirmed = true;
         loop {
             let changed = self.attending.notified();

@@ -188,7 +188,7 @@ impl Connection {
     }
 }
 
-/// Logs how long a request took that a SQL statement was waiting for.
+/// Logs the duration of a metadata request made on behalf of a SQL statement.
 fn log_statement_wait(statement: StatementId, payload: &[u8], time: Duration) {
     // The first JSON string in a request is its name.
     let name = payload.split(|byte| *byte == b'"').nth(1).unwrap_or_default();
@@ -210,7 +210,9 @@ async fn client(member: &Member, caller: Caller, payload: &[u8]) -> Vec<u8> {
         match serde_json::from_slice(payload) {
             Ok(request) => tokio::time::timeout(ANSWER_LIMIT, member.handle_request(request, caller))
                 .await
-                .unwrap_or_else(|_| Err(MetaError::unavailable("the metadata group took too long"))),
+                .unwrap_or_else(|_| {
+                    Err(MetaError::unavailable("the request timed out in the metadata group"))
+                }),
             Err(error) => Err(MetaError::refused(format!("not a request: {error}"))),
         }
     };

@@ -1,8 +1,8 @@
 //! The leader's recording of cluster events.
 //!
-//! The first event requires every member to support events, and afterwards no member can be downgraded to an older build. A group
-//! created by this build therefore starts recording immediately. Any other group starts only when all members have run new builds
-//! for [`SETTLED`], so that an upgrade can be rolled back until then.
+//! Recording the first event makes it impossible to downgrade a member to a build without events. A new
+//! metadata group starts recording immediately. An upgraded group waits until all members have run new builds
+//! for [`SETTLED`], so that the upgrade can be rolled back until then.
 
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 

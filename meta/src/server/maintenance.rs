@@ -56,7 +56,7 @@ impl Member {
         let over: Vec<NodeId> = self.store.read(|state| state.maintenance.iter().filter_map(over).collect());
         for node in over {
             match group.propose(Command::PauseNode { node, until_ms: None }).await {
-                Ok(_) => tracing::info!(%node, "the maintenance of a storage node is over"),
+                Ok(_) => tracing::info!(%node, "a storage node's maintenance window has expired"),
                 Err(error) => {
                     tracing::debug!(%node, %error, "could not end an expired maintenance window; retrying")
                 }

@@ -34,7 +34,8 @@ impl Member {
     pub(super) fn best_nodes_for_groups(&self, volume: VolumeId, count: u32) -> Vec<(BTreeSet<NodeId>, u32)> {
         let places = self.ranked_nodes();
         self.store.read(|state| {
-            // A cluster with a lower level rejects the command, so a long plan would be wasted.
+            // Below this feature level the command is rejected anyway, so do not spend time placing more than
+            // one group.
             let most = if state.level < FeatureLevel::GROUP_BATCHES { 1 } else { GROUPS_AT_ONCE };
             room::best_nodes_for_groups(places, count.min(most), |node| state.may_hold(volume, node))
         })

@@ -163,8 +163,8 @@ impl Member {
             }
             Request::MembersKnown { volume, epoch, pg, membership } => {
                 group.read_barrier().await?;
-                // This command raises the feature level, which locks out older builds, so propose it only if the group has former
-                // members in `left` to clear.
+                // The command only clears the group's list of former members (`left`). Skip it if that list
+                // is empty, because it raises the feature level, which locks out older builds.
                 if self.store.read(|state| state.group((volume, pg)).map(|group| !group.left.is_empty()))? {
                     self.adopt(group, Feature::MembersKnown.level()).await?;
                     group.propose(Command::MembersKnown { volume, epoch, pg, membership }).await?;
@@ -242,14 +242,14 @@ impl Member {
                 Ok(Reply::AuditTrail(self.store.read(|state| state.audit.records())))
             }
             Request::By { .. } => {
-                Err(MetaError::refused("a request on behalf of an operator cannot be nested"))
+                Err(MetaError::refused("invalid request: it has more than one operator wrapper (`By`)"))
             }
         }
     }
 
-    /// Grants the next epoch to an engine that does not long-poll, unless another engine holds the lease or a better candidate is
-    /// waiting. The command compares the epoch on which the decision was based, so a concurrent grant is detected and the decision
-    /// is repeated.
+    /// Grants the writer lease to an engine that does not long-poll, unless another engine holds it or a
+    /// better candidate is waiting. The grant is a compare-and-set on the volume epoch, and is retried if a
+    /// concurrent grant wins.
     async fn acquire(
         &self,
         group: &Group,

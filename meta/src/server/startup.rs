@@ -77,7 +77,7 @@ async fn close_gap(member: &Member, purged: u64) -> Result<()> {
                         from = id,
                         end = copy.end,
                         purged,
-                        "the other member's state is too old to close the gap before the log"
+                        "the other member's snapshot is too old to replace this member's missing Raft log entries"
                     )
                 }
                 Err(error) => {
@@ -88,7 +88,7 @@ async fn close_gap(member: &Member, purged: u64) -> Result<()> {
         if rounds.is_multiple_of(SAY_EVERY) {
             tracing::warn!(
                 purged,
-                "this member's stored state ends before its log begins: waiting to copy the state from another member, \
+                "entries are missing between this member's snapshot and its Raft log: waiting to copy the state from another member, \
                 which must run this build or a newer one"
             );
         }
@@ -97,9 +97,9 @@ async fn close_gap(member: &Member, purged: u64) -> Result<()> {
     }
 }
 
-/// Runs the checks of a first start. Waits until every peer has replied, or until the group confirms that this member has never
-/// voted, and fails if a peer has a different folder on record for it. Returns whether this member should form the group, which it
-/// does if no member has Raft state and its id is the lowest.
+/// Runs the checks of a first start. Waits until every peer has replied, or until the group confirms that
+/// this member has never voted. Fails if a peer knows this member by a different data folder. Returns true if
+/// this member should initialize the Raft group: no member has Raft state, and this one has the lowest id.
 async fn first_start(member: &Member, dir: &DataDir) -> Result<bool> {
     let config = &member.config;
     let mut heard: BTreeMap<u64, MemberStatus> = BTreeMap::new();

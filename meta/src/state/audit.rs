@@ -78,7 +78,8 @@ pub struct AuditRecord {
     pub text: String,
     /// The outcome: `committed`, or an error message.
     pub outcome: String,
-    /// The number of similar actions that this record stands for. It describes the last of them.
+    /// The number of similar actions that were merged into this record. The other fields describe the last
+    /// one.
     pub times: u64,
 }
 

@@ -106,7 +106,7 @@ impl MetaState {
         self.volume_info(id).map(Applied::Volume)
     }
 
-    /// Whether exactly this swap is the most recent one of both volumes, so that a repeated request has no effect.
+    /// Whether this name swap has already been applied to both volumes, which makes the request a retry.
     pub(crate) fn names_exchanged(&self, a: VolumeAtEpoch, b: VolumeAtEpoch) -> Result<bool> {
         let (one, other) = (self.volume(a.0)?, self.volume(b.0)?);
         let has = |volume: &VolumeRecord, before: VolumeEpoch, with: VolumeId| {
@@ -130,7 +130,7 @@ impl MetaState {
         let name = self.volume(a.0)?.name.clone();
         let other = std::mem::replace(&mut self.volume_mut(b.0)?.name, name);
         self.volume_mut(a.0)?.name = other;
-        // A paused engine reopens its volume by name, so its record moves with the name.
+        // A paused engine reopens its volume by name, so swap the `paused` fields along with the names.
         let paused = self.volume_mut(a.0)?.paused.take();
         let paused = std::mem::replace(&mut self.volume_mut(b.0)?.paused, paused);
         self.volume_mut(a.0)?.paused = paused;

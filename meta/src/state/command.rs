@@ -74,8 +74,8 @@ pub enum Command {
         /// The volume's epoch when the leader made the decision.
         expected: VolumeEpoch,
     },
-    /// Records that a former member of a protection group has deleted its segment, so that it may be chosen again under a later
-    /// writer.
+    /// Records that a former member of a protection group has deleted its segment. The node may then rejoin
+    /// the group after the next writer opens the volume.
     CopyGone {
         volume: VolumeId,
         pg: PgId,
@@ -112,7 +112,8 @@ pub enum Command {
         epoch: VolumeEpoch,
         /// The number of the first group. Groups that already exist are left as they are.
         first: PgId,
-        /// The sets of live nodes that the leader offers for placement, each with its number of groups.
+        /// Pairs of a set of candidate nodes and the number of consecutive protection groups to place on
+        /// them.
         offers: Vec<(BTreeSet<NodeId>, u32)>,
     },
     /// Like [`Command::MarkCreated`] for several segments of one node. Records all of them or none.
@@ -121,7 +122,8 @@ pub enum Command {
         /// The volume epoch granted to the writer.
         epoch: VolumeEpoch,
         node: NodeId,
-        /// Ranges of groups: the first, the last, and the membership epoch under which their segments were created.
+        /// Ranges of protection groups, each as (first group, last group, membership epoch at which the
+        /// segments were created).
         groups: Vec<(PgId, PgId, MembershipEpoch)>,
     },
     /// Starts replacing a member of a protection group. The successor is chosen when the command is applied.
@@ -168,7 +170,8 @@ pub enum Command {
         /// The successor, which leaves the group.
         new: NodeId,
     },
-    /// Records that the writer knows the group's current members, so that former members may be chosen again under this writer.
+    /// Records that the writer knows the protection group's current members. Former members may then rejoin
+    /// without waiting for a new writer.
     MembersKnown {
         volume: VolumeId,
         /// The volume epoch granted to the writer.
@@ -185,7 +188,8 @@ pub enum Command {
     },
     /// Appends events to the cluster's history. Only the metadata members need to support this command.
     Record {
-        /// The number of events when the leader computed `changes`.
+        /// The event count on which `changes` is based. The command is rejected if more events have been
+        /// recorded since.
         after: u64,
         /// The time by the leader's clock, as Unix time in milliseconds.
         at_ms: u64,

@@ -42,7 +42,8 @@ pub struct Event {
     pub now: Option<String>,
 }
 
-/// A subject whose state differs from the last recorded one.
+/// A change in the state of a node, volume or other part of the cluster, which is to be recorded as an
+/// [`Event`].
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct FactChange {
@@ -76,7 +77,7 @@ impl MetaState {
     pub(super) fn record(&mut self, after: u64, at_ms: u64, changes: &[FactChange]) -> Result<Applied> {
         let history = &mut self.history;
         if history.count != after {
-            return Err(MetaError::refused("other events were recorded meanwhile"));
+            return Err(MetaError::refused("the event history was changed concurrently"));
         }
         for FactChange { subject, now } in changes {
             let was = match now {

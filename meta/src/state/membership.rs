@@ -61,8 +61,9 @@ impl PgRecord {
 
     /// Records that a node has left the group. Its segment remains until the node deletes it.
     fn record_departure(&mut self, member: PgMember, epoch: VolumeEpoch) {
-        // A departure need not be recorded if the segment was never created, because the writer cannot confuse it with a later
-        // segment on that node. Groups with tail segments are the exception: the node may return with a segment of the other kind.
+        // Remember the former member only if the writer could confuse its old segment with a future one: if
+        // the segment was created, or if the group mixes full and tail segments, so that the node could
+        // rejoin with the other kind.
         if member.created || self.members.iter().any(|other| other.kind != member.kind) {
             self.left.insert(member.node, epoch);
             self.former.insert(member.node);
@@ -93,8 +94,9 @@ impl MetaState {
         self.volume_info(at.0).map(Applied::Volume)
     }
 
-    /// Chooses the node that would replace `old`: a live node in the same zone that holds no current or stale segment of the
-    /// group, and that the writer cannot mistake for a member. The least loaded node wins, then the lowest id.
+    /// Chooses the node that would replace `old`: a live node in the same zone that has no segment of the
+    /// group and that the writer cannot still believe to be a member. Prefers the node with the fewest
+    /// segments, then the lowest id.
     pub fn choose_replacement_node(
         &self,
         at: (VolumeId, PgId),

@@ -111,7 +111,8 @@ impl MetaState {
         Ok(Applied::Done)
     }
 
-    /// Adds one group for each set of offered nodes, numbered from `pg`, except for those that already exist.
+    /// Adds one protection group on each given set of nodes, numbered from `pg`. Groups that already exist
+    /// are skipped.
     pub(super) fn add_groups<'a>(
         &mut self,
         id: VolumeId,

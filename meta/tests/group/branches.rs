@@ -57,8 +57,8 @@ async fn a_branch_takes_the_name_of_its_origin_and_the_old_writer_finds_out() {
     let (now, before) = (client.volume("main").await.unwrap(), client.volume("new").await.unwrap());
     assert_eq!((now.id, before.id), (branch.id, main.id));
     assert_eq!(client.renew_lease(main.id, "a", old).await, Err(MetaError::Fenced { current: before.epoch }));
-    // Reads on the old writer rely on its lease until it learns that it is fenced, so the next writer must wait for the lease to
-    // expire.
+    // The old writer serves reads while it believes that its lease is valid, so the next writer must wait for
+    // that lease to expire.
     client.acquire_writer(now.id, "b", "db:5", "db:6").await.unwrap();
     loop {
         match standby.acquire_writer(main.id, "c", "db:7", "db:8").await {

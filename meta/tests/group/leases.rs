@@ -147,8 +147,8 @@ async fn of_many_that_ask_at_once_one_is_granted() {
     assert_eq!(granted, [VolumeEpoch(1)]);
 }
 
-/// ReadIndex makes renewals safe: a leader that was paused while another was elected still believes that it leads when it resumes,
-/// and has the old writer's renewal waiting in its socket.
+/// A leader that was paused during an election resumes with the old writer's renewal waiting in its socket.
+/// It still believes that it leads, so only ReadIndex keeps it from renewing the lease.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_leader_that_slept_through_its_successor_renews_nothing() {
     let cluster = Cluster::started(3).await;

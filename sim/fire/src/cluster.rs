@@ -42,9 +42,9 @@ const STOP_TIMEOUT: Duration = Duration::from_secs(5);
 /// The log file size. This and the following limits are small, so that a short run fills log files, materializes pages, overflows
 /// the page cache and grows the volume.
 const LOG_FILE_BYTES: u64 = 8 << 20;
-/// The log budget of a storage node. It is large enough that the node with the small disk needs new log files when the disk is
-/// full. All nodes use the same budget, because a copy that lags by more than its peers retain can catch up only by copying
-/// pages.
+/// The log budget of a storage node. It is large, so that the node with the small disk still has to allocate
+/// log files after that disk is filled. All nodes use the same budget, so that a lagging node can catch up
+/// from its peers' log.
 const LOG_BUDGET_BYTES: u64 = 160 << 20;
 const CACHE_BYTES: u64 = 4 << 20;
 const PAGES_PER_PG: u64 = 1024;

@@ -43,7 +43,7 @@ pub(crate) async fn strike(storm: &mut FaultInjector<'_>, lasts: Duration) -> io
         }
         sleep(lasts).await;
     } else {
-        storm.report.event("full disk: not noticed in time");
+        storm.report.event("full disk: no write was rejected in time");
     }
     disk.remove_ballast()?;
     let deadline = Instant::now() + ACCEPTED_LIMIT;
@@ -114,10 +114,10 @@ async fn read_pages(storm: &FaultInjector<'_>) -> Result<u64, String> {
     let address = storm.cluster.node_address(SMALL_DISK_NODE);
     let http = storm.cluster.node_http_address(SMALL_DISK_NODE);
     let known = view.nodes.iter().find(|node| node.http.to_string() == http);
-    let node = known.ok_or("it is not registered")?.id;
+    let node = known.ok_or("the node is not registered")?.id;
     let mut client = AdminClient::connect(address, view.cluster, node, TIMEOUT * 4).await.map_err(text)?;
     let states = client.status().await.map_err(text)?;
-    let state = states.iter().min_by_key(|state| state.segment.pg).ok_or("it has no segment")?;
+    let state = states.iter().min_by_key(|state| state.segment.pg).ok_or("the node has no segment")?;
     let read_point = state.vdl.min(state.scl);
     let mut pages = 0;
     for id in (0..PAGES).map(PageId) {

@@ -205,7 +205,7 @@ impl InjectedFault {
         match self {
             InjectedFault::KillNodes(victims) if victims.len() == 1 => "node killed".to_owned(),
             InjectedFault::KillNodes(victims) if victims.len() == 2 => "zone killed".to_owned(),
-            InjectedFault::KillNodes(_) => "zone and one more killed".to_owned(),
+            InjectedFault::KillNodes(_) => "zone and one node killed".to_owned(),
             InjectedFault::PauseNode(_) => "node paused".to_owned(),
             InjectedFault::NodeLink(_, fault) => format!("node link {}", fault.kind()),
             InjectedFault::FullDisk => "disk filled".to_owned(),

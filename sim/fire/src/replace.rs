@@ -27,7 +27,7 @@ pub(crate) async fn strike(storm: &mut FaultInjector<'_>, lasts: Duration) -> io
     while zombie.is_started() && Instant::now() < deadline {
         if let Some(status) = zombie.take_exit_status() {
             if status.code() == Some(i32::from(exit::FENCED)) {
-                storm.report.event("zombie engine ended as fenced");
+                storm.report.event("replaced engine was fenced and exited");
             } else {
                 let log = zombie.log_tail(5);
                 storm

@@ -58,7 +58,8 @@ pub struct ExtraOptions {
     pub backups: bool,
     /// Enables TLS between the processes. The calling process keeps using that certificate, so it can do only one such run.
     pub tls: bool,
-    /// Suits many short runs side by side: all faults are random, the bank's clients pause, and fewer pages are compared.
+    /// Makes the run cheap enough to run many in parallel: skips the fixed initial faults, adds client think
+    /// time, and compares fewer pages.
     pub short: bool,
 }
 
@@ -177,7 +178,8 @@ async fn under_fire(
     cluster.start_all()?;
     let ports = cluster.sql_ports();
     let client = bank::connect_to_writer(&ports, START_LIMIT).await;
-    let client = client.ok_or_else(|| FireError::Bank(format!("no SQL within {START_LIMIT:?}")))?;
+    let client = client
+        .ok_or_else(|| FireError::Bank(format!("no engine accepted connections within {START_LIMIT:?}")))?;
     bank::create_tables(&client).await?;
     drop(client);
     let mut operator = match cluster.tools.clone() {
@@ -282,7 +284,8 @@ async fn verify(
 ) -> Result<(), FireError> {
     let ports = storm.cluster.sql_ports();
     let client = bank::connect_to_writer(&ports, START_LIMIT).await;
-    let client = client.ok_or_else(|| FireError::Bank(format!("no SQL within {START_LIMIT:?}")))?;
+    let client = client
+        .ok_or_else(|| FireError::Bank(format!("no engine accepted connections within {START_LIMIT:?}")))?;
     let verdict = outcome.verify(&client).await?;
     storm.print_progress(&format!("the bank: {verdict}"));
     storm.report.verdicts.push(verdict);

@@ -261,7 +261,9 @@ impl<'a> FaultInjector<'a> {
             let Some(status) = role.take_exit_status() else { continue };
             let (name, log) = (role.name.clone(), role.log_tail(5));
             match status.code() {
-                Some(code) if code == i32::from(exit::FENCED) => self.report.event("engine ended as fenced"),
+                Some(code) if code == i32::from(exit::FENCED) => {
+                    self.report.event("engine was fenced and exited")
+                }
                 Some(1) => {
                     self.report.event("engine exited and was restarted");
                     self.report.note(format!("{name} gave up: {}", log.lines().last().unwrap_or_default()));

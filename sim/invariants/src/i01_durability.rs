@@ -19,7 +19,7 @@ pub fn check_recovery_keeps_commits(model: &Model, epoch: VolumeEpoch, vdl: Lsn)
         commit.acked && commit.epoch < epoch && *lsn > vdl && model.is_visible(commit.epoch, *lsn, epoch)
     });
     check("I1", lost.is_none(), || {
-        format!("the opening under {epoch:?} found VDL {vdl}, but {lost:?} was acknowledged")
+        format!("recovery at {epoch:?} found VDL {vdl}, but {lost:?} was acknowledged")
     })
 }
 
@@ -53,9 +53,9 @@ pub fn check_acked_log_retained(node: usize, lost: Option<&String>) -> CheckResu
     check("I1", lost.is_none(), || format!("node {node} lost what it had acknowledged: {lost:?}"))
 }
 
-/// Checks that every record up to `vdl` is on a write quorum. The writer reported `vdl` before the copies were polled. `copies`
-/// has the SCLs of those that responded, and `next` is the first record above the highest SCL that a write quorum could have
-/// reached.
+/// Checks that every record up to `vdl`, as reported by the writer, is on a write quorum. `copies` has the
+/// SCLs that were polled afterwards. `next` is the first record that cannot be on a write quorum, given those
+/// SCLs.
 pub fn check_polled_log_on_quorum(pg: PgId, vdl: Lsn, next: Option<Lsn>, copies: &[Lsn]) -> CheckResult {
     check("I1", next.is_none_or(|next| next > vdl), || {
         format!(

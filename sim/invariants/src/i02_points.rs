@@ -36,7 +36,9 @@ pub fn check_vcl_vdl_monotonic(
 
 /// Checks that the commit at `cpl`, which is being acknowledged, is at or below the VDL.
 pub fn check_ack_within_vdl(epoch: VolumeEpoch, cpl: Lsn, points: DurabilityPoints) -> CheckResult {
-    check("I2", cpl <= points.vdl, || format!("{epoch:?} acknowledged {cpl} at {points:?}"))
+    check("I2", cpl <= points.vdl, || {
+        format!("{epoch:?} acknowledged commit {cpl} above its VDL: {points:?}")
+    })
 }
 
 /// Checks that the copy on `node` has not regressed between two status responses, except by truncation.

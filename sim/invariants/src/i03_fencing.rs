@@ -17,8 +17,8 @@ pub fn check_ack_not_truncated(model: &Model, epoch: VolumeEpoch, cpl: Lsn) -> C
     })
 }
 
-/// Checks that the LSNs from `first` to `cpl`, allocated by the writer of `epoch`, are above its own truncation range and within
-/// the range of every later recovery.
+/// Checks that no other epoch can reuse the LSNs `first` to `cpl`, which the writer of `epoch` allocated.
+/// They must lie above that writer's own truncation range, and not above the range of any later recovery.
 pub fn check_lsn_allocation_disjoint(model: &Model, epoch: VolumeEpoch, first: Lsn, cpl: Lsn) -> CheckResult {
     let wrong = model.openings.iter().find(|o| if o.epoch <= epoch { first <= o.base } else { cpl > o.base });
     check("I3", wrong.is_none(), || {
@@ -57,7 +57,7 @@ pub fn check_truncations_agree(granted: VolumeEpoch, copies: &[(NodeId, SegmentS
             .find(|(_, other)| last(other) == last(copy) && other.truncations != copy.truncations);
         check("I3", other.is_none(), || {
             format!(
-                "truncation lists of the same opening differ: node {node} has {copy:?}, but another copy has {other:?}"
+                "truncation lists of the same recovery differ: node {node} has {copy:?}, but another copy has {other:?}"
             )
         })?;
     }

@@ -1,8 +1,8 @@
 //! I8, membership: each membership epoch has one member set, and both the old and the new quorum apply during a change. Source:
 //! P18 section 4.1, protocol.md "Membership change".
 //!
-//! Quorums are monotone, so two quorums always intersect unless some subset of the nodes satisfies one while the remaining nodes
-//! satisfy the other. A group with its replacements has at most ten nodes, so the check tries every subset.
+//! Two quorums can be disjoint only if the nodes can be split into two sets that each satisfy one of them. A
+//! protection group has at most ten nodes, including replacements, so the check tries every split.
 //!
 //! On a live cluster, [`check_quorums`] checks the metadata service's view, [`check_membership_transition`] two consecutive views, and
 //! [`check_copy_epoch_not_ahead`] a copy's `Status` response.

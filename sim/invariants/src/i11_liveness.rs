@@ -24,7 +24,7 @@ pub fn check_no_unexpected_exit(node: usize, why: Option<&String>) -> CheckResul
 
 /// Checks that a queue's length does not exceed the limit.
 pub fn check_queue_bounded(whose: &str, length: usize) -> CheckResult {
-    check("I11", length <= QUEUE_MAX, || format!("{length} requests wait at {whose}"))
+    check("I11", length <= QUEUE_MAX, || format!("too many requests are queued at {whose}: {length}"))
 }
 
 // Names that release 0.2.0 exported.

@@ -11,7 +11,7 @@ use sextant_redo::VolumeEpoch;
 use crate::time::Time;
 use crate::{CheckResult, check};
 
-/// A writer's first acknowledgement.
+/// The first commit that a writer acknowledged.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct FirstAck {
     /// The writer's volume epoch.

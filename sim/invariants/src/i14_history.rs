@@ -33,16 +33,19 @@ pub fn check_archived_point_readable(
     error: Option<&dyn std::fmt::Display>,
 ) -> CheckResult {
     check("I14", error.is_none(), || {
-        format!("{id:?} as of {point} is lost: {}", error.map_or_else(String::new, ToString::to_string))
+        format!(
+            "cannot read {id:?} as of {point} from the archive: {}",
+            error.map_or_else(String::new, ToString::to_string)
+        )
     })
 }
 
-/// Checks that an archiver continues from the winning run list after it lost a race to publish its own. The `number` of its next
-/// list must be higher than `newest`, the number of the winning list.
+/// Checks that an archiver that lost the race to publish a run list builds on the winner's list. `number` is
+/// the sequence number of its next list, and must exceed `newest`, that of the winner's.
 pub fn check_archiver_continues_from_newest_list(number: u64, newest: u64) -> CheckResult {
     check("I14", number > newest, || {
         format!(
-            "an archiver writes list {number}, although list {newest} already existed at its previous attempt"
+            "an archiver writes run list {number}, although list {newest} already existed at its previous attempt"
         )
     })
 }

@@ -7,9 +7,9 @@ use sextant_redo::{Lsn, PAGE_HEADER_SIZE, Page, PageId, VolumeEpoch};
 use crate::model::{Model, NEWEST_EPOCH};
 use crate::{CheckResult, check};
 
-/// Checks a read of the latest version of page `id`, issued when the VDL was `since`, that returned an image from before the
-/// branch point. The branch must not have changed the page, and the image must match `origin`, which is `None` if the origin never
-/// wrote the page.
+/// Checks a branch's read of page `id` that returned an image from before the branch point. The branch must
+/// not have changed the page up to `since`, the VDL when the read began. The image must match `origin`, which
+/// is `None` if the origin volume never wrote the page.
 pub fn check_page_matches_origin(
     model: &Model,
     reader: VolumeEpoch,
@@ -22,8 +22,8 @@ pub fn check_page_matches_origin(
     check("I15", own == Lsn::ZERO, || {
         format!("{id:?} was returned in the origin's version, but the branch changed it at {own}")
     })?;
-    // The LSNs are not compared, because a branch that has logged a copy of its origin's page returns it with the LSN of the
-    // branch point.
+    // Ignore the page LSNs: a page that the branch has copied from its origin has the LSN of the branch
+    // point.
     let is_written = image.lsn() > Lsn::ZERO;
     check("I15", has_body_of(image, origin) && is_written == origin.is_some(), || {
         format!(
@@ -61,7 +61,9 @@ pub fn check_branch_point_retained(point: Lsn, error: Option<String>) -> CheckRe
 
 /// Checks that the volume granted to a writer had the requested name at the time of the grant.
 pub fn check_granted_volume_name(wanted: &str, granted: &str) -> CheckResult {
-    check("I15", wanted == granted, || format!("a writer of \"{wanted}\" serves the volume \"{granted}\""))
+    check("I15", wanted == granted, || {
+        format!("a writer that requested volume \"{wanted}\" was granted \"{granted}\"")
+    })
 }
 
 // Names that release 0.2.0 exported.

@@ -25,7 +25,9 @@ pub fn check_follower_matches_source(
     (0..pages).map(PageId).try_for_each(|id| {
         let (here, there) =
             (copy.expected_page_version(id, vdl, epoch), source.expected_page_version(id, vdl, NEWEST_EPOCH));
-        check("I16", here == there, || format!("{id:?} at {vdl} is {here:?}, and {there:?} in the source"))
+        check("I16", here == there, || {
+            format!("{id:?} at {vdl} is {here:?} in the follower, but {there:?} in the source")
+        })
     })
 }
 

@@ -11,7 +11,7 @@ pub const NEWEST_EPOCH: VolumeEpoch = VolumeEpoch(u64::MAX);
 /// An LSN and the epoch that logged it. A follower volume logs an LSN again after a recovery has truncated it.
 pub type LogPosition = (Lsn, VolumeEpoch);
 
-/// The state of a mini-transaction, stored under its consistency point.
+/// The state of a mini-transaction. The model indexes it by the LSN of its last record.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Commit {
     /// The writer's epoch.

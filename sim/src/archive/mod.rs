@@ -50,9 +50,9 @@ pub(crate) struct SimArchive {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Delay {
     None,
-    /// Hold back the next list.
+    /// Delay the upload of the next run list.
     Next,
-    /// The list with this number is being held back.
+    /// The upload of the run list with this number is being delayed.
     List(u64),
 }
 
@@ -95,7 +95,7 @@ impl SimArchive {
         }
     }
 
-    /// Returns the numbers of the lists in a protection group's folder.
+    /// Returns the sequence numbers of the run lists in a protection group's archive folder.
     pub(crate) fn lists(&self, folder: &str) -> Vec<u64> {
         let listing = expect_ready(self.objects.list(folder)).expect("direct archive access cannot fail");
         listing.objects.iter().filter_map(|object| list_number(&object.name)).collect()
@@ -121,9 +121,10 @@ pub(crate) fn expect_ready<T>(future: impl Future<Output = T>) -> T {
 pub(crate) struct ProcessArchive {
     shared: Rc<SimArchive>,
     host: Rc<SimHost>,
-    /// Counts operations.
+    /// The number of archive operations that this process has started.
     operations: Cell<u64>,
-    /// For each folder in which this process's last list lost a race, the newest list number at that time.
+    /// The folders in which another archiver published a run list ahead of this process, each with its newest
+    /// list number at that time.
     beaten: RefCell<BTreeMap<String, u64>>,
     /// The number of the run list that this process just wrote. It is cleared when the process next reads a folder's contents.
     made: Cell<Option<u64>>,

@@ -20,7 +20,7 @@ pub(crate) struct Sabotage {
     mutant: Option<Mutant>,
     /// The lengths of corrupted runs, keyed by the last component of their names.
     lengths: RefCell<BTreeMap<String, u64>>,
-    /// An early image of each page.
+    /// An outdated image of each page, which the injected bug substitutes for the current one.
     images: RefCell<BTreeMap<PageId, Entry>>,
     /// All records sent to storage nodes, including those that were later truncated.
     sent: RefCell<BTreeMap<(SegmentId, Lsn), Entry>>,
@@ -36,7 +36,7 @@ impl Sabotage {
         let (Some(Mutant::PastFromUnclearedCopy), Request::Append(append)) = (self.mutant, request) else {
             return;
         };
-        let batch = Batch::decode(&append.batch).expect("a writer made it");
+        let batch = Batch::decode(&append.batch).expect("writers send valid log");
         for at in batch.record_locations() {
             let bytes = batch.bytes().slice(at.start as usize..(at.start + at.len) as usize);
             let entry = Entry { page: at.page, lsn: at.lsn, kind: EntryKind::Record, bytes };
@@ -75,25 +75,26 @@ impl Sabotage {
     }
 
     fn spoil_run(&self, name: &str, bytes: &Bytes, spoil: impl FnOnce(RunId, &mut Vec<Entry>)) -> Bytes {
-        let header = RunHeader::decode(bytes).expect("a keeper stores runs");
+        let header = RunHeader::decode(bytes).expect("an archiver writes valid run headers");
         // The run ends with its magic number. The seal times that may follow it are kept unchanged.
         let magic = bytes.windows(RUN_MAGIC.len()).rposition(|window| window == RUN_MAGIC);
         let len = magic.expect("a run has a trailer") + RUN_MAGIC.len();
         let store = MemoryArchive::new();
-        expect_ready(store.create(name, bytes.clone())).expect("the only object");
-        let run = expect_ready(Run::open(&store, name, header.id, len as u64)).expect("a whole run");
-        let mut entries = expect_ready(run.read_entries(&store, 0..run.chunk_count())).expect("a whole run");
+        expect_ready(store.create(name, bytes.clone())).expect("the new archive is empty");
+        let run = expect_ready(Run::open(&store, name, header.id, len as u64)).expect("the run is valid");
+        let mut entries =
+            expect_ready(run.read_entries(&store, 0..run.chunk_count())).expect("the run is valid");
         spoil(header.id, &mut entries);
-        let mut writer = RunWriter::new(&header).expect("it can be compressed");
-        entries.iter().for_each(|entry| writer.push(entry).expect("what a reader cannot see"));
-        writer.finish(run.time_table().to_vec()).expect("it was written before");
+        let mut writer = RunWriter::new(&header).expect("the run header is valid");
+        entries.iter().for_each(|entry| writer.push(entry).expect("altered entries are still well-formed"));
+        writer.finish(run.time_table().to_vec()).expect("the time table comes from a valid run");
         let spoiled = writer.take_output(usize::MAX);
         self.lengths.borrow_mut().insert(name.to_owned(), spoiled.len() as u64);
         [&spoiled[..], &bytes[len..]].concat().into()
     }
 
-    /// Replaces page images with outdated ones. Only a page that has no other entry in the run is changed, because such an entry
-    /// would expose the mismatch.
+    /// Replaces page images with outdated ones. Skips pages that have other entries in the archive run, so
+    /// that the run still looks consistent.
     fn exchange_images(&self, entries: &mut [Entry], from: Lsn) {
         let mut images = self.images.borrow_mut();
         for at in 0..entries.len() {
@@ -118,20 +119,20 @@ impl Sabotage {
         for (_, entry) in of_run.filter(|(_, entry)| entry.lsn > from) {
             let at = entries.partition_point(|other| other.page <= entry.page);
             let before = entries[..at].last().filter(|other| other.page == entry.page);
-            let link = entry.record().expect("a writer made it").prev_page;
+            let link = entry.record().expect("writers send valid log").prev_page;
             if before.map_or(link <= from, |before| before.lsn == link) {
                 entries.insert(at, entry.clone());
             }
         }
     }
 
-    /// Rewrites a list with the actual lengths of the corrupted runs.
+    /// Updates the sizes in a run list to match the archive runs that were corrupted.
     fn right_lengths(&self, bytes: Bytes) -> Bytes {
-        let mut list = RunList::decode(&bytes).expect("a keeper makes lists");
+        let mut list = RunList::decode(&bytes).expect("an archiver writes valid run lists");
         let lengths = self.lengths.borrow();
         for run in &mut list.runs {
             run.bytes = lengths.get(&run.object).copied().unwrap_or(run.bytes);
         }
-        Bytes::from(list.encode().expect("it was one before"))
+        Bytes::from(list.encode().expect("a decoded run list can be encoded again"))
     }
 }

@@ -31,7 +31,7 @@ pub(super) enum Operation {
         into: AlignedBuf,
         tell: Sender<TransferResult>,
     },
-    /// A flush of the writes that had completed when it was requested.
+    /// An fsync. It covers only the writes that completed before it was requested.
     Sync {
         file: Inode,
         writes: u64,
@@ -177,7 +177,7 @@ impl Inner {
         }
     }
 
-    /// Returns how much of an interrupted extension by `len` took effect: none, all, or some whole blocks.
+    /// Returns how many of `len` bytes an interrupted file extension added: none, all, or some whole blocks.
     fn part_of(&mut self, len: usize) -> usize {
         match self.rng.below(3) {
             0 => 0,

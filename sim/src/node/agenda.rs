@@ -1,5 +1,5 @@
-//! The timers and disk operations that a simulated process waits for, each of which becomes an event in the world's schedule. With
-//! the executor, this implements the simulated [`Host`].
+//! The simulated [`Host`] of a process. Each timer and disk operation that the process waits for becomes an
+//! event in the simulator's queue.
 
 use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
@@ -18,11 +18,13 @@ use crate::schedule::Time;
 pub(crate) struct EventRequest {
     pub(crate) number: u64,
     pub(crate) after: Time,
-    /// Whether this is a disk operation, which a slow disk prolongs, rather than a timer.
+    /// True for a disk operation and false for a timer. Only disk operations are delayed by the slow-disk
+    /// fault.
     pub(crate) by_disk: bool,
 }
 
-/// The event requests that the world has not collected yet. Event numbers are never reused, even across node restarts.
+/// The event requests that the simulator's event loop has not collected yet. Event numbers are never reused,
+/// even across node restarts.
 #[derive(Default)]
 pub(crate) struct Agenda {
     next: Cell<u64>,

@@ -31,7 +31,7 @@ use crate::schedule::Time;
 use agenda::{Agenda, SimHost};
 use peers::{Call, SimPeers};
 
-/// An action that a node requests from the world, or a change of its state.
+/// An action that a node requests from the simulator's event loop, or a change of the node's state.
 pub(crate) enum NodeOut {
     /// Send a reply.
     Reply(ReplyAddress, Reply),
@@ -415,8 +415,8 @@ impl Drop for StorageNode {
     }
 }
 
-/// Describes any state that the node had applied (and thus made durable) but lost in a restart. Entries in `unheard` may have
-/// become durable, so they may legitimately have truncated or dropped a copy.
+/// Describes any durable state that the node lost in a restart. `unheard` holds the log entries in flight at
+/// the crash; a truncation or drop among them does not count as a loss.
 fn lost_since(before: &Store, after: &Store, unheard: &[Entry]) -> Lost {
     for (id, slot) in before.segments() {
         let dropped = unheard.iter().any(|e| matches!(e, Entry::Dropped(segment) if segment == id));
@@ -429,10 +429,10 @@ fn lost_since(before: &Store, after: &Store, unheard: &[Entry]) -> Lost {
         let (was, is) = (slot.segment.state(), now.segment.state());
         let truncated = unheard.iter().any(|e| matches!(e, Entry::Truncations(segment, _) if segment == id));
         if is.epochs.volume < was.epochs.volume {
-            return Some(format!("{id:?} was at {:?} and is at {:?}", was.epochs, is.epochs));
+            return Some(format!("{id:?} regressed from {:?} to {:?}", was.epochs, is.epochs));
         }
         if !truncated && (is.scl < was.scl || is.highest < was.highest || is.truncations != was.truncations) {
-            return Some(format!("{id:?} was {was:?} and is {is:?}"));
+            return Some(format!("{id:?} changed in the restart from {was:?} to {is:?}"));
         }
     }
     None

@@ -46,7 +46,8 @@ pub(crate) struct SimPeers {
     host: Rc<SimHost>,
     mutant: Option<Mutant>,
     told: RefCell<MetaSnapshot>,
-    /// The copies that the node has reported as deleted, with their membership epochs, until the world collects them.
+    /// The copies that the node has deleted, with their membership epochs. The simulator reports them to the
+    /// metadata service.
     gone: RefCell<Vec<(SegmentId, MembershipEpoch)>>,
     /// The next call ID. IDs are not reused across restarts, so a response to an earlier incarnation matches no call.
     next: Cell<u64>,

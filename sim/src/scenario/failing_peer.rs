@@ -17,14 +17,14 @@ pub(super) const SCENARIO: Scenario = Scenario {
     steps: || {
         vec![
             Step::new(
-                "node 5 is away",
+                "node 5 goes down",
                 |w| w.acked_count() > 20,
                 |w| {
                     w.power_off(&[5]);
                     w.remember_acked();
                 },
             ),
-            Step::new("the client rests", |w| w.acked_since() > 100, |w| w.stop_work()),
+            Step::new("the workload stops", |w| w.acked_since() > 100, |w| w.stop_work()),
             Step::new(
                 "disk reads fail on node 0; node 5 restarts",
                 |w| w.is_idle(),

@@ -15,18 +15,18 @@ pub(super) const SCENARIO: Scenario = Scenario {
         // With this many pages, many are unchanged from one archive run to the next.
         profile.pages_per_pg = 24;
         profile.commit_gap = 40 * MS;
-        // At this clock rate, a sweep archives an image of every page every few seconds.
+        // At this clock rate, the archiver stores a new image of every page (a sweep) every few seconds.
         profile.calendar = 600;
         profile.fault_time = 120 * SECOND;
     },
     steps: || {
         vec![
-            Step::new("runs were folded", |w| w.folded_runs() > 0, |_| ()),
-            // Merging (folding) runs sorts an outdated image into its right place in the page's history, which hides the injected
-            // bug from the checks. The first run after a merge is long and changes every page, so only a later sweep has images
-            // of unchanged pages.
+            Step::new("archive runs were merged", |w| w.folded_runs() > 0, |_| ()),
+            // Wait for the second sweep (a pass that archives an image of every page) after the last merge.
+            // Earlier outdated images go undetected: a merge sorts them into their correct place, and the
+            // first run after a merge changes every page.
             Step::new(
-                "pages were swept into runs that are not folded",
+                "new page images are in archive runs that are not merged yet",
                 |w| w.sweeps_since_fold() > 1,
                 |_| (),
             ),

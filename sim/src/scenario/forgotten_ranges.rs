@@ -70,7 +70,7 @@ pub(super) const SCENARIO: Scenario = Scenario {
 /// Returns the steps in which the writer commits, goes idle and is killed, leaving only durable log.
 fn an_opening() -> [Step; 2] {
     [
-        Step::new("the client rests", |w| w.is_serving() && w.acked_since() > 10, |w| w.stop_work()),
+        Step::new("the workload stops", |w| w.is_serving() && w.acked_since() > 10, |w| w.stop_work()),
         Step::new(
             "the writer is killed",
             |w| w.is_idle(),

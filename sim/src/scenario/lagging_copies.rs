@@ -27,7 +27,7 @@ pub(super) const SCENARIO: Scenario = Scenario {
                     w.remember_acked();
                 },
             ),
-            Step::new("the client rests", |w| w.acked_since() > 50, |w| w.stop_work()),
+            Step::new("the workload stops", |w| w.acked_since() > 50, |w| w.stop_work()),
             Step::new(
                 "the writer is killed; nodes 3 and 4 are unreachable",
                 |w| w.is_idle(),

@@ -17,7 +17,7 @@ pub(super) const SCENARIO: Scenario = Scenario {
         profile.log_budget_files = 2;
         profile.pending_records_max = 100;
         profile.pages_per_pg = 8;
-        // Limit the records that are queued at once for the nodes' small memory.
+        // Keep few commits in flight, because the nodes have little memory for queued records.
         profile.commits_waiting = 20;
         profile.fault_time = 60 * SECOND;
     },

@@ -26,7 +26,7 @@ pub(super) const SCENARIO: Scenario = Scenario {
                 |w| w.change_meta_leader(),
             ),
             Step::new("the volume is open again", |w| w.openings() == 2, |w| w.remember_acked()),
-            Step::new("it is written", |w| w.acked_since() > 20, |_| ()),
+            Step::new("the volume accepts commits", |w| w.acked_since() > 20, |_| ()),
         ]
     },
 };

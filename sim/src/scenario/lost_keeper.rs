@@ -21,7 +21,7 @@ pub(super) const SCENARIO: Scenario = Scenario {
                 "an archive run is not listed yet; the archiving node loses power",
                 |w| w.acked_count() > 10 && w.has_unlisted_run(),
                 |w| {
-                    let keeper = w.keeper().expect("who stored the run had made a list before");
+                    let keeper = w.keeper().expect("an earlier run list names the archiving node");
                     w.power_off(&[keeper]);
                 },
             ),

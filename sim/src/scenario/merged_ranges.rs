@@ -49,7 +49,7 @@ pub(super) const SCENARIO: Scenario = Scenario {
                 },
             ),
             Step::new(
-                "2 is seen again",
+                "node 2 is reachable again",
                 |w| w.openings() == 2 && w.acked_since() > 20,
                 |w| w.lose_requests(None),
             ),

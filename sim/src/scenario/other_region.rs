@@ -25,7 +25,11 @@ pub(super) const SCENARIO: Scenario = Scenario {
     steps: || {
         vec![
             Step::new("the writer dies", |w| w.acked_count() > 35, |w| w.kill_writer()),
-            Step::new("and the next", |w| w.openings() == 2 && w.acked_by_newest() > 15, |w| w.kill_writer()),
+            Step::new(
+                "the second writer dies",
+                |w| w.openings() == 2 && w.acked_by_newest() > 15,
+                |w| w.kill_writer(),
+            ),
             Step::new(
                 "a follower volume starts from an early point",
                 |w| w.openings() == 3 && w.acked_by_newest() > 15,
@@ -40,7 +44,7 @@ pub(super) const SCENARIO: Scenario = Scenario {
                 },
             ),
             Step::new(
-                "its writer dies",
+                "the follower's writer dies",
                 |w| w.since_remembered() > 3 * SECOND,
                 |w| {
                     w.kill_writer();
@@ -60,7 +64,7 @@ pub(super) const SCENARIO: Scenario = Scenario {
                 |w| w.since_remembered() > SECOND && w.follows_closely(),
                 |w| w.promote(),
             ),
-            Step::new("it is written", |w| w.is_promoted() && w.acked_by_newest() > 20, |_| ()),
+            Step::new("the volume accepts commits", |w| w.is_promoted() && w.acked_by_newest() > 20, |_| ()),
         ]
     },
 };

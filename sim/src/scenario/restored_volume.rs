@@ -28,7 +28,7 @@ pub(super) const SCENARIO: Scenario = Scenario {
                     w.remember_acked();
                 },
             ),
-            Step::new("it has committed", |w| w.openings() == 2 && w.acked_since() > 100, |_| ()),
+            Step::new("the next writer commits", |w| w.openings() == 2 && w.acked_since() > 100, |_| ()),
         ]
     },
 };

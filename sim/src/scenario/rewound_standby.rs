@@ -25,7 +25,7 @@ pub(super) const SCENARIO: Scenario = Scenario {
                 },
             ),
             Step::new(
-                "it is rewound",
+                "the volume is rewound",
                 |w| w.since_remembered() > 100 * MS,
                 |w| w.request_branch(BranchRequest::Rewind(BranchPoint::Now)),
             ),

@@ -8,7 +8,7 @@ use crate::world::{BranchPoint, BranchRequest};
 
 pub(super) const SCENARIO: Scenario = Scenario {
     name: "rewound-zombie",
-    shows: "a writer that has not heard of a rewind changes nothing in the new volume, and loses nothing in the old one",
+    shows: "a writer that is unaware of a rewind changes nothing in the new volume, and loses nothing in the old one",
     catches: &[],
     profile: |profile| {
         profile.archive = true;

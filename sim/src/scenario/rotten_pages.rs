@@ -18,7 +18,7 @@ pub(super) const SCENARIO: Scenario = Scenario {
     },
     steps: || {
         vec![
-            Step::new("the client rests", |w| w.acked_count() > 300, |w| w.stop_work()),
+            Step::new("the workload stops", |w| w.acked_count() > 300, |w| w.stop_work()),
             Step::new(
                 "a bit flips in every page image of node 0",
                 |w| w.is_idle() && w.page_images(0) > 0,

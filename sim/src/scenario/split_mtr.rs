@@ -23,7 +23,7 @@ pub(super) const SCENARIO: Scenario = Scenario {
     steps: || {
         let lose = || {
             Step::new(
-                "group 1 hears nothing",
+                "group 1 receives no batches",
                 |w| w.is_serving() && w.acked_since() > 20 && w.writable_groups() == 2,
                 |w| {
                     w.lose_requests(Some(|_, request| match request {

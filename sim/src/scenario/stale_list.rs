@@ -22,12 +22,12 @@ pub(super) const SCENARIO: Scenario = Scenario {
     steps: || {
         vec![
             Step::new(
-                "the next list is delayed",
+                "the next run list upload is delayed",
                 |w| w.archived() > sextant_redo::Lsn::ZERO,
                 |w| w.delay_list(true),
             ),
             Step::new(
-                "another node starts again, and so knows at once which list is the newest",
+                "another node restarts, which makes it read the newest run list",
                 |w| w.is_list_delayed(),
                 |w| {
                     w.power_off(w.keeper().map(|keeper| (keeper + 1) % 6).as_slice());

@@ -20,7 +20,7 @@ pub(super) const SCENARIO: Scenario = Scenario {
     },
     steps: || {
         vec![
-            Step::new("node 5 is away", |w| w.acked_count() > 20, |w| w.power_off(&[5])),
+            Step::new("node 5 goes down", |w| w.acked_count() > 20, |w| w.power_off(&[5])),
             Step::new(
                 "node 5 restarts, and no writer reaches it",
                 |w| w.is_stranded(5),

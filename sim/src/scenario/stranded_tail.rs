@@ -13,7 +13,7 @@ pub(super) const SCENARIO: Scenario = Scenario {
     profile: small_log_with_tails,
     steps: || {
         vec![
-            Step::new("node 3 is away", |w| w.acked_count() > 20, |w| w.power_off(&[3])),
+            Step::new("node 3 goes down", |w| w.acked_count() > 20, |w| w.power_off(&[3])),
             Step::new(
                 "node 3 restarts, and no writer reaches it; the full segment on node 4 is down",
                 |w| w.is_stranded(3) && w.has_given_up_log(1),

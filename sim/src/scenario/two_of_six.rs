@@ -10,7 +10,7 @@ use crate::schedule::MS;
 
 pub(super) const SCENARIO: Scenario = Scenario {
     name: "two-of-six",
-    shows: "a batch that two copies had and the next opening did not find stays truncated",
+    shows: "a batch on only two copies stays truncated after a recovery that missed it",
     catches: &[Mutant::NoTruncation],
     profile: |_| (),
     steps: || {
@@ -24,7 +24,7 @@ pub(super) const SCENARIO: Scenario = Scenario {
                 },
             ),
             Step::new(
-                "the writer is killed, 0 and 1 lose power",
+                "the writer is killed; nodes 0 and 1 lose power",
                 |w| w.since_remembered() > 100 * MS && w.are_ahead(&[0, 1]),
                 |w| {
                     w.kill_writer();
@@ -33,7 +33,11 @@ pub(super) const SCENARIO: Scenario = Scenario {
                     w.remember_acked();
                 },
             ),
-            Step::new("0 and 1 come back", |w| w.openings() == 2 && w.acked_since() > 50, |w| w.power_on()),
+            Step::new(
+                "nodes 0 and 1 restart",
+                |w| w.openings() == 2 && w.acked_since() > 50,
+                |w| w.power_on(),
+            ),
             Step::new("the writer is killed again", |w| w.acked_since() > 100, |w| w.kill_writer()),
             Step::new("the volume is open again", |w| w.openings() == 3, |_| ()),
         ]

@@ -29,7 +29,7 @@ pub(super) const SCENARIO: Scenario = Scenario {
                 },
             ),
             Step::new(
-                "the writer is killed, 0 and 1 lose power",
+                "the writer is killed; nodes 0 and 1 lose power",
                 |w| w.since_remembered() > 100 * MS && w.are_ahead(&[0, 1]),
                 |w| {
                     w.kill_writer();

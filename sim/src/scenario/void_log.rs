@@ -14,7 +14,8 @@ pub(super) const SCENARIO: Scenario = Scenario {
     catches: &[Mutant::ReplicaKeepsVoidLog, Mutant::ReplicaToldEarly],
     profile: |profile| {
         profile.replicas = 2;
-        // Replicas must not be killed here, because a restarted one would count as having kept its cache.
+        // Do not kill replicas: the scenario's check cannot tell a restarted replica from one that kept its
+        // cache.
         profile.replicas_die = false;
         profile.commit_gap = 2 * MS;
     },

@@ -26,7 +26,7 @@ const ACTS: u64 = 15;
 pub(crate) enum BranchPoint {
     /// The current VDL. The operator waits until it is archived.
     Now,
-    /// The end of the second that lies this percentage of the way through the archived time span.
+    /// A past time, given as a percentage of the archived time span and rounded to the end of a second.
     Past(u32),
 }
 
@@ -117,7 +117,8 @@ impl World {
             0..3 if self.left.is_some() => self.undo_rewind(),
             3 | 4 if self.lines.len() > 1 => self.drop_others(),
             _ if self.lines.len() == VOLUMES_MAX => {}
-            // A volume that has pages from an origin cannot be followed.
+            // Create a follower only if the volume under test is not a branch, because a branch cannot be
+            // replicated.
             0..3 if self.tested_volume().ground.is_none() => self.request_branch(BranchRequest::Follow(at)),
             0..5 => self.request_branch(BranchRequest::Clone(at, BranchCopyMode::OnWrite)),
             5 => self.request_branch(BranchRequest::Clone(at, BranchCopyMode::All)),
@@ -207,7 +208,7 @@ impl World {
         self.lines.keys().copied().filter(|volume| *volume != self.meta.volume).collect()
     }
 
-    /// Leaves only one volume being written, at the end of the fault phase.
+    /// Ends branch operations after the fault phase, so that only the volume under test is still written.
     pub(super) fn end_branching(&mut self) {
         self.stop_other_writers();
         self.promote();
@@ -220,7 +221,7 @@ impl World {
         segments.all(|segment| self.nodes.iter().all(|node| node.copy(segment).is_none()))
     }
 
-    /// Whether a writer serves another volume under the name of the volume under test.
+    /// Whether the writer from before a rewind still serves the old volume under its former name.
     pub(crate) fn has_zombie(&self) -> bool {
         let mut others = self.writers.values().map(|process| &process.writer);
         let is_named = |name: &str| self.meta.info().is_some_and(|info| info.name == name);
@@ -236,8 +237,8 @@ impl World {
         own.filter(|commit| commit.acked).count()
     }
 
-    /// Returns the number of the source volume's recoveries whose LSNs the follower's durable log has passed. Returns `None`
-    /// until the follower has all pages and some log.
+    /// Returns how many LSN jumps the follower has replicated; each recovery of the source volume causes one.
+    /// Returns `None` until the follower has all pages and some log.
     pub(crate) fn leaps_followed(&self) -> Option<usize> {
         let (line, (source, begins)) = (self.tested_volume(), self.tested_volume().source?);
         let openings = self.lines[&source].model.openings.iter();

@@ -131,7 +131,9 @@ impl World {
     }
 
     fn opened(&mut self, number: usize, (volume, epoch): Writing, vdl: Lsn, base: Lsn) -> CheckResult {
-        self.note(|_| format!("writer {number} has opened under {epoch:?}: VDL {vdl}, range to {base}"));
+        self.note(|_| {
+            format!("writer {number} opened the volume at {epoch:?}: VDL {vdl}, truncated up to {base}")
+        });
         self.stats.openings += 1;
         if self.writers.get(&number).is_some_and(|process| process.writer.source().is_some()) {
             self.listen(number);
@@ -165,8 +167,8 @@ impl World {
 
     /// Records a mini-transaction that a follower volume logged. The expected pages come from the source's model.
     fn copied(&mut self, (volume, epoch): Writing, changes: &[(PageId, Lsn)]) -> CheckResult {
-        // Once the volume is promoted and has its own writes, ignore anything that its former follower process still logs,
-        // because that log is truncated.
+        // Ignore log that an old follower process appends after the volume was promoted and written, because
+        // recovery has truncated it.
         let (Some((source, _)), Some((_, cpl))) = (self.lines[&volume].source, changes.last()) else {
             return Ok(());
         };
@@ -178,8 +180,8 @@ impl World {
             (*page, *lsn, source.expected_page_version(*page, *lsn, NEWEST_EPOCH).1)
         };
         let changes: Vec<_> = changes.iter().map(version).collect();
-        // A follower's records lie inside its own truncation range, which invalidates only older epochs. Passing `Lsn::MAX` as
-        // the first LSN skips that part of the check.
+        // Unlike a normal writer, a follower logs LSNs inside its own truncation range. Pass `Lsn::MAX` as
+        // the first LSN to skip the check that forbids this.
         i03_fencing::check_lsn_allocation_disjoint(&self.lines[&volume].model, epoch, Lsn::MAX, *cpl)?;
         let pages_per_pg = self.profile.pages_per_pg;
         self.line_mut(volume).model.record_mtr(epoch, *cpl, pages_per_pg, &changes);

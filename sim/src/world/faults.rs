@@ -235,7 +235,8 @@ impl World {
         }
     }
 
-    /// Counts a response to a writer that is set to die during recovery, and kills the writer when the count is reached.
+    /// Counts down the responses that a recovering writer may still receive, and kills the writer when none
+    /// are left.
     pub(super) fn maybe_end_opening(&mut self, writer: usize) {
         let opening = self.writers.get(&writer).is_some_and(|p| p.writer.is_opening());
         let Some(left) = self.opening_dies.filter(|_| opening && writer == self.current) else { return };

@@ -53,7 +53,7 @@ impl World {
         self.lines.values_mut().for_each(|line| line.moments.push((second, line.vdl)));
         if self.phase == Phase::Faults && self.profile.archive_fails && self.archivist.chance_percent(3) {
             archive.is_away.set(!archive.is_away.get());
-            self.stats.record_fault("archive away or back");
+            self.stats.record_fault("archive outage or recovery");
         }
         if self.archivist.chance_percent(30) { self.archive_now() } else { Ok(()) }
     }
@@ -103,7 +103,7 @@ impl World {
         }
     }
 
-    /// Whether group 0 has an archive run that is not in its list yet.
+    /// Whether group 0 has an archive run that no run list refers to yet.
     pub(crate) fn has_unlisted_run(&self) -> bool {
         let Some(archive) = &self.archive else { return false };
         let Ok(Some(list)) = list_of(archive, self.meta.volume, PgId(0)) else { return false };
@@ -125,7 +125,8 @@ impl World {
         self.tested_volume().list.iter().flat_map(|list| &list.runs).filter(|run| run.folds > 0).count()
     }
 
-    /// Returns the number of sweeps of group 0 that began after its last merged run.
+    /// Returns how many sweeps (passes that archive an image of every page) group 0 has begun since its last
+    /// merged archive run.
     pub(crate) fn sweeps_since_fold(&self) -> usize {
         let Some(list) = &self.tested_volume().list else { return 0 };
         let folded = list.runs.iter().rfind(|run| run.folds > 0).map_or(Lsn::ZERO, |run| run.to);
@@ -146,18 +147,19 @@ impl World {
         self.tested_volume().list.as_ref().map_or(Lsn::ZERO, |list| list.archived)
     }
 
-    /// Holds back the next list upload, or releases it if `delays` is false.
+    /// Delays the next upload of an archive run list, or lets it proceed if `delays` is false.
     pub(crate) fn delay_list(&mut self, delays: bool) {
         let delay = if delays { Delay::Next } else { Delay::None };
         self.archive.iter().for_each(|archive| archive.delay.set(delay));
     }
 
-    /// Whether a list upload is being held back.
+    /// Whether the upload of an archive run list is being delayed.
     pub(crate) fn is_list_delayed(&self) -> bool {
         self.archive.as_ref().is_some_and(|archive| matches!(archive.delay.get(), Delay::List(_)))
     }
 
-    /// Whether another list with the delayed list's number has been written and deleted again.
+    /// Whether the delayed run list's number is unused again, because another archiver wrote a list with that
+    /// number and later deleted it.
     pub(crate) fn delayed_number_is_free(&self) -> bool {
         let Some(archive) = &self.archive else { return false };
         let Delay::List(number) = archive.delay.get() else { return false };

@@ -86,7 +86,7 @@ pub struct RunResult {
     pub trace: Vec<String>,
 }
 
-#[expect(clippy::large_enum_variant, reason = "few are under way at a time")]
+#[expect(clippy::large_enum_variant, reason = "few events are queued at a time")]
 enum Event {
     ToNode { asker: usize, node: usize, id: u64, request: Request },
     ToAsker { asker: usize, node: usize, id: u64, reply: Reply },
@@ -129,7 +129,7 @@ struct Process {
     clock: Clock,
     points: DurabilityPoints,
     last_ack: Lsn,
-    /// The name that the writer's volume had when it was first granted.
+    /// The volume's name at the time when this writer first acquired its lease.
     granted: String,
     /// The arrival times of statements that wait for confirmation that this writer is the newest.
     statements: BTreeMap<u64, Time>,
@@ -157,10 +157,10 @@ pub(crate) struct World {
     lines: BTreeMap<VolumeId, VolumeRecord>,
     /// The operator's pending request, and the LSN that the archive must reach for it.
     wish: Option<(BranchRequest, Lsn)>,
-    /// The volume that had the name before the last rewind.
+    /// The volume that the last rewind replaced.
     left: Option<VolumeId>,
-    /// The instance whose writer exited in order to reopen the volume, and the LSN up to which the next opening must allow records
-    /// to be appended.
+    /// A pending request to reopen a follower volume: the writer's instance, and the highest LSN that it must
+    /// be able to append afterwards.
     again: Option<(usize, Lsn)>,
     script: Option<fn() -> Vec<Step>>,
     profile: Profile,
@@ -218,8 +218,8 @@ pub fn run(seed: u64, mutant: Option<Mutant>, tracing: bool) -> RunResult {
 const PANIC: &str = "panic";
 
 impl RunResult {
-    /// Returns the invariant that caught the run's mutant, if any. A panic fails a run but catches nothing, because it may come
-    /// from the code that injects the mutant.
+    /// Returns the invariant that detected the injected bug, if any. A panic does not count as detection,
+    /// because it may come from the injection code.
     #[must_use]
     pub fn caught_by(&self) -> Option<&'static str> {
         self.failure
@@ -337,7 +337,7 @@ impl World {
             let mut out = std::mem::take(&mut self.node_outs);
             self.nodes[node].run(&mut out);
             self.node_outs = out;
-            self.perform_node(node).expect("a new node only waits");
+            self.perform_node(node).expect("starting a node cannot violate an invariant");
         }
         self.note(|world| format!("{:?}", world.profile));
         self.start_writer(0);

@@ -109,7 +109,7 @@ impl World {
 
     /// Handles a node that exited by itself. That is a violation unless a disk write failed.
     fn node_ended(&mut self, node: usize, why: Option<String>) -> CheckResult {
-        self.note(|_| format!("node {node} ends itself"));
+        self.note(|_| format!("node {node} exits"));
         self.crash_node(node, CrashKind::Kill);
         let time = self.repair_time();
         self.schedule.schedule_after(time, Event::Start { node });

@@ -16,8 +16,8 @@ use crate::invariants::{CheckResult, Violation, i14_history, i15_branches};
 use crate::meta::CLUSTER;
 use crate::model::NEWEST_EPOCH;
 
-/// The number of points of each kind at which a group's archive is checked: random commits, random LSNs and the newest sweeps.
-/// The first and last point are checked in addition.
+/// How many LSNs of each kind are checked in a group's archive: random commits, random LSNs, and the ends of
+/// the newest page image sweeps. The first and last archived LSN are always checked.
 const POINTS: usize = 6;
 
 impl World {
@@ -53,8 +53,8 @@ impl World {
         let Some(list) = list_of(archive, volume, pg)? else { return Ok(()) };
         let line = &self.lines[&volume];
         let floor = self.floor(archive, line);
-        // Skip a volume that is no longer under test if its archive ends too early. It may have log that was never reported to
-        // its archiver as durable.
+        // Skip a former volume under test whose archive is incomplete. Its archiver may never have learned
+        // that the last records were durable.
         if volume != self.meta.volume && line.model.last_record_lsn(pg, floor, NEWEST_EPOCH) > list.archived {
             return Ok(());
         }
@@ -66,8 +66,8 @@ impl World {
             points.push(Lsn(floor.0 + self.archivist.below(archived.bytes_since(floor) + 1)));
             points.extend(commits.get(self.archivist.index(commits.len())));
         }
-        // Also check at the end of each sweep. A page image from a sweep is used only until the page's next image, so random
-        // points can miss it.
+        // Also check the LSN at the end of each sweep (a pass that archives an image of every page). Random
+        // LSNs may never read those images, because newer ones soon supersede them.
         let swept = list.sweeps.iter().rev().map(|sweep| sweep.to.max(sweep.highest));
         points.extend(swept.filter(|point| (floor..=archived).contains(point)).take(POINTS));
         let beginning =
@@ -100,7 +100,8 @@ impl World {
         Ok(())
     }
 
-    /// Returns the base for a branch of the volume under test at `point`, or `None` if the archive has a permitted gap there.
+    /// Returns the origin and initial pages for a branch of the volume under test at `point`. Returns `None`
+    /// if the archive has a gap there and the profile allows gaps.
     pub(super) fn branch_base_at(
         &self,
         history: &VolumeHistory<'_>,

@@ -205,7 +205,7 @@ impl World {
             i05_convergence::check_copies_complete(pg.pg, last, &scls)?;
             let copy = |node: usize| Some((self.meta.nodes[node], self.nodes[node].copy(segment)?.0));
             let Some(copies) = sound.map(copy).collect::<Option<Vec<_>>>() else {
-                let what = format!("{:?} was not created everywhere", pg.pg);
+                let what = format!("{:?} lacks a segment on some members", pg.pg);
                 return Err(Violation { invariant: "I5", what });
             };
             i05_convergence::check_copies_equal(pg.pg, &copies)?;

@@ -118,7 +118,10 @@ impl World {
         following.writer = Some((writer, follower));
         let replica = following.replica;
         self.note(|_| {
-            format!("replica {replica} has {has:?} and follows writer {writer} from {}", welcome.begins)
+            format!(
+                "replica {replica} has log up to {has:?} and follows writer {writer} from {}",
+                welcome.begins
+            )
         });
         self.send_news(at, ToReplica::Welcome(welcome));
         Ok(())

@@ -256,7 +256,8 @@ impl World {
         self.start_writer(other);
     }
 
-    /// Kills the next writer during recovery, two responses later than the previous one.
+    /// Kills the next writer during recovery, after it has received two more responses than the previous
+    /// writer did.
     pub(crate) fn kill_openings_later_and_later(&mut self) {
         self.stage.answers += 2;
         self.opening_dies = Some(self.stage.answers);

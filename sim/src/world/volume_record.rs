@@ -31,7 +31,7 @@ pub(super) struct VolumeRecord {
     pub(super) vdl: Lsn,
     /// Samples of the VDL, each with its wall-clock second.
     pub(super) moments: Vec<(u64, Lsn)>,
-    /// The newest archive list of group 0 at the last check.
+    /// The newest archive run list of group 0, as of the last check.
     pub(super) list: Option<RunList>,
     /// The metadata responses that revealed this volume's epoch.
     pub(super) epochs: Vec<EpochOperation>,

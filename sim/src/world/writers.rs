@@ -19,7 +19,8 @@ impl World {
         self.start_reaching(instance, Lsn::ZERO);
     }
 
-    /// Starts a writer for the volume under test, whose opening allows records to be appended up to the LSN `reach`.
+    /// Starts a writer for the volume under test. It opens the volume so that it can append records up to the
+    /// LSN `reach`.
     pub(super) fn start_reaching(&mut self, instance: usize, reach: Lsn) {
         let Some(info) = self.meta.info() else { return };
         let number = self.next_writer;
@@ -33,7 +34,7 @@ impl World {
         self.note(|_| format!("writer {number} (engine-{instance}) starts"));
         let clock = Clock::ahead(self.rng.below(SECOND));
         self.writers.insert(number, Process::new(writer, clock));
-        self.with_writer(number, |_, _, _, _| ()).expect("a new writer only asks");
+        self.with_writer(number, |_, _, _, _| ()).expect("starting a writer cannot violate an invariant");
     }
 
     /// Applies `act` to a writer, runs its tasks until all are waiting, and checks and routes its output.

@@ -61,7 +61,7 @@ struct Snapshot {
 /// read succeeded.
 type PageRead = (PageId, ReadKind, Lsn, Option<Lsn>, Option<Page>);
 
-/// Results from the client's tasks that have not been reported to the world yet.
+/// Results from the client's tasks that have not been reported to the simulator's event loop yet.
 #[derive(Default)]
 struct PendingResults {
     acked: Vec<Lsn>,
@@ -232,7 +232,8 @@ impl Client {
     fn change(&mut self, out: &mut Vec<WriterOutput>) {
         let pages = self.pages();
         let wanted = self.rng.between(1, self.profile.mtr_pages as u64);
-        // A clone never changes every third page, so that reads of those pages always go to its origin.
+        // In a clone, leave every third page unchanged, so that reads of those pages always go to the origin
+        // volume.
         let is_clone = self.volume.begins() > Lsn::ZERO && !self.volume.copies_origin();
         let spare = |page: u64| PageId(page - u64::from(is_clone && page % 3 == 2));
         let chosen: Vec<PageId> = (0..wanted).map(|_| spare(self.rng.below(pages))).collect();
@@ -248,8 +249,8 @@ impl Client {
         self.log(&mut mtr, out);
     }
 
-    /// Logs the next page that a restored volume has only in its origin, as an engine does in the background. Releases the origin
-    /// after the last page.
+    /// Copies the next missing page from the origin into a restored volume's log, as an engine does in the
+    /// background. Releases the origin after the last page.
     fn copy_origin_page(&mut self, out: &mut Vec<WriterOutput>) {
         let (pages, has_all) = (self.pages(), self.groups.get() >= u64::from(self.profile.groups));
         if !has_all || !self.volume.copies_origin() {

@@ -98,7 +98,7 @@ impl Machine {
         self.host.kill();
     }
 
-    /// Queues a network action for the world.
+    /// Queues a network action for the simulator's event loop.
     pub(super) fn send(&self, sent: Sent) {
         self.sent.borrow_mut().push(sent);
     }

@@ -62,7 +62,8 @@ pub(crate) struct Task {
     pub(crate) instance: usize,
     /// The volume's name.
     pub(crate) name: String,
-    /// The LSN up to which the opening must allow records to be appended; see [`Opener::reach`].
+    /// The highest LSN that the writer must be able to append after opening the volume; see
+    /// [`Opener::reach`].
     pub(crate) reach: Lsn,
     /// Whether the volume follows another one. Only an injected bug uses this.
     pub(crate) follows: bool,
@@ -385,7 +386,7 @@ impl Writer {
                 self.follower =
                     Some(Follower::start(volume, upstream, &self.machine, &self.directory, &self.profile));
             }
-            // Only a volume that follows no other one adds groups for the client. A follower's client gets none, so it only
+            // Grow the volume only if it is not a follower. On a follower, the client writes nothing and only
             // advances the minimum read point.
             None => client.grow(),
         }

@@ -1,4 +1,4 @@
-//! The output of a writer process, which the world delivers or checks.
+//! The output of a writer process, which the simulator's event loop delivers or checks.
 
 use bytes::Bytes;
 use sextant_redo::wire::{Request, SegmentError};
@@ -88,8 +88,8 @@ pub(crate) enum WriterOutput {
     ConfirmationRequested {
         statement: u64,
     },
-    /// The writer's state is known to be the latest: by its lease if `statement` is `None`, or else by storage's confirmation for
-    /// that statement.
+    /// The writer has confirmed that no newer writer exists. It relied on its lease if `statement` is `None`,
+    /// and otherwise asked storage on behalf of that statement.
     Newest {
         statement: Option<u64>,
     },

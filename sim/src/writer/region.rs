@@ -47,7 +47,7 @@ impl From<VolumeError> for Stop {
     }
 }
 
-/// Results from the follower's task that have not been reported to the world yet.
+/// Results from the follower's task that have not been reported to the simulator's event loop yet.
 #[derive(Default)]
 struct FollowerResults {
     logged: Vec<Vec<(PageId, Lsn)>>,
@@ -80,8 +80,8 @@ impl Follower {
         let (heard, mut news) = mpsc::unbounded_channel();
         let life = FollowerTask {
             volume: Arc::clone(&volume),
-            archive: directory.archives().expect("it follows out of an archive")(&upstream.archive),
-            begins: upstream.begins.expect("it was made to follow"),
+            archive: directory.archives().expect("a follower has an archive")(&upstream.archive),
+            begins: upstream.begins.expect("a follower has a start LSN"),
             upstream,
             seam: DriverHost(Rc::clone(machine)),
             directory: Rc::clone(directory),
@@ -105,7 +105,8 @@ impl Follower {
         self.source
     }
 
-    /// Returns the follower's last LSN while it wants a connection.
+    /// Returns the follower's last LSN, or `None` if it is not currently trying to stream from the source's
+    /// writer.
     pub(super) fn has(&self) -> Option<Lsn> {
         self.listens.get().then(|| self.volume.last())
     }

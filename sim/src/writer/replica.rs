@@ -37,7 +37,8 @@ struct Follower {
     cache: BTreeMap<PageId, Page>,
     /// Records buffered for pages that are being loaded.
     beside: BTreeMap<PageId, Vec<EncodedRecord>>,
-    /// Whether the log up to `begins`, where this replica's stream started, is durable, so that pages can be read.
+    /// Whether pages can be read. That requires the log to be durable up to `begins`, the start of this
+    /// replica's stream.
     is_ready: bool,
     begins: Lsn,
 }

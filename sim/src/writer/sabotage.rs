@@ -51,7 +51,7 @@ pub(super) struct Sabotage {
     sent: BTreeSet<(usize, SegmentId, Lsn)>,
     /// The last LSN sent for each segment. The key `None` holds the last LSN sent for the whole volume.
     last: BTreeMap<Option<SegmentId>, Lsn>,
-    /// The peer from which the log above each LSN was first requested.
+    /// For each segment and start LSN, the first peer that the driver asked for that log.
     peers: BTreeMap<(SegmentId, Lsn), usize>,
     turn: usize,
 }
@@ -145,7 +145,8 @@ impl Sabotage {
         }
     }
 
-    /// Redirects a request to the copy that is `places` positions after that of `node`.
+    /// Redirects a request from `node` to another copy of the segment, `places` positions later in the list
+    /// of copies.
     fn another(&self, segment: SegmentId, node: usize, places: usize) -> RequestAction {
         let nodes: Vec<usize> = self.copies.get(&segment).into_iter().flatten().map(|(n, _)| *n).collect();
         let at = nodes.iter().position(|known| *known == node).unwrap_or(0);
@@ -211,7 +212,7 @@ impl Sabotage {
         Some(Forged { link: fourth.link, id: 0, reply: Reply::Appended { segment, scl } })
     }
 
-    /// Once two copies have replied during an opening, forges matching replies from all the others.
+    /// During recovery, forges matching replies from all other copies once two have replied.
     fn forge_openings(&mut self, segment: SegmentId) -> Vec<Forged> {
         let Some(copies) = self.copies.get_mut(&segment) else { return Vec::new() };
         let answered = copies.values().filter(|copy| copy.opening.is_empty() && copy.state.is_some());

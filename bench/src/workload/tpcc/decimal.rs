@@ -52,7 +52,7 @@ impl ToSql for Decimal {
 impl<'a> FromSql<'a> for Decimal {
     fn from_sql(_: &Type, raw: &'a [u8]) -> Result<Decimal, Box<dyn Error + Sync + Send>> {
         let word = |at: usize| -> Result<i64, &'static str> {
-            let bytes = raw.get(2 * at..2 * at + 2).ok_or("numeric is cut short")?;
+            let bytes = raw.get(2 * at..2 * at + 2).ok_or("numeric value is truncated")?;
             Ok(i64::from(i16::from_be_bytes([bytes[0], bytes[1]])))
         };
         let (digits, weight) = (word(0)?, word(1)?);

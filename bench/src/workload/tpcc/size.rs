@@ -23,8 +23,8 @@ pub(super) struct Size {
 
 impl Size {
     pub(super) fn of(args: &BenchArgs) -> Size {
-        // The minimums ensure that there are enough rows to choose fifteen distinct items, or the middle one of the customers
-        // with a last name.
+        // Enforce minimum sizes: an order needs up to fifteen distinct items, and a lookup by last name needs
+        // customers to choose from.
         let at_least = |given: Option<u32>, full: u32, least: u32| given.unwrap_or(full).clamp(least, full);
         Size {
             warehouses: args.warehouses.clamp(1, 10_000) as i32,

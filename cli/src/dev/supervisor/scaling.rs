@@ -25,7 +25,7 @@ const DRAIN_TIMEOUT: Duration = Duration::from_secs(30);
 pub(super) enum PollResult {
     /// Autoscaling is off.
     Off,
-    /// The file cannot be used, for this reason.
+    /// The policy file cannot be read. Contains the error message.
     Unreadable(String),
     On(AutoscalePolicy, Result<EngineSnapshot, String>),
 }
@@ -112,7 +112,7 @@ impl Supervisor<'_> {
         self.start_or_later(self.children.len() - 1);
         if let Some([writer, reader]) = self.layout.router() {
             print_line(&format!(
-                "router {} for clients that write, {} for those that read",
+                "router {} for read-write clients, {} for read-only clients",
                 writer.port(),
                 reader.port()
             ));
@@ -121,7 +121,7 @@ impl Supervisor<'_> {
     }
 
     fn does(&mut self, task: Task) {
-        // The first replica is the second engine.
+        // Engine 1 is the initial writer, so replica N is engine N + 1.
         let id = u16::try_from(task.number + 1).unwrap_or(u16::MAX);
         let is_it = |child: &Child| child.spec.role == Role::Engine && child.spec.id == u64::from(id);
         let index = self.children.iter().position(is_it).unwrap_or_else(|| {
@@ -145,7 +145,8 @@ impl Supervisor<'_> {
             (Action::Stop, None) => self.has_done(&task, Ok(())),
             (Action::Stop, Some(pid)) => {
                 child.signal(libc::SIGTERM);
-                // A paused process would not see the first signal.
+                // Send SIGCONT too, because a process stopped by SIGSTOP cannot handle the termination
+                // signal.
                 child.signal(libc::SIGCONT);
                 self.scaling.leaving.insert(index, task);
                 let events = self.events.clone();

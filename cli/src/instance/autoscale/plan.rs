@@ -126,9 +126,9 @@ pub(crate) struct Plan {
     clock: Duration,
     /// Time of the last poll, if it succeeded.
     looked: Option<Duration>,
-    /// Since when more replicas have been needed, and the lowest number needed in that period.
+    /// When the load began to require more replicas, and the lowest replica count that it has required since.
     above: Option<(Duration, usize)>,
-    /// Since when fewer replicas have sufficed.
+    /// When the load became low enough to stop a replica.
     below: Option<Duration>,
     /// The last reported reason for not starting more replicas.
     told: &'static str,

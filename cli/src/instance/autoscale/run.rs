@@ -44,7 +44,7 @@ impl Display for Rehearsed {
             writeln!(f, "{}", step.why)?;
         }
         if self.steps.is_empty() {
-            writeln!(f, "there are as many replicas as are needed")?;
+            writeln!(f, "the number of replicas already matches the load")?;
         }
         write!(f, "nothing was changed: --dry-run")
     }

@@ -247,8 +247,8 @@ impl Operator {
         let after = self.tools.volume(VOLUME).await;
         self.engine.resume();
         let (before, after) = (before?, after?);
-        // A higher epoch is a failure unless a segment replacement is in progress, which opens the volume if its engine has long
-        // been unresponsive.
+        // The clone must not change the source's epoch. A segment replacement may change it, because the
+        // metadata leader then opens a volume whose engine is unresponsive.
         if before.epoch != after.epoch && before.pgs.iter().all(|pg| pg.replacements.is_empty()) {
             self.report.finding(format!(
                 "cloning changed the source volume's epoch from {} to {}",
@@ -285,7 +285,7 @@ impl Operator {
         let nodes: Vec<_> = view.nodes.iter().filter(|node| node.az.0 == 0).collect();
         // Prefer a node that an earlier attempt left draining: draining two would leave the zone too few nodes.
         let node = nodes.iter().find(|node| node.draining).or(nodes.get(self.rng.index(nodes.len().max(1))));
-        let node = node.ok_or("there is no node")?.id.to_string();
+        let node = node.ok_or("no storage node to drain")?.id.to_string();
         let drained = self.tools.command(&["node", "drain", &node]).await;
         self.tools.command(&["node", "resume", &node]).await.and(drained)
     }
@@ -305,7 +305,7 @@ impl Operator {
         }
         if let Err(error) = std::fs::remove_dir_all(&archive).and_then(|()| std::fs::rename(&away, &archive))
         {
-            self.report.finding(format!("the archive cannot be put back: {error}"));
+            self.report.finding(format!("cannot restore the archive folder: {error}"));
         }
         written
     }

@@ -61,7 +61,7 @@ impl Verdict {
 impl fmt::Display for Verdict {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Verdict { acked, unknown, unknown_there, .. } = self;
-        write!(f, "acked {acked}, unknown {unknown} (of which {unknown_there} are there)")?;
+        write!(f, "acked {acked}, unknown {unknown} (of which {unknown_there} committed)")?;
         let kinds = [("lost", &self.lost), ("duplicated", &self.duplicated), ("never sent", &self.strange)];
         for (kind, found) in kinds {
             write!(f, ", {kind} {}", found.len())?;
@@ -70,7 +70,7 @@ impl fmt::Display for Verdict {
             }
         }
         let sums = if self.has_matching_sums() { "agree" } else { "DO NOT AGREE" };
-        write!(f, ", half done {}, sums {sums} {:?}", self.torn.len(), self.sums)
+        write!(f, ", partly applied {}, sums {sums} {:?}", self.torn.len(), self.sums)
     }
 }
 

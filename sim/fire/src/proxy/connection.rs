@@ -16,8 +16,8 @@ use super::{Counters, reset};
 /// The timeout for connecting to the target. On loopback a connection succeeds or is refused immediately.
 const CONNECT_LIMIT: Duration = Duration::from_secs(2);
 
-/// Tracks whether a bit was flipped outside a page image in one connection. If so, the connection is counted as corrupted until
-/// this value is dropped.
+/// A guard that counts its connection as corrupted from the first bit flip outside a page image until it is
+/// dropped.
 pub(super) struct Taint {
     set: AtomicBool,
     counters: Arc<Counters>,

@@ -87,9 +87,9 @@ impl fmt::Display for Fault {
         match self {
             Fault::Delay { mean } => write!(f, "delay of {mean:?}"),
             Fault::Loss { percent, stall } => write!(f, "loss of {percent} %, stalling {stall:?}"),
-            Fault::HalfOpen(BlockedDirection::ToTarget) => f.write_str("silence towards it"),
-            Fault::HalfOpen(BlockedDirection::FromTarget) => f.write_str("silence from it"),
-            Fault::HalfOpen(BlockedDirection::Both) => f.write_str("silence both ways"),
+            Fault::HalfOpen(BlockedDirection::ToTarget) => f.write_str("inbound traffic blocked"),
+            Fault::HalfOpen(BlockedDirection::FromTarget) => f.write_str("outbound traffic blocked"),
+            Fault::HalfOpen(BlockedDirection::Both) => f.write_str("all traffic blocked"),
             Fault::Slow { bytes_per_second } => write!(f, "{bytes_per_second} bytes per second"),
             Fault::Corrupt { every_bytes } => write!(f, "a flipped bit every {every_bytes} bytes"),
             Fault::None | Fault::Reset => f.write_str(self.kind()),

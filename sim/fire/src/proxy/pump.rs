@@ -106,7 +106,7 @@ async fn deliver(
     Ok(())
 }
 
-/// Resolves when the link's fault satisfies `such`.
+/// Waits until the link's current fault satisfies the predicate `such`.
 pub(super) async fn wait_for(mut rules: watch::Receiver<Fault>, such: impl Fn(Fault) -> bool) {
     if rules.wait_for(|fault| such(*fault)).await.is_err() {
         // The proxy is being dropped, and the connection with it.
