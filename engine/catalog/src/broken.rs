@@ -167,7 +167,7 @@ impl CatalogSnapshot {
             DefinitionId::Routine(oid) => {
                 let routine = self.routine(oid)?;
                 let name = self.qualified_name((routine.namespace, &routine.name));
-                (format!("routine {name}"), "Calls of it fail.", format!("DROP ROUTINE {name};"))
+                (format!("routine {name}"), "Calls to the routine fail.", format!("DROP ROUTINE {name};"))
             }
             DefinitionId::Column(oid, n) => {
                 let column = self.table(oid)?.columns.get(n).filter(|column| !column.dropped)?;
@@ -195,7 +195,7 @@ impl CatalogSnapshot {
                     (table_name(oid)?, table_name(self.table(oid)?.partition_of.as_ref()?.parent)?);
                 (
                     format!("the bound of partition {part}"),
-                    "Queries read every partition, and rows that may belong to this one are refused.",
+                    "Queries read every partition, and rows that may belong to this partition are rejected.",
                     format!("ALTER TABLE {parent} ATTACH PARTITION {part} FOR VALUES <its original bound>;"),
                 )
             }
@@ -212,7 +212,7 @@ impl CatalogSnapshot {
                 };
                 (
                     format!("index {name}"),
-                    "Queries do not use it, and INSERT and UPDATE of its table fail.",
+                    "Queries do not use the index, and INSERT and UPDATE of its table fail.",
                     repair,
                 )
             }
@@ -221,7 +221,7 @@ impl CatalogSnapshot {
                 let (word, name) = (view.kind_name(), self.qualified_name(view.name()));
                 (
                     format!("{word} {name}"),
-                    "Its query cannot be run.",
+                    "The view's query cannot be run.",
                     format!("DROP {} {name};", word.to_uppercase()),
                 )
             }

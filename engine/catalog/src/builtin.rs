@@ -17,7 +17,8 @@ static BUILTIN_VIEW_CACHE: Mutex<BTreeMap<(u32, u32), Arc<ViewInfo>>> = Mutex::n
 /// Adds the built-in views to a catalog snapshot that already has the system tables. A user-defined schema named
 /// information_schema is left unchanged.
 pub(super) fn add(view: CatalogSnapshot) -> SqlResult<CatalogSnapshot> {
-    // Binding a query needs the snapshot in an `Arc`. No other reference remains by the time the snapshot is modified.
+    // Binding a query needs the snapshot in an `Arc`. The binder drops its clones before the snapshot is
+    // modified.
     let mut view = Arc::new(view);
     let (standard, oid) = INFORMATION_SCHEMA;
     if view.namespace(standard).is_none() {

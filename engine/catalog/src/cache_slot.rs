@@ -10,7 +10,10 @@ pub struct CacheSlot(OnceLock<Box<dyn Any + Send + Sync>>);
 impl CacheSlot {
     /// Returns the cached value, and computes it on the first call.
     pub fn get_or_init<T: Any + Send + Sync>(&self, compute: impl FnOnce() -> T) -> &T {
-        self.0.get_or_init(|| Box::new(compute())).downcast_ref().expect("a slot is used with one type")
+        self.0
+            .get_or_init(|| Box::new(compute()))
+            .downcast_ref()
+            .expect("a cache slot must always hold the same type")
     }
 }
 

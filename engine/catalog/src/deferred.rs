@@ -83,7 +83,7 @@ impl DeferredChecks {
         if txn.attached::<DeferredChecks>().is_none() {
             txn.attach(Box::<DeferredChecks>::default());
         }
-        txn.attached_mut().expect("it was just attached")
+        txn.attached_mut().expect("the queue of deferred checks was just attached")
     }
 
     pub fn enqueue(&mut self, check: impl PendingCheck, timing: ConstraintTiming) {

@@ -64,8 +64,8 @@ fn is_same(one: &Relation, other: &Relation) -> bool {
 }
 
 impl Catalog {
-    /// Returns the OIDs of the objects that a transaction's catalog changes at index `first` and later concern. `before` is the
-    /// snapshot that precedes those changes.
+    /// Returns the OIDs of the objects affected by a transaction's catalog changes, starting at change number
+    /// `first`. `before` is the snapshot that precedes those changes.
     pub fn changed_oids(&self, txn: &Transaction, first: usize, before: &CatalogSnapshot) -> BTreeSet<u32> {
         let changes = txn.attached::<Overlay>().and_then(|overlay| overlay.changes.get(first..));
         let oid = |change: &Change| match change {

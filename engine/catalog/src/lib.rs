@@ -177,7 +177,8 @@ impl Catalog {
             stored = StoredCatalog::load(&system, root, None, query_layer).await?;
         }
         if level >= FeatureLevel::CATALOG_TABLES && !stored.view.has_object_tables() {
-            // Both formats hold the same objects, so a damaged database need not keep the others from opening.
+            // A failed migration is not fatal: the old format still works, and one damaged database must not
+            // keep the others from opening.
             if let Err(error) = Box::pin(object_tables::migration::migrate(&system, &stored)).await {
                 tracing::warn!(%error, "cannot migrate the catalog to format 16; no data is affected, and the next writer tries again");
             }
@@ -206,7 +207,8 @@ impl Catalog {
         joint: Arc<SharedCatalog>,
     ) -> SqlResult<Catalog> {
         let (view, next_oid) = (stored.view.clone(), stored.next_oid);
-        // Only a replica loads again, so a writer does not keep the locations of the rows.
+        // Only a replica reloads the catalog incrementally, so a writer discards the locations of the catalog
+        // rows.
         joint.followed.lock().extend(joint.visibility_lock.is_some().then_some((stored.root, stored)));
         let own = view.database(view.current_database_oid()).map(|database| database.sequences);
         let sequences = Sequences::open(system.shared_pool(), own).await?;

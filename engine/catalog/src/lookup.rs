@@ -374,7 +374,7 @@ impl TypeCatalog for NameResolver<'_> {
 
     fn rights_given(&self, item: &str) -> SqlResult<Vec<GrantedPrivilege>> {
         let Some(view) = self.view else { return sextant_values::NoCatalog.rights_given(item) };
-        // A session may know the bootstrap superuser by a name that no role has.
+        // A client whose user name is not a role sees the bootstrap superuser under that name.
         let role = |name: &str| {
             let known = view.role_named(name).map(|role| role.oid).or_else(|| name.parse().ok());
             Some(known.unwrap_or(BOOTSTRAP_SUPERUSER_OID))

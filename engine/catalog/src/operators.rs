@@ -101,7 +101,8 @@ pub fn resolve_in_extensions(symbol: &str, given: &[SqlType]) -> Option<&'static
 }
 
 impl Operator {
-    /// Whether the operator is a candidate for these operands. One for an extension's type needs an operand of that type.
+    /// Whether the operator is a candidate for these operands. If its extension defines a type, one operand
+    /// must have that type.
     pub fn may_apply_to(&self, given: &[SqlType]) -> bool {
         self.extension
             .and_then(Extension::own_type)

@@ -184,7 +184,8 @@ fn removed_by(change: &Change, before: &CatalogSnapshot) -> Option<DependencyTar
     }
 }
 
-/// Returns the OIDs that a change needs outside the dependency graph: roles, and the object of a comment or privilege.
+/// Returns the OIDs that a change depends on but that the dependency graph does not track: roles, and the
+/// target of a comment or grant.
 fn roles_and_targets(change: &Change) -> Vec<u32> {
     let with_grantees = |own: [u32; 2], acl: Option<&Acl>| {
         let roles = acl.into_iter().flat_map(|acl| &acl.0).flat_map(|item| [item.grantee, item.grantor]);

@@ -34,7 +34,8 @@ impl Catalog {
     /// Advances this catalog and those of the other open databases to LSN `at`, loading only the objects whose rows have changed.
     /// The callback `show` runs while the new catalogs are being published, and must advance the replica's visible LSN.
     pub async fn reload_at(&self, others: &[&Catalog], at: Lsn, show: impl FnOnce() + Send) -> SqlResult<()> {
-        // A stored catalog that fails to advance, or whose database is gone, is not put back.
+        // Only the stored catalogs that advance successfully are kept for the next reload. Those of dropped
+        // databases are discarded.
         let mut advanced = HashMap::new();
         let root = bootstrap::ensure(&self.system).await?;
         let newest = self.advance_stored(root, at, &mut advanced).await?;

@@ -71,7 +71,8 @@ async fn encode_keeping(
     if let Some(bytes) = table.store.read_newest_version(id).await?
         && has_large_values(&bytes)
     {
-        let places = large::large_columns(&bytes).ok_or_else(|| SqlError::corrupt("a row's large values"))?;
+        let places = large::large_columns(&bytes)
+            .ok_or_else(|| SqlError::corrupt("cannot decode a row's out-of-line value references"))?;
         for (column, place) in places {
             if let LargeValueLocation::Elsewhere(at) = place
                 && old.get(column) == new.get(column)

@@ -560,7 +560,7 @@ impl SystemTable {
         self.columns
             .iter()
             .position(|(n, _)| *n == name)
-            .expect("code names only columns that a system table has")
+            .expect("the system table must have a column with this name")
     }
 
     /// Builds a row with the given column values. Other columns get their type's zero value, or NULL if nullable.

@@ -27,7 +27,8 @@ impl TransactionAttachment for CatalogAtSnapshot {
 }
 
 impl Catalog {
-    /// Takes the snapshot of a transaction that uses only one, unless it has it already, and keeps the catalog that matches it.
+    /// Takes the snapshot of a REPEATABLE READ or SERIALIZABLE transaction if it has none yet, and attaches
+    /// the matching catalog snapshot.
     pub async fn ensure_transaction_snapshot(&self, txn: &mut Transaction) -> SqlResult<()> {
         if !txn.isolation().uses_transaction_snapshot() || txn.current_snapshot_lsn().is_some() {
             return Ok(());
@@ -50,8 +51,8 @@ impl Catalog {
         txn.filter(|_| self.is_replica())?.attached::<CatalogAtSnapshot>().map(|kept| &kept.0)
     }
 
-    /// Returns the catalog that system relations must show to `txn`, or `None` if that is the statement's own. A transaction that
-    /// has changed the catalog sees the latest one.
+    /// Returns the catalog as of the transaction's snapshot, for queries on system relations. Returns `None`
+    /// if they should use the statement's catalog, as on a replica or after the transaction has run DDL.
     pub fn view_at_snapshot(&self, txn: &Transaction) -> Option<Arc<CatalogSnapshot>> {
         let has_changes = txn.attached::<Overlay>().is_some_and(|overlay| !overlay.changes.is_empty());
         txn.attached::<CatalogAtSnapshot>()

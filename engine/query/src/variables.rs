@@ -13,7 +13,7 @@ pub struct Variables {
     pub scopes: Vec<VariableScope>,
     /// The type of each variable, by the indexes that `scopes` holds.
     pub types: Vec<VariableType>,
-    /// The domains of the first variables. Those of the others are unknown.
+    /// The domain of each variable. Variables beyond the end of the list have an unknown domain.
     pub domains: Vec<crate::bind::ValueDomain>,
     /// The variable indexes of `$1`, `$2` and so on.
     pub arguments: Vec<usize>,

@@ -1,5 +1,6 @@
-//! Applies DDL to the catalog tables, and gives the running statement drafts of its objects. The caller resolves names and takes locks,
-//! and ends the statement with [`Catalog::load_written`].
+//! Writes DDL changes to the catalog tables. Until the statement ends, it sees provisional in-memory
+//! definitions (drafts) of the changed objects. The caller resolves names, takes locks, and ends the
+//! statement with [`Catalog::load_written`].
 
 mod alter;
 mod checks;
@@ -669,7 +670,9 @@ fn name_taken(error: SqlError, name: &str) -> SqlError {
 /// Returns the `n`th index in a system table's definition. The loaded table orders its indexes by OID instead.
 fn system_index<'t>(table: &'t TableInfo, def: &SystemTable, n: usize) -> SqlResult<&'t IndexInfo> {
     let found = table.indexes.iter().find(|index| index.oid == def.indexes[n].oid);
-    found.map(|index| &**index).ok_or_else(|| SqlError::corrupt(format!("{} misses an index", def.name)))
+    found
+        .map(|index| &**index)
+        .ok_or_else(|| SqlError::corrupt(format!("system table {} is missing an index", def.name)))
 }
 
 /// Returns the OIDs of a table and its indexes.

@@ -176,7 +176,8 @@ pub(crate) fn attribute(table: u32, n: usize, column: &ColumnInfo) -> CatalogRow
     };
     let declared = column.declared.as_ref().filter(|declared| !declared.is_element_of(column.ty));
     let kept = to_stored_type(column.ty);
-    // Only the column knows that it is an array of a domain. Everywhere else it is an array of the base type.
+    // For an array of a domain, `column.ty` is the array of the base type, so derive the OID from the
+    // declared domain.
     let of_domain = column.declared.as_ref().filter(|own| declared.is_none() && own.domain().is_some());
     let of_domain = of_domain.map(|domain| domain.oid + ARRAY_TYPE_OID_OFFSET);
     let ty = declared.map_or(of_domain.unwrap_or(kept.oid), |declared| declared.oid);

@@ -13,16 +13,17 @@ use crate::{CatalogSnapshot, NameResolver, PG_CATALOG, Relation};
 /// The ways in which the search reached an object.
 #[derive(Debug, Clone, Copy, Default)]
 struct Reached {
-    /// The statement names the object, or the object may be dropped silently with something else that is dropped.
+    /// Whether the object can be dropped without CASCADE: the statement names it, or it is dropped
+    /// automatically with another object.
     is_implied: bool,
-    /// A partition's index or constraint was reached from its parent or from its partition.
+    /// Whether the search reached this index or constraint through a partition dependency.
     by_partition: bool,
 }
 
 #[derive(Debug)]
 struct Target {
     reached: Reached,
-    /// The object from which the search first came here.
+    /// The object through which the search first reached this one.
     cause: Option<ObjectId>,
     /// For a partition's copy of an index or constraint, the object that it copies.
     copy_of: Option<ObjectId>,
@@ -51,7 +52,7 @@ impl Deletion {
             .filter(|object| *object == object.whole() || !self.contains(object.whole()))
     }
 
-    /// Takes one object out of the deletion, and leaves its dependents in.
+    /// Excludes one object from the deletion. Its dependents are still dropped.
     pub fn keep(&mut self, object: ObjectId) {
         self.targets.remove(&object);
         self.order.retain(|other| *other != object);
@@ -62,7 +63,8 @@ impl Deletion {
         self.targets.contains_key(&object) || self.targets.contains_key(&object.whole())
     }
 
-    /// Returns the objects that only CASCADE may drop, in the order of messages, each with the object that it depends on.
+    /// Returns the objects that only CASCADE may drop, in the order in which messages list them, each with
+    /// the object that it depends on.
     pub fn cascaded(&self) -> impl Iterator<Item = (ObjectId, ObjectId)> {
         self.objects().rev().filter_map(|object| {
             let target = self.targets.get(&object).filter(|target| !target.reached.is_implied)?;
@@ -112,7 +114,8 @@ impl Search<'_> {
         let owner = referenced(DependencyKind::Internal).or_else(|| referenced(DependencyKind::Extension));
         if let Some(owner) = owner.filter(|owner| !self.deletion.contains(*owner)) {
             if cause.is_some() {
-                // A part is dropped by dropping its owner. The second visit only records how the part was reached.
+                // An object that is part of another is dropped through that owning object. It is visited
+                // again only to record how it was reached.
                 steps.extend([
                     Step::Enter(object, reached, cause),
                     Step::Enter(owner, Reached::default(), cause),
@@ -143,7 +146,7 @@ impl Search<'_> {
         for object in named {
             self.run(Step::Enter(*object, Reached { is_implied: true, by_partition: false }, None))?;
         }
-        // A view cannot lose a column, so it is dropped even if its query does not name what the column depends on.
+        // A view's column cannot be dropped alone, so drop the whole view.
         let mut next = 0;
         while let Some(object) = self.deletion.order.get(next).copied() {
             if let ObjectId::Column(oid, _) = object

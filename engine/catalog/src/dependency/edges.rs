@@ -18,7 +18,8 @@ use crate::{
 pub(super) enum Detail {
     /// All edges, resolved in a complete catalog.
     Exact,
-    /// Only the base OIDs of the referenced objects. They do not depend on other definitions, which may not be loaded yet.
+    /// Only the OIDs that the reverse index needs ([`ObjectId::base_oid`]). Finding them reads no other
+    /// definitions, which may not be loaded yet.
     Mentions,
 }
 
@@ -69,7 +70,8 @@ impl Collector<'_> {
             ObjectId::Policy(table, oid) => {
                 let policy = catalog.policies_on(table).iter().find(|one| one.oid == oid)?;
                 policy.conditions().for_each(|condition| self.query(object, &condition.definition));
-                // Each condition is stored as a query on the table, which is no dependency of its own.
+                // Each condition is stored as a query on the table. Replace that query's dependency on the
+                // table with an automatic one.
                 self.edges.retain(|edge| edge.referenced != ObjectId::Relation(table));
                 self.add(object, ObjectId::Relation(table), Auto);
             }
@@ -153,7 +155,8 @@ impl Collector<'_> {
         for key in table.partitioning.iter().flat_map(|by| &by.keys) {
             self.key(object, table, key, &KeyClauses::default());
             let inputs = key.expression().into_iter().flat_map(|expr| expr.input_columns()).copied();
-            // A key column cannot be dropped alone, so whatever drops it drops the table.
+            // A partition key column cannot be dropped alone, so a cascade that reaches it drops the whole
+            // table.
             inputs
                 .chain(key.column())
                 .for_each(|n| self.add(ObjectId::Column(table.oid, n), object, Internal));
@@ -225,7 +228,7 @@ impl Collector<'_> {
         let pairs = [(object, parent), (constraint, ObjectId::Constraint(above.table, above.oid))];
         for (copy, original) in pairs.into_iter().take(1 + usize::from(index.constraint && above.constraint))
         {
-            // An incomplete index does not need its partitions' indexes yet.
+            // While either index is invalid, the partition's index can still be dropped alone.
             match above.valid && index.valid {
                 true => self.partition_copy(copy, original, table.oid),
                 false => self.add(copy, original, Auto),
@@ -233,8 +236,9 @@ impl Collector<'_> {
         }
     }
 
-    /// Returns the parent table's index to which a partition's index is attached. Indexes of release 0.2.0 with the same
-    /// definition are paired by age. One that serves several of the parent's is attached to none, and outlives each.
+    /// Returns the parent table's index to which a partition's index is attached. Release 0.2.0 recorded no
+    /// attachments, so its indexes with the same definition are paired in creation order. An index that is
+    /// shared by several parent indexes counts as unattached, so dropping one of them does not drop it.
     fn parent_index(&self, table: &TableInfo, own: &IndexInfo) -> Option<std::sync::Arc<IndexInfo>> {
         let of = table.partition_of.as_ref().filter(|_| self.detail == Detail::Exact)?;
         let parent = self.catalog.table(of.parent)?;
@@ -261,7 +265,7 @@ impl Collector<'_> {
         self.add(copy, ObjectId::Relation(partition), PartitionSecondary);
     }
 
-    /// Adds what a column of an index or partition key uses, apart from the table's columns.
+    /// Adds the dependencies of one index or partition key column, except those on the table's columns.
     fn key(&mut self, object: ObjectId, table: &TableInfo, key: &IndexColumn, clauses: &KeyClauses) {
         let scope = ExpressionScope::Row(&table.name, &table.columns);
         key.expression().into_iter().for_each(|expr| self.expression(object, expr.text(), scope));
@@ -279,7 +283,7 @@ impl Collector<'_> {
         let (namespace, _, _, numbers, expressions) = self.catalog.stored_statistics_object(table, oid)?;
         let mut columns: Vec<usize> =
             numbers.iter().filter_map(|number| usize::try_from(number - 1).ok()).collect();
-        // Earlier versions left the entry behind when they dropped one of its columns.
+        // Earlier versions kept a statistics object when one of its columns was dropped.
         let own = self.catalog.relation(table).map_or(&[][..], Relation::columns);
         if columns.iter().any(|n| own.get(*n).is_some_and(|column| column.dropped)) {
             return None;
@@ -356,7 +360,7 @@ impl Collector<'_> {
         columns.into_iter().for_each(|n| self.add(object, ObjectId::Column(relation, n), kind));
     }
 
-    /// Makes an object disappear with any of these columns, or with the table if it uses none.
+    /// Adds an automatic dependency on each of these columns, or on the table if there are none.
     fn part_of_table(&mut self, object: ObjectId, table: u32, columns: Vec<usize>) {
         if columns.is_empty() {
             self.add(object, ObjectId::Relation(table), Auto);
@@ -381,7 +385,8 @@ impl Collector<'_> {
         self.on_collation(object, ty.collation.oid);
     }
 
-    /// Adds a type, given by its own OID or by that of its values.
+    /// Adds a dependency on a type. `oid` is its `pg_type` OID or its `SqlType` OID, which differ for
+    /// composite types.
     pub(super) fn on_type(&mut self, object: ObjectId, oid: u32) {
         if defining_oid(oid) >= FIRST_USER_OID {
             self.add(object, ObjectId::Type(self.catalog.type_oid(SqlType::from_oid_unchecked(oid))), Normal);
@@ -396,7 +401,7 @@ impl Collector<'_> {
         }
     }
 
-    /// Adds the membership of each type, function, operator and operator class of an extension.
+    /// Adds an extension dependency for each type, function, operator and operator class of an extension.
     fn members(&mut self, extension: &Extension) {
         let is_own = |other: Option<&Extension>| other.is_some_and(|other| other.oid == extension.oid);
         let functions = self.catalog.query_layer.into_iter().flat_map(|layer| layer.functions_of(extension));
@@ -415,7 +420,8 @@ impl Collector<'_> {
         }
     }
 
-    /// Adds a function or operator class of an extension. Without a `member`, the object depends on the extension directly.
+    /// Adds a dependency on an extension's function or operator class, or on the extension itself if `member`
+    /// is `None`.
     pub(super) fn on_member(&mut self, object: ObjectId, member: Option<ObjectId>, extension: &Extension) {
         if self.detail == Detail::Exact && !self.catalog.has_extension(extension.name) {
             return;
@@ -426,7 +432,7 @@ impl Collector<'_> {
         self.add(member, whole, DependencyKind::Extension);
     }
 
-    /// Adds the user-defined relation, routine, collation, schema or type that has this OID.
+    /// Adds a dependency on the user-defined relation, routine, collation, schema or type that has this OID.
     pub(super) fn on_oid(&mut self, object: ObjectId, oid: u32) {
         let catalog = self.catalog;
         if oid >= ROW_TYPE_OID_OFFSET || catalog.type_info(oid).is_some() {
@@ -439,7 +445,8 @@ impl Collector<'_> {
                 }
                 None if catalog.collation_name(oid).is_some() => ObjectId::Collation(oid),
                 None if catalog.namespace_name(oid).is_some() => ObjectId::Schema(oid),
-                // The definition is broken, and must stay droppable.
+                // The referenced object is missing. Add no edge, so that the broken definition can still be
+                // dropped.
                 None => return,
             };
             self.add(object, referenced, Normal);

@@ -19,7 +19,8 @@ use crate::{
 /// The parts of each column reference in a syntax tree. Only the caller can resolve them.
 type ColumnNames = Vec<Vec<String>>;
 
-/// Whether a text is worth parsing for objects other than columns. Most defaults and checks are not.
+/// Whether stored SQL may name an object other than a column. Most defaults and checks do not, and need not
+/// be parsed.
 fn may_name_object(text: &str) -> bool {
     text.split(|c: char| !c.is_ascii_alphanumeric() && c != '_').any(|word| {
         matches!(word, "pg_class" | "pg_collation" | "pg_proc" | "pg_type")
@@ -43,7 +44,7 @@ impl Collector<'_> {
         self.selected_fields(object, text, scope);
     }
 
-    /// Adds what an expression over a relation's row names and selects, and returns the columns that it reads.
+    /// Adds the dependencies of an expression over a relation's row, and returns the columns that it reads.
     pub(super) fn row_expression(&mut self, object: ObjectId, relation: u32, text: &str) -> Vec<usize> {
         if self.detail == Detail::Mentions {
             self.expression(object, text, ExpressionScope::Empty);
@@ -59,7 +60,8 @@ impl Collector<'_> {
         self.positions(relation, names.iter().filter_map(|parts| parts.last()))
     }
 
-    /// Adds the fields that an expression selects. Only the binder knows the types of the values that they are selected from.
+    /// Adds dependencies on the composite fields that an expression selects. This binds the expression to
+    /// find the composite types.
     fn selected_fields(&mut self, object: ObjectId, text: &str, scope: ExpressionScope<'_>) {
         if let Some(layer) = self.catalog.query_layer.filter(|_| self.detail == Detail::Exact)
             && (text.contains(").") || text.contains("]."))
@@ -152,7 +154,8 @@ impl Collector<'_> {
                 }
                 continue;
             }
-            // A dependency on a column covers its relation, but not a composite type that the query also names.
+            // Depend on the whole object if none of its columns is used, or if it is a composite type that
+            // the query names.
             if one.used.is_empty() || !one.written.is_empty() && self.catalog.relation(one.oid).is_none() {
                 self.on_oid(object, one.oid);
             }
@@ -169,7 +172,8 @@ impl Collector<'_> {
         names
     }
 
-    /// Adds the object that a node names. `recorded` has the references of a text whose names are stored as they were written.
+    /// Adds a dependency on the object that a syntax node names. If the text does not name objects by OID,
+    /// `recorded` holds what its names resolved to at creation.
     fn node(
         &mut self,
         object: ObjectId,

@@ -19,7 +19,7 @@ pub(super) struct Graph<'a> {
     loaded: HashSet<ObjectId>,
     /// The OIDs for which all definitions that mention them have been read.
     searched: HashSet<u32>,
-    /// The OIDs whose values have been followed by [`Graph::search_field_users`].
+    /// The OIDs that [`Graph::search_field_users`] has already visited.
     followed: HashSet<u32>,
     outgoing: HashMap<ObjectId, Vec<Dependency>>,
     /// The edges by referenced object. Those to a column are listed under its relation.
@@ -81,8 +81,9 @@ impl<'a> Graph<'a> {
         }
     }
 
-    /// Reads the definitions that may select a field of the relation or composite type `owner`. They need not mention it, because they
-    /// can get its rows from any column, routine or type that is declared with its row type.
+    /// Loads the edges of the definitions that may select a field of the relation or composite type `owner`.
+    /// Such a definition need not mention `owner`: it can get a value of that row type from another column,
+    /// routine or type.
     fn search_field_users(&mut self, owner: u32) {
         let mut pending = vec![owner];
         while let Some(oid) = pending.pop() {
@@ -198,7 +199,8 @@ impl CatalogSnapshot {
     fn edges_of_all(&self, definitions: impl Iterator<Item = ObjectId>) -> Vec<Dependency> {
         let edges = definitions.filter_map(|definition| self.edges_of(definition, Detail::Exact));
         let mut edges: Vec<Dependency> = edges.flatten().collect();
-        // Each user of an extension's function lists that function's membership.
+        // An extension membership edge is repeated by every definition that calls the member function, so
+        // remove duplicates.
         edges.sort_unstable();
         edges.dedup();
         edges

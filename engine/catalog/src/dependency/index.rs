@@ -12,7 +12,8 @@ use crate::objects::collation::PG_COLLATION;
 use crate::objects::event_trigger::PG_EVENT_TRIGGER;
 use crate::{CatalogSnapshot, PG_EXTENSION, PG_STATISTIC_EXT, Relation};
 
-/// The OID that a definition mentions in place of a sequence that it refers to by name.
+/// The placeholder OID under which the index lists definitions that refer to a sequence by name instead of by
+/// OID.
 pub(super) const BY_NAME: u32 = 0;
 
 /// The class and OID of a stored definition.
@@ -41,7 +42,7 @@ pub(crate) fn changed_definition(change: &Change) -> Option<ObjectId> {
         Change::RemoveRoutine(oid) => ObjectId::Routine(*oid),
         Change::PutTrigger(trigger) => ObjectId::Trigger(trigger.relation, trigger.oid),
         Change::PutPolicy(policy) => ObjectId::Policy(policy.table, policy.oid),
-        // The relation is not part of the key.
+        // A `DefinitionKey` does not include the trigger's relation, so 0 will do.
         Change::RemoveTrigger(oid) => ObjectId::Trigger(0, *oid),
         Change::RemovePolicy(oid) => ObjectId::Policy(0, *oid),
         Change::ObjectRow(key, _) => match key.table {

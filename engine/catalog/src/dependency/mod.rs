@@ -38,7 +38,8 @@ pub enum DependencyKind {
     Internal,
     /// The dependent object is a partition's copy of the referenced index or constraint.
     PartitionPrimary,
-    /// The dependent object is such a copy, and the referenced object is its partition.
+    /// The dependent object is a partition's copy of an index or constraint, and the referenced object is
+    /// that partition.
     PartitionSecondary,
     /// The dependent object is a member of the referenced extension.
     Extension,

@@ -23,7 +23,8 @@ const PG_POLICY: u32 = 3256;
 /// The number of `pg_attrdef` OIDs that each relation has, which is the maximum number of columns.
 const DEFAULTS_PER_RELATION: u32 = 1600;
 
-/// An object that can depend on others or be depended on. A part of a relation or domain carries its owner's OID first.
+/// An object in the dependency graph. For a column, constraint or other sub-object, the first field is the
+/// OID of its relation or domain.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, PartialOrd, Ord)]
 pub enum ObjectId {
     Schema(u32),
@@ -125,7 +126,8 @@ impl ObjectId {
         }
     }
 
-    /// Returns the OID that stands for the object in locks and in the reverse index. For a part, this is its owner's OID.
+    /// Returns the OID that stands for the object in locks and in the reverse index. A sub-object, such as a
+    /// column, uses the OID of the object that contains it.
     pub fn base_oid(self) -> u32 {
         match self {
             ObjectId::Column(owner, _)
@@ -186,7 +188,8 @@ impl CatalogSnapshot {
         })
     }
 
-    /// Inverts [`default_oid`], whose product may have wrapped around any number of times.
+    /// Finds the column default with this `pg_attrdef` OID by inverting [`default_oid`], whose multiplication
+    /// may have wrapped around.
     fn default_at(&self, oid: u32) -> Option<ObjectId> {
         let width = u64::from(DEFAULTS_PER_RELATION);
         (0..=(u64::from(ROW_TYPE_OID_OFFSET) * width) >> 32).find_map(|wraps| {

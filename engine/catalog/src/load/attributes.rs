@@ -73,7 +73,8 @@ impl<'l> Attributes<'l> {
                 )));
             }
         }
-        // A missing value may be a row of any of these relations, so all columns must be known first.
+        // A column's `attmissingval` may have the row type of any of these relations, so decode it after all
+        // columns are known.
         for ((table, number), row) in &self.rows {
             let (n, Some(text)) = (*number as usize - 1, row.get("attmissingval").as_str()) else { continue };
             let definition = DefinitionId::Column(*table, n);
@@ -165,7 +166,7 @@ pub(super) fn type_of_width(len: i64) -> SqlType {
 fn missing(text: &str, column: &ColumnInfo, types: &ValueTypes<'_>) -> SqlResult<Datum> {
     let (ty, declared) = (column.ty, column.declared.as_deref());
     let of = declared.and_then(|declared| declared.enum_type());
-    // The column of a relation's row type has no `declared` type yet.
+    // A column whose type is a relation's row type has no `declared` type at this stage of loading.
     if (declared.is_some() || text.starts_with("\\x")) && (ty.is_array() || ty.is_row()) {
         let Datum::Bytea(bytes) = decode_text(text, SqlType::BYTEA, &FormatContext::default())? else {
             return Ok(Datum::Null);

@@ -17,8 +17,9 @@ use crate::{
 const CONTEXT: usize = 90;
 
 impl Catalog {
-    /// Replaces the catalog in memory with one that follows the stored rows, as on a replica. Describes each object in which either of
-    /// the two differs from what a restart would load. For tests only: no DDL may commit meanwhile.
+    /// Reloads the in-memory catalog incrementally, as a replica does. Returns a description of each object
+    /// for which the old or the reloaded catalog differs from a full load. For tests only: no DDL may commit
+    /// meanwhile.
     pub async fn reload_and_compare(&self) -> SqlResult<Vec<String>> {
         let (written, at) = (self.view(None), self.system.pool().store().vdl());
         self.reload_at(&[], at, || ()).await?;
@@ -77,11 +78,12 @@ fn describe(view: &CatalogSnapshot) -> Descriptions {
     view.triggers().for_each(|trigger| add("trigger", &trigger.oid, format!("{trigger:?}")));
     view.policies().for_each(|policy| add("policy", &policy.oid, format!("{:?}", policy.to_catalog_row().1)));
     view.comments().for_each(|(key, text)| add("comment", key, text.to_string()));
-    // A property of pg_class is recorded by the restart itself.
+    // Skip the properties of pg_class, because opening the database writes one
+    // (`Property::DefinitionsBound`).
     for (key, row) in view.object_rows.iter().filter(|(key, _)| key.ids[0] != PG_CLASS.oid) {
         add("row", key, format!("{row:?}"));
     }
-    // The first database has a stored owner only once it is listed.
+    // Skip the default owner, because the first database has no stored owner until `pg_database` lists it.
     for (object, owner) in view.owners().filter(|(_, owner)| *owner != crate::BOOTSTRAP_SUPERUSER_OID) {
         add("owner", &object, owner.to_string());
     }

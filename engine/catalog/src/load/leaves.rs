@@ -79,7 +79,8 @@ impl Reader {
         let found = table.store.version_writer(&self.txn, &self.snapshot, newest.row).await?;
         let writer = found.map(|(writer, _)| writer);
         self.visible.extend(writer);
-        // Finding no version of a deleted row says nothing about its writer: vacuum may have removed the row since the leaf was copied.
+        // Conclude that the writer is invisible only if it inserted the row. A deleted row may also be
+        // missing because vacuum removed it after the leaf was copied.
         if writer.is_none() && newest.is_first {
             self.invisible.insert(newest.writer);
         }
@@ -111,7 +112,8 @@ struct NewestVersion {
     is_first: bool,
 }
 
-/// A visible row. A transaction's last version of a row is the only one that others see, so the writer identifies the contents.
+/// A row that was visible at the last read. The writing transaction identifies its contents, because others
+/// see only that transaction's last version of the row.
 #[derive(Clone, Copy)]
 struct KnownRow {
     id: RowId,
@@ -126,8 +128,8 @@ struct Span {
     /// The leaf's LSN, or `None` if the leaf was newer than the snapshot.
     lsn: Option<Lsn>,
     rows: Vec<KnownRow>,
-    /// The versions that were not visible, each with the writer of the version that was. One row stands for all that a transaction
-    /// has inserted.
+    /// The row versions that were not visible yet, each with the writer of the row's visible version. Of the
+    /// rows that one transaction inserted, only one is listed.
     pending: Vec<(NewestVersion, Option<TxId>)>,
 }
 
@@ -138,7 +140,7 @@ pub(super) struct RowChanges {
     pub(super) added: Vec<(RowId, RowOwner, Vec<Datum>)>,
 }
 
-/// What is known about the stored rows of one system table.
+/// The leaves and rows of one system table as they were last read.
 pub(super) struct TableLeaves {
     pub(super) def: &'static SystemTable,
     pub(super) table: TableInfo,
@@ -177,7 +179,8 @@ impl TableLeaves {
         Ok(changes)
     }
 
-    /// Whether the first of `spans` has the same rows in the reader's snapshot. The others are prefetched if its leaf is not cached.
+    /// Whether the rows of `spans[0]` are unchanged in the reader's snapshot. If its leaf is not cached, also
+    /// prefetches the following spans.
     async fn is_unchanged(&self, reader: &mut Reader, spans: &[Span]) -> SqlResult<bool> {
         let Some(span @ Span { lsn: Some(then), .. }) = spans.first() else { return Ok(false) };
         let pool = &*reader.pool;
@@ -217,7 +220,7 @@ impl TableLeaves {
                 _ => ids.end,
             };
             let damaged =
-                || SqlError::corrupt(format!("a leaf of system table {} is damaged", self.def.name));
+                || SqlError::corrupt(format!("a leaf page of system table {} is damaged", self.def.name));
             let bytes = copy.first_chunk::<PAGE_SIZE>().filter(|_| end > ids.start).ok_or_else(damaged)?;
             let lsn = Some(page::lsn(bytes)).filter(|lsn| *lsn <= reader.lsn());
             let mut span = Span {

@@ -93,7 +93,7 @@ pub(super) fn system_table(system: &Arc<TransactionSystem>, def: &SystemTable, r
     }
 }
 
-/// All rows of some objects, from which [`build`] builds these objects.
+/// The catalog rows of the objects to load, which are the input of [`build`].
 struct Loader<'a> {
     system: &'a Arc<TransactionSystem>,
     roots: HashMap<u32, PageId>,
@@ -175,8 +175,9 @@ fn build(loader: &Loader<'_>, pg_class: PageId, view: &mut CatalogSnapshot) -> S
     }
     for change in ownership(loader) {
         let change = change?;
-        // Another build may have dropped the object but left this entry. A new object must not reuse its OID and inherit its
-        // privileges. The fixed OID of an extension lies above all that are allocated.
+        // Another build may have dropped the object but left its ownership row. Count its OID as used, so
+        // that no new object inherits the privileges. Extensions are skipped, because their fixed OIDs are
+        // above the allocated range.
         if let OwnershipChange::Object((class, oid, _), ..) = &change
             && *class != PG_EXTENSION
         {

@@ -75,7 +75,8 @@ impl RowOwner {
         }
     }
 
-    /// Whether an object exists if it has a row in this system table. The rows in other tables describe its parts.
+    /// Whether the system table `table` holds the object's main row, as opposed to rows for its parts, such
+    /// as columns.
     pub(super) fn is_defined_by(self, table: u32) -> bool {
         let defining =
             [&tables::PG_CLASS, &tables::PG_TYPE, &tables::PG_PROC, &tables::PG_TRIGGER, &tables::PG_POLICY];
@@ -83,7 +84,8 @@ impl RowOwner {
             || defining.iter().chain(&routine_row::TABLES).any(|def| def.oid == table)
     }
 
-    /// Returns the objects in `view` that must be loaded again with this one, because they hold something of its definition.
+    /// Returns the objects in `view` that must be reloaded with this one, because they embed part of its
+    /// definition.
     pub(super) fn holders(self, view: &CatalogSnapshot) -> Vec<RowOwner> {
         let mentioning = |oid: u32| -> Vec<u32> {
             let is_stored_by_oid = |user: &ObjectId| {

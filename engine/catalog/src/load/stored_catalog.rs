@@ -50,7 +50,8 @@ pub(crate) struct StoredCatalog {
     pub(crate) view: Arc<CatalogSnapshot>,
     /// The lowest OID above all that were in use when the catalog was loaded.
     pub(crate) next_oid: u32,
-    /// Whether a definition is broken or has an overlong name. What it is loaded as then depends on other objects.
+    /// Whether any definition is broken or has an overlong name. Loading such a definition depends on other
+    /// objects, so the catalog cannot be reloaded incrementally.
     is_irregular: bool,
 }
 
@@ -133,7 +134,8 @@ impl StoredCatalog {
         for owner in &batch.owners {
             let exists =
                 self.rows_of(*owner).any(|(table, _)| owner.is_defined_by(self.tables[table].def.oid));
-            // A type is built after the types that it contains, which must not be found in their old form meanwhile.
+            // Remove dropped objects. Remove changed types too, so that a type that contains one is not
+            // rebuilt from its old definition.
             let is_due = |change: &Change| !exists || matches!(change, Change::RemoveType(_));
             owner.removal(&view).into_iter().filter(is_due).for_each(|change| view.apply(&change));
         }

@@ -58,14 +58,15 @@ impl Catalog {
             return Ok(());
         }
         if let Some(broken) = loaded.broken_definitions().first() {
-            // An earlier statement has broken the function. The table must stay alterable, and its indexes droppable.
+            // Accept the statement if the table already called a broken function, so that the table can still
+            // be altered and its indexes dropped.
             let was_broken = |owner: &RowOwner| matches!(owner, RowOwner::Definition(oid) if drafts.table(*oid).is_some_and(|table| table.calls_broken_routine(&drafts)));
             if owners.iter().any(was_broken) {
                 return Ok(());
             }
             let message = format!("cannot store the definition of {}: {}", broken.object, broken.cause);
             return Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message)
-                .detail("It could not be loaded after a restart, so the statement has changed nothing."));
+                .detail("The definition would fail to load after a restart. Nothing was changed."));
         }
         // A table is loaded with all of its indexes, but event triggers must see only those that the statement has changed.
         for change in loader.applied.take().into_iter().filter(|change| subjects.contains(&change.subject()))
@@ -168,8 +169,9 @@ fn definition_ranges(oid: u32, view: &CatalogSnapshot) -> Vec<RowRange> {
     ranges
 }
 
-/// Gives a loaded object the state of its draft that is not stored: a table's counters, and an enum type's uncommitted labels and the
-/// list of labels that it shares with running statements.
+/// Copies the unstored state from an object's draft to its reloaded definition. For a table, this is its
+/// activity counters. For an enum, it is the uncommitted labels and the label list shared with running
+/// statements.
 fn with_runtime_state(mut change: Change, drafts: &CatalogSnapshot) -> Change {
     match &mut change {
         Change::Put(Relation::Table(table)) => {

@@ -33,7 +33,7 @@ struct DescriptionForm {
     text: Text,
 }
 
-/// The contents of `objsubid`, which is never 0, as it is for the comment on an object.
+/// What is stored in `objsubid`. It is never 0, because 0 marks a real comment on the object.
 enum Subid {
     Fixed(i32),
     Column(&'static str),
@@ -56,7 +56,8 @@ const fn form(
     DescriptionForm { table, class, object, subid, text }
 }
 
-/// The first form that matches a row's class and `objsubid` applies.
+/// The legacy encodings in pg_description. A row is decoded with the first one that matches its class and
+/// `objsubid`.
 static DESCRIPTION_FORMS: [DescriptionForm; 10] = [
     form(
         &COLLATIONS,
@@ -101,7 +102,8 @@ static ROUTINE_FORMS: [(&SystemTable, &str, &[&str]); 3] = [
     ),
 ];
 
-/// The text columns that hold JSON, which a list contains as it is and not as a string.
+/// The text columns that hold JSON. In a legacy JSON list, they are embedded as JSON values instead of as
+/// strings.
 const JSON_COLUMNS: [&str; 6] = ["evttags", "stxkeys", "stxexprs", "indcollation", "ev_action", "ev_columns"];
 
 /// The tables in which [`place`] stores the rows of other tables.
@@ -117,7 +119,8 @@ pub(crate) fn place(view: &CatalogSnapshot, (table, values): CatalogRow) -> Cata
     placed.unwrap_or((table, values))
 }
 
-/// Returns the row that a stored row stands for, or `None` if it stands for itself or cannot be decoded.
+/// Converts a row in a legacy encoding to its object table row. Returns `None` for an ordinary row or one
+/// that cannot be decoded.
 pub(crate) fn upgrade(row: &SystemRow<'_>) -> Option<CatalogRow> {
     match row.table.name {
         "pg_description" | "pg_shdescription" => from_description(row),
@@ -182,7 +185,7 @@ fn from_routine(row: &SystemRow<'_>) -> Option<CatalogRow> {
     Some((*table, table.build_row(&set)))
 }
 
-/// Returns a type of which only the OID is used.
+/// Returns a placeholder type that carries only an OID.
 fn unresolved(oid: u32) -> DeclaredType {
     DeclaredType { ty: SqlType::from_oid_unchecked(oid), oid }
 }

@@ -52,11 +52,12 @@ pub(crate) async fn migrate(system: &Arc<TransactionSystem>, first: &StoredCatal
     }
     space::raise_format(system.pool(), space::FORMAT_WITH_OBJECT_TABLES).await.map_err(TxnError::from)?;
     txn.commit().await?;
-    tracing::info!(moved, "the catalog now has a table for each kind of object (format 16)");
+    tracing::info!(moved, "migrated the system catalog to format 16");
     Ok(())
 }
 
-/// Creates the tables `own` in one database, lists them and the `shared` ones, and fills both. Returns the number of rows moved.
+/// Migrates one database: creates the tables `own`, adds them and the `shared` tables to its pg_class, and
+/// moves the legacy rows into them. Returns the number of rows moved.
 async fn migrate_database(
     txn: &mut Transaction,
     view: &CatalogSnapshot,
@@ -68,7 +69,8 @@ async fn migrate_database(
     let mut moved = BTreeMap::new();
     for host in legacy::HOSTS {
         let Some(table) = view.table(host.oid) else { continue };
-        // A shared table is empty of such rows after the first database.
+        // The legacy rows of a shared table are all moved with the first database, so later databases find
+        // none.
         for (id, values) in rows_with_ids(txn, table).await? {
             let Some(row) = legacy::upgrade(&SystemRow { table: host, row: &values }) else { continue };
             lock_unchanged(txn, table, id, &values).await?;

@@ -81,7 +81,8 @@ impl CatalogSnapshot {
         Extension::by_name(name).is_some_and(|extension| self.extension_schema(extension).is_some())
     }
 
-    /// Whether the name of an extension's member may be qualified by this schema. Any schema will do if it is not installed.
+    /// Whether `namespace` is a valid qualifier for the extension's members. Any schema is valid if the
+    /// extension is not installed.
     pub fn is_schema_of(&self, extension: &Extension, namespace: u32) -> bool {
         self.extension_schema(extension).is_none_or(|own| own == namespace)
     }
@@ -116,11 +117,13 @@ impl Catalog {
         owner: u32,
     ) -> SqlResult<()> {
         self.put_object(txn, extension.to_catalog_row(namespace, extension.description)).await?;
-        // Release 0.2.0 would allocate OIDs above that of an extension with an owner, and leave the owner behind on DROP.
+        // Store no owner while release 0.2.0 may open the volume. That release would allocate OIDs above the
+        // extension's fixed OID, and would not delete the ownership row on DROP.
         if !self.view(Some(txn)).has_object_tables() {
             return Ok(());
         }
-        // The bootstrap superuser is stored too, which distinguishes it from the unknown owner of an older extension.
+        // Store the owner even if it is the bootstrap superuser, because an extension without a stored owner
+        // counts as having an unknown one.
         self.set_owner_and_acl(txn, ObjectAddress::Extension(extension.oid).object_key(), owner, None).await
     }
 }

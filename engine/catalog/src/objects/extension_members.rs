@@ -7,7 +7,7 @@ use sextant_values::{SqlType, oids};
 
 use super::extension::Extension;
 
-/// The types. Each has the name of its extension.
+/// The types that extensions define. Each has the same name as its extension.
 const TYPES: [SqlType; 2] = [SqlType::HSTORE, SqlType::CITEXT];
 
 /// The functions of `pg_catalog` to which `citext` adds overloads.
@@ -43,7 +43,7 @@ impl Extension {
             .filter(|extension| extension.own_type().is_some())
     }
 
-    /// Returns the extension that has all built-in functions of this name.
+    /// Returns the extension that provides every built-in overload of the function `name`.
     pub fn of_function_name(name: &str) -> Option<&'static Extension> {
         Extension::by_name(match name {
             "armor"

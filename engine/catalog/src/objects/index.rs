@@ -224,7 +224,8 @@ impl IndexInfo {
         self.unique && self.predicate.is_none() && self.columns.iter().all(|part| part.column().is_some())
     }
 
-    /// Returns a sort key by which a foreign key prefers an index that is not deferrable, and then one in its columns' collations.
+    /// Returns a sort key for choosing the index that a foreign key references. Non-deferrable indexes are
+    /// preferred, and then those that use their columns' own collations.
     #[must_use]
     pub fn rank_for_foreign_key(&self) -> (bool, bool) {
         (!self.is_always_unique(), self.columns.iter().any(|part| part.recollated))

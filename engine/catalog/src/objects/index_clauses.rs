@@ -131,7 +131,7 @@ impl CatalogSnapshot {
 }
 
 impl Catalog {
-    /// Replaces the clauses of an index. The caller holds a lock on its table that conflicts with itself.
+    /// Replaces the clauses of an index. The caller must hold a self-conflicting lock on the index's table.
     pub async fn set_index_clauses(
         &self,
         txn: &mut Transaction,

@@ -22,7 +22,8 @@ pub struct IndexExpr {
     display_text: String,
     /// The definitions of the routines that `expr` was bound with.
     routines: Vec<Arc<RoutineInfo>>,
-    /// The number of overloads of `routines` at binding time. A string body may resolve to a new one.
+    /// The number of overloads of `routines` at binding time. A call in a function body that is stored as a
+    /// string may resolve to an overload added later.
     overloads: usize,
     /// The definitions of the user-defined types that `expr` may have captured.
     types: Vec<Arc<TypeInfo>>,
@@ -131,7 +132,8 @@ impl IndexExpr {
         }
     }
 
-    /// Whether the expression calls routines that set `search_path`, and none that sets anything else or changes the role.
+    /// Whether the expression calls a routine with `SET search_path`, and no routine with another SET clause
+    /// or SECURITY DEFINER.
     pub fn needs_only_search_paths(&self) -> bool {
         let mut settings = self.routines.iter().flat_map(|routine| &routine.settings).peekable();
         settings.peek().is_some()

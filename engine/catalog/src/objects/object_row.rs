@@ -21,7 +21,8 @@ use crate::snapshot::Lookup;
 use crate::system_tables::{PG_CLASS, PG_CONSTRAINT, PG_DATABASE, PG_TRIGGER, SystemRow, SystemTable};
 use crate::{Catalog, CatalogSnapshot, PG_EXTENSION};
 
-/// Each table, and the class of the object with which its rows are dropped. The first column of the table's key is that object's OID.
+/// The system tables whose rows a snapshot holds, each with the class of the object that owns a row. A row's
+/// key starts with that object's OID, and the row is dropped with the object.
 pub(crate) static KINDS: [(&SystemTable, u32); 9] = [
     (&COLLATIONS, PG_COLLATION),
     (&EXTENSIONS, PG_EXTENSION),
@@ -101,7 +102,8 @@ impl CatalogSnapshot {
         self.object_rows.extend(other.object_rows_of_table(table));
     }
 
-    /// Returns the highest allocated OID in any key. Earlier builds leave some rows behind on DROP, which a new object must not inherit.
+    /// Returns the highest allocated OID in any row's key. Earlier builds leave orphaned rows on DROP, so new
+    /// objects must not reuse these OIDs.
     pub(crate) fn max_oid_in_object_rows(&self) -> u32 {
         let allocated = self.object_rows.keys().filter(|key| key.table != PG_EXTENSION);
         allocated.flat_map(|key| key.ids).max().unwrap_or(0)
@@ -112,8 +114,9 @@ impl Catalog {
     /// Creates the object that a row describes, or replaces the one with the same key. The row comes from the object's `to_catalog_row`.
     pub async fn put_object(&self, txn: &mut Transaction, (table, values): CatalogRow) -> SqlResult<()> {
         let key = RowKey::of(&SystemRow { table, row: &values });
-        let key =
-            key.ok_or_else(|| SqlError::internal(format!("{} does not hold object rows", table.name)))?;
+        let key = key.ok_or_else(|| {
+            SqlError::internal(format!("put_object does not support system table {}", table.name))
+        })?;
         if let Some(old) = self.view(Some(txn)).object_rows.get(&key) {
             self.delete_row(txn, (table, old.to_vec())).await?;
         }

@@ -37,7 +37,8 @@ fn read(line: &'static str) -> Option<OperatorClass> {
     })
 }
 
-/// Returns the OID of the input type of the classes that accept `ty` without being defined for it.
+/// Returns the OID of another type whose operator classes also accept `ty`, such as `inet` for `cidr` or
+/// `anyarray` for an array.
 fn substitute(ty: SqlType) -> u32 {
     match ty.oid {
         oids::CIDR => oids::INET,

@@ -30,7 +30,8 @@ pub enum Property {
     PartitionKeyClauses = 7,
     /// The OID of the parent table's index to which a partition's index is attached, or 0 for none.
     ParentIndex = 8,
-    /// Set on pg_class once no definition of the database has the unresolved names of release 0.2.0.
+    /// A flag on pg_class: all names that release 0.2.0 stored unresolved in this database's definitions have
+    /// been resolved.
     DefinitionsBound = 9,
 }
 
@@ -64,7 +65,8 @@ impl CatalogSnapshot {
 }
 
 impl Catalog {
-    /// Sets a property, or resets it if `value` is empty. The caller holds a lock on the relation that conflicts with itself.
+    /// Sets a property, or resets it if `value` is empty. The caller must hold a self-conflicting lock on the
+    /// relation.
     pub async fn set_property(
         &self,
         txn: &mut Transaction,

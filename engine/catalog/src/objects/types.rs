@@ -170,7 +170,7 @@ impl TypeInfo {
         match &self.kind {
             TypeKind::Enum(of) => SqlType::from_oid_unchecked(of.oid()),
             TypeKind::Domain(domain) => domain.base,
-            // A relation's row type already has the OID of its values.
+            // The OID of a relation's row type already includes `ROW_TYPE_OID_OFFSET`.
             TypeKind::Composite(_) if self.oid >= ROW_TYPE_OID_OFFSET => {
                 SqlType::from_oid_unchecked(self.oid)
             }

@@ -42,8 +42,8 @@ impl TableInfo {
         alike.min_by_key(|own| own.timing.is_deferrable())
     }
 
-    /// Returns the partition's copy of a foreign key of its parent. Keys with the same definition are paired by name, and the
-    /// remaining ones by age, so no copy serves two keys.
+    /// Returns the partition's copy of one of its parent's foreign keys. Keys with identical definitions are
+    /// paired by name and then in creation order, so each copy belongs to one parent key.
     pub fn inherited_foreign_key(
         &self,
         above: &TableInfo,

@@ -1,5 +1,5 @@
-//! Applies one change to a catalog snapshot. A change costs time for the objects that it touches, and for those that hold a copy of
-//! their definitions.
+//! Applies one change to a catalog snapshot. The cost is proportional to the number of changed objects and of
+//! objects that embed their definitions.
 
 use std::sync::Arc;
 
@@ -19,7 +19,8 @@ use crate::{
     TriggerInfo, TypeInfo, TypeKind,
 };
 
-/// The source of a [`LinkKind::BoundWith`] link to a table whose expressions call routines, which may use any type.
+/// A pseudo-OID for "any type" in [`LinkKind::BoundWith`] links. It links to the tables whose expressions
+/// call routines, because a routine's body may use any type.
 pub(crate) const ANY_TYPE: u32 = 0;
 
 /// A single change to a catalog snapshot.
@@ -33,7 +34,8 @@ pub(crate) enum Change {
     PutNamespace(String, u32),
     RemoveNamespace(String),
     Comment(ObjectKey, Option<Arc<str>>),
-    /// Adds, replaces or removes an object that is held as its row.
+    /// Adds, replaces or removes an object that the snapshot stores as a raw catalog row, such as a
+    /// collation.
     ObjectRow(RowKey, Option<Arc<[Datum]>>),
     PutType(Arc<TypeInfo>),
     RemoveType(u32),
@@ -57,7 +59,8 @@ impl Change {
         }
     }
 
-    /// Returns a number for the object that is changed. Changes with different subjects can be applied in either order.
+    /// Returns the OID or name hash of the changed object. Changes with different subjects can be applied in
+    /// either order.
     pub(crate) fn subject(&self) -> u32 {
         match self {
             Change::Put(relation) => relation.oid(),
@@ -124,7 +127,8 @@ impl CatalogSnapshot {
             },
             Change::RemoveType(oid) => _ = self.store_type(*oid, None),
             Change::PutRoutine(routine) => {
-                // A new routine may take the place of a dropped one that the body of an indexed function calls by name.
+                // A function in an index expression may call a dropped routine by name, and this new routine
+                // may now match that call.
                 let changed = self.routine(routine.oid).map_or(ANY_TYPE, |old| old.oid);
                 self.put_routine(routine);
                 self.rebind_tables_bound_with(changed);
@@ -146,7 +150,8 @@ impl CatalogSnapshot {
     /// Invalidates the plans that a change may affect, which is all plans unless it concerns one relation or a temporary schema.
     fn stamp_change(&mut self, change: &Change) {
         match change {
-            // `store_relation` sees both the old and the new definition, and stamps them.
+            // `store_relation` invalidates the plans for these changes, because it has both the old and the
+            // new definition.
             Change::Put(_) | Change::Remove(_) => {}
             Change::IndexClauses(oid, _) => self.stamps.touch(Lookup::Relation(*oid)),
             Change::Comment((class, oid, _), _)
@@ -251,7 +256,8 @@ impl CatalogSnapshot {
         for info in self.types_in(oid).cloned().collect::<Vec<_>>() {
             self.put_type(&info.with_qualified_name((oid, name), &info.name), cascade);
         }
-        // Error messages show an index expression with the schemas of its functions. A new copy makes the expression stale.
+        // An index expression caches its display text, which includes its functions' schemas. Replace each
+        // routine with a copy to force rebinding.
         for routine in self.routines_in(oid).cloned().collect::<Vec<_>>() {
             self.put_routine(&Arc::new(RoutineInfo::clone(&routine)));
             self.rebind_tables_bound_with(routine.oid);

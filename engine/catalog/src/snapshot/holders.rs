@@ -1,5 +1,6 @@
-//! Keeps the copies of type definitions current. A column holds the definition of its type, a domain that of its base type, and a
-//! relation's row type is a copy of its columns. Storing a definition therefore also stores all that hold it, each once.
+//! Propagates a changed type definition to its holders, which are the definitions that embed a copy of it. A
+//! column embeds its type, a domain its base type, and a relation's row type the relation's columns. Each
+//! holder is updated once per change.
 
 use std::collections::HashSet;
 use std::sync::Arc;
@@ -10,7 +11,7 @@ use sextant_values::{UserTypes, row};
 use super::{CatalogSnapshot, LinkKind, Lookup};
 use crate::{ColumnInfo, IndexInfo, Relation, TableInfo, TypeInfo, TypeKind, ViewInfo};
 
-/// The progress of one change through the definitions that hold each other.
+/// The state of propagating one change to the definitions that embed the changed one.
 #[derive(Default)]
 pub(super) struct Cascade {
     /// The types that have been replaced.
@@ -50,7 +51,8 @@ impl CatalogSnapshot {
         let current = match (relation, self.with_current_types(relation.columns())) {
             (Relation::Table(table), Some(columns)) => {
                 let layout = TableInfo::row_layout_for(&columns);
-                // An index decodes rows with its own copy of the layout, and finds no key in a row that it cannot decode.
+                // Update the indexes too. Each has its own copy of the row layout, and cannot compute keys
+                // for rows that this layout does not decode.
                 let current =
                     |index: &Arc<IndexInfo>| index.with_root_and_columns(index.store.tree.root, &columns);
                 let indexes: Vec<_> = table.indexes.iter().map(current).collect();
@@ -93,7 +95,7 @@ impl CatalogSnapshot {
         }
     }
 
-    /// Returns the direct and indirect holders of a definition, each after all definitions that it holds.
+    /// Returns the definitions that embed the definition `oid`, directly or indirectly, in dependency order.
     fn holders_in_order(&self, oid: u32) -> Vec<u32> {
         let (mut seen, mut postorder) = (HashSet::from([oid]), Vec::new());
         let mut path = vec![(oid, self.links.targets(LinkKind::HeldBy, oid))];
@@ -109,7 +111,8 @@ impl CatalogSnapshot {
         postorder.into_iter().rev().skip(1).collect()
     }
 
-    /// Returns the columns with their types as this snapshot defines them, or `None` if they already are.
+    /// Returns the columns with their types updated to this snapshot's definitions, or `None` if they are up
+    /// to date.
     fn with_current_types(&self, columns: &[ColumnInfo]) -> Option<Vec<ColumnInfo>> {
         let mut changed: Option<Vec<ColumnInfo>> = None;
         for (n, column) in columns.iter().enumerate() {
@@ -119,7 +122,7 @@ impl CatalogSnapshot {
                 |new: &Arc<TypeInfo>| column.declared.as_ref().is_some_and(|old| Arc::ptr_eq(old, new));
             let Some(new) = current.filter(|new| !is_held(new)) else { continue };
             let column = &mut changed.get_or_insert_with(|| columns.to_vec())[n];
-            // The value in older rows may contain a renamed label, or lack an added field.
+            // The column's `attmissingval` may contain a renamed enum label, or lack a newly added field.
             if !column.missing.is_null() {
                 let (mut enums, mut rows) = (Vec::new(), Vec::new());
                 new.collect_decoding_types(&mut enums, &mut rows);

@@ -11,7 +11,7 @@ pub(crate) fn name_hash(name: &str) -> u32 {
     name.bytes().fold(0x811c_9dc5, |hash, byte| (hash ^ u32::from(byte)).wrapping_mul(0x0100_0193))
 }
 
-/// The meaning of a link from one number to another.
+/// The kind of a secondary index entry, which links an OID or a name hash to an OID.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum LinkKind {
     /// From a table to a table whose foreign key references it.
@@ -165,7 +165,7 @@ mod tests {
         let (mut links, mut model, mut copies) = (Links::default(), BTreeSet::new(), Vec::new());
         for step in 0..40_000_u32 {
             let random = name_hash(&step.to_string());
-            // The set grows to three levels, and then shrinks again.
+            // The set's tree grows to three levels, and then shrinks again.
             let is_present = !(random >> 24).is_multiple_of(4) && step < 25_000;
             let link = (random % 300, (random >> 12) % 40);
             links.set((LinkKind::Child, link.0, link.1), is_present);

@@ -18,7 +18,8 @@ use crate::{State, fresh_version};
 
 /// The number of committed changes that are kept for overlays that have not seen them yet.
 const RECENT_CHANGES_MAX: usize = 4096;
-/// How many more changes an overlay applies to catch up than it would replay. Replaying invalidates the transaction's plans.
+/// An overlay catches up with other transactions' commits unless that takes this many more changes than
+/// replaying its own. Catching up is preferred, because replaying invalidates the transaction's plans.
 const CATCH_UP_ALLOWANCE: usize = 64;
 
 /// A transaction's uncommitted catalog changes.
@@ -26,7 +27,8 @@ pub(crate) struct Overlay {
     state: Arc<State>,
     shared: Arc<SharedCatalog>,
     pub(crate) changes: Vec<Change>,
-    /// The subjects of `changes`, and of changes that were rolled back.
+    /// The objects that the transaction has changed ([`Change::subject`]), including changes that were rolled
+    /// back.
     subjects: HashSet<u32>,
     /// The latest snapshot, which is brought up to date when it is read.
     current: Mutex<Checkpoint>,
@@ -34,7 +36,7 @@ pub(crate) struct Overlay {
     saved: Mutex<Vec<Checkpoint>>,
 }
 
-/// A snapshot that consists of a committed version and the transaction's first changes.
+/// A snapshot of one committed catalog version with a prefix of the transaction's changes applied.
 #[derive(Clone)]
 struct Checkpoint {
     base: u64,
@@ -126,7 +128,8 @@ impl TransactionAttachment for Overlay {
         self.update(&mut current);
         saved.pop_if(|last| last.changes == current.changes);
         saved.push(current.clone());
-        // A rollback into a gap replays no more changes than it undoes.
+        // Thin out the saved snapshots. One is removed only if a rollback without it would replay no more
+        // changes than it undoes.
         for n in (1..saved.len() - 1).rev() {
             if saved[n + 1].changes - saved[n - 1].changes <= current.changes - saved[n + 1].changes {
                 saved.remove(n);

@@ -20,7 +20,7 @@ use sextant_tables::txn::Transaction;
 use super::{CatalogSnapshot, name_hash};
 use crate::{Catalog, fresh_version};
 
-/// A question that a snapshot answers.
+/// A catalog lookup on which a plan can depend.
 #[derive(Clone, Copy)]
 pub(crate) enum Lookup<'a> {
     /// A relation's definition, statistics, privileges and comments, and the list of its partitions, children and referrers.
@@ -73,7 +73,7 @@ impl Stamps {
     pub(crate) fn touch(&mut self, lookup: Lookup<'_>) {
         match lookup.slot() {
             Some(slot) => _ = self.slots.insert(slot, fresh_version()),
-            // The slots no longer matter, because no earlier plan holds.
+            // This invalidates every plan, so the per-slot stamps can be discarded.
             None => *self = Stamps { whole: fresh_version(), slots: OrdMap::new() },
         }
     }

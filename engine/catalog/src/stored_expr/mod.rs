@@ -106,11 +106,12 @@ pub fn collation_oid_in_name(name: &ObjectName) -> Option<u32> {
     if name.schema() == Some(COLLATION_BY_OID) { name.name().parse().ok() } else { None }
 }
 
-/// The first part of the name of a collation that a key derives from the arguments of a user-defined function. Release 0.2.0 derives
-/// none there, ignores this part, and applies the collation as an explicit one.
+/// The name prefix of a collation that an index or partition key derives from a user-defined function's
+/// arguments. Release 0.2.0 does not derive such collations: it ignores the prefix and treats the collation
+/// as explicit.
 const DERIVED: &str = "derived";
 
-/// Returns the name by which a key records the collation of a function's result.
+/// Returns the name under which a stored index or partition key records the collation of a function's result.
 pub fn derived_collation_name(oid: u32) -> String {
     format!("{DERIVED}.{COLLATION_BY_OID}.\"{oid}\"")
 }

@@ -32,7 +32,7 @@ fn for_each_name(node: Node<'_>, mut visit: impl FnMut(&str, &mut SourcePosition
         ExprKind::Call(call) => visit(call.name.parts.last().map_or("", String::as_str), &mut call.name.at),
         ExprKind::Infix { rest, .. } => rest.iter_mut().for_each(|one| visit(&one.op.symbol, &mut one.at)),
         ExprKind::Unary { op, .. } => visit(&op.symbol, &mut expr.at),
-        // These imply an operator.
+        // These constructs use an operator without naming it.
         ExprKind::InList { .. }
         | ExprKind::InQuery { .. }
         | ExprKind::Quantified(_)

@@ -30,7 +30,8 @@ struct ByPosition {
     objects: HashMap<u32, (String, String, SqlType)>,
     /// The routine OID that each call resolved to, by position and function name.
     calls: HashMap<(u32, String), u32>,
-    /// The unambiguous form of each call that is written as a field, each field that is written as a call, and the like.
+    /// The form to store for each node with ambiguous syntax, such as `row.f` and `f(row)`, which can be a
+    /// call or a field selection.
     notations: Replacements,
     /// The fields that each `*` in a row constructor stands for.
     stars: Replacements,
@@ -89,7 +90,7 @@ impl BinderResolutions {
         self.0.lock().cte_references.get(&name.at.0).is_some_and(|cte| cte == name.name())
     }
 
-    /// Records the form in which a node is stored.
+    /// Records the unambiguous form to store in place of the node `written`.
     pub fn record_notation(&self, written: &Expr, stored: ExprKind) {
         self.0.lock().notations.insert(written, vec![Expr { kind: stored, at: written.at }]);
     }
@@ -99,7 +100,7 @@ impl BinderResolutions {
         self.0.lock().stars.insert(star, fields);
     }
 
-    /// Lists the fields of a row constructor, so that it does not gain the columns that are added later.
+    /// Expands each `*` in a row constructor, so that columns added later do not become part of the row.
     fn expand_row_stars(&self, expr: &mut Expr) {
         if let ExprKind::Row { fields, explicit } = &mut expr.kind {
             self.0.lock().stars.expand_stars(fields);

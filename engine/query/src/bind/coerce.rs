@@ -89,7 +89,8 @@ impl Binder<'_> {
         ))
     }
 
-    /// Records where the fields of a row constructor are, so that their coercions can be traced to them.
+    /// Records the source positions of a row constructor's fields, so that a later coercion can be attributed
+    /// to its field.
     pub(super) fn note_field_positions(&mut self, row: SourcePosition, fields: &[ast::Expr]) {
         let is_star = |field: &ast::Expr| matches!(field.kind, ExprKind::Star(_) | ExprKind::AllFields(_));
         // The positions do not line up with the values if a `*` is expanded.

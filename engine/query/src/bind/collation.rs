@@ -31,7 +31,8 @@ pub(super) struct DerivedCollation {
 }
 
 impl DerivedCollation {
-    /// Returns the type of a function's result with this collation, unless it has another that is not the default.
+    /// Applies this collation to a function's result type, unless that type already has a non-default
+    /// collation.
     pub(super) fn apply_to(self, result: SqlType) -> SqlType {
         if self.collation.oid != 0 && result.collation.is_default() {
             result.with_collation(self.collation)
@@ -186,8 +187,9 @@ impl Binder<'_> {
         Ok(found)
     }
 
-    /// Derives the collation of a user-defined routine's result. Index expressions and partition keys, which are bound without a
-    /// database, have only the collations that their text records, so that the keys of release 0.2.0 keep their order.
+    /// Derives the collation of a user-defined routine's result. Index expressions and partition keys use
+    /// only the collations recorded in their stored text, so that keys written by release 0.2.0 keep their
+    /// order.
     pub(super) fn collation_for_routine(&self, args: &[TypedExpr]) -> SqlResult<DerivedCollation> {
         if self.db.is_some() { self.common_collation(args) } else { Ok(DerivedCollation::default()) }
     }

@@ -1,5 +1,6 @@
-//! Applies the column alias lists of FROM items. Their names go by position, so a stored definition needs to know which column each
-//! name stands for: to depend on the columns that it uses, and to adapt the list when a column is added or dropped.
+//! Applies the column alias lists of FROM items, as in `t AS x(a, b)`. Aliases match columns by position, so
+//! the binder tracks each alias's source column. Stored definitions need that for their dependencies, and to
+//! adapt the list when a column is added or dropped.
 
 use sextant_catalog::Relation;
 use sextant_parser::ast::{Alias, SourcePosition};
@@ -9,7 +10,7 @@ use super::from::aliased;
 use super::operands::UNNOTED;
 use super::{Binder, Rel, Scope, ScopeColumn};
 
-/// The column of a relation or composite type that a column of a FROM item shows.
+/// The source of a FROM item's column: a column of a relation or composite type.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct ColumnOrigin {
     /// The position of the table or function in the text.
@@ -28,7 +29,7 @@ pub(super) struct NamedOrigin {
     origin: Option<ColumnOrigin>,
 }
 
-/// What the names of an alias list stand for.
+/// The source columns of a column alias list.
 #[derive(Debug)]
 pub(crate) struct AliasList {
     /// The origin of each column of the FROM item, in the order of the names.
@@ -80,7 +81,8 @@ impl Binder<'_> {
         self.alias_item(at, item, origins, Some(alias))
     }
 
-    /// Applies the alias of the FROM item at `at`. `origins` belongs to the columns of its scope.
+    /// Applies the alias of the FROM item at position `at`. `origins` has the source of each column in the
+    /// item's scope.
     pub(super) fn alias_item(
         &mut self,
         at: SourcePosition,
@@ -122,7 +124,8 @@ impl Binder<'_> {
         self.origins_of(column).filter(fits).last().unwrap_or(of_target)
     }
 
-    /// Returns the origins of the columns with the names of `column` in the FROM items so far, oldest first.
+    /// Returns the origins of all FROM item columns bound so far that have the same table and column name as
+    /// `column`, in binding order.
     pub(super) fn origins_of(&self, column: &ScopeColumn) -> impl Iterator<Item = Option<ColumnOrigin>> {
         let is_it = |known: &&NamedOrigin| known.table == column.table && known.name == column.name;
         self.column_origins.iter().filter(is_it).map(|known| known.origin)

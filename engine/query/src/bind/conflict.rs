@@ -56,7 +56,7 @@ impl InferenceElement<'_> {
         };
         let collation = key.explicit_collation(part).unwrap_or(part.ty.collation.oid).max(DEFAULT_COLLATION);
         let class = || key.class.or_else(|| OperatorClass::default_for(index.method, part.ty));
-        // The classes for varchar are those for text under another name.
+        // The varchar operator classes are aliases of the text ones.
         let is_class = |name: &str| {
             class()
                 .is_some_and(|class| class.name.replace("varchar", "text") == name.replace("varchar", "text"))
@@ -78,7 +78,8 @@ impl Binder<'_> {
         }
         let is_definition = self.recorder.is_some() || self.notes.is_some();
         let arbiters = match self.arbiters(conflict.target.as_ref(), target) {
-            // A dump creates a function before the indexes that it infers.
+            // A stored definition may lack its arbiter index for now, because a dump restores functions
+            // before indexes.
             Err(error) if is_definition && error.sqlstate == sqlstate::INVALID_COLUMN_REFERENCE => Vec::new(),
             found => found?,
         };

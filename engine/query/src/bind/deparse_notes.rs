@@ -29,7 +29,8 @@ pub(crate) struct DeparseNotes {
     pub(crate) literals: HashMap<u32, (Datum, SqlType)>,
     /// The OID of the type that each row constructor was coerced to, by the constructor's start.
     pub(crate) constructed_rows: HashMap<u32, u32>,
-    /// The conversions that CREATE CAST or DROP CAST could change, because the definition has not recorded their outcome.
+    /// The type conversions whose meaning CREATE CAST or DROP CAST could change, because the definition does
+    /// not record which cast they use.
     pub(super) open_casts: Vec<OpenCast>,
     /// The operands of `||` that a user-defined cast converts to text.
     pub(super) cast_operands: Vec<NodeKey>,

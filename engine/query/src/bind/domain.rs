@@ -103,7 +103,8 @@ impl Binder<'_> {
         self.nested_rules(ty, declared, None)
     }
 
-    /// Like [`Binder::input_rules`], for a variable. Even a domain without constraints has rules, which identify it.
+    /// Like [`Binder::input_rules`], for a variable. A domain without constraints returns an empty set
+    /// instead of `None`, so that the variable's domain is still known.
     pub fn variable_rules(
         &mut self,
         ty: SqlType,

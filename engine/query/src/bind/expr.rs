@@ -335,7 +335,7 @@ fn number(text: &str) -> SqlResult<TypedExpr> {
     Ok(constant(Datum::numeric(Numeric::parse(text)?), SqlType::NUMERIC))
 }
 
-/// Whether a node is marked as stored text. A chain of operators has the mark of its first one, which may compare rows.
+/// Whether a node was parsed from a stored definition. For a chain of operators, the first operator decides.
 fn is_stored_node(expr: &ast::Expr) -> bool {
     sextant_catalog::stored_expr::is_stored_position(match &expr.kind {
         ExprKind::Infix { rest, .. } => rest.first().map_or(expr.at, |first| first.at),

@@ -11,8 +11,8 @@ use super::Binder;
 use super::operator::symbol_of;
 
 impl Binder<'_> {
-    /// Whether the qualifier `schema` at position `at` finds the members of an extension. In stored text it always does, because
-    /// the extension may have been moved since release 0.2.0 stored the qualifier.
+    /// Whether `schema`, written at position `at`, is a valid qualifier for an extension's members. Any
+    /// qualifier in stored text is valid, because the extension may have moved since release 0.2.0 stored it.
     pub(super) fn finds_extension(&self, extension: &Extension, schema: &str, at: SourcePosition) -> bool {
         let namespace = self.view.namespace(self.ctx.resolve_schema_alias(schema));
         is_stored_position(at)

@@ -49,7 +49,8 @@ pub struct ForeignKeyLink {
     pub child_index: Option<Arc<IndexInfo>>,
     /// The DEFAULT of each of the key's columns, for SET DEFAULT.
     pub defaults: Vec<Expr>,
-    /// The description of a rule on `owner` that a referential action would have to fire for DELETE, and of one for UPDATE.
+    /// Descriptions of an ON DELETE and an ON UPDATE rule of `owner`, if it has them. Referential actions
+    /// cannot fire rules.
     rules: [Option<String>; 2],
     /// Set if the referenced table is partitioned.
     below: Option<ReferencedPartitions>,
@@ -238,7 +239,7 @@ impl Binder<'_> {
             ))
         };
         let recorder = LookupRecorder::start();
-        // The caller has looked the referencing table up already, but not for this recorder.
+        // Repeat the caller's lookup of the referencing table, so that this recorder tracks it too.
         let _ = self.view.table(child.oid);
         let parent = self.view.table(key.parent).cloned().ok_or_else(missing)?;
         let index = parent.indexes.iter().find(|i| i.oid == key.index).cloned().ok_or_else(missing)?;

@@ -1,7 +1,8 @@
 //! Builds the stored text of index expressions, index predicates and partition keys.
 //!
-//! That text is bound without a database, by the rules under which release 0.2.0 computed its keys. Where a statement's rules differ,
-//! the text of a new key spells out the outcome, in a form that gives the same keys in that release.
+//! Stored keys must never change, so their text is always bound by the rules of release 0.2.0, without a
+//! database. Where ordinary statements now resolve a cast or collation differently, a new key's text states it
+//! explicitly, so that every release computes the same keys.
 
 use std::collections::HashMap;
 
@@ -16,7 +17,8 @@ use sextant_values::{Collation, SqlError, SqlResult, oids};
 use super::operands::{NodeKey, stored_type, wrap_operands};
 use super::{Binder, Scope};
 
-/// Returns an expression without the collations that an earlier key has derived.
+/// Removes the COLLATE clauses that were added when the expression was last stored as an index or partition
+/// key.
 fn without_derived_collations(expr: &Expr) -> Expr {
     let mut expr = expr.clone();
     walk_expression(&mut expr, &mut |node| {
@@ -36,7 +38,8 @@ impl Binder<'_> {
         self.spelled_out_key(table, &self.stored_expr_text(&without_derived_collations(expr))?)
     }
 
-    /// Spells out the collations of function results, the types of literals under COLLATE and the casts of `||` in stored text.
+    /// Rewrites a key's stored text to make three things explicit: the collations of function results, the
+    /// types of literals under COLLATE, and the casts of `||` operands.
     pub(super) fn spelled_out_key(&self, table: &TableInfo, text: &str) -> SqlResult<String> {
         let mut expr = without_derived_collations(&parse_stored_expression(text)?);
         let notes = self.fresh_binder()?.notes_of_expression(&expr, &Scope::for_table(table, &table.name))?;
@@ -82,7 +85,8 @@ impl Binder<'_> {
         Ok(expr.to_string())
     }
 
-    /// Binds the stored text of a key by the rules for keys.
+    /// Binds a stored index or partition key expression without a database, as the catalog does when it loads
+    /// the key.
     pub fn stored_key(&mut self, expr: &Expr, scope: &Scope) -> SqlResult<()> {
         let db = self.db.take();
         let bound = self.row_expression(expr, scope);

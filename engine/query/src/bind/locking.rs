@@ -271,7 +271,7 @@ impl Binder<'_> {
         }
         let ids: Vec<&ScopeColumn> = scope.columns.iter().filter(|column| is_id(column)).collect();
         for (n, id) in ids.iter().enumerate() {
-            let missing = || SqlError::internal("a table of FROM is not in the catalog");
+            let missing = || SqlError::internal("a table in FROM is missing from the catalog");
             let own = self.view.table(id.table_oid).cloned().ok_or_else(missing)?;
             let (tables, table) = match scope.hidden(Some(&id.table), is_table) {
                 Some(column) => {

@@ -173,7 +173,8 @@ pub struct TypedExpr {
     at: Option<SourcePosition>,
     /// The position of the COLLATE clause, if the collation is explicit.
     explicit: Option<SourcePosition>,
-    /// The node that the value comes from and the OID of its type there, while annotations are collected.
+    /// The syntax node that produced the value, and the OID of that node's type. Set only while deparse
+    /// annotations are collected.
     node: Option<(operands::NodeKey, u32)>,
     domain: ValueDomain,
 }
@@ -214,7 +215,7 @@ pub struct Scope {
 pub struct BoundQuery {
     pub rel: Rel,
     pub columns: Vec<Column>,
-    /// The domains of the first columns. Those of the others are unknown.
+    /// The domain of each output column. Columns beyond the end of the list have an unknown domain.
     pub domains: Vec<ValueDomain>,
 }
 
@@ -266,7 +267,8 @@ pub struct Binder<'a> {
     from_base: usize,
     /// The names that may be whole-row references in queries with outer joins.
     whole_rows: HashSet<String>,
-    /// The start and the node of each field of each row constructor, by the constructor's start.
+    /// The source position and node key of each field of a row constructor, keyed by the constructor's
+    /// position.
     field_positions: HashMap<u32, Vec<(SourcePosition, operands::NodeKey)>>,
     /// How the node that has just been bound was resolved, if its syntax has several meanings.
     notation: Option<notation::Notation>,

@@ -8,7 +8,7 @@ use sextant_values::SqlType;
 
 use super::type_key;
 
-/// The position of a node that an edit has added or changed, for which there are no notes.
+/// The source position given to a node that an edit adds or changes. No deparse annotation has this position.
 pub(super) const UNNOTED: SourcePosition = SourcePosition(u32::MAX);
 
 /// Identifies a node, or the part of an operator chain that ends with one operation.
@@ -66,7 +66,8 @@ pub(super) fn wrap_operands(tree: &mut dyn Walk, wrapper: &dyn Fn(NodeKey) -> Op
     is_changed
 }
 
-/// Substitutes `operand` for `$1` in `wrapper`. The operand loses its key, so that a walk does not wrap it again.
+/// Substitutes `operand` for `$1` in `wrapper`. The operand's `NodeKey` no longer matches afterwards, so it
+/// is not wrapped twice.
 fn wrapped(wrapper: &str, operand: &Expr) -> Option<Expr> {
     let mut operand = Expr { at: UNNOTED, ..operand.clone() };
     if let ExprKind::Infix { rest, .. } = &mut operand.kind {

@@ -39,7 +39,8 @@ impl Overload {
         found.or_else(|_| aggregates::find(name, given).map(of)).ok()
     }
 
-    /// Whether this built-in function matches better than all candidates. One with the same types wins if its schema `hides` it.
+    /// Whether this built-in function matches better than all user-defined candidates. A candidate with the
+    /// same parameter types wins if `hides` returns true for its schema.
     fn wins(self, candidates: &[Candidate], given: &[SqlType], hides: impl Fn(u32) -> bool) -> bool {
         let mut all = Vec::new();
         for candidate in candidates {
@@ -97,8 +98,9 @@ impl Binder<'_> {
         let installed_in = self.view.extension_schema(extension).filter(|_| !is_recorded);
         let competes = match call.name.schema() {
             Some(schema) => installed_in.is_some() && installed_in == self.view.namespace(schema),
-            // Outside the search path, the function is hidden by any user-defined one that fits. A view from release 0.2.0 may call both by
-            // one name, and then means the built-in one for its exact types.
+            // An extension's function competes only if its schema is in the search path. A view from release
+            // 0.2.0 may use one name for it and for a user-defined function, so there it also competes if the
+            // types match exactly.
             None => {
                 is_recorded && builtin.has_types(given)
                     || self.ctx.effective_search_path(&self.view).any(|one| Some(one) == installed_in)
@@ -112,8 +114,9 @@ impl Binder<'_> {
         wins
     }
 
-    /// Whether a call fits another routine in the schema of `chosen` equally well, because defaults or VARIADIC give both the same
-    /// parameters. Stored definitions keep the shorter one, which release 0.2.0 chose.
+    /// Whether another routine in the schema of `chosen` fits the call equally well once defaults and
+    /// VARIADIC are applied. A call in a stored definition is never ambiguous: it uses the routine with fewer
+    /// parameters, as release 0.2.0 did.
     pub(super) fn is_ambiguous_call(
         &self,
         call: &FunctionCall,
@@ -155,7 +158,8 @@ impl Binder<'_> {
                 wanted[n] = match arg.domain {
                     ValueDomain::Of(domain) => domain,
                     ValueDomain::Base => base,
-                    // Release 0.2.0 took the first overload, and its indexes must keep loading.
+                    // Release 0.2.0 chose the first overload here. Do the same in index expressions, so that
+                    // its indexes still load.
                     ValueDomain::Unknown if self.db.is_none() => return Ok(None),
                     ValueDomain::Unknown => {
                         let what =

@@ -49,7 +49,8 @@ impl Binder<'_> {
         })
     }
 
-    /// Binds the terms of a definition as they were written, because SEARCH and CYCLE bind a copy that has other positions.
+    /// Binds the original terms to collect their annotations. SEARCH and CYCLE bind a rewritten copy, whose
+    /// source positions differ.
     fn annotate_terms(&mut self, name: &str, parts: &RecursiveTerms, bound: &BoundQuery) -> SqlResult<()> {
         let subqueries = self.subqueries.len();
         let base =

@@ -42,7 +42,8 @@ impl Binder<'_> {
         (old, new): (&TableInfo, &TableInfo),
         what: &str,
     ) -> SqlResult<String> {
-        // Queries are matched against an index's expressions, so these keep their form where no literal or call can change its meaning.
+        // Leave the text unchanged unless it has a literal or a user-defined call whose meaning could change.
+        // Added casts could keep queries from matching the index.
         let is_text = |oid: u32| matches!(oid, oids::TEXT | oids::VARCHAR);
         let differs = |from: u32, to: u32| {
             from != to
@@ -53,7 +54,8 @@ impl Binder<'_> {
             refuse_mutable(&bound, what)?;
             return self.spelled_out_key(new, &retyped);
         }
-        // The index is rebuilt if a column that it reads changes its collation, and the results of its functions follow.
+        // If an input column changes its collation, the index is rebuilt, so the collations of its function
+        // results are derived again.
         let read = self
             .fresh_binder()?
             .row_expression(&parse_stored_expression(text)?, &Scope::for_table(old, &old.name));
@@ -69,8 +71,8 @@ impl Binder<'_> {
         }
     }
 
-    /// Returns an expression with explicit types, as text and bound to `new`, or `None` if `text` can stay. It can stay unless
-    /// `differs` holds for the old and new type OID of a column that it reads.
+    /// Deparses an expression with explicit types, and returns that text and its binding to `new`. Returns
+    /// `None` unless `differs` is true for the old and new type OID of a column that the expression reads.
     fn retyped(
         &self,
         text: &str,

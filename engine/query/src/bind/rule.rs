@@ -21,7 +21,8 @@ use super::{
 /// The alias of the affected-rows query in rewritten statements.
 pub(crate) const RULE_ROWS_ALIAS: &str = "*RULE*";
 
-/// The first of three parts of a type name in a rewritten statement, which makes a cast to that type an assignment cast.
+/// A marker that the rewriter puts first in a three-part type name. The binder treats a cast to such a name
+/// as an assignment cast.
 pub(crate) const ASSIGNMENT_CAST: &str = "*ASSIGN*";
 
 impl Binder<'_> {
@@ -181,7 +182,7 @@ impl Binder<'_> {
     }
 }
 
-/// Spells out the names in a part of a rule, at every query level.
+/// Qualifies the column names and expands `*` in a rule's action or condition, at every query level.
 fn qualify(tree: &mut dyn Walk, notes: &DeparseNotes) {
     let mut in_node = |node: Node<'_>| {
         if let Node::Expr(ast::Expr { kind: ExprKind::Column(names), at }) = node
@@ -195,7 +196,8 @@ fn qualify(tree: &mut dyn Walk, notes: &DeparseNotes) {
             let expanded =
                 |target: Target| expanded_target(&target.value, notes).unwrap_or_else(|| vec![target]);
             select.targets = std::mem::take(&mut select.targets).into_iter().flat_map(expanded).collect();
-            // A function or type that gives a column its name may be renamed.
+            // Add explicit aliases, because an implied column name may come from a function or type that is
+            // renamed later.
             for target in select.targets.iter_mut().filter(|target| target.alias.is_none()) {
                 if matches!(target.value.kind, ExprKind::Call(_) | ExprKind::Cast { .. }) {
                     target.alias = implied_column_name(&target.value);

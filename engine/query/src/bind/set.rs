@@ -152,12 +152,14 @@ impl Binder<'_> {
     }
 }
 
-/// Returns the position of the select list item that gives column `n` of `width`, so that a definition can record how it was read.
+/// Returns the source position of the select list item for output column `n`. `width` is the number of output
+/// columns.
 pub(super) fn output_position(query: &ast::Query, n: usize, width: usize) -> Option<ast::SourcePosition> {
     output_expr(query, n, width).map(ast::Expr::start_position)
 }
 
-/// Returns the expression of output column `n` of `width`, if the select list spells it out.
+/// Returns the select list expression for output column `n`, or `None` if a `*` hides it. `width` is the
+/// number of output columns.
 pub(super) fn output_expr(query: &ast::Query, n: usize, width: usize) -> Option<&ast::Expr> {
     let QueryBody::Select(select) = &query.body else { return None };
     let is_single = |target: &&ast::Target| {

@@ -91,7 +91,7 @@ impl Binder<'_> {
                 column: field.origin.1,
             })
         };
-        // The definition keeps the present names of the fields, even if it uses none.
+        // Record the composite type and its current field names in the definition, even if no field is used.
         known.iter().flatten().for_each(|field| self.note_value_type(field.origin.0));
         let mut rel = Rel::Functions(items, from.ordinality);
         if !domains.is_empty() {

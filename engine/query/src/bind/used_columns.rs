@@ -12,7 +12,8 @@ use super::view::DependencyRecorder;
 use super::{Binder, Scope, rule_variables};
 use crate::expr::immutable::DETACHED_SESSION;
 
-/// Returns the columns that `bind` uses. A broken definition must stay droppable, so it depends on those before the error.
+/// Returns the columns that the callback `bind` uses. If binding fails, returns those found so far, so that a
+/// broken definition can still be dropped.
 fn used_columns(
     view: &Arc<CatalogSnapshot>,
     bind: impl FnOnce(&mut Binder<'_>) -> SqlResult<()>,

@@ -23,7 +23,8 @@ pub(crate) struct OpenCast {
     pub(super) of_elements: bool,
 }
 
-/// Returns the first word of the name under which a definition records the outcome of a cast: `cast from 23 to 25`.
+/// Returns the prefix of the reference name, such as `cast from 23 to 25`, under which a definition records
+/// the cast that it uses.
 fn reference_kind(context: Context) -> &'static str {
     if context == Context::Explicit { "cast" } else { "coercion" }
 }
@@ -41,7 +42,8 @@ impl Binder<'_> {
         found.map(|one| one.oid)
     }
 
-    /// Notes a conversion that CREATE CAST or DROP CAST would change, because the definition has not recorded its outcome.
+    /// Records a conversion whose meaning CREATE CAST or DROP CAST would change, because the definition does
+    /// not store which cast it uses.
     pub(super) fn note_cast(&self, typed: &TypedExpr, to: SqlType, context: Context) {
         self.note_in(|notes| {
             let operand = typed.node.filter(|(_, ty)| *ty == typed.ty.oid).map(|(node, _)| node);
@@ -140,8 +142,9 @@ impl Binder<'_> {
         Ok(TypedExpr { expr: call, ty: to.without_modifier(), ..typed.clone() })
     }
 
-    /// Converts an operand of `||` to text. PostgreSQL's operator casts it in the body of an SQL function, so even a stored definition
-    /// uses the explicit cast that exists at each use. Keys must not change, and spell such a cast out.
+    /// Converts an operand of `||` to text. As in PostgreSQL, even a stored definition uses the user-defined
+    /// cast that exists when it runs. Index and partition keys must not change, so their stored text contains
+    /// the cast explicitly.
     pub(super) fn concatenation_operand(&mut self, operand: TypedExpr) -> SqlResult<TypedExpr> {
         if self.db.is_none() || operand.ty.is_string() || operand.ty.oid == oids::UNKNOWN {
             return self.coerce(operand, SqlType::TEXT, Context::Assignment);

@@ -30,7 +30,8 @@ impl ValueDomain {
             .map_or(ValueDomain::Base, |info| ValueDomain::Of(info.oid))
     }
 
-    /// Returns the domain of a choice between two values. It is kept only if both have it.
+    /// Returns the domain of a result that may be either of two values, as in CASE. It has a domain only if
+    /// both values have the same one.
     pub(super) fn merge(self, other: ValueDomain) -> ValueDomain {
         match (self, other) {
             (ValueDomain::Base, _) | (_, ValueDomain::Base) => ValueDomain::Base,
@@ -45,7 +46,7 @@ impl ValueDomain {
         }
     }
 
-    /// Returns the domain of a choice between all of these values.
+    /// Returns the domain of a result that may be any of these values.
     pub(super) fn common(values: &[TypedExpr]) -> ValueDomain {
         values.iter().map(|value| value.domain).reduce(ValueDomain::merge).unwrap_or_default()
     }

@@ -15,7 +15,8 @@ use crate::expr::Expr;
 pub(super) use crate::variables::find;
 pub use crate::variables::{TransitionTable, VariableScope, VariableType, VariableUse, Variables};
 
-/// The prefix of the reference in which a function body records the routine name that qualifies its parameters.
+/// The prefix of the `ViewReference` that records a routine's name at creation. The body may qualify
+/// parameters with that name.
 pub(super) const ROUTINE_LABEL: &str = "ROUTINE..";
 
 impl Binder<'_> {

@@ -186,7 +186,8 @@ pub fn view_columns(bound: &[Column], named: &[String]) -> SqlResult<Vec<ColumnI
     Ok(columns)
 }
 
-/// Whether a subquery has no FROM clause and is not volatile. A recheck computes its row again from the newest lateral values.
+/// Whether a subquery has no FROM clause and is not volatile. After a concurrent update, its row can be
+/// recomputed from the new LATERAL values.
 fn is_computed_row(rel: &Rel) -> bool {
     match rel {
         Rel::SingleRow => true,

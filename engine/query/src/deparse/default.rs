@@ -33,8 +33,8 @@ pub(crate) fn with_literal_type(view: &CatalogSnapshot, text: &str, ty: SqlType)
     }
 }
 
-/// Returns the default or generation expression of a column if PostgreSQL would keep one. It keeps no NULL that needs no
-/// conversion, and an identity column has no default there.
+/// Returns a column's default or generation expression if PostgreSQL would list it in `pg_attrdef`.
+/// PostgreSQL omits identity columns, and NULL defaults that need no cast.
 pub(crate) fn shown_default(column: &ColumnInfo) -> Option<&str> {
     let text = column.default.as_deref().filter(|_| !column.dropped && column.identity.is_none())?;
     let is_converted = column.domain().is_some() || column.ty.typmod >= 0 && column.ty.oid != oids::INTERVAL;

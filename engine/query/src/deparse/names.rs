@@ -90,7 +90,8 @@ impl Deparser<'_> {
             let found = system::all().find(|system| system.oid == *oid)?;
             Some(found.columns.iter().map(|(name, _)| Some((*name).to_owned())).collect())
         };
-        // A stored system table has the OID of the system relation that shows it, but other columns.
+        // Prefer the system relation's columns. The stored system table has the same OID but different
+        // columns.
         system().or_else(|| self.view.relation(*oid).and_then(columns_now))
     }
 }

@@ -136,7 +136,7 @@ impl<'q> Term<'q> {
         Term::condition(Kind::Not(Box::new(self)))
     }
 
-    /// Returns the term as it is printed where nothing gives an untyped literal a type.
+    /// Returns the term for a context in which an untyped literal keeps the type `unknown`.
     pub(super) fn left_untyped(self) -> Term<'q> {
         match self.kind {
             Kind::Constant(Datum::Null, true) => {
@@ -363,7 +363,7 @@ impl Deparser<'_> {
         if let (Kind::Row(fields), Some(shape)) = (&mut term.kind, self.cx.names.row_shape(to.oid)) {
             let pairs = std::mem::take(fields).into_iter().zip(&shape.fields);
             *fields = pairs.map(|(field, of)| self.converted(field, of.ty)).collect();
-            // Fields that the type has gained since are NULL.
+            // Fields added to the type after the definition was created are NULL.
             fields.resize_with(shape.fields.len(), || {
                 Term::new(Kind::Constant(Datum::Null, false), SqlType::UNKNOWN)
             });
@@ -373,7 +373,8 @@ impl Deparser<'_> {
             term.ty = term.ty.without_modifier();
             if let Kind::Constant(value, open) = &mut term.kind {
                 *open = false;
-                // The type modifier is applied by a separate cast, but it decides how an interval is read.
+                // Parse the literal again without the type modifier, which a separate cast applies. Intervals
+                // are exempt, because their modifier affects parsing.
                 if let (ExprKind::Literal(Literal::String(text)), true) =
                     (&arg.kind, to.typmod >= 0 && to.oid != oids::INTERVAL)
                 {

@@ -44,8 +44,8 @@ struct KeyCondition {
 
 #[derive(Debug)]
 enum Search {
-    /// A test of one key. The last field holds the values that a condition lists for the key's scope column, which narrows the
-    /// search further, as the schema does for a name.
+    /// A test of one key. The last field holds the values that the query allows in the key's scope column,
+    /// such as the schema of a name.
     Key(&'static Key, Test, Option<KeyValues>),
     /// The branches of an OR, each with its usable conditions.
     AnyOf(Vec<Vec<KeyCondition>>),
@@ -115,8 +115,8 @@ fn is_number(ty: SqlType) -> bool {
     ty.is_oid() || is_integer(ty)
 }
 
-/// Returns the column that `expr` reads, looking through casts between OIDs and integers. These keep every value that is a valid
-/// OID on both sides.
+/// Returns the column that `expr` reads, looking through casts between OID and integer types, which preserve
+/// valid OIDs.
 pub(super) fn key_column(expr: &Expr) -> Option<usize> {
     match expr {
         Expr::Column(n) => Some(*n),

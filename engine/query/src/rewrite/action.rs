@@ -139,7 +139,7 @@ fn type_values(insert: &mut Insert, view: &CatalogSnapshot) {
     else {
         return;
     };
-    // The literals of a single row stay untyped until they reach their columns.
+    // In single-row VALUES, literals still take their column's type, so only row constructors need a cast.
     let is_single = rows.len() == 1;
     for (value, target) in rows.iter_mut().flat_map(|row| row.iter_mut().zip(&insert.columns)) {
         if (!is_single || matches!(value.kind, ExprKind::Row { .. }))

@@ -276,10 +276,9 @@ pub struct SessionContext {
     triggers: u32,
     /// The event that fired the running event trigger.
     event: Option<Arc<CatalogEvent>>,
-    /// The number of entries of the session's `ChangedSettings` log that the running routine has applied. The next field,
-    /// `routine_path`, holds the routine's own `search_path`, together with the value that this counter had when the path was
-    /// set.
+    /// The number of entries of the session's `ChangedSettings` log that the running routine has applied.
     pub changes_seen: u64,
+    /// The routine's own `search_path`, and the value of `changes_seen` when it was set.
     pub(crate) routine_path: Option<(u64, Arc<str>)>,
     /// The settings undo log of the innermost block with EXCEPTION.
     pub settings_undo_log: Option<Arc<SettingsUndoLog>>,

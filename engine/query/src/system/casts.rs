@@ -110,6 +110,7 @@ fn casts(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult<V
             ("castmethod", char(method)),
         ]))
     });
-    // The only key is `castfunc`, which no built-in cast has.
+    // The only lookup key of `pg_cast` is `castfunc`. Built-in casts have none, so a key lookup never returns
+    // them.
     Ok(seen.select(|| known.zip(FIRST..).map(row), |_| None).chain(made).collect())
 }

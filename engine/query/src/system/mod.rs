@@ -226,7 +226,7 @@ impl SystemRelation {
             stored.iter().position(|(stored, _)| stored == name).filter(|_| *name != "attmissingval")
         };
         let positions = self.stored_positions.get_or_init(|| self.columns.iter().map(position).collect());
-        // Collecting results would grow the row several times.
+        // Preallocate the row, because `collect` on `Result` items would reallocate it several times.
         let mut shown = Vec::with_capacity(self.columns.len());
         for (position, (_, ty)) in positions.iter().zip(&self.columns) {
             shown.push(match position {

@@ -32,7 +32,7 @@ pub(super) const ALL: &[Definition] = &[
 fn roles(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult<Vec<Vec<Datum>>> {
     let row = |role: &std::sync::Arc<RoleInfo>| {
         let mut columns = role.catalog_values();
-        // This session may know the bootstrap superuser under another name.
+        // A client whose user name is not a role sees the bootstrap superuser under that name.
         if let Some(name) = seen.cx.ctx.role_name(&seen.view, role.oid) {
             columns[1].1 = Datum::text(name);
         }

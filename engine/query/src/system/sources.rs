@@ -12,9 +12,10 @@ use sextant_values::Datum;
 
 use super::{SystemRelation, SystemScanContext};
 
-/// Computes the rows of a system relation that are the same in every database. The first column of a row is its source.
+/// Computes the rows of a system relation that are the same in every database. Each row starts with the OID
+/// of the object that it describes.
 type ComputeBuiltin = fn(&SystemRelation) -> Vec<Vec<Datum>>;
-/// Returns the extension that a built-in source belongs to.
+/// Returns the extension that the built-in object with this OID belongs to.
 type ExtensionOf = fn(u32) -> Option<&'static Extension>;
 
 /// The cached built-in rows of a system relation, each with its extension.
@@ -100,7 +101,8 @@ impl SystemScanContext<'_> {
         self.select(|| self.view.namespaces(), |oid| Some((self.view.namespace_name(oid)?, oid)))
     }
 
-    /// Returns the selected triggers. Like that of a rule or policy, their source is their relation.
+    /// Returns the triggers that the scan selects. Like rules and policies, they are selected by the OID of
+    /// their relation.
     pub(super) fn triggers(&self) -> IntoIter<&Arc<TriggerInfo>> {
         self.select(|| self.view.triggers(), |oid| self.view.triggers_on(oid))
     }

@@ -1,5 +1,5 @@
-//! Keeps the names in a rule or trigger condition on their columns when a column is renamed or added. Unlike a view, these record no
-//! column names, so their text must change.
+//! Rewrites rules and trigger conditions when a column is renamed or added, so that each name still refers to
+//! the same column. Unlike views, they do not record the column names that existed at their creation.
 
 use sextant_parser::ast::{
     Alias, Assignment, ColumnTarget, ConflictTarget, Expr, ExprKind, FromItem, JoinCondition, PathStep,
@@ -12,7 +12,7 @@ use super::{DefinitionEdit, Redefinition};
 use crate::bind::operands::UNNOTED;
 use crate::bind::{DeparseNotes, implied_column_name, type_key};
 
-/// A column of a relation that gets a name.
+/// A column that is being renamed or added.
 struct NamedColumn<'e> {
     relation: u32,
     /// The zero-based position, which counts dropped columns.
@@ -29,7 +29,8 @@ fn is_whole_row(name: &Expr, notes: &DeparseNotes) -> bool {
         && notes.types.get(&type_key(name)).is_some_and(|ty| ty.is_row())
 }
 
-/// Whether the new name could capture a reference, or a join goes by one of the names. The column must then keep another name.
+/// Whether the column needs an alias, because an existing reference could resolve to its new name, or a join
+/// matches columns by its old or new name.
 fn needs_alias(tree: &mut dyn Walk, notes: &DeparseNotes, named: &NamedColumn<'_>) -> bool {
     let (mut is_bare, mut is_used, mut is_joined, mut has_join_alias) = (false, false, false, false);
     let mut in_node = |node: Node<'_>| {
@@ -132,7 +133,8 @@ impl Redefinition<'_> {
         in_nodes || in_clauses
     }
 
-    /// Extends the alias list of a relation up to the column, which gets its old name or an unused one. Returns whether it changed.
+    /// Extends a relation's column alias list to cover the column, whose alias is its old name or an unused
+    /// one. Returns whether the list changed.
     fn extend_alias_list(&self, list: &mut Vec<String>, named: &NamedColumn<'_>) -> bool {
         let (columns, given) = (self.columns_before(named.relation).unwrap_or_default(), list.len());
         list.extend(

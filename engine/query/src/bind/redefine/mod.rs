@@ -20,7 +20,7 @@ use super::{Binder, DeparseNotes, Variables};
 use crate::expr::cast::Context;
 use crate::{OpenDatabase, SessionContext};
 
-/// A change to make in every stored definition that it concerns.
+/// A change to apply to every stored definition that it affects.
 #[derive(Clone)]
 pub enum DefinitionEdit {
     /// Renames an enum label in literals. `label` has the new name.
@@ -32,8 +32,8 @@ pub enum DefinitionEdit {
     /// Adapts the row constructors, literals and column alias lists of a relation or composite type that gains or loses fields. `sources`
     /// has the old position of each new field, or `None` for an added one. `new_columns` has the names of a relation's added columns.
     MoveFields { row_type: u32, sources: Vec<Option<usize>>, new_columns: Vec<String> },
-    /// Spells out the present meaning of the conversions that user-defined casts affect, before these are created or dropped. Each cast
-    /// is given by the OIDs of its source and target type, and its context.
+    /// Rewrites type conversions so that they keep their meaning when these user-defined casts are created or
+    /// dropped. Each cast is given by the OIDs of its source and target type, and its context.
     PinCasts(Vec<(u32, u32, Context)>),
     /// Binds the names that release 0.2.0 stored unresolved.
     BindNames,
@@ -61,7 +61,8 @@ impl<'a> Redefinition<'a> {
         Redefinition { db, ctx: ctx.clone(), before, edit, has_failed: Arc::default() }
     }
 
-    /// Fails with 0A000 if the definition that was edited last, which is called `name`, cannot keep its meaning.
+    /// Fails with 0A000 if the last edit could not preserve the definition's meaning. `name` is the
+    /// definition's name, for the message.
     pub fn check_adapted(&self, name: &str) -> SqlResult<()> {
         if !self.has_failed.swap(false, Ordering::Relaxed) {
             return Ok(());
@@ -81,13 +82,14 @@ impl<'a> Redefinition<'a> {
         Err(SqlError::new(sextant_values::sqlstate::FEATURE_NOT_SUPPORTED, message).hint(hint))
     }
 
-    /// Records that the current definition cannot be adapted, and returns that it counts as changed.
+    /// Records that the current definition cannot be adapted. Returns true, so that the caller treats it as
+    /// changed.
     fn fail(&self) -> bool {
         self.has_failed.store(true, Ordering::Relaxed);
         true
     }
 
-    /// Returns a copy for the definitions in a schema, which looks unresolved names up in that schema first.
+    /// Returns a copy of this editor that looks up unresolved names in `namespace` first.
     #[must_use]
     pub fn in_schema(&self, namespace: u32) -> Redefinition<'a> {
         let mut copy = self.clone();
@@ -124,12 +126,13 @@ impl<'a> Redefinition<'a> {
             let statement = (!is_bound).then(|| stored_expr::parse_stored_statement(sql).ok())??;
             let bound = self.binder(sql)?.bind_body_statement(&statement, arguments());
             let warn = |error: &SqlError| {
-                let message = "cannot bind a function body of release 0.2.0; create the function again";
+                let message = "cannot resolve names in a function from release 0.2.0; recreate the function";
                 tracing::warn!(statement = ?sql, error = ?error.message, "{message}");
             };
             return bound.inspect_err(warn).ok();
         }
-        // A bound body keeps the field names of its creation.
+        // A body with recorded references uses the field names from its creation, so a rename does not affect
+        // it.
         if is_bound && matches!(self.edit, DefinitionEdit::RenameField { .. }) {
             return None;
         }
@@ -194,7 +197,8 @@ impl<'a> Redefinition<'a> {
         definition: &ViewDefinition,
         bind: impl FnOnce(&mut Binder<'_>, &Query) -> Option<DeparseNotes>,
     ) -> Option<Arc<ViewDefinition>> {
-        // Every release has recorded the names in these definitions.
+        // Views and policies have always recorded what their names resolved to, so `RenameField` and
+        // `BindNames` do not affect them.
         let is_concerned =
             !matches!(self.edit, DefinitionEdit::RenameField { .. } | DefinitionEdit::BindNames)
                 && self.may_concern(definition.text());
@@ -204,14 +208,16 @@ impl<'a> Redefinition<'a> {
             (is_concerned || is_moved).then(|| stored_expr::parse_stored_query(definition.text()).ok())??;
         let notes = self.binder(definition.text()).and_then(|mut binder| bind(&mut binder, &query));
         let is_changed = notes.is_some_and(|notes| self.apply(&mut query, &notes)) || is_moved;
-        // An edit may leave a tree that the parser would have built in another shape.
+        // Print and reparse the query, because the edited tree may differ in shape from what the parser
+        // builds.
         let query = is_changed.then(|| stored_expr::parse_stored_query(&query.to_string()).ok())??;
         ViewDefinition::new(&query, references).ok().map(Arc::new)
     }
 
     /// Whether the edit may change a text. This test avoids parsing most definitions.
     fn may_concern(&self, text: &str) -> bool {
-        // Quoting never splits a run of letters and digits.
+        // Search for each alphanumeric part of the name, because quoting may escape the characters between
+        // the parts.
         let has = |name: &String| name.split(|c: char| !c.is_alphanumeric()).all(|part| text.contains(part));
         match &self.edit {
             DefinitionEdit::RenameLabel { old_name, .. } => has(old_name),

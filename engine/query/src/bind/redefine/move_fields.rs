@@ -33,7 +33,8 @@ impl Redefinition<'_> {
             _ => notes.row_fields.get(row).map(<[Expr]>::to_vec),
         };
         let Some(fields) = fields else {
-            // The binder pads a row that lacks only added fields.
+            // The fields cannot be listed. That is a failure only if one is dropped, because the binder fills
+            // added fields with NULL.
             return !self.dropped_columns(row_type - ROW_TYPE_OID_OFFSET, sources).is_empty() && self.fail();
         };
         let null = Expr { kind: ExprKind::Literal(Literal::Null), at: UNNOTED };

@@ -12,7 +12,7 @@ use crate::bind::operands::{stored_type, wrap_operands};
 use crate::bind::user_cast::OpenCast;
 use crate::expr::cast::Context;
 
-/// How a conversion becomes independent of a user-defined cast.
+/// How to rewrite a type conversion so that it does not depend on a user-defined cast.
 enum Pin {
     Unneeded,
     /// The operand is substituted for `$1` in this expression.
@@ -44,7 +44,8 @@ impl Redefinition<'_> {
         wrap_operands(tree, &|operand| wrappers.get(&operand).cloned())
     }
 
-    /// Chooses a call of the cast's function, or else a conversion through a third type that is a string.
+    /// Chooses how to rewrite a conversion: as a call of the cast's function, or else as two casts through a
+    /// string type.
     fn pin(&self, open: &OpenCast) -> Pin {
         let (from, to) = (open.from, open.to);
         let has_string = from.is_string() || to.is_string();

@@ -9,7 +9,8 @@ use super::search::Tree;
 
 /// The number of relations that are tried as the start of the join order, in addition to the one that is written first.
 const STARTS: usize = 4;
-/// The join starts with another relation than the one written first only if that reduces the cost below this fraction.
+/// The join order starts with the first written relation, unless another start costs less than this fraction
+/// of that order.
 const GAIN: f64 = 0.7;
 /// A relation is postponed if joining other relations first would allow a key lookup that is more than this many times as
 /// selective as any that is possible now.

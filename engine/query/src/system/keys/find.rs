@@ -1,4 +1,5 @@
-//! The search functions of the keys. Each returns the OIDs of the sources that may have rows with a value.
+//! Key lookups for system relations. Each function maps a key value to the OIDs of the catalog objects
+//! (sources) whose rows may have that value.
 
 use sextant_catalog::{
     CAST_ROUTINE_NAME, CatalogSnapshot, EXTENSIONS, Extension, ObjectId, OperatorClass, PG_CATALOG,
@@ -70,14 +71,14 @@ impl Finder<'_> {
         object.map(ObjectId::base_oid).into_iter().collect()
     }
 
-    /// Returns the objects with this OID in the classes of the scope.
+    /// Returns the objects with this OID, in the object classes that the query's scope column allows.
     fn objects(&self, oid: u32) -> Vec<ObjectId> {
         let classes = self.scope.unwrap_or(&ObjectId::CLASSES);
         classes.iter().filter_map(|class| self.view.object_at((*class, oid, 0))).collect()
     }
 }
 
-/// Returns `None` for the OID 0. In a column that refers to another object, it stands for no object, and many rows have it.
+/// Returns `None` for OID 0, which means "no object". Many rows have that value, so it cannot narrow a scan.
 fn given(oid: u32) -> Option<u32> {
     (oid != 0).then_some(oid)
 }
@@ -177,8 +178,8 @@ pub(super) fn trigger_owners_named(finder: &Finder<'_>, name: &NamePattern) -> F
     Some(finder.view.triggers_named(name.whole()?).iter().map(|trigger| trigger.relation).collect())
 }
 
-/// Finds the type or relation that defines a type. Each built-in type is a source of its own, so its element and array types are
-/// included, which may refer to it.
+/// Finds the type or relation that defines the type `oid`. For a built-in type, also returns its element and
+/// array types, whose rows may refer to it.
 pub(super) fn type_definition(_: &Finder<'_>, oid: u32) -> Found {
     Some(match SqlType::from_oid(given(oid)?) {
         Some(ty) => [Some(ty), ty.element(), ty.array()].into_iter().flatten().map(|ty| ty.oid).collect(),
@@ -261,7 +262,7 @@ fn extension_of(object: ObjectId) -> Option<&'static Extension> {
     }
 }
 
-/// Finds the definitions that list the dependencies of the objects with this OID.
+/// Finds the definitions that produce the `pg_depend` rows whose `objid` is `oid`.
 pub(super) fn dependent_definitions(finder: &Finder<'_>, oid: u32) -> Found {
     let definition = |object: ObjectId| match extension_of(object) {
         Some(extension) => extension.oid,
@@ -270,7 +271,8 @@ pub(super) fn dependent_definitions(finder: &Finder<'_>, oid: u32) -> Found {
     Some(finder.objects(oid).into_iter().map(definition).collect())
 }
 
-/// Finds the definitions that may depend on the objects with this OID. One that uses a member mentions only its extension.
+/// Finds the definitions that may depend on the objects with this OID. Users of an extension's member are
+/// indexed under the extension's OID.
 pub(super) fn referring_definitions(finder: &Finder<'_>, oid: u32) -> Found {
     let mentioned = |object: ObjectId| {
         extension_of(object).map_or(object, |extension| ObjectId::Extension(extension.oid))
@@ -278,7 +280,8 @@ pub(super) fn referring_definitions(finder: &Finder<'_>, oid: u32) -> Found {
     Some(finder.view.definitions_around(finder.objects(oid).into_iter().map(mentioned)))
 }
 
-/// Finds the definitions that may depend on any extension. Other classes of referenced objects have too many dependents.
+/// Finds the definitions that may depend on any extension. For any other `class`, returns `None`, which means
+/// a full scan.
 pub(super) fn extension_users(finder: &Finder<'_>, class: u32) -> Found {
     let extensions = EXTENSIONS.iter().map(|extension| ObjectId::Extension(extension.oid));
     (class == PG_EXTENSION).then(|| finder.view.definitions_around(extensions))

@@ -50,7 +50,8 @@ pub(crate) enum KeyValue {
     Name(NamePattern),
 }
 
-/// The sources that a key found, or `None` if it cannot narrow the scan for this value.
+/// The OIDs of the catalog objects that a key lookup found, or `None` if the key cannot narrow the scan for
+/// this value.
 type Found = Option<Vec<u32>>;
 
 #[derive(Debug, Clone, Copy)]
@@ -74,7 +75,8 @@ enum Reach {
 #[derive(Debug)]
 pub(crate) struct Key {
     pub(crate) column: usize,
-    /// An OID column whose values, if the query lists them, shorten the search: the schema of a name or the class of an OID.
+    /// An optional second column that narrows the lookup if the query restricts it, such as the schema of a
+    /// name or the class of an OID.
     pub(crate) scope: Option<usize>,
     reach: Reach,
     find: Find,
@@ -96,7 +98,8 @@ impl Key {
         }
     }
 
-    /// Returns the sources that may have rows with this value and with one of the values `scope` in the scope column.
+    /// Returns the catalog objects whose rows may have `value` in the key column and one of `scope` in the
+    /// scope column.
     pub(crate) fn find(&self, view: &CatalogSnapshot, value: &KeyValue, scope: Option<&[u32]>) -> Found {
         let finder = Finder { view, scope };
         match (self.find, value) {
@@ -107,7 +110,7 @@ impl Key {
     }
 }
 
-/// A key's column, or `column/scope`, with its reach and its search function.
+/// A key's column name (or `column/scope`), its estimated rows per value, and its search function.
 type KeyDefinition = (&'static str, Reach, Find);
 
 const fn oid(column: &'static str, reach: Reach, find: fn(&Finder<'_>, u32) -> Found) -> KeyDefinition {
@@ -122,7 +125,7 @@ const fn name(
     (column, reach, Find::Name(find))
 }
 
-/// Defines a key whose values are the sources themselves.
+/// Defines a key on a column that holds the OID of the row's source object, so that no search is needed.
 const fn source(column: &'static str, rows: u8) -> KeyDefinition {
     oid(column, Rows(rows), |_, oid| Some(vec![oid]))
 }
@@ -249,7 +252,9 @@ pub(super) struct Keys {
 impl Keys {
     /// Returns the keys of a relation that can have rows.
     pub(super) fn of(relation: &SystemRelation) -> Keys {
-        let position = |column: &str| relation.position(column).expect("a key is a column of its relation");
+        let position = |column: &str| {
+            relation.position(column).expect("a lookup key must name a column of its system relation")
+        };
         let key = |(columns, reach, find): KeyDefinition| {
             let (column, scope) =
                 columns.split_once('/').map_or((columns, None), |(column, scope)| (column, Some(scope)));
