@@ -86,7 +86,7 @@ struct Ddl<'a> {
     params: Params<'a>,
     /// Whether ONLY was specified, which leaves the table's partitions unchanged.
     only: bool,
-    /// How the binder resolved the date and time literals in `source`.
+    /// How the binder resolved the literals and function calls in `source`.
     spellings: BinderResolutions,
     /// The current attempt, or `None` if the statement cannot be retried.
     attempt: Option<DdlAttempt>,

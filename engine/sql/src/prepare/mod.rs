@@ -341,7 +341,7 @@ async fn bind(
     };
     let parameters = binder.finish_params()?;
     let denied = binder.check_privileges().err();
-    // The plan depends on `session_replication_role` if that setting decides whether a rule fires.
+    // If any rule exists, the plan depends on `session_replication_role`, which decides whether rules fire.
     let is_replica = binder
         .is_replica
         .get()
