@@ -30,7 +30,7 @@ const POLL_INTERVAL: Duration = Duration::from_millis(250);
 const TOLD: Duration = Duration::from_secs(2);
 /// How long to wait for the paused writer to resume before continuing without it.
 const WAKES: Duration = Duration::from_secs(3);
-/// The highest promotion tier whose replicas must be able to replace the writer within a second. These replicas match the
+/// Replicas up to this promotion tier must be able to replace the writer within a second. They match the
 /// writer's cache size and CPU allowance, and pause only when the writer is idle.
 pub(crate) const HOT_STANDBY_TIER_MAX: u8 = 1;
 
@@ -102,7 +102,8 @@ pub(crate) async fn pause_until_client(
             Err(_) => tracing::info!("timed out recording the pause in the metadata group"),
         }
     }
-    // Report the pause only now, so that an observer can rely on the metadata group having been notified.
+    // Show the pause in `/health` only after the attempt to record it in the metadata group, because
+    // observers rely on that order.
     let _shown = probe.mark_paused(was_writer);
     RESTS.set(1);
     let _over = Over;

@@ -11,13 +11,16 @@ use sextant_tables::txn::TxnError;
 use sextant_values::SqlResult;
 use tokio::time::timeout;
 
-/// How long the metadata group may delay the opening. A writer that gets no reply keeps the catalog's format.
+/// The timeout for asking the metadata group for the feature level. Without a reply, the writer does not
+/// migrate the catalog.
 const META_TIMEOUT: Duration = Duration::from_secs(2);
 
-/// Returns a level that every engine of the volume supports. Formats the control page of a new volume.
+/// Returns a feature level that every engine of the volume supports. Also formats the control page if the
+/// volume is new.
 pub(crate) async fn for_writer(pool: &BufferPool, meta: &[SocketAddr]) -> SqlResult<FeatureLevel> {
     let (format, is_new) = read_control_page(pool).await.map_err(TxnError::from)?;
-    // Earlier builds cannot follow a store without a feed, and refuse a volume of this format.
+    // In these two cases no older engine can be reading the volume: a store without a log feed has no
+    // replicas, and older builds refuse a volume that already has the new format.
     if pool.store().feed().is_none() || format >= space::FORMAT_WITH_OBJECT_TABLES {
         return Ok(FeatureLevel::CATALOG_TABLES);
     }
@@ -40,7 +43,8 @@ async fn read_control_page(pool: &BufferPool) -> Result<(u32, bool), StorageErro
     Ok((format, pool.run(|| RootSlots::get(pool, RootSlots::CATALOG)).await? == 0))
 }
 
-/// Returns the cluster's level. A cluster whose only volume is new has no data to downgrade with, so its level is raised first.
+/// Returns the cluster's feature level. If the cluster's only volume is new, the level is first raised to the
+/// current one, because there is no existing data that an older release would need to read.
 async fn cluster_level(meta: &MetaClient, is_new_volume: bool) -> Result<FeatureLevel, MetaError> {
     if is_new_volume && meta.cluster().await?.volumes.len() == 1 {
         return meta.raise_cluster_level(FeatureLevel::CURRENT).await;

@@ -38,7 +38,7 @@ use crate::{auto_pause, feature_level, metrics, prewarm};
 const SWITCHOVER_GRACE_PERIOD: Duration = Duration::from_secs(1);
 /// The phase reported during a switchover.
 const HANDING_OVER: &str = "handing over";
-/// The phases of an idle engine that is about to pause, and that has paused.
+/// The phases that `/health` reports just before and during an auto-pause.
 const PAUSING: &str = "pausing";
 const PAUSED: &str = "paused";
 /// How long sessions get to send their final error and close.
@@ -68,7 +68,7 @@ struct Open {
 struct State {
     phase: &'static str,
     open: Option<Open>,
-    /// Whether the engine is the writer, or paused as the writer.
+    /// Whether the engine is the writer, or was the writer when it paused.
     is_writer: bool,
 }
 
@@ -91,7 +91,7 @@ pub struct EngineStatus {
 #[derive(Default)]
 struct Region {
     shown: Option<RegionStatus>,
-    /// The source that relays the other region's log to replicas.
+    /// The replication source through which local replicas receive the other region's log.
     source: Option<Arc<ReplicationSource>>,
 }
 

@@ -25,7 +25,7 @@ pub(crate) struct Port {
     /// Whether auto-pause is enabled.
     rests: bool,
     state: Mutex<State>,
-    /// When a client woke the engine, while the resume is still in progress.
+    /// The time at which a client woke the paused engine. It is cleared when the engine has resumed.
     woken: Mutex<Option<Instant>>,
 }
 

@@ -20,7 +20,8 @@ pub const FLAGS_MASK: u16 = FLAG_WIDE_OFFSETS | FLAG_LARGE_VALUES;
 /// The offset of the NULL bitmap.
 pub const NULL_BITMAP_OFFSET: usize = 2;
 
-/// Returns the number of columns together with the flags.
+/// Returns the row's first two bytes, which hold the column count and the flags, or `None` if the row is too
+/// short.
 #[inline]
 pub fn header(row: &[u8]) -> Option<u16> {
     row.first_chunk().map(|raw| u16::from_le_bytes(*raw))
@@ -39,7 +40,7 @@ pub fn is_null(row: &[u8], column: usize) -> Option<bool> {
     row.get(at).map(|bits| bits & mask != 0)
 }
 
-/// Returns the length of one end offset.
+/// Returns the size in bytes of one entry in the array that stores where each variable-length column ends.
 #[inline]
 pub const fn end_offset_size(wide: bool) -> usize {
     if wide { 4 } else { 2 }
@@ -54,18 +55,18 @@ pub enum ColumnLocation {
     Var { ordinal: usize },
 }
 
-/// The offsets in a row with a given list of columns.
+/// The byte offsets of the columns in a stored row, computed once for a table's column list.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct RowOffsets {
     pub slots: Vec<ColumnLocation>,
-    /// The offset of the array of end offsets.
+    /// The position in the row of the array that stores where each variable-length column ends.
     pub ends: usize,
     /// The number of variable-length columns.
     pub vars: usize,
 }
 
 impl RowOffsets {
-    /// Computes the offsets from the length of each column, which is 0 for a variable length.
+    /// Computes the offsets from each column's size in bytes. A size of 0 marks a variable-length column.
     pub fn new(lengths: impl ExactSizeIterator<Item = usize>) -> RowOffsets {
         let (mut at, mut vars) = (NULL_BITMAP_OFFSET + lengths.len().div_ceil(8), 0);
         let slot = |len| {

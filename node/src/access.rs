@@ -74,7 +74,7 @@ impl AccessPolicy {
             ),
             None => (
                 StatusCode::FORBIDDEN,
-                "this endpoint is served on its own host only, under the name localhost. For remote access, set http_token",
+                "this endpoint accepts only local requests addressed to localhost. For remote access, set http_token",
             ),
         })
     }

@@ -50,7 +50,7 @@ pub async fn post_json(
 }
 
 fn parse(body: &str) -> Result<serde_json::Value, String> {
-    serde_json::from_str(body).map_err(|error| format!("the answer is not JSON: {error}"))
+    serde_json::from_str(body).map_err(|error| format!("the response is not JSON: {error}"))
 }
 
 /// Fetches `/metrics` from `host:port`.
@@ -97,7 +97,7 @@ async fn exchange<S: AsyncRead + AsyncWrite + Unpin>(
     };
     let answer = timeout(max_wait, get).await.map_err(|_| format!("no answer within {max_wait:?}"))?;
     let answer = answer.map_err(|error| error.to_string())?;
-    let (_, body) = answer.split_once("\r\n\r\n").ok_or("the answer is not HTTP")?;
+    let (_, body) = answer.split_once("\r\n\r\n").ok_or("the response is not HTTP")?;
     Ok(body.to_owned())
 }
 

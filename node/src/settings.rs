@@ -82,7 +82,7 @@ static SETTINGS: OnceLock<Settings> = OnceLock::new();
 
 /// Publishes the settings at `/config`. Only the first call has an effect.
 pub fn publish(settings: Settings) {
-    // Setting the cell again fails, which is harmless.
+    // A second call fails to set `SETTINGS`, which is harmless.
     let _ = SETTINGS.set(settings);
 }
 

@@ -1,6 +1,7 @@
 //! Exponential backoff for optional work: it is attempted every time while it succeeds, and less and less often while it fails.
 
-/// The number of consecutive failures at which the backoff stops growing, at 127 skipped opportunities.
+/// The backoff stops growing after this many consecutive failures. It then skips 127 attempts for each one
+/// that it makes.
 const IN_VAIN_MAX: u32 = 7;
 
 /// A backoff that doubles the number of skipped opportunities after each failure, until only one opportunity in 128 is used.
@@ -8,7 +9,7 @@ const IN_VAIN_MAX: u32 = 7;
 pub struct AttemptBackoff {
     /// The number of consecutive failures.
     in_vain: u32,
-    /// The number of opportunities still to skip.
+    /// The number of attempts to skip before the next one is made.
     pause: u32,
 }
 
@@ -19,7 +20,7 @@ impl AttemptBackoff {
         self.pause == 0
     }
 
-    /// Counts one opportunity, whether or not an attempt was made.
+    /// Advances the backoff. Call it each time that the work could be attempted, whether or not it is.
     pub fn record_opportunity(&mut self) {
         self.pause = self.pause.saturating_sub(1);
     }

@@ -103,7 +103,7 @@ impl Backend {
     ) -> io::Result<StartupOutcome> {
         let place = engine.register_session();
         let Some(stream) = connect(&engine.address).await? else {
-            return Ok(StartupOutcome::Unavailable("it does not answer".to_owned()));
+            return Ok(StartupOutcome::Unavailable("the engine timed out".to_owned()));
         };
         let mut conn = Conn::new(stream);
         conn.send(startup.clone());
@@ -125,7 +125,7 @@ impl Backend {
                 Ok(Ok(answer)) => answer,
                 _ if was_asked => return Ok(StartupOutcome::Refused(lost_while_asking().response("FATAL"))),
                 Ok(Err(error)) => return Err(error),
-                Err(_) => return Ok(StartupOutcome::Unavailable("it does not answer".to_owned())),
+                Err(_) => return Ok(StartupOutcome::Unavailable("the engine timed out".to_owned())),
             };
             let mut body = &answer[HEADER..];
             match answer[0] {

@@ -209,7 +209,8 @@ impl Cycles {
             }
         }
         let is_open = self.waiting.back().is_some_and(|cycle| cycle.end.is_none());
-        // These start no cycle: COPY data belongs to the cycle that started the COPY, and Flush and Terminate get no response.
+        // These messages start no request cycle: COPY data belongs to the cycle that started the COPY, and
+        // Flush and Terminate get no response.
         if !is_open && matches!(tag, b'd' | b'c' | b'f' | b'H' | b'X') {
             return match self.waiting.back_mut() {
                 Some(last) => {

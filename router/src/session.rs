@@ -25,7 +25,7 @@ use crate::{login, metrics, packet, session_state};
 const CLIENT_PART: usize = 1 << 20;
 /// Engine messages longer than this are forwarded in parts. A session cannot survive losing its engine in the middle of one.
 const ENGINE_PART: usize = 64 << 10;
-/// The grace period for a superseded engine to deliver its last responses.
+/// How long the router still waits for responses from an engine that has been replaced.
 const LAST_WORDS: Duration = Duration::from_millis(25);
 /// Delay between attempts to connect to a writer that appears to be available.
 const AGAIN: Duration = Duration::from_millis(5);
@@ -453,7 +453,7 @@ impl Session {
             let restored = match backend.restore_session(&self.session_state, fresh, block).await {
                 Ok(restored) => restored,
                 Err(error) => {
-                    tracing::debug!(%error, "a session could not be moved yet");
+                    tracing::debug!(%error, "could not move a session to another engine yet");
                     self.router.engines.report_unreachable(&backend.engine);
                     continue;
                 }
@@ -488,7 +488,8 @@ impl Session {
             let engine = self.side.engine(&engines.borrow_and_update(), &self.router.config, &tried);
             let Some(engine) = engine else {
                 let _waits = self.router.engines.register_waiter();
-                // The wait can only time out or succeed, because the router owns the sender.
+                // The result is ignored: a timeout is expected, and the channel cannot close because the
+                // router owns the sender.
                 let _ = timeout(left, engines.changed()).await;
                 continue;
             };
@@ -526,7 +527,7 @@ impl Session {
         Err(fatal(
             "57P03",
             message,
-            "Nothing that was acknowledged is lost. See `sextant status`, then connect again.",
+            "No acknowledged commit is lost. See `sextant status`, then connect again.",
         ))
     }
 }

@@ -81,7 +81,7 @@ impl RootSlots {
     pub const CATALOG: usize = 0;
     /// The slot for the commit table's directory.
     pub const COMMIT_TABLE: usize = 1;
-    /// The slot for the transaction id limit. No id at or above it has been allocated.
+    /// The slot for the transaction id limit. No transaction id at or above the limit has been assigned.
     pub const TXID_HIGH_WATER: usize = 2;
     /// The slot for the root of the undo log.
     pub const UNDO: usize = 3;
@@ -128,7 +128,7 @@ impl RootSlots {
 pub struct Usage {
     /// The number of pages ever allocated, including the control page.
     pub pages: u64,
-    /// The number of those pages that are on the free list.
+    /// The number of pages on the free list. They are included in `pages`.
     pub free: u64,
 }
 

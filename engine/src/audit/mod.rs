@@ -164,7 +164,7 @@ impl Trail {
             if let lost @ 1.. = std::mem::take(&mut waiting.lost) {
                 let record = AuditRecord {
                     times: lost,
-                    outcome: "in this engine's log alone".to_owned(),
+                    outcome: "recorded only in this engine's log".to_owned(),
                     ..self.record(AuditClass::Admin, "audit records lost")
                 };
                 waiting.put(record);

@@ -20,8 +20,9 @@ use crate::session::{Failure, codes};
 use crate::wire::cursor::Cursor;
 use crate::wire::{Wire, backend};
 
-/// The number of times that a login checks the throttle again when too many attempts are already being delayed. A successful
-/// login in the meantime clears the throttle. `POLL_INTERVAL` is the delay between the checks.
+/// How often a login rechecks the throttle before it is rejected, if the throttle's queue of delayed attempts
+/// is full. A successful login in the meantime clears the throttle. `POLL_INTERVAL` is the delay between the
+/// checks.
 const POLLS_MAX: u32 = 10;
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
 

@@ -12,8 +12,8 @@ use std::time::Duration;
 const FREE: u32 = 3;
 /// The first delay. Each further failure doubles it.
 const FIRST: Duration = Duration::from_millis(250);
-/// The maximum delay. Failures also expire one at a time at this interval, so guessing on many connections at once and then
-/// waiting gains nothing.
+/// The maximum delay. One recorded failure expires per such interval, so an attacker gains nothing by
+/// guessing on many connections at once and then waiting.
 const LONGEST: Duration = Duration::from_secs(8);
 /// An attempt that would have to queue for longer than this is rejected immediately.
 const QUEUE: Duration = Duration::from_secs(16);

@@ -129,8 +129,8 @@ impl Capacity {
         Capacity::within(bounds, None)
     }
 
-    /// Restores the cgroup's original limit. This must be explicit, because tasks that hold this value outlive the engine and it
-    /// is never dropped.
+    /// Restores the cgroup's original CPU limit. `Drop` cannot do this, because tasks that outlive the engine
+    /// keep this value alive.
     pub(crate) fn leave_cgroup(&self) {
         self.cgroup.lock().take();
     }

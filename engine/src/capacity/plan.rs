@@ -14,10 +14,10 @@ use std::time::Duration;
 /// The cache grows when this many recently evicted pages are read again per second. Below that rate, the reads cost less than the
 /// extra memory would.
 const CAME_BACK: u64 = 32;
-/// The fraction of the CPU allowance in use at which the allowance grows.
+/// The CPU allowance grows when the engine uses this fraction of it.
 const BUSY: f64 = 0.8;
-/// The average number of waiting session threads at which the CPU allowance grows. On a shared host, an engine can be throttled
-/// even though it uses little CPU.
+/// The CPU allowance also grows when, on average, this many session threads are waiting to run. On a shared
+/// host, an engine can be throttled even though it uses little CPU.
 const WAITING: f64 = 0.1;
 /// The minimum interval between two scale-down steps.
 const CALM: Duration = Duration::from_secs(60);
@@ -184,7 +184,7 @@ impl Plan {
         let is_wanted = used.processors >= BUSY * allowed || used.waiting >= WAITING;
         if is_wanted && allowed < *self.bounds.processors.end() {
             let why = format!(
-                "{:.2} processors were used, and {:.2} threads waited",
+                "{:.2} processors were used, and {:.2} threads were waiting to run",
                 used.processors, used.waiting
             );
             return Some((2.0 * allowed, why));

@@ -40,7 +40,8 @@ impl Heat {
     pub(super) fn hottest(&self) -> Vec<PageId> {
         let mut pages: Vec<_> =
             self.frames.iter().filter_map(|known| Some((Reverse(known.heat), known.page?))).collect();
-        // The sort is stable, so unused pages keep the order in which they were prewarmed, which was by usage.
+        // The sort is stable, so pages without hits stay in the order in which they were prewarmed, which
+        // reflects their usage before the restart.
         pages.sort_by_key(|(heat, _)| *heat);
         pages.into_iter().map(|(_, page)| page).collect()
     }

@@ -31,7 +31,7 @@ pub(crate) enum Next {
     Serve,
     /// Reopen the volume so that it accepts LSNs up to `reach`.
     Open {
-        /// The highest LSN that must fit; see [`sextant_volume::OpenOptions::reach`].
+        /// The highest LSN that the reopened volume must accept; see [`sextant_volume::OpenOptions::reach`].
         reach: Lsn,
     },
 }

@@ -111,7 +111,8 @@ impl RegionFollower<'_> {
         }
     }
 
-    /// Records in the metadata group where this volume's own log begins. No more upstream log is appended.
+    /// Completes a promotion: records in the metadata group the LSN at which this volume stops following the
+    /// other region.
     async fn leave(&self) -> Result<Next, VolumeError> {
         let lsn = self.volume.last();
         self.volume.wait_locally_durable(lsn).await?;
@@ -244,8 +245,8 @@ impl RegionFollower<'_> {
         Ok(Ok(()))
     }
 
-    /// Waits until the other region's volume has been promoted and has all the log written here. Only then may this volume, which
-    /// used to be the source, start to follow that one.
+    /// Used when replication reverses direction. Waits until the other region's volume has been promoted and
+    /// has all the log written here. Only then may this volume, the former source, start to follow it.
     async fn agree(&self, end: Lsn) -> Result<(), Stop> {
         let cluster = loop {
             match self.meta.cluster().await {

@@ -25,7 +25,7 @@ pub(crate) struct RegionReport {
     pub(crate) pages: Option<u64>,
     /// The LSN up to which the log is durable in this region.
     pub(crate) vdl: u64,
-    /// The age of `vdl`, in milliseconds.
+    /// The replication lag: the milliseconds since the other region's log reached `vdl`.
     pub(crate) lag_ms: Option<i64>,
     /// The bytes of log that this region lacks, according to the other region's last report.
     pub(crate) lag_bytes: u64,
@@ -38,7 +38,7 @@ struct Inner {
     standing: RegionReport,
     /// The durable points reported by the other region's writer that are not yet durable here.
     said: VecDeque<DurablePoint>,
-    /// The timestamp of the latest reported point that is durable here.
+    /// The other region's timestamp for its newest durable point that is also durable in this region.
     reached: i64,
     /// The other region's last reported VDL.
     end: Lsn,

@@ -38,7 +38,8 @@ use crate::{auto_pause, prewarm};
 
 /// The delay before looking for the writer again.
 const PAUSE: Duration = Duration::from_millis(100);
-/// How long a replica keeps serving stale reads after losing the writer, before it starts over.
+/// How long a replica keeps serving stale reads after losing the writer. It then ends its sessions and
+/// discards its cache.
 const ALONE: Duration = Duration::from_secs(60);
 /// The interval between checks for progress to report, and the maximum interval between reports.
 const POLL_INTERVAL: Duration = Duration::from_millis(10);
@@ -217,7 +218,8 @@ impl ReplicaTask {
         let mut look = interval(POLL_INTERVAL);
         look.set_missed_tick_behavior(MissedTickBehavior::Skip);
         let (mut told, mut at) = (ReplayProgress::default(), Instant::now());
-        // Count the writer's silence in timer ticks instead of clock time, so that a suspended replica does not blame the writer.
+        // Measure the time since the writer's last message in timer ticks instead of clock time. Otherwise a
+        // replica whose process was suspended would conclude that the writer had failed.
         let (mut can_commit, mut unheard) = (false, None::<Duration>);
         loop {
             let message = {
@@ -288,7 +290,8 @@ impl ReplicaTask {
             let floor = serving.progress(replay).floor;
             let found = self.connect(cluster, Some(replay.newest()), floor).await;
             match found.and_then(|found| replay.accept(&found.1).map(|()| found)) {
-                // The new volume's LSNs might continue where this cache ends, but they describe different pages.
+                // The name now refers to a different volume. The cache must not be reused, even if that
+                // volume's LSNs happen to match.
                 Ok((.., info)) if info.id != volume => {
                     return Err("the volume's name now refers to another volume".to_owned());
                 }

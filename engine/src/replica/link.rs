@@ -32,7 +32,7 @@ impl Link {
     ) -> Result<(Link, WriteHalf, FollowResponse), String> {
         match timeout(SILENCE, Link::introduce(address, token, follow)).await {
             Ok(opened) => opened,
-            Err(_) => Err("it does not answer the connection attempt".to_owned()),
+            Err(_) => Err("the connection attempt timed out".to_owned()),
         }
     }
 
@@ -55,7 +55,7 @@ impl Link {
         write.write_all(&out).await.map_err(|error| error.to_string())?;
         match link.next().await? {
             ToReplica::Welcome(welcome) => Ok((link, write, welcome)),
-            _ => Err("its handshake reply did not include the log's start position".to_owned()),
+            _ => Err("the handshake reply did not include the log's start position".to_owned()),
         }
     }
 
@@ -70,16 +70,16 @@ impl Link {
                 let head = String::from_utf8_lossy(&head).into_owned();
                 let status = head.lines().next().unwrap_or_default();
                 return Err(match status.split(' ').nth(1) {
-                    Some("404") => "its build is too old to support replication".to_owned(),
+                    Some("404") => "the writer's version does not support replication".to_owned(),
                     Some("401" | "403") => {
                         "authentication failed: this engine needs the same http_token, or a certificate of the cluster (tls_dir)"
                             .to_owned()
                     }
-                    _ => format!("it answered \"{status}\""),
+                    _ => format!("unexpected HTTP response \"{status}\""),
                 });
             }
             if self.buffer.len() > HEAD_MAX {
-                return Err("its response is not valid HTTP".to_owned());
+                return Err("the response is not valid HTTP".to_owned());
             }
             self.fill().await?;
         }

@@ -54,13 +54,14 @@ pub(crate) struct ReplicaStatus {
     pub(crate) peer: SocketAddr,
     /// The bytes of log that the replica has not applied.
     pub(crate) lag_bytes: u64,
-    /// The time from the writer's announcement of a durable point until the replica's report that it is visible.
+    /// The milliseconds from the writer's announcement of a durable LSN until the replica reported that LSN
+    /// as visible.
     pub(crate) lag_ms: f64,
     /// The LSN that new snapshots on the replica see.
     pub(crate) visible: u64,
     /// The LSN of the oldest snapshot in use on the replica.
     pub(crate) floor: u64,
-    /// Whether the follower stores the log in another region.
+    /// Whether this is a cross-region follower, which stores the log in its own volume.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub(crate) region: bool,
     /// The LSN up to which the replica has applied the log.

@@ -77,7 +77,7 @@ impl Writer {
 pub(super) async fn fetch_commit_lsn(address: &str) -> Result<Lsn, String> {
     let reported = http_get::get_json(address, "/newest", TIMEOUT).await?;
     reported["newest"].as_u64().map(Lsn).ok_or_else(|| {
-        reported["error"].as_str().unwrap_or("its version does not support this request").to_owned()
+        reported["error"].as_str().unwrap_or("the writer is too old for this request").to_owned()
     })
 }
 

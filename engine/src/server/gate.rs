@@ -77,7 +77,7 @@ impl Gate {
 #[derive(Debug)]
 pub(super) struct Pass {
     gate: Arc<Gate>,
-    /// When the thread acquired the pass.
+    /// The time at which the thread acquired its permit to run.
     since: Mutex<Option<Instant>>,
     is_held: AtomicBool,
 }
@@ -87,7 +87,7 @@ impl Pass {
         Pass { gate: Arc::clone(gate), since: Mutex::new(None), is_held: AtomicBool::new(false) }
     }
 
-    /// Acquires the pass before the thread runs a session, blocking if necessary.
+    /// Acquires this thread's permit to run sessions, blocking until one is free.
     pub(super) fn take(&self) {
         if !self.gate.is_closed.load(Relaxed) {
             return;
@@ -104,7 +104,7 @@ impl Pass {
         self.is_held.store(true, Relaxed);
     }
 
-    /// Releases the pass, if the thread holds it.
+    /// Releases this thread's permit to run sessions, if it holds one.
     pub(super) fn give_back(&self) {
         if self.is_held.swap(false, Relaxed) {
             self.gate.leave();

@@ -63,7 +63,7 @@ pub(crate) fn register() {
 pub(super) static STARTUPS: LazyLock<IntCounterVec> = LazyLock::new(|| {
     let opts = Opts::new(
         "sextant_sql_startups_total",
-        "Connections by startup outcome: session, cancel, refused, garbage, late, gone",
+        "Connections by startup outcome: session, cancel, refused, garbage (invalid startup), late (timed out), gone (disconnected)",
     );
     register_int_counter_vec!(opts, &["outcome"]).expect("registered once")
 });

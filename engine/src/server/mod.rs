@@ -32,7 +32,8 @@ use crate::auth::Authenticator;
 use crate::session::{NotificationHub, TerminationReason};
 use crate::time_travel::TimeTravel;
 
-/// The number of connections allowed in startup beyond the session limit, so that cancel requests reach a full server.
+/// The number of connections accepted beyond the session limit, so that cancel requests can reach a full
+/// server.
 const STARTUPS_EXTRA: usize = 64;
 
 /// The interval between updates of the session metrics.

@@ -67,7 +67,7 @@ pub(super) async fn read(
             Startup::Ssl | Startup::Gss => answer_in_clear(wire, b"N").await?,
             Startup::Cancel { process, secret } => {
                 if !registry.cancel(process, secret) {
-                    tracing::debug!(process, "a cancel request named no session, or had the wrong secret");
+                    tracing::debug!(process, "ignoring a cancel request: unknown process ID or wrong key");
                 }
                 return Ok(Opening::Cancelled);
             }

@@ -23,7 +23,7 @@ impl Session {
         let outcome = match done {
             Ok(_) => "done".to_owned(),
             Err(Failure::Sql(error) | Failure::Fatal(error)) => audited_failure(error),
-            Err(_) => "its client has gone".to_owned(),
+            Err(_) => "the client disconnected".to_owned(),
         };
         let text = statement.parsed.as_ref().map(|parsed| parsed.text.to_string()).unwrap_or_default();
         trail.note(AuditedChange { class, command: command.to_owned(), text, role: None, outcome });

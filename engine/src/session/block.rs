@@ -340,7 +340,7 @@ impl Session {
         true
     }
 
-    /// Whether notifications or cursors need work before the commit.
+    /// Whether the commit must first prepare notifications or materialize WITH HOLD cursors.
     fn has_to_prepare(&self) -> bool {
         self.mailbox.mark() > 0 || self.portals.has_cursors()
     }

@@ -121,7 +121,7 @@ impl Session {
         Ok(Cow::Borrowed("DECLARE CURSOR"))
     }
 
-    /// Takes over the cursor `name` that a routine left open, if there is one.
+    /// Converts the cursor `name`, if a function or procedure left it open, into a portal of this session.
     fn of_routine(&mut self, name: &str) -> Option<Portal> {
         let left = sextant_sql::take_cursor(self.block.txn.as_mut()?, name)?;
         let running =

@@ -23,10 +23,11 @@ use tokio::time::Instant;
 use super::{Interrupt, TerminationReason, codes};
 use crate::wire::Wire;
 
-/// How long a statement that is stopped still waits for a logged commit to become durable.
+/// How long an interrupted statement keeps waiting for its commit to become durable, if the commit record is
+/// already in the log.
 const COMMIT_GRACE: Duration = Duration::from_secs(1);
 
-/// What a stopped statement does once the commit that it was waiting for is durable.
+/// What an interrupted statement does after its pending commit has become durable.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum AfterCommit {
     /// The statement stops, because the commit was inside a procedure that has more work to do.
@@ -152,7 +153,8 @@ impl Guard {
             if after == AfterCommit::Stop {
                 return Err(error);
             }
-            // The task that wakes commits may not have reached this one yet.
+            // The commit is durable, but its future may not have been woken yet. Yield so that the task that
+            // wakes it can run.
             tokio::task::yield_now().await;
             match poll_fn(|cx| Poll::Ready(poll_with_commit_lsn(work.as_mut(), cx))).await {
                 (Poll::Ready(result), _) => return result,

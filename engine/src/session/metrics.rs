@@ -18,7 +18,7 @@ fn counter(name: &str, help: &str) -> IntCounter {
     register_int_counter!(name, help).expect("registered once")
 }
 
-/// Statements that completed, by kind. The counters of the kinds are resolved once.
+/// Statements that completed, by kind.
 static STATEMENTS: LazyLock<IntCounterVec> = LazyLock::new(|| {
     let opts = Opts::new("sextant_sql_statements_total", "Statements that completed, by kind");
     register_int_counter_vec!(opts, &["kind"]).expect("registered once")

@@ -98,7 +98,7 @@ pub struct Session {
     db: Arc<Database>,
     context: SessionContext,
     settings: Arc<SharedSettings>,
-    /// The settings generation that `context` reflects.
+    /// The value of `Settings::generation` when the settings were last copied into `context`.
     settings_in_context: u64,
     guard: Guard,
     block: Block,

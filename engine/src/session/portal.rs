@@ -40,7 +40,8 @@ impl Statement {
         self.with_parameters().map_or(&[], |plan| &plan.parameters)
     }
 
-    /// Returns the plan that takes the statement's parameters.
+    /// Returns the plan to which parameters are bound: the statement's own, or for DECLARE that of the
+    /// cursor's query.
     pub(super) fn with_parameters(&self) -> Option<&Arc<PreparedPlan>> {
         self.plan.as_ref().or(self.of_cursor.as_ref())
     }
@@ -120,7 +121,7 @@ pub(super) struct Statements {
     named: HashMap<Box<str>, Arc<Statement>>,
     /// The names created or removed since the last `take_changed`. `None` until tracking starts.
     changed: Option<Vec<Box<str>>>,
-    /// The list behind `pg_prepared_statements`.
+    /// The rows that `pg_prepared_statements` shows.
     listed: Arc<PreparedStatements>,
 }
 

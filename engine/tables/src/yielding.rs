@@ -15,7 +15,7 @@ use std::time::{Duration, Instant};
 /// The time slice for which a task may run before it yields.
 pub const TIME_SLICE: Duration = Duration::from_millis(1);
 
-/// The number of short steps per clock check, since reading the clock costs as much as some steps.
+/// The clock is read only once per this many short steps, because reading it can cost as much as a step.
 const STEPS: u32 = 16;
 
 thread_local! {

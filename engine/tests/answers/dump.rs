@@ -14,19 +14,21 @@ use crate::session::Session;
 const ORIGINAL: &str = "postgres";
 const RESTORED: &str = "restored";
 
-/// Lists a query for the contents of each table, view and sequence.
+/// A query that generates one statement per table, view and sequence, which selects its contents.
 const CONTENTS: &str = "select format(case relkind when 'S' then 'select last_value, is_called from %I.%I' else 'table %I.%I' end, nspname, relname) \
     from pg_class c join pg_namespace n on n.oid = relnamespace \
     where relkind in ('r', 'p', 'v', 'm', 'S') and nspname !~ '^pg_' and nspname <> 'information_schema' order by 1";
 
-/// Lists the statements that refresh the materialized views, as a restore does.
+/// A query that generates a REFRESH statement for each populated materialized view. A restore refreshes the
+/// same views.
 const REFRESHES: &str = "select 'refresh materialized view ' || oid::regclass from pg_class where relkind = 'm' and relispopulated order by oid";
 
-/// Words in queries whose answers belong to one copy of a database.
+/// Queries that contain one of these words are not compared, because their results can differ between a
+/// database and its restored copy.
 const OF_ONE_COPY: [&str; 8] =
     ["pg_", "information_schema", "oid", "ctid", "xmin", "xmax", "current_database", "current_catalog"];
 
-/// Whether a file creates so few objects that only `.ci/long` dumps it.
+/// Whether a test file creates so few objects that its dump test runs only in the long CI job (`.ci/long`).
 pub(crate) fn is_left_to_long_runs(cases: &[Case]) -> bool {
     cases.iter().filter(|case| case.sql.to_lowercase().starts_with("create ")).count() < 12
 }
@@ -72,7 +74,8 @@ pub(crate) fn differences(address: SocketAddr, name: &str, cases: &[Case]) -> Re
         .filter(|case| is_repeatable_query(case))
         .map(|case| (case.sql.as_str(), case.answer.clone()));
     for (sql, expected) in contents.into_iter().chain(queries) {
-        // The original must still give the answer: the file may have changed the data since, or the query may be volatile.
+        // Report a difference only if the original database still returns the expected result. Later
+        // statements may have changed the data, or the query may be volatile.
         let actual = restored.run(sql);
         if !is_same(&actual, &expected) && is_same(&original.run(sql), &expected) {
             writeln!(found, "after the restore, {}\n{actual}instead of\n{expected}", sql.trim_end())?;
@@ -118,7 +121,7 @@ fn dump(address: SocketAddr, database: &str, file: &Path) -> Result<Vec<String>,
         .collect())
 }
 
-/// Runs `pg_dump` or `psql` with `--file`. Fails if the tool does, or if `pg_dump` warns.
+/// Runs `pg_dump` or `psql` with `--file`. Returns an error if the tool fails or `pg_dump` prints a warning.
 fn run(
     tool: &str,
     address: SocketAddr,

@@ -15,7 +15,7 @@
 use std::fmt::{self, Display, Formatter};
 use std::path::Path;
 
-/// Runs before each file.
+/// The statement that runs before each test file.
 pub(crate) const SETUP: &str = "create schema answers";
 
 /// The comment that the recorder (`RECORD=1`) adds to a table that can be partitioned without changing any expected result.

@@ -82,7 +82,8 @@ async fn open(store: Arc<MemoryStore>, level: FeatureLevel) -> Result<Arc<Databa
     Ok(Database::open_at_level(BufferPool::new(store, 32 << 20)?, std::env::temp_dir(), level).await?)
 }
 
-/// Restarts a volume with and without migrating its catalog, and describes the objects that then differ.
+/// Reopens a volume once with and once without catalog migration, and describes the catalog objects that
+/// differ between the two.
 async fn migration_differences(store: &MemoryStore) -> Result<Vec<String>, Failed> {
     let store = store.crash();
     let before = open(store.branch(), OLD_LEVEL).await?;

@@ -6,7 +6,8 @@ use crate::file::{Answer, Case};
 use crate::partitioned;
 use crate::session::Session;
 
-/// Parts of the statements whose catalog rows the migration to format 16 moves.
+/// A test file runs in `Mode::Migrated` if it contains one of these SQL fragments. They involve the catalog
+/// rows that the migration to format 16 moves.
 const MIGRATED: [&str; 11] = [
     "create cast",
     "create collation",
@@ -31,11 +32,11 @@ pub(crate) enum Mode {
     Migrated,
     /// The vectorized executor and storage filters work on tables of any size.
     Vectorized,
-    /// Like `Vectorized`, but with parallel workers and with spilling from the first row.
+    /// Like `Vectorized`, but with parallel workers, and sorts and hashes spill to disk from their first row.
     Forced,
-    /// Only the row executor, in memory, on plans without optional rewrites.
+    /// Statements use only the row executor, do not spill to disk, and are planned without optional rewrites.
     Literal,
-    /// The marked tables are partitioned.
+    /// Tables marked with the comment "Also run with partitions" are created as partitioned tables.
     Partitioned,
     /// The database is dumped and restored after the file, and the two copies are compared.
     Dumped,
@@ -57,7 +58,8 @@ impl Mode {
         format!("{self:?}").to_lowercase()
     }
 
-    /// A file can exempt itself from a mode in its first comment, with a reason.
+    /// Whether a test file with these cases runs in this mode. A file can opt out in its first comment,
+    /// giving a reason.
     pub(crate) fn applies_to(self, cases: &[Case]) -> bool {
         let exemption = format!("-- Not run in mode {}:", self.name());
         let is_exempt = cases.first().is_some_and(|case| case.comment.contains(&exemption));
@@ -128,7 +130,8 @@ impl Mode {
         };
         rows(expected) == rows(actual)
             && match self {
-                // Messages name the partition and its indexes.
+                // Compare errors by SQLSTATE only, because their messages name a partition or its index
+                // instead of the table.
                 Mode::Partitioned => expected.sqlstate() == actual.sqlstate(),
                 _ => expected.error == actual.error && expected.expects_notes(&actual.notes),
             }

@@ -29,7 +29,8 @@ pub(crate) fn all<'a>(files: impl Iterator<Item = &'a PathBuf>) {
     }
 }
 
-/// Copies the known-difference marks from the old answer's notes to PostgreSQL's new answer.
+/// Carries the known differences between Sextant and PostgreSQL (`---` and `--+` lines) over to a newly
+/// recorded answer.
 fn with_known_differences(mut new: Answer, old: &Answer) -> Answer {
     for known in &old.notes {
         let same = new.notes.iter_mut().find(|note| note.sender == Sender::Both && note.text == known.text);

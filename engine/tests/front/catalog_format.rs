@@ -44,7 +44,7 @@ async fn migrated_databases(database: &Database) -> Vec<bool> {
     all
 }
 
-/// Fills a new volume at the level of release 0.2.0. No task writes to it once this returns.
+/// Creates and fills a volume at the feature level of release 0.2.0. No task writes to it after this returns.
 fn old_volume() -> Arc<MemoryStore> {
     let store = MemoryStore::new();
     Runtime::new().expect("a runtime").block_on(async {
@@ -85,7 +85,8 @@ fn a_crash_leaves_all_databases_in_the_old_format_or_all_in_the_new_one() {
         let mut new = store.batches().len();
         assert!(!check_crashed(store.crash_after(old), &original).await);
         assert!(check_crashed(store.crash_after(new), &original).await);
-        // The bisection crashes ever closer to the commit, and finally just before and just after it.
+        // Bisect over the crash points, so that the test covers those just before and just after the
+        // migration's commit.
         while new - old > 1 {
             let count = old.midpoint(new);
             match check_crashed(store.crash_after(count), &original).await {

@@ -43,7 +43,8 @@ fn told(said: &[Message]) -> String {
     said.iter().map(one).collect::<Vec<_>>().join(" ")
 }
 
-/// Returns once a commit has released the lock that its transaction held on the table, and so is in the log.
+/// Waits until the committing transaction has released its table lock, which shows that its commit record is
+/// in the log.
 async fn logged(boss: &Client) {
     tokio::time::sleep(MOMENT).await;
     let held = "select count(*) from pg_locks where relation = 't'::regclass";

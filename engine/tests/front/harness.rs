@@ -58,7 +58,7 @@ impl Front {
     }
 }
 
-/// Fails the test instead of hanging.
+/// Awaits `work` with a timeout, so that the test fails instead of hanging.
 pub(crate) async fn in_time<T>(work: impl Future<Output = T>) -> T {
     tokio::time::timeout(Duration::from_secs(20), work).await.expect("in time")
 }

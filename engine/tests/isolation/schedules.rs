@@ -17,8 +17,8 @@ use crate::postgres::{self, Postgres};
 use crate::script::Script;
 
 const ORDINARY: Range<u64> = 0..40;
-/// The maximum number of times that a schedule is run on PostgreSQL to find a matching result, because PostgreSQL wakes the
-/// waiters for a row in varying order. The first run matches for all but a few seeds (27).
+/// The maximum number of times that a schedule is run on PostgreSQL to find a matching result, because
+/// PostgreSQL wakes the waiters for a row in varying order. Only a few seeds need more than one run.
 const ROUNDS: usize = 20;
 const STEPS: usize = 22;
 

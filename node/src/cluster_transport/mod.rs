@@ -260,7 +260,7 @@ impl ClusterTls {
                 self.note_plain(peer);
                 Ok(Stream::Plain(open(peer).await?))
             }
-            Err(error) => Err(io::Error::new(error.kind(), format!("no TLS with {peer}: {error}"))),
+            Err(error) => Err(io::Error::new(error.kind(), format!("TLS to {peer} failed: {error}"))),
         }
     }
 
@@ -290,7 +290,7 @@ impl ClusterTls {
             if first != [HANDSHAKE_RECORD] {
                 return match takes_plain {
                     true => Ok(Stream::Plain(stream)),
-                    false => Err(stranger("it does not speak TLS".to_owned())),
+                    false => Err(stranger("the peer does not speak TLS".to_owned())),
                 };
             }
             let stream = acceptor.accept(stream).await.map_err(|error| stranger(error.to_string()))?;
@@ -299,7 +299,7 @@ impl ClusterTls {
         };
         match timeout(HANDSHAKE_TIMEOUT, learn).await {
             Ok(learned) => learned,
-            Err(_) => Err(stranger(format!("it did not finish its handshake within {HANDSHAKE_TIMEOUT:?}"))),
+            Err(_) => Err(stranger(format!("the TLS handshake timed out after {HANDSHAKE_TIMEOUT:?}"))),
         }
     }
 }

@@ -85,7 +85,7 @@ impl DataKey {
         let mut wrapped = [0; WRAPPED];
         let done =
             AesKek::new(&AES_256, master.bytes()).and_then(|kek| kek.wrap(&*self.0, &mut wrapped).map(drop));
-        done.map_err(|_| io(io::Error::other("the keys cannot be wrapped")))?;
+        done.map_err(|_| io(io::Error::other("cannot encrypt the data keys")))?;
         let stored = Stored { version: VERSION, cipher: CIPHER.to_owned(), key: hex::encode(wrapped) };
         serde_json::to_vec_pretty(&stored)
             .map_err(io::Error::from)

@@ -27,9 +27,9 @@ const LEAF_LOG: usize = 256;
 pub enum RunFilter<'r> {
     /// Skips entries whose key already exists. The old value remains.
     New,
-    /// Like `New`, but for a unique index, whose keys end in a row id of the given length in bytes. An entry is also skipped if
-    /// an adjacent key is, or may be, the same apart from that suffix. The positions of those entries in the run are added to the
-    /// list.
+    /// Like `New`, but for a unique index. The first field is the length in bytes of the row id that ends
+    /// each key. An entry is also skipped if an adjacent key is, or may be, the same apart from its row id.
+    /// The second field collects the positions of those entries in the run.
     Alone(usize, &'r mut Vec<usize>),
 }
 
@@ -49,9 +49,10 @@ impl RunFilter<'_> {
     }
 }
 
-/// The part of a run that one leaf accepts.
+/// The entries of a sorted run that will be inserted into one leaf.
 struct LeafInsertPlan {
-    /// The position of each accepted entry in the run, and the position in the node before which it is inserted.
+    /// One pair per entry to insert: its index in the run, and the index of the leaf's entry before which it
+    /// goes.
     entries: Vec<(usize, usize)>,
     /// The number of run entries that were accepted or skipped.
     done: usize,
@@ -59,7 +60,7 @@ struct LeafInsertPlan {
     is_full: bool,
 }
 
-/// Returns an upper bound on the log bytes that one MTR needs to insert the start of a run.
+/// Returns an upper bound on the log bytes that one call of [`Tree::insert_run`] writes for these entries.
 #[must_use]
 pub fn max_run_log_bytes(run: &[RunEntry<'_>]) -> u64 {
     let most = LEAVES_AT_ONCE * CAPACITY;
@@ -193,7 +194,7 @@ fn holds(node: Node<'_>, key: &[u8]) -> bool {
     key >= node.low() && node.high().is_none_or(|high| key < high)
 }
 
-/// Chooses the entries of a run that belong to a node, as long as they fit.
+/// Chooses the leading entries of `run` that are in the node's key range and fit in its free space.
 fn take(node: Node<'_>, run: &[RunEntry<'_>], admit: &mut RunFilter<'_>) -> LeafInsertPlan {
     let prefix = node.prefix_len();
     let mut taken = LeafInsertPlan { entries: Vec::new(), done: 0, is_full: false };
@@ -204,7 +205,8 @@ fn take(node: Node<'_>, run: &[RunEntry<'_>], admit: &mut RunFilter<'_>) -> Leaf
         if !ascends || !is_legal(entry) || !holds(node, key) {
             break;
         }
-        // Adjacent entries of the run are often adjacent in the node, so try that before searching.
+        // An entry often goes directly after the previous one, so try that position before searching the
+        // node.
         let place = match from < node.count() && node.suffix(from) < &key[prefix..] {
             true => node.search(key),
             false if node.has_key(from, key) => Ok(from),
@@ -252,7 +254,7 @@ fn is_alone(node: Node<'_>, at: usize, stem: &[u8], len: usize) -> bool {
         && !(at < node.count() && is_rival(at))
 }
 
-/// Stages the insertion of the entries that a leaf accepted.
+/// Stages the insertion of the entries that `take` chose for this leaf.
 fn insert_taken(mtr: &mut MiniTxn<'_>, leaf: PageHandle, run: &[RunEntry<'_>], taken: &[(usize, usize)]) {
     let (Some((first, at)), Some((last, end))) = (taken.first(), taken.last()) else { return };
     let prefix = Node(mtr.bytes(leaf)).prefix_len();

@@ -24,12 +24,12 @@ pub struct PositionHint {
     leaf: Option<FrameLocation>,
     /// The position of the entry that follows the last entry found.
     next: usize,
-    /// Whether the last key looked up was far from the previous one in the tree.
+    /// Whether the last two keys looked up are far apart in the tree.
     apart: bool,
 }
 
 impl PositionHint {
-    /// Whether the last key looked up was far from the previous one in the tree, which suggests that the next key will be too.
+    /// Whether the last two keys looked up are far apart in the tree, which suggests a random access pattern.
     #[must_use]
     pub fn is_scattered(&self) -> bool {
         self.apart
@@ -116,7 +116,7 @@ impl Tree {
     pub(super) fn damaged(&self) -> StorageError {
         StorageError::Corrupt {
             page: self.root,
-            what: "it is not a B+tree root, or some nodes of its tree are unreachable",
+            what: "the page is not a B+tree root, or some nodes of its tree are unreachable",
         }
     }
 

@@ -5,7 +5,8 @@ use crate::mtr::{MiniTxn, PageHandle};
 /// The approximate overhead of a patch in bytes. Two differing ranges are merged if no more equal bytes than this lie between
 /// them.
 const PATCH_COST: usize = 4;
-/// The approximate size of a move patch in bytes. Shorter ranges are logged as data instead.
+/// The approximate size in bytes of a patch that moves data within a page. For a shorter range, logging the
+/// bytes is cheaper.
 const MOVE_COST: usize = 8;
 
 /// Calls `f` for each range in which the equally long `old` and `new` differ, merging nearby ranges.
@@ -34,7 +35,7 @@ pub(super) fn stage_bytes(mtr: &mut MiniTxn<'_>, h: PageHandle, at: usize, new: 
 /// Stages writing `new` at offset `at`, logging only the bytes that differ from those now at `source`. The caller ensures that
 /// those bytes are at `at` by the time this patch is applied.
 fn stage_diff(mtr: &mut MiniTxn<'_>, h: PageHandle, at: usize, source: usize, new: &[u8]) {
-    // A typical change has at most two ranges.
+    // In a typical change, at most two byte ranges differ.
     let mut ranges = Vec::new();
     differences(&mtr.bytes(h)[source..source + new.len()], new, |from, to| ranges.push((from, to)));
     for (from, to) in ranges {

@@ -9,7 +9,7 @@ use super::Tree;
 use super::descend::Target;
 use crate::buffer::BufferPool;
 
-/// The bits of the last byte in which keys that share a hint may differ.
+/// A mask for the last byte of a key. Keys that differ only in these bits share a leaf hint.
 const RANGE: u8 = 0x0f;
 /// The hash multiplier, an odd number with well-mixed bits (2^64 / golden ratio).
 const ODD: u64 = 0x9e37_79b9_7f4a_7c15;

@@ -45,7 +45,7 @@ impl<'a> Leaf<'a> {
 
 /// The result of [`Tree::copy_leaf`].
 pub struct CopiedLeaf {
-    /// The position of the first entry at or after the bound.
+    /// The index of the leaf's first entry that satisfies the scan's lower bound.
     pub first: usize,
     /// The point at which the scan continues after this leaf.
     pub next: Resume,

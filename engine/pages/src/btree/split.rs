@@ -77,8 +77,8 @@ impl<'a> Overfull<'a> {
             let separator = self.separator(left).len();
             low + separator + bytes <= CAPACITY && separator + high + total - bytes <= CAPACITY
         };
-        // An entry at either end of the node splits it there. The second candidate is one entry further in, for when the first
-        // leaves no room for the new fence.
+        // If the new entry is the node's first or last, split next to it. The fallback split point is one
+        // entry closer to the middle, in case the first leaves no room for the new fence key.
         let at_edge = match self.incoming.at {
             _ if self.incoming.replaces => [None, None],
             at if at + 1 == count => [count.checked_sub(1), count.checked_sub(2)],

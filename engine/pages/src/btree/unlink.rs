@@ -18,7 +18,8 @@ use crate::mtr::{MiniTxn, PageHandle};
 use crate::space::{PAGE_TYPE, page_type};
 
 impl Tree {
-    /// Unlinks a leaf whose last entry is being removed. Returns false and stages nothing if that is not possible now.
+    /// Unlinks a leaf whose last entry is being removed. Returns false and stages nothing if the leaf has to
+    /// stay in the tree.
     pub(super) fn unlink(&self, mtr: &mut MiniTxn<'_>, leaf: PageHandle) -> Step<bool> {
         let low = Node(mtr.bytes(leaf)).low().to_vec();
         if low.is_empty() {

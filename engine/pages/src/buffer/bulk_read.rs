@@ -15,11 +15,11 @@ use super::pool::FrameLocation;
 use super::{BufferPool, StorageError};
 use crate::sync::Ordering;
 
-/// The number of consecutive scan pages for which one caching decision is made, so that uncached pages are adjacent and can be
-/// read with few requests.
+/// A large scan decides whether to cache its pages in groups of this many. The uncached pages are then
+/// adjacent, and can be read with few requests.
 const PAGES_PER_GROUP: usize = 256;
-/// The eviction clock hand advances during only one in this many groups of pages. A full turn of the clock within one scan would
-/// evict pages that the next scan needs.
+/// A large scan advances the eviction clock hand for only one in this many page groups. If the hand made a
+/// full turn within one scan, it would evict pages that the next scan needs.
 const GROUPS_PER_CLOCK_ADVANCE: usize = 4;
 
 impl BufferPool {
@@ -48,8 +48,8 @@ impl BufferPool {
         }
     }
 
-    /// Returns how many of the `pages` uncached pages that a large scan needs can stay in the cache. The eviction clock hand
-    /// advances as if all of them were read.
+    /// Given that a large scan needs `pages` uncached pages, returns how many of them the cache can keep. The
+    /// eviction clock hand advances as if all of them were read.
     pub(super) fn room_for_scan(&self, pages: usize) -> usize {
         let promised = self.bulk_read_free_frames.load(Ordering::Relaxed)
             + self.prefetches_in_flight.load(Ordering::Relaxed);

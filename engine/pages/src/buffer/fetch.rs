@@ -28,9 +28,10 @@ use crate::sync::{Instant, WaitTimer, sleep, timeout, yield_now};
 
 /// The time that a fetch waits for a frame before it reports a full cache.
 const FRAME_WAIT: Duration = Duration::from_millis(if cfg!(test) { 3_000 } else { 10_000 });
-/// The shorter time that a step waits for a frame while it holds pins, because other tasks may be waiting for the pinned frames.
+/// Replaces `FRAME_WAIT` while the caller holds pins. It is shorter, because other tasks may be waiting for
+/// the pinned frames.
 pub(super) const FRAME_WAIT_WITH_PINS: Duration = Duration::from_millis(if cfg!(test) { 50 } else { 100 });
-/// The longest single wait before the frames are scanned again.
+/// The longest time that a fetch sleeps before it searches for an evictable frame again.
 const NAP: Duration = Duration::from_millis(20);
 
 /// A guard for a page's entry in `Shard::loading`, which removes the entry when dropped. `P` is a reference or `Arc` to the pool.
@@ -170,8 +171,8 @@ impl BufferPool {
         }
     }
 
-    /// Makes a fetched page resident after applying the records buffered during the fetch, unless it would be newer than the other
-    /// pages.
+    /// Applies the log records buffered during the fetch and makes the page resident. On a replica, a page
+    /// that is ahead of log replay is not installed yet.
     fn install<'a>(&'a self, page: PageId, mut claimed: Claimed<'a>) -> Result<Installed<'a>, StorageError> {
         let mut shard = self.table.shard(page);
         if let Some(load) = shard.loading.get_mut(&page) {

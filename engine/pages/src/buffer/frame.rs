@@ -29,8 +29,8 @@ const CLAIMED: u32 = 1 << 31;
 const NO_PAGE: u64 = u64::MAX;
 /// The page id of a frame whose memory was released to the operating system.
 const GIVEN_BACK: u64 = u64::MAX - 1;
-/// The number of times that the scan which loaded a bulk-read page may pin it itself, because the scan may wait for the page and
-/// then look it up again. More pins mean that another reader uses the page.
+/// A bulk-read page that is pinned more often than this has a reader other than the scan that loaded it. The
+/// scan itself pins the page up to twice: when it waits for the page, and when it looks it up.
 const PINS_OF_A_SCAN: u8 = 2;
 
 /// The descriptor of one frame, which occupies half a CPU cache line.
@@ -278,7 +278,7 @@ impl Arena {
     /// Claims frame `n` if it is not pinned. The caller holds the lock of the shard of the frame's page.
     pub(super) fn claim(&self, n: u32) -> Option<Claimed<'_>> {
         let pins = &self.frame(n).pins;
-        // Acquire: makes the writes of the last pin holder visible.
+        // `Acquire` ordering makes the writes of the last pin holder visible.
         pins.compare_exchange(0, CLAIMED, Ordering::Acquire, Ordering::Relaxed).ok()?;
         self.frame(n).bulk_read_pins.store(0, Ordering::Relaxed);
         Some(Claimed { arena: self, frame: n })
@@ -322,7 +322,7 @@ pub(super) struct Pinned<'a> {
 
 impl Drop for Pinned<'_> {
     fn drop(&mut self) {
-        // Release: pairs with the claim's acquire.
+        // `Release` ordering pairs with the `Acquire` in `Arena::claim`.
         self.arena.frame(self.frame).pins.fetch_sub(1, Ordering::Release);
     }
 }
@@ -460,13 +460,14 @@ impl<'a> Claimed<'a> {
         self
     }
 
-    /// Ends the claim without evicting the frame's page.
+    /// Gives up exclusive ownership of the frame and leaves its page in the cache.
     pub(super) fn keep(self) {
         self.end(0);
         std::mem::forget(self);
     }
 
-    /// Ends the claim with `page` in the frame and one pin on it. The caller then maps the page to the frame.
+    /// Records that the frame now holds `page`, and converts the exclusive claim into a pin. The caller then
+    /// adds the page to the page table.
     pub(super) fn holds(self, page: PageId) -> Pinned<'a> {
         let (arena, frame) = (self.arena, self.frame);
         arena.frame(frame).page.store(page.0, Ordering::Relaxed);

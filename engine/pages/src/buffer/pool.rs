@@ -104,7 +104,8 @@ impl Deref for ReadGuard<'_> {
     }
 }
 
-/// A page and the frame in which it was last seen, and most likely still is.
+/// A page id and the cache frame that held the page when it was last read. The page may have been evicted
+/// since.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct FrameLocation {
     pub(crate) page: PageId,
@@ -334,7 +335,8 @@ impl BufferPool {
         }
         let storable = self.store.storable();
         let mut lowest = Lsn::MAX;
-        // The first pass clears the reference bits, and the second finds frames that were not used since.
+        // Sweep the frames twice: the first pass clears the reference bits, and the second finds frames whose
+        // bit is still clear.
         for _ in 0..2 * self.arena.len() {
             let frame = self.next_frame();
             if !self.arena.is_idle(frame) {

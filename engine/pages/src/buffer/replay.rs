@@ -37,7 +37,8 @@ struct Change {
 pub(super) enum Fetched {
     /// The page contains every change that the replica has applied and no later one, so it can be installed.
     Ready,
-    /// The page is newer than the other pages, so it must wait briefly.
+    /// The page contains log records that the replica has not replayed yet, so it cannot be installed until
+    /// replay catches up.
     Early,
     /// Too many records arrived to buffer, so the page must be fetched again.
     Again,
@@ -80,7 +81,8 @@ impl BufferedRecords {
 
 /// Applies a record unless the page already contains it.
 fn change_page(record: &Record<'_>, target: &mut [u8; PAGE_SIZE]) -> Result<(), StorageError> {
-    // This is the volume's first record for a page inherited from its origin, and it contains the whole page.
+    // In a clone or restored volume, the first record for a page inherited from the origin contains the whole
+    // page.
     if record.prev_page == Lsn::ZERO && page::lsn(target) < record.links.lsn {
         target.fill(0);
     }
@@ -88,7 +90,7 @@ fn change_page(record: &Record<'_>, target: &mut [u8; PAGE_SIZE]) -> Result<(), 
         Ok(()) | Err(ApplyError::AlreadyApplied { .. }) => Ok(()),
         Err(error) => {
             tracing::error!(page = %record.page, %error, "a log record from the writer cannot be applied to a cached page");
-            let what = "a log record from the writer cannot be applied to it";
+            let what = "a log record from the writer cannot be applied to the page";
             Err(StorageError::Corrupt { page: record.page, what })
         }
     }

@@ -18,7 +18,7 @@ use crate::sync::yield_now;
 const FIRST_RESERVATION: u64 = 2048;
 /// The maximum number of pins that a step keeps between attempts. A step that misses this many pages is not making progress.
 const MAX_PINS: usize = 64;
-/// The number of pages beyond the one being allocated whose protection groups are created in advance.
+/// Protection groups are created in advance for this many pages after the page being allocated.
 const PAGES_AHEAD: u64 = 64;
 
 /// A reservation of log space, which is released if it is dropped unused.

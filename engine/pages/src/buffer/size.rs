@@ -50,7 +50,8 @@ impl BufferPool {
             let emptied: Vec<_> = part.clone().filter_map(|n| self.empty(n as u32, storable)).collect();
             parts += usize::from(!emptied.is_empty());
             self.arena.give_back(emptied);
-            // A frame is still pinned, or its page has no frame to move to.
+            // Shrinking cannot continue if a frame is still pinned, or if no other frame was free to take its
+            // page.
             if part.clone().any(|n| !self.arena.is_given_back(n as u32)) {
                 break;
             }

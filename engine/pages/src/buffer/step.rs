@@ -27,5 +27,5 @@ impl From<StorageError> for StepInterruption {
     }
 }
 
-/// The result of a step.
+/// The result of a step, which is a synchronous operation on cached pages that is rerun if it is interrupted.
 pub type Step<T> = Result<T, StepInterruption>;

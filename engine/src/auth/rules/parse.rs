@@ -128,7 +128,7 @@ fn options<'a>(
     method: Method,
     kind: &str,
 ) -> Result<ClientCertificate, String> {
-    // The method `cert` also checks the common name.
+    // The method `cert` implies `clientcert=verify-full`, which checks the certificate's common name.
     let is_cert = method == Method::Certificate;
     let mut certificate = if is_cert { ClientCertificate::Named } else { ClientCertificate::Any };
     for word in words {

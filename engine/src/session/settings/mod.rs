@@ -385,7 +385,7 @@ impl Settings {
         self.number(name, Unit::Seconds).map(Duration::from_secs)
     }
 
-    /// Returns a setting that is a count, or `None` for the system default.
+    /// Returns the value of a setting such as `tcp_keepalives_count`, or `None` for the system default.
     #[must_use]
     pub fn count(&self, name: &str) -> Option<u32> {
         self.number(name, Unit::None).and_then(|count| u32::try_from(count).ok())

@@ -13,8 +13,8 @@ fn invalid(name: &str, value: &str) -> SqlError {
     )
 }
 
-/// Whether the engine ignores a canonical value that would change results in PostgreSQL. Earlier releases accepted these values, so
-/// they cause a warning instead of an error.
+/// Whether this value has no effect in Sextant although it would change results in PostgreSQL. Earlier
+/// releases accepted such values, so they cause a warning instead of an error.
 pub(super) fn is_ignored(setting: &str, value: &str) -> bool {
     match setting {
         "array_nulls" | "backslash_quote" => value == "off",

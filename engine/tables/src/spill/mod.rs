@@ -79,7 +79,8 @@ impl Spill {
         Arc::new(Spill::counting(dir, None))
     }
 
-    /// Creates a child with its own counters, to measure one operator.
+    /// Creates a `Spill` in the same directory with its own counters, to measure one operator. Its usage also
+    /// counts toward `self`.
     #[must_use]
     pub fn part(self: &Arc<Spill>) -> Arc<Spill> {
         Arc::new(Spill::counting(self.dir.clone(), Some(self.clone())))
@@ -170,7 +171,7 @@ pub struct Budget {
     held: usize,
     /// The peak memory use. It is published only on drop, to avoid contention on a shared cache line.
     peak: usize,
-    /// For an [eager](Budget::eager) budget, the total number of bytes ever charged.
+    /// The total number of bytes ever charged. It is `Some` only if spilling is forced.
     eager: Option<usize>,
 }
 

@@ -22,8 +22,8 @@ type Entry<P> = (Vec<u8>, P);
 /// The memory overhead of an entry, in bytes.
 const OVERHEAD: usize = 64;
 
-/// More entries than this are sorted on a blocking thread, because the sort cannot yield and would exceed a [time
-/// slice](crate::yielding).
+/// With more entries than this, the sort runs on a blocking thread, because it cannot yield and would exceed
+/// a [time slice](crate::yielding).
 const SORTED_HERE: usize = 4096;
 
 fn held<P: Payload>((key, payload): &Entry<P>) -> usize {
@@ -34,7 +34,7 @@ fn held<P: Payload>((key, payload): &Entry<P>) -> usize {
 pub struct Sorter<P> {
     entries: Vec<Entry<P>>,
     budget: Budget,
-    /// The number of leading entries that the caller needs.
+    /// The N of a top-N sort: only this many of the smallest entries are returned.
     keep: usize,
     /// The top-N cutoff. `keep` entries sort at or before this key, so later entries with an equal or greater key are discarded.
     last: Option<Vec<u8>>,

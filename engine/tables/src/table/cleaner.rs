@@ -51,7 +51,8 @@ async fn passes(system: Weak<TransactionSystem>, tables: ListTablesFn) {
 }
 
 impl Table {
-    /// Whether the cleaner may have work in this table. It need not be listed otherwise.
+    /// Whether the table may have dead rows, index entries or large values for the background cleaner to
+    /// remove.
     #[must_use]
     pub fn has_garbage(&self) -> bool {
         self.shared.garbage.len() > 0 || self.shared.garbage.overflow_count() > 0

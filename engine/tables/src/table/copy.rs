@@ -34,7 +34,8 @@ impl RowHistory {
     }
 }
 
-/// Reads the histories of all rows of a table, including deleted rows. The caller must block the table's writers.
+/// A scan that returns each row of a table with its older versions, including deleted rows. The caller must
+/// block the table's writers.
 pub struct HistoryScan {
     /// The key at which the next leaf starts, or `None` after the last leaf.
     from: Option<Bound<Vec<u8>>>,
@@ -47,7 +48,8 @@ impl Default for HistoryScan {
 }
 
 impl HistoryScan {
-    /// Returns the histories of the next leaf that has any, or `None` at the end.
+    /// Returns the next leaf's rows with their versions, skipping leaves that have none. Returns `None` at
+    /// the end of the table.
     pub async fn next_batch(&mut self, table: &Table) -> Result<Option<Vec<RowHistory>>, TxnError> {
         while let Some(start) = self.from.take() {
             let (rows, next) = copy_rows(table.system.pool(), &table.tree, start).await?;
@@ -108,7 +110,8 @@ impl Table {
         Ok(())
     }
 
-    /// Appends histories whose rows the caller has encoded again for the consecutive row ids from `first` on.
+    /// Appends rows with their older versions, under consecutive row ids starting at `first`. The caller has
+    /// already re-encoded the versions for those ids.
     pub async fn insert_reencoded(
         &self,
         txn: &mut Transaction,
@@ -122,7 +125,7 @@ impl Table {
         self.put_histories(txn, first, &histories).await
     }
 
-    /// Returns the history of a stored row, or `None` if no snapshot can see the row.
+    /// Returns the versions of a stored row that a snapshot may still see, or `None` if there are none.
     async fn history(&self, row: RowId, value: &[u8]) -> Result<Option<RowHistory>, TxnError> {
         yielding::yield_if_due_amortized().await;
         let horizon = self.system.horizon();
@@ -140,7 +143,7 @@ impl Table {
         Ok((!versions.is_empty()).then_some(RowHistory { row, versions }))
     }
 
-    /// Appends histories of `source` unchanged, with their large values.
+    /// Appends rows of `source` unchanged, with their older versions and large values.
     async fn copy_histories(
         &self,
         txn: &mut Transaction,

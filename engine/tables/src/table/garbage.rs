@@ -11,7 +11,7 @@ use parking_lot::Mutex;
 use super::{RowId, RowIds};
 use crate::txn::{METRICS, TxId};
 
-/// The maximum total weight of one table's queued candidates.
+/// The capacity of one table's cleanup queue, in the units of `GarbageKind::weight`.
 const LIMIT: usize = 100_000;
 
 /// An item that becomes garbage once its transaction has committed and is visible to all snapshots. A large value can also become
@@ -34,7 +34,8 @@ pub(super) enum GarbageKind {
     Entry(u32, Vec<u8>),
     /// The index entries of several keys that the row used to have in one index.
     Entries(u32, Vec<Vec<u8>>),
-    /// The row's large values: one was replaced, or one was written and a rollback would orphan it.
+    /// Large values of the row that may become unreferenced: replaced ones after a commit, and new ones after
+    /// a rollback.
     Values,
 }
 
@@ -98,7 +99,8 @@ impl Garbage {
         self.overflow_count.load(Ordering::Relaxed)
     }
 
-    /// Records that a full-table vacuum has covered `lost` dropped candidates.
+    /// Subtracts `lost` from the overflow count, after a full-table vacuum has cleaned up what did not fit in
+    /// the queue.
     pub(super) fn clear_overflow(&self, lost: u64) {
         self.overflow_count.fetch_sub(lost, Ordering::Relaxed);
     }

@@ -255,7 +255,8 @@ impl Index {
         table: &Table,
         row: RowId,
     ) -> Result<(), TxnError> {
-        // No real key is empty, so the old key always counts as changed.
+        // Pass an empty key as the new key. It differs from every real key, so the old entry is always queued
+        // for cleanup.
         self.note_obsolete(txn, table, &[], row).await
     }
 

@@ -77,8 +77,8 @@ impl IndexScan {
         };
         let mut resume = self.read_leaf(table.system.pool(), &from, out).await?;
         if let Some(tracked) = &self.tracked {
-            // The range that a leaf covers is known only after reading it. Register that range as read, then reread until it is
-            // stable.
+            // SSI requires a key range to be registered before it is read, but a leaf's range is known only
+            // afterward. So register the range and reread the leaf, until the range stops changing.
             loop {
                 tracked.reads(self.oid, &self.covered(&from, &resume))?;
                 let before = resume;

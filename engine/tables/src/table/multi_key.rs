@@ -141,8 +141,8 @@ impl Sweep<'_> {
     }
 }
 
-/// The sorted entries that the table's rows require. If the local disk fails, the list is treated as empty, so every entry is
-/// checked individually.
+/// The sorted entries that the index should contain, computed from the table's rows. If the local disk fails,
+/// the list is treated as empty, so vacuum checks every index entry individually.
 struct RequiredEntries {
     rest: Option<SortedReader<NeedsUniqueCheck>>,
     /// The first required entry that has not been skipped yet.

@@ -15,8 +15,8 @@ const FIRST: usize = 4;
 const MOST: usize = 256;
 /// The number of leaves in one request. They become readable when that request completes, independently of other requests.
 pub(super) const REQUEST: usize = 64;
-/// The number of already scanned leaves that a bulk read keeps cached, because an UPDATE or DELETE revisits the rows that its scan
-/// found.
+/// A bulk read keeps this many of its most recent leaves cached, because an UPDATE or DELETE revisits the
+/// rows that its scan found.
 const BEHIND: usize = 32;
 
 /// The prefetch state of a scan.

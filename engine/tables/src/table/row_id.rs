@@ -38,7 +38,8 @@ impl RowIds {
         if self.0.load(Ordering::Acquire) == 0 {
             let last = pool.run(|| tree.last_key_below(pool, &end_of_rows())).await?;
             let last = last.and_then(|key| key.try_into().ok()).map_or(0, u64::from_be_bytes);
-            // If this loses a race, the winner's value is correct, because no row is inserted before the counter is seeded.
+            // If another task has initialized the counter meanwhile, keep its value. That value is correct,
+            // because no row is inserted before initialization.
             let _ = self.0.compare_exchange(0, last + 1, Ordering::AcqRel, Ordering::Acquire);
         }
         Ok(())

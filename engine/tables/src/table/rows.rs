@@ -184,8 +184,9 @@ impl Table {
         Ok(self.system.pool().run(step).await?)
     }
 
-    /// Prefetches scattered rows into the CPU cache for [`Table::get_with_hint`]. `far` will be read several rows from now; `soon`,
-    /// which was passed as `far` earlier, within a few. This is cheap, and helps most on large tables.
+    /// Prefetches scattered rows into the CPU cache for [`Table::get_with_hint`], in two stages. Pass each
+    /// row first as `far`, well before it is read, and again as `soon`, shortly before. This is cheap, and
+    /// helps most on large tables.
     pub fn prefetch(&self, far: Option<RowId>, soon: Option<RowId>) {
         let [far, soon] = [far, soon].map(|row| row.map(|row| row_key(row.0)));
         self.tree.prefetch(

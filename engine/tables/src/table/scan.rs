@@ -33,7 +33,8 @@ pub struct TableScan {
     is_told: bool,
 }
 
-/// The cached visibility of the last committed transaction seen. Adjacent rows were usually written by the same one.
+/// Caches whether the snapshot sees the last committed transaction that the scan encountered. Adjacent rows
+/// were usually written by the same transaction.
 #[derive(Clone, Copy)]
 struct Last {
     id: TxId,

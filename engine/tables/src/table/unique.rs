@@ -46,7 +46,8 @@ impl Verdict {
                 self.decided = true;
                 self.conflict = Some(Some(txid));
             }
-            // That version lacks the key, but an older one may conflict if the transaction rolls back.
+            // The newest uncommitted version lacks the key, but an older version may conflict if the
+            // transaction rolls back.
             (_, None) => self.writer = Some(txid),
             // A version from an earlier subtransaction becomes current again after a rollback to a savepoint.
             (_, Some(head)) if has_key && txid != head => {

@@ -24,7 +24,8 @@ impl SnapshotAges {
         if self.notes.back().is_none_or(|(_, number)| *number < next) {
             self.notes.push_back((now, next));
         }
-        // The oldest snapshot was taken before the first sample with a greater number.
+        // The first sample whose counter exceeds `oldest` was recorded after that snapshot was taken. Earlier
+        // samples are not needed.
         while self.notes.len() > 1 && self.notes[0].1 <= oldest {
             self.notes.pop_front();
         }

@@ -35,7 +35,7 @@ async fn tidy(system: Weak<TransactionSystem>) {
             return;
         }
         match system.run_maintenance().await {
-            // A large pass suggests that more work is waiting.
+            // The pass reclaimed many pages, so more are probably waiting.
             Ok(report) if report.reclaimed >= MUCH => pause = INTERVAL / 50,
             Ok(_) => pause = INTERVAL,
             Err(error) if ends(&error, "undo reclamation") => return,

@@ -16,7 +16,7 @@ pub(crate) struct BulkInserts {
 /// A guard for a running bulk insertion, which ends when it is dropped.
 pub(crate) struct BulkInsertGuard<'r>(&'r BulkInserts);
 
-/// The number of bulk insertions that had ended at some moment.
+/// A saved count of finished bulk insertions, used to detect whether another one has run since.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct BulkInsertMark(u64);
 

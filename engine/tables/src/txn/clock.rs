@@ -6,8 +6,8 @@ use sextant_pages::buffer::{BufferPool, StorageError};
 use sextant_pages::space::RootSlots;
 use sextant_redo::Lsn;
 
-/// The second that was last logged, and the end of the log at that time. Comparing with that LSN keeps a clock record from
-/// triggering the next one on an idle volume.
+/// The last wall-clock second written to the log, and the log's end LSN at that time. The time is logged
+/// again only after the log has grown past that LSN, so an idle volume logs nothing.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct LoggedTime {
     second: u32,
@@ -46,7 +46,8 @@ mod tests {
         format_if_new(&pool).await.unwrap();
         let told = || pool.run(|| RootSlots::get(&pool, RootSlots::CLOCK));
         let (mut noted, mut seen) = (None, Vec::new());
-        // Each pair is a second, and whether anything is logged before it.
+        // Each test case is the current second, and whether the test writes a log record before the time is
+        // logged.
         for (second, logs) in
             [(100, false), (101, false), (101, true), (102, false), (103, false), (0, true), (105, false)]
         {

@@ -13,8 +13,8 @@ use super::{Isolation, Transaction};
 struct Exported {
     name: String,
     pin: Weak<Pin>,
-    /// The LSN up to which the snapshot sees commits, if that is above the LSN of `pin`. This is a copy of the exporting
-    /// transaction's `visible_lsn`.
+    /// The exporting transaction's `visible_lsn`. The snapshot sees commits up to this LSN or that of `pin`,
+    /// whichever is higher.
     behind: Lsn,
 }
 

@@ -71,7 +71,7 @@ impl Metrics {
             ),
             oldest_snapshot_age: register_gauge!(
                 "sextant_engine_oldest_snapshot_age_seconds",
-                "Seconds for which the oldest snapshot in use has been the oldest, as sampled by background passes; 0 if there is none"
+                "Age in seconds of the oldest snapshot in use, as sampled by background passes; 0 if there is none"
             )
             .expect("each metric is registered once"),
             vacuumed_rows: counter("sextant_engine_vacuumed_rows_total", "Dead rows removed"),

@@ -13,14 +13,15 @@ use std::sync::Arc;
 use super::active::ActiveTxn;
 use super::{METRICS, Transaction};
 
-/// The lengths of a transaction's lists at the time a savepoint was set.
+/// A savepoint, stored as the lengths that the transaction's lists of subtransactions, locks and other
+/// changes had when it was set.
 pub(super) struct Savepoint {
     /// The subtransaction that writes use while this is the innermost savepoint.
     pub(super) id: Option<Arc<ActiveTxn>>,
     subs: usize,
     locks: usize,
     advisory: usize,
-    /// The mark of each piece of state that was attached when the savepoint was set.
+    /// The result of `TransactionAttachment::mark` for each attachment, taken when the savepoint was set.
     attached: Vec<usize>,
 }
 

@@ -262,7 +262,8 @@ impl TransactionSystem {
             });
             match judged.await {
                 Ok(pin) => return Ok(pin),
-                // The unsafe snapshot was released before this wait.
+                // The snapshot was unsafe and has been released. Retry once the commit that made it unsafe is
+                // durable.
                 Err(until) => store.durable(until).await.map_err(|e| TxnError::Storage(e.into()))?,
             }
         }

@@ -56,7 +56,8 @@ pub struct Transaction {
     /// The most recently acquired table lock, while it is held. Planning and execution often request the same lock in turn.
     pub(super) last_table: Option<(u32, TableLock)>,
     undo: Option<UndoSlot>,
-    /// The newest commit that this transaction depends on or showed to its client. It may not be durable yet.
+    /// The LSN of the newest commit that this transaction depends on or whose data it returned. That commit
+    /// may not be durable yet.
     observed: Lsn,
     lock_timeout: Option<Duration>,
     /// The most recently inserted range of rows, all in one table.
@@ -65,7 +66,8 @@ pub struct Transaction {
     pub(super) attached: Vec<Box<dyn TransactionAttachment>>,
     /// The number of large values written so far.
     values: u32,
-    /// The number of earlier transactions that the current statement has ended, as COMMIT in a procedure does.
+    /// The number of transactions that the current statement ended before this one, for example by COMMIT in
+    /// a procedure.
     successions: u32,
 }
 

@@ -66,7 +66,7 @@ impl Lists {
         lists
     }
 
-    /// Checks each transaction by itself.
+    /// Finds the read anomalies that can be detected in a single transaction, without the dependency graph.
     pub(super) fn check_reads(&self, txns: &[Txn], level: Level, anomalies: &mut Vec<Anomaly>) {
         for (n, txn) in txns.iter().enumerate().filter(|(_, txn)| txn.end == End::Committed) {
             for (key, list) in outside_reads(&txn.ops) {

@@ -14,7 +14,7 @@ use super::history::{End, Key, Level, Op, Txn, Value};
 use crate::player::TestServer;
 
 const CLIENTS: u64 = 16;
-/// The number of transactions that use the same few lists before the workload moves on to others.
+/// The workload switches to a new set of lists after this many transactions.
 const WINDOW: u64 = 60;
 const LISTS_AT_ONCE: u64 = 4;
 /// The time without progress after which the run counts as hung.

@@ -116,7 +116,7 @@ async fn searches_meet_log_that_is_applied() {
                     let key = (random(&mut seed) % 608).to_be_bytes().to_vec();
                     let before = at.load(Ordering::SeqCst) as usize;
                     let found = super::get(&pool, tree, &key).await.map(|value| summary(&value));
-                    // One more MTR may have been applied than has been counted.
+                    // The replica may have applied one more MTR than the counter `at` shows.
                     let after = (at.load(Ordering::SeqCst) as usize + 1).min(states.len() - 1);
                     let possible =
                         states[before..=after].iter().any(|(_, state)| state.get(&key) == found.as_ref());

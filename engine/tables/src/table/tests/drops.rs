@@ -144,7 +144,7 @@ async fn a_savepoint_takes_its_trees_back() {
     assert_eq!(sound(&after, &[tree, first, third]).await, 0);
 }
 
-/// Kills the engine after each mini-transaction of a table's life in turn.
+/// Simulates a crash after each mini-transaction, from a table's creation until its pages are freed.
 #[tokio::test]
 async fn a_kill_at_any_point_loses_no_page_and_frees_none_twice() {
     let bed = Bed::new().await;

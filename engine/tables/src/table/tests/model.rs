@@ -317,7 +317,7 @@ impl Run {
         let after = self.bed.crash().await;
         assert_eq!(rows::scan(&after, &after.now()).await, wanted);
         rows::nothing_is_left_over(&after).await;
-        // Without a crash, too, vacuum leaves no garbage once all snapshots are released.
+        // Check that vacuum leaves no garbage once all snapshots are released, also in a run without a crash.
         self.slots.clear();
         self.model.remembered.clear();
         rows::nothing_is_left_over(&self.bed).await;

@@ -36,7 +36,7 @@ pub(crate) enum WaitsFor {
     Lock(LockKey),
     /// The end of another owner's transaction or subtransaction with this id.
     End(LockOwner, TxId),
-    /// Another owner's release of a lock, which the waiter does not then acquire.
+    /// Another owner's release of a lock. The waiter does not acquire the lock itself.
     Release(LockOwner, LockKey, Mode),
 }
 

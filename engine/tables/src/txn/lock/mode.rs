@@ -98,7 +98,7 @@ pub(crate) struct Mode {
     pub(crate) bit: u8,
     /// The modes that conflict with this one when another owner holds them.
     pub(crate) conflicts: u8,
-    /// The modes whose holder need not acquire this one.
+    /// The modes that imply this one: an owner that holds any of them need not acquire it.
     pub(crate) implied_by: u8,
 }
 

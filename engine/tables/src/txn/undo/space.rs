@@ -39,8 +39,8 @@ impl UndoSlot {
         self.reused.load(Ordering::Relaxed)
     }
 
-    /// Records that an append was logged. It is called as soon as the LSN is assigned, so that a cancelled future cannot lose the
-    /// fact.
+    /// Records that an undo record was appended to the page. It is called as soon as the append has an LSN,
+    /// so that it runs even if the statement is then cancelled.
     pub(crate) fn appended(&self) {
         self.reused.store(false, Ordering::Relaxed);
     }
@@ -69,7 +69,7 @@ pub(super) struct State {
 pub(crate) struct UndoSpace {
     pub(super) directory: Tree,
     pub(super) state: Mutex<State>,
-    /// Held while the directory is being loaded, and while a page is added to it before it has been loaded.
+    /// Keeps new undo pages from being added to the directory while the directory is being loaded.
     pub(super) loading: tokio::sync::Mutex<()>,
 }
 

@@ -80,7 +80,8 @@ impl Ssi {
                 continue;
             }
             let in_danger = |id: &Sxact| {
-                // A read-only T1 took its snapshot before this commit, so it is not in danger.
+                // A read-only T1 cannot complete a dangerous structure here, because it took its snapshot
+                // before this commit.
                 let may = |t1: &Entry| !t1.is_committed() && !t1.read_only && !t1.is_doomed();
                 *id == me || self.txns.get(id).is_some_and(may)
             };

@@ -31,7 +31,8 @@ pub(super) enum Phase {
 #[derive(Debug)]
 pub(super) struct Entry {
     pub(super) snapshot: Lsn,
-    /// Whether the transaction was declared read-only or committed without writing. It then counts as committed at its snapshot.
+    /// Whether the transaction was declared read-only or committed without writing. Its place in the serial
+    /// order is then the time of its snapshot.
     pub(super) read_only: bool,
     pub(super) phase: Phase,
     /// The key ranges that the transaction has read (its SIREAD locks), by relation OID.
@@ -42,8 +43,8 @@ pub(super) struct Entry {
     pub(super) conflicts_out: BTreeSet<Sxact>,
     /// The incoming rw-conflicts: transactions that did not see this one's writes.
     pub(super) conflicts_in: BTreeSet<Sxact>,
-    /// The earliest prepare order among the transactions to which this one has an outgoing conflict and whose SSI state has been
-    /// discarded.
+    /// Summarizes the outgoing rw-conflicts to transactions whose SSI state has been discarded, as the lowest
+    /// prepare order of those transactions.
     pub(super) earliest_discarded_conflict: Option<u64>,
 }
 

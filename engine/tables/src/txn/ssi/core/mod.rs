@@ -75,7 +75,7 @@ pub(crate) struct Ssi {
     kept: BTreeSet<(Lsn, Sxact)>,
     /// The snapshots that await the safe-snapshot check.
     deferred: BTreeMap<SafetyCheckId, SafetyCheck>,
-    /// The newest snapshot so far. No later snapshot is below it.
+    /// The LSN of the newest snapshot so far, which is a lower bound for all future snapshots.
     newest: Lsn,
     last: u64,
     order: u64,

@@ -96,8 +96,9 @@ impl Ssi {
         self.deferred = deferred;
     }
 
-    /// Whether `missed`, which `snapshot` does not see, has an rw-conflict to a transaction that `snapshot` sees. Discarded
-    /// transactions are visible to every current snapshot.
+    /// Whether the concurrent transaction `missed` makes `snapshot` unsafe, by having an rw-conflict to a
+    /// transaction that the snapshot sees. Transactions whose SSI state was discarded are visible to every
+    /// current snapshot.
     fn spoils(&self, missed: &Entry, snapshot: Lsn) -> bool {
         let is_seen = |id: &Sxact| self.txns.get(id).is_some_and(|t3| t3.may_be_seen_at(snapshot));
         missed.earliest_discarded_conflict.is_some() || missed.conflicts_out.iter().any(is_seen)

@@ -64,7 +64,8 @@ proptest! {
     }
 }
 
-/// Counts, over 2,000 fixed histories, the anomalies that reports would see without waiting and the snapshots rejected as unsafe.
+/// Counts, over 2,000 fixed histories, the snapshots rejected as unsafe, and the anomalies that read-only
+/// transactions would see if they did not wait for a safe snapshot.
 #[test]
 fn reports_wait_for_a_reason() {
     let mut runner = TestRunner::deterministic();

@@ -67,9 +67,9 @@ pub(super) struct World {
     begun: usize,
     log_end: u64,
     durable: u64,
-    /// The snapshot of a report that awaits the safe-snapshot check.
+    /// The snapshot of a deferrable read-only transaction that awaits the safe-snapshot check.
     waiting: Option<(SafetyCheckId, u64)>,
-    /// Whether reports use any snapshot without waiting for it to be safe.
+    /// Whether deferrable read-only transactions skip the wait for a safe snapshot.
     pub(super) trusts: bool,
     pub(super) reports: usize,
     pub(super) spoiled: usize,
@@ -192,7 +192,8 @@ impl World {
                     let seen = all.iter().rfind(|version| version.lsn != 0 && version.lsn <= snapshot);
                     done.reads.push((*key, seen.map(|version| version.by)));
                 }
-                // Number reports above `TXNS_MAX`, so that they do not collide with other transactions.
+                // Give deferrable read-only transactions numbers above `TXNS_MAX`, so that they do not
+                // collide with other transactions.
                 self.committed.insert(TXNS_MAX + self.reports, done);
                 self.reports += 1;
             }
