@@ -24,7 +24,8 @@ pub(crate) struct LookupError {
 impl Address {
     /// Resolves the address to an IP address and port.
     pub(crate) fn look_up(&self) -> Result<SocketAddr, LookupError> {
-        names::find(&self.0).map_err(|error| LookupError { address: self.clone(), reason: error.to_string() })
+        names::resolve(&self.0)
+            .map_err(|error| LookupError { address: self.clone(), reason: error.to_string() })
     }
 
     /// Like `look_up`, but tolerates a name that does not resolve yet because its process is down.

@@ -47,7 +47,7 @@ pub(crate) async fn open(
         deadline,
         ..OpenOptions::new(client.clone(), name, instance)
     };
-    Ok(Volume::open_writer_with(options, IfMissing::Fail).await?.0)
+    Ok(Volume::open_writer_with_create_policy(options, IfMissing::Fail).await?.0)
 }
 
 /// Runs the caretaker whenever metadata member `member` is the leader.

@@ -11,9 +11,9 @@ use std::time::Duration;
 use bytes::{Bytes, BytesMut};
 use rustls::pki_types::CertificateDer;
 use rustls::{CipherSuite, ProtocolVersion};
-use sextant_sql::{AuditTrail, Database, LoginInfo, Sessions};
+use sextant_sql::{AuditTrail, Database, Identity, LoginInfo, Sessions, TransactionModes};
 use sextant_tables::txn::LockOwner;
-use sextant_values::{SqlError, SqlResult};
+use sextant_values::{FormatSettings, SqlError, SqlResult};
 use tokio_rustls::TlsAcceptor;
 
 use crate::audit::Trail;
@@ -22,7 +22,7 @@ use crate::auth::{AuthFilePaths, Authenticator};
 use crate::front::EngineStatus;
 use crate::server::activity::{Activity, State};
 use crate::server::{Limits, Server};
-use crate::session::{Interrupt, Session, TerminationReason};
+use crate::session::{Interrupt, Session, Settings, TerminationReason};
 use crate::wire::cursor::Cursor;
 use crate::wire::{EncodingConverter, Frame, MessageError, Wire, WireError};
 use crate::{EngineConfig, auth};
@@ -199,4 +199,26 @@ impl Wire {
     pub fn suite(&self) -> Option<(ProtocolVersion, CipherSuite)> { self.tls_version_and_cipher() }
     #[deprecated(since = "0.3.0", note = "renamed to `take_byte_counts`")]
     pub fn take_counts(&mut self) -> (u64, u64) { self.take_byte_counts() }
+}
+
+#[rustfmt::skip]
+impl Settings {
+    #[deprecated(since = "0.3.0", note = "renamed to `register_role`")]
+    pub fn know_role(&mut self, name: &str, identity: Identity) { self.register_role(name, identity) }
+    #[deprecated(since = "0.3.0", note = "renamed to `apply_startup_setting`")]
+    pub fn start_with(&mut self, name: &str, value: &str) -> SqlResult<()> { self.apply_startup_setting(name, value) }
+    #[deprecated(since = "0.3.0", note = "renamed to `set_server_setting`")]
+    pub fn fix(&mut self, name: &str, value: &str) { self.set_server_setting(name, value) }
+    #[deprecated(since = "0.3.0", note = "renamed to `set_non_transactional`")]
+    pub fn keep(&mut self, name: &str, value: &str) { self.set_non_transactional(name, value) }
+    #[deprecated(since = "0.3.0", note = "renamed to `set_transaction_modes`")]
+    pub fn show_modes(&mut self, modes: TransactionModes) { self.set_transaction_modes(modes) }
+    #[deprecated(since = "0.3.0", note = "renamed to `duration_threshold`")]
+    pub fn threshold(&self, name: &str) -> Option<Duration> { self.duration_threshold(name) }
+    #[deprecated(since = "0.3.0", note = "renamed to `get_seconds`")]
+    pub fn seconds(&self, name: &str) -> Option<Duration> { self.get_seconds(name) }
+    #[deprecated(since = "0.3.0", note = "renamed to `get_count`")]
+    pub fn count(&self, name: &str) -> Option<u32> { self.get_count(name) }
+    #[deprecated(since = "0.3.0", note = "renamed to `format_settings`")]
+    pub fn styles(&self) -> FormatSettings { self.format_settings() }
 }

@@ -349,7 +349,7 @@ pub(crate) async fn serve_with_pool(
     let database = Database::open_at_level(pool, config.temp_dir.clone(), level).await?;
     name(&database, config.database.as_deref()).await?;
     if let Some(password) = &config.superuser_password
-        && sextant_sql::set_first_password(&database, password).await?
+        && sextant_sql::set_initial_superuser_password(&database, password).await?
     {
         tracing::info!("superuser password set; clients must now authenticate");
         probe

@@ -23,7 +23,7 @@ pub(crate) async fn serve(
     let routes = routes.merge(crate::replica::route(probe.clone(), access));
     let routes = routes.merge(crate::replica::newest_route(probe.clone()));
     let health = probe.clone();
-    http::serve_with(listen, move || health.health(), routes).await
+    http::serve_with_routes(listen, move || health.health(), routes).await
 }
 
 async fn activity(

@@ -32,7 +32,7 @@ mod time_travel;
 pub mod wire;
 
 pub use config::EngineConfig;
-pub use run::{EngineError, run, run_with};
+pub use run::{EngineError, run, run_with_create_policy};
 pub use sextant_pages::{btree, buffer, mtr, space};
 pub use sextant_sql as sql;
 pub use sextant_sql::catalog;

@@ -81,14 +81,14 @@ impl EngineError {
 /// # Errors
 /// See [`EngineError`]; the caller logs it and chooses the exit code.
 pub async fn run(config: EngineConfig, shutdown: impl Future<Output = ()>) -> Result<(), EngineError> {
-    run_with(config, IfMissing::Create, shutdown).await
+    run_with_create_policy(config, IfMissing::Create, shutdown).await
 }
 
 /// Like [`run`], but creates a missing volume only if `if_missing` allows it.
 ///
 /// # Errors
 /// See [`EngineError`].
-pub async fn run_with(
+pub async fn run_with_create_policy(
     config: EngineConfig,
     if_missing: IfMissing,
     shutdown: impl Future<Output = ()>,
@@ -336,7 +336,7 @@ async fn open(
             deadline: ATTEMPT,
             ..OpenOptions::new(meta.clone(), &config.volume, &config.instance)
         };
-        match Volume::open_writer_with(options, if_missing).await {
+        match Volume::open_writer_with_create_policy(options, if_missing).await {
             Ok(opened) => return Ok(opened),
             Err(error) if error.is_retryable() => wait(&error, &mut said).await,
             Err(source) => return Err(EngineError::Open { volume: config.volume.clone(), source }),

@@ -113,6 +113,8 @@ impl RunInfo {
 
 #[rustfmt::skip]
 impl RunList {
+    #[deprecated(since = "0.3.0", note = "renamed to `restorable_from_lsn`")]
+    pub fn complete_from(&self) -> Option<Lsn> { self.restorable_from_lsn() }
     #[deprecated(since = "0.3.0", note = "renamed to `contiguous_from`")]
     pub fn joined_from(&self) -> Lsn { self.contiguous_from() }
 }
@@ -159,4 +161,10 @@ impl<'a> VolumeHistory<'a> {
     pub async fn point_at(&self, second: u32) -> Result<Lsn, VolumeHistoryError> { self.lsn_at_second(second).await }
     #[deprecated(since = "0.3.0", note = "renamed to `time_range_seconds`")]
     pub fn seconds(&self) -> Option<[u32; 2]> { self.time_range_seconds() }
+}
+
+#[rustfmt::skip]
+impl crate::archive::StoredArchive {
+    #[deprecated(since = "0.3.0", note = "renamed to `open_folder`")]
+    pub fn folder(folder: &std::path::Path) -> Result<Self, ArchiveError> { Self::open_folder(folder) }
 }

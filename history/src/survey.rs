@@ -57,7 +57,7 @@ impl GroupSummary {
             pg: group.segment.pg,
             list: newest.number,
             keeper: list.keeper,
-            from: list.complete_from(),
+            from: list.restorable_from_lsn(),
             archived: list.archived,
             seconds: seconds().min().zip(seconds().max()).map(|(first, last)| [first, last]),
             gaps: gaps.collect(),

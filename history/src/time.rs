@@ -129,7 +129,7 @@ impl<'a> VolumeHistory<'a> {
         let (beginning, newest) = (self.first().beginning(), self.newest_point().await?);
         let mut from = beginning;
         for group in self.groups.loaded().filter(|group| group.list().contiguous_from() > beginning) {
-            let Some(complete) = group.list().complete_from() else { return Ok(None) };
+            let Some(complete) = group.list().restorable_from_lsn() else { return Ok(None) };
             from = from.max(complete);
         }
         let first = self.time_at_lsn(from.max(beginning.advance(1))).await?;

@@ -89,13 +89,13 @@ impl<'a> VolumeHistory<'a> {
         archive: &'a dyn Archive,
         of: (ClusterId, VolumeId),
     ) -> Result<VolumeHistory<'a>, VolumeHistoryError> {
-        VolumeHistory::open_changed(archive, of, |_| None).await
+        VolumeHistory::open_with_changed_groups(archive, of, |_| None).await
     }
 
     /// Like [`VolumeHistory::open`], but loads only the run lists of groups that have changed since
     /// `groups-N.json` was written. The others are loaded on demand. `last_lsn` returns the LSN of a group's
     /// last record in storage, if known. Later log may be treated as not archived yet.
-    pub async fn open_changed(
+    pub async fn open_with_changed_groups(
         archive: &'a dyn Archive,
         of: (ClusterId, VolumeId),
         last_lsn: impl Fn(PgId) -> Option<Lsn>,

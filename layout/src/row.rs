@@ -95,7 +95,7 @@ impl RowOffsets {
 
     /// Returns the bytes of a column of a plain row; `None` if the row is damaged.
     #[inline]
-    pub fn plain_value<'r>(&self, row: &'r [u8], column: usize) -> Option<&'r [u8]> {
+    pub fn plain_row_column_bytes<'r>(&self, row: &'r [u8], column: usize) -> Option<&'r [u8]> {
         match *self.slots.get(column)? {
             ColumnLocation::Fixed { at, len } => row.get(at..at + len),
             ColumnLocation::Var { ordinal } => self.var_value(row, ordinal, false),
@@ -129,7 +129,7 @@ mod tests {
     fn columns_are_found_in_a_plain_row() {
         let offsets = RowOffsets::new([2, 0, 2, 0].into_iter());
         assert!(offsets.is_plain(&ROW));
-        let values: Vec<_> = (0..4).map(|n| offsets.plain_value(&ROW, n).unwrap()).collect();
+        let values: Vec<_> = (0..4).map(|n| offsets.plain_row_column_bytes(&ROW, n).unwrap()).collect();
         assert_eq!(values, [&[7, 0][..], b"ab", &[0, 0], b"c"]);
         assert_eq!((is_null(&ROW, 1), is_null(&ROW, 2)), (Some(false), Some(true)));
     }
@@ -137,7 +137,7 @@ mod tests {
     #[test]
     fn a_truncated_or_older_row_is_noticed() {
         let offsets = RowOffsets::new([2, 0, 2, 0].into_iter());
-        assert!((0..ROW.len()).all(|len| offsets.plain_value(&ROW[..len], 3).is_none()));
+        assert!((0..ROW.len()).all(|len| offsets.plain_row_column_bytes(&ROW[..len], 3).is_none()));
         assert!(!RowOffsets::new([2, 0, 2, 0, 1].into_iter()).is_plain(&ROW));
     }
 }

@@ -163,7 +163,7 @@ pub enum Request {
         /// The number of groups wanted. The leader may add fewer.
         count: u32,
     },
-    /// Records that several segments of one node have been created: [`crate::MetaClient::mark_created_on_node`].
+    /// Records that several segments of one node have been created: [`crate::MetaClient::mark_node_segments_created`].
     MarkCopies {
         volume: VolumeId,
         /// The volume epoch granted to the writer.

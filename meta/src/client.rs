@@ -76,7 +76,7 @@ impl MetaClient {
 
     /// Returns a clone of this client whose calls time out after `deadline`, including retries.
     #[must_use]
-    pub fn with_deadline(&self, deadline: Duration) -> MetaClient {
+    pub fn with_call_timeout(&self, deadline: Duration) -> MetaClient {
         MetaClient { deadline, ..self.clone() }
     }
 

@@ -16,7 +16,7 @@ use crate::promotion::{
 use crate::region::{RegionChange, RegionState};
 use crate::replacement::NodeLiveness;
 use crate::room::PlacementCandidate;
-use crate::state::{Command, EventHistory, FactChange, MembershipChanges, MetaState, VolumeRecord};
+use crate::state::{ClusterStateChange, Command, EventHistory, MembershipChanges, MetaState, VolumeRecord};
 use crate::{
     AuditRecord, Candidate, CandidateReply, LeaseRenewal, MetaClient, MetaConfig, Result, VolumeEngines,
     VolumeInfo, WriterInfo,
@@ -48,8 +48,8 @@ impl Command {
 
 #[rustfmt::skip]
 impl EventHistory {
-    #[deprecated(since = "0.3.0", note = "renamed to `diff_facts`")]
-    pub fn changes(&self, facts: &BTreeMap<String, String>) -> Vec<FactChange> { self.diff_facts(facts) }
+    #[deprecated(since = "0.3.0", note = "renamed to `unrecorded_changes`")]
+    pub fn changes(&self, facts: &BTreeMap<String, String>) -> Vec<ClusterStateChange> { self.unrecorded_changes(facts) }
 }
 
 #[rustfmt::skip]
@@ -134,6 +134,8 @@ impl MetaClient {
     pub async fn volume_paused(&self, volume: VolumeId, writer: WriterInfo) -> Result<()> { self.mark_volume_paused(volume, writer).await }
     #[deprecated(since = "0.3.0", note = "renamed to `with_attempt_timeout`")]
     pub fn with_attempts_of(&self, attempt: Duration) -> MetaClient { self.with_attempt_timeout(attempt) }
+    #[deprecated(since = "0.3.0", note = "renamed to `with_call_timeout`")]
+    pub fn with_deadline(&self, deadline: Duration) -> MetaClient { self.with_call_timeout(deadline) }
 }
 
 #[rustfmt::skip]
@@ -146,6 +148,10 @@ impl MetaConfig {
 
 #[rustfmt::skip]
 impl MetaState {
+    #[deprecated(since = "0.3.0", note = "renamed to `required_member_feature_level`")]
+    pub fn log_level(&self) -> FeatureLevel { self.required_member_feature_level() }
+    #[deprecated(since = "0.3.0", note = "renamed to `volume_id_by_name`")]
+    pub fn volume_named(&self, name: &str) -> Option<VolumeId> { self.volume_id_by_name(name) }
     #[deprecated(since = "0.3.0", note = "renamed to `choose_replacement_node`")]
     pub fn successor(&self, at: (VolumeId, PgId), old: NodeId, alive: &BTreeSet<NodeId>) -> Result<NodeId> { self.choose_replacement_node(at, old, alive) }
 }

@@ -81,7 +81,7 @@ pub fn recent_failover_counts<'e>(
 
 /// Returns the time at which a volume received its current name through a name swap, if the events record it.
 #[must_use]
-pub fn renamed_at_ms(events: &[Event], volume: VolumeId, name: &str) -> Option<u64> {
+pub fn volume_rename_time_ms(events: &[Event], volume: VolumeId, name: &str) -> Option<u64> {
     let (subject, holds) = (format!("volume \"{name}\""), format!("; volume {volume} since epoch"));
     let says = |text: &Option<String>| text.as_ref().is_some_and(|text| text.contains(&holds));
     let newest_first = events.iter().rev().filter(|event| event.subject == subject);

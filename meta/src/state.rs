@@ -42,7 +42,7 @@ pub(crate) use branches::VolumeAtEpoch;
 pub use command::{Command, CommandResult};
 pub use decommission::DecommissionedNodes;
 pub use encryption::EncryptionState;
-pub use history::{Event, EventHistory, FactChange};
+pub use history::{ClusterStateChange, Event, EventHistory};
 pub use membership::REPLACEMENTS_MAX;
 pub(crate) use nodes::removed_member_message;
 pub use placement::{AZ_COUNT, COPIES_PER_AZ};
@@ -279,7 +279,7 @@ impl MetaState {
 
     /// Returns the feature level that a metadata member needs to read the log and the state.
     #[must_use]
-    pub fn log_level(&self) -> FeatureLevel {
+    pub fn required_member_feature_level(&self) -> FeatureLevel {
         self.level.max(self.members_level)
     }
 
@@ -295,7 +295,7 @@ impl MetaState {
 
     /// Looks up a volume's id by name.
     #[must_use]
-    pub fn volume_named(&self, name: &str) -> Option<VolumeId> {
+    pub fn volume_id_by_name(&self, name: &str) -> Option<VolumeId> {
         self.volumes.iter().find(|(_, volume)| volume.name == name).map(|(id, _)| *id)
     }
 
@@ -357,6 +357,8 @@ fn pg_index(pg: PgId) -> usize {
 pub use self::AZ_COUNT as AZS;
 #[deprecated(since = "0.3.0", note = "renamed to `AuditTrail`")]
 pub use self::AuditTrail as Audit;
+#[deprecated(since = "0.3.0", note = "renamed to `ClusterStateChange`")]
+pub use self::ClusterStateChange as Change;
 #[deprecated(since = "0.3.0", note = "renamed to `CommandResult`")]
 pub use self::CommandResult as Outcome;
 #[deprecated(since = "0.3.0", note = "renamed to `DecommissionedNodes`")]
@@ -365,8 +367,6 @@ pub use self::DecommissionedNodes as Leaving;
 pub use self::EncryptionState as Encryption;
 #[deprecated(since = "0.3.0", note = "renamed to `EventHistory`")]
 pub use self::EventHistory as History;
-#[deprecated(since = "0.3.0", note = "renamed to `FactChange`")]
-pub use self::FactChange as Change;
 #[deprecated(since = "0.3.0", note = "renamed to `MembershipChanges`")]
 pub use self::MembershipChanges as Roster;
 #[deprecated(since = "0.3.0", note = "renamed to `NameSwap`")]

@@ -36,12 +36,12 @@ pub async fn serve(
     listen: SocketAddr,
     health: impl Fn() -> Health + Send + Sync + 'static,
 ) -> std::io::Result<()> {
-    serve_with(listen, health, Router::new()).await
+    serve_with_routes(listen, health, Router::new()).await
 }
 
 /// Like [`serve`], but with additional routes. Their handlers can identify the client through the
 /// [`ConnectInfo`](axum::extract::ConnectInfo) of a [`Caller`].
-pub async fn serve_with(
+pub async fn serve_with_routes(
     listen: SocketAddr,
     health: impl Fn() -> Health + Send + Sync + 'static,
     routes: Router,
@@ -82,6 +82,10 @@ async fn report(State(probe): State<Probe>) -> Response {
     let body = serde_json::json!({ "ok": health.ok, "detail": health.detail }).to_string();
     (status, [(header::CONTENT_TYPE, "application/json")], body).into_response()
 }
+
+// Names that release 0.2.0 exported.
+#[deprecated(since = "0.3.0", note = "renamed to `serve_with_routes`")]
+pub use self::serve_with_routes as serve_with;
 
 #[cfg(test)]
 mod tests {

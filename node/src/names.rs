@@ -30,7 +30,7 @@ struct Named {
 ///
 /// # Errors
 /// The name has no address.
-pub fn find(name: &str) -> io::Result<SocketAddr> {
+pub fn resolve(name: &str) -> io::Result<SocketAddr> {
     if let Ok(addr) = name.parse() {
         return Ok(addr);
     }
@@ -39,10 +39,10 @@ pub fn find(name: &str) -> io::Result<SocketAddr> {
     Ok(addr)
 }
 
-/// Like [`find`], but returns a placeholder address if the name does not resolve yet. [`current_address`] resolves the placeholder later.
+/// Like [`resolve`], but returns a placeholder address if the name does not resolve yet. [`current_address`] resolves the placeholder later.
 #[must_use]
 pub fn resolve_or_placeholder(name: &str) -> SocketAddr {
-    find(name).unwrap_or_else(|error| {
+    resolve(name).unwrap_or_else(|error| {
         let addr = placeholder_address(name);
         tracing::warn!(name, stand_in = %addr, %error, "cannot resolve a host name; retrying at each connection");
         names().insert(addr, Named { name: name.to_owned(), at: None, looked_up: Instant::now() });
@@ -104,6 +104,8 @@ fn names() -> MutexGuard<'static, BTreeMap<SocketAddr, Named>> {
 // Names that release 0.2.0 exported.
 #[deprecated(since = "0.3.0", note = "renamed to `current_address`")]
 pub use self::current_address as now;
+#[deprecated(since = "0.3.0", note = "renamed to `resolve`")]
+pub use self::resolve as find;
 #[deprecated(since = "0.3.0", note = "renamed to `resolve_or_placeholder`")]
 pub use self::resolve_or_placeholder as find_or_wait;
 
@@ -117,7 +119,7 @@ mod tests {
 
     #[tokio::test]
     async fn a_name_is_looked_up_anew() {
-        let known = find("localhost:5451").expect("in every hosts file");
+        let known = resolve("localhost:5451").expect("in every hosts file");
         assert_eq!(known, addr("127.0.0.1:5451"));
         assert_eq!(current_address(known).await.expect("the same"), known);
         // Pretend that the name had another address when the process started.
@@ -131,7 +133,7 @@ mod tests {
     #[tokio::test]
     async fn a_name_without_an_address_is_waited_for() {
         let name = "no-such-host.invalid:5451";
-        assert!(find(name).is_err());
+        assert!(resolve(name).is_err());
         let waits = resolve_or_placeholder(name);
         assert_eq!(waits.port(), 5451);
         assert!(current_address(waits).await.expect_err("still none").to_string().contains(name));

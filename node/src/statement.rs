@@ -35,7 +35,7 @@ pub async fn with_statement_id<T>(statement: Option<StatementId>, work: impl Fut
 
 /// Returns the ID of this task's statement, allocating it on first use. Returns `None` outside a session.
 #[must_use]
-pub fn current() -> Option<StatementId> {
+pub fn current_id() -> Option<StatementId> {
     let name = |current: &Cell<Option<StatementId>>| {
         let id = current.get().or_else(|| StatementId::new(NEXT.fetch_add(1, Relaxed)));
         current.set(id);
@@ -50,6 +50,8 @@ pub fn reset_id() {
 }
 
 // Names that release 0.2.0 exported.
+#[deprecated(since = "0.3.0", note = "renamed to `current_id`")]
+pub use self::current_id as current;
 #[deprecated(since = "0.3.0", note = "renamed to `reset_id`")]
 pub use self::reset_id as next;
 #[deprecated(since = "0.3.0", note = "renamed to `with_statement_id`")]
@@ -63,17 +65,17 @@ mod tests {
 
     #[tokio::test]
     async fn each_statement_of_a_session_has_an_id() {
-        assert_eq!(current(), None, "no session");
+        assert_eq!(current_id(), None, "no session");
         let (first, again, second) = with_statement_ids(async {
-            let first = current();
+            let first = current_id();
             tokio::task::yield_now().await;
-            let again = current();
+            let again = current_id();
             reset_id();
-            (first, again, current())
+            (first, again, current_id())
         })
         .await;
         assert!(first.is_some() && first == again && first != second, "{first:?} {again:?} {second:?}");
-        assert_eq!(with_statement_id(first, async { current() }).await, first);
-        assert_eq!(with_statement_id(None, async { current() }).await, None);
+        assert_eq!(with_statement_id(first, async { current_id() }).await, first);
+        assert_eq!(with_statement_id(None, async { current_id() }).await, None);
     }
 }

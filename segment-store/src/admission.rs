@@ -122,7 +122,7 @@ impl Admission {
     /// materialized.
     fn hold_back(&self, ticket: ReplyAddress, append: Append, header: BatchHeader) {
         if let Some(slot) = self.segments.borrow_mut().segment_mut(header.segment) {
-            slot.segment.raise_points_from_header(&header);
+            slot.segment.raise_vdl_and_pgmrpl_from_header(&header);
         }
         let since = self.context.host.now();
         self.queue.backpressure.borrow_mut().hold_back(HeldAppend {

@@ -100,6 +100,8 @@ impl GroupHeader {
 
 #[rustfmt::skip]
 impl HotLog {
+    #[deprecated(since = "0.3.0", note = "renamed to `bytes_used_from_file`")]
+    pub fn bytes_from(&self, first: u32) -> u64 { self.bytes_used_from_file(first) }
     #[deprecated(since = "0.3.0", note = "renamed to `remove_file`")]
     pub fn forget_file(&mut self, number: u32) { self.remove_file(number) }
     #[deprecated(since = "0.3.0", note = "renamed to `next_file_number`")]
@@ -202,8 +204,8 @@ impl PendingRecord {
 
 #[rustfmt::skip]
 impl Segment {
-    #[deprecated(since = "0.3.0", note = "renamed to `advance_points`")]
-    pub fn advance(&mut self, epochs: Epochs, vdl: Lsn, pgmrpl: Lsn) -> Result<bool, SegmentError> { self.advance_points(epochs, vdl, pgmrpl) }
+    #[deprecated(since = "0.3.0", note = "renamed to `accept_vdl_and_pgmrpl`")]
+    pub fn advance(&mut self, epochs: Epochs, vdl: Lsn, pgmrpl: Lsn) -> Result<bool, SegmentError> { self.accept_vdl_and_pgmrpl(epochs, vdl, pgmrpl) }
     #[deprecated(since = "0.3.0", note = "renamed to `apply_copy_progress`")]
     pub fn apply_copied(&mut self, copied: &CopyProgress) { self.apply_copy_progress(copied) }
     #[deprecated(since = "0.3.0", note = "renamed to `check_current_writer`")]
@@ -230,8 +232,8 @@ impl Segment {
     pub fn last_file_of_many_ranges(&self) -> Option<u32> { self.last_file_pinning_truncations() }
     #[deprecated(since = "0.3.0", note = "renamed to `raise_vdl_and_pgmrpl`")]
     pub fn learn(&mut self, vdl: Lsn, pgmrpl: Lsn) { self.raise_vdl_and_pgmrpl(vdl, pgmrpl) }
-    #[deprecated(since = "0.3.0", note = "renamed to `raise_points_from_header`")]
-    pub fn learn_points(&mut self, header: &BatchHeader) { self.raise_points_from_header(header) }
+    #[deprecated(since = "0.3.0", note = "renamed to `raise_vdl_and_pgmrpl_from_header`")]
+    pub fn learn_points(&mut self, header: &BatchHeader) { self.raise_vdl_and_pgmrpl_from_header(header) }
     #[deprecated(since = "0.3.0", note = "renamed to `materialize_limit`")]
     pub fn materialize_cap(&self) -> Lsn { self.materialize_limit() }
     #[deprecated(since = "0.3.0", note = "renamed to `to_checkpoint`")]
@@ -252,6 +254,8 @@ impl SlabAllocator {
 
 #[rustfmt::skip]
 impl Store {
+    #[deprecated(since = "0.3.0", note = "renamed to `first_file_with_pending_records`")]
+    pub fn first_file_pending(&self, from: u32) -> Option<u32> { self.first_file_with_pending_records(from) }
     #[deprecated(since = "0.3.0", note = "renamed to `build_reply`")]
     pub fn answer(&self, answer: DeferredReply) -> Reply { self.build_reply(answer) }
     #[deprecated(since = "0.3.0", note = "renamed to `batch_count`")]

@@ -62,7 +62,7 @@ impl WriterProgress {
 
 /// Reports writer progress at the interval that the leader requests, until dropped. Nothing is sent while no writer commits.
 pub(crate) async fn run(node: Rc<Node>, meta: MetaClient) {
-    let (host, meta) = (&node.context.host, meta.with_deadline(DEADLINE));
+    let (host, meta) = (&node.context.host, meta.with_call_timeout(DEADLINE));
     loop {
         node.writers.news.notified().await;
         let mut pause = RETRY;

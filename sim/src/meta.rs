@@ -274,7 +274,7 @@ impl Meta {
         let (id, request) = match question {
             MetaCall::Of(id, request) => (*id, request),
             MetaCall::Named(name) => {
-                let id = self.state().volume_named(name);
+                let id = self.state().volume_id_by_name(name);
                 let id = id.ok_or_else(|| MetaError::UnknownVolume { name: name.clone() })?;
                 return self.state().volume_info(id).map(MetaReply::Volume);
             }

@@ -183,14 +183,14 @@ pub(crate) fn mutants((from, to): (u64, u64), options: Options) -> bool {
                 (from..to).map(Plan::Seed).chain(ALL.iter().map(|scenario| Plan::Scenario(scenario)));
             let caught = plans.find_map(|plan| {
                 let found = plan.run(Some(*mutant), false);
-                if let (Some(failure), None) = (&found.failure, found.caught_by()) {
+                if let (Some(failure), None) = (&found.failure, found.violated_invariant()) {
                     eprintln!(
                         "{}: {plan} panicked, which does not count as detection: {}",
                         mutant.name(),
                         failure.violation
                     );
                 }
-                Some((plan, found.caught_by()?))
+                Some((plan, found.violated_invariant()?))
             });
             eprintln!(
                 "{}: {}",

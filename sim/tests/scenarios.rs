@@ -25,7 +25,7 @@ fn scenarios_catch_what_they_name() {
         for mutant in scenario.catches {
             let found = run_scenario(scenario, Some(*mutant), false);
             assert!(
-                found.caught_by().is_some(),
+                found.violated_invariant().is_some(),
                 "{} survives {}: {:?}",
                 mutant.name(),
                 scenario.name,
@@ -40,7 +40,7 @@ fn a_panic_fails_a_run_but_catches_no_mutant() {
     let mut found = run_scenario(ALL[0], None, false);
     let mut fail = |invariant| {
         found.failure = Some(Failure { violation: Violation { invariant, what: String::new() }, at: 0 });
-        found.caught_by()
+        found.violated_invariant()
     };
     assert_eq!((fail("panic"), fail("I14")), (None, Some("I14")));
 }

@@ -36,7 +36,7 @@ fn nodes_make_pages_and_use_their_log_again() {
 }
 
 fn assert_caught(mutant: Mutant, seeds: std::ops::Range<u64>) {
-    let caught = seeds.clone().any(|seed| run(seed, Some(mutant), false).caught_by().is_some());
+    let caught = seeds.clone().any(|seed| run(seed, Some(mutant), false).violated_invariant().is_some());
     assert!(caught, "{} survives seeds {seeds:?}", mutant.name());
 }
 

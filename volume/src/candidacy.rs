@@ -23,7 +23,7 @@ impl Candidacy {
 
     /// Returns the current status, to be sent to the metadata leader.
     #[must_use]
-    pub fn standing(&self) -> CandidateStatus {
+    pub fn status(&self) -> CandidateStatus {
         *self.0.lock()
     }
 

@@ -22,6 +22,8 @@ use crate::{Candidacy, Feed, FeedCursor, FollowerLagError, Tuning, Volume, Volum
 
 #[rustfmt::skip]
 impl Candidacy {
+    #[deprecated(since = "0.3.0", note = "renamed to `status`")]
+    pub fn standing(&self) -> sextant_meta::promotion::CandidateStatus { self.status() }
     #[deprecated(since = "0.3.0", note = "renamed to `record_progress`")]
     pub fn note(&self, received: Lsn, unheard: Option<Duration>) { self.record_progress(received, unheard) }
     #[deprecated(since = "0.3.0", note = "renamed to `without_writer`")]
@@ -166,4 +168,40 @@ impl Volume {
 impl VolumeError {
     #[deprecated(since = "0.3.0", note = "renamed to `is_fatal`")]
     pub fn is_final(&self) -> bool { self.is_fatal() }
+}
+
+#[rustfmt::skip]
+impl crate::recovery::Action {
+    #[deprecated(since = "0.3.0", note = "renamed to `target_segment`")]
+    pub fn place(&self) -> crate::recovery::SegmentIndex { self.target_segment() }
+}
+
+#[rustfmt::skip]
+impl crate::recovery::Recovery {
+    #[deprecated(since = "0.3.0", note = "renamed to `with_branch_point`")]
+    pub fn above(self, begins: Lsn) -> Self { self.with_branch_point(begins) }
+    #[deprecated(since = "0.3.0", note = "renamed to `with_truncation_beyond`")]
+    pub fn reaching(self, reach: Lsn) -> Self { self.with_truncation_beyond(reach) }
+    #[deprecated(since = "0.3.0", note = "renamed to `handle_event`")]
+    pub fn on(&mut self, event: crate::recovery::Event) -> Result<(), crate::recovery::RecoveryError> { self.handle_event(event) }
+    #[deprecated(since = "0.3.0", note = "renamed to `awaits_obsolete_range_reports`")]
+    pub fn waits_for_obsolete(&self) -> bool { self.awaits_obsolete_range_reports() }
+    #[deprecated(since = "0.3.0", note = "renamed to `keep_all_truncation_ranges`")]
+    pub fn keep_ranges(&mut self) -> Result<(), crate::recovery::RecoveryError> { self.keep_all_truncation_ranges() }
+    #[deprecated(since = "0.3.0", note = "renamed to `needs_unreachable_segment`")]
+    pub fn stuck(&self) -> bool { self.needs_unreachable_segment() }
+    #[deprecated(since = "0.3.0", note = "renamed to `first_group_without_quorum`")]
+    pub fn lacking(&self) -> Option<(usize, usize, usize)> { self.first_group_without_quorum() }
+}
+
+#[rustfmt::skip]
+impl crate::tracker::Tracker {
+    #[deprecated(since = "0.3.0", note = "renamed to `add_sealed_batch`")]
+    pub fn sealed(&mut self, batch: crate::tracker::SealedBatch) { self.add_sealed_batch(batch) }
+    #[deprecated(since = "0.3.0", note = "renamed to `finish_round`")]
+    pub fn round_end(&mut self, last: Lsn) { self.finish_round(last) }
+    #[deprecated(since = "0.3.0", note = "renamed to `reset_member`")]
+    pub fn reuse(&mut self, group: usize, member: usize) { self.reset_member(group, member) }
+    #[deprecated(since = "0.3.0", note = "renamed to `pending_batch_count`")]
+    pub fn pending(&self) -> usize { self.pending_batch_count() }
 }

@@ -186,7 +186,7 @@ impl MetadataService for MetaClient {
         Box::pin(async move {
             loop {
                 let Instance { name, advertise, http, standing } = instance.clone();
-                let standing = standing.standing();
+                let standing = standing.status();
                 let candidate = Candidate { volume, instance: name, advertise, http, epoch: None, standing };
                 match MetaClient::poll_as_candidate(self, &candidate).await {
                     Ok(CandidateReply::Granted(grant)) => return Ok(grant),
@@ -214,7 +214,7 @@ impl MetadataService for MetaClient {
         lease: Duration,
     ) -> MetaFuture<'a, LeaseRenewal> {
         Box::pin(async move {
-            let client = self.with_deadline(lease).with_attempt_timeout(lease / TRIES);
+            let client = self.with_call_timeout(lease).with_attempt_timeout(lease / TRIES);
             client.renew_lease(volume, &instance.name, epoch).await
         })
     }
@@ -267,7 +267,7 @@ impl MetadataService for MetaClient {
         groups: &'a [(PgId, MembershipEpoch)],
         node: NodeId,
     ) -> MetaFuture<'a, ()> {
-        Box::pin(self.mark_created_on_node(volume, epoch, groups, node))
+        Box::pin(self.mark_node_segments_created(volume, epoch, groups, node))
     }
 
     fn mark_hydrated(

@@ -117,7 +117,7 @@ fn send(
     selection: Option<Arc<Selection>>,
 ) -> oneshot::Receiver<Option<PagesReply>> {
     let (reply, answer) = oneshot::channel();
-    let wanted = PagesRead { pages: pages.to_vec(), at, statement: statement::current(), selection };
+    let wanted = PagesRead { pages: pages.to_vec(), at, statement: statement::current_id(), selection };
     // If the driver has stopped there is no reply, and the single-page fallback reports the reason.
     let _ = commands.send(Command::ReadPages { wanted, reply });
     answer

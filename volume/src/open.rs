@@ -148,11 +148,14 @@ impl Volume {
     /// [`VolumeError::Fenced`] if another writer opened the volume meanwhile; [`VolumeError::OtherSegments`] if the volume exists
     /// with other segment kinds than were requested.
     pub fn open_writer(options: OpenOptions) -> BoxFuture<'static, OpenResult> {
-        Volume::open_writer_with(options, IfMissing::Create)
+        Volume::open_writer_with_create_policy(options, IfMissing::Create)
     }
 
     /// Like [`Volume::open_writer`], but creates a missing volume only if `if_missing` allows it.
-    pub fn open_writer_with(options: OpenOptions, if_missing: IfMissing) -> BoxFuture<'static, OpenResult> {
+    pub fn open_writer_with_create_policy(
+        options: OpenOptions,
+        if_missing: IfMissing,
+    ) -> BoxFuture<'static, OpenResult> {
         Box::pin(Volume::open(options, if_missing))
     }
 

@@ -77,7 +77,7 @@ impl Volume {
         required_scl: Lsn,
     ) -> Result<Page, VolumeError> {
         let at = Some(ReadPoint { lsn: read_point, required_scl });
-        let wanted = PageRead { page, at, statement: statement::current() };
+        let wanted = PageRead { page, at, statement: statement::current_id() };
         self.call_driver(move |reply| Command::Read { wanted, reply }).await
     }
 
@@ -183,7 +183,7 @@ impl LogStore for Volume {
     }
 
     fn read_page(&self, page: PageId) -> BoxFuture<'_, Result<Page, VolumeError>> {
-        let wanted = PageRead { page, at: None, statement: statement::current() };
+        let wanted = PageRead { page, at: None, statement: statement::current_id() };
         Box::pin(self.call_driver(move |reply| Command::Read { wanted, reply }))
     }
 
@@ -204,7 +204,7 @@ impl LogStore for Volume {
         if (pg.0 as usize) < self.shared.log.groups() {
             return Box::pin(std::future::ready(Ok(())));
         }
-        let statement = statement::current();
+        let statement = statement::current_id();
         Box::pin(self.call_driver(move |reply| Command::Grow { statement, pg, reply }))
     }
 

@@ -14,7 +14,8 @@ use sextant_history::run::MICROS_PER_SECOND;
 use sextant_meta::{ClusterView, MetaClient, MetaError, VolumeInfo};
 use sextant_redo::{ClusterId, Lsn, VolumeId};
 use sextant_volume::past::{
-    HistoryPoint, LiveCluster, PointError, locate, locate_live, locate_lsn, now_micros,
+    HistoryPoint, LiveCluster, PointError, now_micros, restore_point_at_lsn, restore_point_at_time,
+    restore_point_of_live_volume,
 };
 
 use super::{BranchError, BranchPoint};
@@ -86,8 +87,13 @@ impl ArchiveLocation {
         volume: &VolumeInfo,
         at: Option<u64>,
     ) -> Result<BranchPoint, BranchError> {
-        let found =
-            locate_live(&self.address, LiveCluster { view, progress: &reporter() }, volume, at).await?;
+        let found = restore_point_of_live_volume(
+            &self.address,
+            LiveCluster { view, progress: &reporter() },
+            volume,
+            at,
+        )
+        .await?;
         let mut begin = ArchiveLocation::begin(found, &volume.name, at).await?;
         begin.is_encrypted |= view.encryption.volumes.contains(&volume.id);
         Ok(begin)
@@ -129,17 +135,21 @@ impl ArchiveLocation {
             }
         };
         let progress = reporter();
-        let found =
-            match locate(&self.address, entry.of, at, at.map(|_| LiveCluster { view, progress: &progress }))
-                .await
-            {
-                // A restore must work when storage is down, so fall back to what the archive already has. The printed time shows
-                // how far the archive reaches.
-                Err(PointError::Behind { .. } | PointError::NoQuorum { .. }) => {
-                    locate(&self.address, entry.of, at, None).await
-                }
-                found => found,
-            };
+        let found = match restore_point_at_time(
+            &self.address,
+            entry.of,
+            at,
+            at.map(|_| LiveCluster { view, progress: &progress }),
+        )
+        .await
+        {
+            // A restore must work when storage is down, so fall back to what the archive already has. The printed time shows
+            // how far the archive reaches.
+            Err(PointError::Behind { .. } | PointError::NoQuorum { .. }) => {
+                restore_point_at_time(&self.address, entry.of, at, None).await
+            }
+            found => found,
+        };
         let had_name = entry.names.iter().any(|naming| naming.name == text);
         let begin = ArchiveLocation::begin(found?, if had_name { text } else { entry.name() }, at).await?;
         Ok(BranchPoint { is_present: false, ..begin })
@@ -165,7 +175,7 @@ impl ArchiveLocation {
                 let (name, owner, volume) = (name.to_owned(), owner.name().to_owned(), text.to_owned());
                 return Err(BranchError::ForeignRestorePoint { name, owner, volume });
             }
-            let found = locate_lsn(&self.address, owner.of, mark.point).await?;
+            let found = restore_point_at_lsn(&self.address, owner.of, mark.point).await?;
             let mut begin = ArchiveLocation::begin(found, text, None).await?;
             begin.is_encrypted |= owner.of.0 == view.cluster && view.encryption.volumes.contains(&owner.of.1);
             return Ok(BranchPoint { is_present: false, ..begin });

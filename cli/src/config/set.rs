@@ -115,7 +115,7 @@ async fn note(wish: &SettingChange, outcome: &Outcome, ask: &Ask) {
         outcome: taken.error.clone().unwrap_or_else(|| "done".to_owned()),
         times: 1,
     };
-    let client = MetaClient::new(addresses).with_deadline(TIMEOUT);
+    let client = MetaClient::new(addresses).with_call_timeout(TIMEOUT);
     if let Err(error) = client.append_audit_records(outcome.0.iter().map(record).collect()).await {
         eprintln!("the change was not recorded in the audit log: {error}");
     }

@@ -279,7 +279,7 @@ pub(crate) async fn run(options: Options) -> Result<(), RoleError> {
     ];
     settings::publish("engine", file.as_deref(), used, config.http_token.clone());
     // SIGHUP does not stop the engine: it reloads the authentication and TLS files.
-    Ok(sextant_engine::run_with(config, if_missing, shutdown::wait_for_signal()).await?)
+    Ok(sextant_engine::run_with_create_policy(config, if_missing, shutdown::wait_for_signal()).await?)
 }
 
 #[cfg(test)]

@@ -28,7 +28,7 @@ pub(crate) type States = Result<Vec<SegmentState>, String>;
 
 /// Queries the cluster's processes concurrently and builds the report.
 pub(crate) async fn collect(meta: Vec<SocketAddr>) -> Result<Report, StatusError> {
-    let client = MetaClient::new(meta).with_deadline(TIMEOUT * 2);
+    let client = MetaClient::new(meta).with_call_timeout(TIMEOUT * 2);
     let view = client.cluster().await?;
     let (states, healths, members) =
         tokio::join!(fetch_segment_states(&view), ask_healths(&view), ask_members(&client, &view));

@@ -50,7 +50,7 @@ pub(crate) struct Verify {
 
 /// Verifies all volumes, or one, and prints the report. Returns whether no invariant is violated.
 pub(crate) async fn run(verify: Verify, volume: Option<String>) -> Result<bool, StatusError> {
-    let meta = MetaClient::new(verify.ask.target.meta()?).with_deadline(META_TIMEOUT);
+    let meta = MetaClient::new(verify.ask.target.meta()?).with_call_timeout(META_TIMEOUT);
     let scope = Scope { meta, volume };
     let mut report = Report::default();
     let last = states::check(&scope, Duration::from_secs(verify.max_wait), &mut report).await?;

@@ -108,7 +108,7 @@ async fn a_rewind_fences_a_writer_that_the_metadata_group_cannot_reach() {
     run(&writer, "CREATE TABLE t (n int)").await;
     std::thread::sleep(Duration::from_millis(2100));
     sextant(&cluster, &["history", "keep", "far", "--name", "archived"]).expect("archived");
-    link.set(Fault::HalfOpen(BlockedDirection::Both));
+    link.set_fault(Fault::HalfOpen(BlockedDirection::Both));
     run(&writer, "INSERT INTO t VALUES (1)").await;
     sextant(&cluster, &["rewind", "far", "--to", "1s", "--yes"]).expect("rewound");
     writer.batch_execute("INSERT INTO t VALUES (2)").await.expect_err("storage refuses it");

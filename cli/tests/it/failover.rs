@@ -122,7 +122,7 @@ async fn a_writer_that_a_replica_hears_outlives_its_lease() {
     until(&replica, "select sum(n) from t", "1").await;
 
     // Cut the writer off from the metadata leader for several lease periods. The leader then hears only from the replica.
-    link.set(Fault::HalfOpen(BlockedDirection::Both));
+    link.set_fault(Fault::HalfOpen(BlockedDirection::Both));
     wait_until(TIMEOUT, "the lease is not renewed", || {
         std::fs::read_to_string(&log).expect("a log").contains("the lease could not be renewed")
     });

@@ -91,7 +91,7 @@ async fn a_killed_engine_has_its_pages_again_and_starts_cold_without_a_good_list
         list
     };
     let bad = [
-        (changed(good.len() - 9), "it is damaged"),
+        (changed(good.len() - 9), "the file is damaged"),
         (good[..good.len() / 2].to_vec(), "its end is missing"),
         (changed(7), "another version"),
     ];

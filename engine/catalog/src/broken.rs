@@ -109,11 +109,11 @@ impl CatalogSnapshot {
         }
         self.require_readable(table)?;
         table.indexes.iter().try_for_each(|index| self.require_loaded(DefinitionId::Index(index.oid)))?;
-        table.foreign_keys.iter().try_for_each(|key| self.require_referenced(key))
+        table.foreign_keys.iter().try_for_each(|key| self.require_referenced_key_loaded(key))
     }
 
     /// Fails if a definition that is needed to look up the rows that a foreign key refers to could not be loaded.
-    pub fn require_referenced(&self, key: &ForeignKeyInfo) -> SqlResult<()> {
+    pub fn require_referenced_key_loaded(&self, key: &ForeignKeyInfo) -> SqlResult<()> {
         self.require_loaded(DefinitionId::Index(key.index))
     }
 

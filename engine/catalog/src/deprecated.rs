@@ -35,6 +35,8 @@ impl AccessMethod {
 
 #[rustfmt::skip]
 impl Catalog {
+    #[deprecated(since = "0.3.0", note = "renamed to `wait_until_durable`")]
+    pub async fn settled(&self) -> SqlResult<()> { self.wait_until_durable().await }
     #[deprecated(since = "0.3.0", note = "renamed to `alter_sequence_with_position`")]
     pub async fn alter_values(&self, txn: &mut Transaction, old: &SequenceInfo, new: SequenceInfo, arg4: (i64, bool)) -> SqlResult<()> { self.alter_sequence_with_position(txn, old, new, arg4).await }
     #[deprecated(since = "0.3.0", note = "renamed to `finish_concurrent_index`")]

@@ -50,7 +50,7 @@ use std::sync::{Arc, OnceLock};
 pub use broken::{BrokenDefinition, DefinitionId};
 pub use cache_slot::CacheSlot;
 pub use change::{NewColumn, NewForeignKey, NewIndex, NewSequence, NewTable, is_template, routines, rows};
-pub use dependency::{Deletion, Dependency, DependencyKind, ObjectId, ObjectIdentity, default_oid};
+pub use dependency::{DeletionPlan, Dependency, DependencyKind, ObjectId, ObjectIdentity, attrdef_oid};
 pub use event::{CatalogEvent, EventObject};
 pub use identifiers::{quote_if_needed, search_path};
 pub use limits::STACK_BYTES;
@@ -72,7 +72,7 @@ pub use objects::collation::{
     CollationInfo, DatabaseLocale, icu_locale_for_libc, is_byte_order_locale, is_name_type,
     undefined_collation,
 };
-pub use objects::comment::{ObjectAddress, ObjectKey, is_shared};
+pub use objects::comment::{ObjectAddress, ObjectKey, is_shared_class};
 pub use objects::database::DatabaseInfo;
 pub use objects::domain::{DomainCheck, DomainInfo};
 pub use objects::event_trigger::EventTrigger;
@@ -102,10 +102,10 @@ pub use objects::types::{TypeInfo, TypeKind};
 pub use objects::view::{MaterializedViewState, ViewDefinition, ViewInfo, ViewReference};
 use parking_lot::{Mutex, RwLock};
 pub use partition::bound::UnreadableBound;
-pub use partition::hash::{fold_int8_for_hash, hash_seeded};
+pub use partition::hash::{fold_int8_for_hash, hash_bytes_extended};
 pub use partition::{
     PartitionBound, PartitionColumnMap, PartitionEntry, PartitionOf, Partitioning, Partitions, RangeLimit,
-    Strategy, compare_limits, compare_to_range_bound, is_identity_mapping,
+    Strategy, compare_range_bounds, compare_to_range_bound, is_identity_mapping,
 };
 pub use privileges::acl::{Acl, AclChange, AclItem, INVALID_GRANT, PUBLIC_GRANTEE};
 pub use privileges::kinds::{AclObjectKind, PrivilegeSet};
@@ -270,7 +270,7 @@ impl Catalog {
 
     /// Waits until the latest catalog change is durable. A crash then cannot undo what a statement shows, and a later snapshot
     /// sees the rows committed with the change.
-    pub async fn settled(&self) -> SqlResult<()> {
+    pub async fn wait_until_durable(&self) -> SqlResult<()> {
         let lsn = Lsn(self.state.lsn.load(Ordering::Acquire));
         let store = self.system.pool().store();
         if lsn > store.vdl() {
@@ -289,7 +289,7 @@ impl Catalog {
     }
 
     /// Returns the object address of this catalog's database, for looking up its owner and privileges.
-    pub fn this_database(&self) -> ObjectAddress {
+    pub fn current_database_address(&self) -> ObjectAddress {
         self.state.committed.read().current_database_address()
     }
 

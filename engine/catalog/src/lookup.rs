@@ -87,7 +87,7 @@ impl<'a> NameResolver<'a> {
 
     /// Qualifies the name or signature of a built-in function like [`NameResolver::qualify_builtin`].
     fn qualify_function(&self, shown: &str) -> String {
-        self.qualify_builtin(shown.split('(').next().and_then(Extension::of_function_name), shown)
+        self.qualify_builtin(shown.split('(').next().and_then(Extension::providing_all_overloads_of), shown)
     }
 
     /// Whether a relation is visible in the search path. Returns `None` if the OID does not exist.
@@ -131,7 +131,7 @@ impl<'a> NameResolver<'a> {
 
     fn type_name(&self, view: &'a CatalogSnapshot, ty: SqlType) -> Option<String> {
         if SqlType::from_oid(ty.oid).is_some() {
-            return Some(self.qualify_builtin(Extension::of_type(ty.oid), ty.name()));
+            return Some(self.qualify_builtin(Extension::providing_type(ty.oid), ty.name()));
         }
         if let Some(element) = ty.element() {
             return self.type_name(view, element).map(|name| name + "[]");
@@ -157,9 +157,10 @@ impl<'a> NameResolver<'a> {
             return Ok(ty.oid);
         }
         let bare = name.name.name();
-        if let Some((extension, schema)) =
-            Extension::of_type_name(bare).zip(name.name.schema().and_then(|schema| view.namespace(schema)))
-            && let Some(ty) = SqlType::from_name(bare).filter(|_| view.is_schema_of(extension, schema))
+        if let Some((extension, schema)) = Extension::providing_type_name(bare)
+            .zip(name.name.schema().and_then(|schema| view.namespace(schema)))
+            && let Some(ty) =
+                SqlType::from_name(bare).filter(|_| view.accepts_extension_qualifier(extension, schema))
         {
             return Ok(crate::identifiers::apply_array_bounds(ty, name)?.oid);
         }
@@ -275,7 +276,7 @@ impl<'a> NameResolver<'a> {
             }
         }
         let has = |sides: &[u32]| !signed || sides == wanted;
-        let systems = operators::all().iter().chain(operators::of_extensions()).filter(|known| {
+        let systems = operators::all().iter().chain(operators::extension_operators()).filter(|known| {
             let sides: Vec<u32> = known.operand_types.iter().map(|side| side.oid).collect();
             known.symbol == symbol
                 && view.builtin_schema(known.extension).is_some_and(|own| namespaces.contains(&own))
@@ -466,7 +467,7 @@ impl TypeCatalog for NameResolver<'_> {
                         "dictionary",
                         bare.and_then(|name| {
                             Configuration::from_name(name.strip_suffix("_stem").unwrap_or(name))
-                                .filter(|of| of.has_language() == name.ends_with("_stem"))
+                                .filter(|of| of.has_stemmer() == name.ends_with("_stem"))
                         }),
                     ),
                 };
@@ -486,9 +487,11 @@ impl TypeCatalog for NameResolver<'_> {
                 let bare = match bare.rsplit_once('.') {
                     Some(("pg_catalog", own)) => own,
                     Some((schema, own))
-                        if Extension::of_function_name(own)
+                        if Extension::providing_all_overloads_of(own)
                             .zip(view.namespace(schema.trim_matches('"')))
-                            .is_some_and(|(extension, schema)| view.is_schema_of(extension, schema)) =>
+                            .is_some_and(|(extension, schema)| {
+                                view.accepts_extension_qualifier(extension, schema)
+                            }) =>
                     {
                         own
                     }
@@ -526,7 +529,7 @@ fn dictionary_name(oid: u32) -> Option<String> {
         return Some("unaccent".to_owned());
     }
     let of = Configuration::all().find(|of| of.dictionary() == oid)?;
-    Some(if of.has_language() { format!("{}_stem", of.name) } else { of.name.to_owned() })
+    Some(if of.has_stemmer() { format!("{}_stem", of.name) } else { of.name.to_owned() })
 }
 
 fn no_function(name: &str) -> SqlError {

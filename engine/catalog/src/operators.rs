@@ -89,7 +89,7 @@ pub fn all() -> &'static [Operator] {
 }
 
 /// Returns the operators of all extensions, sorted by OID.
-pub fn of_extensions() -> &'static [Operator] {
+pub fn extension_operators() -> &'static [Operator] {
     &OF_EXTENSIONS
 }
 
@@ -105,7 +105,7 @@ impl Operator {
     /// must have that type.
     pub fn may_apply_to(&self, given: &[SqlType]) -> bool {
         self.extension
-            .and_then(Extension::own_type)
+            .and_then(Extension::defined_type)
             .is_none_or(|own| given.iter().any(|ty| ty.oid == own.oid))
     }
 }

@@ -37,7 +37,7 @@ pub(super) async fn lock_unchanged(
     id: RowId,
     row: &[Datum],
 ) -> SqlResult<()> {
-    txn.lock_row_key(table.oid, id.0, RowLock::Update, LockWait::Block).await?;
+    txn.lock_row_id(table.oid, id.0, RowLock::Update, LockWait::Block).await?;
     let mut bytes = Vec::new();
     let is_there = table.store.get(&txn.unbounded_snapshot(), id, &mut bytes).await?;
     match is_there && stored::decode(table, id, &bytes, |_| true).await? == row {

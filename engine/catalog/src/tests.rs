@@ -330,7 +330,7 @@ async fn a_statement_leaves_the_definition_that_its_rows_describe() {
     let mut draft = TableInfo::clone(&table);
     draft.columns[0].default = Some("8".into());
     catalog.change(&mut txn, Change::Put(Relation::Table(Arc::new(draft))));
-    catalog.commit_step(txn).await.unwrap();
+    catalog.commit_ddl_step(txn).await.unwrap();
 
     let loaded = catalog.view(None).table(table.oid).cloned().unwrap();
     assert_eq!(loaded.columns[0].default.as_deref(), Some("7"));
@@ -344,7 +344,7 @@ async fn a_definition_that_would_not_load_is_rejected() {
     let mut txn = begin(&catalog);
     let query = (ViewDefinition::from_stored("select ("), Vec::new());
     catalog.create_view(&mut txn, (PUBLIC_NAMESPACE, "v".into()), Vec::new(), query).await.unwrap();
-    let error = catalog.commit_step(txn).await.unwrap_err();
+    let error = catalog.commit_ddl_step(txn).await.unwrap_err();
     assert!(error.message.starts_with("cannot store the definition of view public.v"), "{error}");
     assert!(!has(&catalog, None, "v"));
 }

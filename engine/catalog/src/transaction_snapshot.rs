@@ -34,7 +34,7 @@ impl Catalog {
             return Ok(());
         }
         let before = self.view(None);
-        self.settled().await?;
+        self.wait_until_durable().await?;
         txn.ensure_transaction_snapshot().await?;
         // DDL may have committed meanwhile. Its LSN is published before its catalog.
         let after = self.view(None);
@@ -53,7 +53,7 @@ impl Catalog {
 
     /// Returns the catalog as of the transaction's snapshot, for queries on system relations. Returns `None`
     /// if they should use the statement's catalog, as on a replica or after the transaction has run DDL.
-    pub fn view_at_snapshot(&self, txn: &Transaction) -> Option<Arc<CatalogSnapshot>> {
+    pub fn snapshot_for_system_relations(&self, txn: &Transaction) -> Option<Arc<CatalogSnapshot>> {
         let has_changes = txn.attached::<Overlay>().is_some_and(|overlay| !overlay.changes.is_empty());
         txn.attached::<CatalogAtSnapshot>()
             .filter(|_| !has_changes && !self.is_replica())

@@ -7,7 +7,7 @@ use sextant_query::bind::JoinKind;
 use sextant_query::plan::{Apply, Instrumentation, Plan};
 use sextant_values::{Datum, SqlResult};
 
-use super::Cx;
+use super::ExecCx;
 use super::node::{BATCH, Node, values_of};
 
 /// The executor node for a LATERAL join.
@@ -45,7 +45,7 @@ impl ApplyNode {
         self.left.hint_early_stop(false);
     }
 
-    pub(super) async fn next(&mut self, cx: &mut Cx<'_>) -> SqlResult<Option<RowBatch>> {
+    pub(super) async fn next(&mut self, cx: &mut ExecCx<'_>) -> SqlResult<Option<RowBatch>> {
         let gives_left = self.apply.kind.outputs_left_only();
         let right_width = if gives_left { 0 } else { self.apply.right_width };
         let mut out = RowBatch::new(self.apply.left_width + right_width);
@@ -70,7 +70,7 @@ impl ApplyNode {
                     self.running.insert(Running { args, node, matched: false })
                 }
             };
-            let mut inner = Cx { outer: &running.args, ..cx.reborrow() };
+            let mut inner = ExecCx { outer: &running.args, ..cx.reborrow() };
             let found = running.node.next_boxed(&mut inner).await?;
             running.matched |= found.is_some();
             // Semi and anti joins return no right columns, so they stop after the first match.

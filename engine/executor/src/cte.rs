@@ -10,7 +10,7 @@ use sextant_query::expr::Expr;
 use sextant_tables::spill::Budget;
 use sextant_values::{Datum, SqlResult};
 
-use super::Cx;
+use super::ExecCx;
 use super::node::{Node, values_of};
 use super::spill::{SpilledRowReader, SpilledRun, Spool, budget, row_size};
 
@@ -48,8 +48,8 @@ impl CteRows {
     }
 
     /// Reads the next batch of the CTE and caches it.
-    async fn read_on(&self, mut source: Box<Node>, cx: &mut Cx<'_>) -> SqlResult<()> {
-        let mut inner = Cx { outer: &self.args, epq_rows: &[], ..cx.reborrow() };
+    async fn read_on(&self, mut source: Box<Node>, cx: &mut ExecCx<'_>) -> SqlResult<()> {
+        let mut inner = ExecCx { outer: &self.args, epq_rows: &[], ..cx.reborrow() };
         let Some(batch) = source.next_boxed(&mut inner).await? else { return Ok(()) };
         let overflowing = {
             let mut kept = self.kept.lock();
@@ -57,7 +57,7 @@ impl CteRows {
             kept.source = Some(source);
             kept.memory.push(batch);
             let budget = kept.budget.get_or_insert_with(|| budget(cx));
-            budget.take(held);
+            budget.charge(held);
             match budget.is_full() {
                 true => kept.budget.take().map(|budget| (std::mem::take(&mut kept.memory), budget)),
                 false => None,
@@ -101,7 +101,7 @@ impl CteScanNode {
         self.has_hint = true;
     }
 
-    pub(super) async fn next(&mut self, cx: &mut Cx<'_>) -> SqlResult<Option<RowBatch>> {
+    pub(super) async fn next(&mut self, cx: &mut ExecCx<'_>) -> SqlResult<Option<RowBatch>> {
         let rows = match &self.rows {
             Some(rows) => rows.clone(),
             None => {
@@ -136,7 +136,7 @@ impl CteScanNode {
                     let (file, skip) = match &mut self.file {
                         Some(file) => file,
                         None => {
-                            let rows = stored.read(self.query.width, budget(cx).block());
+                            let rows = stored.read(self.query.width, budget(cx).block_size());
                             self.file.insert((rows, self.read))
                         }
                     };

@@ -83,25 +83,25 @@ impl CursorRows {
         if self.keeping == CursorRetention::Last {
             return Ok(());
         }
-        self.budget.take(bytes);
+        self.budget.charge(bytes);
         if !self.budget.is_full() {
             return Ok(());
         }
         if self.keeping == CursorRetention::InMemory {
             self.keeping = CursorRetention::Last;
             self.chunks.drain(..self.chunks.len() - 1);
-            self.budget.give(usize::MAX);
+            self.budget.release(usize::MAX);
             return Ok(());
         }
         let file = match &self.file {
             Some(file) => file.clone(),
-            None => self.file.insert(self.budget.file()?).clone(),
+            None => self.file.insert(self.budget.create_file()?).clone(),
         };
         for chunk in &mut self.chunks[self.in_memory..] {
             if let Place::Memory(rows) = &chunk.rows {
                 let bytes: usize = rows.rows().map(row_size).sum();
                 chunk.rows = Place::Disk(store(&file, rows).await?);
-                self.budget.give(bytes);
+                self.budget.release(bytes);
             }
         }
         self.in_memory = self.chunks.len();

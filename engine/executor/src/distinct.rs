@@ -8,7 +8,7 @@ use sextant_catalog::RowBatch;
 use sextant_tables::spill::Budget;
 use sextant_values::{Datum, SqlResult, SqlType};
 
-use super::Cx;
+use super::ExecCx;
 use super::node::{Node, put_row_key};
 use super::spill::{LEVELS, Partitions, Source, SpilledRun, hash_budget, hash_budget_at};
 
@@ -50,7 +50,7 @@ impl DistinctNode {
         }
     }
 
-    pub(super) async fn next(&mut self, cx: &mut Cx<'_>) -> SqlResult<Option<RowBatch>> {
+    pub(super) async fn next(&mut self, cx: &mut ExecCx<'_>) -> SqlResult<Option<RowBatch>> {
         loop {
             let Some(mut batch) = self.source.next(cx).await? else {
                 if !self.next_pass(cx).await? {
@@ -73,14 +73,14 @@ impl DistinctNode {
 
     /// Whether a row occurs for the first time and must be returned now. An unseen row that does not fit in the hash set spills to
     /// a partition instead.
-    async fn is_fresh(&mut self, row: &[Datum], cx: &Cx<'_>) -> SqlResult<bool> {
+    async fn is_fresh(&mut self, row: &[Datum], cx: &ExecCx<'_>) -> SqlResult<bool> {
         put_row_key(row, &self.types, &mut self.key);
         let key = self.key.as_slice();
         let budget = self.budget.get_or_insert_with(|| hash_budget(cx));
         if !budget.is_full() || self.level >= LEVELS {
             let first = self.seen.insert(key.into());
             if first {
-                budget.take(key.len() + OVERHEAD);
+                budget.charge(key.len() + OVERHEAD);
             }
             return Ok(first);
         }
@@ -98,7 +98,7 @@ impl DistinctNode {
     }
 
     /// Starts a pass over the next spilled partition. Returns false if none is left.
-    async fn next_pass(&mut self, cx: &Cx<'_>) -> SqlResult<bool> {
+    async fn next_pass(&mut self, cx: &ExecCx<'_>) -> SqlResult<bool> {
         if let Some(partitions) = self.partitions.take() {
             self.stored.extend(partitions.finish().await?.into_iter().filter(|stored| stored.rows() > 0));
         }
@@ -107,7 +107,7 @@ impl DistinctNode {
         let fresh = hash_budget_at(cx, next.as_ref().map_or(0, |stored| stored.level));
         if let Some(stored) = &next {
             self.level = stored.level;
-            self.source = Source::Stored(stored.read(self.width, fresh.block()));
+            self.source = Source::Stored(stored.read(self.width, fresh.block_size()));
         }
         self.budget = Some(fresh);
         Ok(next.is_some())

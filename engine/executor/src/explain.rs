@@ -8,7 +8,7 @@ use sextant_query::plan::{ExplainOutput, Instrumentation, Plan, Value, format_mi
 use sextant_values::{Datum, SqlResult};
 
 use crate::subquery::InitPlans;
-use crate::{Cx, ModifyTable, Node, SubplanCache};
+use crate::{ExecCx, ModifyTable, Node, SubplanCache};
 
 /// The statement under EXPLAIN: a query or a data modification.
 pub enum ExplainTarget {
@@ -26,12 +26,12 @@ pub struct Explain {
 
 impl Explain {
     /// Returns the output rows of EXPLAIN. With ANALYZE, the statement is run first.
-    pub async fn output_rows(&self, before: &InitPlans, cx: &mut Cx<'_>) -> SqlResult<RowBatch> {
+    pub async fn output_rows(&self, before: &InitPlans, cx: &mut ExecCx<'_>) -> SqlResult<RowBatch> {
         let watch = self.options.analyze.then(|| Instrumentation::new(self.options.timing, &cx.db.spill));
         let began = Instant::now();
         if let Some(watch) = &watch {
             let remembered = SubplanCache::instrumented(watch);
-            let mut cx = Cx { subplan_cache: Some(&remembered), ..cx.reborrow() };
+            let mut cx = ExecCx { subplan_cache: Some(&remembered), ..cx.reborrow() };
             self.run(before, &mut cx, watch).await?;
         }
         let took = began.elapsed();
@@ -65,9 +65,9 @@ impl Explain {
         reported.map(|(_, name, time)| (name, format_millis(time))).collect()
     }
 
-    async fn run(&self, before: &InitPlans, cx: &mut Cx<'_>, watch: &Instrumentation) -> SqlResult<()> {
+    async fn run(&self, before: &InitPlans, cx: &mut ExecCx<'_>, watch: &Instrumentation) -> SqlResult<()> {
         let (answers, made) = before.run_deferring_events(cx, Some(watch)).await?;
-        let mut cx = Cx { subqueries: &answers, ..cx.reborrow() };
+        let mut cx = ExecCx { subqueries: &answers, ..cx.reborrow() };
         match &self.explained {
             ExplainTarget::Query(plan) => {
                 let mut node = Node::instrumented(plan, Some(watch));

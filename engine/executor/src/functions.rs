@@ -12,7 +12,7 @@ use sextant_tables::yielding::YieldCheck;
 use sextant_values::functions::Rows;
 use sextant_values::{Datum, SqlResult};
 
-use super::Cx;
+use super::ExecCx;
 use super::node::{BATCH, BATCH_BYTES, Node};
 use crate::modify::returned::ReturnedRows;
 
@@ -34,7 +34,11 @@ impl Running {
     }
 
     /// Starts the functions like `begin`, but also supports user-defined functions, which run asynchronously.
-    async fn begin_waiting(items: &[FunctionScanItem], row: &[Datum], cx: &mut Cx<'_>) -> SqlResult<Running> {
+    async fn begin_waiting(
+        items: &[FunctionScanItem],
+        row: &[Datum],
+        cx: &mut ExecCx<'_>,
+    ) -> SqlResult<Running> {
         let mut sources = Vec::with_capacity(items.len());
         for item in items {
             let RowsSource::Routine(call, declared) = &item.source else {
@@ -131,7 +135,7 @@ impl FunctionScanNode {
         FunctionScanNode { items, ordinality, width, running: None, count: 0 }
     }
 
-    pub(super) async fn next(&mut self, cx: &mut Cx<'_>) -> SqlResult<Option<RowBatch>> {
+    pub(super) async fn next(&mut self, cx: &mut ExecCx<'_>) -> SqlResult<Option<RowBatch>> {
         let items = &self.items;
         let running = match &mut self.running {
             Some(running) => running,
@@ -176,7 +180,7 @@ impl ProjectSetNode {
         ProjectSetNode { input, sets, batch: RowBatch::new(0), row: 0, running: None }
     }
 
-    pub(super) async fn next(&mut self, cx: &mut Cx<'_>) -> SqlResult<Option<RowBatch>> {
+    pub(super) async fn next(&mut self, cx: &mut ExecCx<'_>) -> SqlResult<Option<RowBatch>> {
         loop {
             if self.row == self.batch.len() {
                 let Some(batch) = self.input.next_boxed(cx).await? else { return Ok(None) };
@@ -195,7 +199,7 @@ impl ProjectSetNode {
     }
 
     /// Fills `out` like `fill`, but also supports user-defined functions, which run asynchronously.
-    async fn fill_waiting(&mut self, cx: &mut Cx<'_>, out: &mut RowBatch) -> SqlResult<()> {
+    async fn fill_waiting(&mut self, cx: &mut ExecCx<'_>, out: &mut RowBatch) -> SqlResult<()> {
         let mut room = BatchLimits::new();
         while self.row < self.batch.len() && room.is_there(out) {
             let row = self.batch.row(self.row);

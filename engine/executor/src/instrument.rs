@@ -7,7 +7,7 @@ use sextant_catalog::RowBatch;
 use sextant_query::plan::NodeStatistics;
 use sextant_values::SqlResult;
 
-use super::Cx;
+use super::ExecCx;
 use super::node::Node;
 
 /// An executor node wrapped with instrumentation for EXPLAIN ANALYZE.
@@ -27,8 +27,12 @@ impl InstrumentedNode {
     }
 
     /// Returns the next batch. For a sort, `keep` is the total number of rows that the consumer needs.
-    pub(super) async fn next(&mut self, cx: &mut Cx<'_>, keep: Option<usize>) -> SqlResult<Option<RowBatch>> {
-        let mut cx = Cx { spill: self.seen.spill(), ..cx.reborrow() };
+    pub(super) async fn next(
+        &mut self,
+        cx: &mut ExecCx<'_>,
+        keep: Option<usize>,
+    ) -> SqlResult<Option<RowBatch>> {
+        let mut cx = ExecCx { spill: self.seen.spill(), ..cx.reborrow() };
         let next = async {
             match &mut self.node {
                 Node::Sort(sort) => sort.next(&mut cx, keep).await,

@@ -90,7 +90,7 @@ use self::cte::CteRows;
 use self::routines::Routines;
 
 /// The execution context of a running statement.
-pub struct Cx<'a> {
+pub struct ExecCx<'a> {
     pub db: &'a Arc<OpenDatabase>,
     pub ctx: &'a SessionContext,
     pub txn: &'a mut Transaction,
@@ -133,7 +133,7 @@ enum Attempt<T> {
     Wait(PendingCall),
 }
 
-impl<'a> Cx<'a> {
+impl<'a> ExecCx<'a> {
     /// Creates the context for a statement without parameters or subqueries.
     pub fn new(
         db: &'a Arc<OpenDatabase>,
@@ -141,8 +141,8 @@ impl<'a> Cx<'a> {
         txn: &'a mut Transaction,
         snapshot: &'a Snapshot,
         routines: &'static dyn Routines,
-    ) -> Cx<'a> {
-        Cx {
+    ) -> ExecCx<'a> {
+        ExecCx {
             db,
             ctx,
             txn,
@@ -159,8 +159,8 @@ impl<'a> Cx<'a> {
     }
 
     /// Reborrows the context, so that a part of the statement can override some of its fields.
-    pub fn reborrow(&mut self) -> Cx<'_> {
-        Cx {
+    pub fn reborrow(&mut self) -> ExecCx<'_> {
+        ExecCx {
             db: self.db,
             ctx: self.ctx,
             txn: self.txn,
@@ -254,7 +254,7 @@ impl<'a> Cx<'a> {
                     drawn.record_call_result(transaction_status_memo_key(id), status);
                 }
                 Attempt::Wait(PendingCall::WriteId) => {
-                    drawn.record_write_id(self.txn.id_for_write().await?.0)
+                    drawn.record_new_row_xmin(self.txn.id_for_write().await?.0)
                 }
                 Attempt::Wait(PendingCall::ExportSnapshot) => {
                     let name = self.txn.export_snapshot();
@@ -271,7 +271,9 @@ impl<'a> Cx<'a> {
                     drawn.record_call_result((callee.routine.oid, encode_values(&args)), value);
                 }
                 Attempt::Wait(_) => {
-                    return Err(SqlError::internal("an expression requested an unexpected asynchronous call"));
+                    return Err(SqlError::internal(
+                        "an expression requested an unexpected asynchronous call",
+                    ));
                 }
             }
         }

@@ -17,12 +17,12 @@ use sextant_tables::txn::{RowLock, TxnError};
 use sextant_values::{Datum, SqlError, SqlResult, sqlstate};
 
 use super::node::Node;
-use super::{Cx, EpqRow, EpqTuple};
+use super::{EpqRow, EpqTuple, ExecCx};
 
 /// Locks a row and puts its newest version in `bytes`. Returns whether that version is newer than the one the snapshot sees, or
 /// `None` if the row was deleted or must be skipped.
 pub(super) async fn lock_row(
-    cx: &mut Cx<'_>,
+    cx: &mut ExecCx<'_>,
     table: &TableInfo,
     locking: RowLocking,
     id: RowId,
@@ -68,7 +68,7 @@ impl LockRowsNode {
     }
 
     /// Returns one row at a time, so that a LIMIT above locks no more rows than it returns.
-    pub(super) async fn next(&mut self, cx: &mut Cx<'_>) -> SqlResult<Option<RowBatch>> {
+    pub(super) async fn next(&mut self, cx: &mut ExecCx<'_>) -> SqlResult<Option<RowBatch>> {
         loop {
             while let Some(row) = self.found.pop_front() {
                 if let Some(row) = self.lock(row, cx).await? {
@@ -84,7 +84,7 @@ impl LockRowsNode {
         }
     }
 
-    async fn lock(&self, row: Vec<Datum>, cx: &mut Cx<'_>) -> SqlResult<Option<Vec<Datum>>> {
+    async fn lock(&self, row: Vec<Datum>, cx: &mut ExecCx<'_>) -> SqlResult<Option<Vec<Datum>>> {
         let mut parts = Vec::with_capacity(self.marks.len());
         let mut changed = false;
         for mark in self.marks.iter() {
@@ -117,8 +117,8 @@ impl LockRowsNode {
     }
 
     /// Recomputes an output row from the given versions of its source rows (EvalPlanQual).
-    async fn recheck(&self, parts: &[EpqRow], cx: &mut Cx<'_>) -> SqlResult<Option<Vec<Datum>>> {
-        let mut cx = Cx { epq_rows: parts, ..cx.reborrow() };
+    async fn recheck(&self, parts: &[EpqRow], cx: &mut ExecCx<'_>) -> SqlResult<Option<Vec<Datum>>> {
+        let mut cx = ExecCx { epq_rows: parts, ..cx.reborrow() };
         let made = Node::new(&self.plan).next_boxed(&mut cx).await?;
         Ok(made.and_then(|batch| batch.into_rows().next()))
     }

@@ -14,7 +14,7 @@ use sextant_values::key::KeyOrder;
 use sextant_values::{Comparison, Datum, SqlError, SqlResult, SqlType, key, sqlstate};
 use sextant_volume::BoxFuture;
 
-use super::Cx;
+use super::ExecCx;
 use super::aggregate::AggregateNode;
 use super::apply::ApplyNode;
 use super::distinct::DistinctNode;
@@ -285,7 +285,7 @@ impl Node {
     }
 
     /// Returns the next non-empty batch, or `None` at the end. The most common nodes run without boxing a future.
-    pub async fn next(&mut self, cx: &mut Cx<'_>) -> SqlResult<Option<RowBatch>> {
+    pub async fn next(&mut self, cx: &mut ExecCx<'_>) -> SqlResult<Option<RowBatch>> {
         match self {
             Node::Scan(scanner) => scanner.next(cx).await,
             Node::Project(projection) => projection.next(cx).await,
@@ -296,7 +296,7 @@ impl Node {
     /// Like [`Node::next`], but returns a boxed future, which allows recursion.
     pub(crate) fn next_boxed<'a>(
         &'a mut self,
-        cx: &'a mut Cx<'_>,
+        cx: &'a mut ExecCx<'_>,
     ) -> BoxFuture<'a, SqlResult<Option<RowBatch>>> {
         Box::pin(async move {
             yielding::yield_if_due().await;
@@ -400,7 +400,7 @@ impl Projection {
         Projection { input, exprs, columns, batch: RowBatch::new(0), done: 0, is_on_demand: false }
     }
 
-    async fn next(&mut self, cx: &mut Cx<'_>) -> SqlResult<Option<RowBatch>> {
+    async fn next(&mut self, cx: &mut ExecCx<'_>) -> SqlResult<Option<RowBatch>> {
         if self.done == self.batch.len() {
             let next = match &mut self.input {
                 Node::Scan(scanner) => scanner.next(cx).await?,
@@ -421,8 +421,8 @@ impl Projection {
     /// Projects rows for a consumer that may stop early. Expressions with side effects or subqueries are
     /// evaluated for one row at a time, and a data or constraint error is postponed until the consumer asks
     /// for the failing row.
-    async fn project_on_demand(&mut self, cx: &mut Cx<'_>) -> SqlResult<RowBatch> {
-        let is_single = self.exprs.iter().any(|expr| expr.has_side_effects() || expr.has_subplan());
+    async fn project_on_demand(&mut self, cx: &mut ExecCx<'_>) -> SqlResult<RowBatch> {
+        let is_single = self.exprs.iter().any(|expr| expr.has_side_effects() || expr.may_suspend());
         let end = if is_single { self.done + 1 } else { self.batch.len() };
         let mut out = RowBatch::new(self.exprs.len());
         match project_into(&mut out, (&self.batch, &mut self.done, end), &self.exprs, cx).await {
@@ -442,7 +442,7 @@ pub(super) async fn project(
     batch: &RowBatch,
     done: &mut usize,
     exprs: &[Expr],
-    cx: &mut Cx<'_>,
+    cx: &mut ExecCx<'_>,
 ) -> SqlResult<RowBatch> {
     let mut out = RowBatch::new(exprs.len());
     let end =
@@ -456,7 +456,7 @@ async fn project_into(
     out: &mut RowBatch,
     (batch, done, end): (&RowBatch, &mut usize, usize),
     exprs: &[Expr],
-    cx: &mut Cx<'_>,
+    cx: &mut ExecCx<'_>,
 ) -> SqlResult<()> {
     let mut bytes = 0;
     cx.eval_with_retry(&mut |eval| {
@@ -486,7 +486,7 @@ fn needs_row_at_a_time(exprs: &[Expr]) -> bool {
 /// Retains the rows for which `keep` returns true.
 async fn sift(
     batch: &mut RowBatch,
-    cx: &mut Cx<'_>,
+    cx: &mut ExecCx<'_>,
     keep: &mut (dyn FnMut(&[Datum], &EvalCx<'_>) -> SqlResult<bool> + Send),
 ) -> SqlResult<()> {
     let mut sifted = RetainProgress::default();
@@ -525,7 +525,7 @@ fn eval_into(
 async fn singly(
     input: &mut Node,
     rows: &mut Vec<Vec<Datum>>,
-    cx: &mut Cx<'_>,
+    cx: &mut ExecCx<'_>,
 ) -> SqlResult<Option<RowBatch>> {
     while rows.is_empty() {
         let Some(batch) = input.next_boxed(cx).await? else { break };
@@ -542,7 +542,7 @@ async fn singly(
 fn system_rows(
     scan: &SystemScan,
     rows: &mut Option<std::vec::IntoIter<Vec<Datum>>>,
-    cx: &Cx<'_>,
+    cx: &ExecCx<'_>,
 ) -> SqlResult<Option<RowBatch>> {
     let rows = match rows {
         Some(rows) => rows,
@@ -557,7 +557,7 @@ async fn values(
     rows: &[Vec<Expr>],
     width: usize,
     at: &mut usize,
-    cx: &mut Cx<'_>,
+    cx: &mut ExecCx<'_>,
 ) -> SqlResult<Option<RowBatch>> {
     let part = &rows[*at..];
     let (mut out, mut bytes) = (RowBatch::new(width), 0);
@@ -579,7 +579,7 @@ async fn values(
 }
 
 impl Limit {
-    async fn next(&mut self, cx: &mut Cx<'_>) -> SqlResult<Option<RowBatch>> {
+    async fn next(&mut self, cx: &mut ExecCx<'_>) -> SqlResult<Option<RowBatch>> {
         let (mut skip, mut give) = match self.left {
             Some(left) => left,
             None => {
@@ -639,7 +639,7 @@ async fn distinct_on(
     input: &mut Node,
     keys: &[(Expr, SqlType)],
     last: &mut Option<Vec<u8>>,
-    cx: &mut Cx<'_>,
+    cx: &mut ExecCx<'_>,
 ) -> SqlResult<Option<RowBatch>> {
     while let Some(mut batch) = input.next_boxed(cx).await? {
         sift(&mut batch, cx, &mut |row, eval| {

@@ -11,7 +11,7 @@ use sextant_query::plan::{Instrumentation, Plan, RecursiveUnion};
 use sextant_tables::spill::Budget;
 use sextant_values::{Datum, SqlError, SqlResult};
 
-use super::Cx;
+use super::ExecCx;
 use super::node::{BATCH, Node, row_key};
 use super::spill::{SpilledRowReader, SpilledRun, Spool, budget, hash_budget, row_size};
 
@@ -40,7 +40,7 @@ struct Collected {
 }
 
 impl Collected {
-    async fn add(&mut self, batch: &RowBatch, cx: &Cx<'_>) -> SqlResult<()> {
+    async fn add(&mut self, batch: &RowBatch, cx: &ExecCx<'_>) -> SqlResult<()> {
         self.count += batch.len() as u64;
         let budget = self.budget.get_or_insert_with(|| budget(cx));
         for row in batch.rows() {
@@ -48,12 +48,12 @@ impl Collected {
                 spool.push(row).await?;
                 continue;
             }
-            budget.take(row_size(row));
+            budget.charge(row_size(row));
             self.rows.push(row.to_vec());
             if budget.is_full() {
                 let spool = self.spool.insert(Spool::new(budget)?);
                 for row in std::mem::take(&mut self.rows) {
-                    budget.give(row_size(&row));
+                    budget.release(row_size(&row));
                     spool.push(&row).await?;
                 }
             }
@@ -112,7 +112,7 @@ impl RecursiveNode {
         self.running.iter_mut().for_each(|running| running.hint_early_stop(false));
     }
 
-    pub(super) async fn next(&mut self, cx: &mut Cx<'_>) -> SqlResult<Option<RowBatch>> {
+    pub(super) async fn next(&mut self, cx: &mut ExecCx<'_>) -> SqlResult<Option<RowBatch>> {
         while let Some(running) = &mut self.running {
             if let Some(working) = &self.working {
                 // Another execution of the same CTE may have installed its own working table.
@@ -140,7 +140,7 @@ impl RecursiveNode {
     }
 
     /// For UNION without ALL, removes the rows that were seen before.
-    fn keep_new(&mut self, batch: &mut RowBatch, cx: &Cx<'_>) -> SqlResult<()> {
+    fn keep_new(&mut self, batch: &mut RowBatch, cx: &ExecCx<'_>) -> SqlResult<()> {
         let Some(types) = &self.recursion.distinct else { return Ok(()) };
         let budget = self.budget.get_or_insert_with(|| hash_budget(cx));
         let seen = &mut self.seen;
@@ -149,7 +149,7 @@ impl RecursiveNode {
             let len = key.len();
             let is_new = seen.insert(key);
             if is_new {
-                budget.take(len + OVERHEAD);
+                budget.charge(len + OVERHEAD);
             }
             SqlResult::Ok(is_new)
         })
@@ -169,7 +169,7 @@ impl WorkTableScanNode {
         WorkTableScanNode { table, rows: None, at: 0, file: None }
     }
 
-    pub(super) async fn next(&mut self, cx: &mut Cx<'_>) -> SqlResult<Option<RowBatch>> {
+    pub(super) async fn next(&mut self, cx: &mut ExecCx<'_>) -> SqlResult<Option<RowBatch>> {
         let width = self.table.width;
         let rows = match &self.rows {
             Some(rows) => rows.clone(),
@@ -189,7 +189,7 @@ impl WorkTableScanNode {
             Held::Stored(stored) => {
                 let file = match &mut self.file {
                     Some(file) => file,
-                    None => self.file.insert(stored.read(width, budget(cx).block())),
+                    None => self.file.insert(stored.read(width, budget(cx).block_size())),
                 };
                 file.next().await
             }

@@ -10,7 +10,7 @@ use sextant_tables::txn::Transaction;
 use sextant_values::{Datum, RowShape, SqlResult};
 use sextant_volume::BoxFuture;
 
-use super::{Cx, ReturnedRows};
+use super::{ExecCx, ReturnedRows};
 
 /// Runs SQL and PL/pgSQL routines inside a statement, like PostgreSQL's SPI. The sql crate implements this trait.
 pub trait Routines: Sync {
@@ -19,7 +19,7 @@ pub trait Routines: Sync {
         &self,
         callee: &'a Arc<Callee>,
         args: &'a [Datum],
-        cx: &'a mut Cx<'_>,
+        cx: &'a mut ExecCx<'_>,
     ) -> BoxFuture<'a, SqlResult<Datum>>;
 
     /// Calls a set-returning function. `declared` is the statement's column definition list, if it has one.
@@ -28,7 +28,7 @@ pub trait Routines: Sync {
         callee: &'a Arc<Callee>,
         args: Vec<Datum>,
         declared: Option<&'a Arc<RowShape>>,
-        cx: &'a mut Cx<'_>,
+        cx: &'a mut ExecCx<'_>,
     ) -> BoxFuture<'a, SqlResult<ReturnedRows>>;
 
     /// Finds a cursor that a routine has opened, for WHERE CURRENT OF.
@@ -38,7 +38,7 @@ pub trait Routines: Sync {
     fn fire<'a>(
         &self,
         fired: TriggerCall<'a>,
-        cx: &'a mut Cx<'_>,
+        cx: &'a mut ExecCx<'_>,
     ) -> BoxFuture<'a, SqlResult<Option<Vec<Datum>>>>;
 }
 

@@ -6,7 +6,7 @@ use sextant_catalog::RowBatch;
 use sextant_values::{Datum, SqlResult};
 
 use super::node::Node;
-use super::{Cx, EpqTuple};
+use super::{EpqTuple, ExecCx};
 
 /// The executor node that replays a copied row during an EvalPlanQual recheck, and otherwise passes its input through.
 pub struct RowMarkCopyNode {
@@ -20,7 +20,7 @@ impl RowMarkCopyNode {
         RowMarkCopyNode { input, alias, is_done: false }
     }
 
-    pub(super) async fn next(&mut self, cx: &mut Cx<'_>) -> SqlResult<Option<RowBatch>> {
+    pub(super) async fn next(&mut self, cx: &mut ExecCx<'_>) -> SqlResult<Option<RowBatch>> {
         let Some(instead) = cx.epq_rows.iter().find(|instead| instead.alias == self.alias) else {
             return self.input.next_boxed(cx).await;
         };

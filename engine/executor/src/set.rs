@@ -12,7 +12,7 @@ use sextant_query::bind::SetOperation;
 use sextant_tables::spill::Budget;
 use sextant_values::{SqlResult, SqlType};
 
-use super::Cx;
+use super::ExecCx;
 use super::node::{Node, row_key};
 use super::spill::{LEVELS, Partitions, Source, SpilledRun, hash_budget_at, partition_of};
 
@@ -53,7 +53,7 @@ impl SetOpNode {
         SetOpNode { operation, pass: None, later: vec![both] }
     }
 
-    pub(super) async fn next(&mut self, cx: &mut Cx<'_>) -> SqlResult<Option<RowBatch>> {
+    pub(super) async fn next(&mut self, cx: &mut ExecCx<'_>) -> SqlResult<Option<RowBatch>> {
         loop {
             if let Some(pass) = &mut self.pass {
                 while let Some(batch) = pass.left.next(cx).await? {
@@ -94,20 +94,20 @@ enum Verdict {
 }
 
 impl Pass {
-    async fn begin(operation: &Operation, left: Rows, right: Rows, cx: &mut Cx<'_>) -> SqlResult<Pass> {
+    async fn begin(operation: &Operation, left: Rows, right: Rows, cx: &mut ExecCx<'_>) -> SqlResult<Pass> {
         let level = if let Rows::Stored(stored) = &left { stored.level } else { 0 };
         let (budget, width) = (hash_budget_at(cx, level), operation.types.len());
         let mut pass = Pass {
             operation: operation.clone(),
             level,
-            left: left.source(width, budget.block()),
+            left: left.source(width, budget.block_size()),
             counts: HashMap::default(),
             right: Vec::new(),
             waiting: None,
             budget,
         };
         let mut uncounted = None;
-        let mut rows = right.source(width, pass.budget.block());
+        let mut rows = right.source(width, pass.budget.block_size());
         while let Some(batch) = rows.next(cx).await? {
             pass.count_all(&batch, &mut uncounted).await?;
         }
@@ -123,7 +123,7 @@ impl Pass {
             match self.counts.entry(row_key(row, &self.operation.types)) {
                 Entry::Occupied(mut count) => *count.get_mut() += 1,
                 Entry::Vacant(slot) if !is_full => {
-                    self.budget.take(slot.key().len() + OVERHEAD);
+                    self.budget.charge(slot.key().len() + OVERHEAD);
                     slot.insert(1);
                 }
                 Entry::Vacant(slot) => {
@@ -189,7 +189,7 @@ impl Pass {
         if self.is_full() {
             return Verdict::Wait;
         }
-        self.budget.take(key.len() + OVERHEAD);
+        self.budget.charge(key.len() + OVERHEAD);
         self.counts.insert(key.to_vec(), 0);
         Verdict::Keep
     }

@@ -10,7 +10,7 @@ use sextant_tables::yielding;
 use sextant_tables::yielding::YieldCheck;
 use sextant_values::{Datum, SqlResult, key};
 
-use super::Cx;
+use super::ExecCx;
 use super::node::{BATCH, Node};
 use super::spill::{Row, budget};
 use crate::small_sort::{Entry, SmallSorter};
@@ -43,7 +43,11 @@ impl SortNode {
     }
 
     /// Returns the next batch of sorted rows. `keep` is the total number of rows that the consumer needs.
-    pub(super) async fn next(&mut self, cx: &mut Cx<'_>, keep: Option<usize>) -> SqlResult<Option<RowBatch>> {
+    pub(super) async fn next(
+        &mut self,
+        cx: &mut ExecCx<'_>,
+        keep: Option<usize>,
+    ) -> SqlResult<Option<RowBatch>> {
         let sorted = match &mut self.sorted {
             Some(sorted) => sorted,
             None => {
@@ -65,7 +69,7 @@ impl SortNode {
         Ok((!out.is_empty()).then_some(out))
     }
 
-    async fn sort(&mut self, cx: &mut Cx<'_>, keep: usize) -> SqlResult<InOrder> {
+    async fn sort(&mut self, cx: &mut ExecCx<'_>, keep: usize) -> SqlResult<InOrder> {
         let mut taking = match cx.ctx.execution_paths().spill {
             ExecutionPathSwitch::Force => ActiveSorter::Many(Sorter::new(budget(cx), keep)),
             ExecutionPathSwitch::Auto | ExecutionPathSwitch::Off => {
@@ -128,7 +132,7 @@ fn push_some(
     taking: &mut ActiveSorter,
     rows: &mut impl Iterator<Item = Vec<Datum>>,
     keys: &[SortKey],
-    cx: &Cx<'_>,
+    cx: &ExecCx<'_>,
 ) -> SqlResult<Pushed> {
     let (eval, mut pace) = (cx.eval_context(), YieldCheck::default());
     let mut usual = 16;

@@ -15,7 +15,7 @@ use sextant_query::session::debug_switches::ExecutionPathSwitch;
 use sextant_tables::spill::{Budget, Payload, Run, RunReader, RunWriter, Spill, SpillFile};
 use sextant_values::{Datum, SqlResult};
 
-use super::Cx;
+use super::ExecCx;
 use super::node::{BATCH, Node};
 
 /// The number of partitions per level. Their write buffers take half of an operator's memory budget.
@@ -34,7 +34,7 @@ fn work_mem(ctx: &SessionContext) -> usize {
 }
 
 /// Returns a memory budget of `work_mem` for one operator of this statement.
-pub(super) fn budget(cx: &Cx<'_>) -> Budget {
+pub(super) fn budget(cx: &ExecCx<'_>) -> Budget {
     budget_of(cx.spill, cx.ctx)
 }
 
@@ -44,12 +44,12 @@ pub(super) fn budget_of(spill: &Arc<Spill>, ctx: &SessionContext) -> Budget {
 }
 
 /// Returns the memory budget of a hash operator: `work_mem` times `hash_mem_multiplier`.
-pub(crate) fn hash_budget(cx: &Cx<'_>) -> Budget {
+pub(crate) fn hash_budget(cx: &ExecCx<'_>) -> Budget {
     hash_budget_at(cx, 0)
 }
 
 /// Returns the hash budget for a pass over rows that have been partitioned `level` times.
-pub(super) fn hash_budget_at(cx: &Cx<'_>, level: u32) -> Budget {
+pub(super) fn hash_budget_at(cx: &ExecCx<'_>, level: u32) -> Budget {
     let multiplier = cx.ctx.session().numeric_setting("hash_mem_multiplier").unwrap_or(HASH_MEM_MULTIPLIER);
     switched(cx.spill, cx.ctx, (work_mem(cx.ctx) as f64 * multiplier) as usize, level)
 }
@@ -58,7 +58,9 @@ pub(super) fn hash_budget_at(cx: &Cx<'_>, level: u32) -> Budget {
 /// level, because forcing it at every level would give each key its own file.
 fn switched(spill: &Arc<Spill>, ctx: &SessionContext, limit: usize, level: u32) -> Budget {
     match ctx.execution_paths().spill {
-        ExecutionPathSwitch::Force if level == 0 || level == LEVELS => Budget::new(spill, limit).eager(),
+        ExecutionPathSwitch::Force if level == 0 || level == LEVELS => {
+            Budget::new(spill, limit).with_forced_spilling()
+        }
         ExecutionPathSwitch::Auto | ExecutionPathSwitch::Force => Budget::new(spill, limit),
         ExecutionPathSwitch::Off => Budget::new(spill, UNLIMITED),
     }
@@ -111,7 +113,7 @@ pub(super) struct Partitions {
 impl Partitions {
     /// Creates empty partitions. `level` is the number of times the rows have been partitioned before, and selects the hash.
     pub(super) fn new(budget: &Budget, level: u32) -> SqlResult<Partitions> {
-        let file = budget.file()?;
+        let file = budget.create_file()?;
         let writers = (0..PARTITIONS).map(|_| file.writer()).collect();
         Ok(Partitions { file, level, writers })
     }
@@ -151,7 +153,7 @@ pub(super) struct Spool {
 
 impl Spool {
     pub(super) fn new(budget: &Budget) -> SqlResult<Spool> {
-        let file = budget.file()?;
+        let file = budget.create_file()?;
         Ok(Spool { writer: file.writer(), file })
     }
 
@@ -232,7 +234,7 @@ pub(super) enum Source {
 
 impl Source {
     /// Returns the next non-empty batch, or `None` at the end and on every later call.
-    pub(super) async fn next(&mut self, cx: &mut Cx<'_>) -> SqlResult<Option<RowBatch>> {
+    pub(super) async fn next(&mut self, cx: &mut ExecCx<'_>) -> SqlResult<Option<RowBatch>> {
         let batch = match self {
             Source::Node(node) => node.next_boxed(cx).await?,
             Source::Stored(rows) => rows.next().await?,

@@ -18,7 +18,7 @@ use sextant_values::{Datum, SqlResult};
 
 use super::recursive::WorkingRows;
 use super::spill::budget;
-use super::{Cx, subquery};
+use super::{ExecCx, subquery};
 use crate::cte::CteRows;
 use crate::modify::self_modified::ModifiedRows;
 
@@ -69,7 +69,7 @@ impl SubplanCache {
         SubplanCache { watch: Some(watch.clone()), ..SubplanCache::default() }
     }
 
-    fn remember(&self, query: &Arc<CorrelatedSubquery>, args: &[Datum], value: Datum, cx: &Cx<'_>) {
+    fn remember(&self, query: &Arc<CorrelatedSubquery>, args: &[Datum], value: Datum, cx: &ExecCx<'_>) {
         let key = (place(query), self.key(args, &query.outer_working_tables));
         let mut answers = self.answers.lock();
         let Answers { known, budget: held } = &mut *answers;
@@ -79,15 +79,15 @@ impl SubplanCache {
             known.retain(|(_, args), answer| {
                 let is_needed = answer.row == row || args.is_empty();
                 if !is_needed {
-                    held.give(answer.bytes);
+                    held.release(answer.bytes);
                 }
                 is_needed
             });
         }
         let bytes = OVERHEAD + key.1.len() + value.heap_bytes();
-        held.take(bytes);
+        held.charge(bytes);
         if let Some(before) = known.insert(key, Answer { value, row, bytes }) {
-            held.give(before.bytes);
+            held.release(before.bytes);
         }
     }
 
@@ -169,9 +169,13 @@ impl SubplanResults for SubplanCache {
 }
 
 /// Runs a correlated subquery with these arguments and caches its result.
-pub(crate) async fn run(query: Arc<CorrelatedSubquery>, args: Vec<Datum>, cx: &mut Cx<'_>) -> SqlResult<()> {
+pub(crate) async fn run(
+    query: Arc<CorrelatedSubquery>,
+    args: Vec<Datum>,
+    cx: &mut ExecCx<'_>,
+) -> SqlResult<()> {
     let remembered = cx.subplan_cache()?;
-    let mut inner = Cx { outer: &args, epq_rows: &[], ..cx.reborrow() };
+    let mut inner = ExecCx { outer: &args, epq_rows: &[], ..cx.reborrow() };
     let value = subquery::value(query.planned(), &mut inner, remembered.watch.as_ref()).await?;
     remembered.remember(&query, &args, value, cx);
     Ok(())

@@ -9,18 +9,18 @@ use sextant_query::session::debug_switches::RewriteMode;
 use sextant_query::subquery::PlannedSubquery;
 use sextant_values::{Array, Datum, SqlError, SqlResult, sqlstate};
 
-use super::{Cx, ModifyTable, Node, PendingCteEvents, SubplanCache, hash_budget};
+use super::{ExecCx, ModifyTable, Node, PendingCteEvents, SubplanCache, hash_budget};
 
 /// The SQLSTATE class of data exceptions.
 const DATA_EXCEPTION: &str = "22";
 
 async fn answer(
     subquery: &PlannedSubquery,
-    cx: &mut Cx<'_>,
+    cx: &mut ExecCx<'_>,
     watch: Option<&Instrumentation>,
 ) -> SqlResult<SubqueryResult> {
-    let seen = watch.map(|watch| watch.node_statistics(subquery.identity_address()));
-    let mut cx = Cx { spill: seen.as_ref().map_or(cx.spill, |seen| seen.spill()), ..cx.reborrow() };
+    let seen = watch.map(|watch| watch.node_statistics(subquery.node_id()));
+    let mut cx = ExecCx { spill: seen.as_ref().map_or(cx.spill, |seen| seen.spill()), ..cx.reborrow() };
     let cx = &mut cx;
     if subquery.kind != SubqueryKind::List {
         return value(subquery, cx, watch).await.map(SubqueryResult::Value);
@@ -37,7 +37,7 @@ async fn answer(
 
 /// Whether a subquery's error can be postponed until its result is used. This requires a data exception or cardinality violation,
 /// and no half-finished work such as a CTE that has other readers.
-fn can_defer_error(subquery: &PlannedSubquery, error: &SqlError, cx: &Cx<'_>) -> bool {
+fn can_defer_error(subquery: &PlannedSubquery, error: &SqlError, cx: &ExecCx<'_>) -> bool {
     let is_of_values =
         error.sqlstate == sqlstate::CARDINALITY_VIOLATION || error.sqlstate.starts_with(DATA_EXCEPTION);
     is_of_values && !subquery.is_volatile && !cx.subplan_cache.is_some_and(SubplanCache::has_cte_rows)
@@ -46,7 +46,7 @@ fn can_defer_error(subquery: &PlannedSubquery, error: &SqlError, cx: &Cx<'_>) ->
 /// Runs a subquery and returns its result as a single value.
 pub(crate) async fn value(
     subquery: &PlannedSubquery,
-    cx: &mut Cx<'_>,
+    cx: &mut ExecCx<'_>,
     watch: Option<&Instrumentation>,
 ) -> SqlResult<Datum> {
     let mut node = Node::instrumented(&subquery.plan, watch);
@@ -71,7 +71,7 @@ pub(crate) async fn value(
     })
 }
 
-async fn scalar(node: &mut Node, cx: &mut Cx<'_>) -> SqlResult<Datum> {
+async fn scalar(node: &mut Node, cx: &mut ExecCx<'_>) -> SqlResult<Datum> {
     let mut value = None;
     while let Some(batch) = node.next_boxed(cx).await? {
         if value.is_some() || batch.len() > 1 {
@@ -103,7 +103,7 @@ pub struct ModifyingCte {
 
 impl ModifyingCte {
     /// Runs the CTE to completion. The rest of the statement sees only its RETURNING rows, not its changes.
-    async fn run<'c>(&'c self, made: &mut PendingCteEvents<'c>, cx: &mut Cx<'_>) -> SqlResult<()> {
+    async fn run<'c>(&'c self, made: &mut PendingCteEvents<'c>, cx: &mut ExecCx<'_>) -> SqlResult<()> {
         let returned = made.run_cte(&self.change, cx).await?;
         cx.store_cte_rows(&self.reader, returned)
     }
@@ -136,7 +136,7 @@ impl InitPlans {
     /// main statement modifies no rows.
     pub async fn run(
         &self,
-        cx: &mut Cx<'_>,
+        cx: &mut ExecCx<'_>,
         watch: Option<&Instrumentation>,
     ) -> SqlResult<Vec<SubqueryResult>> {
         let (answers, made) = self.run_deferring_events(cx, watch).await?;
@@ -147,14 +147,14 @@ impl InitPlans {
     /// run after the main statement.
     pub async fn run_deferring_events(
         &self,
-        cx: &mut Cx<'_>,
+        cx: &mut ExecCx<'_>,
         watch: Option<&Instrumentation>,
     ) -> SqlResult<(Vec<SubqueryResult>, PendingCteEvents<'_>)> {
         let (mut answers, mut made) =
             (Vec::with_capacity(self.subqueries.len()), PendingCteEvents::default());
         let mut changes = self.modifying_ctes.iter().peekable();
         loop {
-            let mut cx = Cx { subqueries: &answers, ..cx.reborrow() };
+            let mut cx = ExecCx { subqueries: &answers, ..cx.reborrow() };
             if let Some(change) = changes.next_if(|change| change.subqueries <= answers.len()) {
                 Box::pin(change.run(&mut made, &mut cx)).await?;
                 continue;

@@ -6,7 +6,7 @@ use sextant_catalog::RowBatch;
 use sextant_query::plan::WithTiesParams;
 use sextant_values::{Datum, SqlResult, key, sqlstate};
 
-use super::Cx;
+use super::ExecCx;
 use super::node::{Node, count};
 
 /// The executor node for FETCH FIRST ... WITH TIES.
@@ -25,7 +25,7 @@ impl LimitWithTiesNode {
         LimitWithTiesNode { input, ties, left: None, last: Vec::new(), is_done: false }
     }
 
-    pub(super) async fn next(&mut self, cx: &mut Cx<'_>) -> SqlResult<Option<RowBatch>> {
+    pub(super) async fn next(&mut self, cx: &mut ExecCx<'_>) -> SqlResult<Option<RowBatch>> {
         let (mut skip, mut give) = match self.left {
             Some(left) => left,
             None => {
@@ -59,7 +59,7 @@ impl LimitWithTiesNode {
         &mut self,
         batch: &mut RowBatch,
         (skip, give): (&mut u64, &mut u64),
-        cx: &Cx<'_>,
+        cx: &ExecCx<'_>,
     ) -> SqlResult<()> {
         let eval = cx.eval_context();
         batch.retain(|row| {

@@ -15,6 +15,8 @@ use crate::mtr::{MiniTxn, PageHandle};
 
 #[rustfmt::skip]
 impl BufferPool {
+    #[deprecated(since = "0.3.0", note = "renamed to `write_with_lsn_callback`")]
+    pub fn write_with<T>(&self, step: impl FnMut(&mut MiniTxn<'_>) -> Step<T> + Send, on_lsn: impl FnMut(Lsn) + Send) -> impl Future<Output = Result<(T, Lsn), StorageError>> { self.write_with_lsn_callback(step, on_lsn) }
     #[deprecated(since = "0.3.0", note = "renamed to `prewarm`")]
     pub async fn fetch_ahead(self: &Arc<Self>, pages: &[PageId]) -> Result<usize, StorageError> { self.prewarm(pages).await }
     #[deprecated(since = "0.3.0", note = "renamed to `clear_leaf_hints`")]

@@ -22,12 +22,12 @@ use crate::{deparse, system};
 impl BoundCatalog {
     /// Opens the catalog, or creates it in a new volume.
     pub async fn open(system: Arc<TransactionSystem>) -> SqlResult<BoundCatalog> {
-        Catalog::open(system, &Builtins).await.map(BoundCatalog)
+        Catalog::open(system, &BuiltinQueryLayer).await.map(BoundCatalog)
     }
 
     /// Opens the catalog of a replica as of `at`.
     pub async fn open_replica(system: Arc<TransactionSystem>, at: Lsn) -> SqlResult<BoundCatalog> {
-        Catalog::open_replica(system, at, &Builtins).await.map(BoundCatalog)
+        Catalog::open_replica(system, at, &BuiltinQueryLayer).await.map(BoundCatalog)
     }
 }
 
@@ -47,9 +47,9 @@ fn collect_routines(expr: &Expr, routines: &mut Vec<Arc<RoutineInfo>>) {
 
 /// This crate's binder and built-in objects, as the catalog uses them.
 #[derive(Debug)]
-pub struct Builtins;
+pub struct BuiltinQueryLayer;
 
-impl QueryLayer for Builtins {
+impl QueryLayer for BuiltinQueryLayer {
     fn bind_row_expr(
         &self,
         text: &str,
@@ -64,7 +64,7 @@ impl QueryLayer for Builtins {
             &Scope::of_columns(columns, table, 0),
         )?;
         let ty = binder.with_default_collation(ty)?;
-        if expr.has_subplan() {
+        if expr.may_suspend() {
             return Err(SqlError::unsupported(
                 "an index on a function whose body is not a single expression",
             ));

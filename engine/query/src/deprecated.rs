@@ -16,6 +16,12 @@ use crate::{
 };
 
 #[rustfmt::skip]
+impl crate::CopyEncoding {
+    #[deprecated(since = "0.3.0", note = "renamed to `from_name`")]
+    pub fn named(name: &str) -> Option<Self> { Self::from_name(name) }
+}
+
+#[rustfmt::skip]
 impl IsolationLevel {
     #[deprecated(since = "0.3.0", note = "renamed to `from_name`")]
     pub fn named(name: &str) -> Option<IsolationLevel> { Self::from_name(name) }

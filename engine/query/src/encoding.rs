@@ -31,7 +31,7 @@ macro_rules! encodings {
 
             /// Looks up an encoding by name, ignoring case and punctuation.
             #[must_use]
-            pub fn named(name: &str) -> Option<CopyEncoding> {
+            pub fn from_name(name: &str) -> Option<CopyEncoding> {
                 let plain: String = name.chars().filter(char::is_ascii_alphanumeric).collect();
                 match plain.to_ascii_lowercase().as_str() {
                     $($($spelling)|+ => Some(CopyEncoding::$variant),)*
@@ -96,10 +96,10 @@ mod tests {
     #[test]
     fn encodings_are_known_by_their_names() {
         for encoding in CopyEncoding::ALL {
-            assert_eq!(CopyEncoding::named(encoding.name()), Some(encoding));
+            assert_eq!(CopyEncoding::from_name(encoding.name()), Some(encoding));
         }
-        assert_eq!(CopyEncoding::named("windows-1252"), Some(CopyEncoding::Win1252));
-        assert_eq!(CopyEncoding::named("ISO 8859-1"), Some(CopyEncoding::Latin1));
-        assert_eq!(CopyEncoding::named("nonsense"), None);
+        assert_eq!(CopyEncoding::from_name("windows-1252"), Some(CopyEncoding::Win1252));
+        assert_eq!(CopyEncoding::from_name("ISO 8859-1"), Some(CopyEncoding::Latin1));
+        assert_eq!(CopyEncoding::from_name("nonsense"), None);
     }
 }

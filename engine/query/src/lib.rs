@@ -37,7 +37,7 @@ pub mod system;
 mod transaction_modes;
 mod variables;
 
-pub use bound_catalog::Builtins;
+pub use bound_catalog::BuiltinQueryLayer;
 pub use database::sessions::SessionSlot;
 pub use database::statement_stats::StatementStatsTable;
 pub use database::{BoundCatalog, OpenDatabase};

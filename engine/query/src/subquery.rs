@@ -66,7 +66,9 @@ impl PlannedSubquery {
     pub fn new(bound: Subquery, rewrites: RewriteMode) -> PlannedSubquery {
         let is_volatile = bound.rel.is_volatile();
         let plan = match (bound.kind, bound.rel.width()) {
-            (SubqueryKind::Exists, width) => plan::plan_columns(bound.rel, vec![false; width], rewrites),
+            (SubqueryKind::Exists, width) => {
+                plan::plan_for_needed_columns(bound.rel, vec![false; width], rewrites)
+            }
             _ => plan::plan(bound.rel, rewrites),
         };
         PlannedSubquery { plan, kind: bound.kind, ty: bound.ty, is_volatile }
@@ -74,12 +76,12 @@ impl PlannedSubquery {
 
     /// Adds the subquery's plan to EXPLAIN output.
     pub fn explain(&self, n: usize, shown: &mut ExplainOutput<'_>) {
-        shown.add_init_plan(n, self.identity_address(), &self.plan);
+        shown.add_init_plan(n, self.node_id(), &self.plan);
     }
 
     /// Returns an address that identifies this subquery. The address of a field is used, because the struct and its plan may start
     /// at the same address.
-    pub fn identity_address(&self) -> usize {
+    pub fn node_id(&self) -> usize {
         std::ptr::from_ref(&self.kind).addr()
     }
 

@@ -113,7 +113,7 @@ impl CopyIn {
             if db.catalog.version(Some(txn)) != version {
                 continue;
             }
-            db.catalog.settled().await?;
+            db.catalog.wait_until_durable().await?;
             txn.begin_statement();
             let targets = targets(&table, &spec.columns)?;
             let view = db.catalog.view(Some(txn));
@@ -313,7 +313,7 @@ impl CopyIn {
     }
 
     /// Decodes the current row's binary-format value for the `n`th of [`CopyIn::columns`].
-    pub fn decode_column(&mut self, bytes: &[u8], n: usize) -> SqlResult<Datum> {
+    pub fn decode_binary_column(&mut self, bytes: &[u8], n: usize) -> SqlResult<Datum> {
         self.error_location = CopyErrorLocation::Column(n);
         decode_binary(bytes, self.columns[n].ty, &self.formatting())
     }
@@ -376,7 +376,7 @@ impl CopyIn {
             let own = self.leaves.get(at).to_leaf_layout(&row).into_owned();
             let seen = triggers.before_row(TriggerEventSet::INSERT, None, Some(own), None, &mut cx).await?;
             let Some(seen) = seen else { return Ok(None) };
-            self.leaves.check_triggered_row(triggers, at, &row, &seen)?;
+            self.leaves.check_partition_after_triggers(triggers, at, &row, &seen)?;
             (at, row) = self
                 .leaves
                 .route_and_validate(self.leaves.get(at).to_target_layout(seen), None, &[], &mut cx)
@@ -402,8 +402,9 @@ impl CopyIn {
         let most = self.ctx.maintenance_memory();
         for (n, (leaf, Batch { rows, numbers })) in batches {
             if let Err(error) = bulk_insert::insert(txn, &leaf.table, &rows, Some(&numbers), most).await {
-                self.error_location =
-                    CopyErrorLocation::Written(bulk_insert::take_failed_row(txn).unwrap_or(self.number));
+                self.error_location = CopyErrorLocation::Written(
+                    bulk_insert::take_failed_row_number(txn).unwrap_or(self.number),
+                );
                 return Err(error);
             }
             if self.referential.tables.is_empty() && self.referential.triggers.is_empty() {
@@ -426,14 +427,14 @@ impl CopyIn {
 
     /// Returns the outcome of the COPY after the last row was added or failed. An error in a previously written row takes
     /// precedence over `result`.
-    pub fn resolve_outcome<'a>(
+    pub fn resolve_earliest_error<'a>(
         &'a mut self,
         txn: &'a mut Transaction,
         result: SqlResult<()>,
     ) -> BoxFuture<'a, SqlResult<()>> {
         Box::pin(async {
             let closed = bulk_insert::finish(txn, result).await;
-            if let Some(number) = bulk_insert::take_failed_row(txn) {
+            if let Some(number) = bulk_insert::take_failed_row_number(txn) {
                 self.error_location = CopyErrorLocation::Written(number);
             }
             closed

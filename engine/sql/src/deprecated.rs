@@ -17,10 +17,12 @@ use crate::{CopyErrorLocation, CopyIn, Database, DatabaseConnection, Execution, 
 
 #[rustfmt::skip]
 impl CopyIn {
+    #[deprecated(since = "0.3.0", note = "renamed to `decode_binary_column`")]
+    pub fn decode_column(&mut self, bytes: &[u8], n: usize) -> SqlResult<Datum> { self.decode_binary_column(bytes, n) }
     #[deprecated(since = "0.3.0", note = "renamed to `try_push_text_row`")]
     pub fn add_text<'f>(&mut self, fields: impl ExactSizeIterator<Item = Option<&'f str>>) -> SqlResult<bool> { self.try_push_text_row(fields) }
-    #[deprecated(since = "0.3.0", note = "renamed to `resolve_outcome`")]
-    pub fn close<'a>(&'a mut self, txn: &'a mut Transaction, result: SqlResult<()>) -> BoxFuture<'a, SqlResult<()>> { self.resolve_outcome(txn, result) }
+    #[deprecated(since = "0.3.0", note = "renamed to `resolve_earliest_error`")]
+    pub fn close<'a>(&'a mut self, txn: &'a mut Transaction, result: SqlResult<()>) -> BoxFuture<'a, SqlResult<()>> { self.resolve_earliest_error(txn, result) }
     #[deprecated(since = "0.3.0", note = "renamed to `null_string`")]
     pub fn null(&self) -> &str { self.null_string() }
     #[deprecated(since = "0.3.0", note = "renamed to `error_location`")]

@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use sextant_executor::analyze;
 use sextant_pages::buffer::BufferPool;
-use sextant_query::{Builtins, OpenDatabase, SessionSlot};
+use sextant_query::{BuiltinQueryLayer, OpenDatabase, SessionSlot};
 use sextant_redo::{FeatureLevel, Lsn};
 use sextant_tables::txn::TxnError;
 use sextant_values::SqlResult;
@@ -85,7 +85,7 @@ impl Database {
     ) -> BoxFuture<'static, SqlResult<Arc<Database>>> {
         Box::pin(async move {
             Ok(Arc::new(Database(
-                OpenDatabase::open_writer(pool, temp_dir, level, &Builtins, on_open).await?,
+                OpenDatabase::open_writer(pool, temp_dir, level, &BuiltinQueryLayer, on_open).await?,
             )))
         })
     }
@@ -97,7 +97,9 @@ impl Database {
         at: Lsn,
     ) -> BoxFuture<'static, SqlResult<Arc<Database>>> {
         Box::pin(async move {
-            Ok(Arc::new(Database(OpenDatabase::open_replica(pool, temp_dir, at, &Builtins, on_open).await?)))
+            Ok(Arc::new(Database(
+                OpenDatabase::open_replica(pool, temp_dir, at, &BuiltinQueryLayer, on_open).await?,
+            )))
         })
     }
 

@@ -44,7 +44,7 @@ pub use cursors::{
 pub use ddl::{drop_temporary_tables, has_temporary_relations, reindex, reindex_all, reindex_concurrently};
 pub use function_call::function_call_query;
 pub use handle::{Database, DatabaseConnection};
-pub use password::set_first_password;
+pub use password::set_initial_superuser_password;
 pub use prepare::{
     Execution, PreparedPlan, create_database, create_or_drop_database, execute, prepare, rename_database,
     run_concurrent_index_ddl, type_oids,
@@ -111,5 +111,7 @@ pub use self::resolve_identity as identity;
 pub use self::run_concurrent_index_ddl as index_concurrently;
 #[deprecated(since = "0.3.0", note = "renamed to `run_pre_commit`")]
 pub use self::run_pre_commit as settle;
+#[deprecated(since = "0.3.0", note = "renamed to `set_initial_superuser_password`")]
+pub use self::set_initial_superuser_password as set_first_password;
 #[deprecated(since = "0.3.0", note = "renamed to `set_max_processors`")]
 pub use self::set_max_processors as allow_processors;

@@ -10,7 +10,7 @@ use sextant_values::password::Verifier;
 ///
 /// # Errors
 /// The catalog cannot be written.
-pub async fn set_first_password(db: &OpenDatabase, password: &Verifier) -> SqlResult<bool> {
+pub async fn set_initial_superuser_password(db: &OpenDatabase, password: &Verifier) -> SqlResult<bool> {
     let view = db.catalog.view(None);
     let has_password = view.roles().any(|role| role.superuser && role.password.is_some());
     let Some(superuser) = view.role(BOOTSTRAP_SUPERUSER_OID).filter(|_| !has_password) else {
@@ -20,6 +20,6 @@ pub async fn set_first_password(db: &OpenDatabase, password: &Verifier) -> SqlRe
     txn.begin_statement();
     let changed = RoleInfo { password: Some(password.to_string()), ..RoleInfo::clone(superuser) };
     db.catalog.alter_role(&mut txn, changed).await?;
-    db.catalog.commit_step(txn).await?;
+    db.catalog.commit_ddl_step(txn).await?;
     Ok(true)
 }

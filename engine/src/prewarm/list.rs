@@ -57,7 +57,7 @@ fn decode(bytes: &[u8], (cluster, volume): Identity) -> Result<Vec<PageId>, Stri
         return Err("the file is truncated: its end is missing".to_owned());
     }
     if crc32c::crc32c(&bytes[..bytes.len() - TAIL]) != u32::from_le_bytes(*sum) {
-        return Err("it is damaged".to_owned());
+        return Err("the file is damaged".to_owned());
     }
     if head[8..24] != cluster.0.to_le_bytes() || head[24..32] != volume.0.to_le_bytes() {
         return Err("the file belongs to another cluster or volume".to_owned());

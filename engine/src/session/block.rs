@@ -133,7 +133,7 @@ impl Session {
 
     /// Publishes the transaction modes in the settings, for SHOW and `current_setting`.
     pub(super) fn show_modes(&self) {
-        self.settings.lock().show_modes(self.modes());
+        self.settings.lock().set_transaction_modes(self.modes());
     }
 
     /// Returns the isolation level of the current transaction, or of the next one if none is open.

@@ -197,8 +197,11 @@ impl Rows for TextRows {
             self.lines.finish();
         }
         let result = self.put_lines(last, txn).await;
-        let result =
-            if last || result.is_err() { self.sink.resolve_outcome(txn, result).await } else { result };
+        let result = if last || result.is_err() {
+            self.sink.resolve_earliest_error(txn, result).await
+        } else {
+            result
+        };
         result.map_err(|error| with_context(error, self.context()))
     }
 
@@ -251,7 +254,7 @@ impl BinaryRows {
                 values.push(match field {
                     Some(bytes) => {
                         let bytes = decode_value(bytes, true, self.sink.columns()[n].ty, self.encoding)?;
-                        self.sink.decode_column(&bytes, n)?
+                        self.sink.decode_binary_column(&bytes, n)?
                     }
                     None => Datum::Null,
                 });
@@ -286,8 +289,11 @@ impl Rows for BinaryRows {
 
     async fn put(&mut self, last: bool, txn: &mut Transaction) -> SqlResult<()> {
         let result = self.put_rows(last, txn).await;
-        let result =
-            if last || result.is_err() { self.sink.resolve_outcome(txn, result).await } else { result };
+        let result = if last || result.is_err() {
+            self.sink.resolve_earliest_error(txn, result).await
+        } else {
+            result
+        };
         result.map_err(|error| with_context(error, self.context()))
     }
 

@@ -138,10 +138,10 @@ impl Session {
         });
         context.set_advisory_locks(db.txns.new_session_locks());
         let settings = Arc::<SharedSettings>::default();
-        settings.lock().fix("session_authorization", user);
+        settings.lock().set_server_setting("session_authorization", user);
         if db.is_replica() {
             // Clients use this setting to distinguish a replica from the writer.
-            settings.lock().fix("in_hot_standby", "on");
+            settings.lock().set_server_setting("in_hot_standby", "on");
         }
         context.set_settings(settings.clone());
         let derived = DerivedSettings::of(&settings.lock());
@@ -175,7 +175,7 @@ impl Session {
 
     /// Sets a server-defined setting, such as `ssl`.
     pub fn set_server_setting(&mut self, name: &str, value: &str) {
-        self.settings.lock().fix(name, value);
+        self.settings.lock().set_server_setting(name, value);
     }
 
     /// Assigns the authenticated role to the session and applies that role's settings.
@@ -187,9 +187,9 @@ impl Session {
         sextant_sql::check_connect_privilege(&self.db, login.role)?;
         self.context.apply_login(login);
         let mut settings = self.settings.lock();
-        settings.know_role(&login.name, login.identity());
-        settings.fix("session_authorization", &login.name);
-        settings.fix("is_superuser", if login.superuser { "on" } else { "off" });
+        settings.register_role(&login.name, login.identity());
+        settings.set_server_setting("session_authorization", &login.name);
+        settings.set_server_setting("is_superuser", if login.superuser { "on" } else { "off" });
         drop(settings);
         for (name, value) in &login.settings {
             // A stored setting may have become invalid. The session then starts without it.
@@ -243,14 +243,14 @@ impl Session {
     /// 42704, 22023 or 55P02, in which case the session is refused.
     pub fn apply_startup_setting(&mut self, name: &str, value: &str) -> SqlResult<()> {
         self.check_role_setting(name, value)?;
-        self.settings.lock().start_with(name, value)
+        self.settings.lock().apply_startup_setting(name, value)
     }
 
     /// If `setting` selects a role, checks that the session may assume that role.
     fn check_role_setting(&mut self, setting: &str, value: &str) -> SqlResult<()> {
         let txn = self.block.txn.as_mut();
         if let Some(identity) = sextant_sql::resolve_identity(&self.db, &self.context, txn, setting, value)? {
-            self.settings.lock().know_role(value, identity);
+            self.settings.lock().register_role(value, identity);
         }
         Ok(())
     }

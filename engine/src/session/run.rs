@@ -63,16 +63,16 @@ impl DerivedSettings {
             idle_session_timeout: settings.timeout("idle_session_timeout"),
             client_check: settings.timeout("client_connection_check_interval"),
             keepalive: Keepalive {
-                idle: settings.seconds("tcp_keepalives_idle"),
-                interval: settings.seconds("tcp_keepalives_interval"),
-                count: settings.count("tcp_keepalives_count"),
+                idle: settings.get_seconds("tcp_keepalives_idle"),
+                interval: settings.get_seconds("tcp_keepalives_interval"),
+                count: settings.get_count("tcp_keepalives_count"),
                 user_timeout: settings.timeout("tcp_user_timeout"),
             },
             notices: !matches!(settings.get("client_min_messages"), "warning" | "error"),
             warnings: settings.get("client_min_messages") != "error",
-            styles: settings.styles(),
+            styles: settings.format_settings(),
             backslashes: settings.get("standard_conforming_strings") == "off",
-            encoding: CopyEncoding::named(settings.get("client_encoding")).unwrap_or(CopyEncoding::Utf8),
+            encoding: CopyEncoding::from_name(settings.get("client_encoding")).unwrap_or(CopyEncoding::Utf8),
             consistency: Consistency::of(settings),
         }
     }
@@ -93,7 +93,7 @@ impl Session {
         self.settings_in_context = settings.generation();
         self.derived = DerivedSettings::of(&settings);
         self.activity.set_application(settings.get("application_name"));
-        self.stopwatch.limit = settings.threshold("log_min_duration_statement");
+        self.stopwatch.limit = settings.duration_threshold("log_min_duration_statement");
         if self.block.txn.is_some() && settings.get("transaction_read_only") == "on" {
             // A function may have set `transaction_read_only`, so copy that setting to the transaction block.
             self.block.read_only = Some(true);

@@ -84,7 +84,7 @@ impl Stopwatch {
         let rest = self.busy.saturating_sub(plan + commit + client + waited.pages + waited.locks);
         let query: String = query.chars().take(QUERY_CHARS_MAX).collect();
         tracing::info!(
-            statement = statement::current().map(tracing::field::display),
+            statement = statement::current_id().map(tracing::field::display),
             pid,
             duration_ms = ms(self.busy),
             plan_ms = ms(plan),

@@ -46,7 +46,7 @@ impl Session {
             Some(time) => self.go_to(time).await?,
             None => self.return_to_present(),
         }
-        self.settings.lock().keep(AS_OF, value.unwrap_or_default());
+        self.settings.lock().set_non_transactional(AS_OF, value.unwrap_or_default());
         Ok(())
     }
 
@@ -81,14 +81,14 @@ impl Session {
         self.context.set_advisory_locks(database.txns.new_session_locks());
         let follows = database.is_replica();
         self.context.update_session_info(|session| session.in_recovery = follows);
-        self.settings.lock().fix("in_hot_standby", if follows { "on" } else { "off" });
+        self.settings.lock().set_server_setting("in_hot_standby", if follows { "on" } else { "off" });
         self.plans.clear();
         self.db = database;
     }
 
     /// Parses a timestamp with the session's settings and returns Unix time in microseconds.
     fn micros_of(&self, time: &str) -> SqlResult<u64> {
-        let styles = self.settings.lock().styles();
+        let styles = self.settings.lock().format_settings();
         let formatting = FormatContext { styles: &styles, ..FormatContext::default() };
         let Datum::TimestampTz(micros) =
             sextant_values::decode_text(time, SqlType::TIMESTAMPTZ, &formatting)?

@@ -219,7 +219,7 @@ impl Session {
                     self.check_role_setting(name, value)?;
                 }
                 self.settings.lock().set(name, value, local)?;
-                self.context.follow_seed(name, value);
+                self.context.apply_seed_setting(name, value);
                 if value.is_some() && self.settings.lock().has_ignored_value(name) {
                     let message = format!("this value of \"{name}\" is not supported and has no effect");
                     self.notify("WARNING", &SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message), wire);

@@ -5,18 +5,18 @@
 use std::sync::Arc;
 
 use sextant_pages::btree::{PositionHint, Tree};
-use sextant_pages::buffer::BufferPool;
+use sextant_pages::buffer::{BufferPool, StorageError};
 use sextant_redo::Lsn;
 use sextant_redo::excerpt::Selection;
 use sextant_values::SqlResult;
 use sextant_values::large::LargeRef;
 
-use crate::spill::{Payload, Run, Sorter, Spill};
+use crate::spill::{Budget, Payload, Run, Sorter, Spill, SpillFile};
 use crate::table::{Index, KeyBuffer, LockOutcome, PostingCursor, RowBytes, RowId, Table, TableScan};
 use crate::txn::version::Header;
 use crate::txn::{
-    Isolation, LockEntry, LockOwner, LockWait, ReplicaRegistration, ReplicaRegistry, RunningTransactions,
-    SessionLocks, Snapshot, Transaction, TransactionSystem, TxId, TxnError,
+    Isolation, LockEntry, LockOwner, LockWait, Outcome, ReplicaRegistration, ReplicaRegistry, RowLock,
+    RunningTransactions, SessionLocks, Snapshot, TableLock, Transaction, TransactionSystem, TxId, TxnError,
 };
 use crate::yielding::YieldCheck;
 
@@ -142,6 +142,10 @@ impl TableScan {
 
 #[rustfmt::skip]
 impl Transaction {
+    #[deprecated(since = "0.3.0", note = "renamed to `wait_for_table_lockers`")]
+    pub async fn wait_for_table(&mut self, oid: u32, lock: TableLock) -> Result<(), TxnError> { self.wait_for_table_lockers(oid, lock).await }
+    #[deprecated(since = "0.3.0", note = "renamed to `lock_row_id`")]
+    pub async fn lock_row_key(&mut self, table: u32, row: u64, lock: RowLock, wait: LockWait) -> Result<(), TxnError> { self.lock_row_id(table, row, lock, wait).await }
     #[deprecated(since = "0.3.0", note = "renamed to `record_truncation`")]
     pub fn emptied(&self, relations: impl IntoIterator<Item = u32>) -> Result<(), TxnError> { self.record_truncation(relations) }
     #[deprecated(since = "0.3.0", note = "renamed to `try_commit_read_only`")]
@@ -164,6 +168,12 @@ impl Transaction {
 
 #[rustfmt::skip]
 impl TransactionSystem {
+    #[deprecated(since = "0.3.0", note = "renamed to `recent_transaction_outcome`")]
+    pub fn outcome_of(&self, number: u64) -> Option<Outcome> { self.recent_transaction_outcome(number) }
+    #[deprecated(since = "0.3.0", note = "renamed to `free_dropped_trees`")]
+    pub async fn free_dropped(&self) -> Result<(), StorageError> { self.free_dropped_trees().await }
+    #[deprecated(since = "0.3.0", note = "renamed to `open_with_spill`")]
+    pub async fn open_with(pool: Arc<BufferPool>, spill: Arc<Spill>) -> Result<Arc<TransactionSystem>, TxnError> { Self::open_with_spill(pool, spill).await }
     #[deprecated(since = "0.3.0", note = "renamed to `begin_in_session`")]
     pub fn begin_in(self: &Arc<Self>, session: &Arc<SessionLocks>, isolation: Isolation) -> Transaction { self.begin_in_session(session, isolation) }
     #[deprecated(since = "0.3.0", note = "renamed to `set_database_oid`")]
@@ -200,4 +210,34 @@ impl TransactionSystem {
 impl YieldCheck {
     #[deprecated(since = "0.3.0", note = "renamed to `should_yield`")]
     pub fn is_over(&mut self) -> bool { self.should_yield() }
+}
+
+#[rustfmt::skip]
+impl Spill {
+    #[deprecated(since = "0.3.0", note = "renamed to `child_with_own_counters`")]
+    pub fn part(self: &Arc<Spill>) -> Arc<Spill> { self.child_with_own_counters() }
+    #[deprecated(since = "0.3.0", note = "renamed to `peak_memory_bytes`")]
+    pub fn peak(&self) -> usize { self.peak_memory_bytes() }
+    #[deprecated(since = "0.3.0", note = "renamed to `bytes_written`")]
+    pub fn bytes(&self) -> usize { self.bytes_written() }
+    #[deprecated(since = "0.3.0", note = "renamed to `current_files_and_bytes`")]
+    pub fn now(&self) -> (usize, usize) { self.current_files_and_bytes() }
+}
+
+#[rustfmt::skip]
+impl Budget {
+    #[deprecated(since = "0.3.0", note = "renamed to `divided_by`")]
+    pub fn part(&self, of: usize) -> Budget { self.divided_by(of) }
+    #[deprecated(since = "0.3.0", note = "renamed to `empty_with_same_limit`")]
+    pub fn another(&self) -> Budget { self.empty_with_same_limit() }
+    #[deprecated(since = "0.3.0", note = "renamed to `release`")]
+    pub fn give(&mut self, bytes: usize) { self.release(bytes) }
+    #[deprecated(since = "0.3.0", note = "renamed to `charge`")]
+    pub fn take(&mut self, bytes: usize) { self.charge(bytes) }
+    #[deprecated(since = "0.3.0", note = "renamed to `block_size`")]
+    pub fn block(&self) -> usize { self.block_size() }
+    #[deprecated(since = "0.3.0", note = "renamed to `create_file`")]
+    pub fn file(&self) -> SqlResult<SpillFile> { self.create_file() }
+    #[deprecated(since = "0.3.0", note = "renamed to `create_file_with_block_size`")]
+    pub fn file_of(&self, block: usize) -> SqlResult<SpillFile> { self.create_file_with_block_size(block) }
 }

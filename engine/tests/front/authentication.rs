@@ -91,8 +91,11 @@ impl Guarded {
         };
         let database = Database::open(MemoryStore::new(), 64 << 20).await.expect("the volume opens");
         let verifier = Verifier::new(PASSWORD, [7; 16]);
-        assert!(sextant_sql::set_first_password(&database, &verifier).await.expect("set"));
-        assert!(!sextant_sql::set_first_password(&database, &verifier).await.expect("asked"), "there is one");
+        assert!(sextant_sql::set_initial_superuser_password(&database, &verifier).await.expect("set"));
+        assert!(
+            !sextant_sql::set_initial_superuser_password(&database, &verifier).await.expect("asked"),
+            "there is one"
+        );
         create(&database, role("ann", Some(verifier.to_string()))).await;
         create(&database, role("bob", None)).await;
         // select 'md5' || md5('pencil' || 'old')
@@ -224,7 +227,9 @@ async fn a_port_that_lets_everybody_in_is_known_as_such() {
     assert!(open.contains("0.0.0.0:5432") && open.contains("no superuser has a password"), "{open}");
     let shut = everywhere(Some("host all all 127.0.0.1/32 trust\nhost all all all scram-sha-256"));
     assert_eq!(shut.open_access_warning(&database), None);
-    sextant_sql::set_first_password(&database, &Verifier::new(PASSWORD, [7; 16])).await.expect("set");
+    sextant_sql::set_initial_superuser_password(&database, &Verifier::new(PASSWORD, [7; 16]))
+        .await
+        .expect("set");
     assert_eq!(everywhere(None).open_access_warning(&database), None);
     let open = everywhere(Some("\nhost all all all trust")).open_access_warning(&database).expect("open");
     assert!(open.contains("line 2 of ") && open.contains("pg_hba.conf"), "{open}");

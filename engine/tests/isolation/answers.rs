@@ -135,11 +135,11 @@ async fn what_does_not_fit_memory_comes_to_what_postgresql_says() {
     }
     let all = QUERIES.iter().map(|sql| (sql, true)).chain(LISTS.iter().map(|sql| (sql, false)));
     for (sql, needs_disk) in all {
-        let before = stage.database.spill.bytes();
+        let before = stage.database.spill.bytes_written();
         let (wanted, found) = (answer(&theirs, sql).await, answer(&ours, sql).await);
         assert!(!wanted.is_empty(), "{sql} says something");
         assert!(found == wanted, "{sql}: {} rows, not {}", found.len(), wanted.len());
-        let is_spilled = stage.database.spill.bytes() > before;
+        let is_spilled = stage.database.spill.bytes_written() > before;
         assert_eq!(is_spilled, needs_disk, "{sql}: whether it needs the disk");
     }
 }

@@ -21,7 +21,7 @@ pub enum Context {
 }
 
 /// Returns the rank of a numeric type. A type is implicitly castable to any type of higher rank.
-pub fn number_rank(oid: u32) -> Option<u8> {
+pub fn numeric_promotion_rank(oid: u32) -> Option<u8> {
     Some(match oid {
         oids::INT2 => 1,
         oids::INT4 => 2,
@@ -87,10 +87,10 @@ pub fn context(from: SqlType, to: SqlType) -> Option<Context> {
     if f == t || f == oids::UNKNOWN {
         return Some(C::Implicit);
     }
-    if let (Some(a), Some(b)) = (number_rank(f), number_rank(t)) {
+    if let (Some(a), Some(b)) = (numeric_promotion_rank(f), numeric_promotion_rank(t)) {
         return Some(if a < b { C::Implicit } else { C::Assignment });
     }
-    if to.is_oid() && (number_rank(f).is_some_and(|r| r <= 3) || from.is_oid()) {
+    if to.is_oid() && (numeric_promotion_rank(f).is_some_and(|r| r <= 3) || from.is_oid()) {
         return Some(C::Implicit);
     }
     if from.is_oid() && matches!(t, oids::INT4 | oids::INT8) {
@@ -99,7 +99,7 @@ pub fn context(from: SqlType, to: SqlType) -> Option<Context> {
     if from.range_element().is_some() && from.range_element() == to.multirange_element() {
         return Some(C::Explicit);
     }
-    if f == oids::JSONB && number_rank(t).is_some() {
+    if f == oids::JSONB && numeric_promotion_rank(t).is_some() {
         return Some(C::Explicit);
     }
     if let Some((.., context)) = CASTS.iter().find(|(from, to, _)| (*from, *to) == (f, t)) {
@@ -352,6 +352,10 @@ pub fn common_type(types: &[SqlType]) -> Option<SqlType> {
     }
     Some(best)
 }
+
+// Names that release 0.2.0 exported.
+#[deprecated(since = "0.3.0", note = "renamed to `numeric_promotion_rank`")]
+pub use self::numeric_promotion_rank as number_rank;
 
 #[cfg(test)]
 mod tests {

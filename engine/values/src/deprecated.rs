@@ -18,7 +18,7 @@ use crate::textsearch::{
 use crate::xid::PgSnapshot;
 use crate::{
     Array, Comparison, Datum, EnumLabel, EnumType, FormatContext, FormatSettings, IntervalFields, Jsonb,
-    Numeric, RowShape, Shape, SqlError, SqlResult, SqlType, TextOrder, TimeZone, TsQuery, TsVector,
+    Numeric, RowShape, Shape, SqlError, SqlResult, SqlType, TextOrder, TimeTz, TimeZone, TsQuery, TsVector,
     TypeCatalog, TypeCategory, UserTypes,
 };
 
@@ -42,6 +42,8 @@ impl Comparison {
 
 #[rustfmt::skip]
 impl Configuration {
+    #[deprecated(since = "0.3.0", note = "renamed to `has_stemmer`")]
+    pub fn has_language(&self) -> bool { self.has_stemmer() }
     #[deprecated(since = "0.3.0", note = "renamed to `dictionary_for_token`")]
     pub fn dictionary_of(&self, kind: TokenKind) -> Option<u32> { self.dictionary_for_token(kind) }
     #[deprecated(since = "0.3.0", note = "renamed to `normalize_token`")]
@@ -68,8 +70,8 @@ impl EnumType {
     pub fn read(&self, text: &str) -> SqlResult<Datum> { self.parse_value(text) }
     #[deprecated(since = "0.3.0", note = "renamed to `with_committed_labels`")]
     pub fn settled(&self) -> EnumType { self.with_committed_labels() }
-    #[deprecated(since = "0.3.0", note = "renamed to `checked_value`")]
-    pub fn usable(&self, label: &Arc<EnumLabel>) -> SqlResult<Datum> { self.checked_value(label) }
+    #[deprecated(since = "0.3.0", note = "renamed to `value_if_committed`")]
+    pub fn usable(&self, label: &Arc<EnumLabel>) -> SqlResult<Datum> { self.value_if_committed(label) }
     #[deprecated(since = "0.3.0", note = "renamed to `with_name_and_labels`")]
     pub fn with(&self, name: &str, labels: Vec<EnumLabel>) -> EnumType { self.with_name_and_labels(name, labels) }
 }
@@ -208,6 +210,8 @@ impl SqlError {
 
 #[rustfmt::skip]
 impl SqlType {
+    #[deprecated(since = "0.3.0", note = "renamed to `is_int2vector_or_oidvector`")]
+    pub fn is_vector(self) -> bool { self.is_int2vector_or_oidvector() }
     #[deprecated(since = "0.3.0", note = "renamed to `bit_length`")]
     pub fn bits(self) -> Option<u32> { self.bit_length() }
     #[deprecated(since = "0.3.0", note = "renamed to `category`")]
@@ -234,8 +238,8 @@ impl SqlType {
     pub fn spelled(self) -> String { self.name_with_modifier() }
     #[deprecated(since = "0.3.0", note = "renamed to `has_same_equality`")]
     pub fn tells_apart_as(self, other: SqlType) -> bool { self.has_same_equality(other) }
-    #[deprecated(since = "0.3.0", note = "renamed to `for_equality`")]
-    pub fn told_apart(self) -> SqlType { self.for_equality() }
+    #[deprecated(since = "0.3.0", note = "renamed to `for_equality_comparison`")]
+    pub fn told_apart(self) -> SqlType { self.for_equality_comparison() }
     #[deprecated(since = "0.3.0", note = "renamed to `with_time_precision`")]
     pub fn with_second_digits(self, digits: u64) -> SqlType { self.with_time_precision(digits) }
 }
@@ -244,6 +248,12 @@ impl SqlType {
 impl TextOrder {
     #[deprecated(since = "0.3.0", note = "renamed to `is_byte_order`")]
     pub fn is_bytes(self) -> bool { self.is_byte_order() }
+}
+
+#[rustfmt::skip]
+impl TimeTz {
+    #[deprecated(since = "0.3.0", note = "renamed to `utc_micros`")]
+    pub fn utc(self) -> i64 { self.utc_micros() }
 }
 
 #[rustfmt::skip]

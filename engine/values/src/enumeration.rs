@@ -118,11 +118,11 @@ impl EnumType {
             let message = format!("invalid input value for enum {}: \"{text}\"", self.name);
             SqlError::new(sqlstate::INVALID_TEXT, message)
         })?;
-        self.checked_value(label)
+        self.value_if_committed(label)
     }
 
     /// Converts a label to a value. Fails with 55P04 if the transaction that added the label has not committed.
-    pub fn checked_value(&self, label: &Arc<EnumLabel>) -> SqlResult<Datum> {
+    pub fn value_if_committed(&self, label: &Arc<EnumLabel>) -> SqlResult<Datum> {
         if label.fresh {
             let message = format!("unsafe use of new value \"{}\" of enum type {}", label.name, self.name);
             return Err(SqlError::new(sqlstate::UNSAFE_NEW_ENUM_VALUE, message)

@@ -45,7 +45,7 @@ pub fn encode(datum: &Datum, ty: SqlType, order: KeyOrder, out: &mut Vec<u8>) {
 pub fn encode_for_equality(datum: &Datum, ty: SqlType, out: &mut Vec<u8>) {
     match datum.as_i64() {
         Some(n) => encode(&Datum::Int8(n), SqlType::INT8, KeyOrder::default(), out),
-        None => encode(datum, ty.for_equality(), KeyOrder::default(), out),
+        None => encode(datum, ty.for_equality_comparison(), KeyOrder::default(), out),
     }
 }
 
@@ -59,7 +59,7 @@ fn encode_value(datum: &Datum, ty: SqlType, out: &mut Vec<u8>) {
             out.extend_from_slice(&(*n as u64 ^ 1 << 63).to_be_bytes())
         }
         Datum::TimeTz(time) => {
-            out.extend_from_slice(&(time.utc() as u64 ^ 1 << 63).to_be_bytes());
+            out.extend_from_slice(&(time.utc_micros() as u64 ^ 1 << 63).to_be_bytes());
             out.extend_from_slice(&(time.west as u32 ^ 1 << 31).to_be_bytes());
         }
         Datum::Interval(interval) => {

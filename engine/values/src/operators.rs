@@ -1,6 +1,6 @@
 //! Arithmetic, bitwise and concatenation operators. Overflow never wraps; it raises 22003.
 
-use crate::cast::number_rank;
+use crate::cast::numeric_promotion_rank;
 use crate::{Datum, Numeric, SqlError, SqlResult, SqlType, TypeCategory, oids, sqlstate};
 
 /// A strict operator or function of one argument. It is never called with NULL.
@@ -195,7 +195,7 @@ pub static CONCAT: Binary = Binary {
 
 /// Looks up the binary operator `symbol` for operands of type `ty`.
 pub fn binary(symbol: &str, ty: SqlType) -> Option<&'static Binary> {
-    let number = ty.category() == TypeCategory::Number && number_rank(ty.oid).is_some();
+    let number = ty.category() == TypeCategory::Number && numeric_promotion_rank(ty.oid).is_some();
     let integer = matches!(ty.oid, oids::INT2 | oids::INT4 | oids::INT8);
     Some(match symbol {
         "+" if number => &ADD,

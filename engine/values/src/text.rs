@@ -82,7 +82,7 @@ pub fn to_text(datum: &Datum, ty: SqlType, f: &FormatContext<'_>) -> String {
         Datum::Money(cents) => s = money::text(*cents),
         Datum::Numeric(n) => s = n.to_string(),
         Datum::Uuid(id) => uuid::write(id, &mut s),
-        Datum::Array(items) if ty.is_vector() => array::write_vector(items, f, &mut s),
+        Datum::Array(items) if ty.is_int2vector_or_oidvector() => array::write_vector(items, f, &mut s),
         Datum::Jsonb(value) => json::write(value.root(), &mut s),
         Datum::JsonPath(path) => s = path.to_string(),
         Datum::Shape(shape) => shape.write(f, &mut s),
@@ -250,7 +250,7 @@ pub fn decode_text(text: &str, ty: SqlType, f: &FormatContext<'_>) -> SqlResult<
 /// Parses the types that `decode_text` does not handle directly: arrays, ranges, records, enums and reg* types.
 fn parse_container_or_catalog_type(text: &str, ty: SqlType, f: &FormatContext<'_>) -> SqlResult<Datum> {
     if let Some(element) = ty.element() {
-        if ty.is_vector() {
+        if ty.is_int2vector_or_oidvector() {
             return array::parse_vector(text, element, f).map(Datum::array);
         }
         return array::parse(text, element, f).map(Datum::array);

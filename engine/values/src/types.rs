@@ -318,7 +318,7 @@ impl SqlType {
     /// result.
     #[inline]
     #[must_use]
-    pub fn for_equality(self) -> SqlType {
+    pub fn for_equality_comparison(self) -> SqlType {
         match self.collation.order.is_deterministic() {
             true => SqlType { collation: Collation::NONE, ..self },
             false => self,
@@ -365,7 +365,7 @@ impl SqlType {
 
     /// Whether this is int2vector or oidvector, which are 0-based arrays written without braces.
     #[must_use]
-    pub fn is_vector(self) -> bool {
+    pub fn is_int2vector_or_oidvector(self) -> bool {
         matches!(self.oid, oids::INT2VECTOR | oids::OIDVECTOR)
     }
 

@@ -7,7 +7,7 @@ use std::ops::Range;
 
 use bytes::Bytes;
 
-use super::{Answer, Archive, ArchiveError, Listing, LocalFuture, ObjectInfo, Upload};
+use super::{Archive, ArchiveError, ArchiveFuture, Listing, LocalFuture, ObjectInfo, Upload};
 
 /// An archive operation, with the name of the object or folder that it targets.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -158,25 +158,25 @@ impl MemoryArchive {
 }
 
 impl Archive for MemoryArchive {
-    fn create<'a>(&'a self, object: &'a str, bytes: Bytes) -> Answer<'a, ()> {
+    fn create<'a>(&'a self, object: &'a str, bytes: Bytes) -> ArchiveFuture<'a, ()> {
         let operation = Operation::Create(object);
         Box::pin(self.carry_out(operation, move |replace| self.put(object, bytes, replace)))
     }
 
-    fn upload<'a>(&'a self, object: &'a str) -> Answer<'a, Box<dyn Upload + 'a>> {
+    fn upload<'a>(&'a self, object: &'a str) -> ArchiveFuture<'a, Box<dyn Upload + 'a>> {
         let upload: Box<dyn Upload + 'a> = Box::new(Parts { archive: self, object, bytes: Vec::new() });
         Box::pin(std::future::ready(Ok(upload)))
     }
 
-    fn read<'a>(&'a self, object: &'a str, range: Range<u64>) -> Answer<'a, Bytes> {
+    fn read<'a>(&'a self, object: &'a str, range: Range<u64>) -> ArchiveFuture<'a, Bytes> {
         Box::pin(self.carry_out(Operation::Read(object), move |_| self.get(object, range)))
     }
 
-    fn list<'a>(&'a self, folder: &'a str) -> Answer<'a, Listing> {
+    fn list<'a>(&'a self, folder: &'a str) -> ArchiveFuture<'a, Listing> {
         Box::pin(self.carry_out(Operation::List(folder), move |_| Ok(self.listing(folder))))
     }
 
-    fn delete<'a>(&'a self, object: &'a str) -> Answer<'a, ()> {
+    fn delete<'a>(&'a self, object: &'a str) -> ArchiveFuture<'a, ()> {
         Box::pin(self.carry_out(Operation::Delete(object), move |_| {
             self.objects.borrow_mut().remove(object);
             Ok(())
@@ -191,18 +191,18 @@ struct Parts<'a> {
 }
 
 impl Upload for Parts<'_> {
-    fn part(&mut self, bytes: Bytes) -> Answer<'_, ()> {
+    fn part(&mut self, bytes: Bytes) -> ArchiveFuture<'_, ()> {
         self.bytes.extend_from_slice(&bytes);
         Box::pin(std::future::ready(Ok(())))
     }
 
-    fn finish(&mut self) -> Answer<'_, ()> {
+    fn finish(&mut self) -> ArchiveFuture<'_, ()> {
         let bytes = Bytes::from(std::mem::take(&mut self.bytes));
         let (archive, object) = (self.archive, self.object);
         Box::pin(archive.carry_out(Operation::Create(object), move |_| archive.put(object, bytes, true)))
     }
 
-    fn abandon(&mut self) -> Answer<'_, ()> {
+    fn abandon(&mut self) -> ArchiveFuture<'_, ()> {
         self.bytes.clear();
         Box::pin(std::future::ready(Ok(())))
     }

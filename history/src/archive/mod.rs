@@ -38,7 +38,7 @@ pub use store::StoredArchive;
 /// A boxed future that is not `Send`.
 pub type LocalFuture<'a, T> = Pin<Box<dyn Future<Output = T> + 'a>>;
 /// The future that an archive operation returns.
-pub type Answer<'a, T> = LocalFuture<'a, Result<T, ArchiveError>>;
+pub type ArchiveFuture<'a, T> = LocalFuture<'a, Result<T, ArchiveError>>;
 
 /// The metadata of one object in a folder listing.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -63,33 +63,33 @@ pub struct Listing {
 /// An object store that holds archived data. Object names are `/`-separated paths.
 pub trait Archive {
     /// Creates an object in one request. Fails with [`ArchiveError::Exists`] if the name is taken.
-    fn create<'a>(&'a self, object: &'a str, bytes: Bytes) -> Answer<'a, ()>;
+    fn create<'a>(&'a self, object: &'a str, bytes: Bytes) -> ArchiveFuture<'a, ()>;
 
     /// Starts a multipart upload. It overwrites any existing object, so use it only for names that no other writer can choose.
-    fn upload<'a>(&'a self, object: &'a str) -> Answer<'a, Box<dyn Upload + 'a>>;
+    fn upload<'a>(&'a self, object: &'a str) -> ArchiveFuture<'a, Box<dyn Upload + 'a>>;
 
     /// Reads exactly the given byte range of an object.
-    fn read<'a>(&'a self, object: &'a str, range: Range<u64>) -> Answer<'a, Bytes>;
+    fn read<'a>(&'a self, object: &'a str, range: Range<u64>) -> ArchiveFuture<'a, Bytes>;
 
     /// Reads a whole object. `bytes` is the object's size in the folder listing.
-    fn whole<'a>(&'a self, object: &'a str, bytes: u64) -> Answer<'a, Bytes> {
+    fn whole<'a>(&'a self, object: &'a str, bytes: u64) -> ArchiveFuture<'a, Bytes> {
         self.read(object, 0..bytes)
     }
 
     /// Lists a folder, non-recursively. A folder that does not exist is reported as empty.
-    fn list<'a>(&'a self, folder: &'a str) -> Answer<'a, Listing>;
+    fn list<'a>(&'a self, folder: &'a str) -> ArchiveFuture<'a, Listing>;
 
     /// Deletes an object. Deleting a missing object is not an error.
-    fn delete<'a>(&'a self, object: &'a str) -> Answer<'a, ()>;
+    fn delete<'a>(&'a self, object: &'a str) -> ArchiveFuture<'a, ()>;
 
     /// Discards unfinished uploads into a folder that started before the given time (Unix time in seconds), and returns their
     /// number. A process that dies leaves such uploads behind, and listings do not show them.
-    fn discard_uploads<'a>(&'a self, _folder: &'a str, _before: u64) -> Answer<'a, usize> {
+    fn discard_uploads<'a>(&'a self, _folder: &'a str, _before: u64) -> ArchiveFuture<'a, usize> {
         Box::pin(std::future::ready(Ok(0)))
     }
 
     /// Turns on encryption for all objects that any process writes for the volume from now on. Fails if this archive has no keys.
-    fn protect(&self, (cluster, volume): (ClusterId, VolumeId)) -> Answer<'_, ()> {
+    fn protect(&self, (cluster, volume): (ClusterId, VolumeId)) -> ArchiveFuture<'_, ()> {
         let folder = volume_folder(cluster, volume);
         Box::pin(std::future::ready(Err(ArchiveError::NoKey { folder })))
     }
@@ -97,14 +97,14 @@ pub trait Archive {
 
 /// A multipart upload. The object exists only after the upload is finished.
 pub trait Upload {
-    /// Adds a part. Every part except the last must be [`PART`] bytes long.
-    fn part(&mut self, bytes: Bytes) -> Answer<'_, ()>;
+    /// Adds a part. Every part except the last must be [`UPLOAD_PART_BYTES`] bytes long.
+    fn part(&mut self, bytes: Bytes) -> ArchiveFuture<'_, ()>;
 
     /// Completes the upload, which creates the object.
-    fn finish(&mut self) -> Answer<'_, ()>;
+    fn finish(&mut self) -> ArchiveFuture<'_, ()>;
 
     /// Aborts the upload and discards its parts, which some stores would otherwise retain and charge for.
-    fn abandon(&mut self) -> Answer<'_, ()>;
+    fn abandon(&mut self) -> ArchiveFuture<'_, ()>;
 }
 
 /// The archive keys of this process.
@@ -139,9 +139,13 @@ pub async fn create_uniquely_named(
 pub(crate) const MAX_CONCURRENT_REQUESTS: usize = 32;
 
 /// The size in bytes of every part of a multipart upload except the last.
-pub const PART: usize = 8 * 1024 * 1024;
+pub const UPLOAD_PART_BYTES: usize = 8 * 1024 * 1024;
 
 // Names that release 0.2.0 exported.
+#[deprecated(since = "0.3.0", note = "renamed to `ArchiveFuture`")]
+pub use self::ArchiveFuture as Answer;
+#[deprecated(since = "0.3.0", note = "renamed to `UPLOAD_PART_BYTES`")]
+pub use self::UPLOAD_PART_BYTES as PART;
 #[deprecated(since = "0.3.0", note = "renamed to `create_uniquely_named`")]
 pub use self::create_uniquely_named as create_own;
 #[deprecated(since = "0.3.0", note = "renamed to `probe`")]

@@ -6,7 +6,7 @@ use object_store::multipart::{MultipartStore, PartId};
 use object_store::{Error, MultipartId};
 
 use super::store::{answer, path};
-use super::{Answer, Archive, ArchiveError, Upload};
+use super::{Archive, ArchiveError, ArchiveFuture, Upload};
 
 /// The name prefix of the object that records an upload's ID. The name of the uploaded object follows it.
 const RECORD: &str = "upload-";
@@ -46,7 +46,7 @@ impl<'a> RecordedUpload<'a> {
 }
 
 impl Upload for RecordedUpload<'_> {
-    fn part(&mut self, bytes: Bytes) -> Answer<'_, ()> {
+    fn part(&mut self, bytes: Bytes) -> ArchiveFuture<'_, ()> {
         Box::pin(async move {
             let part =
                 self.store.put_part(&path(self.object)?, &self.id, self.parts.len(), bytes.into()).await;
@@ -55,7 +55,7 @@ impl Upload for RecordedUpload<'_> {
         })
     }
 
-    fn finish(&mut self) -> Answer<'_, ()> {
+    fn finish(&mut self) -> ArchiveFuture<'_, ()> {
         Box::pin(async move {
             let parts = std::mem::take(&mut self.parts);
             self.store
@@ -68,7 +68,7 @@ impl Upload for RecordedUpload<'_> {
         })
     }
 
-    fn abandon(&mut self) -> Answer<'_, ()> {
+    fn abandon(&mut self) -> ArchiveFuture<'_, ()> {
         Box::pin(abort(self.archive, self.store, self.object, &self.id))
     }
 }

@@ -14,7 +14,7 @@ use object_store::{Error, MultipartUpload, ObjectStore, ObjectStoreExt, PutMode,
 use url::Url;
 
 use super::multipart::{self, RecordedUpload};
-use super::{Answer, Archive, ArchiveError, Listing, ObjectInfo, Upload};
+use super::{Archive, ArchiveError, ArchiveFuture, Listing, ObjectInfo, Upload};
 use crate::name::{volume_folder, volume_of};
 
 /// The prefixes of the environment variables that configure the cloud stores, as used by the providers' own tools.
@@ -149,10 +149,10 @@ impl StoredArchive {
             Ok(url) if url.scheme() != "file" => url,
             Ok(url) => {
                 let folder = url.to_file_path().map_err(|()| bad("it is not a local path".to_owned()))?;
-                return StoredArchive::folder(&folder);
+                return StoredArchive::open_folder(&folder);
             }
             Err(url::ParseError::RelativeUrlWithoutBase) => {
-                return StoredArchive::folder(std::path::Path::new(address));
+                return StoredArchive::open_folder(std::path::Path::new(address));
             }
             Err(error) => return Err(bad(error.to_string())),
         };
@@ -172,7 +172,7 @@ impl StoredArchive {
     }
 
     /// Opens a folder, which must exist, so that an unmounted share is not mistaken for an empty archive.
-    pub fn folder(folder: &std::path::Path) -> Result<StoredArchive, ArchiveError> {
+    pub fn open_folder(folder: &std::path::Path) -> Result<StoredArchive, ArchiveError> {
         let store = LocalFileSystem::new_with_prefix(folder).map_err(|error| ArchiveError::Address {
             address: folder.display().to_string(),
             // Prefer the OS error, because the `object_store` message obscures the usual cause: a missing
@@ -255,11 +255,11 @@ pub(super) fn answer(object: &str) -> impl Fn(Error) -> ArchiveError + use<> {
 }
 
 impl Archive for StoredArchive {
-    fn create<'a>(&'a self, object: &'a str, bytes: Bytes) -> Answer<'a, ()> {
+    fn create<'a>(&'a self, object: &'a str, bytes: Bytes) -> ArchiveFuture<'a, ()> {
         Box::pin(self.create_new(object, bytes))
     }
 
-    fn discard_uploads<'a>(&'a self, folder: &'a str, before: u64) -> Answer<'a, usize> {
+    fn discard_uploads<'a>(&'a self, folder: &'a str, before: u64) -> ArchiveFuture<'a, usize> {
         Box::pin(async move {
             match &self.kind {
                 Kind::Cloud(store) => multipart::discard(self, &**store, folder, before).await,
@@ -270,7 +270,7 @@ impl Archive for StoredArchive {
         })
     }
 
-    fn upload<'a>(&'a self, object: &'a str) -> Answer<'a, Box<dyn Upload + 'a>> {
+    fn upload<'a>(&'a self, object: &'a str) -> ArchiveFuture<'a, Box<dyn Upload + 'a>> {
         Box::pin(async move {
             if let Kind::Cloud(store) = &self.kind {
                 return Ok(Box::new(RecordedUpload::begin(self, &**store, object).await?) as Box<dyn Upload>);
@@ -280,11 +280,11 @@ impl Archive for StoredArchive {
         })
     }
 
-    fn read<'a>(&'a self, object: &'a str, range: Range<u64>) -> Answer<'a, Bytes> {
+    fn read<'a>(&'a self, object: &'a str, range: Range<u64>) -> ArchiveFuture<'a, Bytes> {
         Box::pin(self.read_range(object, range))
     }
 
-    fn list<'a>(&'a self, folder: &'a str) -> Answer<'a, Listing> {
+    fn list<'a>(&'a self, folder: &'a str) -> ArchiveFuture<'a, Listing> {
         Box::pin(async move {
             if let Kind::Folder(root) = &self.kind
                 && volume_of(folder).is_some_and(|(cluster, volume)| volume_folder(cluster, volume) == folder)
@@ -313,7 +313,7 @@ impl Archive for StoredArchive {
         })
     }
 
-    fn delete<'a>(&'a self, object: &'a str) -> Answer<'a, ()> {
+    fn delete<'a>(&'a self, object: &'a str) -> ArchiveFuture<'a, ()> {
         Box::pin(async move {
             match self.store.delete(&path(object)?).await.map_err(answer(object)) {
                 Err(ArchiveError::Missing { .. }) => Ok(()),
@@ -330,16 +330,16 @@ struct Parts<'a> {
 }
 
 impl Upload for Parts<'_> {
-    fn part(&mut self, bytes: Bytes) -> Answer<'_, ()> {
+    fn part(&mut self, bytes: Bytes) -> ArchiveFuture<'_, ()> {
         let (part, answer) = (self.parts.put_part(bytes.into()), answer(self.object));
         Box::pin(async move { part.await.map_err(answer) })
     }
 
-    fn finish(&mut self) -> Answer<'_, ()> {
+    fn finish(&mut self) -> ArchiveFuture<'_, ()> {
         Box::pin(async move { self.parts.complete().await.map(drop).map_err(answer(self.object)) })
     }
 
-    fn abandon(&mut self) -> Answer<'_, ()> {
+    fn abandon(&mut self) -> ArchiveFuture<'_, ()> {
         Box::pin(async move { self.parts.abort().await.map_err(answer(self.object)) })
     }
 }
@@ -347,7 +347,7 @@ impl Upload for Parts<'_> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::archive::{PART, probe};
+    use crate::archive::{UPLOAD_PART_BYTES, probe};
     use crate::testing::block_on;
 
     fn open(address: &str) -> Result<StoredArchive, ArchiveError> {
@@ -368,7 +368,7 @@ mod tests {
     #[test]
     fn a_volume_folder_is_listed_as_the_library_lists_it() {
         let folder = tempfile::tempdir().expect("a folder");
-        let archive = StoredArchive::folder(folder.path()).expect("a folder is an archive");
+        let archive = StoredArchive::open_folder(folder.path()).expect("a folder is an archive");
         let volume = volume_folder(sextant_redo::ClusterId(1), sextant_redo::VolumeId(2));
         block_on(async {
             assert_eq!(archive.list(&volume).await, Ok(Listing::default()));
@@ -380,14 +380,14 @@ mod tests {
             std::os::unix::fs::symlink(root.join("a"), root.join("c")).expect("linked");
             let listing = archive.list(&volume).await.expect("listed");
             assert_eq!((listing.objects.len(), listing.folders.len()), (2, 3));
-            assert_eq!(StoredArchive::folder(&root).expect("exists").list("").await, Ok(listing));
+            assert_eq!(StoredArchive::open_folder(&root).expect("exists").list("").await, Ok(listing));
         });
     }
 
     #[test]
     fn objects_of_a_folder_are_listed_read_and_deleted() {
         let folder = tempfile::tempdir().expect("a folder");
-        let archive = StoredArchive::folder(folder.path()).expect("a folder is an archive");
+        let archive = StoredArchive::open_folder(folder.path()).expect("a folder is an archive");
         block_on(async {
             assert_eq!(archive.list("a/b").await, Ok(Listing::default()));
             archive.create("a/b/two", Bytes::from_static(b"22")).await.expect("created");
@@ -411,8 +411,8 @@ mod tests {
     #[test]
     fn an_object_in_parts_is_there_once_it_is_finished() {
         let folder = tempfile::tempdir().expect("a folder");
-        let archive = StoredArchive::folder(folder.path()).expect("a folder is an archive");
-        let (first, last) = (Bytes::from(vec![1; PART]), Bytes::from_static(b"last"));
+        let archive = StoredArchive::open_folder(folder.path()).expect("a folder is an archive");
+        let (first, last) = (Bytes::from(vec![1; UPLOAD_PART_BYTES]), Bytes::from_static(b"last"));
         block_on(async {
             for finish in [false, true] {
                 let mut upload = archive.upload("a/large").await.expect("begun");
@@ -423,7 +423,7 @@ mod tests {
                 ended.expect("ended");
                 assert_eq!(archive.list("a").await.expect("listed").objects.len(), usize::from(finish));
             }
-            let (end, len) = (PART as u64, PART as u64 + 4);
+            let (end, len) = (UPLOAD_PART_BYTES as u64, UPLOAD_PART_BYTES as u64 + 4);
             assert_eq!(archive.read("a/large", end..len).await, Ok(last));
             assert_eq!(archive.read("a/large", end - 1..end).await, Ok(first.slice(..1)));
         });
@@ -433,7 +433,7 @@ mod tests {
     #[expect(clippy::disallowed_methods, reason = "the archive does not list staged files")]
     fn the_parts_that_a_dead_process_left_in_a_folder_are_discarded() {
         let folder = tempfile::tempdir().expect("a folder");
-        let archive = StoredArchive::folder(folder.path()).expect("a folder is an archive");
+        let archive = StoredArchive::open_folder(folder.path()).expect("a folder is an archive");
         block_on(async {
             archive.create("a/whole", Bytes::from_static(b"stays")).await.expect("created");
             std::mem::forget(archive.upload("a/large").await.expect("begun"));
@@ -481,7 +481,7 @@ mod tests {
     #[test]
     fn a_name_that_is_taken_by_a_folder_is_not_a_stored_object() {
         let folder = tempfile::tempdir().expect("a folder");
-        let archive = StoredArchive::folder(folder.path()).expect("a folder is an archive");
+        let archive = StoredArchive::open_folder(folder.path()).expect("a folder is an archive");
         block_on(archive.create("a/run/inner", Bytes::new())).expect("created");
         let created = block_on(archive.create("a/run", Bytes::from_static(b"run")));
         assert!(matches!(created, Err(ArchiveError::Unclear { .. })), "{created:?}");

@@ -6,7 +6,7 @@ use std::ops::Range;
 use bytes::Bytes;
 use sextant_redo::PageId;
 
-use crate::archive::PART;
+use crate::archive::UPLOAD_PART_BYTES;
 use crate::run::{
     FinishedRun, Merge, MergeStep, ReadError, ReadRequest, Run, RunError, RunHeader, RunId, RunWriter,
     SealTimes, WriteError,
@@ -46,7 +46,7 @@ impl From<RunError> for FoldError {
 pub enum Step {
     /// Read this byte range and pass it to [`Fold::supply_input`].
     Read(ReadRequest),
-    /// Store the next bytes of the new run: [`PART`] bytes, or fewer at the end.
+    /// Store the next bytes of the new run: [`UPLOAD_PART_BYTES`] bytes, or fewer at the end.
     Write(Bytes),
     /// The new run is complete.
     Done(FinishedRun),
@@ -105,9 +105,10 @@ impl Fold {
     pub fn step(&mut self) -> Result<Step, FoldError> {
         loop {
             if let Some(writer) = &mut self.writer
-                && (writer.ready_bytes() >= PART || (self.finished.is_some() && writer.ready_bytes() > 0))
+                && (writer.ready_bytes() >= UPLOAD_PART_BYTES
+                    || (self.finished.is_some() && writer.ready_bytes() > 0))
             {
-                return Ok(Step::Write(writer.take_output(PART)));
+                return Ok(Step::Write(writer.take_output(UPLOAD_PART_BYTES)));
             }
             if let Some(finished) = self.finished {
                 return Ok(Step::Done(finished));

@@ -12,7 +12,7 @@ pub use plan::{FOLD_BYTES, FOLD_RUNS, plan};
 
 use sextant_redo::Lsn;
 
-use crate::archive::{Archive, PART, Upload};
+use crate::archive::{Archive, UPLOAD_PART_BYTES, Upload};
 use crate::list::RunInfo;
 use crate::name::{Group, ObjectName};
 use crate::run::{FinishedRun, ReadError, ReadRequest, Run, RunId, SealTimes};
@@ -67,7 +67,7 @@ async fn drive_fold(
                 fold.supply_input(run, &bytes)?;
             }
             Step::Write(bytes) => {
-                debug_assert!(bytes.len() <= PART);
+                debug_assert!(bytes.len() <= UPLOAD_PART_BYTES);
                 upload.part(bytes).await.map_err(ReadError::from)?;
             }
             Step::Done(finished) => {

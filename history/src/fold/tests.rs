@@ -65,7 +65,7 @@ fn a_large_run_is_written_in_parts() {
         archive_run(&archive, &volume, &mut runs);
     }
     let folded = block_on(fold(&archive, group(), &runs, 9, 9)).expect("folded");
-    assert!(folded.bytes > PART as u64, "{} bytes", folded.bytes);
+    assert!(folded.bytes > UPLOAD_PART_BYTES as u64, "{} bytes", folded.bytes);
     assert_eq!(entries(&archive, &folded).len(), 2 * (800 + 267));
 }
 

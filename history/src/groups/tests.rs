@@ -55,7 +55,7 @@ impl Archived {
             this.commit(pg).await;
         }
         let history = VolumeHistory::open(&this.archive, OF).await.expect("opens");
-        assert_eq!(history.record_groups(this.last()).await, Ok(true));
+        assert_eq!(history.record_archived_groups(this.last()).await, Ok(true));
         drop(history);
         this.commit(17).await;
         this.commit(GROUPS).await;
@@ -96,7 +96,7 @@ impl Archived {
 
     async fn open(&self) -> VolumeHistory<'_> {
         let last_lsn = |pg: PgId| Some(self.lists[pg.0 as usize].archived);
-        VolumeHistory::open_changed(&self.archive, OF, last_lsn).await.expect("opens")
+        VolumeHistory::open_with_changed_groups(&self.archive, OF, last_lsn).await.expect("opens")
     }
 }
 
@@ -107,7 +107,7 @@ fn the_present_needs_only_the_lists_of_changed_groups() {
         let history = archived.open().await;
         assert_eq!(history.newest_point().await, Ok(archived.last()));
         assert_eq!(history.check_complete(archived.last()).await, Ok(()));
-        assert_eq!(history.record_groups(archived.last()).await, Ok(true));
+        assert_eq!(history.record_archived_groups(archived.last()).await, Ok(true));
         assert_eq!(archived.reads.get(), 3);
         let history = archived.open().await;
         assert!((0..).zip(&archived.lists).all(|(pg, list)| history.archived_lsn(PgId(pg)) == list.archived));
@@ -119,7 +119,8 @@ fn an_outdated_lsn_from_storage_gives_an_earlier_point() {
     block_on(async {
         let archived = Archived::new().await;
         let last_lsn = |pg| (pg == PgId(17)).then_some(Lsn::ZERO);
-        let history = VolumeHistory::open_changed(&archived.archive, OF, last_lsn).await.expect("opens");
+        let history =
+            VolumeHistory::open_with_changed_groups(&archived.archive, OF, last_lsn).await.expect("opens");
         assert_eq!(history.newest_point().await, Ok(Lsn(30_400)));
     });
 }

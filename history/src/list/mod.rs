@@ -212,7 +212,7 @@ impl RunList {
 
     /// Returns the lowest LSN after the last gap at which all pages can be reconstructed, or `None` if there is no such LSN yet.
     #[must_use]
-    pub fn complete_from(&self) -> Option<Lsn> {
+    pub fn restorable_from_lsn(&self) -> Option<Lsn> {
         let begin = self.contiguous_from();
         if begin == Lsn::ZERO {
             return Some(begin);
@@ -319,15 +319,15 @@ mod tests {
     #[test]
     fn behind_a_gap_nothing_can_be_had_before_a_sweep_has_come_round() {
         let whole = list(&[(0, 10), (10, 10), (10, 30)]);
-        assert_eq!((whole.contiguous_from(), whole.complete_from()), (Lsn(0), Some(Lsn(0))));
+        assert_eq!((whole.contiguous_from(), whole.restorable_from_lsn()), (Lsn(0), Some(Lsn(0))));
         let mut gap = list(&[(0, 10), (20, 20), (20, 30), (30, 50)]);
         gap.sweeps.push(Sweep { from: Lsn(0), to: Lsn(10), highest: Lsn(25) });
-        assert_eq!((gap.contiguous_from(), gap.complete_from()), (Lsn(20), None));
+        assert_eq!((gap.contiguous_from(), gap.restorable_from_lsn()), (Lsn(20), None));
         gap.sweeps.push(Sweep { from: Lsn(20), to: Lsn(30), highest: Lsn(34) });
-        assert_eq!(gap.complete_from(), Some(Lsn(34)));
+        assert_eq!(gap.restorable_from_lsn(), Some(Lsn(34)));
         // The log after the last run was lost, and no later run has been archived yet.
         gap.archived = Lsn(60);
-        assert_eq!((gap.contiguous_from(), gap.complete_from()), (Lsn(60), None));
+        assert_eq!((gap.contiguous_from(), gap.restorable_from_lsn()), (Lsn(60), None));
     }
 
     #[test]

@@ -93,7 +93,7 @@ impl StoredExtents {
 impl VolumeHistory<'_> {
     /// Records in the archive how far each group is archived. The whole volume must be archived up to `whole`. Returns false if
     /// another node updated the record first.
-    pub async fn record_groups(&self, whole: Lsn) -> Result<bool, DocumentError> {
+    pub async fn record_archived_groups(&self, whole: Lsn) -> Result<bool, DocumentError> {
         let (first, StoredExtents { numbers, newest }) = (self.first(), &self.extents);
         let (archive, of) = (first.archive(), (first.group().cluster, first.group().segment.volume));
         let mut extents = newest.clone().unwrap_or_else(|| GroupExtents::new(first.beginning()));

@@ -60,7 +60,7 @@ impl Archived {
             }
             if round < recorded {
                 let history = VolumeHistory::open(&archive, OF).await.expect("opens");
-                assert_eq!(history.record_groups(point).await, Ok(true));
+                assert_eq!(history.record_archived_groups(point).await, Ok(true));
             }
             points.push(point);
         }
@@ -125,7 +125,7 @@ fn a_lost_folder_or_list_fails_reads_and_is_named() {
             assert!(history.check_restorable(point).is_err() && history.written_pages(point).await.is_err());
             assert_eq!(history.newest_point().await.is_err(), pg == 0);
             // A later update must not forget the group.
-            assert_eq!(history.record_groups(point).await, Ok(true));
+            assert_eq!(history.record_archived_groups(point).await, Ok(true));
             let faults = archived.faults().await;
             assert!(matches!(&faults[..], [(at, why)] if *at == pg && why.contains(&folder)), "{faults:?}");
         }
@@ -190,7 +190,7 @@ fn a_damaged_record_is_replaced_and_old_versions_are_deleted() {
         let versions = || archived.archive.names().into_iter().filter(|name| name.contains("/groups-"));
         for _ in 0..3 {
             archived.archive.corrupt(&versions().max().expect("recorded"), |bytes| bytes[40] ^= 1);
-            assert_eq!(archived.open().await.record_groups(archived.points[2]).await, Ok(true));
+            assert_eq!(archived.open().await.record_archived_groups(archived.points[2]).await, Ok(true));
         }
         assert_eq!(versions().count(), VERSIONS_RETAINED);
         archived.delete(&group_of(3).folder()).await;

@@ -33,7 +33,7 @@ impl MetaClient {
 
     /// Records that one storage node has created its segments of several protection groups. This is the batch
     /// form of [`MetaClient::mark_segment_created`].
-    pub async fn mark_created_on_node(
+    pub async fn mark_node_segments_created(
         &self,
         volume: VolumeId,
         epoch: VolumeEpoch,

@@ -305,7 +305,7 @@ impl Connection {
 
     async fn exchange(&mut self, payload: &[u8]) -> Result<Result<Reply>, String> {
         self.requests = self.requests.wrapping_add(1);
-        let request = request_id(statement::current(), self.requests);
+        let request = request_id(statement::current_id(), self.requests);
         let mut out = Vec::with_capacity(frame::FRAME_HEADER_SIZE + payload.len());
         frame::encode(&mut out, KIND_REQUEST, request, payload);
         self.writer.write_all(&out).await.map_err(|error| error.to_string())?;
@@ -368,7 +368,7 @@ mod tests {
         let renew =
             async |client: &crate::MetaClient| client.renew_lease(VolumeId(1), "w", Default::default()).await;
         assert_eq!(renew(&client).await.expect("late, but answered").lease_ms, 1);
-        assert!(renew(&client.with_deadline(Duration::from_millis(30))).await.is_err());
+        assert!(renew(&client.with_call_timeout(Duration::from_millis(30))).await.is_err());
         while client.pool.state().idle.is_empty() {
             tokio::time::sleep(Duration::from_millis(10)).await;
         }

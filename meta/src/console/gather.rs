@@ -17,7 +17,7 @@ const GROUP_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// Collects everything that the console shows, as JSON. A process that does not respond appears as null.
 pub(super) async fn gather(client: &MetaClient, token: Option<&str>) -> Result<Value> {
-    let client = client.with_deadline(GROUP_TIMEOUT);
+    let client = client.with_call_timeout(GROUP_TIMEOUT);
     let view = client.cluster().await?;
     // A leader of an older build has no event history.
     let events = client.events().await.unwrap_or_default();

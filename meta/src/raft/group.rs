@@ -156,7 +156,8 @@ impl Group {
     /// Rejects a command that some member's build could not parse, so that it never enters the log.
     fn check_known(&self, command: &Command) -> Result<()> {
         let level = command.required_level();
-        let (used, by_members) = self.store.read(|state| (state.level, state.log_level()));
+        let (used, by_members) =
+            self.store.read(|state| (state.level, state.required_member_feature_level()));
         let known = match command {
             _ if level <= used => Ok(()),
             // Only metadata members read this command, so only their feature levels matter.
@@ -274,7 +275,7 @@ impl Group {
         payload: &[u8],
         bulk: Vec<u8>,
     ) -> Vec<u8> {
-        let used = self.store.read(MetaState::log_level);
+        let used = self.store.read(MetaState::required_member_feature_level);
         if level < used {
             // Report this as `Malformed`, the only `Refusal` with a message text that older builds can also
             // parse and log.

@@ -109,7 +109,7 @@ impl Machine {
                 return Ok(());
             }
             *stored = snapshot.meta.last_log_id;
-            self.disk.require_level(snapshot.state.log_level())?;
+            self.disk.require_level(snapshot.state.required_member_feature_level())?;
             // Queue the write under the lock, so that snapshots reach the disk in the order in which they were compared.
             self.disk.write(Write::Put(fact::SNAPSHOT, sealed))
         };

@@ -183,7 +183,7 @@ impl Peer {
             return Err(Failure::Broken("there is no connection".to_owned()));
         };
         self.addr = Some(link.addr);
-        let used = self.machine.read(MetaState::log_level);
+        let used = self.machine.read(MetaState::required_member_feature_level);
         if known.is_none() && !used.is_zero() {
             *known = Some(ask_level(link, self.from).await.map_err(Failure::Broken)?);
         }

@@ -28,7 +28,7 @@ impl Member {
             tokio::pin!(granted);
             granted.as_mut().enable();
             let (id, epoch, writer, paused) = self.store.read(|state| {
-                let id = state.volume_named(name);
+                let id = state.volume_id_by_name(name);
                 let id = id.ok_or_else(|| MetaError::UnknownVolume { name: name.to_owned() })?;
                 state
                     .volume(id)

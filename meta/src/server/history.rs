@@ -12,7 +12,7 @@ use super::{Member, observe};
 use crate::facts;
 use crate::lease::MonotonicTime;
 use crate::raft::Group;
-use crate::state::{Command, FactChange};
+use crate::state::{ClusterStateChange, Command};
 
 /// How long all members must have supported a feature before it is used automatically, which rules out a downgrade.
 const SETTLED: Duration = Duration::from_secs(3600);
@@ -60,7 +60,7 @@ impl EventRecorder {
         }
         let liveness = observe::collect_observations(member, group, term, since);
         let (after, changes) = member.store.read(|state| {
-            (state.history.count, state.history.diff_facts(&facts::current_facts(state, &liveness)))
+            (state.history.count, state.history.unrecorded_changes(&facts::current_facts(state, &liveness)))
         });
         if changes.is_empty() {
             return;
@@ -77,7 +77,7 @@ impl EventRecorder {
 }
 
 /// Logs an event on the leader.
-fn log_event(FactChange { subject, now }: &FactChange) {
+fn log_event(ClusterStateChange { subject, now }: &ClusterStateChange) {
     match now.as_deref().unwrap_or("gone") {
         now if now.contains("silent") => tracing::warn!("{subject}: {now}"),
         now => tracing::info!("{subject}: {now}"),

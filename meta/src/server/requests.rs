@@ -63,7 +63,7 @@ impl Member {
                 // Every standby sends this request every few seconds, so answer it without a log entry if the volume exists.
                 group.read_barrier().await?;
                 if let Some(known) =
-                    self.store.read(|state| state.volume_named(&name).map(|id| packed_volume(state, id)))
+                    self.store.read(|state| state.volume_id_by_name(&name).map(|id| packed_volume(state, id)))
                 {
                     return known;
                 }
@@ -72,7 +72,7 @@ impl Member {
             }
             Request::Volume { name } => {
                 group.read_barrier().await?;
-                self.store.read(|state| match state.volume_named(&name) {
+                self.store.read(|state| match state.volume_id_by_name(&name) {
                     Some(id) => packed_volume(state, id),
                     None => Err(MetaError::UnknownVolume { name }),
                 })

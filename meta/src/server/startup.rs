@@ -147,7 +147,7 @@ async fn first_start(member: &Member, dir: &DataDir) -> Result<bool> {
 
 /// Whether a majority of the group confirms that this member has never voted. A joining member then need not wait for a dead peer.
 async fn has_no_vote(member: &Member) -> bool {
-    let hasty = member.client.with_deadline(ASK_AGAIN * 10);
+    let hasty = member.client.with_call_timeout(ASK_AGAIN * 10);
     hasty.cluster().await.is_ok_and(|view| {
         let known = view.members.iter().find(|known| known.id == member.config.id);
         known.is_none_or(|known| known.joining && known.uuid.as_ref() == Some(&member.folder))

@@ -49,7 +49,7 @@ async fn slow_disks_slow_the_group_down_and_no_more() {
             serve(config, &mut dir, store, Box::pin(std::future::pending())).await
         });
     }
-    let client = MetaClient::new(peers.values().copied().collect()).with_deadline(LIMIT);
+    let client = MetaClient::new(peers.values().copied().collect()).with_call_timeout(LIMIT);
     let before = client.cluster().await.unwrap();
     let address = ([127, 0, 0, 1], 9).into();
     for node in 0..5 {
@@ -94,7 +94,8 @@ async fn a_member_whose_state_ends_before_its_log_begins_takes_anothers() {
     let dir = tempfile::tempdir().unwrap();
     let configs = configs(dir.path());
     let mut members: Vec<Running> = configs.iter().map(Running::start).collect();
-    let client = MetaClient::new(configs.iter().map(|config| config.listen).collect()).with_deadline(LIMIT);
+    let client =
+        MetaClient::new(configs.iter().map(|config| config.listen).collect()).with_call_timeout(LIMIT);
     let address = ([127, 0, 0, 1], 9).into();
     for node in 0..5 {
         client.register_node(&format!("n{node}"), AzId(0), address, address, None).await.unwrap();

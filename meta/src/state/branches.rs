@@ -49,7 +49,7 @@ impl MetaState {
     /// Returns the existing branch with this name and origin, or `None` if the name is free. Fails if a different volume has the
     /// name.
     pub(crate) fn branch_named(&self, name: &str, origin: &Origin) -> Result<Option<VolumeInfo>> {
-        let Some(id) = self.volume_named(name) else { return Ok(None) };
+        let Some(id) = self.volume_id_by_name(name) else { return Ok(None) };
         let known = self.volume_info(id)?;
         // The existing branch may have finished copying its pages since it was created.
         let is_asked = |theirs: &Origin| match theirs.copying {

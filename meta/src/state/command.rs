@@ -13,7 +13,7 @@ use sextant_redo::{
     VolumeId,
 };
 
-use super::{Applied, AuditRecord, FactChange, NodeRecord};
+use super::{Applied, AuditRecord, ClusterStateChange, NodeRecord};
 use crate::region::{RegionChange, Upstream};
 use crate::{Origin, Result, WriterInfo};
 
@@ -194,7 +194,7 @@ pub enum Command {
         /// The time by the leader's clock, as Unix time in milliseconds.
         at_ms: u64,
         /// The subjects (nodes, volumes and so on) whose state differs from the last recorded one.
-        changes: Vec<FactChange>,
+        changes: Vec<ClusterStateChange>,
     },
     /// Appends records to the audit trail. Only the metadata members need to support this command.
     Audit { records: Vec<AuditRecord> },

@@ -41,7 +41,7 @@ impl MetaState {
     /// Returns the encrypted volume with this name, or `None` if the name is free. Fails if the volume is not encrypted, because
     /// the caller relies on encryption.
     pub(crate) fn encrypted_volume(&self, name: &str) -> Result<Option<VolumeInfo>> {
-        let Some(id) = self.volume_named(name) else { return Ok(None) };
+        let Some(id) = self.volume_id_by_name(name) else { return Ok(None) };
         if self.encryption.volumes.contains(&id) {
             return self.volume_info(id).map(Some);
         }

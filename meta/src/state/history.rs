@@ -46,7 +46,7 @@ pub struct Event {
 /// [`Event`].
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub struct FactChange {
+pub struct ClusterStateChange {
     /// What changed, as in [`Event::subject`].
     pub subject: String,
     /// The subject's new state; `None` if it no longer exists.
@@ -63,23 +63,29 @@ impl EventHistory {
     /// Returns the differences between `facts` and the recorded state, at most [`CHANGES_MAX`] of them. A later call returns the
     /// rest.
     #[must_use]
-    pub fn diff_facts(&self, facts: &BTreeMap<String, String>) -> Vec<FactChange> {
+    pub fn unrecorded_changes(&self, facts: &BTreeMap<String, String>) -> Vec<ClusterStateChange> {
         let gone = self.facts.keys().filter(|subject| !facts.contains_key(*subject));
-        let gone = gone.map(|subject| FactChange { subject: subject.clone(), now: None });
+        let gone = gone.map(|subject| ClusterStateChange { subject: subject.clone(), now: None });
         let new = facts.iter().filter(|(subject, now)| self.facts.get(*subject) != Some(now));
-        let new = new.map(|(subject, now)| FactChange { subject: subject.clone(), now: Some(now.clone()) });
+        let new =
+            new.map(|(subject, now)| ClusterStateChange { subject: subject.clone(), now: Some(now.clone()) });
         gone.chain(new).take(CHANGES_MAX).collect()
     }
 }
 
 impl MetaState {
     /// Records changes as events. Fails unless the event count still equals `after`.
-    pub(super) fn record(&mut self, after: u64, at_ms: u64, changes: &[FactChange]) -> Result<Applied> {
+    pub(super) fn record(
+        &mut self,
+        after: u64,
+        at_ms: u64,
+        changes: &[ClusterStateChange],
+    ) -> Result<Applied> {
         let history = &mut self.history;
         if history.count != after {
             return Err(MetaError::refused("the event history was changed concurrently"));
         }
-        for FactChange { subject, now } in changes {
+        for ClusterStateChange { subject, now } in changes {
             let was = match now {
                 Some(now) => history.facts.insert(subject.clone(), now.clone()),
                 None => history.facts.remove(subject),
@@ -108,7 +114,7 @@ mod tests {
 
     /// Records the facts as the leader would, and returns the number of changes.
     fn record(state: &mut MetaState, at_ms: u64, now: &[(&str, &str)]) -> usize {
-        let changes = state.history.diff_facts(&facts(now));
+        let changes = state.history.unrecorded_changes(&facts(now));
         let found = changes.len();
         let command = Command::Record { after: state.history.count, at_ms, changes };
         state.apply(at_ms, &command).0.expect("recorded");
@@ -142,7 +148,7 @@ mod tests {
     #[test]
     fn a_leader_that_was_overtaken_records_nothing() {
         let mut state = MetaState::default();
-        let changes = state.history.diff_facts(&facts(&[("node 5", "up")]));
+        let changes = state.history.unrecorded_changes(&facts(&[("node 5", "up")]));
         let command = Command::Record { after: 0, at_ms: 1, changes };
         state.apply(1, &command).0.expect("the first");
         let before = state.clone();

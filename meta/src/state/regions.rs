@@ -32,7 +32,7 @@ impl MetaState {
     /// Returns the existing volume with this name if it follows the same upstream from the same LSN, or `None` if the name is
     /// free.
     pub(crate) fn follower_named(&self, name: &str, follows: &Upstream) -> Result<Option<VolumeInfo>> {
-        let Some(id) = self.volume_named(name) else { return Ok(None) };
+        let Some(id) = self.volume_id_by_name(name) else { return Ok(None) };
         let known = self.volume_info(id)?;
         match &known.region.follows {
             Some(theirs) if theirs == follows => Ok(Some(known)),

@@ -37,7 +37,7 @@ impl MetaState {
     ) -> Result<Applied> {
         self.cluster()?;
         check_name("a volume's name", name)?;
-        if let Some(known) = self.volume_named(name) {
+        if let Some(known) = self.volume_id_by_name(name) {
             return self.volume_info(known).map(Applied::Volume);
         }
         if geometry.pages_per_pg == 0 {

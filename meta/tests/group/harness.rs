@@ -132,7 +132,7 @@ impl Cluster {
     }
 
     pub(crate) fn client(&self) -> MetaClient {
-        MetaClient::new(self.peers.values().copied().collect()).with_deadline(LIMIT)
+        MetaClient::new(self.peers.values().copied().collect()).with_call_timeout(LIMIT)
     }
 
     /// Registers two nodes in each zone, and sends their heartbeats until the returned `HeartbeatTask` is dropped.

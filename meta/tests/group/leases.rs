@@ -162,7 +162,7 @@ async fn a_leader_that_slept_through_its_successor_renews_nothing() {
     sleep(Duration::from_millis(200)).await;
 
     // This renewal waits in the paused leader's socket, so it is the first request that the leader reads.
-    let sleeper = MetaClient::new(vec![cluster.peers[&leader]]).with_deadline(LIMIT);
+    let sleeper = MetaClient::new(vec![cluster.peers[&leader]]).with_call_timeout(LIMIT);
     let renewal = tokio::spawn(async move { sleeper.renew_lease(volume, "a", first).await });
     let (second, _) = wait_for(&client, volume, "b").await;
     assert!(second > first);

@@ -140,7 +140,7 @@ async fn without_a_quorum_nothing_is_granted_and_the_error_can_be_retried() {
     for id in &others {
         cluster.kill(*id).await;
     }
-    let hasty = client.with_deadline(Duration::from_secs(4));
+    let hasty = client.with_call_timeout(Duration::from_secs(4));
     for error in [
         hasty.acquire_writer(volume.id, "a", "db:1", "db:2").await.unwrap_err(),
         hasty.volume("v").await.unwrap_err(),

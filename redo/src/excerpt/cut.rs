@@ -9,7 +9,7 @@ use sextant_layout::node::{
 use sextant_layout::row::is_null;
 use sextant_layout::version::{FLAG_DELETED, HEADER_SIZE, TRANSACTION_ID_OFFSET};
 
-use super::{Predicate, ROWS_END, Selection, row_from};
+use super::{Predicate, ROWS_END, Selection, row_id_lower_bound};
 use crate::codec::{put_byte_string, put_varint};
 use crate::{PAGE_SIZE, page};
 
@@ -39,8 +39,10 @@ impl<'s> PageFilter<'s> {
             return None;
         }
         let (low, is_last) = (fence_key(page, LOW_FENCE_OFFSET)?, u16_at(page, HIGH_FENCE_OFFSET) == 0);
-        let (first, end) =
-            (row_from(low), if is_last { ROWS_END } else { row_from(fence_key(page, HIGH_FENCE_OFFSET)?) });
+        let (first, end) = (
+            row_id_lower_bound(low),
+            if is_last { ROWS_END } else { row_id_lower_bound(fence_key(page, HIGH_FENCE_OFFSET)?) },
+        );
         let mut out = Vec::with_capacity(PAGE_SIZE / 4);
         out.extend(page::lsn(page).0.to_le_bytes());
         out.extend_from_slice(&page[ROOT_PAGE_OFFSET..SLOTS_OFFSET]);
@@ -99,7 +101,7 @@ impl<'s> PageFilter<'s> {
     fn passes(&self, row: &[u8]) -> Option<bool> {
         for ((column, test), finder) in self.selection.tests.iter().zip(&self.finders) {
             let (is_null, value) =
-                (is_null(row, *column)?, self.selection.shape.offsets.plain_value(row, *column)?);
+                (is_null(row, *column)?, self.selection.shape.offsets.plain_row_column_bytes(row, *column)?);
             let passes = match test {
                 Predicate::Null => is_null,
                 _ if is_null => false,

@@ -41,7 +41,7 @@ pub const ROWS_END: u64 = 1 << 63;
 
 /// Returns the smallest row ID whose key is at least `key`, or [`ROWS_END`] if there is none.
 #[must_use]
-pub fn row_from(key: &[u8]) -> u64 {
+pub fn row_id_lower_bound(key: &[u8]) -> u64 {
     let mut raw = [0; 8];
     let len = key.len().min(raw.len());
     raw[..len].copy_from_slice(&key[..len]);
@@ -115,3 +115,5 @@ pub use self::FilteredPage as Excerpt;
 pub use self::PageFilter as Cutter;
 #[deprecated(since = "0.3.0", note = "renamed to `Predicate`")]
 pub use self::Predicate as Test;
+#[deprecated(since = "0.3.0", note = "renamed to `row_id_lower_bound`")]
+pub use self::row_id_lower_bound as row_from;

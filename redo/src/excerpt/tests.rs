@@ -123,7 +123,7 @@ fn only_leaves_have_excerpts() {
 #[test]
 fn keys_of_any_length_are_bounds_of_rows() {
     let keys: [&[u8]; 5] = [&[], &[0, 0, 0, 0, 0, 0, 1], &[0, 0, 0, 0, 0, 0, 0, 5, 0], &[0x80], &[0xff; 24]];
-    assert_eq!(keys.map(row_from), [0, 256, 6, ROWS_END, ROWS_END]);
+    assert_eq!(keys.map(row_id_lower_bound), [0, 256, 6, ROWS_END, ROWS_END]);
 }
 
 proptest! {

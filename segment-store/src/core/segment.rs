@@ -430,7 +430,12 @@ impl Segment {
     }
 
     /// Accepts the VDL and PGMRPL that the writer reports. Returns true if more records can now be materialized.
-    pub fn advance_points(&mut self, epochs: Epochs, vdl: Lsn, pgmrpl: Lsn) -> Result<bool, SegmentError> {
+    pub fn accept_vdl_and_pgmrpl(
+        &mut self,
+        epochs: Epochs,
+        vdl: Lsn,
+        pgmrpl: Lsn,
+    ) -> Result<bool, SegmentError> {
         self.check_current_writer(epochs)?;
         if !self.may_advance(epochs.volume) {
             return Err(SegmentError::NotComplete { scl: self.scl() });
@@ -441,7 +446,7 @@ impl Segment {
     }
 
     /// Accepts the VDL and PGMRPL from the header of a batch that is delayed by back-pressure.
-    pub fn raise_points_from_header(&mut self, header: &BatchHeader) {
+    pub fn raise_vdl_and_pgmrpl_from_header(&mut self, header: &BatchHeader) {
         if self.may_advance(header.epoch) {
             self.raise_vdl_and_pgmrpl(header.vdl, header.pgmrpl);
         }

@@ -286,7 +286,7 @@ impl Store {
             }
             Request::Advance { segment, epochs, vdl, pgmrpl } => {
                 let slot = self.slot(segment)?;
-                if slot.segment.advance_points(epochs, vdl, pgmrpl)? {
+                if slot.segment.accept_vdl_and_pgmrpl(epochs, vdl, pgmrpl)? {
                     out.push(Action::Ready);
                 }
                 out.push(Action::Reply(ticket, Reply::State(slot.segment.state())));
@@ -516,7 +516,7 @@ impl Store {
 
     /// Returns the first log file, at or after `from`, that holds a pending record.
     #[must_use]
-    pub fn first_file_pending(&self, from: u32) -> Option<u32> {
+    pub fn first_file_with_pending_records(&self, from: u32) -> Option<u32> {
         self.segments.values().filter_map(|slot| slot.pages.first_file_needed(from)).min()
     }
 
@@ -524,7 +524,7 @@ impl Store {
     #[must_use]
     pub fn oldest_file_needed(&self) -> Option<u32> {
         let of_tails = self.segments.values().filter_map(SegmentSlot::oldest_file_of_tail);
-        of_tails.chain(self.first_file_pending(0)).min()
+        of_tails.chain(self.first_file_with_pending_records(0)).min()
     }
 
     /// Returns the bytes of log that tail segments retain until they know that every full segment of their group has it.

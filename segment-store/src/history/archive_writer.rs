@@ -297,7 +297,7 @@ impl ArchiveWriter {
     /// Summarizes a group's newest list, and caches it if this node is the keeper.
     pub(super) fn remember_list(&self, segment: SegmentId, newest: NewestVersion<RunList>) -> ListSummary {
         let list = &newest.document;
-        let needs_sweep = list.complete_from().is_none();
+        let needs_sweep = list.restorable_from_lsn().is_none();
         let swept = self.swept.borrow().get(&segment).copied();
         let is_due = needs_sweep || swept.is_none_or(|at| (self.clock)() >= at + SWEEP_AGAIN_S);
         let sweeps_from = match &list.sweeping {
@@ -456,7 +456,7 @@ impl ArchiveWriter {
         let archive = self.archive().await?;
         let recorded = async {
             let history = VolumeHistory::open(&*archive, (self.cluster, segment.volume)).await?;
-            self.record_groups(&history, segment.volume, whole).await
+            self.record_archived_groups(&history, segment.volume, whole).await
         };
         match recorded.await {
             Ok(_) | Err(VolumeHistoryError::Unknown { .. }) => {}
@@ -469,13 +469,13 @@ impl ArchiveWriter {
     }
 
     /// Records how far each group is archived. Returns false if another node updated the record first.
-    async fn record_groups(
+    async fn record_archived_groups(
         &self,
         history: &VolumeHistory<'_>,
         volume: VolumeId,
         whole: Lsn,
     ) -> Result<bool, VolumeHistoryError> {
-        let is_recorded = history.record_groups(whole).await?;
+        let is_recorded = history.record_archived_groups(whole).await?;
         if is_recorded {
             self.recorded.borrow_mut().insert(volume);
         }
@@ -507,11 +507,14 @@ impl ArchiveWriter {
         }
         let of = (self.cluster, segment.volume);
         let followed = async {
-            let history = VolumeHistory::open_changed(&*archive, of, |pg| last.get(&pg).copied()).await?;
+            let history =
+                VolumeHistory::open_with_changed_groups(&*archive, of, |pg| last.get(&pg).copied()).await?;
             let point = history.newest_point_within_budget(FOLLOWED_BYTES).await?;
             // Readers do not check the record chain below `whole`, so `groups-N.json` must list all groups
             // with records up to that LSN before `whole` advances.
-            self.record_groups(&history, segment.volume, point).await.map(|is_done| is_done.then_some(point))
+            self.record_archived_groups(&history, segment.volume, point)
+                .await
+                .map(|is_done| is_done.then_some(point))
         };
         match followed.await {
             Ok(Some(point)) if point > list.whole.unwrap_or(Lsn::ZERO) => {

@@ -14,7 +14,7 @@ use sextant_history::list::{DESCRIPTION_FORMAT, DocumentError, RunList, VolumeDe
 use sextant_history::name::{Group, volume_folder};
 use sextant_history::retention::{RetentionPolicy, expire_holds, marked_lsns};
 use sextant_history::volume::VolumeHistory;
-use sextant_meta::{MetaClient, MetaError, VolumeInfo, renamed_at_ms};
+use sextant_meta::{MetaClient, MetaError, VolumeInfo, volume_rename_time_ms};
 use sextant_redo::{Feature, Lsn, PgId, SegmentId, VolumeEpoch, VolumeId};
 
 /// Restore points expire this many seconds after leaving the window, so that a client that just selected one has time to mark it
@@ -65,9 +65,8 @@ pub(crate) fn describer(meta: MetaClient, window_h: u32) -> Describer {
             let known = renamed.borrow().get(&volume).copied().filter(|(of, _)| *of == epoch);
             let renamed_at = match known {
                 Some((_, at)) => at,
-                None => {
-                    renamed_at_ms(&meta.events().await.unwrap_or_default(), volume, &name).map(|ms| ms * 1000)
-                }
+                None => volume_rename_time_ms(&meta.events().await.unwrap_or_default(), volume, &name)
+                    .map(|ms| ms * 1000),
             };
             renamed.borrow_mut().insert(volume, (epoch, renamed_at));
             let about =

@@ -357,7 +357,7 @@ fn a_folder_is_written_by_a_thread_of_its_own() {
         let desk = move || ArchiveWriter::new(of, super::opener(address), Box::new(super::unix_time), 7);
         let clerk = ArchiveWorker::start(desk).expect("a thread");
         Archiver::start(&copies.nodes[0], clerk, Options::holding(1 << 30));
-        let archive = StoredArchive::folder(folder.path()).expect("a folder");
+        let archive = StoredArchive::open_folder(folder.path()).expect("a folder");
         let deadline = Instant::now() + Duration::from_secs(30);
         let list = loop {
             let found = read_newest::<RunList>(&archive, &GROUP).await.expect("readable");

@@ -179,12 +179,12 @@ impl HotLog {
     /// Returns the total size of the files that hold log, in bytes.
     #[must_use]
     pub fn bytes_used(&self) -> u64 {
-        self.bytes_from(self.first_file)
+        self.bytes_used_from_file(self.first_file)
     }
 
     /// Returns the total size, in bytes, of the files at or after `first` that hold log.
     #[must_use]
-    pub fn bytes_from(&self, first: u32) -> u64 {
+    pub fn bytes_used_from_file(&self, first: u32) -> u64 {
         let first = first.max(self.first_file).min(self.next.file);
         let full = self.files.range(first..self.next.file).count() as u64;
         full * self.file_bytes + self.next.offset

@@ -73,7 +73,7 @@ impl NodeLog {
 
     /// Returns the bytes of log that count toward the log budget, which excludes log retained only for the archive.
     pub(crate) fn bytes_needed(&self) -> u64 {
-        self.hot.borrow().bytes_from(self.hold.released())
+        self.hot.borrow().bytes_used_from_file(self.hold.released())
     }
 
     /// Reads `len` bytes at a log address from disk, without verifying them.

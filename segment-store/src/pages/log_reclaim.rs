@@ -33,8 +33,8 @@ impl Materializer {
         }
     }
 
-    fn first_file_pending(&self) -> Option<u32> {
-        self.segments.borrow().first_file_pending(0)
+    fn first_file_with_pending_records(&self) -> Option<u32> {
+        self.segments.borrow().first_file_with_pending_records(0)
     }
 
     /// Frees log files from the oldest on, until a quarter of the log's budget is free.
@@ -46,12 +46,12 @@ impl Materializer {
         let goal = for_space.max(self.discard_below.get()).min(active);
         let mut pinned = false;
         loop {
-            let oldest = self.first_file_pending().filter(|file| *file < goal);
+            let oldest = self.first_file_with_pending_records().filter(|file| *file < goal);
             let stopped = self.context.has_failed() || self.pages.is_device_full();
             let Some(oldest) = oldest.filter(|_| !stopped) else { break };
             self.materialize_log_file(oldest).await?;
             self.relocate_batches(oldest).await;
-            if self.first_file_pending().is_some_and(|file| file <= oldest) {
+            if self.first_file_with_pending_records().is_some_and(|file| file <= oldest) {
                 // A reader holds an old read point, or the chain has a hole. The only option is to retry later.
                 tracing::debug!(file = oldest, "cannot recycle a log file: it has unapplied records");
                 pinned = true;
@@ -109,7 +109,7 @@ impl Materializer {
         // meanwhile.
         let starts_there = |records: &[PendingRecord]| records.first().is_some_and(|r| r.batch < floor);
         self.materialize_matching(&starts_there).await?;
-        if self.first_file_pending().is_some_and(|file| file <= number) {
+        if self.first_file_with_pending_records().is_some_and(|file| file <= number) {
             // Records that arrived out of order can put a later record of a page in the old file. The page then needs all its
             // earlier records too.
             let needs_it = |records: &[PendingRecord]| records.iter().any(|record| record.batch < floor);

@@ -33,7 +33,7 @@ pub(crate) async fn done(cluster: &Cluster, victims: &[usize], target: &mut Opti
     // In a run with backups, copies move and volumes are created and dropped, so ask the metadata service which copies each node
     // must have. Copies that were never created are skipped, because only an engine creates them.
     let view = match &cluster.tools {
-        Some(tools) => Some(tools.meta.with_deadline(TIMEOUT).cluster().await),
+        Some(tools) => Some(tools.meta.with_call_timeout(TIMEOUT).cluster().await),
         None => None,
     };
     let Ok(view) = view.transpose() else { return false };

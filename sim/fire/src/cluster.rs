@@ -179,7 +179,7 @@ impl Cluster {
 
     /// Clears the faults on all proxies.
     pub fn heal_links(&self) {
-        self.links().for_each(|link| link.set(Fault::None));
+        self.links().for_each(|link| link.set_fault(Fault::None));
     }
 
     /// Returns all proxies.

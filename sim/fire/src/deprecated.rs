@@ -16,6 +16,7 @@ use crate::disk::SmallDisk;
 use crate::plan::{FaultGenerator, ImpairedProcesses, InjectedFault, PlannedFault};
 use crate::ports::Ports;
 use crate::process::RoleProcess;
+use crate::proxy::{Fault, Proxy};
 use crate::storm::FaultInjector;
 
 #[rustfmt::skip]
@@ -84,6 +85,18 @@ impl InjectedFault {
 impl Ports {
     #[deprecated(since = "0.3.0", note = "renamed to `reserve_at`")]
     pub fn at(base: u16) -> Ports { Self::reserve_at(base) }
+}
+
+#[rustfmt::skip]
+impl Proxy {
+    #[deprecated(since = "0.3.0", note = "renamed to `accepted_and_reset_counts`")]
+    pub fn connections(&self) -> (u64, u64) { self.accepted_and_reset_counts() }
+    #[deprecated(since = "0.3.0", note = "renamed to `flipped_bit_count`")]
+    pub fn flips(&self) -> u64 { self.flipped_bit_count() }
+    #[deprecated(since = "0.3.0", note = "renamed to `set_fault`")]
+    pub fn set(&self, fault: Fault) { self.set_fault(fault) }
+    #[deprecated(since = "0.3.0", note = "renamed to `open_corrupted_connections`")]
+    pub fn tainted(&self) -> u64 { self.open_corrupted_connections() }
 }
 
 #[rustfmt::skip]

@@ -34,7 +34,7 @@ pub mod run;
 pub mod storm;
 
 pub use report::Report;
-pub use run::{ExtraOptions, FireConfig, FireError, StopCondition, run, run_with};
+pub use run::{ExtraOptions, FireConfig, FireError, StopCondition, run, run_with_options};
 
 // Names that release 0.2.0 exported.
 #[deprecated(since = "0.3.0", note = "renamed to `FireConfig`")]

@@ -43,7 +43,7 @@ fn main() -> ExitCode {
     };
     let config =
         FireConfig { sextant: arguments.sextant.unwrap_or_else(beside), limit, seed: arguments.seed };
-    match sextant_fire::run_with(
+    match sextant_fire::run_with_options(
         &config,
         ExtraOptions { backups: arguments.backups, tls: arguments.tls, short: arguments.short },
     ) {

@@ -97,11 +97,11 @@ impl From<tokio_postgres::Error> for FireError {
 /// Runs the test on the calling thread, which must live until this returns: the kernel kills the cluster's processes when that
 /// thread exits.
 pub fn run(config: &FireConfig) -> Result<Report, FireError> {
-    run_with(config, ExtraOptions::default())
+    run_with_options(config, ExtraOptions::default())
 }
 
 /// Like `run`, with the optional features in `extras`.
-pub fn run_with(config: &FireConfig, extras: ExtraOptions) -> Result<Report, FireError> {
+pub fn run_with_options(config: &FireConfig, extras: ExtraOptions) -> Result<Report, FireError> {
     if !config.sextant.is_file() {
         return Err(FireError::NoSextant { path: config.sextant.clone() });
     }
@@ -226,9 +226,9 @@ async fn under_fire(
     storm.kill_and_restart_all(Duration::ZERO).await?;
     storm.heal_all().await?;
     verify(config, pages, &mut storm, &outcome).await?;
-    report.flips = cluster.links().map(|link| link.flips()).sum();
+    report.flips = cluster.links().map(|link| link.flipped_bit_count()).sum();
     for link in cluster.links() {
-        let (connections, resets) = link.connections();
+        let (connections, resets) = link.accepted_and_reset_counts();
         report.connections = (report.connections.0 + connections, report.connections.1 + resets);
     }
     cluster.stop_all();

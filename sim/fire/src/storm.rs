@@ -118,12 +118,12 @@ impl<'a> FaultInjector<'a> {
                 self.report.kills += killed as u64;
             }
             InjectedFault::PauseNode(victim) => self.cluster.nodes[*victim].pause(),
-            InjectedFault::NodeLink(victim, fault) => self.cluster.node_links[*victim].set(*fault),
+            InjectedFault::NodeLink(victim, fault) => self.cluster.node_links[*victim].set_fault(*fault),
             InjectedFault::KillMeta(victim) => {
                 self.report.kills += u64::from(self.cluster.meta[*victim].kill());
             }
             InjectedFault::PauseMeta(victim) => self.cluster.meta[*victim].pause(),
-            InjectedFault::MetaLink(victim, fault) => self.cluster.meta_links[*victim].set(*fault),
+            InjectedFault::MetaLink(victim, fault) => self.cluster.meta_links[*victim].set_fault(*fault),
             InjectedFault::KillEngine => {
                 let writer = self.cluster.writer;
                 self.report.kills += u64::from(self.cluster.engines[writer].kill());
@@ -233,10 +233,10 @@ impl<'a> FaultInjector<'a> {
                 victims.iter().try_for_each(|victim| self.cluster.nodes[*victim].start())?;
             }
             InjectedFault::PauseNode(victim) => self.cluster.nodes[*victim].resume(),
-            InjectedFault::NodeLink(victim, _) => self.cluster.node_links[*victim].set(Fault::None),
+            InjectedFault::NodeLink(victim, _) => self.cluster.node_links[*victim].set_fault(Fault::None),
             InjectedFault::KillMeta(victim) => self.cluster.meta[*victim].start()?,
             InjectedFault::PauseMeta(victim) => self.cluster.meta[*victim].resume(),
-            InjectedFault::MetaLink(victim, _) => self.cluster.meta_links[*victim].set(Fault::None),
+            InjectedFault::MetaLink(victim, _) => self.cluster.meta_links[*victim].set_fault(Fault::None),
             InjectedFault::KillEngine => self.cluster.engines[self.cluster.writer].start()?,
             InjectedFault::FullDisk | InjectedFault::ReplaceEngine | InjectedFault::KillEverything => {}
         }
@@ -301,7 +301,7 @@ impl<'a> FaultInjector<'a> {
             InjectedFault::PauseNode(victim) => catch_up::done(self.cluster, &[*victim], target).await,
             // The receiver must have closed every connection that had a flipped bit outside a page image.
             InjectedFault::NodeLink(victim, _) => {
-                self.cluster.node_links[*victim].tainted() == 0
+                self.cluster.node_links[*victim].open_corrupted_connections() == 0
                     && catch_up::done(self.cluster, &[*victim], target).await
             }
             InjectedFault::FullDisk => {
@@ -312,7 +312,7 @@ impl<'a> FaultInjector<'a> {
             | InjectedFault::MetaLink(victim, _) => {
                 let health =
                     http_get::health(&self.cluster.meta_http_address(*victim), catch_up::TIMEOUT).await;
-                self.cluster.meta_links[*victim].tainted() == 0
+                self.cluster.meta_links[*victim].open_corrupted_connections() == 0
                     && health.is_ok_and(|health| health["ok"] == true)
             }
             InjectedFault::KillEngine | InjectedFault::ReplaceEngine => {

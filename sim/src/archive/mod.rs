@@ -14,7 +14,7 @@ use std::task::{Context, Poll, Waker};
 use std::time::Duration;
 
 use bytes::Bytes;
-use sextant_history::archive::{Answer, Archive, ArchiveError, Listing, MemoryArchive, Upload};
+use sextant_history::archive::{Archive, ArchiveError, ArchiveFuture, Listing, MemoryArchive, Upload};
 use sextant_history::name::ObjectName;
 use sextant_segment_store::host::Host;
 
@@ -195,23 +195,23 @@ impl ProcessArchive {
 }
 
 impl Archive for ProcessArchive {
-    fn create<'a>(&'a self, object: &'a str, bytes: Bytes) -> Answer<'a, ()> {
+    fn create<'a>(&'a self, object: &'a str, bytes: Bytes) -> ArchiveFuture<'a, ()> {
         Box::pin(self.store(object, bytes, false))
     }
 
-    fn upload<'a>(&'a self, object: &'a str) -> Answer<'a, Box<dyn Upload + 'a>> {
+    fn upload<'a>(&'a self, object: &'a str) -> ArchiveFuture<'a, Box<dyn Upload + 'a>> {
         let upload: Box<dyn Upload + 'a> = Box::new(Parts { archive: self, object, bytes: Vec::new() });
         Box::pin(std::future::ready(Ok(upload)))
     }
 
-    fn read<'a>(&'a self, object: &'a str, range: Range<u64>) -> Answer<'a, Bytes> {
+    fn read<'a>(&'a self, object: &'a str, range: Range<u64>) -> ArchiveFuture<'a, Bytes> {
         Box::pin(async move {
             self.begin(object).await?;
             self.shared.objects.read(object, range).await
         })
     }
 
-    fn list<'a>(&'a self, folder: &'a str) -> Answer<'a, Listing> {
+    fn list<'a>(&'a self, folder: &'a str) -> ArchiveFuture<'a, Listing> {
         Box::pin(async move {
             self.begin(folder).await?;
             let mut listing = self.shared.objects.list(folder).await?;
@@ -222,7 +222,7 @@ impl Archive for ProcessArchive {
         })
     }
 
-    fn delete<'a>(&'a self, object: &'a str) -> Answer<'a, ()> {
+    fn delete<'a>(&'a self, object: &'a str) -> ArchiveFuture<'a, ()> {
         Box::pin(async move {
             self.begin(object).await?;
             self.shared.objects.delete(object).await
@@ -238,17 +238,17 @@ struct Parts<'a> {
 }
 
 impl Upload for Parts<'_> {
-    fn part(&mut self, bytes: Bytes) -> Answer<'_, ()> {
+    fn part(&mut self, bytes: Bytes) -> ArchiveFuture<'_, ()> {
         self.bytes.extend_from_slice(&bytes);
         Box::pin(std::future::ready(Ok(())))
     }
 
-    fn finish(&mut self) -> Answer<'_, ()> {
+    fn finish(&mut self) -> ArchiveFuture<'_, ()> {
         let bytes = Bytes::from(std::mem::take(&mut self.bytes));
         Box::pin(self.archive.store(self.object, bytes, true))
     }
 
-    fn abandon(&mut self) -> Answer<'_, ()> {
+    fn abandon(&mut self) -> ArchiveFuture<'_, ()> {
         self.bytes.clear();
         Box::pin(std::future::ready(Ok(())))
     }

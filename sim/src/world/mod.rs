@@ -221,7 +221,7 @@ impl RunResult {
     /// Returns the invariant that detected the injected bug, if any. A panic does not count as detection,
     /// because it may come from the injection code.
     #[must_use]
-    pub fn caught_by(&self) -> Option<&'static str> {
+    pub fn violated_invariant(&self) -> Option<&'static str> {
         self.failure
             .as_ref()
             .map(|failure| failure.violation.invariant)

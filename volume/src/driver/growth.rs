@@ -10,7 +10,7 @@ use super::Driver;
 use crate::VolumeError;
 use crate::directory::from_meta;
 use crate::host::{Moment, timeout};
-use crate::recovery::Place;
+use crate::recovery::SegmentIndex;
 
 /// The pause before retrying a metadata request.
 const PAUSE: Duration = Duration::from_millis(200);
@@ -30,14 +30,14 @@ impl Driver {
             }
             let added = first..self.core.borrow().groups.len();
             let members = |group: usize| self.core.borrow().groups[group].members.len();
-            let places = |group| (0..members(group)).map(move |member| Place { group, member });
+            let places = |group| (0..members(group)).map(move |member| SegmentIndex { group, member });
             self.spawn_joins(added.clone().flat_map(places).collect());
             for index in added.clone() {
                 self.until_writable(index, deadline).await?;
                 shared.log.add_group(self.core.borrow().groups[index].segment, Lsn::ZERO);
             }
             let ms = (self.host.now() - started).as_millis() as u64;
-            let statement = statement::current().map(tracing::field::display);
+            let statement = statement::current_id().map(tracing::field::display);
             match added.len() {
                 1 => tracing::info!(statement, pg = first, ms, "added a protection group to the volume"),
                 count => tracing::info!(statement, first, count, ms, "added protection groups to the volume"),

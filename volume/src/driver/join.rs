@@ -11,14 +11,14 @@ use sextant_redo::{BatchHeader, Lsn};
 use super::Driver;
 use super::link::CallError;
 use super::state::Core;
-use crate::recovery::Place;
+use crate::recovery::SegmentIndex;
 
 /// The initial and maximum pause before retrying a segment.
 const PAUSE: (Duration, Duration) = (Duration::from_millis(50), Duration::from_secs(2));
 
 impl Core {
     /// Marks a member as joining. Returns false if it is live, is already joining, or has left its group.
-    fn begin_join(&mut self, at: Place) -> bool {
+    fn begin_join(&mut self, at: SegmentIndex) -> bool {
         let is_member = self.groups[at.group].membership.is_member(at.member);
         let member = self.member(at);
         is_member && !member.live && !std::mem::replace(&mut member.joining, true)
@@ -30,7 +30,12 @@ impl Core {
     }
 
     /// Starts sending to a segment that was prepared over `connection`. Returns false if it first needs log from a peer.
-    fn complete_join(&mut self, at: Place, connection: Option<u64>, scl: Lsn) -> Result<bool, CallError> {
+    fn complete_join(
+        &mut self,
+        at: SegmentIndex,
+        connection: Option<u64>,
+        scl: Lsn,
+    ) -> Result<bool, CallError> {
         if connection.is_none() || self.connection(self.node_of(at)) != connection {
             return Err(CallError::Down);
         }
@@ -44,14 +49,14 @@ impl Core {
 
 impl Driver {
     /// Starts bringing a segment up to date, unless that is already in progress.
-    pub(crate) fn spawn_join(self: &Rc<Self>, at: Place) {
+    pub(crate) fn spawn_join(self: &Rc<Self>, at: SegmentIndex) {
         if self.core.borrow_mut().begin_join(at) {
             self.host.spawn(Box::pin(Rc::clone(self).join(at)));
         }
     }
 
     /// Like [`Driver::spawn_join`] for many segments, in batches. Segments of a disconnected node join when it connects.
-    pub(crate) fn spawn_joins(self: &Rc<Self>, mut places: Vec<Place>) {
+    pub(crate) fn spawn_joins(self: &Rc<Self>, mut places: Vec<SegmentIndex>) {
         let mut core = self.core.borrow_mut();
         places.retain(|at| core.nodes[core.node_of(*at)].is_ready() && core.begin_join(*at));
         places.iter().for_each(|at| core.member(*at).is_opening = true);
@@ -61,7 +66,7 @@ impl Driver {
     }
 
     /// Joins the segments of a batch that need only the epochs and the truncation ranges. Each other segment gets its own task.
-    async fn join_batch(self: Rc<Self>, node: usize, places: Vec<Place>) {
+    async fn join_batch(self: Rc<Self>, node: usize, places: Vec<SegmentIndex>) {
         let connection = self.core.borrow().connection(node);
         let states = self.prepare_segments(node, &places).await;
         let mut core = self.core.borrow_mut();
@@ -79,7 +84,7 @@ impl Driver {
         self.changed.notify_waiters();
     }
 
-    async fn join(self: Rc<Self>, at: Place) {
+    async fn join(self: Rc<Self>, at: SegmentIndex) {
         let mut pause = PAUSE.0;
         let mut failures = 0;
         loop {
@@ -106,7 +111,7 @@ impl Driver {
         self.changed.notify_waiters();
     }
 
-    async fn try_join(self: &Rc<Self>, at: Place, failures: usize) -> Result<(), CallError> {
+    async fn try_join(self: &Rc<Self>, at: SegmentIndex, failures: usize) -> Result<(), CallError> {
         let node = self.core.borrow().node_of(at);
         let connection = self.core.borrow().connection(node);
         let state = self.prepare_segments(node, &[at]).await.remove(0)?;
@@ -121,7 +126,7 @@ impl Driver {
 
     /// Probes a segment that rejected a batch by sending it a single batch, so that an overloaded or full node does not get its
     /// whole backlog on every retry. Returns the segment's SCL.
-    async fn probe_with_one_batch(&self, at: Place, scl: Lsn) -> Result<Lsn, CallError> {
+    async fn probe_with_one_batch(&self, at: SegmentIndex, scl: Lsn) -> Result<Lsn, CallError> {
         let batch = {
             let core = self.core.borrow();
             let refused = core.groups[at.group].members[at.member].refused;
@@ -140,7 +145,7 @@ impl Driver {
     }
 
     /// Copies from a peer one piece of the log that the writer no longer retains. Returns the segment's new SCL.
-    async fn catch_up(&self, at: Place, scl: Lsn, failures: usize) -> Result<Lsn, CallError> {
+    async fn catch_up(&self, at: SegmentIndex, scl: Lsn, failures: usize) -> Result<Lsn, CallError> {
         let (from, up_to) = {
             let core = self.core.borrow();
             let group = &core.groups[at.group];
@@ -148,7 +153,7 @@ impl Driver {
             let Some((member, up_to)) = choose_peer(peers.map(|(n, m)| (n, m.scl)), scl, failures) else {
                 return Err(CallError::Unexpected("no peer has the log that the segment lacks".to_owned()));
             };
-            (Place { group: at.group, member }, up_to)
+            (SegmentIndex { group: at.group, member }, up_to)
         };
         let reached = self.copy_step(from, at, scl, up_to).await?;
         if reached <= scl {
@@ -162,8 +167,8 @@ impl Driver {
     /// Copies all log in `(after, up_to]` from one segment to another, and returns the target's SCL.
     pub(crate) async fn copy_log(
         &self,
-        from: Place,
-        to: Place,
+        from: SegmentIndex,
+        to: SegmentIndex,
         after: Lsn,
         up_to: Lsn,
     ) -> Result<Lsn, CallError> {
@@ -180,7 +185,13 @@ impl Driver {
         Ok(reached)
     }
 
-    async fn copy_step(&self, from: Place, to: Place, after: Lsn, up_to: Lsn) -> Result<Lsn, CallError> {
+    async fn copy_step(
+        &self,
+        from: SegmentIndex,
+        to: SegmentIndex,
+        after: Lsn,
+        up_to: Lsn,
+    ) -> Result<Lsn, CallError> {
         let (node, request) = {
             let core = self.core.borrow();
             let epochs = core.epochs(from.group, self.epoch.get());

@@ -19,7 +19,7 @@ use super::send::batch_group;
 use super::state::{Call, Link};
 use crate::VolumeError;
 use crate::host::{Connection, timeout};
-use crate::recovery::Place;
+use crate::recovery::SegmentIndex;
 
 /// The initial and maximum pause before reconnecting.
 const PAUSE: (Duration, Duration) = (Duration::from_millis(20), Duration::from_secs(1));
@@ -203,7 +203,7 @@ impl Driver {
         let Some(group) = batch_group(request) else { return };
         let mut core = self.core.borrow_mut();
         let Some(member) = core.groups.get(group).and_then(|group| group.member_on(node)) else { return };
-        let at = Place { group, member };
+        let at = SegmentIndex { group, member };
         if std::mem::take(&mut core.member(at).live) {
             tracing::warn!(node = %core.nodes[node].id, group, %error, "a segment rejected a batch; resynchronizing it");
             core.nodes[node].last_error = Some(error.to_string());
@@ -288,14 +288,14 @@ impl Driver {
     }
 
     /// Appends a batch outside the regular stream of new batches, and waits for the reply.
-    pub(crate) async fn call_append(&self, at: Place, batch: Bytes) -> Result<Reply, CallError> {
+    pub(crate) async fn call_append(&self, at: SegmentIndex, batch: Bytes) -> Result<Reply, CallError> {
         self.await_reply(self.start_append(at, batch)?).await
     }
 
     /// Sends a batch outside the regular stream, and returns the receiver for its reply.
     pub(crate) fn start_append(
         &self,
-        at: Place,
+        at: SegmentIndex,
         batch: Bytes,
     ) -> Result<oneshot::Receiver<Reply>, CallError> {
         let (node, prefix) = {

@@ -15,7 +15,7 @@ use super::state::{Core, Group, Outgoing};
 use super::{Driver, TICK};
 use crate::metrics::METRICS;
 use crate::outages::OutageMessage;
-use crate::recovery::Place;
+use crate::recovery::SegmentIndex;
 use crate::status::{GroupStatus, MemberStatus, NodeStatus};
 use crate::tracker::Tracker;
 
@@ -137,11 +137,11 @@ impl Core {
 
     /// Resends log to segments that respond but whose SCL is stuck below what they were sent, which indicates
     /// a gap. Returns the segments that need log which is no longer retained.
-    fn fill_holes(&mut self) -> Vec<Place> {
+    fn fill_holes(&mut self) -> Vec<SegmentIndex> {
         let mut lagging = Vec::new();
         for group in self.active.clone() {
             for member in 0..self.groups[group].members.len() {
-                let at = Place { group, member };
+                let at = SegmentIndex { group, member };
                 let member = self.member(at);
                 let node = member.node;
                 let (scl, acks) = (member.scl, member.acks);

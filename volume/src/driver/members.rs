@@ -20,7 +20,7 @@ use super::Driver;
 use super::state::Core;
 use crate::VolumeError;
 use crate::directory::from_meta;
-use crate::recovery::Place;
+use crate::recovery::SegmentIndex;
 
 /// The metadata polling interval while the membership is stable.
 const REFRESH: Duration = Duration::from_secs(2);
@@ -128,7 +128,7 @@ impl Driver {
         };
         tracing::info!(pg = %info.pg, membership = %info.membership, "a protection group's membership is changing");
         for member in members {
-            let at = Place { group, member };
+            let at = SegmentIndex { group, member };
             let (live, connected) = {
                 let mut core = self.core.borrow_mut();
                 let node = core.node_of(at);
@@ -143,7 +143,7 @@ impl Driver {
     }
 
     /// Asks a live segment to record the latest membership epoch. If that fails, the segment rejoins and records it then.
-    async fn record_members(self: Rc<Self>, at: Place) {
+    async fn record_members(self: Rc<Self>, at: SegmentIndex) {
         let node = self.core.borrow().node_of(at);
         match self.open_segment(at).await {
             Ok(_) => self.publish_points(),
@@ -227,7 +227,7 @@ impl Core {
         }
         let change = change?;
         for member in change.left {
-            self.mark_not_live(Place { group: index, member });
+            self.mark_not_live(SegmentIndex { group: index, member });
         }
         for member in change.joined {
             let told =
@@ -238,7 +238,7 @@ impl Core {
             match (members.get_mut(member), &mut self.tracker) {
                 (Some(slot), Some(tracker)) => {
                     *slot = new;
-                    tracker.reuse(index, member);
+                    tracker.reset_member(index, member);
                 }
                 _ => members.push(new),
             }
@@ -249,7 +249,7 @@ impl Core {
     }
 
     /// Notes that the segment on `node` has durably recorded a membership epoch.
-    pub(super) fn on_recorded(&mut self, at: Place, node: usize, epoch: MembershipEpoch) {
+    pub(super) fn on_recorded(&mut self, at: SegmentIndex, node: usize, epoch: MembershipEpoch) {
         // The member index may have been reused for another node since the request was sent.
         if self.node_of(at) == node && self.groups[at.group].membership.mark_epoch_recorded(at.member, epoch)
         {

@@ -64,7 +64,7 @@ use crate::log::Log;
 use crate::lost::LossSignal;
 use crate::outages::Outages;
 use crate::past::PointInTimeReader;
-use crate::recovery::{Outcome, Place, Recovery};
+use crate::recovery::{Outcome, Recovery, SegmentIndex};
 use crate::renewer::DriverHeartbeat;
 use crate::rounds::Rounds;
 use crate::status::{GroupStatus, NodeStatus};
@@ -302,7 +302,7 @@ impl Driver {
         });
         shared.feed.set_members(&self.granted.borrow());
         let _ = self.shared.set(shared);
-        let places: Vec<Place> = (0..core.nodes.len()).flat_map(|node| core.places_on(node)).collect();
+        let places: Vec<SegmentIndex> = (0..core.nodes.len()).flat_map(|node| core.places_on(node)).collect();
         let mut lagging = Vec::new();
         for at in places {
             let done = recovery.state(at).filter(|s| s.truncations == outcome.ranges);

@@ -14,7 +14,7 @@ use super::link::CallError;
 use super::segments::States;
 use crate::VolumeError;
 use crate::host::{Moment, timeout};
-use crate::recovery::{Action, Event, Place, Recovery};
+use crate::recovery::{Action, Event, Recovery, SegmentIndex};
 
 /// The pause after a failure.
 const PAUSE: Duration = Duration::from_millis(50);
@@ -50,11 +50,12 @@ impl Driver {
         let groups = self.core.borrow().groups.iter().map(group).collect();
         let tuning = &self.setup.tuning;
         let recovery = Recovery::new(self.epoch.get(), tuning.lal_max, tuning.ranges_few, groups);
-        let mut recovery = recovery.above(self.setup.begins()).reaching(self.setup.reach);
+        let mut recovery =
+            recovery.with_branch_point(self.setup.begins()).with_truncation_beyond(self.setup.reach);
         let (events, mut answers) = mpsc::unbounded_channel();
         let mut lost = std::pin::pin!(self.lost.wait());
         let (mut stuck_since, mut asking_since) = (None, None);
-        let mut progress = (recovery.remaining(), self.host.now());
+        let mut progress = (recovery.remaining_work(), self.host.now());
         let mut pause = self.host.sleep(PAUSE);
         loop {
             self.start_actions(recovery.actions(), &events);
@@ -67,7 +68,7 @@ impl Driver {
                 error = &mut lost => return Err(error),
                 // Handle all events that have arrived, so that the next actions form large batches.
                 first = answers.recv() => for event in first.into_iter().chain(from_fn(|| answers.try_recv().ok())) {
-                    recovery.on(event).map_err(|e| VolumeError::Protocol(e.to_string()))?;
+                    recovery.handle_event(event).map_err(|e| VolumeError::Protocol(e.to_string()))?;
                 },
                 () = &mut pause => pause = self.host.sleep(PAUSE),
             }
@@ -76,12 +77,12 @@ impl Driver {
                 tracing::warn!("the members of a protection group changed since the epoch was granted");
                 return Ok(Attempt::Again);
             }
-            if recovery.waits_for_obsolete()
+            if recovery.awaits_obsolete_range_reports()
                 && *asking_since.get_or_insert(now) + self.obsolete_timeout() <= now
             {
-                recovery.keep_ranges().map_err(|e| VolumeError::Protocol(e.to_string()))?;
+                recovery.keep_all_truncation_ranges().map_err(|e| VolumeError::Protocol(e.to_string()))?;
             }
-            match recovery.stuck() {
+            match recovery.needs_unreachable_segment() {
                 true if *stuck_since.get_or_insert(now) + STUCK < now => {
                     tracing::warn!(
                         "the only segment that has a needed log record is unreachable; restarting recovery"
@@ -91,8 +92,8 @@ impl Driver {
                 true => {}
                 false => stuck_since = None,
             }
-            if recovery.remaining() < progress.0 {
-                progress = (recovery.remaining(), now);
+            if recovery.remaining_work() < progress.0 {
+                progress = (recovery.remaining_work(), now);
             }
             if now >= deadline.max(progress.1 + max_wait) {
                 return Err(self.no_quorum(&recovery));
@@ -101,7 +102,7 @@ impl Driver {
     }
 
     fn no_quorum(&self, recovery: &Recovery) -> VolumeError {
-        let (group, answered, needed) = recovery.lacking().unwrap_or((0, 0, 4));
+        let (group, answered, needed) = recovery.first_group_without_quorum().unwrap_or((0, 0, 4));
         let pg = self.core.borrow().groups[group].segment.pg;
         VolumeError::NoQuorum { pg, what: "open", answered, needed }
     }
@@ -182,20 +183,20 @@ impl Driver {
         }));
     }
 
-    async fn pause_after(&self, place: Place, error: &CallError) {
+    async fn pause_after(&self, place: SegmentIndex, error: &CallError) {
         tracing::warn!(group = place.group, member = place.member, %error, "a recovery step failed; retrying");
         self.host.sleep(PAUSE).await;
     }
 
     /// Retries opening segments indefinitely, because their node may be unreachable for the whole opening.
-    async fn open_until_done(&self, node: usize, mut places: Vec<Place>, report: &dyn Fn(Event)) {
+    async fn open_until_done(&self, node: usize, mut places: Vec<SegmentIndex>, report: &dyn Fn(Event)) {
         loop {
             self.connected(node).await;
             let failed = report_states(&places, self.open_segments(node, &places).await, report);
             match failed.first() {
                 None => return,
                 Some((_, CallError::Down)) => {}
-                Some((Place { group, member }, error)) => {
+                Some((SegmentIndex { group, member }, error)) => {
                     tracing::warn!(group, member, segments = failed.len(), %error, "cannot open a segment; retrying");
                 }
             }
@@ -207,7 +208,7 @@ impl Driver {
     async fn truncate(
         &self,
         node: usize,
-        places: Vec<Place>,
+        places: Vec<SegmentIndex>,
         ranges: &[TruncationRange],
         report: &dyn Fn(Event),
     ) {
@@ -225,8 +226,8 @@ impl Driver {
 
     /// Reports the truncation ranges that each segment no longer needs. It reports none if the node does not respond or is too
     /// old, because keeping ranges is harmless.
-    async fn ask_obsolete(&self, node: usize, places: Vec<Place>, report: &dyn Fn(Event)) {
-        let request = |at: &Place| {
+    async fn ask_obsolete(&self, node: usize, places: Vec<SegmentIndex>, report: &dyn Fn(Event)) {
+        let request = |at: &SegmentIndex| {
             let core = self.core.borrow();
             Request::ObsoleteRanges {
                 segment: core.groups[at.group].segment,
@@ -247,7 +248,7 @@ impl Driver {
         }
     }
 
-    async fn read_chain(&self, from: Place, after: Lsn) -> Result<Event, CallError> {
+    async fn read_chain(&self, from: SegmentIndex, after: Lsn) -> Result<Event, CallError> {
         let (node, request) = {
             let core = self.core.borrow();
             let epochs = core.epochs(from.group, self.epoch.get());
@@ -270,7 +271,11 @@ impl Driver {
 }
 
 /// Reports the state of each segment that answered, and returns the others with their errors.
-fn report_states(places: &[Place], states: States, report: &dyn Fn(Event)) -> Vec<(Place, CallError)> {
+fn report_states(
+    places: &[SegmentIndex],
+    states: States,
+    report: &dyn Fn(Event),
+) -> Vec<(SegmentIndex, CallError)> {
     let mut failed = Vec::new();
     for (place, state) in places.iter().copied().zip(states) {
         match state {

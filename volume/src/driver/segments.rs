@@ -11,7 +11,7 @@ use super::join::state_of;
 use super::link::CallError;
 use super::state::Core;
 use crate::directory::from_meta;
-use crate::recovery::Place;
+use crate::recovery::SegmentIndex;
 
 /// The maximum number of segments in a batch.
 const BATCH_MAX: usize = 4096;
@@ -21,7 +21,7 @@ pub(super) type States = Vec<Result<SegmentState, CallError>>;
 
 impl Core {
     /// Splits segments into batches, and returns each batch with its node.
-    pub(super) fn batches(&self, places: Vec<Place>) -> Vec<(usize, Vec<Place>)> {
+    pub(super) fn batches(&self, places: Vec<SegmentIndex>) -> Vec<(usize, Vec<SegmentIndex>)> {
         let mut by_node = vec![Vec::new(); self.nodes.len()];
         places.into_iter().for_each(|at| by_node[self.node_of(at)].push(at));
         let mut batches = Vec::new();
@@ -34,15 +34,15 @@ impl Core {
 
 impl Driver {
     /// Like [`Driver::open_segments`] for one segment.
-    pub(crate) async fn open_segment(&self, at: Place) -> Result<SegmentState, CallError> {
+    pub(crate) async fn open_segment(&self, at: SegmentIndex) -> Result<SegmentState, CallError> {
         let node = self.core.borrow().node_of(at);
         self.open_segments(node, &[at]).await.remove(0)
     }
 
     /// Records the volume and membership epochs on segments of one node, and creates those that never existed.
-    pub(super) async fn open_segments(&self, node: usize, places: &[Place]) -> States {
+    pub(super) async fn open_segments(&self, node: usize, places: &[SegmentIndex]) -> States {
         let mut new = Vec::new();
-        let request = |(index, at): (usize, &Place)| {
+        let request = |(index, at): (usize, &SegmentIndex)| {
             let core = self.core.borrow();
             let (group, epochs) = (&core.groups[at.group], core.epochs(at.group, self.epoch.get()));
             let (segment, member) = (group.segment, &group.members[at.member]);
@@ -86,10 +86,10 @@ impl Driver {
     pub(super) async fn truncate_segments(
         &self,
         node: usize,
-        places: &[Place],
+        places: &[SegmentIndex],
         ranges: &[TruncationRange],
     ) -> States {
-        let request = |at: &Place| {
+        let request = |at: &SegmentIndex| {
             let core = self.core.borrow();
             let (segment, epochs) = (core.groups[at.group].segment, core.epochs(at.group, self.epoch.get()));
             Request::Truncate { segment, epochs, ranges: ranges.to_vec() }
@@ -108,10 +108,10 @@ impl Driver {
     }
 
     /// Opens segments of one node after the volume's opening, and sends the truncation ranges to those that lack them.
-    pub(super) async fn prepare_segments(&self, node: usize, places: &[Place]) -> States {
+    pub(super) async fn prepare_segments(&self, node: usize, places: &[SegmentIndex]) -> States {
         let mut states = self.open_segments(node, places).await;
         let ranges = self.core.borrow().ranges.clone();
-        let (outdated, places): (Vec<_>, Vec<Place>) = states
+        let (outdated, places): (Vec<_>, Vec<SegmentIndex>) = states
             .iter_mut()
             .zip(places.iter().copied())
             .filter(|(state, _)| matches!(state, Ok(state) if state.truncations != ranges))

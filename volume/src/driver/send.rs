@@ -22,7 +22,7 @@ use super::{Driver, Shared};
 use crate::group_commit::SendDecision;
 use crate::log::{ClosedBatch, Round};
 use crate::metrics::METRICS;
-use crate::recovery::Place;
+use crate::recovery::SegmentIndex;
 use crate::tracker::SealedBatch;
 
 /// The maximum number of bytes queued on a connection beyond what its socket has accepted.
@@ -82,7 +82,7 @@ impl Core {
         let mut sealed = Vec::with_capacity(round.batches.len());
         for ClosedBatch { group, start, mut builder } in round.batches {
             let (header, bytes) = builder.seal_at(micros, vdl, read_floor);
-            tracker.sealed(SealedBatch {
+            tracker.add_sealed_batch(SealedBatch {
                 group,
                 first: start.first,
                 prev_volume: start.prev_volume,
@@ -102,11 +102,11 @@ impl Core {
         let names = sealed.iter().map(|(pg, _, last)| BatchName { pg: PgId(*pg as u32), last: *last });
         shared.rounds.sent(round.last, names);
         shared.feed.publish_round(sealed, round.last);
-        tracker.round_end(round.last);
+        tracker.finish_round(round.last);
         self.round_in_flight = Some(round.last);
         for group in grown {
             for member in 0..self.groups[group].members.len() {
-                self.enqueue(Place { group, member });
+                self.enqueue(SegmentIndex { group, member });
             }
         }
     }
@@ -125,7 +125,7 @@ impl Core {
 
     /// Drops retained batches that exceed the budget and are durable in their group. Returns the live members that still lacked
     /// them.
-    fn keep_to_budget(&mut self, budget: usize) -> Vec<Place> {
+    fn keep_to_budget(&mut self, budget: usize) -> Vec<SegmentIndex> {
         let mut lagging = Vec::new();
         let Some(tracker) = &self.tracker else { return lagging };
         for &index in &self.active {
@@ -141,7 +141,7 @@ impl Core {
                 for (member, m) in group.members.iter_mut().enumerate() {
                     if m.live && m.next < group.log_base && m.scl < batch.last {
                         m.live = false;
-                        lagging.push(Place { group: index, member });
+                        lagging.push(SegmentIndex { group: index, member });
                     }
                 }
             }

@@ -21,7 +21,7 @@ use crate::host::{Connection, Moment};
 use crate::membership::Membership;
 use crate::metrics::METRICS;
 use crate::quorum::MemberSet;
-use crate::recovery::Place;
+use crate::recovery::SegmentIndex;
 use crate::tracker::Tracker;
 
 /// The size of the frame header and request prefix before a batch. Both are the same for all six copies.
@@ -374,18 +374,18 @@ impl Core {
         idle
     }
 
-    pub(crate) fn member(&mut self, at: Place) -> &mut Member {
+    pub(crate) fn member(&mut self, at: SegmentIndex) -> &mut Member {
         self.activate(at.group);
         &mut self.groups[at.group].members[at.member]
     }
 
-    pub(crate) fn node_of(&self, at: Place) -> usize {
+    pub(crate) fn node_of(&self, at: SegmentIndex) -> usize {
         self.groups[at.group].members[at.member].node
     }
 
     /// Returns the members that a node hosts.
-    pub(crate) fn places_on(&self, node: usize) -> Vec<Place> {
-        let on_node = |(group, g): (usize, &Group)| Some(Place { group, member: g.member_on(node)? });
+    pub(crate) fn places_on(&self, node: usize) -> Vec<SegmentIndex> {
+        let on_node = |(group, g): (usize, &Group)| Some(SegmentIndex { group, member: g.member_on(node)? });
         self.groups.iter().enumerate().filter_map(on_node).collect()
     }
 
@@ -414,12 +414,12 @@ impl Core {
         // The node may have left the group since the batch was sent.
         let Some(member) = known.member_on(node) else { return Ok(()) };
         self.groups[group].members[member].acks += 1;
-        self.record_scl(Place { group, member }, scl);
+        self.record_scl(SegmentIndex { group, member }, scl);
         Ok(())
     }
 
     /// Records a segment's SCL, advances the tracker, and drops the batches that all members have.
-    pub(crate) fn record_scl(&mut self, at: Place, scl: Lsn) {
+    pub(crate) fn record_scl(&mut self, at: SegmentIndex, scl: Lsn) {
         let member = self.member(at);
         member.scl = member.scl.max(scl);
         if let Some(tracker) = &mut self.tracker {
@@ -436,7 +436,7 @@ impl Core {
 
     /// Starts or resumes sending to a segment that is complete up to `scl`. Returns false if it needs log that is no longer
     /// retained.
-    pub(crate) fn go_live(&mut self, at: Place, scl: Lsn) -> bool {
+    pub(crate) fn go_live(&mut self, at: SegmentIndex, scl: Lsn) -> bool {
         let group = &mut self.groups[at.group];
         let at_batch = group.first_beyond(scl);
         let seamless = match group.log.get(at_batch) {
@@ -466,7 +466,7 @@ impl Core {
     }
 
     /// Adds a member's group to its node's `dirty` queue if it has unsent batches.
-    pub(crate) fn enqueue(&mut self, at: Place) {
+    pub(crate) fn enqueue(&mut self, at: SegmentIndex) {
         let end = self.groups[at.group].log_end();
         let member = self.member(at);
         if member.live && !member.queued && member.next < end {
@@ -477,7 +477,7 @@ impl Core {
     }
 
     /// Stops sending to a segment until it has rejoined.
-    pub(crate) fn mark_not_live(&mut self, at: Place) {
+    pub(crate) fn mark_not_live(&mut self, at: SegmentIndex) {
         let member = self.member(at);
         member.live = false;
         member.sent_to = Lsn::ZERO;

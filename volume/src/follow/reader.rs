@@ -110,7 +110,7 @@ impl PageReader {
 
     async fn ask(&self, page: PageId, at: ReadPoint) -> Result<Page, VolumeError> {
         let (reply, answer) = oneshot::channel();
-        let wanted = PageRead { page, at: Some(at), statement: statement::current() };
+        let wanted = PageRead { page, at: Some(at), statement: statement::current_id() };
         if self.commands.send(Command::Read { wanted, reply }).is_ok()
             && let Ok(answer) = answer.await
         {

@@ -39,8 +39,8 @@ use crate::{BoxFuture, VolumeError};
 pub use catch_up::{LiveCluster, send_vdl_without_writer};
 pub use copied::{log_after, pages_as_of, read_log, read_pages};
 pub use point::{
-    HistoryPoint, PointError, VolumeHistoryError, locate, locate_live, locate_lsn, now_micros, point_at,
-    wait_until,
+    HistoryPoint, PointError, VolumeHistoryError, now_micros, point_at, restore_point_at_lsn,
+    restore_point_at_time, restore_point_of_live_volume, wait_until,
 };
 pub use store::point_in_time_store;
 

@@ -152,7 +152,7 @@ pub async fn wait_until(micros: u64) -> Result<(), PointError> {
 ///
 /// # Errors
 /// See [`PointError`].
-pub async fn locate_live(
+pub async fn restore_point_of_live_volume(
     address: &str,
     live: LiveCluster<'_>,
     volume: &VolumeInfo,
@@ -165,7 +165,7 @@ pub async fn locate_live(
             // Older versions did not record a volume's past names, so the name can be ambiguous. In that
             // case, use this volume or one of its origins, if its archive covers exactly that time.
             Err(ResolveError::Ambiguous(all)) => {
-                let own = locate(address, of, Some(at), Some(live)).await?;
+                let own = restore_point_at_time(address, of, Some(at), Some(live)).await?;
                 return if own.time == Some(at) {
                     Ok(own)
                 } else {
@@ -175,7 +175,7 @@ pub async fn locate_live(
             found => of = found.ok().flatten().map_or(of, |entry| entry.of),
         }
     }
-    locate(address, of, at, Some(live)).await
+    restore_point_at_time(address, of, at, Some(live)).await
 }
 
 /// Returns a volume's point at time `at`, or its newest point if `at` is `None`. If the volume is in the `live` cluster, any
@@ -183,7 +183,7 @@ pub async fn locate_live(
 ///
 /// # Errors
 /// See [`PointError`].
-pub async fn locate(
+pub async fn restore_point_at_time(
     address: &str,
     of: VolumeKey,
     at: Option<u64>,
@@ -235,7 +235,11 @@ pub async fn locate(
 ///
 /// # Errors
 /// See [`PointError`].
-pub async fn locate_lsn(address: &str, of: VolumeKey, lsn: Lsn) -> Result<HistoryPoint, PointError> {
+pub async fn restore_point_at_lsn(
+    address: &str,
+    of: VolumeKey,
+    lsn: Lsn,
+) -> Result<HistoryPoint, PointError> {
     let archive = archive::open(address)?;
     checked(&VolumeHistory::open(&archive, of).await?, address, (of, lsn), None).await
 }
@@ -247,7 +251,7 @@ pub(super) async fn open_history<'a>(
     of: VolumeKey,
     last: &[Option<Lsn>],
 ) -> Result<Option<VolumeHistory<'a>>, VolumeHistoryError> {
-    match VolumeHistory::open_changed(archive, of, |pg| *last.get(pg.0 as usize)?).await {
+    match VolumeHistory::open_with_changed_groups(archive, of, |pg| *last.get(pg.0 as usize)?).await {
         Err(VolumeHistoryError::Unknown { .. }) => Ok(None),
         history => history.map(Some),
     }
@@ -310,7 +314,7 @@ async fn checked(
     Ok(HistoryPoint { archive: address.to_owned(), of, about: history.description().clone(), lsn, time })
 }
 
-/// Runs [`locate_live`] for an engine, on a blocking thread. If the metadata service does not respond, it uses only the archive.
+/// Runs [`restore_point_of_live_volume`] for an engine, on a blocking thread. If the metadata service does not respond, it uses only the archive.
 ///
 /// # Errors
 /// See [`PointError`].
@@ -326,13 +330,20 @@ pub async fn point_at(
         Ok(view) => {
             let volume = view.volumes.iter().find(|volume| volume.id == of.1);
             let volume = volume.ok_or(MetaError::UnknownVolume { name })?;
-            locate_live(&archive, LiveCluster { view: &view, progress: &|_, _| () }, volume, Some(micros))
-                .await
+            restore_point_of_live_volume(
+                &archive,
+                LiveCluster { view: &view, progress: &|_, _| () },
+                volume,
+                Some(micros),
+            )
+            .await
         }
         Err(error) => {
             let catalog = Catalog::read(&archive::open(&archive)?, Some(of.0)).await?;
             let Ok(entry) = catalog.predecessor(of, &name, micros) else { return Err(error.into()) };
-            let found = locate(&archive, entry.map_or(of, |entry| entry.of), Some(micros), None).await?;
+            let found =
+                restore_point_at_time(&archive, entry.map_or(of, |entry| entry.of), Some(micros), None)
+                    .await?;
             if found.time == Some(micros) { Ok(found) } else { Err(error.into()) }
         }
     };

@@ -1,5 +1,5 @@
 //! Volume recovery (opening) as a pure state machine (P18 section 2.4). [`Recovery::actions`] returns the requests to send to
-//! segments, and [`Recovery::on`] takes their results. It uses no clock, socket or randomness, and the driver retries failures.
+//! segments, and [`Recovery::handle_event`] takes their results. It uses no clock, socket or randomness, and the driver retries failures.
 //!
 //! 1. **Open**: record the new volume epoch on every reachable segment. Once a write quorum of a group has it, no older writer can
 //!    complete a write there.
@@ -14,7 +14,7 @@
 //!
 //! Invariants:
 //! - A range is decided once per epoch and never recomputed. If the only segment with some record dies after that, the driver
-//!   reopens under another epoch ([`Recovery::stuck`]).
+//!   reopens under another epoch ([`Recovery::needs_unreachable_segment`]).
 //! - Only the VDLs in batch headers are known to be durable. The start of a truncation range is not, because
 //!   the opening that wrote the range may have died before it copied the preceding log to a write quorum.
 //! - The newest truncation list is authoritative. An older range that it lacks was either forgotten, or belongs to an opening that
@@ -40,7 +40,7 @@ pub use sextant_redo::points::{GroupLog, RecoveryPoints, compute_recovery_points
 
 /// Identifies a segment by its group index and member index.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub struct Place {
+pub struct SegmentIndex {
     /// The index of the protection group.
     pub group: usize,
     /// The index of the member within the group.
@@ -51,24 +51,24 @@ pub struct Place {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Action {
     /// Create the segment if it never existed, then record the epoch. Answer: [`Event::State`].
-    Open(Place),
+    Open(SegmentIndex),
     /// Record these ranges. Answer: [`Event::State`].
-    Truncate(Place, Vec<TruncationRange>),
+    Truncate(SegmentIndex, Vec<TruncationRange>),
     /// Ask which of the segment's truncation ranges cover none of its log. Answer: [`Event::Obsolete`].
-    AskObsolete(Place),
+    AskObsolete(SegmentIndex),
     /// Read record links above `after`. Answer: [`Event::Chain`].
     ReadChain {
         /// The segment to read from.
-        from: Place,
+        from: SegmentIndex,
         /// The LSN above which to read.
         after: Lsn,
     },
     /// Copy log in `(after, up_to]`. Answer: [`Event::Copied`].
     Copy {
         /// The segment to copy from, which has the whole range.
-        from: Place,
+        from: SegmentIndex,
         /// The segment to copy to.
-        to: Place,
+        to: SegmentIndex,
         /// The exclusive start of the range.
         after: Lsn,
         /// The inclusive end of the range.
@@ -79,7 +79,7 @@ pub enum Action {
 impl Action {
     /// Returns the segment that is busy while the action runs.
     #[must_use]
-    pub fn place(&self) -> Place {
+    pub fn target_segment(&self) -> SegmentIndex {
         match self {
             Action::Open(place) | Action::Truncate(place, _) | Action::AskObsolete(place) => *place,
             Action::ReadChain { from, .. } => *from,
@@ -92,13 +92,13 @@ impl Action {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Event {
     /// The segment's state.
-    State(Place, SegmentState),
+    State(SegmentIndex, SegmentState),
     /// The epochs of the truncation ranges that the segment no longer needs.
-    Obsolete(Place, Vec<VolumeEpoch>),
+    Obsolete(SegmentIndex, Vec<VolumeEpoch>),
     /// Record links that were read from a segment.
     Chain {
         /// The segment that was read.
-        from: Place,
+        from: SegmentIndex,
         /// The request's `after`, used to ignore replies to older requests.
         after: Lsn,
         /// The links, in chain order.
@@ -109,14 +109,14 @@ pub enum Event {
     /// Log was copied to a segment.
     Copied {
         /// The target segment.
-        to: Place,
+        to: SegmentIndex,
         /// The target's new SCL.
         scl: Lsn,
     },
     /// The action failed, so the segment starts over with [`Action::Open`].
-    Failed(Place),
+    Failed(SegmentIndex),
     /// Copying from this segment failed. It may be down, so it must be reopened before it counts again.
-    Suspect(Place),
+    Suspect(SegmentIndex),
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -203,7 +203,7 @@ pub struct Recovery {
     changed: BTreeSet<usize>,
     /// The groups with a member that has not yet reported which truncation ranges it no longer needs.
     unasked: BTreeSet<usize>,
-    /// The groups in which no reachable segment has all log up to the recovered VDL; see [`Recovery::stuck`].
+    /// The groups in which no reachable segment has all log up to the recovered VDL; see [`Recovery::needs_unreachable_segment`].
     lost: BTreeSet<usize>,
 }
 
@@ -258,7 +258,7 @@ impl Recovery {
 
     /// Configures the recovery of a branch, whose log starts above `begins`. Everything up to that LSN is durable in its origin.
     #[must_use]
-    pub fn above(self, begins: Lsn) -> Recovery {
+    pub fn with_branch_point(self, begins: Lsn) -> Recovery {
         Recovery { begins, ..self }
     }
 
@@ -266,12 +266,12 @@ impl Recovery {
     /// The new truncation range is extended past `reach`, so that a later recovery can still truncate
     /// everything that this writer sends.
     #[must_use]
-    pub fn reaching(self, reach: Lsn) -> Recovery {
+    pub fn with_truncation_beyond(self, reach: Lsn) -> Recovery {
         Recovery { reach, ..self }
     }
 
     /// Handles the result of an action. An error ends the opening.
-    pub fn on(&mut self, event: Event) -> Result<(), RecoveryError> {
+    pub fn handle_event(&mut self, event: Event) -> Result<(), RecoveryError> {
         let (index, stage) = (event.group(), self.stage);
         match event {
             Event::State(place, state) => self.set(place, Some(state)),
@@ -357,20 +357,20 @@ impl Recovery {
 
     /// Returns a measure of the remaining work. It falls as the opening progresses, and rises when segments fail.
     #[must_use]
-    pub fn remaining(&self) -> usize {
+    pub fn remaining_work(&self) -> usize {
         (Stage::Done as usize - self.stage as usize) * (self.groups.len() + 1) + self.pending.len()
     }
 
-    fn member(&mut self, place: Place) -> &mut Member {
+    fn member(&mut self, place: SegmentIndex) -> &mut Member {
         &mut self.groups[place.group].members[place.member]
     }
 
-    fn set(&mut self, place: Place, state: Option<SegmentState>) {
+    fn set(&mut self, place: SegmentIndex, state: Option<SegmentState>) {
         let member = self.member(place);
         (member.state, member.obsolete, member.busy) = (state, None, false);
     }
 
-    fn on_chain(&mut self, from: Place, after: Lsn, links: Vec<RecordLinks>, complete: bool) {
+    fn on_chain(&mut self, from: SegmentIndex, after: Lsn, links: Vec<RecordLinks>, complete: bool) {
         self.member(from).busy = false;
         let low = self.low;
         let group = &mut self.groups[from.group];
@@ -397,7 +397,7 @@ impl Recovery {
         if self.stage == Stage::Collect && self.pending.is_empty() {
             self.start_chain();
         }
-        if self.stage == Stage::Chain && self.pending.is_empty() && !self.waits_for_obsolete() {
+        if self.stage == Stage::Chain && self.pending.is_empty() && !self.awaits_obsolete_range_reports() {
             let logs: Vec<GroupLog> = self.groups.iter_mut().map(|g| std::mem::take(&mut g.log)).collect();
             self.points = compute_recovery_points(self.low, &logs);
             for (group, last) in self.groups.iter_mut().zip(&self.points.last) {
@@ -422,14 +422,14 @@ impl Recovery {
     }
 
     /// Whether the only thing that recovery still waits for is the members' reports of which truncation ranges they no longer
-    /// need. A member may be down for a long time, so the caller should soon end the wait with [`Recovery::keep_ranges`].
+    /// need. A member may be down for a long time, so the caller should soon end the wait with [`Recovery::keep_all_truncation_ranges`].
     #[must_use]
-    pub fn waits_for_obsolete(&self) -> bool {
+    pub fn awaits_obsolete_range_reports(&self) -> bool {
         self.asks_for_obsolete() && self.pending.is_empty() && !self.unasked.is_empty()
     }
 
     /// Stops waiting for members to report which truncation ranges they no longer need. This opening then keeps all ranges.
-    pub fn keep_ranges(&mut self) -> Result<(), RecoveryError> {
+    pub fn keep_all_truncation_ranges(&mut self) -> Result<(), RecoveryError> {
         self.keeps_ranges = true;
         self.advance();
         Ok(())
@@ -498,10 +498,10 @@ impl Recovery {
         if self.stage == Stage::Done {
             return Vec::new();
         }
-        let places: Vec<Place> = std::mem::take(&mut self.changed)
+        let places: Vec<SegmentIndex> = std::mem::take(&mut self.changed)
             .into_iter()
             .flat_map(|group| {
-                (0..self.groups[group].members.len()).map(move |member| Place { group, member })
+                (0..self.groups[group].members.len()).map(move |member| SegmentIndex { group, member })
             })
             .collect();
         let mut actions = Vec::new();
@@ -516,7 +516,7 @@ impl Recovery {
         actions
     }
 
-    fn action(&self, place: Place) -> Option<Action> {
+    fn action(&self, place: SegmentIndex) -> Option<Action> {
         let group = &self.groups[place.group];
         let Some(state) = &group.members[place.member].state else {
             return Some(Action::Open(place));
@@ -543,7 +543,7 @@ impl Recovery {
                     known.is_some_and(|holder| holder.log_start <= state.scl)
                 };
                 let holder = holders.iter().find(reaches).or_else(|| holders.iter().next())?;
-                let from = Place { group: place.group, member: holder };
+                let from = SegmentIndex { group: place.group, member: holder };
                 Some(Action::Copy { from, to: place, after: state.scl, up_to })
             }
             _ => None,
@@ -559,7 +559,7 @@ impl Recovery {
 
     /// Returns a segment's state, if it has responded.
     #[must_use]
-    pub fn state(&self, place: Place) -> Option<&SegmentState> {
+    pub fn state(&self, place: SegmentIndex) -> Option<&SegmentState> {
         self.groups[place.group].members[place.member].state.as_ref()
     }
 
@@ -567,13 +567,13 @@ impl Recovery {
     /// Recovery then needs such a segment to return, or must restart under a new epoch, which determines the
     /// VDL again.
     #[must_use]
-    pub fn stuck(&self) -> bool {
+    pub fn needs_unreachable_segment(&self) -> bool {
         self.stage == Stage::Finish && !self.lost.is_empty()
     }
 
     /// Returns the first group without a write quorum: its index, the number of segments that responded, and the number needed.
     #[must_use]
-    pub fn lacking(&self) -> Option<(usize, usize, usize)> {
+    pub fn first_group_without_quorum(&self) -> Option<(usize, usize, usize)> {
         self.groups.iter().enumerate().find_map(|(index, group)| {
             let answered = group.members_where(|_| true);
             (!group.quorums.write.is_met_by(answered))
@@ -610,5 +610,7 @@ impl Group {
 // Names that release 0.2.0 exported.
 #[deprecated(since = "0.3.0", note = "renamed to `RecoveryPoints`")]
 pub use self::RecoveryPoints as Points;
+#[deprecated(since = "0.3.0", note = "renamed to `SegmentIndex`")]
+pub use self::SegmentIndex as Place;
 #[deprecated(since = "0.3.0", note = "renamed to `compute_recovery_points`")]
 pub use self::compute_recovery_points as points;

@@ -104,7 +104,7 @@ struct Writer {
     quorums: Vec<QuorumSet>,
     /// The members that have the writer's truncation list. It sends only to these.
     joined: Vec<MemberSet>,
-    undelivered: Vec<(Place, RecordLinks)>,
+    undelivered: Vec<(SegmentIndex, RecordLinks)>,
 }
 
 impl Writer {
@@ -236,7 +236,7 @@ impl World {
                 let links = RecordLinks { lsn: next, prev_volume, prev_pg, is_cpl: n + 1 == records };
                 writer.log.push((group, links));
                 for member in writer.joined[group].iter() {
-                    writer.undelivered.push((Place { group, member }, links));
+                    writer.undelivered.push((SegmentIndex { group, member }, links));
                 }
             }
         }
@@ -247,7 +247,7 @@ impl World {
 
     fn perform(&mut self, action: &Action) -> Option<Event> {
         let epoch = VolumeEpoch(self.epoch);
-        let Place { group, member } = action.place();
+        let SegmentIndex { group, member } = action.target_segment();
         let source = match action {
             Action::Copy { from, .. } => Some(self.segments[from.group][from.member].chain()),
             _ => None,
@@ -310,14 +310,17 @@ impl World {
                 self.start_writer(&outcome, joined.collect());
                 return Some(outcome);
             }
-            if recovery.waits_for_obsolete() && self.rng.one_in(20) {
-                recovery.keep_ranges().expect("no conflict");
+            if recovery.awaits_obsolete_range_reports() && self.rng.one_in(20) {
+                recovery.keep_all_truncation_ranges().expect("no conflict");
             }
             if step == crash_after {
                 return None;
             }
             waiting.extend(
-                recovery.actions().into_iter().filter(|a| !away[a.place().group].contains(a.place().member)),
+                recovery
+                    .actions()
+                    .into_iter()
+                    .filter(|a| !away[a.target_segment().group].contains(a.target_segment().member)),
             );
             if self.rng.one_in(4) {
                 self.deliver();
@@ -332,12 +335,12 @@ impl World {
                 Some(event) if !lost_answer => event,
                 _ => {
                     if let Action::Copy { from, .. } = action {
-                        recovery.on(Event::Suspect(from)).expect("no answer, no conflict");
+                        recovery.handle_event(Event::Suspect(from)).expect("no answer, no conflict");
                     }
-                    Event::Failed(action.place())
+                    Event::Failed(action.target_segment())
                 }
             };
-            recovery.on(event).expect("no two lists from one opening");
+            recovery.handle_event(event).expect("no two lists from one opening");
         }
         panic!("an opening with a write quorum of every group comes to an end");
     }
@@ -447,12 +450,12 @@ fn a_range_is_forgotten_only_if_every_member_says_so() {
         let segment = Segment { epoch, vdl, ranges: list.to_vec(), records: Vec::new() };
         for round in 0..10 {
             if round == 5 {
-                assert_eq!(recovery.waits_for_obsolete(), last.is_none());
-                recovery.keep_ranges().expect("no conflict");
+                assert_eq!(recovery.awaits_obsolete_range_reports(), last.is_none());
+                recovery.keep_all_truncation_ranges().expect("no conflict");
             }
             for action in recovery.actions() {
-                let place = action.place();
-                let is_last = place == Place { group: 1, member: 5 };
+                let place = action.target_segment();
+                let is_last = place == SegmentIndex { group: 1, member: 5 };
                 let obsolete = if is_last { last } else { Some(&[1, 3][..]) };
                 let event = match (&action, obsolete) {
                     (_, None) => continue,
@@ -463,7 +466,7 @@ fn a_range_is_forgotten_only_if_every_member_says_so() {
                     (Action::Truncate(_, ranges), _) => return ranges.iter().map(|r| r.epoch.0).collect(),
                     _ => panic!("there is no log: {action:?}"),
                 };
-                recovery.on(event).expect("no conflict");
+                recovery.handle_event(event).expect("no conflict");
             }
         }
         Vec::new()
@@ -517,7 +520,7 @@ fn a_source_that_cannot_be_read_does_not_hold_up_the_opening_for_ever() {
         // State requests complete before the next log read does.
         let quick = waiting.iter().position(|action| !matches!(action, Action::ReadChain { .. }));
         let action: Action = waiting.remove(quick.unwrap_or(0)).expect("an opening goes on");
-        let place = action.place();
+        let place = action.target_segment();
         if let Action::Truncate(_, list) = &action {
             ranges[place.group][place.member].clone_from(list);
         }
@@ -543,7 +546,7 @@ fn a_source_that_cannot_be_read_does_not_hold_up_the_opening_for_ever() {
                 )
             }
         };
-        recovery.on(event).expect("no conflict");
+        recovery.handle_event(event).expect("no conflict");
     }
     panic!("the opening never ends");
 }
@@ -566,8 +569,8 @@ fn log_is_copied_from_whom_has_it() {
     let stands = [(90, 80), (90, 40), (50, 0), (50, 0)];
     let tell = |recovery: &mut Recovery, member: usize, ranges: &[TruncationRange]| {
         let (scl, log_start) = stands[member];
-        let event = Event::State(Place { group: 0, member }, state(ranges, scl, log_start));
-        recovery.on(event).expect("no conflict");
+        let event = Event::State(SegmentIndex { group: 0, member }, state(ranges, scl, log_start));
+        recovery.handle_event(event).expect("no conflict");
     };
     recovery.actions();
     (0..4).for_each(|member| tell(&mut recovery, member, &[]));
@@ -593,7 +596,7 @@ fn an_answer_costs_the_same_however_many_groups_there_are() {
     const GROUPS: usize = 13_000;
     let epoch = VolumeEpoch(2);
     let mut recovery = Recovery::new(epoch, LAL, 16, vec![(QuorumSet::four_of_six(), MEMBERS); GROUPS]);
-    let state = |place: Place, truncations| SegmentState {
+    let state = |place: SegmentIndex, truncations| SegmentState {
         segment: SegmentId { volume: VolumeId(1), pg: PgId(place.group as u32) },
         epochs: Epochs { volume: epoch, membership: MembershipEpoch(1) },
         scl: Lsn(50),
@@ -611,10 +614,10 @@ fn an_answer_costs_the_same_however_many_groups_there_are() {
             Action::Truncate(place, ranges) => Event::State(place, state(place, ranges)),
             other => panic!("{other:?} for a group that has not changed"),
         };
-        recovery.on(event).expect("no conflict");
+        recovery.handle_event(event).expect("no conflict");
         due.extend(recovery.actions());
         answers += 1;
-        assert!(!recovery.stuck());
+        assert!(!recovery.needs_unreachable_segment());
     }
     assert!(answers <= 2 * MEMBERS * GROUPS);
 }

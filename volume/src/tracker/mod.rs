@@ -84,7 +84,7 @@ impl Tracker {
     }
 
     /// Announces a batch of the current round. Batches must be announced in the order of their first LSNs.
-    pub fn sealed(&mut self, batch: SealedBatch) {
+    pub fn add_sealed_batch(&mut self, batch: SealedBatch) {
         debug_assert!(batch.first > self.end && batch.last >= batch.first && batch.prev_volume < batch.first);
         debug_assert!(self.pending.back().is_none_or(|p| p.batch.first < batch.first));
         let seq = self.base + self.pending.len() as u64;
@@ -93,7 +93,7 @@ impl Tracker {
     }
 
     /// Ends a round: `last` is the last record of the log so far, and a consistency point.
-    pub fn round_end(&mut self, last: Lsn) {
+    pub fn finish_round(&mut self, last: Lsn) {
         debug_assert!(last >= self.end);
         self.end = last;
     }
@@ -118,7 +118,7 @@ impl Tracker {
     }
 
     /// Resets a member index for a new, empty member. The index must not be in any quorum.
-    pub fn reuse(&mut self, group: usize, member: usize) {
+    pub fn reset_member(&mut self, group: usize, member: usize) {
         self.groups[group].scls[member] = Lsn::ZERO;
     }
 
@@ -171,7 +171,7 @@ impl Tracker {
 
     /// Returns the number of batches that have not met their quorum or that follow such a batch.
     #[must_use]
-    pub fn pending(&self) -> usize {
+    pub fn pending_batch_count(&self) -> usize {
         self.pending.len()
     }
 

@@ -36,8 +36,8 @@ fn ack_by(tracker: &mut Tracker, group: usize, members: std::ops::Range<usize>, 
 fn vcl_is_not_the_lowest_pgcl() {
     let mut t = tracker(2, 100);
     for lsn in 101..=106 {
-        t.sealed(one((lsn % 2 == 0).into(), lsn, lsn - 1));
-        t.round_end(Lsn(lsn));
+        t.add_sealed_batch(one((lsn % 2 == 0).into(), lsn, lsn - 1));
+        t.finish_round(Lsn(lsn));
     }
     ack_by(&mut t, 0, 0..4, 103);
     ack_by(&mut t, 0, 0..3, 105);
@@ -53,7 +53,7 @@ fn vdl_is_the_highest_consistency_point_at_or_below_the_vcl() {
     for (first, last, cpl_before) in
         [(801, 900, 800), (901, 1000, 900), (1001, 1007, 1000), (1008, 1100, 1000)]
     {
-        t.sealed(SealedBatch {
+        t.add_sealed_batch(SealedBatch {
             group: 0,
             first: Lsn(first),
             prev_volume: Lsn(first - 1),
@@ -61,7 +61,7 @@ fn vdl_is_the_highest_consistency_point_at_or_below_the_vcl() {
             last: Lsn(last),
         });
     }
-    t.round_end(Lsn(1100));
+    t.finish_round(Lsn(1100));
     ack_by(&mut t, 0, 1..5, 1007);
     assert_eq!((t.vcl(), t.vdl()), (Lsn(1007), Lsn(1000)));
     assert_eq!(t.required_scl(0), Lsn(1000));
@@ -72,8 +72,8 @@ fn vdl_is_the_highest_consistency_point_at_or_below_the_vcl() {
 #[test]
 fn an_idle_group_never_holds_the_volume_back() {
     let mut t = tracker(3, 100);
-    t.sealed(one(1, 101, 100));
-    t.round_end(Lsn(101));
+    t.add_sealed_batch(one(1, 101, 100));
+    t.finish_round(Lsn(101));
     ack_by(&mut t, 1, 0..4, 101);
     assert_eq!(t.vdl(), Lsn(101));
     assert_eq!(t.required_scl(0), Lsn(100));
@@ -82,8 +82,8 @@ fn an_idle_group_never_holds_the_volume_back() {
 #[test]
 fn three_of_six_are_not_enough_and_a_repeated_ack_counts_once() {
     let mut t = tracker(1, 0);
-    t.sealed(one(0, 1, 0));
-    t.round_end(Lsn(1));
+    t.add_sealed_batch(one(0, 1, 0));
+    t.finish_round(Lsn(1));
     for _ in 0..4 {
         ack_by(&mut t, 0, 0..3, 1);
     }
@@ -184,9 +184,9 @@ impl Pair {
         sealed.sort_by_key(|b| b.first);
         for batch in sealed {
             self.batches[batch.group].push(batch.last);
-            self.tracker.sealed(batch);
+            self.tracker.add_sealed_batch(batch);
         }
-        self.tracker.round_end(self.last_cpl);
+        self.tracker.finish_round(self.last_cpl);
     }
 
     fn ack(&mut self, group: usize, member: usize, share: u8) {
@@ -238,14 +238,14 @@ proptest! {
 #[test]
 fn a_change_of_members_moves_no_point_back() {
     let mut t = tracker(1, 0);
-    t.sealed(one(0, 1, 0));
-    t.round_end(Lsn(1));
+    t.add_sealed_batch(one(0, 1, 0));
+    t.finish_round(Lsn(1));
     for member in [0, 1, 2, 5] {
         t.ack(0, member, Lsn(1));
     }
     assert_eq!(t.vdl(), Lsn(1));
-    t.sealed(one(0, 2, 1));
-    t.round_end(Lsn(2));
+    t.add_sealed_batch(one(0, 2, 1));
+    t.finish_round(Lsn(2));
     ack_by(&mut t, 0, 0..3, 2);
     assert!(!t.set_quorums(0, changing(&[(5, 6)]), 7));
     assert_eq!((t.pgcl(0), t.vdl()), (Lsn(1), Lsn(1)));
@@ -259,8 +259,8 @@ fn a_change_of_members_moves_no_point_back() {
 fn the_end_of_a_change_may_make_more_durable() {
     let mut t = tracker(1, 0);
     t.set_quorums(0, changing(&[(5, 6)]), 7);
-    t.sealed(one(0, 1, 0));
-    t.round_end(Lsn(1));
+    t.add_sealed_batch(one(0, 1, 0));
+    t.finish_round(Lsn(1));
     ack_by(&mut t, 0, 0..3, 1);
     assert!(!t.ack(0, 6, Lsn(1)));
     let mut finished: Vec<MemberSlot> = (0..MEMBERS).map(MemberSlot::new).collect();
@@ -284,8 +284,8 @@ proptest! {
     fn points_stand_while_members_change(steps in proptest::collection::vec((0usize..10, 0u64..40), 1..120)) {
         let mut t = tracker(1, 0);
         for lsn in 1..=40 {
-            t.sealed(one(0, lsn, lsn - 1));
-            t.round_end(Lsn(lsn));
+            t.add_sealed_batch(one(0, lsn, lsn - 1));
+            t.finish_round(Lsn(lsn));
         }
         let sets = [changing(&[]), changing(&[(5, 6)]), changing(&[(4, 7)]), changing(&[(5, 6), (4, 7)])];
         let (mut quorums, mut scls, mut durable) = (changing(&[]), [Lsn::ZERO; 8], Lsn::ZERO);

@@ -20,7 +20,7 @@ pub(crate) struct Watcher {
 
 impl Watcher {
     pub(crate) fn new(meta: &MetaClient, volume: &str) -> Watcher {
-        Watcher { meta: meta.with_deadline(TIMEOUT), volume: volume.to_owned() }
+        Watcher { meta: meta.with_call_timeout(TIMEOUT), volume: volume.to_owned() }
     }
 
     /// Returns the current engines and their load.

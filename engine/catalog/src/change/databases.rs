@@ -75,7 +75,7 @@ impl Catalog {
         }
         let descriptions = self.system_table(&system_tables::PG_DESCRIPTION, txn)?;
         for row in relation::scan(txn.unbounded_snapshot(), &descriptions).await? {
-            if comment::is_shared(
+            if comment::is_shared_class(
                 SystemRow { table: &system_tables::PG_DESCRIPTION, row: &row }.oid("classoid"),
             ) {
                 self.delete_row(txn, (&system_tables::PG_DESCRIPTION, row.clone())).await?;

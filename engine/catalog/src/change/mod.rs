@@ -1,6 +1,6 @@
 //! Writes DDL changes to the catalog tables. Until the statement ends, it sees provisional in-memory
 //! definitions (drafts) of the changed objects. The caller resolves names, takes locks, and ends the
-//! statement with [`Catalog::load_written`].
+//! statement with [`Catalog::reload_changed_objects`].
 
 mod alter;
 mod checks;

@@ -38,12 +38,12 @@ enum Step {
 
 /// The objects that one DROP removes.
 #[derive(Debug, Default)]
-pub struct Deletion {
+pub struct DeletionPlan {
     targets: BTreeMap<ObjectId, Target>,
     order: Vec<ObjectId>,
 }
 
-impl Deletion {
+impl DeletionPlan {
     /// Returns the objects, each after those that depend on it. The columns of a dropped relation are left out.
     pub fn objects(&self) -> impl DoubleEndedIterator<Item = ObjectId> {
         self.order
@@ -76,7 +76,7 @@ impl Deletion {
 struct Search<'a> {
     graph: Graph<'a>,
     named: HashSet<ObjectId>,
-    deletion: Deletion,
+    deletion: DeletionPlan,
 }
 
 /// An object that cannot be dropped alone, and the object that it is part of.
@@ -165,7 +165,7 @@ impl Search<'_> {
 impl CatalogSnapshot {
     /// Finds everything that must be dropped with the named objects. Fails with 2BP01 if one of them cannot be dropped even with
     /// CASCADE, because it is part of another object.
-    pub fn plan_deletion(&self, named: &[ObjectId], names: &NameResolver<'_>) -> SqlResult<Deletion> {
+    pub fn plan_deletion(&self, named: &[ObjectId], names: &NameResolver<'_>) -> SqlResult<DeletionPlan> {
         let describe = |object| self.describe_object(object, names).unwrap_or_default();
         let pinned = [ObjectId::Schema(PG_CATALOG), ObjectId::Schema(INFORMATION_SCHEMA.1)];
         if let Some(object) = named.iter().find(|object| pinned.contains(object)) {
@@ -176,7 +176,7 @@ impl CatalogSnapshot {
         let mut search = Search {
             graph: Graph::new(self),
             named: named.iter().copied().collect(),
-            deletion: Deletion::default(),
+            deletion: DeletionPlan::default(),
         };
         search.find_all(self, named).map_err(|(part, owner)| {
             let (part, owner) = (describe(part), describe(owner));

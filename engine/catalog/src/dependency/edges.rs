@@ -317,7 +317,7 @@ impl Collector<'_> {
     }
 
     fn routine(&mut self, routine: &RoutineInfo) {
-        let object = ObjectId::of_routine(routine);
+        let object = ObjectId::from_routine(routine);
         self.in_schema(object, routine.namespace);
         let states = routine.aggregate().into_iter().flat_map(|of| of.modes()).map(|mode| mode.state);
         for declared in routine.parameters.iter().map(|one| one.of).chain([routine.result]).chain(states) {
@@ -390,7 +390,7 @@ impl Collector<'_> {
     pub(super) fn on_type(&mut self, object: ObjectId, oid: u32) {
         if defining_oid(oid) >= FIRST_USER_OID {
             self.add(object, ObjectId::Type(self.catalog.type_oid(SqlType::from_oid_unchecked(oid))), Normal);
-        } else if let Some(extension) = Extension::of_type(oid) {
+        } else if let Some(extension) = Extension::providing_type(oid) {
             match self.detail {
                 Detail::Mentions => self.add(object, ObjectId::Extension(extension.oid), Normal),
                 Detail::Exact if self.catalog.has_extension(extension.name) => {
@@ -405,17 +405,17 @@ impl Collector<'_> {
     fn members(&mut self, extension: &Extension) {
         let is_own = |other: Option<&Extension>| other.is_some_and(|other| other.oid == extension.oid);
         let functions = self.catalog.query_layer.into_iter().flat_map(|layer| layer.functions_of(extension));
-        let operators = operators::of_extensions().iter().filter(|operator| is_own(operator.extension));
+        let operators = operators::extension_operators().iter().filter(|operator| is_own(operator.extension));
         let classes = OperatorClass::all().iter().filter(|class| is_own(class.extension));
         let all = functions
             .map(ObjectId::Routine)
             .chain(operators.map(|operator| ObjectId::Operator(operator.oid)))
             .chain(classes.map(|class| ObjectId::OperatorClass(class.oid)))
-            .chain(extension.own_type().map(|ty| ObjectId::Type(ty.oid)));
+            .chain(extension.defined_type().map(|ty| ObjectId::Type(ty.oid)));
         all.for_each(|member| {
             self.add(member, ObjectId::Extension(extension.oid), DependencyKind::Extension)
         });
-        if let Some((ty, array)) = extension.own_type().and_then(|ty| Some((ty, ty.array()?))) {
+        if let Some((ty, array)) = extension.defined_type().and_then(|ty| Some((ty, ty.array()?))) {
             self.add(ObjectId::Type(array.oid), ObjectId::Type(ty.oid), Internal);
         }
     }
@@ -439,7 +439,7 @@ impl Collector<'_> {
             self.on_type(object, oid);
         } else if oid >= FIRST_USER_OID {
             let referenced = match catalog.routine(oid) {
-                Some(routine) => ObjectId::of_routine(routine),
+                Some(routine) => ObjectId::from_routine(routine),
                 None if self.detail == Detail::Mentions || catalog.relation(oid).is_some() => {
                     ObjectId::Relation(oid)
                 }

@@ -26,8 +26,8 @@ fn may_name_object(text: &str) -> bool {
         matches!(word, "pg_class" | "pg_collation" | "pg_proc" | "pg_type")
             || matches!(word, "currval" | "nextval" | "setval")
             || word.starts_with("reg") && SqlType::from_name(word).is_some()
-            || Extension::of_type_name(word).is_some()
-            || Extension::of_function_name(word).is_some()
+            || Extension::providing_type_name(word).is_some()
+            || Extension::providing_all_overloads_of(word).is_some()
     })
 }
 
@@ -189,8 +189,9 @@ impl Collector<'_> {
                 let is_array = !ty.array_bounds.is_empty();
                 if let Some(oid) = stored_expr::type_oid_in_name(&ty.name) {
                     self.on_type(object, if is_array { oid | ARRAY_TYPE_OID_OFFSET } else { oid });
-                } else if let Some(oid) =
-                    Extension::of_type_name(ty.name.name()).and_then(Extension::own_type).map(|ty| ty.oid)
+                } else if let Some(oid) = Extension::providing_type_name(ty.name.name())
+                    .and_then(Extension::defined_type)
+                    .map(|ty| ty.oid)
                 {
                     let array = SqlType::from_oid_unchecked(oid).array().filter(|_| is_array);
                     self.on_type(object, array.map_or(oid, |array| array.oid));
@@ -233,7 +234,7 @@ impl Collector<'_> {
 
     /// Adds a function of an extension. Without argument types, the overload is chosen by its number of arguments.
     fn builtin_call(&mut self, object: ObjectId, call: &FunctionCall) {
-        let Some(extension) = Extension::of_function_name(call.name.name()) else { return };
+        let Some(extension) = Extension::providing_all_overloads_of(call.name.name()) else { return };
         let layer = self.catalog.query_layer().ok().filter(|_| self.detail == Detail::Exact);
         let function = layer.and_then(|layer| {
             let has_other_arity = |oid: &u32| {

@@ -100,13 +100,13 @@ impl<'a> Graph<'a> {
 
     /// Returns the edges from an object, without those from its columns.
     pub(super) fn dependencies(&mut self, object: ObjectId) -> Vec<Dependency> {
-        self.load(self.catalog.definition_of(object));
+        self.load(self.catalog.containing_definition(object));
         self.outgoing.get(&object).cloned().unwrap_or_default()
     }
 
     /// Returns the edges to an object and its columns from other objects, oldest dependent first.
     pub(super) fn dependents(&mut self, object: ObjectId) -> Vec<Dependency> {
-        self.load(self.catalog.definition_of(object));
+        self.load(self.catalog.containing_definition(object));
         match object {
             ObjectId::Column(owner, _) => self.search_field_users(owner),
             _ => self.search(object.base_oid()),
@@ -147,7 +147,7 @@ impl CatalogSnapshot {
 
     /// Returns the direct dependencies of an object, including those of a relation's columns.
     pub fn dependencies_of(&self, object: ObjectId) -> Vec<Dependency> {
-        let mut edges = self.edges_of(self.definition_of(object), Detail::Exact).unwrap_or_default();
+        let mut edges = self.edges_of(self.containing_definition(object), Detail::Exact).unwrap_or_default();
         edges.retain(|edge| edge.dependent == object || edge.dependent.whole() == object);
         edges
     }
@@ -187,10 +187,10 @@ impl CatalogSnapshot {
     }
 
     /// Returns the OIDs of the stored definitions that may create an edge from or to one of these objects.
-    pub fn definitions_around(&self, objects: impl Iterator<Item = ObjectId>) -> Vec<u32> {
+    pub fn definitions_linked_to(&self, objects: impl Iterator<Item = ObjectId>) -> Vec<u32> {
         let mut graph = Graph::new(self);
         for object in objects {
-            graph.load(self.definition_of(object));
+            graph.load(self.containing_definition(object));
             graph.search_field_users(object.base_oid());
         }
         graph.loaded.into_iter().map(|definition| definition.key().1).collect()

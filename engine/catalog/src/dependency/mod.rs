@@ -22,10 +22,10 @@ mod index;
 
 mod object;
 
-pub use deletion::Deletion;
+pub use deletion::DeletionPlan;
 pub use describe::ObjectIdentity;
 pub(crate) use index::{DependencyIndex, changed_definition};
-pub use object::{ObjectId, default_oid};
+pub use object::{ObjectId, attrdef_oid};
 
 /// What dropping one end of a dependency means for the other end (`pg_depend.deptype`).
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]

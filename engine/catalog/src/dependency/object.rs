@@ -54,7 +54,7 @@ pub enum ObjectId {
 }
 
 /// Derives the `pg_attrdef` OID of a default from its relation and its zero-based column.
-pub fn default_oid(relation: u32, n: usize) -> u32 {
+pub fn attrdef_oid(relation: u32, n: usize) -> u32 {
     relation.wrapping_mul(DEFAULTS_PER_RELATION).wrapping_add(n as u32 + 1)
 }
 
@@ -86,7 +86,7 @@ impl ObjectId {
     ];
 
     /// Returns the function, operator, cast or rule that a routine stores.
-    pub fn of_routine(routine: &RoutineInfo) -> ObjectId {
+    pub fn from_routine(routine: &RoutineInfo) -> ObjectId {
         match &routine.body {
             RoutineBody::Operator(_) => ObjectId::Operator(routine.oid),
             RoutineBody::Cast(_) => ObjectId::Cast(routine.oid),
@@ -101,7 +101,7 @@ impl ObjectId {
             ObjectId::Schema(oid) => (PG_NAMESPACE, oid, 0),
             ObjectId::Relation(oid) => (PG_CLASS, oid, 0),
             ObjectId::Column(oid, n) => (PG_CLASS, oid, n as i32 + 1),
-            ObjectId::Default(oid, n) => (PG_ATTRDEF, default_oid(oid, n), 0),
+            ObjectId::Default(oid, n) => (PG_ATTRDEF, attrdef_oid(oid, n), 0),
             ObjectId::Constraint(_, oid) => (PG_CONSTRAINT, oid, 0),
             ObjectId::Trigger(_, oid) => (PG_TRIGGER, oid, 0),
             ObjectId::Policy(_, oid) => (PG_POLICY, oid, 0),
@@ -145,7 +145,7 @@ impl ObjectId {
 
 impl CatalogSnapshot {
     /// Returns the object whose stored definition contains `object`. Operators, casts and rules are stored as routines.
-    pub fn definition_of(&self, object: ObjectId) -> ObjectId {
+    pub fn containing_definition(&self, object: ObjectId) -> ObjectId {
         match object {
             ObjectId::Rule(relation, oid) if oid != relation => ObjectId::Routine(oid),
             ObjectId::Operator(oid) | ObjectId::Cast(oid) => ObjectId::Routine(oid),
@@ -164,7 +164,7 @@ impl CatalogSnapshot {
     }
 
     /// Converts PostgreSQL's `classid`, `objid` and `objsubid` to an object, which need not exist.
-    pub fn object_at(&self, (class, oid, part): ObjectKey) -> Option<ObjectId> {
+    pub fn object_by_key(&self, (class, oid, part): ObjectKey) -> Option<ObjectId> {
         Some(match class {
             PG_NAMESPACE => ObjectId::Schema(oid),
             PG_CLASS if part == 0 => ObjectId::Relation(oid),
@@ -188,7 +188,7 @@ impl CatalogSnapshot {
         })
     }
 
-    /// Finds the column default with this `pg_attrdef` OID by inverting [`default_oid`], whose multiplication
+    /// Finds the column default with this `pg_attrdef` OID by inverting [`attrdef_oid`], whose multiplication
     /// may have wrapped around.
     fn default_at(&self, oid: u32) -> Option<ObjectId> {
         let width = u64::from(DEFAULTS_PER_RELATION);

@@ -12,7 +12,7 @@ use std::sync::Arc;
 
 use sextant_pages::btree::{CopiedLeaf, Leaf, Resume};
 use sextant_pages::buffer::BufferPool;
-use sextant_redo::excerpt::{ROWS_END, row_from};
+use sextant_redo::excerpt::{ROWS_END, row_id_lower_bound};
 use sextant_redo::{Lsn, PAGE_SIZE, PageId, page};
 use sextant_tables::table::RowId;
 use sextant_tables::txn::version::Header;
@@ -216,7 +216,7 @@ impl TableLeaves {
         while !ids.is_empty() {
             let copied = reader.copy_leaf(&self.table, ids.start, &mut copy).await?;
             let end = match &copied.next {
-                Resume::Continue(Bound::Included(high)) => row_from(high).min(ids.end),
+                Resume::Continue(Bound::Included(high)) => row_id_lower_bound(high).min(ids.end),
                 _ => ids.end,
             };
             let damaged =

@@ -31,7 +31,7 @@ impl Catalog {
     ///
     /// The drafts remain while a definition of the database is broken, or if a row has an overlong name from an earlier build. Only the
     /// whole catalog determines how these are loaded.
-    pub async fn load_written(&self, txn: &mut Transaction, first: usize) -> SqlResult<()> {
+    pub async fn reload_changed_objects(&self, txn: &mut Transaction, first: usize) -> SqlResult<()> {
         let drafts = self.view(Some(txn));
         let changes =
             txn.attached::<Overlay>().and_then(|overlay| overlay.changes.get(first..)).unwrap_or_default();
@@ -77,8 +77,8 @@ impl Catalog {
     }
 
     /// Commits a transaction that changed the catalog as one step of a statement, after loading what it has written.
-    pub async fn commit_step(&self, mut txn: Transaction) -> SqlResult<()> {
-        Box::pin(self.load_written(&mut txn, 0)).await?;
+    pub async fn commit_ddl_step(&self, mut txn: Transaction) -> SqlResult<()> {
+        Box::pin(self.reload_changed_objects(&mut txn, 0)).await?;
         txn.commit().await?;
         Ok(())
     }

@@ -85,7 +85,7 @@ impl ObjectAddress {
 
 /// Returns the system table that stores the comments for objects of this class.
 pub(crate) fn description_table_for(view: &CatalogSnapshot, class: u32) -> &'static SystemTable {
-    match view.has_database_list() && is_shared(class) {
+    match view.has_database_list() && is_shared_class(class) {
         true => &system_tables::PG_SHDESCRIPTION,
         false => &system_tables::PG_DESCRIPTION,
     }
@@ -108,7 +108,7 @@ pub(crate) fn description_row(
 }
 
 /// Whether objects of this class, namely roles and databases, are shared by all databases.
-pub fn is_shared(class: u32) -> bool {
+pub fn is_shared_class(class: u32) -> bool {
     class == system_tables::PG_AUTHID.oid || class == system_tables::PG_DATABASE.oid
 }
 

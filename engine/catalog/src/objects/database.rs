@@ -11,7 +11,7 @@ use imbl::OrdMap;
 use sextant_redo::PageId;
 use sextant_values::Datum;
 
-use super::comment::{INITIAL_DATABASE_OID, ObjectAddress, ObjectKey, is_shared};
+use super::comment::{INITIAL_DATABASE_OID, ObjectAddress, ObjectKey, is_shared_class};
 use crate::model::{CatalogSnapshot, Change};
 use crate::object_tables::DATABASE_LOCALES;
 use crate::privileges::acl::Acl;
@@ -83,9 +83,9 @@ impl Change {
         match self {
             Change::Role(_) | Change::Database(_) => true,
             Change::Comment((class, ..), _) | Change::Ownership(OwnershipChange::Object((class, ..), ..)) => {
-                is_shared(*class)
+                is_shared_class(*class)
             }
-            Change::ObjectRow(key, _) => is_shared(key.class()),
+            Change::ObjectRow(key, _) => is_shared_class(key.class()),
             _ => false,
         }
     }

@@ -237,7 +237,7 @@ async fn find_conflict_once(
     if !is_alone {
         let mut hasher = DefaultHasher::new();
         of.prefix(index, &values).hash(&mut hasher);
-        txn.lock_row_key(index.oid, hasher.finish(), RowLock::Update, LockWait::Block).await?;
+        txn.lock_row_id(index.oid, hasher.finish(), RowLock::Update, LockWait::Block).await?;
     }
     txn.begin_statement();
     search((table, index, of), (row, values), is_there, &txn.unbounded_snapshot()).await

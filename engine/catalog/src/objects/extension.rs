@@ -83,7 +83,7 @@ impl CatalogSnapshot {
 
     /// Whether `namespace` is a valid qualifier for the extension's members. Any schema is valid if the
     /// extension is not installed.
-    pub fn is_schema_of(&self, extension: &Extension, namespace: u32) -> bool {
+    pub fn accepts_extension_qualifier(&self, extension: &Extension, namespace: u32) -> bool {
         self.extension_schema(extension).is_none_or(|own| own == namespace)
     }
 

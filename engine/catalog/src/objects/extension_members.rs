@@ -27,24 +27,24 @@ const CITEXT_OVERLOADS: [&str; 11] = [
 
 impl Extension {
     /// Returns the type that the extension defines.
-    pub fn own_type(&self) -> Option<SqlType> {
+    pub fn defined_type(&self) -> Option<SqlType> {
         TYPES.into_iter().find(|ty| ty.catalog_name() == self.name)
     }
 
     /// Returns the extension that has the type `oid`, which may be an array type.
-    pub fn of_type(oid: u32) -> Option<&'static Extension> {
+    pub fn providing_type(oid: u32) -> Option<&'static Extension> {
         let is_it = |ty: &SqlType| ty.oid == oid || ty.array().is_some_and(|array| array.oid == oid);
         Extension::by_name(TYPES.into_iter().find(is_it)?.catalog_name())
     }
 
     /// Returns the extension that has a type or array type of this name.
-    pub fn of_type_name(name: &str) -> Option<&'static Extension> {
+    pub fn providing_type_name(name: &str) -> Option<&'static Extension> {
         Extension::by_name(name.strip_prefix('_').unwrap_or(name))
-            .filter(|extension| extension.own_type().is_some())
+            .filter(|extension| extension.defined_type().is_some())
     }
 
     /// Returns the extension that provides every built-in overload of the function `name`.
-    pub fn of_function_name(name: &str) -> Option<&'static Extension> {
+    pub fn providing_all_overloads_of(name: &str) -> Option<&'static Extension> {
         Extension::by_name(match name {
             "armor"
             | "crypt"
@@ -100,20 +100,20 @@ impl Extension {
     }
 
     /// Returns the extension that has the built-in function with this name and these parameter types.
-    pub fn of_function(name: &str, parameters: &[SqlType]) -> Option<&'static Extension> {
+    pub fn providing_function(name: &str, parameters: &[SqlType]) -> Option<&'static Extension> {
         match parameters.first() {
             Some(first) if first.oid == oids::CITEXT && CITEXT_OVERLOADS.contains(&name) => {
                 Extension::by_name("citext")
             }
-            _ => Extension::of_function_name(name),
+            _ => Extension::providing_all_overloads_of(name),
         }
     }
 
     /// Returns the extension that has at least one function of this name, possibly beside those of `pg_catalog`.
-    pub fn with_function_named(name: &str) -> Option<&'static Extension> {
+    pub fn providing_any_overload_of(name: &str) -> Option<&'static Extension> {
         match name {
             "gen_random_uuid" => Extension::by_name("pgcrypto"),
-            _ => Extension::of_function(name, &[SqlType::CITEXT]),
+            _ => Extension::providing_function(name, &[SqlType::CITEXT]),
         }
     }
 }
@@ -128,7 +128,11 @@ mod tests {
     fn every_extension_function_has_an_extension() {
         let functions = all().filter(|function| !function.is_operator()).map(|function| function.name);
         for name in functions.chain(all_set_returning().map(|rows| rows.function.name)) {
-            assert_eq!(Extension::with_function_named(name).is_some(), is_extension_function(name), "{name}");
+            assert_eq!(
+                Extension::providing_any_overload_of(name).is_some(),
+                is_extension_function(name),
+                "{name}"
+            );
         }
     }
 }

@@ -97,7 +97,7 @@ impl IndexClauses {
 impl IndexInfo {
     /// Returns the positions of the key columns in the order in which they were written. An exclusion constraint stores them in
     /// another order.
-    pub fn written_order(&self) -> Vec<usize> {
+    pub fn declared_column_order(&self) -> Vec<usize> {
         match &self.exclusion {
             Some(exclusion) => exclusion.written.clone(),
             None => (0..self.columns.len()).collect(),
@@ -105,8 +105,8 @@ impl IndexInfo {
     }
 
     /// Returns the key columns in the order in which they were written.
-    pub fn written_columns(&self) -> Vec<&IndexColumn> {
-        self.written_order().into_iter().map(|n| &self.columns[n]).collect()
+    pub fn columns_in_declared_order(&self) -> Vec<&IndexColumn> {
+        self.declared_column_order().into_iter().map(|n| &self.columns[n]).collect()
     }
 }
 

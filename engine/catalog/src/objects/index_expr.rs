@@ -134,7 +134,7 @@ impl IndexExpr {
 
     /// Whether the expression calls a routine with `SET search_path`, and no routine with another SET clause
     /// or SECURITY DEFINER.
-    pub fn needs_only_search_paths(&self) -> bool {
+    pub fn routines_set_only_search_path(&self) -> bool {
         let mut settings = self.routines.iter().flat_map(|routine| &routine.settings).peekable();
         settings.peek().is_some()
             && settings.all(|setting| setting.starts_with("search_path="))

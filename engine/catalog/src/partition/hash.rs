@@ -111,11 +111,11 @@ fn hash_number(n: u32) -> u64 {
 }
 
 fn hash_bytes(bytes: &[u8]) -> u64 {
-    hash_seeded(bytes, SEED)
+    hash_bytes_extended(bytes, SEED)
 }
 
 /// Hashes bytes like PostgreSQL's hash_bytes_extended(). With seed 0, the lower half equals hash_bytes().
-pub fn hash_seeded(bytes: &[u8], seed: u64) -> u64 {
+pub fn hash_bytes_extended(bytes: &[u8], seed: u64) -> u64 {
     let mut mixer = Mixer::new(bytes.len(), seed);
     let mut rest = bytes.chunks_exact(12);
     let word = |part: &[u8]| part.iter().rev().fold(0u32, |word, byte| word << 8 | u32::from(*byte));

@@ -148,7 +148,7 @@ pub fn compare_to_range_bound(values: &[Datum], limits: &[RangeLimit], keys: &[I
 }
 
 /// Compares two range bounds.
-pub fn compare_limits(a: &[RangeLimit], b: &[RangeLimit], keys: &[IndexColumn]) -> Ordering {
+pub fn compare_range_bounds(a: &[RangeLimit], b: &[RangeLimit], keys: &[IndexColumn]) -> Ordering {
     for ((a, b), key) in a.iter().zip(b).zip(keys) {
         match a.compare(b, key) {
             // Columns after MINVALUE or MAXVALUE are ignored.
@@ -351,7 +351,7 @@ impl CatalogSnapshot {
         };
         parts.sort_by(|a, b| match (&a.bound, &b.bound) {
             (PartitionBound::Range(a, _), PartitionBound::Range(b, _)) => {
-                compare_limits(a, b, &partitioning.keys)
+                compare_range_bounds(a, b, &partitioning.keys)
             }
             _ => (rank(a), a.table.oid).cmp(&(rank(b), b.table.oid)),
         });

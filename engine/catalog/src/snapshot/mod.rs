@@ -287,7 +287,7 @@ impl CatalogSnapshot {
     }
 
     /// Returns the OIDs of the definitions that mention an OID directly or through other definitions, and that OID itself.
-    pub fn definitions_reaching(&self, oid: u32) -> BTreeSet<u32> {
+    pub fn transitive_dependent_oids(&self, oid: u32) -> BTreeSet<u32> {
         let (mut found, mut pending) = (BTreeSet::from([oid]), vec![oid]);
         while let Some(used) = pending.pop() {
             let users = self.dependencies.mentioning(used).map(|user| user.key().1);

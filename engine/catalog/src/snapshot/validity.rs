@@ -134,11 +134,11 @@ impl PlanValidity {
 
     /// Whether the plan holds in the snapshot that `txn` sees. While the catalog does not change, this compares two numbers.
     pub fn is_current(&self, catalog: &Catalog, txn: Option<&Transaction>) -> bool {
-        self.version() == catalog.version(txn) || self.holds_in(&catalog.view_of(txn))
+        self.version() == catalog.version(txn) || self.revalidate(&catalog.view_of(txn))
     }
 
     /// Whether the plan holds in a snapshot. If it does, that snapshot becomes [`PlanValidity::view`].
-    pub fn holds_in(&self, now: &Arc<CatalogSnapshot>) -> bool {
+    pub fn revalidate(&self, now: &Arc<CatalogSnapshot>) -> bool {
         if self.version() == now.version {
             return true;
         }

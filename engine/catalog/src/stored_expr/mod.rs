@@ -25,7 +25,7 @@ pub mod stored;
 
 pub use body::{body_statement_text, split_body_statement};
 pub use null_equals::{is_null_equality, null_test};
-pub use origin::{copy_stored_marks, is_stored_position, mark_as_stored};
+pub use origin::{copy_stored_marks, is_from_stored_text, mark_as_stored};
 pub use rename::{Renaming, rename};
 pub use replacements::Replacements;
 pub use resolutions::BinderResolutions;

@@ -15,7 +15,7 @@ use crate::Extension;
 const STORED: u32 = 1 << 31;
 
 /// Whether the call or operator at this position comes from stored text.
-pub fn is_stored_position(at: SourcePosition) -> bool {
+pub fn is_from_stored_text(at: SourcePosition) -> bool {
     at.0 & STORED != 0
 }
 
@@ -23,7 +23,7 @@ pub fn is_stored_position(at: SourcePosition) -> bool {
 fn for_each_name(node: Node<'_>, mut visit: impl FnMut(&str, &mut SourcePosition)) {
     let expr = match node {
         Node::Expr(expr) => expr,
-        Node::Type(ty) if let Some(extension) = Extension::of_type_name(ty.name.name()) => {
+        Node::Type(ty) if let Some(extension) = Extension::providing_type_name(ty.name.name()) => {
             return visit(extension.name, &mut ty.name.at);
         }
         _ => return,

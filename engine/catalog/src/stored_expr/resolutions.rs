@@ -91,7 +91,7 @@ impl BinderResolutions {
     }
 
     /// Records the unambiguous form to store in place of the node `written`.
-    pub fn record_notation(&self, written: &Expr, stored: ExprKind) {
+    pub fn record_unambiguous_form(&self, written: &Expr, stored: ExprKind) {
         self.0.lock().notations.insert(written, vec![Expr { kind: stored, at: written.at }]);
     }
 
@@ -135,7 +135,9 @@ impl BinderResolutions {
             name.parts = self.0.lock().shared_names.get(&key).cloned().unwrap_or_else(|| vec![key.1]);
         };
         match node {
-            Node::Type(ty) if Extension::of_type_name(ty.name.name()).is_some() => unqualify(&mut ty.name),
+            Node::Type(ty) if Extension::providing_type_name(ty.name.name()).is_some() => {
+                unqualify(&mut ty.name)
+            }
             Node::Expr(Expr { kind, at }) => match kind {
                 ExprKind::Call(call) if is_member(call.name.name(), call.name.at) => {
                     unqualify(&mut call.name)

@@ -12,7 +12,7 @@ use sextant_values::{Datum, SqlResult, key};
 
 use super::Pass;
 use super::slot::state_cx;
-use crate::Cx;
+use crate::ExecCx;
 use crate::node::Node;
 use crate::spill::hash_budget;
 use crate::vectorized::parallel::ParallelOutcome;
@@ -34,7 +34,7 @@ const MEMORY_MIN: usize = 1 << 20;
 impl Pass {
     /// Aggregates the input on the vectorized path until it ends or the row executor must take over. Returns the width of the rows
     /// that went through the row executor, if any did.
-    pub(super) async fn fold(&mut self, input: &mut Node, cx: &mut Cx<'_>) -> SqlResult<Option<usize>> {
+    pub(super) async fn fold(&mut self, input: &mut Node, cx: &mut ExecCx<'_>) -> SqlResult<Option<usize>> {
         let paths = cx.ctx.execution_paths();
         let is_wanted = match paths.vectorized {
             ExecutionPathSwitch::Auto if paths.spill == ExecutionPathSwitch::Force => false,
@@ -73,7 +73,7 @@ impl Pass {
         program: VectorAggregation,
         budget: Budget,
         input: &mut Node,
-        cx: &mut Cx<'_>,
+        cx: &mut ExecCx<'_>,
     ) -> SqlResult<Option<usize>> {
         let (mut folding, mut width, mut is_done) = (PartialAggregation::new(&program, budget), None, false);
         while let Some(scanner) = input.scanner() {
@@ -106,7 +106,7 @@ impl Pass {
         Ok(width)
     }
 
-    fn program(&self, input: &Node, cx: &Cx<'_>) -> Option<VectorAggregation> {
+    fn program(&self, input: &Node, cx: &ExecCx<'_>) -> Option<VectorAggregation> {
         let (pipeline, given) = tree::pipeline(input, cx)?;
         VectorAggregation::new(pipeline, &given, &self.plan, &cx.eval_context())
     }
@@ -114,7 +114,7 @@ impl Pass {
     async fn join_all(
         &mut self,
         mut groups: impl Iterator<Item = PartialGroup>,
-        cx: &Cx<'_>,
+        cx: &ExecCx<'_>,
     ) -> SqlResult<()> {
         while self.join_some(&mut groups, cx)? {
             yielding::yield_if_due().await;
@@ -123,7 +123,11 @@ impl Pass {
     }
 
     /// Merges vectorized groups into this pass until the time slice ends. Returns false when no groups are left.
-    fn join_some(&mut self, groups: &mut impl Iterator<Item = PartialGroup>, cx: &Cx<'_>) -> SqlResult<bool> {
+    fn join_some(
+        &mut self,
+        groups: &mut impl Iterator<Item = PartialGroup>,
+        cx: &ExecCx<'_>,
+    ) -> SqlResult<bool> {
         let (eval, mut pace) = (cx.eval_context(), YieldCheck::default());
         while !pace.should_yield() {
             let Some((keys, parts)) = groups.next() else { return Ok(false) };

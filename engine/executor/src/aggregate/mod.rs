@@ -23,7 +23,7 @@ use sextant_values::{Datum, SqlError, SqlResult, key};
 use self::slot::{DistinctCheck, OVERHEAD, Slot, is_sorted, put_sort_key};
 pub(super) use self::slot::{state_cx, with_args};
 use self::user_defined::RunAggregate;
-use super::Cx;
+use super::ExecCx;
 use super::node::{BATCH, Node, values_of};
 use super::spill::{LEVELS, Partitions, Row, SpilledRowReader, SpilledRun, hash_budget_at, row_size};
 
@@ -58,7 +58,7 @@ impl AggregateNode {
         &self.plan
     }
 
-    pub(super) async fn next(&mut self, cx: &mut Cx<'_>) -> SqlResult<Option<RowBatch>> {
+    pub(super) async fn next(&mut self, cx: &mut ExecCx<'_>) -> SqlResult<Option<RowBatch>> {
         loop {
             finish_user_defined(self.groups.as_mut_slice(), &self.plan.calls, cx).await?;
             let calls = &self.plan.calls;
@@ -93,7 +93,7 @@ impl AggregateNode {
                 }
             } else if let Some(stored) = self.stored.pop() {
                 pass.level = level;
-                let mut rows: SpilledRowReader = stored.read(self.width, pass.budget.block());
+                let mut rows: SpilledRowReader = stored.read(self.width, pass.budget.block_size());
                 while let Some(batch) = rows.next().await? {
                     pass.take(&batch, cx).await?;
                 }
@@ -111,7 +111,7 @@ impl AggregateNode {
 async fn finish_user_defined(
     groups: &mut [Group],
     calls: &[AggregateCall],
-    cx: &mut Cx<'_>,
+    cx: &mut ExecCx<'_>,
 ) -> SqlResult<()> {
     for (n, call) in calls.iter().enumerate() {
         let Some(made) = &call.user_defined else { continue };
@@ -166,7 +166,7 @@ impl Pass {
             by_key.insert(bytes, groups.len());
             groups.push(Group::new(keys.clone(), &plan.calls));
         }
-        let sorter = Sorter::new(budget.another(), usize::MAX);
+        let sorter = Sorter::new(budget.empty_with_same_limit(), usize::MAX);
         let (keys, key, partitions, waiting) = (Vec::new(), Vec::new(), None, Vec::new());
         Pass {
             plan,
@@ -183,7 +183,7 @@ impl Pass {
         }
     }
 
-    async fn take(&mut self, batch: &RowBatch, cx: &mut Cx<'_>) -> SqlResult<()> {
+    async fn take(&mut self, batch: &RowBatch, cx: &mut ExecCx<'_>) -> SqlResult<()> {
         let mut at = 0;
         while let Some(need) = self.take_some(batch, &mut at, cx)? {
             match (need, &mut self.partitions) {
@@ -200,19 +200,19 @@ impl Pass {
     }
 
     /// Runs the transition functions of user-defined aggregates on their pending arguments.
-    async fn take_waiting(&mut self, cx: &mut Cx<'_>) -> SqlResult<()> {
+    async fn take_waiting(&mut self, cx: &mut ExecCx<'_>) -> SqlResult<()> {
         let plan = self.plan.clone();
         for (group, n, args) in self.waiting.drain(..) {
             let slot = &mut self.groups[group].slots[n];
             if let (Some(made), Some(folded)) = (&plan.calls[n].user_defined, slot.state.folded()) {
-                self.budget.take(folded.take(made.active_functions(), &args, cx).await?);
+                self.budget.charge(folded.take(made.active_functions(), &args, cx).await?);
             }
         }
         Ok(())
     }
 
     /// Aggregates rows from index `at` until the batch ends or an asynchronous step is needed.
-    fn take_some(&mut self, batch: &RowBatch, at: &mut usize, cx: &Cx<'_>) -> SqlResult<Option<Need>> {
+    fn take_some(&mut self, batch: &RowBatch, at: &mut usize, cx: &ExecCx<'_>) -> SqlResult<Option<Need>> {
         let (eval, mut pace) = (cx.eval_context(), YieldCheck::default());
         while *at < batch.len() {
             if pace.should_yield() {
@@ -264,7 +264,7 @@ impl Pass {
     fn add_group(&mut self, key: Vec<u8>, keys: Vec<Datum>) -> usize {
         let calls = &self.plan.calls;
         self.budget
-            .take(key.len() + row_size(&keys) + calls.len() * (size_of::<Slot>() + OVERHEAD) + OVERHEAD);
+            .charge(key.len() + row_size(&keys) + calls.len() * (size_of::<Slot>() + OVERHEAD) + OVERHEAD);
         self.groups.push(Group::new(keys, calls));
         self.by_key.insert(key, self.groups.len() - 1);
         self.groups.len() - 1
@@ -288,7 +288,7 @@ impl Pass {
                         }
                         DistinctCheck::Accepted(taken) => {
                             let kept = slot.state.add(args, &state_cx(call, eval))?;
-                            budget.take(taken + kept);
+                            budget.charge(taken + kept);
                             return Ok(());
                         }
                         DistinctCheck::Seen => return Ok(()),
@@ -304,7 +304,7 @@ impl Pass {
     }
 
     /// Passes each ordered-set aggregate its direct arguments and the number of sorted rows that will follow.
-    async fn announce(&mut self, cx: &mut Cx<'_>) -> SqlResult<()> {
+    async fn announce(&mut self, cx: &mut ExecCx<'_>) -> SqlResult<()> {
         if !self.plan.calls.iter().any(AggregateCall::is_ordered_set) {
             return Ok(());
         }
@@ -321,7 +321,7 @@ impl Pass {
     }
 
     /// Feeds the sorted arguments to their aggregates, then returns the in-memory groups and the spilled partitions.
-    async fn finish(mut self, cx: &mut Cx<'_>) -> SqlResult<(Vec<Group>, Vec<SpilledRun>)> {
+    async fn finish(mut self, cx: &mut ExecCx<'_>) -> SqlResult<(Vec<Group>, Vec<SpilledRun>)> {
         self.announce(cx).await?;
         if !self.sorter.is_empty() {
             let (mut sorted, mut last) = (self.sorter.finish().await?, Vec::new());

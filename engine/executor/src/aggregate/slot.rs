@@ -3,7 +3,7 @@
 use std::borrow::Cow;
 use std::collections::HashSet;
 
-use sextant_query::aggregates::{InputOrder, StateCx, TransitionState};
+use sextant_query::aggregates::{AggregateContext, InputOrder, TransitionState};
 use sextant_query::bind::AggregateCall;
 use sextant_query::expr::EvalCx;
 use sextant_values::functions::CallContext;
@@ -88,10 +88,10 @@ fn put_args(call: &AggregateCall, args: &[Datum], out: &mut Vec<u8>) {
 }
 
 /// Builds the context that is passed to the state of an aggregate call.
-pub(crate) fn state_cx<'a>(call: &'a AggregateCall, eval: &'a EvalCx<'_>) -> StateCx<'a> {
+pub(crate) fn state_cx<'a>(call: &'a AggregateCall, eval: &'a EvalCx<'_>) -> AggregateContext<'a> {
     let formatting = eval.formatting();
     let call_cx = CallContext { formatting, types: &call.types, result: call.result, declared: None };
-    StateCx { call: call_cx, order: &call.order }
+    AggregateContext { call: call_cx, order: &call.order }
 }
 
 /// Evaluates the aggregate's arguments for a row and calls `f` with them. Returns `None` if FILTER rejects the row, or if the

@@ -8,9 +8,9 @@ use sextant_query::bind::{AggregateSupportCall, UserAggregateFunctions};
 use sextant_query::expr::Expr;
 use sextant_values::{Datum, SqlError, SqlResult, sqlstate};
 
-use crate::Cx;
+use crate::ExecCx;
 
-async fn call(step: &AggregateSupportCall, row: &[Datum], cx: &mut Cx<'_>) -> SqlResult<Datum> {
+async fn call(step: &AggregateSupportCall, row: &[Datum], cx: &mut ExecCx<'_>) -> SqlResult<Datum> {
     cx.eval_with_retry(&mut |eval| step.expr.eval(row, eval).map(Cow::into_owned)).await
 }
 
@@ -36,7 +36,7 @@ pub(crate) trait RunAggregate {
         &mut self,
         steps: &UserAggregateFunctions,
         args: &[Datum],
-        cx: &mut Cx<'_>,
+        cx: &mut ExecCx<'_>,
     ) -> SqlResult<usize>;
 
     /// Removes the earliest row from the state with the inverse transition function. Returns false if that is not possible.
@@ -44,7 +44,7 @@ pub(crate) trait RunAggregate {
         &mut self,
         steps: &UserAggregateFunctions,
         args: &[Datum],
-        cx: &mut Cx<'_>,
+        cx: &mut ExecCx<'_>,
     ) -> SqlResult<bool>;
 
     /// Computes the aggregate's result for the rows so far. `args` holds the direct arguments and the total number of arguments.
@@ -52,7 +52,7 @@ pub(crate) trait RunAggregate {
         &self,
         steps: &UserAggregateFunctions,
         args: (&[Datum], usize),
-        cx: &mut Cx<'_>,
+        cx: &mut ExecCx<'_>,
     ) -> SqlResult<Datum>;
 
     /// Computes and stores the final result after the last row.
@@ -60,7 +60,7 @@ pub(crate) trait RunAggregate {
         &mut self,
         steps: &UserAggregateFunctions,
         args: (&[Datum], usize),
-        cx: &mut Cx<'_>,
+        cx: &mut ExecCx<'_>,
     ) -> SqlResult<()>;
 }
 
@@ -69,7 +69,7 @@ impl RunAggregate for UserAggregateState {
         &mut self,
         steps: &UserAggregateFunctions,
         args: &[Datum],
-        cx: &mut Cx<'_>,
+        cx: &mut ExecCx<'_>,
     ) -> SqlResult<usize> {
         let before = self.state.take().unwrap_or_else(|| steps.initial.clone());
         if steps.transition.strict && (args.iter().any(Datum::is_null) || before.is_null()) {
@@ -107,7 +107,7 @@ impl RunAggregate for UserAggregateState {
         &mut self,
         steps: &UserAggregateFunctions,
         args: &[Datum],
-        cx: &mut Cx<'_>,
+        cx: &mut ExecCx<'_>,
     ) -> SqlResult<bool> {
         let Some(inverse) = &steps.inverse else { return Ok(false) };
         if inverse.strict && args.iter().any(Datum::is_null) {
@@ -130,7 +130,7 @@ impl RunAggregate for UserAggregateState {
         &self,
         steps: &UserAggregateFunctions,
         (direct, args): (&[Datum], usize),
-        cx: &mut Cx<'_>,
+        cx: &mut ExecCx<'_>,
     ) -> SqlResult<Datum> {
         let state = self.state.as_ref().unwrap_or(&steps.initial).clone();
         match &steps.finish {
@@ -154,7 +154,7 @@ impl RunAggregate for UserAggregateState {
         &mut self,
         steps: &UserAggregateFunctions,
         args: (&[Datum], usize),
-        cx: &mut Cx<'_>,
+        cx: &mut ExecCx<'_>,
     ) -> SqlResult<()> {
         if self.result.is_none() {
             self.result = Some(self.outcome(steps, args, cx).await?);

@@ -13,7 +13,7 @@ use sextant_values::{Datum, SqlResult};
 
 use super::rows::JoinRows;
 use super::table::Table;
-use crate::Cx;
+use crate::ExecCx;
 use crate::node::BATCH;
 use crate::spill::{Source, SpilledRowReader, SpilledRun};
 
@@ -75,7 +75,7 @@ impl BlockNestedLoop {
         }
     }
 
-    pub(super) async fn next(&mut self, cx: &mut Cx<'_>) -> SqlResult<Option<RowBatch>> {
+    pub(super) async fn next(&mut self, cx: &mut ExecCx<'_>) -> SqlResult<Option<RowBatch>> {
         let mut out = RowBatch::new(self.join.width());
         loop {
             match &mut self.phase {
@@ -85,7 +85,8 @@ impl BlockNestedLoop {
                         self.phase = match self.found.is_empty() {
                             true => Phase::Done,
                             false => {
-                                let rows = self.right.read(self.join.right_width, self.table.budget.block());
+                                let rows =
+                                    self.right.read(self.join.right_width, self.table.budget.block_size());
                                 Phase::Rest(Box::new(rows), 0)
                             }
                         };
@@ -93,7 +94,7 @@ impl BlockNestedLoop {
                     }
                     self.matched.resize(self.table.len(), false);
                     self.phase = Phase::Pass(Box::new(Passing {
-                        rows: self.right.read(self.join.right_width, self.table.budget.block()),
+                        rows: self.right.read(self.join.right_width, self.table.budget.block_size()),
                         batch: RowBatch::default(),
                         row: 0,
                         first: 0,
@@ -147,9 +148,9 @@ impl BlockNestedLoop {
     }
 
     /// Loads the next block of left rows.
-    async fn load(&mut self, cx: &mut Cx<'_>) -> SqlResult<()> {
+    async fn load(&mut self, cx: &mut ExecCx<'_>) -> SqlResult<()> {
         self.matched.clear();
-        self.table = Table::new(self.table.budget.another());
+        self.table = Table::new(self.table.budget.empty_with_same_limit());
         loop {
             self.load_rest(cx)?;
             if self.is_full() {
@@ -167,7 +168,7 @@ impl BlockNestedLoop {
     }
 
     /// Moves pending left rows into the block until it is full.
-    fn load_rest(&mut self, cx: &Cx<'_>) -> SqlResult<()> {
+    fn load_rest(&mut self, cx: &ExecCx<'_>) -> SqlResult<()> {
         let eval = cx.eval_context();
         while !self.is_full()
             && let Some(row) = self.rest.pop()
@@ -188,7 +189,7 @@ impl Passing {
         join: &Join,
         table: &Table,
         (matched, found): (&mut [bool], &mut [bool]),
-        cx: &Cx<'_>,
+        cx: &ExecCx<'_>,
         out: &mut RowBatch,
     ) -> SqlResult<bool> {
         let (eval, mut pace) = (cx.eval_context(), YieldCheck::default());

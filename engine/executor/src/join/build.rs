@@ -14,7 +14,7 @@ use sextant_values::{Datum, SqlResult};
 use super::key_filter::SpilledKeyFilter;
 use super::rows::JoinRows;
 use super::table::Table;
-use crate::Cx;
+use crate::ExecCx;
 use crate::spill::{LEVELS, PARTITIONS, Partitions, Source, SpilledRun, Spool, hash_of, partition};
 
 /// Whether the right rows fit in memory, if necessary by spilling partitions.
@@ -66,7 +66,7 @@ impl Build {
         Build { join, table: Table::new(budget), level, rows: 0, dividing: None, rest: Vec::new() }
     }
 
-    pub(super) async fn take(&mut self, batch: RowBatch, cx: &Cx<'_>) -> SqlResult<Fit> {
+    pub(super) async fn take(&mut self, batch: RowBatch, cx: &ExecCx<'_>) -> SqlResult<Fit> {
         let mut rows = batch.into_rows();
         while let Some(need) = self.take_some(&mut rows, cx)? {
             match need {
@@ -90,7 +90,7 @@ impl Build {
     fn take_some(
         &mut self,
         rows: &mut impl Iterator<Item = Vec<Datum>>,
-        cx: &Cx<'_>,
+        cx: &ExecCx<'_>,
     ) -> SqlResult<Option<Need>> {
         let (eval, mut pace) = (cx.eval_context(), YieldCheck::default());
         loop {
@@ -169,14 +169,14 @@ impl Build {
 
     /// Discards the in-memory rows, which the caller already has on disk, and returns a fresh memory budget.
     pub(super) fn into_budget(self) -> Budget {
-        self.table.budget.another()
+        self.table.budget.empty_with_same_limit()
     }
 
     /// Writes the rows added so far and all remaining rows of `right` to a temporary file.
     pub(super) async fn store(
         mut self,
         mut right: Source,
-        cx: &mut Cx<'_>,
+        cx: &mut ExecCx<'_>,
     ) -> SqlResult<(SpilledRun, Budget)> {
         let mut spool = Spool::new(&self.table.budget)?;
         let mut drain = self.table.drain();

@@ -17,7 +17,7 @@ impl SpilledKeyFilter {
     pub(super) fn new(budget: &mut Budget) -> SpilledKeyFilter {
         let bits = (budget.limit() as u64 / ENTRY * BITS).next_power_of_two().max(u64::BITS.into());
         let words = vec![0; (bits / u64::from(u64::BITS)) as usize];
-        budget.take(size_of_val(&words[..]));
+        budget.charge(size_of_val(&words[..]));
         SpilledKeyFilter { words }
     }
 

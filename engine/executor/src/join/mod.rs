@@ -40,7 +40,7 @@ use sextant_values::SqlResult;
 use self::blocks::BlockNestedLoop;
 use self::build::{Build, Fit};
 use self::probe::Probe;
-use super::Cx;
+use super::ExecCx;
 use super::apply::ApplyNode;
 use super::node::Node;
 use super::scan::ROWS_PER_LOOKUP;
@@ -128,7 +128,7 @@ impl JoinNode {
     }
 
     /// Chooses between index lookups and a hash join by buffering left rows until they end or exceed the threshold.
-    async fn decide(&mut self, lookup: &IndexLookupJoin, cx: &mut Cx<'_>) -> SqlResult<()> {
+    async fn decide(&mut self, lookup: &IndexLookupJoin, cx: &mut ExecCx<'_>) -> SqlResult<()> {
         self.is_decided = true;
         let Some(Pair { left: Side::Node(left), .. }) = self.later.first_mut() else { return Ok(()) };
         let look_up = |left: Node| {
@@ -156,7 +156,7 @@ impl JoinNode {
         Ok(())
     }
 
-    pub(super) async fn next(&mut self, cx: &mut Cx<'_>) -> SqlResult<Option<RowBatch>> {
+    pub(super) async fn next(&mut self, cx: &mut ExecCx<'_>) -> SqlResult<Option<RowBatch>> {
         if !self.is_decided {
             let join = self.join.clone();
             if let Some(lookup) = &join.lookup {
@@ -195,9 +195,9 @@ pub(super) async fn lookup_threshold(lookup: &IndexLookupJoin) -> SqlResult<usiz
 }
 
 /// Reads the right input and, depending on its size, starts a hash probe or a block nested loop.
-async fn begin(join: &Arc<Join>, mut pair: Pair, cx: &mut Cx<'_>) -> SqlResult<Pass> {
+async fn begin(join: &Arc<Join>, mut pair: Pair, cx: &mut ExecCx<'_>) -> SqlResult<Pass> {
     let budget = if join.keys.is_empty() { budget(cx) } else { hash_budget_at(cx, pair.level) };
-    let block = budget.block();
+    let block = budget.block_size();
     let mut build = Build::new(join.clone(), budget, pair.level);
     let mut right = pair.right.source(join.right_width, block);
     let mut fit = Fit::Yes;

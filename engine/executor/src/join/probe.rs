@@ -14,7 +14,7 @@ use super::build::SpilledBuild;
 use super::rows::JoinRows;
 use super::table::Table;
 use super::{Pair, Side};
-use crate::Cx;
+use crate::ExecCx;
 use crate::node::{BATCH, Node};
 use crate::spill::{Partitions, Source, hash_of, partition};
 
@@ -75,7 +75,11 @@ impl Probe {
 
     /// Returns the next batch of joined rows. With `is_on_demand`, it returns a partial batch instead of
     /// reading more left rows.
-    pub(super) async fn next(&mut self, cx: &mut Cx<'_>, is_on_demand: bool) -> SqlResult<Option<RowBatch>> {
+    pub(super) async fn next(
+        &mut self,
+        cx: &mut ExecCx<'_>,
+        is_on_demand: bool,
+    ) -> SqlResult<Option<RowBatch>> {
         let mut out = RowBatch::new(self.join.width());
         loop {
             match self.fill(cx, &mut out)? {
@@ -111,7 +115,7 @@ impl Probe {
         }
     }
 
-    fn fill(&mut self, cx: &Cx<'_>, out: &mut RowBatch) -> SqlResult<Stop> {
+    fn fill(&mut self, cx: &ExecCx<'_>, out: &mut RowBatch) -> SqlResult<Stop> {
         let (eval, mut pace) = (cx.eval_context(), YieldCheck::default());
         while self.row < self.batch.len() {
             if pace.should_yield() {

@@ -54,7 +54,7 @@ impl Table {
                 }
             }
         }
-        self.budget.take(bytes);
+        self.budget.charge(bytes);
         self.rows.push(row);
         self.next.push(END);
     }
@@ -103,11 +103,11 @@ impl Drain {
     pub(super) fn next(&mut self, budget: &mut Budget) -> Option<(&[u8], Vec<Datum>)> {
         if self.at == END {
             let (key, chain) = self.chains.next()?;
-            budget.give(key.len() + KEY);
+            budget.release(key.len() + KEY);
             (self.key, self.at) = (key, chain.first);
         }
         let row = std::mem::take(&mut self.rows[self.at]);
-        budget.give(row_size(&row) + ROW);
+        budget.release(row_size(&row) + ROW);
         self.at = self.next[self.at];
         Some((&self.key, row))
     }

@@ -17,7 +17,9 @@ mod owners;
 mod pages;
 
 pub use calls::run;
-pub use owners::{LargeObjectMetadata, check_owner, find_metadata, find_referencing_role, put_metadata};
+pub use owners::{
+    LargeObjectMetadata, check_owner, find_metadata, find_objects_depending_on_role, put_metadata,
+};
 use sextant_values::{SqlError, sqlstate};
 
 /// Builds the error for a large object that does not exist (42704).

@@ -142,7 +142,7 @@ pub(super) async fn remove(
 }
 
 /// Returns the large objects that a role owns or that name the role in their ACL.
-pub async fn find_referencing_role(
+pub async fn find_objects_depending_on_role(
     view: &CatalogSnapshot,
     snapshot: Snapshot,
     role: u32,

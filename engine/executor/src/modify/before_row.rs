@@ -9,7 +9,7 @@ use sextant_values::{Datum, SqlResult};
 use super::dml::{ModifyKind, ModifyProgress, ModifyTable, RoutedRow, SetClause};
 use super::target::Target;
 use super::triggers::FireTriggers;
-use crate::Cx;
+use crate::ExecCx;
 
 impl ModifyTable {
     /// Updates or deletes a row that has BEFORE ROW triggers. The row is locked first, so that the triggers see its newest
@@ -18,7 +18,7 @@ impl ModifyTable {
         &self,
         triggers: &Triggers,
         target: &Target<'_>,
-        cx: &mut Cx<'_>,
+        cx: &mut ExecCx<'_>,
         changed: &mut ModifyProgress,
     ) -> SqlResult<()> {
         let mut bytes = Vec::new();
@@ -36,10 +36,13 @@ impl ModifyTable {
         triggers: &Triggers,
         target: &Target<'_>,
         old: Vec<Datum>,
-        cx: &mut Cx<'_>,
+        cx: &mut ExecCx<'_>,
         changed: &mut ModifyProgress,
     ) -> SqlResult<()> {
-        let own = target.leaf.merge_with_stored(target.id, &old[..self.table.columns.len()], cx).await?;
+        let own = target
+            .leaf
+            .to_leaf_layout_with_stored_columns(target.id, &old[..self.table.columns.len()], cx)
+            .await?;
         if triggers.before_row(TriggerEventSet::DELETE, Some(&own), None, None, cx).await?.is_none() {
             return Ok(());
         }
@@ -54,7 +57,7 @@ impl ModifyTable {
         target: &Target<'_>,
         sets: &SetClause,
         old: &[Datum],
-        cx: &mut Cx<'_>,
+        cx: &mut ExecCx<'_>,
         changed: &mut ModifyProgress,
     ) -> SqlResult<()> {
         let at = (target.at, target.id);
@@ -73,7 +76,7 @@ impl ModifyTable {
         from: (usize, RowId),
         sets: &SetClause,
         old: &[Datum],
-        cx: &mut Cx<'_>,
+        cx: &mut ExecCx<'_>,
     ) -> SqlResult<Option<RoutedRow>> {
         let row = self.run_update_triggers(triggers, from, sets, old, cx).await?;
         let leaf = self.leaves.get(from.0);
@@ -103,13 +106,14 @@ impl ModifyTable {
         from: (usize, RowId),
         sets: &SetClause,
         old: &[Datum],
-        cx: &mut Cx<'_>,
+        cx: &mut ExecCx<'_>,
     ) -> SqlResult<Option<Vec<Datum>>> {
         let new = self.set_row(sets, old, cx).await?;
         let leaf = self.leaves.get(from.0);
-        let own = leaf.merge_with_stored(from.1, &old[..self.table.columns.len()], cx).await?;
+        let own =
+            leaf.to_leaf_layout_with_stored_columns(from.1, &old[..self.table.columns.len()], cx).await?;
         let set = leaf.to_leaf_columns(&self.set_columns());
-        let new = leaf.merge_with_stored(from.1, &new, cx).await?.into_owned();
+        let new = leaf.to_leaf_layout_with_stored_columns(from.1, &new, cx).await?.into_owned();
         triggers.before_row(TriggerEventSet::UPDATE, Some(&own), Some(new), Some(&set), cx).await
     }
 }

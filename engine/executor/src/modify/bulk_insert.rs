@@ -186,7 +186,7 @@ fn is_about_data(error: &SqlError) -> bool {
 }
 
 /// Takes the ordinal of the row whose buffered key caused the last error, if any.
-pub fn take_failed_row(txn: &mut Transaction) -> Option<u64> {
+pub fn take_failed_row_number(txn: &mut Transaction) -> Option<u64> {
     txn.attached_mut::<PendingIndexKeys>()?.failed.take()
 }
 

@@ -14,7 +14,7 @@ use sextant_values::{Datum, SqlError, SqlResult, sqlstate};
 use super::dml::{ModifyProgress, ModifyTable, OnConflictPlan, SetClause};
 use super::policies::{PolicyRowKind, check_policies};
 use super::target::decode_newest;
-use crate::Cx;
+use crate::ExecCx;
 use crate::node::Node;
 
 impl ModifyTable {
@@ -22,7 +22,7 @@ impl ModifyTable {
         &self,
         mut node: Node,
         conflict: &OnConflictPlan,
-        cx: &mut Cx<'_>,
+        cx: &mut ExecCx<'_>,
         changed: &mut ModifyProgress,
     ) -> SqlResult<()> {
         let one_by_one = self.has_before_insert_triggers();
@@ -46,7 +46,7 @@ impl ModifyTable {
         &self,
         rows: RowBatch,
         conflict: &OnConflictPlan,
-        cx: &mut Cx<'_>,
+        cx: &mut ExecCx<'_>,
         changed: &mut ModifyProgress,
     ) -> SqlResult<()> {
         if rows.is_empty() {
@@ -66,7 +66,7 @@ impl ModifyTable {
         leaf: usize,
         row: Vec<Datum>,
         conflict: &OnConflictPlan,
-        cx: &mut Cx<'_>,
+        cx: &mut ExecCx<'_>,
         changed: &mut ModifyProgress,
     ) -> SqlResult<()> {
         let (table, arbiters) =
@@ -98,7 +98,7 @@ impl ModifyTable {
         row: &[Datum],
         arbiters: &[u32],
         sets: &SetClause,
-        cx: &mut Cx<'_>,
+        cx: &mut ExecCx<'_>,
     ) -> SqlResult<Option<Vec<Datum>>> {
         let (mut bytes, leaf) = (Vec::new(), self.leaves.get(leaf));
         let sets_key =
@@ -134,7 +134,7 @@ impl ModifyTable {
         other: (usize, RowId),
         there: Vec<Datum>,
         (sets, filter): (&SetClause, Option<&Expr>),
-        cx: &mut Cx<'_>,
+        cx: &mut ExecCx<'_>,
         changed: &mut ModifyProgress,
     ) -> SqlResult<()> {
         if let Some(filter) = filter
@@ -148,7 +148,13 @@ impl ModifyTable {
             Some(triggers) => self.run_update_triggers(&triggers, other, sets, &there, cx).await?,
             None => {
                 let new = self.set_row(sets, &there, cx).await?;
-                Some(self.leaves.get(other.0).merge_with_stored(other.1, &new, cx).await?.into_owned())
+                Some(
+                    self.leaves
+                        .get(other.0)
+                        .to_leaf_layout_with_stored_columns(other.1, &new, cx)
+                        .await?
+                        .into_owned(),
+                )
             }
         };
         let Some(new) = new else { return Ok(()) };
@@ -162,7 +168,7 @@ impl ModifyTable {
 }
 
 /// Fails with a serialization error if DO NOTHING, at REPEATABLE READ or above, conflicts with a row version that the snapshot cannot see.
-async fn check_conflict_visible(table: &TableInfo, other: RowId, cx: &mut Cx<'_>) -> SqlResult<()> {
+async fn check_conflict_visible(table: &TableInfo, other: RowId, cx: &mut ExecCx<'_>) -> SqlResult<()> {
     if cx.txn.isolation().uses_transaction_snapshot() {
         let mut snapshot = cx.txn.snapshot();
         // The current statement may have inserted the conflicting row itself.

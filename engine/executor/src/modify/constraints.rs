@@ -4,7 +4,7 @@ use sextant_catalog::{ColumnInfo, RowBatch, TableInfo};
 use sextant_query::bind::{BoundCheck, PartitionConstraint, RowConstraints};
 use sextant_values::{Datum, FormatContext, SqlError, SqlResult, sqlstate, to_text};
 
-use crate::Cx;
+use crate::ExecCx;
 
 /// Computes the generated columns of a new row and checks the table's constraints.
 #[expect(
@@ -13,21 +13,21 @@ use crate::Cx;
 )]
 pub trait EnforceConstraints {
     /// Computes the generated columns of a row.
-    async fn complete(&self, row: &mut [Datum], cx: &mut Cx<'_>) -> SqlResult<()>;
+    async fn complete(&self, row: &mut [Datum], cx: &mut ExecCx<'_>) -> SqlResult<()>;
 
     /// Computes the generated columns of every row in a batch.
-    async fn complete_all(&self, rows: RowBatch, cx: &mut Cx<'_>) -> SqlResult<RowBatch>;
+    async fn complete_all(&self, rows: RowBatch, cx: &mut ExecCx<'_>) -> SqlResult<RowBatch>;
 
     /// Checks the domain constraints of the given columns. Fails with 23502 or 23514.
-    async fn ask_domains(&self, columns: &[usize], row: &[Datum], cx: &mut Cx<'_>) -> SqlResult<()>;
+    async fn ask_domains(&self, columns: &[usize], row: &[Datum], cx: &mut ExecCx<'_>) -> SqlResult<()>;
 
     /// Checks a row whose generated columns are computed. Fails with 23502 for a NOT NULL violation, and with 23514 for a CHECK or
     /// partition constraint violation.
-    async fn ask(&self, table: &TableInfo, row: &[Datum], cx: &mut Cx<'_>) -> SqlResult<()>;
+    async fn ask(&self, table: &TableInfo, row: &[Datum], cx: &mut ExecCx<'_>) -> SqlResult<()>;
 }
 
 impl EnforceConstraints for RowConstraints {
-    async fn complete(&self, row: &mut [Datum], cx: &mut Cx<'_>) -> SqlResult<()> {
+    async fn complete(&self, row: &mut [Datum], cx: &mut ExecCx<'_>) -> SqlResult<()> {
         if self.generated.is_empty() {
             return Ok(());
         }
@@ -41,7 +41,7 @@ impl EnforceConstraints for RowConstraints {
         .await
     }
 
-    async fn complete_all(&self, rows: RowBatch, cx: &mut Cx<'_>) -> SqlResult<RowBatch> {
+    async fn complete_all(&self, rows: RowBatch, cx: &mut ExecCx<'_>) -> SqlResult<RowBatch> {
         if self.generated.is_empty() {
             return Ok(rows);
         }
@@ -53,7 +53,7 @@ impl EnforceConstraints for RowConstraints {
         Ok(whole)
     }
 
-    async fn ask_domains(&self, columns: &[usize], row: &[Datum], cx: &mut Cx<'_>) -> SqlResult<()> {
+    async fn ask_domains(&self, columns: &[usize], row: &[Datum], cx: &mut ExecCx<'_>) -> SqlResult<()> {
         if self.domains.is_empty() {
             return Ok(());
         }
@@ -64,7 +64,7 @@ impl EnforceConstraints for RowConstraints {
         .await
     }
 
-    async fn ask(&self, table: &TableInfo, row: &[Datum], cx: &mut Cx<'_>) -> SqlResult<()> {
+    async fn ask(&self, table: &TableInfo, row: &[Datum], cx: &mut ExecCx<'_>) -> SqlResult<()> {
         if let Some(error) = &self.broken {
             return Err(error.clone());
         }
@@ -115,7 +115,7 @@ pub async fn check_row(
     table: &TableInfo,
     checks: &[BoundCheck],
     row: &[Datum],
-    cx: &mut Cx<'_>,
+    cx: &mut ExecCx<'_>,
 ) -> SqlResult<()> {
     if checks.is_empty() {
         return Ok(());
@@ -136,7 +136,7 @@ pub(crate) async fn check_views(
     table: &TableInfo,
     checks: &[BoundCheck],
     row: &[Datum],
-    cx: &mut Cx<'_>,
+    cx: &mut ExecCx<'_>,
 ) -> SqlResult<()> {
     for BoundCheck { name, condition } in checks {
         if !cx.eval_with_retry(&mut |eval| condition.is_true(row, eval)).await? {

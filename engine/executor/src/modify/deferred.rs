@@ -13,7 +13,7 @@ use sextant_tables::yielding;
 use sextant_values::{Datum, SqlError, SqlResult};
 
 use super::foreign_keys::{check_not_referenced, lock_referenced_row_if_used};
-use crate::{AfterRowEvent, Cx};
+use crate::{AfterRowEvent, ExecCx};
 
 /// A queued foreign key check or constraint trigger call.
 pub enum DeferredCheck {
@@ -53,7 +53,7 @@ pub(crate) fn has_checks(txn: &Transaction) -> bool {
 }
 
 /// Runs the queued constraint checks that are due at the end of a statement.
-pub async fn end_statement(cx: &mut Cx<'_>) -> SqlResult<()> {
+pub async fn end_statement(cx: &mut ExecCx<'_>) -> SqlResult<()> {
     let checks = match cx.txn.attached_mut::<DeferredChecks>() {
         None => return Ok(()),
         Some(deferred) => deferred.take_statement_checks(),
@@ -62,7 +62,7 @@ pub async fn end_statement(cx: &mut Cx<'_>) -> SqlResult<()> {
 }
 
 /// Runs checks that have become due.
-pub async fn run_checks(checks: Vec<Arc<dyn PendingCheck>>, cx: &mut Cx<'_>) -> SqlResult<()> {
+pub async fn run_checks(checks: Vec<Arc<dyn PendingCheck>>, cx: &mut ExecCx<'_>) -> SqlResult<()> {
     let mut links = CurrentLinks::default();
     for check in checks {
         yielding::yield_if_due().await;
@@ -105,10 +105,10 @@ impl CurrentLinks {
     fn get(
         &mut self,
         queued: &Arc<ForeignKeyLink>,
-        cx: &mut Cx<'_>,
+        cx: &mut ExecCx<'_>,
     ) -> SqlResult<Option<Arc<ForeignKeyLink>>> {
         let view = cx.db.catalog.view(Some(cx.txn));
-        if queued.validity.holds_in(&view) {
+        if queued.validity.revalidate(&view) {
             return Ok(Some(queued.clone()));
         }
         if view.version != self.catalog_version {

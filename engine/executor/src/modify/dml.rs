@@ -32,7 +32,7 @@ use super::self_modified::check_unchanged;
 use super::target::{Target, TargetRows, TargetVersion, constraint_columns, lock_for, sees_all};
 use super::triggers::FireTriggers;
 use crate::node::{Node, project};
-use crate::{Cx, PendingCteEvents};
+use crate::{ExecCx, PendingCteEvents};
 
 /// The plan of an INSERT, UPDATE, DELETE or MERGE statement.
 #[derive(Debug)]
@@ -244,7 +244,7 @@ impl ModifyTable {
     /// Modifies the rows. Also returns the foreign key work and AFTER triggers, which the caller must still run.
     pub(crate) async fn modify_rows(
         &self,
-        cx: &mut Cx<'_>,
+        cx: &mut ExecCx<'_>,
         watch: Option<&Instrumentation>,
         earlier: &PendingCteEvents<'_>,
     ) -> SqlResult<(ModifyResult, AfterEventQueue)> {
@@ -289,7 +289,7 @@ impl ModifyTable {
     }
 
     /// Fires BEFORE INSERT row triggers, and returns the rows that remain to be inserted.
-    pub(crate) async fn before_insert(&self, rows: RowBatch, cx: &mut Cx<'_>) -> SqlResult<RowBatch> {
+    pub(crate) async fn before_insert(&self, rows: RowBatch, cx: &mut ExecCx<'_>) -> SqlResult<RowBatch> {
         let mut left = RowBatch::new(rows.width());
         for row in rows.into_rows() {
             let at = self.leaves.route(&row)?;
@@ -301,7 +301,7 @@ impl ModifyTable {
             let own = leaf.to_leaf_layout(&row).into_owned();
             if let Some(new) = triggers.before_row(TriggerEventSet::INSERT, None, Some(own), None, cx).await?
             {
-                self.leaves.check_triggered_row(triggers, at, &row, &new)?;
+                self.leaves.check_partition_after_triggers(triggers, at, &row, &new)?;
                 left.push(leaf.to_target_layout(new));
             }
         }
@@ -331,12 +331,12 @@ impl ModifyTable {
     /// Runs the statement with instrumentation for EXPLAIN ANALYZE.
     pub(crate) async fn run_instrumented(
         &self,
-        cx: &mut Cx<'_>,
+        cx: &mut ExecCx<'_>,
         watch: &Instrumentation,
         before: PendingCteEvents<'_>,
     ) -> SqlResult<()> {
         let seen = watch.node_statistics(self.place());
-        let mut cx = Cx { spill: seen.spill(), ..cx.reborrow() };
+        let mut cx = ExecCx { spill: seen.spill(), ..cx.reborrow() };
         let began = seen.begin_call();
         let changed = self.run(&mut cx, Some(watch), before).await?;
         let given = if self.returning.is_empty() { 0 } else { changed.count };
@@ -346,7 +346,7 @@ impl ModifyTable {
 
     async fn change_rows(
         &self,
-        cx: &mut Cx<'_>,
+        cx: &mut ExecCx<'_>,
         watch: Option<&Instrumentation>,
         changed: &mut ModifyProgress,
     ) -> SqlResult<()> {
@@ -397,7 +397,7 @@ impl ModifyTable {
     }
 
     /// Records that the statement changes a row, if a join or another part of the statement may encounter the row again.
-    fn record_modified(&self, leaf: &LeafTable, id: RowId, cx: &Cx<'_>) {
+    fn record_modified(&self, leaf: &LeafTable, id: RowId, cx: &ExecCx<'_>) {
         let may_repeat = match &self.kind {
             ModifyKind::Update(rows, _) | ModifyKind::Delete(rows) => rows.may_repeat(),
             ModifyKind::Merge(_) => true,
@@ -414,14 +414,14 @@ impl ModifyTable {
         (from, id): (usize, RowId),
         old: &[Datum],
         (to, mut new): RoutedRow,
-        cx: &mut Cx<'_>,
+        cx: &mut ExecCx<'_>,
         changed: &mut ModifyProgress,
     ) -> SqlResult<()> {
         let (old, beside) = old.split_at(self.table.columns.len());
         let leaf = self.leaves.get(from);
         check_unchanged(&leaf.table, id, self.verb(), cx).await?;
         self.record_modified(leaf, id, cx);
-        let old = leaf.merge_with_stored(id, old, cx).await?;
+        let old = leaf.to_leaf_layout_with_stored_columns(id, old, cx).await?;
         let mut place = None;
         if from == to {
             relation::update(cx.txn, &leaf.table, id, &old, &new).await?;
@@ -465,13 +465,13 @@ impl ModifyTable {
         &self,
         (from, id): (usize, RowId),
         old: Vec<Datum>,
-        cx: &mut Cx<'_>,
+        cx: &mut ExecCx<'_>,
         changed: &mut ModifyProgress,
     ) -> SqlResult<()> {
         let leaf = self.leaves.get(from);
         check_unchanged(&leaf.table, id, self.verb(), cx).await?;
         self.record_modified(leaf, id, cx);
-        let own = leaf.merge_with_stored(id, &old[..self.table.columns.len()], cx).await?;
+        let own = leaf.to_leaf_layout_with_stored_columns(id, &old[..self.table.columns.len()], cx).await?;
         leaf.table.store.delete(cx.txn, id).await?;
         changed.count += 1;
         self.note(from, changed, Some(&own), None, cx).await?;
@@ -485,7 +485,7 @@ impl ModifyTable {
         changed: &mut ModifyProgress,
         old: Option<&[Datum]>,
         new: Option<&[Datum]>,
-        cx: &mut Cx<'_>,
+        cx: &mut ExecCx<'_>,
     ) -> SqlResult<()> {
         let triggers = self.referential.triggers.get(&self.table.oid);
         changed.keys.record_transition_row(
@@ -497,7 +497,12 @@ impl ModifyTable {
         changed.keys.record_row_change(&self.referential, self.leaves.get(leaf).table.oid, old, new, cx).await
     }
 
-    async fn run_insert(&self, node: Node, cx: &mut Cx<'_>, changed: &mut ModifyProgress) -> SqlResult<()> {
+    async fn run_insert(
+        &self,
+        node: Node,
+        cx: &mut ExecCx<'_>,
+        changed: &mut ModifyProgress,
+    ) -> SqlResult<()> {
         let result = self.insert_from(node, cx, changed).await;
         if bulk_insert::has_pending_keys(cx.txn) {
             Box::pin(bulk_insert::finish(cx.txn, result)).await
@@ -509,7 +514,7 @@ impl ModifyTable {
     async fn insert_from(
         &self,
         mut node: Node,
-        cx: &mut Cx<'_>,
+        cx: &mut ExecCx<'_>,
         changed: &mut ModifyProgress,
     ) -> SqlResult<()> {
         let one_by_one = self.has_before_insert_triggers();
@@ -533,7 +538,7 @@ impl ModifyTable {
     async fn insert_rows(
         &self,
         rows: RowBatch,
-        cx: &mut Cx<'_>,
+        cx: &mut ExecCx<'_>,
         changed: &mut ModifyProgress,
     ) -> SqlResult<()> {
         if rows.is_empty() {
@@ -559,7 +564,7 @@ impl ModifyTable {
         &self,
         leaf: usize,
         rows: RowBatch,
-        cx: &mut Cx<'_>,
+        cx: &mut ExecCx<'_>,
         changed: &mut ModifyProgress,
     ) -> SqlResult<()> {
         changed.count += rows.len() as u64;
@@ -589,7 +594,7 @@ impl ModifyTable {
         target: &Target<'_>,
         sets: &SetClause,
         bytes: &mut Vec<u8>,
-        cx: &mut Cx<'_>,
+        cx: &mut ExecCx<'_>,
     ) -> SqlResult<Option<(Vec<Datum>, RoutedRow)>> {
         if sets.keys.is_empty() && !self.leaves.has_child_tables() {
             let Some(old) = target.lock(RowLock::NoKeyUpdate, bytes, cx).await? else { return Ok(None) };
@@ -636,7 +641,7 @@ impl ModifyTable {
         sets: &SetClause,
         (old, lock): (Vec<Datum>, RowLock),
         bytes: &mut Vec<u8>,
-        cx: &mut Cx<'_>,
+        cx: &mut ExecCx<'_>,
     ) -> SqlResult<Option<(Vec<Datum>, RoutedRow)>> {
         let new = self.new_row((target.at, target.id), sets, &old, cx).await?;
         let stronger = self.lock_for(sets, target.leaf, &old, &new);
@@ -652,7 +657,7 @@ impl ModifyTable {
         from: (usize, RowId),
         sets: &SetClause,
         old: &[Datum],
-        cx: &mut Cx<'_>,
+        cx: &mut ExecCx<'_>,
     ) -> SqlResult<RoutedRow> {
         let new = self.set_row(sets, old, cx).await?;
         self.leaves.route_and_validate(new, Some(from), &self.policy_checks.updated, cx).await
@@ -663,7 +668,7 @@ impl ModifyTable {
         &self,
         sets: &SetClause,
         old: &[Datum],
-        cx: &mut Cx<'_>,
+        cx: &mut ExecCx<'_>,
     ) -> SqlResult<Vec<Datum>> {
         let mut new = old[..self.table.columns.len()].to_vec();
         cx.eval_with_retry(&mut |eval| {
@@ -681,7 +686,7 @@ impl ModifyTable {
 async fn returned_one(
     returning: &[Expr],
     row: Vec<Datum>,
-    cx: &mut Cx<'_>,
+    cx: &mut ExecCx<'_>,
     changed: &mut ModifyProgress,
 ) -> SqlResult<()> {
     if returning.is_empty() {
@@ -695,7 +700,7 @@ async fn returned_one(
 async fn returned(
     returning: &[Expr],
     rows: &RowBatch,
-    cx: &mut Cx<'_>,
+    cx: &mut ExecCx<'_>,
     changed: &mut ModifyProgress,
 ) -> SqlResult<()> {
     let mut done = 0;

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use sextant_catalog::{RowBatch, TriggerEventSet, TriggerFiringTime};
-use sextant_query::bind::{BoundInsteadOf, Triggers};
+use sextant_query::bind::{BoundInsteadOfDml, Triggers};
 use sextant_query::expr::Expr;
 use sextant_query::plan;
 use sextant_query::plan::Plan;
@@ -14,7 +14,7 @@ use sextant_values::SqlResult;
 use super::dml::ModifyResult;
 use super::returned::ReturnedRowsBuilder;
 use super::triggers::FireTriggers;
-use crate::Cx;
+use crate::ExecCx;
 use crate::node::{Node, project};
 
 /// The plan of a statement that modifies a view through INSTEAD OF triggers.
@@ -28,8 +28,8 @@ pub struct InsteadOfPlan {
 }
 
 impl InsteadOfPlan {
-    pub fn new(bound: BoundInsteadOf, rewrites: RewriteMode) -> InsteadOfPlan {
-        let BoundInsteadOf { triggers, event, assigned_columns, rel, returning } = bound;
+    pub fn new(bound: BoundInsteadOfDml, rewrites: RewriteMode) -> InsteadOfPlan {
+        let BoundInsteadOfDml { triggers, event, assigned_columns, rel, returning } = bound;
         InsteadOfPlan {
             triggers,
             event,
@@ -40,7 +40,7 @@ impl InsteadOfPlan {
     }
 
     /// Runs the statement, firing the INSTEAD OF triggers for each row.
-    pub async fn run(&self, cx: &mut Cx<'_>) -> SqlResult<ModifyResult> {
+    pub async fn run(&self, cx: &mut ExecCx<'_>) -> SqlResult<ModifyResult> {
         let (triggers, event) = (&self.triggers, self.event);
         let (mut count, mut returned) = (0, ReturnedRowsBuilder::new(self.returning.len()));
         triggers.statement(TriggerFiringTime::Before, event, Some(&self.assigned_columns), None, cx).await?;

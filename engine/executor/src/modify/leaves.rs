@@ -13,7 +13,7 @@ use sextant_values::{Datum, SqlError, SqlResult, sqlstate};
 use super::constraints::{EnforceConstraints, check_bound, outside_bound};
 use super::moving::trigger_moved_row_error;
 use super::policies::{PolicyRowKind, check_policies};
-use crate::Cx;
+use crate::ExecCx;
 
 /// A table that stores rows of a statement's target: the target itself, a leaf partition or a child table.
 #[derive(Debug)]
@@ -53,11 +53,11 @@ impl LeafTable {
 
     /// Converts new values for the existing row `id` to this table's layout. Columns that the target table lacks keep their stored
     /// values.
-    pub async fn merge_with_stored<'r>(
+    pub async fn to_leaf_layout_with_stored_columns<'r>(
         &self,
         id: RowId,
         row: &'r [Datum],
-        cx: &mut Cx<'_>,
+        cx: &mut ExecCx<'_>,
     ) -> SqlResult<Cow<'r, [Datum]>> {
         let Some(columns) = self.columns.as_ref().filter(|_| self.has_more) else {
             return Ok(self.to_leaf_layout(row));
@@ -170,7 +170,7 @@ impl TargetLeafTables {
     /// Checks that a row still belongs to partition `at` after that partition's BEFORE INSERT triggers.
     /// `proposed` is the row before the triggers, in the target's layout, and `new` is the row that they
     /// returned.
-    pub fn check_triggered_row(
+    pub fn check_partition_after_triggers(
         &self,
         triggers: &Triggers,
         at: usize,
@@ -193,11 +193,11 @@ impl TargetLeafTables {
         row: Vec<Datum>,
         from: Option<(usize, RowId)>,
         policies: &[PolicyCheck],
-        cx: &mut Cx<'_>,
+        cx: &mut ExecCx<'_>,
     ) -> SqlResult<(usize, Vec<Datum>)> {
         let (at, mut own) = match from {
             Some((from, id)) if self.is_inheritance_parent() => {
-                (from, self.all[from].merge_with_stored(id, &row, cx).await?.into_owned())
+                (from, self.all[from].to_leaf_layout_with_stored_columns(id, &row, cx).await?.into_owned())
             }
             _ => {
                 let at = self.route(&row)?;
@@ -222,7 +222,7 @@ impl TargetLeafTables {
         at: usize,
         mut own: Vec<Datum>,
         policies: &[PolicyCheck],
-        cx: &mut Cx<'_>,
+        cx: &mut ExecCx<'_>,
     ) -> SqlResult<(usize, Vec<Datum>)> {
         self.complete_in_leaf(at, &mut own, policies, cx).await?;
         self.all[at].rules.ask(&self.all[at].table, &own, cx).await?;
@@ -235,7 +235,7 @@ impl TargetLeafTables {
         at: usize,
         own: &mut [Datum],
         policies: &[PolicyCheck],
-        cx: &mut Cx<'_>,
+        cx: &mut ExecCx<'_>,
     ) -> SqlResult<()> {
         let leaf = &self.all[at];
         leaf.rules.complete(own, cx).await?;
@@ -251,7 +251,7 @@ impl TargetLeafTables {
         &self,
         rows: RowBatch,
         policies: &[PolicyCheck],
-        cx: &mut Cx<'_>,
+        cx: &mut ExecCx<'_>,
     ) -> SqlResult<Vec<(usize, RowBatch)>> {
         if !self.has_child_tables() {
             let leaf = &self.all[0];

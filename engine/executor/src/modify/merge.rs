@@ -17,7 +17,7 @@ use sextant_values::{Datum, SqlError, SqlResult, sqlstate};
 use super::dml::{ModifyProgress, ModifyTable, SetClause};
 use super::policies::{PolicyRowKind, check_policies};
 use super::target::{Target, TargetRows, TargetVersion};
-use crate::Cx;
+use crate::ExecCx;
 
 /// A planned MERGE.
 #[derive(Debug)]
@@ -81,7 +81,7 @@ impl Merge {
     }
 
     /// Returns the action of the first WHEN clause that applies to a joined row.
-    async fn action(&self, matched: bool, row: &[Datum], cx: &mut Cx<'_>) -> SqlResult<&Action> {
+    async fn action(&self, matched: bool, row: &[Datum], cx: &mut ExecCx<'_>) -> SqlResult<&Action> {
         for (_, condition, action) in self.whens.iter().filter(|(of, ..)| *of == matched) {
             let applies = match condition {
                 Some(condition) => cx.eval_with_retry(&mut |eval| condition.is_true(row, eval)).await?,
@@ -99,7 +99,7 @@ impl ModifyTable {
     pub(crate) async fn run_merge(
         &self,
         merge: &Merge,
-        cx: &mut Cx<'_>,
+        cx: &mut ExecCx<'_>,
         watch: Option<&Instrumentation>,
         changed: &mut ModifyProgress,
     ) -> SqlResult<()> {
@@ -121,7 +121,7 @@ impl ModifyTable {
     }
 
     /// Checks that row-level security allows the action on a target row.
-    async fn ask_target(&self, action: &Action, row: &[Datum], cx: &mut Cx<'_>) -> SqlResult<()> {
+    async fn ask_target(&self, action: &Action, row: &[Datum], cx: &mut ExecCx<'_>) -> SqlResult<()> {
         let checks = match action {
             Action::Update(_) => &self.policy_checks.to_update,
             Action::Delete => &self.policy_checks.to_delete,
@@ -136,7 +136,7 @@ impl ModifyTable {
         merge: &Merge,
         at: (usize, RowId),
         seen: &[Datum],
-        cx: &mut Cx<'_>,
+        cx: &mut ExecCx<'_>,
         changed: &mut ModifyProgress,
     ) -> SqlResult<bool> {
         let mut row = seen.to_vec();
@@ -200,7 +200,7 @@ impl ModifyTable {
         triggers: &Triggers,
         at: (usize, RowId),
         (seen, action): (&[Datum], &Action),
-        cx: &mut Cx<'_>,
+        cx: &mut ExecCx<'_>,
         changed: &mut ModifyProgress,
     ) -> SqlResult<bool> {
         let target = Target {
@@ -240,7 +240,7 @@ impl ModifyTable {
         &self,
         values: &[Expr],
         beside: &[Datum],
-        cx: &mut Cx<'_>,
+        cx: &mut ExecCx<'_>,
         changed: &mut ModifyProgress,
     ) -> SqlResult<()> {
         let row: Vec<Datum> = cx

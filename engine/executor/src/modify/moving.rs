@@ -9,7 +9,7 @@ use super::constraints::{EnforceConstraints, outside_bound};
 use super::foreign_keys::AfterEventQueue;
 use super::self_modified::check_unchanged;
 use super::triggers::FireTriggers;
-use crate::Cx;
+use crate::ExecCx;
 
 /// Moves a locked row to another partition, and returns its new id and values. As in PostgreSQL, triggers see a DELETE and an
 /// INSERT. Returns `None` if a trigger skips the row. `stays` checks that a row modified by a trigger still belongs to the
@@ -19,7 +19,7 @@ pub(crate) async fn move_row(
     (from, id, old): (&TableInfo, RowId, &[Datum]),
     (to, rules, mut new): (&TableInfo, &RowConstraints, Vec<Datum>),
     stays: &(dyn Fn(&[Datum]) -> SqlResult<bool> + Sync),
-    cx: &mut Cx<'_>,
+    cx: &mut ExecCx<'_>,
     made: &mut AfterEventQueue,
 ) -> SqlResult<Option<(RowId, Vec<Datum>)>> {
     let before = |table: &TableInfo, event| {
@@ -54,7 +54,7 @@ fn refuse_leaving_referenced_table(
     referential: &ForeignKeyGraph,
     from: &TableInfo,
     to: &TableInfo,
-    cx: &Cx<'_>,
+    cx: &ExecCx<'_>,
 ) -> SqlResult<()> {
     let incoming = |table: &TableInfo| {
         referential.tables.get(&table.oid).into_iter().flat_map(|linked| &linked.incoming)

@@ -4,7 +4,7 @@ use sextant_catalog::TableInfo;
 use sextant_query::bind::PolicyCheck;
 use sextant_values::{Datum, SqlError, SqlResult, sqlstate};
 
-use crate::Cx;
+use crate::ExecCx;
 
 /// The kind of row being checked, which determines the error message.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -22,7 +22,7 @@ pub(crate) async fn check_policies(
     table: &TableInfo,
     checks: &[PolicyCheck],
     (row, asked): (&[Datum], PolicyRowKind),
-    cx: &mut Cx<'_>,
+    cx: &mut ExecCx<'_>,
 ) -> SqlResult<()> {
     for check in checks {
         if cx.eval_with_retry(&mut |eval| check.condition.is_true(row, eval)).await? {

@@ -11,7 +11,7 @@ use sextant_values::{Datum, FormatContext, SqlError, SqlResult, SqlType, sqlstat
 
 use super::bulk_insert;
 use super::returned::ReturnedRowsBuilder;
-use crate::Cx;
+use crate::ExecCx;
 use crate::node::Node;
 
 /// A sparse bitmap of row ids.
@@ -43,7 +43,7 @@ pub async fn refresh_concurrently(
     table: &Arc<TableInfo>,
     key: &IndexInfo,
     plan: &Plan,
-    cx: &mut Cx<'_>,
+    cx: &mut ExecCx<'_>,
 ) -> SqlResult<()> {
     let width = table.columns.len();
     let (mut stay, mut come) = (Ids::default(), ReturnedRowsBuilder::new(width));
@@ -82,7 +82,7 @@ async fn same_row(
     table: &TableInfo,
     key: &IndexInfo,
     row: &[Datum],
-    cx: &Cx<'_>,
+    cx: &ExecCx<'_>,
 ) -> SqlResult<Option<RowId>> {
     let values: Vec<Datum> = key.columns.iter().map(|part| part.value(row)).collect::<SqlResult<_>>()?;
     if values.iter().any(Datum::is_null) {

@@ -5,7 +5,7 @@ use sextant_catalog::RowBatch;
 use sextant_tables::spill::Budget;
 use sextant_values::{Datum, SqlResult};
 
-use crate::Cx;
+use crate::ExecCx;
 use crate::node::BATCH;
 use crate::spill::{SpilledRowReader, Spool, budget, row_size};
 
@@ -22,19 +22,19 @@ impl ReturnedRowsBuilder {
         ReturnedRowsBuilder { width, rows: Vec::new(), budget: None, spool: None }
     }
 
-    pub async fn add(&mut self, rows: RowBatch, cx: &Cx<'_>) -> SqlResult<()> {
+    pub async fn add(&mut self, rows: RowBatch, cx: &ExecCx<'_>) -> SqlResult<()> {
         let budget = self.budget.get_or_insert_with(|| budget(cx));
         for row in rows.into_rows() {
             if let Some(spool) = &mut self.spool {
                 spool.push(&row).await?;
                 continue;
             }
-            budget.take(row_size(&row));
+            budget.charge(row_size(&row));
             self.rows.push(row);
             if budget.is_full() {
                 let spool = self.spool.insert(Spool::new(budget)?);
                 for row in std::mem::take(&mut self.rows) {
-                    budget.give(row_size(&row));
+                    budget.release(row_size(&row));
                     spool.push(&row).await?;
                 }
             }
@@ -46,7 +46,7 @@ impl ReturnedRowsBuilder {
     pub async fn finish(self) -> SqlResult<ReturnedRows> {
         Ok(match (self.spool, self.budget) {
             (Some(spool), Some(budget)) => {
-                ReturnedRows::Stored(spool.finish().await?.read(self.width, budget.block()))
+                ReturnedRows::Stored(spool.finish().await?.read(self.width, budget.block_size()))
             }
             _ => ReturnedRows::Memory { width: self.width, rows: self.rows.into_iter() },
         })

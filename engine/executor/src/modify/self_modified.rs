@@ -9,7 +9,7 @@ use sextant_tables::table::{LockOutcome, RowId};
 use sextant_tables::txn::{LockWait, RowLock};
 use sextant_values::{SqlError, SqlResult, sqlstate};
 
-use crate::Cx;
+use crate::ExecCx;
 
 /// The rows that a statement itself has updated or deleted, as a bitmap for each table OID and block of 64
 /// row ids. Command ids cannot identify these rows: after a trigger or function has run a nested statement,
@@ -28,13 +28,18 @@ impl ModifiedRows {
 }
 
 /// Checks that a row which has changed during this statement was changed by the statement itself.
-pub(crate) fn check_own_change(table: &TableInfo, id: RowId, verb: &str, cx: &mut Cx<'_>) -> SqlResult<()> {
+pub(crate) fn check_own_change(
+    table: &TableInfo,
+    id: RowId,
+    verb: &str,
+    cx: &mut ExecCx<'_>,
+) -> SqlResult<()> {
     let is_own = cx.subplan_cache.is_some_and(|cache| cache.modified_rows.contains(table.oid, id));
     if has_run_others(cx) && !is_own { Err(triggered_change(verb)) } else { Ok(()) }
 }
 
 /// Whether other commands, such as those of a trigger, have run since the statement began.
-fn has_run_others(cx: &mut Cx<'_>) -> bool {
+fn has_run_others(cx: &mut ExecCx<'_>) -> bool {
     cx.txn.snapshot().command > cx.snapshot.command
 }
 
@@ -43,7 +48,7 @@ pub(crate) async fn check_unchanged(
     table: &TableInfo,
     id: RowId,
     verb: &str,
-    cx: &mut Cx<'_>,
+    cx: &mut ExecCx<'_>,
 ) -> SqlResult<()> {
     if !has_run_others(cx) {
         return Ok(());

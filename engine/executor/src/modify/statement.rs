@@ -14,7 +14,7 @@ use super::dml::{ModifyKind, ModifyResult, ModifyTable, OnConflictPlan};
 use super::foreign_keys::AfterEventQueue;
 use super::returned::ReturnedRows;
 use super::triggers::{TransitionTables, fire_for_statement};
-use crate::Cx;
+use crate::ExecCx;
 
 /// Data-modifying CTEs that have run, with their queued checks and AFTER triggers. The checks and triggers wait until the whole
 /// statement has modified its rows, because one CTE may delete referenced rows while another part of the statement deletes the
@@ -28,7 +28,7 @@ impl<'c> PendingCteEvents<'c> {
     pub(crate) async fn run_cte(
         &mut self,
         change: &'c ModifyTable,
-        cx: &mut Cx<'_>,
+        cx: &mut ExecCx<'_>,
     ) -> SqlResult<ReturnedRows> {
         let (changed, keys) = change.modify_rows(cx, None, self).await?;
         self.0.push_back((change, keys));
@@ -42,7 +42,7 @@ impl<'c> PendingCteEvents<'c> {
     }
 
     /// Whether triggers, checks or referential actions may be waiting for the end of the statement.
-    pub fn has_work(&self) -> bool {
+    pub fn has_queued_events(&self) -> bool {
         self.0.iter().any(|(_, keys)| !keys.is_empty() || keys.statement.is_some())
     }
 
@@ -57,7 +57,7 @@ impl<'c> PendingCteEvents<'c> {
     }
 
     /// Runs the queued checks and AFTER triggers of all the CTEs.
-    pub async fn run_queued(mut self, cx: &mut Cx<'_>) -> SqlResult<()> {
+    pub async fn run_queued(mut self, cx: &mut ExecCx<'_>) -> SqlResult<()> {
         while let Some((change, keys)) = self.0.pop_front() {
             Box::pin(change.settle(keys, &self, cx)).await?;
         }
@@ -70,7 +70,7 @@ impl ModifyTable {
     /// `before`.
     pub async fn run(
         &self,
-        cx: &mut Cx<'_>,
+        cx: &mut ExecCx<'_>,
         watch: Option<&Instrumentation>,
         before: PendingCteEvents<'_>,
     ) -> SqlResult<ModifyResult> {
@@ -91,7 +91,7 @@ impl ModifyTable {
         &self,
         keys: AfterEventQueue,
         later: &PendingCteEvents<'_>,
-        cx: &mut Cx<'_>,
+        cx: &mut ExecCx<'_>,
     ) -> SqlResult<()> {
         let moved = keys.transition_tables.clone().unwrap_or_default();
         end_statement(keys, &self.referential, cx).await?;
@@ -119,7 +119,7 @@ impl ModifyTable {
         time: TriggerFiringTime,
         moved: Option<&TransitionTables>,
         others: &PendingCteEvents<'_>,
-        cx: &mut Cx<'_>,
+        cx: &mut ExecCx<'_>,
     ) -> SqlResult<()> {
         let set = self.set_columns();
         let mut events = self.events().to_vec();
@@ -141,7 +141,7 @@ impl ModifyTable {
 pub async fn end_statement(
     keys: AfterEventQueue,
     referential: &ForeignKeyGraph,
-    cx: &mut Cx<'_>,
+    cx: &mut ExecCx<'_>,
 ) -> SqlResult<()> {
     deferred::end_statement(cx).await?;
     if !keys.is_empty() {

@@ -14,7 +14,7 @@ use sextant_values::{Datum, SqlError, SqlResult};
 
 use super::leaves::{LeafTable, TargetLeafTables};
 use super::self_modified::check_own_change;
-use crate::Cx;
+use crate::ExecCx;
 use crate::instrument::measured;
 use crate::node::Node;
 use crate::scan::{DecodeRows, Scanner};
@@ -28,12 +28,12 @@ pub enum TargetRows {
     Current(Arc<Scan>, String),
     /// A plan that returns the target's columns, the row id and any extra columns. The expression over those columns
     /// rechecks a concurrently updated row.
-    Joined(Plan, Option<Expr>, ExtraColumns),
+    Joined(Plan, Option<Expr>, TargetRowExtraColumns),
 }
 
 /// Describes the extra columns that follow a target row and its id.
 #[derive(Debug, Clone, Copy)]
-pub struct ExtraColumns {
+pub struct TargetRowExtraColumns {
     /// Whether the OID of the row's partition or child table follows.
     table: bool,
     /// Whether columns from FROM or USING follow.
@@ -75,8 +75,8 @@ impl TargetRows {
                 let last = own + usize::from(divided);
                 let needed = |n| n <= last || looked_at.is_none() || columns.contains(&n);
                 let needed = (0..rel.width()).map(needed).collect();
-                let beside = ExtraColumns { table: divided, others: rel.width() > last + 1 };
-                TargetRows::Joined(plan::plan_columns(rel, needed, rewrites), condition, beside)
+                let beside = TargetRowExtraColumns { table: divided, others: rel.width() > last + 1 };
+                TargetRows::Joined(plan::plan_for_needed_columns(rel, needed, rewrites), condition, beside)
             }
         }
     }
@@ -106,7 +106,7 @@ impl TargetRows {
         leaf: &LeafTable,
         (id, bytes): (RowId, &[u8]),
         seen: &[Datum],
-        cx: &mut Cx<'_>,
+        cx: &mut ExecCx<'_>,
     ) -> SqlResult<Option<Vec<Datum>>> {
         let condition = match self {
             TargetRows::Scan(scan) | TargetRows::Current(scan, _) => {
@@ -132,7 +132,7 @@ impl TargetRowReader {
     pub async fn next(
         &mut self,
         leaves: &TargetLeafTables,
-        cx: &mut Cx<'_>,
+        cx: &mut ExecCx<'_>,
         ids: &mut Vec<Option<(usize, RowId)>>,
     ) -> SqlResult<Option<RowBatch>> {
         ids.clear();
@@ -204,7 +204,7 @@ fn reject_ctid_matches(condition: &mut Expr, id: usize) {
 }
 
 /// Returns the id of the row of `table` on which a cursor is positioned.
-fn current_row(cx: &Cx<'_>, cursor: &str, table: &TableInfo, has_children: bool) -> SqlResult<RowId> {
+fn current_row(cx: &ExecCx<'_>, cursor: &str, table: &TableInfo, has_children: bool) -> SqlResult<RowId> {
     const INVALID_CURSOR_NAME: &str = "34000";
     const INVALID_CURSOR_STATE: &str = "24000";
     let own = cx.ctx.declared_cursor(cursor).cloned();
@@ -257,7 +257,7 @@ pub(crate) async fn decode_newest(
     table: &TableInfo,
     id: RowId,
     bytes: &[u8],
-    cx: &Cx<'_>,
+    cx: &ExecCx<'_>,
 ) -> SqlResult<Vec<Datum>> {
     let newer = cx.db.catalog.with_newest_types(cx.txn, table);
     stored::decode(newer.as_deref().unwrap_or(table), id, bytes, |_| true).await
@@ -275,7 +275,7 @@ impl Target<'_> {
         &self,
         lock: RowLock,
         bytes: &mut Vec<u8>,
-        cx: &mut Cx<'_>,
+        cx: &mut ExecCx<'_>,
     ) -> SqlResult<Option<Vec<Datum>>> {
         Ok(match self.lock_version(lock, bytes, cx).await? {
             TargetVersion::Seen => Some(self.seen.to_vec()),
@@ -288,7 +288,7 @@ impl Target<'_> {
         &self,
         lock: RowLock,
         bytes: &mut Vec<u8>,
-        cx: &mut Cx<'_>,
+        cx: &mut ExecCx<'_>,
     ) -> SqlResult<TargetVersion> {
         let outcome = self.leaf.table.store.lock_row(cx.txn, self.id, lock, LockWait::Block, bytes).await?;
         Ok(match outcome {

@@ -12,7 +12,7 @@ use sextant_values::{Datum, SqlResult};
 
 use super::bulk_insert;
 use super::refresh::are_identical;
-use crate::Cx;
+use crate::ExecCx;
 use crate::modify::deferred::DeferredCheck;
 use crate::routines::TriggerCall;
 
@@ -35,7 +35,7 @@ pub trait FireTriggers {
         old: Option<&[Datum]>,
         new: Option<Vec<Datum>>,
         set: AssignedColumns<'_>,
-        cx: &mut Cx<'_>,
+        cx: &mut ExecCx<'_>,
     ) -> SqlResult<Option<Vec<Datum>>>;
 
     /// Fires a view's INSTEAD OF triggers. Returns the resulting row, or `None` if one returned NULL.
@@ -44,7 +44,7 @@ pub trait FireTriggers {
         event: TriggerEventSet,
         old: Option<&[Datum]>,
         new: Option<&[Datum]>,
-        cx: &mut Cx<'_>,
+        cx: &mut ExecCx<'_>,
     ) -> SqlResult<Option<Vec<Datum>>>;
 
     /// Fires the statement-level triggers.
@@ -54,7 +54,7 @@ pub trait FireTriggers {
         event: TriggerEventSet,
         set: AssignedColumns<'_>,
         moved: Option<&TransitionTables>,
-        cx: &mut Cx<'_>,
+        cx: &mut ExecCx<'_>,
     ) -> SqlResult<()>;
 
     /// Adds a modified row to the statement's transition tables.
@@ -72,7 +72,7 @@ impl FireTriggers for Triggers {
         old: Option<&[Datum]>,
         new: Option<Vec<Datum>>,
         set: AssignedColumns<'_>,
-        cx: &mut Cx<'_>,
+        cx: &mut ExecCx<'_>,
     ) -> SqlResult<Option<Vec<Datum>>> {
         let mut row = new.or_else(|| old.map(<[Datum]>::to_vec)).unwrap_or_default();
         for one in self.matching_triggers(TriggerFiringTime::Before, true, event, set) {
@@ -93,7 +93,7 @@ impl FireTriggers for Triggers {
         event: TriggerEventSet,
         old: Option<&[Datum]>,
         new: Option<&[Datum]>,
-        cx: &mut Cx<'_>,
+        cx: &mut ExecCx<'_>,
     ) -> SqlResult<Option<Vec<Datum>>> {
         let mut row = new.or(old).map(<[Datum]>::to_vec).unwrap_or_default();
         for one in self.matching_triggers(TriggerFiringTime::Instead, true, event, None) {
@@ -112,7 +112,7 @@ impl FireTriggers for Triggers {
         event: TriggerEventSet,
         set: AssignedColumns<'_>,
         moved: Option<&TransitionTables>,
-        cx: &mut Cx<'_>,
+        cx: &mut ExecCx<'_>,
     ) -> SqlResult<()> {
         for one in self.matching_triggers(time, false, event, set) {
             fire_for_statement(self, one, event, moved, cx).await?;
@@ -132,7 +132,7 @@ pub(crate) async fn fire_for_statement(
     one: &BoundTrigger,
     event: TriggerEventSet,
     moved: Option<&TransitionTables>,
-    cx: &mut Cx<'_>,
+    cx: &mut ExecCx<'_>,
 ) -> SqlResult<()> {
     if passes_when(triggers, one, None, None, cx).await? {
         call(triggers, one, event, (None, None), moved, cx).await?;
@@ -146,7 +146,7 @@ async fn passes_when(
     one: &BoundTrigger,
     old: Option<&[Datum]>,
     new: Option<&[Datum]>,
-    cx: &mut Cx<'_>,
+    cx: &mut ExecCx<'_>,
 ) -> SqlResult<bool> {
     let Some(condition) = &one.condition else { return Ok(true) };
     let nulls = vec![Datum::Null; triggers.width];
@@ -160,7 +160,7 @@ async fn call(
     event: TriggerEventSet,
     (old, new): (Option<&[Datum]>, Option<&[Datum]>),
     moved: Option<&TransitionTables>,
-    cx: &mut Cx<'_>,
+    cx: &mut ExecCx<'_>,
 ) -> SqlResult<Option<Vec<Datum>>> {
     let routine = match (&one.does, new) {
         (TriggerAction::Call(routine), _) => routine,
@@ -206,7 +206,7 @@ async fn exclude(
     index: u32,
     old: Option<&[Datum]>,
     new: &[Datum],
-    cx: &mut Cx<'_>,
+    cx: &mut ExecCx<'_>,
 ) -> SqlResult<()> {
     let view = cx.db.catalog.view(Some(cx.txn));
     let Some(table) = view.table(triggers.relation.2) else { return Ok(()) };
@@ -269,7 +269,7 @@ fn event_of(old: Option<&[Datum]>, new: Option<&[Datum]>) -> TriggerEventSet {
 }
 
 /// Whether a constraint trigger is deferred until COMMIT.
-fn is_deferred(one: &BoundTrigger, cx: &Cx<'_>) -> bool {
+fn is_deferred(one: &BoundTrigger, cx: &ExecCx<'_>) -> bool {
     let timing = one.info.timing();
     match cx.txn.attached::<DeferredChecks>() {
         Some(deferred) => deferred.is_deferred(one.info.oid, timing),
@@ -303,7 +303,7 @@ impl AfterRowEvent {
         (old, new): (Option<&[Datum]>, Option<&[Datum]>),
         set: AssignedColumns<'_>,
         before_keys: bool,
-        cx: &mut Cx<'_>,
+        cx: &mut ExecCx<'_>,
     ) -> SqlResult<Option<AfterRowEvent>> {
         let (event, mut places) = (event_of(old, new), Vec::new());
         for one in triggers.matching_triggers(TriggerFiringTime::After, true, event, set) {
@@ -321,7 +321,7 @@ impl AfterRowEvent {
     }
 
     /// Fires the row's AFTER triggers, and queues the deferred ones for COMMIT.
-    pub async fn fire(self, moved: Option<&TransitionTables>, cx: &mut Cx<'_>) -> SqlResult<()> {
+    pub async fn fire(self, moved: Option<&TransitionTables>, cx: &mut ExecCx<'_>) -> SqlResult<()> {
         let (rows, mut later) = ((self.old.as_deref(), self.new.as_deref()), Vec::new());
         for place in &self.places {
             let one = &self.triggers.all[*place];
@@ -342,7 +342,7 @@ impl AfterRowEvent {
     }
 
     /// Fires a deferred trigger, unless it has been dropped.
-    pub(crate) async fn fire_deferred(&self, place: usize, cx: &mut Cx<'_>) -> SqlResult<()> {
+    pub(crate) async fn fire_deferred(&self, place: usize, cx: &mut ExecCx<'_>) -> SqlResult<()> {
         let rows = (self.old.as_deref(), self.new.as_deref());
         let one = &self.triggers.all[place];
         let view = cx.db.catalog.view(Some(cx.txn));

@@ -15,7 +15,7 @@ use sextant_values::inverted::KeyCondition;
 use sextant_values::row::has_large_values;
 
 use super::{DecodeRows, FETCH_MAX, FIRST_ROWS, ROWS_MAX};
-use crate::Cx;
+use crate::ExecCx;
 
 /// A search key is dropped from an AND if it matches more rows than this factor times the rows of the most
 /// selective key.
@@ -162,7 +162,7 @@ impl InvertedScan {
     pub(crate) async fn start(
         scan: &Scan,
         access: &InvertedAccess,
-        cx: &Cx<'_>,
+        cx: &ExecCx<'_>,
     ) -> SqlResult<Option<InvertedScan>> {
         let wanted = {
             let eval = cx.eval_context();
@@ -189,7 +189,7 @@ impl InvertedScan {
     }
 
     /// Reads the next leaf of each posting list that needs one. The first call reads the first leaf of every list.
-    async fn read(&mut self, scan: &Scan, access: &InvertedAccess, cx: &Cx<'_>) -> SqlResult<()> {
+    async fn read(&mut self, scan: &Scan, access: &InvertedAccess, cx: &ExecCx<'_>) -> SqlResult<()> {
         let mut unread = Vec::new();
         self.rows.unread(&mut unread);
         for postings in unread {
@@ -203,7 +203,7 @@ impl InvertedScan {
         &mut self,
         scan: &Scan,
         access: &InvertedAccess,
-        cx: &Cx<'_>,
+        cx: &ExecCx<'_>,
         bytes: &mut Vec<u8>,
         (ids, out): (&mut Vec<RowId>, &mut RowBatch),
     ) -> SqlResult<bool> {

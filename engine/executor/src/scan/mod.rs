@@ -20,7 +20,7 @@ use sextant_values::row::has_large_values;
 use sextant_values::{Datum, SqlError, SqlResult, sqlstate};
 
 use super::lock::lock_row;
-use super::{Cx, EpqTuple};
+use super::{EpqTuple, ExecCx};
 use crate::vectorized::{ROWS, VectorFilter, storage_pushdown};
 
 /// The number of rows in an index scan's first batch. Batches then grow up to `ROWS_MAX`, so little is wasted when few rows are
@@ -129,14 +129,14 @@ impl Scanner {
     }
 
     /// Returns the scan's plan if it can feed a vectorized pipeline, which needs an unstarted sequential scan without row locking.
-    pub(super) fn vectorizable_scan(&self, cx: &Cx<'_>) -> Option<Arc<Scan>> {
+    pub(super) fn vectorizable_scan(&self, cx: &ExecCx<'_>) -> Option<Arc<Scan>> {
         let is_whole = matches!((&self.state, &self.scan.access), (State::Start, AccessPath::Table));
         (is_whole && !self.scan.with_id && self.scan.locking.is_none() && cx.epq_rows.is_empty())
             .then(|| self.scan.clone())
     }
 
     /// Ensures that the buffer has unconsumed rows. Returns false at the end of the table.
-    pub(super) async fn fill(&mut self, cx: &mut Cx<'_>) -> SqlResult<bool> {
+    pub(super) async fn fill(&mut self, cx: &mut ExecCx<'_>) -> SqlResult<bool> {
         if matches!(self.state, State::Start) {
             self.state = start(&self.scan, self.first_rows, cx).await?;
         }
@@ -154,7 +154,7 @@ impl Scanner {
     }
 
     /// Restricts the scan to these half-open ranges of row ids.
-    pub(super) fn read_parts(&mut self, parts: Vec<(RowId, RowId)>, cx: &Cx<'_>) {
+    pub(super) fn read_parts(&mut self, parts: Vec<(RowId, RowId)>, cx: &ExecCx<'_>) {
         let mut parts = parts.into_iter();
         self.state = match parts.next() {
             None => State::Done,
@@ -182,14 +182,14 @@ impl Scanner {
     }
 
     /// Returns the next batch of rows that pass the filter, and puts their row ids in `ids`.
-    pub async fn next(&mut self, cx: &mut Cx<'_>) -> SqlResult<Option<RowBatch>> {
+    pub async fn next(&mut self, cx: &mut ExecCx<'_>) -> SqlResult<Option<RowBatch>> {
         match self.scan.locking {
             Some(locking) => Box::pin(self.next_locked(cx, locking)).await,
             None => self.next_unlocked(cx).await,
         }
     }
 
-    async fn next_unlocked(&mut self, cx: &mut Cx<'_>) -> SqlResult<Option<RowBatch>> {
+    async fn next_unlocked(&mut self, cx: &mut ExecCx<'_>) -> SqlResult<Option<RowBatch>> {
         loop {
             match &mut self.state {
                 State::Start if !cx.epq_rows.is_empty() => {
@@ -239,7 +239,7 @@ impl Scanner {
     }
 
     /// Locks and returns one row at a time, so that LIMIT locks no more rows than it returns (unless a sort lies in between).
-    async fn next_locked(&mut self, cx: &mut Cx<'_>, locking: RowLocking) -> SqlResult<Option<RowBatch>> {
+    async fn next_locked(&mut self, cx: &mut ExecCx<'_>, locking: RowLocking) -> SqlResult<Option<RowBatch>> {
         loop {
             while let Some(id) = self.unlocked.pop() {
                 let mut row = RowBatch::new(self.scan.width());
@@ -258,7 +258,7 @@ impl Scanner {
     }
 }
 
-async fn start(scan: &Scan, first_rows: usize, cx: &Cx<'_>) -> SqlResult<State> {
+async fn start(scan: &Scan, first_rows: usize, cx: &ExecCx<'_>) -> SqlResult<State> {
     if scan.table.materialized.as_ref().is_some_and(|of| !of.populated) {
         let message = format!("materialized view \"{}\" has not been populated", scan.table.name);
         return Err(SqlError::new(sqlstate::OBJECT_NOT_IN_STATE, message)
@@ -292,14 +292,14 @@ async fn start(scan: &Scan, first_rows: usize, cx: &Cx<'_>) -> SqlResult<State> 
 /// Whether a row-independent condition is false, so that no row can match. Such a condition may guard the lookup value, as in `$1
 /// ~ '^\d+$' AND id = $1::int`.
 #[cold]
-fn is_ruled_out(scan: &Scan, cx: &Cx<'_>) -> bool {
+fn is_ruled_out(scan: &Scan, cx: &ExecCx<'_>) -> bool {
     let mut conditions = Vec::new();
     scan.filter.iter().for_each(|filter| filter.clone().collect_conjuncts(&mut conditions));
     conditions.iter().any(|one| one.is_stable() && matches!(one.is_true(&[], &cx.eval_context()), Ok(false)))
 }
 
 /// Whether a list of lookup values is short enough for index lookups to beat the alternative access path.
-async fn prefers_lookups(scan: &Scan, cx: &Cx<'_>) -> SqlResult<bool> {
+async fn prefers_lookups(scan: &Scan, cx: &ExecCx<'_>) -> SqlResult<bool> {
     let AccessPath::Adaptive(access, _) = &scan.access else { return Ok(false) };
     let few = match access.fixed.last() {
         Some(KeyValues::Subquery(n)) => {
@@ -323,9 +323,9 @@ async fn prefers_lookups(scan: &Scan, cx: &Cx<'_>) -> SqlResult<bool> {
 /// Decodes stored rows for a scan and applies its filter.
 pub(crate) trait DecodeRows {
     /// Decodes a row and appends it to `out` if it passes the filter.
-    async fn decode(&self, id: RowId, bytes: &[u8], cx: &Cx<'_>, out: &mut RowBatch) -> SqlResult<bool>;
+    async fn decode(&self, id: RowId, bytes: &[u8], cx: &ExecCx<'_>, out: &mut RowBatch) -> SqlResult<bool>;
 
-    fn decode_whole(&self, id: RowId, bytes: &[u8], cx: &Cx<'_>, out: &mut RowBatch) -> SqlResult<bool>;
+    fn decode_whole(&self, id: RowId, bytes: &[u8], cx: &ExecCx<'_>, out: &mut RowBatch) -> SqlResult<bool>;
 
     /// Decodes a row with out-of-line values and appends it to `out` if it passes the filter. Values that the filter does not read
     /// are fetched only if the row passes. Returns the length of a passing row, including fetched values.
@@ -333,7 +333,7 @@ pub(crate) trait DecodeRows {
         &self,
         id: RowId,
         bytes: &[u8],
-        cx: &Cx<'_>,
+        cx: &ExecCx<'_>,
         out: &mut RowBatch,
     ) -> SqlResult<Option<usize>>;
 
@@ -342,20 +342,20 @@ pub(crate) trait DecodeRows {
         &self,
         id: RowId,
         bytes: &[u8],
-        cx: &Cx<'_>,
+        cx: &ExecCx<'_>,
         out: &mut RowBatch,
     ) -> SqlResult<bool>;
 }
 
 impl DecodeRows for Scan {
-    async fn decode(&self, id: RowId, bytes: &[u8], cx: &Cx<'_>, out: &mut RowBatch) -> SqlResult<bool> {
+    async fn decode(&self, id: RowId, bytes: &[u8], cx: &ExecCx<'_>, out: &mut RowBatch) -> SqlResult<bool> {
         if has_large_values(bytes) {
             return Ok(Box::pin(self.decode_large(id, bytes, cx, out)).await?.is_some());
         }
         self.decode_whole(id, bytes, cx, out)
     }
 
-    fn decode_whole(&self, id: RowId, bytes: &[u8], cx: &Cx<'_>, out: &mut RowBatch) -> SqlResult<bool> {
+    fn decode_whole(&self, id: RowId, bytes: &[u8], cx: &ExecCx<'_>, out: &mut RowBatch) -> SqlResult<bool> {
         let eval = cx.eval_context();
         out.push_with(|data| decode_to(self, id, bytes, &eval, data))
     }
@@ -364,7 +364,7 @@ impl DecodeRows for Scan {
         &self,
         id: RowId,
         bytes: &[u8],
-        cx: &Cx<'_>,
+        cx: &ExecCx<'_>,
         out: &mut RowBatch,
     ) -> SqlResult<Option<usize>> {
         let table = &self.table.store;
@@ -387,7 +387,7 @@ impl DecodeRows for Scan {
         &self,
         id: RowId,
         bytes: &[u8],
-        cx: &Cx<'_>,
+        cx: &ExecCx<'_>,
         out: &mut RowBatch,
     ) -> SqlResult<bool> {
         let Some(table) = cx.db.catalog.with_newest_types(cx.txn, &self.table) else {
@@ -443,7 +443,7 @@ fn decode_any(scan: &Scan, id: RowId, bytes: &[u8], data: &mut Vec<Datum>) -> Sq
 }
 
 /// Returns the row that replaces this table during an EvalPlanQual recheck.
-async fn epq_row(scan: &Scan, cx: &Cx<'_>) -> SqlResult<Option<RowBatch>> {
+async fn epq_row(scan: &Scan, cx: &ExecCx<'_>) -> SqlResult<Option<RowBatch>> {
     let stands_in = cx.epq_rows.iter().find(|instead| instead.alias == scan.alias);
     // Partitions and child tables share an alias, so the row may belong to another of them.
     let Some(EpqTuple::Version(Some((table, id, bytes)))) = stands_in.map(|instead| &instead.row) else {
@@ -457,7 +457,12 @@ async fn epq_row(scan: &Scan, cx: &Cx<'_>) -> SqlResult<Option<RowBatch>> {
 }
 
 /// Decodes buffered rows until they run out, the limit for out-of-line values is reached or the time slice ends.
-async fn take(scan: &Scan, reading: &mut Reading, ids: &mut Vec<RowId>, cx: &Cx<'_>) -> SqlResult<RowBatch> {
+async fn take(
+    scan: &Scan,
+    reading: &mut Reading,
+    ids: &mut Vec<RowId>,
+    cx: &ExecCx<'_>,
+) -> SqlResult<RowBatch> {
     let mut out = RowBatch::new(scan.width());
     ids.clear();
     if take_sifted(scan, reading, ids, &mut out)? {
@@ -511,7 +516,7 @@ fn take_whole(
     taken: &mut usize,
     ids: &mut Vec<RowId>,
     out: &mut RowBatch,
-    cx: &Cx<'_>,
+    cx: &ExecCx<'_>,
 ) -> SqlResult<bool> {
     let (eval, mut pace) = (cx.eval_context(), YieldCheck::default());
     while *taken < batch.len() {
@@ -533,7 +538,7 @@ fn take_whole(
 /// Locks a row and decodes its newest version, if it still passes the filter.
 async fn lock(
     scan: &Scan,
-    cx: &mut Cx<'_>,
+    cx: &mut ExecCx<'_>,
     locking: RowLocking,
     id: RowId,
     bytes: &mut Vec<u8>,
@@ -553,13 +558,13 @@ impl Reading {
     }
 
     /// Configures the table scan with the filter and columns to push down to storage nodes.
-    fn select(&mut self, scan: &Scan, cx: &Cx<'_>) {
+    fn select(&mut self, scan: &Scan, cx: &ExecCx<'_>) {
         let is_forced = cx.ctx.execution_paths().storage_filters == ExecutionPathSwitch::Force;
-        self.scan.offer_pushdown_with(is_forced, || storage_pushdown(scan, cx));
+        self.scan.offer_or_force_pushdown(is_forced, || storage_pushdown(scan, cx));
     }
 
     /// Buffers the next rows. The first call reads only one leaf, because a few rows may be enough.
-    async fn next(&mut self, scan: &Scan, wanted: Option<&Expr>, cx: &Cx<'_>) -> SqlResult<bool> {
+    async fn next(&mut self, scan: &Scan, wanted: Option<&Expr>, cx: &ExecCx<'_>) -> SqlResult<bool> {
         self.taken = 0;
         let is_worth_it = match cx.ctx.execution_paths().vectorized {
             ExecutionPathSwitch::Auto => !self.batch.is_empty(),
@@ -585,7 +590,7 @@ impl IndexState {
     async fn fill(
         &mut self,
         scan: &Scan,
-        cx: &Cx<'_>,
+        cx: &ExecCx<'_>,
         bytes: &mut Vec<u8>,
         ids: &mut Vec<RowId>,
         out: &mut RowBatch,
@@ -641,7 +646,12 @@ impl IndexState {
         }
     }
 
-    async fn next_entries(&mut self, access: &IndexAccess, table: &Table, cx: &Cx<'_>) -> SqlResult<bool> {
+    async fn next_entries(
+        &mut self,
+        access: &IndexAccess,
+        table: &Table,
+        cx: &ExecCx<'_>,
+    ) -> SqlResult<bool> {
         loop {
             self.at = 0;
             if let Some(scan) = &mut self.current {

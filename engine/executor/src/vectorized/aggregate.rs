@@ -139,15 +139,15 @@ impl PartialAggregation {
 
     fn is_full(&mut self) -> bool {
         let of_each: usize = self.totals.iter().map(|total| total.held() + STATE).sum();
-        self.budget.give(usize::MAX);
-        self.budget.take(self.groups.held() + self.groups.len() * of_each);
+        self.budget.release(usize::MAX);
+        self.budget.charge(self.groups.held() + self.groups.len() * of_each);
         self.budget.is_full()
     }
 
     /// Aggregates one chunk of rows. On fallback, none of its rows has been added.
     fn take_some(&mut self, program: &VectorAggregation, batch: &RowBatch, from: usize) -> VectorResult<()> {
         #[cfg(feature = "testing")]
-        super::counters::VECTORIZED.set(super::counters::VECTORIZED.get() + 1);
+        super::counters::VECTORIZED_BATCHES.set(super::counters::VECTORIZED_BATCHES.get() + 1);
         let mut chunk = program.pipeline.chunk(batch, from)?;
         if chunk.len() == 0 {
             return Ok(());

@@ -93,7 +93,7 @@ impl Compiler<'_> {
     /// Evaluates a row-independent expression. Returns `None` if it fails or needs an asynchronous call, which is left to the row
     /// executor.
     fn fixed(&self, expr: &Expr) -> Option<Datum> {
-        if !expr.is_stable() || expr.has_subplan() {
+        if !expr.is_stable() || expr.may_suspend() {
             return None;
         }
         expr.eval(&[], self.eval).ok().map(std::borrow::Cow::into_owned)

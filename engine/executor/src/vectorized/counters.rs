@@ -4,7 +4,7 @@ use std::cell::Cell;
 
 thread_local! {
     /// The number of batches that vectorized code has evaluated.
-    pub static VECTORIZED: Cell<usize> = const { Cell::new(0) };
+    pub static VECTORIZED_BATCHES: Cell<usize> = const { Cell::new(0) };
     /// The number of parallel workers started.
-    pub static WORKERS: Cell<usize> = const { Cell::new(0) };
+    pub static PARALLEL_WORKERS_STARTED: Cell<usize> = const { Cell::new(0) };
 }

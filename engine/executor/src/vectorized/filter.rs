@@ -42,7 +42,7 @@ impl VectorFilter {
     /// executor must filter these rows.
     pub(crate) fn passing(&self, scan: &Scan, batch: &RowBatch, from: usize) -> Option<(Vec<u32>, usize)> {
         #[cfg(feature = "testing")]
-        super::counters::VECTORIZED.set(super::counters::VECTORIZED.get() + 1);
+        super::counters::VECTORIZED_BATCHES.set(super::counters::VECTORIZED_BATCHES.get() + 1);
         let rows = Rows { batch, layout: &scan.table.layout };
         let mut chunk = Chunk::new(rows, from, ROWS);
         let end = from + chunk.len();

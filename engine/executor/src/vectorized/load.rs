@@ -155,7 +155,7 @@ impl<'a> Rows<'a> {
             Ok(false) => {}
             Err(bytes) => return Ok(Found::Other(bytes)),
         }
-        self.layout.offsets().plain_value(bytes, column).map(Found::Bytes).ok_or(RowFallback)
+        self.layout.offsets().plain_row_column_bytes(bytes, column).map(Found::Bytes).ok_or(RowFallback)
     }
 
     #[cold]

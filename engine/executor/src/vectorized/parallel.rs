@@ -18,7 +18,7 @@ use tokio::sync::{Semaphore, SemaphorePermit};
 
 use super::ROWS;
 use super::aggregate::{BatchOutcome, PartialAggregation, VectorAggregation};
-use crate::Cx;
+use crate::ExecCx;
 
 /// The maximum number of row ids in a range. At the start of each range, a worker waits for uncached pages.
 const PIECE: u64 = 256 * ROWS as u64;
@@ -86,7 +86,7 @@ pub(crate) struct ParallelOutcome {
 /// or if no worker is free.
 pub(crate) async fn aggregate_in_parallel(
     program: VectorAggregation,
-    (scan, cx): (&Scan, &Cx<'_>),
+    (scan, cx): (&Scan, &ExecCx<'_>),
     budget: &Budget,
 ) -> SqlResult<Result<ParallelOutcome, VectorAggregation>> {
     let (table, snapshot) = (&scan.table.store, cx.snapshot);
@@ -99,7 +99,8 @@ pub(crate) async fn aggregate_in_parallel(
         return Ok(Err(program));
     }
     #[cfg(feature = "testing")]
-    super::counters::WORKERS.set(super::counters::WORKERS.get() + permits.len());
+    super::counters::PARALLEL_WORKERS_STARTED
+        .set(super::counters::PARALLEL_WORKERS_STARTED.get() + permits.len());
     let workers = permits.len() + 1;
     let piece = PIECE.min(rows / (PIECES * workers as u64) + 1);
     // Each worker starts with a preassigned range.
@@ -116,9 +117,9 @@ pub(crate) async fn aggregate_in_parallel(
         is_over: AtomicBool::new(false),
     });
     let stop = Stop(shared.clone());
-    let other = |(n, permit)| begin(&shared, permit, first_of(n + 1), budget.part(workers));
+    let other = |(n, permit)| begin(&shared, permit, first_of(n + 1), budget.divided_by(workers));
     let others: Vec<_> = permits.into_iter().enumerate().map(other).collect();
-    let mut done = vec![work(&shared, first_of(0), budget.part(workers)).await];
+    let mut done = vec![work(&shared, first_of(0), budget.divided_by(workers)).await];
     for other in others {
         done.push(
             other
@@ -162,7 +163,7 @@ fn begin(
     budget: Budget,
 ) -> tokio::task::JoinHandle<Result<Done, TxnError>> {
     let (shared, runtime) = (shared.clone(), Handle::current());
-    let statement = statement::current();
+    let statement = statement::current_id();
     tokio::task::spawn_blocking(move || {
         let done = runtime.block_on(statement::with_statement_id(statement, work(&shared, first, budget)));
         drop(permit);
@@ -182,7 +183,7 @@ async fn work(shared: &Shared, first: u64, budget: Budget) -> Result<Done, TxnEr
         let end = shared.end.min(from + shared.piece);
         scan.set_range(RowId(from), RowId(end));
         while !shared.is_over.load(Ordering::Relaxed) {
-            scan.offer_pushdown_with(shared.storage_filters == ExecutionPathSwitch::Force, || {
+            scan.offer_or_force_pushdown(shared.storage_filters == ExecutionPathSwitch::Force, || {
                 shared.program.pipeline.storage_selection(shared.storage_filters)
             });
             if !scan.next_rows(&shared.table, &mut batch, ROWS).await? {

@@ -15,10 +15,10 @@ use super::compile::Compiler;
 use super::filter::columns_of;
 use super::pattern::Pattern;
 use super::vector::{Values, Vector, VectorKind};
-use crate::Cx;
+use crate::ExecCx;
 
 /// Returns the columns and filters that a serial scan pushes down to storage, or `None` if storage must send whole pages.
-pub(crate) fn storage_pushdown(scan: &Scan, cx: &Cx<'_>) -> Option<Arc<Selection>> {
+pub(crate) fn storage_pushdown(scan: &Scan, cx: &ExecCx<'_>) -> Option<Arc<Selection>> {
     let mut conditions = Vec::new();
     scan.filter.iter().for_each(|filter| filter.clone().collect_conjuncts(&mut conditions));
     let compiler = Compiler { columns: &columns_of(scan), eval: &cx.eval_context() };

@@ -14,7 +14,7 @@ use sextant_tables::table::TableScan;
 use sextant_values::{Datum, SqlError, SqlResult, SqlType};
 
 use super::{ColumnarJoinTable, Pipeline, PipelineColumn, ROWS};
-use crate::Cx;
+use crate::ExecCx;
 use crate::node::{BATCH, Node};
 use crate::spill::hash_budget;
 
@@ -31,7 +31,7 @@ pub struct LoadedBuildRows {
 }
 
 impl LoadedBuildRows {
-    pub async fn next(&mut self, cx: &mut Cx<'_>) -> SqlResult<Option<RowBatch>> {
+    pub async fn next(&mut self, cx: &mut ExecCx<'_>) -> SqlResult<Option<RowBatch>> {
         if self.done < self.held.len() {
             let rows = self.held.rows(self.done, BATCH);
             let rows = rows.map_err(|_| {
@@ -50,7 +50,7 @@ impl LoadedBuildRows {
 
 /// Builds a pipeline for an unstarted node tree. Also returns the tree's output as expressions over the pipeline's columns. No
 /// right rows are read yet.
-pub(crate) fn pipeline(node: &Node, cx: &Cx<'_>) -> Option<(Pipeline, Vec<Expr>)> {
+pub(crate) fn pipeline(node: &Node, cx: &ExecCx<'_>) -> Option<(Pipeline, Vec<Expr>)> {
     match node {
         Node::Scan(scanner) => {
             let scan = scanner.vectorizable_scan(cx)?;
@@ -156,7 +156,7 @@ fn below(node: &Node) -> Option<&Node> {
 pub(crate) async fn build_hash_tables(
     pipeline: &mut Pipeline,
     node: &mut Node,
-    cx: &mut Cx<'_>,
+    cx: &mut ExecCx<'_>,
 ) -> SqlResult<bool> {
     let count = spine(node).filter(|node| matches!(node, Node::Join(_))).count();
     for n in (0..count).rev() {
@@ -201,7 +201,7 @@ fn right_of(node: &mut Node, above: usize) -> Option<&mut Node> {
 async fn read(
     pipeline: &mut Pipeline,
     input: &mut Node,
-    cx: &mut Cx<'_>,
+    cx: &mut ExecCx<'_>,
 ) -> SqlResult<(bool, Option<RowBatch>)> {
     let limit = hash_budget(cx).limit();
     while let Some(mut batch) = input.next_boxed(cx).await? {
@@ -220,7 +220,12 @@ async fn read(
 }
 
 /// Whether a join has so many left rows that a hash join beats index lookups.
-async fn has_many(pipeline: &Pipeline, node: &mut Node, above: usize, cx: &mut Cx<'_>) -> SqlResult<bool> {
+async fn has_many(
+    pipeline: &Pipeline,
+    node: &mut Node,
+    above: usize,
+    cx: &mut ExecCx<'_>,
+) -> SqlResult<bool> {
     let join = spine(node)
         .filter_map(|node| if let Node::Join(join) = node { join.unstarted_inputs() } else { None })
         .nth(above)

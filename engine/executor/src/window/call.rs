@@ -15,7 +15,7 @@ use sextant_values::{Datum, SqlError, SqlResult};
 
 use super::frame::FrameBounds;
 use super::partition::Partition;
-use crate::Cx;
+use crate::ExecCx;
 use crate::aggregate::user_defined::RunAggregate;
 use crate::aggregate::{state_cx, with_args};
 
@@ -46,7 +46,7 @@ impl Running {
         taken: Range<usize>,
         is_back: bool,
         rows: &mut Partition,
-        cx: &mut Cx<'_>,
+        cx: &mut ExecCx<'_>,
     ) -> SqlResult<bool> {
         if let Some(made) = &call.user_defined {
             return Box::pin(self.take_made(call, made, taken, is_back, rows, cx)).await;
@@ -74,7 +74,7 @@ impl Running {
         taken: Range<usize>,
         is_back: bool,
         rows: &mut Partition,
-        cx: &mut Cx<'_>,
+        cx: &mut ExecCx<'_>,
     ) -> SqlResult<bool> {
         let Some(folded) = self.state.folded() else { return Ok(false) };
         for n in taken {
@@ -89,7 +89,7 @@ impl Running {
         Ok(true)
     }
 
-    async fn result(&mut self, call: &AggregateCall, cx: &mut Cx<'_>) -> SqlResult<Datum> {
+    async fn result(&mut self, call: &AggregateCall, cx: &mut ExecCx<'_>) -> SqlResult<Datum> {
         if let (Some(made), Some(folded)) = (&call.user_defined, self.state.folded()) {
             return Box::pin(folded.outcome(made.active_functions(), (&[], call.types.len()), cx)).await;
         }
@@ -138,7 +138,7 @@ impl WindowCallState {
         call: &WindowCall,
         edges: &FrameBounds,
         rows: &mut Partition,
-        cx: &mut Cx<'_>,
+        cx: &mut ExecCx<'_>,
     ) -> SqlResult<Datum> {
         match call {
             WindowCall::Aggregate(call) => self.aggregate(call, edges, rows, cx).await,
@@ -151,7 +151,7 @@ impl WindowCallState {
         call: &AggregateCall,
         edges: &FrameBounds,
         rows: &mut Partition,
-        cx: &mut Cx<'_>,
+        cx: &mut ExecCx<'_>,
     ) -> SqlResult<Datum> {
         if edges.excluded[0].0 != usize::MAX {
             let mut anew = Running::new(call, 0);
@@ -193,7 +193,7 @@ impl WindowCallState {
         args: &[Expr],
         edges: &FrameBounds,
         rows: &mut Partition,
-        cx: &mut Cx<'_>,
+        cx: &mut ExecCx<'_>,
     ) -> SqlResult<Datum> {
         use WindowFunction as W;
         let at = rows.at;
@@ -247,7 +247,7 @@ impl WindowCallState {
 
     /// Computes `ntile`: returns the current row's bucket number. If the rows do not divide evenly, the first
     /// buckets get one extra row.
-    async fn bucket(&mut self, args: &[Expr], rows: &mut Partition, cx: &mut Cx<'_>) -> SqlResult<Datum> {
+    async fn bucket(&mut self, args: &[Expr], rows: &mut Partition, cx: &mut ExecCx<'_>) -> SqlResult<Datum> {
         if let (None, Some(arg)) = (self.buckets, args.first()) {
             self.buckets = value(arg, rows.at, rows, cx).await?.as_i64();
         }
@@ -269,7 +269,7 @@ fn not_positive(function: &str, code: &'static str) -> SqlError {
 }
 
 /// Evaluates an expression for a row of the partition.
-async fn value(expr: &Expr, row: usize, rows: &mut Partition, cx: &Cx<'_>) -> SqlResult<Datum> {
+async fn value(expr: &Expr, row: usize, rows: &mut Partition, cx: &ExecCx<'_>) -> SqlResult<Datum> {
     let row = rows.row(row).await?;
     expr.eval(row, &cx.eval_context()).map(Cow::into_owned)
 }

@@ -9,7 +9,7 @@ use sextant_query::expr::EvalCx;
 use sextant_values::{Datum, SqlError, SqlResult, USECS_PER_DAY, sqlstate};
 
 use super::partition::Partition;
-use crate::Cx;
+use crate::ExecCx;
 
 /// The evaluated offsets of a frame's start and end.
 pub(super) struct Offsets([Datum; 2]);
@@ -91,7 +91,7 @@ impl FrameBounds {
         frame: &Frame,
         offsets: &Offsets,
         rows: &mut Partition,
-        cx: &mut Cx<'_>,
+        cx: &mut ExecCx<'_>,
     ) -> SqlResult<()> {
         self.start = self.edge(frame, false, &offsets.0[0], rows, cx).await?;
         self.end = self.edge(frame, true, &offsets.0[1], rows, cx).await?.max(self.start);
@@ -113,7 +113,7 @@ impl FrameBounds {
         is_end: bool,
         offset: &Datum,
         rows: &mut Partition,
-        cx: &mut Cx<'_>,
+        cx: &mut ExecCx<'_>,
     ) -> SqlResult<usize> {
         let edge = if is_end { &frame.end } else { &frame.start };
         let (behind, by_rows) = (usize::from(is_end), frame.units == FrameUnits::Rows);
@@ -158,7 +158,7 @@ impl FrameBounds {
         is_end: bool,
         offset: &Datum,
         rows: &mut Partition,
-        cx: &mut Cx<'_>,
+        cx: &mut ExecCx<'_>,
     ) -> SqlResult<usize> {
         let Some((column, order)) = rows.distance_column() else { return Ok(0) };
         // NaN sorts after all other values, so it is never within a RANGE offset of them.

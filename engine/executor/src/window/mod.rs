@@ -23,7 +23,7 @@ use sextant_values::{Datum, SqlResult};
 use self::call::WindowCallState;
 use self::frame::{FrameBounds, Offsets};
 use self::partition::Partition;
-use super::Cx;
+use super::ExecCx;
 use super::node::{BATCH, Node};
 
 /// A batch ends early once the string values in it total this many bytes.
@@ -49,7 +49,7 @@ impl WindowNode {
         WindowNode { plan, rows, offsets: None, edges: Vec::new(), progress: Vec::new() }
     }
 
-    pub(super) async fn next(&mut self, cx: &mut Cx<'_>) -> SqlResult<Option<RowBatch>> {
+    pub(super) async fn next(&mut self, cx: &mut ExecCx<'_>) -> SqlResult<Option<RowBatch>> {
         if self.offsets.is_none() {
             let frames = &self.plan.frames;
             let offsets = cx
@@ -73,7 +73,7 @@ impl WindowNode {
     }
 
     /// Advances to the next row, starting a new partition if necessary. Returns false at the end of the input.
-    async fn step(&mut self, cx: &mut Cx<'_>) -> SqlResult<bool> {
+    async fn step(&mut self, cx: &mut ExecCx<'_>) -> SqlResult<bool> {
         if self.rows.step(cx).await? {
             if self.rows.at.is_multiple_of(FORGET_EVERY) {
                 let of_calls = self.plan.calls.iter().zip(&self.progress);
@@ -95,7 +95,7 @@ impl WindowNode {
     }
 
     /// Computes every window call for the current row.
-    async fn results(&mut self, cx: &mut Cx<'_>) -> SqlResult<Vec<Datum>> {
+    async fn results(&mut self, cx: &mut ExecCx<'_>) -> SqlResult<Vec<Datum>> {
         let plan = self.plan.clone();
         for (n, frame) in plan.frames.iter().enumerate() {
             if plan.calls.iter().any(|(call, of)| *of == n && call.uses_frame())

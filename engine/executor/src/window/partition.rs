@@ -8,7 +8,7 @@ use sextant_values::key::KeyOrder;
 use sextant_values::{Datum, SqlResult, SqlType, compare_nulls_last};
 
 use super::rows::PartitionBuffer;
-use crate::Cx;
+use crate::ExecCx;
 use crate::node::Node;
 use crate::spill::budget;
 
@@ -63,7 +63,7 @@ impl Partition {
         }
     }
 
-    async fn read(&mut self, cx: &mut Cx<'_>) -> SqlResult<Option<Vec<Datum>>> {
+    async fn read(&mut self, cx: &mut ExecCx<'_>) -> SqlResult<Option<Vec<Datum>>> {
         loop {
             if let Some(row) = self.ahead.take().or_else(|| self.batch.next()) {
                 return Ok(Some(row));
@@ -79,7 +79,7 @@ impl Partition {
     }
 
     /// Starts the next partition. Returns false if there is none.
-    pub(super) async fn begin(&mut self, cx: &mut Cx<'_>) -> SqlResult<bool> {
+    pub(super) async fn begin(&mut self, cx: &mut ExecCx<'_>) -> SqlResult<bool> {
         let Some(first) = self.read(cx).await? else { return Ok(false) };
         self.key = values(&first, self.plan.partition.iter().map(|(n, _)| *n));
         self.group_key = values(&first, self.plan.order.iter().map(|(n, _)| *n));
@@ -97,7 +97,7 @@ impl Partition {
     }
 
     /// Whether the partition has a row at position `n`. Reads more input if necessary.
-    pub(super) async fn reaches(&mut self, n: usize, cx: &mut Cx<'_>) -> SqlResult<bool> {
+    pub(super) async fn reaches(&mut self, n: usize, cx: &mut ExecCx<'_>) -> SqlResult<bool> {
         while n >= self.len() && !self.is_whole {
             yielding::yield_if_due_amortized().await;
             let row = self.read(cx).await?;
@@ -112,7 +112,7 @@ impl Partition {
     }
 
     /// Reads the whole partition and returns its row count.
-    pub(super) async fn count(&mut self, cx: &mut Cx<'_>) -> SqlResult<usize> {
+    pub(super) async fn count(&mut self, cx: &mut ExecCx<'_>) -> SqlResult<usize> {
         self.reaches(usize::MAX, cx).await?;
         Ok(self.len())
     }
@@ -133,7 +133,7 @@ impl Partition {
     }
 
     /// Advances to the next row. Returns false at the end of the partition.
-    pub(super) async fn step(&mut self, cx: &mut Cx<'_>) -> SqlResult<bool> {
+    pub(super) async fn step(&mut self, cx: &mut ExecCx<'_>) -> SqlResult<bool> {
         let next = self.at + 1;
         if self.rows.is_none() || !self.reaches(next, cx).await? {
             return Ok(false);
@@ -161,7 +161,7 @@ impl Partition {
     }
 
     /// Returns the position after the current row's last peer.
-    pub(super) async fn group_end(&mut self, cx: &mut Cx<'_>) -> SqlResult<usize> {
+    pub(super) async fn group_end(&mut self, cx: &mut ExecCx<'_>) -> SqlResult<usize> {
         if let Some(end) = self.group_end {
             return Ok(end);
         }
@@ -180,7 +180,7 @@ impl Partition {
     }
 
     /// Returns the first row of the peer group that follows the group of `row`.
-    pub(super) async fn next_group(&mut self, row: usize, cx: &mut Cx<'_>) -> SqlResult<usize> {
+    pub(super) async fn next_group(&mut self, row: usize, cx: &mut ExecCx<'_>) -> SqlResult<usize> {
         let plan = self.plan.clone();
         let key = values(self.row(row).await?, plan.order.iter().map(|(n, _)| *n));
         let mut next = row + 1;

@@ -65,7 +65,7 @@ impl PartitionBuffer {
             *held += bytes;
         }
         self.len += 1;
-        self.budget.take(bytes);
+        self.budget.charge(bytes);
         if self.budget.is_full() {
             self.make_room().await?;
         }
@@ -76,13 +76,13 @@ impl PartitionBuffer {
     async fn make_room(&mut self) -> SqlResult<()> {
         let file = match &self.file {
             Some(file) => file,
-            None => self.file.insert(self.budget.file()?),
+            None => self.file.insert(self.budget.create_file()?),
         };
         let full = self.chunks.len().saturating_sub(1);
         for chunk in self.chunks.iter_mut().take(full) {
             if let Held::Memory(rows) = &chunk.rows {
                 chunk.rows = Held::Disk(store(file, rows).await?);
-                self.budget.give(std::mem::take(&mut chunk.bytes));
+                self.budget.release(std::mem::take(&mut chunk.bytes));
             }
         }
         Ok(())
@@ -126,7 +126,7 @@ impl PartitionBuffer {
     /// Discards the chunks that lie entirely before row `n`.
     pub(super) fn forget_before(&mut self, n: usize) {
         while let Some(chunk) = self.chunks.front().filter(|chunk| chunk.start + chunk.len <= n) {
-            self.budget.give(chunk.bytes);
+            self.budget.release(chunk.bytes);
             self.chunks.pop_front();
         }
     }

@@ -56,7 +56,7 @@ impl BufferPool {
             return;
         }
         let passes_by = self.is_too_small_for(in_all);
-        let (pool, asker) = (Arc::clone(self), statement::current());
+        let (pool, asker) = (Arc::clone(self), statement::current_id());
         tokio::spawn(statement::with_statement_id(asker, async move {
             // Storage nodes of older builds serve only one page per request.
             for page in pool.read_together(coming, passes_by).await {

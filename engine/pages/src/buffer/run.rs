@@ -66,12 +66,12 @@ impl BufferPool {
         &self,
         step: impl FnMut(&mut MiniTxn<'_>) -> Step<T> + Send,
     ) -> Result<(T, Lsn), StorageError> {
-        self.write_with(step, |_| ()).await
+        self.write_with_lsn_callback(step, |_| ()).await
     }
 
     /// Like [`BufferPool::write`], but calls `on_lsn` once with the MTR's LSN if anything was staged. The call happens before any
     /// later MTR gets an LSN and before the VDL can reach it (see [`LogStore::append`]).
-    pub fn write_with<T>(
+    pub fn write_with_lsn_callback<T>(
         &self,
         step: impl FnMut(&mut MiniTxn<'_>) -> Step<T> + Send,
         on_lsn: impl FnMut(Lsn) + Send,

@@ -154,7 +154,7 @@ pub enum ExprKind {
     /// A function call, aggregates and window functions included.
     Call(Box<FunctionCall>),
     /// An SQL value function without parentheses, such as CURRENT_DATE.
-    Keyword(KeywordValue),
+    Keyword(SqlValueFunction),
     /// An SQL/XML function such as XMLELEMENT.
     Xml(Box<XmlFunction>),
     Coalesce(Vec<Expr>),
@@ -268,7 +268,7 @@ pub enum Subscript {
 /// An SQL value function, which is called by a keyword alone. The time variants carry their optional precision.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[expect(missing_docs, reason = "each variant is its own SQL spelling")]
-pub enum KeywordValue {
+pub enum SqlValueFunction {
     CurrentDate,
     CurrentTime(Option<i32>),
     CurrentTimestamp(Option<i32>),

@@ -38,5 +38,11 @@ pub use write::*;
 pub use xml::*;
 
 // Aliases for the names that release 0.2.0 exported, kept for compatibility.
+#[deprecated(since = "0.3.0", note = "renamed to `IndirectionStep`")]
+pub use self::IndirectionStep as PathStep;
 #[deprecated(since = "0.3.0", note = "renamed to `SourcePosition`")]
 pub use self::SourcePosition as At;
+#[deprecated(since = "0.3.0", note = "renamed to `SqlValueFunction`")]
+pub use self::SqlValueFunction as KeywordValue;
+#[deprecated(since = "0.3.0", note = "renamed to `UnparsedStatement`")]
+pub use self::UnparsedStatement as OtherStatement;

@@ -127,12 +127,12 @@ pub enum Statement {
     Return(Box<Expr>),
 
     /// A PostgreSQL statement that this parser recognizes but does not parse in detail.
-    Other(Box<OtherStatement>),
+    Other(Box<UnparsedStatement>),
 }
 
 /// A statement that is recognized by its leading keywords only. The rest is skipped.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct OtherStatement {
+pub struct UnparsedStatement {
     /// The command tag, such as `CREATE SUBSCRIPTION`.
     pub tag: &'static str,
     /// The source text of the whole statement.

@@ -28,14 +28,14 @@ pub struct Insert {
 pub struct ColumnTarget {
     pub name: String,
     /// The subscripts and field selections after the column name, as in `a[1].field`.
-    pub path: Vec<PathStep>,
+    pub path: Vec<IndirectionStep>,
     /// The source position.
     pub at: SourcePosition,
 }
 
 /// A subscript or field selection in an assignment target.
 #[derive(Debug, Clone, PartialEq)]
-pub enum PathStep {
+pub enum IndirectionStep {
     /// `[1]`
     Subscript(Subscript),
     /// `.field`

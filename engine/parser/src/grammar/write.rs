@@ -3,7 +3,7 @@
 use super::cursor::{Keyword as K, Parse, Parser, Sign, TokenKind};
 use crate::ast::{
     Alias, Assignment, ColumnTarget, ConflictTarget, ConflictUpdate, Delete, Expr, ExprKind, FromItem,
-    Insert, OnConflict, PathStep, RelationName, SourcePosition, Target, Update, With,
+    IndirectionStep, Insert, OnConflict, RelationName, SourcePosition, Target, Update, With,
 };
 
 impl Parser<'_> {
@@ -73,16 +73,16 @@ impl Parser<'_> {
         let mut path = Vec::new();
         loop {
             path.push(if self.is_sign(Sign::LeftBracket) {
-                PathStep::Subscript(self.subscript()?)
+                IndirectionStep::Subscript(self.subscript()?)
             } else if !self.eat_sign(Sign::Dot) {
                 break;
             } else if self.eat_sign(Sign::Star) {
-                PathStep::AllFields
+                IndirectionStep::AllFields
             } else {
-                PathStep::Field(self.column_label()?)
+                IndirectionStep::Field(self.column_label()?)
             });
         }
-        if path.iter().rev().skip(1).any(|step| *step == PathStep::AllFields) {
+        if path.iter().rev().skip(1).any(|step| *step == IndirectionStep::AllFields) {
             return Err(self.error_at_next_token("improper use of \"*\""));
         }
         Ok(ColumnTarget { name, path, at })

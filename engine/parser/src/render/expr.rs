@@ -5,8 +5,8 @@ use std::fmt::{Display, Formatter, Result, Write};
 
 use super::{Clause, Joined, Name, Text, when};
 use crate::ast::{
-    Expr, ExprKind, FunctionCall, InfixOperation, KeywordValue, Literal, Operator, PatternOperator,
-    QuantifiedComparison, QuantifiedOperand, SpecialCallSyntax, Subscript,
+    Expr, ExprKind, FunctionCall, InfixOperation, Literal, Operator, PatternOperator, QuantifiedComparison,
+    QuantifiedOperand, SpecialCallSyntax, SqlValueFunction, Subscript,
 };
 use crate::grammar::expr::Precedence;
 
@@ -345,20 +345,20 @@ impl Display for BareOperator<'_> {
     }
 }
 
-impl Display for KeywordValue {
+impl Display for SqlValueFunction {
     fn fmt(&self, f: &mut Formatter<'_>) -> Result {
         let (word, precision) = match self {
-            KeywordValue::CurrentDate => ("CURRENT_DATE", &None),
-            KeywordValue::CurrentTime(precision) => ("CURRENT_TIME", precision),
-            KeywordValue::CurrentTimestamp(precision) => ("CURRENT_TIMESTAMP", precision),
-            KeywordValue::LocalTime(precision) => ("LOCALTIME", precision),
-            KeywordValue::LocalTimestamp(precision) => ("LOCALTIMESTAMP", precision),
-            KeywordValue::CurrentRole => ("CURRENT_ROLE", &None),
-            KeywordValue::CurrentUser => ("CURRENT_USER", &None),
-            KeywordValue::SessionUser => ("SESSION_USER", &None),
-            KeywordValue::User => ("USER", &None),
-            KeywordValue::CurrentCatalog => ("CURRENT_CATALOG", &None),
-            KeywordValue::CurrentSchema => ("CURRENT_SCHEMA", &None),
+            SqlValueFunction::CurrentDate => ("CURRENT_DATE", &None),
+            SqlValueFunction::CurrentTime(precision) => ("CURRENT_TIME", precision),
+            SqlValueFunction::CurrentTimestamp(precision) => ("CURRENT_TIMESTAMP", precision),
+            SqlValueFunction::LocalTime(precision) => ("LOCALTIME", precision),
+            SqlValueFunction::LocalTimestamp(precision) => ("LOCALTIMESTAMP", precision),
+            SqlValueFunction::CurrentRole => ("CURRENT_ROLE", &None),
+            SqlValueFunction::CurrentUser => ("CURRENT_USER", &None),
+            SqlValueFunction::SessionUser => ("SESSION_USER", &None),
+            SqlValueFunction::User => ("USER", &None),
+            SqlValueFunction::CurrentCatalog => ("CURRENT_CATALOG", &None),
+            SqlValueFunction::CurrentSchema => ("CURRENT_SCHEMA", &None),
         };
         f.write_str(word)?;
         precision.map_or(Ok(()), |precision| write!(f, "({precision})"))

@@ -4,8 +4,8 @@ use std::fmt::{Display, Formatter, Result};
 
 use super::{Clause, Joined, ListClause, Name, NameClause, when};
 use crate::ast::{
-    Assignment, ColumnTarget, ConflictTarget, Delete, Insert, Merge, MergeAction, MergeWhen, OnConflict,
-    PathStep, Target, Update, With,
+    Assignment, ColumnTarget, ConflictTarget, Delete, IndirectionStep, Insert, Merge, MergeAction, MergeWhen,
+    OnConflict, Target, Update, With,
 };
 
 impl Display for Insert {
@@ -47,12 +47,12 @@ impl Display for ColumnTarget {
     }
 }
 
-impl Display for PathStep {
+impl Display for IndirectionStep {
     fn fmt(&self, f: &mut Formatter<'_>) -> Result {
         match self {
-            PathStep::Subscript(subscript) => subscript.fmt(f),
-            PathStep::Field(field) => write!(f, ".{}", Name(field)),
-            PathStep::AllFields => f.write_str(".*"),
+            IndirectionStep::Subscript(subscript) => subscript.fmt(f),
+            IndirectionStep::Field(field) => write!(f, ".{}", Name(field)),
+            IndirectionStep::AllFields => f.write_str(".*"),
         }
     }
 }

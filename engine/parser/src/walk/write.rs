@@ -4,8 +4,8 @@ use super::expr::{expression, expressions, optional, subscript};
 use super::query::{from, from_item, query, targets, with};
 use super::{Node, Visit};
 use crate::ast::{
-    Assignment, ColumnTarget, ConflictTarget, Delete, Insert, Merge, MergeAction, OnConflict, PathStep,
-    Statement, Update,
+    Assignment, ColumnTarget, ConflictTarget, Delete, IndirectionStep, Insert, Merge, MergeAction,
+    OnConflict, Statement, Update,
 };
 
 /// Visits all nodes in a query, INSERT, UPDATE, DELETE or MERGE.
@@ -96,7 +96,7 @@ fn assignments(assignments: &mut [Assignment], visit: &mut Visit<'_>) {
 
 fn columns(columns: &mut [ColumnTarget], visit: &mut Visit<'_>) {
     for step in columns.iter_mut().flat_map(|column| &mut column.path) {
-        if let PathStep::Subscript(inner) = step {
+        if let IndirectionStep::Subscript(inner) = step {
             subscript(inner, visit);
         }
     }

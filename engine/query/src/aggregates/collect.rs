@@ -2,7 +2,7 @@
 
 use sextant_values::{Array, Datum, Dimension, SqlError, SqlResult, function, oids, sqlstate};
 
-use super::{Aggregate, StateCx, TransitionState, in_order};
+use super::{Aggregate, AggregateContext, TransitionState, in_order};
 
 pub(super) const ALL: &[Aggregate] = &[
     function!(nullable "array_agg", [ANYNONARRAY] -> ANYARRAY, in_order(|| Box::new(Items(Vec::new())))),
@@ -18,12 +18,12 @@ fn retained_bytes(value: &Datum) -> usize {
 struct Items(Vec<Datum>);
 
 impl TransitionState for Items {
-    fn add(&mut self, args: &[Datum], _: &StateCx<'_>) -> SqlResult<usize> {
+    fn add(&mut self, args: &[Datum], _: &AggregateContext<'_>) -> SqlResult<usize> {
         self.0.extend_from_slice(args);
         Ok(args.iter().map(retained_bytes).sum())
     }
 
-    fn result(&self, cx: &StateCx<'_>) -> SqlResult<Datum> {
+    fn result(&self, cx: &AggregateContext<'_>) -> SqlResult<Datum> {
         let (Some(ty), false) = (cx.types.first(), self.0.is_empty()) else { return Ok(Datum::Null) };
         let dim = Dimension { len: i32::try_from(self.0.len()).unwrap_or(i32::MAX), lower: 1 };
         Array::with_dims(*ty, vec![dim], self.0.clone()).map(Datum::array)
@@ -34,7 +34,7 @@ impl TransitionState for Items {
 struct Arrays(Vec<Datum>);
 
 impl TransitionState for Arrays {
-    fn add(&mut self, args: &[Datum], _: &StateCx<'_>) -> SqlResult<usize> {
+    fn add(&mut self, args: &[Datum], _: &AggregateContext<'_>) -> SqlResult<usize> {
         let Some(value) = args.first() else { return Ok(0) };
         let refuse = |code, what| Err(SqlError::new(code, format!("cannot accumulate {what}")));
         let Some(array) = value.as_array() else { return refuse(sqlstate::NULL_NOT_ALLOWED, "null arrays") };
@@ -49,7 +49,7 @@ impl TransitionState for Arrays {
         Ok(retained_bytes(value))
     }
 
-    fn result(&self, cx: &StateCx<'_>) -> SqlResult<Datum> {
+    fn result(&self, cx: &AggregateContext<'_>) -> SqlResult<Datum> {
         match cx.result.element() {
             Some(element) if !self.0.is_empty() => Array::from_subarrays(element, &self.0).map(Datum::array),
             _ => Ok(Datum::Null),
@@ -69,7 +69,7 @@ fn bytes(value: &Datum) -> &[u8] {
 }
 
 impl TransitionState for Joined {
-    fn add(&mut self, args: &[Datum], _: &StateCx<'_>) -> SqlResult<usize> {
+    fn add(&mut self, args: &[Datum], _: &AggregateContext<'_>) -> SqlResult<usize> {
         let [value, between] = args else { return Ok(0) };
         if value.is_null() {
             return Ok(0);
@@ -86,7 +86,7 @@ impl TransitionState for Joined {
         Ok(all.len() - before)
     }
 
-    fn result(&self, cx: &StateCx<'_>) -> SqlResult<Datum> {
+    fn result(&self, cx: &AggregateContext<'_>) -> SqlResult<Datum> {
         let Some(all) = &self.0 else { return Ok(Datum::Null) };
         if cx.result.oid == oids::BYTEA {
             return Ok(Datum::Bytea(all.as_slice().into()));

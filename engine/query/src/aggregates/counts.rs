@@ -3,7 +3,7 @@
 use sextant_values::operators::{BIT_AND, BIT_OR, BIT_XOR, Binary};
 use sextant_values::{Datum, SqlResult, function};
 
-use super::{Aggregate, PartialAggregate, StateCx, TransitionState, any_order};
+use super::{Aggregate, AggregateContext, PartialAggregate, TransitionState, any_order};
 
 pub(super) const ALL: &[Aggregate] = &[
     function!("count", [] -> INT8, any_order(|| Box::new(Count(0)))),
@@ -26,24 +26,24 @@ pub(super) const ALL: &[Aggregate] = &[
 struct Count(i64);
 
 impl TransitionState for Count {
-    fn add(&mut self, _: &[Datum], _: &StateCx<'_>) -> SqlResult<usize> {
+    fn add(&mut self, _: &[Datum], _: &AggregateContext<'_>) -> SqlResult<usize> {
         self.0 += 1;
         Ok(0)
     }
 
-    fn remove(&mut self, _: &[Datum], _: &StateCx<'_>) -> SqlResult<bool> {
+    fn remove(&mut self, _: &[Datum], _: &AggregateContext<'_>) -> SqlResult<bool> {
         self.0 -= 1;
         Ok(true)
     }
 
-    fn join(&mut self, part: PartialAggregate, _: &StateCx<'_>) -> SqlResult<()> {
+    fn join(&mut self, part: PartialAggregate, _: &AggregateContext<'_>) -> SqlResult<()> {
         if let PartialAggregate::Rows(rows) = part {
             self.0 += rows;
         }
         Ok(())
     }
 
-    fn result(&self, _: &StateCx<'_>) -> SqlResult<Datum> {
+    fn result(&self, _: &AggregateContext<'_>) -> SqlResult<Datum> {
         Ok(Datum::Int8(self.0))
     }
 }
@@ -66,17 +66,17 @@ impl Booleans {
 }
 
 impl TransitionState for Booleans {
-    fn add(&mut self, args: &[Datum], _: &StateCx<'_>) -> SqlResult<usize> {
+    fn add(&mut self, args: &[Datum], _: &AggregateContext<'_>) -> SqlResult<usize> {
         *self.of(args) += 1;
         Ok(0)
     }
 
-    fn remove(&mut self, args: &[Datum], _: &StateCx<'_>) -> SqlResult<bool> {
+    fn remove(&mut self, args: &[Datum], _: &AggregateContext<'_>) -> SqlResult<bool> {
         *self.of(args) -= 1;
         Ok(true)
     }
 
-    fn result(&self, _: &StateCx<'_>) -> SqlResult<Datum> {
+    fn result(&self, _: &AggregateContext<'_>) -> SqlResult<Datum> {
         Ok(match (self.yes, self.no) {
             (0, 0) => Datum::Null,
             (yes, no) => Datum::Bool(if self.all { no == 0 } else { yes > 0 }),
@@ -97,7 +97,7 @@ impl Fold {
 }
 
 impl TransitionState for Fold {
-    fn add(&mut self, args: &[Datum], _: &StateCx<'_>) -> SqlResult<usize> {
+    fn add(&mut self, args: &[Datum], _: &AggregateContext<'_>) -> SqlResult<usize> {
         if let Some(value) = args.first() {
             self.value = match &self.value {
                 Datum::Null => value.clone(),
@@ -107,7 +107,7 @@ impl TransitionState for Fold {
         Ok(0)
     }
 
-    fn result(&self, _: &StateCx<'_>) -> SqlResult<Datum> {
+    fn result(&self, _: &AggregateContext<'_>) -> SqlResult<Datum> {
         Ok(self.value.clone())
     }
 }

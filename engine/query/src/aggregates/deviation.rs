@@ -4,7 +4,7 @@
 use sextant_values::{Datum, Numeric, SqlError, SqlResult, function, sqlstate};
 
 use super::sums::Total;
-use super::{Aggregate, PartialAggregate, StateCx, TransitionState, any_order, in_order};
+use super::{Aggregate, AggregateContext, PartialAggregate, TransitionState, any_order, in_order};
 
 macro_rules! deviations {
     ($($name:literal $sample:literal $root:literal;)*) => {
@@ -52,7 +52,7 @@ fn with_numeric<T>(args: &[Datum], f: impl FnOnce(&Numeric) -> SqlResult<T>) -> 
 }
 
 impl TransitionState for Exact {
-    fn add(&mut self, args: &[Datum], _: &StateCx<'_>) -> SqlResult<usize> {
+    fn add(&mut self, args: &[Datum], _: &AggregateContext<'_>) -> SqlResult<usize> {
         with_numeric(args, |value| {
             self.values.add(value);
             self.squares.add(&value.mul(value)?);
@@ -61,14 +61,14 @@ impl TransitionState for Exact {
         Ok(0)
     }
 
-    fn remove(&mut self, args: &[Datum], _: &StateCx<'_>) -> SqlResult<bool> {
+    fn remove(&mut self, args: &[Datum], _: &AggregateContext<'_>) -> SqlResult<bool> {
         let removed = with_numeric(args, |value| {
             Ok(self.values.remove(value) && self.squares.remove(&value.mul(value)?))
         })?;
         Ok(removed.unwrap_or(true))
     }
 
-    fn result(&self, _: &StateCx<'_>) -> SqlResult<Datum> {
+    fn result(&self, _: &AggregateContext<'_>) -> SqlResult<Datum> {
         let count = self.values.count;
         if count == 0 || (self.sample && count == 1) {
             return Ok(Datum::Null);
@@ -146,7 +146,7 @@ pub(super) fn overflow() -> SqlError {
 }
 
 impl TransitionState for Floats {
-    fn add(&mut self, args: &[Datum], _: &StateCx<'_>) -> SqlResult<usize> {
+    fn add(&mut self, args: &[Datum], _: &AggregateContext<'_>) -> SqlResult<usize> {
         let (value, before) = (float(args.first()), self.clone());
         self.count += 1.0;
         self.sum += value;
@@ -167,7 +167,7 @@ impl TransitionState for Floats {
     }
 
     /// Merges a partial sum and count. This is valid only for `avg`, because it does not update the squared deviations.
-    fn join(&mut self, part: PartialAggregate, _: &StateCx<'_>) -> SqlResult<()> {
+    fn join(&mut self, part: PartialAggregate, _: &AggregateContext<'_>) -> SqlResult<()> {
         if let PartialAggregate::Floats(sum, rows) = part {
             self.sum += sum;
             self.count += rows as f64;
@@ -175,7 +175,7 @@ impl TransitionState for Floats {
         Ok(())
     }
 
-    fn result(&self, _: &StateCx<'_>) -> SqlResult<Datum> {
+    fn result(&self, _: &AggregateContext<'_>) -> SqlResult<Datum> {
         Ok((self.result)(self).map_or(Datum::Null, Datum::Float8))
     }
 }

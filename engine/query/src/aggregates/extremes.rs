@@ -2,7 +2,7 @@
 
 use sextant_values::{Datum, SqlResult, compare, function, oids};
 
-use super::{Aggregate, StateCx, TransitionState, any_order};
+use super::{Aggregate, AggregateContext, TransitionState, any_order};
 
 macro_rules! extremes {
     ($($ty:ident)*) => {
@@ -39,7 +39,7 @@ impl Best {
 }
 
 impl TransitionState for Best {
-    fn add(&mut self, args: &[Datum], cx: &StateCx<'_>) -> SqlResult<usize> {
+    fn add(&mut self, args: &[Datum], cx: &AggregateContext<'_>) -> SqlResult<usize> {
         let (Some(value), Some(ty)) = (args.first(), cx.types.first()) else { return Ok(0) };
         // As in PostgreSQL, the last of equal values wins, such as 1.00 after 1.0. For `char(n)` the first one does.
         let is_better = compare(value, &self.value, *ty).is_none_or(|order| {
@@ -53,7 +53,7 @@ impl TransitionState for Best {
         Ok(kept)
     }
 
-    fn result(&self, _: &StateCx<'_>) -> SqlResult<Datum> {
+    fn result(&self, _: &AggregateContext<'_>) -> SqlResult<Datum> {
         Ok(self.value.clone())
     }
 }

@@ -4,7 +4,7 @@ use std::cmp::Ordering;
 
 use sextant_values::{Datum, SqlResult, function, key};
 
-use super::{Aggregate, AggregateImpl, InputOrder, Start, StateCx, TransitionState};
+use super::{Aggregate, AggregateContext, AggregateImpl, InputOrder, Start, TransitionState};
 
 const fn hypothetical(start: Start) -> AggregateImpl {
     AggregateImpl { input_order: InputOrder::Hypothetical, start }
@@ -50,7 +50,7 @@ impl HypotheticalRank {
     }
 }
 
-fn key_of(values: &[Datum], cx: &StateCx<'_>) -> Vec<u8> {
+fn key_of(values: &[Datum], cx: &AggregateContext<'_>) -> Vec<u8> {
     let mut bytes = Vec::with_capacity(16);
     for (value, by) in values.iter().zip(cx.order) {
         key::encode(value, by.ty, by.order, &mut bytes);
@@ -59,12 +59,12 @@ fn key_of(values: &[Datum], cx: &StateCx<'_>) -> Vec<u8> {
 }
 
 impl TransitionState for HypotheticalRank {
-    fn expect(&mut self, direct: &[Datum], _: u64, cx: &StateCx<'_>) -> SqlResult<()> {
+    fn expect(&mut self, direct: &[Datum], _: u64, cx: &AggregateContext<'_>) -> SqlResult<()> {
         self.row = key_of(direct, cx);
         Ok(())
     }
 
-    fn add(&mut self, args: &[Datum], cx: &StateCx<'_>) -> SqlResult<usize> {
+    fn add(&mut self, args: &[Datum], cx: &AggregateContext<'_>) -> SqlResult<usize> {
         let key = key_of(args, cx);
         self.rows += 1;
         match key.cmp(&self.row) {
@@ -79,7 +79,7 @@ impl TransitionState for HypotheticalRank {
         Ok(0)
     }
 
-    fn result(&self, _: &StateCx<'_>) -> SqlResult<Datum> {
+    fn result(&self, _: &AggregateContext<'_>) -> SqlResult<Datum> {
         Ok((self.result)(self))
     }
 }

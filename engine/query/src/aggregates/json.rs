@@ -3,7 +3,7 @@
 use sextant_values::json::{append_json, json_key};
 use sextant_values::{Datum, Jsonb, SqlError, SqlResult, SqlType, function, sqlstate};
 
-use super::{Aggregate, StateCx, TransitionState, in_order};
+use super::{Aggregate, AggregateContext, TransitionState, in_order};
 
 pub(super) const ALL: &[Aggregate] = &[
     function!(nullable "json_agg", [ANYELEMENT] -> JSON, in_order(|| Box::new(Text(String::new())))),
@@ -12,7 +12,7 @@ pub(super) const ALL: &[Aggregate] = &[
     function!(nullable "jsonb_object_agg", [ANY, ANY] -> JSONB, in_order(|| Box::new(Members(Vec::new())))),
 ];
 
-fn type_of(cx: &StateCx<'_>, n: usize) -> SqlType {
+fn type_of(cx: &AggregateContext<'_>, n: usize) -> SqlType {
     cx.types.get(n).copied().unwrap_or(SqlType::TEXT)
 }
 
@@ -20,7 +20,7 @@ fn type_of(cx: &StateCx<'_>, n: usize) -> SqlType {
 struct Text(String);
 
 impl TransitionState for Text {
-    fn add(&mut self, args: &[Datum], cx: &StateCx<'_>) -> SqlResult<usize> {
+    fn add(&mut self, args: &[Datum], cx: &AggregateContext<'_>) -> SqlResult<usize> {
         let (Some(value), before) = (args.first(), self.0.len()) else { return Ok(0) };
         self.0.push_str(if before == 0 { "[" } else { ", " });
         if before > 0 && matches!(value, Datum::Array(_) | Datum::Record(_)) {
@@ -30,7 +30,7 @@ impl TransitionState for Text {
         Ok(self.0.len() - before)
     }
 
-    fn result(&self, _: &StateCx<'_>) -> SqlResult<Datum> {
+    fn result(&self, _: &AggregateContext<'_>) -> SqlResult<Datum> {
         Ok(if self.0.is_empty() { Datum::Null } else { Datum::text(format!("{}]", self.0)) })
     }
 }
@@ -39,18 +39,18 @@ impl TransitionState for Text {
 struct Items(Vec<Jsonb>);
 
 impl TransitionState for Items {
-    fn add(&mut self, args: &[Datum], cx: &StateCx<'_>) -> SqlResult<usize> {
+    fn add(&mut self, args: &[Datum], cx: &AggregateContext<'_>) -> SqlResult<usize> {
         let Some(value) = args.first() else { return Ok(0) };
         self.0.push(Jsonb::from_datum(value, type_of(cx, 0), cx)?);
         Ok(size_of::<Jsonb>() + value.heap_bytes())
     }
 
-    fn result(&self, _: &StateCx<'_>) -> SqlResult<Datum> {
+    fn result(&self, _: &AggregateContext<'_>) -> SqlResult<Datum> {
         if self.0.is_empty() { Ok(Datum::Null) } else { Jsonb::array(&self.0).map(Datum::Jsonb) }
     }
 }
 
-fn key(args: &[Datum], cx: &StateCx<'_>) -> SqlResult<String> {
+fn key(args: &[Datum], cx: &AggregateContext<'_>) -> SqlResult<String> {
     match args.first() {
         None | Some(Datum::Null) => {
             Err(SqlError::new(sqlstate::INVALID_PARAMETER_VALUE, "field name must not be null"))
@@ -63,7 +63,7 @@ fn key(args: &[Datum], cx: &StateCx<'_>) -> SqlResult<String> {
 struct ObjectText(String);
 
 impl TransitionState for ObjectText {
-    fn add(&mut self, args: &[Datum], cx: &StateCx<'_>) -> SqlResult<usize> {
+    fn add(&mut self, args: &[Datum], cx: &AggregateContext<'_>) -> SqlResult<usize> {
         let before = self.0.len();
         self.0.push_str(if before == 0 { "{ " } else { ", " });
         append_json(&Datum::text(key(args, cx)?), SqlType::TEXT, cx, &mut self.0)?;
@@ -72,7 +72,7 @@ impl TransitionState for ObjectText {
         Ok(self.0.len() - before)
     }
 
-    fn result(&self, _: &StateCx<'_>) -> SqlResult<Datum> {
+    fn result(&self, _: &AggregateContext<'_>) -> SqlResult<Datum> {
         Ok(if self.0.is_empty() { Datum::Null } else { Datum::text(format!("{} }}", self.0)) })
     }
 }
@@ -81,14 +81,14 @@ impl TransitionState for ObjectText {
 struct Members(Vec<(String, Jsonb)>);
 
 impl TransitionState for Members {
-    fn add(&mut self, args: &[Datum], cx: &StateCx<'_>) -> SqlResult<usize> {
+    fn add(&mut self, args: &[Datum], cx: &AggregateContext<'_>) -> SqlResult<usize> {
         let (key, value) = (key(args, cx)?, args.get(1).unwrap_or(&Datum::Null));
         let kept = size_of::<(String, Jsonb)>() + key.len() + value.heap_bytes();
         self.0.push((key, Jsonb::from_datum(value, type_of(cx, 1), cx)?));
         Ok(kept)
     }
 
-    fn result(&self, _: &StateCx<'_>) -> SqlResult<Datum> {
+    fn result(&self, _: &AggregateContext<'_>) -> SqlResult<Datum> {
         if self.0.is_empty() { Ok(Datum::Null) } else { Jsonb::object(&self.0).map(Datum::Jsonb) }
     }
 }

@@ -38,7 +38,7 @@ use std::ops::Deref;
 use std::sync::LazyLock;
 
 pub(crate) use extremes::is_greatest;
-use sextant_values::functions::resolve::{ResolvedBuiltin, Unresolved, resolve};
+use sextant_values::functions::resolve::{OverloadError, ResolvedBuiltin, resolve};
 use sextant_values::functions::{CallContext, Function};
 use sextant_values::{Datum, Numeric, SqlError, SqlResult, SqlType};
 pub(crate) use user_defined::USER_DEFINED_AGGREGATE;
@@ -51,21 +51,21 @@ use crate::functions;
 /// The transition state of an aggregate.
 pub trait TransitionState: Send + Sync {
     /// Adds one row's arguments. Returns the number of additional bytes that the state retains.
-    fn add(&mut self, args: &[Datum], cx: &StateCx<'_>) -> SqlResult<usize>;
+    fn add(&mut self, args: &[Datum], cx: &AggregateContext<'_>) -> SqlResult<usize>;
 
     /// Removes the oldest row (the inverse transition). Returns false if that cannot be done exactly, in which case the state must
     /// be discarded.
-    fn remove(&mut self, _args: &[Datum], _cx: &StateCx<'_>) -> SqlResult<bool> {
+    fn remove(&mut self, _args: &[Datum], _cx: &AggregateContext<'_>) -> SqlResult<bool> {
         Ok(false)
     }
 
     /// Prepares an ordered-set aggregate before its first row, with the direct arguments and the number of input rows.
-    fn expect(&mut self, _direct: &[Datum], _rows: u64, _cx: &StateCx<'_>) -> SqlResult<()> {
+    fn expect(&mut self, _direct: &[Datum], _rows: u64, _cx: &AggregateContext<'_>) -> SqlResult<()> {
         Ok(())
     }
 
     /// Merges the partial result of a batch of rows into this state.
-    fn join(&mut self, part: PartialAggregate, cx: &StateCx<'_>) -> SqlResult<()> {
+    fn join(&mut self, part: PartialAggregate, cx: &AggregateContext<'_>) -> SqlResult<()> {
         match part {
             PartialAggregate::Value(value) => self.add(&[value], cx).map(drop),
             _ => Err(SqlError::internal("an aggregate received a partial result of the wrong kind")),
@@ -78,7 +78,7 @@ pub trait TransitionState: Send + Sync {
     }
 
     /// Returns the aggregate's result for the rows added so far.
-    fn result(&self, cx: &StateCx<'_>) -> SqlResult<Datum>;
+    fn result(&self, cx: &AggregateContext<'_>) -> SqlResult<Datum>;
 }
 
 /// The partial result of an aggregate over a batch of rows, to be merged into a [`TransitionState`].
@@ -96,13 +96,13 @@ pub enum PartialAggregate {
 
 /// The context of an aggregate's state: the types of the call and the output format settings.
 #[derive(Clone, Copy)]
-pub struct StateCx<'a> {
+pub struct AggregateContext<'a> {
     pub call: CallContext<'a>,
     /// The sort order of the aggregate's input.
     pub order: &'a [SortKey],
 }
 
-impl<'a> Deref for StateCx<'a> {
+impl<'a> Deref for AggregateContext<'a> {
     type Target = CallContext<'a>;
 
     fn deref(&self) -> &CallContext<'a> {
@@ -178,12 +178,17 @@ pub(crate) fn overloads(name: &str) -> &'static [Aggregate] {
 }
 
 /// Resolves a call to a built-in aggregate by name and argument types.
-pub fn find(name: &str, given: &[SqlType]) -> Result<ResolvedBuiltin<'static, AggregateImpl>, Unresolved> {
+pub fn find(name: &str, given: &[SqlType]) -> Result<ResolvedBuiltin<'static, AggregateImpl>, OverloadError> {
     resolve(overloads(name), given)
 }
 
 /// Applies the built-in binary operator `symbol` to `args`.
-fn operate(symbol: &str, args: [Datum; 2], types: [SqlType; 2], cx: &StateCx<'_>) -> SqlResult<Datum> {
+fn operate(
+    symbol: &str,
+    args: [Datum; 2],
+    types: [SqlType; 2],
+    cx: &AggregateContext<'_>,
+) -> SqlResult<Datum> {
     match functions::find(symbol, &types) {
         Ok(ResolvedBuiltin { function, types, result }) => match function.run {
             FunctionImpl::Values(body) => body(&CallContext { types: &types, result, ..cx.call }, &args),

@@ -3,7 +3,7 @@
 
 use sextant_values::{Datum, SqlResult, SqlType, function};
 
-use super::{Aggregate, StateCx, TransitionState, any_order, operate};
+use super::{Aggregate, AggregateContext, TransitionState, any_order, operate};
 
 pub(super) const ALL: &[Aggregate] = &[
     function!("sum", [INTERVAL] -> INTERVAL, any_order(|| OperatorFold::start("+", false))),
@@ -28,7 +28,7 @@ impl OperatorFold {
 }
 
 impl TransitionState for OperatorFold {
-    fn add(&mut self, args: &[Datum], cx: &StateCx<'_>) -> SqlResult<usize> {
+    fn add(&mut self, args: &[Datum], cx: &AggregateContext<'_>) -> SqlResult<usize> {
         let (Some(value), Some(ty)) = (args.first(), cx.types.first()) else { return Ok(0) };
         self.value = match std::mem::take(&mut self.value) {
             Datum::Null => value.clone(),
@@ -38,7 +38,7 @@ impl TransitionState for OperatorFold {
         Ok(0)
     }
 
-    fn result(&self, cx: &StateCx<'_>) -> SqlResult<Datum> {
+    fn result(&self, cx: &AggregateContext<'_>) -> SqlResult<Datum> {
         if !self.average || self.value.is_null() {
             return Ok(self.value.clone());
         }

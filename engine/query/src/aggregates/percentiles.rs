@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 
 use sextant_values::{Array, Datum, SqlError, SqlResult, SqlType, compare, function, sqlstate};
 
-use super::{Aggregate, StateCx, TransitionState, operate, sorted};
+use super::{Aggregate, AggregateContext, TransitionState, operate, sorted};
 
 const FLOATS: SqlType = SqlType::from_oid_unchecked(1022);
 const INTERVALS: SqlType = SqlType::from_oid_unchecked(1187);
@@ -59,7 +59,7 @@ impl Percentile {
         (row, row, 0.0)
     }
 
-    fn value(&self, fraction: &Datum, cx: &StateCx<'_>) -> SqlResult<Datum> {
+    fn value(&self, fraction: &Datum, cx: &AggregateContext<'_>) -> SqlResult<Datum> {
         let Datum::Float8(fraction) = fraction else { return Ok(Datum::Null) };
         let (first, second, part) = self.place(*fraction);
         let picked = |row| self.picked.get(&row).cloned().unwrap_or_default();
@@ -79,7 +79,7 @@ impl Percentile {
 }
 
 impl TransitionState for Percentile {
-    fn expect(&mut self, direct: &[Datum], rows: u64, _: &StateCx<'_>) -> SqlResult<()> {
+    fn expect(&mut self, direct: &[Datum], rows: u64, _: &AggregateContext<'_>) -> SqlResult<()> {
         self.rows = rows;
         self.fractions = direct.first().cloned().unwrap_or_default();
         let all = match &self.fractions {
@@ -100,7 +100,7 @@ impl TransitionState for Percentile {
         Ok(())
     }
 
-    fn add(&mut self, args: &[Datum], _: &StateCx<'_>) -> SqlResult<usize> {
+    fn add(&mut self, args: &[Datum], _: &AggregateContext<'_>) -> SqlResult<usize> {
         if let (Some(place), Some(value)) = (self.picked.get_mut(&self.taken), args.first()) {
             *place = value.clone();
         }
@@ -108,7 +108,7 @@ impl TransitionState for Percentile {
         Ok(0)
     }
 
-    fn result(&self, cx: &StateCx<'_>) -> SqlResult<Datum> {
+    fn result(&self, cx: &AggregateContext<'_>) -> SqlResult<Datum> {
         if self.rows == 0 {
             return Ok(Datum::Null);
         }
@@ -130,7 +130,7 @@ struct Mode {
 }
 
 impl TransitionState for Mode {
-    fn add(&mut self, args: &[Datum], cx: &StateCx<'_>) -> SqlResult<usize> {
+    fn add(&mut self, args: &[Datum], cx: &AggregateContext<'_>) -> SqlResult<usize> {
         let (Some(value), Some(ty)) = (args.first(), cx.types.first()) else { return Ok(0) };
         if compare(value, &self.value, *ty).is_none_or(|order| order.is_ne()) {
             (self.value, self.count) = (value.clone(), 0);
@@ -142,7 +142,7 @@ impl TransitionState for Mode {
         Ok(0)
     }
 
-    fn result(&self, _: &StateCx<'_>) -> SqlResult<Datum> {
+    fn result(&self, _: &AggregateContext<'_>) -> SqlResult<Datum> {
         Ok(self.most.clone())
     }
 }

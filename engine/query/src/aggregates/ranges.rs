@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use sextant_values::{Datum, Multirange, Range, SqlResult, function};
 
-use super::{Aggregate, StateCx, TransitionState, any_order, operate};
+use super::{Aggregate, AggregateContext, TransitionState, any_order, operate};
 
 pub(super) const ALL: &[Aggregate] = &[
     function!("range_agg", [ANYRANGE] -> ANYMULTIRANGE, any_order(|| Box::new(Union(None)))),
@@ -17,7 +17,7 @@ pub(super) const ALL: &[Aggregate] = &[
 struct Union(Option<Vec<Range>>);
 
 impl TransitionState for Union {
-    fn add(&mut self, args: &[Datum], _: &StateCx<'_>) -> SqlResult<usize> {
+    fn add(&mut self, args: &[Datum], _: &AggregateContext<'_>) -> SqlResult<usize> {
         let ranges = self.0.get_or_insert_default();
         let before = ranges.len();
         match args.first() {
@@ -28,7 +28,7 @@ impl TransitionState for Union {
         Ok((ranges.len() - before) * size_of::<Range>())
     }
 
-    fn result(&self, cx: &StateCx<'_>) -> SqlResult<Datum> {
+    fn result(&self, cx: &AggregateContext<'_>) -> SqlResult<Datum> {
         let (Some(ranges), Some(element)) = (&self.0, cx.result.multirange_element()) else {
             return Ok(Datum::Null);
         };
@@ -40,7 +40,7 @@ impl TransitionState for Union {
 struct Common(Datum);
 
 impl TransitionState for Common {
-    fn add(&mut self, args: &[Datum], cx: &StateCx<'_>) -> SqlResult<usize> {
+    fn add(&mut self, args: &[Datum], cx: &AggregateContext<'_>) -> SqlResult<usize> {
         let (Some(value), Some(ty)) = (args.first(), cx.types.first()) else { return Ok(0) };
         self.0 = match std::mem::take(&mut self.0) {
             Datum::Null => value.clone(),
@@ -49,7 +49,7 @@ impl TransitionState for Common {
         Ok(0)
     }
 
-    fn result(&self, _: &StateCx<'_>) -> SqlResult<Datum> {
+    fn result(&self, _: &AggregateContext<'_>) -> SqlResult<Datum> {
         Ok(self.0.clone())
     }
 }

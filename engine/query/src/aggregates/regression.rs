@@ -4,7 +4,7 @@
 use sextant_values::{Datum, SqlResult, function};
 
 use super::deviation::{float, overflow};
-use super::{Aggregate, StateCx, TransitionState, in_order};
+use super::{Aggregate, AggregateContext, TransitionState, in_order};
 
 macro_rules! regressions {
     ($($name:literal $result:expr;)*) => {
@@ -64,7 +64,7 @@ impl Pairs {
 }
 
 impl TransitionState for Pairs {
-    fn add(&mut self, args: &[Datum], _: &StateCx<'_>) -> SqlResult<usize> {
+    fn add(&mut self, args: &[Datum], _: &AggregateContext<'_>) -> SqlResult<usize> {
         let (y, x, before) = (float(args.first()), float(args.get(1)), self.clone());
         self.count += 1.0;
         self.x += x;
@@ -87,7 +87,7 @@ impl TransitionState for Pairs {
         Ok(0)
     }
 
-    fn result(&self, _: &StateCx<'_>) -> SqlResult<Datum> {
+    fn result(&self, _: &AggregateContext<'_>) -> SqlResult<Datum> {
         let result = if self.count > 0.0 { (self.result)(self) } else { None };
         Ok(result.map_or(Datum::Null, Datum::Float8))
     }

@@ -5,7 +5,7 @@ use sextant_values::{Datum, Numeric, SqlError, SqlResult, function, oids};
 
 use super::counts::Fold;
 use super::deviation::Floats;
-use super::{Aggregate, PartialAggregate, StateCx, TransitionState, any_order, in_order};
+use super::{Aggregate, AggregateContext, PartialAggregate, TransitionState, any_order, in_order};
 
 pub(super) const ALL: &[Aggregate] = &[
     function!("sum", [INT2] -> INT8, any_order(|| Integers::start(false))),
@@ -40,19 +40,19 @@ fn integer(args: &[Datum]) -> i128 {
 }
 
 impl TransitionState for Integers {
-    fn add(&mut self, args: &[Datum], _: &StateCx<'_>) -> SqlResult<usize> {
+    fn add(&mut self, args: &[Datum], _: &AggregateContext<'_>) -> SqlResult<usize> {
         self.sum += integer(args);
         self.count += 1;
         Ok(0)
     }
 
-    fn remove(&mut self, args: &[Datum], _: &StateCx<'_>) -> SqlResult<bool> {
+    fn remove(&mut self, args: &[Datum], _: &AggregateContext<'_>) -> SqlResult<bool> {
         self.sum -= integer(args);
         self.count -= 1;
         Ok(true)
     }
 
-    fn join(&mut self, part: PartialAggregate, _: &StateCx<'_>) -> SqlResult<()> {
+    fn join(&mut self, part: PartialAggregate, _: &AggregateContext<'_>) -> SqlResult<()> {
         if let PartialAggregate::Integers(sum, rows) = part {
             self.sum += sum;
             self.count += rows;
@@ -60,7 +60,7 @@ impl TransitionState for Integers {
         Ok(())
     }
 
-    fn result(&self, cx: &StateCx<'_>) -> SqlResult<Datum> {
+    fn result(&self, cx: &AggregateContext<'_>) -> SqlResult<Datum> {
         Ok(match self.count {
             0 => Datum::Null,
             n if self.average => Datum::numeric(Numeric::from(self.sum).div(&Numeric::from(n))?),
@@ -126,21 +126,21 @@ impl Numerics {
 }
 
 impl TransitionState for Numerics {
-    fn add(&mut self, args: &[Datum], _: &StateCx<'_>) -> SqlResult<usize> {
+    fn add(&mut self, args: &[Datum], _: &AggregateContext<'_>) -> SqlResult<usize> {
         if let Some(Datum::Numeric(value)) = args.first() {
             self.total.add(value);
         }
         Ok(0)
     }
 
-    fn remove(&mut self, args: &[Datum], _: &StateCx<'_>) -> SqlResult<bool> {
+    fn remove(&mut self, args: &[Datum], _: &AggregateContext<'_>) -> SqlResult<bool> {
         match args.first() {
             Some(Datum::Numeric(value)) => Ok(self.total.remove(value)),
             _ => Ok(true),
         }
     }
 
-    fn join(&mut self, part: PartialAggregate, _: &StateCx<'_>) -> SqlResult<()> {
+    fn join(&mut self, part: PartialAggregate, _: &AggregateContext<'_>) -> SqlResult<()> {
         if let PartialAggregate::Numerics(sum, rows) = part {
             self.total.add(&sum);
             self.total.count += rows - 1;
@@ -148,7 +148,7 @@ impl TransitionState for Numerics {
         Ok(())
     }
 
-    fn result(&self, _: &StateCx<'_>) -> SqlResult<Datum> {
+    fn result(&self, _: &AggregateContext<'_>) -> SqlResult<Datum> {
         Ok(match self.total.count {
             0 => Datum::Null,
             n if self.average => Datum::numeric(self.total.sum.div(&Numeric::from(n))?),

@@ -3,7 +3,7 @@
 
 use sextant_values::{Datum, SqlError, SqlResult, function};
 
-use super::{Aggregate, StateCx, TransitionState, in_order};
+use super::{Aggregate, AggregateContext, TransitionState, in_order};
 
 /// The placeholder for any user-defined aggregate in code that expects a built-in one.
 pub(crate) static USER_DEFINED_AGGREGATE: Aggregate =
@@ -20,11 +20,11 @@ pub struct UserAggregateState {
 }
 
 impl TransitionState for UserAggregateState {
-    fn add(&mut self, _: &[Datum], _: &StateCx<'_>) -> SqlResult<usize> {
+    fn add(&mut self, _: &[Datum], _: &AggregateContext<'_>) -> SqlResult<usize> {
         Err(SqlError::internal("a user-defined aggregate was advanced synchronously"))
     }
 
-    fn result(&self, _: &StateCx<'_>) -> SqlResult<Datum> {
+    fn result(&self, _: &AggregateContext<'_>) -> SqlResult<Datum> {
         self.result
             .clone()
             .ok_or_else(|| SqlError::internal("a user-defined aggregate was read before it was finalized"))

@@ -1,7 +1,7 @@
 //! Built-in window functions that are not aggregates.
 
 use sextant_values::functions::Function;
-use sextant_values::functions::resolve::{ResolvedBuiltin, Unresolved, resolve};
+use sextant_values::functions::resolve::{OverloadError, ResolvedBuiltin, resolve};
 use sextant_values::{SqlType, function};
 
 /// A built-in window function.
@@ -55,7 +55,7 @@ impl WindowFunction {
     pub fn find(
         name: &str,
         given: &[SqlType],
-    ) -> Result<ResolvedBuiltin<'static, WindowFunction>, Unresolved> {
+    ) -> Result<ResolvedBuiltin<'static, WindowFunction>, OverloadError> {
         resolve(ALL.iter().filter(|of| of.name == name), given)
     }
 

@@ -147,7 +147,7 @@ impl Binder<'_> {
             }
         }
         // A slice of an int2vector or oidvector is an ordinary array.
-        let slice = element.array().filter(|_| ty.is_vector()).unwrap_or(ty);
+        let slice = element.array().filter(|_| ty.is_int2vector_or_oidvector()).unwrap_or(ty);
         let (function, result) =
             if is_slice { (&*functions::SLICE, slice) } else { (&*functions::SUBSCRIPT, element) };
         self.build_call(ResolvedBuiltin { function, types, result }, args, false)

@@ -2,7 +2,7 @@
 
 use sextant_catalog::{ColumnInfo, PrivilegeSet, TableInfo};
 use sextant_parser::ast;
-use sextant_parser::ast::{Assignment, ColumnTarget, ExprKind, PathStep, Subscript};
+use sextant_parser::ast::{Assignment, ColumnTarget, ExprKind, IndirectionStep, Subscript};
 use sextant_values::{Datum, SqlError, SqlResult, SqlType, oids, sqlstate};
 
 use super::dml::{ValueOrDefault, reject_generated_always, undefined_column_in};
@@ -188,7 +188,7 @@ impl Binder<'_> {
     pub(super) fn assign_at_path(
         &mut self,
         base: TypedExpr,
-        path: &[PathStep],
+        path: &[IndirectionStep],
         value: TypedExpr,
         name: &str,
         seen: SubscriptScope<'_>,
@@ -196,7 +196,7 @@ impl Binder<'_> {
         let subscripts: Vec<&Subscript> = path
             .iter()
             .map_while(|step| match step {
-                PathStep::Subscript(subscript) => Some(subscript),
+                IndirectionStep::Subscript(subscript) => Some(subscript),
                 _ => None,
             })
             .collect();
@@ -205,7 +205,9 @@ impl Binder<'_> {
         }
         match path.first() {
             None => self.part_value(value, base.ty, name, seen),
-            Some(PathStep::Field(field)) => self.with_field(base, (field, &path[1..]), value, name, seen),
+            Some(IndirectionStep::Field(field)) => {
+                self.with_field(base, (field, &path[1..]), value, name, seen)
+            }
             Some(_) => Err(SqlError::syntax("row expansion via \"*\" is not supported here")),
         }
     }
@@ -213,7 +215,7 @@ impl Binder<'_> {
     fn with_element(
         &mut self,
         base: TypedExpr,
-        (subscripts, rest): (&[&Subscript], &[PathStep]),
+        (subscripts, rest): (&[&Subscript], &[IndirectionStep]),
         value: TypedExpr,
         name: &str,
         seen: SubscriptScope<'_>,
@@ -323,7 +325,7 @@ impl Binder<'_> {
     fn with_field(
         &mut self,
         base: TypedExpr,
-        (field, rest): (&str, &[PathStep]),
+        (field, rest): (&str, &[IndirectionStep]),
         value: TypedExpr,
         name: &str,
         seen: SubscriptScope<'_>,
@@ -391,7 +393,7 @@ fn call(
 }
 
 /// Returns the error (`0A000`) for assigning DEFAULT to an array element or a subfield.
-pub(super) fn partial_default_error(step: &PathStep) -> SqlError {
-    let what = if matches!(step, PathStep::Subscript(_)) { "an array element" } else { "a subfield" };
+pub(super) fn partial_default_error(step: &IndirectionStep) -> SqlError {
+    let what = if matches!(step, IndirectionStep::Subscript(_)) { "an array element" } else { "a subfield" };
     SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, format!("cannot set {what} to DEFAULT"))
 }

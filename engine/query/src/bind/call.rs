@@ -4,7 +4,7 @@ use sextant_catalog::Relation;
 use sextant_parser::ast::{FunctionCall, SpecialCallSyntax};
 use sextant_tables::txn::TableLock;
 
-use sextant_values::functions::resolve::{ResolvedBuiltin, Unresolved};
+use sextant_values::functions::resolve::{OverloadError, ResolvedBuiltin};
 use sextant_values::{Datum, SqlError, SqlResult, SqlType, TypeCategory, oids, sqlstate};
 
 use super::coerce::convert;
@@ -181,12 +181,12 @@ impl Binder<'_> {
     }
 
     /// Returns the error for a function call that could not be resolved.
-    pub(super) fn unresolved(&self, name: &str, given: &[SqlType], why: Unresolved) -> SqlError {
+    pub(super) fn unresolved(&self, name: &str, given: &[SqlType], why: OverloadError) -> SqlError {
         let types: Vec<String> = given.iter().map(|ty| self.type_display_name(*ty)).collect();
         match why {
-            Unresolved::None => self.undefined_function(name, given),
-            Unresolved::Undetermined => undetermined_polymorphic_type(),
-            Unresolved::Ambiguous => {
+            OverloadError::None => self.undefined_function(name, given),
+            OverloadError::Undetermined => undetermined_polymorphic_type(),
+            OverloadError::Ambiguous => {
                 let message = format!("function {name}({}) is not unique", types.join(", "));
                 SqlError::new(sqlstate::AMBIGUOUS_FUNCTION, message).hint(
                     "Could not choose a best candidate function. You might need to add explicit type casts.",

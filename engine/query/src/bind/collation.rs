@@ -59,7 +59,7 @@ pub fn find_collation(
     };
     let namespaces: Vec<u32> = match schema {
         Some(schema) => {
-            let found = ctx.schema_named(view, schema)?;
+            let found = ctx.schema_oid_by_name(view, schema)?;
             vec![found.ok_or_else(|| {
                 SqlError::new(sqlstate::INVALID_SCHEMA, format!("schema \"{schema}\" does not exist"))
             })?]
@@ -250,12 +250,12 @@ impl Binder<'_> {
 
     /// Returns the type in which values are compared for equality.
     pub(super) fn equality_type(&self, ty: SqlType) -> SqlResult<SqlType> {
-        self.comparison_type(ty).map(SqlType::for_equality)
+        self.comparison_type(ty).map(SqlType::for_equality_comparison)
     }
 
     /// Returns the types in which grouping or DISTINCT columns are compared for equality.
     pub(super) fn equality_types(&self, types: &[SqlType]) -> SqlResult<Vec<SqlType>> {
-        types.iter().map(|ty| self.sort_key_type(*ty).map(SqlType::for_equality)).collect()
+        types.iter().map(|ty| self.sort_key_type(*ty).map(SqlType::for_equality_comparison)).collect()
     }
 
     /// Returns the collation that a function is called with, or an error if the function cannot use it.

@@ -1,7 +1,7 @@
 //! Chooses names for output columns that have no alias, like PostgreSQL's `FigureColname`.
 
 use sextant_catalog::CatalogSnapshot;
-use sextant_parser::ast::{Expr, ExprKind, KeywordValue, Literal, Query, QueryBody};
+use sextant_parser::ast::{Expr, ExprKind, Literal, Query, QueryBody, SqlValueFunction};
 
 /// Returns the name of an output column that has no alias.
 pub(super) fn output_name(catalog: &CatalogSnapshot, expr: &Expr) -> String {
@@ -82,19 +82,19 @@ fn first_column(query: &Query) -> Option<String> {
     }
 }
 
-fn keyword(value: KeywordValue) -> &'static str {
+fn keyword(value: SqlValueFunction) -> &'static str {
     match value {
-        KeywordValue::CurrentDate => "current_date",
-        KeywordValue::CurrentTime(_) => "current_time",
-        KeywordValue::CurrentTimestamp(_) => "current_timestamp",
-        KeywordValue::LocalTime(_) => "localtime",
-        KeywordValue::LocalTimestamp(_) => "localtimestamp",
-        KeywordValue::CurrentRole => "current_role",
-        KeywordValue::CurrentUser => "current_user",
-        KeywordValue::SessionUser => "session_user",
-        KeywordValue::User => "user",
-        KeywordValue::CurrentCatalog => "current_catalog",
-        KeywordValue::CurrentSchema => "current_schema",
+        SqlValueFunction::CurrentDate => "current_date",
+        SqlValueFunction::CurrentTime(_) => "current_time",
+        SqlValueFunction::CurrentTimestamp(_) => "current_timestamp",
+        SqlValueFunction::LocalTime(_) => "localtime",
+        SqlValueFunction::LocalTimestamp(_) => "localtimestamp",
+        SqlValueFunction::CurrentRole => "current_role",
+        SqlValueFunction::CurrentUser => "current_user",
+        SqlValueFunction::SessionUser => "session_user",
+        SqlValueFunction::User => "user",
+        SqlValueFunction::CurrentCatalog => "current_catalog",
+        SqlValueFunction::CurrentSchema => "current_schema",
     }
 }
 

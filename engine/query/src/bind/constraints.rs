@@ -68,7 +68,9 @@ impl Binder<'_> {
     fn column_domains(&mut self, table: &TableInfo) -> SqlResult<Vec<(usize, Arc<DomainConstraints>)>> {
         let mut domains = Vec::new();
         for (n, column) in table.live_columns() {
-            domains.extend(self.input_rules(column.ty, column.declared.as_deref())?.map(|rules| (n, rules)));
+            domains.extend(
+                self.input_domain_constraints(column.ty, column.declared.as_deref())?.map(|rules| (n, rules)),
+            );
         }
         Ok(domains)
     }
@@ -252,14 +254,14 @@ fn formula(view: &Arc<CatalogSnapshot>, table: &TableInfo, text: &str, bound: &E
     )?;
     let formula = IndexExpr::from_text(text, &table.name, &table.columns, view);
     // A statement does not inline a function that sets its search path, but an index does.
-    if bound.has_subplan() && !formula.as_ref().is_ok_and(IndexExpr::needs_only_search_paths) {
+    if bound.may_suspend() && !formula.as_ref().is_ok_and(IndexExpr::routines_set_only_search_path) {
         return Err(SqlError::unsupported("an index on a function whose body is not a single expression")
             .hint(
                 "Write the function as one SELECT, or with only IF and RETURN; or index a generated column.",
             ));
     }
     let formula = formula?;
-    if !bound.has_subplan() && index_expr_tree(&formula) != bound {
+    if !bound.may_suspend() && index_expr_tree(&formula) != bound {
         return Err(SqlError::unsupported("an index on a literal whose value depends on the time zone")
             .hint("Write the literal with its offset from UTC."));
     }

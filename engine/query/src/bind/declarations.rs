@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use sextant_catalog::{NameResolver, RoutineInfo};
 use sextant_parser::ast;
-use sextant_parser::ast::{ColumnTarget, ObjectName, PathStep};
+use sextant_parser::ast::{ColumnTarget, IndirectionStep, ObjectName};
 use sextant_parser::plpgsql::DataType;
 use sextant_values::{SqlError, SqlResult, SqlType, sqlstate};
 
@@ -79,7 +79,7 @@ impl Binder<'_> {
                 ResolvedType { ty: known.ty, user: known.declared.clone() }
             }
         };
-        Ok((declared.ty, self.variable_rules(declared.ty, declared.user.as_deref())?))
+        Ok((declared.ty, self.variable_domain_constraints(declared.ty, declared.user.as_deref())?))
     }
 
     /// Applies the COLLATE clause of a variable declaration to its type.
@@ -94,7 +94,7 @@ impl Binder<'_> {
     pub fn assign_variable_path(
         &mut self,
         variable: &[String],
-        path: &[PathStep],
+        path: &[IndirectionStep],
         value: TypedExpr,
     ) -> SqlResult<Expr> {
         let name = variable.last().cloned().unwrap_or_default();
@@ -148,12 +148,12 @@ impl Variables {
 pub fn resolve_assignment_target<'t>(
     scopes: &[VariableScope],
     target: &'t ColumnTarget,
-) -> SqlResult<(usize, Vec<String>, &'t [PathStep])> {
+) -> SqlResult<(usize, Vec<String>, &'t [IndirectionStep])> {
     let mut names = vec![target.name.clone()];
     if let Some((place, _)) = find(scopes, &names) {
         return Ok((place, names, &target.path));
     }
-    if let Some(PathStep::Field(second)) = target.path.first() {
+    if let Some(IndirectionStep::Field(second)) = target.path.first() {
         names.push(second.clone());
         if let Some((place, [])) = find(scopes, &names) {
             return Ok((place, names, &target.path[1..]));

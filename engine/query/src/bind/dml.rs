@@ -178,7 +178,7 @@ impl Binder<'_> {
         let rel = match others {
             None if target.parts.is_none()
                 && !self.uses_system_columns
-                && !filter.as_ref().is_some_and(Expr::has_subplan) =>
+                && !filter.as_ref().is_some_and(Expr::may_suspend) =>
             {
                 return TargetRowSource::SingleTable { alias: target.alias.clone(), filter };
             }

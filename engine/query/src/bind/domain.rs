@@ -95,7 +95,7 @@ impl Binder<'_> {
 
     /// Returns the constraints for a value that is built from text or from untyped parts. Unlike [`Binder::declared_rules`], they
     /// include the domains in the fields of composite values.
-    pub fn input_rules(
+    pub fn input_domain_constraints(
         &mut self,
         ty: SqlType,
         declared: Option<&TypeInfo>,
@@ -103,20 +103,20 @@ impl Binder<'_> {
         self.nested_rules(ty, declared, None)
     }
 
-    /// Like [`Binder::input_rules`], for a variable. A domain without constraints returns an empty set
+    /// Like [`Binder::input_domain_constraints`], for a variable. A domain without constraints returns an empty set
     /// instead of `None`, so that the variable's domain is still known.
-    pub fn variable_rules(
+    pub fn variable_domain_constraints(
         &mut self,
         ty: SqlType,
         declared: Option<&TypeInfo>,
     ) -> SqlResult<Option<Arc<DomainConstraints>>> {
-        match (self.input_rules(ty, declared)?, declared) {
+        match (self.input_domain_constraints(ty, declared)?, declared) {
             (None, Some(info)) => self.domain_rules(info),
             (rules, _) => Ok(rules),
         }
     }
 
-    /// Like [`Binder::input_rules`], for only the constraints that `select` keeps.
+    /// Like [`Binder::input_domain_constraints`], for only the constraints that `select` keeps.
     pub(super) fn nested_rules(
         &mut self,
         ty: SqlType,
@@ -153,7 +153,7 @@ impl Binder<'_> {
         if matches!(typed.expr, Expr::Const(Datum::Null)) {
             return Ok(typed);
         }
-        let rules = self.input_rules(typed.ty, None)?;
+        let rules = self.input_domain_constraints(typed.ty, None)?;
         Ok(checked(typed, rules))
     }
 

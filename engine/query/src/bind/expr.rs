@@ -2,7 +2,7 @@
 
 use sextant_catalog::limits::PARAMETERS_MAX;
 use sextant_parser::ast;
-use sextant_parser::ast::{ExprKind, KeywordValue, Literal};
+use sextant_parser::ast::{ExprKind, Literal, SqlValueFunction};
 use sextant_values::{Bits, Datum, Numeric, SqlError, SqlResult, SqlType, sqlstate};
 
 use super::operands::NodeKey;
@@ -241,8 +241,8 @@ impl Binder<'_> {
     }
 
     /// Binds SQL value functions that have no parentheses, such as CURRENT_DATE.
-    fn keyword(&mut self, value: KeywordValue) -> SqlResult<TypedExpr> {
-        use KeywordValue as K;
+    fn keyword(&mut self, value: SqlValueFunction) -> SqlResult<TypedExpr> {
+        use SqlValueFunction as K;
         let name = match value {
             K::CurrentTimestamp(_) => "now",
             K::LocalTimestamp(_) => "localtimestamp",
@@ -337,7 +337,7 @@ fn number(text: &str) -> SqlResult<TypedExpr> {
 
 /// Whether a node was parsed from a stored definition. For a chain of operators, the first operator decides.
 fn is_stored_node(expr: &ast::Expr) -> bool {
-    sextant_catalog::stored_expr::is_stored_position(match &expr.kind {
+    sextant_catalog::stored_expr::is_from_stored_text(match &expr.kind {
         ExprKind::Infix { rest, .. } => rest.first().map_or(expr.at, |first| first.at),
         _ => expr.at,
     })

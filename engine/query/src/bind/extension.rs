@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use sextant_catalog::stored_expr::is_stored_position;
+use sextant_catalog::stored_expr::is_from_stored_text;
 use sextant_catalog::{Extension, PG_CATALOG, TypeInfo, ViewReference, operators};
 use sextant_parser::ast::{ObjectName, Operator, SourcePosition};
 use sextant_values::{SqlResult, SqlType};
@@ -15,8 +15,8 @@ impl Binder<'_> {
     /// qualifier in stored text is valid, because the extension may have moved since release 0.2.0 stored it.
     pub(super) fn finds_extension(&self, extension: &Extension, schema: &str, at: SourcePosition) -> bool {
         let namespace = self.view.namespace(self.ctx.resolve_schema_alias(schema));
-        is_stored_position(at)
-            || namespace.is_some_and(|namespace| self.view.is_schema_of(extension, namespace))
+        is_from_stored_text(at)
+            || namespace.is_some_and(|namespace| self.view.accepts_extension_qualifier(extension, namespace))
     }
 
     /// Records that the name at `at` is that of an extension's member, so that a definition is stored without its qualifier.
@@ -40,7 +40,7 @@ impl Binder<'_> {
         if self.recorder.is_some()
             && let Some(extension) =
                 operators::resolve_in_extensions(symbol, operands).and_then(|found| found.extension)
-            && extension.own_type().is_none()
+            && extension.defined_type().is_none()
         {
             self.note(format!("{}{}", ViewReference::EXTENSION, extension.name), 0);
         }
@@ -56,8 +56,8 @@ impl Binder<'_> {
 
     /// Returns the user-defined type that hides an extension's type of this name. Stored text names such a type by OID.
     pub(super) fn shadowing_type(&self, name: &ObjectName) -> Option<Arc<TypeInfo>> {
-        let extension = Extension::of_type_name(name.name())?;
-        if is_stored_position(name.at) || !self.within.is_empty() {
+        let extension = Extension::providing_type_name(name.name())?;
+        if is_from_stored_text(name.at) || !self.within.is_empty() {
             return None;
         }
         let found = super::find_type(&self.view, self.ctx, name.schema(), name.name()).ok()??;
@@ -72,7 +72,7 @@ impl Binder<'_> {
 
     /// Whether a schema-qualified function name is that of a function of an extension.
     pub(super) fn names_extension_function(&self, name: &ObjectName) -> bool {
-        let extension = Extension::with_function_named(name.name()).zip(name.schema());
+        let extension = Extension::providing_any_overload_of(name.name()).zip(name.schema());
         let is_member =
             extension.is_some_and(|(extension, schema)| self.finds_extension(extension, schema, name.at));
         if is_member && self.view.routines_named(name.name()).is_empty() {
@@ -96,7 +96,7 @@ impl Binder<'_> {
             operator.extension.is_some_and(|extension| self.finds_extension(extension, schema, at))
         };
         let is_member = match operands {
-            [] => operators::of_extensions()
+            [] => operators::extension_operators()
                 .iter()
                 .any(|operator| operator.symbol == op.symbol && is_in_schema(operator)),
             _ => operators::resolve_in_extensions(&op.symbol, operands).is_some_and(is_in_schema),

@@ -121,7 +121,7 @@ impl Binder<'_> {
         let mut places = Vec::with_capacity(exprs.len());
         for expr in exprs {
             let TypedExpr { expr, ty, .. } = self.group_key(expr, outputs, scope)?;
-            let ty = self.sort_key_type(ty)?.for_equality();
+            let ty = self.sort_key_type(ty)?.for_equality_comparison();
             let is_same = |(key, of): &(Expr, SqlType)| *key == expr && of.has_same_equality(ty);
             places.push(keys.iter().position(is_same).unwrap_or_else(|| {
                 keys.push((expr, ty));
@@ -206,7 +206,7 @@ impl Binder<'_> {
             if !is_there && key.columns.iter().all(is_grouped) {
                 self.note(sextant_catalog::ViewReference::CONSTRAINT.to_owned(), key.oid);
                 // The column has one value per group, so its collation does not matter.
-                grouping.keys.push((Expr::Column(n), column.ty.for_equality()));
+                grouping.keys.push((Expr::Column(n), column.ty.for_equality_comparison()));
                 let at = grouping.keys.len() - 1;
                 grouping.sets.iter_mut().for_each(|set| set.push(at));
             }

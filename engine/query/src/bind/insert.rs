@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use sextant_catalog::{ColumnInfo, PrivilegeSet, TableInfo, TriggerEventSet};
 use sextant_parser::ast;
-use sextant_parser::ast::{ExprKind, PathStep, QueryBody};
+use sextant_parser::ast::{ExprKind, IndirectionStep, QueryBody};
 use sextant_values::{Datum, SqlError, SqlResult, SqlType, oids, sqlstate};
 
 use super::assign::{DmlScope, partial_default_error};
@@ -45,7 +45,7 @@ pub struct BoundInsert {
 pub(super) struct InsertColumns<'a> {
     target: &'a DmlTarget,
     /// Each column's position in the target's scope, with the path to the assigned element or field.
-    columns: Vec<(usize, &'a [PathStep])>,
+    columns: Vec<(usize, &'a [IndirectionStep])>,
     /// Whether the statement has an explicit column list.
     named: bool,
     /// `Some(true)` for OVERRIDING SYSTEM VALUE, `Some(false)` for OVERRIDING USER VALUE.
@@ -274,7 +274,7 @@ impl Binder<'_> {
         &self,
         target: &DmlTarget,
         named: &'a [ast::ColumnTarget],
-    ) -> SqlResult<Vec<(usize, &'a [PathStep])>> {
+    ) -> SqlResult<Vec<(usize, &'a [IndirectionStep])>> {
         // Assigning several elements or fields of one column does not count as a duplicate.
         let is_again = |n: usize| {
             let same = |other: &ast::ColumnTarget| other.name == named[n].name && !other.path.is_empty();

@@ -19,7 +19,7 @@ use crate::expr::Expr;
 
 /// A bound statement that INSTEAD OF triggers carry out.
 #[derive(Debug)]
-pub struct BoundInsteadOf {
+pub struct BoundInsteadOfDml {
     pub triggers: Arc<Triggers>,
     pub event: TriggerEventSet,
     /// The columns that an UPDATE assigns.
@@ -70,7 +70,7 @@ impl Binder<'_> {
     }
 
     /// Binds an INSERT into a view with an INSTEAD OF trigger. Returns `None` for any other target.
-    pub fn bind_instead_of_insert(&mut self, insert: &ast::Insert) -> SqlResult<Option<BoundInsteadOf>> {
+    pub fn bind_instead_of_insert(&mut self, insert: &ast::Insert) -> SqlResult<Option<BoundInsteadOfDml>> {
         let Some((view, triggers, way)) = self.instead_of_target(&insert.table, TriggerEventSet::INSERT)?
         else {
             return Ok(None);
@@ -109,7 +109,7 @@ impl Binder<'_> {
                 &insert.returning,
                 &binder.view_scope(&view, insert.alias.as_deref().unwrap_or(insert.table.name())),
             )?;
-            Ok(Some(BoundInsteadOf {
+            Ok(Some(BoundInsteadOfDml {
                 triggers,
                 event: TriggerEventSet::INSERT,
                 assigned_columns: Vec::new(),
@@ -120,7 +120,7 @@ impl Binder<'_> {
     }
 
     /// Binds an UPDATE of a view with an INSTEAD OF trigger. Returns `None` for any other target.
-    pub fn bind_instead_of_update(&mut self, update: &ast::Update) -> SqlResult<Option<BoundInsteadOf>> {
+    pub fn bind_instead_of_update(&mut self, update: &ast::Update) -> SqlResult<Option<BoundInsteadOfDml>> {
         let Some((view, triggers, way)) =
             self.instead_of_target(&update.table.name, TriggerEventSet::UPDATE)?
         else {
@@ -174,7 +174,7 @@ impl Binder<'_> {
             let rel = Rel::Project(Box::new(rel), row);
             let returning = binder.returning_row(&update.returning, &scope)?;
             let assigned_columns = (0..width).filter(|n| values[*n].is_some()).collect();
-            Ok(Some(BoundInsteadOf {
+            Ok(Some(BoundInsteadOfDml {
                 triggers,
                 event: TriggerEventSet::UPDATE,
                 assigned_columns,
@@ -185,7 +185,7 @@ impl Binder<'_> {
     }
 
     /// Binds a DELETE from a view with an INSTEAD OF trigger. Returns `None` for any other target.
-    pub fn bind_instead_of_delete(&mut self, delete: &ast::Delete) -> SqlResult<Option<BoundInsteadOf>> {
+    pub fn bind_instead_of_delete(&mut self, delete: &ast::Delete) -> SqlResult<Option<BoundInsteadOfDml>> {
         let Some((_, triggers, _)) = self.instead_of_target(&delete.table.name, TriggerEventSet::DELETE)?
         else {
             return Ok(None);
@@ -197,7 +197,7 @@ impl Binder<'_> {
                 delete.filter.as_ref(),
             )?;
             let returning = binder.returning_row(&delete.returning, &scope)?;
-            Ok(Some(BoundInsteadOf {
+            Ok(Some(BoundInsteadOfDml {
                 triggers,
                 event: TriggerEventSet::DELETE,
                 assigned_columns: Vec::new(),

@@ -87,7 +87,7 @@ impl Binder<'_> {
 
     /// Binds a stored index or partition key expression without a database, as the catalog does when it loads
     /// the key.
-    pub fn stored_key(&mut self, expr: &Expr, scope: &Scope) -> SqlResult<()> {
+    pub fn bind_stored_key_expr(&mut self, expr: &Expr, scope: &Scope) -> SqlResult<()> {
         let db = self.db.take();
         let bound = self.row_expression(expr, scope);
         self.db = db;

@@ -126,11 +126,11 @@ pub use dml::{BoundDelete, BoundUpdate, TargetRowSource};
 pub use foreign_keys::{ForeignKeyGraph, ForeignKeyLink, TableForeignKeys, are_key_compatible};
 pub use frame::{Frame, FrameEdge, FrameOffset, RangeOffsetExprs};
 pub use insert::{BoundInsert, InsertSource, resolve_column_positions};
-pub use instead_of::BoundInsteadOf;
+pub use instead_of::BoundInsteadOfDml;
 pub use merge::{BoundMerge, MergeAction, MergeWhenClause};
 pub use partition::LeafTables;
 pub use policy::{PolicyCheck, RowSecurityChecks};
-pub use redefine::{DefinitionEdit, Redefinition};
+pub use redefine::{DefinitionEdit, DefinitionEditor};
 pub use rel::{JoinKind, LockMark, LockMarkKind, Rel, RowLocking, SetOperation, SortKey, WorkingTable};
 pub use routine::is_polymorphic;
 pub use rule::rule_variables;
@@ -539,7 +539,7 @@ pub fn find_relation(
     name: &str,
 ) -> SqlResult<Option<Relation>> {
     if let Some(schema) = schema {
-        return Ok(ctx.schema_named(view, schema)?.and_then(|n| view.find_relation(n, name)).cloned());
+        return Ok(ctx.schema_oid_by_name(view, schema)?.and_then(|n| view.find_relation(n, name)).cloned());
     }
     if let Some(found) = view.find_relation(PG_CATALOG, name) {
         return Ok(Some(found.clone()));

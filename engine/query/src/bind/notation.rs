@@ -66,7 +66,7 @@ impl Binder<'_> {
             }
             _ => return,
         };
-        spellings.record_notation(written, stored);
+        spellings.record_unambiguous_form(written, stored);
     }
 
     /// Records that `r.*` in a select list stands for the fields of the routine's argument `r`.
@@ -75,7 +75,7 @@ impl Binder<'_> {
             && let Some((place, [])) = variables.find(names)
             && let Some(n) = variables.arguments.iter().position(|argument| *argument == place)
         {
-            spellings.record_notation(
+            spellings.record_unambiguous_form(
                 written,
                 ExprKind::AllFields(Box::new(node(ExprKind::Parameter(n as u32 + 1)))),
             );

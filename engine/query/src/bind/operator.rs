@@ -3,7 +3,7 @@
 use sextant_catalog::{RoutineInfo, limits, operators, stored_expr};
 use sextant_parser::ast;
 use sextant_parser::ast::{ExprKind, InfixOperation, Operator, SourcePosition};
-use sextant_values::functions::resolve::Unresolved;
+use sextant_values::functions::resolve::OverloadError;
 use sextant_values::{SqlError, SqlResult, SqlType, TypeCategory, oids, sqlstate};
 
 use super::call::undetermined_polymorphic_type;
@@ -50,7 +50,7 @@ impl Binder<'_> {
     fn transform_null_equals(&self, first: &ast::Expr, rest: &[InfixOperation]) -> Option<ExprKind> {
         let at = rest.last()?.at;
         if !stored_expr::is_null_equality(first, rest)
-            || stored_expr::is_stored_position(at)
+            || stored_expr::is_from_stored_text(at)
             || !self.within.is_empty()
             || self.ctx.setting("transform_null_equals")? != "on"
         {
@@ -214,7 +214,7 @@ impl Binder<'_> {
                 if typed.ty.oid == oids::UNKNOWN {
                     return Err(not_unique(&format!("{symbol} unknown")));
                 }
-                if cast::number_rank(typed.ty.oid).is_none() {
+                if cast::numeric_promotion_rank(typed.ty.oid).is_none() {
                     return self.operator(symbol, vec![typed]);
                 }
                 if symbol == "+" {
@@ -235,13 +235,13 @@ impl Binder<'_> {
                 self.note_extension_operator(symbol, &call.types);
                 self.build_call(call, args, false)
             }
-            Err(Unresolved::Undetermined) => Err(undetermined_polymorphic_type()),
-            Err(Unresolved::Ambiguous) => Err(not_unique(&match types[..] {
+            Err(OverloadError::Undetermined) => Err(undetermined_polymorphic_type()),
+            Err(OverloadError::Ambiguous) => Err(not_unique(&match types[..] {
                 [one] => format!("{symbol} {}", self.type_display_name(one)),
                 [a, b, ..] => format!("{} {symbol} {}", self.type_display_name(a), self.type_display_name(b)),
                 [] => symbol.to_owned(),
             })),
-            Err(Unresolved::None) => Err(match types[..] {
+            Err(OverloadError::None) => Err(match types[..] {
                 [a, b] => self.no_operator(symbol, a, b),
                 _ => self.no_prefix_operator(symbol, types.first().copied().unwrap_or(SqlType::UNKNOWN)),
             }),
@@ -313,7 +313,7 @@ impl Binder<'_> {
         let (left, right) = (comparison_operand(left, ty), comparison_operand(right, ty));
         // Equality can often compare bytes, which is faster than comparing by collation order.
         let is_equality = !matches!(Comparison::from_symbol(symbol), Some(op) if !matches!(op, Comparison::Eq | Comparison::Ne));
-        Ok((left, right, if is_equality { ty.for_equality() } else { ty }))
+        Ok((left, right, if is_equality { ty.for_equality_comparison() } else { ty }))
     }
 
     /// Gives an operand of type unknown the other operand's type. If both are unknown, they become text.
@@ -351,7 +351,8 @@ impl Binder<'_> {
             }
             return Err(not_unique(&format!("unknown {symbol} unknown")));
         }
-        let is_number = |ty: SqlType| ty.oid == oids::UNKNOWN || cast::number_rank(ty.oid).is_some();
+        let is_number =
+            |ty: SqlType| ty.oid == oids::UNKNOWN || cast::numeric_promotion_rank(ty.oid).is_some();
         if !is_number(left.ty) || !is_number(right.ty) {
             return self.operator(symbol, vec![left, right]);
         }
@@ -460,12 +461,12 @@ pub(crate) fn is_integer(ty: SqlType) -> bool {
 }
 
 fn integer_rank(ty: SqlType) -> Option<u8> {
-    cast::number_rank(ty.oid).filter(|rank| *rank <= 3)
+    cast::numeric_promotion_rank(ty.oid).filter(|rank| *rank <= 3)
 }
 
 /// Returns the type in which arithmetic on two numeric types is done.
 fn number_type(a: SqlType, b: SqlType) -> Option<SqlType> {
-    let (x, y) = (cast::number_rank(a.oid)?, cast::number_rank(b.oid)?);
+    let (x, y) = (cast::numeric_promotion_rank(a.oid)?, cast::numeric_promotion_rank(b.oid)?);
     let is_float4 = |ty: SqlType| ty.oid == oids::FLOAT4;
     if is_float4(a) != is_float4(b) && x.max(y) >= 5 {
         // Mixing real with any other numeric type gives double precision.

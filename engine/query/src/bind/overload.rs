@@ -2,11 +2,11 @@
 
 use std::sync::Arc;
 
-use sextant_catalog::stored_expr::is_stored_position;
+use sextant_catalog::stored_expr::is_from_stored_text;
 use sextant_catalog::{Extension, PG_CATALOG, RoutineInfo};
 use sextant_parser::ast::{FunctionCall, ObjectName};
 
-use sextant_values::functions::resolve::{Callable, ResolvedCall, Unresolved, resolve};
+use sextant_values::functions::resolve::{Callable, OverloadError, ResolvedCall, resolve};
 use sextant_values::{SqlError, SqlResult, SqlType, sqlstate};
 
 use super::routine::Candidate;
@@ -91,7 +91,7 @@ impl Binder<'_> {
         let is_positional = call.args.iter().all(|arg| arg.name.is_none());
         let Some(builtin) = Overload::builtin(name, given).filter(|_| is_positional) else { return false };
         let is_recorded = self.recorded_routines(&call.name).is_some();
-        let Some(extension) = Extension::of_function(name, &builtin.types) else {
+        let Some(extension) = Extension::providing_function(name, &builtin.types) else {
             let hides = |schema| is_recorded || self.precedes_pg_catalog(schema);
             return call.name.schema().is_none() && builtin.wins(candidates, given, hides);
         };
@@ -129,7 +129,7 @@ impl Binder<'_> {
                 && (other.routine.namespace, other.spreads) == (chosen.namespace, own.spreads)
                 && other.declared_oids().eq(own.declared_oids())
         };
-        let is_stored = self.db.is_none() || self.is_in_stored_text() || is_stored_position(call.name.at);
+        let is_stored = self.db.is_none() || self.is_in_stored_text() || is_from_stored_text(call.name.at);
         // The function of an operator, cast or aggregate is found by its exact parameters.
         let is_support_call = self.source.is_none() && self.direct == 0;
         !is_stored && !is_support_call && !chosen.is_builtin() && candidates.iter().any(is_rival)
@@ -172,7 +172,7 @@ impl Binder<'_> {
         }
         let exact = twins.iter().find(|one| one.declared_oids().eq(wanted.iter().copied()));
         let best = exact.or_else(|| twins.iter().find(|one| one.declared_oids().eq(one.base_oids())));
-        let best = best.ok_or_else(|| self.unresolved(call.name.name(), given, Unresolved::Ambiguous))?;
+        let best = best.ok_or_else(|| self.unresolved(call.name.name(), given, OverloadError::Ambiguous))?;
         Ok(Some(best.routine.clone()))
     }
 
@@ -184,7 +184,7 @@ impl Binder<'_> {
 
     /// Whether a name is part of a stored definition that recorded no user-defined routine or operator for it.
     pub(super) fn is_stored_builtin_name(&self, name: &ObjectName) -> bool {
-        (is_stored_position(name.at) || !self.within.is_empty())
+        (is_from_stored_text(name.at) || !self.within.is_empty())
             && name.schema().is_none()
             && self.recorded_routines(name).is_none()
     }

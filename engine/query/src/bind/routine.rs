@@ -7,7 +7,7 @@ use sextant_catalog::{
 };
 use sextant_parser::ast;
 use sextant_parser::ast::{FunctionCall, ObjectName, QueryBody};
-use sextant_values::functions::resolve::{Callable, PolymorphicTypes, Unresolved, resolve};
+use sextant_values::functions::resolve::{Callable, OverloadError, PolymorphicTypes, resolve};
 use sextant_values::{RowField, RowShape, SqlError, SqlResult, SqlType, oids, sqlstate};
 
 use super::collation::DerivedCollation;
@@ -213,7 +213,7 @@ impl Binder<'_> {
             RoutineResolution::Routine(callee, ..)
                 if !by_call && self.is_ambiguous_call(call, &candidates, &callee.routine) =>
             {
-                Err(self.unresolved(call.name.name(), &given, Unresolved::Ambiguous))
+                Err(self.unresolved(call.name.name(), &given, OverloadError::Ambiguous))
             }
             _ => Ok(found),
         }
@@ -252,7 +252,7 @@ impl Binder<'_> {
         candidates.retain(|_| kept.next().unwrap_or(true));
         let chosen = match resolve(&candidates, &given) {
             Ok(chosen) => chosen,
-            Err(Unresolved::None) => return Ok(RoutineResolution::Other(args)),
+            Err(OverloadError::None) => return Ok(RoutineResolution::Other(args)),
             Err(why) => return Err(self.unresolved(name, &given, why)),
         };
         let (candidate, types, result) = (chosen.function, chosen.types, chosen.result);
@@ -318,7 +318,7 @@ impl Binder<'_> {
         }
         let chosen = match resolve(&candidates, &given) {
             Ok(chosen) => chosen,
-            Err(Unresolved::None) => return Ok(Err(args)),
+            Err(OverloadError::None) => return Ok(Err(args)),
             Err(why) => return Err(self.unresolved(name, &given, why)),
         };
         let (candidate, types, result) = (chosen.function, chosen.types, chosen.result);
@@ -402,7 +402,7 @@ impl Binder<'_> {
             true => None,
             false => self.direct(routine, &types, result),
         };
-        let waits = direct.as_ref().is_none_or(Expr::has_subplan);
+        let waits = direct.as_ref().is_none_or(Expr::may_suspend);
         Ok(Arc::new(Callee {
             routine: routine.clone(),
             types,

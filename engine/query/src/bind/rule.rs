@@ -66,14 +66,14 @@ impl Binder<'_> {
 
     /// Returns an action of a new rule with its columns qualified, `*` expanded and NATURAL joins given their columns, so that columns
     /// which are added later do not change it.
-    pub fn qualified_action(self, action: &Statement, rows: Arc<Variables>) -> Statement {
+    pub fn qualify_rule_action(self, action: &Statement, rows: Arc<Variables>) -> Statement {
         let (notes, mut action) = (self.notes_of_action(action, rows), action.clone());
         qualify(&mut action, &notes);
         action
     }
 
-    /// Like [`Binder::qualified_action`], for the subqueries in the condition of a new rule.
-    pub fn qualified_condition(self, condition: &ast::Expr, rows: Arc<Variables>) -> ast::Expr {
+    /// Like [`Binder::qualify_rule_action`], for the subqueries in the condition of a new rule.
+    pub fn qualify_rule_condition(self, condition: &ast::Expr, rows: Arc<Variables>) -> ast::Expr {
         let (notes, mut condition) = (self.notes_of_condition(condition, rows), condition.clone());
         qualify(&mut condition, &notes);
         condition

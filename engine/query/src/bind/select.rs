@@ -182,7 +182,7 @@ impl Binder<'_> {
             rel = Rel::Sort(Box::new(rel), order);
         }
         if !on.is_empty() {
-            let keys = on.iter().map(|(n, ty)| (Expr::Column(*n), ty.for_equality())).collect();
+            let keys = on.iter().map(|(n, ty)| (Expr::Column(*n), ty.for_equality_comparison())).collect();
             rel = Rel::DistinctOn(Box::new(rel), keys);
         }
         if !marks.is_empty() {

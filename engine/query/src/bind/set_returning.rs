@@ -114,10 +114,13 @@ impl Binder<'_> {
         if !matches!(&function.kind, ExprKind::Call(call) if builds_rows_from_json(call)) {
             return Ok(Vec::new());
         }
-        let mut fields = self.input_rules(row, None)?.map_or_else(Vec::new, |rules| rules.fields.clone());
+        let mut fields =
+            self.input_domain_constraints(row, None)?.map_or_else(Vec::new, |rules| rules.fields.clone());
         for (n, column) in columns.iter().enumerate() {
             let declared = self.resolve_type_name(&column.ty)?;
-            fields.extend(self.input_rules(declared.ty, declared.user.as_deref())?.map(|rules| (n, rules)));
+            fields.extend(
+                self.input_domain_constraints(declared.ty, declared.user.as_deref())?.map(|rules| (n, rules)),
+            );
         }
         Ok(fields)
     }

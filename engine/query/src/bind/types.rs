@@ -33,7 +33,7 @@ pub fn find_type(
     name: &str,
 ) -> SqlResult<Option<Arc<TypeInfo>>> {
     if let Some(schema) = schema {
-        let namespace = ctx.schema_named(view, schema)?.ok_or_else(|| {
+        let namespace = ctx.schema_oid_by_name(view, schema)?.ok_or_else(|| {
             SqlError::new(sqlstate::INVALID_SCHEMA, format!("schema \"{schema}\" does not exist"))
         })?;
         return Ok(view.find_type(namespace, name).cloned());
@@ -77,7 +77,7 @@ impl Binder<'_> {
         }
         let (schema, bare) = (name.name.schema(), name.name.name());
         if let Some(schema) = schema
-            && Extension::of_type_name(bare)
+            && Extension::providing_type_name(bare)
                 .is_some_and(|extension| self.finds_extension(extension, schema, name.name.at))
         {
             let mut own = name.clone();
@@ -238,7 +238,7 @@ impl Binder<'_> {
             let message = format!("enum {} contains no values", of.name());
             SqlError::new(sqlstate::OBJECT_NOT_IN_STATE, message)
         })?;
-        Ok(TypedExpr::new(Expr::Const(of.checked_value(label)?), ty))
+        Ok(TypedExpr::new(Expr::Const(of.value_if_committed(label)?), ty))
     }
 
     /// Binds `enum_range(e)` or `enum_range(from, to)` to a constant array of labels. The bounds must be literals.
@@ -266,7 +266,8 @@ impl Binder<'_> {
             _ => (0, of.labels().len()),
         };
         let labels = of.labels().get(first..last).unwrap_or_default();
-        let labels = labels.iter().map(|label| of.checked_value(label)).collect::<SqlResult<Vec<Datum>>>()?;
+        let labels =
+            labels.iter().map(|label| of.value_if_committed(label)).collect::<SqlResult<Vec<Datum>>>()?;
         let array = ty.array().ok_or_else(|| self.undefined_function("enum_range", &types))?;
         Ok(TypedExpr::new(Expr::Const(Datum::array(Array::from_items(ty, labels))), array))
     }

@@ -25,7 +25,7 @@ use crate::database::sessions::{Connections, DatabaseSiblings, Databases};
 use crate::database::statement_stats::StatementStatsTable;
 
 /// A callback from the SQL layer that runs when a writer opens a database, before any session uses it.
-pub type OnOpen = for<'a> fn(&'a Arc<OpenDatabase>) -> BoxFuture<'a, SqlResult<()>>;
+pub type DatabaseOpenHook = for<'a> fn(&'a Arc<OpenDatabase>) -> BoxFuture<'a, SqlResult<()>>;
 
 /// The state of an open database, shared by all its sessions.
 pub struct OpenDatabase {
@@ -43,7 +43,7 @@ pub struct OpenDatabase {
     replication: OnceLock<Arc<dyn Replication>>,
     pub siblings: DatabaseSiblings,
     pub(crate) users: Connections,
-    on_open: OnOpen,
+    on_open: DatabaseOpenHook,
 }
 
 /// The catalog of one database, with its stored expressions bound by this crate's binder.
@@ -64,7 +64,7 @@ impl OpenDatabase {
         temp_dir: PathBuf,
         level: FeatureLevel,
         query_layer: &'static dyn QueryLayer,
-        on_open: OnOpen,
+        on_open: DatabaseOpenHook,
     ) -> SqlResult<Arc<OpenDatabase>> {
         space::format_if_new(&pool).await.map_err(TxnError::from)?;
         if name::is_new(&pool).await? {
@@ -72,7 +72,7 @@ impl OpenDatabase {
         }
         let name = name::read(&pool).await?.map(Arc::from);
         let spill = Spill::new(temp_dir);
-        let txns = TransactionSystem::open_with(pool, spill.clone()).await?;
+        let txns = TransactionSystem::open_with_spill(pool, spill.clone()).await?;
         let catalog = BoundCatalog(Catalog::open_at_level(txns.clone(), query_layer, level).await?);
         let database = Arc::new(OpenDatabase {
             txns,
@@ -192,7 +192,7 @@ impl OpenDatabase {
         temp_dir: PathBuf,
         at: Lsn,
         query_layer: &'static dyn QueryLayer,
-        on_open: OnOpen,
+        on_open: DatabaseOpenHook,
     ) -> BoxFuture<'static, SqlResult<Arc<OpenDatabase>>> {
         Box::pin(async move {
             let name = name::read(&pool).await?.map(Arc::from);

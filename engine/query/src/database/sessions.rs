@@ -90,9 +90,9 @@ impl SessionSlot {
 }
 
 /// A guard that blocks new connections to a database.
-pub struct ConnectionBlock(Arc<OpenDatabase>);
+pub struct BlockConnectionsGuard(Arc<OpenDatabase>);
 
-impl Drop for ConnectionBlock {
+impl Drop for BlockConnectionsGuard {
     fn drop(&mut self) {
         self.0.users.count.lock().kept_out -= 1;
         self.0.users.changed.notify_waiters();
@@ -293,9 +293,12 @@ impl OpenDatabase {
 
     /// Blocks new connections and waits until no more than `own` sessions (the caller's) remain. On timeout, returns the number of
     /// other sessions.
-    pub async fn block_connections(self: &Arc<OpenDatabase>, own: usize) -> Result<ConnectionBlock, usize> {
+    pub async fn block_connections(
+        self: &Arc<OpenDatabase>,
+        own: usize,
+    ) -> Result<BlockConnectionsGuard, usize> {
         self.users.count.lock().kept_out += 1;
-        let kept = ConnectionBlock(self.clone());
+        let kept = BlockConnectionsGuard(self.clone());
         let left = self.users.until(|| self.session_count() <= own);
         match tokio::time::timeout(SESSION_EXIT_TIMEOUT, left).await {
             Ok(()) => Ok(kept),

@@ -164,7 +164,7 @@ impl Deparser<'_> {
             false => self
                 .cx
                 .names
-                .qualify_builtin(Extension::of_function(name, parameters), &quote_if_needed(name)),
+                .qualify_builtin(Extension::providing_function(name, parameters), &quote_if_needed(name)),
         }
     }
 

@@ -2,8 +2,8 @@
 
 use sextant_catalog::quote_if_needed;
 use sextant_parser::ast::{
-    Alias, Assignment, ColumnTarget, ConflictTarget, Delete, ExprKind, FromItem, Insert, Merge, MergeAction,
-    ObjectName, OnConflict, PathStep, QueryBody, Statement, Target, Update,
+    Alias, Assignment, ColumnTarget, ConflictTarget, Delete, ExprKind, FromItem, IndirectionStep, Insert,
+    Merge, MergeAction, ObjectName, OnConflict, QueryBody, Statement, Target, Update,
 };
 
 use super::Deparser;
@@ -172,9 +172,9 @@ impl Deparser<'_> {
         self.text.push_str(&quote_if_needed(current.unwrap_or(&column.name)));
         for step in &column.path {
             match step {
-                PathStep::Subscript(subscript) => self.subscript(subscript),
-                PathStep::Field(field) => self.text.push_str(&format!(".{}", quote_if_needed(field))),
-                PathStep::AllFields => self.text.push_str(".*"),
+                IndirectionStep::Subscript(subscript) => self.subscript(subscript),
+                IndirectionStep::Field(field) => self.text.push_str(&format!(".{}", quote_if_needed(field))),
+                IndirectionStep::AllFields => self.text.push_str(".*"),
             }
         }
     }

@@ -23,7 +23,7 @@ pub(crate) fn builtin_type_name(names: &NameResolver<'_>, ty: SqlType) -> String
     match ty.element().unwrap_or(ty).oid {
         oids::BPCHAR if ty.typmod < 0 => format!("bpchar{brackets}"),
         oids::BIT if ty.typmod < 0 => format!("\"bit\"{brackets}"),
-        _ => names.qualify_builtin(Extension::of_type(ty.oid), &ty.name_with_modifier()),
+        _ => names.qualify_builtin(Extension::providing_type(ty.oid), &ty.name_with_modifier()),
     }
 }
 

@@ -526,7 +526,7 @@ impl Deparser<'_> {
     /// Resolves a built-in operator. Returns its name, qualified if the search path does not find it, and the coerced operands.
     pub(super) fn builtin_operator<'q>(&self, symbol: &str, sides: Vec<Term<'q>>) -> (String, Vec<Term<'q>>) {
         let given = types(&sides);
-        let known = operators::all().iter().chain(operators::of_extensions());
+        let known = operators::all().iter().chain(operators::extension_operators());
         let known = known.filter(|operator| operator.symbol == symbol && operator.may_apply_to(&given));
         let known: Vec<OperatorCandidate> = known.map(OperatorCandidate).collect();
         let chosen = resolve(&known, &given).ok();

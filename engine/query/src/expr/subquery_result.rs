@@ -45,7 +45,7 @@ pub struct ValueList {
 impl RetainedValues {
     fn add(&mut self, value: &Datum, bytes: usize) {
         let Some(values) = &mut self.values else { return };
-        self.budget.take(bytes + OVERHEAD);
+        self.budget.charge(bytes + OVERHEAD);
         values.push(value.clone());
         if values.len() > FEW || self.budget.is_full() {
             self.forget();
@@ -54,13 +54,13 @@ impl RetainedValues {
 
     fn forget(&mut self) {
         self.values = None;
-        self.budget = self.budget.part(1);
+        self.budget = self.budget.divided_by(1);
     }
 }
 
 impl ValueListBuilder {
     pub fn new(budget: Budget) -> ValueListBuilder {
-        let few = RetainedValues { values: Some(Vec::new()), budget: budget.part(FEW_PART) };
+        let few = RetainedValues { values: Some(Vec::new()), budget: budget.divided_by(FEW_PART) };
         ValueListBuilder { keys: SetBuilder::new(budget), has_null: false, few }
     }
 

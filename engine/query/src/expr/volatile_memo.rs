@@ -126,7 +126,7 @@ impl VolatileMemo {
     }
 
     /// Records the transaction ID under which rows are currently written.
-    pub fn record_write_id(&mut self, id: u64) {
+    pub fn record_new_row_xmin(&mut self, id: u64) {
         self.all().sequences.before.push((Call::WriteId, id as i64));
     }
 

@@ -180,7 +180,7 @@ impl Expr {
 
     /// Whether evaluation may suspend to run a correlated subquery, a routine or a blocking function. Such an expression can only
     /// be placed in an operator that can wait.
-    pub fn has_subplan(&self) -> bool {
+    pub fn may_suspend(&self) -> bool {
         self.any(&mut |part| match part {
             Expr::SubPlan(_) => true,
             Expr::Routine(call) => call.callee.waits,

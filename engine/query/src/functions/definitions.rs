@@ -35,7 +35,7 @@ fn of_index(cx: &EvalCx<'_>, index: u32, column: i64, pretty: bool) -> SqlResult
     let Some(Relation::Index(index)) = view.relation(index) else { return Ok(Datum::Null) };
     let Some(table) = view.table(index.table) else { return Ok(Datum::Null) };
     if column > 0 {
-        let (keys, n) = (index.written_columns(), column as usize - 1);
+        let (keys, n) = (index.columns_in_declared_order(), column as usize - 1);
         return Ok(Datum::text(match keys.get(n) {
             Some(part) => key(cx, &view, table, part, pretty)?,
             None => names(table, index.include.get(n - keys.len()).copied().as_slice()),
@@ -127,7 +127,7 @@ fn definition(
 ) -> SqlResult<String> {
     let clauses = view.index_clauses(index.oid);
     let part = |n: usize| key_with_clauses(cx, view, table, (&index.columns[n], clauses.key(n)), pretty);
-    let parts = index.written_order().into_iter().map(part);
+    let parts = index.declared_column_order().into_iter().map(part);
     let parts: Vec<String> = parts.collect::<SqlResult<_>>()?;
     let unique = if index.unique { "UNIQUE " } else { "" };
     let predicate = predicate(cx, view, (index, table), pretty)?;

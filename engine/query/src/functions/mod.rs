@@ -34,7 +34,7 @@ pub use routines::format_sql_body as routine_body;
 pub(crate) use routines::is_routine_visible;
 pub(crate) use sequences::{IS_CALLED, LAST_VALUE};
 pub(crate) use sextant_values::cast::common_type;
-use sextant_values::functions::resolve::{ResolvedBuiltin, Unresolved, resolve};
+use sextant_values::functions::resolve::{OverloadError, ResolvedBuiltin, resolve};
 use sextant_values::functions::{ScalarBody, SetReturningFunction};
 use sextant_values::{
     Datum, SqlError, SqlResult, SqlType, function, functions, like, matches, oids, sqlstate,
@@ -77,12 +77,12 @@ static BY_NAME: LazyLock<HashMap<&'static str, Vec<Function>>> = LazyLock::new(|
 });
 
 /// Resolves a call to a built-in function or operator by name and argument types.
-pub fn find(name: &str, given: &[SqlType]) -> Result<ResolvedBuiltin<'static, FunctionImpl>, Unresolved> {
+pub fn find(name: &str, given: &[SqlType]) -> Result<ResolvedBuiltin<'static, FunctionImpl>, OverloadError> {
     let named = || BY_NAME.get(name).into_iter().flatten();
     match resolve(named(), given) {
         // If the call is ambiguous, retry without the `hstore` and `xid` overloads, so that an untyped literal does not resolve
         // to those types.
-        Err(Unresolved::Ambiguous) => resolve(
+        Err(OverloadError::Ambiguous) => resolve(
             named().filter(|f| f.args.iter().all(|ty| !matches!(ty.oid, oids::HSTORE | oids::XID))),
             given,
         ),
@@ -105,7 +105,7 @@ static ROWS_BY_NAME: LazyLock<
 pub(crate) fn find_set_returning(
     name: &str,
     given: &[SqlType],
-) -> Result<ResolvedBuiltin<'static, &'static SetReturningFunction>, Unresolved> {
+) -> Result<ResolvedBuiltin<'static, &'static SetReturningFunction>, OverloadError> {
     resolve(ROWS_BY_NAME.get(name).into_iter().flatten(), given)
 }
 

@@ -44,7 +44,7 @@ fn global_object(catalog: &CatalogSnapshot, key: ObjectKey) -> Option<(&'static 
 
 fn describe(cx: &EvalCx<'_>, args: &[Datum]) -> SqlResult<Datum> {
     let catalog = cx.catalog_snapshot()?;
-    let text = match catalog.object_at(key(args)) {
+    let text = match catalog.object_by_key(key(args)) {
         Some(object) => catalog.describe_object(object, &cx.names),
         None => global_object(&catalog, key(args)).map(|(kind, name)| format!("{kind} {name}")),
     };
@@ -53,7 +53,7 @@ fn describe(cx: &EvalCx<'_>, args: &[Datum]) -> SqlResult<Datum> {
 
 fn identify(cx: &EvalCx<'_>, args: &[Datum]) -> SqlResult<Datum> {
     let catalog = cx.catalog_snapshot()?;
-    let found = match catalog.object_at(key(args)) {
+    let found = match catalog.object_by_key(key(args)) {
         Some(object) => catalog.identify_object(object),
         None => global_object(&catalog, key(args)).map(|(kind, name)| {
             let name = quote_if_needed(name);

@@ -119,7 +119,7 @@ impl Key<'_> {
         }
         bounds.sort_by(|a, b| match (a, b) {
             (PartitionBound::Range(a, _), PartitionBound::Range(b, _)) => {
-                sextant_catalog::compare_limits(a, b, &by.keys)
+                sextant_catalog::compare_range_bounds(a, b, &by.keys)
             }
             _ => std::cmp::Ordering::Equal,
         });

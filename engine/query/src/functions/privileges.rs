@@ -31,7 +31,7 @@ fn role(cx: &EvalCx<'_>, view: &CatalogSnapshot, given: Option<&Datum>) -> SqlRe
     match given {
         None => Ok(cx.ctx.role()),
         Some(Datum::Text(name)) if &**name == "public" => Ok(PUBLIC_GRANTEE),
-        Some(Datum::Text(name)) => cx.ctx.role_named(view, name),
+        Some(Datum::Text(name)) => cx.ctx.role_oid_by_name(view, name),
         Some(number) => Ok(oid(number)),
     }
 }
@@ -145,7 +145,7 @@ fn language(_: &EvalCx<'_>, _: &CatalogSnapshot, object: &Datum) -> SqlResult<Op
 fn database(cx: &EvalCx<'_>, view: &CatalogSnapshot, object: &Datum) -> SqlResult<Option<ObjectAddress>> {
     match object {
         Datum::Text(name) => {
-            let found = cx.ctx.database_named(view, name).ok_or_else(|| undefined_database(name))?;
+            let found = cx.ctx.database_oid_by_name(view, name).ok_or_else(|| undefined_database(name))?;
             Ok(Some(ObjectAddress::Database(found)))
         }
         number => {
@@ -269,7 +269,7 @@ fn has_role(cx: &EvalCx<'_>, of: Option<&Datum>, other: &Datum, how: &Datum) -> 
 
 fn role_of(cx: &EvalCx<'_>, view: &CatalogSnapshot, given: &Datum) -> SqlResult<u32> {
     match given {
-        Datum::Text(name) => cx.ctx.role_named(view, name),
+        Datum::Text(name) => cx.ctx.role_oid_by_name(view, name),
         number => Ok(oid(number)),
     }
 }

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use sextant_catalog::{
-    FIRST_USER_OID, ObjectAddress, PrivilegeSet, Relation, fold_int8_for_hash, hash_seeded,
+    FIRST_USER_OID, ObjectAddress, PrivilegeSet, Relation, fold_int8_for_hash, hash_bytes_extended,
 };
 use sextant_pages::btree::Tree;
 use sextant_tables::txn::LockOwner;
@@ -33,7 +33,7 @@ fn oid(datum: &Datum) -> u32 {
 /// Hashes an integer so that equal values of different widths have the same hash.
 fn hash_of_integer(integer: &Datum) -> Datum {
     let folded = fold_int8_for_hash(integer.as_i64().unwrap_or_default());
-    Datum::Int4(hash_seeded(&folded.to_le_bytes(), 0) as u32 as i32)
+    Datum::Int4(hash_bytes_extended(&folded.to_le_bytes(), 0) as u32 as i32)
 }
 
 fn notify(cx: &EvalCx<'_>, channel: &Datum, payload: &Datum) -> SqlResult<Datum> {
@@ -173,18 +173,18 @@ pub(super) static ALL: &[SessionFunction] = &[
     function!("_chance_of_row", [INT8, FLOAT8] -> FLOAT8, |_, a| {
         let Datum::Float8(seed) = a[1] else { return Ok(Datum::Null) };
         let place = a[0].as_i64().unwrap_or_default();
-        let hash = hash_seeded(&place.to_le_bytes(), seed.to_bits());
+        let hash = hash_bytes_extended(&place.to_le_bytes(), seed.to_bits());
         Ok(Datum::Float8((hash >> 12) as f64 / (1_u64 << 52) as f64))
     }),
     function!("hashtext", [TEXT] -> INT4, |_, a| {
-        Ok(Datum::Int4(hash_seeded(text(&a[0]).as_bytes(), 0) as u32 as i32))
+        Ok(Datum::Int4(hash_bytes_extended(text(&a[0]).as_bytes(), 0) as u32 as i32))
     }),
     function!("hashint2", [INT2] -> INT4, |_, a| Ok(hash_of_integer(&a[0]))),
     function!("hashint4", [INT4] -> INT4, |_, a| Ok(hash_of_integer(&a[0]))),
     function!("hashint8", [INT8] -> INT4, |_, a| Ok(hash_of_integer(&a[0]))),
     function!("hashtextextended", [TEXT, INT8] -> INT8, |_, a| {
         let seed = a[1].as_i64().unwrap_or_default() as u64;
-        Ok(Datum::Int8(hash_seeded(text(&a[0]).as_bytes(), seed) as i64))
+        Ok(Datum::Int8(hash_bytes_extended(text(&a[0]).as_bytes(), seed) as i64))
     }),
     function!("to_ascii", [TEXT] -> TEXT, |_, _| {
         let message = "encoding conversion from UTF8 to ASCII not supported";
@@ -227,7 +227,7 @@ pub(super) static ALL: &[SessionFunction] = &[
         }
     }),
     function!(volatile "pg_database_size", [NAME] -> INT8, |cx, a| {
-        let found = cx.ctx.database_named(&*cx.catalog_snapshot()?, text(&a[0]));
+        let found = cx.ctx.database_oid_by_name(&*cx.catalog_snapshot()?, text(&a[0]));
         database_size(cx, found.ok_or_else(|| undefined_database(text(&a[0])))?)
     }),
     Function {

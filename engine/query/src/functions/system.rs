@@ -128,7 +128,7 @@ fn format_type(cx: &EvalCx<'_>, ty: &Datum, typmod: &Datum) -> SqlResult<Datum> 
     };
     Ok(Datum::text(match typmod.as_i64() {
         Some(typmod) => builtin_type_name(&cx.names, SqlType { typmod: typmod as i32, ..known }),
-        None => cx.names.qualify_builtin(Extension::of_type(known.oid), known.name()),
+        None => cx.names.qualify_builtin(Extension::providing_type(known.oid), known.name()),
     }))
 }
 
@@ -216,7 +216,7 @@ pub(super) static ALL: &[SessionFunction] = &[
     }),
     function!(stable "pg_type_is_visible", [OID] -> BOOL, |cx, a| {
         let ty = oid(&a[0]);
-        let builtin = SqlType::from_oid(ty).map(|_| is_builtin_visible(cx, Extension::of_type(ty)));
+        let builtin = SqlType::from_oid(ty).map(|_| is_builtin_visible(cx, Extension::providing_type(ty)));
         Ok(found(builtin.or_else(|| cx.names.type_is_visible(ty))))
     }),
     function!(stable "pg_tablespace_location", [OID] -> TEXT, |_, _| Ok(Datum::text(""))),

@@ -123,7 +123,7 @@ fn set(options: &mut Options, option: &DefinitionOption, from: bool) -> SqlResul
         }
         "header" => options.header = Some(header(value.as_ref(), from)?),
         "encoding" => {
-            let encoding = CopyEncoding::named(&text()?);
+            let encoding = CopyEncoding::from_name(&text()?);
             let message = "argument to option \"encoding\" must be a valid encoding name";
             options.encoding = Some(encoding.ok_or_else(|| invalid(message))?);
         }

@@ -21,7 +21,7 @@ pub(super) fn build(input: Rel, mut of: Aggregation, mut request: Request) -> Pl
     let key_type = |n: usize| of.keys.get(n).map(|(_, ty)| *ty).filter(|_| of.empty_input_groups.is_empty());
     let (mut below, above): (Vec<Expr>, Vec<Expr>) = filters
         .into_iter()
-        .partition(|filter| !filter.has_subplan() && keeps_groups_whole(filter, &key_type));
+        .partition(|filter| !filter.may_suspend() && keeps_groups_whole(filter, &key_type));
     if !below.is_empty() {
         let keys: Vec<Expr> = of.keys.iter().map(|(key, _)| key.clone()).collect();
         below.iter_mut().for_each(|filter| filter.substitute(&keys));

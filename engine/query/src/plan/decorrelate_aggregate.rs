@@ -38,7 +38,7 @@ pub(super) fn as_grouped_join(condition: &Expr, width: usize) -> Option<GroupedJ
     subplans(condition, &mut found);
     let [plan] = found[..] else { return None };
     let bound = &plan.query.bound;
-    if bound.kind != SubqueryKind::Scalar || plan.query.is_volatile || plan.args.iter().any(Expr::has_subplan)
+    if bound.kind != SubqueryKind::Scalar || plan.query.is_volatile || plan.args.iter().any(Expr::may_suspend)
     {
         return None;
     }
@@ -53,7 +53,7 @@ pub(super) fn as_grouped_join(condition: &Expr, width: usize) -> Option<GroupedJ
         || !calls.iter().all(is_known)
         || calls.iter().flat_map(AggregateCall::exprs).any(looks_out)
         || looks_out(result)
-        || result.has_subplan()
+        || result.may_suspend()
     {
         return None;
     }

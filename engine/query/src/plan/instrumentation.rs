@@ -41,7 +41,7 @@ impl Instrumentation {
         let new = || {
             Arc::new(NodeStatistics {
                 timing: self.timing,
-                spill: self.spill.part(),
+                spill: self.spill.child_with_own_counters(),
                 began: AtomicBool::new(false),
                 rows: AtomicU64::new(0),
                 first: AtomicU64::new(0),
@@ -98,7 +98,7 @@ impl NodeStatistics {
     }
 
     fn kilobytes(&self) -> (usize, usize) {
-        (self.spill.peak().div_ceil(1024), self.spill.bytes().div_ceil(1024))
+        (self.spill.peak_memory_bytes().div_ceil(1024), self.spill.bytes_written().div_ceil(1024))
     }
 
     /// Returns the figures of [`NodeStatistics::memory`] as fields for the structured formats.

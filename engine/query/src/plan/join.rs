@@ -59,7 +59,7 @@ pub(super) fn build(
     if kind == JoinKind::Left && system_join::is_catalog(&right) && request.filters.iter().any(tests_right) {
         return order::build(left, right, on, request);
     }
-    if on.as_ref().is_some_and(Expr::has_subplan) {
+    if on.as_ref().is_some_and(Expr::may_suspend) {
         // A join condition with a subquery or routine may suspend evaluation, so it must be evaluated in the right side of a
         // nested loop.
         let args = right.outer_arguments();

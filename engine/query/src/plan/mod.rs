@@ -245,7 +245,7 @@ fn whole(rel: Rel) -> Plan {
 }
 
 /// Plans a query of which only the `needed` columns are used.
-pub fn plan_columns(rel: Rel, needed: Vec<bool>, rewrites: RewriteMode) -> Plan {
+pub fn plan_for_needed_columns(rel: Rel, needed: Vec<bool>, rewrites: RewriteMode) -> Plan {
     match rewrites {
         RewriteMode::On => build(rel, Request { needed: Some(needed), ..Request::default() }),
         RewriteMode::Off => unoptimized::build(rel),
@@ -401,7 +401,7 @@ fn filter(input: Rel, condition: Expr, mut request: Request) -> RemappedPlan {
     request.mark(width, &condition);
     // The filter's own conditions come first, because they may guard the outer ones against errors.
     let outer = std::mem::take(&mut request.filters);
-    if !condition.has_subplan() {
+    if !condition.may_suspend() {
         condition.collect_conjuncts(&mut request.filters);
         request.filters.extend(outer);
         return build_remapped(input, request);
@@ -446,7 +446,7 @@ fn secured(input: Rel, condition: Expr, mut request: Request) -> Plan {
     }
     // A policy with a subquery is evaluated above the scan, so the query's own conditions must be evaluated there too. Only plain
     // comparisons, which leak nothing, are pushed down.
-    let is_late = is_barrier || request.filters.iter().any(Expr::has_subplan);
+    let is_late = is_barrier || request.filters.iter().any(Expr::may_suspend);
     let is_plain = |part: &Expr| matches!(part, Expr::Column(_)) || part.is_stable();
     let is_silent = |filter: &Expr| match filter {
         Expr::Compare(_, _, pair) => is_plain(&pair.0) && is_plain(&pair.1),
@@ -507,7 +507,7 @@ fn scan(
     // The scan's filter runs before the row ID is appended, so conditions on the ID stay above.
     let names_id = |filter: &Expr| with_id && filter.any(&mut |part| *part == Expr::Column(width));
     let is_above = |filter: &Expr| {
-        filter.has_subplan() || names_id(filter) || locking.is_none() && filter.has_side_effects()
+        filter.may_suspend() || names_id(filter) || locking.is_none() && filter.has_side_effects()
     };
     let (above, filters): (Vec<Expr>, Vec<Expr>) = request.filters.into_iter().partition(is_above);
     let access = access::choose(&table, &filters, &request.order);
@@ -607,7 +607,7 @@ fn has_only_columns(expr: &Expr) -> bool {
 fn precompute_in_projection<'e>(input: Rel, exprs: impl Iterator<Item = &'e mut Expr>) -> Rel {
     let width = input.width();
     let mut columns: Vec<Expr> = (0..width).map(Expr::Column).collect();
-    for expr in exprs.filter(|expr| expr.has_subplan() || expr.is_volatile()) {
+    for expr in exprs.filter(|expr| expr.may_suspend() || expr.is_volatile()) {
         let n = columns.len();
         columns.push(std::mem::replace(expr, Expr::Column(n)));
     }

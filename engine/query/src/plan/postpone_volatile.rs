@@ -45,7 +45,7 @@ fn sort_below(inner: Box<Rel>, exprs: &[Expr], keys: &[SortKey]) -> Result<Box<R
     let is_below = |key: &SortKey| {
         let mut columns = Vec::new();
         key.expr.collect_columns(&mut columns);
-        columns.iter().all(|n| *n < width) && !key.expr.is_volatile() && !key.expr.has_subplan()
+        columns.iter().all(|n| *n < width) && !key.expr.is_volatile() && !key.expr.may_suspend()
     };
     match below.iter().all(is_below) {
         true => Ok(Box::new(Rel::ProjectSet(Box::new(Rel::Sort(input, below)), sets))),

@@ -24,7 +24,7 @@ pub(super) fn as_join(condition: &Expr, width: usize) -> Option<AsJoin> {
             _ => return None,
         },
         // `x = ANY (SELECT ...)` can be a semi join, because a filter treats NULL like FALSE.
-        Expr::Quantified(of) if !of.all && !of.left.has_subplan() && !of.left.is_volatile() => {
+        Expr::Quantified(of) if !of.all && !of.left.may_suspend() && !of.left.is_volatile() => {
             match &of.array {
                 Expr::SubPlan(plan) => (JoinKind::Semi, plan, Some((&of.left, &of.test))),
                 _ => return None,
@@ -34,7 +34,7 @@ pub(super) fn as_join(condition: &Expr, width: usize) -> Option<AsJoin> {
     };
     let wanted = if equal.is_some() { SubqueryKind::Elements } else { SubqueryKind::Exists };
     let bound = &plan.query.bound;
-    if bound.kind != wanted || plan.query.is_volatile || plan.args.iter().any(Expr::has_subplan) {
+    if bound.kind != wanted || plan.query.is_volatile || plan.args.iter().any(Expr::may_suspend) {
         return None;
     }
     let (rel, first) = stripped(bound.rel.clone(), equal.is_some())?;
@@ -87,7 +87,7 @@ fn without_outer(mut rel: Rel) -> Option<(Rel, Vec<Expr>)> {
         rel = *input;
     }
     let mut looks_out = |expr: &Expr| expr.any(&mut |part| matches!(part, Expr::Outer(_)));
-    if rel.locks_rows() || rel.any_expr(&mut looks_out) || conditions.iter().any(Expr::has_subplan) {
+    if rel.locks_rows() || rel.any_expr(&mut looks_out) || conditions.iter().any(Expr::may_suspend) {
         return None;
     }
     Some((rel, conditions))

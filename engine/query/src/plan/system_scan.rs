@@ -131,7 +131,7 @@ pub(super) fn tested_column(filter: &Expr) -> Option<usize> {
 }
 
 fn test_of(filter: &Expr) -> Option<(usize, Test)> {
-    let is_known = |value: &Expr| value.is_stable() && !value.has_subplan();
+    let is_known = |value: &Expr| value.is_stable() && !value.may_suspend();
     let (tested, values, ty) = match filter {
         Expr::Compare(Comparison::Eq, ty, pair) => {
             let (tested, value) = if is_known(&pair.1) { (&pair.0, &pair.1) } else { (&pair.1, &pair.0) };

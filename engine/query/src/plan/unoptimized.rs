@@ -75,7 +75,7 @@ pub(super) fn build(rel: Rel) -> Plan {
 
 /// Plans a join in the written order, using the equalities of its own ON clause as hash keys.
 fn joined(kind: JoinKind, left: Rel, right: Rel, on: Option<Expr>) -> Plan {
-    if on.as_ref().is_some_and(Expr::has_subplan) {
+    if on.as_ref().is_some_and(Expr::may_suspend) {
         if kind == JoinKind::Inner {
             return filtered(joined(kind, left, right, None), on.into_iter().collect());
         }

@@ -644,7 +644,7 @@ impl SessionContext {
         &self.own.plans
     }
 
-    pub fn shared_session(&self) -> &Arc<SessionInfo> {
+    pub fn session_info_arc(&self) -> &Arc<SessionInfo> {
         &self.session
     }
 

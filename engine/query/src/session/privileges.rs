@@ -55,7 +55,7 @@ impl SessionContext {
     }
 
     /// Looks up a schema by name. Fails with 42501 if the current role lacks USAGE on it.
-    pub fn schema_named(&self, view: &CatalogSnapshot, name: &str) -> SqlResult<Option<u32>> {
+    pub fn schema_oid_by_name(&self, view: &CatalogSnapshot, name: &str) -> SqlResult<Option<u32>> {
         let Some(schema) = view.namespace(self.resolve_schema_alias(name)) else { return Ok(None) };
         if view.is_superuser(self.role())
             || self.schema_privileges(view, schema).contains(PrivilegeSet::USAGE)
@@ -85,7 +85,7 @@ impl SessionContext {
     }
 
     /// Returns the OID of a database, given its name as this session sees it.
-    pub fn database_named(&self, view: &CatalogSnapshot, name: &str) -> Option<u32> {
+    pub fn database_oid_by_name(&self, view: &CatalogSnapshot, name: &str) -> Option<u32> {
         match view.has_database_list() {
             true => view.database_named(name).map(|database| database.oid),
             false => (self.session().database == name).then_some(view.current_database_oid()),

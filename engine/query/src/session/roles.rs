@@ -144,7 +144,7 @@ impl SessionContext {
         }
         let session = self.session();
         let role = self
-            .role_named(view, name)
+            .role_oid_by_name(view, name)
             .map_err(|error| SqlError::new(sqlstate::INVALID_PARAMETER_VALUE, error.message.as_str()))?;
         let refused = match is_role {
             true if !view.is_member(session.session_role, role) => {
@@ -271,12 +271,12 @@ impl SessionContext {
             None => value.unwrap_or_default().to_owned(),
         };
         self.changed_settings().record_change(name, &new);
-        self.follow_seed(name, value);
+        self.apply_seed_setting(name, value);
         Ok((new, identity))
     }
 
     /// Seeds `random()` if a successful SET has assigned `value` to the setting `seed`.
-    pub fn follow_seed(&self, name: &str, value: Option<&str>) {
+    pub fn apply_seed_setting(&self, name: &str, value: Option<&str>) {
         if name.eq_ignore_ascii_case("seed")
             && let Some(seed) = value.and_then(|value| value.trim().parse().ok())
         {
@@ -312,7 +312,7 @@ impl SessionContext {
     }
 
     /// Returns the OID of a role, given its name as this session sees it.
-    pub fn role_named(&self, view: &CatalogSnapshot, name: &str) -> SqlResult<u32> {
+    pub fn role_oid_by_name(&self, view: &CatalogSnapshot, name: &str) -> SqlResult<u32> {
         let session = self.session();
         match view.role_named(name) {
             Some(role) => Ok(role.oid),
@@ -327,7 +327,7 @@ impl SessionContext {
     /// Resolves a role specification such as CURRENT_USER to an OID. PUBLIC is an error.
     pub fn resolve_role(&self, view: &CatalogSnapshot, role: &RoleName) -> SqlResult<u32> {
         match role {
-            RoleName::Name(name, _) => self.role_named(view, name),
+            RoleName::Name(name, _) => self.role_oid_by_name(view, name),
             RoleName::CurrentRole | RoleName::CurrentUser => Ok(self.session().role),
             RoleName::SessionUser => Ok(self.session().session_role),
             RoleName::Public => {

@@ -123,7 +123,7 @@ fn kind(sides: usize) -> Datum {
 }
 
 fn builtin_operators(relation: &SystemRelation) -> Vec<Vec<Datum>> {
-    let systems = operators::all().iter().chain(operators::of_extensions());
+    let systems = operators::all().iter().chain(operators::extension_operators());
     let systems = systems.map(|operator| {
         let types: Vec<u32> = operator.operand_types.iter().map(|side| side.oid).collect();
         let (left, right) = sides(&types);

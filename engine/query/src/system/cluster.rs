@@ -178,7 +178,7 @@ fn sessions(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResul
     let now = now_micros();
     let ago = |seconds: f64| Datum::TimestampTz(now - (seconds * 1e6) as i64);
     let row = |session: SessionState| {
-        let role = seen.cx.ctx.role_named(&seen.view, &session.user).unwrap_or(BOOTSTRAP_OWNER);
+        let role = seen.cx.ctx.role_oid_by_name(&seen.view, &session.user).unwrap_or(BOOTSTRAP_OWNER);
         let (address, port) = match session.client {
             Some(addr) => {
                 let ip = addr.ip().to_canonical().to_string();
@@ -189,7 +189,10 @@ fn sessions(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResul
         let mut known = vec![
             (
                 "datid",
-                seen.cx.ctx.database_named(&seen.view, &session.database).map_or(Datum::Null, Datum::Oid),
+                seen.cx
+                    .ctx
+                    .database_oid_by_name(&seen.view, &session.database)
+                    .map_or(Datum::Null, Datum::Oid),
             ),
             ("datname", Datum::text(session.database)),
             ("pid", Datum::Int4(session.pid)),

@@ -33,7 +33,9 @@ fn of_sessions(
 ) -> Vec<Vec<Datum>> {
     let sessions = seen.cx.ctx.sessions().map(|sessions| sessions.all()).unwrap_or_default();
     let is_shown = |session: &&SessionState| {
-        seen.may_see_activity_of(seen.cx.ctx.role_named(&seen.view, &session.user).unwrap_or(BOOTSTRAP_OWNER))
+        seen.may_see_activity_of(
+            seen.cx.ctx.role_oid_by_name(&seen.view, &session.user).unwrap_or(BOOTSTRAP_OWNER),
+        )
     };
     let row = |session: &SessionState| {
         null_padded_row(relation, [vec![Datum::Int4(session.pid)], said(session)].concat())

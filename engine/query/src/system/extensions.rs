@@ -10,7 +10,7 @@ use super::Definition;
 /// Returns the schema in which `pg_type` shows a built-in type. The type of an extension that is not installed is shown only while
 /// a definition uses it.
 pub(super) fn type_schema(view: &CatalogSnapshot, ty: SqlType) -> Option<u32> {
-    let Some(extension) = Extension::of_type(ty.oid) else { return Some(PG_CATALOG) };
+    let Some(extension) = Extension::providing_type(ty.oid) else { return Some(PG_CATALOG) };
     view.extension_schema(extension).or_else(|| view.uses_extension(extension).then_some(PG_CATALOG))
 }
 

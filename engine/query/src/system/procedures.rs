@@ -149,12 +149,12 @@ impl BuiltinProc {
 
     /// Returns the extension that the function belongs to.
     pub fn extension(&self) -> Option<&'static Extension> {
-        Extension::of_function(&self.name, &self.args)
+        Extension::providing_function(&self.name, &self.args)
     }
 
     /// Returns the result type as `pg_get_function_result` prints it.
     pub(crate) fn result_text(&self, names: &NameResolver<'_>) -> String {
-        let name = names.qualify_builtin(Extension::of_type(self.result.oid), self.result.name());
+        let name = names.qualify_builtin(Extension::providing_type(self.result.oid), self.result.name());
         if self.gives_rows { format!("SETOF {name}") } else { name }
     }
 }

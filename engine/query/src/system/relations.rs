@@ -10,7 +10,7 @@ use sextant_catalog::stored_expr::to_stored;
 use sextant_catalog::{
     AccessMethod, EXTENSIONS, FIRST_USER_OID, IndexClauses, IndexInfo, ObjectAddress, ObjectKey,
     OperatorClass, PG_CATALOG, PG_EXTENSION, PUBLIC_NAMESPACE, PartitionBound, Relation, TEMP_SCHEMA_PREFIX,
-    TableInfo, ViewInfo, default_oid, from_stored_type, is_shared, operators, rows, stored_expr,
+    TableInfo, ViewInfo, attrdef_oid, from_stored_type, is_shared_class, operators, rows, stored_expr,
 };
 
 use sextant_values::types::ROW_TYPE_OID_OFFSET;
@@ -88,7 +88,7 @@ pub(super) const ALL: &[Definition] = &[
     ),
     (2609, "pg_description", "objoid oid, classoid oid, objsubid int4, description text", comments),
     (2396, "pg_shdescription", "objoid oid, classoid oid, description text", |relation, seen| {
-        let shared = seen.comments().filter(|(place, _)| is_shared(place.0));
+        let shared = seen.comments().filter(|(place, _)| is_shared_class(place.0));
         Ok(shared.map(|comment| commented(relation, comment)).collect())
     }),
 ];
@@ -389,7 +389,7 @@ fn builtin_attributes(relation: &SystemRelation) -> Vec<Vec<Datum>> {
 /// Returns the names and types of an index's columns. Expressions are named as they would be in a select list.
 fn index_columns(table: &TableInfo, index: &IndexInfo) -> Vec<(String, SqlType)> {
     let mut columns: Vec<(String, SqlType)> = Vec::new();
-    for part in index.written_columns() {
+    for part in index.columns_in_declared_order() {
         let name = match part.expression() {
             Some(formula) => stored_expr::parse_stored_expression(formula.text())
                 .ok()
@@ -419,7 +419,7 @@ fn defaults(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResul
             let Some(text) = shown_default(column) else { continue };
             let text = with_literal_type(&seen.view, text, column.ty);
             rows.push(relation.row(&[
-                ("oid", Datum::Oid(default_oid(of.oid(), n))),
+                ("oid", Datum::Oid(attrdef_oid(of.oid(), n))),
                 ("adrelid", Datum::Oid(of.oid())),
                 ("adnum", Datum::Int2(n as i16 + 1)),
                 ("adbin", Datum::text(to_stored(&text))),
@@ -532,7 +532,8 @@ fn indexes(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult
         let Some(Relation::Index(index)) = seen.view.relation(oid) else { continue };
         let clauses = seen.view.index_clauses(oid);
         let vector = |element: SqlType, of: &dyn Fn(usize) -> Datum| {
-            let mut array = Array::from_items(element, index.written_order().into_iter().map(of).collect());
+            let mut array =
+                Array::from_items(element, index.declared_column_order().into_iter().map(of).collect());
             array.dims.iter_mut().for_each(|dim| dim.lower = 0);
             Datum::array(array)
         };
@@ -621,7 +622,7 @@ fn comments(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResul
         let class = if *class == ROUTINES { table_of(*oid) } else { *class };
         commented(relation, (&(class, *oid, *part), text))
     };
-    let own = seen.comments().filter(|(place, _)| !is_shared(place.0));
+    let own = seen.comments().filter(|(place, _)| !is_shared_class(place.0));
     let mut rows: Vec<Vec<Datum>> = own.map(row).collect();
     let public: (ObjectKey, Arc<str>) =
         (ObjectAddress::Schema(PUBLIC_NAMESPACE).object_key(), "standard public schema".into());

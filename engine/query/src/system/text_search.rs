@@ -51,7 +51,7 @@ pub(super) const ALL: &[Definition] = &[
         "oid oid, dictname name, dictnamespace oid, dictowner oid, dicttemplate oid, dictinitoption text",
         |relation, _| {
             let row = |of: &Configuration| {
-                let (name, template, options) = match of.has_language() {
+                let (name, template, options) = match of.has_stemmer() {
                     true => (format!("{}_stem", of.name), SNOWBALL, Datum::text(of.dictionary_options())),
                     false => (of.name.to_owned(), SIMPLE, Datum::Null),
                 };

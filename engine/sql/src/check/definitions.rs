@@ -7,7 +7,7 @@ use sextant_catalog::{
     CatalogSnapshot, DefinitionId, FIRST_USER_OID, NameResolver, Relation, RoutineBody, RoutineInfo,
     TableInfo, TypeInfo, quote_if_needed, signature, stored_expr,
 };
-use sextant_executor::Cx;
+use sextant_executor::ExecCx;
 use sextant_query::bind::{Binder, rule_variables};
 use sextant_query::{OpenDatabase, SessionContext};
 use sextant_tables::yielding;
@@ -25,7 +25,7 @@ struct Checker<'a> {
 }
 
 /// Returns the number of definitions that were checked, and the findings.
-pub(super) async fn check(cx: &mut Cx<'_>) -> SqlResult<Vec<Datum>> {
+pub(super) async fn check(cx: &mut ExecCx<'_>) -> SqlResult<Vec<Datum>> {
     let view = cx.db.catalog.view(Some(cx.txn));
     let findings = view.broken_definitions().into_iter().map(|broken| Finding {
         kind: "broken_definition",

@@ -5,7 +5,7 @@
 use std::ops::Bound;
 
 use sextant_catalog::{IndexInfo, TableInfo, is_excluded_by_earlier_row, quote_if_needed, relation, stored};
-use sextant_executor::Cx;
+use sextant_executor::ExecCx;
 use sextant_pages::btree::Direction;
 use sextant_tables::table::{IndexScan, RowBatch, RowId};
 use sextant_tables::txn::{Snapshot, TableLock};
@@ -19,7 +19,7 @@ pub(super) async fn check(
     of: &CheckedTable,
     row: Row<'_>,
     findings: &mut Vec<Finding>,
-    cx: &mut Cx<'_>,
+    cx: &mut ExecCx<'_>,
 ) -> SqlResult<()> {
     let table = &of.table;
     for index in table.indexes.iter().filter(|index| index.valid && !index.has_collation_version_mismatch()) {
@@ -31,7 +31,8 @@ pub(super) async fn check(
         let (has_null, mut keys) = match violation(keys)? {
             Ok(keys) => keys,
             Err(error) => {
-                let problem = format!("the row's key for index {} cannot be computed: {}", name(), error.message);
+                let problem =
+                    format!("the row's key for index {} cannot be computed: {}", name(), error.message);
                 findings.push(of.bad_row("missing_index_entry", row.id, problem));
                 continue;
             }
@@ -55,8 +56,10 @@ pub(super) async fn check(
             }
         }
         if !is_indexed {
-            let (problem, repair) =
-                (format!("a search of index {} does not find this row", name()), format!("REINDEX INDEX {};", name()));
+            let (problem, repair) = (
+                format!("a search of index {} does not find this row", name()),
+                format!("REINDEX INDEX {};", name()),
+            );
             findings.push(of.finding("missing_index_entry", row.id, problem, repair));
         }
         if is_excluded_by_earlier_row((table, index), (row.id, row.values), cx.snapshot).await? {
@@ -74,7 +77,7 @@ pub(super) async fn check(
 pub(super) async fn would_duplicate<'t>(
     table: &'t TableInfo,
     row: &[Datum],
-    cx: &mut Cx<'_>,
+    cx: &mut ExecCx<'_>,
 ) -> SqlResult<Option<&'t str>> {
     lock_tables(cx.txn, &[(table.oid, TableLock::AccessShare)]).await?;
     let now = cx.db.catalog.view(Some(cx.txn));

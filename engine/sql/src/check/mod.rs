@@ -16,7 +16,7 @@ mod rows;
 
 use serde_json::{Value, json};
 use sextant_catalog::{CHECK_DEFINITIONS_OID, CHECK_ROWS_OID, RoutineInfo, RowBatch};
-use sextant_executor::{Cx, ReturnedRows, ReturnedRowsBuilder};
+use sextant_executor::{ExecCx, ReturnedRows, ReturnedRowsBuilder};
 use sextant_values::{Datum, SqlError, SqlResult, sqlstate};
 
 /// One problem that a check found.
@@ -43,7 +43,11 @@ pub(crate) fn implements(routine: &RoutineInfo) -> bool {
 }
 
 /// Runs one of the check functions and returns its single result row.
-pub(crate) async fn run(routine: &RoutineInfo, args: &[Datum], cx: &mut Cx<'_>) -> SqlResult<ReturnedRows> {
+pub(crate) async fn run(
+    routine: &RoutineInfo,
+    args: &[Datum],
+    cx: &mut ExecCx<'_>,
+) -> SqlResult<ReturnedRows> {
     if !cx.db.catalog.view(Some(cx.txn)).is_superuser(cx.ctx.role()) {
         let message = format!("must be superuser to call {}", routine.name);
         return Err(SqlError::new(sqlstate::INSUFFICIENT_PRIVILEGE, message));

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use sextant_catalog::{CatalogSnapshot, ColumnInfo, ObjectAddress, TableInfo, quote_if_needed, stored};
 use sextant_executor::{
-    Cx, EnforceConstraints, check_key_visible, check_not_null, check_row, referenced_key,
+    EnforceConstraints, ExecCx, check_key_visible, check_not_null, check_row, referenced_key,
 };
 use sextant_query::SessionContext;
 use sextant_query::bind::{Binder, ForeignKeyLink, RowConstraints};
@@ -38,7 +38,7 @@ pub(super) fn ctid(id: RowId) -> String {
 
 /// Checks at most `limit` rows, starting at row ID `first`. Returns the number checked, the ID to continue at or NULL, and the
 /// findings.
-pub(super) async fn check(table: u32, first: i64, limit: i64, cx: &mut Cx<'_>) -> SqlResult<Vec<Datum>> {
+pub(super) async fn check(table: u32, first: i64, limit: i64, cx: &mut ExecCx<'_>) -> SqlResult<Vec<Datum>> {
     let (Ok(first), 1..) = (u64::try_from(first), limit) else {
         let message = "first_row must not be negative, and max_rows must be positive";
         return Err(SqlError::new(sqlstate::INVALID_PARAMETER_VALUE, message));
@@ -79,7 +79,7 @@ pub(super) fn violation<T>(outcome: SqlResult<T>) -> SqlResult<Result<T, SqlErro
 
 impl CheckedTable {
     /// Locks a table and the tables it references against DDL, binds its constraints, and takes the snapshot.
-    async fn lock(oid: u32, cx: &mut Cx<'_>) -> SqlResult<(CheckedTable, Snapshot)> {
+    async fn lock(oid: u32, cx: &mut ExecCx<'_>) -> SqlResult<(CheckedTable, Snapshot)> {
         loop {
             let view = match cx.db.is_replica() {
                 // On a replica, use the calling statement's catalog snapshot, because only that one matches the data snapshot.
@@ -92,8 +92,10 @@ impl CheckedTable {
             view.require_readable(&table)?;
             let mut binder = Binder::new(cx.db, cx.ctx, view.clone(), &[])?;
             let rules = binder.constraints_to_verify(&table);
-            let keys =
-                table.foreign_keys.iter().filter(|key| key.valid && view.require_referenced(key).is_ok());
+            let keys = table
+                .foreign_keys
+                .iter()
+                .filter(|key| key.valid && view.require_referenced_key_loaded(key).is_ok());
             let foreign_keys: Vec<Arc<ForeignKeyLink>> =
                 keys.filter_map(|key| binder.bind_foreign_key(table.clone(), key).ok()).collect();
             let parents = foreign_keys.iter().map(|link| link.parent.oid);
@@ -106,7 +108,7 @@ impl CheckedTable {
                 return Ok((checked, cx.snapshot.clone()));
             }
             if cx.db.catalog.version(Some(cx.txn)) == checked.view.version {
-                cx.db.catalog.settled().await?;
+                cx.db.catalog.wait_until_durable().await?;
                 cx.txn.begin_statement();
                 return Ok((checked, cx.txn.snapshot()));
             }
@@ -148,7 +150,7 @@ impl CheckedTable {
         self.finding(kind, id, problem, repair)
     }
 
-    async fn row(&self, row: Row<'_>, findings: &mut Vec<Finding>, cx: &mut Cx<'_>) -> SqlResult<()> {
+    async fn row(&self, row: Row<'_>, findings: &mut Vec<Finding>, cx: &mut ExecCx<'_>) -> SqlResult<()> {
         findings.extend(self.partition(row, cx).await?);
         self.generated_columns(row, findings, cx).await?;
         let (table, values) = (&self.table, row.values);
@@ -186,7 +188,7 @@ impl CheckedTable {
         &self,
         row: Row<'_>,
         findings: &mut Vec<Finding>,
-        cx: &mut Cx<'_>,
+        cx: &mut ExecCx<'_>,
     ) -> SqlResult<()> {
         for (n, expr) in &self.rules.generated {
             let (column, stored) = (&self.table.columns[*n], &row.values[*n]);
@@ -215,7 +217,7 @@ impl CheckedTable {
     }
 
     /// Reports a row that lies outside the bound of its partition. Reports nothing if a bound is unreadable.
-    async fn partition(&self, row: Row<'_>, cx: &mut Cx<'_>) -> SqlResult<Option<Finding>> {
+    async fn partition(&self, row: Row<'_>, cx: &mut ExecCx<'_>) -> SqlResult<Option<Finding>> {
         const KIND: &str = "wrong_partition";
         let Some((root, ..)) = self.rules.topmost_ancestor(|_| true) else { return Ok(None) };
         let place = match self.rules.satisfies_partition_bounds(row.values) {

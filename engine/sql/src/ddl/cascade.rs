@@ -2,7 +2,7 @@
 
 use std::collections::HashSet;
 
-use sextant_catalog::{CatalogSnapshot, Deletion, NameResolver, ObjectId, Relation};
+use sextant_catalog::{CatalogSnapshot, DeletionPlan, NameResolver, ObjectId, Relation};
 use sextant_query::Notice;
 use sextant_tables::txn::TableLock;
 use sextant_values::{SqlError, SqlResult, sqlstate};
@@ -70,7 +70,7 @@ fn owner_lock(catalog: &CatalogSnapshot, object: ObjectId) -> Option<(u32, Table
 }
 
 /// Lists the objects that need CASCADE, one line each. Returns the text and the number of objects.
-fn list_cascaded(deletion: &Deletion, line: impl Fn(ObjectId, ObjectId) -> String) -> (String, usize) {
+fn list_cascaded(deletion: &DeletionPlan, line: impl Fn(ObjectId, ObjectId) -> String) -> (String, usize) {
     let count = deletion.cascaded().count();
     let mut lines: Vec<String> =
         deletion.cascaded().take(REPORTED_MAX).map(|(object, on)| line(object, on)).collect();
@@ -112,7 +112,7 @@ impl Ddl<'_> {
     }
 
     /// Finds and locks everything that is dropped with the named objects, including the users of a cast whose function is dropped.
-    async fn lock_deletion(&mut self, named: &[ObjectId], behavior: DropBehavior) -> SqlResult<Deletion> {
+    async fn lock_deletion(&mut self, named: &[ObjectId], behavior: DropBehavior) -> SqlResult<DeletionPlan> {
         let deletion = self.search_and_lock(named, behavior).await?;
         match self.pin_dropped_casts(&deletion).await? {
             true => self.search_and_lock(named, behavior).await,
@@ -122,7 +122,11 @@ impl Ddl<'_> {
 
     /// Finds and locks the dependents of the named objects. An object can gain dependents until it is locked,
     /// so the search repeats until it finds nothing more to lock.
-    async fn search_and_lock(&mut self, named: &[ObjectId], behavior: DropBehavior) -> SqlResult<Deletion> {
+    async fn search_and_lock(
+        &mut self,
+        named: &[ObjectId],
+        behavior: DropBehavior,
+    ) -> SqlResult<DeletionPlan> {
         let mut locked: HashSet<(u32, bool)> = HashSet::new();
         loop {
             let (catalog, held) = (self.view(), locked.len());
@@ -174,7 +178,7 @@ impl Ddl<'_> {
             .unwrap_or_else(|| format!("object {}", object.key().1))
     }
 
-    fn dependents_error(&mut self, named: &[ObjectId], deletion: &Deletion) -> SqlError {
+    fn dependents_error(&mut self, named: &[ObjectId], deletion: &DeletionPlan) -> SqlError {
         let catalog = self.view();
         let describe = |object| self.describe(&catalog, object);
         let message = match named {
@@ -188,7 +192,7 @@ impl Ddl<'_> {
             .hint("Use DROP ... CASCADE to drop the dependent objects too.")
     }
 
-    fn note_cascade(&mut self, deletion: &Deletion) {
+    fn note_cascade(&mut self, deletion: &DeletionPlan) {
         let catalog = self.view();
         match list_cascaded(deletion, |object, _| {
             format!("drop cascades to {}", self.describe(&catalog, object))

@@ -174,7 +174,7 @@ impl Ddl<'_> {
         let view = self.view();
         let namespace = match schema {
             Some(schema) => {
-                self.ctx.schema_named(&view, schema)?.ok_or_else(|| super::undefined_schema(schema))?
+                self.ctx.schema_oid_by_name(&view, schema)?.ok_or_else(|| super::undefined_schema(schema))?
             }
             None => old.namespace,
         };

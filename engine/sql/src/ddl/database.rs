@@ -10,7 +10,7 @@ use sextant_parser::ast::{
 };
 use sextant_query::bind::char_position;
 use sextant_query::database::sessions::{
-    ConnectionBlock, DropDatabaseGuard, database_in_use, undefined_database,
+    BlockConnectionsGuard, DropDatabaseGuard, database_in_use, undefined_database,
 };
 use sextant_query::functions::check_may_signal_session;
 use sextant_query::parse::boolean_option;
@@ -163,10 +163,10 @@ fn refuse_tablespace(name: Option<&str>) -> SqlResult<()> {
 fn refuse_encoding(name: Option<&str>, source: &str, at: SourcePosition) -> SqlResult<()> {
     let Some(name) = name else { return Ok(()) };
     // 6 is PostgreSQL's ID for UTF8, and -1 means the template's encoding.
-    if matches!(name, "6" | "-1") || CopyEncoding::named(name) == Some(CopyEncoding::Utf8) {
+    if matches!(name, "6" | "-1") || CopyEncoding::from_name(name) == Some(CopyEncoding::Utf8) {
         return Ok(());
     }
-    let Some(encoding) = CopyEncoding::named(name) else {
+    let Some(encoding) = CopyEncoding::from_name(name) else {
         let message = format!("{name} is not a valid encoding name");
         return Err(with_position(SqlError::new(sqlstate::UNDEFINED_OBJECT, message), source, at));
     };
@@ -193,7 +193,7 @@ pub(crate) async fn change_databases(
     match statement {
         Statement::CreateDatabase(create) => {
             let kept_out = ddl.create_database(create).await?;
-            db.catalog.commit_step(txn).await?;
+            db.catalog.commit_ddl_step(txn).await?;
             drop(kept_out);
             Ok(())
         }
@@ -201,7 +201,7 @@ pub(crate) async fn change_databases(
             None => Ok(()),
             Some((dropped, _kept_out)) => {
                 let _dropping = DropDatabaseGuard::begin(dropped, db.clone());
-                db.catalog.commit_step(txn).await?;
+                db.catalog.commit_ddl_step(txn).await?;
                 Ok(())
             }
         },
@@ -227,7 +227,7 @@ pub(crate) async fn rename_database(
         return db.rename(to).await;
     }
     let _kept_out = ddl.rename_listed(from, to).await?;
-    db.catalog.commit_step(txn).await?;
+    db.catalog.commit_ddl_step(txn).await?;
     Ok(())
 }
 
@@ -265,7 +265,7 @@ impl Ddl<'_> {
     }
 
     /// Creates a database. The returned guard keeps sessions out of the template until the copy has committed.
-    async fn create_database(&mut self, create: &CreateDatabase) -> SqlResult<ConnectionBlock> {
+    async fn create_database(&mut self, create: &CreateDatabase) -> SqlResult<BlockConnectionsGuard> {
         let options = Options::of(&create.options, self, true)?;
         let owner = match options.owner {
             Some(name) => self.role(&RoleName::Name(name.to_owned(), SourcePosition(0)))?,
@@ -295,7 +295,8 @@ impl Ddl<'_> {
         let locale = options.locale_after(&of_template)?;
         let (order, old) = (locale.sort_order()?, of_template.sort_order()?);
         if !locale.is_supported() {
-            let message = format!("locale \"{}\" is not recognized; text will be sorted in byte order", locale.collate);
+            let message =
+                format!("locale \"{}\" is not recognized; text will be sorted in byte order", locale.collate);
             let told = SqlError::new("01000", message)
                 .hint("Use a name such as \"en_US\", or LOCALE_PROVIDER icu and ICU_LOCALE.");
             self.notices.push(Notice { severity: "WARNING", fields: told });
@@ -319,7 +320,7 @@ impl Ddl<'_> {
                 others,
             )
         })?;
-        source.catalog.settled().await?;
+        source.catalog.wait_until_durable().await?;
         let copied = source.catalog.copy_database(self.txn, self.ctx.maintenance_memory()).await?;
         let mut new = DatabaseInfo {
             oid: 0,
@@ -339,7 +340,7 @@ impl Ddl<'_> {
     async fn drop_database(
         &mut self,
         drop: &DropDatabase,
-    ) -> SqlResult<Option<(Arc<OpenDatabase>, ConnectionBlock)>> {
+    ) -> SqlResult<Option<(Arc<OpenDatabase>, BlockConnectionsGuard)>> {
         let name = &drop.name;
         if self.view().has_database_list() {
             self.lock_databases().await?;
@@ -389,7 +390,7 @@ impl Ddl<'_> {
         Ok(())
     }
 
-    async fn rename_listed(&mut self, from: &str, to: &str) -> SqlResult<ConnectionBlock> {
+    async fn rename_listed(&mut self, from: &str, to: &str) -> SqlResult<BlockConnectionsGuard> {
         self.lock_databases().await?;
         let view = self.view();
         let database = view.database_named(from).ok_or_else(|| undefined_database(from))?;

@@ -84,7 +84,7 @@ impl Ddl<'_> {
                 .await
                 .map(|trigger| ObjectId::Trigger(trigger.relation, trigger.oid))),
             (K::Rule, R::On { name, relation }) => {
-                Ok(self.rule_on(name, relation).await.map(|rule| ObjectId::of_routine(&rule)))
+                Ok(self.rule_on(name, relation).await.map(|rule| ObjectId::from_routine(&rule)))
             }
             (K::Policy, R::On { name, relation }) => self.policy_to_drop(name, relation).await,
             (K::EventTrigger, R::Name(name)) => match self.event_trigger(name.name()) {

@@ -17,7 +17,7 @@ fn missing(name: &str) -> SqlError {
 
 /// Returns the extension that has a function with this name and these parameter types.
 fn extension_of_function(name: &str, types: &[u32]) -> Option<&'static Extension> {
-    Extension::with_function_named(name)?;
+    Extension::providing_any_overload_of(name)?;
     procedures::named(name).iter().find(|one| one.args().iter().map(|ty| &ty.oid).eq(types))?.extension()
 }
 
@@ -39,7 +39,7 @@ impl Ddl<'_> {
                 let types = types.into_iter().map(|ty| Some(self.routine_type(ty).ok()?.oid));
                 extension_of_function(name.name(), &types.collect::<Option<Vec<_>>>()?)?
             }
-            None => Extension::of_function_name(name.name())?,
+            None => Extension::providing_all_overloads_of(name.name())?,
         };
         let own = view.extension_schema(extension)?;
         let is_found = match name.schema() {
@@ -51,7 +51,7 @@ impl Ddl<'_> {
 
     /// Fails if a schema already has a type or function that the extension would put there.
     fn check_member_names(&mut self, extension: &Extension, namespace: u32) -> SqlResult<()> {
-        if extension.own_type().is_some() {
+        if extension.defined_type().is_some() {
             self.refuse_type_name(namespace, extension.name)?;
         }
         for routine in self.view().routines().filter(|routine| routine.namespace == namespace) {

@@ -139,7 +139,7 @@ impl Ddl<'_> {
             DependencyTarget::Role(oid) => {
                 let lock = if to_remove { RowLock::Update } else { RowLock::KeyShare };
                 let row = ROLE_ROWS | u64::from(oid);
-                Ok(self.txn.lock_row_key(system_tables::PG_AUTHID.oid, row, lock, LockWait::Block).await?)
+                Ok(self.txn.lock_row_id(system_tables::PG_AUTHID.oid, row, lock, LockWait::Block).await?)
             }
         }
     }
@@ -172,6 +172,6 @@ impl Ddl<'_> {
         if (may_have_dependents || lacks_needed) && self.has_concurrent_ddl() {
             return Err(concurrent_ddl_error());
         }
-        self.db.catalog.load_written(self.txn, attempt.changes).await
+        self.db.catalog.reload_changed_objects(self.txn, attempt.changes).await
     }
 }

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use sextant_catalog::{
     IndexInfo, MaterializedViewState, ObjectAddress, Relation, TableInfo, ViewDefinition, system_tables,
 };
-use sextant_executor::{Cx, SubplanCache, refresh_concurrently};
+use sextant_executor::{ExecCx, SubplanCache, refresh_concurrently};
 use sextant_parser::ast::{CreateTableAs, Persistence, Query, RefreshMaterializedView};
 use sextant_query::bind::undefined_table;
 use sextant_query::plan;
@@ -113,9 +113,9 @@ impl Ddl<'_> {
         let snapshot = self.txn.snapshot();
         let remembered = SubplanCache::default();
         let plain = plain_cx(self.db, self.ctx, self.txn, &snapshot);
-        let mut cx = Cx { subplan_cache: Some(&remembered), ..plain };
+        let mut cx = ExecCx { subplan_cache: Some(&remembered), ..plain };
         let answers = source.before.run(&mut cx, None).await?;
-        let mut cx = Cx { subqueries: &answers, ..cx.reborrow() };
+        let mut cx = ExecCx { subqueries: &answers, ..cx.reborrow() };
         refresh_concurrently(table, key, &plan, &mut cx).await
     }
 }

@@ -298,7 +298,7 @@ impl Ddl<'_> {
         let view = self.view();
         let (schema, name) = (name.schema(), name.name());
         let namespace = match schema {
-            Some(schema) => self.ctx.schema_named(&view, schema)?.ok_or_else(|| {
+            Some(schema) => self.ctx.schema_oid_by_name(&view, schema)?.ok_or_else(|| {
                 SqlError::new(sqlstate::INVALID_SCHEMA, format!("schema \"{schema}\" does not exist"))
             })?,
             None => {

@@ -176,7 +176,7 @@ impl Ddl<'_> {
         };
         if let Some(routine) = routine {
             let view = self.view();
-            let namespace = self.ctx.schema_named(&view, &set.schema)?;
+            let namespace = self.ctx.schema_oid_by_name(&view, &set.schema)?;
             let namespace = namespace.ok_or_else(|| undefined_schema(&set.schema))?;
             self.ctx.check_create_privilege(&view, namespace)?;
             self.move_routine(&routine, namespace, &routine.name).await?;

@@ -5,12 +5,12 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use sextant_catalog::{
-    CacheSlot, CatalogSnapshot, Deletion, DependencyKind, ExtendedStatistics, FIRST_USER_OID, IndexExpr,
+    CacheSlot, CatalogSnapshot, DeletionPlan, DependencyKind, ExtendedStatistics, FIRST_USER_OID, IndexExpr,
     IndexInfo, KeySource, NameResolver, ObjectId, Parameter, PartitionBound, PolicyInfo, Property,
     RangeLimit, Relation, RoutineBody, RoutineInfo, TableInfo, TriggerInfo, TypeInfo, TypeKind, ViewInfo,
     system_tables,
 };
-use sextant_query::bind::{DefinitionEdit, Redefinition, Scope, Variables, rule_variables};
+use sextant_query::bind::{DefinitionEdit, DefinitionEditor, Scope, Variables, rule_variables};
 use sextant_query::{OpenDatabase, SessionContext};
 use sextant_tables::txn::{Isolation, TableLock};
 use sextant_values::cast::Context;
@@ -38,7 +38,7 @@ enum Rewritten {
 /// volume, it sets `Property::DefinitionsBound`, and later calls do nothing.
 pub(crate) async fn bind_old_definitions(db: &Arc<OpenDatabase>) -> SqlResult<()> {
     let (ctx, before) = (SessionContext::new("", ""), db.catalog.view(None));
-    let edit = Redefinition::new(db, &ctx, before.clone(), DefinitionEdit::BindNames);
+    let edit = DefinitionEditor::new(db, &ctx, before.clone(), DefinitionEdit::BindNames);
     let marker = (system_tables::PG_CLASS.oid, 0);
     if before.routines().next().is_none()
         || before.property(marker.0, 0, Property::DefinitionsBound).is_some()
@@ -66,7 +66,10 @@ pub(crate) async fn bind_old_definitions(db: &Arc<OpenDatabase>) -> SqlResult<()
     }
     txn.commit().await?;
     if count > 0 {
-        tracing::info!(count, "upgraded the SQL definitions stored by release 0.2.0: their object names are now resolved");
+        tracing::info!(
+            count,
+            "upgraded the SQL definitions stored by release 0.2.0: their object names are now resolved"
+        );
     }
     Ok(())
 }
@@ -90,7 +93,7 @@ fn is_row_type_used(view: &CatalogSnapshot, table: u32) -> bool {
 /// Returns the OIDs of the definitions that may name the columns of a relation, or list them by position.
 fn column_users(view: &CatalogSnapshot, relation: u32) -> BTreeSet<u32> {
     if is_row_type_used(view, relation) {
-        view.definitions_reaching(relation)
+        view.transitive_dependent_oids(relation)
     } else {
         queries_reading(view, relation)
     }
@@ -126,7 +129,7 @@ impl<'a> Ddl<'a> {
         new: TypeInfo,
         edit: DefinitionEdit,
     ) -> SqlResult<()> {
-        let users = |view: &CatalogSnapshot| view.definitions_reaching(old.oid);
+        let users = |view: &CatalogSnapshot| view.transitive_dependent_oids(old.oid);
         let after = Arc::new(self.view().with_type(new.clone()));
         let edit = self.lock_edited(edit, &users, &after).await?;
         self.db.catalog.alter_type(self.txn, old, new).await?;
@@ -141,8 +144,8 @@ impl<'a> Ddl<'a> {
         edit: DefinitionEdit,
         users: &(dyn Fn(&CatalogSnapshot) -> BTreeSet<u32> + Sync),
         after: &Arc<CatalogSnapshot>,
-    ) -> SqlResult<Redefinition<'a>> {
-        let mut edit = Redefinition::new(self.db, self.ctx, self.view(), edit);
+    ) -> SqlResult<DefinitionEditor<'a>> {
+        let mut edit = DefinitionEditor::new(self.db, self.ctx, self.view(), edit);
         for one in rewritten(&edit, &users(&edit.before), after)? {
             self.lock_oid(one.lock_target(), TableLock::AccessExclusive).await?;
         }
@@ -171,7 +174,7 @@ impl<'a> Ddl<'a> {
         let sources = live(new).iter().map(|n| old_fields.iter().position(|was| was == n)).collect();
         let new_columns =
             new.columns().iter().skip(old.columns().len()).map(|column| column.name.clone()).collect();
-        let edit = Redefinition::new(
+        let edit = DefinitionEditor::new(
             self.db,
             self.ctx,
             before,
@@ -186,7 +189,7 @@ impl<'a> Ddl<'a> {
 
         let (row_type, old_name, new_name) = (relation + ROW_TYPE_OID_OFFSET, from.to_owned(), to.to_owned());
         let edit = DefinitionEdit::RenameField { row_type, old_name, new_name };
-        let edit = Redefinition::new(self.db, self.ctx, before, edit);
+        let edit = DefinitionEditor::new(self.db, self.ctx, before, edit);
         let mut users = column_users(&edit.before, relation);
         // The relation's own expressions are checked when its column is renamed.
         users.remove(&relation);
@@ -197,7 +200,7 @@ impl<'a> Ddl<'a> {
     /// Call this before renaming the constraint's index.
     pub(super) async fn rename_arbiter(&mut self, index: &IndexInfo, to: &str) -> SqlResult<()> {
         let edit = DefinitionEdit::RenameArbiter { index: index.oid, new_name: to.to_owned() };
-        let edit = Redefinition::new(self.db, self.ctx, self.view(), edit);
+        let edit = DefinitionEditor::new(self.db, self.ctx, self.view(), edit);
         let users = queries_using(&edit.before, ObjectId::Constraint(index.table, index.oid));
         self.store_all(rewritten(&edit, &users, &edit.before)?).await
     }
@@ -214,7 +217,7 @@ impl<'a> Ddl<'a> {
             // A cast between two built-in types may occur in any definition, so all must be searched.
             let of_cast = |(from, to, _): &(u32, u32, Context)| match ObjectId::Type(*from.max(to)).base_oid()
             {
-                oid if oid >= FIRST_USER_OID => view.definitions_reaching(oid),
+                oid if oid >= FIRST_USER_OID => view.transitive_dependent_oids(oid),
                 _ => all_definitions(view),
             };
             casts.iter().flat_map(of_cast).filter(|oid| !dropped.contains(oid)).collect()
@@ -228,7 +231,7 @@ impl<'a> Ddl<'a> {
 
     /// Rewrites the definitions that use a cast in `deletion` to call the cast's function directly, so that
     /// they depend on that function. Returns whether the deletion has any such cast.
-    pub(super) async fn pin_dropped_casts(&mut self, deletion: &Deletion) -> SqlResult<bool> {
+    pub(super) async fn pin_dropped_casts(&mut self, deletion: &DeletionPlan) -> SqlResult<bool> {
         let view = self.view();
         // Skip a cast whose source or target type is dropped too, because its users are dropped with the
         // type.
@@ -313,7 +316,7 @@ impl Rewritten {
 
 /// Returns the definitions among `oids` that the edit changes. `after` is the catalog that the new text must be valid in.
 fn rewritten(
-    edit: &Redefinition<'_>,
+    edit: &DefinitionEditor<'_>,
     oids: &BTreeSet<u32>,
     after: &Arc<CatalogSnapshot>,
 ) -> SqlResult<Vec<Rewritten>> {
@@ -323,7 +326,7 @@ fn rewritten(
         return Ok(all);
     }
     let mut keep = |one: Option<Rewritten>| {
-        one.map_or(Ok(()), |one| edit.check_adapted(one.name()).map(|()| all.push(one)))
+        one.map_or(Ok(()), |one| edit.check_edit_succeeded(one.name()).map(|()| all.push(one)))
     };
     for oid in oids.iter().copied() {
         match (before.relation(oid), after.table(oid)) {
@@ -352,20 +355,22 @@ fn replace<T>(place: &mut T, new: Option<T>) -> bool {
 }
 
 fn in_table(
-    edit: &Redefinition<'_>,
+    edit: &DefinitionEditor<'_>,
     old: &TableInfo,
     new: &TableInfo,
     after: &Arc<CatalogSnapshot>,
 ) -> SqlResult<Option<Box<TableInfo>>> {
     // Bind key expressions without the table's schema on the search path, as the catalog loader does.
     let in_key = |text: &str| {
-        edit.in_expression(text, |binder, expr| binder.stored_key(expr, &Scope::for_table(old, &old.name)))
+        edit.edit_expression(text, |binder, expr| {
+            binder.bind_stored_key_expr(expr, &Scope::for_table(old, &old.name))
+        })
     };
     let edit = &edit.in_schema(old.namespace);
     let (mut table, mut is_changed) = (new.clone(), false);
     for (n, column) in old.live_columns() {
         let Some(text) = &column.default else { continue };
-        let text = edit.in_expression(text, |binder, expr| match column.generated {
+        let text = edit.edit_expression(text, |binder, expr| match column.generated {
             true => binder.bind_generation_expr(old, column, expr, false),
             false => binder.bind_new_default(column, expr),
         });
@@ -373,7 +378,7 @@ fn in_table(
     }
     for check in &mut table.checks {
         let text =
-            edit.in_expression(&check.condition, |binder, expr| binder.bind_check_condition(old, expr));
+            edit.edit_expression(&check.condition, |binder, expr| binder.bind_check_condition(old, expr));
         is_changed |= replace(&mut check.condition, text);
     }
     for index in &mut table.indexes {
@@ -396,7 +401,7 @@ fn in_table(
         is_changed |= replace(value, renamed);
     }
     if let (Some(state), Some(view)) = (&mut table.materialized, old.as_view()) {
-        is_changed |= replace(&mut state.definition, edit.in_view(&view));
+        is_changed |= replace(&mut state.definition, edit.edit_view(&view));
     }
     Ok(is_changed.then(|| Box::new(table)))
 }
@@ -414,67 +419,70 @@ fn bound_values(bound: &mut PartitionBound) -> Vec<&mut Datum> {
     }
 }
 
-fn in_view(edit: &Redefinition<'_>, old: &Arc<ViewInfo>) -> Option<ViewInfo> {
+fn in_view(edit: &DefinitionEditor<'_>, old: &Arc<ViewInfo>) -> Option<ViewInfo> {
     let (edit, mut view) = (edit.in_schema(old.namespace), ViewInfo::clone(old));
-    let mut is_changed = replace(&mut view.definition, edit.in_view(old));
+    let mut is_changed = replace(&mut view.definition, edit.edit_view(old));
     for column in &mut view.columns {
         let Some(text) = &column.default else { continue };
-        let text = edit.in_expression(text, |binder, expr| binder.bind_new_default(column, expr));
+        let text = edit.edit_expression(text, |binder, expr| binder.bind_new_default(column, expr));
         is_changed |= replace(&mut column.default, text.map(Some));
     }
     is_changed.then_some(view)
 }
 
-fn in_statistics(edit: &Redefinition<'_>, mut statistics: ExtendedStatistics) -> Option<ExtendedStatistics> {
+fn in_statistics(
+    edit: &DefinitionEditor<'_>,
+    mut statistics: ExtendedStatistics,
+) -> Option<ExtendedStatistics> {
     let (scope, mut is_changed) = (Scope::for_table(&statistics.table, &statistics.table.name), false);
     for text in &mut statistics.expressions {
-        let new = edit.in_expression(text, |binder, expr| binder.row_expression(expr, &scope));
+        let new = edit.edit_expression(text, |binder, expr| binder.row_expression(expr, &scope));
         is_changed |= replace(text, new);
     }
     is_changed.then_some(statistics)
 }
 
-fn in_trigger(edit: &Redefinition<'_>, old: &TriggerInfo) -> Option<TriggerInfo> {
+fn in_trigger(edit: &DefinitionEditor<'_>, old: &TriggerInfo) -> Option<TriggerInfo> {
     let (relation, text) = (edit.before.relation(old.relation)?, old.condition.as_ref()?);
 
     let condition = edit
         .in_schema(relation.name().0)
-        .in_expression(text, |binder, expr| binder.trigger_condition(old.relation, expr))?;
+        .edit_expression(text, |binder, expr| binder.trigger_condition(old.relation, expr))?;
     Some(TriggerInfo { condition: Some(condition), ..old.clone() })
 }
 
-fn in_policy(edit: &Redefinition<'_>, old: &PolicyInfo) -> Option<PolicyInfo> {
+fn in_policy(edit: &DefinitionEditor<'_>, old: &PolicyInfo) -> Option<PolicyInfo> {
     let (table, mut policy, mut is_changed) = (edit.before.table(old.table)?, old.clone(), false);
     for condition in policy.using.iter_mut().chain(&mut policy.check) {
-        let new = edit.in_policy(table, condition);
+        let new = edit.edit_policy(table, condition);
         is_changed |= replace(condition, new);
     }
     is_changed.then_some(policy)
 }
 
-fn in_domain(edit: &Redefinition<'_>, info: &TypeInfo) -> Option<TypeInfo> {
+fn in_domain(edit: &DefinitionEditor<'_>, info: &TypeInfo) -> Option<TypeInfo> {
     let (old, edit) = (info.domain()?, edit.in_schema(info.namespace));
     let (mut domain, mut is_changed) = ((**old).clone(), false);
     if let Some(default) = &mut domain.default {
         let text =
-            edit.in_expression(default, |binder, expr| binder.check_domain_default(&info.name, old, expr));
+            edit.edit_expression(default, |binder, expr| binder.check_domain_default(&info.name, old, expr));
         is_changed |= replace(default, text);
     }
     for check in &mut domain.checks {
         let text =
-            edit.in_expression(&check.condition, |binder, expr| binder.bind_domain_check(old.base, expr));
+            edit.edit_expression(&check.condition, |binder, expr| binder.bind_domain_check(old.base, expr));
         is_changed |= replace(&mut check.condition, text);
     }
     is_changed.then(|| TypeInfo { kind: TypeKind::Domain(Arc::new(domain)), ..info.clone() })
 }
 
-fn in_routine(edit: &Redefinition<'_>, old: &RoutineInfo) -> Option<Box<RoutineInfo>> {
+fn in_routine(edit: &DefinitionEditor<'_>, old: &RoutineInfo) -> Option<Box<RoutineInfo>> {
     let mut edit = edit.in_schema(old.namespace);
     apply_routine_search_path(&mut edit.ctx, old);
     let (mut routine, mut is_changed) = (RoutineInfo { program: CacheSlot::default(), ..old.clone() }, false);
     for parameter in &mut routine.parameters {
         let (Some(default), ty) = (&mut parameter.default, parameter.of.ty) else { continue };
-        let text = edit.in_expression(default, |binder, expr| binder.check_parameter_default(expr, ty));
+        let text = edit.edit_expression(default, |binder, expr| binder.check_parameter_default(expr, ty));
         is_changed |= replace(default, text);
     }
     match &mut routine.body {
@@ -484,18 +492,18 @@ fn in_routine(edit: &Redefinition<'_>, old: &RoutineInfo) -> Option<Box<RoutineI
                 Arc::new(Variables::from_arguments(old, &types, &NameResolver::new(Some(&edit.before), &[])))
             };
             for statement in statements {
-                let text = edit.in_body_statement(statement, &arguments);
+                let text = edit.edit_body_statement(statement, &arguments);
                 is_changed |= replace(statement, text);
             }
         }
         RoutineBody::Rule(rule) => {
             let rows = rule_variables(rule, &edit.before);
             if let Some(condition) = &mut rule.condition {
-                let text = edit.in_rule_condition(condition, rows.clone());
+                let text = edit.edit_rule_condition(condition, rows.clone());
                 is_changed |= replace(condition, text);
             }
             for action in &mut rule.actions {
-                let text = edit.in_rule_action(action, &rows);
+                let text = edit.edit_rule_action(action, &rows);
                 is_changed |= replace(action, text);
             }
         }

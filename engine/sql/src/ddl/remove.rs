@@ -1,7 +1,7 @@
 //! Removes the objects of a planned and locked deletion from the catalog, one at a time and without looking at dependencies.
 
 use sextant_catalog::{
-    CatalogSnapshot, Deletion, ObjectAddress, ObjectId, Relation, TableInfo, TypeInfo, TypeKind, ViewInfo,
+    CatalogSnapshot, DeletionPlan, ObjectAddress, ObjectId, Relation, TableInfo, TypeInfo, TypeKind, ViewInfo,
 };
 use sextant_parser::ast::AttributeChange;
 use sextant_values::{Datum, SqlError, SqlResult, sqlstate};
@@ -9,7 +9,7 @@ use sextant_values::{Datum, SqlError, SqlResult, sqlstate};
 use super::Ddl;
 
 /// Whether an object needs no step of its own, because it is stored as part of another object that is dropped too.
-fn is_removed_with_owner(catalog: &CatalogSnapshot, deletion: &Deletion, object: ObjectId) -> bool {
+fn is_removed_with_owner(catalog: &CatalogSnapshot, deletion: &DeletionPlan, object: ObjectId) -> bool {
     match object {
         ObjectId::Relation(oid) => {
             matches!(catalog.relation(oid), Some(Relation::Index(index)) if deletion.contains(ObjectId::Relation(index.table)))
@@ -24,7 +24,7 @@ fn is_removed_with_owner(catalog: &CatalogSnapshot, deletion: &Deletion, object:
 }
 
 impl Ddl<'_> {
-    pub(super) async fn remove_all(&mut self, deletion: &Deletion) -> SqlResult<()> {
+    pub(super) async fn remove_all(&mut self, deletion: &DeletionPlan) -> SqlResult<()> {
         let planned = self.view();
         for object in deletion.objects() {
             let Some(table) = planned.table(object.base_oid()) else { continue };
@@ -52,7 +52,7 @@ impl Ddl<'_> {
 
     /// Rejects dropping a column of `table` while another column, which is not being dropped, has the table's
     /// row type. Stored composite values identify their fields by position.
-    fn refuse_stored_rows(&mut self, table: &TableInfo, deletion: &Deletion) -> SqlResult<()> {
+    fn refuse_stored_rows(&mut self, table: &TableInfo, deletion: &DeletionPlan) -> SqlResult<()> {
         let users = self.columns_using_row_type(table);
         let Some((other, n)) =
             users.iter().find(|(other, n)| !deletion.contains(ObjectId::Column(other.oid, *n)))

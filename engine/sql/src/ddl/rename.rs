@@ -147,7 +147,7 @@ impl Ddl<'_> {
         schema: &str,
     ) -> SqlResult<()> {
         let view = self.view();
-        let to = self.ctx.schema_named(&view, schema)?.ok_or_else(|| undefined_schema(schema))?;
+        let to = self.ctx.schema_oid_by_name(&view, schema)?.ok_or_else(|| undefined_schema(schema))?;
         if to == relation.name().0 {
             return Ok(());
         }

@@ -126,7 +126,7 @@ impl Ddl<'_> {
                 }
                 checked => checked?,
             }
-            let qualified = self.binder()?.qualified_condition(&condition, rows.clone());
+            let qualified = self.binder()?.qualify_rule_condition(&condition, rows.clone());
             if self.binder()?.check_rule_condition(&qualified, rows.clone()).is_ok() {
                 condition = qualified;
             }
@@ -137,7 +137,7 @@ impl Ddl<'_> {
             let mut action = expand_rule_stars(action, &rule.known);
             refuse_rows(event, |visit| walk_statement(&mut action.clone(), visit))?;
             self.binder()?.check_rule_action(&action, rows.clone())?;
-            let qualified = self.binder()?.qualified_action(&action, rows.clone());
+            let qualified = self.binder()?.qualify_rule_action(&action, rows.clone());
             // Use the qualified action only if it still binds. Qualifying a name can make it ambiguous, for
             // example in a join with an alias.
             if self.binder()?.check_rule_action(&qualified, rows.clone()).is_ok() {

@@ -17,7 +17,7 @@ impl Ddl<'_> {
         let view = self.view();
         let name =
             create.name.clone().unwrap_or_else(|| self.ctx.role_display_name(&view, owner).into_owned());
-        self.require_privilege(self.db.catalog.this_database(), PrivilegeSet::CREATE)?;
+        self.require_privilege(self.db.catalog.current_database_address(), PrivilegeSet::CREATE)?;
         self.must_be_member(owner)?;
         refuse_name(&name)?;
         if self.view().namespace(&name).is_some() {
@@ -65,7 +65,7 @@ impl Ddl<'_> {
         let view = self.view();
         let oid = view.namespace(name).ok_or_else(|| undefined_schema(name))?;
         self.must_own(ObjectAddress::Schema(oid))?;
-        self.require_privilege(self.db.catalog.this_database(), PrivilegeSet::CREATE)?;
+        self.require_privilege(self.db.catalog.current_database_address(), PrivilegeSet::CREATE)?;
         refuse_name(to)?;
         if oid == PG_CATALOG {
             let message = format!("permission denied for schema {name}");

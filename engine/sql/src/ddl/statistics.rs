@@ -107,7 +107,7 @@ impl Ddl<'_> {
     pub(super) fn statistics_named(&mut self, name: &ObjectName) -> SqlResult<Option<ExtendedStatistics>> {
         let view = self.view();
         let namespaces: Vec<u32> = match name.schema() {
-            Some(schema) => self.ctx.schema_named(&view, schema)?.into_iter().collect(),
+            Some(schema) => self.ctx.schema_oid_by_name(&view, schema)?.into_iter().collect(),
             None => self.ctx.effective_search_path(&view).collect(),
         };
         let all = view.extended_statistics();

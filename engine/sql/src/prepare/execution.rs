@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use sextant_catalog::{RowBatch, recovery_conflict};
-use sextant_executor::{Cx, Node, PendingCteEvents, ReturnedRows, ReturnedRowsBuilder, SubplanCache};
+use sextant_executor::{ExecCx, Node, PendingCteEvents, ReturnedRows, ReturnedRowsBuilder, SubplanCache};
 use sextant_query::expr::SubqueryResult;
 use sextant_query::{Notice, OpenDatabase, SessionContext, StatementKind};
 use sextant_tables::txn::{LockWait, Snapshot, SuspendedStatement, TableLock, Transaction, TxnError};
@@ -142,7 +142,7 @@ impl Execution {
             txn.resume(opened_in);
             current
         });
-        let mut cx = Cx {
+        let mut cx = ExecCx {
             params: &self.params,
             subqueries: &self.subqueries,
             subplan_cache: Some(&self.remembered),
@@ -195,7 +195,8 @@ impl Execution {
         } else {
             prepared.catalog_snapshot()
         });
-        self.ctx.set_catalog_at_snapshot(self.db.catalog.view_at_snapshot(txn).filter(|_| !is_ddl));
+        self.ctx
+            .set_catalog_at_snapshot(self.db.catalog.snapshot_for_system_relations(txn).filter(|_| !is_ddl));
         self.opened_in = prepared.locks_rows().then(|| txn.suspend());
         match &prepared.task {
             Task::Query(plan) if prepared.before.is_empty() => {
@@ -247,7 +248,7 @@ impl Execution {
             return Ok(None);
         }
         let snapshot = self.seen.take().unwrap_or_else(|| txn.snapshot());
-        let mut cx = Cx { params: &self.params, ..plain_cx(&self.db, &self.ctx, txn, &snapshot) };
+        let mut cx = ExecCx { params: &self.params, ..plain_cx(&self.db, &self.ctx, txn, &snapshot) };
         cx.has_modifying_cte = prepared.has_modifying_cte();
         if let Task::Explain(explain) = &prepared.task {
             return Box::pin(explain.output_rows(&prepared.before, &mut cx)).await.map(Some);
@@ -260,8 +261,8 @@ impl Execution {
         match &prepared.task {
             // Run the query to completion before the CTEs' queued triggers and checks. Functions in the query
             // must not see the triggers' changes, and may insert rows that the checks need.
-            Task::Query(plan) if made.has_work() => {
-                let mut cx = Cx { subqueries: &self.subqueries, ..cx.reborrow() };
+            Task::Query(plan) if made.has_queued_events() => {
+                let mut cx = ExecCx { subqueries: &self.subqueries, ..cx.reborrow() };
                 let returned = Box::pin(async {
                     let (mut node, mut returned) = (Node::new(plan), None);
                     while let Some(batch) = node.next(&mut cx).await? {
@@ -286,14 +287,14 @@ impl Execution {
                 Ok(None)
             }
             Task::Change(change) => {
-                let mut cx = Cx { subqueries: &self.subqueries, ..cx.reborrow() };
+                let mut cx = ExecCx { subqueries: &self.subqueries, ..cx.reborrow() };
                 let changed = change.run(&mut cx, None, made).await?;
                 self.rows = changed.count;
                 self.state = State::Returned(changed.returned);
                 Ok(None)
             }
             Task::Instead(change) => {
-                let mut cx = Cx { subqueries: &self.subqueries, ..cx.reborrow() };
+                let mut cx = ExecCx { subqueries: &self.subqueries, ..cx.reborrow() };
                 let changed = Box::pin(change.run(&mut cx)).await?;
                 made.run_queued(&mut cx).await?;
                 self.rows = changed.count;
@@ -301,7 +302,7 @@ impl Execution {
                 Ok(None)
             }
             Task::Call(call) => {
-                let mut cx = Cx { subqueries: &self.subqueries, ..cx.reborrow() };
+                let mut cx = ExecCx { subqueries: &self.subqueries, ..cx.reborrow() };
                 Box::pin(async {
                     let args = cx.eval_with_retry(&mut |eval| call.arguments(&[], eval)).await?;
                     let mut rows = cx.routines.rows(&call.callee, args, None, &mut cx).await?;
@@ -334,7 +335,7 @@ impl Execution {
             self.prepare_again(txn).await?;
             self.lock_tables(txn).await?;
         }
-        self.db.catalog.settled().await?;
+        self.db.catalog.wait_until_durable().await?;
         if self.seen.is_none() {
             txn.begin_statement();
         }

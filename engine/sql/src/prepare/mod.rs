@@ -209,7 +209,7 @@ impl PreparedPlan {
     /// Whether settings that affect planning have changed, so that names may resolve to other tables or literals to other times.
     #[must_use]
     pub fn has_stale_settings(&self, ctx: &SessionContext) -> bool {
-        let (then, now) = (&self.session, ctx.shared_session());
+        let (then, now) = (&self.session, ctx.session_info_arc());
         !Arc::ptr_eq(then, now)
             && (then.search_path != now.search_path
                 || then.styles != now.styles
@@ -251,7 +251,7 @@ impl PreparedPlan {
             tally: None,
             validity: Arc::new(PlanValidity::until_any_change(view.clone())),
             view,
-            session: ctx.shared_session().clone(),
+            session: ctx.session_info_arc().clone(),
             statement: statement.clone(),
             used: parameters.used,
             role: ctx.role(),
@@ -365,7 +365,7 @@ async fn bind(
         wait,
         validity: Arc::new(recorder.finish(view.clone())),
         view,
-        session: ctx.shared_session().clone(),
+        session: ctx.session_info_arc().clone(),
         statement: statement.clone(),
         used,
         role: ctx.role(),

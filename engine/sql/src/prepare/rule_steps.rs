@@ -190,7 +190,7 @@ impl RuleSteps {
 fn copied(of: &ParsedStatement, made: RewrittenStatements) -> SqlResult<ParsedStatement> {
     let fired = made.steps.first().map(|(_, fired)| fired.clone());
     let tree = made.into_single_statement("COPY")?;
-    let fired =
-        fired.ok_or_else(|| SqlError::internal("cannot apply rules to a statement that has no syntax tree"))?;
+    let fired = fired
+        .ok_or_else(|| SqlError::internal("cannot apply rules to a statement that has no syntax tree"))?;
     Ok(ParsedStatement { kind: of.kind.clone(), ..parsed(&tree, fired, of)? })
 }

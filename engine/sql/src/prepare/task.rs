@@ -7,7 +7,7 @@ use sextant_catalog::{CatalogSnapshot, Language, ObjectAddress, PrivilegeSet};
 use sextant_executor::explain::{Explain, ExplainTarget};
 use sextant_executor::{InsteadOfPlan, ModifyTable};
 use sextant_parser::ast;
-use sextant_query::bind::{Binder, BoundInsteadOf};
+use sextant_query::bind::{Binder, BoundInsteadOfDml};
 use sextant_query::expr::RoutineCall;
 use sextant_query::parse::explain::ExplainOptions;
 use sextant_query::plan::Plan;
@@ -34,7 +34,7 @@ pub(super) enum Task {
 }
 
 /// Builds the task for a change to a view that INSTEAD OF triggers carry out.
-fn instead(mut bound: BoundInsteadOf, rewrites: RewriteMode) -> (Task, Vec<Column>) {
+fn instead(mut bound: BoundInsteadOfDml, rewrites: RewriteMode) -> (Task, Vec<Column>) {
     let columns = std::mem::take(&mut bound.returning.columns);
     (Task::Instead(Box::new(InsteadOfPlan::new(bound, rewrites))), columns)
 }

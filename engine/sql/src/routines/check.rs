@@ -4,7 +4,7 @@
 use std::sync::Arc;
 
 use sextant_catalog::RoutineInfo;
-use sextant_parser::ast::{ColumnTarget, PathStep};
+use sextant_parser::ast::{ColumnTarget, IndirectionStep};
 use sextant_parser::plpgsql::{Block, DeclarationKind, Function, Statement, StatementKind as K};
 use sextant_query::bind::unknown_variable_error;
 use sextant_query::routine_body::{BodyKind, ParsedBody, parse_body, parse_plpgsql_block};
@@ -163,7 +163,9 @@ impl Checker {
         let find =
             |scope: &Scope, name: &str| scope.names.iter().rfind(|(own, _)| own == name).map(|one| one.1);
         let labelled = |scope: &Scope| match target.path.first() {
-            Some(PathStep::Field(name)) if scope.label.as_ref() == Some(&target.name) => find(scope, name),
+            Some(IndirectionStep::Field(name)) if scope.label.as_ref() == Some(&target.name) => {
+                find(scope, name)
+            }
             _ => None,
         };
         let found =

@@ -6,8 +6,8 @@ use std::borrow::Cow;
 use std::sync::Arc;
 
 use sextant_catalog::{LookupRecorder, PlanValidity, RowBatch};
-use sextant_executor::Cx;
-use sextant_parser::ast::{ColumnTarget, PathStep, Statement};
+use sextant_executor::ExecCx;
+use sextant_parser::ast::{ColumnTarget, IndirectionStep, Statement};
 use sextant_parser::plpgsql::{DataType, SqlFragment};
 use sextant_query::bind::{
     Binder, TypedExpr, VariableUse, Variables, resolve_assignment_target, unassigned_record_error,
@@ -80,7 +80,7 @@ impl Runner<'_> {
             Some(seen) => seen.clone(),
             None => self.txn.snapshot(),
         };
-        let mut cx = Cx { params: &params, ..plain_cx(self.db, &self.ctx, self.txn, &snapshot) };
+        let mut cx = ExecCx { params: &params, ..plain_cx(self.db, &self.ctx, self.txn, &snapshot) };
         cx.eval_with_retry(&mut |eval| expr.eval(row, eval).map(Cow::into_owned)).await
     }
 
@@ -90,7 +90,7 @@ impl Runner<'_> {
         let has_tables = !self.frame.tables.is_empty();
         let planned = if has_tables { None } else { Plans::of(&self.ctx).get((self.code.number, id)) }?;
         let is_current = planned.validity.is_current(&self.db.catalog, Some(&*self.txn))
-            && is_same(&planned.session, self.ctx.shared_session())
+            && is_same(&planned.session, self.ctx.session_info_arc())
             && self.frame.has_types(&planned.used, &planned.types);
         // Functions in the fragment must see the objects that were created since it was planned.
         if is_current
@@ -125,7 +125,7 @@ impl Runner<'_> {
         what: FragmentPlan,
     ) -> Arc<CachedFragment> {
         let types = self.frame.types_of(&used);
-        let session = self.ctx.shared_session().clone();
+        let session = self.ctx.session_info_arc().clone();
         let planned = Arc::new(CachedFragment { validity, session, used, types, what });
         if self.frame.tables.is_empty() {
             Plans::of(&self.ctx).put((self.code.number, id), planned.clone());
@@ -261,7 +261,7 @@ impl Runner<'_> {
                 let value = self.value_as(value, ty).await?;
                 self.set(place, value).await
             }
-            (None, [] | [PathStep::Field(_)]) => {
+            (None, [] | [IndirectionStep::Field(_)]) => {
                 let (value, ty) = self.value(value).await?;
                 self.put(target, value, ty).await
             }
@@ -291,7 +291,7 @@ impl Runner<'_> {
         let (place, names, path) = resolve_assignment_target(&self.frame.scopes, target)?;
         match path {
             [] => self.assign_slot(place, value, from).await,
-            [PathStep::Field(field)] if self.frame.slots[place].fields().is_some() => {
+            [IndirectionStep::Field(field)] if self.frame.slots[place].fields().is_some() => {
                 let slot = &self.frame.slots[place];
                 let Some(shape) = slot.fields().cloned() else {
                     return Err(unassigned_record_error(&slot.name));
@@ -314,7 +314,7 @@ impl Runner<'_> {
                 slot.value = Datum::record(shape, values);
                 Ok(())
             }
-            [PathStep::Field(_)] if matches!(self.frame.slots[place].holds, SlotType::Record) => {
+            [IndirectionStep::Field(_)] if matches!(self.frame.slots[place].holds, SlotType::Record) => {
                 Err(unassigned_record_error(&self.frame.slots[place].name))
             }
             path => {

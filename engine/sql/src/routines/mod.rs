@@ -49,7 +49,7 @@ use std::sync::Arc;
 
 pub(crate) use check::{check_body, checked_block};
 use sextant_executor::routines::{Routines, TriggerCall};
-use sextant_executor::{Cx, ReturnedRows};
+use sextant_executor::{ExecCx, ReturnedRows};
 use sextant_query::expr::Callee;
 use sextant_query::routine_body::ParsedBody;
 pub(crate) use sextant_query::session::changed_settings::apply_routine_search_path;
@@ -68,7 +68,7 @@ impl Routines for Interpreter {
         &self,
         callee: &'a Arc<Callee>,
         args: &'a [Datum],
-        cx: &'a mut Cx<'_>,
+        cx: &'a mut ExecCx<'_>,
     ) -> BoxFuture<'a, SqlResult<Datum>> {
         Box::pin(async move { Ok(runner::run(callee, args.to_vec(), None, cx).await?.value) })
     }
@@ -78,7 +78,7 @@ impl Routines for Interpreter {
         callee: &'a Arc<Callee>,
         args: Vec<Datum>,
         declared: Option<&'a Arc<RowShape>>,
-        cx: &'a mut Cx<'_>,
+        cx: &'a mut ExecCx<'_>,
     ) -> BoxFuture<'a, SqlResult<ReturnedRows>> {
         Box::pin(async move {
             let outcome = runner::run(callee, args, Some(declared), cx).await?;
@@ -93,7 +93,7 @@ impl Routines for Interpreter {
     fn fire<'a>(
         &self,
         fired: TriggerCall<'a>,
-        cx: &'a mut Cx<'_>,
+        cx: &'a mut ExecCx<'_>,
     ) -> BoxFuture<'a, SqlResult<Option<Vec<Datum>>>> {
         Box::pin(trigger::run(fired, cx))
     }
@@ -105,8 +105,8 @@ pub(crate) fn plain_cx<'a>(
     ctx: &'a SessionContext,
     txn: &'a mut Transaction,
     snapshot: &'a Snapshot,
-) -> Cx<'a> {
-    Cx::new(db, ctx, txn, snapshot, &Interpreter)
+) -> ExecCx<'a> {
+    ExecCx::new(db, ctx, txn, snapshot, &Interpreter)
 }
 
 /// Runs a DO block.

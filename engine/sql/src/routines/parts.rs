@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use sextant_parser::ast;
-use sextant_parser::ast::{ExprKind, Literal, PathStep, Subscript};
+use sextant_parser::ast::{ExprKind, IndirectionStep, Literal, Subscript};
 use sextant_query::bind::{TypedExpr, VariableUse};
 use sextant_query::expr::Expr;
 use sextant_query::parse::parse;
@@ -17,7 +17,7 @@ impl Runner<'_> {
     pub(super) async fn with_part(
         &mut self,
         names: &[String],
-        path: &[PathStep],
+        path: &[IndirectionStep],
         value: Datum,
         from: SqlType,
     ) -> SqlResult<Datum> {
@@ -37,7 +37,7 @@ impl Runner<'_> {
     fn bound_part(
         &mut self,
         names: &[String],
-        path: &[PathStep],
+        path: &[IndirectionStep],
         from: SqlType,
     ) -> SqlResult<Option<(Expr, Vec<VariableUse>)>> {
         let variables = Arc::new(self.frame.variables());
@@ -48,13 +48,15 @@ impl Runner<'_> {
     }
 
     /// Returns `path` with each subscript replaced by its value.
-    async fn evaluate_subscripts(&mut self, path: &[PathStep]) -> SqlResult<Vec<PathStep>> {
+    async fn evaluate_subscripts(&mut self, path: &[IndirectionStep]) -> SqlResult<Vec<IndirectionStep>> {
         let mut settled = path.to_vec();
         for step in &mut settled {
             let parts: Vec<&mut ast::Expr> = match step {
-                PathStep::Subscript(Subscript::Index(at)) => vec![at],
-                PathStep::Subscript(Subscript::Slice(first, last)) => first.iter_mut().chain(last).collect(),
-                PathStep::Field(_) | PathStep::AllFields => continue,
+                IndirectionStep::Subscript(Subscript::Index(at)) => vec![at],
+                IndirectionStep::Subscript(Subscript::Slice(first, last)) => {
+                    first.iter_mut().chain(last).collect()
+                }
+                IndirectionStep::Field(_) | IndirectionStep::AllFields => continue,
             };
             for part in parts {
                 part.kind = ExprKind::Literal(self.subscript(part).await?);

@@ -1,7 +1,7 @@
 //! CALL in PL/pgSQL: assigns a procedure's results to the variables passed for its OUT and INOUT parameters.
 
 use sextant_catalog::RoutineInfo;
-use sextant_parser::ast::{ColumnTarget, ExprKind, FunctionCall, PathStep};
+use sextant_parser::ast::{ColumnTarget, ExprKind, FunctionCall, IndirectionStep};
 use sextant_parser::plpgsql::Into;
 use sextant_values::{SqlError, SqlResult};
 
@@ -19,7 +19,7 @@ pub(super) fn outputs(procedure: &RoutineInfo, call: &FunctionCall) -> SqlResult
             };
             Some(ColumnTarget {
                 name,
-                path: fields.iter().cloned().map(PathStep::Field).collect(),
+                path: fields.iter().cloned().map(IndirectionStep::Field).collect(),
                 at: arg.at,
             })
         });

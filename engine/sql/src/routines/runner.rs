@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use sextant_catalog::{DeclaredType, NameResolver, ObjectAddress, RoutineInfo, RowBatch, signature};
 use sextant_executor::modify::bulk_insert;
-use sextant_executor::{Cx, ReturnedRows, ReturnedRowsBuilder};
+use sextant_executor::{ExecCx, ReturnedRows, ReturnedRowsBuilder};
 use sextant_parser::plpgsql::VariableConflict;
 use sextant_query::expr::Callee;
 use sextant_query::routine_body::{BodyKind, ParsedBody, parsed_body};
@@ -108,7 +108,7 @@ pub(super) async fn run(
     callee: &Arc<Callee>,
     args: Vec<Datum>,
     rows: Option<Option<&Arc<RowShape>>>,
-    cx: &mut Cx<'_>,
+    cx: &mut ExecCx<'_>,
 ) -> SqlResult<Outcome> {
     let routine = &callee.routine;
     // Finish any pending bulk load, because the routine may read rows that the statement has inserted.
@@ -357,7 +357,7 @@ impl<'a> Runner<'a> {
 pub(super) fn apply_role_and_settings(
     ctx: &mut SessionContext,
     routine: &RoutineInfo,
-    cx: &mut Cx<'_>,
+    cx: &mut ExecCx<'_>,
 ) -> SqlResult<SavedSettings> {
     become_owner(ctx, routine, cx);
     if routine.settings.is_empty() {
@@ -367,7 +367,7 @@ pub(super) fn apply_role_and_settings(
 }
 
 /// Switches to the routine's owner if it is SECURITY DEFINER.
-fn become_owner(ctx: &mut SessionContext, routine: &RoutineInfo, cx: &mut Cx<'_>) {
+fn become_owner(ctx: &mut SessionContext, routine: &RoutineInfo, cx: &mut ExecCx<'_>) {
     if !routine.definer {
         return;
     }

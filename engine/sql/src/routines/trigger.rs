@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use sextant_catalog::{CatalogEvent, RoutineInfo, TriggerFiringTime, signature};
-use sextant_executor::Cx;
+use sextant_executor::ExecCx;
 use sextant_executor::modify::bulk_insert;
 use sextant_executor::routines::TriggerCall;
 use sextant_query::routine_body::{BodyKind, parsed_body};
@@ -14,7 +14,7 @@ use super::frame::{Slot, SlotType};
 use super::runner::{ResultSpec, Runner, apply_role_and_settings};
 
 /// Calls the function of a trigger and returns its row, or `None` for NULL.
-pub(super) async fn run(fired: TriggerCall<'_>, cx: &mut Cx<'_>) -> SqlResult<Option<Vec<Datum>>> {
+pub(super) async fn run(fired: TriggerCall<'_>, cx: &mut ExecCx<'_>) -> SqlResult<Option<Vec<Datum>>> {
     // Finish any pending bulk load, because the trigger may read rows that the statement has inserted.
     bulk_insert::flush_pending_keys(cx.txn).await?;
     let code = parsed_body(fired.routine)?;
@@ -50,12 +50,16 @@ pub(super) async fn run(fired: TriggerCall<'_>, cx: &mut Cx<'_>) -> SqlResult<Op
 pub(crate) fn fire_event<'a>(
     routine: &'a Arc<RoutineInfo>,
     event: Arc<CatalogEvent>,
-    cx: &'a mut Cx<'_>,
+    cx: &'a mut ExecCx<'_>,
 ) -> BoxFuture<'a, SqlResult<()>> {
     Box::pin(run_event(routine, event, cx))
 }
 
-async fn run_event(routine: &Arc<RoutineInfo>, event: Arc<CatalogEvent>, cx: &mut Cx<'_>) -> SqlResult<()> {
+async fn run_event(
+    routine: &Arc<RoutineInfo>,
+    event: Arc<CatalogEvent>,
+    cx: &mut ExecCx<'_>,
+) -> SqlResult<()> {
     let code = parsed_body(routine)?;
     let BodyKind::Block(function) = &code.kind else {
         return Err(SqlError::internal("the trigger function is not written in PL/pgSQL"));

@@ -87,16 +87,16 @@ async fn it_says_what_went_to_the_disk() {
         session.settings.insert("work_mem".to_owned(), "64kB".to_owned());
         session.settings.insert("hash_mem_multiplier".to_owned(), "1".to_owned());
     });
-    let before = c.db.spill.bytes();
+    let before = c.db.spill.bytes_written();
     let shown =
         c.sql("explain (analyze, timing off) select id from t where s in (select s from t) order by s").await;
     let disk = |line: &str| line.split_once("Disk: ").map(|(_, kb)| kb.replace("kB", "").parse().unwrap());
     let disks: Vec<usize> = shown.lines().filter_map(disk).collect();
     assert_eq!(disks.len(), 2, "the sort's and the list's: {shown}");
-    let all = c.db.spill.bytes() - before;
+    let all = c.db.spill.bytes_written() - before;
     assert!((disks.iter().sum::<usize>() << 10).abs_diff(all) <= 2 << 10, "{all} bytes: {shown}");
     assert!(shown.contains("Planning Time: ") && shown.contains("Execution Time: "), "{shown}");
-    assert_eq!(c.db.spill.now(), (0, 0));
+    assert_eq!(c.db.spill.current_files_and_bytes(), (0, 0));
     let timed = c.sql("explain (analyze, costs off) select count(*) from t").await;
     assert!(timed.starts_with("Aggregate (actual time=") && timed.contains(" rows=1 loops=1)"), "{timed}");
     // A sort under a LIMIT keeps only as many rows as it returns.

@@ -77,14 +77,14 @@ async fn compare(left: Rows, right: Rows, queries: &[&str]) -> Result<(), TestCa
     right.fill(&mut roomy, "r").await;
     for sql in queries {
         let wanted = roomy.sql(sql).await;
-        prop_assert_eq!(roomy.db.spill.bytes(), 0, "{} fits a gigabyte", sql);
+        prop_assert_eq!(roomy.db.spill.bytes_written(), 0, "{} fits a gigabyte", sql);
         let mut tight = tight(&roomy).await;
         let found = tight.sql(sql).await;
         let (found, wanted) = (in_order(&found), in_order(&wanted));
         prop_assert!(found == wanted, "{}: {} rows, not {}", sql, found.len(), wanted.len());
-        let peak = tight.db.spill.peak();
+        let peak = tight.db.spill.peak_memory_bytes();
         prop_assert!(peak <= TINY + ROW + FILTER, "{} held {} bytes", sql, peak);
-        prop_assert_eq!(tight.db.spill.now(), (0, 0), "{} left files behind", sql);
+        prop_assert_eq!(tight.db.spill.current_files_and_bytes(), (0, 0), "{} left files behind", sql);
     }
     Ok(())
 }
@@ -178,7 +178,7 @@ async fn compare_lists(left: Rows, right: Rows, statements: &[&str]) -> Result<(
             one.rollback();
         }
         prop_assert!(in_order(&answers[0]) == in_order(&answers[1]), "{}", sql);
-        prop_assert_eq!(c.db.spill.now(), (0, 0), "{} left files behind", sql);
+        prop_assert_eq!(c.db.spill.current_files_and_bytes(), (0, 0), "{} left files behind", sql);
     }
     Ok(())
 }
@@ -201,9 +201,9 @@ async fn a_list_that_does_not_fit_is_asked_within_memory() {
         let mut tight = tight(&c).await;
         assert_eq!(tight.sql(sql).await, wanted, "{sql}");
         let spill = &tight.db.spill;
-        assert!(spill.bytes() > 4 * TINY, "{sql} wrote {} bytes", spill.bytes());
-        assert!(spill.peak() <= TINY + ROW, "{sql} held {} bytes", spill.peak());
-        assert_eq!(spill.now(), (0, 0), "{sql} left files behind");
+        assert!(spill.bytes_written() > 4 * TINY, "{sql} wrote {} bytes", spill.bytes_written());
+        assert!(spill.peak_memory_bytes() <= TINY + ROW, "{sql} held {} bytes", spill.peak_memory_bytes());
+        assert_eq!(spill.current_files_and_bytes(), (0, 0), "{sql} left files behind");
     }
 }
 
@@ -217,14 +217,14 @@ async fn what_fits_in_part_stays_in_part() {
     // The vectorized executor does not handle this query.
     let sql = "select count(*) from l full join l r on l.id = r.id";
     assert_eq!(c.sql(sql).await, "5000");
-    let held = c.db.spill.peak();
+    let held = c.db.spill.peak_memory_bytes();
     // If the memory limit is only 10% below what the join needs, the join must not spill both inputs completely.
     let mut less = with_memory(&c.db, (held * 9 / 10) >> 10);
     assert_eq!(less.sql(sql).await, "5000");
-    let some = c.db.spill.bytes();
+    let some = c.db.spill.bytes_written();
     let mut tight = tight(&c).await;
     assert_eq!(tight.sql(sql).await, "5000");
-    let all = tight.db.spill.bytes();
+    let all = tight.db.spill.bytes_written();
     assert!(some > 0 && some < all * 2 / 3, "{some} of {all} bytes were written");
     assert_eq!(with_memory(&c.db, 0).sql(sql).await, "5000");
 }
@@ -240,9 +240,9 @@ async fn one_key_only_is_joined_in_blocks() {
     assert_eq!(tight.sql(sql).await, wanted);
     let once = 2 * 600 * 80;
     assert!(
-        tight.db.spill.bytes() < once * 3 / 2,
+        tight.db.spill.bytes_written() < once * 3 / 2,
         "{} bytes: it was divided in vain",
-        tight.db.spill.bytes()
+        tight.db.spill.bytes_written()
     );
 }
 
@@ -263,7 +263,7 @@ async fn a_full_disk_ends_the_statement_and_not_the_session() {
         room.room.store(20_000, std::sync::atomic::Ordering::Relaxed);
         let error = tight.err(sql).await;
         assert_eq!(error.sqlstate, sqlstate::DISK_FULL, "{sql}: {error}");
-        assert_eq!(room.now(), (0, 0), "{sql}");
+        assert_eq!(room.current_files_and_bytes(), (0, 0), "{sql}");
         assert_eq!(tight.sql("select count(*) from l").await, "5000");
         room.room.store(usize::MAX, std::sync::atomic::Ordering::Relaxed);
     }
@@ -284,7 +284,7 @@ async fn a_statement_that_is_given_up_leaves_no_file() {
     ] {
         tight.begin(Isolation::ReadCommitted);
         let spilled = async {
-            while db.spill.now().1 == 0 {
+            while db.spill.current_files_and_bytes().1 == 0 {
                 tokio::time::sleep(Duration::from_micros(200)).await;
             }
         };
@@ -296,7 +296,7 @@ async fn a_statement_that_is_given_up_leaves_no_file() {
         tight.rollback();
         // A block that is still being written keeps its file open until the write completes.
         tokio::time::timeout(Duration::from_secs(10), async {
-            while db.spill.now() != (0, 0) {
+            while db.spill.current_files_and_bytes() != (0, 0) {
                 tokio::time::sleep(Duration::from_millis(1)).await;
             }
         })
@@ -312,11 +312,15 @@ async fn rows_of_returning_are_kept_within_memory() {
     MANY.fill(&mut c, "l").await;
     let mut tight = tight(&c).await;
     let wanted = tight.sql("select id, s from l order by id").await;
-    let sorted = tight.db.spill.bytes();
+    let sorted = tight.db.spill.bytes_written();
     let found = tight.sql("update l set v = v + 1 returning id, s").await;
     assert_eq!(in_order(&found), in_order(&wanted));
-    assert!(tight.db.spill.bytes() > sorted + 200_000, "{} bytes", tight.db.spill.bytes());
-    assert!(tight.db.spill.peak() <= TINY + ROW, "{} bytes held", tight.db.spill.peak());
-    assert_eq!(tight.db.spill.now(), (0, 0));
+    assert!(tight.db.spill.bytes_written() > sorted + 200_000, "{} bytes", tight.db.spill.bytes_written());
+    assert!(
+        tight.db.spill.peak_memory_bytes() <= TINY + ROW,
+        "{} bytes held",
+        tight.db.spill.peak_memory_bytes()
+    );
+    assert_eq!(tight.db.spill.current_files_and_bytes(), (0, 0));
     assert_eq!(tight.sql("delete from l where id <= 3 returning id").await, "1\n2\n3");
 }

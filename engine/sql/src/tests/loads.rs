@@ -173,7 +173,7 @@ async fn copy_tells_the_line_of_a_key_that_is_there() {
     }
     assert_eq!(result.as_ref().unwrap_err().sqlstate, sqlstate::INVALID_TEXT);
     // The duplicate key in line 1235 precedes the invalid last line, so the duplicate is reported.
-    let error = sink.resolve_outcome(&mut txn, result).await.unwrap_err();
+    let error = sink.resolve_earliest_error(&mut txn, result).await.unwrap_err();
     assert_eq!(error.detail.as_deref(), Some("Key (id)=(1234) already exists."));
     assert_eq!(sink.error_location(), CopyErrorLocation::Written(1235));
     txn.rollback();

@@ -1,6 +1,6 @@
 //! Tests that each `sextant.debug_*` setting forces its execution path without changing the results.
 
-use sextant_executor::vectorized::counters::{VECTORIZED, WORKERS};
+use sextant_executor::vectorized::counters::{PARALLEL_WORKERS_STARTED, VECTORIZED_BATCHES};
 
 use super::*;
 
@@ -40,7 +40,7 @@ async fn the_vectorized_executor_can_be_forced_and_forbidden() {
             "select sum(a.k) from t a join t b on a.k = b.id",
         ] {
             let settings = ["debug_vectorized = force", "debug_vectorized = off"];
-            switches(&c, settings, query, || VECTORIZED.get() as u64).await;
+            switches(&c, settings, query, || VECTORIZED_BATCHES.get() as u64).await;
         }
     }
 }
@@ -50,8 +50,10 @@ async fn parallel_workers_can_be_forced_and_forbidden() {
     for rows in [1, 7, 5000] {
         let c = filled(&MemoryStore::new(), rows).await;
         let query = "select k, count(*), sum(id) from t group by k";
-        switches(&c, ["debug_parallel = force", "debug_parallel = off"], query, || WORKERS.get() as u64)
-            .await;
+        switches(&c, ["debug_parallel = force", "debug_parallel = off"], query, || {
+            PARALLEL_WORKERS_STARTED.get() as u64
+        })
+        .await;
     }
 }
 
@@ -71,15 +73,17 @@ async fn spilling_can_be_forced_and_forbidden() {
             "select id, sum(k) over () from t",
             "with m as materialized (select s from t) select * from m union all select * from m",
         ] {
-            switches(&c, ["debug_spill = force", "debug_spill = off"], query, || c.db.spill.bytes() as u64)
-                .await;
+            switches(&c, ["debug_spill = force", "debug_spill = off"], query, || {
+                c.db.spill.bytes_written() as u64
+            })
+            .await;
         }
     }
     let mut c = filled(&MemoryStore::new(), 5000).await;
     c.run(&["set work_mem = '64kB'", "set sextant.debug_spill = off"]).await;
-    let before = c.db.spill.bytes();
+    let before = c.db.spill.bytes_written();
     c.sql("select s from t order by s").await;
-    assert_eq!(c.db.spill.bytes(), before);
+    assert_eq!(c.db.spill.bytes_written(), before);
 }
 
 #[tokio::test]

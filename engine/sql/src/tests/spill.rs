@@ -55,9 +55,9 @@ async fn spilled_or_not_results_are_the_same_and_memory_is_bounded() {
         ("select count(*) from (select k, s from t group by k, s) x", true),
     ];
     for (sql, ordered) in queries {
-        let before = roomy.db.spill.bytes();
+        let before = roomy.db.spill.bytes_written();
         let wanted = roomy.sql(sql).await;
-        assert_eq!(roomy.db.spill.bytes(), before, "{sql} fits a gigabyte");
+        assert_eq!(roomy.db.spill.bytes_written(), before, "{sql} fits a gigabyte");
         let db = Database::open(store.crash(), 32 << 20).await.unwrap();
         let mut tight = with_memory(&Client::new(&db), "64kB");
         let found = tight.sql(sql).await;
@@ -65,8 +65,12 @@ async fn spilled_or_not_results_are_the_same_and_memory_is_bounded() {
             true => assert!(found == wanted, "{sql}"),
             false => assert!(in_order(&found) == in_order(&wanted), "{sql}"),
         }
-        assert!(db.spill.bytes() > 2 * SMALL, "{sql} spilled {} bytes", db.spill.bytes());
-        assert!(db.spill.peak() < SMALL + 4096, "{sql} held {} bytes", db.spill.peak());
+        assert!(db.spill.bytes_written() > 2 * SMALL, "{sql} spilled {} bytes", db.spill.bytes_written());
+        assert!(
+            db.spill.peak_memory_bytes() < SMALL + 4096,
+            "{sql} held {} bytes",
+            db.spill.peak_memory_bytes()
+        );
     }
 }
 
@@ -75,17 +79,17 @@ async fn an_index_is_built_within_its_memory() {
     let store = MemoryStore::new();
     let mut roomy = crowd(&store).await;
     roomy.sql("create index roomy on t (s, k)").await;
-    assert_eq!(roomy.db.spill.bytes(), 0, "two megabytes fit the default");
+    assert_eq!(roomy.db.spill.bytes_written(), 0, "two megabytes fit the default");
     let db = Database::open(store.crash(), 32 << 20).await.unwrap();
     let mut c = with(&Client::new(&db), "maintenance_work_mem", "64kB");
     c.sql("drop index roomy").await;
     c.sql("create index on t (s, k)").await;
-    assert!(db.spill.bytes() > 2 * SMALL, "{} bytes spilled", db.spill.bytes());
-    assert!(db.spill.peak() < SMALL + 4096, "{} bytes held", db.spill.peak());
+    assert!(db.spill.bytes_written() > 2 * SMALL, "{} bytes spilled", db.spill.bytes_written());
+    assert!(db.spill.peak_memory_bytes() < SMALL + 4096, "{} bytes held", db.spill.peak_memory_bytes());
     // The index builds of a table rewrite also respect the limit.
-    let before = db.spill.bytes();
+    let before = db.spill.bytes_written();
     c.sql("alter table t alter k type bigint").await;
-    assert!(db.spill.bytes() > before + 2 * SMALL && db.spill.peak() < SMALL + 4096);
+    assert!(db.spill.bytes_written() > before + 2 * SMALL && db.spill.peak_memory_bytes() < SMALL + 4096);
     assert_eq!(c.sql("select count(*) from t where s = repeat('s', 50) || 31").await, "4");
     c.sql("create unique index on t (k, id)").await;
     assert_eq!(
@@ -124,7 +128,7 @@ async fn windows_and_sorted_aggregates_are_the_same_with_little_memory() {
         let db = Database::open(store.crash(), 32 << 20).await.unwrap();
         let mut tight = with_memory(&Client::new(&db), "64kB");
         assert!(tight.sql(sql).await == wanted, "{sql}");
-        assert!(db.spill.bytes() > 2 * SMALL, "{sql} spilled {} bytes", db.spill.bytes());
+        assert!(db.spill.bytes_written() > 2 * SMALL, "{sql} spilled {} bytes", db.spill.bytes_written());
     }
     // Window functions that compute running values need not keep earlier rows in memory.
     let db = Database::open(store.crash(), 32 << 20).await.unwrap();
@@ -132,5 +136,5 @@ async fn windows_and_sorted_aggregates_are_the_same_with_little_memory() {
     let running =
         "select sum(n) from (select row_number() over (order by id) as n, id from t) x where n = id";
     assert_eq!(tight.sql(running).await, "200010000");
-    assert_eq!(db.spill.bytes(), 0, "the index gives the order");
+    assert_eq!(db.spill.bytes_written(), 0, "the index gives the order");
 }

@@ -141,7 +141,7 @@ impl Settings {
         value::canonical(setting, name, value, self.value(key)).map(Cow::Owned)
     }
 
-    /// Validates a value for `role` or `session_authorization`. The role must have been registered with [`Settings::know_role`].
+    /// Validates a value for `role` or `session_authorization`. The role must have been registered with [`Settings::register_role`].
     fn user(&self, name: &str, value: &str) -> SqlResult<Value> {
         if self.roles.contains_key(value) || name == "role" && value == "none" {
             return Ok(Cow::Owned(value.to_owned()));
@@ -151,7 +151,7 @@ impl Settings {
     }
 
     /// Registers the identity that applies when `role` or `session_authorization` is set to `name`.
-    pub fn know_role(&mut self, name: &str, identity: Identity) {
+    pub fn register_role(&mut self, name: &str, identity: Identity) {
         self.roles.insert(name.to_owned(), identity);
     }
 
@@ -209,21 +209,21 @@ impl Settings {
     ///
     /// # Errors
     /// 42704, 42602, 22023, 55P02.
-    pub fn start_with(&mut self, name: &str, value: &str) -> SqlResult<()> {
+    pub fn apply_startup_setting(&mut self, name: &str, value: &str) -> SqlResult<()> {
         let key = key(name)?;
         key.setting().map_or(Ok(()), |setting| check_context(setting, name, true))?;
         let value = self.spelled(&key, name, value)?;
         self.put(&key, value.clone());
         self.at_start.insert(key, value);
         if let Some((_, role)) = self.identities() {
-            self.fix("is_superuser", if role.superuser { "on" } else { "off" });
+            self.set_server_setting("is_superuser", if role.superuser { "on" } else { "off" });
         }
         Ok(())
     }
 
     /// Sets the current and reset value of a built-in setting, such as `session_authorization`, without checking whether a client
     /// may change it.
-    pub fn fix(&mut self, name: &str, value: &str) {
+    pub fn set_server_setting(&mut self, name: &str, value: &str) {
         if let Some(at) = table::find(name) {
             let value: Value = Cow::Owned(value.to_owned());
             self.put(&Key::Known(at), value.clone());
@@ -232,7 +232,7 @@ impl Settings {
     }
 
     /// Sets a built-in setting non-transactionally, so that the value survives a rollback. RESET still resets it.
-    pub fn keep(&mut self, name: &str, value: &str) {
+    pub fn set_non_transactional(&mut self, name: &str, value: &str) {
         if let Some(at) = table::find(name) {
             self.put(&Key::Known(at), Cow::Owned(value.to_owned()));
         }
@@ -240,7 +240,7 @@ impl Settings {
 
     /// Stores the transaction modes in the corresponding settings. This does not advance [`Settings::generation`], because no
     /// cached value is derived from them.
-    pub fn show_modes(&mut self, modes: TransactionModes) {
+    pub fn set_transaction_modes(&mut self, modes: TransactionModes) {
         if self.modes.replace(modes) != Some(modes) {
             let known = |(name, value)| Some((Key::Known(table::find(name)?), Cow::Borrowed(value)));
             self.values.extend(modes.settings().filter_map(known));
@@ -381,26 +381,26 @@ impl Settings {
 
     /// Returns a setting in seconds as a duration, or `None` for the system default.
     #[must_use]
-    pub fn seconds(&self, name: &str) -> Option<Duration> {
+    pub fn get_seconds(&self, name: &str) -> Option<Duration> {
         self.number(name, Unit::Seconds).map(Duration::from_secs)
     }
 
     /// Returns the value of a setting such as `tcp_keepalives_count`, or `None` for the system default.
     #[must_use]
-    pub fn count(&self, name: &str) -> Option<u32> {
+    pub fn get_count(&self, name: &str) -> Option<u32> {
         self.number(name, Unit::None).and_then(|count| u32::try_from(count).ok())
     }
 
     /// Returns a duration threshold such as `log_min_duration_statement`, or `None` if it is disabled (negative).
     #[must_use]
-    pub fn threshold(&self, name: &str) -> Option<Duration> {
+    pub fn duration_threshold(&self, name: &str) -> Option<Duration> {
         let ms = number::read(self.get(name), Unit::Millis, true).ok()?;
         (ms >= 0.0).then(|| Duration::from_millis(ms as u64))
     }
 
     /// Returns the settings that control input and output formats.
     #[must_use]
-    pub fn styles(&self) -> FormatSettings {
+    pub fn format_settings(&self) -> FormatSettings {
         let date_style = self.get("DateStyle");
         let is = |part: &str| date_style.split(", ").any(|word| word == part);
         FormatSettings {

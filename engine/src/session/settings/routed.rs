@@ -46,7 +46,7 @@ mod tests {
     #[test]
     fn each_change_is_told_once() {
         let (mut settings, mut told) = (Settings::default(), ReportedSettings::default());
-        settings.start_with("work_mem", "1MB").unwrap();
+        settings.apply_startup_setting("work_mem", "1MB").unwrap();
         let mut news = |settings: &Settings| {
             let mut news = Vec::new();
             told.report(settings, |name, value| news.push(format!("{name}={value}")));

@@ -39,7 +39,7 @@ impl SessionSettings for SharedSettings {
     }
 
     fn know_role(&self, name: &str, identity: Identity) {
-        self.lock().know_role(name, identity);
+        self.lock().register_role(name, identity);
     }
 
     fn end_transaction(&self, committed: bool) {

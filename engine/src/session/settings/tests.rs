@@ -108,7 +108,7 @@ fn applications_make_settings_of_their_own() {
 #[test]
 fn a_path_is_split_at_commas_outside_of_quotes() {
     let mut settings = Settings::default();
-    settings.fix("session_authorization", "anna");
+    settings.set_server_setting("session_authorization", "anna");
     assert_eq!(settings.search_path(), ["anna", "public"]);
     settings.set("search_path", Some("Foo, \"Bar, b\", \"a\"\"b\""), false).unwrap();
     assert_eq!(settings.search_path(), ["foo", "Bar, b", "a\"b"]);

@@ -123,7 +123,7 @@ fn text(setting: &Setting, value: &str, now: &str) -> SqlResult<String> {
     let name = setting.name;
     match name {
         "client_encoding" => {
-            let encoding = CopyEncoding::named(value).ok_or_else(|| invalid(name, value))?;
+            let encoding = CopyEncoding::from_name(value).ok_or_else(|| invalid(name, value))?;
             Ok(encoding.name().to_owned())
         }
         "DateStyle" => date_style(value, now),

@@ -82,7 +82,7 @@ impl Spill {
     /// Creates a `Spill` in the same directory with its own counters, to measure one operator. Its usage also
     /// counts toward `self`.
     #[must_use]
-    pub fn part(self: &Arc<Spill>) -> Arc<Spill> {
+    pub fn child_with_own_counters(self: &Arc<Spill>) -> Arc<Spill> {
         Arc::new(Spill::counting(self.dir.clone(), Some(self.clone())))
     }
 
@@ -101,19 +101,19 @@ impl Spill {
 
     /// Returns the peak memory use of any finished sort or hash, in bytes.
     #[must_use]
-    pub fn peak(&self) -> usize {
+    pub fn peak_memory_bytes(&self) -> usize {
         self.peak.load(Ordering::Relaxed)
     }
 
     /// Returns the total number of bytes written so far.
     #[must_use]
-    pub fn bytes(&self) -> usize {
+    pub fn bytes_written(&self) -> usize {
         self.bytes.load(Ordering::Relaxed)
     }
 
     /// Returns the current number of temporary files and their total size in bytes.
     #[must_use]
-    pub fn now(&self) -> (usize, usize) {
+    pub fn current_files_and_bytes(&self) -> (usize, usize) {
         (self.files_now.load(Ordering::Relaxed), self.bytes_now.load(Ordering::Relaxed))
     }
 
@@ -185,14 +185,14 @@ impl Budget {
     /// Makes the budget count as full from its first byte, so that tests spill to disk with only a few rows. The effective limit
     /// then grows to a quarter of all bytes charged so far, so the number of runs is logarithmic in the input size.
     #[must_use]
-    pub fn eager(mut self) -> Budget {
+    pub fn with_forced_spilling(mut self) -> Budget {
         self.eager = Some(0);
         self
     }
 
     /// Creates an empty budget with the same limit.
     #[must_use]
-    pub fn another(&self) -> Budget {
+    pub fn empty_with_same_limit(&self) -> Budget {
         Budget {
             spill: self.spill.clone(),
             limit: self.limit,
@@ -204,19 +204,19 @@ impl Budget {
 
     /// Creates an empty budget whose limit is this one's divided by `of`.
     #[must_use]
-    pub fn part(&self, of: usize) -> Budget {
+    pub fn divided_by(&self, of: usize) -> Budget {
         Budget::new(&self.spill, self.limit / of)
     }
 
     /// Charges `bytes` of memory to the budget.
-    pub fn take(&mut self, bytes: usize) {
+    pub fn charge(&mut self, bytes: usize) {
         self.held += bytes;
         self.eager = self.eager.map(|taken| taken + bytes);
         self.peak = self.peak.max(self.held);
     }
 
     /// Releases `bytes` of memory from the budget.
-    pub fn give(&mut self, bytes: usize) {
+    pub fn release(&mut self, bytes: usize) {
         self.held = self.held.saturating_sub(bytes);
     }
 
@@ -228,14 +228,14 @@ impl Budget {
 
     /// Returns the block size for reading and writing runs, in bytes.
     #[must_use]
-    pub fn block(&self) -> usize {
+    pub fn block_size(&self) -> usize {
         (self.limit / 16).clamp(4 << 10, 64 << 10)
     }
 
     /// Returns the maximum number of runs to merge at once.
     #[must_use]
     pub fn fan_in(&self) -> usize {
-        (self.limit / self.block()).clamp(2, 64)
+        (self.limit / self.block_size()).clamp(2, 64)
     }
 
     /// Returns the memory limit, in bytes.
@@ -245,12 +245,12 @@ impl Budget {
     }
 
     /// Creates a temporary file with this budget's block size.
-    pub fn file(&self) -> Result<SpillFile, SqlError> {
-        self.file_of(self.block())
+    pub fn create_file(&self) -> Result<SpillFile, SqlError> {
+        self.create_file_with_block_size(self.block_size())
     }
 
     /// Creates a temporary file with the given block size.
-    pub fn file_of(&self, block: usize) -> Result<SpillFile, SqlError> {
+    pub fn create_file_with_block_size(&self, block: usize) -> Result<SpillFile, SqlError> {
         SpillFile::new(&self.spill, block)
     }
 }

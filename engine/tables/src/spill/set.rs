@@ -107,11 +107,11 @@ impl SetBuilder {
         if !self.keys.insert(key) {
             return Ok(InsertOutcome::Known);
         }
-        self.budget.take(bytes);
+        self.budget.charge(bytes);
         if self.budget.is_full() {
-            self.sorter = Some(Sorter::new(self.budget.another(), usize::MAX));
+            self.sorter = Some(Sorter::new(self.budget.empty_with_same_limit(), usize::MAX));
             for key in std::mem::take(&mut self.keys) {
-                self.budget.give(key.len() + OVERHEAD);
+                self.budget.release(key.len() + OVERHEAD);
                 self.sort(&key).await?;
             }
             return Ok(InsertOutcome::Unknown);
@@ -133,10 +133,10 @@ impl SetBuilder {
         let Some(sorter) = self.sorter.take() else {
             return Ok(KeySet(Keys::Memory { keys: self.keys, _budget: self.budget }));
         };
-        let mut budget = self.budget.another();
+        let mut budget = self.budget.empty_with_same_limit();
         // Small blocks are faster to read, but need a larger in-memory index.
         let block = (4 * PLACE * self.bytes / budget.limit().max(1)).clamp(4 << 10, 64 << 10);
-        let file = budget.file_of(block)?;
+        let file = budget.create_file_with_block_size(block)?;
         let mut sorted = sorter.finish().await?;
         let (mut writer, mut firsts, mut begins) = (file.writer(), Vec::new(), true);
         let mut last = Vec::new();
@@ -157,7 +157,7 @@ impl SetBuilder {
         drop(sorted);
         let run = writer.finish().await?;
         let slots = (budget.limit() / 2 / block).clamp(1, firsts.len().max(1));
-        budget.take(slots * block + firsts.len() * PLACE);
+        budget.charge(slots * block + firsts.len() * PLACE);
         let cache = Cache { slots: vec![(usize::MAX, Vec::new()); slots], block };
         Ok(KeySet(Keys::File(StoredSet { file, run, firsts, cache: Mutex::new(cache), _budget: budget })))
     }

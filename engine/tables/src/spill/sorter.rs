@@ -61,7 +61,7 @@ impl<P: Payload> Sorter<P> {
             return false;
         }
         let entry = (key, payload);
-        self.budget.take(held(&entry));
+        self.budget.charge(held(&entry));
         self.entries.push(entry);
         // In a top-N sort, periodically discard the entries that cannot be among the first `keep`.
         self.budget.is_full() || self.entries.len() / 2 > self.keep.saturating_add(256)
@@ -97,7 +97,7 @@ impl<P: Payload> Sorter<P> {
             sort()
         };
         if self.entries.len() > self.keep {
-            self.budget.give(self.entries[self.keep..].iter().map(held).sum());
+            self.budget.release(self.entries[self.keep..].iter().map(held).sum());
             self.entries.truncate(self.keep);
         }
         // The sort is stable, so a later entry that equals the cutoff key is not needed either.
@@ -113,11 +113,11 @@ impl<P: Payload> Sorter<P> {
     async fn write_run(&mut self) -> SqlResult<()> {
         let file = match &self.file {
             Some(file) => file,
-            None => self.file.insert(self.budget.file()?),
+            None => self.file.insert(self.budget.create_file()?),
         };
         let mut writer = file.writer();
         for entry in self.entries.drain(..) {
-            self.budget.give(held(&entry));
+            self.budget.release(held(&entry));
             if writer.push(|out| put(&entry.0, &entry.1, out)) {
                 writer.flush().await?;
             }
@@ -202,8 +202,8 @@ struct Merge<P> {
 
 impl<P: Payload> Merge<P> {
     async fn new(file: &SpillFile, runs: &[Run], budget: &Budget) -> SqlResult<Merge<P>> {
-        let mut budget = budget.another();
-        budget.take(runs.len() * budget.block());
+        let mut budget = budget.empty_with_same_limit();
+        budget.charge(runs.len() * budget.block_size());
         let readers: Vec<RunReader> = runs.iter().map(|run| file.reader(run.clone())).collect();
         let payloads = readers.iter().map(|_| None).collect();
         let mut merge = Merge { readers, payloads, heads: BinaryHeap::new(), _budget: budget };

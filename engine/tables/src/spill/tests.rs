@@ -85,8 +85,8 @@ proptest! {
             prop_assert_eq!(set.contains(key).unwrap(), keys.contains(key), "{:?}", key);
         }
         drop(set);
-        prop_assert_eq!(spill.now(), (0, 0));
-        prop_assert!(spill.peak() <= limit + 200, "{} bytes held of {}", spill.peak(), limit);
+        prop_assert_eq!(spill.current_files_and_bytes(), (0, 0));
+        prop_assert!(spill.peak_memory_bytes() <= limit + 200, "{} bytes held of {}", spill.peak_memory_bytes(), limit);
     }
 }
 
@@ -107,8 +107,8 @@ async fn a_large_set_is_asked_on_disk() {
         assert_eq!(set.contains(&key(n)).unwrap(), n < 40_000, "{n}");
     }
     drop(set);
-    assert_eq!(spill.now(), (0, 0));
-    assert!(spill.peak() <= limit + 11_000, "{} bytes held", spill.peak());
+    assert_eq!(spill.current_files_and_bytes(), (0, 0));
+    assert!(spill.peak_memory_bytes() <= limit + 11_000, "{} bytes held", spill.peak_memory_bytes());
 }
 
 #[test]
@@ -120,8 +120,12 @@ fn memory_is_bounded_over_several_passes() {
     let found = runtime().block_on(sorted(&spill, limit, usize::MAX, &keys, 100));
     assert!(found.is_sorted_by_key(|n| &keys[*n as usize]) && found.len() == keys.len());
     let once = 60_000 * (100 + 8 + 4 + 8);
-    assert!(spill.bytes() >= 2 * once, "{} bytes: runs were merged more than once", spill.bytes());
-    assert!(spill.peak() <= limit + 1000, "{} bytes held", spill.peak());
+    assert!(
+        spill.bytes_written() >= 2 * once,
+        "{} bytes: runs were merged more than once",
+        spill.bytes_written()
+    );
+    assert!(spill.peak_memory_bytes() <= limit + 1000, "{} bytes held", spill.peak_memory_bytes());
 }
 
 #[tokio::test]
@@ -130,6 +134,6 @@ async fn a_full_disk_is_an_error_with_its_code() {
     assert_eq!(full.sqlstate, sqlstate::DISK_FULL);
     assert!(full.hint.is_some());
     let nowhere = Spill::new("/does/not/exist".into());
-    let refused = Budget::new(&nowhere, 1).file().unwrap_err();
+    let refused = Budget::new(&nowhere, 1).create_file().unwrap_err();
     assert_eq!(refused.sqlstate, sqlstate::IO_ERROR);
 }

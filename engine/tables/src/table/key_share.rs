@@ -19,7 +19,7 @@ impl Table {
         out: &mut Vec<u8>,
     ) -> Result<LockOutcome, TxnError> {
         let mark = txn.lock_mark();
-        txn.lock_row_key(self.oid, row.0, RowLock::KeyShare, wait).await?;
+        txn.lock_row_id(self.oid, row.0, RowLock::KeyShare, wait).await?;
         if self.keys_unchanged(txn, row, keys, out).await? {
             return Ok(LockOutcome::Locked);
         }

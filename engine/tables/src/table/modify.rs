@@ -81,7 +81,7 @@ impl Table {
         wait: LockWait,
     ) -> Result<(), TxnError> {
         if !txn.isolation().uses_transaction_snapshot() {
-            return txn.lock_row_key(self.oid, row.0, lock, wait).await;
+            return txn.lock_row_id(self.oid, row.0, lock, wait).await;
         }
         Box::pin(self.take_unchanged(txn, row, lock, wait)).await
     }
@@ -94,7 +94,7 @@ impl Table {
         lock: RowLock,
         wait: LockWait,
     ) -> Result<(), TxnError> {
-        let busy = match txn.lock_row_key(self.oid, row.0, lock, LockWait::NoWait).await {
+        let busy = match txn.lock_row_id(self.oid, row.0, lock, LockWait::NoWait).await {
             Err(busy @ TxnError::LockNotAvailable) => busy,
             done => return done,
         };
@@ -103,7 +103,7 @@ impl Table {
         }
         match wait {
             LockWait::NoWait => Err(busy),
-            LockWait::Block => txn.lock_row_key(self.oid, row.0, lock, wait).await,
+            LockWait::Block => txn.lock_row_id(self.oid, row.0, lock, wait).await,
         }
     }
 
@@ -273,7 +273,10 @@ impl Table {
             let (changed, _) = self
                 .system
                 .pool()
-                .write_with(|mtr| self.change_step(mtr, &change, slot, &mut undo), |_| slot.appended())
+                .write_with_lsn_callback(
+                    |mtr| self.change_step(mtr, &change, slot, &mut undo),
+                    |_| slot.appended(),
+                )
                 .await?;
             match changed {
                 Changed::Done { was_large } => {

@@ -10,7 +10,7 @@ use std::sync::Arc;
 use sextant_pages::btree::UpcomingLeaves;
 use sextant_pages::buffer::PendingFilteredPages;
 use sextant_redo::PAGE_SIZE;
-use sextant_redo::excerpt::{FilteredPage, ROWS_END, Selection, row_from};
+use sextant_redo::excerpt::{FilteredPage, ROWS_END, Selection, row_id_lower_bound};
 
 use super::prefetch::REQUEST;
 use super::{Table, row_key};
@@ -86,7 +86,7 @@ impl PushdownScan {
             let (from, end) = (row_key(self.unasked.start), row_key(self.unasked.end));
             let UpcomingLeaves { pages, in_all, behind } =
                 pool.run(|| table.tree.leaves_from(pool, (&from, Some(&end)), REQUEST)).await?;
-            let next = behind.map(|key| row_from(&key)).filter(|next| *next > self.unasked.start);
+            let next = behind.map(|key| row_id_lower_bound(&key)).filter(|next| *next > self.unasked.start);
             let ids = self.unasked.start..next.unwrap_or(ROWS_END);
             self.unasked.start = ids.end;
             let excerpts = match (self.is_forced, pages.is_empty()) {

@@ -7,7 +7,7 @@ use std::sync::Arc;
 use sextant_pages::btree::{CopiedLeaf, Leaf, Resume};
 use sextant_pages::buffer::StorageError;
 use sextant_redo::PAGE_SIZE;
-use sextant_redo::excerpt::{ROWS_END, Selection, row_from};
+use sextant_redo::excerpt::{ROWS_END, Selection, row_id_lower_bound};
 
 use super::prefetch::ReadAhead;
 use super::pushdown::PushdownScan;
@@ -49,8 +49,8 @@ pub(super) fn row_of(key: &[u8]) -> Option<RowId> {
 /// Returns the smallest row id that satisfies a lower bound.
 fn first_id(from: &Bound<Vec<u8>>) -> u64 {
     match from {
-        Bound::Included(key) => row_from(key),
-        Bound::Excluded(key) => row_from(&[key, &[0][..]].concat()),
+        Bound::Included(key) => row_id_lower_bound(key),
+        Bound::Excluded(key) => row_id_lower_bound(&[key, &[0][..]].concat()),
         Bound::Unbounded => 0,
     }
 }
@@ -94,12 +94,16 @@ impl TableScan {
     /// is called to get the columns and conditions. From then on, rows that fail the conditions may be omitted, and other columns
     /// may be NULL.
     pub fn offer_pushdown(&mut self, wanted: impl FnOnce() -> Option<Arc<Selection>>) {
-        self.offer_pushdown_with(false, wanted);
+        self.offer_or_force_pushdown(false, wanted);
     }
 
     /// Like [`TableScan::offer_pushdown`]. With `is_forced`, which is for tests, `wanted` is called at once, and storage also filters
     /// leaves that are in the cache.
-    pub fn offer_pushdown_with(&mut self, is_forced: bool, wanted: impl FnOnce() -> Option<Arc<Selection>>) {
+    pub fn offer_or_force_pushdown(
+        &mut self,
+        is_forced: bool,
+        wanted: impl FnOnce() -> Option<Arc<Selection>>,
+    ) {
         if let (true, false, Some(from)) = (self.ahead.is_bulk_read || is_forced, self.is_told, &self.from) {
             self.is_told = true;
             self.selecting = wanted()

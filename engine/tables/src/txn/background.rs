@@ -50,7 +50,7 @@ async fn free(system: Weak<TransactionSystem>) {
         let Some(system) = system.upgrade() else {
             return;
         };
-        if let Err(error) = system.free_dropped().await
+        if let Err(error) = system.free_dropped_trees().await
             && ends(&error, "freeing of dropped trees")
         {
             return;

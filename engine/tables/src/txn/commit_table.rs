@@ -306,7 +306,7 @@ impl CommitTable {
                 self.recent.finish(active.id, Outcome::Committed(lsn));
             }
         };
-        Ok(pool.write_with(step, publish).await?.1)
+        Ok(pool.write_with_lsn_callback(step, publish).await?.1)
     }
 
     /// Ends a transaction, and marks it as aborted unless it has a commit record.

@@ -97,7 +97,7 @@ impl TransactionSystem {
 
     /// Returns the outcome of a transaction id, or `None` if it is no longer cached or was never assigned.
     #[must_use]
-    pub fn outcome_of(&self, number: u64) -> Option<Outcome> {
+    pub fn recent_transaction_outcome(&self, number: u64) -> Option<Outcome> {
         self.cached_outcome(TxId(number)).filter(|_| number < self.commits.next_id())
     }
 

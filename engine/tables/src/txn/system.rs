@@ -88,11 +88,11 @@ impl TransactionSystem {
     /// Opens the transaction system of a formatted volume ([`sextant_pages::space::format_if_new`]). It reads only a few pages,
     /// however much was written before, because nothing is replayed, rolled back or scanned.
     pub async fn open(pool: Arc<BufferPool>) -> Result<Arc<TransactionSystem>, TxnError> {
-        TransactionSystem::open_with(pool, Spill::new(std::env::temp_dir())).await
+        TransactionSystem::open_with_spill(pool, Spill::new(std::env::temp_dir())).await
     }
 
     /// Like [`TransactionSystem::open`], but uses `spill` for temporary files.
-    pub async fn open_with(
+    pub async fn open_with_spill(
         pool: Arc<BufferPool>,
         spill: Arc<Spill>,
     ) -> Result<Arc<TransactionSystem>, TxnError> {

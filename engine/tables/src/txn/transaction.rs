@@ -425,13 +425,13 @@ impl Transaction {
 
     /// Waits until all current holders of locks that conflict with `lock` have released them. Other transactions may take such
     /// locks in the meantime.
-    pub async fn wait_for_table(&mut self, oid: u32, lock: TableLock) -> Result<(), TxnError> {
+    pub async fn wait_for_table_lockers(&mut self, oid: u32, lock: TableLock) -> Result<(), TxnError> {
         let key = LockKey::table(self.system.number, oid);
         self.system.locks.wait_for_holders(self.owner, key, lock.into(), self.lock_timeout).await
     }
 
     /// Locks a row id, whether or not the row exists.
-    pub async fn lock_row_key(
+    pub async fn lock_row_id(
         &mut self,
         table: u32,
         row: u64,

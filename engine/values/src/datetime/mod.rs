@@ -55,14 +55,14 @@ pub struct TimeTz {
 impl TimeTz {
     /// Returns the time in microseconds since midnight UTC. The offset can make the result negative or longer than a day.
     #[must_use]
-    pub fn utc(self) -> i64 {
+    pub fn utc_micros(self) -> i64 {
         self.time + i64::from(self.west) * 1_000_000
     }
 
     /// Compares by UTC time, then by zone offset.
     #[must_use]
     pub fn compare(self, other: TimeTz) -> Ordering {
-        self.utc().cmp(&other.utc()).then(self.west.cmp(&other.west))
+        self.utc_micros().cmp(&other.utc_micros()).then(self.west.cmp(&other.west))
     }
 }
 

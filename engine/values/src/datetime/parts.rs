@@ -137,7 +137,7 @@ pub(crate) fn time_part(word: &str, time: i64, zone: Option<TimeTz>) -> SqlResul
     let name = if zone.is_some() { SqlType::TIMETZ.name() } else { SqlType::TIME.name() };
     let unit = Unit::from_name(word, name)?;
     let part = match unit {
-        Unit::Epoch => Some(ExtractedField::Number(i128::from(zone.map_or(time, TimeTz::utc)), 6)),
+        Unit::Epoch => Some(ExtractedField::Number(i128::from(zone.map_or(time, TimeTz::utc_micros)), 6)),
         _ => of_time(unit, time).or_else(|| of_offset(unit, -zone?.west)),
     };
     part.ok_or_else(|| Unit::unsupported(word, name))

@@ -60,7 +60,7 @@ fn joined(a: &[Datum]) -> SqlResult<Datum> {
     let (date, time) =
         if let Datum::Date(date) = a[0] { (date, &a[1]) } else { (raw_integer(&a[1]) as i32, &a[0]) };
     match time {
-        Datum::TimeTz(time) => datetime::date_plus_time(date, time.utc()).map(Datum::TimestampTz),
+        Datum::TimeTz(time) => datetime::date_plus_time(date, time.utc_micros()).map(Datum::TimestampTz),
         time => datetime::date_plus_time(date, raw_integer(time)).map(Datum::Timestamp),
     }
 }
@@ -144,7 +144,7 @@ fn at_zone(_: &CallContext<'_>, a: &[Datum]) -> SqlResult<Datum> {
         Datum::TimestampTz(us) => Datum::Timestamp(zone.to_local(*us)),
         other => {
             let west = -zone.offset_at(crate::now_micros());
-            let local = timetz(other).utc() - i64::from(west) * 1_000_000;
+            let local = timetz(other).utc_micros() - i64::from(west) * 1_000_000;
             Datum::TimeTz(TimeTz { time: local.rem_euclid(crate::USECS_PER_DAY), west })
         }
     })

@@ -72,7 +72,7 @@ pub type ResolvedBuiltin<'f, Run> = ResolvedCall<'f, Function<Run>>;
 
 /// The reason why overload resolution failed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Unresolved {
+pub enum OverloadError {
     /// No candidate accepts the argument types.
     None,
     /// Several candidates match equally well.
@@ -88,18 +88,18 @@ pub enum Unresolved {
 pub fn resolve<'f, F: Callable + 'f>(
     candidates: impl IntoIterator<Item = &'f F>,
     given: &[SqlType],
-) -> Result<ResolvedCall<'f, F>, Unresolved> {
+) -> Result<ResolvedCall<'f, F>, OverloadError> {
     let all: Vec<&F> = candidates.into_iter().filter(|f| f.takes_count(given.len())).collect();
     let is_exact = |f: &&&F| given.iter().enumerate().all(|(n, ty)| declared(f, n).oid == ty.oid);
     if let Some(function) = all.iter().find(is_exact) {
-        return typed(*function, given).ok_or(Unresolved::Undetermined);
+        return typed(*function, given).ok_or(OverloadError::Undetermined);
     }
     let is_operator = all.first().is_some_and(|f| f.is_operator());
     if let (true, Some(same)) = (is_operator, one_type(given)) {
         // An untyped literal operand takes the type of the other operand, if such an operator exists.
         let is_same = |f: &&&F| (0..given.len()).all(|n| declared(f, n).oid == same.oid);
         if let Some(function) = all.iter().find(is_same) {
-            return typed(*function, given).ok_or(Unresolved::Undetermined);
+            return typed(*function, given).ok_or(OverloadError::Undetermined);
         }
     }
     let mut undetermined = false;
@@ -113,10 +113,10 @@ pub fn resolve<'f, F: Callable + 'f>(
         }
     }
     let function = match select(left, given) {
-        Err(Unresolved::None) if undetermined => return Err(Unresolved::Undetermined),
+        Err(OverloadError::None) if undetermined => return Err(OverloadError::Undetermined),
         chosen => chosen?,
     };
-    typed(function, given).ok_or(Unresolved::Undetermined)
+    typed(function, given).ok_or(OverloadError::Undetermined)
 }
 
 fn declared<F: Callable>(f: &F, n: usize) -> SqlType {
@@ -150,7 +150,7 @@ fn takes(declared: SqlType, given: SqlType) -> bool {
 }
 
 /// Selects the best of the matching candidates, like `func_select_candidate`.
-fn select<'f, F: Callable>(mut left: Vec<&'f F>, given: &[SqlType]) -> Result<&'f F, Unresolved> {
+fn select<'f, F: Callable>(mut left: Vec<&'f F>, given: &[SqlType]) -> Result<&'f F, OverloadError> {
     let known = |n: usize| given[n].oid != oids::UNKNOWN;
     let exact = |f: &F, n: usize| declared(f, n).oid == given[n].oid;
     let preferred = |f: &F, n: usize| {
@@ -162,7 +162,7 @@ fn select<'f, F: Callable>(mut left: Vec<&'f F>, given: &[SqlType]) -> Result<&'
         (0..given.len()).filter(|n| known(*n) && (exact(f, *n) || preferred(f, *n))).count()
     });
     if let [] | [_] = left[..] {
-        return left.pop().ok_or(Unresolved::None);
+        return left.pop().ok_or(OverloadError::None);
     }
     for n in (0..given.len()).filter(|n| !known(*n)) {
         let classes: Vec<TypeCategory> = left.iter().map(|f| declared(f, n).category()).collect();
@@ -188,8 +188,8 @@ fn select<'f, F: Callable>(mut left: Vec<&'f F>, given: &[SqlType]) -> Result<&'
     }
     match left[..] {
         [one] => Ok(one),
-        [] => Err(Unresolved::None),
-        _ => Err(Unresolved::Ambiguous),
+        [] => Err(OverloadError::None),
+        _ => Err(OverloadError::Ambiguous),
     }
 }
 
@@ -325,6 +325,8 @@ fn element(declared: &[SqlType], given: &[SqlType], family: Family) -> Option<Op
 }
 
 // Names that release 0.2.0 exported.
+#[deprecated(since = "0.3.0", note = "renamed to `OverloadError`")]
+pub use self::OverloadError as Unresolved;
 #[deprecated(since = "0.3.0", note = "renamed to `PolymorphicTypes`")]
 pub use self::PolymorphicTypes as Meaning;
 #[deprecated(since = "0.3.0", note = "renamed to `ResolvedBuiltin`")]
@@ -341,7 +343,7 @@ mod tests {
 
     type Named = Function<&'static str>;
 
-    fn chosen(candidates: &[Named], given: &[SqlType]) -> Result<(&'static str, SqlType), Unresolved> {
+    fn chosen(candidates: &[Named], given: &[SqlType]) -> Result<(&'static str, SqlType), OverloadError> {
         resolve(candidates, given).map(|call| (call.function.run, call.result))
     }
 
@@ -356,10 +358,10 @@ mod tests {
         assert_eq!(chosen(f, &[SqlType::INT4]).unwrap().0, "float8", "the preferred type of its class");
         assert_eq!(chosen(f, &[SqlType::VARCHAR]).unwrap().0, "text");
         assert_eq!(chosen(f, &[SqlType::UNKNOWN]).unwrap().0, "text");
-        assert_eq!(chosen(f, &[SqlType::BOOL]), Err(Unresolved::None));
+        assert_eq!(chosen(f, &[SqlType::BOOL]), Err(OverloadError::None));
         assert_eq!(chosen(&f[..2], &[SqlType::UNKNOWN]).unwrap().0, "float8");
         let g: &[Named] = &[function!("g", [INT2] -> INT2, "a"), function!("g", [INT4] -> INT2, "b")];
-        assert_eq!(chosen(g, &[SqlType::UNKNOWN]), Err(Unresolved::Ambiguous));
+        assert_eq!(chosen(g, &[SqlType::UNKNOWN]), Err(OverloadError::Ambiguous));
     }
 
     #[test]
@@ -378,8 +380,8 @@ mod tests {
         let append: &[Named] = &[function!("f", [ANYARRAY, ANYELEMENT] -> ANYARRAY, "")];
         assert_eq!(chosen(append, &[ints, SqlType::INT4]).unwrap().1, ints);
         assert_eq!(chosen(append, &[ints, SqlType::UNKNOWN]).unwrap().1, ints);
-        assert_eq!(chosen(append, &[ints, SqlType::INT8]), Err(Unresolved::None));
-        assert_eq!(chosen(append, &[SqlType::UNKNOWN; 2]), Err(Unresolved::Undetermined));
+        assert_eq!(chosen(append, &[ints, SqlType::INT8]), Err(OverloadError::None));
+        assert_eq!(chosen(append, &[SqlType::UNKNOWN; 2]), Err(OverloadError::Undetermined));
         let compatible: &[Named] =
             &[function!("f", [ANYCOMPATIBLEARRAY, ANYCOMPATIBLE] -> ANYCOMPATIBLEARRAY, "")];
         let call = resolve(compatible, &[ints, SqlType::INT8]).unwrap();

@@ -137,7 +137,7 @@ impl Configuration {
     /// Returns the OID of the dictionary that the configuration uses for words.
     #[must_use]
     pub fn dictionary(&self) -> u32 {
-        if self.has_language() { self.oid - 1 } else { 3765 }
+        if self.has_stemmer() { self.oid - 1 } else { 3765 }
     }
 
     /// Returns the OID of the dictionary for a token type, or `None` if such tokens are not indexed.
@@ -173,7 +173,7 @@ impl Configuration {
 
     /// Whether the configuration has a language and therefore stems words.
     #[must_use]
-    pub fn has_language(&self) -> bool {
+    pub fn has_stemmer(&self) -> bool {
         self.language.is_some()
     }
 

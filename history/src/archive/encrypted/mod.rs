@@ -26,7 +26,7 @@ use bytes::Bytes;
 use futures_util::future::join;
 use sextant_redo::{ClusterId, VolumeId};
 
-use super::{Answer, Archive, ArchiveError, Listing, Upload};
+use super::{Archive, ArchiveError, ArchiveFuture, Listing, Upload};
 use crate::name::{volume_folder, volume_of};
 use cipher::{HEADER, ObjectCipher, ObjectEncryptor, piece_ranges};
 use upload::EncryptedUpload;
@@ -167,35 +167,35 @@ fn damaged(object: &str) -> ArchiveError {
 }
 
 impl Archive for EncryptedArchive {
-    fn create<'a>(&'a self, object: &'a str, bytes: Bytes) -> Answer<'a, ()> {
+    fn create<'a>(&'a self, object: &'a str, bytes: Bytes) -> ArchiveFuture<'a, ()> {
         Box::pin(self.make(object, bytes))
     }
 
-    fn upload<'a>(&'a self, object: &'a str) -> Answer<'a, Box<dyn Upload + 'a>> {
+    fn upload<'a>(&'a self, object: &'a str) -> ArchiveFuture<'a, Box<dyn Upload + 'a>> {
         Box::pin(self.begin_upload(object))
     }
 
-    fn read<'a>(&'a self, object: &'a str, range: Range<u64>) -> Answer<'a, Bytes> {
+    fn read<'a>(&'a self, object: &'a str, range: Range<u64>) -> ArchiveFuture<'a, Bytes> {
         Box::pin(self.read_part(object, range))
     }
 
-    fn whole<'a>(&'a self, object: &'a str, bytes: u64) -> Answer<'a, Bytes> {
+    fn whole<'a>(&'a self, object: &'a str, bytes: u64) -> ArchiveFuture<'a, Bytes> {
         Box::pin(self.read_whole(object, bytes))
     }
 
-    fn list<'a>(&'a self, folder: &'a str) -> Answer<'a, Listing> {
+    fn list<'a>(&'a self, folder: &'a str) -> ArchiveFuture<'a, Listing> {
         self.inner.list(folder)
     }
 
-    fn delete<'a>(&'a self, object: &'a str) -> Answer<'a, ()> {
+    fn delete<'a>(&'a self, object: &'a str) -> ArchiveFuture<'a, ()> {
         self.inner.delete(object)
     }
 
-    fn discard_uploads<'a>(&'a self, folder: &'a str, before: u64) -> Answer<'a, usize> {
+    fn discard_uploads<'a>(&'a self, folder: &'a str, before: u64) -> ArchiveFuture<'a, usize> {
         self.inner.discard_uploads(folder, before)
     }
 
-    fn protect(&self, volume: Volume) -> Answer<'_, ()> {
+    fn protect(&self, volume: Volume) -> ArchiveFuture<'_, ()> {
         Box::pin(self.begin(volume))
     }
 }

@@ -1,7 +1,7 @@
 //! Tests the encrypted archive on top of an in-memory archive: round trips, confidentiality and tamper detection.
 
 use super::*;
-use crate::archive::{Fault, MemoryArchive, Operation, PART};
+use crate::archive::{Fault, MemoryArchive, Operation, UPLOAD_PART_BYTES};
 use crate::list::{RunList, publish, read_newest};
 use crate::retention::{create_retention_mark, retention_marks};
 use crate::survey::verify;
@@ -67,9 +67,13 @@ fn a_large_object_is_stored_in_parts_of_one_length() {
     let encrypted = with(&archive, &[1]);
     block_on(async {
         encrypted.protect(volume()).await.expect("a key");
-        let (object, bytes) = (group().object("large"), Bytes::from(random.bytes(2 * PART + 5)));
+        let (object, bytes) = (group().object("large"), Bytes::from(random.bytes(2 * UPLOAD_PART_BYTES + 5)));
         let mut upload = encrypted.upload(&object).await.expect("begun");
-        for part in [0..PART, PART..2 * PART, 2 * PART..bytes.len()] {
+        for part in [
+            0..UPLOAD_PART_BYTES,
+            UPLOAD_PART_BYTES..2 * UPLOAD_PART_BYTES,
+            2 * UPLOAD_PART_BYTES..bytes.len(),
+        ] {
             upload.part(bytes.slice(part)).await.expect("sent");
         }
         upload.finish().await.expect("made");

@@ -4,7 +4,7 @@ use bytes::Bytes;
 
 use super::VolumeKey;
 use super::cipher::ObjectEncryptor;
-use crate::archive::{Answer, ArchiveError, PART, Upload};
+use crate::archive::{ArchiveError, ArchiveFuture, UPLOAD_PART_BYTES, Upload};
 
 pub(super) struct EncryptedUpload<'a> {
     upload: Box<dyn Upload + 'a>,
@@ -22,8 +22,8 @@ impl<'a> EncryptedUpload<'a> {
 
     /// Uploads every complete part in the buffer.
     async fn send(&mut self) -> Result<(), ArchiveError> {
-        while self.ready.len() >= PART {
-            let rest = self.ready.split_off(PART);
+        while self.ready.len() >= UPLOAD_PART_BYTES {
+            let rest = self.ready.split_off(UPLOAD_PART_BYTES);
             let part = std::mem::replace(&mut self.ready, rest);
             self.upload.part(Bytes::from(part)).await?;
         }
@@ -32,12 +32,12 @@ impl<'a> EncryptedUpload<'a> {
 }
 
 impl Upload for EncryptedUpload<'_> {
-    fn part(&mut self, bytes: Bytes) -> Answer<'_, ()> {
+    fn part(&mut self, bytes: Bytes) -> ArchiveFuture<'_, ()> {
         self.sealing.push(&bytes, &mut self.ready);
         Box::pin(self.send())
     }
 
-    fn finish(&mut self) -> Answer<'_, ()> {
+    fn finish(&mut self) -> ArchiveFuture<'_, ()> {
         self.sealing.end(&mut self.ready);
         Box::pin(async {
             self.send().await?;
@@ -49,7 +49,7 @@ impl Upload for EncryptedUpload<'_> {
         })
     }
 
-    fn abandon(&mut self) -> Answer<'_, ()> {
+    fn abandon(&mut self) -> ArchiveFuture<'_, ()> {
         self.upload.abandon()
     }
 }

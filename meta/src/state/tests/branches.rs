@@ -57,7 +57,7 @@ pub(super) fn check_step(before: &MetaState, after: &MetaState, command: &Comman
         let done = old.origin.clone().map(|origin| Origin { copying: BranchCopyMode::Done, ..origin });
         assert!(old.origin == new.origin || (forgotten && new.origin == done));
         // The epoch seen under a name never decreases while a volume has that name.
-        let named = after.volume_named(&old.name).map(|id| after.volumes[&id].epoch);
+        let named = after.volume_id_by_name(&old.name).map(|id| after.volumes[&id].epoch);
         assert!(named.is_some_and(|epoch| epoch >= old.epoch), "{} by {command}", old.name);
     }
 }
@@ -139,7 +139,7 @@ fn names_are_exchanged_in_one_step_that_fences_both_writers() {
 
     let asked = exchange((main, 3), (new, 0));
     assert_eq!(state.apply(index + 6, &asked).0, Ok(Applied::Done));
-    let named = |state: &MetaState| ["main", "new"].map(|name| state.volume_named(name).unwrap());
+    let named = |state: &MetaState| ["main", "new"].map(|name| state.volume_id_by_name(name).unwrap());
     assert_eq!(named(&state), [new, main]);
     for id in [main, new] {
         let volume = state.volume(id).unwrap();

@@ -93,7 +93,7 @@ impl Tools {
 
     /// Looks up a volume by name, waiting for the metadata group to respond.
     pub(super) async fn volume(&self, name: &str) -> Result<VolumeInfo, String> {
-        self.meta.with_deadline(COMMAND_LIMIT).volume(name).await.map_err(|error| error.to_string())
+        self.meta.with_call_timeout(COMMAND_LIMIT).volume(name).await.map_err(|error| error.to_string())
     }
 }
 

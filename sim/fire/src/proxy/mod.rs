@@ -9,7 +9,7 @@
 //!
 //! Invariants: a connection's bytes arrive in order, complete and unchanged, or the connection ends. The only exception is
 //! [`Fault::Corrupt`], and each connection that it corrupts outside a page image is counted until it closes
-//! ([`Proxy::tainted`]). A fault that has ended does not affect later connections.
+//! ([`Proxy::open_corrupted_connections`]). A fault that has ended does not affect later connections.
 
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -61,25 +61,25 @@ impl Proxy {
     }
 
     /// Sets the link's current fault.
-    pub fn set(&self, fault: Fault) {
+    pub fn set_fault(&self, fault: Fault) {
         self.fault.send_replace(fault);
     }
 
     /// Returns the number of corrupted connections that the receiver must close and has not closed yet.
     #[must_use]
-    pub fn tainted(&self) -> u64 {
+    pub fn open_corrupted_connections(&self) -> u64 {
         self.counters.tainted.load(Ordering::SeqCst)
     }
 
     /// Returns the number of bits flipped so far.
     #[must_use]
-    pub fn flips(&self) -> u64 {
+    pub fn flipped_bit_count(&self) -> u64 {
         self.counters.flips.load(Ordering::SeqCst)
     }
 
     /// Returns the numbers of connections that the proxy has accepted and reset.
     #[must_use]
-    pub fn connections(&self) -> (u64, u64) {
+    pub fn accepted_and_reset_counts(&self) -> (u64, u64) {
         (self.counters.connections.load(Ordering::SeqCst), self.counters.resets.load(Ordering::SeqCst))
     }
 }

@@ -76,13 +76,13 @@ async fn without_a_fault_everything_arrives_and_the_end_too() {
     sent.expect("sent");
     received.expect("received");
     assert!(back == long, "{} bytes came back", back.len());
-    assert_eq!(proxy.connections(), (1, 0));
+    assert_eq!(proxy.accepted_and_reset_counts(), (1, 0));
 }
 
 #[tokio::test]
 async fn delay_makes_later_and_keeps_the_order() {
     let (proxy, _, mut stream) = echoing().await;
-    proxy.set(Fault::Delay { mean: Duration::from_millis(40) });
+    proxy.set_fault(Fault::Delay { mean: Duration::from_millis(40) });
     let started = Instant::now();
     for n in 0..20u8 {
         assert_eq!(echo(&mut stream, &[n]).await.expect("echoes"), [n]);
@@ -94,10 +94,10 @@ async fn delay_makes_later_and_keeps_the_order() {
 #[tokio::test]
 async fn a_healed_link_delivers_at_once() {
     let (proxy, _, mut stream) = echoing().await;
-    proxy.set(Fault::Slow { bytes_per_second: 1 });
+    proxy.set_fault(Fault::Slow { bytes_per_second: 1 });
     stream.write_all(&[7; 3000]).await.expect("sent");
     assert!(is_silent(&mut stream).await);
-    proxy.set(Fault::None);
+    proxy.set_fault(Fault::None);
     let mut back = [0; 3000];
     timeout(TIMEOUT, stream.read_exact(&mut back)).await.expect("not after 50 minutes").expect("echoes");
     assert_eq!(back, [7; 3000]);
@@ -106,7 +106,7 @@ async fn a_healed_link_delivers_at_once() {
 #[tokio::test]
 async fn slow_takes_its_time() {
     let (proxy, _, mut stream) = echoing().await;
-    proxy.set(Fault::Slow { bytes_per_second: 20_000 });
+    proxy.set_fault(Fault::Slow { bytes_per_second: 20_000 });
     let started = Instant::now();
     echo(&mut stream, &[0; 5_000]).await.expect("echoes");
     // Each direction takes a quarter of a second.
@@ -116,27 +116,27 @@ async fn slow_takes_its_time() {
 #[tokio::test]
 async fn loss_stalls_then_resets() {
     let (proxy, listen, mut stream) = echoing().await;
-    proxy.set(Fault::Loss { percent: 100, stall: SILENCE * 2 });
+    proxy.set_fault(Fault::Loss { percent: 100, stall: SILENCE * 2 });
     stream.write_all(b"lost").await.expect("sent");
     assert!(is_silent(&mut stream).await, "it stalls");
     assert!(ends(&mut stream).await, "then it breaks");
-    proxy.set(Fault::None);
+    proxy.set_fault(Fault::None);
     let mut again = TcpStream::connect(listen).await.expect("connects");
     assert_eq!(echo(&mut again, b"again").await.expect("echoes"), b"again");
-    assert_eq!(proxy.connections(), (2, 1));
+    assert_eq!(proxy.accepted_and_reset_counts(), (2, 1));
 }
 
 #[tokio::test]
 async fn half_open_accepts_keeps_silent_and_delivers_when_it_is_over() {
     for silence in [BlockedDirection::ToTarget, BlockedDirection::FromTarget, BlockedDirection::Both] {
         let (proxy, listen, mut old) = echoing().await;
-        proxy.set(Fault::HalfOpen(silence));
+        proxy.set_fault(Fault::HalfOpen(silence));
         let mut new = TcpStream::connect(listen).await.expect("accepted");
         for stream in [&mut old, &mut new] {
             stream.write_all(b"anybody?").await.expect("taken");
             assert!(is_silent(stream).await, "{silence:?}");
         }
-        proxy.set(Fault::None);
+        proxy.set_fault(Fault::None);
         for stream in [&mut old, &mut new] {
             let mut back = [0; 8];
             timeout(TIMEOUT, stream.read_exact(&mut back)).await.expect("in time").expect("echoes");
@@ -151,7 +151,7 @@ async fn half_open_one_way_passes_the_other() {
     let listen = free_port().await;
     let target = listener.local_addr().expect("address");
     let proxy = Proxy::start(listen, target, 1).await.expect("listens");
-    proxy.set(Fault::HalfOpen(BlockedDirection::FromTarget));
+    proxy.set_fault(Fault::HalfOpen(BlockedDirection::FromTarget));
     let mut client = TcpStream::connect(listen).await.expect("accepted");
     let (mut server, _) = listener.accept().await.expect("connected");
     client.write_all(b"question").await.expect("sent");
@@ -164,11 +164,11 @@ async fn half_open_one_way_passes_the_other() {
 #[tokio::test]
 async fn reset_breaks_old_and_new_connections() {
     let (proxy, listen, mut old) = echoing().await;
-    proxy.set(Fault::Reset);
+    proxy.set_fault(Fault::Reset);
     assert!(ends(&mut old).await);
     let mut new = TcpStream::connect(listen).await.expect("the listener is there");
     assert!(ends(&mut new).await);
-    proxy.set(Fault::None);
+    proxy.set_fault(Fault::None);
     let mut again = TcpStream::connect(listen).await.expect("connects");
     assert_eq!(echo(&mut again, b"again").await.expect("echoes"), b"again");
 }
@@ -176,17 +176,21 @@ async fn reset_breaks_old_and_new_connections() {
 #[tokio::test]
 async fn corruption_flips_single_bits_and_is_counted_until_the_connection_ends() {
     let (proxy, _, mut stream) = echoing().await;
-    proxy.set(Fault::Corrupt { every_bytes: 1 });
+    proxy.set_fault(Fault::Corrupt { every_bytes: 1 });
     let sent = [0u8; 64];
     let back = echo(&mut stream, &sent).await.expect("echoes");
     let flipped: u32 = back.iter().map(|byte| byte.count_ones()).sum();
     // The proxy flips at most one bit per read. Two flips of the same bit cancel out.
-    assert!(u64::from(flipped) <= proxy.flips() && flipped % 2 == proxy.flips() as u32 % 2, "{flipped}");
-    assert!(proxy.flips() >= 2);
-    assert_eq!(proxy.tainted(), 1);
+    assert!(
+        u64::from(flipped) <= proxy.flipped_bit_count()
+            && flipped % 2 == proxy.flipped_bit_count() as u32 % 2,
+        "{flipped}"
+    );
+    assert!(proxy.flipped_bit_count() >= 2);
+    assert_eq!(proxy.open_corrupted_connections(), 1);
     drop(stream);
     let deadline = Instant::now() + TIMEOUT;
-    while proxy.tainted() > 0 {
+    while proxy.open_corrupted_connections() > 0 {
         assert!(Instant::now() < deadline, "still counted");
         tokio::time::sleep(Duration::from_millis(10)).await;
     }
@@ -199,12 +203,12 @@ async fn a_flipped_bit_in_a_page_image_does_not_require_the_connection_to_end() 
     let mut stream = TcpStream::connect(listen).await.expect("connects");
     let header = sextant_redo::frame::header_for_pages(1, 1, &[], 1);
     assert_eq!(echo(&mut stream, &header).await.expect("echoes"), header);
-    proxy.set(Fault::Corrupt { every_bytes: 1 });
+    proxy.set_fault(Fault::Corrupt { every_bytes: 1 });
     echo(&mut stream, &[0; sextant_redo::page::PAGE_SIZE]).await.expect("echoes");
-    assert!(proxy.flips() >= 2);
-    assert_eq!(proxy.tainted(), 0);
+    assert!(proxy.flipped_bit_count() >= 2);
+    assert_eq!(proxy.open_corrupted_connections(), 0);
     echo(&mut stream, &header).await.expect("echoes");
-    assert_eq!(proxy.tainted(), 1);
+    assert_eq!(proxy.open_corrupted_connections(), 1);
 }
 
 #[tokio::test]

@@ -11,7 +11,7 @@ use sextant_values::{Datum, FormatContext, SqlError, SqlResult, coerce_length, s
 
 use super::AfterEventQueue;
 use super::rows::{as_integer, child_rows, same_key};
-use crate::Cx;
+use crate::ExecCx;
 use crate::modify::constraints::EnforceConstraints;
 use crate::modify::moving::move_row;
 use crate::modify::self_modified::{check_unchanged, triggered_change};
@@ -31,7 +31,7 @@ pub(super) async fn apply_action(
     action: ForeignAction,
     referential: &ForeignKeyGraph,
     made: &mut AfterEventQueue,
-    cx: &mut Cx<'_>,
+    cx: &mut ExecCx<'_>,
 ) -> SqlResult<()> {
     let Some(linked) = referential.tables.get(&link.child.oid) else { return Ok(()) };
     let child = &linked.table;
@@ -98,7 +98,7 @@ struct ActionContext<'a> {
 
 impl ActionContext<'_> {
     /// Locks a row and returns its newest version, or `None` if it was deleted.
-    async fn lock(&self, id: RowId, lock: RowLock, cx: &mut Cx<'_>) -> SqlResult<Option<Vec<Datum>>> {
+    async fn lock(&self, id: RowId, lock: RowLock, cx: &mut ExecCx<'_>) -> SqlResult<Option<Vec<Datum>>> {
         let child = &self.linked.table;
         let mut bytes = Vec::new();
         match child.store.lock_row(cx.txn, id, lock, LockWait::Block, &mut bytes).await? {
@@ -118,7 +118,7 @@ impl ActionContext<'_> {
         &self,
         id: RowId,
         old: &[Datum],
-        cx: &mut Cx<'_>,
+        cx: &mut ExecCx<'_>,
     ) -> SqlResult<Option<(Vec<Datum>, Vec<Datum>)>> {
         let keys = self.keys();
         let seen = if keys.is_empty() { None } else { self.as_seen(id).await? };
@@ -163,7 +163,7 @@ impl ActionContext<'_> {
     }
 
     /// Returns the new version of a row after the action, with its generated columns computed and its constraints checked.
-    async fn changed(&self, row: &[Datum], cx: &mut Cx<'_>) -> SqlResult<Vec<Datum>> {
+    async fn changed(&self, row: &[Datum], cx: &mut ExecCx<'_>) -> SqlResult<Vec<Datum>> {
         let rules = &self.linked.rules;
         let mut changed = row.to_vec();
         follow(self.link, self.new, self.action, &mut changed, cx).await?;
@@ -174,7 +174,7 @@ impl ActionContext<'_> {
     }
 
     /// Checks the constraints of a new row, unless the row will move to another partition.
-    async fn ask(&self, row: &[Datum], cx: &mut Cx<'_>) -> SqlResult<()> {
+    async fn ask(&self, row: &[Datum], cx: &mut ExecCx<'_>) -> SqlResult<()> {
         let rules = &self.linked.rules;
         if self.is_shared() && !rules.satisfies_partition_bounds(row)? {
             return Ok(());
@@ -223,7 +223,7 @@ async fn follow(
     new: Option<&[Datum]>,
     action: ForeignAction,
     row: &mut [Datum],
-    cx: &mut Cx<'_>,
+    cx: &mut ExecCx<'_>,
 ) -> SqlResult<()> {
     let key: Vec<Datum> = match (action, new) {
         (ForeignAction::SetDefault, _) => {

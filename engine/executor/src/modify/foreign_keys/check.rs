@@ -7,7 +7,7 @@ use sextant_tables::txn::{LockWait, RowLock, Snapshot, TxnError};
 use sextant_values::{Datum, FormatContext, SqlError, SqlResult, sqlstate, to_text};
 
 use super::rows::{child_rows, parent_rows, same_key};
-use crate::Cx;
+use crate::ExecCx;
 use crate::lock::lock_row;
 
 type Rows = Vec<(RowId, Vec<Datum>)>;
@@ -55,7 +55,7 @@ async fn find_parent<'l>(
 pub(super) async fn lock_referenced_row(
     of: &ForeignKeyLink,
     key: &[Datum],
-    cx: &mut Cx<'_>,
+    cx: &mut ExecCx<'_>,
 ) -> SqlResult<()> {
     // As in PostgreSQL, a transaction at REPEATABLE READ or above can reference only rows that its snapshot sees.
     let snapshot = if cx.txn.isolation().uses_transaction_snapshot() {
@@ -85,7 +85,7 @@ pub(super) async fn lock_referenced_row(
 pub(crate) async fn lock_referenced_row_if_used(
     link: &ForeignKeyLink,
     key: &[Datum],
-    cx: &mut Cx<'_>,
+    cx: &mut ExecCx<'_>,
 ) -> SqlResult<()> {
     if link.child_index.is_some() && !is_referenced(link, key, cx).await? {
         return Ok(());
@@ -97,7 +97,7 @@ pub(crate) async fn lock_referenced_row_if_used(
     Ok(())
 }
 
-async fn is_referenced(link: &ForeignKeyLink, key: &[Datum], cx: &mut Cx<'_>) -> SqlResult<bool> {
+async fn is_referenced(link: &ForeignKeyLink, key: &[Datum], cx: &mut ExecCx<'_>) -> SqlResult<bool> {
     let newest = cx.txn.unbounded_snapshot();
     Ok(!child_rows(link, key, &newest, 1).await?.is_empty())
 }
@@ -107,7 +107,7 @@ pub async fn check_not_referenced(
     link: &ForeignKeyLink,
     key: &[Datum],
     action: ForeignAction,
-    cx: &mut Cx<'_>,
+    cx: &mut ExecCx<'_>,
 ) -> SqlResult<()> {
     let newest = cx.txn.unbounded_snapshot();
     if action == ForeignAction::NoAction && !parent_rows(link, key, &newest).await?.is_empty() {
@@ -120,7 +120,7 @@ pub async fn check_not_referenced(
         let Some((id, _)) = child_rows(link, key, &newest, 1).await?.pop() else { return Ok(()) };
         // Wait for any transaction that is deleting the referencing row.
         let mark = cx.txn.lock_mark();
-        cx.txn.lock_row_key(child.oid, id.0, RowLock::KeyShare, LockWait::Block).await?;
+        cx.txn.lock_row_id(child.oid, id.0, RowLock::KeyShare, LockWait::Block).await?;
         let refers = child.store.get(&newest, id, &mut bytes).await? && {
             let wanted = |n| link.key.columns.contains(&n);
             let row = stored::decode(child, id, &bytes, wanted).await?;

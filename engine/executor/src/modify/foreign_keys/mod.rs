@@ -40,7 +40,7 @@ use trigger_spill::TriggerSpill;
 
 use super::leaves::TargetLeafTables;
 use super::triggers::{AfterRowEvent, TransitionTables};
-use crate::Cx;
+use crate::ExecCx;
 use crate::modify::deferred::DeferredCheck;
 use crate::modify::triggers::FireTriggers;
 
@@ -88,7 +88,7 @@ impl AfterEventQueue {
         table: u32,
         old: Option<&[Datum]>,
         new: Option<&[Datum]>,
-        cx: &mut Cx<'_>,
+        cx: &mut ExecCx<'_>,
     ) -> SqlResult<()> {
         let triggers = referential.triggers.get(&table);
         self.queue_triggers(triggers, old, new, true, cx).await?;
@@ -117,7 +117,7 @@ impl AfterEventQueue {
         old: Option<&[Datum]>,
         new: Option<&[Datum]>,
         before_keys: bool,
-        cx: &mut Cx<'_>,
+        cx: &mut ExecCx<'_>,
     ) -> SqlResult<()> {
         let Some(triggers) = triggers else { return Ok(()) };
         let set = self.assigned_columns.as_deref();
@@ -172,7 +172,7 @@ impl AfterEventQueue {
         referential: &ForeignKeyGraph,
         (from, old): (u32, &[Datum]),
         (to, new): (u32, &[Datum]),
-        cx: &mut Cx<'_>,
+        cx: &mut ExecCx<'_>,
     ) -> SqlResult<()> {
         self.note_for_owner(referential, Some((from, old)), Some((to, new)));
         let there = referential.tables.get(&to);
@@ -237,7 +237,7 @@ impl AfterEventQueue {
     }
 
     /// Runs all queued checks, referential actions and AFTER ROW triggers.
-    pub async fn run_queued(self, referential: &ForeignKeyGraph, cx: &mut Cx<'_>) -> SqlResult<()> {
+    pub async fn run_queued(self, referential: &ForeignKeyGraph, cx: &mut ExecCx<'_>) -> SqlResult<()> {
         let (mut stack, moved) = (self.todo, self.transition_tables);
         let mut stored = self.waiting.read().await?;
         stack.reverse();
@@ -264,7 +264,7 @@ impl AfterEventQueue {
                     } else {
                         Some(Box::new(cx.ctx.for_trigger()?))
                     };
-                    let cx = &mut Cx { ctx: nested.as_deref().unwrap_or(cx.ctx), ..cx.reborrow() };
+                    let cx = &mut ExecCx { ctx: nested.as_deref().unwrap_or(cx.ctx), ..cx.reborrow() };
                     let moved = followers.begin(&link, deletes, set, referential, cx).await?;
                     let owner = (link.owner.oid != link.child.oid).then(|| link.owner.clone());
                     let (set, is_divided) = (Some(set.into()), owner.is_some());
@@ -316,7 +316,7 @@ impl AfterEventQueue {
 }
 
 /// Whether the foreign key's check is deferred until COMMIT.
-fn is_deferred(link: &ForeignKeyLink, cx: &Cx<'_>) -> bool {
+fn is_deferred(link: &ForeignKeyLink, cx: &ExecCx<'_>) -> bool {
     let timing = link.key.timing;
     match cx.txn.attached::<DeferredChecks>() {
         Some(deferred) => deferred.is_deferred(link.key.oid, timing),

@@ -7,7 +7,7 @@ use sextant_catalog::{TriggerEventSet, TriggerFiringTime};
 use sextant_query::bind::{ForeignKeyGraph, ForeignKeyLink, Triggers};
 use sextant_values::SqlResult;
 
-use crate::Cx;
+use crate::ExecCx;
 use crate::modify::triggers::{AfterRowEvent, FireTriggers, TransitionTables};
 
 /// An implicit statement that a referential action has started on one table.
@@ -45,7 +45,7 @@ impl CascadedStatements {
         deletes: bool,
         set: &[usize],
         referential: &ForeignKeyGraph,
-        cx: &mut Cx<'_>,
+        cx: &mut ExecCx<'_>,
     ) -> SqlResult<Option<Arc<TransitionTables>>> {
         let (table, event) =
             (link.owner.oid, if deletes { TriggerEventSet::DELETE } else { TriggerEventSet::UPDATE });
@@ -80,7 +80,7 @@ impl CascadedStatements {
     }
 
     /// Fires the AFTER STATEMENT triggers of all implicit statements.
-    pub(super) async fn end(self, cx: &mut Cx<'_>) -> SqlResult<()> {
+    pub(super) async fn end(self, cx: &mut ExecCx<'_>) -> SqlResult<()> {
         for CascadedStatement { event, triggers, set, moved, .. } in self.begun {
             triggers.statement(TriggerFiringTime::After, event, Some(&set), Some(&moved), cx).await?;
         }

@@ -173,12 +173,12 @@ async fn what_storage_answers_is_checked() {
 async fn a_commit_says_its_lsn_once_and_an_empty_one_has_none() {
     let (store, pool) = small().await;
     let mut reported = Vec::new();
-    let ((), lsn) = pool.write_with(step(3, 1), |lsn| reported.push(lsn)).await.unwrap();
+    let ((), lsn) = pool.write_with_lsn_callback(step(3, 1), |lsn| reported.push(lsn)).await.unwrap();
     assert_eq!(reported, [lsn]);
     assert_eq!(pool.read(PageId(3)).map(|p| page::lsn(&p)).ok(), Some(lsn));
     let latch_only = |mtr: &mut MiniTxn<'_>| mtr.latch(PageId(3)).map(drop);
     let never = |_| unreachable!("nothing was staged");
-    assert_eq!(pool.write_with(latch_only, never).await.unwrap().1, Lsn::ZERO);
+    assert_eq!(pool.write_with_lsn_callback(latch_only, never).await.unwrap().1, Lsn::ZERO);
     let stamp = |mtr: &mut MiniTxn<'_>| {
         let h = mtr.latch(PageId(3))?;
         mtr.stamp_lsn(h, 200);

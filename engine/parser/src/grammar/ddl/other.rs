@@ -1,6 +1,6 @@
 //! Recognizes statements that are not parsed in detail. Only their leading keywords are read, and the rest is skipped.
 
-use crate::ast::{OtherStatement, Statement};
+use crate::ast::{Statement, UnparsedStatement};
 use crate::grammar::cursor::{Keyword as K, Parse, Parser, Sign, TokenKind};
 
 /// The CREATE statements that are not parsed in detail: the keywords after CREATE, and the command tag.
@@ -68,7 +68,7 @@ impl Parser<'_> {
         loop {
             match self.kind() {
                 TokenKind::Sign(Sign::Semicolon) | TokenKind::End if depth == 0 => {
-                    return Ok(Statement::Other(Box::new(OtherStatement { tag, text: String::new() })));
+                    return Ok(Statement::Other(Box::new(UnparsedStatement { tag, text: String::new() })));
                 }
                 TokenKind::Sign(Sign::LeftParen) => depth += 1,
                 TokenKind::Sign(Sign::RightParen) if depth > 0 => depth -= 1,

@@ -2,7 +2,7 @@
 
 use super::Precedence;
 use crate::ast::{
-    Expr, ExprKind, FunctionCall, KeywordValue, Literal, SourcePosition, SpecialCallSyntax, TypeName,
+    Expr, ExprKind, FunctionCall, Literal, SourcePosition, SpecialCallSyntax, SqlValueFunction, TypeName,
 };
 use crate::grammar::cursor::{Keyword as K, Parse, Parser, Sign, TokenKind};
 use crate::grammar::types::{integer_literal, system_name, system_type};
@@ -183,23 +183,23 @@ impl Parser<'_> {
     }
 
     /// Parses an SQL value function such as CURRENT_DATE, if `word` is one.
-    fn keyword_value(&mut self, word: K, opens: bool) -> Parse<Option<KeywordValue>> {
-        let timed: fn(Option<i32>) -> KeywordValue = match word {
-            K::CurrentTime => KeywordValue::CurrentTime,
-            K::CurrentTimestamp => KeywordValue::CurrentTimestamp,
-            K::Localtime => KeywordValue::LocalTime,
-            K::Localtimestamp => KeywordValue::LocalTimestamp,
+    fn keyword_value(&mut self, word: K, opens: bool) -> Parse<Option<SqlValueFunction>> {
+        let timed: fn(Option<i32>) -> SqlValueFunction = match word {
+            K::CurrentTime => SqlValueFunction::CurrentTime,
+            K::CurrentTimestamp => SqlValueFunction::CurrentTimestamp,
+            K::Localtime => SqlValueFunction::LocalTime,
+            K::Localtimestamp => SqlValueFunction::LocalTimestamp,
             _ => {
                 let value = match word {
-                    K::CurrentDate => KeywordValue::CurrentDate,
-                    K::CurrentRole => KeywordValue::CurrentRole,
-                    K::CurrentUser => KeywordValue::CurrentUser,
-                    K::SessionUser => KeywordValue::SessionUser,
-                    K::User => KeywordValue::User,
-                    K::CurrentCatalog => KeywordValue::CurrentCatalog,
+                    K::CurrentDate => SqlValueFunction::CurrentDate,
+                    K::CurrentRole => SqlValueFunction::CurrentRole,
+                    K::CurrentUser => SqlValueFunction::CurrentUser,
+                    K::SessionUser => SqlValueFunction::SessionUser,
+                    K::User => SqlValueFunction::User,
+                    K::CurrentCatalog => SqlValueFunction::CurrentCatalog,
                     // `current_schema()` with parentheses is an ordinary function call.
                     K::CurrentSchema if !opens && self.kind_at(1) != TokenKind::String => {
-                        KeywordValue::CurrentSchema
+                        SqlValueFunction::CurrentSchema
                     }
                     _ => return Ok(None),
                 };

@@ -2,13 +2,13 @@
 //! the same column. Unlike views, they do not record the column names that existed at their creation.
 
 use sextant_parser::ast::{
-    Alias, Assignment, ColumnTarget, ConflictTarget, Expr, ExprKind, FromItem, JoinCondition, PathStep,
-    Query, QueryBody, Statement,
+    Alias, Assignment, ColumnTarget, ConflictTarget, Expr, ExprKind, FromItem, IndirectionStep,
+    JoinCondition, Query, QueryBody, Statement,
 };
 use sextant_parser::{Clause, Node, Walk, walk_expression};
 use sextant_values::types::ROW_TYPE_OID_OFFSET;
 
-use super::{DefinitionEdit, Redefinition};
+use super::{DefinitionEdit, DefinitionEditor};
 use crate::bind::operands::UNNOTED;
 use crate::bind::{DeparseNotes, implied_column_name, type_key};
 
@@ -58,7 +58,7 @@ fn needs_alias(tree: &mut dyn Walk, notes: &DeparseNotes, named: &NamedColumn<'_
     is_bare || is_joined || is_used && has_join_alias
 }
 
-impl Redefinition<'_> {
+impl DefinitionEditor<'_> {
     /// Returns the columns that the edit renames or adds.
     fn named_columns(&self) -> Vec<NamedColumn<'_>> {
         let (row_type, old, names) = match &self.edit {
@@ -182,7 +182,7 @@ impl Redefinition<'_> {
         for target in targets {
             if notes.assigned_fields.contains(&(target.name.clone(), *row_type)) {
                 for step in &mut target.path {
-                    if let PathStep::Field(name) = step {
+                    if let IndirectionStep::Field(name) = step {
                         rename(name);
                     }
                 }

@@ -41,7 +41,7 @@ pub enum DefinitionEdit {
 
 /// Applies an edit to single definitions. Each method returns `None` if the edit does not change the definition.
 #[derive(Clone)]
-pub struct Redefinition<'a> {
+pub struct DefinitionEditor<'a> {
     pub db: &'a OpenDatabase,
     pub ctx: SessionContext,
     /// The catalog before the edit.
@@ -51,19 +51,19 @@ pub struct Redefinition<'a> {
     has_failed: Arc<AtomicBool>,
 }
 
-impl<'a> Redefinition<'a> {
+impl<'a> DefinitionEditor<'a> {
     pub fn new(
         db: &'a OpenDatabase,
         ctx: &SessionContext,
         before: Arc<CatalogSnapshot>,
         edit: DefinitionEdit,
-    ) -> Redefinition<'a> {
-        Redefinition { db, ctx: ctx.clone(), before, edit, has_failed: Arc::default() }
+    ) -> DefinitionEditor<'a> {
+        DefinitionEditor { db, ctx: ctx.clone(), before, edit, has_failed: Arc::default() }
     }
 
     /// Fails with 0A000 if the last edit could not preserve the definition's meaning. `name` is the
     /// definition's name, for the message.
-    pub fn check_adapted(&self, name: &str) -> SqlResult<()> {
+    pub fn check_edit_succeeded(&self, name: &str) -> SqlResult<()> {
         if !self.has_failed.swap(false, Ordering::Relaxed) {
             return Ok(());
         }
@@ -91,7 +91,7 @@ impl<'a> Redefinition<'a> {
 
     /// Returns a copy of this editor that looks up unresolved names in `namespace` first.
     #[must_use]
-    pub fn in_schema(&self, namespace: u32) -> Redefinition<'a> {
+    pub fn in_schema(&self, namespace: u32) -> DefinitionEditor<'a> {
         let mut copy = self.clone();
         if let (DefinitionEdit::BindNames, Some(schema)) = (&self.edit, self.before.namespace_name(namespace))
         {
@@ -101,7 +101,7 @@ impl<'a> Redefinition<'a> {
     }
 
     /// Edits a stored expression, which `bind` binds in its context.
-    pub fn in_expression<T>(
+    pub fn edit_expression<T>(
         &self,
         text: &str,
         bind: impl FnOnce(&mut Binder<'_>, &Expr) -> SqlResult<T>,
@@ -119,7 +119,7 @@ impl<'a> Redefinition<'a> {
     }
 
     /// Edits a statement of a SQL-standard function body.
-    pub fn in_body_statement(&self, text: &str, arguments: &dyn Fn() -> Arc<Variables>) -> Option<String> {
+    pub fn edit_body_statement(&self, text: &str, arguments: &dyn Fn() -> Arc<Variables>) -> Option<String> {
         let (sql, mut references) = split_body_statement(text);
         let is_bound = sql.len() < text.len();
         if let DefinitionEdit::BindNames = self.edit {
@@ -145,7 +145,7 @@ impl<'a> Redefinition<'a> {
     }
 
     /// Edits an action of a rule.
-    pub fn in_rule_action(&self, text: &str, rows: &Arc<Variables>) -> Option<String> {
+    pub fn edit_rule_action(&self, text: &str, rows: &Arc<Variables>) -> Option<String> {
         if !matches!(self.edit, DefinitionEdit::BindNames) {
             return self.edited_statement(text, &|| rows.clone()).map(|statement| statement.to_string());
         }
@@ -171,20 +171,24 @@ impl<'a> Redefinition<'a> {
     }
 
     /// Edits a rule's condition.
-    pub fn in_rule_condition(&self, text: &str, rows: Arc<Variables>) -> Option<String> {
-        self.in_expression(text, |binder, expr| {
+    pub fn edit_rule_condition(&self, text: &str, rows: Arc<Variables>) -> Option<String> {
+        self.edit_expression(text, |binder, expr| {
             binder.variables = Some(rows);
             binder.expr(expr, &super::Scope::default())
         })
     }
 
     /// Edits the query of a view or materialized view.
-    pub fn in_view(&self, view: &Arc<ViewInfo>) -> Option<Arc<ViewDefinition>> {
+    pub fn edit_view(&self, view: &Arc<ViewInfo>) -> Option<Arc<ViewDefinition>> {
         self.in_definition(&view.definition, |binder, query| binder.notes_of_view(view, query).ok())
     }
 
     /// Edits a policy's condition.
-    pub fn in_policy(&self, table: &Arc<TableInfo>, condition: &PolicyCondition) -> Option<PolicyCondition> {
+    pub fn edit_policy(
+        &self,
+        table: &Arc<TableInfo>,
+        condition: &PolicyCondition,
+    ) -> Option<PolicyCondition> {
         let definition = self.in_definition(&condition.definition, |binder, query| {
             let QueryBody::Select(select) = &query.body else { return None };
             Some(binder.notes_of_policy(table, condition, &select.targets.first()?.value).ok()?.0)

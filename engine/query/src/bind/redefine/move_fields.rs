@@ -5,12 +5,12 @@ use sextant_parser::Clause;
 use sextant_parser::ast::{Expr, ExprKind, FromItem, Literal};
 use sextant_values::types::ROW_TYPE_OID_OFFSET;
 
-use super::{DefinitionEdit, Redefinition};
+use super::{DefinitionEdit, DefinitionEditor};
 use crate::bind::column_aliases::ColumnOrigin;
 use crate::bind::operands::UNNOTED;
 use crate::bind::{DeparseNotes, from_item_position};
 
-impl Redefinition<'_> {
+impl DefinitionEditor<'_> {
     /// Returns the zero-based columns of a table or composite type that the edit drops.
     fn dropped_columns(&self, owner: u32, sources: &[Option<usize>]) -> Vec<usize> {
         let columns = self.columns_before(owner).unwrap_or_default();

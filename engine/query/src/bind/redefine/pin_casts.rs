@@ -6,7 +6,7 @@ use sextant_catalog::CastInfo;
 use sextant_parser::Walk;
 use sextant_values::oids;
 
-use super::Redefinition;
+use super::DefinitionEditor;
 use crate::bind::DeparseNotes;
 use crate::bind::operands::{stored_type, wrap_operands};
 use crate::bind::user_cast::OpenCast;
@@ -20,7 +20,7 @@ enum Pin {
     Impossible,
 }
 
-impl Redefinition<'_> {
+impl DefinitionEditor<'_> {
     /// Wraps the operands of the conversions that `casts` affect. Returns whether the tree changed.
     pub(super) fn pin_casts(
         &self,

@@ -66,7 +66,7 @@ pub(super) fn build(left: Rel, right: Rel, on: Option<Expr>, mut request: Reques
     let shared: Vec<Expr> = conditions.iter().flat_map(shared).collect();
     conditions.extend(shared);
     // Conditions that may suspend evaluation to run a subquery or routine are evaluated last, above the joins.
-    let (above, conditions): (Vec<Expr>, Vec<Expr>) = conditions.into_iter().partition(Expr::has_subplan);
+    let (above, conditions): (Vec<Expr>, Vec<Expr>) = conditions.into_iter().partition(Expr::may_suspend);
     let outputs: Vec<Option<Expr>> =
         outputs.into_iter().enumerate().map(|(n, expr)| request.needs(n).then_some(expr)).collect();
 

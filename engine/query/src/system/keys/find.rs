@@ -67,14 +67,14 @@ impl Finder<'_> {
 
     /// Returns the relation that an object of the system catalog `class` belongs to.
     fn owner(&self, class: &str, oid: u32) -> Vec<u32> {
-        let object = system::find(None, class).and_then(|class| self.view.object_at((class.oid, oid, 0)));
+        let object = system::find(None, class).and_then(|class| self.view.object_by_key((class.oid, oid, 0)));
         object.map(ObjectId::base_oid).into_iter().collect()
     }
 
     /// Returns the objects with this OID, in the object classes that the query's scope column allows.
     fn objects(&self, oid: u32) -> Vec<ObjectId> {
         let classes = self.scope.unwrap_or(&ObjectId::CLASSES);
-        classes.iter().filter_map(|class| self.view.object_at((*class, oid, 0))).collect()
+        classes.iter().filter_map(|class| self.view.object_by_key((*class, oid, 0))).collect()
     }
 }
 
@@ -212,7 +212,7 @@ pub(super) fn types_named(finder: &Finder<'_>, name: &NamePattern) -> Found {
 
 pub(super) fn types_in_schema(finder: &Finder<'_>, schema: u32) -> Found {
     let builtin = SqlType::all().map(|(ty, _)| ty.oid);
-    let builtin = builtin.filter(|oid| schema == PG_CATALOG || Extension::of_type(*oid).is_some());
+    let builtin = builtin.filter(|oid| schema == PG_CATALOG || Extension::providing_type(*oid).is_some());
     Some(builtin.chain(finder.relations_and_types_in(schema)).collect())
 }
 
@@ -254,7 +254,7 @@ pub(super) fn casts_with_function(finder: &Finder<'_>, function: u32) -> Found {
 /// Returns the extension that a built-in object belongs to. The extension's definition lists its members.
 fn extension_of(object: ObjectId) -> Option<&'static Extension> {
     match object {
-        ObjectId::Type(oid) => Extension::of_type(oid),
+        ObjectId::Type(oid) => Extension::providing_type(oid),
         ObjectId::Routine(oid) => procedures::by_oid(oid)?.extension(),
         ObjectId::Operator(oid) => operators::by_oid(oid)?.extension,
         ObjectId::OperatorClass(oid) => OperatorClass::by_oid(oid)?.extension,
@@ -266,7 +266,7 @@ fn extension_of(object: ObjectId) -> Option<&'static Extension> {
 pub(super) fn dependent_definitions(finder: &Finder<'_>, oid: u32) -> Found {
     let definition = |object: ObjectId| match extension_of(object) {
         Some(extension) => extension.oid,
-        None => finder.view.definition_of(object).key().1,
+        None => finder.view.containing_definition(object).key().1,
     };
     Some(finder.objects(oid).into_iter().map(definition).collect())
 }
@@ -277,12 +277,12 @@ pub(super) fn referring_definitions(finder: &Finder<'_>, oid: u32) -> Found {
     let mentioned = |object: ObjectId| {
         extension_of(object).map_or(object, |extension| ObjectId::Extension(extension.oid))
     };
-    Some(finder.view.definitions_around(finder.objects(oid).into_iter().map(mentioned)))
+    Some(finder.view.definitions_linked_to(finder.objects(oid).into_iter().map(mentioned)))
 }
 
 /// Finds the definitions that may depend on any extension. For any other `class`, returns `None`, which means
 /// a full scan.
 pub(super) fn extension_users(finder: &Finder<'_>, class: u32) -> Found {
     let extensions = EXTENSIONS.iter().map(|extension| ObjectId::Extension(extension.oid));
-    (class == PG_EXTENSION).then(|| finder.view.definitions_around(extensions))
+    (class == PG_EXTENSION).then(|| finder.view.definitions_linked_to(extensions))
 }

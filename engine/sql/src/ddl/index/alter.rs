@@ -46,7 +46,7 @@ impl Ddl<'_> {
     ) -> SqlResult<()> {
         let value = self.statistics_target(target)?;
         let (table, _) = self.lock_table_of(index).await?;
-        let keys = index.written_columns().into_iter().map(|key| (key.column(), "non-expression"));
+        let keys = index.columns_in_declared_order().into_iter().map(|key| (key.column(), "non-expression"));
         let mut columns = keys.chain(index.include.iter().map(|n| (Some(*n), "included")));
         match number.checked_sub(1).and_then(|n| columns.nth(n)) {
             Some((None, _)) => {}

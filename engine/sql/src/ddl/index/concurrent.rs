@@ -48,7 +48,7 @@ pub(crate) async fn create_concurrently(
     ddl.complete_index(&table, &name, clauses).await?;
     events.commit(txn).await?;
     // Wait for transactions that locked the table earlier: they may write rows without maintaining the new index.
-    guard.wait_for_table(table.oid, TableLock::Share).await?;
+    guard.wait_for_table_lockers(table.oid, TableLock::Share).await?;
 
     let txn = complete_concurrent_build(db, table.oid, index, lock_timeout).await?;
     events.finish(txn, Some(index)).await
@@ -82,7 +82,7 @@ impl<'a> Events<'a> {
         if self.triggers.is_some() {
             run_pre_commit(self.db, self.ctx, &mut txn).await?;
         }
-        self.db.catalog.commit_step(txn).await
+        self.db.catalog.commit_ddl_step(txn).await
     }
 
     /// Fires the remaining triggers for the index that was created or dropped, if any, and commits the last transaction.
@@ -109,7 +109,7 @@ pub(crate) async fn complete_concurrent_build(
         txn.rollback();
         let mut txn = begin(db);
         db.catalog.mark_index_not_ready(&mut txn, &table, &index).await?;
-        db.catalog.commit_step(txn).await?;
+        db.catalog.commit_ddl_step(txn).await?;
         return Err(error);
     }
     Ok(txn)
@@ -157,8 +157,8 @@ pub(crate) async fn drop_index_concurrently(
 ) -> SqlResult<Transaction> {
     let mut txn = begin(db);
     db.catalog.mark_index_invalid(&mut txn, table, index).await?;
-    db.catalog.commit_step(txn).await?;
-    guard.wait_for_table(table.oid, TableLock::AccessExclusive).await?;
+    db.catalog.commit_ddl_step(txn).await?;
+    guard.wait_for_table_lockers(table.oid, TableLock::AccessExclusive).await?;
     // The index has no readers left. Move its predicate locks to the table while writers still report conflicts on it.
     db.txns.on_index_drop(index.oid, table.oid);
 
@@ -167,8 +167,8 @@ pub(crate) async fn drop_index_concurrently(
     };
     let mut txn = begin(db);
     db.catalog.mark_index_not_ready(&mut txn, &table, &index).await?;
-    db.catalog.commit_step(txn).await?;
-    guard.wait_for_table(table.oid, TableLock::AccessExclusive).await?;
+    db.catalog.commit_ddl_step(txn).await?;
+    guard.wait_for_table_lockers(table.oid, TableLock::AccessExclusive).await?;
 
     let Some((table, index)) = current_table_and_index(db, table.oid, index.oid) else {
         return Ok(begin(db));

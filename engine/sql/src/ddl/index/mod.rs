@@ -200,7 +200,7 @@ impl KeySpec {
             })
         };
         let clauses = view.index_clauses(index.oid);
-        let columns = index.written_order().into_iter().map(|n| {
+        let columns = index.declared_column_order().into_iter().map(|n| {
             let (part, clauses) = (&index.columns[n], clauses.key(n));
             let expr = part.expression().map(|formula| tree(formula)).transpose()?;
             let name = part.column().map(|n| name(&n)).or_else(|| bound_column_name(view, expr.as_ref()?));

@@ -56,7 +56,7 @@ pub(super) fn class_clauses(
     let is_in_schema = |class: &OperatorClass| match (name.schema(), class.extension) {
         (None | Some("pg_catalog"), _) => true,
         (Some(schema), Some(extension)) => {
-            view.namespace(schema).is_some_and(|schema| view.is_schema_of(extension, schema))
+            view.namespace(schema).is_some_and(|schema| view.accepts_extension_qualifier(extension, schema))
         }
         (Some(_), None) => false,
     };

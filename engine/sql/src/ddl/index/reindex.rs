@@ -43,7 +43,7 @@ async fn run(
         }
     }
     Ddl::new(db, ctx, txn, &mut notices).add_missing_partition_indexes(spec).await?;
-    Box::pin(db.catalog.load_written(txn, first_change)).await?;
+    Box::pin(db.catalog.reload_changed_objects(txn, first_change)).await?;
     Ok(notices)
 }
 
@@ -95,7 +95,7 @@ fn tables_of(
     let (_, name) = &spec.name;
     let schema = match spec.of {
         ReindexObjectKind::Schema => {
-            Some(ctx.schema_named(view, name)?.ok_or_else(|| undefined_schema(name))?)
+            Some(ctx.schema_oid_by_name(view, name)?.ok_or_else(|| undefined_schema(name))?)
         }
         ReindexObjectKind::Database if *name != ctx.session().database => {
             let message = "can only reindex the currently open database";

@@ -46,11 +46,11 @@ async fn run(
             let Some((table, index)) = current_table_and_index(db, table.oid, old) else { continue };
             let mut txn = begin(db);
             let beside = db.catalog.register_concurrent_index(&mut txn, &table, like(&index)).await?;
-            db.catalog.commit_step(txn).await?;
+            db.catalog.commit_ddl_step(txn).await?;
             // Wait for transactions that locked the table earlier: they may write rows without maintaining the new index.
-            guard.wait_for_table(table.oid, TableLock::Share).await?;
+            guard.wait_for_table_lockers(table.oid, TableLock::Share).await?;
             db.catalog
-                .commit_step(complete_concurrent_build(db, table.oid, beside, lock_timeout).await?)
+                .commit_ddl_step(complete_concurrent_build(db, table.oid, beside, lock_timeout).await?)
                 .await?;
             let (Some((table, index)), Some((_, new))) =
                 (current_table_and_index(db, table.oid, old), current_table_and_index(db, table.oid, beside))
@@ -59,10 +59,12 @@ async fn run(
             };
             let mut txn = begin(db);
             db.catalog.swap_index_storage(&mut txn, &table, &index, &new).await?;
-            db.catalog.commit_step(txn).await?;
-            guard.wait_for_table(table.oid, TableLock::AccessExclusive).await?;
+            db.catalog.commit_ddl_step(txn).await?;
+            guard.wait_for_table_lockers(table.oid, TableLock::AccessExclusive).await?;
             if let Some((table, gone)) = current_table_and_index(db, table.oid, beside) {
-                db.catalog.commit_step(drop_index_concurrently(db, &mut guard, &table, &gone).await?).await?;
+                db.catalog
+                    .commit_ddl_step(drop_index_concurrently(db, &mut guard, &table, &gone).await?)
+                    .await?;
             }
         }
     }

@@ -11,7 +11,9 @@ impl Ddl<'_> {
     pub(crate) async fn alter_default_privileges(&mut self, alter: &AlterDefaultPrivileges) -> SqlResult<()> {
         let grant = &alter.grant;
         let GrantTarget::Later(kind) = &grant.on else {
-            return Err(SqlError::internal("ALTER DEFAULT PRIVILEGES expected an object kind, not named objects"));
+            return Err(SqlError::internal(
+                "ALTER DEFAULT PRIVILEGES expected an object kind, not named objects",
+            ));
         };
         let (kind, word) = match kind {
             ObjectKind::Table => (AclObjectKind::Table, "relation"),

@@ -257,7 +257,7 @@ impl Ddl<'_> {
         found: &mut Vec<ObjectAddress>,
     ) -> SqlResult<()> {
         let view = self.view();
-        let schema = self.ctx.schema_named(&view, schema)?.ok_or_else(|| undefined_schema(schema))?;
+        let schema = self.ctx.schema_oid_by_name(&view, schema)?.ok_or_else(|| undefined_schema(schema))?;
         let mut oids: Vec<u32> = match kind {
             ObjectKind::Table | ObjectKind::Sequence => {
                 let is_wanted = |relation: &&Relation| match relation {

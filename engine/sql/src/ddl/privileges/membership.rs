@@ -20,7 +20,7 @@ impl Ddl<'_> {
         let members = self.resolve_roles(&grant.roles)?;
         for name in &grant.granted {
             let view = self.view();
-            let oid = self.ctx.role_named(&view, name)?;
+            let oid = self.ctx.role_oid_by_name(&view, name)?;
             let Some(role) = view.role(oid) else { continue };
             match grant.grant {
                 true => self.add_members(role, &members, grant.admin_option, by).await?,

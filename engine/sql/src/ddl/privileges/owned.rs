@@ -61,7 +61,7 @@ fn count_elsewhere(view: &CatalogSnapshot, role: u32) -> usize {
 async fn large_objects_of(db: &Arc<OpenDatabase>, role: u32) -> SqlResult<Vec<LargeObjectMetadata>> {
     let mut txn = db.txns.begin(Isolation::ReadCommitted);
     txn.begin_statement();
-    large_objects::find_referencing_role(&db.catalog.view(None), txn.snapshot(), role).await
+    large_objects::find_objects_depending_on_role(&db.catalog.view(None), txn.snapshot(), role).await
 }
 
 /// Fails with 2BP01 if the role owns objects or has privileges on objects in any database.
@@ -167,7 +167,7 @@ impl Ddl<'_> {
     async fn objects_of(&mut self, owner: u32) -> SqlResult<Vec<LargeObjectMetadata>> {
         let (view, newest) = (self.view(), self.txn.unbounded_snapshot());
         let mut found = Vec::new();
-        for object in large_objects::find_referencing_role(&view, newest.clone(), owner).await? {
+        for object in large_objects::find_objects_depending_on_role(&view, newest.clone(), owner).await? {
             if object.owner == owner {
                 found.push(large_objects::find_metadata(&view, &newest, object.oid).await?);
             }
@@ -218,8 +218,8 @@ impl Ddl<'_> {
         }
         let view = self.view();
         let objects = owners.iter().flat_map(|owner| owned(&view, *owner)).filter_map(|on| match on {
-            ObjectAddress::Routine(oid) => view.routine(oid).map(|routine| ObjectId::of_routine(routine)),
-            other => view.object_at(other.object_key()),
+            ObjectAddress::Routine(oid) => view.routine(oid).map(|routine| ObjectId::from_routine(routine)),
+            other => view.object_by_key(other.object_key()),
         });
         self.drop_objects(&objects.collect::<Vec<_>>(), DropBehavior::of(drop.cascade)).await
     }

@@ -136,7 +136,7 @@ impl Ddl<'_> {
         self.must_own(on)?;
         self.check_new_owner(owner, schema)?;
         if matches!(on, ObjectAddress::Schema(_)) {
-            self.require_privilege(self.db.catalog.this_database(), PrivilegeSet::CREATE)?;
+            self.require_privilege(self.db.catalog.current_database_address(), PrivilegeSet::CREATE)?;
         }
         self.db.catalog.set_owner(self.txn, on, owner).await
     }

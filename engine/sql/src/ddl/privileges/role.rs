@@ -299,7 +299,7 @@ impl Ddl<'_> {
     /// Resolves the target of COMMENT ON ROLE and checks permissions.
     pub(crate) fn role_commented(&mut self, name: &str) -> SqlResult<ObjectAddress> {
         let view = self.view();
-        let role = self.ctx.role_named(&view, name)?;
+        let role = self.ctx.role_oid_by_name(&view, name)?;
         if view.is_superuser(role) && !self.is_superuser() {
             return Err(denied("must be superuser"));
         }

@@ -14,8 +14,11 @@ impl Ddl<'_> {
     pub(crate) fn database_named(&mut self, name: &str) -> SqlResult<u32> {
         let view = self.view();
         let is_only = !view.has_database_list() && self.db.name().is_some_and(|own| *own == *name);
-        let found =
-            if is_only { Some(view.current_database_oid()) } else { self.ctx.database_named(&view, name) };
+        let found = if is_only {
+            Some(view.current_database_oid())
+        } else {
+            self.ctx.database_oid_by_name(&view, name)
+        };
         found.ok_or_else(|| undefined_database(name))
     }
 

@@ -4,7 +4,7 @@
 use std::sync::Arc;
 
 use sextant_catalog::{AccessMethod, IndexInfo, KeySource, ObjectAddress, Relation, TableInfo};
-use sextant_executor::{Cx, Node, SubplanCache};
+use sextant_executor::{ExecCx, Node, SubplanCache};
 use sextant_parser::ast::{Cluster, ObjectName, SourcePosition};
 use sextant_query::bind::{Rel, SortKey};
 use sextant_query::expr::Expr;
@@ -79,7 +79,7 @@ impl Ddl<'_> {
         // Use a fresh snapshot: one taken before the lock would miss rows committed since.
         let (snapshot, remembered) = (self.txn.unbounded_snapshot(), SubplanCache::default());
         let plain = plain_cx(self.db, self.ctx, self.txn, &snapshot);
-        let mut cx = Cx { subplan_cache: Some(&remembered), ..plain };
+        let mut cx = ExecCx { subplan_cache: Some(&remembered), ..plain };
         let mut node = Node::new(&plan);
         while let Some(batch) = node.next(&mut cx).await? {
             let ids = batch.rows().filter_map(|row| row[0].as_i64()).map(|id| RowId(id.cast_unsigned()));

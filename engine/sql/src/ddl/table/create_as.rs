@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use sextant_catalog::{FIRST_USER_OID, NewColumn, NewTable, TableInfo, ViewInfo, ViewReference, relation};
 use sextant_executor::subquery::InitPlans;
-use sextant_executor::{Cx, Node, SubplanCache};
+use sextant_executor::{ExecCx, Node, SubplanCache};
 use sextant_parser::ast::{CreateTableAs, CreateTableSource, Persistence, Query};
 use sextant_query::bind::{Rel, ValueDomain};
 use sextant_query::{Column, plan};
@@ -166,9 +166,9 @@ impl Ddl<'_> {
         let snapshot = self.txn.snapshot();
         let remembered = SubplanCache::default();
         let plain = plain_cx(self.db, self.ctx, self.txn, &snapshot);
-        let mut cx = Cx { params: self.params.values, subplan_cache: Some(&remembered), ..plain };
+        let mut cx = ExecCx { params: self.params.values, subplan_cache: Some(&remembered), ..plain };
         let answers = source.before.run(&mut cx, None).await?;
-        let mut cx = Cx { subqueries: &answers, ..cx.reborrow() };
+        let mut cx = ExecCx { subqueries: &answers, ..cx.reborrow() };
         let (mut node, mut count) = (Node::new(&plan), 0);
         while let Some(batch) = node.next(&mut cx).await? {
             relation::insert_unindexed(cx.txn, table, &batch).await?;

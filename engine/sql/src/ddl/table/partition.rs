@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use sextant_catalog::{
     AccessMethod, ForeignKeyInfo, IndexClauses, IndexColumn, KeyClauses, KeySource, NewForeignKey,
-    PartitionBound, PartitionOf, Partitioning, RangeLimit, Strategy, TableInfo, compare_limits, stored,
+    PartitionBound, PartitionOf, Partitioning, RangeLimit, Strategy, TableInfo, compare_range_bounds, stored,
 };
 use sextant_parser::ast;
 use sextant_parser::ast::{ExprKind, ObjectName, SourcePosition};
@@ -189,7 +189,7 @@ impl Ddl<'_> {
     ) -> SqlResult<()> {
         self.view().require_loaded(sextant_catalog::DefinitionId::PartitionKey(parent.oid))?;
         if let PartitionBound::Range(from, to) = bound
-            && compare_limits(from, to, &by.keys).is_ge()
+            && compare_range_bounds(from, to, &by.keys).is_ge()
         {
             return Err(invalid(format!("empty range bound specified for partition \"{name}\"")));
         }
@@ -206,7 +206,8 @@ impl Ddl<'_> {
                     values.iter().any(|value| existing.contains(std::slice::from_ref(value), by))
                 }
                 (PartitionBound::Range(from, to), PartitionBound::Range(start, end)) => {
-                    compare_limits(from, end, &by.keys).is_lt() && compare_limits(start, to, &by.keys).is_lt()
+                    compare_range_bounds(from, end, &by.keys).is_lt()
+                        && compare_range_bounds(start, to, &by.keys).is_lt()
                 }
                 (
                     PartitionBound::Hash { modulus, remainder },
@@ -412,7 +413,9 @@ impl Ddl<'_> {
         let (parent, by) = self.lock_partitioned(name, TableLock::ShareUpdateExclusive).await?;
         let table = self.lock(part, TableLock::AccessExclusive).await?;
         self.lock_tree(table.oid, TableLock::AccessExclusive).await?;
-        let Some(bound) = bound else { return Err(SqlError::unsupported("ATTACH PARTITION without a bound")) };
+        let Some(bound) = bound else {
+            return Err(SqlError::unsupported("ATTACH PARTITION without a bound"));
+        };
         if has_lost_bound(&parent, &table) {
             return self.replace_lost_bound((&parent, &by), &table, bound).await;
         }

@@ -41,7 +41,7 @@ impl Ddl<'_> {
         let view = self.view();
         let relation = view.find_relation(namespace, name);
         let is_row_type = matches!(relation, Some(Relation::Table(_) | Relation::View(_)));
-        let extension = Extension::by_name(name).filter(|extension| extension.own_type().is_some());
+        let extension = Extension::by_name(name).filter(|extension| extension.defined_type().is_some());
         let is_member =
             extension.is_some_and(|extension| view.extension_schema(extension) == Some(namespace));
         if view.find_type(namespace, name).is_none() && !is_row_type && !is_member {
@@ -120,7 +120,7 @@ impl Ddl<'_> {
         let info = self.lock_own_type(name, TableLock::ShareUpdateExclusive).await?;
         let info = info.ok_or_else(|| undefined_type(name.schema(), name.name()))?;
         let view = self.view();
-        let namespace = self.ctx.schema_named(&view, schema)?.ok_or_else(|| {
+        let namespace = self.ctx.schema_oid_by_name(&view, schema)?.ok_or_else(|| {
             SqlError::new(sqlstate::INVALID_SCHEMA, format!("schema \"{schema}\" does not exist"))
         })?;
         if namespace == info.namespace {

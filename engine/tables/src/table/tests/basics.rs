@@ -182,7 +182,7 @@ async fn nothing_is_repaired_in_a_tree_that_was_dropped() {
     let mut drop = bed.begin();
     drop.drop_tree(tree).await.unwrap();
     drop.commit().await.unwrap();
-    bed.system.free_dropped().await.unwrap();
+    bed.system.free_dropped_trees().await.unwrap();
     let report = bed.system.run_maintenance().await.unwrap();
     assert_eq!(report.repaired, 0);
     assert!(report.reclaimed > 0);

@@ -80,7 +80,7 @@ async fn commits_go_on_while_a_large_table_is_freed() {
         let (bed, stop) = (bed.clone(), stop.clone());
         tokio::spawn(async move {
             let begun = Instant::now();
-            bed.system.free_dropped().await.unwrap();
+            bed.system.free_dropped_trees().await.unwrap();
             stop.store(true, Ordering::Relaxed);
             begun.elapsed()
         })

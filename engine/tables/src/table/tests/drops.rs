@@ -56,7 +56,7 @@ async fn a_dropped_tree_is_freed_once_nobody_looks() {
     let table = bed.system.table(9, tree);
     let reader = bed.now();
     dropped(&bed, tree).await;
-    bed.system.free_dropped().await.unwrap();
+    bed.system.free_dropped_trees().await.unwrap();
     let before = usage(&bed).await;
     let (mut scan, mut batch, mut rows) = (TableScan::new(reader.clone()), RowBatch::new(), 0);
     while scan.next_batch(&table, &mut batch).await.unwrap() {
@@ -66,7 +66,7 @@ async fn a_dropped_tree_is_freed_once_nobody_looks() {
     assert_eq!(rows, 300, "a snapshot from before still reads all of it");
     assert_eq!(sound(&bed, &[tree]).await, 1);
     drop((scan, reader));
-    bed.system.free_dropped().await.unwrap();
+    bed.system.free_dropped_trees().await.unwrap();
     assert!(usage(&bed).await.free >= before.free + 150);
     assert_eq!(sound(&bed, &[]).await, 0);
 }
@@ -80,10 +80,10 @@ async fn a_snapshot_of_before_the_drop_reads_on_while_others_drop() {
     drop(gone_before);
     let reader = bed.now();
     dropped(&bed, gone).await;
-    bed.system.free_dropped().await.unwrap();
+    bed.system.free_dropped_trees().await.unwrap();
     assert_eq!(sound(&bed, &[gone]).await, 1, "the older drop is done, the younger one waits for the reader");
     drop(reader);
-    bed.system.free_dropped().await.unwrap();
+    bed.system.free_dropped_trees().await.unwrap();
     assert_eq!(sound(&bed, &[]).await, 0);
 }
 
@@ -95,10 +95,10 @@ async fn rolled_back_creations_are_freed_and_rolled_back_drops_are_forgotten() {
     let made = txn.create_tree().await.unwrap();
     fill(&bed, &mut txn, made, 200).await;
     txn.drop_tree(tree).await.unwrap();
-    bed.system.free_dropped().await.unwrap();
+    bed.system.free_dropped_trees().await.unwrap();
     assert_eq!(sound(&bed, &[tree, made]).await, 2, "nothing is decided");
     txn.rollback();
-    bed.system.free_dropped().await.unwrap();
+    bed.system.free_dropped_trees().await.unwrap();
     assert_eq!(sound(&bed, &[tree]).await, 0);
     // A tree created and dropped in one transaction is freed whether it commits or not.
     for commits in [true, false] {
@@ -111,7 +111,7 @@ async fn rolled_back_creations_are_freed_and_rolled_back_drops_are_forgotten() {
         } else {
             txn.rollback();
         }
-        bed.system.free_dropped().await.unwrap();
+        bed.system.free_dropped_trees().await.unwrap();
         assert_eq!(sound(&bed, &[tree]).await, 0);
     }
 }
@@ -128,7 +128,7 @@ async fn a_savepoint_takes_its_trees_back() {
     txn.drop_tree(tree).await.unwrap();
     txn.drop_tree(first).await.unwrap();
     txn.rollback_to_savepoint(savepoint);
-    bed.system.free_dropped().await.unwrap();
+    bed.system.free_dropped_trees().await.unwrap();
     assert_eq!(
         sound(&bed, &[tree, first]).await,
         1,
@@ -137,10 +137,10 @@ async fn a_savepoint_takes_its_trees_back() {
     let third = txn.create_tree().await.unwrap();
     txn.release_savepoint(savepoint);
     txn.commit().await.unwrap();
-    bed.system.free_dropped().await.unwrap();
+    bed.system.free_dropped_trees().await.unwrap();
     assert_eq!(sound(&bed, &[tree, first, third]).await, 0);
     let after = bed.crash().await;
-    after.system.free_dropped().await.unwrap();
+    after.system.free_dropped_trees().await.unwrap();
     assert_eq!(sound(&after, &[tree, first, third]).await, 0);
 }
 
@@ -149,7 +149,7 @@ async fn a_savepoint_takes_its_trees_back() {
 async fn a_kill_at_any_point_loses_no_page_and_frees_none_twice() {
     let bed = Bed::new().await;
     let old = filled(&bed, 150).await;
-    bed.system.free_dropped().await.unwrap();
+    bed.system.free_dropped_trees().await.unwrap();
     let before = bed.store.batches().len();
     // This imitates TRUNCATE, which replaces the old tree with a new one.
     let mut txn = bed.begin();
@@ -159,7 +159,7 @@ async fn a_kill_at_any_point_loses_no_page_and_frees_none_twice() {
     let undecided = bed.store.batches().len();
     txn.commit().await.unwrap();
     let committed = bed.store.batches().len();
-    bed.system.free_dropped().await.unwrap();
+    bed.system.free_dropped_trees().await.unwrap();
     // Another table reuses the freed pages.
     let other = filled(&bed, 30).await;
     let all = bed.store.batches().len();
@@ -167,7 +167,7 @@ async fn a_kill_at_any_point_loses_no_page_and_frees_none_twice() {
     let (mut rolled_back, mut free) = (0, BTreeSet::new());
     for count in before..=all {
         let after = Bed::open(bed.store.crash_after(count)).await;
-        after.system.free_dropped().await.unwrap();
+        after.system.free_dropped_trees().await.unwrap();
         let stays = if count < committed { old } else { new };
         rolled_back += usize::from(count < committed);
         // The end of the log creates the other table, which exists only if its commit survived.
@@ -208,7 +208,7 @@ async fn a_volume_that_is_older_than_the_list_is_given_one() {
     let again = after.crash().await;
     drop(held);
     let after = again;
-    after.system.free_dropped().await.unwrap();
+    after.system.free_dropped_trees().await.unwrap();
     assert_eq!(sound(&after, &[]).await, 0);
 }
 
@@ -230,14 +230,14 @@ async fn a_tree_that_cannot_be_freed_stays_listed_and_stops_no_other() {
     dropped(&bed, broken).await;
     dropped(&bed, other).await;
     for _ in 0..3 {
-        bed.system.free_dropped().await.unwrap();
+        bed.system.free_dropped_trees().await.unwrap();
     }
     assert!(crate::txn::METRICS.tree_free_failures.get() > failures);
     byte(sextant_pages::space::page_type::TREE).await;
-    bed.system.free_dropped().await.unwrap();
+    bed.system.free_dropped_trees().await.unwrap();
     assert_eq!(sound(&bed, &[broken]).await, 1, "the other is gone, this one is not tried for ever");
     let after = bed.crash().await;
-    after.system.free_dropped().await.unwrap();
+    after.system.free_dropped_trees().await.unwrap();
     assert_eq!(sound(&after, &[]).await, 0, "but once more by the next engine");
 }
 
@@ -257,7 +257,7 @@ async fn a_creation_whose_future_is_dropped_leaves_nothing() {
             }
         }
         txn.rollback();
-        bed.system.free_dropped().await.unwrap();
+        bed.system.free_dropped_trees().await.unwrap();
         assert_eq!(sound(&bed, &[]).await, 0);
     }
     let error = bed.system.pool().write(|mtr| Tree { root: PageId(0) }.free_page_batch(mtr)).await;

@@ -13,7 +13,7 @@ use crate::txn::{METRICS, TransactionSystem};
 
 impl TransactionSystem {
     /// Runs one pass over the pending drop list. Its duration depends on the size of the trees, but no statement waits for it.
-    pub async fn free_dropped(&self) -> Result<(), StorageError> {
+    pub async fn free_dropped_trees(&self) -> Result<(), StorageError> {
         let _one = self.drops.freeing.lock().await;
         let horizon = self.horizon();
         let mut waiting = 0;
