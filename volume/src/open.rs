@@ -26,9 +26,9 @@ const PAUSE: Duration = Duration::from_millis(50);
 /// Opening a volume continues past its deadline as long as it has made progress within this time, because a
 /// retry would be no faster.
 const PROGRESS_TIMEOUT: Duration = Duration::from_secs(2);
-/// [`PROGRESS_TIMEOUT`] is multiplied by `1 + groups / GROUPS_PER_TIMEOUT`. Progress is visible only when a
+/// [`PROGRESS_TIMEOUT`] is multiplied by `1 + groups / GROUPS_PER_PROGRESS_TIMEOUT`. Progress is visible only when a
 /// write quorum of nodes has answered a whole batch of requests, which takes longer for a large volume.
-const GROUPS_PER_TIMEOUT: usize = 500;
+const GROUPS_PER_PROGRESS_TIMEOUT: usize = 500;
 
 /// Options for opening a volume for writing.
 #[derive(Debug, Clone)]
@@ -334,7 +334,7 @@ impl Opener {
             let (granted, epoch, follows) = (host.now(), grant.epoch, grant.volume.region.follows.clone());
             tracing::info!(volume = %driver.setup.name, %epoch, "opening the volume under a new epoch");
             driver.begin_epoch(&grant, asked);
-            let scale = (1 + grant.volume.pgs.len() / GROUPS_PER_TIMEOUT) as u32;
+            let scale = (1 + grant.volume.pgs.len() / GROUPS_PER_PROGRESS_TIMEOUT) as u32;
             match driver.recover(deadline, PROGRESS_TIMEOUT.min(self.deadline) * scale).await? {
                 Attempt::Again => {
                     tracing::warn!(volume = %driver.setup.name, "restarting volume recovery under a new epoch");

@@ -296,16 +296,16 @@ mod tests {
     }
 
     /// Returns a schedule that read this list at second 0.
-    fn duty(newest: Option<ListSummary>) -> ArchiveSchedule {
-        let mut duty = ArchiveSchedule::new(ME);
-        assert_eq!(duty.next(at(0), &copy(0, 0)), ArchiveStep::ReadList);
-        duty.on_newest(at(0), newest);
-        duty
+    fn new_schedule(newest: Option<ListSummary>) -> ArchiveSchedule {
+        let mut schedule = ArchiveSchedule::new(ME);
+        assert_eq!(schedule.next(at(0), &copy(0, 0)), ArchiveStep::ReadList);
+        schedule.on_newest(at(0), newest);
+        schedule
     }
 
     /// Polls once per second starting at `from`, and returns the first step other than `Idle`, with its time.
-    fn first_step(duty: &mut ArchiveSchedule, from: u64, copy: &Backlog) -> (u64, ArchiveStep) {
-        let step = |second| (second, duty.next(at(second), copy));
+    fn first_step(schedule: &mut ArchiveSchedule, from: u64, copy: &Backlog) -> (u64, ArchiveStep) {
+        let step = |second| (second, schedule.next(at(second), copy));
         (from..from + 10_000)
             .map(step)
             .find(|(_, next)| *next != ArchiveStep::Idle)
@@ -314,30 +314,30 @@ mod tests {
 
     #[test]
     fn where_there_is_no_list_whoever_has_log_makes_the_first() {
-        let mut duty = duty(None);
-        assert_eq!(duty.next(at(1), &copy(0, 0)), ArchiveStep::Idle, "an empty group has no history");
-        assert_eq!(duty.next(at(2), &copy(0, 1)), ArchiveStep::Claim { from: Lsn(0) });
+        let mut schedule = new_schedule(None);
+        assert_eq!(schedule.next(at(1), &copy(0, 0)), ArchiveStep::Idle, "an empty group has no history");
+        assert_eq!(schedule.next(at(2), &copy(0, 1)), ArchiveStep::Claim { from: Lsn(0) });
         // The volume predates archiving and is idle.
-        assert_eq!(duty.next(at(3), &copy(70, 0)), ArchiveStep::Claim { from: Lsn(70) });
-        duty.on_lost_race();
-        assert_eq!(duty.next(at(3), &copy(70, 0)), ArchiveStep::ReadList);
+        assert_eq!(schedule.next(at(3), &copy(70, 0)), ArchiveStep::Claim { from: Lsn(70) });
+        schedule.on_lost_race();
+        assert_eq!(schedule.next(at(3), &copy(70, 0)), ArchiveStep::ReadList);
     }
 
     #[test]
     fn a_missing_list_is_a_loss_only_if_there_was_one() {
-        assert!(!duty(None).is_folder_lost());
-        for mut duty in [duty(list(OTHER, 50)), ArchiveSchedule::resumed(ME)] {
-            assert!(!duty.is_folder_lost());
-            duty.on_newest(at(1), None);
-            assert!(duty.is_folder_lost());
-            duty.on_newest(at(2), list(ME, 0));
-            assert!(!duty.is_folder_lost());
+        assert!(!new_schedule(None).is_folder_lost());
+        for mut schedule in [new_schedule(list(OTHER, 50)), ArchiveSchedule::resumed(ME)] {
+            assert!(!schedule.is_folder_lost());
+            schedule.on_newest(at(1), None);
+            assert!(schedule.is_folder_lost());
+            schedule.on_newest(at(2), list(ME, 0));
+            assert!(!schedule.is_folder_lost());
         }
     }
 
     #[test]
     fn a_copy_is_settled_only_while_the_archive_lacks_nothing() {
-        let mut keeper = duty(list(ME, 90));
+        let mut keeper = new_schedule(list(ME, 90));
         assert_eq!(keeper.next(at(1), &copy(40, 0)), ArchiveStep::Idle);
         assert!(keeper.is_settled(Lsn(40), Lsn(90)) && !keeper.is_settled(Lsn(40), Lsn(91)));
         assert_eq!(keeper.next(at(2), &copy(40, 1)), ArchiveStep::Idle);
@@ -349,7 +349,7 @@ mod tests {
 
     #[test]
     fn a_run_ends_by_size_or_time_or_at_once_for_the_first_sweep() {
-        let mut keeper = duty(list(ME, 50));
+        let mut keeper = new_schedule(list(ME, 50));
         assert_eq!(first_step(&mut keeper, 5, &copy(40, 9)), (50, ArchiveStep::Run));
         keeper.on_newest(at(66), list(ME, 90));
         assert_eq!(keeper.next(at(67), &copy(40, RUN_BYTES - 1)), ArchiveStep::Idle);
@@ -367,7 +367,7 @@ mod tests {
 
     #[test]
     fn another_copy_takes_over_when_the_archived_point_stands_still() {
-        let (mut follower, log) = (duty(list(OTHER, 50)), copy(40, 1));
+        let (mut follower, log) = (new_schedule(list(OTHER, 50)), copy(40, 1));
         // An hour without new log does not count as a stall.
         assert_eq!(follower.next(at(3600), &copy(40, 0)), ArchiveStep::Idle);
         assert_eq!(first_step(&mut follower, 3601, &log), (3781, ArchiveStep::ReadList));
@@ -381,7 +381,7 @@ mod tests {
 
     #[test]
     fn another_copy_takes_over_from_a_dead_keeper_within_the_minute() {
-        let (mut follower, log) = (duty(list(OTHER, 50)), copy(40, 1));
+        let (mut follower, log) = (new_schedule(list(OTHER, 50)), copy(40, 1));
         assert_eq!(follower.next(at(1), &log), ArchiveStep::Idle);
         let gone = Backlog { is_keeper_gone: true, ..log };
         assert_eq!(
@@ -402,11 +402,11 @@ mod tests {
     fn a_keeper_that_lets_somebody_wait_for_little_log_is_replaced() {
         let wanted = |bytes| Backlog { is_wanted: true, ..copy(40, bytes) };
         assert_eq!(
-            first_step(&mut duty(list(OTHER, 50)), 1, &wanted(1)),
+            first_step(&mut new_schedule(list(OTHER, 50)), 1, &wanted(1)),
             (11, ArchiveStep::Claim { from: Lsn(50) })
         );
         assert_eq!(
-            first_step(&mut duty(list(OTHER, 50)), 1, &wanted(SMALL_BACKLOG_BYTES)),
+            first_step(&mut new_schedule(list(OTHER, 50)), 1, &wanted(SMALL_BACKLOG_BYTES)),
             (181, ArchiveStep::ReadList)
         );
     }
@@ -414,18 +414,18 @@ mod tests {
     #[test]
     fn who_lacks_log_lets_the_others_go_first_and_leaves_a_gap() {
         for keeper in [ME, OTHER] {
-            let (mut duty, log) = (duty(list(keeper, 50)), copy(70, 1));
-            assert_eq!(first_step(&mut duty, 1, &log), (181, ArchiveStep::ReadList));
-            duty.on_newest(at(181), list(keeper, 50));
-            assert_eq!(first_step(&mut duty, 182, &log), (361, ArchiveStep::ReadList));
-            duty.on_newest(at(361), list(keeper, 50));
-            assert_eq!(duty.next(at(362), &log), ArchiveStep::Claim { from: Lsn(70) });
+            let (mut schedule, log) = (new_schedule(list(keeper, 50)), copy(70, 1));
+            assert_eq!(first_step(&mut schedule, 1, &log), (181, ArchiveStep::ReadList));
+            schedule.on_newest(at(181), list(keeper, 50));
+            assert_eq!(first_step(&mut schedule, 182, &log), (361, ArchiveStep::ReadList));
+            schedule.on_newest(at(361), list(keeper, 50));
+            assert_eq!(schedule.next(at(362), &log), ArchiveStep::Claim { from: Lsn(70) });
         }
     }
 
     #[test]
     fn nobody_takes_over_because_the_archive_was_away() {
-        let (mut follower, log) = (duty(list(OTHER, 50)), copy(40, 1));
+        let (mut follower, log) = (new_schedule(list(OTHER, 50)), copy(40, 1));
         assert_eq!(first_step(&mut follower, 1, &log), (181, ArchiveStep::ReadList));
         let (mut now, mut pauses) = (181, Vec::new());
         for _ in 0..9 {
@@ -442,7 +442,7 @@ mod tests {
 
     #[test]
     fn who_holds_much_log_asks_often_and_takes_over_no_sooner() {
-        let mut follower = duty(list(OTHER, 50));
+        let mut follower = new_schedule(list(OTHER, 50));
         let log = Backlog { holds_much_log: true, ..copy(40, 1) };
         let (mut now, mut pauses) = (1, Vec::new());
         let taken_over = loop {

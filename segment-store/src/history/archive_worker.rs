@@ -41,10 +41,10 @@ impl ArchiveWorker {
     /// Runs the worker as a task on the node's own thread, for hosts that cannot spawn threads.
     pub(crate) fn start_on_node_thread(
         host: &dyn crate::host::Host,
-        desk: Rc<ArchiveWriter>,
+        writer: Rc<ArchiveWriter>,
     ) -> ArchiveWorker {
         let (jobs, queue) = mpsc::unbounded_channel();
-        host.spawn(Box::pin(work(desk, queue)));
+        host.spawn(Box::pin(work(writer, queue)));
         ArchiveWorker { jobs }
     }
 
@@ -54,10 +54,10 @@ impl ArchiveWorker {
         work: impl FnOnce(Rc<ArchiveWriter>) -> LocalFuture<'static, Result<T, HistoryError>> + Send + 'static,
     ) -> Result<T, HistoryError> {
         let (sender, done) = oneshot::channel();
-        let job: Job = Box::new(move |desk| {
+        let job: Job = Box::new(move |writer| {
             Box::pin(async move {
                 // The send fails only if the node has stopped.
-                let _ = sender.send(work(desk).await);
+                let _ = sender.send(work(writer).await);
             })
         });
         if self.jobs.send(job).is_err() {
@@ -67,8 +67,8 @@ impl ArchiveWorker {
     }
 }
 
-async fn work(desk: Rc<ArchiveWriter>, mut queue: mpsc::UnboundedReceiver<Job>) {
+async fn work(writer: Rc<ArchiveWriter>, mut queue: mpsc::UnboundedReceiver<Job>) {
     while let Some(job) = queue.recv().await {
-        job(desk.clone()).await;
+        job(writer.clone()).await;
     }
 }

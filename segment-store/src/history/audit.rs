@@ -229,8 +229,10 @@ impl Archiver {
         budget: &mut u64,
     ) -> Result<Option<ListSummary>, HistoryError> {
         let allowed = *budget;
-        let found =
-            self.clerk.run_job(move |desk| Box::pin(async move { desk.audit(id, allowed).await })).await?;
+        let found = self
+            .worker
+            .run_job(move |writer| Box::pin(async move { writer.audit(id, allowed).await }))
+            .await?;
         let Some(Findings { known, lost, read }) = found else { return Ok(None) };
         *budget = budget.saturating_sub(read);
         let mut known = Some(known);
@@ -254,17 +256,19 @@ impl Archiver {
                 repairs.push((run, rebuilt));
             }
             known = self
-                .clerk
-                .run_job(move |desk| Box::pin(async move { desk.replace_lost(id, repairs).await }))
+                .worker
+                .run_job(move |writer| Box::pin(async move { writer.replace_lost(id, repairs).await }))
                 .await?;
         }
         if known.is_none_or(|known| !known.needs_sweep) {
             self.report().set_damaged(id, self.now(), None);
         }
         if id.pg == PgId(0) && known.is_some() {
-            self.clerk.run_job(move |desk| Box::pin(async move { desk.describe(id.volume).await })).await?;
-            self.clerk
-                .run_job(move |desk| Box::pin(async move { desk.record_groups_once(id).await }))
+            self.worker
+                .run_job(move |writer| Box::pin(async move { writer.describe(id.volume).await }))
+                .await?;
+            self.worker
+                .run_job(move |writer| Box::pin(async move { writer.record_groups_once(id).await }))
                 .await?;
         }
         Ok(known)
@@ -283,8 +287,8 @@ impl Archiver {
         );
         self.report().set_damaged(id, self.now(), Some(why.clone()));
         let known = self
-            .clerk
-            .run_job(move |desk| Box::pin(async move { desk.start_list_again(id, from).await }))
+            .worker
+            .run_job(move |writer| Box::pin(async move { writer.start_list_again(id, from).await }))
             .await?;
         if known.is_none() {
             return Ok(None);
@@ -309,8 +313,10 @@ impl Archiver {
             let log = self.read_log(id, from, lost.to).await?;
             let to = log.batches.last().map_or(lost.to, |(_, last)| *last);
             rebuilt.push(
-                self.clerk
-                    .run_job(move |desk| Box::pin(async move { desk.rebuild(id, (from, to), &log).await }))
+                self.worker
+                    .run_job(move |writer| {
+                        Box::pin(async move { writer.rebuild(id, (from, to), &log).await })
+                    })
                     .await?,
             );
             from = to;

@@ -91,8 +91,8 @@ impl Archiver {
                 }
             }
             let made = images.len();
-            self.clerk
-                .run_job(move |desk| Box::pin(async move { desk.add_images(&images, of_sweep) }))
+            self.worker
+                .run_job(move |writer| Box::pin(async move { writer.add_images(&images, of_sweep) }))
                 .await?;
             added += made;
             if made < some.len() {

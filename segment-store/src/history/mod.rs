@@ -78,10 +78,10 @@ const FREE_SHARE: u64 = 20;
 /// The task that archives the groups of which this node has a full segment.
 pub(crate) struct Archiver {
     node: Rc<Node>,
-    clerk: ArchiveWorker,
-    duties: RefCell<BTreeMap<SegmentId, ArchiveSchedule>>,
+    worker: ArchiveWorker,
+    schedules: RefCell<BTreeMap<SegmentId, ArchiveSchedule>>,
     /// The current archiving outage: the archive is unusable, or local data cannot be read.
-    trouble: Outage,
+    outage: Outage,
     /// The source of node liveness. Without it, a keeper is replaced only when archiving stalls.
     peers: Option<Rc<TcpPeers>>,
     /// When the next audit is due, or `None` if audits are disabled.
@@ -124,14 +124,15 @@ pub struct ArchiverSetup {
 }
 
 /// Starts archiving a node's groups, using only tasks on the node's own host.
-pub fn start_archiver(node: &Rc<Node>, keeping: ArchiverSetup) {
-    let ArchiverSetup { archive, clock, random, hold_bytes, describe } = keeping;
+pub fn start_archiver(node: &Rc<Node>, setup: ArchiverSetup) {
+    let ArchiverSetup { archive, clock, random, hold_bytes, describe } = setup;
     let of = (node.identity.cluster, node.identity.node);
-    let desk = ArchiveWriter::new(of, Box::new(move || Ok(archive.clone())), clock, random);
+    let writer = ArchiveWriter::new(of, Box::new(move || Ok(archive.clone())), clock, random);
     let describe = move |volume| describe(volume).map(retention_policy::Described::from);
-    let desk = desk.with_describer(Box::new(move |volume| Box::pin(std::future::ready(describe(volume)))));
-    let clerk = ArchiveWorker::start_on_node_thread(&*node.context.host, Rc::new(desk));
-    Archiver::start(node, clerk, Options::holding(hold_bytes));
+    let writer =
+        writer.with_describer(Box::new(move |volume| Box::pin(std::future::ready(describe(volume)))));
+    let worker = ArchiveWorker::start_on_node_thread(&*node.context.host, Rc::new(writer));
+    Archiver::start(node, worker, Options::holding(hold_bytes));
 }
 
 /// Starts archiving this node's groups, if an archive is configured. An unreachable archive is retried, but an invalid address is
@@ -152,24 +153,28 @@ pub(crate) fn start(node: &Rc<Node>, config: &SegmentConfig, peers: Rc<TcpPeers>
     node.context.host.spawn(Box::pin(retention_policy::adopt_branches(meta.clone(), may_be_encrypted)));
     // The archive thread has its own runtime, so it needs its own connections.
     let meta = MetaClient::new(config.meta.clone());
-    let desk = move || {
-        let desk =
+    let writer = move || {
+        let writer =
             ArchiveWriter::new(of, opener(address), Box::new(unix_time), random).with_identity(identity);
-        let desk = desk.with_describer(retention_policy::describer(meta.clone(), hours));
+        let writer = writer.with_describer(retention_policy::describer(meta.clone(), hours));
         if may_be_encrypted {
-            desk.with_encryption_lookup(retention_policy::encryption_lookup(meta))
+            writer.with_encryption_lookup(retention_policy::encryption_lookup(meta))
         } else {
-            desk
+            writer
         }
     };
-    let clerk = ArchiveWorker::start(desk).map_err(NodeError::Runtime)?;
+    let worker = ArchiveWorker::start(writer).map_err(NodeError::Runtime)?;
     let data = config.data.clone();
     let has_room = move || {
         let space = disk_space::measure(&data);
         space.is_ok_and(|space| space.free_bytes > space.total_bytes / FREE_SHARE)
     };
     let (hold_bytes, has_room) = (config.archive_hold_bytes, Box::new(has_room));
-    Archiver::start(node, clerk, Options { hold_bytes, has_room, peers: Some(peers), audits: true, resumes });
+    Archiver::start(
+        node,
+        worker,
+        Options { hold_bytes, has_room, peers: Some(peers), audits: true, resumes },
+    );
     Ok(())
 }
 
@@ -189,21 +194,21 @@ impl Archiver {
     /// Starts the tasks, which end when the node fails.
     fn start(
         node: &Rc<Node>,
-        clerk: ArchiveWorker,
+        worker: ArchiveWorker,
         Options { hold_bytes, has_room, peers, audits, resumes }: Options,
     ) {
         node.log.hold.begin(hold_bytes);
         let host = &node.context.host;
-        let mut duties = BTreeMap::new();
+        let mut schedules = BTreeMap::new();
         for (id, slot) in node.store().segments() {
             if resumes && slot.segment.scl() > Lsn::ZERO {
-                duties.insert(*id, ArchiveSchedule::resumed(node.identity.node));
+                schedules.insert(*id, ArchiveSchedule::resumed(node.identity.node));
             }
         }
-        let (duties, trouble) = (RefCell::new(duties), Outage::default());
+        let (schedules, outage) = (RefCell::new(schedules), Outage::default());
         let (audit_due, audited) = (Cell::new(audits.then(|| host.now())), Cell::default());
         let keeper =
-            Rc::new(Archiver { node: node.clone(), clerk, duties, trouble, peers, audit_due, audited });
+            Rc::new(Archiver { node: node.clone(), worker, schedules, outage, peers, audit_due, audited });
         host.spawn(Box::pin(keeper.run()));
         host.spawn(Box::pin(watch_space(node.clone(), has_room)));
     }
@@ -227,7 +232,7 @@ impl Archiver {
             }
             let mut has_more = false;
             for segment in self.unsettled() {
-                has_more |= self.look(segment).await;
+                has_more |= self.run_due_steps(segment).await;
             }
             if !has_more {
                 tokio::select! {
@@ -240,29 +245,29 @@ impl Archiver {
     }
 
     fn forget_dropped(&self) {
-        let (store, mut duties) = (self.node.store(), self.duties.borrow_mut());
+        let (store, mut schedules) = (self.node.store(), self.schedules.borrow_mut());
         // Drop the schedules of deleted segments. Both maps are sorted, so one pass detects whether there are
         // any.
         let mut segments = store.segments().keys();
-        if !duties.keys().all(|id| segments.any(|segment| segment == id)) {
+        if !schedules.keys().all(|id| segments.any(|segment| segment == id)) {
             let exists = |segment: &SegmentId| store.segments().contains_key(segment);
-            duties.retain(|segment, _| exists(segment));
+            schedules.retain(|segment, _| exists(segment));
             self.report().retain(exists);
         }
     }
 
     /// Returns the segments that may have work due, starting with those that a client is waiting for.
     fn unsettled(&self) -> Vec<SegmentId> {
-        let (store, duties, hold) = (self.node.store(), self.duties.borrow(), &self.node.log.hold);
-        let mut duties = duties.iter().peekable();
+        let (store, schedules, hold) = (self.node.store(), self.schedules.borrow(), &self.node.log.hold);
+        let mut schedules = schedules.iter().peekable();
         let mut due = Vec::new();
         // Skip empty segments, to avoid an archive request for each. Most segments of a clone stay empty.
         let may_archive = |segment: &Segment| segment.kind().is_full() && segment.scl() > Lsn::ZERO;
         for (id, slot) in store.segments().iter().filter(|(_, slot)| may_archive(&slot.segment)) {
-            while duties.next_if(|(other, _)| *other < id).is_some() {}
-            let duty = duties.next_if(|(other, _)| *other == id).map(|(_, duty)| duty);
-            let is_settled = duty.is_some_and(|duty| {
-                duty.is_settled(slot.segment.chain().log_start(), archivable_lsn(&slot.segment))
+            while schedules.next_if(|(other, _)| *other < id).is_some() {}
+            let schedule = schedules.next_if(|(other, _)| *other == id).map(|(_, schedule)| schedule);
+            let is_settled = schedule.is_some_and(|schedule| {
+                schedule.is_settled(slot.segment.chain().log_start(), archivable_lsn(&slot.segment))
             });
             if !is_settled || hold.is_wanted(*id) {
                 due.push(*id);
@@ -276,17 +281,18 @@ impl Archiver {
     /// this node archives it or its archiving node is gone.
     async fn audit_some(&self) {
         let checked =
-            self.clerk.run_job(|desk| Box::pin(async move { desk.archive().await.map(drop) })).await;
+            self.worker.run_job(|writer| Box::pin(async move { writer.archive().await.map(drop) })).await;
         self.report().set_failing(None, self.now(), checked.as_ref().err().map(ToString::to_string));
         if let Err(error) = checked {
             return self.warn(&error);
         }
         self.follow_idle_volumes().await;
-        let is_kept = |(id, duty): &(&SegmentId, &ArchiveSchedule)| {
-            (duty.is_keeper() || self.is_keeper_gone(**id, duty)) && self.backlog(**id, duty).is_some()
+        let is_kept = |(id, schedule): &(&SegmentId, &ArchiveSchedule)| {
+            (schedule.is_keeper() || self.is_keeper_gone(**id, schedule))
+                && self.backlog(**id, schedule).is_some()
         };
         let mut kept: Vec<SegmentId> =
-            self.duties.borrow().iter().filter(is_kept).map(|(id, _)| *id).collect();
+            self.schedules.borrow().iter().filter(is_kept).map(|(id, _)| *id).collect();
         let first = kept.partition_point(|id| Some(*id) <= self.audited.get());
         kept.rotate_left(first);
         let mut budget = AUDIT_BYTES;
@@ -309,23 +315,23 @@ impl Archiver {
     }
 
     /// Performs the due steps for one segment. Returns true if more may be due immediately.
-    async fn look(&self, id: SegmentId) -> bool {
+    async fn run_due_steps(&self, id: SegmentId) -> bool {
         for _ in 0..STEPS {
             let Some((next, known)) = self.next(id) else { return false };
             let seen = known.map_or(0, |known| known.number);
             let outcome = match next {
                 ArchiveStep::Idle => return false,
                 ArchiveStep::ReadList => {
-                    self.clerk.run_job(move |desk| Box::pin(async move { desk.newest(id).await })).await
+                    self.worker.run_job(move |writer| Box::pin(async move { writer.newest(id).await })).await
                 }
                 ArchiveStep::Claim { from }
-                    if self.duties.borrow().get(&id).is_some_and(ArchiveSchedule::is_folder_lost) =>
+                    if self.schedules.borrow().get(&id).is_some_and(ArchiveSchedule::is_folder_lost) =>
                 {
                     self.replace_lost_folder(id, from).await
                 }
                 ArchiveStep::Claim { from } => {
-                    self.clerk
-                        .run_job(move |desk| Box::pin(async move { desk.claim(id, seen, from).await }))
+                    self.worker
+                        .run_job(move |writer| Box::pin(async move { writer.claim(id, seen, from).await }))
                         .await
                 }
                 ArchiveStep::Run => self.archive(id, known).await,
@@ -342,17 +348,17 @@ impl Archiver {
 
     /// Records the outcome of a step.
     fn conclude(&self, id: SegmentId, step: ArchiveStep, outcome: Result<Option<ListSummary>, HistoryError>) {
-        let (now, mut duties) = (self.now(), self.duties.borrow_mut());
+        let (now, mut schedules) = (self.now(), self.schedules.borrow_mut());
         self.report().set_active(now);
-        let Some(duty) = duties.get_mut(&id) else { return };
+        let Some(schedule) = schedules.get_mut(&id) else { return };
         match outcome {
-            Ok(None) if step != ArchiveStep::ReadList => duty.on_lost_race(),
+            Ok(None) if step != ArchiveStep::ReadList => schedule.on_lost_race(),
             Ok(newest) => {
                 newest.iter().for_each(|newest| self.node.log.hold.archived(id, newest.archived));
-                duty.on_newest(now, newest);
+                schedule.on_newest(now, newest);
                 if step != ArchiveStep::ReadList {
                     self.report().set_failing(Some(id), now, None);
-                    if self.trouble.end() {
+                    if self.outage.end() {
                         tracing::info!("archiving resumed");
                     }
                 }
@@ -362,14 +368,14 @@ impl Archiver {
                     self.warn(&error);
                 }
                 self.report().set_failing(Some(id), now, Some(error.to_string()));
-                duty.on_failure(now);
+                schedule.on_failure(now);
             }
         }
     }
 
     fn warn(&self, error: &HistoryError) {
         METRICS.error("archive");
-        if self.trouble.begin(self.now()) {
+        if self.outage.begin(self.now()) {
             tracing::warn!(%error, "archiving failed; unarchived log is retained, and reads and writes are not affected");
         }
     }
@@ -377,17 +383,17 @@ impl Archiver {
     /// Returns a segment's next step and the newest list that it knows, or `None` if the segment cannot archive now.
     fn next(&self, id: SegmentId) -> Option<(ArchiveStep, Option<ListSummary>)> {
         let now = self.now();
-        let mut duties = self.duties.borrow_mut();
-        let duty = duties.entry(id).or_insert_with(|| ArchiveSchedule::new(self.node.identity.node));
-        let backlog = self.backlog(id, duty)?;
-        let next = duty.next(now, &backlog);
-        if let Some(known) = duty.known() {
-            METRICS.archived(id, known.archived, duty.lag(now));
+        let mut schedules = self.schedules.borrow_mut();
+        let schedule = schedules.entry(id).or_insert_with(|| ArchiveSchedule::new(self.node.identity.node));
+        let backlog = self.backlog(id, schedule)?;
+        let next = schedule.next(now, &backlog);
+        if let Some(known) = schedule.known() {
+            METRICS.archived(id, known.archived, schedule.lag(now));
         }
         // Segments other than the keeper rarely read the list, so they do not know the real backlog.
-        let is_responsible = duty.is_keeper() || duty.known().is_none();
-        self.report().set_unarchived(id, duty.unarchived_since().filter(|_| is_responsible));
-        if next == ArchiveStep::Idle && !duty.is_failing() {
+        let is_responsible = schedule.is_keeper() || schedule.known().is_none();
+        self.report().set_unarchived(id, schedule.unarchived_since().filter(|_| is_responsible));
+        if next == ArchiveStep::Idle && !schedule.is_failing() {
             self.report().set_failing(Some(id), now, None);
         }
         if !is_responsible {
@@ -398,27 +404,27 @@ impl Archiver {
                 peers.refresh();
             }
         }
-        Some((next, duty.known()))
+        Some((next, schedule.known()))
     }
 
     /// Whether the group's known keeper is down or has left the group.
-    fn is_keeper_gone(&self, id: SegmentId, duty: &ArchiveSchedule) -> bool {
-        let known = self.peers.as_ref().zip(duty.known());
+    fn is_keeper_gone(&self, id: SegmentId, schedule: &ArchiveSchedule) -> bool {
+        let known = self.peers.as_ref().zip(schedule.known());
         known.is_some_and(|(peers, known)| peers.is_gone(id, known.keeper))
     }
 
-    fn backlog(&self, id: SegmentId, duty: &ArchiveSchedule) -> Option<Backlog> {
+    fn backlog(&self, id: SegmentId, schedule: &ArchiveSchedule) -> Option<Backlog> {
         let store = self.node.store();
         let segment = &store.segments().get(&id)?.segment;
         let log_start = segment.chain().log_start();
-        let after = duty.known().map_or(log_start, |known| known.archived);
+        let after = schedule.known().map_or(log_start, |known| known.archived);
         let is_whole = segment.has_current_truncations()
             && segment.copy_in_progress().is_none()
             && archivable_lsn(segment) >= after;
         if !segment.kind().is_full() || !is_whole {
             return None;
         }
-        let (enough, mut bytes) = (if duty.is_keeper() { RUN_BYTES } else { SMALL_BACKLOG_BYTES }, 0);
+        let (enough, mut bytes) = (if schedule.is_keeper() { RUN_BYTES } else { SMALL_BACKLOG_BYTES }, 0);
         for batch in archivable(segment, after) {
             bytes += u64::from(batch.len);
             if bytes >= enough {
@@ -428,7 +434,7 @@ impl Archiver {
         let first = self.node.log.hot.borrow().first_file();
         let is_pressed = self.node.log.hold.holds_much_log(first, &self.node.context.options);
         let is_wanted = self.node.log.hold.is_wanted(id);
-        let is_keeper_gone = self.is_keeper_gone(id, duty);
+        let is_keeper_gone = self.is_keeper_gone(id, schedule);
         Some(Backlog {
             log_start,
             bytes,
@@ -451,18 +457,19 @@ impl Archiver {
             let Some(audited) = self.audit(id, &mut 0).await? else { return Ok(None) };
             known = audited;
         }
-        self.clerk
-            .run_job(move |desk| Box::pin(async move { desk.ensure_encryption(id.volume).await }))
+        self.worker
+            .run_job(move |writer| Box::pin(async move { writer.ensure_encryption(id.volume).await }))
             .await?;
         let log = self.read_log(id, known.archived, Lsn::MAX).await?;
         let log_bytes = log.bytes();
-        let busy = self.clerk.run_job(move |desk| Box::pin(async move { desk.begin(id, &log) })).await?;
+        let busy = self.worker.run_job(move |writer| Box::pin(async move { writer.begin(id, &log) })).await?;
         self.add_images(id, &busy, false).await?;
         let swept = self.sweep(id, &known, log_bytes).await?;
         if log_bytes == 0 && swept.is_none() {
             return Err(HistoryError::Stuck);
         }
-        let finish = self.clerk.run_job(move |desk| Box::pin(async move { desk.finish(id, swept).await }));
+        let finish =
+            self.worker.run_job(move |writer| Box::pin(async move { writer.finish(id, swept).await }));
         let (made, bytes) = finish.await?;
         METRICS.archive_written.inc_by(bytes);
         let Some(made) = made else { return Ok(None) };
@@ -475,8 +482,8 @@ impl Archiver {
         if id.pg == PgId(0) {
             self.follow_volume_chain(id).await?;
         }
-        self.clerk
-            .run_job(move |desk| Box::pin(async move { desk.run_maintenance(id, is_hurried).await }))
+        self.worker
+            .run_job(move |writer| Box::pin(async move { writer.run_maintenance(id, is_hurried).await }))
             .await
     }
 }

@@ -70,15 +70,16 @@ impl Copies {
     fn keep_encrypted(&self, node: &Rc<Node>, keys: &[u8]) {
         let archive: Rc<dyn Archive> = Rc::new(with_keys(&self.archive, keys));
         let of = (IDENTITY.cluster, node.identity.node);
-        let desk = ArchiveWriter::new(
+        let archive_writer = ArchiveWriter::new(
             of,
             Box::new(move || Ok(archive.clone())),
             Box::new(|| 0),
             node.identity.node.0,
         );
-        let desk = desk.with_encryption_lookup(Box::new(|_| Box::pin(std::future::ready(Ok(true)))));
-        let clerk = ArchiveWorker::start_on_node_thread(&*node.context.host, Rc::new(desk));
-        Archiver::start(node, clerk, Options::holding(1 << 30));
+        let archive_writer =
+            archive_writer.with_encryption_lookup(Box::new(|_| Box::pin(std::future::ready(Ok(true)))));
+        let worker = ArchiveWorker::start_on_node_thread(&*node.context.host, Rc::new(archive_writer));
+        Archiver::start(node, worker, Options::holding(1 << 30));
     }
 
     /// Starts archiving with marker checks and audits, as in production.
@@ -89,17 +90,17 @@ impl Copies {
     /// Like `keep_audited`. `resumes` says that the node used the archive before a restart.
     fn start_audited(&self, node: &Rc<Node>, resumes: bool) {
         let archive: Rc<dyn Archive> = self.archive.clone();
-        let desk = ArchiveWriter::new(
+        let archive_writer = ArchiveWriter::new(
             (IDENTITY.cluster, node.identity.node),
             Box::new(move || Ok(archive.clone())),
             Box::new(|| 100),
             1,
         );
-        let clerk = ArchiveWorker::start_on_node_thread(
+        let worker = ArchiveWorker::start_on_node_thread(
             &*node.context.host,
-            Rc::new(desk.with_identity(Identity::default())),
+            Rc::new(archive_writer.with_identity(Identity::default())),
         );
-        Archiver::start(node, clerk, Options { audits: true, resumes, ..Options::holding(1 << 30) });
+        Archiver::start(node, worker, Options { audits: true, resumes, ..Options::holding(1 << 30) });
     }
 
     /// Waits until every page can again be restored as of the durable LSN, and returns the list.
@@ -170,13 +171,13 @@ fn archive_writer_of(archive: &Rc<MemoryArchive>) -> ArchiveWriter {
         origin: None,
     };
     let opened: Rc<dyn Archive> = archive.clone();
-    let desk = ArchiveWriter::new(
+    let archive_writer = ArchiveWriter::new(
         (GROUP.cluster, NodeId(1)),
         Box::new(move || Ok(opened.clone())),
         Box::new(|| 0),
         1,
     );
-    desk.with_describer(Box::new(move |_| Box::pin(std::future::ready(Some(about.clone().into())))))
+    archive_writer.with_describer(Box::new(move |_| Box::pin(std::future::ready(Some(about.clone().into())))))
 }
 
 /// The archive as a process with these keys sees it.
@@ -240,22 +241,22 @@ fn the_list_of_group_0_says_how_far_the_volume_is_whole() {
     block_on(async {
         let (archive, segment) = (Rc::new(MemoryArchive::new()), SegmentId { pg: PgId(0), ..SEGMENT });
         let (group, mut writer) = (Group { segment, ..GROUP }, Writer::of(segment, 1));
-        let desk = archive_writer_of(&archive);
+        let archive_writer = archive_writer_of(&archive);
         let listed =
             async || read_newest::<RunList>(&*archive, &group).await.expect("readable").expect("a list");
-        desk.claim(segment, 0, Lsn::ZERO).await.expect("claimed");
+        archive_writer.claim(segment, 0, Lsn::ZERO).await.expect("claimed");
         for _ in 0..3 {
             let batch = writer.batch(&[(1, 1), (2, 2)]);
-            desk.begin(segment, &RunLog { batches: vec![(batch, writer.last)] }).expect("begun");
-            desk.finish(segment, None).await.expect("stored");
+            archive_writer.begin(segment, &RunLog { batches: vec![(batch, writer.last)] }).expect("begun");
+            archive_writer.finish(segment, None).await.expect("stored");
             assert_eq!(listed().await.document.whole, Some(writer.last), "no other group was written");
         }
         // Simulate a keeper that did not record how far the whole volume is archived (`RunList::whole`).
         let NewestVersion { number, document } = listed().await;
         let silent = RunList { whole: None, ..document };
         assert_eq!(publish(&*archive, &group, number + 1, &silent).await, Ok(true));
-        desk.newest(segment).await.expect("read");
-        desk.follow_volume_chain(segment, &Default::default()).await.expect("followed");
+        archive_writer.newest(segment).await.expect("read");
+        archive_writer.follow_volume_chain(segment, &Default::default()).await.expect("followed");
         assert_eq!(listed().await.document.whole, Some(writer.last));
     });
 }
@@ -265,27 +266,27 @@ fn a_gap_in_a_group_that_is_seldom_written_takes_no_point_from_before() {
     block_on(async {
         let archive = Rc::new(MemoryArchive::new());
         let [first, second, third] = [0, 1, 2].map(|pg| SegmentId { pg: PgId(pg), ..SEGMENT });
-        let (desk, of, mut writer) =
+        let (archive_writer, of, mut writer) =
             (archive_writer_of(&archive), (GROUP.cluster, first.volume), Writer::of(first, 1));
-        desk.claim(first, 0, Lsn::ZERO).await.expect("claimed");
+        archive_writer.claim(first, 0, Lsn::ZERO).await.expect("claimed");
         let mut points = Vec::new();
         for _ in 0..3 {
             let batch = writer.batch(&[(1, 1), (2, 2)]);
-            desk.begin(first, &RunLog { batches: vec![(batch, writer.last)] }).expect("begun");
-            desk.finish(first, None).await.expect("stored");
+            archive_writer.begin(first, &RunLog { batches: vec![(batch, writer.last)] }).expect("begun");
+            archive_writer.finish(first, None).await.expect("stored");
             points.push(writer.last);
         }
-        desk.follow_volume_chain(first, &Default::default()).await.expect("described");
+        archive_writer.follow_volume_chain(first, &Default::default()).await.expect("described");
         let can_be_had = async || {
             let history = VolumeHistory::open(&*archive, of).await.expect("it is there");
             points.iter().map(|point| history.check_restorable(*point).is_ok()).collect::<Vec<_>>()
         };
         let lost = Lsn(writer.last.0 + 1000);
-        desk.claim(second, 0, lost).await.expect("claimed");
+        archive_writer.claim(second, 0, lost).await.expect("claimed");
         assert_eq!(can_be_had().await, [true; 3], "the chain shows that the group had no record");
         // After that gap, the volume's record links no longer show how long the next group was idle.
         retention::create_retention_mark(&*archive, of, points[1], 1, "a branch").await.expect("marked");
-        desk.claim(third, 0, lost).await.expect("claimed");
+        archive_writer.claim(third, 0, lost).await.expect("claimed");
         assert_eq!(can_be_had().await, [true, true, false]);
     });
 }
@@ -354,9 +355,10 @@ fn a_folder_is_written_by_a_thread_of_its_own() {
         let folder = tempfile::tempdir().expect("a folder");
         let address = folder.path().to_str().expect("UTF-8").to_owned();
         let of = (IDENTITY.cluster, copies.nodes[0].identity.node);
-        let desk = move || ArchiveWriter::new(of, super::opener(address), Box::new(super::unix_time), 7);
-        let clerk = ArchiveWorker::start(desk).expect("a thread");
-        Archiver::start(&copies.nodes[0], clerk, Options::holding(1 << 30));
+        let archive_writer =
+            move || ArchiveWriter::new(of, super::opener(address), Box::new(super::unix_time), 7);
+        let worker = ArchiveWorker::start(archive_writer).expect("a thread");
+        Archiver::start(&copies.nodes[0], worker, Options::holding(1 << 30));
         let archive = StoredArchive::open_folder(folder.path()).expect("a folder");
         let deadline = Instant::now() + Duration::from_secs(30);
         let list = loop {
@@ -467,18 +469,18 @@ fn a_group_whose_folder_is_lost_is_not_taken_for_idle() {
     block_on(async {
         let archive = Rc::new(MemoryArchive::new());
         let [first, second] = [0, 1].map(|pg| SegmentId { pg: PgId(pg), ..SEGMENT });
-        let (desk, of, mut writer) =
+        let (archive_writer, of, mut writer) =
             (archive_writer_of(&archive), (GROUP.cluster, first.volume), Writer::of(first, 1));
-        desk.claim(first, 0, Lsn::ZERO).await.expect("claimed");
+        archive_writer.claim(first, 0, Lsn::ZERO).await.expect("claimed");
         let batch = writer.batch(&[(1, 1), (2, 2)]);
         let marked = writer.last;
         let batches = vec![(batch, marked), (writer.batch(&[(1, 3)]), writer.last)];
-        desk.begin(first, &RunLog { batches }).expect("begun");
-        desk.finish(first, None).await.expect("stored");
-        desk.follow_volume_chain(first, &Default::default()).await.expect("described");
+        archive_writer.begin(first, &RunLog { batches }).expect("begun");
+        archive_writer.finish(first, None).await.expect("stored");
+        archive_writer.follow_volume_chain(first, &Default::default()).await.expect("described");
         retention::create_retention_mark(&*archive, of, marked, 1, "a branch").await.expect("marked");
         // The second group has freed log below the point up to which the whole volume was archived.
-        desk.claim(second, 0, marked.advance(1)).await.expect("claimed");
+        archive_writer.claim(second, 0, marked.advance(1)).await.expect("claimed");
         let history = VolumeHistory::open(&*archive, of).await.expect("it is there");
         assert!(history.check_restorable(marked).is_err());
     });
@@ -490,17 +492,19 @@ fn the_keeper_of_group_0_records_the_groups_so_that_a_lost_folder_is_noticed() {
         block_on(async {
             let archive = Rc::new(MemoryArchive::new());
             let segments = [0, 1].map(|pg| SegmentId { pg: PgId(pg), ..SEGMENT });
-            let (desk, of, mut last) =
+            let (archive_writer, of, mut last) =
                 (archive_writer_of(&archive), (GROUP.cluster, SEGMENT.volume), Lsn::ZERO);
             for segment in segments {
                 let mut writer = Writer::of(segment, 1);
-                desk.claim(segment, 0, Lsn::ZERO).await.expect("claimed");
+                archive_writer.claim(segment, 0, Lsn::ZERO).await.expect("claimed");
                 let batch = writer.batch(&[(1, 1), (2, 2)]);
-                desk.begin(segment, &RunLog { batches: vec![(batch, writer.last)] }).expect("begun");
-                desk.finish(segment, None).await.expect("stored");
+                archive_writer
+                    .begin(segment, &RunLog { batches: vec![(batch, writer.last)] })
+                    .expect("begun");
+                archive_writer.finish(segment, None).await.expect("stored");
                 last = writer.last;
             }
-            desk.follow_volume_chain(segments[0], &Default::default()).await.expect("recorded");
+            archive_writer.follow_volume_chain(segments[0], &Default::default()).await.expect("recorded");
             retention::create_retention_mark(&*archive, of, last, 1, "a branch").await.expect("marked");
             let check = async || VolumeHistory::open(&*archive, of).await?.check_restorable(last);
             assert_eq!(check().await, Ok(()));
@@ -511,7 +515,7 @@ fn the_keeper_of_group_0_records_the_groups_so_that_a_lost_folder_is_noticed() {
             let error = check().await.expect_err("lost").to_string();
             assert!(error.contains(&lost.folder()), "{error}");
             // A node that has freed the log must not record the lost range as idle.
-            desk.claim(lost.segment, 0, last.advance(1000)).await.expect("claimed");
+            archive_writer.claim(lost.segment, 0, last.advance(1000)).await.expect("claimed");
             assert!(check().await.is_err());
         });
     }

@@ -25,8 +25,8 @@ impl Archiver {
     pub(super) async fn follow_volume_chain(&self, first: SegmentId) -> Result<(), HistoryError> {
         let mut last = self.local_last_lsns(first.volume);
         self.add_remote_last_lsns(first.volume, &mut last).await;
-        self.clerk
-            .run_job(move |desk| Box::pin(async move { desk.follow_volume_chain(first, &last).await }))
+        self.worker
+            .run_job(move |writer| Box::pin(async move { writer.follow_volume_chain(first, &last).await }))
             .await
     }
 
@@ -34,17 +34,19 @@ impl Archiver {
     /// unarchived log.
     pub(super) async fn follow_idle_volumes(&self) {
         let idle: Vec<SegmentId> = self
-            .duties
+            .schedules
             .borrow()
             .iter()
-            .filter(|(id, duty)| id.pg == PgId(0) && duty.is_keeper() && duty.unarchived_since().is_none())
+            .filter(|(id, schedule)| {
+                id.pg == PgId(0) && schedule.is_keeper() && schedule.unarchived_since().is_none()
+            })
             .map(|(id, _)| *id)
             .collect();
         for id in idle {
             let last = self.local_last_lsns(id.volume);
             let is_due = self
-                .clerk
-                .run_job(move |desk| Box::pin(async move { Ok(desk.has_chain_to_follow(id, &last)) }));
+                .worker
+                .run_job(move |writer| Box::pin(async move { Ok(writer.has_chain_to_follow(id, &last)) }));
             if matches!(is_due.await, Ok(true)) {
                 let followed = async {
                     self.follow_volume_chain(id).await?;

@@ -24,9 +24,9 @@ const STUCK: Duration = Duration::from_secs(2);
 
 /// How long an opening waits for all copies to report which truncation ranges no longer cover any of their log.
 const OBSOLETE_TIMEOUT: Duration = Duration::from_millis(100);
-/// [`OBSOLETE_TIMEOUT`] is multiplied by `1 + groups / GROUPS_PER_TIMEOUT`, so that large volumes get more
+/// [`OBSOLETE_TIMEOUT`] is multiplied by `1 + groups / GROUPS_PER_OBSOLETE_TIMEOUT`, so that large volumes get more
 /// time.
-const GROUPS_PER_TIMEOUT: usize = 3000;
+const GROUPS_PER_OBSOLETE_TIMEOUT: usize = 3000;
 
 type Events = mpsc::UnboundedSender<Event>;
 
@@ -221,7 +221,7 @@ impl Driver {
 
     /// Returns how long to wait for all copies to report their obsolete truncation ranges.
     fn obsolete_timeout(&self) -> Duration {
-        OBSOLETE_TIMEOUT * (1 + self.core.borrow().groups.len() / GROUPS_PER_TIMEOUT) as u32
+        OBSOLETE_TIMEOUT * (1 + self.core.borrow().groups.len() / GROUPS_PER_OBSOLETE_TIMEOUT) as u32
     }
 
     /// Reports the truncation ranges that each segment no longer needs. It reports none if the node does not respond or is too
