@@ -47,6 +47,12 @@ impl ContiguousChain {
         ContiguousChain { last: point, point }
     }
 
+    /// Returns the LSN of the chain's last record, which need not be a consistency point.
+    #[must_use]
+    pub fn last_lsn(&self) -> Lsn {
+        self.last
+    }
+
     /// Extends the chain by a record. Returns false and changes nothing if the record does not follow the last one.
     pub fn extend(&mut self, links: &RecordLinks) -> bool {
         let follows = links.prev_volume == self.last;

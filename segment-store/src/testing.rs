@@ -74,6 +74,11 @@ impl Writer {
 
     /// Builds a batch with one record per change. Each change is a page number and a byte that identifies it.
     pub(crate) fn batch(&mut self, changes: &[(u64, u8)]) -> Bytes {
+        self.batch_of_records(changes, true)
+    }
+
+    /// Like [`Writer::batch`]. Unless `is_cpl` is set, the records belong to a mini-transaction that a later batch ends.
+    pub(crate) fn batch_of_records(&mut self, changes: &[(u64, u8)], is_cpl: bool) -> Bytes {
         let mut builder = BatchBuilder::new(self.segment, VolumeEpoch(self.epoch));
         let mut mtr = Mtr::new();
         let mut tails = BTreeMap::new();
@@ -87,8 +92,7 @@ impl Writer {
             let offset = 24 + usize::from(*mark) * 16;
             mtr.patch(at, Patch::Stamp { offset });
             mtr.patch(at, Patch::Set { offset: offset + 8, bytes: &[*mark; 8] });
-            let links =
-                RecordLinks { lsn: self.next, prev_volume: self.last, prev_pg: self.last, is_cpl: true };
+            let links = RecordLinks { lsn: self.next, prev_volume: self.last, prev_pg: self.last, is_cpl };
             let len = builder.push(links, &mtr.changes()[0]);
             self.last = self.next;
             self.next = self.next.advance(len as u64);

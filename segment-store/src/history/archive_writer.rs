@@ -141,8 +141,8 @@ struct Draft {
     builder: RunBuilder,
     /// The highest page LSN of the sweep's images.
     highest: Lsn,
-    /// The LSN up to which all groups of the volume are archived once this run is added ([`RunList::whole`]).
-    whole: Option<Lsn>,
+    /// The volume's record chain, followed through this run. Its consistency point becomes [`RunList::whole`].
+    chain: ContiguousChain,
 }
 
 /// Opens the archive.
@@ -160,6 +160,9 @@ pub(crate) struct ArchiveWriter {
     /// The newest run list of each group that this node archives.
     lists: RefCell<BTreeMap<SegmentId, NewestVersion<RunList>>>,
     draft: RefCell<Option<Draft>>,
+    /// For each group 0, the volume's record chain after the last run. A run may end inside a mini-transaction, so the chain can
+    /// reach beyond [`RunList::whole`]. Without it, the next run could be linked only by reading the previous one again.
+    chains: RefCell<BTreeMap<SegmentId, ContiguousChain>>,
     /// When each group's last sweep finished. `cleaned` records when its unreferenced objects were last deleted.
     swept: RefCell<BTreeMap<SegmentId, u64>>,
     cleaned: RefCell<BTreeMap<SegmentId, u64>>,
@@ -196,6 +199,7 @@ impl ArchiveWriter {
             archive: RefCell::default(),
             lists: RefCell::default(),
             draft: RefCell::default(),
+            chains: RefCell::default(),
             swept: RefCell::default(),
             cleaned: RefCell::default(),
             describe: None,
@@ -376,17 +380,18 @@ impl ArchiveWriter {
 
     /// Starts a run from a group's log. Returns the pages that have enough records to justify an image.
     pub(crate) fn begin(&self, segment: SegmentId, log: &RunLog) -> Result<Vec<PageId>, HistoryError> {
-        let ends = |newest: &NewestVersion<RunList>| (newest.document.archived, newest.document.whole);
-        let (from, whole) = self.lists.borrow().get(&segment).map(ends).ok_or(HistoryError::Superseded)?;
-        let mut chain = ContiguousChain::ending_at(whole.unwrap_or(Lsn::ZERO));
+        let ends = |newest: &NewestVersion<RunList>| {
+            (newest.document.archived, self.known_chain(segment, &newest.document))
+        };
+        let (from, mut chain) =
+            self.lists.borrow().get(&segment).map(ends).ok_or(HistoryError::Superseded)?;
         let mut builder = RunBuilder::new(self.group(segment), from);
         // As long as only group 0 is written, its record links show how far the whole volume is archived, so the other groups need
         // not be read.
         log.add_to(&mut builder, segment, |links| _ = chain.extend(links))?;
         let to = log.batches.last().map_or(from, |(_, last)| *last);
         let busy = builder.pages_needing_image(BUSY_BYTES);
-        let whole = Some(chain.point).filter(|point| *point > Lsn::ZERO);
-        self.draft.replace(Some(Draft { segment, to, builder, highest: Lsn::ZERO, whole }));
+        self.draft.replace(Some(Draft { segment, to, builder, highest: Lsn::ZERO, chain }));
         Ok(busy)
     }
 
@@ -413,7 +418,7 @@ impl ArchiveWriter {
         let (draft, newest) = (self.draft.take(), self.lists.borrow_mut().remove(&segment));
         let draft = draft.filter(|draft| draft.segment == segment).ok_or(HistoryError::Superseded)?;
         let NewestVersion { number, document: mut list } = newest.ok_or(HistoryError::Superseded)?;
-        let Draft { to, builder, highest, whole, .. } = draft;
+        let Draft { to, builder, highest, chain, .. } = draft;
         let from = builder.from();
         let pages = swept.as_ref().map_or(PageId(0)..PageId(0), |swept| swept.pages.clone());
         let (finished, bytes) = builder.finish(to, pages)?;
@@ -421,7 +426,7 @@ impl ArchiveWriter {
         let archive = self.archive().await?;
         create_uniquely_named(&*archive, &self.group(segment).object(&run.object), bytes).await?;
         list.push(run);
-        list.whole = whole;
+        list.whole = Some(chain.point).filter(|point| *point > Lsn::ZERO);
         if let Some(swept) = swept {
             if swept.is_complete {
                 self.swept.borrow_mut().insert(segment, (self.clock)());
@@ -429,7 +434,22 @@ impl ArchiveWriter {
             note_sweep(&mut list, (from, to), highest, &swept);
         }
         let known = self.publish(segment, NewestVersion { number: number + 1, document: list }).await?;
+        if known.is_some() && segment.pg == PgId(0) {
+            self.chains.borrow_mut().insert(segment, chain);
+        }
         Ok((known, finished.bytes))
+    }
+
+    /// Returns the part of the volume's record chain that is known to be archived, given the group's newest list.
+    fn known_chain(&self, segment: SegmentId, list: &RunList) -> ContiguousChain {
+        let whole = list.whole.unwrap_or(Lsn::ZERO);
+        let is_current = |chain: &ContiguousChain| chain.point == whole && chain.last_lsn() == list.archived;
+        self.chains
+            .borrow()
+            .get(&segment)
+            .copied()
+            .filter(is_current)
+            .unwrap_or(ContiguousChain::ending_at(whole))
     }
 
     /// Writes the volume's current name and description to the archive.
@@ -482,11 +502,11 @@ impl ArchiveWriter {
         Ok(is_recorded)
     }
 
-    /// Whether the volume-wide archived LSN ([`RunList::whole`]) may be able to advance: group 0 has archived
-    /// later log, or another group has written some.
+    /// Whether the volume has log beyond the known part of its record chain: archived log in group 0, or any log in another group.
     pub(super) fn has_chain_to_follow(&self, segment: SegmentId, last: &LastLsns) -> bool {
         self.lists.borrow().get(&segment).is_some_and(|NewestVersion { document: list, .. }| {
-            list.whole < Some(last.range(PgId(1)..).map(|(_, lsn)| *lsn).fold(list.archived, Lsn::max))
+            let newest = last.range(PgId(1)..).map(|(_, lsn)| *lsn).fold(list.archived, Lsn::max);
+            list.whole.is_none() || self.known_chain(segment, list).last_lsn() < newest
         })
     }
 

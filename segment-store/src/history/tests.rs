@@ -262,6 +262,24 @@ fn the_list_of_group_0_says_how_far_the_volume_is_whole() {
 }
 
 #[test]
+fn a_run_that_ends_inside_a_mini_transaction_is_not_read_back() {
+    block_on(async {
+        let (archive, segment) = (Rc::new(MemoryArchive::new()), SegmentId { pg: PgId(0), ..SEGMENT });
+        let (archive_writer, mut writer) = (archive_writer_of(&archive), Writer::of(segment, 1));
+        archive_writer.claim(segment, 0, Lsn::ZERO).await.expect("claimed");
+        let mut whole = None;
+        for is_cpl in [true, false, false, true, false, true] {
+            let batch = writer.batch_of_records(&[(1, 1)], is_cpl);
+            archive_writer.begin(segment, &RunLog { batches: vec![(batch, writer.last)] }).expect("begun");
+            archive_writer.finish(segment, None).await.expect("stored");
+            whole = if is_cpl { Some(writer.last) } else { whole };
+            assert_eq!(archive_writer.own_list(segment).expect("a list").document.whole, whole);
+            assert!(!archive_writer.has_chain_to_follow(segment, &Default::default()));
+        }
+    });
+}
+
+#[test]
 fn a_gap_in_a_group_that_is_seldom_written_takes_no_point_from_before() {
     block_on(async {
         let archive = Rc::new(MemoryArchive::new());

@@ -84,9 +84,12 @@ pub(super) async fn catch_up<'a>(
             let end = settle(&nodes, volume, &states).await;
             goal = goal.map(|goal| end.map_or(goal, |end| end.min(goal)));
         }
-        // Following the record chain reads archive runs, so skip it while the segments' SCLs show that some
-        // group is not fully archived.
-        let lacks = |goal: Lsn| unarchived().any(|state| state.scl <= goal.min(told));
+        // Following the record chain reads archive runs, so skip it while no group has reached the goal, or while
+        // the segments' SCLs show that some group is not fully archived.
+        let lacks = |goal: Lsn| {
+            volume.pgs.iter().all(|pg| archived_of(pg.pg) < goal)
+                || unarchived().any(|state| state.scl <= goal.min(told))
+        };
         let archived = match &history {
             Some(history) if goal.is_some_and(|goal| !lacks(goal)) => history.newest_point().await?,
             _ => begins,
