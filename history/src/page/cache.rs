@@ -77,8 +77,24 @@ impl ChunkCache {
         ChunkCache { span, packed: RefCell::default(), unpacked: RefCell::default() }
     }
 
-    /// Returns the entries of one chunk. `runs` is the number of runs that the caller may read in turn.
-    /// Readahead is limited so that one read from each of them fits in the cache.
+    /// Returns the compressed bytes of one chunk. A reader of consecutive pages may alternate among `runs` runs, so the read size
+    /// is limited such that one read from each of them fits in the cache.
+    pub(super) async fn compressed(
+        &self,
+        archive: &dyn Archive,
+        run: &Run,
+        chunk: usize,
+        runs: usize,
+    ) -> Result<Bytes, ReadError> {
+        let chunks =
+            run.aligned_chunk_range(chunk, self.span.min(PACKED_BYTES / 4 / runs.max(1) as u64).max(1));
+        let (place, own) = (run.byte_range(chunks.clone()), run.byte_range(chunk..chunk + 1));
+        let slot = self.packed.borrow_mut().slot(key(run, chunks), place.end - place.start, PACKED_BYTES);
+        let packed = get_or_load(&slot, async { archive.read(run.object(), place.clone()).await }).await?;
+        Ok(packed.slice((own.start - place.start) as usize..(own.end - place.start) as usize))
+    }
+
+    /// Returns the entries of one chunk. `runs` is as for [`ChunkCache::compressed`].
     pub(super) async fn entries(
         &self,
         archive: &dyn Archive,
@@ -86,19 +102,15 @@ impl ChunkCache {
         chunk: usize,
         runs: impl FnOnce() -> usize,
     ) -> Result<Rc<[Entry]>, ReadError> {
-        let key = |chunks: &Range<usize>| (run.object().to_owned(), chunks.start, chunks.end);
-        let one = chunk..chunk + 1;
         let unpack = async {
-            let chunks =
-                run.aligned_chunk_range(chunk, self.span.min(PACKED_BYTES / 4 / runs().max(1) as u64).max(1));
-            let (place, own) = (run.byte_range(chunks.clone()), run.byte_range(one.clone()));
-            let slot = self.packed.borrow_mut().slot(key(&chunks), place.end - place.start, PACKED_BYTES);
-            let packed =
-                get_or_load(&slot, async { archive.read(run.object(), place.clone()).await }).await?;
-            let packed = packed.slice((own.start - place.start) as usize..(own.end - place.start) as usize);
-            Ok(run.decode(one.clone(), &packed)?.into())
+            let packed = self.compressed(archive, run, chunk, runs()).await?;
+            Ok(run.decode(chunk..chunk + 1, &packed)?.into())
         };
-        let slot = self.unpacked.borrow_mut().slot(key(&one), 1, UNPACKED_CHUNKS);
+        let slot = self.unpacked.borrow_mut().slot(key(run, chunk..chunk + 1), 1, UNPACKED_CHUNKS);
         get_or_load(&slot, unpack).await
     }
+}
+
+fn key(run: &Run, chunks: Range<usize>) -> Key {
+    (run.object().to_owned(), chunks.start, chunks.end)
 }

@@ -34,8 +34,10 @@ use crate::list::{RunInfo, RunList};
 use crate::name::Group;
 use crate::run::{ReadError, Run, RunId};
 
-/// The maximum number of runs opened concurrently while searching backwards for a page.
-const AHEAD: usize = 16;
+/// The maximum number of runs read concurrently while searching backwards for a page.
+const PREFETCH_RUNS: usize = 32;
+/// A search prefetches chunks once it has found records, but no base, in this many runs. Most pages need fewer.
+const PREFETCH_AFTER_RUNS: usize = 3;
 /// The maximum number of chunks read per request while searching a run for an image: about 1 MiB.
 const CHUNKS: usize = 16;
 /// The number of consecutive pages (16 MiB) that count as nearby when the readahead size is chosen.
@@ -143,9 +145,17 @@ impl<'a> GroupHistory<'a> {
     pub async fn page(&self, page: PageId, point: Lsn, last: Lsn) -> Result<PastPage, PageHistoryError> {
         let runs = self.runs_at(page, point, last)?;
         let mut chain = PageChain::new(page, point);
+        let (mut runs_with_page, mut prefetched_from) = (0, runs.end);
         for at in runs.clone().rev() {
-            self.open_from(at, runs.clone()).await;
-            self.follow(&mut chain, at, page, point).await?;
+            let window = (at + 1).saturating_sub(PREFETCH_RUNS).max(runs.start)..at + 1;
+            if runs_with_page >= PREFETCH_AFTER_RUNS && at < prefetched_from {
+                prefetched_from = window.start;
+                join_all(window.map(|at| self.prefetch_chunk(at, page, point))).await;
+            } else if at + 1 < runs.end && !self.open.borrow().contains_key(&self.list.runs[at].object) {
+                // Errors are ignored here: a run that is needed is opened again and reports its error then.
+                join_all(window.map(|at| self.run(at))).await;
+            }
+            runs_with_page += usize::from(self.follow(&mut chain, at, page, point).await?);
             if chain.has_base() {
                 return self.build(chain, page, point, at).map(PastPage::Whole);
             }
@@ -241,14 +251,15 @@ impl<'a> GroupHistory<'a> {
         }
     }
 
-    /// Adds the page's entries in run `at` to `chain`, going backwards from `point` until it finds an image.
+    /// Adds the page's entries in run `at` to `chain`, going backwards from `point` until it finds an image. Returns whether the
+    /// run had to be read.
     async fn follow(
         &self,
         chain: &mut PageChain,
         at: usize,
         page: PageId,
         point: Lsn,
-    ) -> Result<(), PageHistoryError> {
+    ) -> Result<bool, PageHistoryError> {
         let run = self.run(at).await.map_err(|source| PageHistoryError::Read { page, point, source })?;
         let (chunks, mut span) = (run.chunks_for_page(page, point), 1);
         let mut end = chunks.end;
@@ -264,7 +275,7 @@ impl<'a> GroupHistory<'a> {
             chain.add_older_entries(&entries).map_err(broken)?;
             (end, span) = (start, (span * 2).min(CHUNKS));
         }
-        Ok(())
+        Ok(!chunks.is_empty())
     }
 
     /// Estimates how many runs a scan of the pages near `page` will read, which limits the readahead per run.
@@ -306,13 +317,12 @@ impl<'a> GroupHistory<'a> {
         Ok(run)
     }
 
-    /// If run `at` is not open yet, opens it and concurrently prefetches some earlier runs. The further back the search has gone,
-    /// the more runs are prefetched. Errors are ignored here: a run that is needed is opened again and reports its error then.
-    async fn open_from(&self, at: usize, runs: Range<usize>) {
-        if !self.open.borrow().contains_key(&self.list.runs[at].object) {
-            let ahead = (runs.end - at).min(AHEAD);
-            join_all((at.saturating_sub(ahead - 1).max(runs.start)..=at).map(|at| self.run(at))).await;
-        }
+    /// Opens run `at` and caches the chunk with the page's last entry up to `point`. Returns `None` if there is no such chunk or no
+    /// cache, and after an error, which the search reports if it needs the chunk.
+    async fn prefetch_chunk(&self, at: usize, page: PageId, point: Lsn) -> Option<()> {
+        let run = self.run(at).await.ok()?;
+        let (cache, chunk) = (self.cache.as_ref()?, run.chunks_for_page(page, point).next_back()?);
+        cache.compressed(self.archive, &run, chunk, self.runs_near(&run, page)).await.ok().map(drop)
     }
 }
 

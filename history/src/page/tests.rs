@@ -288,3 +288,38 @@ fn a_reader_of_all_pages_gets_many_with_one_request() {
     }
     assert!(reads.get() <= 6, "{} requests", reads.get());
 }
+
+#[test]
+fn a_page_with_records_in_every_run_takes_few_round_trips() {
+    use std::cell::Cell;
+    use std::task::{Context, Poll, Waker};
+
+    let (mut volume, mut random, archive) = (Volume::new(), Random(5), MemoryArchive::new());
+    let (mut list, mut point) = (RunList::empty(NodeId(1), Lsn::ZERO), Lsn::ZERO);
+    for _ in 0..30 {
+        let to = volume.write(&mut random, &[1]);
+        block_on(archive_run(&archive, &mut list, &volume, (point, to), &[]));
+        point = to;
+    }
+    // Each request is answered in the round after the one in which it was sent.
+    let round = Rc::new(Cell::new(0));
+    let clock = round.clone();
+    archive.set_faults(move |_| {
+        let (clock, sent) = (clock.clone(), clock.get());
+        Some(Fault::Slow(Box::pin(std::future::poll_fn(move |cx| {
+            cx.waker().wake_by_ref();
+            if clock.get() > sent { Poll::Ready(()) } else { Poll::Pending }
+        }))))
+    });
+    let mut history = GroupHistory::new(&archive, group(), list, LogOrigin::Empty);
+    history.use_cache(Rc::new(ChunkCache::new(2 << 20)));
+    let mut read = Box::pin(history.page(PageId(1), point, point));
+    let found = loop {
+        match read.as_mut().poll(&mut Context::from_waker(Waker::noop())) {
+            Poll::Ready(found) => break found.expect("readable"),
+            Poll::Pending => round.set(round.get() + 1),
+        }
+    };
+    assert!(matches!(found, PastPage::Whole(found) if found == volume.page(PageId(1), point)));
+    assert_eq!(round.get(), 6, "two round trips to open runs, three for single chunks, and one for the rest");
+}
