@@ -25,6 +25,7 @@ const POINTS_MAX: usize = 16;
 
 /// The seconds from the Unix epoch (1970) to PostgreSQL's epoch (2000).
 pub(crate) const EPOCH: i64 = 946_684_800;
+const WARNING: &str = "01000";
 const IO_ERROR: &str = "58030";
 const INSUFFICIENT_RESOURCES: &str = "53000";
 
@@ -56,19 +57,20 @@ impl TimeTravel {
         })
     }
 
-    /// Returns the database as of `micros` (Unix time in microseconds).
-    pub(crate) async fn at(&self, micros: u64) -> SqlResult<Arc<Database>> {
+    /// Returns the database as of `micros` (Unix time in microseconds), and a warning if only an earlier state is known.
+    pub(crate) async fn at(&self, micros: u64) -> SqlResult<(Arc<Database>, Option<SqlError>)> {
         let Some(archive) = &self.archive else {
             return Err(SqlError::unsupported("sextant.as_of on this engine").hint(
                 "Set `archive` in the engine's configuration to the archive that the storage nodes use.",
             ));
         };
         let found = point_at(archive.clone(), self.meta.clone(), (self.of, self.name.clone()), micros).await;
-        let HistoryPoint { archive, of, about, lsn, .. } = found.map_err(unseen)?;
+        let HistoryPoint { archive, of, about, lsn, time } = found.map_err(point_error)?;
+        let warning = (time != Some(micros)).then(|| earlier_state_warning(time));
         let mut open = self.open.lock().await;
         open.retain(|_, database| database.strong_count() > 0);
         if let Some(known) = open.get(&(of, lsn)).and_then(Weak::upgrade) {
-            return Ok(known);
+            return Ok((known, warning));
         }
         if open.len() >= POINTS_MAX {
             let message =
@@ -82,12 +84,21 @@ impl TimeTravel {
         let pool = BufferPool::new(store, self.cache_bytes).map_err(TxnError::from)?;
         let database = Database::open_replica(pool, self.temp_dir.clone(), lsn).await?;
         open.insert((of, lsn), Arc::downgrade(&database));
-        Ok(database)
+        Ok((database, warning))
     }
 }
 
-fn unseen(error: PointError) -> SqlError {
+/// Returns the warning that the session sees the data as of `micros` instead of the requested time.
+fn earlier_state_warning(micros: Option<u64>) -> SqlError {
+    let shown = micros.map_or_else(|| "an earlier time".to_owned(), timestamp_text);
+    SqlError::new(WARNING, format!("the session sees the data as of {shown}, without any later commits")).detail(
+        "The volume did not exist yet at the requested time, or that time is after the last archived commit of a dropped volume.",
+    )
+}
+
+fn point_error(error: PointError) -> SqlError {
     let message = "cannot read the database as of the requested time";
+    let time = |second: u32| timestamp_text(u64::from(second) * 1_000_000);
     match error {
         PointError::Future { .. } => {
             SqlError::new(sqlstate::INVALID_PARAMETER_VALUE, message).detail("That time is in the future.")
@@ -101,8 +112,8 @@ fn unseen(error: PointError) -> SqlError {
     }
 }
 
-/// Formats a Unix time in seconds as a UTC timestamp.
-fn time(second: u32) -> String {
-    let at = Datum::TimestampTz((i64::from(second) - EPOCH) * 1_000_000);
+/// Formats a Unix time in microseconds as a UTC timestamp.
+fn timestamp_text(micros: u64) -> String {
+    let at = Datum::TimestampTz(micros as i64 - EPOCH * 1_000_000);
     to_text(&at, SqlType::TIMESTAMPTZ, &FormatContext::default())
 }

@@ -414,14 +414,8 @@ async fn undo(
         if !yes {
             return Err(BranchError::NotConfirmed { name: name.to_owned() });
         }
-        // An undo needs no archive. If none is specified, use the one recorded in the rewound volume's origin.
-        let origins =
-            [source::find(view, name)?, left].into_iter().filter_map(|volume| volume.origin.as_ref());
-        let used = origins
-            .filter(|origin| origin.cluster == view.cluster)
-            .map(|origin| origin.archive.clone())
-            .next();
-        let place = how.place_or(used).await.inspect_err(|error| {
+        // An undo needs no archive, so it goes on if the archive cannot be opened.
+        let place = how.place_or(source::archive_of_branches(view)).await.inspect_err(|error| {
             eprintln!("sextant: this command cannot record the new volume names in the archive, so storage nodes will do it: {error}");
         });
         replace(client, place.ok().as_ref(), name, &left.name).await?;

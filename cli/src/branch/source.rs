@@ -40,6 +40,13 @@ pub(crate) fn find<'v>(view: &'v ClusterView, text: &str) -> Result<&'v VolumeIn
     found.ok_or_else(|| MetaError::UnknownVolume { name: text.to_owned() })
 }
 
+/// Returns the archive from which this cluster last cloned, restored or rewound one of its own volumes.
+pub(crate) fn archive_of_branches(view: &ClusterView) -> Option<String> {
+    let origins = view.volumes.iter().filter_map(|volume| Some((volume.id, volume.origin.as_ref()?)));
+    let newest = origins.filter(|(_, origin)| origin.cluster == view.cluster).max_by_key(|(id, _)| *id);
+    newest.map(|(_, origin)| origin.archive.clone())
+}
+
 /// Returns a callback that reports on stderr, every few seconds, that the command is waiting for the archive.
 fn reporter() -> impl Fn(Duration, u64) {
     let reported = Cell::new(Duration::ZERO);

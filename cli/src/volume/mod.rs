@@ -11,9 +11,11 @@ use std::time::Duration;
 use clap::{Args, Subcommand};
 use sextant_meta::{ClusterView, MetaClient, MetaError, VolumeInfo};
 use sextant_redo::{NodeId, VolumeId};
+use sextant_volume::past::PointError;
 
 use crate::archive_key::ArchiveKeys;
-use crate::branch::pins;
+use crate::branch::source::{ArchiveLocation, archive_of_branches};
+use crate::branch::{BranchError, pins};
 use crate::inventory;
 use crate::status::StatusError;
 use crate::status::collect::fetch_segment_states;
@@ -70,6 +72,10 @@ pub(crate) struct Drop {
     /// Return once the volume is dropped, without waiting for storage nodes to free their copies
     #[arg(long)]
     no_wait: bool,
+    /// The storage nodes' archive. The command waits until it has the volume's last commits. Default: the archive of `sextant dev`,
+    /// or the one that this cluster's clones use
+    #[arg(long, value_name = "URL")]
+    archive: Option<String>,
     #[command(flatten)]
     keys: ArchiveKeys,
     #[command(flatten)]
@@ -110,7 +116,7 @@ pub(crate) async fn run(verb: Verb) -> Result<bool, DropError> {
 }
 
 async fn drop_volume(drop: Drop) -> Result<(), DropError> {
-    let Drop { name, yes, no_wait, keys, change } = drop;
+    let Drop { name, yes, no_wait, archive, keys, change } = drop;
     let (client, output) = (change.client()?, change.ask.output);
     let view = client.cluster().await.map_err(DropError::Meta)?;
     let Some(volume) = view.volumes.iter().find(|volume| volume.name == name) else {
@@ -121,11 +127,22 @@ async fn drop_volume(drop: Drop) -> Result<(), DropError> {
     if output == Output::Text {
         writeln!(std::io::stdout(), "{plan}")?;
     }
+    let archive = archive.or_else(|| change.ask.target.archive()).or_else(|| archive_of_branches(&view));
+    if archive.is_none() {
+        eprintln!(
+            "sextant: without --archive, a backup of this volume may lack the commits of the last minute"
+        );
+    }
     if change.dry_run {
         return show_end(&plan, output);
     }
     if !yes {
         return Err(DropError::NotConfirmed { name });
+    }
+    if let Some(address) = archive
+        && let Err(error) = archive_last_commits(&address, &keys, &view, volume).await
+    {
+        eprintln!("sextant: the backup of this volume may lack its last commits: {error}");
     }
     drop_it(&client, volume).await?;
     plan.state = State::Dropped;
@@ -138,6 +155,20 @@ async fn drop_volume(drop: Drop) -> Result<(), DropError> {
         wait(&view, &mut plan).await;
     }
     show_end(&plan, output)
+}
+
+/// Waits until the archive has all of a volume's commits, so that its last minute stays restorable after the drop.
+async fn archive_last_commits(
+    address: &str,
+    keys: &ArchiveKeys,
+    view: &ClusterView,
+    volume: &VolumeInfo,
+) -> Result<(), BranchError> {
+    keys.start_for(address).await?;
+    match ArchiveLocation::open(address)?.of_live(view, volume, None).await {
+        Ok(_) | Err(BranchError::Point(PointError::Unwritten { .. })) => Ok(()),
+        Err(error) => Err(error),
+    }
 }
 
 async fn encrypt(name: &str, target: Target) -> Result<(), DropError> {

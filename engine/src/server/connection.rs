@@ -183,7 +183,7 @@ async fn session(wire: Wire, came: Arrival, server: &Arc<Server>, parameters: Pa
     {
         backend::parameter_status(&mut wire.out, key_handoff::LOGIN_KEY_PARAMETER, &sealed);
     }
-    if let Err(failure) = session.apply_initial_as_of().await {
+    if let Err(failure) = session.apply_initial_as_of(&mut wire).await {
         end(wire, peer, failure).await;
         return;
     }

@@ -8,6 +8,7 @@ use sextant_values::{Datum, FormatContext, SqlError, SqlResult, SqlType, sqlstat
 
 use super::{Failure, Session};
 use crate::time_travel::{EPOCH, TimeTravel};
+use crate::wire::Wire;
 
 /// The name of the time travel setting.
 pub(super) const AS_OF: &str = "sextant.as_of";
@@ -31,26 +32,26 @@ impl Session {
     ///
     /// # Errors
     /// The same as for SET.
-    pub(crate) async fn apply_initial_as_of(&mut self) -> Result<(), Failure> {
+    pub(crate) async fn apply_initial_as_of(&mut self, wire: &mut Wire) -> Result<(), Failure> {
         let wanted = self.settings.lock().get(AS_OF).to_owned();
-        if wanted.is_empty() { Ok(()) } else { self.go_to(&wanted).await }
+        if wanted.is_empty() { Ok(()) } else { self.go_to(&wanted, wire).await }
     }
 
     /// Executes SET or RESET of `sextant.as_of`. The change is not transactional.
-    pub(super) async fn set_as_of(&mut self, value: Option<&str>) -> Result<(), Failure> {
+    pub(super) async fn set_as_of(&mut self, value: Option<&str>, wire: &mut Wire) -> Result<(), Failure> {
         if self.block.is_explicit() || self.block.used {
             let message = format!("{AS_OF} cannot be set inside a transaction block");
             return Err(SqlError::new(sqlstate::ACTIVE_TRANSACTION, message).into());
         }
         match value.filter(|value| !value.is_empty()) {
-            Some(time) => self.go_to(time).await?,
+            Some(time) => self.go_to(time, wire).await?,
             None => self.return_to_present(),
         }
         self.settings.lock().set_non_transactional(AS_OF, value.unwrap_or_default());
         Ok(())
     }
 
-    async fn go_to(&mut self, time: &str) -> Result<(), Failure> {
+    async fn go_to(&mut self, time: &str, wire: &mut Wire) -> Result<(), Failure> {
         let micros = self.micros_of(time)?;
         let Some(time_travel) = self.travel.time_travel.clone() else {
             return Err(SqlError::unsupported(format!("{AS_OF} on this engine")).into());
@@ -59,7 +60,11 @@ impl Session {
             let session = self.context.session();
             (session.database.clone(), self.settings.lock().get("is_superuser") == "on")
         };
-        let entered = time_travel.at(micros).await?.connect(&name, superuser).await?;
+        let (database, warning) = time_travel.at(micros).await?;
+        let entered = database.connect(&name, superuser).await?;
+        if let Some(warning) = warning {
+            self.notify("WARNING", &warning, wire);
+        }
         let home = self.travel.home.take().unwrap_or_else(|| Arc::clone(&self.db));
         self.travel.home = Some(home);
         self.move_to(Arc::clone(&entered));

@@ -79,16 +79,16 @@ impl Session {
             K::Release(name) => Ok(self.release_savepoint(name).map(|()| "RELEASE".into())?),
             K::RollbackTo(name) => Ok(self.rollback_to_savepoint(name).map(|()| "ROLLBACK".into())?),
             K::Set { name, value, .. } if name.eq_ignore_ascii_case(AS_OF) => {
-                self.set_as_of(value.as_deref()).await.map(|()| "SET".into())
+                self.set_as_of(value.as_deref(), wire).await.map(|()| "SET".into())
             }
             K::Reset(Some(name)) if name.eq_ignore_ascii_case(AS_OF) => {
-                self.set_as_of(None).await.map(|()| "RESET".into())
+                self.set_as_of(None, wire).await.map(|()| "RESET".into())
             }
             K::Set { name, value, local } => Ok(self.set(name, value.as_deref(), *local, wire)?),
             K::SetConstraints(settings) => self.set_constraints(settings, wire).await,
             K::Reset(name) => Ok(self.reset(name.as_deref())?),
             K::Show(name) => Ok(self.show(name, portal, describe, wire)?),
-            K::Discard(what) => self.discard(what).await,
+            K::Discard(what) => self.discard(what, wire).await,
             K::Prepare { name, types, statement } => self.prepare_named(name, types, statement, portal).await,
             K::Execute { name, parameters, within } => {
                 let asked = (parameters.as_deref(), within.as_ref());
@@ -257,11 +257,11 @@ impl Session {
         Ok(Cow::Borrowed("SHOW"))
     }
 
-    async fn discard(&mut self, what: &str) -> Result<Tag, Failure> {
+    async fn discard(&mut self, what: &str, wire: &mut Wire) -> Result<Tag, Failure> {
         match what {
             "ALL" if self.block.is_explicit() => return Err(not_in_block("DISCARD ALL").into()),
             "ALL" => {
-                self.set_as_of(None).await?;
+                self.set_as_of(None, wire).await?;
                 self.portals.clear();
                 self.statements.clear();
                 self.plans.clear();
