@@ -456,6 +456,21 @@ impl MetaClient {
         }
     }
 
+    /// Returns the volume with which `volume` last swapped names. That volume may have been dropped since.
+    pub async fn last_name_swap_partner(&self, volume: &VolumeInfo) -> Result<Option<VolumeId>> {
+        let state = match self.call(&Request::State).await? {
+            Reply::State(copy) => copy.state,
+            other => return Err(unexpected(&other)),
+        };
+        // Any member answers this request. A swap raises the epoch, so the epoch shows whether the member knows the last one.
+        match state.volumes.get(&volume.id).filter(|record| record.epoch >= volume.epoch) {
+            Some(record) => Ok(record.exchange.as_ref().map(|swap| swap.with)),
+            None => Err(MetaError::unavailable(
+                "the member that answered does not have the volume's current state",
+            )),
+        }
+    }
+
     /// Returns a snapshot of the state of the member at `addr`. Does not retry.
     pub(crate) async fn state(&self, addr: SocketAddr) -> Result<StateSnapshot> {
         match self.call_member(addr, &Request::State).await? {

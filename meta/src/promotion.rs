@@ -129,6 +129,8 @@ struct WriterElection {
     resumed: Option<MonotonicTime>,
     /// A description of the last change of writer.
     takeover: Option<String>,
+    /// The epoch that the last takeover ended.
+    takeover_ended: Option<VolumeEpoch>,
     writers: WriterRecord,
     /// No failover starts before this time, because the leader itself was overloaded and may have missed a
     /// renewal.
@@ -415,6 +417,7 @@ impl PromotionCoordinator {
             (_, Some(_)) => "lease lapsed",
             (None, None) => "given back",
         };
+        race.takeover_ended = Some(free.epoch);
         race.takeover = Some(format!("{name} replaced {before} after epoch {}: {why}", free.epoch));
     }
 
@@ -487,6 +490,11 @@ impl PromotionCoordinator {
     #[must_use]
     pub fn last_takeover_description(&self, volume: VolumeId) -> Option<&str> {
         self.volumes.get(&volume)?.takeover.as_deref()
+    }
+
+    /// Returns the epoch that the volume's last takeover ended.
+    pub(crate) fn last_takeover_epoch(&self, volume: VolumeId) -> Option<VolumeEpoch> {
+        self.volumes.get(&volume)?.takeover_ended
     }
 
     /// Discards all state, because this member is no longer the leader.

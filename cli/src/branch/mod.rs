@@ -153,8 +153,13 @@ pub(crate) enum BranchError {
         "restore point \"{name}\" belongs to volume \"{owner}\", and is not in the history of \"{volume}\"; nothing was changed"
     )]
     ForeignRestorePoint { name: String, owner: String, volume: String },
-    #[error("volume \"{name}\" was not rewound: there is no volume \"{name}{LEFT}...\" to go back to")]
+    #[error("volume \"{name}\" was not rewound, so there is nothing to undo")]
     NotRewound { name: String },
+    #[error(
+        "the volume that was called \"{name}\" before the last rewind has been dropped; nothing was changed. \
+         `sextant restore id:{id} --to NAME` restores it from the archive"
+    )]
+    PreviousVolumeDropped { name: String, id: VolumeId },
     #[error("nothing was changed: pass --yes to rewind volume \"{name}\"")]
     NotConfirmed { name: String },
     #[error("cannot print: {0}")]
@@ -402,14 +407,14 @@ async fn undo(
     yes: bool,
     how: &How,
 ) -> Result<(), BranchError> {
-    let prefix = format!("{name}{LEFT}");
-    // The names sort by rewind time.
-    let left = view
-        .volumes
-        .iter()
-        .filter(|volume| volume.name.starts_with(&prefix))
-        .max_by_key(|volume| &volume.name);
-    let Some(left) = left else { return Err(BranchError::NotRewound { name: name.to_owned() }) };
+    // The names alone are not enough: a volume of an earlier or an interrupted rewind has the same prefix.
+    let not_rewound = || BranchError::NotRewound { name: name.to_owned() };
+    let id = client.last_name_swap_partner(source::find(view, name)?).await?.ok_or_else(not_rewound)?;
+    let left = view.volumes.iter().find(|volume| volume.id == id);
+    let left = left.ok_or_else(|| BranchError::PreviousVolumeDropped { name: name.to_owned(), id })?;
+    if !left.name.starts_with(&format!("{name}{LEFT}")) {
+        return Err(not_rewound());
+    }
     if !how.change.dry_run {
         if !yes {
             return Err(BranchError::NotConfirmed { name: name.to_owned() });

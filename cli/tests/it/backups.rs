@@ -261,3 +261,28 @@ async fn a_restore_point_is_found_by_its_name() {
     assert_eq!(rows_of(&cluster, "late").await, "1,2");
     cluster.stop();
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn dropping_what_a_rewind_left_keeps_its_history_and_prevents_the_undo() {
+    let mut cluster = Cluster::started();
+    let mut client = cluster.connect().await;
+    run(&client, "create table t as select 1 as a").await;
+    let first = now(&client).await;
+    let mut last = String::new();
+    for n in 2..5 {
+        run(&client, &format!("insert into t values ({n})")).await;
+        last = now(&client).await;
+        client = rewind(&cluster, client, &["--to", &first]).await;
+    }
+    let plan =
+        sextant(&cluster, &["rewind", "main", "--undo", "--dry-run", "--output", "json"]).expect("a plan");
+    let plan: serde_json::Value = serde_json::from_str(&plan).expect("JSON");
+    sextant(&cluster, &["volume", "drop", plan["left"].as_str().expect("a name"), "--yes"]).expect("dropped");
+    assert_eq!(rows_as_of(&client, &last).await, "1,4");
+    let refusal = sextant(&cluster, &["rewind", "main", "--undo", "--yes"])
+        .expect_err("an older volume must not be used");
+    assert!(refusal.contains(&format!("restore id:{}", plan["id"])), "{refusal}");
+    let events = sextant(&cluster, &["events"]).expect("events");
+    assert!(!events.contains("lease lapsed"), "a rewind is not a failover:\n{events}");
+    cluster.stop();
+}

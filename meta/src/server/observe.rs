@@ -30,8 +30,13 @@ pub(super) fn collect_observations(
         let silence = leases.time_since_renewal(*id, volume.epoch, now).min(listened);
         (*id, liveness_from_silence(leases.is_renewed_in_term(*id, volume.epoch), silence))
     };
-    let takeover =
-        |id: &VolumeId| Some((*id, member.promotions().last_takeover_description(*id)?.to_owned()));
+    // Takeovers are recorded by volume name. One from before a name swap belongs to the other name, and replacing the writer that
+    // the swap fenced is not a failover.
+    let takeover = |(id, volume): (&VolumeId, &VolumeRecord)| {
+        let (promotions, swapped) = (member.promotions(), volume.exchange.as_ref().map(|swap| swap.epoch));
+        let description = promotions.last_takeover_description(*id)?;
+        (promotions.last_takeover_epoch(*id) > swapped).then(|| (*id, description.to_owned()))
+    };
     let waiting = (listened >= SILENT_AFTER).then(|| {
         let mut waiting = BTreeMap::<VolumeId, Vec<String>>::new();
         for standby in member.presence().standbys(now) {
@@ -44,7 +49,7 @@ pub(super) fn collect_observations(
         members: member.peers().into_iter().map(of_member).collect(),
         nodes: member.node_liveness(since),
         writers: member.store.read(|state| state.volumes.iter().map(of_writer).collect()),
-        takeovers: member.store.read(|state| state.volumes.keys().filter_map(takeover).collect()),
+        takeovers: member.store.read(|state| state.volumes.iter().filter_map(takeover).collect()),
         waiting,
     }
 }
