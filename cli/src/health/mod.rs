@@ -18,7 +18,7 @@ use serde::Serialize;
 use sextant_meta::MetaClient;
 use sextant_volume::past::now_micros;
 
-use crate::status::problems::{Problem, Severity, Since};
+use crate::status::problems::{Problem, Severity, Since, summarise};
 use crate::status::{StatusError, collect};
 use crate::target::Ask;
 
@@ -87,7 +87,7 @@ impl Display for Verdict {
         if self.healthy {
             return writeln!(f, "healthy: {}", self.looked_at);
         }
-        for (n, problem) in self.problems.iter().enumerate() {
+        for (n, problem) in summarise(&self.problems).iter().enumerate() {
             let Problem { severity, who, what, for_s, writes, data, todo } = problem;
             let severity = match severity {
                 Severity::Critical => "CRITICAL",

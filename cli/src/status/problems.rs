@@ -1,11 +1,15 @@
 //! Derives a cluster's problems, with their duration, their effect on writes and data, and a remedy. `sextant status` prints one
 //! line per problem; `sextant health` prints the details.
 
+use std::collections::BTreeMap;
 use std::fmt::{self, Display, Formatter};
 
 use serde::Serialize;
 
 use super::report::{Member, Node, PgStatus, Report, Volume};
+
+/// Up to this many problems with the same symptom and remedy are listed one by one.
+const SAME_PROBLEMS_SHOWN: usize = 8;
 
 /// The urgency of a problem.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize)]
@@ -65,6 +69,29 @@ pub(crate) fn find(report: &Report) -> Vec<Problem> {
     let nodes = report.nodes.iter().filter_map(|node| of_node(node, report));
     let members = report.members.iter().filter_map(|member| of_member(member, report));
     volumes.chain(nodes).chain(members).collect()
+}
+
+/// Shortens a list of problems for text output. Many problems that differ only in their subject, such as thousands of protection
+/// groups on the same failed nodes, become one.
+pub(crate) fn summarise(problems: &[Problem]) -> Vec<Problem> {
+    let mut counts = BTreeMap::<_, usize>::new();
+    problems.iter().for_each(|problem| *counts.entry((&problem.what, &problem.todo)).or_default() += 1);
+    let mut shown = Vec::new();
+    for problem in problems {
+        let key = (&problem.what, &problem.todo);
+        match counts.get(&key).copied() {
+            Some(..=SAME_PROBLEMS_SHOWN) => shown.push(problem.clone()),
+            Some(count) => {
+                shown.push(Problem {
+                    who: format!("{} and {} more", problem.who, count - 1),
+                    ..problem.clone()
+                });
+                counts.remove(&key);
+            }
+            None => {}
+        }
+    }
+    shown
 }
 
 fn of_volume(volume: &Volume) -> Vec<Problem> {
@@ -231,6 +258,19 @@ fn of_member(member: &Member, report: &Report) -> Option<Problem> {
 mod tests {
     use super::*;
     use crate::status::samples;
+
+    #[test]
+    fn many_groups_with_the_same_problem_are_summarised() {
+        let group = |number| PgStatus {
+            pg: sextant_redo::PgId(number),
+            ..samples::pg(if number < 2 { 2 } else { 3 })
+        };
+        let volume = Volume { pgs: (0..1000).map(group).collect(), ..samples::volume(samples::pg(6)) };
+        let shown = summarise(&of_volume(&volume));
+        let subjects: Vec<_> =
+            shown.iter().filter_map(|problem| problem.who.split("group ").nth(1)).collect();
+        assert_eq!(subjects, ["0", "1", "2 and 997 more"]);
+    }
 
     #[test]
     fn copies_in_one_zone_are_named() {

@@ -6,7 +6,7 @@ use std::fmt::{self, Display, Formatter};
 use sextant_meta::{Replacement, Standby};
 use sextant_redo::PgId;
 
-use super::problems::Since;
+use super::problems::{Since, summarise};
 use super::report::{Leftover, Paused, PgStatus, Report, Space, Volume, Writer};
 
 /// Maximum number of protection groups listed per volume. Larger volumes show counts by state and list only groups that need
@@ -60,13 +60,16 @@ impl Display for Report {
         if !self.leftovers.is_empty() {
             writeln!(f, "\nleft over   copies that are no longer needed; their nodes are dropping them")?;
         }
-        for Leftover { node, volume, pg } in &self.leftovers {
+        for Leftover { node, volume, pg } in self.leftovers.iter().take(GROUPS_SHOWN) {
             writeln!(f, "    node {:<4} volume {volume}, pg {pg}", node.0)?;
+        }
+        if self.leftovers.len() > GROUPS_SHOWN {
+            writeln!(f, "    and {} more", self.leftovers.len() - GROUPS_SHOWN)?;
         }
         if !self.problems.is_empty() {
             writeln!(f, "\nproblems")?;
         }
-        self.problems.iter().try_for_each(|problem| writeln!(f, "  {problem}"))
+        summarise(&self.problems).iter().try_for_each(|problem| writeln!(f, "  {problem}"))
     }
 }
 
