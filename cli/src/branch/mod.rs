@@ -143,7 +143,9 @@ pub(crate) enum BranchError {
     Point(PointError),
     #[error("specify the archive with --archive; only a `sextant dev` cluster has a default location")]
     NoArchive,
-    #[error("the archive does not cover that time: it covers {first} to {last} (UTC)")]
+    #[error(
+        "the archive does not cover that time: it covers {first} to {last} (UTC) in the nearest volume. `sextant history status` lists the times of all volumes"
+    )]
     NoSuchTime { first: String, last: String },
     #[error("the archive has no volume \"{name}\". It has: {names}")]
     NotArchived { name: String, names: String },
