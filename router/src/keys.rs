@@ -17,6 +17,9 @@ use crate::packet;
 /// Timeout for an engine to process a cancel request.
 const TIMEOUT: Duration = Duration::from_secs(3);
 
+/// The lowest process ID in a key. It is far above those of engines, so that `pg_terminate_backend` with it ends no other session.
+const FIRST_PROCESS_ID: i32 = 1 << 30;
+
 /// The destination of a session's cancel requests.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct CancelTarget {
@@ -71,8 +74,8 @@ impl CancelKeys {
         let mut given = self.given.lock();
         let process = loop {
             given.last += 1;
-            let process = (given.last & 0x7fff_ffff) as i32;
-            if process != 0 && !given.sessions.contains_key(&process) {
+            let process = FIRST_PROCESS_ID | (given.last & 0x7fff_ffff) as i32;
+            if !given.sessions.contains_key(&process) {
                 break process;
             }
         };
@@ -112,6 +115,7 @@ mod tests {
     fn only_the_right_secret_leads_to_a_session() {
         let keys = Arc::<CancelKeys>::default();
         let (key, other) = (keys.allocate(), keys.allocate());
+        assert!(key.process >= FIRST_PROCESS_ID);
         assert_eq!(keys.find(key.process, key.secret), None, "it is nowhere yet");
         let target = CancelTarget { address: "a:1".to_owned(), key: (1, 2) };
         key.set_target(Some(target.clone()));
