@@ -38,6 +38,7 @@ pub(super) async fn lock_row(
     };
     match locked {
         Ok(LockOutcome::Locked) => Ok(Some(false)),
+        Ok(LockOutcome::Updated) if locking.skip_updated => Ok(None),
         Ok(LockOutcome::Updated) => Ok(Some(true)),
         Ok(LockOutcome::Gone | LockOutcome::SelfModified) => Ok(None),
         Err(TxnError::LockNotAvailable) if locking.skip_locked => Ok(None),

@@ -11,8 +11,8 @@ use sextant_values::{Array, Datum, SqlError, SqlResult, sqlstate};
 
 use super::{ExecCx, ModifyTable, Node, PendingCteEvents, SubplanCache, hash_budget};
 
-/// The SQLSTATE class of data exceptions.
-const DATA_EXCEPTION: &str = "22";
+/// The SQLSTATE classes of cardinality violations, data exceptions and the errors that PL/pgSQL raises.
+const VALUE_ERROR_CLASSES: [&str; 3] = ["21", "22", "P0"];
 
 async fn answer(
     subquery: &PlannedSubquery,
@@ -35,11 +35,10 @@ async fn answer(
     Ok(SubqueryResult::List(Box::new(list.finish().await?)))
 }
 
-/// Whether a subquery's error can be postponed until its result is used. This requires a data exception or cardinality violation,
+/// Whether a subquery's error can be postponed until its result is used. This requires one of [`VALUE_ERROR_CLASSES`],
 /// and no half-finished work such as a CTE that has other readers.
 fn can_defer_error(subquery: &PlannedSubquery, error: &SqlError, cx: &ExecCx<'_>) -> bool {
-    let is_of_values =
-        error.sqlstate == sqlstate::CARDINALITY_VIOLATION || error.sqlstate.starts_with(DATA_EXCEPTION);
+    let is_of_values = VALUE_ERROR_CLASSES.iter().any(|class| error.sqlstate.starts_with(class));
     is_of_values && !subquery.is_volatile && !cx.subplan_cache.is_some_and(SubplanCache::has_cte_rows)
 }
 
@@ -89,24 +88,17 @@ async fn scalar(node: &mut Node, cx: &mut ExecCx<'_>) -> SqlResult<Datum> {
 pub struct InitPlans {
     /// The uncorrelated subqueries in execution order. A nested subquery precedes the one that contains it.
     pub subqueries: Vec<PlannedSubquery>,
+    /// The CTEs in execution order. The postponed ones, which follow the main plan, are last.
     pub modifying_ctes: Vec<ModifyingCte>,
 }
 
 /// A data-modifying CTE.
 pub struct ModifyingCte {
     /// The CTE through which the statement reads the RETURNING rows.
-    reader: Arc<Cte>,
-    change: ModifyTable,
+    pub(crate) reader: Arc<Cte>,
+    pub(crate) change: ModifyTable,
     /// The number of subqueries that must run before this CTE.
     subqueries: usize,
-}
-
-impl ModifyingCte {
-    /// Runs the CTE to completion. The rest of the statement sees only its RETURNING rows, not its changes.
-    async fn run<'c>(&'c self, made: &mut PendingCteEvents<'c>, cx: &mut ExecCx<'_>) -> SqlResult<()> {
-        let returned = made.run_cte(&self.change, cx).await?;
-        cx.store_cte_rows(&self.reader, returned)
-    }
 }
 
 impl InitPlans {
@@ -114,9 +106,10 @@ impl InitPlans {
     /// subqueries that precede it.
     pub fn new(
         subqueries: Vec<Subquery>,
-        changes: Vec<(Arc<Cte>, BoundModifyingCte, usize)>,
+        mut changes: Vec<(Arc<Cte>, BoundModifyingCte, usize)>,
         rewrites: RewriteMode,
     ) -> InitPlans {
+        changes.sort_by_key(|(reader, ..)| reader.postponed_rank());
         let change = |(reader, bound, subqueries)| ModifyingCte {
             reader,
             change: ModifyTable::from_cte(bound, rewrites),
@@ -140,7 +133,8 @@ impl InitPlans {
         watch: Option<&Instrumentation>,
     ) -> SqlResult<Vec<SubqueryResult>> {
         let (answers, made) = self.run_deferring_events(cx, watch).await?;
-        made.run_queued(cx).await.map(|()| answers)
+        made.run_queued(&mut ExecCx { subqueries: &answers, ..cx.reborrow() }).await?;
+        Ok(answers)
     }
 
     /// Runs the subqueries and CTEs. Returns the subquery results, and the CTEs' queued checks and triggers, which the caller must
@@ -150,13 +144,16 @@ impl InitPlans {
         cx: &mut ExecCx<'_>,
         watch: Option<&Instrumentation>,
     ) -> SqlResult<(Vec<SubqueryResult>, PendingCteEvents<'_>)> {
+        let (first, postponed) = self
+            .modifying_ctes
+            .split_at(self.modifying_ctes.partition_point(|cte| cte.reader.postponed_rank().is_none()));
         let (mut answers, mut made) =
-            (Vec::with_capacity(self.subqueries.len()), PendingCteEvents::default());
-        let mut changes = self.modifying_ctes.iter().peekable();
+            (Vec::with_capacity(self.subqueries.len()), PendingCteEvents::new(postponed));
+        let mut changes = first.iter().peekable();
         loop {
             let mut cx = ExecCx { subqueries: &answers, ..cx.reborrow() };
             if let Some(change) = changes.next_if(|change| change.subqueries <= answers.len()) {
-                Box::pin(change.run(&mut made, &mut cx)).await?;
+                Box::pin(made.run_cte(change, &mut cx)).await?;
                 continue;
             }
             let Some(subquery) = self.subqueries.get(answers.len()) else { return Ok((answers, made)) };

@@ -6,7 +6,7 @@
 
 use std::sync::Arc;
 
-use sextant_catalog::{RowBatch, TableInfo, TriggerEventSet, TriggerFiringTime, relation};
+use sextant_catalog::{RowBatch, TableInfo, TriggerEventSet, relation};
 use sextant_query::bind::{
     BoundCheck, BoundDelete, BoundInsert, BoundMerge, BoundModifyingCte, BoundUpdate, ForeignKeyGraph,
     InsertSource, OnConflict, RowSecurityChecks, Triggers,
@@ -23,7 +23,7 @@ use sextant_values::{Datum, SqlResult};
 use super::bulk_insert;
 use super::conflict::arbiters_of;
 use super::constraints::check_views;
-use super::foreign_keys::AfterEventQueue;
+use super::foreign_keys::{AfterEventQueue, TriggeringStatement};
 use super::leaves::{LeafTable, TargetLeafTables};
 use super::merge::Merge;
 use super::moving::move_row;
@@ -252,9 +252,13 @@ impl ModifyTable {
         let mut changed = ModifyProgress { count: 0, returned, keys: AfterEventQueue::default() };
         changed.keys.has_child_tables = self.leaves.has_child_tables();
         if let Some(triggers) = self.referential.triggers.get(&self.table.oid) {
-            changed.keys.statement = Some((self.table.oid, self.events()));
+            changed.keys.statement = Some(Box::new(TriggeringStatement {
+                triggers: triggers.clone(),
+                events: self.events(),
+                assigned_columns: self.set_columns(),
+            }));
             changed.keys.transition_tables = Some(earlier.transition_tables(self.table.oid));
-            Box::pin(self.fire_statement(triggers, TriggerFiringTime::Before, None, earlier, cx)).await?;
+            Box::pin(self.fire_before_statement(triggers, earlier, cx)).await?;
         }
         self.change_rows(cx, watch, &mut changed).await?;
         if !matches!(self.kind, ModifyKind::Insert(..)) {

@@ -35,7 +35,11 @@ pub(crate) async fn move_row(
     from.store.delete_for_partition_move(cx.txn, id).await?;
     if let Some(triggers) = before(to, TriggerEventSet::INSERT) {
         let seen = triggers.before_row(TriggerEventSet::INSERT, None, Some(new), None, cx).await?;
-        let Some(seen) = seen else { return Ok(None) };
+        let Some(seen) = seen else {
+            // The row has left its partition and arrives nowhere, so it counts as deleted.
+            made.record_row_change(referential, from.oid, Some(old), None, cx).await?;
+            return Ok(None);
+        };
         new = seen;
         rules.complete(&mut new, cx).await?;
         if !stays(&new)? {

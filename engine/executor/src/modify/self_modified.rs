@@ -28,19 +28,14 @@ impl ModifiedRows {
 }
 
 /// Checks that a row which has changed during this statement was changed by the statement itself.
-pub(crate) fn check_own_change(
-    table: &TableInfo,
-    id: RowId,
-    verb: &str,
-    cx: &mut ExecCx<'_>,
-) -> SqlResult<()> {
+pub(crate) fn check_own_change(table: &TableInfo, id: RowId, verb: &str, cx: &ExecCx<'_>) -> SqlResult<()> {
     let is_own = cx.subplan_cache.is_some_and(|cache| cache.modified_rows.contains(table.oid, id));
     if has_run_others(cx) && !is_own { Err(triggered_change(verb)) } else { Ok(()) }
 }
 
 /// Whether other commands, such as those of a trigger, have run since the statement began.
-fn has_run_others(cx: &mut ExecCx<'_>) -> bool {
-    cx.txn.snapshot().command > cx.snapshot.command
+pub(crate) fn has_run_others(cx: &ExecCx<'_>) -> bool {
+    cx.txn.command() > cx.snapshot.command
 }
 
 /// Checks, just before a row is written, that no trigger or function has changed it since the statement locked it.

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use sextant_catalog::{RowBatch, TableInfo, stored};
 use sextant_query::bind::{ForeignKeyGraph, TargetRowSource};
-use sextant_query::expr::{Comparison, Expr};
+use sextant_query::expr::Expr;
 use sextant_query::plan;
 use sextant_query::plan::{Instrumentation, NodeStatistics, Plan, Scan};
 use sextant_query::session::debug_switches::RewriteMode;
@@ -175,31 +175,15 @@ impl TargetRowReader {
 /// `DELETE ... WHERE ctid IN (SELECT ctid ... WHERE expired)` skips a row that was updated concurrently. A
 /// correlated subquery that reads the `ctid` receives the largest possible value instead.
 fn reject_ctid_matches(condition: &mut Expr, id: usize) {
-    fn is_equality(test: &Expr) -> bool {
-        match test {
-            Expr::And(fields) => fields.iter().all(is_equality),
-            _ => matches!(test, Expr::Compare(Comparison::Eq, ..)),
-        }
-    }
-    let ctid = Expr::Column(id);
-    let is_ctid =
-        |side: &Expr| *side == ctid || matches!(side, Expr::Row(_, fields) if fields.contains(&ctid));
-    let is_match = match condition {
-        Expr::And(parts) | Expr::Or(parts) => {
-            return parts.iter_mut().for_each(|part| reject_ctid_matches(part, id));
-        }
-        Expr::Not(inner) if matches!(**inner, Expr::SubPlan(_)) => return reject_ctid_matches(inner, id),
+    match condition {
+        Expr::And(parts) | Expr::Or(parts) => parts.iter_mut().for_each(|part| reject_ctid_matches(part, id)),
+        Expr::Not(inner) if matches!(**inner, Expr::SubPlan(_)) => reject_ctid_matches(inner, id),
         Expr::SubPlan(subquery) => {
-            let moved = subquery.args.iter_mut().filter(|arg| **arg == ctid);
-            return moved.for_each(|arg| *arg = Expr::Const(Datum::Int8(i64::MAX)));
+            let moved = subquery.args.iter_mut().filter(|arg| **arg == Expr::Column(id));
+            moved.for_each(|arg| *arg = Expr::Const(Datum::Int8(i64::MAX)));
         }
-        Expr::Compare(Comparison::Eq, _, sides) => is_ctid(&sides.0) != is_ctid(&sides.1),
-        Expr::In(left, .., false) | Expr::InSubquery(left, .., false) => is_ctid(left),
-        Expr::Quantified(any) => !any.all && is_ctid(&any.left) && is_equality(&any.test),
-        _ => false,
-    };
-    if is_match {
-        *condition = Expr::Const(Datum::Bool(false));
+        _ if condition.requires_equality_on(id) => *condition = Expr::Const(Datum::Bool(false)),
+        _ => {}
     }
 }
 

@@ -3,6 +3,7 @@
 use std::borrow::Cow;
 use std::collections::BTreeMap;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicI16, Ordering};
 
 use parking_lot::Mutex;
 use sextant_catalog::deferred::DeferredChecks;
@@ -80,6 +81,11 @@ impl FireTriggers for Triggers {
             if !passes_when(self, one, old, new, cx).await? {
                 continue;
             }
+            if event == TriggerEventSet::UPDATE && matches!(one.does, TriggerAction::Call(_)) {
+                // Generated columns are computed after the triggers, so their old values would mislead.
+                self.generated.iter().for_each(|n| row[*n] = Datum::Null);
+            }
+            let new = (event != TriggerEventSet::DELETE).then_some(&row[..]);
             let Some(given) = call(self, one, event, (old, new), None, cx).await? else { return Ok(None) };
             if event != TriggerEventSet::DELETE {
                 row = self.with_dropped_columns(given);
@@ -115,7 +121,9 @@ impl FireTriggers for Triggers {
         cx: &mut ExecCx<'_>,
     ) -> SqlResult<()> {
         for one in self.matching_triggers(time, false, event, set) {
-            fire_for_statement(self, one, event, moved, cx).await?;
+            if passes_when(self, one, None, None, cx).await? {
+                call(self, one, event, (None, None), moved, cx).await?;
+            }
         }
         Ok(())
     }
@@ -124,20 +132,6 @@ impl FireTriggers for Triggers {
         let shown = |row: Option<&[Datum]>| row.map(|row| self.without_dropped_columns(row));
         moved.note(event_of(old, new), shown(old), shown(new));
     }
-}
-
-/// Fires one statement-level trigger if its WHEN condition holds.
-pub(crate) async fn fire_for_statement(
-    triggers: &Triggers,
-    one: &BoundTrigger,
-    event: TriggerEventSet,
-    moved: Option<&TransitionTables>,
-    cx: &mut ExecCx<'_>,
-) -> SqlResult<()> {
-    if passes_when(triggers, one, None, None, cx).await? {
-        call(triggers, one, event, (None, None), moved, cx).await?;
-    }
-    Ok(())
 }
 
 /// Evaluates a trigger's WHEN condition.
@@ -226,8 +220,11 @@ fn tables(
     event: TriggerEventSet,
     moved: &TransitionTables,
 ) -> Vec<TransitionTable> {
-    let rows = moved.0.lock().get(&event.0).cloned().unwrap_or_default();
+    let rows = moved.rows.lock().get(&event.0).cloned().unwrap_or_default();
     let names = [&one.info.old_table, &one.info.new_table];
+    if names.iter().any(|name| name.is_some()) {
+        moved.closed.fetch_or(event.0, Ordering::Relaxed);
+    }
     let table = |(name, rows): (&Option<String>, GivenRows)| {
         Some(TransitionTable { name: name.clone()?, shape: triggers.shape.clone(), rows })
     };
@@ -239,12 +236,21 @@ type GivenRows = Arc<Vec<Vec<Datum>>>;
 
 /// A statement's transition tables: the old and new rows for each event.
 #[derive(Debug, Default)]
-pub struct TransitionTables(Mutex<BTreeMap<i16, [GivenRows; 2]>>);
+pub struct TransitionTables {
+    rows: Mutex<BTreeMap<i16, [GivenRows; 2]>>,
+    /// The bits of the events whose rows a trigger has received.
+    closed: AtomicI16,
+}
 
 impl TransitionTables {
+    /// Whether a trigger has received the rows for `event`. Later changes then need new transition tables.
+    pub(crate) fn is_closed(&self, event: TriggerEventSet) -> bool {
+        self.closed.load(Ordering::Relaxed) & event.0 != 0
+    }
+
     /// Adds a row in the form that trigger functions see.
     fn note(&self, event: TriggerEventSet, old: Option<Vec<Datum>>, new: Option<Vec<Datum>>) {
-        let mut all = self.0.lock();
+        let mut all = self.rows.lock();
         let [before, after] = all.entry(event.0).or_default();
         // `Arc::make_mut` copies nothing here, because triggers share these rows only after all rows have been modified.
         Arc::make_mut(before).extend(old);

@@ -23,6 +23,8 @@ pub struct Cte {
     runs_once: bool,
     /// Whether this is a data-modifying CTE, whose rows come from RETURNING.
     pub(super) changes_rows: bool,
+    /// See [`Cte::postponed_rank`].
+    pub(super) postponed_rank: OnceLock<usize>,
     readers: AtomicUsize,
     /// Whether the CTE is recursive and read below a LIMIT, which may be all that ends the recursion.
     may_be_endless: AtomicBool,
@@ -48,12 +50,18 @@ impl Cte {
             materialized,
             runs_once,
             changes_rows: false,
+            postponed_rank: OnceLock::new(),
             readers: AtomicUsize::new(0),
             may_be_endless: AtomicBool::new(false),
             rewrites,
             plan: OnceLock::new(),
             estimate: OnceLock::new(),
         }
+    }
+
+    /// If this data-modifying CTE runs after the main statement, returns a number that orders it among such CTEs.
+    pub fn postponed_rank(&self) -> Option<usize> {
+        self.postponed_rank.get().copied()
     }
 
     pub(super) fn add_reader(&self) {

@@ -130,6 +130,12 @@ impl Binder<'_> {
                 (target.joined_with(others)?, Some(rel))
             }
         };
+        self.add_target_row_id(target, &mut dml_scope);
+        Ok((dml_scope, others))
+    }
+
+    /// Adds the hidden columns that the target's system columns need, if the statement may use them.
+    pub(super) fn add_target_row_id(&self, target: &DmlTarget, dml_scope: &mut DmlScope) {
         if self.uses_system_columns && !target.is_view() {
             let alias = target.scope.columns.first().map_or("", |column| &column.table);
             let width = target.table.columns.len();
@@ -140,7 +146,6 @@ impl Binder<'_> {
                 dml_scope.extra_columns.push(Expr::Column(width + 1));
             }
         }
-        Ok((dml_scope, others))
     }
 
     fn wanted(

@@ -42,6 +42,8 @@ pub struct ForeignKeyLink {
     pub child: Arc<TableInfo>,
     /// The table that the key was declared on: `child`, or a partitioned table above it.
     pub owner: Arc<TableInfo>,
+    /// The OID of the constraint on `owner`.
+    pub declared_key: u32,
     pub parent: Arc<TableInfo>,
     /// The unique index on the referenced columns.
     pub index: Arc<IndexInfo>,
@@ -216,6 +218,8 @@ impl Binder<'_> {
                 }
                 linked.incoming.push(link);
             }
+            // Actions run in the order in which their keys were declared, each on all of its partitions.
+            linked.incoming.sort_by_key(|link| link.declared_key);
             referential.tables.insert(table.oid, linked);
         }
         changed.extend(referential.tables.values().map(|linked| linked.table.clone()));
@@ -247,7 +251,7 @@ impl Binder<'_> {
             Some(partitions) => Some(self.below(&child, key, partitions)?),
             None => None,
         };
-        let owner = self.declaring_table(&child, key);
+        let (owner, declared_key) = self.declaring_table(&child, key);
         let default = |n: &usize| {
             let own = child.columns.get(*n).ok_or_else(missing)?;
             let there = owner.column_position(&own.name).and_then(|n| owner.columns.get(n));
@@ -267,6 +271,7 @@ impl Binder<'_> {
             key,
             child,
             owner,
+            declared_key,
             parent,
             index,
             child_index,
@@ -290,17 +295,18 @@ impl Binder<'_> {
         })
     }
 
-    /// Returns the table on which a foreign key was declared. Partitions inherit the key from that table, and SET DEFAULT uses its
-    /// defaults.
-    fn declaring_table(&self, child: &Arc<TableInfo>, key: &ForeignKeyInfo) -> Arc<TableInfo> {
-        let above = |table: &Arc<TableInfo>| {
+    /// Returns the table on which a foreign key was declared, and the key's OID there. Partitions inherit the key from that table,
+    /// and SET DEFAULT uses its defaults.
+    fn declaring_table(&self, child: &Arc<TableInfo>, key: &ForeignKeyInfo) -> (Arc<TableInfo>, u32) {
+        let above = |(table, oid): &(Arc<TableInfo>, u32)| {
             let parent = self.view.table(table.partition_of.as_ref()?.parent)?;
-            let gives = |above: &Arc<ForeignKeyInfo>| {
-                table.inherited_foreign_key(parent, above).is_some_and(|own| own.name == key.name)
+            let gives = |above: &&Arc<ForeignKeyInfo>| {
+                table.inherited_foreign_key(parent, above).is_some_and(|own| own.oid == *oid)
             };
-            parent.foreign_keys.iter().any(gives).then(|| parent.clone())
+            Some((parent.clone(), parent.foreign_keys.iter().find(gives)?.oid))
         };
-        std::iter::successors(Some(child.clone()), above).last().unwrap_or_else(|| child.clone())
+        let own = (child.clone(), key.oid);
+        std::iter::successors(above(&own), above).last().unwrap_or(own)
     }
 
     /// Builds one link for each leaf partition of a partitioned referenced table.

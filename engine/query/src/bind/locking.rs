@@ -11,7 +11,7 @@ use sextant_parser::ast::{LockStrength, LockingClause};
 use sextant_tables::txn::{LockWait, RowLock};
 use sextant_values::{RowShape, SqlError, SqlResult, SqlType, sqlstate};
 
-use super::rel::{LockMark, LockMarkKind, Rel, RowLocking};
+use super::rel::{JoinKind, LockMark, LockMarkKind, Rel, RowLocking};
 use super::{Binder, Scope, ScopeColumn, ValueDomain};
 use crate::expr::Expr;
 use crate::parse::spelled_lock;
@@ -114,12 +114,12 @@ impl<'a> Locks<'a> {
         let nowait = meant().any(|clause| clause.wait == ast::LockWait::Error);
         let skip_locked = !nowait && meant().any(|clause| clause.wait == ast::LockWait::Skip);
         let wait = if nowait || skip_locked { LockWait::NoWait } else { LockWait::Block };
-        Some(RowLocking { lock, wait, skip_locked })
+        Some(RowLocking { lock, wait, skip_locked, skip_updated: false })
     }
 
     /// Returns a clause that applies the locking of the subquery `alias` to all tables in that subquery.
     pub(super) fn clause_for(&self, alias: &str) -> Option<LockingClause> {
-        let RowLocking { lock, wait, skip_locked } = self.lock_for(alias)?;
+        let RowLocking { lock, wait, skip_locked, .. } = self.lock_for(alias)?;
         let strength = match lock {
             RowLock::KeyShare => LockStrength::KeyShare,
             RowLock::Share => LockStrength::Share,
@@ -261,12 +261,22 @@ impl Binder<'_> {
     /// returns the indexes of those hidden columns.
     pub(super) fn lock_marks(
         &self,
-        scope: &Scope,
+        (rel, scope): (&mut Rel, &Scope),
         locks: &Locks<'_>,
         at: usize,
     ) -> SqlResult<(Vec<LockMark>, Vec<usize>)> {
         let (mut marks, mut behind) = (Vec::new(), Vec::new());
+        // In PostgreSQL an updated row has a new `ctid`, so it no longer matches the one by which it was selected.
+        let by_ctid = scope
+            .columns
+            .iter()
+            .enumerate()
+            .filter(|(n, column)| is_id(column) && selects_by_column(rel, *n));
+        let by_ctid: Vec<&str> = by_ctid.map(|(_, column)| column.table.as_str()).collect();
         if !locks.above {
+            if !by_ctid.is_empty() && !locks.is_empty() {
+                skip_updated_rows(rel);
+            }
             return Ok((marks, behind));
         }
         let ids: Vec<&ScopeColumn> = scope.columns.iter().filter(|column| is_id(column)).collect();
@@ -282,7 +292,9 @@ impl Binder<'_> {
                 }
                 None => (BTreeMap::from([(0, own)]), None),
             };
-            let of = LockMarkKind::Rows { tables, table, locking: locks.lock_for(&id.table) };
+            let skip_updated = by_ctid.contains(&id.table.as_str());
+            let locking = locks.lock_for(&id.table).map(|locking| RowLocking { skip_updated, ..locking });
+            let of = LockMarkKind::Rows { tables, table, locking };
             marks.push(LockMark { alias: id.table.clone(), column: at + n, of });
         }
         if marks.is_empty() {
@@ -294,5 +306,30 @@ impl Binder<'_> {
             behind.push(n);
         }
         Ok((marks, behind))
+    }
+}
+
+/// Whether the WHERE or ON conditions of a FROM clause require an equality on column `n`.
+fn selects_by_column(rel: &Rel, n: usize) -> bool {
+    match rel {
+        Rel::Filter(input, condition) => condition.requires_equality_on(n) || selects_by_column(input, n),
+        Rel::Join { kind: JoinKind::Inner, on: Some(on), .. } if on.requires_equality_on(n) => true,
+        Rel::Join { left, right, .. } => match n.checked_sub(left.width()) {
+            None => selects_by_column(left, n),
+            Some(n) => selects_by_column(right, n),
+        },
+        _ => false,
+    }
+}
+
+/// Makes the locking scans of one table and its partitions skip concurrently updated rows.
+fn skip_updated_rows(rel: &mut Rel) {
+    match rel {
+        Rel::Table { locking: Some(locking), .. } => locking.skip_updated = true,
+        Rel::Filter(input, _) | Rel::Project(input, _) | Rel::SecurityBarrier(input, _) => {
+            skip_updated_rows(input)
+        }
+        Rel::Partitions { inputs, .. } => inputs.iter_mut().for_each(skip_updated_rows),
+        _ => {}
     }
 }

@@ -61,18 +61,22 @@ impl Binder<'_> {
             return Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message)
                 .detail("This operation is not supported for views."));
         }
-        let (source, columns) = self.from(std::slice::from_ref(&merge.source), &Locks::none())?;
+        let (source, columns) = self.from(
+            std::slice::from_ref(&merge.source),
+            &Locks::none().with_system_columns(self.uses_system_columns),
+        )?;
         if columns.columns.iter().any(|column| column.table == target.alias) {
             let message = format!("name \"{}\" specified more than once", target.alias);
             return Err(SqlError::new(sqlstate::DUPLICATE_ALIAS, message)
                 .detail("The name is used both as MERGE target table and data source."));
         }
-        let both = target.joined_with(columns)?;
+        let mut both = target.joined_with(columns)?;
+        let source_alone =
+            DmlScope { scope: hidden(&both.scope, &target), extra_columns: both.extra_columns.clone() };
+        self.add_target_row_id(&target, &mut both);
         let on = self.expr(&merge.on, &both.scope)?;
         let on = self.condition(on, "JOIN/ON")?;
         let on = both.to_runtime_row(&target, on);
-        let source_alone =
-            DmlScope { scope: hidden(&both.scope, &target), extra_columns: both.extra_columns.clone() };
         let mut whens = Vec::with_capacity(merge.whens.len());
         for when in &merge.whens {
             let dml_scope = if when.matched { &both } else { &source_alone };

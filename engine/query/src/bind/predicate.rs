@@ -192,7 +192,9 @@ impl Binder<'_> {
             }
             (QuantifiedOperand::Array(array), _) => {
                 let left = self.expr(left, scope)?;
-                let items = match Self::is_written_out(array) {
+                // One comparison for each element would evaluate a volatile operand repeatedly.
+                let items = match Self::is_written_out(array) && (is_in.is_some() || !left.expr.is_volatile())
+                {
                     true => self.elements(array, scope)?.filter(|items| !items.is_empty()),
                     false => None,
                 };

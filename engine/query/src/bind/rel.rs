@@ -45,6 +45,8 @@ pub struct RowLocking {
     pub lock: RowLock,
     pub wait: LockWait,
     pub skip_locked: bool,
+    /// Whether a concurrently updated row is skipped instead of rechecked, because the query selects it by `ctid`.
+    pub skip_updated: bool,
 }
 
 /// Identifies the row that a FROM item contributed to a joined row, for locking it or for rechecking the join after a concurrent

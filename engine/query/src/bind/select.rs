@@ -151,7 +151,7 @@ impl Binder<'_> {
                 "for SELECT DISTINCT, ORDER BY expressions must appear in select list",
             ));
         }
-        let (marks, behind) = self.lock_marks(&scope, locks, outputs.len())?;
+        let (marks, behind) = self.lock_marks((&mut rel, &scope), locks, outputs.len())?;
         let first_id = outputs.len();
         // After grouping or DISTINCT, an output row no longer corresponds to a single table row.
         let is_row = !is_grouped && select.distinct.is_none() && locks.outputs_row_ids();
@@ -163,7 +163,8 @@ impl Binder<'_> {
         let hidden = ids.map(|(n, _)| n).chain(behind);
         outputs.extend(hidden.map(|n| Output { typed: scope.column_ref(n), name: String::new() }));
         let types: Vec<SqlType> = outputs.iter().map(|o| o.typed.ty).collect();
-        rel = Rel::Project(Box::new(rel), outputs.into_iter().map(|o| o.typed.expr).collect());
+        let exprs = outputs.into_iter().map(|o| o.typed.expr).collect();
+        rel = project_for_sort(rel, exprs, if is_distinct { &[] } else { &order });
         if is_distinct {
             rel = Rel::Distinct(Box::new(rel), self.equality_types(&types)?);
         }
@@ -478,4 +479,22 @@ fn reject_select_into(select: &ast::Select) -> SqlResult<()> {
         Some(_) => Err(SqlError::unsupported("SELECT INTO")),
         None => Ok(()),
     }
+}
+
+/// Projects a select list. As in PostgreSQL, the columns that repeat a volatile sort key use the value by which the row was sorted.
+fn project_for_sort(input: Rel, exprs: Vec<Expr>, order: &[SortKey]) -> Rel {
+    let is_key = |n: usize| order.iter().any(|key| key.expr == Expr::Column(n));
+    let is_repeated = |key: &Expr| {
+        exprs.iter().enumerate().any(|(n, expr)| !is_key(n) && expr.any(&mut |part| part == key))
+    };
+    let keys: Vec<usize> = (0..exprs.len()).filter(|n| is_key(*n) && exprs[*n].is_volatile()).collect();
+    if !keys.iter().any(|n| is_repeated(&exprs[*n])) {
+        return Rel::Project(Box::new(input), exprs);
+    }
+    let (mut exprs, mut columns) = (exprs, (0..input.width()).map(Expr::Column).collect::<Vec<_>>());
+    for n in keys {
+        columns.push(std::mem::replace(&mut exprs[n], Expr::Column(columns.len())));
+    }
+    exprs.iter_mut().for_each(|expr| expr.reuse_volatile_columns(&columns));
+    Rel::Project(Box::new(Rel::Project(Box::new(input), columns)), exprs)
 }

@@ -21,6 +21,8 @@ pub struct Triggers {
     /// The number of columns including dropped ones. `live` holds the positions of those that are not dropped.
     pub width: usize,
     live: Vec<usize>,
+    /// The positions of the generated columns.
+    pub generated: Vec<usize>,
     /// The row type that trigger functions see.
     pub shape: Arc<RowShape>,
     /// The triggers in firing order: exclusion constraint checks first, then the others by name.
@@ -192,6 +194,7 @@ impl Binder<'_> {
             relation: (table.schema.clone(), table.name.clone(), table.oid),
             width: table.columns.len(),
             live: table.live_columns().map(|(n, _)| n).collect(),
+            generated: table.live_columns().filter(|(_, column)| column.generated).map(|(n, _)| n).collect(),
             shape: Arc::new(sextant_catalog::row_shape(table)),
             all: asking,
         })))
@@ -208,11 +211,13 @@ impl Binder<'_> {
         if !all.iter().flat_map(|one| &one.columns).any(|n| table.columns[*n].generated) {
             return Ok(());
         }
-        let may_change = all.iter().any(|BoundTrigger { info, .. }| {
-            info.each_row
-                && info.time == TriggerFiringTime::Before
-                && info.events.contains(TriggerEventSet::UPDATE)
-        });
+        // The row triggers of a partitioned table are not in `all`.
+        let may_change =
+            all.iter().map(|one| &one.info).chain(self.view.triggers_on(table.oid).iter()).any(|info| {
+                info.each_row
+                    && info.time == TriggerFiringTime::Before
+                    && info.events.contains(TriggerEventSet::UPDATE)
+            });
         for (n, value) in self.without_recording_calls(|binder| binder.row_constraints(table))?.generated {
             for one in all.iter_mut().filter(|one| one.columns.contains(&n)) {
                 match may_change {
@@ -251,6 +256,7 @@ impl Binder<'_> {
             relation: (of.schema.clone(), of.name.clone(), of.oid),
             width: of.columns.len(),
             live: (0..of.columns.len()).collect(),
+            generated: Vec::new(),
             shape,
             all,
         }))

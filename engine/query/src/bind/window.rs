@@ -345,7 +345,9 @@ impl Windows {
             places.push((step, steps[step].calls.len() - 1));
         }
         let mut end = columns.len();
+        let mut exprs: Vec<&mut Expr> = exprs.collect();
         if end > width {
+            exprs.iter_mut().for_each(|expr| expr.reuse_volatile_columns(&columns));
             rel = Rel::Project(Box::new(rel), columns);
         }
         let mut starts = vec![0; steps.len()];
@@ -363,7 +365,7 @@ impl Windows {
             let (step, n) = places[call];
             starts[step] + n
         };
-        exprs.for_each(|expr| put_columns(expr, &column));
+        exprs.into_iter().for_each(|expr| put_columns(expr, &column));
         rel
     }
 }

@@ -31,6 +31,10 @@ pub(super) struct CteBinding {
     /// The range of the statement's subqueries that belong to this CTE.
     subqueries: Range<usize>,
     used: bool,
+    /// The number of references that are not in the `inputs` of another CTE.
+    other_references: usize,
+    /// The CTEs of the same WITH that are read only when this one runs, by their position in binding order.
+    inputs: Vec<usize>,
 }
 
 enum Source {
@@ -41,7 +45,7 @@ enum Source {
     /// The self-reference in the non-recursive term, where using it is an error.
     Early,
     /// A data-modifying CTE without RETURNING, which cannot be read.
-    Nothing,
+    Nothing(Arc<Cte>),
 }
 
 impl Binder<'_> {
@@ -54,6 +58,7 @@ impl Binder<'_> {
         let Some(with) = with else { return f(self) };
         let known = self.common.len();
         let result = self.common_tables(with).and_then(|()| f(self));
+        postpone_unread_changes(&self.common[known..]);
         for unused in self.common.drain(known..).filter(|common| !common.used) {
             if matches!(&unused.source, Source::Query { query, .. } if !query.changes_rows) {
                 // The CTE is never read, so its subqueries must not run.
@@ -72,10 +77,10 @@ impl Binder<'_> {
                 return Err(self.with_position(SqlError::new(sqlstate::DUPLICATE_ALIAS, message), table.at));
             }
         }
+        let first = self.common.len();
         if !with.recursive {
             for table in &with.queries {
-                let common = self.common_table(table, false)?;
-                self.common.push(common);
+                self.add_cte(table, false, first)?;
             }
             return Ok(());
         }
@@ -89,10 +94,26 @@ impl Binder<'_> {
                 let message = "mutual recursion between WITH items is not implemented";
                 return Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message));
             };
-            let common = self.common_table(&with.queries[n], named[n].contains(&n))?;
-            self.common.push(common);
+            self.add_cte(&with.queries[n], named[n].contains(&n), first)?;
             done.push(n);
         }
+        Ok(())
+    }
+
+    /// Binds a CTE and brings it into scope. The CTEs of its WITH clause start at index `first`.
+    fn add_cte(&mut self, table: &CommonTableExpr, is_recursive: bool, first: usize) -> SqlResult<()> {
+        let before: Vec<usize> = self.common[first..].iter().map(|cte| cte.other_references).collect();
+        let changes = self.modifying_ctes.len();
+        let mut new = self.common_table(table, is_recursive)?;
+        // Uncorrelated subqueries and nested data-modifying CTEs may read their inputs before the main statement.
+        if new.subqueries.is_empty() && self.modifying_ctes.len() <= changes + 1 {
+            for (n, (cte, before)) in self.common[first..].iter_mut().zip(before).enumerate() {
+                if std::mem::replace(&mut cte.other_references, before) > before {
+                    new.inputs.push(n);
+                }
+            }
+        }
+        self.common.push(new);
         Ok(())
     }
 
@@ -125,8 +146,16 @@ impl Binder<'_> {
         if let Some(change) = change {
             self.modifying_ctes.push((query.clone(), change, self.subqueries.len()));
         }
-        let source = if is_silent { Source::Nothing } else { Source::Query { query, args, level } };
-        Ok(CteBinding { name: table.name.clone(), source, scope, subqueries, used: false })
+        let source = if is_silent { Source::Nothing(query) } else { Source::Query { query, args, level } };
+        Ok(CteBinding {
+            name: table.name.clone(),
+            source,
+            scope,
+            subqueries,
+            used: false,
+            other_references: 0,
+            inputs: Vec::new(),
+        })
     }
 
     /// Binds a data-modifying CTE. The relation is a placeholder, because the RETURNING rows are produced before the CTE is read.
@@ -179,7 +208,15 @@ impl Binder<'_> {
             }
             None => (Source::Early, Scope::default()),
         };
-        self.common.push(CteBinding { name: name.to_owned(), source, scope, subqueries: 0..0, used: true });
+        self.common.push(CteBinding {
+            name: name.to_owned(),
+            source,
+            scope,
+            subqueries: 0..0,
+            used: true,
+            other_references: 0,
+            inputs: Vec::new(),
+        });
         let result = f(self);
         self.common.pop();
         result
@@ -194,6 +231,7 @@ impl Binder<'_> {
     pub(super) fn cte_reference(&mut self, name: &str) -> SqlResult<Option<(Rel, Scope)>> {
         let Some(n) = self.common.iter().rposition(|common| common.name == name) else { return Ok(None) };
         self.common[n].used = true;
+        self.common[n].other_references += 1;
         let scope = self.common[n].scope.clone();
         let (query, args, level) = match &self.common[n].source {
             Source::Query { query, args, level } => (query.clone(), args.clone(), *level),
@@ -211,7 +249,7 @@ impl Binder<'_> {
                 );
                 return Err(SqlError::new(INVALID_RECURSION, message));
             }
-            Source::Nothing => {
+            Source::Nothing(_) => {
                 let message = format!("WITH query \"{name}\" does not have a RETURNING clause");
                 return Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message));
             }
@@ -238,4 +276,31 @@ fn names_of(table: &CommonTableExpr, with: &With) -> Vec<usize> {
         });
     }
     named
+}
+
+/// Schedules the data-modifying CTEs that the main statement does not read. As in PostgreSQL, they run after it, from last to
+/// first, except that each follows those that it reads.
+fn postpone_unread_changes(ctes: &[CteBinding]) {
+    let mut is_scheduled = vec![false; ctes.len()];
+    // Returns the CTEs that the roots need and that are not scheduled yet, inputs first.
+    let mut schedule = |mut roots: Vec<usize>| {
+        let mut needed = Vec::new();
+        while let Some(n) = roots.pop() {
+            if !std::mem::replace(&mut is_scheduled[n], true) {
+                needed.push(n);
+                roots.extend(&ctes[n].inputs);
+            }
+        }
+        needed.sort_unstable();
+        needed
+    };
+    schedule((0..ctes.len()).filter(|n| ctes[*n].other_references > 0).collect());
+    let change = |n: usize| match &ctes[n].source {
+        Source::Query { query, .. } | Source::Nothing(query) if query.changes_rows => Some(query),
+        _ => None,
+    };
+    let order = (0..ctes.len()).rev().filter(|n| change(*n).is_some()).flat_map(|n| schedule(vec![n]));
+    for (rank, cte) in order.filter_map(change).enumerate() {
+        cte.postponed_rank.get_or_init(|| rank);
+    }
 }

@@ -169,6 +169,35 @@ impl Expr {
         self.for_each_child_mut(&mut |part| part.substitute(by));
     }
 
+    /// Replaces each volatile subexpression that equals one of `columns` with a reference to the first such column.
+    pub(crate) fn reuse_volatile_columns(&mut self, columns: &[Expr]) {
+        match columns.iter().position(|column| column == self && column.is_volatile()) {
+            Some(n) => *self = Expr::Column(n),
+            None => self.for_each_child_mut(&mut |part| part.reuse_volatile_columns(columns)),
+        }
+    }
+
+    /// Whether this condition is true only if a test of column `n` with `=`, IN or `= ANY` is true.
+    pub fn requires_equality_on(&self, n: usize) -> bool {
+        fn is_equality(test: &Expr) -> bool {
+            match test {
+                Expr::And(fields) => fields.iter().all(is_equality),
+                _ => matches!(test, Expr::Compare(super::Comparison::Eq, ..)),
+            }
+        }
+        let column = Expr::Column(n);
+        let has_column =
+            |side: &Expr| *side == column || matches!(side, Expr::Row(_, fields) if fields.contains(&column));
+        match self {
+            Expr::And(parts) => parts.iter().any(|part| part.requires_equality_on(n)),
+            Expr::Or(parts) => parts.iter().all(|part| part.requires_equality_on(n)),
+            Expr::Compare(super::Comparison::Eq, _, sides) => has_column(&sides.0) != has_column(&sides.1),
+            Expr::In(left, .., false) | Expr::InSubquery(left, .., false) => has_column(left),
+            Expr::Quantified(any) => !any.all && has_column(&any.left) && is_equality(&any.test),
+            _ => false,
+        }
+    }
+
     /// Replaces each outer reference with the subquery's corresponding argument in `args`.
     pub(crate) fn substitute_outer_refs(&mut self, args: &[Expr]) {
         if let Expr::Outer(n) = self {

@@ -3,6 +3,7 @@
 create table p (id int primary key);
 --> CREATE TABLE
 
+-- Also run with partitions.
 create table c (pid int references p on update cascade on delete cascade, v int);
 --> CREATE TABLE
 

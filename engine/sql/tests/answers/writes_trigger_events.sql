@@ -13,6 +13,7 @@ create function logged() returns text language sql as $$ with d as (delete from 
 create table p (a int, b int, primary key (a, b));
 --> CREATE TABLE
 
+-- Also run with partitions.
 create table c (a int, b int, g int generated always as (b * 2) stored, foreign key (a, b) references p on delete set null (b));
 --> CREATE TABLE
 

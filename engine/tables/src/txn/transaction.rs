@@ -298,7 +298,9 @@ impl Transaction {
         self.owner
     }
 
-    pub(crate) fn command(&self) -> u32 {
+    /// Returns the number of the latest command, which may be that of a nested statement.
+    #[must_use]
+    pub fn command(&self) -> u32 {
         self.command
     }
 

@@ -69,8 +69,8 @@ pub(super) async fn apply_action(
             check_unchanged(child, id, "updated", cx).await?;
             changed = seen;
             linked.rules.complete(&mut changed, cx).await?;
-            following.ask(&changed, cx).await?;
         }
+        following.ask(&changed, cx).await?;
         if let Some((to, new)) = following.elsewhere(&changed, referential)? {
             if following.lock(id, RowLock::Update, cx).await?.is_some() {
                 let (gone, come) = ((&**child, id, &row[..]), (&*to.table, &to.rules, new));
@@ -162,14 +162,13 @@ impl ActionContext<'_> {
         Ok(Some(stored::decode(child, id, &bytes, |_| true).await?))
     }
 
-    /// Returns the new version of a row after the action, with its generated columns computed and its constraints checked.
+    /// Returns the new version of a row after the action, with its generated columns computed.
     async fn changed(&self, row: &[Datum], cx: &mut ExecCx<'_>) -> SqlResult<Vec<Datum>> {
         let rules = &self.linked.rules;
         let mut changed = row.to_vec();
         follow(self.link, self.new, self.action, &mut changed, cx).await?;
         rules.ask_domains(&self.link.key.columns, &changed, cx).await?;
         rules.complete(&mut changed, cx).await?;
-        self.ask(&changed, cx).await?;
         Ok(changed)
     }
 

@@ -16,12 +16,25 @@ type Rows = Vec<(RowId, Vec<Datum>)>;
 /// FULL, a partly NULL key is an error.
 pub fn referenced_key(link: &ForeignKeyLink, row: &[Datum]) -> SqlResult<Option<Vec<Datum>>> {
     let key = link.key_from_referencing_row(row)?;
-    let nulls = key.iter().filter(|value| value.is_null()).count();
-    if link.key.full && nulls > 0 && nulls < key.len() {
+    if is_exempt(link, &key) {
+        return Ok(None);
+    }
+    reject_partly_null(link, &key)?;
+    Ok(Some(key))
+}
+
+/// Whether the NULLs in a referencing key exempt it from the constraint.
+pub(super) fn is_exempt(link: &ForeignKeyLink, key: &[Datum]) -> bool {
+    if link.key.full { key.iter().all(Datum::is_null) } else { key.iter().any(Datum::is_null) }
+}
+
+/// Fails with `23503` if a key that is not exempt contains a NULL.
+fn reject_partly_null(link: &ForeignKeyLink, key: &[Datum]) -> SqlResult<()> {
+    if key.iter().any(Datum::is_null) {
         let mixed = "MATCH FULL does not allow mixing of null and nonnull key values.";
         return Err(refers_to_nothing(link).detail(mixed));
     }
-    Ok((nulls == 0).then_some(key))
+    Ok(())
 }
 
 /// Fails with `23503` if the snapshot sees no referenced row with this key. Takes no locks.
@@ -57,6 +70,7 @@ pub(super) async fn lock_referenced_row(
     key: &[Datum],
     cx: &mut ExecCx<'_>,
 ) -> SqlResult<()> {
+    reject_partly_null(of, key)?;
     // As in PostgreSQL, a transaction at REPEATABLE READ or above can reference only rows that its snapshot sees.
     let snapshot = if cx.txn.isolation().uses_transaction_snapshot() {
         cx.txn.snapshot()
@@ -65,7 +79,12 @@ pub(super) async fn lock_referenced_row(
     };
     let Some((link, found)) = find_parent(of, key, &snapshot).await? else { return Err(not_there(of, key)) };
     let parent = &link.parent;
-    let locking = RowLocking { lock: RowLock::KeyShare, wait: LockWait::Block, skip_locked: false };
+    let locking = RowLocking {
+        lock: RowLock::KeyShare,
+        wait: LockWait::Block,
+        skip_locked: false,
+        skip_updated: false,
+    };
     let mut bytes = Vec::new();
     for (id, _) in found {
         if lock_row(cx, parent, locking, id, &mut bytes).await?.is_some() {
@@ -90,6 +109,15 @@ pub(crate) async fn lock_referenced_row_if_used(
     if link.child_index.is_some() && !is_referenced(link, key, cx).await? {
         return Ok(());
     }
+    lock_referenced_row_or_check_unused(link, key, cx).await
+}
+
+/// Like [`lock_referenced_row`], but accepts a missing key that no row references any longer.
+pub(super) async fn lock_referenced_row_or_check_unused(
+    link: &ForeignKeyLink,
+    key: &[Datum],
+    cx: &mut ExecCx<'_>,
+) -> SqlResult<()> {
     let Err(error) = lock_referenced_row(link, key, cx).await else { return Ok(()) };
     if error.sqlstate != sqlstate::FOREIGN_KEY_VIOLATION || is_referenced(link, key, cx).await? {
         return Err(error);

@@ -1,47 +1,42 @@
 //! Foreign key enforcement at the end of a statement. Each new referencing key must exist in the referenced table, and each
 //! deleted or updated key must either be unreferenced or be handled by a referential action.
 //!
-//! As in PostgreSQL, the rows that an action modifies are processed before the next queued change. Pending work is held on an
-//! explicit stack, so long chains and cycles of foreign keys do not grow the thread's stack.
-//!
 //! Invariant: a transaction that adds a reference locks the referenced row FOR KEY SHARE until it ends, and a transaction that
 //! removes a key holds a conflicting lock on that row. Once the lock is held, the newest row versions therefore show all
 //! references to the key, whatever the transaction's own snapshot sees.
 //!
 //! | module | purpose |
 //! | --- | --- |
+//! | `run` | running the queued events in order |
 //! | `check` | checks that a key exists or is no longer referenced |
 //! | `actions` | CASCADE, SET NULL, SET DEFAULT |
-//! | `statement_triggers` | statement-level triggers on the tables that actions modify |
+//! | `statement_triggers` | statement-level triggers that CTEs and actions share |
 //! | `rows` | finding referenced and referencing rows |
 //! | `trigger_spill` | spilling the queue of AFTER ROW trigger events |
 
 mod actions;
 mod check;
 mod rows;
+mod run;
 mod statement_triggers;
 mod trigger_spill;
 
-use std::collections::{BTreeSet, VecDeque};
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use actions::{apply_action, assigned_columns};
-use check::lock_referenced_row;
 pub(crate) use check::lock_referenced_row_if_used;
 pub use check::{check_key_visible, check_not_referenced, referenced_key};
 use rows::{encoded, same_key, same_text};
-use sextant_catalog::deferred::DeferredChecks;
-use sextant_catalog::{ForeignAction, TableInfo, TriggerEventSet};
+pub(crate) use run::run_queues;
+use sextant_catalog::{ForeignAction, TableInfo};
 use sextant_query::bind::{ForeignKeyGraph, ForeignKeyLink, TableForeignKeys, Triggers};
-use sextant_tables::yielding;
 use sextant_values::{Datum, SqlResult};
-use statement_triggers::CascadedStatements;
+pub(crate) use statement_triggers::TriggeringStatement;
 use trigger_spill::TriggerSpill;
 
 use super::leaves::TargetLeafTables;
 use super::triggers::{AfterRowEvent, TransitionTables};
 use crate::ExecCx;
-use crate::modify::deferred::DeferredCheck;
 use crate::modify::triggers::FireTriggers;
 
 /// A pending foreign key check, referential action or AFTER ROW trigger event.
@@ -49,14 +44,21 @@ enum AfterEvent {
     /// A new referencing key, which must exist in the referenced table.
     Refers(Arc<ForeignKeyLink>, Vec<Datum>),
     /// A referenced key that was deleted or updated.
-    Gone { link: Arc<ForeignKeyLink>, old: Vec<Datum>, new: Option<Vec<Datum>>, action: ForeignAction },
-    /// After SET DEFAULT, checks that the removed key is unreferenced, because the default may equal that key. As in PostgreSQL,
-    /// this runs at once even for a deferred constraint: the rows' keys did not change, so no later check is queued.
-    StillNeeded(Arc<ForeignKeyLink>, Vec<Datum>),
+    Gone(RemovedKey),
     /// The AFTER ROW triggers of a modified row.
     Fire(Box<AfterRowEvent>),
     /// Reads this many rows from the spill file and fires their AFTER ROW triggers.
     FireStored(u64),
+}
+
+/// A key of a referenced table that was deleted, or changed to `new`.
+struct RemovedKey {
+    link: Arc<ForeignKeyLink>,
+    old: Vec<Datum>,
+    new: Option<Vec<Datum>>,
+    action: ForeignAction,
+    /// Whether the previous event is the same action on another partition. Together they are one command.
+    continues_command: bool,
 }
 
 /// The foreign key checks, referential actions and AFTER triggers that a statement has queued.
@@ -74,8 +76,8 @@ pub struct AfterEventQueue {
     /// The partitioned table whose transition tables receive the modified rows. It is set when a referential
     /// action modifies one of that table's partitions.
     owner: Option<Arc<TableInfo>>,
-    /// The OID of the target table and the statement's events, if that table has triggers.
-    pub statement: Option<(u32, &'static [TriggerEventSet])>,
+    /// The statement that queued the events, if its target has triggers.
+    pub(crate) statement: Option<Box<TriggeringStatement>>,
     /// The trigger events that have spilled to disk.
     waiting: TriggerSpill,
 }
@@ -176,6 +178,12 @@ impl AfterEventQueue {
     ) -> SqlResult<()> {
         self.note_for_owner(referential, Some((from, old)), Some((to, new)));
         let there = referential.tables.get(&to);
+        for before_keys in [true, false] {
+            self.queue_triggers(referential.triggers.get(&from), Some(old), None, before_keys, cx).await?;
+        }
+        self.queue_triggers(referential.triggers.get(&to), None, Some(new), true, cx).await?;
+        there.map_or(Ok(()), |linked| self.note_new(linked, None, new))?;
+        self.queue_triggers(referential.triggers.get(&to), None, Some(new), false, cx).await?;
         if let Some(linked) = referential.tables.get(&from) {
             let same =
                 |link: &ForeignKeyLink| there?.incoming.iter().find(|other| other.key.oid == link.key.oid);
@@ -183,12 +191,7 @@ impl AfterEventQueue {
                 same(link).map(|there| there.key_from_referenced_row(new))
             });
         }
-        for (table, old, new) in [(from, Some(old), None), (to, None, Some(new))] {
-            for before_keys in [true, false] {
-                self.queue_triggers(referential.triggers.get(&table), old, new, before_keys, cx).await?;
-            }
-        }
-        there.map_or(Ok(()), |linked| self.note_new(linked, None, new))
+        Ok(())
     }
 
     fn note_gone(&mut self, linked: &TableForeignKeys, old: &[Datum], new: Option<&[Datum]>) {
@@ -201,6 +204,7 @@ impl AfterEventQueue {
         old: &[Datum],
         new_key: &dyn Fn(&ForeignKeyLink) -> Option<Vec<Datum>>,
     ) {
+        let mut previous = None;
         for link in &linked.incoming {
             let (before, after) = (link.key_from_referenced_row(old), new_key(link));
             // Referential actions also run when the new key is equal but has a different text form, such as 1.0 and 1.00.
@@ -212,13 +216,23 @@ impl AfterEventQueue {
                 continue;
             }
             let action = if after.is_some() { link.key.on_update } else { link.key.on_delete };
-            self.todo.push(AfterEvent::Gone { link: link.clone(), old: before, new: after, action });
+            let continues_command = previous.replace(link.declared_key) == Some(link.declared_key);
+            self.todo.push(AfterEvent::Gone(RemovedKey {
+                link: link.clone(),
+                old: before,
+                new: after,
+                action,
+                continues_command,
+            }));
         }
     }
 
     fn note_new(&mut self, linked: &TableForeignKeys, old: Option<&[Datum]>, new: &[Datum]) -> SqlResult<()> {
         for link in &linked.outgoing {
-            let Some(key) = referenced_key(link, new)? else { continue };
+            let key = link.key_from_referencing_row(new)?;
+            if check::is_exempt(link, &key) {
+                continue;
+            }
             if let Some(old) = old
                 && same_key(link, &link.key_from_referencing_row(old)?, &key)
             {
@@ -233,93 +247,6 @@ impl AfterEventQueue {
 
     /// Whether no checks, actions or triggers are queued.
     pub fn is_empty(&self) -> bool {
-        self.todo.is_empty()
-    }
-
-    /// Runs all queued checks, referential actions and AFTER ROW triggers.
-    pub async fn run_queued(self, referential: &ForeignKeyGraph, cx: &mut ExecCx<'_>) -> SqlResult<()> {
-        let (mut stack, moved) = (self.todo, self.transition_tables);
-        let mut stored = self.waiting.read().await?;
-        stack.reverse();
-        // Triggers for rows modified by referential actions fire after those for the statement's own rows.
-        let mut behind = VecDeque::new();
-        let mut followers = CascadedStatements::new(self.statement, moved.clone());
-        while let Some(todo) = stack.pop().or_else(|| behind.pop_front()) {
-            yielding::yield_if_due().await;
-            // Start a new command, so that the changes so far are visible and their rows can be modified again.
-            cx.txn.begin_statement();
-            match todo {
-                AfterEvent::Refers(link, key) if is_deferred(&link, cx) => {
-                    let timing = link.key.timing;
-                    DeferredChecks::for_transaction(cx.txn)
-                        .enqueue(DeferredCheck::KeyExists(link, key), timing);
-                }
-                AfterEvent::Refers(link, key) => lock_referenced_row(&link, &key, cx).await?,
-                AfterEvent::Gone { link, old, new, action } if action.modifies_referencing_rows() => {
-                    let deletes = action == ForeignAction::Cascade && new.is_none();
-                    let set = assigned_columns(&link, new.is_none());
-                    // In PostgreSQL an action is a trigger, so it counts in `pg_trigger_depth()`.
-                    let nested = if referential.triggers.is_empty() {
-                        None
-                    } else {
-                        Some(Box::new(cx.ctx.for_trigger()?))
-                    };
-                    let cx = &mut ExecCx { ctx: nested.as_deref().unwrap_or(cx.ctx), ..cx.reborrow() };
-                    let moved = followers.begin(&link, deletes, set, referential, cx).await?;
-                    let owner = (link.owner.oid != link.child.oid).then(|| link.owner.clone());
-                    let (set, is_divided) = (Some(set.into()), owner.is_some());
-                    let mut made = AfterEventQueue {
-                        transition_tables: moved,
-                        assigned_columns: set,
-                        has_child_tables: is_divided,
-                        owner,
-                        ..AfterEventQueue::default()
-                    };
-                    apply_action(&link, &old, new.as_deref(), action, referential, &mut made, cx).await?;
-                    if action == ForeignAction::SetDefault {
-                        made.todo.push(AfterEvent::StillNeeded(link, old));
-                    }
-                    let is_fired = |todo: &AfterEvent| matches!(todo, AfterEvent::Fire(_));
-                    let (fired, made): (Vec<_>, Vec<_>) = made.todo.into_iter().partition(is_fired);
-                    behind.extend(fired);
-                    stack.extend(made.into_iter().rev());
-                }
-                AfterEvent::Fire(row) => {
-                    let moved = followers.moved_with(&row).or(moved.as_deref());
-                    row.fire(moved, cx).await?;
-                }
-                AfterEvent::FireStored(count) => {
-                    if count > 1 {
-                        stack.push(AfterEvent::FireStored(count - 1));
-                    }
-                    let row = stored.next(referential).await?;
-                    row.fire(moved.as_deref(), cx).await?;
-                }
-                AfterEvent::StillNeeded(link, old) => {
-                    check_not_referenced(&link, &old, ForeignAction::NoAction, cx).await?;
-                }
-                // Only NO ACTION can be deferred; RESTRICT is always checked at once.
-                AfterEvent::Gone { link, old, action: ForeignAction::NoAction, .. }
-                    if is_deferred(&link, cx) =>
-                {
-                    let timing = link.key.timing;
-                    DeferredChecks::for_transaction(cx.txn)
-                        .enqueue(DeferredCheck::KeyUnreferenced(link, old), timing);
-                }
-                AfterEvent::Gone { link, old, action, .. } => {
-                    check_not_referenced(&link, &old, action, cx).await?
-                }
-            }
-        }
-        followers.end(cx).await
-    }
-}
-
-/// Whether the foreign key's check is deferred until COMMIT.
-fn is_deferred(link: &ForeignKeyLink, cx: &ExecCx<'_>) -> bool {
-    let timing = link.key.timing;
-    match cx.txn.attached::<DeferredChecks>() {
-        Some(deferred) => deferred.is_deferred(link.key.oid, timing),
-        None => timing.is_deferred(),
+        self.todo.is_empty() && self.statement.is_none()
     }
 }

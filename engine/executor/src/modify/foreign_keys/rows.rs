@@ -40,7 +40,8 @@ pub(super) async fn child_rows(
         let Some(values) = in_order(index, &link.key.columns, key) else { return Ok(Vec::new()) };
         return relation::find_by_key_limited(snapshot, child, index, &values, limit).await;
     }
-    let is_match = |row: &[Datum]| Ok(same_key(link, &link.key_from_referencing_row(row)?, key));
+    // A key that violates MATCH FULL contains NULLs.
+    let is_match = |row: &[Datum]| Ok(is_not_distinct(link, &link.key_from_referencing_row(row)?, key));
     scan_for(child, &link.key.columns, snapshot, limit, &is_match).await
 }
 
@@ -92,9 +93,13 @@ pub(super) fn as_integer(value: &Datum, ty: SqlType) -> Option<Datum> {
 }
 
 pub(super) fn same_key(link: &ForeignKeyLink, a: &[Datum], b: &[Datum]) -> bool {
+    !a.iter().any(Datum::is_null) && is_not_distinct(link, a, b)
+}
+
+fn is_not_distinct(link: &ForeignKeyLink, a: &[Datum], b: &[Datum]) -> bool {
     let ty = |n: &usize| link.parent.columns[*n].ty;
     let mut pairs = a.iter().zip(b).zip(link.key.parent_columns.iter().map(ty));
-    pairs.all(|((a, b), ty)| compare(a, b, ty) == Some(std::cmp::Ordering::Equal))
+    pairs.all(|((a, b), ty)| compare(a, b, ty).map_or(a.is_null() && b.is_null(), std::cmp::Ordering::is_eq))
 }
 
 /// Whether two equal keys also have the same text form.

@@ -1,5 +1,8 @@
-//! Statement-level triggers on tables that referential actions modify. For each such table, all cascaded deletes count as one
-//! statement and all cascaded updates as another.
+//! Statement-level triggers of a table that several parts of a statement modify: the main statement, CTEs and referential actions.
+//!
+//! As in PostgreSQL, the parts with the same table and event form a group that shares its transition tables. BEFORE triggers fire
+//! for the first part, and each part cancels the AFTER triggers that earlier ones still have in the queue. A new group starts once a
+//! trigger has received the transition tables.
 
 use std::sync::Arc;
 
@@ -8,82 +11,95 @@ use sextant_query::bind::{ForeignKeyGraph, ForeignKeyLink, Triggers};
 use sextant_values::SqlResult;
 
 use crate::ExecCx;
-use crate::modify::triggers::{AfterRowEvent, FireTriggers, TransitionTables};
+use crate::modify::triggers::{FireTriggers, TransitionTables};
 
-/// An implicit statement that a referential action has started on one table.
-struct CascadedStatement {
-    table: u32,
-    event: TriggerEventSet,
-    triggers: Arc<Triggers>,
-    /// The foreign key columns, which a cascaded update assigns.
-    set: Vec<usize>,
-    moved: Arc<TransitionTables>,
+/// A main statement, CTE or referential action on a table with triggers.
+pub(crate) struct TriggeringStatement {
+    pub(crate) triggers: Arc<Triggers>,
+    pub(crate) events: &'static [TriggerEventSet],
+    pub(crate) assigned_columns: Vec<usize>,
 }
 
-/// The implicit statements that the referential actions of one client statement have started.
-pub(super) struct CascadedStatements {
-    /// The target table's OID and the trigger events of the client's statement; `moved` holds its transition tables. Actions of a
-    /// self-referencing foreign key count as part of that statement.
-    own: Option<(u32, &'static [TriggerEventSet])>,
-    moved: Option<Arc<TransitionTables>>,
-    begun: Vec<CascadedStatement>,
-}
-
-impl CascadedStatements {
-    pub(super) fn new(
-        own: Option<(u32, &'static [TriggerEventSet])>,
-        moved: Option<Arc<TransitionTables>>,
-    ) -> CascadedStatements {
-        CascadedStatements { own, moved, begun: Vec::new() }
-    }
-
-    /// Prepares for an action on the referencing table, and fires its BEFORE STATEMENT triggers the first time. Returns the
-    /// transition tables in which to record the modified rows.
-    pub(super) async fn begin(
-        &mut self,
+impl TriggeringStatement {
+    /// Describes an action that deletes the referencing rows or assigns their columns `set`. Returns `None` if there are no triggers.
+    pub(super) fn for_action(
         link: &ForeignKeyLink,
         deletes: bool,
         set: &[usize],
         referential: &ForeignKeyGraph,
-        cx: &mut ExecCx<'_>,
-    ) -> SqlResult<Option<Arc<TransitionTables>>> {
-        let (table, event) =
-            (link.owner.oid, if deletes { TriggerEventSet::DELETE } else { TriggerEventSet::UPDATE });
-        let Some(triggers) = referential.triggers.get(&table) else { return Ok(None) };
-        if self.own.is_some_and(|(own, events)| own == table && events.contains(&event)) {
-            return Ok(self.moved.clone());
-        }
-        if let Some(begun) = self.find(table, event) {
-            return Ok(Some(begun.moved.clone()));
-        }
+    ) -> Option<TriggeringStatement> {
         let of_owner = |n: &usize| link.owner.column_position(&link.child.columns[*n].name);
-        let (set, moved) =
-            (set.iter().filter_map(of_owner).collect::<Vec<_>>(), Arc::<TransitionTables>::default());
-        triggers.statement(TriggerFiringTime::Before, event, Some(&set), None, cx).await?;
-        self.begun.push(CascadedStatement {
-            table,
-            event,
-            triggers: triggers.clone(),
-            set,
-            moved: moved.clone(),
-        });
-        Ok(Some(moved))
+        Some(TriggeringStatement {
+            triggers: referential.triggers.get(&link.owner.oid)?.clone(),
+            events: if deletes { &[TriggerEventSet::DELETE] } else { &[TriggerEventSet::UPDATE] },
+            assigned_columns: set.iter().filter_map(of_owner).collect(),
+        })
+    }
+}
+
+struct Group {
+    triggers: Arc<Triggers>,
+    event: TriggerEventSet,
+    /// The columns that the latest part assigns.
+    assigned_columns: Vec<usize>,
+    tables: Arc<TransitionTables>,
+    /// The number of times that the AFTER triggers are in the queue. Only the last entry fires them.
+    queued: usize,
+}
+
+/// The groups of one statement, oldest first.
+#[derive(Default)]
+pub(super) struct StatementTriggers(Vec<Group>);
+
+impl StatementTriggers {
+    fn open_group(&self, triggers: &Triggers, event: TriggerEventSet) -> Option<usize> {
+        let latest = self
+            .0
+            .iter()
+            .rposition(|group| (group.triggers.relation.2, group.event) == (triggers.relation.2, event));
+        latest.filter(|n| !self.0[*n].tables.is_closed(event))
     }
 
-    fn find(&self, table: u32, event: TriggerEventSet) -> Option<&CascadedStatement> {
-        self.begun.iter().find(|one| (one.table, one.event) == (table, event))
-    }
-
-    /// Returns the transition tables of the implicit statement that modified this row.
-    pub(super) fn moved_with(&self, row: &AfterRowEvent) -> Option<&TransitionTables> {
-        self.find(row.triggers.relation.2, row.event).map(|one| &*one.moved)
-    }
-
-    /// Fires the AFTER STATEMENT triggers of all implicit statements.
-    pub(super) async fn end(self, cx: &mut ExecCx<'_>) -> SqlResult<()> {
-        for CascadedStatement { event, triggers, set, moved, .. } in self.begun {
-            triggers.statement(TriggerFiringTime::After, event, Some(&set), Some(&moved), cx).await?;
+    /// Returns the transition tables for a referential action, and fires the BEFORE triggers if it starts a group.
+    pub(super) async fn begin_action(
+        &self,
+        action: &TriggeringStatement,
+        cx: &mut ExecCx<'_>,
+    ) -> SqlResult<Arc<TransitionTables>> {
+        let event = action.events[0];
+        if let Some(n) = self.open_group(&action.triggers, event) {
+            return Ok(self.0[n].tables.clone());
         }
-        Ok(())
+        action
+            .triggers
+            .statement(TriggerFiringTime::Before, event, Some(&action.assigned_columns), None, cx)
+            .await?;
+        Ok(Arc::default())
+    }
+
+    /// Adds a finished part to its group, and returns the index to pass to [`StatementTriggers::fire_after`].
+    pub(super) fn queue_after(
+        &mut self,
+        part: &TriggeringStatement,
+        event: TriggerEventSet,
+        tables: &Arc<TransitionTables>,
+    ) -> usize {
+        let n = self.open_group(&part.triggers, event).unwrap_or_else(|| {
+            let (triggers, tables) = (part.triggers.clone(), tables.clone());
+            self.0.push(Group { triggers, event, assigned_columns: Vec::new(), tables, queued: 0 });
+            self.0.len() - 1
+        });
+        self.0[n].assigned_columns.clone_from(&part.assigned_columns);
+        self.0[n].queued += 1;
+        n
+    }
+
+    /// Fires the AFTER triggers of a group, unless a later part has queued them again.
+    pub(super) async fn fire_after(&mut self, group: usize, cx: &mut ExecCx<'_>) -> SqlResult<()> {
+        self.0[group].queued -= 1;
+        let Group { triggers, event, assigned_columns, tables, queued: 0 } = &self.0[group] else {
+            return Ok(());
+        };
+        triggers.statement(TriggerFiringTime::After, *event, Some(assigned_columns), Some(tables), cx).await
     }
 }

@@ -1,0 +1,176 @@
+//! Runs a statement's queued foreign key checks, referential actions and AFTER triggers.
+//!
+//! As in PostgreSQL, events run in the order in which they were queued, so cascades proceed level by level. The order decides the
+//! result when two chains of foreign keys lead to the same row.
+
+use std::collections::VecDeque;
+
+use sextant_catalog::ForeignAction;
+use sextant_catalog::deferred::DeferredChecks;
+use sextant_query::bind::{ForeignKeyGraph, ForeignKeyLink};
+use sextant_tables::yielding;
+use sextant_values::SqlResult;
+
+use super::actions::{apply_action, assigned_columns};
+use super::check::{check_not_referenced, lock_referenced_row, lock_referenced_row_or_check_unused};
+use super::statement_triggers::{StatementTriggers, TriggeringStatement};
+use super::{AfterEvent, AfterEventQueue, RemovedKey};
+use crate::ExecCx;
+use crate::modify::deferred::{self, DeferredCheck};
+use crate::modify::self_modified::has_run_others;
+
+/// An entry in the queue of a whole statement.
+enum Step<'a> {
+    /// The row events of the main statement, a CTE or a referential action.
+    Rows(&'a ForeignKeyGraph, Box<AfterEventQueue>),
+    /// The AFTER STATEMENT triggers of the group with this index in [`StatementTriggers`].
+    AfterStatement(usize),
+}
+
+struct EventRunner<'a> {
+    steps: VecDeque<Step<'a>>,
+    statements: StatementTriggers,
+    /// Whether an action, trigger or function may have changed a row since its check was queued.
+    may_be_outdated: bool,
+}
+
+/// Runs the events of all parts of a statement, and those that they cause.
+pub(crate) async fn run_queues(
+    queues: Vec<(&ForeignKeyGraph, AfterEventQueue)>,
+    cx: &mut ExecCx<'_>,
+) -> SqlResult<()> {
+    let mut runner = EventRunner {
+        steps: VecDeque::new(),
+        statements: StatementTriggers::default(),
+        may_be_outdated: has_run_others(cx),
+    };
+    for (referential, queue) in queues {
+        runner.push(referential, queue);
+    }
+    // Unique keys are checked first, because foreign key checks look them up.
+    deferred::end_statement(cx).await?;
+    while let Some(step) = runner.steps.pop_front() {
+        match step {
+            Step::Rows(referential, queue) => runner.run_row_events(referential, *queue, cx).await?,
+            Step::AfterStatement(group) => {
+                runner.may_be_outdated = true;
+                runner.statements.fire_after(group, cx).await?;
+            }
+        }
+    }
+    // Rows modified by referential actions may have queued more checks.
+    deferred::end_statement(cx).await
+}
+
+impl<'a> EventRunner<'a> {
+    fn push(&mut self, referential: &'a ForeignKeyGraph, mut queue: AfterEventQueue) {
+        let statement = queue.statement.take().zip(queue.transition_tables.clone());
+        if !queue.is_empty() {
+            queue.asked.clear();
+            self.steps.push_back(Step::Rows(referential, Box::new(queue)));
+        }
+        let Some((statement, tables)) = statement else { return };
+        for event in statement.events.iter().rev() {
+            self.steps
+                .push_back(Step::AfterStatement(self.statements.queue_after(&statement, *event, &tables)));
+        }
+    }
+
+    async fn run_row_events(
+        &mut self,
+        referential: &'a ForeignKeyGraph,
+        queue: AfterEventQueue,
+        cx: &mut ExecCx<'_>,
+    ) -> SqlResult<()> {
+        let mut stored = queue.waiting.read().await?;
+        let tables = queue.transition_tables.as_deref();
+        for event in queue.todo {
+            yielding::yield_if_due().await;
+            if !matches!(&event, AfterEvent::Gone(key) if key.continues_command) {
+                // Start a new command, so that the changes so far are visible and their rows can be modified again.
+                cx.txn.begin_statement();
+            }
+            match event {
+                AfterEvent::Refers(link, key) if is_deferred(&link, cx) => {
+                    let timing = link.key.timing;
+                    DeferredChecks::for_transaction(cx.txn)
+                        .enqueue(DeferredCheck::KeyExists(link, key), timing);
+                }
+                AfterEvent::Refers(link, key) if self.may_be_outdated => {
+                    lock_referenced_row_or_check_unused(&link, &key, cx).await?;
+                }
+                AfterEvent::Refers(link, key) => lock_referenced_row(&link, &key, cx).await?,
+                AfterEvent::Gone(key) if key.action.modifies_referencing_rows() => {
+                    self.may_be_outdated = true;
+                    Box::pin(self.run_action(referential, key, cx)).await?;
+                }
+                // Only NO ACTION can be deferred; RESTRICT is always checked at once.
+                AfterEvent::Gone(key)
+                    if key.action == ForeignAction::NoAction && is_deferred(&key.link, cx) =>
+                {
+                    let timing = key.link.key.timing;
+                    DeferredChecks::for_transaction(cx.txn)
+                        .enqueue(DeferredCheck::KeyUnreferenced(key.link, key.old), timing);
+                }
+                AfterEvent::Gone(key) => check_not_referenced(&key.link, &key.old, key.action, cx).await?,
+                AfterEvent::Fire(row) => {
+                    self.may_be_outdated = true;
+                    row.fire(tables, cx).await?;
+                }
+                AfterEvent::FireStored(count) => {
+                    self.may_be_outdated = true;
+                    for _ in 0..count {
+                        yielding::yield_if_due().await;
+                        cx.txn.begin_statement();
+                        stored.next(referential).await?.fire(tables, cx).await?;
+                    }
+                }
+            }
+        }
+        Ok(())
+    }
+
+    /// Applies a referential action, and queues the events of the rows that it modifies.
+    async fn run_action(
+        &mut self,
+        referential: &'a ForeignKeyGraph,
+        key: RemovedKey,
+        cx: &mut ExecCx<'_>,
+    ) -> SqlResult<()> {
+        let RemovedKey { link, old, new, action, .. } = key;
+        let deletes = action == ForeignAction::Cascade && new.is_none();
+        let set = assigned_columns(&link, new.is_none());
+        // In PostgreSQL an action is a trigger, so it counts in `pg_trigger_depth()`.
+        let nested =
+            if referential.triggers.is_empty() { None } else { Some(Box::new(cx.ctx.for_trigger()?)) };
+        let cx = &mut ExecCx { ctx: nested.as_deref().unwrap_or(cx.ctx), ..cx.reborrow() };
+        let owner = (link.owner.oid != link.child.oid).then(|| link.owner.clone());
+        let mut queue = AfterEventQueue {
+            assigned_columns: Some(set.into()),
+            has_child_tables: owner.is_some(),
+            owner,
+            ..AfterEventQueue::default()
+        };
+        if let Some(statement) = TriggeringStatement::for_action(&link, deletes, set, referential) {
+            queue.transition_tables = Some(self.statements.begin_action(&statement, cx).await?);
+            queue.statement = Some(Box::new(statement));
+        }
+        apply_action(&link, &old, new.as_deref(), action, referential, &mut queue, cx).await?;
+        self.push(referential, queue);
+        if action == ForeignAction::SetDefault {
+            // The default may equal the removed key. The rows' keys are then unchanged, so no other check is queued.
+            cx.txn.begin_statement();
+            check_not_referenced(&link, &old, ForeignAction::NoAction, cx).await?;
+        }
+        Ok(())
+    }
+}
+
+/// Whether the foreign key's check is deferred until COMMIT.
+fn is_deferred(link: &ForeignKeyLink, cx: &ExecCx<'_>) -> bool {
+    let timing = link.key.timing;
+    match cx.txn.attached::<DeferredChecks>() {
+        Some(deferred) => deferred.is_deferred(link.key.oid, timing),
+        None => timing.is_deferred(),
+    }
+}
