@@ -8,7 +8,7 @@ use serde::Serialize;
 use sextant_redo::{BranchCopyMode, ClusterId, Lsn, NodeId, Origin, PgId, SegmentId, VolumeId};
 
 use crate::archive::{Archive, ArchiveError, ObjectInfo};
-use crate::list::{DocumentError, NewestVersion, RunList, VolumeDescription, read_newest};
+use crate::list::{DocumentError, NewestVersion, RunList, StoredNames, VolumeDescription, read_newest};
 use crate::missing::MissingLog;
 use crate::name::{Group, ObjectName, cluster_of, parse_hex_u64, volume_folder};
 use crate::page::{GroupHistory, LogOrigin};
@@ -236,7 +236,8 @@ async fn missing_groups(history: &VolumeHistory<'_>, is_intact: bool) -> Vec<(Pg
     faults
 }
 
-/// Returns a fault if the volume has lost its description, or is a copy-on-write clone whose origin in the same cluster is gone.
+/// Returns a fault if the volume has lost its description or its names, or is a copy-on-write clone whose origin in the same
+/// cluster is gone.
 async fn missing_description_or_origin(
     archive: &dyn Archive,
     of: (ClusterId, VolumeId),
@@ -253,6 +254,12 @@ async fn missing_description_or_origin(
             )
         }));
     };
+    let objects = archive.list(&volume_folder(of.0, of.1)).await?.objects;
+    if let Some(error) = StoredNames::read(archive, of, objects).await?.damage {
+        return Ok(Some(format!(
+            "{error}. The volume's last change of name may be unknown, so restore it by ID. Its storage nodes write the names again"
+        )));
+    }
     let is_needed = |origin: &Origin| origin.cluster == of.0 && origin.copying == BranchCopyMode::OnWrite;
     let Some(origin) = about.document.origin.filter(is_needed) else { return Ok(None) };
     let folder = volume_folder(origin.cluster, origin.volume);

@@ -11,7 +11,7 @@ use std::net::SocketAddr;
 use std::ops::Bound;
 use std::time::Duration;
 
-use sextant_redo::{NodeId, VolumeId};
+use sextant_redo::{NodeId, VolumeEpoch, VolumeId};
 
 use crate::replacement::NodeLiveness;
 use crate::state::{Event, MetaState, PgRecord, VolumeRecord};
@@ -79,13 +79,20 @@ pub fn recent_failover_counts<'e>(
     counts
 }
 
-/// Returns the time at which a volume received its current name through a name swap, if the events record it.
+/// Returns the names that a volume received through name swaps, oldest first, as far as the events record them. Each has the
+/// swap's volume epoch and its Unix time in microseconds.
 #[must_use]
-pub fn volume_rename_time_ms(events: &[Event], volume: VolumeId, name: &str) -> Option<u64> {
-    let (subject, holds) = (format!("volume \"{name}\""), format!("; volume {volume} since epoch"));
-    let says = |text: &Option<String>| text.as_ref().is_some_and(|text| text.contains(&holds));
-    let newest_first = events.iter().rev().filter(|event| event.subject == subject);
-    newest_first.take_while(|event| says(&event.now)).find(|event| !says(&event.was)).map(|event| event.at_ms)
+pub fn name_swaps_of(events: &[Event], volume: VolumeId) -> Vec<(String, VolumeEpoch, u64)> {
+    let before_epoch = format!("; volume {volume} since epoch ");
+    let epoch_in = |fact: &Option<String>| {
+        fact.as_ref()?.split_once(&before_epoch)?.1.split_once(',')?.0.parse().ok().map(VolumeEpoch)
+    };
+    let swap = |event: &Event| {
+        let name = event.subject.strip_prefix("volume \"")?.strip_suffix('"')?;
+        let epoch = epoch_in(&event.now).filter(|epoch| Some(*epoch) != epoch_in(&event.was))?;
+        Some((name.to_owned(), epoch, event.at_ms * 1000))
+    };
+    events.iter().filter_map(swap).collect()
 }
 
 /// Describes the current state of each node, member and volume, keyed by event subject, such as `storage node

@@ -57,7 +57,7 @@ mod types;
 pub use client::MetaClient;
 pub use config::MetaConfig;
 pub use error::{MetaError, Result};
-pub use facts::{FAILOVER_ALERT_THRESHOLD, FAILOVER_WINDOW, recent_failover_counts, volume_rename_time_ms};
+pub use facts::{FAILOVER_ALERT_THRESHOLD, FAILOVER_WINDOW, name_swaps_of, recent_failover_counts};
 pub use server::run;
 pub use sextant_redo::Origin;
 pub use state::{AuditClass, AuditRecord, EncryptionState, Event};

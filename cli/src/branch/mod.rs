@@ -226,8 +226,9 @@ impl How {
         at: Option<Moment>,
     ) -> Result<BranchPoint, BranchError> {
         let at = moment::resolve(at).await?;
-        let view = self.client()?.cluster().await?;
-        place.of_live(&view, source::find(&view, volume)?, at).await
+        let client = self.client()?;
+        let (view, events) = (client.cluster().await?, client.events().await.unwrap_or_default());
+        place.of_live(&view, &events, source::find(&view, volume)?, at).await
     }
 
     /// Like `point_of`, but uses the named restore point if one is given.
@@ -353,7 +354,11 @@ pub(crate) async fn restore(restore: Restore) -> Result<(), BranchError> {
     let view = client.cluster().await?;
     let mut begin = match &restore_point {
         Some(name) => place.of_restore_point((&volume, cluster), name, &view).await?,
-        None => place.of_archived((&volume, cluster), at, &view).await?,
+        None => {
+            place
+                .of_archived((&volume, cluster), at, &view, &client.events().await.unwrap_or_default())
+                .await?
+        }
     };
     begin.is_encrypted &= !plain;
     let mut id = None;

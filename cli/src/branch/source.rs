@@ -11,7 +11,7 @@ use sextant_history::list::{
 };
 use sextant_history::retention::retention_marks;
 use sextant_history::run::MICROS_PER_SECOND;
-use sextant_meta::{ClusterView, MetaClient, MetaError, VolumeInfo};
+use sextant_meta::{ClusterView, Event, MetaClient, MetaError, VolumeInfo};
 use sextant_redo::{ClusterId, Lsn, VolumeId};
 use sextant_volume::past::{
     HistoryPoint, LiveCluster, PointError, now_micros, restore_point_at_lsn, restore_point_at_time,
@@ -87,16 +87,26 @@ impl ArchiveLocation {
         Ok(ArchiveLocation { archive, address })
     }
 
+    /// Finds the current point of a running cluster's volume, and waits until it is archived.
+    pub(crate) async fn of_present(
+        &self,
+        view: &ClusterView,
+        volume: &VolumeInfo,
+    ) -> Result<BranchPoint, BranchError> {
+        self.of_live(view, &[], volume, None).await
+    }
+
     /// Finds the point in a running cluster's volume at time `at`, by default now.
     pub(crate) async fn of_live(
         &self,
         view: &ClusterView,
+        events: &[Event],
         volume: &VolumeInfo,
         at: Option<u64>,
     ) -> Result<BranchPoint, BranchError> {
         let found = restore_point_of_live_volume(
             &self.address,
-            LiveCluster { view, progress: &reporter() },
+            LiveCluster { view, events, progress: &reporter() },
             volume,
             at,
         )
@@ -113,8 +123,10 @@ impl ArchiveLocation {
         (text, cluster): (&str, Option<ClusterId>),
         at: Option<u64>,
         view: &ClusterView,
+        events: &[Event],
     ) -> Result<BranchPoint, BranchError> {
-        let catalog = Catalog::read(&self.archive, cluster).await?;
+        let destination = LiveCluster { view, events, progress: &reporter() };
+        let catalog = destination.read_catalog(&self.archive, cluster).await?;
         // The archive may not have recorded yet that a rewind swapped two volumes' names. Avoid choosing the volume that the
         // rewind replaced.
         let live = view.volumes.iter().find(|volume| volume.name == text);
@@ -141,15 +153,7 @@ impl ArchiveLocation {
                 return Err(catalog.locked.clone().map_or(unknown, Into::into));
             }
         };
-        let progress = reporter();
-        let found = match restore_point_at_time(
-            &self.address,
-            entry.of,
-            at,
-            at.map(|_| LiveCluster { view, progress: &progress }),
-        )
-        .await
-        {
+        let found = match restore_point_at_time(&self.address, entry.of, at, at.map(|_| destination)).await {
             // A restore must work when storage is down, so fall back to what the archive already has. The printed time shows
             // how far the archive reaches.
             Err(PointError::Behind { .. } | PointError::NoQuorum { .. }) => {
@@ -231,6 +235,7 @@ impl ArchiveLocation {
                     of,
                     &about,
                     DescriptionTimestamp { micros, epoch, is_new_name: true },
+                    &[],
                 )
                 .await?,
             )

@@ -177,7 +177,7 @@ async fn follow(
         }
         return Ok(done);
     }
-    let begin = place.of_live(&there, wanted, None).await?;
+    let begin = place.of_present(&there, wanted).await?;
     if begin.source.1 != wanted.id {
         return Err(RegionError::NotReady { what: format!("no engine has written to volume \"{of}\" yet") });
     }

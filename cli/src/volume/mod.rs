@@ -165,7 +165,7 @@ async fn archive_last_commits(
     volume: &VolumeInfo,
 ) -> Result<(), BranchError> {
     keys.start_for(address).await?;
-    match ArchiveLocation::open(address)?.of_live(view, volume, None).await {
+    match ArchiveLocation::open(address)?.of_present(view, volume).await {
         Ok(_) | Err(BranchError::Point(PointError::Unwritten { .. })) => Ok(()),
         Err(error) => Err(error),
     }

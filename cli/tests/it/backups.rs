@@ -222,6 +222,16 @@ async fn an_undo_while_the_archive_is_away_is_recorded_with_its_time() {
     sextant(&cluster, &["history", "keep", "main", "--name", "undone"]).expect("archived");
     sextant(&cluster, &["restore", "main", "--to", "back", "--at", &time]).expect("restored");
     assert_eq!(rows_of(&cluster, "back").await, "1,2,3");
+
+    // Two swaps during one outage leave the names as the archive knew them.
+    std::fs::rename(&archive, &away).expect("moved");
+    let client = rewind(&cluster, client, &["--undo"]).await;
+    tokio::time::sleep(Duration::from_secs(1)).await;
+    run(&client, "insert into t values (4)").await;
+    let time = now(&client).await;
+    let client = rewind(&cluster, client, &["--undo"]).await;
+    std::fs::rename(&away, &archive).expect("moved back");
+    assert_eq!(rows_as_of(&client, &time).await, "1,4");
     cluster.stop();
 }
 

@@ -8,7 +8,7 @@ use futures_util::{StreamExt, stream};
 use sextant_redo::{ClusterId, VolumeId};
 
 use crate::archive::{Archive, ArchiveError, MAX_CONCURRENT_REQUESTS};
-use crate::list::{DocumentError, VolumeDescription, VolumeNameHistory, VolumeNameRecord, read_newest_in};
+use crate::list::{DocumentError, StoredNames, VolumeDescription, VolumeNameRecord, read_newest_in};
 use crate::name::{parse_hex_u64, volume_folder};
 use crate::survey::list_volumes;
 
@@ -170,9 +170,10 @@ pub async fn read_entry(
     let Some(about) = read_newest_in::<VolumeDescription>(archive, &of, &folder).await? else {
         return Ok(None);
     };
-    let names = read_newest_in::<VolumeNameHistory>(archive, &of, &folder).await?;
-    let names =
-        names.map_or_else(|| vec![VolumeNameRecord::undated(&about.document)], |names| names.document.names);
+    let mut names = StoredNames::read(archive, of, folder).await?.names;
+    if names.is_empty() {
+        names.push(VolumeNameRecord::undated(&about.document));
+    }
     Ok(Some(Entry { of, about: about.document, names }))
 }
 

@@ -32,7 +32,8 @@ fn about(name: &str, origin: Option<u64>) -> VolumeDescription {
 /// Records the volume's description at time `micros`, which also serves as its epoch.
 fn see(archive: &MemoryArchive, volume: u64, about: &VolumeDescription, micros: u64, is_new_name: bool) {
     let sighting = DescriptionTimestamp { micros, epoch: VolumeEpoch(micros), is_new_name };
-    block_on(publish_description(archive, (CLUSTER, VolumeId(volume)), about, sighting)).expect("recorded");
+    block_on(publish_description(archive, (CLUSTER, VolumeId(volume)), about, sighting, &[]))
+        .expect("recorded");
 }
 
 /// Resolves a name to a volume ID, or returns the candidate IDs as the error.
@@ -92,4 +93,48 @@ fn a_name_that_older_builds_left_with_two_volumes_is_ambiguous() {
         (resolve(&archive, "main", None), resolve(&archive, "main", Some(40))),
         (Ok(1), Err(vec![1, 2]))
     );
+}
+
+#[test]
+fn swaps_that_the_archive_missed_are_inserted_once() {
+    let archive = MemoryArchive::new();
+    see(&archive, 1, &about("main", None), 10, false);
+    see(&archive, 2, &about("main", Some(1)), 21, true);
+    see(&archive, 1, &about(LEFT, None), 21, true);
+    // The swaps at 30 and 40 were not recorded, but the one at 50 was.
+    see(&archive, 1, &about("main", None), 50, true);
+    see(&archive, 2, &about(LEFT, Some(1)), 50, true);
+    for (volume, origin, [first, second]) in
+        [(1, None, [LEFT, "main"]), (2, Some(1), ["main", LEFT])].repeat(2)
+    {
+        let swaps = [(first, 20), (second, 30), (first, 40), (second, 50)];
+        let swaps = swaps.map(|(name, at)| (name.to_owned(), VolumeEpoch(at), at));
+        let now = DescriptionTimestamp { micros: 60, epoch: VolumeEpoch(60), is_new_name: false };
+        block_on(publish_description(
+            &archive,
+            (CLUSTER, VolumeId(volume)),
+            &about(second, origin),
+            now,
+            &swaps,
+        ))
+        .expect("recorded");
+    }
+    assert_eq!([15, 25, 35, 45, 55].map(|at| resolve(&archive, "main", Some(at))), [1, 2, 1, 2, 1].map(Ok));
+    let catalog = block_on(Catalog::read(&archive, None)).expect("readable");
+    assert_eq!(catalog.volumes.iter().map(|entry| entry.names.len()).collect::<Vec<_>>(), [5, 4]);
+}
+
+#[test]
+fn damaged_names_affect_no_other_volume_and_are_replaced() {
+    let archive = MemoryArchive::new();
+    see(&archive, 1, &about("other", None), 10, false);
+    see(&archive, 2, &about("first", None), 10, false);
+    see(&archive, 2, &about("second", None), 20, true);
+    archive.corrupt(&archive.names().pop().expect("the newest names of volume 2"), |bytes| bytes.truncate(9));
+    assert_eq!(
+        ["other", "2", "second"].map(|name| resolve(&archive, name, None)),
+        [Ok(1), Ok(2), Err(vec![])]
+    );
+    see(&archive, 2, &about("second", None), 30, false);
+    assert_eq!((resolve(&archive, "second", None), resolve(&archive, "first", Some(15))), (Ok(2), Ok(2)));
 }

@@ -23,7 +23,10 @@ use sextant_redo::{Lsn, NodeId, PageId};
 pub use about::{DESCRIPTION_FORMAT, VolumeDescription};
 pub use document::DocumentFault;
 pub(crate) use extents::{GroupExtent, GroupExtents};
-pub use names::{DescriptionTimestamp, VolumeNameHistory, VolumeNameRecord, publish_description};
+pub(crate) use names::StoredNames;
+pub use names::{
+    DescriptionTimestamp, NameSwap, VolumeNameHistory, VolumeNameRecord, add_name_swaps, publish_description,
+};
 pub(crate) use publish::read;
 pub use publish::{DocumentError, NewestVersion, VersionedDocument, publish, read_newest, read_newest_in};
 pub use wrapped_key::WrappedKey;

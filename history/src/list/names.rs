@@ -5,8 +5,10 @@ use serde::{Deserialize, Serialize};
 use sextant_redo::{ClusterId, VolumeEpoch, VolumeId};
 
 use super::document::{self, DocumentFault};
-use super::{DocumentError, VersionedDocument, VolumeDescription, publish, read_newest};
-use crate::archive::Archive;
+use super::{
+    DocumentError, NewestVersion, VersionedDocument, VolumeDescription, publish, read_newest, read_newest_in,
+};
+use crate::archive::{Archive, ObjectInfo};
 use crate::name::{ObjectName, volume_folder};
 
 const NAMES_FORMAT: u32 = 1;
@@ -73,39 +75,106 @@ pub struct DescriptionTimestamp {
     pub is_new_name: bool,
 }
 
-/// Stores a volume's description and name, unless the archive already has them or has a newer name. Replaces a damaged
-/// description.
+/// A name that a volume received through a name swap, with the swap's volume epoch and its Unix time in microseconds.
+pub type NameSwap = (String, VolumeEpoch, u64);
+
+/// Inserts the swaps that `names` lacks, because the archive was unavailable when they happened. Both lists are oldest first.
+pub fn add_name_swaps(names: &mut Vec<VolumeNameRecord>, swaps: &[NameSwap]) {
+    for (index, (name, epoch, micros)) in swaps.iter().enumerate() {
+        // A name may be recorded with any epoch that the volume had before its next swap.
+        let epochs = *epoch..swaps.get(index + 1).map_or(VolumeEpoch(u64::MAX), |(_, next, _)| *next);
+        if !names.iter().any(|known| known.name == *name && epochs.contains(&known.epoch)) {
+            let at = names.partition_point(|known| known.epoch < *epoch);
+            let since = names[..at].last().map_or(*micros, |previous| previous.since.max(*micros));
+            names.insert(
+                at,
+                VolumeNameRecord { name: name.clone(), since, seen: Some(*micros), epoch: *epoch },
+            );
+        }
+    }
+}
+
+/// A volume's names as the archive has them.
+#[derive(Default)]
+pub(crate) struct StoredNames {
+    /// The highest version number, or 0 if there is no version.
+    number: u64,
+    /// The names in the newest intact version.
+    pub(crate) names: Vec<VolumeNameRecord>,
+    /// The error for the highest version, if that is damaged.
+    pub(crate) damage: Option<DocumentError>,
+}
+
+impl StoredNames {
+    /// Reads the names, given the listing of the volume's folder. Damaged versions are skipped, so that one volume's damage does
+    /// not prevent the restore of any volume.
+    pub(crate) async fn read(
+        archive: &dyn Archive,
+        of: (ClusterId, VolumeId),
+        mut folder: Vec<ObjectInfo>,
+    ) -> Result<StoredNames, DocumentError> {
+        let mut stored = StoredNames::default();
+        loop {
+            match read_newest_in::<VolumeNameHistory>(archive, &of, &folder).await {
+                Ok(None) => return Ok(stored),
+                Ok(Some(NewestVersion { number, document })) => {
+                    return Ok(StoredNames {
+                        number: stored.number.max(number),
+                        names: document.names,
+                        ..stored
+                    });
+                }
+                Err(error) => {
+                    let (listed, damaged) = (folder.len(), error.corrupt_version().unwrap_or(0));
+                    folder.retain(|object| {
+                        ObjectName::parse(&object.name) != Some(VolumeNameHistory::name(damaged))
+                    });
+                    if folder.len() == listed {
+                        return Err(error);
+                    }
+                    stored.number = stored.number.max(damaged);
+                    stored.damage.get_or_insert(error);
+                }
+            }
+        }
+    }
+}
+
+/// Stores a volume's description, its name and its earlier `swaps`, unless the archive already has them or has a newer name.
+/// Replaces damaged documents.
 pub async fn publish_description(
     archive: &dyn Archive,
     of: (ClusterId, VolumeId),
     about: &VolumeDescription,
     DescriptionTimestamp { micros, epoch, is_new_name }: DescriptionTimestamp,
+    swaps: &[NameSwap],
 ) -> Result<(), DocumentError> {
     let (number, described) = match read_newest::<VolumeDescription>(archive, &of).await {
         Ok(found) => found.map_or((0, None), |found| (found.number, Some(found.document))),
         Err(error) => (error.corrupt_version().ok_or(error)?, None),
     };
     loop {
-        let (number, mut names) = match read_newest::<VolumeNameHistory>(archive, &of).await? {
-            Some(found) => (found.number, found.document.names),
-            None => (
-                0,
-                described
-                    .iter()
-                    .filter(|old| old.name != about.name)
-                    .map(VolumeNameRecord::undated)
-                    .collect(),
-            ),
-        };
+        let stored =
+            StoredNames::read(archive, of, archive.list(&volume_folder(of.0, of.1)).await?.objects).await?;
+        let mut names = stored.names.clone();
+        if names.is_empty() {
+            let was_renamed = |old: &&VolumeDescription| old.name != about.name || swaps.len() > 1;
+            names.extend(described.iter().filter(was_renamed).map(VolumeNameRecord::undated));
+        }
+        add_name_swaps(&mut names, swaps);
         match names.last() {
-            Some(last) if last.name == about.name => break,
+            Some(last) if last.name == about.name => {}
             Some(last) if last.epoch > epoch => return Ok(()),
             last => {
                 let since = last.map_or(if is_new_name { micros } else { 0 }, |last| micros.max(last.since));
                 names.push(VolumeNameRecord { name: about.name.clone(), since, seen: Some(micros), epoch });
             }
         }
-        if publish(archive, &of, number + 1, &VolumeNameHistory { format: NAMES_FORMAT, names }).await? {
+        let is_current = names == stored.names && stored.damage.is_none();
+        if is_current
+            || publish(archive, &of, stored.number + 1, &VolumeNameHistory { format: NAMES_FORMAT, names })
+                .await?
+        {
             break;
         }
     }

@@ -37,7 +37,7 @@ impl DocumentError {
     }
 
     /// Returns the version number of the corrupt document, if this error is about a run list, a volume
-    /// description or `groups-N.json`.
+    /// description, `names-N.json` or `groups-N.json`.
     #[must_use]
     pub fn corrupt_version(&self) -> Option<u64> {
         let object = match self {
@@ -49,9 +49,10 @@ impl DocumentError {
             _ => return None,
         };
         match ObjectName::parse(object.rsplit('/').next()?)? {
-            ObjectName::List { number } | ObjectName::About { number } | ObjectName::Groups { number } => {
-                Some(number)
-            }
+            ObjectName::List { number }
+            | ObjectName::About { number }
+            | ObjectName::Groups { number }
+            | ObjectName::Names { number } => Some(number),
             _ => None,
         }
     }

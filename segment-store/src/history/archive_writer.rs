@@ -455,15 +455,18 @@ impl ArchiveWriter {
     /// Writes the volume's current name and description to the archive.
     pub(super) async fn describe(&self, volume: VolumeId) -> Result<(), HistoryError> {
         let Some(describe) = &self.describe else { return Ok(()) };
-        let Some(Described { about, epoch, renamed_at }) = describe(volume).await else { return Ok(()) };
+        let Some(Described { about, epoch, swaps }) = describe(volume).await else { return Ok(()) };
         self.ensure_encryption(volume).await?;
-        let sighting = DescriptionTimestamp {
-            micros: renamed_at.unwrap_or(self.now() * MICROS_PER_SECOND),
-            epoch,
-            is_new_name: false,
-        };
-        Ok(list::publish_description(&*self.archive().await?, (self.cluster, volume), &about, sighting)
-            .await?)
+        let sighting =
+            DescriptionTimestamp { micros: self.now() * MICROS_PER_SECOND, epoch, is_new_name: false };
+        Ok(list::publish_description(
+            &*self.archive().await?,
+            (self.cluster, volume),
+            &about,
+            sighting,
+            &swaps,
+        )
+        .await?)
     }
 
     /// Updates the volume's `groups-N.json` once per process. [`ArchiveWriter::follow_volume_chain`] normally

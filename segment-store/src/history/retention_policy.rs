@@ -10,11 +10,13 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use sextant_history::archive::{Archive, LocalFuture};
-use sextant_history::list::{DESCRIPTION_FORMAT, DocumentError, RunList, VolumeDescription, read_newest};
+use sextant_history::list::{
+    DESCRIPTION_FORMAT, DocumentError, NameSwap, RunList, VolumeDescription, read_newest,
+};
 use sextant_history::name::{Group, volume_folder};
 use sextant_history::retention::{RetentionPolicy, expire_holds, marked_lsns};
 use sextant_history::volume::VolumeHistory;
-use sextant_meta::{MetaClient, MetaError, VolumeInfo, volume_rename_time_ms};
+use sextant_meta::{MetaClient, MetaError, VolumeInfo, name_swaps_of};
 use sextant_redo::{Feature, Lsn, PgId, SegmentId, VolumeEpoch, VolumeId};
 
 /// Restore points expire this many seconds after leaving the window, so that a client that just selected one has time to mark it
@@ -37,13 +39,13 @@ pub(crate) fn encryption_lookup(meta: MetaClient) -> IsEncrypted {
 pub(crate) struct Described {
     pub(crate) about: VolumeDescription,
     pub(crate) epoch: VolumeEpoch,
-    /// When the volume took its name from another volume (Unix time in microseconds), if known.
-    pub(crate) renamed_at: Option<u64>,
+    /// The volume's name swaps that the cluster's event history still has.
+    pub(crate) swaps: Vec<NameSwap>,
 }
 
 impl From<VolumeDescription> for Described {
     fn from(about: VolumeDescription) -> Described {
-        Described { about, epoch: VolumeEpoch(0), renamed_at: None }
+        Described { about, epoch: VolumeEpoch(0), swaps: Vec::new() }
     }
 }
 
@@ -52,9 +54,8 @@ pub(crate) type Describer = Box<dyn Fn(VolumeId) -> LocalFuture<'static, Option<
 
 /// Returns a describer that queries the metadata service and reports a retention window of `window_h` hours.
 pub(crate) fn describer(meta: MetaClient, window_h: u32) -> Describer {
-    // Cache each volume's rename time per epoch. A name swap raises the epoch, so the event history needs to be read only once for
-    // each epoch.
-    let renamed = Rc::new(RefCell::new(BTreeMap::<VolumeId, (VolumeEpoch, Option<u64>)>::new()));
+    // A name swap raises the epoch, so the event history needs to be read only once for each epoch of a volume.
+    let renamed = Rc::new(RefCell::new(BTreeMap::<VolumeId, (VolumeEpoch, Vec<NameSwap>)>::new()));
     Box::new(move |volume| {
         let (meta, renamed) = (meta.clone(), renamed.clone());
         Box::pin(async move {
@@ -62,16 +63,18 @@ pub(crate) fn describer(meta: MetaClient, window_h: u32) -> Describer {
             renamed.borrow_mut().retain(|id, _| volumes.iter().any(|info| info.id == *id));
             let VolumeInfo { name, geometry, segments, origin, epoch, .. } =
                 volumes.into_iter().find(|info| info.id == volume)?;
-            let known = renamed.borrow().get(&volume).copied().filter(|(of, _)| *of == epoch);
-            let renamed_at = match known {
-                Some((_, at)) => at,
-                None => volume_rename_time_ms(&meta.events().await.unwrap_or_default(), volume, &name)
-                    .map(|ms| ms * 1000),
+            let known = renamed.borrow().get(&volume).cloned().filter(|(of, _)| *of == epoch);
+            let swaps = match known {
+                Some((_, swaps)) => swaps,
+                None => name_swaps_of(&meta.events().await.unwrap_or_default(), volume),
             };
-            renamed.borrow_mut().insert(volume, (epoch, renamed_at));
+            // The event of the latest swap may not be recorded yet.
+            if swaps.last().is_none_or(|(last, ..)| *last == name) {
+                renamed.borrow_mut().insert(volume, (epoch, swaps.clone()));
+            }
             let about =
                 VolumeDescription { format: DESCRIPTION_FORMAT, name, geometry, segments, window_h, origin };
-            Some(Described { about, epoch, renamed_at })
+            Some(Described { about, epoch, swaps })
         })
     })
 }

@@ -4,10 +4,12 @@
 use std::time::Duration;
 
 use sextant_history::archive::Archive;
+use sextant_history::catalog::Catalog;
+use sextant_history::list::{DocumentError, add_name_swaps};
 use sextant_history::volume::VolumeHistory;
-use sextant_meta::{ClusterView, PgInfo, VolumeInfo};
+use sextant_meta::{ClusterView, Event, PgInfo, VolumeInfo, name_swaps_of};
 use sextant_redo::wire::{Reply, Request};
-use sextant_redo::{Lsn, NodeId, PgId};
+use sextant_redo::{ClusterId, Lsn, NodeId, PgId};
 use tokio::time::{Instant, sleep};
 
 use super::nodes::{Nodes, States};
@@ -30,8 +32,28 @@ const SURVEY_INTERVAL: Duration = Duration::from_micros(100);
 pub struct LiveCluster<'a> {
     /// The cluster's state, read after the requested time.
     pub view: &'a ClusterView,
+    /// The cluster's event history. It is needed only to resolve a volume name at a past time.
+    pub events: &'a [Event],
     /// A callback that periodically receives the time waited so far and the number of log bytes not yet archived.
     pub progress: &'a dyn Fn(Duration, u64),
+}
+
+impl LiveCluster<'_> {
+    /// Like [`Catalog::read`], but includes this cluster's name swaps that storage nodes have not archived yet.
+    ///
+    /// # Errors
+    /// If the archive cannot be read.
+    pub async fn read_catalog(
+        &self,
+        archive: &dyn Archive,
+        cluster: Option<ClusterId>,
+    ) -> Result<Catalog, DocumentError> {
+        let mut catalog = Catalog::read(archive, cluster).await?;
+        for entry in catalog.volumes.iter_mut().filter(|entry| entry.of.0 == self.view.cluster) {
+            add_name_swaps(&mut entry.names, &name_swaps_of(self.events, entry.of.1));
+        }
+        Ok(catalog)
+    }
 }
 
 /// Sends the VDL to the copies of a volume that has no writer, so that they archive its last commits. Returns false if some may

@@ -160,7 +160,7 @@ pub async fn restore_point_of_live_volume(
 ) -> Result<HistoryPoint, PointError> {
     let mut of = (live.view.cluster, volume.id);
     if let Some(at) = at {
-        let catalog = Catalog::read(&archive::open(address)?, Some(of.0)).await?;
+        let catalog = live.read_catalog(&archive::open(address)?, Some(of.0)).await?;
         match catalog.predecessor(of, &volume.name, at) {
             // Older versions did not record a volume's past names, so the name can be ambiguous. In that
             // case, use this volume or one of its origins, if its archive covers exactly that time.
@@ -325,14 +325,14 @@ pub async fn point_at(
     micros: u64,
 ) -> Result<HistoryPoint, PointError> {
     wait_until(micros).await?;
-    let (view, address) = (meta.cluster().await, archive.clone());
+    let (address, (view, events)) = (archive.clone(), tokio::join!(meta.cluster(), meta.events()));
     let find = async move || match view {
         Ok(view) => {
             let volume = view.volumes.iter().find(|volume| volume.id == of.1);
             let volume = volume.ok_or(MetaError::UnknownVolume { name })?;
             restore_point_of_live_volume(
                 &archive,
-                LiveCluster { view: &view, progress: &|_, _| () },
+                LiveCluster { view: &view, events: &events.unwrap_or_default(), progress: &|_, _| () },
                 volume,
                 Some(micros),
             )
