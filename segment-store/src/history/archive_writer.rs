@@ -34,7 +34,7 @@ use super::archive_schedule::ListSummary;
 use super::audit::Scrubbed;
 use super::identity::Identity;
 use super::retention_policy;
-use super::retention_policy::{Described, Describer, IsEncrypted};
+use super::retention_policy::{BranchPoints, Described, Describer, IsEncrypted};
 use super::volume_chain::LastLsns;
 
 /// A page with this many bytes of records in a run also gets an image, so that readers need not replay them.
@@ -167,6 +167,7 @@ pub(crate) struct ArchiveWriter {
     swept: RefCell<BTreeMap<SegmentId, u64>>,
     cleaned: RefCell<BTreeMap<SegmentId, u64>>,
     describe: Option<Describer>,
+    branch_points: BranchPoints,
     /// Looks up whether a volume is encrypted. `None` on an unencrypted node, which holds no encrypted volumes.
     is_encrypted: Option<IsEncrypted>,
     /// Volumes for which archive encryption has been set up.
@@ -203,6 +204,7 @@ impl ArchiveWriter {
             swept: RefCell::default(),
             cleaned: RefCell::default(),
             describe: None,
+            branch_points: Box::new(|_| Box::pin(std::future::ready(Some(Vec::new())))),
             is_encrypted: None,
             protected: RefCell::default(),
             recorded: RefCell::default(),
@@ -230,6 +232,11 @@ impl ArchiveWriter {
     /// Sets the source of volume descriptions.
     pub(crate) fn with_describer(self, describe: Describer) -> ArchiveWriter {
         ArchiveWriter { describe: Some(describe), ..self }
+    }
+
+    /// Sets the lookup of the points that must be retained for clones.
+    pub(crate) fn with_branch_points(self, branch_points: BranchPoints) -> ArchiveWriter {
+        ArchiveWriter { branch_points, ..self }
     }
 
     /// Sets the encryption lookup, for a node that may hold encrypted volumes.
@@ -581,8 +588,12 @@ impl ArchiveWriter {
             // it for group 0, where it also deletes expired retention holds.
             let shortest = RetentionPolicy { floor: Lsn::MAX, points: Vec::new() };
             if (segment.pg == PgId(0) || retain(&list, &shortest) != list)
-                && let Some(needs) = retention_policy::retention_needs(&*archive, group, &list, now).await?
+                && let Some(mut needs) =
+                    retention_policy::retention_needs(&*archive, group, &list, now).await?
+                && retain(&list, &needs) != list
+                && let Some(points) = (self.branch_points)(segment.volume).await
             {
+                needs.points.extend(points);
                 let kept = retain(&list, &needs);
                 if kept != list {
                     return self.publish(segment, NewestVersion { number: number + 1, document: kept }).await;

@@ -156,7 +156,9 @@ pub(crate) fn start(node: &Rc<Node>, config: &SegmentConfig, peers: Rc<TcpPeers>
     let writer = move || {
         let writer =
             ArchiveWriter::new(of, opener(address), Box::new(unix_time), random).with_identity(identity);
-        let writer = writer.with_describer(retention_policy::describer(meta.clone(), hours));
+        let writer = writer
+            .with_describer(retention_policy::describer(meta.clone(), hours))
+            .with_branch_points(retention_policy::branch_point_lookup(meta.clone()));
         if may_be_encrypted {
             writer.with_encryption_lookup(retention_policy::encryption_lookup(meta))
         } else {

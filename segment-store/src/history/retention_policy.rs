@@ -17,7 +17,7 @@ use sextant_history::name::{Group, volume_folder};
 use sextant_history::retention::{RetentionPolicy, expire_holds, marked_lsns};
 use sextant_history::volume::VolumeHistory;
 use sextant_meta::{MetaClient, MetaError, VolumeInfo, name_swaps_of};
-use sextant_redo::{Feature, Lsn, PgId, SegmentId, VolumeEpoch, VolumeId};
+use sextant_redo::{BranchCopyMode, Feature, Lsn, PgId, SegmentId, VolumeEpoch, VolumeId};
 
 /// Restore points expire this many seconds after leaving the window, so that a client that just selected one has time to mark it
 /// as retained.
@@ -31,6 +31,27 @@ pub(crate) fn encryption_lookup(meta: MetaClient) -> IsEncrypted {
     Box::new(move |volume| {
         let meta = meta.clone();
         Box::pin(async move { Ok(meta.cluster().await?.encryption.volumes.contains(&volume)) })
+    })
+}
+
+/// A callback that returns the LSNs of a volume from which the cluster's other volumes still read pages, or `None` if the
+/// metadata service is unavailable.
+pub(crate) type BranchPoints = Box<dyn Fn(VolumeId) -> LocalFuture<'static, Option<Vec<Lsn>>>>;
+
+/// Returns a lookup of branch points that queries the metadata service. These points also have pins, but the archive may lose them.
+pub(crate) fn branch_point_lookup(meta: MetaClient) -> BranchPoints {
+    Box::new(move |volume| {
+        let meta = meta.clone();
+        Box::pin(async move {
+            let view = meta.cluster().await.ok()?;
+            let point = |branch: &VolumeInfo| {
+                let origin = branch.origin.as_ref()?;
+                // Whether a copy is complete is not recorded, so once it has begun, only its pin decides.
+                let reads = origin.copying == BranchCopyMode::OnWrite || branch.epoch == VolumeEpoch(0);
+                (reads && (origin.cluster, origin.volume) == (view.cluster, volume)).then_some(origin.lsn)
+            };
+            Some(view.volumes.iter().filter_map(point).collect())
+        })
     })
 }
 
