@@ -3,8 +3,8 @@
 //! Only a volume's writer fills a new copy and reports it complete, and only the writer reports the durable LSN to storage nodes.
 //! For a volume without an engine the caretaker does both, so that the volume is repaired, drained and archived like any other.
 //!
-//! Invariants: the caretaker writes no log. It opens a volume only while a copy is being replaced and no engine is waiting for the
-//! volume, and closes it as soon as one is.
+//! Invariants: the caretaker writes no log. It opens a volume only while a copy is missing or being replaced and no engine is
+//! waiting for the volume, and closes it as soon as one is.
 
 use std::collections::BTreeMap;
 use std::convert::Infallible;
@@ -12,7 +12,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use sextant_meta::promotion::TIER_MAX;
-use sextant_meta::{ClusterView, MetaClient, VolumeInfo, WriterInfo};
+use sextant_meta::{ClusterView, Member, MetaClient, PgInfo, VolumeInfo, WriterInfo};
 use sextant_node::http_get;
 use sextant_redo::{VolumeEpoch, VolumeId};
 use sextant_volume::past::send_vdl_without_writer;
@@ -67,7 +67,7 @@ pub(crate) async fn run(client: MetaClient, member: u64) -> Infallible {
             view.volumes.iter().any(|volume| volume.id == *id && is_unattended(&view, volume))
         });
         for volume in view.volumes.iter().filter(|volume| is_unattended(&view, volume)) {
-            if needs_repair(volume) {
+            if needs_repair(&view, volume) {
                 let repair = || tasks.spawn(repair(client.clone(), volume.clone(), instance.clone()));
                 repairing.entry(volume.id).or_insert_with(repair);
             } else if settled.get(&volume.id) != Some(&volume.epoch)
@@ -92,8 +92,14 @@ fn is_unopened(volume: &VolumeInfo) -> bool {
     volume.pgs.iter().flat_map(|pg| &pg.members).all(|member| !member.created)
 }
 
-fn needs_repair(volume: &VolumeInfo) -> bool {
-    volume.pgs.iter().any(|pg| !pg.replacements.is_empty())
+/// Whether a copy is being replaced, or was not created because its node, which is now alive, was down at the last opening.
+fn needs_repair(view: &ClusterView, volume: &VolumeInfo) -> bool {
+    let can_create = |member: &Member| {
+        !member.created && view.nodes.iter().any(|node| node.id == member.node && node.alive)
+    };
+    let is_incomplete =
+        |pg: &PgInfo| pg.members.iter().any(|member| member.created) && pg.members.iter().any(can_create);
+    volume.pgs.iter().any(|pg| !pg.replacements.is_empty() || is_incomplete(pg))
 }
 
 /// Holds a volume open until its copies are replaced or an engine wants the volume.
@@ -126,7 +132,7 @@ async fn repair(client: MetaClient, info: VolumeInfo, instance: String) {
         if is_wanted(&view, info.id, &instance) {
             break;
         }
-        if view.volumes.iter().any(|now| now.id == info.id && needs_repair(now)) {
+        if view.volumes.iter().any(|now| now.id == info.id && needs_repair(&view, now)) {
             needed = Instant::now();
         }
     }

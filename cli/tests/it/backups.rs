@@ -7,6 +7,7 @@ use tokio_postgres::Client;
 
 use crate::branching::sextant;
 use crate::cluster::{Cluster, connect_to, wait_until};
+use crate::faults::start_node;
 use crate::replicas::{run, text};
 
 const TIMEOUT: Duration = Duration::from_secs(60);
@@ -141,12 +142,17 @@ async fn the_first_clone_works_with_the_zone_down_that_archives() {
             ["az"]
             .as_u64();
     let nodes = cluster.role("segment").into_iter().filter(|node| node.az.map(u64::from) == zone);
-    for process in nodes.chain(cluster.role("meta").into_iter().take(1)) {
+    let nodes: Vec<_> = nodes.collect();
+    for process in nodes.iter().chain(cluster.role("meta").iter().take(1)) {
         signal(process.pid.expect("it runs"), libc::SIGKILL);
     }
     run(&client, "insert into t values (2)").await;
     sextant(&cluster, &["clone", "main", "--to", "test"]).expect("cloned");
     assert_eq!(rows_of(&cluster, "test").await, "1,2");
+    let _restarted: Vec<_> = nodes.iter().map(|node| start_node(&cluster, node)).collect();
+    wait_until(TIMEOUT, "the clone has six copies, although it has no engine", || {
+        cluster.status()["volumes"][1]["pgs"][0]["up"] == 6
+    });
     cluster.stop();
 }
 

@@ -247,9 +247,13 @@ impl Operator {
         let after = self.tools.volume(VOLUME).await;
         self.engine.resume();
         let (before, after) = (before?, after?);
-        // The clone must not change the source's epoch. A segment replacement may change it, because the
+        // The clone must not change the source's epoch. A missing or replaced copy may change it, because the
         // metadata leader then opens a volume whose engine is unresponsive.
-        if before.epoch != after.epoch && before.pgs.iter().all(|pg| pg.replacements.is_empty()) {
+        let has_all_copies = before
+            .pgs
+            .iter()
+            .all(|pg| pg.replacements.is_empty() && pg.members.iter().all(|member| member.created));
+        if before.epoch != after.epoch && has_all_copies {
             self.report.finding(format!(
                 "cloning changed the source volume's epoch from {} to {}",
                 before.epoch, after.epoch
