@@ -144,6 +144,11 @@ impl<'a> VolumeHistory<'a> {
     #[must_use]
     pub fn time_not_covered_error(&self) -> VolumeHistoryError {
         let [first, last] = self.time_range_seconds().unwrap_or_default();
+        // Runs before the last gap may remain for restore points, but most times between them cannot be restored.
+        let contiguous_from = self.contiguous_from();
+        let after_gaps =
+            self.runs().filter(|(_, run)| run.from >= contiguous_from).filter_map(|(_, run)| run.seconds);
+        let first = after_gaps.map(|[first, _]| first).min().unwrap_or(first);
         VolumeHistoryError::NoSuchTime { first, last }
     }
 }

@@ -11,7 +11,7 @@ use std::path::PathBuf;
 
 use clap::{Args, Subcommand};
 use serde::Serialize;
-use sextant_history::archive::{self, ArchiveError, EncryptedArchive};
+use sextant_history::archive::{self, Archive, ArchiveError, EncryptedArchive};
 use sextant_history::list::DocumentError;
 use sextant_history::survey::{
     GroupSummary, VerifyReport, list_volume_groups, list_volumes, nodes_missing_key, summarize_group,
@@ -104,6 +104,10 @@ pub(crate) enum HistoryError {
         "nothing was changed: pass --yes if the archive is lost for good. If it is only unmounted, mount it instead"
     )]
     NotLost,
+    #[error(
+        "{address} contains no archive, so nothing was verified. Check the address, and that the folder is mounted"
+    )]
+    Empty { address: String },
     #[error("cannot print: {0}")]
     Output(#[from] std::io::Error),
 }
@@ -154,6 +158,10 @@ pub(crate) async fn run(verb: Verb) -> Result<bool, HistoryError> {
     };
     let archive = options.open().await?;
     let volumes = list_volumes(&archive).await?;
+    // A cluster's folder, with the marker, exists as soon as its storage nodes have started.
+    if matches!(verb, Verb::Verify(_)) && archive.list("").await?.folders.is_empty() {
+        return Err(HistoryError::Empty { address: options.address() });
+    }
     // Print the readable volumes before reporting those whose key is missing.
     let (mut locked, is_status) = (None, matches!(verb, Verb::Status(_)));
     let (mut status, mut checked) = (Status::default(), Checked { ok: true, groups: Vec::new() });
@@ -228,7 +236,8 @@ impl Display for Status {
             return match self.refused.is_empty() && !self.is_locked {
                 true => writeln!(
                     f,
-                    "the archive has no history yet: storage nodes begin archiving a minute after they start"
+                    "the archive has no history yet: storage nodes begin archiving a minute after they start. If they have \
+                     run for longer, check the address, and that the folder is mounted"
                 ),
                 false => Ok(()),
             };

@@ -201,6 +201,9 @@ async fn an_archive_that_is_unmounted_is_named_and_a_lost_one_is_begun_anew() {
         || sextant(&cluster, &["health"]).is_err_and(|output_text| output_text.contains("marker is missing"));
     wait_until(TIMEOUT, "health names the archive", is_named);
     assert_eq!(std::fs::read_dir(&archive).expect("a folder").count(), 0, "nothing is written there");
+    let refusal =
+        sextant(&cluster, &["history", "verify"]).expect_err("an empty folder is no intact archive");
+    assert!(refusal.contains("contains no archive"), "{refusal}");
     sextant(&cluster, &["history", "init", "--yes"]).expect("begun anew");
     sextant(&cluster, &["clone", "main", "--to", "test"]).expect("cloned");
     assert_eq!(rows_of(&cluster, "test").await, "1,2");

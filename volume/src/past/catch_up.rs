@@ -3,9 +3,10 @@
 
 use std::time::Duration;
 
-use sextant_history::archive::Archive;
+use sextant_history::archive::{Archive, ArchiveError};
 use sextant_history::catalog::Catalog;
 use sextant_history::list::{DocumentError, add_name_swaps};
+use sextant_history::marker::ArchiveMarker;
 use sextant_history::volume::VolumeHistory;
 use sextant_meta::{ClusterView, Event, PgInfo, VolumeInfo, name_swaps_of};
 use sextant_redo::wire::{Reply, Request};
@@ -137,6 +138,12 @@ pub(super) async fn catch_up<'a>(
             let name = volume.name.clone();
             return Err(match goal {
                 None => PointError::NoQuorum { name },
+                Some(_)
+                    if history.is_none()
+                        && ArchiveMarker::read(archive, live.view.cluster).await?.is_none() =>
+                {
+                    ArchiveError::Unidentified { why: "its marker is missing" }.into()
+                }
                 Some(_) => PointError::Behind { name, archived: highest },
             });
         }
