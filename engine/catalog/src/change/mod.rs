@@ -23,7 +23,7 @@ pub(crate) use alter::catalog_row_key;
 pub use databases::is_template;
 pub use foreign::NewForeignKey;
 use rows::CatalogRow;
-use sextant_tables::table::{BuildError, RowBatch, TableScan};
+use sextant_tables::table::{BuildError, RowBatch, RowId, TableScan};
 use sextant_tables::txn::{Transaction, TxnError};
 use sextant_tables::yielding;
 use sextant_values::{Datum, SqlError, SqlResult, SqlType, sqlstate};
@@ -123,18 +123,19 @@ impl Catalog {
         })
     }
 
-    /// Returns the newest rows of a system table whose leading index columns are `key`.
-    pub(crate) async fn read_rows(
+    /// Returns a system table and its newest rows that have `key` in the leading columns of one of its indexes.
+    pub(crate) async fn find_rows(
         &self,
         txn: &mut Transaction,
         def: &'static SystemTable,
         index: usize,
         key: &[Datum],
-    ) -> SqlResult<Vec<Vec<Datum>>> {
+    ) -> SqlResult<(Arc<TableInfo>, Vec<(RowId, Vec<Datum>)>)> {
         let table = self.system_table(def, txn)?;
-        let index = system_index(&table, def, index)?;
-        let found = relation::find_by_key(&txn.unbounded_snapshot(), &table, index, key).await?;
-        Ok(found.into_iter().map(|(_, row)| row).collect())
+        let found =
+            relation::find_by_key(&txn.unbounded_snapshot(), &table, system_index(&table, def, index)?, key)
+                .await?;
+        Ok((table, found))
     }
 
     async fn add(&self, txn: &mut Transaction, rows: Vec<CatalogRow>) -> SqlResult<()> {
@@ -179,9 +180,8 @@ impl Catalog {
         index: usize,
         key: &[Datum],
     ) -> SqlResult<()> {
-        let table = self.system_table(def, txn)?;
-        let index = system_index(&table, def, index)?;
-        for (id, row) in relation::find_by_key(&txn.unbounded_snapshot(), &table, index, key).await? {
+        let (table, found) = self.find_rows(txn, def, index, key).await?;
+        for (id, row) in found {
             lock_unchanged(txn, &table, id, &row).await?;
             table.store.delete(txn, id).await?;
         }
@@ -200,9 +200,7 @@ impl Catalog {
         if collation::needs_icu_support(def, &new) {
             self.enable_icu_collations().await?;
         }
-        let table = self.system_table(def, txn)?;
-        let index = system_index(&table, def, index)?;
-        let found = relation::find_by_key(&txn.unbounded_snapshot(), &table, index, key).await?;
+        let (table, found) = self.find_rows(txn, def, index, key).await?;
         let (id, old) = found.into_iter().next().ok_or_else(concurrent_ddl_error)?;
         lock_unchanged(txn, &table, id, &old).await?;
         relation::update(txn, &table, id, &old, &new).await

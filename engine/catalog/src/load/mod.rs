@@ -48,6 +48,7 @@ use types::{domains_and_composites, enum_types};
 use super::broken::{DefinitionId, LoadFailures};
 use super::long_names::ShortNames;
 use super::model::{CatalogSnapshot, Change, ColumnInfo, Relation, SequenceInfo, TableInfo};
+use crate::object_tables::legacy;
 use crate::objects::database::{DatabaseChange, DatabaseInfo};
 use crate::objects::index::IndexInfo;
 use crate::objects::object_row::{self, RowKey};
@@ -55,6 +56,7 @@ use crate::objects::policy::{PolicyInfo, RowSecurity};
 use crate::objects::view::{MaterializedViewState, ViewDefinition, ViewInfo};
 use crate::privileges::ownership::OwnershipChange;
 use crate::privileges::role::RoleChange;
+use crate::rows::CatalogRow;
 use crate::system_tables::{SystemRow, SystemTable};
 use crate::{PG_EXTENSION, object_tables, system_tables};
 
@@ -100,21 +102,22 @@ struct Loader<'a> {
     rows: HashMap<u32, Rows>,
     failures: RefCell<LoadFailures>,
     has_long_names: Cell<bool>,
-    /// The changes that add the objects to a snapshot, in order.
-    applied: RefCell<Vec<Change>>,
+    /// The changes that add the objects to a snapshot, in order, if the caller needs them.
+    applied: Option<RefCell<Vec<Change>>>,
 }
 
 impl Loader<'_> {
-    fn new(system: &Arc<TransactionSystem>, rows: HashMap<u32, Rows>) -> Loader<'_> {
+    /// Creates a loader for stored rows of any catalog format.
+    fn new(system: &Arc<TransactionSystem>, stored: impl IntoIterator<Item = CatalogRow>) -> Loader<'_> {
+        let mut rows: HashMap<u32, Rows> = HashMap::new();
+        for (table, values) in stored {
+            let (table, values) =
+                legacy::upgrade(&SystemRow { table, row: &values }).unwrap_or((table, values));
+            rows.entry(table.oid).or_default().push(values);
+        }
         let (failures, has_long_names) = (RefCell::default(), Cell::new(false));
-        let mut loader = Loader {
-            system,
-            roots: HashMap::new(),
-            rows,
-            failures,
-            has_long_names,
-            applied: RefCell::default(),
-        };
+        let mut loader =
+            Loader { system, roots: HashMap::new(), rows, failures, has_long_names, applied: None };
         let classes = loader.rows(&system_tables::PG_CLASS);
         loader.roots = classes.map(|row| (row.oid("oid"), PageId(row.number("relroot") as u64))).collect();
         loader
@@ -136,7 +139,9 @@ impl Loader<'_> {
 
     fn apply(&self, view: &mut CatalogSnapshot, change: Change) {
         view.apply(&change);
-        self.applied.borrow_mut().push(change);
+        if let Some(applied) = &self.applied {
+            applied.borrow_mut().push(change);
+        }
     }
 
     /// Records that a definition could not be loaded. Only its first failure is stored.

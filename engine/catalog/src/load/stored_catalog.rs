@@ -15,11 +15,10 @@ use sextant_values::{Datum, SqlError, SqlResult};
 use super::leaves::{Reader, TableLeaves};
 use super::owner::RowOwner;
 use super::{Loader, build, system_table};
-use crate::object_tables::{self, legacy};
 use crate::query_layer::QueryLayer;
 use crate::snapshot::Change;
 use crate::system_tables::{self, PG_CLASS, PG_INDEX, SystemRow};
-use crate::{CatalogSnapshot, FIRST_USER_OID, builtin, fresh_version};
+use crate::{CatalogSnapshot, FIRST_USER_OID, builtin, fresh_version, object_tables};
 
 /// The objects to build, and their rows by system table.
 #[derive(Default)]
@@ -223,14 +222,10 @@ impl StoredCatalog {
         mut batch: Batch,
         view: &mut CatalogSnapshot,
     ) -> SqlResult<u32> {
-        let mut rows: HashMap<u32, Vec<Vec<Datum>>> = HashMap::new();
-        for def in self.tables.iter().map(|table| table.def) {
-            for values in batch.rows.remove(&def.oid).into_iter().flat_map(BTreeMap::into_values) {
-                let upgraded = legacy::upgrade(&SystemRow { table: def, row: &values });
-                let (def, values) = upgraded.unwrap_or((def, values));
-                rows.entry(def.oid).or_default().push(values);
-            }
-        }
+        let rows = self.tables.iter().flat_map(|table| {
+            let own = batch.rows.remove(&table.def.oid).unwrap_or_default();
+            own.into_values().map(move |values| (table.def, values))
+        });
         let loader = Loader::new(system, rows);
         let last_oid = build(&loader, self.root, view)?;
         self.is_irregular = loader.has_long_names.get() || !view.load_failures.is_empty();

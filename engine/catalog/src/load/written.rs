@@ -4,14 +4,15 @@
 //! drafts, so later statements use exactly what a replica or a restart loads, and a definition that would not load is rejected.
 //! Schemas, comments and the objects that are held as their row have no other form in memory, and need no loading.
 
-use std::collections::{BTreeSet, HashMap, HashSet};
+use std::cell::RefCell;
+use std::collections::{BTreeSet, HashSet};
 use std::sync::Arc;
 
 use sextant_tables::txn::Transaction;
 use sextant_values::{Datum, EnumLabel, SqlError, SqlResult, sqlstate};
 
 use super::owner::RowOwner;
-use super::{Loader, Rows, build};
+use super::{Loader, build};
 use crate::change::catalog_row_key;
 use crate::object_tables::legacy;
 use crate::objects::database::DatabaseChange;
@@ -20,7 +21,7 @@ use crate::privileges::ownership::OwnershipChange;
 use crate::privileges::role::RoleChange;
 use crate::rows::CatalogRow;
 use crate::snapshot::{Change, Overlay};
-use crate::system_tables::{self as tables, SystemRow, SystemTable};
+use crate::system_tables::{self as tables, SystemTable};
 use crate::{Catalog, CatalogSnapshot, FIRST_USER_OID, Relation, TableInfo, TypeInfo, TypeKind};
 
 /// A system table, the position of one of its indexes, and values for the leading columns of that index.
@@ -41,17 +42,15 @@ impl Catalog {
         }
         let subjects: HashSet<u32> = changes.iter().map(Change::subject).collect();
         txn.begin_statement();
-        let mut rows: HashMap<u32, Rows> = HashMap::new();
+        let mut rows = Vec::new();
         for (table, index, key) in
             owners.iter().flat_map(|owner| row_ranges(*owner, &drafts)).collect::<Vec<_>>()
         {
-            for values in self.read_rows(txn, table, index, &key).await? {
-                let (table, values) =
-                    legacy::upgrade(&SystemRow { table, row: &values }).unwrap_or((table, values));
-                rows.entry(table.oid).or_default().push(values);
-            }
+            let (_, found) = self.find_rows(txn, table, index, &key).await?;
+            rows.extend(found.into_iter().map(|(_, values)| (table, values)));
         }
-        let (loader, mut loaded) = (Loader::new(&self.system, rows), CatalogSnapshot::clone(&drafts));
+        let loader = Loader { applied: Some(RefCell::default()), ..Loader::new(&self.system, rows) };
+        let mut loaded = CatalogSnapshot::clone(&drafts);
         let pg_class = self.system_table(&tables::PG_CLASS, txn)?.store.tree.root;
         build(&loader, pg_class, &mut loaded)?;
         if loader.has_long_names.get() {
@@ -69,7 +68,12 @@ impl Catalog {
                 .detail("The definition would fail to load after a restart. Nothing was changed."));
         }
         // A table is loaded with all of its indexes, but event triggers must see only those that the statement has changed.
-        for change in loader.applied.take().into_iter().filter(|change| subjects.contains(&change.subject()))
+        for change in loader
+            .applied
+            .unwrap_or_default()
+            .take()
+            .into_iter()
+            .filter(|change| subjects.contains(&change.subject()))
         {
             self.change(txn, with_runtime_state(change, &drafts));
         }
