@@ -2,7 +2,6 @@
 
 use std::collections::{BTreeMap, HashMap};
 
-use sextant_values::types::ROW_TYPE_OID_OFFSET;
 use sextant_values::{
     Datum, FormatContext, SqlError, SqlResult, SqlType, UserTypes, decode_text, row as rows, sqlstate,
 };
@@ -120,7 +119,7 @@ impl<'l> Attributes<'l> {
             Some(declared) if of == own => Some(declared.value_type()),
             Some(declared) if declared.domain().is_some() => declared.value_type().array(),
             // The type of a dropped column may have been dropped too. Only its stored width matters then.
-            None if row.flag("attisdropped") && of >= ROW_TYPE_OID_OFFSET => {
+            None if row.flag("attisdropped") && of >= FIRST_USER_OID => {
                 Some(type_of_width(row.number("attlen")))
             }
             _ => SqlType::from_stored_oid(own)
