@@ -50,6 +50,15 @@ pub enum ExpressionScope<'a> {
     Value(SqlType),
 }
 
+/// The dependencies of stored SQL that only binding reveals.
+#[derive(Debug, Default)]
+pub struct BoundUses {
+    /// The columns and fields, each as the OID of a relation or composite type and a zero-based position.
+    pub columns: Vec<(u32, usize)>,
+    /// The extensions whose operators are applied to built-in types.
+    pub extensions: Vec<&'static crate::Extension>,
+}
+
 /// The binder and the built-in objects. The query crate implements this trait and passes it in when it opens a catalog.
 pub trait QueryLayer: Debug + Sync {
     /// Binds a stored expression against the columns of `table`. The expression may use the types and routines in the catalog
@@ -70,17 +79,11 @@ pub trait QueryLayer: Debug + Sync {
         view: &Arc<CatalogSnapshot>,
     ) -> SqlResult<Box<dyn RowExpr>>;
 
-    /// Returns the fields that a stored expression selects from composite values. Each is the OID of a relation or composite type, and
-    /// a zero-based column.
-    fn selected_fields(
-        &self,
-        text: &str,
-        scope: ExpressionScope<'_>,
-        view: &CatalogSnapshot,
-    ) -> Vec<(u32, usize)>;
+    /// Returns what a stored expression uses without naming it.
+    fn expression_uses(&self, text: &str, scope: ExpressionScope<'_>, view: &CatalogSnapshot) -> BoundUses;
 
-    /// Returns the columns and fields that the condition and the actions of a rule read or assign.
-    fn rule_columns(&self, rule: &RuleInfo, view: &CatalogSnapshot) -> Vec<(u32, usize)>;
+    /// Returns what the condition and the actions of a rule use, including the columns that they assign.
+    fn rule_uses(&self, rule: &RuleInfo, view: &CatalogSnapshot) -> BoundUses;
 
     /// Returns the result columns of a built-in view's query.
     fn view_columns(&self, query: &Query, view: &Arc<CatalogSnapshot>) -> SqlResult<Vec<ColumnInfo>>;

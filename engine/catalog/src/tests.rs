@@ -10,7 +10,7 @@ use sextant_volume::memory::MemoryStore;
 
 use super::system_tables::SystemTable;
 use super::*;
-use crate::query_layer::{BoundRowExpr, RowExpr, SystemView};
+use crate::query_layer::{BoundRowExpr, BoundUses, RowExpr, SystemView};
 use sextant_parser::ast::Query;
 
 /// These tests define no expressions and read no built-in objects.
@@ -32,16 +32,16 @@ impl QueryLayer for NoQueryLayer {
         unreachable!()
     }
 
-    fn selected_fields(
+    fn expression_uses(
         &self,
         _: &str,
         _: crate::query_layer::ExpressionScope<'_>,
         _: &CatalogSnapshot,
-    ) -> Vec<(u32, usize)> {
+    ) -> BoundUses {
         unreachable!()
     }
 
-    fn rule_columns(&self, _: &crate::RuleInfo, _: &CatalogSnapshot) -> Vec<(u32, usize)> {
+    fn rule_uses(&self, _: &crate::RuleInfo, _: &CatalogSnapshot) -> BoundUses {
         unreachable!()
     }
 

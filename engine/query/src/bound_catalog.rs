@@ -2,7 +2,9 @@
 
 use std::sync::Arc;
 
-use sextant_catalog::query_layer::{BoundRowExpr, ExpressionScope, QueryLayer, RowExpr, SystemView};
+use sextant_catalog::query_layer::{
+    BoundRowExpr, BoundUses, ExpressionScope, QueryLayer, RowExpr, SystemView,
+};
 use sextant_catalog::{
     Catalog, CatalogSnapshot, ColumnInfo, RoutineInfo, RuleInfo, quote_if_needed, stored_expr,
 };
@@ -11,7 +13,7 @@ use sextant_redo::Lsn;
 use sextant_tables::txn::TransactionSystem;
 use sextant_values::{SqlError, SqlResult, SqlType, oids, sqlstate};
 
-use crate::bind::{Binder, Scope, SystemTrigger, rule_columns, selected_fields, view_columns};
+use crate::bind::{Binder, Scope, SystemTrigger, expression_uses, rule_uses, view_columns};
 use crate::database::BoundCatalog;
 use crate::deparse::DeparseScope;
 use crate::expr::immutable::DETACHED_SESSION;
@@ -100,17 +102,12 @@ impl QueryLayer for BuiltinQueryLayer {
         }
     }
 
-    fn selected_fields(
-        &self,
-        text: &str,
-        scope: ExpressionScope<'_>,
-        view: &CatalogSnapshot,
-    ) -> Vec<(u32, usize)> {
-        selected_fields(text, scope, &Arc::new(view.clone()))
+    fn expression_uses(&self, text: &str, scope: ExpressionScope<'_>, view: &CatalogSnapshot) -> BoundUses {
+        expression_uses(text, scope, &Arc::new(view.clone()))
     }
 
-    fn rule_columns(&self, rule: &RuleInfo, view: &CatalogSnapshot) -> Vec<(u32, usize)> {
-        rule_columns(rule, &Arc::new(view.clone()))
+    fn rule_uses(&self, rule: &RuleInfo, view: &CatalogSnapshot) -> BoundUses {
+        rule_uses(rule, &Arc::new(view.clone()))
     }
 
     fn view_columns(&self, query: &Query, view: &Arc<CatalogSnapshot>) -> SqlResult<Vec<ColumnInfo>> {

@@ -139,7 +139,7 @@ impl Session {
             return Ok(statement);
         }
         // The parameters keep the types that were reported to the client.
-        let types: Vec<u32> = plan.parameters.iter().map(|ty| ty.oid).collect();
+        let types = plan.parameter_types_for_replanning();
         let newer = Box::pin(self.plan(parsed, &types)).await?;
         plan.check_same_result_columns(&newer)?;
         let (parsed, declared) = (Some(parsed.clone()), statement.declared.clone());

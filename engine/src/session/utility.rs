@@ -312,7 +312,7 @@ impl Session {
         };
         let statement = match within {
             Some(within) => {
-                let types = plan.parameters.iter().map(|ty| ty.oid).collect();
+                let types = plan.parameter_types_for_replanning().into();
                 self.statement_of(within.substitute_prepared(prepared)?, types).await?
             }
             None => self.replan_if_stale(name, statement).await?,

@@ -11,7 +11,7 @@ use crate::model::Change;
 use crate::objects::domain::{DomainCheck, DomainInfo};
 use crate::objects::types::{TypeInfo, TypeKind};
 use crate::stored_expr::to_stored;
-use crate::{Catalog, ColumnInfo, ObjectAddress, Relation, TableInfo, system_tables};
+use crate::{Catalog, ColumnInfo, ObjectAddress, Property, Relation, TableInfo, system_tables};
 
 impl Catalog {
     /// Creates an enum type in a schema. Fails with 23505 on a duplicate label.
@@ -47,8 +47,13 @@ impl Catalog {
         domain: DomainInfo,
     ) -> SqlResult<()> {
         let schema = self.view(Some(txn)).namespace_name(namespace).unwrap_or_default().to_owned();
-        let kind = TypeKind::Domain(Arc::new(domain));
-        self.create_type(txn, TypeInfo { oid: self.fresh_oid(), namespace, schema, name, kind }).await
+        let (oid, kind) = (self.fresh_oid(), TypeKind::Domain(Arc::new(domain)));
+        self.create_type(txn, TypeInfo { oid, namespace, schema, name, kind }).await?;
+        // Release 0.2.0 would take the array type in a signature for that of an enum.
+        if self.view(Some(txn)).has_object_tables() {
+            self.set_property(txn, (oid, 0), Property::ArraysInSignatures, "t").await?;
+        }
+        Ok(())
     }
 
     /// Creates a composite type in a schema.
@@ -107,6 +112,7 @@ impl Catalog {
     /// Removes a type that nothing depends on.
     pub async fn drop_type(&self, txn: &mut Transaction, info: &TypeInfo) -> SqlResult<()> {
         self.drop_comments_and_privileges(txn, ObjectAddress::Type(info.oid)).await?;
+        self.set_property(txn, (info.oid, 0), Property::ArraysInSignatures, "").await?;
         // All attributes of a composite type share the same leading key, so one delete removes them all.
         let mut done: Vec<(u32, Datum)> = Vec::new();
         for (def, row) in rows::type_rows(info) {

@@ -197,8 +197,9 @@ impl CatalogSnapshot {
         let (kind, name) = match object {
             ObjectId::Schema(oid) => ("schema", self.namespace_name(oid)?),
             ObjectId::Constraint(owner, oid) => ("constraint", self.constraint_name(owner, oid)?),
-            ObjectId::Trigger(owner, oid) => {
-                ("trigger", &*self.triggers_on(owner).iter().find(|one| one.oid == oid)?.name)
+            ObjectId::Trigger(_, oid) => {
+                let stored = self.trigger_clone_origin(oid).map(|(stored, _)| stored);
+                ("trigger", &*stored.or_else(|| self.trigger(oid))?.name)
             }
             ObjectId::Policy(owner, oid) => {
                 ("policy", &*self.policies_on(owner).iter().find(|one| one.oid == oid)?.name)

@@ -9,11 +9,11 @@ use super::DependencyKind::Normal;
 use super::ObjectId;
 use super::edges::{Collector, Detail};
 use super::index::BY_NAME;
-use crate::query_layer::ExpressionScope;
+use crate::query_layer::{BoundUses, ExpressionScope};
 use crate::stored_expr::{self, parse_stored_expression, parse_stored_statement};
 use crate::{
     Extension, FIRST_USER_OID, PUBLIC_NAMESPACE, Relation, RuleInfo, ViewDefinition, ViewReference,
-    identifiers,
+    identifiers, operators,
 };
 
 /// The parts of each column reference in a syntax tree. Only the caller can resolve them.
@@ -23,7 +23,7 @@ type ColumnNames = Vec<Vec<String>>;
 /// be parsed.
 fn may_name_object(text: &str) -> bool {
     text.split(|c: char| !c.is_ascii_alphanumeric() && c != '_').any(|word| {
-        matches!(word, "pg_class" | "pg_collation" | "pg_proc" | "pg_type")
+        matches!(word, "pg_class" | "pg_collation" | "pg_proc" | "pg_type" | Extension::QUALIFIER)
             || matches!(word, "currval" | "nextval" | "setval")
             || word.starts_with("reg") && SqlType::from_name(word).is_some()
             || Extension::providing_type_name(word).is_some()
@@ -41,7 +41,7 @@ impl Collector<'_> {
         if may_name_object(text) {
             self.parsed_expression(object, text);
         }
-        self.selected_fields(object, text, scope);
+        self.typed_uses(object, text, scope);
     }
 
     /// Adds the dependencies of an expression over a relation's row, and returns the columns that it reads.
@@ -55,23 +55,39 @@ impl Collector<'_> {
             (_, Some(of)) => ExpressionScope::Row(of.name().1, of.columns()),
             (_, None) => ExpressionScope::Empty,
         };
-        self.selected_fields(object, text, scope);
+        self.typed_uses(object, text, scope);
         let names = self.parsed_expression(object, text);
         self.positions(relation, names.iter().filter_map(|parts| parts.last()))
     }
 
-    /// Adds dependencies on the composite fields that an expression selects. This binds the expression to
-    /// find the composite types.
-    fn selected_fields(&mut self, object: ObjectId, text: &str, scope: ExpressionScope<'_>) {
+    /// Adds the fields that an expression selects and the extensions of its operators. Both depend on types, which only the binder knows.
+    fn typed_uses(&mut self, object: ObjectId, text: &str, scope: ExpressionScope<'_>) {
+        let may_use_extension = self.mention_operator_extensions(object, text);
         if let Some(layer) = self.catalog.query_layer.filter(|_| self.detail == Detail::Exact)
-            && (text.contains(").") || text.contains("]."))
+            && (may_use_extension || text.contains(").") || text.contains("]."))
         {
-            self.on_fields(object, layer.selected_fields(text, scope, self.catalog));
+            self.on_uses(object, layer.expression_uses(text, scope, self.catalog));
         }
     }
 
-    fn on_fields(&mut self, object: ObjectId, fields: Vec<(u32, usize)>) {
-        for (owner, n) in fields.into_iter().filter(|(owner, _)| *owner >= FIRST_USER_OID) {
+    /// Lists, for the reverse index, the extensions that have an operator for built-in types with a symbol in `text`. Returns whether
+    /// the exact edges need the binder, because one of them is installed.
+    fn mention_operator_extensions(&mut self, object: ObjectId, text: &str) -> bool {
+        let matching =
+            operators::extension_operators().iter().filter(|operator| text.contains(operator.symbol));
+        let mut extensions = matching
+            .filter_map(|operator| operator.extension)
+            .filter(|extension| extension.defined_type().is_none());
+        if self.detail == Detail::Exact {
+            return extensions.any(|extension| self.catalog.has_extension(extension.name));
+        }
+        extensions.for_each(|extension| self.on_member(object, None, extension));
+        false
+    }
+
+    fn on_uses(&mut self, object: ObjectId, uses: BoundUses) {
+        uses.extensions.into_iter().for_each(|extension| self.on_member(object, None, extension));
+        for (owner, n) in uses.columns.into_iter().filter(|(owner, _)| *owner >= FIRST_USER_OID) {
             self.add(object, ObjectId::Column(owner, n), Normal);
         }
     }
@@ -105,8 +121,14 @@ impl Collector<'_> {
     pub(super) fn rule(&mut self, object: ObjectId, rule: &RuleInfo) {
         let mut columns =
             rule.condition.as_ref().map_or_else(Vec::new, |text| self.parsed_expression(object, text));
+        for text in rule.condition.iter().chain(&rule.actions) {
+            self.mention_operator_extensions(object, text);
+        }
         for mut action in rule.actions.iter().flat_map(|text| parse_stored_statement(text)) {
             walk_statement(&mut action, &mut |node| self.node(object, node, None, &mut columns));
+            for name in stored_expr::conflict_collations(&mut action) {
+                stored_expr::collation_oid_in_name(name).into_iter().for_each(|oid| self.on_oid(object, oid));
+            }
             if let Statement::Insert(insert) = &action
                 && let Some(ConflictTarget::Constraint(name)) =
                     insert.on_conflict.as_ref().and_then(|on| on.target.as_ref())
@@ -118,7 +140,7 @@ impl Collector<'_> {
             }
         }
         if let Some(layer) = self.catalog.query_layer.filter(|_| self.detail == Detail::Exact) {
-            self.on_fields(object, layer.rule_columns(rule, self.catalog));
+            self.on_uses(object, layer.rule_uses(rule, self.catalog));
         }
         for parts in &columns {
             if let [row, name] = &parts[..]
@@ -234,6 +256,9 @@ impl Collector<'_> {
 
     /// Adds a function of an extension. Without argument types, the overload is chosen by its number of arguments.
     fn builtin_call(&mut self, object: ObjectId, call: &FunctionCall) {
+        if let Some(extension) = Extension::from_stored_qualifier(&call.name) {
+            return self.on_member(object, None, extension);
+        }
         let Some(extension) = Extension::providing_all_overloads_of(call.name.name()) else { return };
         let layer = self.catalog.query_layer().ok().filter(|_| self.detail == Detail::Exact);
         let function = layer.and_then(|layer| {

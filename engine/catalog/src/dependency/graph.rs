@@ -9,7 +9,7 @@ use sextant_values::types::{ARRAY_TYPE_OID_OFFSET, ROW_TYPE_OID_OFFSET};
 use super::edges::Detail;
 use super::index::BY_NAME;
 use super::object::defining_oid;
-use super::{Dependency, ObjectId};
+use super::{Dependency, DependencyKind, ObjectId};
 use crate::{CatalogSnapshot, ColumnInfo, Relation, SequenceInfo, TableInfo};
 
 /// The part of a snapshot's dependency graph that has been read so far.
@@ -197,13 +197,31 @@ impl CatalogSnapshot {
     }
 
     fn edges_of_all(&self, definitions: impl Iterator<Item = ObjectId>) -> Vec<Dependency> {
-        let edges = definitions.filter_map(|definition| self.edges_of(definition, Detail::Exact));
-        let mut edges: Vec<Dependency> = edges.flatten().collect();
+        let mut edges = Vec::new();
+        for definition in definitions {
+            edges.extend(self.edges_of(definition, Detail::Exact).unwrap_or_default());
+            edges.extend(self.edges_of_trigger_clones(definition));
+        }
         // An extension membership edge is repeated by every definition that calls the member function, so
         // remove duplicates.
         edges.sort_unstable();
         edges.dedup();
         edges
+    }
+
+    /// Returns the edges from the clones of a trigger to their parents. They order a dump. DROP needs none, because clones are not stored.
+    fn edges_of_trigger_clones(&self, definition: ObjectId) -> Vec<Dependency> {
+        let ObjectId::Trigger(_, oid) = definition else { return Vec::new() };
+        let clones = self.trigger(oid).into_iter().flat_map(|stored| self.clones_of_trigger(stored));
+        let edges = clones.filter_map(|clone| {
+            let (table, parent) = self.parent_trigger(clone.oid)?;
+            Some(Dependency {
+                dependent: ObjectId::Trigger(clone.relation, clone.oid),
+                referenced: ObjectId::Trigger(table, parent),
+                kind: DependencyKind::PartitionPrimary,
+            })
+        });
+        edges.collect()
     }
 
     /// Whether a definition uses a member of an extension, which need not be installed.

@@ -149,6 +149,9 @@ impl CatalogSnapshot {
         match object {
             ObjectId::Rule(relation, oid) if oid != relation => ObjectId::Routine(oid),
             ObjectId::Operator(oid) | ObjectId::Cast(oid) => ObjectId::Routine(oid),
+            ObjectId::Trigger(_, oid) => self
+                .trigger_clone_origin(oid)
+                .map_or(object, |(stored, _)| ObjectId::Trigger(stored.relation, stored.oid)),
             ObjectId::Relation(_)
             | ObjectId::Column(..)
             | ObjectId::Default(..)
@@ -171,7 +174,8 @@ impl CatalogSnapshot {
             PG_CLASS => ObjectId::Column(oid, usize::try_from(part).ok()? - 1),
             PG_ATTRDEF => self.default_at(oid)?,
             PG_CONSTRAINT => ObjectId::Constraint(self.constraint_owner(oid)?, oid),
-            PG_TRIGGER | PG_POLICY | PG_STATISTIC_EXT => self.dependencies.definition((class, oid))?,
+            PG_TRIGGER => ObjectId::Trigger(self.trigger_or_clone(oid)?.relation, oid),
+            PG_POLICY | PG_STATISTIC_EXT => self.dependencies.definition((class, oid))?,
             PG_REWRITE => ObjectId::Rule(
                 self.routine(oid).and_then(|one| one.rule()).map_or(oid, |rule| rule.relation),
                 oid,

@@ -1,6 +1,6 @@
 //! Loads routines, including operators, casts and rules, and triggers.
 
-use sextant_values::{Datum, SqlError, SqlType, sqlstate};
+use sextant_values::{Datum, SqlError, sqlstate};
 
 use super::Loader;
 use crate::broken::DefinitionId;
@@ -15,13 +15,7 @@ use crate::{CacheSlot, system_tables};
 
 /// Returns the user-defined routines.
 pub(super) fn routines(loader: &Loader<'_>, view: &CatalogSnapshot) -> Vec<RoutineInfo> {
-    let declared = |oid: u32| {
-        let of_user = view.type_info(oid).map(|info| info.value_type());
-        DeclaredType {
-            ty: of_user.or_else(|| SqlType::from_stored_oid(oid)).unwrap_or(SqlType::from_oid_unchecked(oid)),
-            oid,
-        }
-    };
+    let declared = |oid: u32| DeclaredType::from_oid(oid, view);
     let one = |row: SystemRow<'_>| {
         let damaged = || {
             let cause = SqlError::new(sqlstate::DATA_CORRUPTED, "its row in pg_proc cannot be decoded");

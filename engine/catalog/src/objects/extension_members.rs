@@ -3,6 +3,7 @@
 //!
 //! Members are built in and work without CREATE EXTENSION. While their extension is installed, they are in its schema.
 
+use sextant_parser::ast::ObjectName;
 use sextant_values::{SqlType, oids};
 
 use super::extension::Extension;
@@ -26,6 +27,19 @@ const CITEXT_OVERLOADS: [&str; 11] = [
 ];
 
 impl Extension {
+    /// The schema name with which stored SQL calls an extension's copy of a function of `pg_catalog`. No user can create this schema.
+    pub const QUALIFIER: &str = "pg_extension";
+
+    /// Returns the extension of a function name that has [`Extension::QUALIFIER`].
+    pub fn from_stored_qualifier(name: &ObjectName) -> Option<&'static Extension> {
+        Extension::providing_copy_of(name.name()).filter(|_| name.schema() == Some(Extension::QUALIFIER))
+    }
+
+    /// Returns the extension that has a copy of this function of `pg_catalog`, with the same parameters.
+    pub fn providing_copy_of(name: &str) -> Option<&'static Extension> {
+        if name == "gen_random_uuid" { Extension::by_name("pgcrypto") } else { None }
+    }
+
     /// Returns the type that the extension defines.
     pub fn defined_type(&self) -> Option<SqlType> {
         TYPES.into_iter().find(|ty| ty.catalog_name() == self.name)
@@ -111,10 +125,7 @@ impl Extension {
 
     /// Returns the extension that has at least one function of this name, possibly beside those of `pg_catalog`.
     pub fn providing_any_overload_of(name: &str) -> Option<&'static Extension> {
-        match name {
-            "gen_random_uuid" => Extension::by_name("pgcrypto"),
-            _ => Extension::providing_function(name, &[SqlType::CITEXT]),
-        }
+        Extension::providing_copy_of(name).or_else(|| Extension::providing_function(name, &[SqlType::CITEXT]))
     }
 }
 

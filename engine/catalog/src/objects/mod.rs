@@ -23,6 +23,7 @@ pub(crate) mod large_objects;
 pub(crate) mod object_row;
 pub(crate) mod operator;
 pub(crate) mod operator_class;
+pub(crate) mod partition_trigger;
 pub(crate) mod policy;
 pub(crate) mod property;
 pub(crate) mod routine;

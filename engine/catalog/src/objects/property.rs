@@ -33,6 +33,9 @@ pub enum Property {
     /// A flag on pg_class: all names that release 0.2.0 stored unresolved in this database's definitions have
     /// been resolved.
     DefinitionsBound = 9,
+    /// Set on a domain whose array type is kept in the signatures of routines. Routines name the arrays of an older domain by its base
+    /// type, and must still be found by the signatures that created them.
+    ArraysInSignatures = 10,
 }
 
 impl CatalogSnapshot {

@@ -3,10 +3,11 @@
 use std::sync::Arc;
 
 use sextant_values::functions::Volatility;
+use sextant_values::types::ARRAY_TYPE_OID_OFFSET;
 use sextant_values::{RowField, RowShape, SqlType, oids};
 
 use crate::snapshot::LinkKind;
-use crate::{AggregateInfo, CacheSlot, CastInfo, CatalogSnapshot, OperatorInfo, RuleInfo};
+use crate::{AggregateInfo, CacheSlot, CastInfo, CatalogSnapshot, OperatorInfo, RuleInfo, TypeInfo};
 
 /// The language of a routine's body.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -101,6 +102,39 @@ pub struct DeclaredType {
     pub ty: SqlType,
     /// The OID of the declared type. For a domain, it differs from the OID of `ty`.
     pub oid: u32,
+}
+
+impl DeclaredType {
+    /// Returns a user-defined type, or its array type if `ty` is an array of its values.
+    pub fn new(ty: SqlType, info: &TypeInfo) -> DeclaredType {
+        match info.is_element_of(ty) {
+            false => DeclaredType { ty: info.value_type(), oid: info.oid },
+            true if info.domain().is_some() => DeclaredType { ty, oid: info.oid + ARRAY_TYPE_OID_OFFSET },
+            true => DeclaredType { ty, oid: ty.oid },
+        }
+    }
+
+    /// Looks up a type by the OID that a signature stores.
+    pub(crate) fn from_oid(oid: u32, view: &CatalogSnapshot) -> DeclaredType {
+        let of_user = match oid.checked_sub(ARRAY_TYPE_OID_OFFSET) {
+            Some(element) => view.type_info(element).and_then(|info| info.domain()?.base.array()),
+            None => view.type_info(oid).map(|info| info.value_type()),
+        };
+        DeclaredType {
+            ty: of_user.or_else(|| SqlType::from_stored_oid(oid)).unwrap_or(SqlType::from_oid_unchecked(oid)),
+            oid,
+        }
+    }
+
+    /// Returns the OID of the element type for an array of a user-defined type, and otherwise that of the type itself.
+    pub fn defining_oid(self) -> u32 {
+        self.oid & !ARRAY_TYPE_OID_OFFSET
+    }
+
+    /// Returns the domain that this type is, or is an array of.
+    pub fn domain(self, view: &CatalogSnapshot) -> Option<&Arc<TypeInfo>> {
+        view.type_info(self.defining_oid()).filter(|info| info.domain().is_some())
+    }
 }
 
 /// A parameter of a routine.
@@ -276,7 +310,7 @@ impl RoutineInfo {
     pub fn uses_type(&self, oid: u32) -> bool {
         let of = |declared: DeclaredType| {
             let element = declared.ty.element().map_or(0, |element| element.oid);
-            declared.oid == oid || declared.ty.oid == oid || element == oid
+            declared.oid == oid || declared.defining_oid() == oid || declared.ty.oid == oid || element == oid
         };
         let mut states = self.aggregate().into_iter().flat_map(AggregateInfo::modes);
         of(self.result)

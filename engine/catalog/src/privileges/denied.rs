@@ -28,7 +28,10 @@ impl CatalogSnapshot {
             }
             ObjectAddress::Routine(oid) => match self.routine(oid) {
                 Some(routine) => (routine.kind_name(), routine.name.clone()),
-                None => ("function", oid.to_string()),
+                None => {
+                    let builtin = self.query_layer.and_then(|layer| layer.function_name(oid));
+                    ("function", builtin.unwrap_or_else(|| oid.to_string()))
+                }
             },
             ObjectAddress::Language(oid) => {
                 ("language", Language::from_oid(oid).map_or("internal", Language::name).to_owned())

@@ -30,7 +30,9 @@ pub use rename::{Renaming, rename};
 pub use replacements::Replacements;
 pub use resolutions::BinderResolutions;
 pub(crate) use resolutions::names_objects;
-use sextant_parser::ast::{Expr, ExprKind, FunctionCall, Literal, ObjectName, Query, Statement, TypeName};
+use sextant_parser::ast::{
+    ConflictTarget, Expr, ExprKind, FunctionCall, Literal, ObjectName, Query, Statement, TypeName,
+};
 use sextant_parser::{Node, SyntaxError, walk_expression, walk_query, walk_statement};
 use sextant_values::{SqlError, SqlResult, SqlType, TypeCatalog};
 pub(crate) use stored::query_from_stored;
@@ -220,7 +222,23 @@ pub fn statement_to_stored_text(statement: &Statement, meanings: &OidResolvers<'
     let (mut statement, mut result) = (statement.clone(), Ok(()));
     walk_statement(&mut statement, &mut |node| meanings.keep(node, &mut result));
     walk_statement(&mut statement, &mut |node| meanings.keep_qualifier(node));
+    for collation in conflict_collations(&mut statement) {
+        if let Some(oid) = (meanings.collation)(collation) {
+            collation.parts = vec![COLLATION_BY_OID.to_owned(), oid.to_string()];
+        }
+    }
     result.map(|()| statement.to_string())
+}
+
+/// Returns the collations in the ON CONFLICT target of an INSERT, which are not part of any expression.
+pub(crate) fn conflict_collations(statement: &mut Statement) -> Vec<&mut ObjectName> {
+    let Statement::Insert(insert) = statement else { return Vec::new() };
+    match insert.on_conflict.as_mut().and_then(|on| on.target.as_mut()) {
+        Some(ConflictTarget::Columns(columns, _)) => {
+            columns.iter_mut().filter_map(|column| column.collation.as_mut()).collect()
+        }
+        _ => Vec::new(),
+    }
 }
 
 /// Replaces the OID-based names in an expression with the objects' current names.

@@ -113,9 +113,9 @@ impl BinderResolutions {
         self.0.lock().extension_members.insert(at.0, name.to_owned());
     }
 
-    /// Records that a call means the function of an extension, although a user-defined routine has the same name.
-    pub fn record_shadowed_function(&self, name: &ObjectName) {
-        let stored = vec!["pg_catalog".to_owned(), name.name().to_owned()];
+    /// Records the qualifier to store for a call of an extension's function whose name another function also has.
+    pub fn record_shadowed_function(&self, name: &ObjectName, qualifier: &str) {
+        let stored = vec![qualifier.to_owned(), name.name().to_owned()];
         self.0.lock().shared_names.insert((name.at.0, name.name().to_owned()), stored);
     }
 

@@ -174,6 +174,7 @@ impl Binder<'_> {
         }
         let call = aggregates::find(name, &given).map_err(|why| self.unresolved(name, &given, why))?;
         let ResolvedBuiltin { function: aggregate, mut types, mut result } = call;
+        self.use_builtin(aggregate.name, aggregate.args);
         let collation = self.common_collation(&args)?.collation;
         let compares = function.distinct || aggregates::is_greatest(aggregate).is_some();
         for ty in &mut types {

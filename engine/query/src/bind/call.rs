@@ -168,6 +168,7 @@ impl Binder<'_> {
         spread: bool,
     ) -> SqlResult<TypedExpr> {
         let ResolvedBuiltin { function, mut types, result } = call;
+        self.use_builtin(function.name, function.args);
         let collated = self.common_collation(&args)?;
         let collation = self.collation_of_call(function.name, collated)?;
         types.iter_mut().for_each(|ty| *ty = ty.with_collation(collation));

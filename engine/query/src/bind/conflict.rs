@@ -146,6 +146,9 @@ impl Binder<'_> {
         for part in parts {
             let typed = self.expr(&part.value, &target.scope)?;
             let collation = part.collation.as_ref().map(|name| self.collation_named(name)).transpose()?;
+            if let Some((name, collation)) = part.collation.as_ref().zip(collation) {
+                self.note_in(|notes| _ = notes.collations.insert(name.at.0, collation.oid));
+            }
             wanted.push(InferenceElement {
                 expr: target.over_table(typed.expr),
                 collation: collation.map(|collation| collation.oid),

@@ -132,7 +132,7 @@ impl Variables {
                 .map(|input| match &input.of {
                     of if super::is_polymorphic(of.ty) => ValueDomain::Unknown,
                     of if of.oid == of.ty.oid => ValueDomain::Base,
-                    of => ValueDomain::Of(of.oid),
+                    of => ValueDomain::Of(of.defining_oid()),
                 })
                 .collect(),
             arguments: (0..types.len()).collect(),

@@ -15,11 +15,12 @@ impl Binder<'_> {
     /// Binds an expression over the columns of `scope`.
     pub(super) fn expr(&mut self, expr: &ast::Expr, scope: &Scope) -> SqlResult<TypedExpr> {
         let outer = std::mem::replace(&mut self.is_stored_node, is_stored_node(expr));
+        let first_operand = self.operand_domains.len();
         let bound = self.expr_of_kind(expr, scope);
         self.is_stored_node = outer;
         match bound {
             Ok(mut typed) => {
-                typed.domain = self.domain_of_node(&expr.kind, &typed);
+                typed.domain = self.derive_domain(expr, &typed, first_operand);
                 if self.notation.is_some() {
                     self.record_notation(expr);
                 }

@@ -16,6 +16,7 @@ impl Binder<'_> {
     pub(super) fn finds_extension(&self, extension: &Extension, schema: &str, at: SourcePosition) -> bool {
         let namespace = self.view.namespace(self.ctx.resolve_schema_alias(schema));
         is_from_stored_text(at)
+            || schema == Extension::QUALIFIER
             || namespace.is_some_and(|namespace| self.view.accepts_extension_qualifier(extension, namespace))
     }
 
@@ -26,11 +27,11 @@ impl Binder<'_> {
         }
     }
 
-    /// Records that a call means the function of an extension, although a user-defined routine has the same name.
-    pub(super) fn note_shadowed_function(&self, name: &ObjectName) {
+    /// Records the qualifier to store for a call of an extension's function whose name another function also has.
+    pub(super) fn note_shadowed_function(&self, name: &ObjectName, qualifier: &str) {
         if let (Some(spellings), Some(_)) = (&self.spellings, self.source) {
             spellings.record_extension_member(name.name(), name.at);
-            spellings.record_shadowed_function(name);
+            spellings.record_shadowed_function(name, qualifier);
         }
     }
 
@@ -75,10 +76,13 @@ impl Binder<'_> {
         let extension = Extension::providing_any_overload_of(name.name()).zip(name.schema());
         let is_member =
             extension.is_some_and(|(extension, schema)| self.finds_extension(extension, schema, name.at));
-        if is_member && self.view.routines_named(name.name()).is_empty() {
+        let is_copy = Extension::providing_copy_of(name.name()).is_some();
+        if is_member && is_copy && self.view.has_object_tables() {
+            self.note_shadowed_function(name, Extension::QUALIFIER);
+        } else if is_member && self.view.routines_named(name.name()).is_empty() {
             self.note_extension_member(name.name(), name.at);
         } else if is_member {
-            self.note_shadowed_function(name);
+            self.note_shadowed_function(name, "pg_catalog");
         }
         is_member
     }

@@ -149,7 +149,7 @@ pub(crate) use system_trigger::ALL as SYSTEM_TRIGGERS;
 pub use system_trigger::SystemTrigger;
 pub use trigger::{BoundTrigger, TriggerAction, Triggers};
 pub use types::{ResolvedType, find_type, undefined_type};
-pub(crate) use used_columns::{rule_columns, selected_fields};
+pub(crate) use used_columns::{expression_uses, rule_uses};
 pub use user_aggregate::{AggregateSupportCall, UserAggregate, UserAggregateFunctions};
 pub use value_domain::ValueDomain;
 pub use variables::{
@@ -272,6 +272,8 @@ pub struct Binder<'a> {
     field_positions: HashMap<u32, Vec<(SourcePosition, operands::NodeKey)>>,
     /// How the node that has just been bound was resolved, if its syntax has several meanings.
     notation: Option<notation::Notation>,
+    /// The domains of the operands that have been bound for the nodes that are still being bound.
+    operand_domains: Vec<value_domain::OperandDomain>,
     /// The relations and composite types that the columns of FROM items come from, while a definition is analyzed.
     column_origins: Vec<column_aliases::NamedOrigin>,
     /// The current nesting depth of subqueries in expressions.
@@ -377,6 +379,7 @@ impl<'a> Binder<'a> {
             whole_rows: HashSet::new(),
             field_positions: HashMap::new(),
             notation: None,
+            operand_domains: Vec::new(),
             column_origins: Vec::new(),
             within_expressions: 0,
             is_conditional: false,

@@ -74,7 +74,7 @@ impl Binder<'_> {
         if !is_row(first) && !is_row(right) {
             return Ok(None);
         }
-        let Some(op) = Comparison::from_symbol(symbol_of(op)?) else { return Ok(None) };
+        let Some(op) = Comparison::from_symbol(self.builtin_symbol(op, *at, &[])?) else { return Ok(None) };
         let can_be = |expr: &ast::Expr| is_row(expr) || matches!(expr.kind, ExprKind::Subquery(_));
         if !can_be(first) || !can_be(right) {
             return Ok(None);

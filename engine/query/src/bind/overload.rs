@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use sextant_catalog::stored_expr::is_from_stored_text;
-use sextant_catalog::{Extension, PG_CATALOG, RoutineInfo};
+use sextant_catalog::{DeclaredType, Extension, PG_CATALOG, RoutineInfo};
 use sextant_parser::ast::{FunctionCall, ObjectName};
 
 use sextant_values::functions::resolve::{Callable, OverloadError, ResolvedCall, resolve};
@@ -109,7 +109,7 @@ impl Binder<'_> {
         let hides = |schema| is_recorded || !self.extension_precedes(extension, schema);
         let wins = competes && builtin.wins(candidates, given, hides);
         if wins {
-            self.note_shadowed_function(&call.name);
+            self.note_shadowed_function(&call.name, "pg_catalog");
         }
         wins
     }
@@ -156,7 +156,9 @@ impl Binder<'_> {
         for (n, (arg, base)) in args.iter().zip(chosen.function.base_oids()).enumerate() {
             if twins.iter().any(|one| one.declared_oids().nth(n) != Some(wanted[n])) {
                 wanted[n] = match arg.domain {
-                    ValueDomain::Of(domain) => domain,
+                    ValueDomain::Of(domain) => {
+                        self.view.type_info(domain).map_or(base, |info| DeclaredType::new(arg.ty, info).oid)
+                    }
                     ValueDomain::Base => base,
                     // Release 0.2.0 chose the first overload here. Do the same in index expressions, so that
                     // its indexes still load.

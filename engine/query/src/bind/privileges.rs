@@ -7,11 +7,12 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use sextant_catalog::{CatalogSnapshot, ObjectAddress, PrivilegeSet, RoutineInfo, ViewInfo};
-use sextant_values::SqlResult;
+use sextant_catalog::{CatalogSnapshot, Extension, ObjectAddress, PrivilegeSet, RoutineInfo, ViewInfo};
+use sextant_values::{SqlResult, SqlType};
 
 use super::{Binder, ScopeColumn};
 use crate::expr::Expr;
+use crate::system::procedures;
 
 /// The role whose privileges are checked. `None` skips the checks, for superusers and for internal definitions.
 pub(super) type PrivilegeRole = Option<u32>;
@@ -222,6 +223,16 @@ impl Binder<'_> {
         }
     }
 
+    /// Records that a built-in function with these declared parameter types is called. Only those of extensions have privileges.
+    pub(super) fn use_builtin(&self, name: &str, parameters: &[SqlType]) {
+        if self.session.is_some()
+            && Extension::providing_function(name, parameters).is_some()
+            && let Some(function) = procedures::named(name).iter().find(|one| one.args() == parameters)
+        {
+            self.uses.borrow_mut().call(Called::Routine(function.oid));
+        }
+    }
+
     /// Records that `nextval` is called on a sequence.
     pub(super) fn use_sequence(&self, oid: u32) {
         if self.session.is_some() {
@@ -245,6 +256,7 @@ impl Binder<'_> {
         expr.any(&mut |part| {
             match part {
                 Expr::Routine(call) => self.use_routine(&call.callee.routine),
+                Expr::Call(call) => self.use_builtin(call.function.name, call.function.args),
                 Expr::NextVal(sequence) if !self.view.is_identity_sequence(sequence) => {
                     self.use_sequence(sequence.oid);
                 }

@@ -369,9 +369,9 @@ impl Binder<'_> {
                     })?
                 }
             };
-            let info = self.view.type_info(input.of.oid).cloned();
+            let info = self.view.type_info(input.of.defining_oid()).cloned();
             let typed = match info.as_ref().and_then(|info| info.domain()) {
-                Some(domain) => self.coerce(typed, domain.base, Context::Assignment)?,
+                Some(_) => self.coerce(typed, input.of.ty, Context::Assignment)?,
                 None => typed,
             };
             let typed = self.coerce_to_domain(typed, info.as_deref())?;
@@ -440,7 +440,7 @@ impl Binder<'_> {
         inner.session = self.session;
         let typed = inner.query_as_expression(&query).ok()??;
         let typed = inner.coerce(typed, result, Context::Assignment).ok()?;
-        let info = self.view.type_info(routine.result.oid).cloned();
+        let info = self.view.type_info(routine.result.defining_oid()).cloned();
         let typed = inner.coerce_to_domain(typed, info.as_deref()).ok()?;
         if !inner.subqueries.is_empty() || !inner.tables.is_empty() || typed.expr.has_subquery() {
             return None;

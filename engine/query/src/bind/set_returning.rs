@@ -41,19 +41,21 @@ impl Binder<'_> {
     /// Binds a function item in FROM, including ROWS FROM and WITH ORDINALITY.
     pub(super) fn table_functions(&mut self, from: &TableFunctions<'_>) -> SqlResult<(Rel, Scope)> {
         let (mut items, mut fields, mut known) = (Vec::new(), Vec::new(), Vec::new());
-        let mut domains = Vec::new();
+        let (mut domains, mut column_domains) = (Vec::new(), Vec::new());
         let is_one = from.functions.len() == 1;
         for (function, columns) in from.functions {
             let columns = if is_one && !from.columns.is_empty() { from.columns } else { columns };
             let alias = from.alias.filter(|_| is_one).map(|alias| alias.name.clone());
             let name = alias.unwrap_or_else(|| output_name(&self.view, function));
             for call in separated(function) {
+                let first_operand = self.operand_domains.len();
                 let bound = self.table_function(&call, columns, &name);
                 let (item, own) = bound.map_err(|error| self.with_position(error, function.at))?;
                 // ROWS FROM pads shorter results with NULLs, which a domain must not reject.
                 if is_one {
                     domains = self.json_field_rules(&call, columns, own.ty)?;
                 }
+                column_domains.extend(self.function_column_domains(&call, &item.source, &own, first_operand));
                 items.push(item);
                 known.extend(self.fields_given(&own));
                 fields.extend(own.fields);
@@ -78,7 +80,7 @@ impl Binder<'_> {
                 table_oid: 0,
                 attnum: 0,
                 merged,
-                domain: ValueDomain::Unknown,
+                domain: column_domains.get(n).copied().unwrap_or(ValueDomain::Base),
             }
         };
         let columns = fields.into_iter().enumerate().map(column).collect();
@@ -281,6 +283,7 @@ impl Binder<'_> {
             'static,
             &'static SetReturningFunction,
         > = found;
+        self.use_builtin(function.name, function.args);
         let result = self.common_collation(&args)?.apply_to(result);
         let args = args.into_iter().zip(&types);
         let args = args.map(|(arg, ty)| self.coerce(arg, *ty, Context::Implicit).map(|typed| typed.expr));

@@ -74,8 +74,9 @@ impl Binder<'_> {
             let message = format!("could not find array type for data type {}", self.type_display_name(ty));
             SqlError::new(sqlstate::UNDEFINED_OBJECT, message)
         })?;
+        let domain = self.element_domain(bound.domain(0));
         let array = Subquery { rel: bound.rel, kind: SubqueryKind::Array, ty };
-        Ok(TypedExpr::new(self.subquery_expr(array, args), result))
+        Ok(TypedExpr::new(self.subquery_expr(array, args), result).with_domain(domain))
     }
 
     /// Binds a single-row subquery and returns one expression per column. The subquery runs once for all of them.

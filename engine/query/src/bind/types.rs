@@ -63,6 +63,13 @@ impl Binder<'_> {
                     user: Some(info),
                 });
             }
+            // Keys are loaded before relations, and are bound without them.
+            if oid >= ROW_TYPE_OID_OFFSET && self.db.is_none() {
+                return Err(SqlError::unsupported(
+                    "a cast to a table's row type in an index or partition key",
+                )
+                .hint("Use the columns themselves, or a type from CREATE TYPE."));
+            }
             let user = self.view.type_info(oid).cloned();
             let user = user.ok_or_else(|| {
                 SqlError::corrupt("a stored definition references a type that no longer exists")

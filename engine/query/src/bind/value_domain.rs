@@ -1,15 +1,30 @@
 //! Tracks the domain of a value, whose bound type is only the base type. Overload resolution and CREATE TABLE AS need it.
 
-use sextant_catalog::TypeInfo;
-use sextant_parser::ast::ExprKind;
-use sextant_values::SqlType;
+use std::sync::Arc;
 
-use super::{Binder, BoundQuery, TypedExpr, is_polymorphic};
-use crate::expr::Expr;
+use sextant_catalog::{CatalogSnapshot, DeclaredType, TypeInfo};
+use sextant_parser::ast::{self, ExprKind, FunctionCall};
+use sextant_values::{RowShape, SqlType};
 
-/// The built-in functions whose result may have the domain of an argument or of its elements.
-const KEEP_DOMAINS: [&str; 7] =
-    ["first_value", "lag", "last_value", "lead", "mode", "nth_value", "percentile_disc"];
+use super::{Binder, BoundQuery, TypedExpr, is_polymorphic, type_key};
+use crate::expr::{Expr, RowsSource};
+
+/// The domain of a bound operand. An operand whose type is no domain has no entry.
+#[derive(Debug)]
+pub(super) struct OperandDomain {
+    node: (u32, usize),
+    is_array: bool,
+    domain: ValueDomain,
+}
+
+fn find_operand<'o>(operands: &'o [OperandDomain], node: &ast::Expr) -> Option<&'o OperandDomain> {
+    // The operands are sorted by position, because an array constructor may have very many.
+    operands.binary_search_by_key(&type_key(node), |one| one.node).ok().map(|n| &operands[n])
+}
+
+fn operand_domain(operands: &[OperandDomain], node: &ast::Expr) -> ValueDomain {
+    find_operand(operands, node).map_or(ValueDomain::Base, |one| one.domain)
+}
 
 /// What the binder knows about the domain of a value.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
@@ -28,6 +43,12 @@ impl ValueDomain {
     pub fn declared(info: Option<&TypeInfo>) -> ValueDomain {
         info.filter(|info| info.domain().is_some())
             .map_or(ValueDomain::Base, |info| ValueDomain::Of(info.oid))
+    }
+
+    /// Returns the domain with which to declare a column for values of type `ty`.
+    pub fn for_column(self, ty: SqlType, view: &CatalogSnapshot) -> Option<Arc<TypeInfo>> {
+        let ValueDomain::Of(oid) = self else { return None };
+        view.type_info(oid).filter(|info| info.value_type().oid == ty.oid || info.is_element_of(ty)).cloned()
     }
 
     /// Returns the domain of a result that may be either of two values, as in CASE. It has a domain only if
@@ -66,28 +87,139 @@ impl BoundQuery {
 }
 
 impl Binder<'_> {
-    /// Returns the domain of a node that has just been bound.
-    pub(super) fn domain_of_node(&self, kind: &ExprKind, typed: &TypedExpr) -> ValueDomain {
+    /// Returns the domain of a node that has just been bound, and records it in place of its operands, which start at `first_operand`.
+    pub(super) fn derive_domain(
+        &mut self,
+        node: &ast::Expr,
+        typed: &TypedExpr,
+        first_operand: usize,
+    ) -> ValueDomain {
+        let operands = self.take_operand_domains(first_operand);
+        let domain = self.domain_of_node(&node.kind, typed, &operands);
+        if domain != ValueDomain::Base {
+            self.operand_domains.push(OperandDomain {
+                node: type_key(node),
+                is_array: typed.ty.is_array(),
+                domain,
+            });
+        }
+        domain
+    }
+
+    fn take_operand_domains(&mut self, first: usize) -> Vec<OperandDomain> {
+        let mut operands: Vec<_> = self.operand_domains.drain(first..).collect();
+        operands.sort_by_key(|one| one.node);
+        operands
+    }
+
+    fn domain_of_node(&self, kind: &ExprKind, typed: &TypedExpr, operands: &[OperandDomain]) -> ValueDomain {
         use ExprKind as K;
         match (kind, &typed.expr) {
-            (
-                K::Column(_)
-                | K::Parameter(_)
-                | K::Field { .. }
-                | K::Cast { .. }
-                | K::Collate { .. }
-                | K::Subquery(_),
-                _,
-            )
+            (K::Column(_) | K::Parameter(_) | K::Field { .. } | K::Cast { .. } | K::Collate { .. }, _)
+            | (K::Subquery(_) | K::ArrayQuery(_), _)
             | (K::Case { .. } | K::Coalesce(_) | K::Greatest(_) | K::Least(_), _) => typed.domain,
-            (K::Subscript { .. }, _) | (_, Expr::SetReturning(_) | Expr::Field(..)) => ValueDomain::Unknown,
-            (_, Expr::Routine(call)) => match &call.callee.routine.result {
-                result if is_polymorphic(result.ty) => ValueDomain::Unknown,
-                result => ValueDomain::declared(self.view.type_info(result.oid).map(|info| &**info)),
-            },
-            (K::Call(call), _) if KEEP_DOMAINS.contains(&call.name.name()) => ValueDomain::Unknown,
+            (K::Subscript { arg, .. }, _) => find_operand(operands, arg)
+                .filter(|one| one.is_array)
+                .map_or(ValueDomain::Base, |array| self.element_domain(array.domain)),
+            (K::Array(items), _) => self.common_element_domain(items.iter(), operands),
+            (_, Expr::Field(..)) => ValueDomain::Unknown,
+            (_, Expr::Routine(call)) => self.domain_of_result(call.callee.routine.result),
+            (_, Expr::SetReturning(n))
+                if let Some(item) = self.sets.as_ref().and_then(|sets| sets.get(*n))
+                    && let RowsSource::Routine(call, _) = &item.source =>
+            {
+                self.domain_of_result(call.callee.routine.result)
+            }
+            (K::Infix { first, rest }, _)
+                if typed.ty.is_array() && rest.iter().all(|one| one.op.symbol == "||") =>
+            {
+                self.common_element_domain(rest.iter().map(|one| &one.right).chain([&**first]), operands)
+            }
+            (K::Call(call), _) if self.view.routines_named(call.name.name()).is_empty() => {
+                self.domain_of_builtin_call(call, operands)
+            }
             _ => ValueDomain::Base,
         }
+    }
+
+    fn domain_of_result(&self, result: DeclaredType) -> ValueDomain {
+        match is_polymorphic(result.ty) {
+            true => ValueDomain::Unknown,
+            false => ValueDomain::declared(result.domain(&self.view).map(|info| &**info)),
+        }
+    }
+
+    /// Returns the domain of a built-in function's result. Only a function that passes on its arguments or their elements has one.
+    fn domain_of_builtin_call(&self, call: &FunctionCall, operands: &[OperandDomain]) -> ValueDomain {
+        let args = call.args.iter().map(|arg| &arg.value);
+        let domain = |node: &ast::Expr| operand_domain(operands, node);
+        match call.name.name() {
+            "array_agg" | "array_fill" | "trim_array" | "unnest" => {
+                self.common_element_domain(args.take(1), operands)
+            }
+            "array_append" | "array_cat" | "array_prepend" | "array_remove" | "array_replace" => {
+                self.common_element_domain(args, operands)
+            }
+            // The second argument is an offset, and the third a default.
+            "first_value" | "lag" | "last_value" | "lead" | "nth_value" => {
+                args.step_by(2).map(domain).reduce(ValueDomain::merge).unwrap_or_default()
+            }
+            "mode" | "percentile_disc" => {
+                call.within_group.first().map_or(ValueDomain::Base, |key| domain(&key.value))
+            }
+            _ => ValueDomain::Base,
+        }
+    }
+
+    /// Returns the domain of the elements of an array that is built from these arrays and scalars.
+    fn common_element_domain<'e>(
+        &self,
+        nodes: impl Iterator<Item = &'e ast::Expr>,
+        operands: &[OperandDomain],
+    ) -> ValueDomain {
+        let domains = nodes.map(|node| self.element_domain(operand_domain(operands, node)));
+        domains.reduce(ValueDomain::merge).unwrap_or(ValueDomain::Base)
+    }
+
+    /// Returns the domain of the elements if `domain` is over an array, and otherwise `domain` itself.
+    pub(super) fn element_domain(&self, domain: ValueDomain) -> ValueDomain {
+        let ValueDomain::Of(oid) = domain else { return domain };
+        let mut bases = std::iter::successors(self.view.type_info(oid), |info| info.domain()?.below.as_ref());
+        ValueDomain::declared(bases.find(|info| !info.value_type().is_array()).map(|info| &**info))
+    }
+
+    /// Returns the domains of the columns of a function in FROM, whose operands start at `first_operand`.
+    pub(super) fn function_column_domains(
+        &mut self,
+        function: &ast::Expr,
+        source: &RowsSource,
+        columns: &RowShape,
+        first_operand: usize,
+    ) -> Vec<ValueDomain> {
+        let operands = self.take_operand_domains(first_operand);
+        let is_scalar = columns.fields.len() == 1;
+        let column = |n: usize| match (source, &function.kind) {
+            _ if columns.ty.is_composite() => self.domain_of_field(columns.ty, n),
+            (RowsSource::Routine(call, None), _) => self.domain_of_result(call.callee.routine.result),
+            (RowsSource::Routine(call, _), _) => call
+                .callee
+                .routine
+                .outputs()
+                .nth(n)
+                .map_or(ValueDomain::Unknown, |output| self.domain_of_result(output.of)),
+            (RowsSource::Call(bound), ExprKind::Call(call)) if is_scalar && bound.declared.is_none() => {
+                self.domain_of_builtin_call(call, &operands)
+            }
+            (RowsSource::Value(_), _) if is_scalar => operand_domain(&operands, function),
+            _ => ValueDomain::Unknown,
+        };
+        (0..columns.fields.len()).map(column).collect()
+    }
+
+    /// Returns the domains of a view's columns, which only its query shows.
+    pub fn view_column_domains(&mut self, view: &Arc<sextant_catalog::ViewInfo>) -> Vec<ValueDomain> {
+        self.describe_only = true;
+        self.bind_view_scan(view).map(|bound| bound.domains).unwrap_or_default()
     }
 
     /// Returns the domain of field `n` of a row type.

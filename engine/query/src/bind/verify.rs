@@ -24,7 +24,8 @@ impl Binder<'_> {
             }
             let domain =
                 self.nested_rules(column.ty, column.declared.as_deref(), Some(validated)).ok().flatten();
-            rules.domains.extend(domain.map(|domain| (n, domain)));
+            // A materialized view holds whatever its query returned, such as the NULLs of an outer join.
+            rules.domains.extend(domain.filter(|_| table.materialized.is_none()).map(|domain| (n, domain)));
         }
         for check in table.checks.iter().filter(|check| check.valid) {
             let condition = self.bind_stored_check(table, check).ok();

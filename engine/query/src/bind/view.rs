@@ -4,9 +4,10 @@ use std::cell::RefCell;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
+use sextant_catalog::query_layer::BoundUses;
 use sextant_catalog::{
-    FIRST_USER_OID, Partitions, PrivilegeSet, Relation, RoutineInfo, TableInfo, TypeInfo, ViewInfo,
-    ViewReference, quote_if_needed,
+    Extension, FIRST_USER_OID, Partitions, PrivilegeSet, Relation, RoutineInfo, TableInfo, TypeInfo,
+    ViewInfo, ViewReference, quote_if_needed,
 };
 use sextant_parser::ast;
 use sextant_parser::ast::{Alias, FromItem, QueryBody};
@@ -29,9 +30,16 @@ pub(super) struct DependencyRecorder {
 }
 
 impl DependencyRecorder {
-    /// Returns the recorded columns, each as the OID of a relation or composite type and a zero-based position.
-    pub(super) fn into_columns(self) -> Vec<(u32, usize)> {
-        self.columns.into_inner().into_iter().collect()
+    /// Returns the recorded columns and extensions.
+    pub(super) fn into_uses(self) -> BoundUses {
+        let names = self.relations.into_inner();
+        let extensions = names
+            .iter()
+            .filter_map(|(written, _)| Extension::by_name(written.strip_prefix(ViewReference::EXTENSION)?));
+        BoundUses {
+            columns: self.columns.into_inner().into_iter().collect(),
+            extensions: extensions.collect(),
+        }
     }
 }
 

@@ -73,9 +73,13 @@ impl Binder<'_> {
 
     /// Binds a query that returns all rows of a view.
     pub fn bind_view_scan(&mut self, view: &Arc<ViewInfo>) -> SqlResult<BoundQuery> {
-        let (rel, _) = self.read_view(view, view.name.clone(), &Locks::none())?;
+        let (rel, scope) = self.read_view(view, view.name.clone(), &Locks::none())?;
         let column = |column: &sextant_catalog::ColumnInfo| Column::new(&*column.name, column.ty);
-        Ok(BoundQuery { rel, columns: view.columns.iter().map(column).collect(), domains: Vec::new() })
+        Ok(BoundQuery {
+            rel,
+            columns: view.columns.iter().map(column).collect(),
+            domains: scope.columns.iter().map(|column| column.domain).collect(),
+        })
     }
 
     /// Binds a subquery in FROM and pushes down any locking clause for `alias`. A single-table subquery is locked together with

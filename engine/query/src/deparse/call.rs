@@ -32,7 +32,13 @@ impl Deparser<'_> {
                 }
                 let wanted = self.builtin_parameter_types(call, &types(&args));
                 let (args, variadic) = self.builtin_arguments(call, args, &wanted);
-                (self.builtin_name(name, &wanted), args, variadic)
+                let schema = Extension::from_stored_qualifier(&call.name)
+                    .and_then(|extension| self.view.namespace_name(self.view.extension_schema(extension)?));
+                let name = match schema {
+                    Some(schema) => format!("{}.{name}", quote_if_needed(schema)),
+                    None => self.builtin_name(name, &wanted),
+                };
+                (name, args, variadic)
             }
         };
         if let Some(spelling) = call.spelled {

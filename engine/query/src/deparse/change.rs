@@ -1,6 +1,6 @@
 //! Deparses data-modifying statements, which occur in rule actions and CTEs.
 
-use sextant_catalog::quote_if_needed;
+use sextant_catalog::{AccessMethod, OperatorClass, quote_if_needed};
 use sextant_parser::ast::{
     Alias, Assignment, ColumnTarget, ConflictTarget, Delete, ExprKind, FromItem, IndirectionStep, Insert,
     Merge, MergeAction, ObjectName, OnConflict, QueryBody, Statement, Target, Update,
@@ -191,6 +191,17 @@ impl Deparser<'_> {
                     let is_column = matches!(column.value.kind, ExprKind::Column(_) | ExprKind::Call(_));
                     let value = self.term(&column.value);
                     self.in_parentheses(!is_column, |this| this.write(&value, false));
+                    if let Some(collation) = &column.collation {
+                        self.text.push_str(&format!(" COLLATE {}", self.collation(collation)));
+                    }
+                    if let Some(name) = column.operator_class.as_ref().map(ObjectName::name) {
+                        let extension = OperatorClass::by_name(AccessMethod::Btree, name)
+                            .and_then(|class| class.extension);
+                        self.text.push_str(&format!(
+                            " {}",
+                            self.cx.names.qualify_builtin(extension, &quote_if_needed(name))
+                        ));
+                    }
                 }
                 self.text.push(')');
                 self.condition(" WHERE ", filter.as_ref(), 1);

@@ -137,14 +137,19 @@ impl Deparser<'_> {
             ExprKind::Row { fields, .. } => self.fields(fields),
             _ => vec![self.term(left)],
         };
-        let symbol = match (&left[..], self.notes.subquery_types.get(&query.at.0)) {
-            ([value], Some(ty)) => {
+        let symbol = self.sublink_operator(symbol, &left, query);
+        SubLinkKind::Compared(left, symbol, Some(quantifier))
+    }
+
+    /// Returns the name of the operator that compares values with a subquery. As in PostgreSQL, the first column decides.
+    pub(super) fn sublink_operator(&self, symbol: &str, left: &[Term<'_>], query: &Query) -> String {
+        match left.first().zip(self.notes.subquery_types.get(&query.at.0)) {
+            Some((value, ty)) => {
                 self.builtin_operator(symbol, vec![value.clone(), Term::new(Kind::Word(String::new()), *ty)])
                     .0
             }
-            _ => symbol.to_owned(),
-        };
-        SubLinkKind::Compared(left, symbol, Some(quantifier))
+            None => symbol.to_owned(),
+        }
     }
 
     /// Converts `arg IN (list)`. Items without column references are gathered into `= ANY (array)`, and the others are compared

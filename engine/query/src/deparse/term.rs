@@ -398,14 +398,18 @@ impl Deparser<'_> {
 
     /// Coerces the argument of a routine to the declared type of its parameter, which may be a domain.
     pub(super) fn passed_as<'q>(&self, term: Term<'q>, parameter: DeclaredType) -> Term<'q> {
-        let domain = self.view.type_info(parameter.oid).filter(|info| info.domain().is_some());
-        let Some(ty) = domain.and_then(|info| self.cx.names.object_name(SqlType::REGTYPE, info.oid)) else {
+        let domain = parameter.domain(self.view);
+        let Some(ty) = domain.and_then(|_| self.cx.names.object_name(SqlType::REGTYPE, parameter.oid)) else {
             return self.converted(term, parameter.ty);
         };
-        if self.is_of_domain_type(&term) {
+        if self.is_of_domain_type(&term) || matches!(&term.kind, Kind::Cast(_, target) if target.ty == ty) {
             return term;
         }
-        let target = CastTarget { ty, implicit: true, by_function: false, is_domain: true };
+        let is_domain = domain.is_some_and(|info| info.oid == parameter.oid);
+        if !is_domain && term.is_column() {
+            return term;
+        }
+        let target = CastTarget { ty, implicit: true, by_function: false, is_domain };
         Term::new(Kind::Cast(Box::new(self.converted(term, parameter.ty)), target), parameter.ty)
     }
 
@@ -458,7 +462,11 @@ impl Deparser<'_> {
                     self.rows(&op.symbol, fields.clone(), others)
                 }
                 (Kind::Row(fields), ExprKind::Subquery(query)) => {
-                    let asked = SubLinkKind::Compared(fields.clone(), op.symbol.to_string(), None);
+                    let asked = SubLinkKind::Compared(
+                        fields.clone(),
+                        self.sublink_operator(&op.symbol, fields, query),
+                        None,
+                    );
                     Term::condition(Kind::Query(asked, query))
                 }
                 _ => self.operator(op, *at, vec![left, self.term(right)], ty),
@@ -474,15 +482,18 @@ impl Deparser<'_> {
             "=" => Term::condition(Kind::And(left.into_iter().zip(right).map(pair).collect())),
             "<>" => Term::condition(Kind::Or(left.into_iter().zip(right).map(pair).collect())),
             _ => {
-                let pairs = left
+                let (names, pairs): (Vec<_>, Vec<_>) = left
                     .into_iter()
                     .zip(right)
-                    .map(|(left, right)| self.coerce_operands(symbol, vec![left, right]));
+                    .map(|(left, right)| self.builtin_operator(symbol, vec![left, right]))
+                    .unzip();
                 let (left, right) = pairs
+                    .into_iter()
                     .filter_map(|sides| <[Term<'q>; 2]>::try_from(sides).ok())
                     .map(|[left, right]| (left, right))
                     .unzip();
-                Term::condition(Kind::Rows(symbol.to_owned(), left, right))
+                // As in PostgreSQL, the operator of the first fields stands for all.
+                Term::condition(Kind::Rows(names.into_iter().next().unwrap_or_default(), left, right))
             }
         }
     }

@@ -18,7 +18,7 @@ pub struct DomainConstraints {
     /// The CHECK constraints by name. Each is evaluated with the value as its only input column.
     pub checks: Vec<(String, Expr)>,
     /// The constraints of each element, if the value is an array.
-    pub(crate) elements: Option<Arc<DomainConstraints>>,
+    pub elements: Option<Arc<DomainConstraints>>,
     /// The constraints of the fields by position, if the value is composite.
     pub fields: Vec<(usize, Arc<DomainConstraints>)>,
 }

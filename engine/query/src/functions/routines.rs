@@ -220,7 +220,10 @@ fn trigger_definition(cx: &EvalCx<'_>, trigger: &TriggerInfo, pretty: bool) -> S
         ),
     };
     let each = if trigger.each_row { "ROW" } else { "STATEMENT" };
-    let condition = trigger.condition.as_ref().zip(relation);
+    // The condition of a partition's clone may use the row type of the table that has the stored trigger.
+    let origin =
+        view.trigger_clone_origin(trigger.oid).and_then(|(stored, _)| view.relation(stored.relation));
+    let condition = trigger.condition.as_ref().zip(origin.or(relation));
     let condition = condition
         .map(|(text, relation)| deparse::trigger_condition(cx, &view, relation, text, pretty))
         .transpose()?;
@@ -244,8 +247,8 @@ fn trigger_definition(cx: &EvalCx<'_>, trigger: &TriggerInfo, pretty: bool) -> S
 
 fn of_trigger(cx: &EvalCx<'_>, wanted: u32, pretty: bool) -> SqlResult<Datum> {
     let view = cx.catalog_snapshot()?;
-    match view.trigger(wanted) {
-        Some(trigger) => trigger_definition(cx, trigger, pretty).map(Datum::text),
+    match view.trigger_or_clone(wanted) {
+        Some(trigger) => trigger_definition(cx, &trigger, pretty).map(Datum::text),
         None => Ok(Datum::Null),
     }
 }

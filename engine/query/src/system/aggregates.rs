@@ -4,7 +4,7 @@ use sextant_catalog::{
     AggregateFunctions, AggregateInfo, ObjectAddress, PG_CATALOG, RoutineInfo, operators, rows, stored_expr,
 };
 use sextant_parser::ast::ExprKind;
-use sextant_values::{Datum, SqlResult};
+use sextant_values::{Datum, SqlResult, SqlType};
 
 use super::{Definition, SystemRelation, SystemScanContext, char, procedures};
 use crate::aggregates;
@@ -159,10 +159,17 @@ fn of_operators(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlR
                 types.reverse();
             }
             let named = seen.view.routines_named(symbol.as_deref()?).iter();
-            named.clone().find(|one| one.operator().is_some() && one.input_oids() == types).map(|one| one.oid)
+            let own = named
+                .clone()
+                .find(|one| one.operator().is_some() && one.input_oids() == types)
+                .map(|one| one.oid);
+            let sides: Vec<SqlType> = types.into_iter().map(SqlType::from_oid_unchecked).collect();
+            own.or_else(|| Some(operators::find_exact(symbol.as_deref()?, &sides)?.oid))
         };
         let named = |name: &Option<String>| {
-            let found = name.as_ref().and_then(|name| procedures::named(name).first());
+            let found = name
+                .as_ref()
+                .and_then(|name| procedures::named(name.trim_start_matches("pg_catalog.")).first());
             Datum::Oid(found.map_or(0, |known| known.oid))
         };
         Some(relation.row(&[

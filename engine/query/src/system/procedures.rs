@@ -1,5 +1,5 @@
 //! The `pg_proc` and `pg_trigger` catalogs. Built-in functions get their OIDs in name order, so the OIDs may differ between
-//! versions.
+//! versions. The functions of extensions have the fixed OIDs of `extension_functions.txt`, under which their privileges are stored.
 
 use std::collections::HashMap;
 use std::sync::{Arc, LazyLock};
@@ -44,6 +44,16 @@ const INTERNAL: u32 = 12;
 
 /// The first OID of a built-in function.
 const FIRST: u32 = 10_000;
+
+/// The name prefixes of the selectivity estimators, such as `eqsel` and `eqjoinsel`. Operators can name them, but nothing calls them.
+const ESTIMATORS: &str = "area arraycont cont eq iclike icnlike icregexeq icregexne like matching neq network nlike \
+    position prefix regexeq regexne scalarge scalargt scalarle scalarlt tsmatch";
+
+/// Returns the names of the estimators for an operator's JOIN option, or for its RESTRICT option.
+pub fn selectivity_estimators(for_join: bool) -> impl Iterator<Item = String> {
+    let (suffix, more) = if for_join { ("joinsel", &[][..]) } else { ("sel", &["multirange", "range"][..]) };
+    ESTIMATORS.split(' ').chain(more.iter().copied()).map(move |prefix| format!("{prefix}{suffix}"))
+}
 
 /// A built-in function as `pg_proc` shows it.
 pub struct BuiltinProc {
@@ -96,7 +106,8 @@ static KNOWN: LazyLock<Vec<BuiltinProc>> = LazyLock::new(|| {
         kinds.flat_map(|(ty, kind)| DIRECTIONS.map(|direction| io_name(ty, kind, direction))).collect();
     io.sort_unstable();
     io.dedup();
-    let io = io.into_iter().map(|name| BuiltinProc {
+    let estimators = [false, true].into_iter().flat_map(selectivity_estimators);
+    let internal = io.into_iter().chain(estimators).map(|name| BuiltinProc {
         oid: 0,
         name,
         kind: "f",
@@ -133,12 +144,23 @@ static KNOWN: LazyLock<Vec<BuiltinProc>> = LazyLock::new(|| {
         volatility: Volatility::Immutable,
     });
     let mut all: Vec<BuiltinProc> =
-        called.chain(rows).chain(io).chain(of_operators).chain(over_many).collect();
+        called.chain(rows).chain(internal).chain(of_operators).chain(over_many).collect();
     let order = |procedure: &BuiltinProc| {
         (procedure.name.clone(), procedure.args.iter().map(|ty| ty.oid).collect::<Vec<_>>())
     };
     all.sort_by_cached_key(order);
-    all.iter_mut().zip(FIRST..).for_each(|(procedure, oid)| procedure.oid = oid);
+    let lines = include_str!("extension_functions.txt").lines().filter_map(|line| line.split_once(' '));
+    let fixed: HashMap<&str, u32> =
+        lines.filter_map(|(oid, signature)| Some((signature, oid.parse().ok()?))).collect();
+    for (procedure, oid) in all.iter_mut().zip(FIRST..) {
+        procedure.oid = fixed.get(procedure.signature().as_str()).copied().unwrap_or(oid);
+        debug_assert!(
+            procedure.has_privileges() || procedure.extension().is_none() || procedure.name.starts_with('_'),
+            "extension_functions.txt lacks {}",
+            procedure.name
+        );
+    }
+    all.sort_by_key(|procedure| procedure.oid);
     all
 });
 
@@ -150,6 +172,11 @@ impl BuiltinProc {
     /// Returns the extension that the function belongs to.
     pub fn extension(&self) -> Option<&'static Extension> {
         Extension::providing_function(&self.name, &self.args)
+    }
+
+    /// Whether GRANT and REVOKE apply to the function, which needs a fixed OID.
+    pub fn has_privileges(&self) -> bool {
+        self.oid < FIRST
     }
 
     /// Returns the result type as `pg_get_function_result` prints it.
@@ -172,11 +199,11 @@ pub fn named(name: &str) -> &'static [&'static BuiltinProc] {
 
 /// Looks up a built-in function by OID.
 pub fn by_oid(oid: u32) -> Option<&'static BuiltinProc> {
-    KNOWN.get(oid.checked_sub(FIRST)? as usize)
+    KNOWN.binary_search_by_key(&oid, |known| known.oid).ok().map(|n| &KNOWN[n])
 }
 
 /// Returns all built-in functions.
-pub(crate) fn all() -> impl Iterator<Item = &'static BuiltinProc> {
+pub fn all() -> impl Iterator<Item = &'static BuiltinProc> {
     KNOWN.iter()
 }
 
@@ -290,7 +317,9 @@ fn of_user(
     let has_names = every.iter().any(|one| one.name.is_some());
     put("proargnames", if has_names { list(SqlType::TEXT, names) } else { Datum::Null });
     let last = every.iter().rfind(|one| one.way == ParameterMode::Variadic);
-    let element = last.map_or(0, |one| one.of.ty.element().map_or(one.of.oid, |element| element.oid));
+    let element = last.map_or(0, |one| {
+        SqlType::from_oid_unchecked(one.of.oid).element().map_or(one.of.oid, |element| element.oid)
+    });
     put("provariadic", Datum::Oid(element));
     let settings: Vec<Datum> = routine.settings.iter().map(|one| Datum::text(one.as_str())).collect();
     put("proconfig", if settings.is_empty() { Datum::Null } else { list(SqlType::TEXT, settings) });
@@ -314,18 +343,26 @@ fn of_user(
 }
 
 fn triggers(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult<Vec<Vec<Datum>>> {
-    let one = |trigger: &Arc<TriggerInfo>| {
-        let (table, mut stored) = routines::pg_trigger_row(trigger);
+    let one = |trigger: Arc<TriggerInfo>| {
+        let (table, mut stored) = routines::pg_trigger_row(&trigger);
         // In `tgargs`, each argument is terminated by a zero byte.
         let args: Vec<u8> = trigger.args.iter().flat_map(|arg| arg.bytes().chain([0])).collect();
         stored[table.column_position("tgargs")] = Datum::Bytea(args.into());
-        relation.shown(table.columns, &stored)
+        let mut row = relation.shown(table.columns, &stored)?;
+        let parent = seen.view.parent_trigger(trigger.oid).map_or(0, |(_, parent)| parent);
+        super::put(relation, &mut row, "tgparentid", Datum::Oid(parent));
+        Ok(row)
     };
     seen.triggers().map(one).collect()
 }
 
 fn procedures(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult<Vec<Vec<Datum>>> {
     let mut rows = seen.builtin_rows_with_extensions(builtin_procedures, |oid| by_oid(oid)?.extension());
+    for row in &mut rows {
+        if let Datum::Oid(oid @ ..FIRST) = row[0] {
+            super::put(relation, row, "proacl", seen.acl(ObjectAddress::Routine(oid)));
+        }
+    }
     for routine in seen.routines().filter(|routine| routine.is_callable()) {
         rows.push(of_user(relation, seen, routine)?);
     }

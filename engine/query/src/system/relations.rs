@@ -204,6 +204,7 @@ fn classes(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult
                 }
                 let has_triggers = !table.foreign_keys.is_empty()
                     || !seen.view.triggers_on(oid).is_empty()
+                    || seen.view.inherited_triggers(oid).next().is_some()
                     || seen.reads("relhastriggers") && !seen.view.referencing_foreign_keys(oid).is_empty();
                 put(relation, row, "relhastriggers", Datum::Bool(has_triggers));
                 let has_rules = table.materialized.is_some() || !seen.view.rules_on(oid).is_empty();

@@ -103,8 +103,15 @@ impl SystemScanContext<'_> {
 
     /// Returns the triggers that the scan selects. Like rules and policies, they are selected by the OID of
     /// their relation.
-    pub(super) fn triggers(&self) -> IntoIter<&Arc<TriggerInfo>> {
-        self.select(|| self.view.triggers(), |oid| self.view.triggers_on(oid))
+    pub(super) fn triggers(&self) -> IntoIter<Arc<TriggerInfo>> {
+        let view = &self.view;
+        self.select(
+            || {
+                view.triggers()
+                    .flat_map(|stored| std::iter::once(stored.clone()).chain(view.clones_of_trigger(stored)))
+            },
+            |oid| view.triggers_on(oid).iter().cloned().chain(view.trigger_clones_on(oid)),
+        )
     }
 
     pub(super) fn rules(&self) -> IntoIter<&Arc<RoutineInfo>> {

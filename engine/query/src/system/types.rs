@@ -120,7 +120,7 @@ fn types(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult<V
                 );
             }
         }
-        show(&own(array, name("_"), "b", 0), &[]);
+        show(&own(array, name("_"), "b", 0), &[("typcollation", collation_of(info.value_type()))]);
     }
     for of in seen.relations() {
         let (Relation::Table(_) | Relation::View(_)) = of else { continue };

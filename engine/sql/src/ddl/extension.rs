@@ -49,6 +49,29 @@ impl Ddl<'_> {
         is_found.then_some(extension)
     }
 
+    /// Returns the OID of the function of an installed extension that a signature in GRANT or REVOKE names.
+    pub(super) fn grantable_extension_function(
+        &mut self,
+        signature: &FunctionSignature,
+    ) -> SqlResult<Option<u32>> {
+        if self.extension_of_signature(signature).is_none() || !self.view().has_object_tables() {
+            return Ok(None);
+        }
+        let name = signature.name.name();
+        let mut found: Vec<_> = procedures::named(name).iter().filter(|one| one.has_privileges()).collect();
+        if let Some(types) = signature.input_types() {
+            let types =
+                types.into_iter().map(|ty| Ok(self.routine_type(ty)?.oid)).collect::<SqlResult<Vec<_>>>()?;
+            found.retain(|one| one.args().iter().map(|ty| &ty.oid).eq(&types));
+        }
+        if found.len() > 1 {
+            let message = format!("function name \"{name}\" is not unique");
+            return Err(SqlError::new(sqlstate::AMBIGUOUS_FUNCTION, message)
+                .hint("Specify the argument list to select the function unambiguously."));
+        }
+        Ok(found.first().map(|one| one.oid))
+    }
+
     /// Fails if a schema already has a type or function that the extension would put there.
     fn check_member_names(&mut self, extension: &Extension, namespace: u32) -> SqlResult<()> {
         if extension.defined_type().is_some() {

@@ -172,6 +172,8 @@ impl Ddl<'_> {
         if (may_have_dependents || lacks_needed) && self.has_concurrent_ddl() {
             return Err(concurrent_ddl_error());
         }
-        self.db.catalog.reload_changed_objects(self.txn, attempt.changes).await
+        self.db.catalog.reload_changed_objects(self.txn, attempt.changes).await?;
+        self.warn_of_unportable_definitions(attempt.changes, before);
+        Ok(())
     }
 }

@@ -36,6 +36,7 @@ mod missing;
 mod object;
 mod pending_checks;
 mod policy;
+mod portability;
 mod privileges;
 mod redefine;
 mod remove;

@@ -67,6 +67,12 @@ impl Ddl<'_> {
         }
         let roles = self.policy_roles(&create.roles)?;
         let table = self.lock(&create.table, TableLock::AccessExclusive).await?;
+        if table.materialized.is_some() {
+            return Err(SqlError::new(
+                sqlstate::WRONG_OBJECT_TYPE,
+                format!("\"{}\" is not a table", table.name),
+            ));
+        }
         let using = self.new_condition(&table, create.using.as_ref())?;
         let check = self.new_condition(&table, create.check.as_ref())?;
         self.refuse_known_policy(&create.name, &table)?;

@@ -4,6 +4,7 @@ use sextant_catalog::{
     CatalogSnapshot, DeletionPlan, ObjectAddress, ObjectId, Relation, TableInfo, TypeInfo, TypeKind, ViewInfo,
 };
 use sextant_parser::ast::AttributeChange;
+use sextant_query::system::procedures;
 use sextant_values::{Datum, SqlError, SqlResult, sqlstate};
 
 use super::Ddl;
@@ -136,6 +137,11 @@ impl Ddl<'_> {
                 catalog.drop_comments_and_privileges(self.txn, ObjectAddress::EventTrigger(oid)).await?
             }
             ObjectId::Extension(oid) => {
+                let members =
+                    procedures::all().filter(|one| one.extension().is_some_and(|own| own.oid == oid));
+                for function in members.map(|one| ObjectAddress::Routine(one.oid)).collect::<Vec<_>>() {
+                    catalog.drop_comments_and_privileges(self.txn, function).await?;
+                }
                 catalog.drop_comments_and_privileges(self.txn, ObjectAddress::Extension(oid)).await?;
             }
             ObjectId::Schema(oid) => {

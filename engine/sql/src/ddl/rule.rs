@@ -83,6 +83,12 @@ impl Ddl<'_> {
             _ => return Err(SqlError::unsupported("CREATE RULE ON SELECT").hint("Use CREATE VIEW.")),
         };
         let relation = self.lock_trigger_relation(&create.table, false).await?;
+        if self.view().table(relation.oid()).is_some_and(|table| table.materialized.is_some()) {
+            return Err(SqlError::new(
+                sqlstate::FEATURE_NOT_SUPPORTED,
+                "rules on materialized views are not supported",
+            ));
+        }
         if create.name == "_RETURN" {
             let message =
                 format!("non-view rule for \"{}\" must not be named \"_RETURN\"", relation.name().1);

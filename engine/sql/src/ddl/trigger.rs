@@ -3,8 +3,8 @@
 use std::sync::Arc;
 
 use sextant_catalog::{
-    CatalogSnapshot, ColumnInfo, ObjectAddress, ObjectId, PrivilegeSet, Relation, TableInfo, TriggerEventSet,
-    TriggerFiringTime, TriggerInfo,
+    CatalogSnapshot, ColumnInfo, ObjectAddress, ObjectId, PrivilegeSet, Relation, TRIGGER_FIRES_ON_ORIGIN,
+    TableInfo, TriggerEventSet, TriggerFiringTime, TriggerInfo,
 };
 use sextant_parser::ast::{CreateTrigger, FiringState, ObjectName, TriggerEvent, TriggerTime};
 use sextant_query::bind::{SystemTrigger, undefined_table};
@@ -126,7 +126,7 @@ impl Ddl<'_> {
         if old.is_some() && !create.or_replace {
             return Err(duplicate(&create.name, relation.name().1));
         }
-        if inherited_triggers(&view, relation.oid()).any(|other| other.name == create.name) {
+        if view.inherited_triggers(relation.oid()).any(|other| other.name == create.name) {
             let (name, on) = (&create.name, relation.name().1);
             let message =
                 format!("trigger \"{name}\" for relation \"{on}\" is an internal or a child trigger");
@@ -163,7 +163,14 @@ impl Ddl<'_> {
                 .then_some((create.timing.deferrable, create.timing.initially_deferred)),
             state: "O".to_owned(),
         };
-        self.db.catalog.put_trigger(self.txn, new, old.map(|old| old.oid)).await
+        self.db.catalog.put_trigger(self.txn, new, old.map(|old| old.oid)).await?;
+        if let Some(old) = old {
+            for member in view.partition_tree(old.relation) {
+                let enabled = TRIGGER_FIRES_ON_ORIGIN;
+                self.db.catalog.set_trigger_state(self.txn, (old.oid, member.oid), enabled, enabled).await?;
+            }
+        }
+        Ok(())
     }
 
     /// Returns the named trigger of a relation. Fails with 42704 if it does not exist.
@@ -176,7 +183,7 @@ impl Ddl<'_> {
     pub(super) async fn rename_trigger(&mut self, name: &str, on: &ObjectName, to: &str) -> SqlResult<()> {
         let old = self.trigger_on(name, on).await?;
         let view = self.view();
-        let mut others = view.triggers_on(old.relation).iter().chain(inherited_triggers(&view, old.relation));
+        let mut others = view.triggers_on(old.relation).iter().chain(view.inherited_triggers(old.relation));
         if others.any(|other| other.name == to) {
             return Err(duplicate(to, on.name()));
         }
@@ -196,8 +203,7 @@ impl Ddl<'_> {
     ) -> SqlResult<()> {
         let view = self.view();
         let of_parent = view.triggers_on(parent.oid).iter().filter(|one| one.each_row);
-        for TriggerInfo { name, .. } in
-            of_parent.chain(inherited_triggers(&view, parent.oid)).map(Arc::as_ref)
+        for TriggerInfo { name, .. } in of_parent.chain(view.inherited_triggers(parent.oid)).map(Arc::as_ref)
         {
             if view.triggers_on(table.oid).iter().any(|own| own.name == *name) {
                 return Err(duplicate(name, &table.name));
@@ -208,15 +214,6 @@ impl Ddl<'_> {
         }
         Ok(())
     }
-}
-
-/// Returns the row-level triggers of the partitioned tables above `table`, which also fire for it.
-pub(super) fn inherited_triggers(
-    view: &CatalogSnapshot,
-    table: u32,
-) -> impl Iterator<Item = &Arc<TriggerInfo>> {
-    let ancestors = view.partition_ancestors(table).into_iter().skip(1);
-    ancestors.flat_map(|ancestor| view.triggers_on(ancestor)).filter(|one| one.each_row)
 }
 
 /// Returns the triggers called `name` on all levels of a table's partitions, each with the name of its partition.
@@ -339,11 +336,19 @@ fn check_place(create: &CreateTrigger, time: TriggerFiringTime, relation: &Relat
     };
     let truncates = create.events.contains(&TriggerEvent::Truncate);
     match relation {
+        Relation::Table(table) if table.materialized.is_some() => {
+            let message = format!("relation \"{name}\" cannot have triggers");
+            return Err(SqlError::new(sqlstate::WRONG_OBJECT_TYPE, message)
+                .detail("This operation is not supported for materialized views."));
+        }
         Relation::Table(_) if time == TriggerFiringTime::Instead => {
             return wrong("table", "Tables cannot have INSTEAD OF triggers.");
         }
         Relation::View(_) if time != TriggerFiringTime::Instead && create.each_row => {
             return wrong("view", "Views cannot have row-level BEFORE or AFTER triggers.");
+        }
+        Relation::View(_) if !create.transition_tables.is_empty() => {
+            return wrong("view", "Triggers on views cannot have transition tables.");
         }
         Relation::View(_) if truncates => return wrong("view", "Views cannot have TRUNCATE triggers."),
         _ => {}

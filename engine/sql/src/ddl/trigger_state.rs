@@ -8,7 +8,7 @@ use sextant_tables::txn::TableLock;
 use sextant_values::{SqlError, SqlResult, sqlstate};
 
 use super::Ddl;
-use super::trigger::{firing_state_code, inherited_triggers, missing};
+use super::trigger::{firing_state_code, missing};
 
 impl Ddl<'_> {
     pub(super) async fn set_triggers(
@@ -21,7 +21,7 @@ impl Ddl<'_> {
         let oid = relation.oid();
         let below = self.lock_partitions(oid).await?;
         let view = self.view();
-        let mut all: Vec<_> = view.triggers_on(oid).iter().chain(inherited_triggers(&view, oid)).collect();
+        let mut all: Vec<_> = view.triggers_on(oid).iter().chain(view.inherited_triggers(oid)).collect();
         match (which, view.table(oid)) {
             (TriggerSelection::Name(name), _) => {
                 all.retain(|one| one.name == *name);
@@ -34,6 +34,21 @@ impl Ddl<'_> {
         }
         for trigger in all {
             self.set_trigger(trigger, oid, &below, state).await?;
+        }
+        Ok(())
+    }
+
+    /// Gives a new partition and its own partitions the firing states that their inherited triggers have on `parent`.
+    pub(super) async fn inherit_trigger_states(&mut self, parent: u32, partition: u32) -> SqlResult<()> {
+        let view = self.view();
+        for trigger in view.inherited_triggers(partition).collect::<Vec<_>>() {
+            let state = view.trigger_state(trigger, parent);
+            for table in view.table_and_descendants(partition) {
+                self.db
+                    .catalog
+                    .set_trigger_state(self.txn, (trigger.oid, table), state, &trigger.state)
+                    .await?;
+            }
         }
         Ok(())
     }

@@ -399,7 +399,7 @@ impl Execution {
     }
 
     async fn prepare_again(&mut self, txn: &mut Transaction) -> SqlResult<()> {
-        let declared: Vec<u32> = self.prepared.parameters.iter().map(|ty| ty.oid).collect();
+        let declared = self.prepared.parameter_types_for_replanning();
         let statement = &self.prepared.statement;
         let again = Box::pin(prepare(&self.db, &self.ctx, Some(txn), statement, &declared)).await?;
         self.prepared.check_same_result_columns(&again)?;

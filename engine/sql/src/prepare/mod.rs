@@ -49,6 +49,8 @@ use self::rule_steps::{RuleParameters, RuleSteps};
 pub struct PreparedPlan {
     /// The types of the parameters `$1`, `$2` and so on.
     pub parameters: Vec<SqlType>,
+    /// The OIDs of the parameter types that the client declared, which may be domains.
+    declared: Box<[u32]>,
     /// The result columns. Empty for statements that return no rows.
     pub columns: Vec<Column>,
     /// The kind of statement.
@@ -217,6 +219,15 @@ impl PreparedPlan {
                 || then.settings.get(REWRITES_SETTING) != now.settings.get(REWRITES_SETTING))
     }
 
+    /// Returns the parameter types with which to plan the statement again: each declared domain, and otherwise the resolved type.
+    pub fn parameter_types_for_replanning(&self) -> Vec<u32> {
+        let is_domain = |oid: &u32| {
+            self.view.type_info(oid & !ARRAY_TYPE_OID_OFFSET).is_some_and(|info| info.domain().is_some())
+        };
+        let types = self.parameters.iter().enumerate();
+        types.map(|(n, ty)| self.declared.get(n).copied().filter(is_domain).unwrap_or(ty.oid)).collect()
+    }
+
     /// Checks that a newer plan of the same statement has the column names and types that were already described to the client.
     ///
     /// # Errors
@@ -237,10 +248,11 @@ impl PreparedPlan {
         view: Arc<CatalogSnapshot>,
         statement: &ParsedStatement,
         steps: RuleSteps,
-        parameters: RuleParameters,
+        (parameters, declared): (RuleParameters, &[u32]),
     ) -> PreparedPlan {
         PreparedPlan {
             parameters: parameters.types,
+            declared: declared.into(),
             columns: steps.columns(),
             kind: statement.kind.clone(),
             task: Task::Rules(steps),
@@ -354,6 +366,7 @@ async fn bind(
     let tally = matches!(task, Task::Query(_) | Task::Change(_))
         .then(|| db.statements.get_or_create(&statement.text));
     Ok(Arc::new(PreparedPlan {
+        declared: declared.into(),
         tally,
         parameters,
         columns,

@@ -72,7 +72,13 @@ pub(crate) async fn prepare_with_rules(
         return Box::pin(prepare(db, ctx, txn, &copied, &types)).await.map(Some);
     }
     let (steps, parameters) = RuleSteps::prepare(db, ctx, txn, statement, (made, types)).await?;
-    Ok(Some(Arc::new(PreparedPlan::from_rule_steps(ctx, view.clone(), statement, steps, parameters))))
+    Ok(Some(Arc::new(PreparedPlan::from_rule_steps(
+        ctx,
+        view.clone(),
+        statement,
+        steps,
+        (parameters, declared),
+    ))))
 }
 
 /// Applies rules to a statement. Returns the result and the parameter types known so far.

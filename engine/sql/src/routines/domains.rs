@@ -32,7 +32,7 @@ impl Runner<'_> {
         }
         let mut binder = self.binder(Arc::default())?;
         let (recorder, view) = (LookupRecorder::start(), binder.view.clone());
-        let declared = view.type_info(of.oid).cloned();
+        let declared = view.type_info(of.defining_oid()).cloned();
         let rules = binder.variable_domain_constraints(of.ty, declared.as_deref())?;
         drop(binder);
         self.cache_plan(

@@ -230,3 +230,26 @@ async fn an_indexed_function_must_stay_a_single_expression() {
     assert_eq!(c.err("insert into t values (1), (1)").await.sqlstate, sqlstate::UNIQUE_VIOLATION);
     c.check(&[("select f(7)", "7")]).await;
 }
+
+#[tokio::test]
+async fn definitions_that_postgresql_rejects_draw_one_warning() {
+    let mut c = fresh().await;
+    c.run(&["create unlogged table u (id int primary key)", "create table t (id int references u)"]).await;
+    c.run(&["alter table t add b int", "create view v as select row(1, 2) as r"]).await;
+    assert_eq!(
+        c.notices,
+        [
+            "PostgreSQL cannot restore \"t\" from a dump, because a permanent table references an unlogged one",
+            "PostgreSQL cannot restore \"v\" from a dump, because a column has a pseudo-type",
+        ]
+    );
+}
+
+#[tokio::test]
+async fn types_that_the_catalog_cannot_keep_are_rejected() {
+    let mut c = fresh().await;
+    c.run(&["create domain list as int[]"]).await;
+    for sql in ["create table t (a list[])", "create table p (a int) partition by list ((row(a)::p))"] {
+        assert_eq!(c.err(sql).await.sqlstate, sqlstate::FEATURE_NOT_SUPPORTED, "{sql}");
+    }
+}

@@ -39,10 +39,8 @@ execute arrays ('{1}', '{ok}', '{"(1,x)"}');
 execute arrays ('{-1}', null, null);
 --! 23514 value for domain positive violates check constraint "positive_check"
 
--- A signature does not keep the domain of an array's elements, and says so.
 create function first_of(positive[]) returns int language sql as 'select ($1::positive[])[1]';
 --> CREATE FUNCTION
---+ WARNING: domain "positive" is not enforced in an array parameter or result; cast the value in the routine's body to check it
 
 select first_of('{-1}');
 --! 23514 value for domain positive violates check constraint "positive_check"

@@ -171,11 +171,18 @@ pub(super) fn policy_owner(finder: &Finder<'_>, oid: u32) -> Found {
 }
 
 pub(super) fn trigger_owner(finder: &Finder<'_>, oid: u32) -> Found {
-    Some(finder.view.trigger(oid).map(|trigger| trigger.relation).into_iter().collect())
+    Some(finder.view.trigger_or_clone(oid).map(|trigger| trigger.relation).into_iter().collect())
 }
 
 pub(super) fn trigger_owners_named(finder: &Finder<'_>, name: &NamePattern) -> Found {
-    Some(finder.view.triggers_named(name.whole()?).iter().map(|trigger| trigger.relation).collect())
+    Some(
+        finder
+            .view
+            .triggers_named(name.whole()?)
+            .iter()
+            .flat_map(|trigger| finder.view.table_and_descendants(trigger.relation))
+            .collect(),
+    )
 }
 
 /// Finds the type or relation that defines the type `oid`. For a built-in type, also returns its element and

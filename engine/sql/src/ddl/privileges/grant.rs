@@ -2,10 +2,11 @@
 
 use sextant_catalog::{
     Acl, AclChange, AclObjectKind, INVALID_GRANT, Language, ObjectAddress, PUBLIC_GRANTEE, PrivilegeSet,
-    Relation,
+    Relation, operators,
 };
 use sextant_parser::ast::{Grant, GrantTarget, ObjectKind, ObjectName, ObjectReference, Privilege, RoleName};
 use sextant_query::bind::{find_type, undefined_table, undefined_type};
+use sextant_query::system::procedures;
 use sextant_query::{Notice, functions};
 use sextant_tables::txn::TableLock;
 use sextant_values::{SqlError, SqlResult, sqlstate};
@@ -125,14 +126,20 @@ impl Ddl<'_> {
         Ok(if grant.grant { "GRANT" } else { "REVOKE" })
     }
 
-    /// Warns that REVOKE has skipped the functions of the extensions in these schemas, which are built in and have no privileges.
+    /// Warns of the members of extensions in these schemas that REVOKE skips: operators, and before catalog format 16 also functions.
     fn warn_of_extension_functions(&mut self, schemas: &[String]) {
         let view = self.view();
         for extension in sextant_catalog::EXTENSIONS.iter() {
             let schema = view.extension_schema(extension).and_then(|own| view.namespace_name(own));
+            let mut providers = operators::extension_operators().iter().filter_map(|one| one.extension);
+            let skipped = match view.has_object_tables() {
+                false => "functions",
+                true if providers.any(|own| own.oid == extension.oid) => "operators",
+                true => continue,
+            };
             if schemas.iter().any(|one| Some(one.as_str()) == schema) {
                 let message = format!(
-                    "no privileges could be revoked for the functions of extension \"{}\": every role can still call them",
+                    "no privileges could be revoked for the {skipped} of extension \"{}\": every role can still use them",
                     extension.name
                 );
                 self.warn("01006", message);
@@ -197,6 +204,11 @@ impl Ddl<'_> {
         Ok(match (object, kind) {
             (ObjectReference::Function(signature), _) => match self.find_routine(kind, signature)? {
                 Some(routine) => ObjectAddress::Routine(routine.oid),
+                None if kind != ObjectKind::Procedure
+                    && let Some(oid) = self.grantable_extension_function(signature)? =>
+                {
+                    ObjectAddress::Routine(oid)
+                }
                 None if functions::exists(signature.name.name()) => {
                     return Err(SqlError::unsupported("GRANT or REVOKE on built-in functions"));
                 }
@@ -278,6 +290,12 @@ impl Ddl<'_> {
                 inside.filter(|routine| is_wanted(routine.is_procedure)).map(|routine| routine.oid).collect()
             }
         };
+        // Release 0.2.0 would not enforce the privileges on the functions of extensions.
+        if matches!(kind, ObjectKind::Function | ObjectKind::Routine) && view.has_object_tables() {
+            let members = procedures::all()
+                .filter(|one| one.has_privileges() && view.builtin_schema(one.extension()) == Some(schema));
+            oids.extend(members.map(|one| one.oid));
+        }
         oids.sort_unstable();
         found.extend(oids.into_iter().map(|oid| match kind {
             ObjectKind::Table | ObjectKind::Sequence => ObjectAddress::Relation(oid, 0),

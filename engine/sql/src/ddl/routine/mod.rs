@@ -10,14 +10,15 @@ use std::sync::Arc;
 
 use body::check_sql_body;
 use sextant_catalog::{
-    CacheSlot, DeclaredType, Language, ObjectAddress, ObjectId, Parameter, ParameterMode, RoutineBody,
-    RoutineInfo,
+    CacheSlot, DeclaredType, Language, ObjectAddress, ObjectId, Parameter, ParameterMode, Property,
+    RoutineBody, RoutineInfo, TypeInfo,
 };
 use sextant_parser::ast;
 use sextant_parser::ast::{
     AlterFunction, CreateFunction, FunctionBody, FunctionOption, FunctionParameter, FunctionResult,
     FunctionSignature, ObjectKind, SetValue, TypeName,
 };
+use sextant_query::bind::is_polymorphic;
 use sextant_query::parse::setting_value;
 use sextant_query::{Notice, SessionContext};
 use sextant_values::functions::Volatility;
@@ -188,17 +189,32 @@ impl Ddl<'_> {
             let of = sextant_parser::plpgsql::DataType::Of(name.name.parts.clone());
             let mut binder = binder;
             let (ty, rules) = binder.variable_type(&of)?;
-            let domain = rules.map(|rules| rules.oid).filter(|oid| *oid != 0);
-            return Ok(DeclaredType { ty, oid: domain.unwrap_or(ty.oid) });
+            let domain = rules.map(|rules| match &rules.elements {
+                Some(elements) if rules.oid == 0 => elements.oid,
+                _ => rules.oid,
+            });
+            let user = domain.and_then(|oid| binder.view.type_info(oid).cloned());
+            return Ok(self.signature_type(ty, user.as_deref()));
         }
         let plain = TypeName { set_of: false, ..name.clone() };
         let declared = binder.resolve_type_or_row_type(&plain)?;
         self.check_type_usage(declared.user.as_ref())?;
-        let user = declared.user.filter(|user| !user.is_element_of(declared.ty));
-        Ok(match user {
-            Some(user) => DeclaredType { ty: user.value_type(), oid: user.oid },
-            None => DeclaredType { ty: SqlType { typmod: -1, ..declared.ty }, oid: declared.ty.oid },
-        })
+        Ok(self.signature_type(declared.ty, declared.user.as_deref()))
+    }
+
+    /// Returns the type that a signature stores for values of type `ty` that are declared with `user` or its array type.
+    fn signature_type(&mut self, ty: SqlType, user: Option<&TypeInfo>) -> DeclaredType {
+        match user.filter(|user| !self.is_untracked_domain_array(ty, user)) {
+            Some(user) => DeclaredType::new(ty, user),
+            None => DeclaredType { ty: SqlType { typmod: -1, ..ty }, oid: ty.oid },
+        }
+    }
+
+    /// Whether `ty` is an array of a domain from before [`Property::ArraysInSignatures`].
+    fn is_untracked_domain_array(&mut self, ty: SqlType, user: &TypeInfo) -> bool {
+        user.domain().is_some()
+            && user.is_element_of(ty)
+            && self.view().property(user.oid, 0, Property::ArraysInSignatures).is_none()
     }
 
     pub(super) fn routine_parameters(&mut self, given: &[FunctionParameter]) -> SqlResult<Vec<Parameter>> {
@@ -340,6 +356,11 @@ impl Ddl<'_> {
         }
         let (language, body) = self.routine_body(create, &said)?;
         check_language_usage(&self.view(), self.ctx, language)?;
+        if create.body.is_some() && declared.iter().any(|ty| is_polymorphic(*ty)) {
+            return Err(invalid(
+                "SQL function with unquoted function body cannot have polymorphic arguments",
+            ));
+        }
         if result.oid == oids::TRIGGER && !parameters.is_empty() {
             return Err(invalid("trigger functions cannot have declared arguments")
                 .hint("The arguments of the trigger can be accessed through TG_NARGS and TG_ARGV instead."));
@@ -394,7 +415,7 @@ impl Ddl<'_> {
         Ok(())
     }
 
-    /// Warns if a signature has an array of a domain, for which the catalog stores the array of the base type.
+    /// Warns if a signature has an array of an older domain, for which the catalog stores the array of the base type.
     fn warn_of_domain_arrays(&mut self, create: &CreateFunction) -> SqlResult<()> {
         let mut types: Vec<&TypeName> = create.parameters.iter().map(|one| &one.ty).collect();
         match &create.returns {
@@ -406,7 +427,7 @@ impl Ddl<'_> {
             let declared =
                 self.binder()?.resolve_type_or_row_type(&TypeName { set_of: false, ..name.clone() })?;
             if let Some(domain) =
-                declared.user.filter(|user| user.domain().is_some() && user.is_element_of(declared.ty))
+                declared.user.filter(|user| self.is_untracked_domain_array(declared.ty, user))
             {
                 let message = format!(
                     "domain \"{}\" is not enforced in an array parameter or result; cast the value in the routine's body to check it",

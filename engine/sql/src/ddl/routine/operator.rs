@@ -13,6 +13,7 @@ use sextant_parser::ast::{
 };
 use sextant_query::Notice;
 use sextant_query::parse::boolean_option;
+use sextant_query::system::procedures::selectivity_estimators;
 use sextant_values::{SqlError, SqlResult, SqlType, oids, sqlstate};
 
 use super::definition::{name_of, representative_type, type_of};
@@ -96,6 +97,7 @@ impl Ddl<'_> {
             hashes: flag(options, "hashes"),
         };
         check(&of, parameters.len() == 2, found.declared.oid == oids::BOOL)?;
+        check_estimators(options)?;
         let new = RoutineInfo {
             oid: 0,
             namespace,
@@ -184,6 +186,8 @@ impl Ddl<'_> {
                 }
             }
         }
+        check(&of, old.parameters.len() == 2, old.result.oid == oids::BOOL)?;
+        check_estimators(&alter.options)?;
         let new = RoutineInfo { body: RoutineBody::Operator(Box::new(of)), ..RoutineInfo::clone(&old) };
         self.db.catalog.alter_routine(self.txn, new).await
     }
@@ -215,4 +219,18 @@ fn check(of: &OperatorInfo, is_binary: bool, is_boolean: bool) -> SqlResult<()> 
         Some((_, message)) => Err(invalid(message)),
         None => Ok(()),
     }
+}
+
+/// Fails with 42883 unless the options RESTRICT and JOIN name selectivity estimators of their kind.
+fn check_estimators(options: &[DefinitionOption]) -> SqlResult<()> {
+    for (option, last_parameters) in [("restrict", "integer"), ("join", "smallint, internal")] {
+        if let Some(name) = value(options, option).and_then(name_of)
+            && !selectivity_estimators(option == "join").any(|known| known == name.name())
+        {
+            let message =
+                format!("function {name}(internal, oid, internal, {last_parameters}) does not exist");
+            return Err(SqlError::new(sqlstate::UNDEFINED_FUNCTION, message));
+        }
+    }
+    Ok(())
 }

@@ -172,10 +172,14 @@ impl Ddl<'_> {
                 return Ok(());
             }
             let followers = match action {
-                Action::AddConstraint(constraint)
-                    if matches!(constraint.kind, TableConstraintKind::ForeignKey { .. }) =>
-                {
-                    self.view().direct_partitions(table.oid)
+                Action::AddConstraint(TableConstraint {
+                    kind: TableConstraintKind::ForeignKey { references, .. },
+                    timing,
+                    ..
+                }) => {
+                    self.refuse_partial_foreign_key(&table, references.table.name(), timing.not_valid)?;
+                    self.apply_alter_action(name, action).await?;
+                    return self.add_newest_foreign_key_to_partitions(table.oid).await;
                 }
                 Action::DropConstraint { name, .. }
                 | Action::ValidateConstraint { name }
@@ -217,13 +221,6 @@ impl Ddl<'_> {
                 return self.add_column_recursively(name, column, &followers).await;
             }
             self.apply_alter_action(name, action).await?;
-            if let Action::AddConstraint(TableConstraint {
-                kind: TableConstraintKind::ForeignKey { .. },
-                ..
-            }) = action
-            {
-                return self.add_newest_foreign_key_to_partitions(table.oid).await;
-            }
             let named = self.with_name(&table, action);
             for follower in followers {
                 let named = named.as_ref().unwrap_or(action);
@@ -232,6 +229,28 @@ impl Ddl<'_> {
                 self.alter_recursively(&name_of(&follower), action, true).await?;
             }
             Ok(())
+        })
+    }
+
+    /// Rejects a foreign key that would not cover all rows of a partitioned table.
+    fn refuse_partial_foreign_key(
+        &self,
+        table: &TableInfo,
+        referenced: &str,
+        not_valid: bool,
+    ) -> SqlResult<()> {
+        if table.partitioning.is_none() || !(self.only || not_valid) {
+            return Ok(());
+        }
+        let (what, name) = (if self.only { "use ONLY for" } else { "add NOT VALID" }, &table.name);
+        let message = format!(
+            "cannot {what} foreign key on partitioned table \"{name}\" referencing relation \"{referenced}\""
+        );
+        let error = SqlError::new(sqlstate::WRONG_OBJECT_TYPE, message);
+        Err(if self.only {
+            error
+        } else {
+            error.detail("This feature is not yet supported on partitioned tables.")
         })
     }
 
@@ -430,10 +449,7 @@ fn is_inherited(action: &Action) -> bool {
         | Action::DropExpression { .. }
         | Action::DropNotNull { .. } => true,
         // Key constraints are excluded: their indexes on partitions are created together with the parent's index.
-        Action::AddConstraint(constraint) => matches!(
-            constraint.kind,
-            TableConstraintKind::Check { .. } | TableConstraintKind::ForeignKey { .. }
-        ),
+        Action::AddConstraint(constraint) => matches!(constraint.kind, TableConstraintKind::Check { .. }),
         _ => false,
     }
 }

@@ -142,7 +142,7 @@ impl Ddl<'_> {
     ) -> SqlResult<(ResolvedType, Expr, Option<String>)> {
         let NewType { n, ty, collation, using } = *new;
         refuse_partition_key_column(table, n, "alter")?;
-        let to = self.binder()?.resolve_type_name(ty)?;
+        let to = self.resolve_column_type(&table.columns[n].name, ty)?;
         self.lock_used_type(to.user.as_ref()).await?;
         let to = ResolvedType { ty: self.with_collation(to.ty, collation)?, ..to };
         self.lock_collation(to.ty).await?;

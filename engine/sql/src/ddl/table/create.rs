@@ -15,7 +15,7 @@ use sextant_parser::ast::{
 };
 use sextant_query::bind::{ResolvedType, is_system_column};
 use sextant_tables::txn::TableLock;
-use sextant_values::{SqlError, SqlResult, SqlType, oids, sqlstate};
+use sextant_values::{SqlError, SqlResult, SqlType, TypeCategory, oids, sqlstate};
 
 use super::foreign_key::ForeignKeySpec;
 use super::inherited_check::NamedCheck;
@@ -85,6 +85,11 @@ pub(crate) fn refuse_system_column_name(name: &str) -> SqlResult<()> {
     }
     let message = format!("column name \"{name}\" conflicts with a system column name");
     Err(SqlError::new(sqlstate::DUPLICATE_COLUMN, message))
+}
+
+/// Whether a type is a pseudo-type, such as `record`, or an array of one.
+pub(crate) fn is_pseudo_type(ty: SqlType) -> bool {
+    ty.oid == oids::UNKNOWN || ty.element().unwrap_or(ty).category() == TypeCategory::Pseudo
 }
 
 /// Returns error 42701 for a column that is specified more than once.
@@ -406,12 +411,8 @@ impl Ddl<'_> {
         let serial = serial(ty);
         let declared = match serial {
             Some(ty) => ResolvedType { ty, user: None },
-            None => self.binder()?.resolve_type_name(ty)?,
+            None => self.resolve_column_type(name, ty)?,
         };
-        if declared.ty.oid == oids::UNKNOWN {
-            let message = format!("column \"{name}\" has pseudo-type unknown");
-            return Err(SqlError::new(sqlstate::INVALID_TABLE_DEFINITION, message));
-        }
         let ty = self.with_collation(declared.ty, column.collation.as_ref())?;
         let declared = ResolvedType { ty, ..declared };
         let mut definition = ColumnSpec {
@@ -529,6 +530,22 @@ impl Ddl<'_> {
             return Err(SqlError::syntax(message));
         }
         Ok(definition)
+    }
+
+    /// Resolves the type of a table's column or a composite type's attribute, and rejects types whose values cannot be stored.
+    pub(crate) fn resolve_column_type(&mut self, column: &str, name: &TypeName) -> SqlResult<ResolvedType> {
+        let declared = self.binder()?.resolve_type_name(name)?;
+        if is_pseudo_type(declared.ty) {
+            let message = format!("column \"{column}\" has pseudo-type {}", declared.ty.name());
+            return Err(SqlError::new(sqlstate::INVALID_TABLE_DEFINITION, message));
+        }
+        if !name.array_bounds.is_empty()
+            && declared.user.as_ref().is_some_and(|user| user.value_type().is_array())
+        {
+            return Err(SqlError::unsupported("an array of a domain over an array")
+                .hint("Use a multidimensional array."));
+        }
+        Ok(declared)
     }
 
     /// Validates a DEFAULT expression and returns the text to store in the catalog.

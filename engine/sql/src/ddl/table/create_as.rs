@@ -59,14 +59,10 @@ impl Ddl<'_> {
             false => (self.source(SourceQuery::Query(query)).await?, None),
         };
         let mut columns = self.columns_of(&source.columns, &create.columns)?;
-        if materialized.is_none() {
-            for (column, domain) in columns.iter_mut().zip(&source.domains) {
-                if let ValueDomain::Of(oid) = domain
-                    && let Some(domain) = self.view().type_info(*oid).cloned()
-                {
-                    self.lock_used_type(Some(&domain)).await?;
-                    column.declared = Some(domain);
-                }
+        for (column, domain) in columns.iter_mut().zip(&source.domains) {
+            if let Some(domain) = domain.for_column(column.ty, &self.view()) {
+                self.lock_used_type(Some(&domain)).await?;
+                column.declared = Some(domain);
             }
         }
         for column in &columns {

@@ -36,6 +36,12 @@ impl Ddl<'_> {
             if table.partition_of.is_some() {
                 return refused(format!("cannot inherit from partition \"{}\"", table.name));
             }
+            if table.materialized.is_some() {
+                return refused(format!(
+                    "inherited relation \"{}\" is not a table or foreign table",
+                    table.name
+                ));
+            }
             if parents.contains(&table.oid) {
                 let message = format!("relation \"{}\" would be inherited from more than once", table.name);
                 return Err(SqlError::new(sqlstate::DUPLICATE_TABLE, message));
@@ -84,6 +90,9 @@ impl Ddl<'_> {
         if known.ty != new.ty {
             let detail = format!("{} versus {}", known.ty.name_with_modifier(), new.ty.name_with_modifier());
             return Err(mismatch(format!("inherited column \"{name}\" has a type conflict")).detail(detail));
+        }
+        if known.generated != new.generated {
+            return Err(mismatch(format!("inherited column \"{name}\" has a generation conflict")));
         }
         known.not_null |= new.not_null;
         match (&known.default, new.default) {

@@ -68,7 +68,13 @@ impl Ddl<'_> {
             Some(Relation::Table(table)) => table,
             Some(Relation::View(view)) => {
                 self.check_like_privilege(view.oid)?;
+                let domains = self.binder()?.view_column_domains(&view);
                 for (n, column) in view.columns.iter().enumerate() {
+                    let domain = domains.get(n).and_then(|domain| domain.for_column(column.ty, &self.view()));
+                    let column = &ColumnInfo {
+                        declared: domain.or_else(|| column.declared.clone()),
+                        ..column.clone()
+                    };
                     let comment = including.comments.then_some((view.oid, n));
                     let at = self.add_column_like(column, comment, pieces)?;
                     pieces.columns[at].default = column.default.clone().filter(|_| including.defaults);

@@ -176,7 +176,17 @@ impl Ddl<'_> {
                 value => Ok(RangeLimit::At(value)),
             }
         });
-        limits.collect()
+        let limits = limits.collect::<SqlResult<Vec<_>>>()?;
+        for pair in limits.windows(2) {
+            let keyword = match pair {
+                [RangeLimit::Least, RangeLimit::At(_) | RangeLimit::Greatest] => "MINVALUE",
+                [RangeLimit::Greatest, RangeLimit::At(_) | RangeLimit::Least] => "MAXVALUE",
+                _ => continue,
+            };
+            let message = format!("every bound following {keyword} must also be {keyword}");
+            return Err(SqlError::new(sqlstate::DATATYPE_MISMATCH, message));
+        }
+        Ok(limits)
     }
 
     /// Rejects a partition bound that is empty or overlaps another partition.
@@ -248,6 +258,7 @@ impl Ddl<'_> {
         let of = PartitionOf { parent: parent.oid, types, bound };
         let changed = TableInfo { partition_of: Some(Arc::new(of)), ..(*table).clone() };
         let mut table = self.db.catalog.alter_table(self.txn, &table, changed).await?;
+        self.inherit_trigger_states(parent.oid, table.oid).await?;
         for own in &table.indexes {
             self.set_parent_index(own, None).await?;
         }

@@ -117,6 +117,9 @@ impl Ddl<'_> {
                 return Err(wrong_object(format!("\"{}\" is not a typed table", table.name)));
             }
             None => 0,
+            Some(_) if !table.inherits.is_empty() || table.partition_of.is_some() => {
+                return Err(wrong_object("typed tables cannot inherit".to_owned()));
+            }
             Some(ty) => {
                 let (info, fields) = self.type_of_table(ty).await?;
                 same_columns(&table, &fields)?;

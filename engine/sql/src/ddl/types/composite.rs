@@ -33,7 +33,7 @@ impl Ddl<'_> {
     }
 
     async fn attribute(&mut self, attribute: &ColumnDeclaration) -> SqlResult<ColumnInfo> {
-        let declared = self.binder()?.resolve_type_name(&attribute.ty)?;
+        let declared = self.resolve_column_type(&attribute.name, &attribute.ty)?;
         self.lock_used_type(declared.user.as_ref()).await?;
         let ty = self.with_collation(declared.ty, attribute.collation.as_ref())?;
         self.lock_collation(ty).await?;
@@ -109,6 +109,17 @@ impl Ddl<'_> {
                     fields[at] = self.attribute(attribute).await?;
                 }
             }
+        }
+        if fields
+            .iter()
+            .filter_map(|field| field.declared.as_ref())
+            .any(|declared| declared.uses_type(info.oid))
+        {
+            let message = format!(
+                "composite type {} cannot be made a member of itself",
+                self.binder()?.type_display_name(info.value_type())
+            );
+            return Err(SqlError::new(sqlstate::INVALID_TABLE_DEFINITION, message));
         }
         let sources = (0..fields.len()).map(|n| remaining.get(n).copied()).collect();
         let changed = TypeInfo { kind: TypeKind::Composite(fields.into()), ..(*info).clone() };

@@ -17,6 +17,7 @@ use sextant_values::types::ROW_TYPE_OID_OFFSET;
 use sextant_values::{Datum, SqlError, SqlResult, sqlstate};
 
 use crate::ddl::Ddl;
+use crate::ddl::table::create::is_pseudo_type;
 use crate::routines::plain_cx;
 
 impl Ddl<'_> {
@@ -24,6 +25,10 @@ impl Ddl<'_> {
         let (namespace, name) = self.object_namespace(&create.name).await?;
         self.refuse_type_name(namespace, &name)?;
         let base = self.binder()?.resolve_type_name(&create.ty)?;
+        if is_pseudo_type(base.ty) {
+            let message = format!("\"{}\" is not a valid base type for a domain", base.ty.name());
+            return Err(SqlError::new(sqlstate::DATATYPE_MISMATCH, message));
+        }
         self.lock_used_type(base.user.as_ref()).await?;
         let ty = self.with_collation(base.ty, create.collation.as_ref())?;
         self.lock_collation(ty).await?;
