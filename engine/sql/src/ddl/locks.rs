@@ -60,8 +60,9 @@ pub(super) async fn run_attempts(
                 notices.truncate(told);
             }
             result => {
-                txn.release_savepoint(savepoint);
-                return result;
+                ddl.txn.release_savepoint(savepoint);
+                let tag = result?;
+                return Ok(Box::pin(ddl.fill_new_table()).await?.unwrap_or(tag));
             }
         }
     }

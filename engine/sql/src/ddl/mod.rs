@@ -91,6 +91,8 @@ struct Ddl<'a> {
     spellings: BinderResolutions,
     /// The current attempt, or `None` if the statement cannot be retried.
     attempt: Option<DdlAttempt>,
+    /// The OID and the query of a new table that is filled once the attempt has succeeded.
+    unfilled: Option<(u32, Box<table::create_as::BoundSource>)>,
 }
 
 impl<'a> Ddl<'a> {
@@ -111,6 +113,7 @@ impl<'a> Ddl<'a> {
             only: false,
             spellings: BinderResolutions::default(),
             attempt: None,
+            unfilled: None,
         }
     }
 }

@@ -28,3 +28,10 @@ create table n (a int);
 
 insert into n values (2) returning (select t.xmin = n.xmin from t where t.a = n.a), xmin = (select n.xmin), xmin = (select xmin from t limit 1);
 --> f|t|f
+
+-- The rows of CREATE TABLE AS have the transaction's xmin.
+do $$ begin create table made as select 1 as a; insert into made values (2); end $$;
+--> DO
+
+select count(distinct xmin::text) from made;
+--> 1

@@ -74,11 +74,20 @@ impl Ddl<'_> {
             self.mark_unlogged(table.oid, true).await?;
         }
         self.note_on_commit(table.oid, create.on_commit, create.persistence)?;
-        if !create.with_data {
-            return Ok(Cow::Borrowed(tag));
-        }
-        let rows = self.fill(&table, source).await?;
-        Ok(Cow::Owned(format!("SELECT {rows}")))
+        self.unfilled = create.with_data.then(|| (table.oid, Box::new(source)));
+        Ok(Cow::Borrowed(tag))
+    }
+
+    /// Fills the table that the statement has created, if it has a query, and returns the command tag. This runs after the last
+    /// attempt and outside its savepoint, so that the query runs once and the rows have the transaction's `xmin`.
+    pub(crate) async fn fill_new_table(&mut self) -> SqlResult<Option<Cow<'static, str>>> {
+        let Some((oid, source)) = self.unfilled.take() else { return Ok(None) };
+        let table = self
+            .view()
+            .table(oid)
+            .cloned()
+            .ok_or_else(|| SqlError::internal("the new table is not in the catalog"))?;
+        Ok(Some(Cow::Owned(format!("SELECT {}", self.fill(&table, *source).await?))))
     }
 
     pub(crate) async fn source(&mut self, asked: SourceQuery<'_>) -> SqlResult<BoundSource> {
