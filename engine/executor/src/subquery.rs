@@ -125,18 +125,6 @@ impl InitPlans {
         self.subqueries.is_empty() && self.modifying_ctes.is_empty()
     }
 
-    /// Runs the subqueries and CTEs, including the CTEs' checks and triggers, and returns the subquery results. For use when the
-    /// main statement modifies no rows.
-    pub async fn run(
-        &self,
-        cx: &mut ExecCx<'_>,
-        watch: Option<&Instrumentation>,
-    ) -> SqlResult<Vec<SubqueryResult>> {
-        let (answers, made) = self.run_deferring_events(cx, watch).await?;
-        made.run_queued(&mut ExecCx { subqueries: &answers, ..cx.reborrow() }).await?;
-        Ok(answers)
-    }
-
     /// Runs the subqueries and CTEs. Returns the subquery results, and the CTEs' queued checks and triggers, which the caller must
     /// run after the main statement.
     pub async fn run_deferring_events(

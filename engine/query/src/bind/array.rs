@@ -256,6 +256,8 @@ impl Binder<'_> {
                 Some(known) => known[n].name.clone()?,
                 None => field.name.clone(),
             };
+            let name =
+                row.column_aliases.as_ref().and_then(|aliases| aliases.get(n)).map_or(name, String::clone);
             Some((name, part(&row.expr, n, field.ty).with_domain(self.domain_of_field(row.ty, n))))
         };
         Ok(shape.fields.iter().enumerate().filter_map(field).collect())
@@ -328,7 +330,14 @@ impl Binder<'_> {
     pub(super) fn function_call_as_field(&mut self, name: &str, args: &[TypedExpr]) -> Option<TypedExpr> {
         let [row] = args else { return None };
         let shape = self.shape_of(row)?;
-        let n = self.field_position(row.ty, &shape, name)?;
+        let n = match &row.column_aliases {
+            Some(aliases) => {
+                let n = aliases.iter().position(|alias| alias == name)?;
+                self.note_fields(self.known_fields(row.ty, &shape).iter().flatten().nth(n));
+                n
+            }
+            None => self.field_position(row.ty, &shape, name)?,
+        };
         self.notation = Some(Notation::Field(self.is_relation_row(row)));
         Some(part(&row.expr, n, shape.fields[n].ty).with_domain(self.domain_of_field(row.ty, n)))
     }

@@ -1,11 +1,12 @@
 //! Binds SET assignments to whole columns, array elements and composite fields.
 
-use sextant_catalog::{ColumnInfo, PrivilegeSet, TableInfo};
+use sextant_catalog::{ColumnInfo, PrivilegeSet};
 use sextant_parser::ast;
 use sextant_parser::ast::{Assignment, ColumnTarget, ExprKind, IndirectionStep, Subscript};
 use sextant_values::{Datum, SqlError, SqlResult, SqlType, oids, sqlstate};
 
 use super::dml::{ValueOrDefault, reject_generated_always, undefined_column_in};
+use super::privileges::WritePath;
 use super::view::DmlTarget;
 use super::{Binder, Scope, TypedExpr};
 use crate::expr::cast::Context;
@@ -14,6 +15,32 @@ use crate::functions;
 
 /// Pairs of a column's position in the table and its new value.
 pub(crate) type NewValues = Vec<(usize, Expr)>;
+
+/// The relation whose columns an INSERT or UPDATE assigns: a table, an updatable view, or a view with INSTEAD OF triggers.
+pub(super) trait AssignmentTarget {
+    fn name(&self) -> &str;
+
+    /// Returns the columns that the statement can name.
+    fn scope(&self) -> &Scope;
+
+    fn write_path(&self) -> &WritePath;
+
+    /// Returns the columns of the row that is stored, or passed to INSTEAD OF triggers.
+    fn row_columns(&self) -> &[ColumnInfo];
+
+    /// Returns the target if it is an updatable view, whose columns map to those of a table.
+    fn as_updatable_view(&self) -> Option<&DmlTarget>;
+
+    /// Maps a column of the scope to one of the row.
+    fn row_column(&self, n: usize) -> SqlResult<usize> {
+        self.as_updatable_view().map_or(Ok(n), |view| view.column(n))
+    }
+
+    /// Looks up a column of the scope by name.
+    fn find(&self, name: &str) -> Option<usize> {
+        self.scope().columns.iter().position(|c| c.name == name && !c.merged)
+    }
+}
 
 /// The columns visible to the expressions of a data-modifying statement: the target row, followed by the columns of other
 /// relations.
@@ -24,7 +51,7 @@ pub(super) struct DmlScope {
 }
 
 /// The scope in which subscripts of an assignment target are bound. `None` when the target is a routine's variable.
-pub(super) type SubscriptScope<'a> = Option<(&'a DmlTarget, &'a DmlScope)>;
+pub(super) type SubscriptScope<'a> = Option<(&'a dyn AssignmentTarget, &'a DmlScope)>;
 
 /// The value assigned to a column.
 enum Value<'a> {
@@ -40,8 +67,15 @@ impl DmlScope {
     }
 
     /// Rewrites an expression over `scope` into an expression over the run-time row.
-    pub(super) fn to_runtime_row(&self, target: &DmlTarget, expr: Expr) -> Expr {
-        target.over_row(expr, &self.extra_columns)
+    pub(super) fn to_runtime_row(&self, target: &dyn AssignmentTarget, mut expr: Expr) -> Expr {
+        let view = target.as_updatable_view();
+        if view.is_none() && self.extra_columns.is_empty() {
+            return expr;
+        }
+        let own = (0..target.scope().columns.len())
+            .map(|n| view.map_or(Expr::Column(n), |view| view.over_table(Expr::Column(n))));
+        expr.substitute(&own.chain(self.extra_columns.iter().cloned()).collect::<Vec<_>>());
+        expr
     }
 }
 
@@ -50,17 +84,26 @@ impl Binder<'_> {
     pub(super) fn assignments(
         &mut self,
         assignments: &[Assignment],
-        target: &DmlTarget,
+        target: &dyn AssignmentTarget,
         dml_scope: &DmlScope,
     ) -> SqlResult<Vec<(usize, Expr)>> {
+        self.in_target_list(true, |binder| binder.set_list(assignments, target, dml_scope))
+    }
+
+    fn set_list(
+        &mut self,
+        assignments: &[Assignment],
+        target: &dyn AssignmentTarget,
+        dml_scope: &DmlScope,
+    ) -> SqlResult<NewValues> {
         let mut sets: Vec<(usize, Expr)> = Vec::new();
         // The columns in which only elements or fields are assigned.
         let mut parts: Vec<usize> = Vec::new();
         for (column, value) in self.assigned(assignments, &dml_scope.scope)? {
             let set = (|| {
                 let place = target.find(&column.name);
-                let place = place.ok_or_else(|| undefined_column_in(&column.name, &target.name))?;
-                let n = target.column(place)?;
+                let place = place.ok_or_else(|| undefined_column_in(&column.name, target.name()))?;
+                let n = target.row_column(place)?;
                 self.note_written(target, place, PrivilegeSet::UPDATE);
                 let before = sets.iter().position(|(other, _)| *other == n);
                 if before.is_some() && (column.path.is_empty() || !parts.contains(&n)) {
@@ -132,11 +175,10 @@ impl Binder<'_> {
         column: &ColumnTarget,
         value: Value<'_>,
         (n, base): (usize, Expr),
-        target: &DmlTarget,
+        target: &dyn AssignmentTarget,
         dml_scope: &DmlScope,
     ) -> SqlResult<Expr> {
-        let table = &target.table;
-        let info = &table.columns[n];
+        let info = &target.row_columns()[n];
         let placed = |typed: TypedExpr| TypedExpr {
             expr: dml_scope.to_runtime_row(target, typed.expr.clone()),
             ..typed
@@ -150,7 +192,7 @@ impl Binder<'_> {
         };
         reject_generated_always(info, |name| format!("column \"{name}\" can only be updated to DEFAULT"))?;
         if column.path.is_empty() {
-            return self.set_to(typed, info, table);
+            return self.set_to(typed, info, target.row_columns());
         }
         let base = TypedExpr::new(base, info.ty);
         let whole =
@@ -162,23 +204,23 @@ impl Binder<'_> {
         &mut self,
         column: &ColumnTarget,
         info: &ColumnInfo,
-        target: &DmlTarget,
+        target: &dyn AssignmentTarget,
     ) -> SqlResult<Expr> {
+        // Unlike INSERT, an UPDATE of a view does not fall back on the default of the table.
+        let of_view = target.as_updatable_view().and_then(|view| view.view_column(&column.name));
         match column.path.first() {
-            // A view's column has no default of its own.
-            None if target.is_view() => Ok(Expr::Const(Datum::Null)),
-            None => self.bind_column_default(info),
+            None => self.bind_column_default(of_view.unwrap_or(info)),
             Some(step) => Err(partial_default_error(step)),
         }
     }
 
     /// Coerces a new value to the column's type. Domain constraints are not rechecked for a value that is copied from a column of
     /// the same domain.
-    fn set_to(&mut self, typed: TypedExpr, column: &ColumnInfo, table: &TableInfo) -> SqlResult<Expr> {
+    fn set_to(&mut self, typed: TypedExpr, column: &ColumnInfo, row: &[ColumnInfo]) -> SqlResult<Expr> {
         let typed = self.assign_base(typed, column)?;
         let declared = |column: &ColumnInfo| column.declared.as_ref().map(|declared| declared.oid);
         match typed.expr {
-            Expr::Column(n) if table.columns.get(n).map(declared) == Some(declared(column)) => Ok(typed.expr),
+            Expr::Column(n) if row.get(n).map(declared) == Some(declared(column)) => Ok(typed.expr),
             _ => Ok(self.coerce_to_domain(typed, column.declared.as_deref())?.expr),
         }
     }

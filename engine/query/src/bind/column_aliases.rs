@@ -9,6 +9,7 @@ use sextant_values::SqlResult;
 use super::from::aliased;
 use super::operands::UNNOTED;
 use super::{Binder, Rel, Scope, ScopeColumn};
+use crate::expr::Expr;
 
 /// The source of a FROM item's column: a column of a relation or composite type.
 #[derive(Debug, Clone, Copy)]
@@ -74,10 +75,18 @@ impl Binder<'_> {
     pub(super) fn alias_join(
         &mut self,
         at: SourcePosition,
-        item: (Rel, Scope),
+        mut item: (Rel, Scope),
         alias: &Alias,
     ) -> SqlResult<(Rel, Scope)> {
+        // The columns of USING come first in `alias.*`. Stored definitions keep the order in which earlier releases expanded it.
+        let is_stored = self.recorder.is_some() || self.recorded_references().is_some();
+        if let Some(mut order) = item.1.order.take_if(|_| !is_stored) {
+            order.extend((0..item.1.columns.len()).filter(|n| item.1.columns[*n].merged));
+            item.1.columns = order.iter().map(|n| item.1.columns[*n].clone()).collect();
+            item.0 = Rel::Project(Box::new(item.0), order.into_iter().map(Expr::Column).collect());
+        }
         let origins = item.1.columns.iter().map(|column| self.origins_of(column).last().flatten()).collect();
+        item.1.columns.iter_mut().for_each(|column| column.item_oid = 0);
         self.alias_item(at, item, origins, Some(alias))
     }
 

@@ -183,6 +183,7 @@ impl DmlTarget {
     /// Returns the scope of DO UPDATE: the existing row and `excluded`, the row proposed for insertion.
     fn with_excluded(&self) -> DmlScope {
         let mut scope = self.scope.clone();
+        scope.lacks_table_oid = self.parts.is_some() && !self.is_view();
         let first = self.table.columns.len();
         let mut excluded = self.scope.columns.clone();
         excluded.iter_mut().for_each(|column| "excluded".clone_into(&mut column.table));

@@ -22,6 +22,7 @@ impl Scope {
             // A domain's COLLATE applies to values of the domain, but not to VALUE in its constraints.
             ty: base.with_collation(Collation::NONE),
             table_oid: 0,
+            item_oid: 0,
             attnum: 0,
             merged: false,
             domain: ValueDomain::Base,

@@ -21,6 +21,9 @@ impl Binder<'_> {
         match bound {
             Ok(mut typed) => {
                 typed.domain = self.derive_domain(expr, &typed, first_operand);
+                if !matches!(expr.kind, ExprKind::Column(_) | ExprKind::Star(_)) {
+                    typed.column_aliases = None;
+                }
                 if self.notation.is_some() {
                     self.record_notation(expr);
                 }

@@ -332,8 +332,16 @@ impl Binder<'_> {
             [a, b].into_iter().for_each(|n| scope.columns[n].merged = true);
             first.push(scope.columns.len());
             let table = alias.unwrap_or_default().to_owned();
-            let column =
-                ScopeColumn { table, name, ty: value.ty, table_oid: 0, attnum: 0, merged: false, domain };
+            let column = ScopeColumn {
+                table,
+                name,
+                ty: value.ty,
+                table_oid: 0,
+                item_oid: 0,
+                attnum: 0,
+                merged: false,
+                domain,
+            };
             scope.columns.push(column);
             merged.push(value.expr);
         }
@@ -460,6 +468,7 @@ fn of_system(relation: &'static SystemRelation, view: &CatalogSnapshot, table: &
         name: (*name).to_owned(),
         ty: *ty,
         table_oid: relation.oid,
+        item_oid: relation.oid,
         attnum: n as i16 + 1,
         merged: false,
         domain: ValueDomain::Unknown,
@@ -552,6 +561,7 @@ fn of_sequence(sequence: &SequenceInfo, shown: &str) -> (Rel, Scope) {
         name: name.to_owned(),
         ty,
         table_oid: sequence.oid,
+        item_oid: sequence.oid,
         attnum: n as i16 + 1,
         merged: false,
         domain: ValueDomain::Unknown,
@@ -568,6 +578,7 @@ pub(super) fn scope_from_columns(columns: &[crate::Column], domains: &[ValueDoma
         name: c.name.clone(),
         ty: c.ty,
         table_oid: c.table_oid,
+        item_oid: 0,
         attnum: c.attnum,
         merged: false,
         domain: domains.get(n).copied().unwrap_or_default(),

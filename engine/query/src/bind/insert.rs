@@ -7,7 +7,7 @@ use sextant_parser::ast;
 use sextant_parser::ast::{ExprKind, IndirectionStep, QueryBody};
 use sextant_values::{Datum, SqlError, SqlResult, SqlType, oids, sqlstate};
 
-use super::assign::{DmlScope, partial_default_error};
+use super::assign::{AssignmentTarget, DmlScope, partial_default_error};
 use super::conflict::OnConflict;
 use super::dml::{Returning, ValueOrDefault, reject_generated_always, undefined_column_in};
 use super::foreign_keys::ForeignKeyGraph;
@@ -43,7 +43,7 @@ pub struct BoundInsert {
 
 /// The target column list of an INSERT.
 pub(super) struct InsertColumns<'a> {
-    target: &'a DmlTarget,
+    target: &'a dyn AssignmentTarget,
     /// Each column's position in the target's scope, with the path to the assigned element or field.
     columns: Vec<(usize, &'a [IndirectionStep])>,
     /// Whether the statement has an explicit column list.
@@ -57,16 +57,21 @@ pub(super) struct InsertColumns<'a> {
 impl<'a> InsertColumns<'a> {
     pub(super) fn new(
         binder: &mut Binder<'_>,
-        target: &'a DmlTarget,
+        target: &'a dyn AssignmentTarget,
         columns: &'a [ast::ColumnTarget],
         overriding_system: Option<bool>,
     ) -> SqlResult<InsertColumns<'a>> {
-        let mut defaults =
-            binder.without_recording_calls(|binder| binder.bind_column_defaults(&target.table))?;
-        for (n, value) in target.defaults() {
+        let mut defaults = binder.without_recording_calls(|binder| {
+            target
+                .row_columns()
+                .iter()
+                .map(|column| binder.bind_column_default(column))
+                .collect::<SqlResult<Vec<_>>>()
+        })?;
+        for (n, value) in target.as_updatable_view().into_iter().flat_map(DmlTarget::defaults) {
             // A view's column default counts as an explicit value, which a generated column does not accept.
-            if target.table.columns[*n].generated {
-                refuse_generated(&target.table.columns[*n])?;
+            if target.row_columns()[*n].generated {
+                refuse_generated(&target.row_columns()[*n])?;
             }
             defaults[*n] = value.clone();
         }
@@ -89,9 +94,9 @@ impl<'a> InsertColumns<'a> {
         dml_scope: &DmlScope,
     ) -> SqlResult<()> {
         let (place, path) = self.columns[at];
-        let n = self.target.column(place)?;
+        let n = self.target.row_column(place)?;
         binder.note_written(self.target, place, PrivilegeSet::INSERT);
-        let column = &self.target.table.columns[n];
+        let column = &self.target.row_columns()[n];
         if column.identity.is_some() && self.overriding_system == Some(false) {
             return Ok(());
         }
@@ -141,7 +146,7 @@ impl<'a> InsertColumns<'a> {
                 // Even for DEFAULT, a view column must map to a table column.
                 ValueOrDefault::Default => match self.columns[at] {
                     (place, []) => {
-                        self.target.column(place)?;
+                        self.target.row_column(place)?;
                         binder.note_written(self.target, place, PrivilegeSet::INSERT);
                     }
                     (_, [step, ..]) => return Err(partial_default_error(step)),
@@ -161,15 +166,15 @@ impl<'a> InsertColumns<'a> {
         if given < wanted && self.named {
             return Err(SqlError::syntax("INSERT has more target columns than expressions"));
         }
-        if !self.target.is_view() {
+        if self.target.as_updatable_view().is_none() {
             return Ok(());
         }
         // Several view columns may map to the same table column.
         let mut known = Vec::new();
         let whole = self.columns[..given].iter().filter(|(_, path)| path.is_empty());
-        for n in whole.filter_map(|(place, _)| self.target.column(*place).ok()) {
+        for n in whole.filter_map(|(place, _)| self.target.row_column(*place).ok()) {
             if known.contains(&n) {
-                let name = &self.target.table.columns[n].name;
+                let name = &self.target.row_columns()[n].name;
                 return Err(SqlError::syntax(format!("multiple assignments to same column \"{name}\"")));
             }
             known.push(n);
@@ -186,14 +191,7 @@ impl Binder<'_> {
     fn insert_body(&mut self, insert: &ast::Insert) -> SqlResult<BoundInsert> {
         let mut target = self.target(&insert.table, insert.alias.as_deref(), DmlKind::Insert)?;
         let view_checks = target.view_checks();
-        let into = InsertColumns::new(self, &target, &insert.columns, insert.overriding_system)?;
-        let source = match &insert.source {
-            None => {
-                into.defaults.iter().for_each(|value| self.use_calls(value));
-                InsertSource::Values(vec![into.defaults.clone()])
-            }
-            Some(query) => self.insert_source(query, &into)?,
-        };
+        let source = self.inserted_rows(insert, &target)?;
         let conflict = insert.on_conflict.as_ref().map(|conflict| self.on_conflict(conflict, &target));
         let conflict = conflict.transpose()?;
         self.sees_inserted = true;
@@ -209,6 +207,20 @@ impl Binder<'_> {
         let referential = self.foreign_key_graph(&table, target.parts.as_deref())?;
         self.reject_bypass(&insert.table, TriggerEventSet::INSERT, insert.on_conflict.is_some())?;
         Ok(BoundInsert { table, leaves, referential, source, conflict, returning, view_checks, guards })
+    }
+
+    /// Binds the column list and the source of an INSERT.
+    pub(super) fn inserted_rows(
+        &mut self,
+        insert: &ast::Insert,
+        target: &dyn AssignmentTarget,
+    ) -> SqlResult<InsertSource> {
+        let into = InsertColumns::new(self, target, &insert.columns, insert.overriding_system)?;
+        if let Some(query) = &insert.source {
+            return self.insert_source(query, &into);
+        }
+        into.defaults.iter().for_each(|value| self.use_calls(value));
+        Ok(InsertSource::Values(vec![into.defaults]))
     }
 
     fn insert_source(&mut self, query: &ast::Query, into: &InsertColumns<'_>) -> SqlResult<InsertSource> {
@@ -272,7 +284,7 @@ impl Binder<'_> {
     /// Resolves the column list of an INSERT to positions in the target's scope. An empty list means all columns.
     fn insert_columns<'a>(
         &self,
-        target: &DmlTarget,
+        target: &dyn AssignmentTarget,
         named: &'a [ast::ColumnTarget],
     ) -> SqlResult<Vec<(usize, &'a [IndirectionStep])>> {
         // Assigning several elements or fields of one column does not count as a duplicate.
@@ -282,23 +294,18 @@ impl Binder<'_> {
         };
         let once: Vec<usize> = (0..named.len()).filter(|n| !is_again(*n)).collect();
         let names: Vec<&str> = once.iter().map(|n| named[*n].name.as_str()).collect();
-        let live = target.scope.columns.iter().enumerate().filter(|(_, c)| !c.merged).map(|(n, _)| n);
-        let chosen = chosen(live, |name| target.find(name), &target.name, &names);
+        let live = target.scope().columns.iter().enumerate().filter(|(_, c)| !c.merged).map(|(n, _)| n);
+        let chosen = chosen(live, |name| target.find(name), target.name(), &names);
         let chosen = chosen.map_err(|(n, error)| self.with_position(error, named[once[n]].at))?;
         if named.is_empty() {
             return Ok(chosen.into_iter().map(|n| (n, &[][..])).collect());
         }
         let place = |column: &'a ast::ColumnTarget| {
             let found =
-                target.find(&column.name).ok_or_else(|| undefined_column_in(&column.name, &target.name))?;
+                target.find(&column.name).ok_or_else(|| undefined_column_in(&column.name, target.name()))?;
             Ok((found, &column.path[..]))
         };
         named.iter().map(place).collect()
-    }
-
-    /// Binds the default expression of every column.
-    pub fn bind_column_defaults(&mut self, table: &TableInfo) -> SqlResult<Vec<Expr>> {
-        table.columns.iter().map(|column| self.bind_column_default(column)).collect()
     }
 
     /// Binds the defaults of the columns that COPY FROM omits, and requires the INSERT privilege on the `given` columns.

@@ -2,19 +2,21 @@
 
 use std::sync::Arc;
 
-use sextant_catalog::{PrivilegeSet, Relation, TriggerEventSet, TriggerFiringTime, ViewInfo, stored_expr};
+use sextant_catalog::{ColumnInfo, PrivilegeSet, Relation, TriggerEventSet, TriggerFiringTime, ViewInfo};
 use sextant_parser::ast;
-use sextant_parser::ast::{Assignment, ExprKind, FromItem, Literal, QueryBody};
+use sextant_parser::ast::FromItem;
 use sextant_tables::txn::TableLock;
 use sextant_values::{SqlError, SqlResult, sqlstate};
 
-use super::dml::{Returning, ValueOrDefault, undefined_column_in};
-
+use super::assign::{AssignmentTarget, DmlScope};
+use super::dml::Returning;
+use super::insert::InsertSource;
 use super::locking::Locks;
 use super::privileges::WritePath;
 use super::rel::Rel;
 use super::select::returning_columns;
-use super::{Binder, BoundQuery, Scope, Triggers, TypedExpr};
+use super::view::DmlTarget;
+use super::{Binder, Scope, Triggers, ValueDomain};
 use crate::expr::Expr;
 
 /// A bound statement that INSTEAD OF triggers carry out.
@@ -32,6 +34,36 @@ pub struct BoundInsteadOfDml {
 
 /// A view with INSTEAD OF triggers, those triggers, and the statement's privilege requirements on the view.
 type Triggered = (Arc<ViewInfo>, Arc<Triggers>, WritePath);
+
+/// A view whose new rows are passed to INSTEAD OF triggers.
+struct TriggerTarget {
+    name: String,
+    scope: Scope,
+    write_path: WritePath,
+    columns: Vec<ColumnInfo>,
+}
+
+impl AssignmentTarget for TriggerTarget {
+    fn name(&self) -> &str {
+        &self.name
+    }
+
+    fn scope(&self) -> &Scope {
+        &self.scope
+    }
+
+    fn write_path(&self) -> &WritePath {
+        &self.write_path
+    }
+
+    fn row_columns(&self) -> &[ColumnInfo] {
+        &self.columns
+    }
+
+    fn as_updatable_view(&self) -> Option<&DmlTarget> {
+        None
+    }
+}
 
 impl Binder<'_> {
     /// Returns the named view and its triggers, if the view has an INSTEAD OF trigger for `event`. A rule action or function body that is
@@ -75,40 +107,20 @@ impl Binder<'_> {
         else {
             return Ok(None);
         };
-        if insert.columns.iter().any(|column| !column.path.is_empty()) {
-            return Err(partial_assignment_error());
+        if !self.is_stored_action
+            && insert.on_conflict.as_ref().is_some_and(|conflict| conflict.target.is_some())
+        {
+            let message = "there is no unique or exclusion constraint matching the ON CONFLICT specification";
+            return Err(SqlError::new(sqlstate::INVALID_COLUMN_REFERENCE, message));
         }
+        let target =
+            self.trigger_target(&view, insert.alias.as_deref().unwrap_or(insert.table.name()), way)?;
         self.with(insert.with.as_ref(), |binder| {
-            let defaults = view.columns.iter().map(|column| binder.bind_column_default(column));
-            let (mut row, mut rel) = (defaults.collect::<SqlResult<Vec<Expr>>>()?, Rel::SingleRow);
-            if let Some(source) = &insert.source {
-                let places: Vec<usize> = match insert.columns.is_empty() {
-                    true => (0..view.columns.len()).collect(),
-                    false => {
-                        let place = |column: &ast::ColumnTarget| binder.view_column(&view, &column.name);
-                        insert.columns.iter().map(place).collect::<SqlResult<_>>()?
-                    }
-                };
-                let source = with_defaults(source, &view, &places)?;
-                let bound: BoundQuery = binder.query(&source)?;
-                if bound.columns.len() > places.len() {
-                    return Err(SqlError::syntax("INSERT has more expressions than target columns"));
-                }
-                if bound.columns.len() < places.len() && !insert.columns.is_empty() {
-                    return Err(SqlError::syntax("INSERT has more target columns than expressions"));
-                }
-                for (n, (column, place)) in bound.columns.iter().zip(places).enumerate() {
-                    binder.use_written(&way, place, PrivilegeSet::INSERT);
-                    let given = TypedExpr::new(Expr::Column(n), column.ty);
-                    row[place] = binder.coerce_for_variable(given, view.columns[place].ty)?;
-                }
-                rel = bound.rel;
-            }
-            let rel = Rel::Project(Box::new(rel), row);
-            let returning = binder.returning_row(
-                &insert.returning,
-                &binder.view_scope(&view, insert.alias.as_deref().unwrap_or(insert.table.name())),
-            )?;
+            let rel = match binder.inserted_rows(insert, &target)? {
+                InsertSource::Values(rows) => Rel::Values { rows, width: view.columns.len() },
+                InsertSource::Query(rel) => rel,
+            };
+            let returning = binder.returning_row(&insert.returning, &target.scope)?;
             Ok(Some(BoundInsteadOfDml {
                 triggers,
                 event: TriggerEventSet::INSERT,
@@ -127,30 +139,7 @@ impl Binder<'_> {
             return Ok(None);
         };
 
-        let mut values: Vec<Option<ast::Expr>> = vec![None; view.columns.len()];
-        for assignment in &update.assignments {
-            let (columns, given) = match assignment {
-                Assignment::Column(column, value) => (std::slice::from_ref(column), vec![value.clone()]),
-                Assignment::Columns(columns, value) => match &value.kind {
-                    ExprKind::Row { fields, .. } if fields.len() == columns.len() => {
-                        (&columns[..], fields.clone())
-                    }
-                    _ => {
-                        return Err(SqlError::unsupported(
-                            "multiple-column SET without a matching list of values on a view with INSTEAD OF triggers",
-                        ));
-                    }
-                },
-            };
-            for (column, value) in columns.iter().zip(given) {
-                if !column.path.is_empty() {
-                    return Err(partial_assignment_error());
-                }
-                let place = self.view_column(&view, &column.name)?;
-                self.use_written(&way, place, PrivilegeSet::UPDATE);
-                values[place] = Some(value);
-            }
-        }
+        let target = self.trigger_target(&view, "", way)?;
         self.with(update.with.as_ref(), |binder| {
             let (rel, scope) = binder.affected_rows(
                 (&update.table, update.alias.as_ref()),
@@ -158,22 +147,15 @@ impl Binder<'_> {
                 update.filter.as_ref(),
             )?;
             let width = view.columns.len();
-            let mut row: Vec<Expr> = (0..width).map(Expr::Column).collect();
-            for (n, value) in values.iter().enumerate() {
-                row.push(
-                    match value.as_ref().map(|value| binder.value_or_default(value, &scope)).transpose()? {
-                        Some(ValueOrDefault::Value(given)) => {
-                            binder.coerce_for_variable(given, view.columns[n].ty)?
-                        }
-                        Some(ValueOrDefault::Default) => binder.bind_column_default(&view.columns[n])?,
-                        None => Expr::Column(n),
-                    },
-                );
+            let mut row: Vec<Expr> = (0..width).chain(0..scope.columns.len()).map(Expr::Column).collect();
+            let dml_scope = DmlScope { scope, extra_columns: Vec::new() };
+            let mut assigned_columns = Vec::new();
+            for (n, value) in binder.assignments(&update.assignments, &target, &dml_scope)? {
+                row[width + n] = value;
+                assigned_columns.push(n);
             }
-            row.extend((width..scope.columns.len()).map(Expr::Column));
             let rel = Rel::Project(Box::new(rel), row);
-            let returning = binder.returning_row(&update.returning, &scope)?;
-            let assigned_columns = (0..width).filter(|n| values[*n].is_some()).collect();
+            let returning = binder.returning_row(&update.returning, &dml_scope.scope)?;
             Ok(Some(BoundInsteadOfDml {
                 triggers,
                 event: TriggerEventSet::UPDATE,
@@ -215,7 +197,10 @@ impl Binder<'_> {
         condition: Option<&ast::Expr>,
     ) -> SqlResult<(Rel, Scope)> {
         let view = FromItem::Table { relation: relation.clone(), alias: alias.cloned(), sample: None };
-        let (rel, scope) = self.from(&[&[view], others].concat(), &Locks::none())?;
+        let (rel, scope) = self.from(
+            &[&[view], others].concat(),
+            &Locks::none().with_system_columns(self.uses_system_columns),
+        )?;
         let Some(condition) = condition else { return Ok((rel, scope)) };
         let outer = std::mem::replace(&mut self.no_aggregate, "aggregate functions are not allowed in WHERE");
         let typed = self.expr(condition, &scope)?;
@@ -223,19 +208,28 @@ impl Binder<'_> {
         Ok((Rel::Filter(Box::new(rel), self.condition(typed, "WHERE")?), scope))
     }
 
-    /// Returns the columns of a view under the names that the current definition uses.
-    fn view_scope(&self, view: &ViewInfo, alias: &str) -> Scope {
-        let mut scope = Scope::of_columns(&view.columns, alias, view.oid);
+    fn trigger_target(
+        &self,
+        view: &Arc<ViewInfo>,
+        alias: &str,
+        write_path: WritePath,
+    ) -> SqlResult<TriggerTarget> {
+        let mut columns = view.columns.clone();
+        if let Some(db) = self.db.filter(|_| !self.is_stored_action) {
+            // Only the view's query tells the domains of its columns. A separate binder keeps the query's locks and privileges out of
+            // the statement.
+            let mut binder = Binder::new(db, self.ctx, self.view.clone(), &[])?;
+            binder.describe_only = true;
+            let (_, found) = binder.read_view(view, view.name.clone(), &Locks::none())?;
+            for (column, found) in columns.iter_mut().zip(found.columns) {
+                if let ValueDomain::Of(oid) = found.domain {
+                    column.declared = self.view.type_info(oid).cloned();
+                }
+            }
+        }
+        let mut scope = Scope::of_columns(&columns, alias, view.oid);
         self.apply_recorded_column_names(view.oid, &mut scope);
-        scope
-    }
-
-    /// Resolves a column of the view that the statement assigns.
-    fn view_column(&self, view: &ViewInfo, name: &str) -> SqlResult<usize> {
-        let n =
-            self.view_scope(view, "").find(None, name).map_err(|_| undefined_column_in(name, &view.name))?;
-        self.note_used(view.oid, n);
-        Ok(n)
+        Ok(TriggerTarget { name: view.name.clone(), scope, write_path, columns })
     }
 
     /// Binds RETURNING over the row that the triggers return, followed by the columns of the other relations.
@@ -247,23 +241,4 @@ impl Binder<'_> {
         let columns = returning_columns(&outputs, scope);
         Ok(Returning { exprs: outputs.into_iter().map(|output| output.typed.expr).collect(), columns })
     }
-}
-
-/// Replaces each DEFAULT in a VALUES list with the view column's default.
-fn with_defaults(source: &ast::Query, view: &ViewInfo, places: &[usize]) -> SqlResult<ast::Query> {
-    let mut source = source.clone();
-    let QueryBody::Values(rows) = &mut source.body else { return Ok(source) };
-    for (value, place) in rows.iter_mut().flat_map(|row| row.iter_mut().zip(places)) {
-        if matches!(value.kind, ExprKind::Default) {
-            value.kind = match &view.columns[*place].default {
-                Some(text) => stored_expr::parse_stored_expression(text)?.kind,
-                None => ExprKind::Literal(Literal::Null),
-            };
-        }
-    }
-    Ok(source)
-}
-
-fn partial_assignment_error() -> SqlError {
-    SqlError::unsupported("assigning to a field or element of a view's column")
 }

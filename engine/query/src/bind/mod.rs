@@ -177,11 +177,21 @@ pub struct TypedExpr {
     /// annotations are collected.
     node: Option<(operands::NodeKey, u32)>,
     domain: ValueDomain,
+    /// For the whole row of a FROM item with column aliases, the names by which the query selects its fields.
+    pub(crate) column_aliases: Option<Arc<Vec<String>>>,
 }
 
 impl TypedExpr {
     pub fn new(expr: Expr, ty: SqlType) -> TypedExpr {
-        TypedExpr { expr, ty, at: None, explicit: None, node: None, domain: ValueDomain::Unknown }
+        TypedExpr {
+            expr,
+            ty,
+            at: None,
+            explicit: None,
+            node: None,
+            domain: ValueDomain::Unknown,
+            column_aliases: None,
+        }
     }
 }
 
@@ -194,6 +204,8 @@ pub struct ScopeColumn {
     pub ty: SqlType,
     pub table_oid: u32,
     pub attnum: i16,
+    /// The OID of the relation or composite type whose rows the FROM item returns. It is 0 for a subquery, a CTE or an aliased join.
+    pub(crate) item_oid: u32,
     /// Whether the column is excluded from `*` and found only by a qualified name, like an input column that JOIN ... USING has
     /// merged.
     pub merged: bool,
@@ -208,6 +220,8 @@ pub struct Scope {
     order: Option<Vec<usize>>,
     /// The tables on the nullable side of an outer join. Their whole-row value is NULL in an unmatched row.
     nullable_tables: Vec<String>,
+    /// Whether the scope starts with a row that may be in a partition or child table, without a column that tells which.
+    lacks_table_oid: bool,
 }
 
 /// A bound query.
@@ -280,6 +294,8 @@ pub struct Binder<'a> {
     within_expressions: usize,
     /// Whether the current expression is inside CASE or COALESCE, and so may never be evaluated.
     is_conditional: bool,
+    /// Whether the current expression is in the select list or SET list of its own query level.
+    is_in_target_list: bool,
     /// The data-modifying CTEs in order, each with the number of subqueries that precede it.
     pub modifying_ctes: Vec<(Arc<Cte>, BoundModifyingCte, usize)>,
     /// The CTEs in scope, innermost last.
@@ -383,6 +399,7 @@ impl<'a> Binder<'a> {
             column_origins: Vec::new(),
             within_expressions: 0,
             is_conditional: false,
+            is_in_target_list: false,
             modifying_ctes: Vec::new(),
             common: Vec::new(),
             aggregates: None,
@@ -579,6 +596,7 @@ impl ScopeColumn {
             name: String::new(),
             ty,
             table_oid: 0,
+            item_oid: 0,
             attnum: 0,
             merged: true,
             domain: ValueDomain::Base,
@@ -599,6 +617,7 @@ impl Scope {
             name: if c.dropped { String::new() } else { c.name.clone() },
             ty: c.ty,
             table_oid: oid,
+            item_oid: oid,
             attnum: n as i16 + 1,
             merged: c.dropped,
             domain: ValueDomain::declared(c.declared.as_deref()),

@@ -298,7 +298,7 @@ impl Binder<'_> {
         let is_in_place = |(n, (_, column)): (usize, &(usize, &ScopeColumn))| {
             let name = recorded.map_or(Some(&columns[n].name), |names| names.get(n));
             (column.table_oid, column.attnum as usize) == (oid, n + 1)
-                && (column.name.is_empty() || Some(&column.name) == name)
+                && (column.item_oid == oid || column.name.is_empty() || Some(&column.name) == name)
         };
         if own.len() != columns.len() || !own.iter().enumerate().all(is_in_place) {
             return None;
@@ -328,18 +328,32 @@ impl Binder<'_> {
                 let mut shape = RowShape { ty: SqlType::RECORD, fields: columns.iter().map(field).collect() };
                 let own = self.view.table(first.table_oid).map(|info| row_shape(info));
                 shape.ty = own.filter(|own| own.fields == shape.fields).map_or(shape.ty, |own| own.ty);
-                (shape, columns)
+                // Column aliases do not rename the fields of a function's composite result.
+                let named = (first.item_oid != 0)
+                    .then(|| self.name_resolver().row_shape(first.item_oid + ROW_TYPE_OID_OFFSET))
+                    .flatten();
+                let is_aliased = |named: &Arc<RowShape>| {
+                    named.fields.len() == shape.fields.len()
+                        && named.fields.iter().zip(&shape.fields).any(|(a, b)| a.name != b.name)
+                };
+                (named.filter(is_aliased).map_or(shape, Arc::unwrap_or_clone), columns)
             }
         };
         let ty = shape.ty;
+        let names = columns.iter().map(|(_, column)| &column.name);
+        let column_aliases = names
+            .clone()
+            .ne(shape.fields.iter().map(|field| &field.name))
+            .then(|| Arc::new(names.cloned().collect()));
+        let typed = |expr| Some(TypedExpr { column_aliases, ..TypedExpr::new(expr, ty) });
         let fields = columns.iter().map(|(n, _)| Expr::Column(*n)).collect();
         let row = Expr::Row(Arc::new(shape), fields);
         if !scope.nullable_tables.iter().any(|left_out| left_out == table) {
-            return Some(TypedExpr::new(row, ty));
+            return typed(row);
         }
         let witnesses = columns.iter().map(|(n, _)| *n).chain(scope.presence_of(table));
         let is_there = witnesses.map(|n| Expr::IsNull(true, Box::new(Expr::Column(n))));
         let there = vec![(Expr::Or(is_there.collect()), row)];
-        Some(TypedExpr::new(Expr::Case(there, Box::new(Expr::Const(Datum::Null))), ty))
+        typed(Expr::Case(there, Box::new(Expr::Const(Datum::Null))))
     }
 }

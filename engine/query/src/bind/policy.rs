@@ -304,6 +304,7 @@ impl Binder<'_> {
         let (expr, shown) = condition.definition.condition()?;
         self.with_recorded_names(condition, |binder| {
             let mut scope = Scope::for_table(table, shown);
+            scope.lacks_table_oid = true;
             binder.apply_recorded_column_names(table.oid, &mut scope);
             // A policy needs no column privileges on its own table.
             scope.columns.iter_mut().for_each(|column| column.attnum = 0);

@@ -67,6 +67,13 @@ impl Binder<'_> {
         let first =
             from.functions.first().map(|(function, _)| output_name(&self.view, function)).unwrap_or_default();
         let table = from.alias.map_or(first, |alias| alias.name.clone());
+        let is_one_row_type = items.len() == 1 && !from.ordinality;
+        let item_oid = known
+            .iter()
+            .flatten()
+            .next()
+            .filter(|_| is_one_row_type)
+            .map_or(0, |field: &VisibleField| field.origin.0);
         let column = |(n, field): (usize, RowField)| {
             let known = known.get(n).and_then(Option::as_ref);
             let name = known.map_or(Some(field.name), |known| known.name.clone());
@@ -78,6 +85,7 @@ impl Binder<'_> {
                 name,
                 ty: field.ty,
                 table_oid: 0,
+                item_oid,
                 attnum: 0,
                 merged,
                 domain: column_domains.get(n).copied().unwrap_or(ValueDomain::Base),

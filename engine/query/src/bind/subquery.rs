@@ -4,12 +4,12 @@ use std::sync::Arc;
 
 use sextant_parser::ast;
 use sextant_parser::ast::ExprKind;
-use sextant_values::{RowShape, SqlError, SqlResult, SqlType, oids, sqlstate};
+use sextant_values::{Datum, RowShape, SqlError, SqlResult, SqlType, oids, sqlstate};
 
 use super::rel::Rel;
 use super::{Binder, BoundQuery, Scope, Subquery, SubqueryKind, TypedExpr};
 use crate::expr::cast::Context;
-use crate::expr::{Comparison, Expr, ListId, Quantified};
+use crate::expr::{Arm, Comparison, Expr, ListId, Quantified, SimpleCase};
 use crate::subquery::{CorrelatedSubquery, SubPlan};
 
 impl Binder<'_> {
@@ -20,7 +20,9 @@ impl Binder<'_> {
         scope: &Scope,
     ) -> SqlResult<(BoundQuery, Vec<Expr>)> {
         self.within_expressions += 1;
-        let bound = self.with_outer_scope(scope, |binder| binder.nested(|binder| binder.query(query)));
+        let bound = self.in_target_list(false, |binder| {
+            binder.with_outer_scope(scope, |binder| binder.nested(|binder| binder.query(query)))
+        });
         self.within_expressions -= 1;
         if let Ok((bound, _)) = &bound {
             self.note_in(|notes| {
@@ -33,8 +35,11 @@ impl Binder<'_> {
     /// Returns the expression that evaluates a subquery. An uncorrelated subquery normally runs once, before the statement.
     pub(super) fn subquery_expr(&mut self, subquery: Subquery, args: Vec<Expr>) -> Expr {
         let is_list = subquery.kind == SubqueryKind::List;
-        let waits =
-            || !subquery.rel.working_tables().is_empty() || self.is_conditional && subquery.rel.is_volatile();
+        let waits = || {
+            !subquery.rel.working_tables().is_empty()
+                || self.is_conditional && subquery.rel.is_volatile()
+                || self.is_in_target_list && (subquery.rel.is_volatile() || subquery.rel.locks_rows())
+        };
         if args.is_empty() && (is_list || !waits()) {
             self.subqueries.push(subquery);
             return Expr::Subquery(self.subqueries.len() - 1);
@@ -48,6 +53,14 @@ impl Binder<'_> {
         let before = std::mem::replace(&mut self.is_conditional, true);
         let bound = bind(self);
         self.is_conditional = before;
+        bound
+    }
+
+    /// Runs `bind` inside or outside a select list or SET list, which is never evaluated if there are no rows.
+    pub(super) fn in_target_list<T>(&mut self, is_inside: bool, bind: impl FnOnce(&mut Self) -> T) -> T {
+        let before = std::mem::replace(&mut self.is_in_target_list, is_inside);
+        let bound = bind(self);
+        self.is_in_target_list = before;
         bound
     }
 
@@ -194,7 +207,7 @@ impl Binder<'_> {
         query: &ast::Query,
         scope: &Scope,
     ) -> SqlResult<TypedExpr> {
-        let left = self.exprs(fields, scope)?;
+        let left = self.fields(fields, scope)?;
         let (bound, args) = self.subquery(query, scope)?;
         if left.len() != bound.columns.len() {
             let what = if left.len() > bound.columns.len() { "few" } else { "many" };
@@ -274,6 +287,9 @@ impl Binder<'_> {
         for (a, b) in pairs.into_iter().rev() {
             result = Some(match result {
                 None => self.implied_comparison(op.symbol(), a, b)?.expr,
+                Some(rest) if a.expr.is_volatile() || b.expr.is_volatile() => {
+                    self.compare_fields_once(strict, [a, b], rest)?
+                }
                 Some(rest) => {
                     let first = self.implied_comparison(strict.symbol(), a.clone(), b.clone())?.expr;
                     let same = self.implied_comparison("=", a, b)?.expr;
@@ -284,6 +300,28 @@ impl Binder<'_> {
             });
         }
         result.map(condition).ok_or_else(|| SqlError::internal("cannot compare rows of zero length"))
+    }
+
+    /// Binds `a op b OR a = b AND rest` so that `a` and `b` are evaluated once.
+    fn compare_fields_once(&mut self, op: Comparison, pair: [TypedExpr; 2], rest: Expr) -> SqlResult<Expr> {
+        let [a, b] = [0, 1].map(|n| match pair[n].ty.oid {
+            oids::UNKNOWN => pair[n].clone(),
+            _ => TypedExpr { expr: Expr::Field(Box::new(Expr::Column(0)), n), ..pair[n].clone() },
+        });
+        let holds = self.implied_comparison(op.symbol(), a.clone(), b.clone())?.expr;
+        let equal = self.implied_comparison("=", a, b)?.expr;
+        let boolean = |value| Expr::Const(Datum::Bool(value));
+        let arm = |converted, when, then| Arm { converted, ty: SqlType::BOOL, when: boolean(when), then };
+        let shape = Arc::new(RowShape::anonymous(&[pair[0].ty, pair[1].ty]));
+        Ok(Expr::Switch(Box::new(SimpleCase {
+            operand: Expr::Row(shape, pair.map(|field| field.expr).into()),
+            arms: vec![
+                arm(holds, true, boolean(true)),
+                arm(equal.clone(), true, rest),
+                arm(equal, false, boolean(false)),
+            ],
+            otherwise: Some(Expr::Const(Datum::Null)),
+        })))
     }
 }
 

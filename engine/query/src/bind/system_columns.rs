@@ -1,6 +1,7 @@
 //! Binds system columns such as `ctid` and `xmin`. Clients use `xmin` to detect that a row has been modified.
 
-use sextant_values::{Datum, SqlResult, SqlType};
+use sextant_catalog::{FIRST_USER_OID, Relation};
+use sextant_values::{Datum, SqlError, SqlResult, SqlType, sqlstate};
 
 use super::locking::{is_id, is_table};
 use super::{Binder, Scope, TypedExpr};
@@ -21,6 +22,23 @@ pub(super) fn may_mention_system_columns(source: &str) -> bool {
 }
 
 impl Binder<'_> {
+    /// Returns the aliases of the FROM items that have system columns and match the qualifier `table`.
+    fn tables_with_system_columns<'s>(&self, table: Option<&str>, scope: &'s Scope) -> Vec<&'s str> {
+        let named =
+            scope.columns.iter().filter(|c| !c.name.is_empty() && table.is_none_or(|table| c.table == table));
+        let mut items: Vec<_> = named
+            .filter(|c| c.item_oid != 0 && c.item_oid == c.table_oid)
+            .map(|c| (c.table.as_str(), c.item_oid))
+            .collect();
+        items.sort_unstable();
+        items.dedup();
+        // A built-in view may stand for one of PostgreSQL's catalog tables.
+        if !matches!(items[..], [(_, oid)] if oid < FIRST_USER_OID) {
+            items.retain(|(_, oid)| !matches!(self.view.relation(*oid), Some(Relation::View(_))));
+        }
+        items.into_iter().map(|(alias, _)| alias).collect()
+    }
+
     /// Binds a system column of a table in `scope`. Returns `None` if the name does not refer to one.
     pub(super) fn system_column(
         &mut self,
@@ -30,6 +48,16 @@ impl Binder<'_> {
         if !NAMES.contains(&name) {
             return None;
         }
+        let table = match self.tables_with_system_columns(table, scope)[..] {
+            [only] => Some(only),
+            // Earlier releases stored definitions with such references, and a rule reads its table through a subquery.
+            _ if self.source.is_none() || self.has_rule_text => table,
+            [] => return None,
+            _ => {
+                let message = format!("column reference \"{name}\" is ambiguous");
+                return Some(Err(SqlError::new(sqlstate::AMBIGUOUS_COLUMN, message)));
+            }
+        };
         // In a null-extended row of an outer join, the row ID is NULL and so are the system columns.
         let nullable_id =
             scope.hidden(table, is_id).filter(|n| scope.nullable_tables.contains(&scope.columns[*n].table));
@@ -51,6 +79,7 @@ impl Binder<'_> {
         if name == "tableoid" {
             return match (scope.hidden(table, is_table), owner) {
                 (Some(n), _) => Some(self.coerce(scope.column_ref(n), SqlType::OID, Context::Explicit)),
+                (None, Some(oid)) if scope.lacks_table_oid => Some(self.table_of_stored_row(oid)),
                 (None, Some(oid)) => constant(Datum::Oid(oid), SqlType::OID),
                 (None, None) => None,
             };
@@ -79,5 +108,14 @@ impl Binder<'_> {
         };
         let values = divided.columns.iter().enumerate().map(|(n, c)| TypedExpr::new(Expr::Column(n), c.ty));
         self.call("_table_of_new_row", [table].into_iter().chain(values).collect())
+    }
+
+    /// Derives `tableoid` from the values of a row. These identify a partition, but not a child table.
+    fn table_of_stored_row(&mut self, owner: u32) -> SqlResult<TypedExpr> {
+        let hierarchy = self.view.table(owner).and_then(|table| self.view.expand_hierarchy(table));
+        if hierarchy.is_some_and(|hierarchy| hierarchy.inherited) {
+            return Err(SqlError::unsupported("tableoid in a policy on a table with child tables"));
+        }
+        self.table_of_new_row(owner)
     }
 }

@@ -97,6 +97,7 @@ impl Binder<'_> {
             name: field.name.clone(),
             ty: field.ty,
             table_oid: 0,
+            item_oid: 0,
             attnum: 0,
             merged: false,
             domain: ValueDomain::Unknown,

@@ -6,8 +6,8 @@ use std::sync::Arc;
 
 use sextant_catalog::query_layer::BoundUses;
 use sextant_catalog::{
-    Extension, FIRST_USER_OID, Partitions, PrivilegeSet, Relation, RoutineInfo, TableInfo, TypeInfo,
-    ViewInfo, ViewReference, quote_if_needed,
+    ColumnInfo, Extension, FIRST_USER_OID, Partitions, PrivilegeSet, Relation, RoutineInfo, TableInfo,
+    TypeInfo, ViewInfo, ViewReference, quote_if_needed,
 };
 use sextant_parser::ast;
 use sextant_parser::ast::{Alias, FromItem, QueryBody};
@@ -15,6 +15,7 @@ use sextant_tables::txn::TableLock;
 use sextant_values::types::ROW_TYPE_OID_OFFSET;
 use sextant_values::{SqlError, SqlResult, sqlstate};
 
+use super::assign::AssignmentTarget;
 use super::locking::{id_column, table_column};
 use super::privileges::{PrivilegeRole, WritePath};
 use super::rel::Rel;
@@ -91,6 +92,8 @@ pub(super) struct DmlTarget {
 struct ViewStack {
     /// The columns of the outermost view, as expressions over the table's row.
     exprs: Vec<Expr>,
+    /// The columns of the outermost view, with the domains of the table columns that they show.
+    columns: Vec<ColumnInfo>,
     /// The combined WHERE conditions of the views.
     filter: Option<Expr>,
     /// Whether any of the views is a `security_barrier`.
@@ -128,20 +131,6 @@ impl DmlTarget {
         if let Some(through) = &self.through {
             expr.substitute(&through.exprs);
         }
-        expr
-    }
-
-    /// Like `over_table`, for an expression that also references other relations. `behind` holds the expressions that read those
-    /// relations' columns from the run-time row.
-    pub(super) fn over_row(&self, mut expr: Expr, behind: &[Expr]) -> Expr {
-        if behind.is_empty() {
-            return self.over_table(expr);
-        }
-        let own = match &self.through {
-            Some(through) => through.exprs.clone(),
-            None => (0..self.scope.columns.len()).map(Expr::Column).collect(),
-        };
-        expr.substitute(&[own, behind.to_vec()].concat());
         expr
     }
 
@@ -200,9 +189,31 @@ impl DmlTarget {
         self.parts.take_if(|parts| only && parts.inherited);
     }
 
-    /// Looks up a column of `scope` by name.
-    pub(super) fn find(&self, name: &str) -> Option<usize> {
-        self.scope.columns.iter().position(|c| c.name == name && !c.merged)
+    /// Returns a column of the view that the statement names.
+    pub(super) fn view_column(&self, name: &str) -> Option<&ColumnInfo> {
+        self.through.as_ref()?.columns.get(self.find(name)?)
+    }
+}
+
+impl AssignmentTarget for DmlTarget {
+    fn name(&self) -> &str {
+        &self.name
+    }
+
+    fn scope(&self) -> &Scope {
+        &self.scope
+    }
+
+    fn write_path(&self) -> &WritePath {
+        &self.write_path
+    }
+
+    fn row_columns(&self) -> &[ColumnInfo] {
+        &self.table.columns
+    }
+
+    fn as_updatable_view(&self) -> Option<&DmlTarget> {
+        self.is_view().then_some(self)
     }
 }
 
@@ -222,9 +233,9 @@ impl Binder<'_> {
     }
 
     /// Records that the statement writes a column of its target, for privilege checks and as a dependency.
-    pub(super) fn note_written(&self, target: &DmlTarget, column: usize, privilege: PrivilegeSet) {
-        self.use_written(&target.write_path, column, privilege);
-        self.note_used(target.scope.columns[column].table_oid, column);
+    pub(super) fn note_written(&self, target: &dyn AssignmentTarget, column: usize, privilege: PrivilegeSet) {
+        self.use_written(target.write_path(), column, privilege);
+        self.note_used(target.scope().columns[column].table_oid, column);
     }
 
     /// Returns the relation that a name referred to when the current view was created.
@@ -596,16 +607,23 @@ impl Binder<'_> {
                 checks.push(BoundCheck { name: view.name.clone(), condition });
             }
             let filter = target.filter(own);
-            for (column, expr) in
-                view.columns.iter().zip(&exprs).filter(|(column, _)| column.default.is_some())
-            {
+            let mut columns = view.columns.clone();
+            for (column, expr) in columns.iter_mut().zip(&exprs) {
                 let Expr::Column(n) = expr else { continue };
+                let stored = target.table.columns.get(*n).filter(|stored| !stored.generated);
+                column.declared = stored.and_then(|stored| stored.declared.clone());
+                if column.default.is_none() && column.domain().is_none_or(|domain| domain.default.is_none()) {
+                    continue;
+                }
                 defaults.retain(|(known, _)| known != n);
                 defaults
                     .push((*n, binder.without_recording_calls(|binder| binder.bind_column_default(column))?));
             }
             let is_barrier = view.is_security_barrier() || target.is_behind_barrier();
-            Ok((target.table, ViewStack { exprs, filter, is_barrier, only, checks, way, whose, defaults }))
+            Ok((
+                target.table,
+                ViewStack { exprs, columns, filter, is_barrier, only, checks, way, whose, defaults },
+            ))
         })?;
         if verb != DmlKind::Delete && !through.exprs.iter().any(|expr| is_own_column(expr, &table)) {
             let why = "Views that have no updatable columns are not automatically updatable.";
@@ -620,7 +638,7 @@ fn is_own_column(expr: &Expr, table: &TableInfo) -> bool {
     matches!(expr, Expr::Column(n) if *n < table.columns.len())
 }
 
-fn names_of(columns: &[sextant_catalog::ColumnInfo]) -> Vec<String> {
+fn names_of(columns: &[ColumnInfo]) -> Vec<String> {
     columns.iter().map(|c| if c.dropped { String::new() } else { c.name.clone() }).collect()
 }
 

@@ -14,7 +14,7 @@ use super::privileges::read_privileges;
 use super::rel::Rel;
 use super::select::returning_columns;
 use super::view::single_relation_query;
-use super::{Binder, BoundQuery, Scope, undefined_table};
+use super::{Binder, BoundQuery, Scope, ScopeColumn, undefined_table};
 use crate::Column;
 use crate::expr::Expr;
 use crate::expr::cast::Context;
@@ -126,7 +126,7 @@ impl Binder<'_> {
         alias: &str,
         locks: &Locks<'_>,
     ) -> SqlResult<Option<(Rel, Scope)>> {
-        let name = &relation.name;
+        let (name, locks) = (&relation.name, &locks.with_system_columns(self.uses_system_columns));
         let found = self.find_relation(name)?;
         let common = name.schema().is_none() && self.is_cte(name.name());
         let is_system = self.recorded_relation(name.schema(), name.name()).is_none()
@@ -141,7 +141,7 @@ impl Binder<'_> {
             _ => self.rows_of_table((name, relation.only), alias, locks)?,
         };
         self.apply_recorded_column_names(found.oid(), &mut scope);
-        let ids: Vec<_> = scope.columns.extract_if(.., |column| is_hidden(column)).collect();
+        let ids: Vec<_> = scope.columns.iter().filter(|column| is_hidden(column)).cloned().collect();
         let inner = own_alias.map_or(name.name(), |alias| &alias.name);
         scope.columns.iter_mut().for_each(|column| inner.clone_into(&mut column.table));
         let (mut rel, scope) = self.alias_relation((&found, name.at), (rel, scope), own_alias)?;
@@ -161,9 +161,9 @@ impl Binder<'_> {
         let columns = returning_columns(&outputs, &scope);
         let domains: Vec<_> = outputs.iter().map(|output| output.typed.domain).collect();
         let mut exprs: Vec<Expr> = outputs.into_iter().map(|output| output.typed.expr).collect();
-        exprs.extend((0..ids.len()).map(|n| Expr::Column(scope.columns.len() + n)));
+        exprs.extend((scope.columns.len() - ids.len()..scope.columns.len()).map(Expr::Column));
         let mut shown = scope_from_columns(&columns, &domains, alias);
-        shown.columns.extend(ids);
+        shown.columns.extend(ids.into_iter().map(|id| ScopeColumn { item_oid: 0, ..id }));
         Ok(Some((Rel::Project(Box::new(rel), exprs), shown)))
     }
 }

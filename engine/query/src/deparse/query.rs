@@ -193,8 +193,16 @@ impl Deparser<'_> {
         for Target { value, alias } in targets {
             match &value.kind {
                 ExprKind::Star(names) => {
-                    let columns = self.expand_star(names).into_iter();
-                    outputs.extend(columns.map(|(term, name)| Output { term, name }));
+                    let mut columns = self.expand_star(names);
+                    // A stored `alias.*` of a join does not have the columns of USING first, so follow the order in which it was bound.
+                    let bound = self.notes.stars.get(&value.at.0).filter(|_| !names.is_empty());
+                    for (n, (_, name)) in bound.into_iter().flatten().enumerate() {
+                        let Some(ahead) = columns.iter().skip(n).position(|(_, own)| own == name) else {
+                            break;
+                        };
+                        columns[n..=n + ahead].rotate_right(1);
+                    }
+                    outputs.extend(columns.into_iter().map(|(term, name)| Output { term, name }));
                 }
                 ExprKind::AllFields(row) => {
                     let fields = self.notes.fields.get(&value.at.0).cloned().unwrap_or_default();

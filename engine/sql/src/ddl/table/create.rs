@@ -6,7 +6,7 @@ use std::sync::Arc;
 use sextant_catalog::stored_expr::{Renaming, rename};
 use sextant_catalog::{
     ColumnInfo, ConstraintTiming, ExtendedStatistics, NewColumn, NewTable, ObjectAddress, Property,
-    SequenceInfo, TableInfo, stored_expr,
+    SequenceInfo, TableInfo,
 };
 use sextant_parser::ast;
 use sextant_parser::ast::{
@@ -195,7 +195,7 @@ impl Ddl<'_> {
             });
         }
         for check in &parent.checks {
-            let condition = stored_expr::parse_stored_expression(&renamed(&check.condition)?)?;
+            let condition = super::inherited_check::copied_condition(parent, check, name)?;
             pieces.checks.push((Some(check.name.clone()), Cow::Owned(condition)));
         }
         Ok(())

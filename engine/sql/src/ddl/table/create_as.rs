@@ -172,13 +172,15 @@ impl Ddl<'_> {
         let remembered = SubplanCache::default();
         let plain = plain_cx(self.db, self.ctx, self.txn, &snapshot);
         let mut cx = ExecCx { params: self.params.values, subplan_cache: Some(&remembered), ..plain };
-        let answers = source.before.run(&mut cx, None).await?;
+        cx.has_modifying_cte = !source.before.modifying_ctes.is_empty();
+        let (answers, pending) = source.before.run_deferring_events(&mut cx, None).await?;
         let mut cx = ExecCx { subqueries: &answers, ..cx.reborrow() };
         let (mut node, mut count) = (Node::new(&plan), 0);
         while let Some(batch) = node.next(&mut cx).await? {
             relation::insert_unindexed(cx.txn, table, &batch).await?;
             count += batch.len() as u64;
         }
+        pending.run_queued(&mut cx).await?;
         Ok(count)
     }
 }

@@ -4,7 +4,7 @@ use std::borrow::Cow;
 use std::sync::Arc;
 
 use sextant_catalog::stored_expr::{Renaming, rename};
-use sextant_catalog::{NewColumn, TableInfo, stored_expr};
+use sextant_catalog::{NewColumn, TableInfo};
 use sextant_parser::ast::ObjectName;
 use sextant_query::Notice;
 use sextant_query::bind::undefined_table;
@@ -65,8 +65,7 @@ impl Ddl<'_> {
                 self.merge_inherited(new, pieces)?;
             }
             for check in table.checks.iter().filter(|check| !check.alone) {
-                let text = rename(&check.condition, Renaming::Table { from: &table.name, to: name })?;
-                let condition = Cow::Owned(stored_expr::parse_stored_expression(&text)?);
+                let condition = Cow::Owned(super::inherited_check::copied_condition(&table, check, name)?);
                 match pieces.checks.iter().any(|(known, _)| known.as_ref() == Some(&check.name)) {
                     true => pieces.repeated_checks.push((check.name.clone(), condition)),
                     false => pieces.checks.push((Some(check.name.clone()), condition)),

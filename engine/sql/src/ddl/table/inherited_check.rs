@@ -3,7 +3,7 @@
 
 use std::borrow::Cow;
 
-use sextant_catalog::stored_expr::{Renaming, rename};
+use sextant_catalog::stored_expr::{Renaming, parse_stored_expression, rename};
 use sextant_catalog::{CheckInfo, TableInfo};
 use sextant_parser::ast;
 use sextant_query::Notice;
@@ -124,4 +124,22 @@ fn refuse_weaker(own: &CheckInfo, valid: bool, table: &str) -> SqlResult<()> {
     };
     let message = format!("constraint \"{}\" conflicts with {kind} constraint on {table}", own.name);
     Err(SqlError::new(sqlstate::INVALID_OBJECT_DEFINITION, message))
+}
+
+/// Returns the condition of a CHECK constraint of `table` for the new table `to`, which inherits or copies it.
+pub(super) fn copied_condition(table: &TableInfo, check: &CheckInfo, to: &str) -> SqlResult<ast::Expr> {
+    let from = table.name.as_str();
+    let text = rename(&check.condition, Renaming::Table { from, to })?;
+    if from != to
+        && table.column_position(from).is_none()
+        && text != rename(&check.condition, Renaming::TableAndRow { from, to })?
+    {
+        let name = &check.name;
+        return Err(SqlError::new(
+            sqlstate::FEATURE_NOT_SUPPORTED,
+            "cannot convert whole-row table reference",
+        )
+        .detail(format!("Constraint \"{name}\" contains a whole-row reference to table \"{from}\".")));
+    }
+    parse_stored_expression(&text)
 }

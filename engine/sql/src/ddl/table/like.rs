@@ -3,9 +3,7 @@
 use std::borrow::Cow;
 
 use sextant_catalog::stored_expr::{Renaming, rename};
-use sextant_catalog::{
-    ColumnInfo, NewColumn, NewSequence, ObjectAddress, Relation, SequenceInfo, TableInfo, stored_expr,
-};
+use sextant_catalog::{ColumnInfo, NewColumn, NewSequence, ObjectAddress, Relation, SequenceInfo, TableInfo};
 use sextant_parser::ast::LikeClause;
 use sextant_query::bind::undefined_table;
 use sextant_tables::txn::TableLock;
@@ -127,7 +125,7 @@ impl Ddl<'_> {
         }
         if including.constraints {
             for check in &table.checks {
-                let condition = stored_expr::parse_stored_expression(&renamed(&check.condition)?)?;
+                let condition = super::inherited_check::copied_condition(&table, check, name)?;
                 let list = if check.alone { &mut pieces.no_inherit_checks } else { &mut pieces.checks };
                 list.push((Some(check.name.clone()), Cow::Owned(condition)));
                 let comment = comment_on(ObjectAddress::Constraint(check.oid));
